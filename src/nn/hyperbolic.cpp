@@ -186,11 +186,9 @@ void PoincareBatchNorm::follow(const Tensor& mean, const Tensor& variance) const
 }
 
 void PoincareBatchNorm::warn_of_initial_statistics() const {
+  if (*has_statistics_ && !bias_.device().is_cpu()) return;
+  *has_statistics_ = running_variance().item() != 1.0F;
   if (*has_statistics_) return;
-  if (running_variance().item() != 1.0F) {
-    *has_statistics_ = true;
-    return;
-  }
   warn_model(text('[', kBatchNorm, "] the layer '", name_,
                   "' is frozen and has its initial running statistics, so it does not normalise. "
                   "To use each batch's statistics, unfreeze it, and leave its parameters out of "

@@ -44,6 +44,18 @@ std::optional<std::int64_t> length_of(const optim::Scheduler& scheduler) {
   return to;
 }
 
+// Returns the identities of the batch norms' parameters. Users leave them out of an optimiser to
+// train only the statistics.
+std::unordered_set<std::uintptr_t> batch_norm_parameters(const nn::Module& module) {
+  std::unordered_set<std::uintptr_t> out;
+  for (const nn::ModulePtr& part : module.descendants()) {
+    if (const auto* norm = dynamic_cast<const nn::PoincareBatchNorm*>(part.get())) {
+      out.insert({norm->weight().identity(), norm->bias().identity()});
+    }
+  }
+  return out;
+}
+
 }  // namespace
 
 void advise(const std::string& message) {
@@ -59,6 +71,7 @@ std::string advice_on_parameters(std::string_view op, const nn::Module& module,
       known.insert(parameter.identity());
     }
   }
+  const std::unordered_set<std::uintptr_t> optional = batch_norm_parameters(module);
   std::size_t own = 0;  // counts the optimiser's parameters; others may belong to a loss
   std::size_t trained = 0;
   std::vector<std::string> left;
@@ -67,7 +80,7 @@ std::string advice_on_parameters(std::string_view op, const nn::Module& module,
     if (!parameter.requires_grad()) continue;
     if (optimizer == nullptr || known.contains(parameter.identity())) {
       ++trained;
-    } else {
+    } else if (!optional.contains(parameter.identity())) {
       left.push_back(name);
     }
   }

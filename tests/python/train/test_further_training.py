@@ -268,6 +268,22 @@ def test_a_frozen_batch_norm_without_statistics_also_warns_in_a_loop_of_ones_own
         norm(points)
     norm.eval()(points)
 
+    initial = norm.state_dict()
+    norm.train().requires_grad_(True)(points)
+    norm.requires_grad_(False)(points)
+    norm.load_state_dict(initial)
+    with pytest.warns(st.ModelWarning, match="initial running statistics"):
+        norm(points)
+
+
+def test_a_batch_norm_that_the_optimizer_lacks_trains_only_its_statistics():
+    model = with_batch_norm()
+    before, weight = buffers(model), model[1].weight.tolist()
+    optimizer = optim.Adam([*model[0].parameters(), *model[2].parameters()])
+    st.ModuleTrainer(optimizer=optimizer).fit(model, MSE, BATCHES, 1, progress=False)
+    assert buffers(model) != before
+    assert model[1].weight.tolist() == weight
+
 
 @pytest.mark.parametrize(("changes", "count"), [(1, 0), (5, 600)])
 def test_an_initialiser_leaves_weights_untrained_and_updates_in_place_do_not(changes, count):
