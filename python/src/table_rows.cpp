@@ -47,17 +47,28 @@ bool is_numpy_time(nb::handle given) {
   return nb::str("m").equal(kind) || nb::str("M").equal(kind);
 }
 
-// Converts NumPy's times in a dict to nanoseconds, for the columns that were trained as such.
-nb::object in_stored_units(nb::handle rows, const st::dataset::TableEncoding& encoding) {
-  nb::object out = nb::borrow(rows);
-  if (PyDict_Check(rows.ptr()) == 0) return out;
-  for (const auto& [name, may_be_date] : st::detail::nanosecond_columns(encoding)) {
-    const nb::object column = rows.attr("get")(name);
-    if (!is_numpy_time(column)) continue;
-    const bool is_date = nb::str("M").equal(column.attr("dtype").attr("kind"));
-    if (is_date && !may_be_date) continue;
-    if (out.is(rows)) out = rows.attr("copy")();
-    out[name.c_str()] = column.attr("astype")(is_date ? "M8[ns]" : "m8[ns]").attr("tolist")();
+// Converts NumPy's times to nanoseconds in a dict or a list of dicts, for the columns that were
+// trained on such numbers.
+nb::object in_nanoseconds(nb::handle rows,
+                          const std::vector<std::pair<std::string, bool>>& columns) {
+  if (!columns.empty() && (PyList_Check(rows.ptr()) || PyTuple_Check(rows.ptr()))) {
+    nb::list out;
+    for (const nb::handle row : rows) {
+      out.append(PyDict_Check(row.ptr()) ? in_nanoseconds(row, columns) : nb::borrow(row));
+    }
+    return out;
+  }
+  if (columns.empty() || PyDict_Check(rows.ptr()) == 0) return nb::borrow(rows);
+
+  const nb::dict out;
+  for (const auto [key, values] : nb::borrow<nb::dict>(rows)) {
+    out[key] = values;
+    if (!is_numpy_time(values)) continue;
+    const bool is_date = nb::str("M").equal(values.attr("dtype").attr("kind"));
+    for (const auto& [name, may_be_date] : columns) {
+      if (name != nb::str(key).c_str() || (is_date && !may_be_date)) continue;
+      out[key] = values.attr("astype")(is_date ? "M8[ns]" : "m8[ns]").attr("tolist")();
+    }
   }
   return out;
 }
@@ -223,7 +234,7 @@ st::Tensor encode_table_rows(const char* op, const st::dataset::TableEncoding& e
   if (text_encoding && !is_path) {
     st::warn_usage(st::text("[", op, "] encoding has no effect: the rows are not a text file"));
   }
-  const nb::object given = in_stored_units(rows, encoding);
+  const nb::object given = in_nanoseconds(rows, st::detail::nanosecond_columns(encoding));
   return with_rows(rows_of(op, given), [&](const auto& from) {
     if constexpr (std::is_same_v<std::decay_t<decltype(from)>, std::string>) {
       return rules.encode(from, text_encoding);

@@ -4,7 +4,7 @@
 #include <spiraltorch/train/fit_table.hpp>
 #include <spiraltorch/train/text_model.hpp>
 #include <string>
-#include <utility>
+#include <vector>
 
 #include "aliases.hpp"
 #include "arrays.hpp"
@@ -250,15 +250,18 @@ bool has_columns(nb::handle rows) {
          PyDict_Check(nb::object(rows[0]).ptr()) != 0;
 }
 
-// Whether a frame has the width of encoded rows, and lacks a column of the table. A container
-// without an encoding of its own takes such a frame as an array, as it did before version 0.9.0.
+// Whether a frame cannot be the table, but may hold its encoded rows: it has the names of the
+// inputs, or none of the table's. A container without an encoding takes it as an array.
 bool is_encoded_frame(nb::handle frame, const TableEncoding& encoding) {
-  const nb::object columns = frame.attr("columns");
-  nb::set names;
-  for (const nb::handle name : columns) names.add(nb::str(name));
-  const auto is_missing = [&](const auto& column) { return !names.contains(column.name.c_str()); };
-  return std::cmp_equal(nb::len(columns), encoding.width()) &&
-         std::ranges::any_of(encoding.columns(), is_missing);
+  std::vector<std::string> names;
+  for (const nb::handle name : frame.attr("columns")) names.emplace_back(nb::str(name).c_str());
+  const auto present = std::ranges::count_if(encoding.columns(), [&](const auto& column) {
+    return std::ranges::find(names, column.name) != names.end();
+  });
+  if (std::ssize(names) != encoding.width() || present == std::ssize(encoding.columns())) {
+    return false;
+  }
+  return present == 0 || names == encoding.names();
 }
 
 }  // namespace

@@ -387,12 +387,13 @@ spiraltorch::nn::StateDict spiraltorch::detail::own_buffers(const nn::Module& mo
 }
 
 void spiraltorch::detail::warn_of_other_encoding(const nn::Module& module, const Tensor& rows) {
+  if (module.metadata().empty() || !rows.defined()) return;
   const auto json = module.metadata().find("table");
-  if (json == module.metadata().end() || !rows.defined()) return;
+  if (json == module.metadata().end()) return;
   const Mark mark = mark_of(rows);
   if (mark.encoding == nullptr || !mark.encoding->conflicts_with(json->second)) return;
   warn_data(
       "[forward] input: the rows were encoded with other scales or categories than the module's "
-      "own encoding, metadata()[\"table\"]. Convert their loader with encoded_as, or train the "
-      "module with new_encoding=True");
+      "own encoding, metadata()[\"table\"]. Convert their loader with encoded_as. To use their "
+      "encoding instead, fit with new_encoding=True, or store its to_json() with set_metadata");
 }

@@ -7,6 +7,7 @@
 
 #include "base/long_call.hpp"
 #include "base/non_copyable.hpp"
+#include "data/table/reencoding.hpp"
 #include "nn/modes.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -97,8 +98,11 @@ void train::each_output_on(std::optional<DeviceId> device, nn::Module& module,
   const NoGrad guard;
   Evaluated evaluated(module);
   const NextBatch next = batches.for_evaluation();
+  // The callers have compared the encoding of a table's loader.
+  bool is_checked = batches.loader() && table::encoding_of_rows(*batches.loader());
   while (const auto batch = next()) {
-    const Tensor input = input_on(device.value_or(batch->input.device()), *batch);
+    if (!std::exchange(is_checked, true)) detail::warn_of_other_encoding(module, batch->input);
+    const Tensor input = input_on(device.value_or(batch->input.device()), module, *batch);
     const Tensor output = module.forward(input);
     visit(output, beside(output, input, *batch));
     LongCall::step();

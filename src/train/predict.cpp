@@ -106,12 +106,12 @@ Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
 }
 
 Prediction predict(const nn::ModulePtr& module, const Tensor& rows) {
-  if (module != nullptr) train::warn_of_unfit_rows(*module, rows);
+  if (module != nullptr) train::warn_of_raw_numbers(*module, rows);
   return predict(module, detail::batches_to_predict(module, rows));
 }
 
 Prediction ModuleTrainer::predict(const nn::ModulePtr& module, const Tensor& rows) {
-  if (module != nullptr) train::warn_of_unfit_rows(*module, rows);
+  if (module != nullptr) train::warn_of_raw_numbers(*module, rows);
   return predict(module, detail::batches_to_predict(module, rows));
 }
 

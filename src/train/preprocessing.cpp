@@ -67,8 +67,7 @@ void train::warn_of_other_text_encoding(std::string_view op, const nn::Module& m
                  "with, so its results are not valid. Pass the texts themselves to predict"));
 }
 
-void train::warn_of_unfit_rows(const nn::Module& module, const Tensor& rows) {
-  detail::warn_of_other_encoding(module, rows);
+void train::warn_of_raw_numbers(const nn::Module& module, const Tensor& rows) {
   const std::string* json = input_metadata(module, "table");
   if (json == nullptr) return;
   std::optional<std::string> column;

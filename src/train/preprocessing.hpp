@@ -33,7 +33,7 @@ void describe_text(nn::Module& module, const EpochSource& batches);
 void warn_of_other_text_encoding(std::string_view op, const nn::Module& module,
                                  const EpochSource& batches);
 
-/// Warns if the module has a table's encoding, and the rows are in another or clearly unscaled.
-void warn_of_unfit_rows(const nn::Module& module, const Tensor& rows);
+/// Warns if the module expects standardised numbers, and the rows are clearly unscaled.
+void warn_of_raw_numbers(const nn::Module& module, const Tensor& rows);
 
 }  // namespace spiraltorch::train

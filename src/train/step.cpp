@@ -151,7 +151,7 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
   if (replica_ != nullptr) return with_ranks(batch, index, metrics);
   const NoInterrupt whole;  // or not at all
   const std::uint64_t earlier_passes = detail::recorded_passes();
-  const Tensor input = input_on(device_, batch);
+  const Tensor input = input_on(device_, module_, batch);
   Tensor output = module_.forward(input);
   Batch here = beside(output, input, batch);
   select_tokens(loss_, output, here);
@@ -171,7 +171,7 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
 StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* metrics) {
   const auto forward = [&] {
     if (!batch.input.defined()) return Forward{};
-    const Tensor input = input_on(device_, batch);
+    const Tensor input = input_on(device_, module_, batch);
     Forward out{.output = module_.forward(input), .result = {.rows = input.rows()}};
     out.batch = beside(out.output, input, batch);
     select_tokens(loss_, out.output, out.batch);

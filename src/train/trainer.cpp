@@ -398,6 +398,7 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
     while (whole) {
       const auto batches = pass.draw();
       if (batches.empty()) break;
+      if (sums.batches == 0) detail::warn_of_other_encoding(*trained, batches.front().input);
       const nn::RimCounts::Scope counting(rim, sums.batches);
       const train::StepResult last = take_steps(work, batches, hooks);
       sums.seconds = before + watch.seconds();

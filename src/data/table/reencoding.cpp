@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <utility>
 #include <vector>
 
@@ -41,6 +42,17 @@ bool is_chosen_otherwise(const dataset::TableChoices& choices, const LearntColum
   const auto given = choices.kinds.find(column.name);
   if (given != choices.kinds.end() && given->second != kind) return true;
   return kind == ColumnKind::category && choices.categories == "indices" && !column.indices;
+}
+
+// Returns whether a column was trained on about 10⁹ times the field's numbers. Before version
+// 0.9.0, NumPy's durations were read as nanoseconds, and now they are seconds.
+bool has_seconds_for_nanoseconds(const Field& field, const LearntColumn& column) {
+  if (column.format.kind != ColumnKind::number || field.format.kind != ColumnKind::number) {
+    return false;
+  }
+  const double ratio =
+      column.format.largest / std::max(std::abs(field.least), std::abs(field.most));
+  return ratio > 1e7 && ratio < 1e11;
 }
 
 /// Produces the converted records of some rows of a table.
@@ -132,6 +144,12 @@ class TableConversion {
     const Field* field = column_named(source_.table->inputs, column.name);
     if (field == nullptr) {
       obstacle_ = text("no column '", shown(column.name), "'");
+      return false;
+    }
+
+    if (has_seconds_for_nanoseconds(*field, column)) {
+      obstacle_ = text("numbers in the column '", shown(column.name),
+                       "' that are over ten million times smaller than those of the training");
       return false;
     }
 

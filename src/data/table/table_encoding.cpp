@@ -305,10 +305,8 @@ void TableEncoding::State::count() {
 bool TableEncoding::State::conflicts_with(const std::string& json) const try {
   const TableEncoding parsed = table::parsed_encoding(json);
   const State& other = parsed.state();
-  if (target.name != other.target.name || width != other.width) return false;
-  const auto name = &table::LearntColumn::name;
-  return !table::have_same_inputs(*this, other) &&
-         std::ranges::is_permutation(learnt, other.learnt, {}, name, name);
+  return target.name == other.target.name && width == other.width &&
+         !table::have_same_inputs(*this, other);
 } catch (const FormatError&) {
   return false;  // the user stores something else under the module's key
 }

@@ -334,9 +334,16 @@ MODELS = [lambda width: nn.Linear(width, 3), lambda width: nn.Sequential(nn.Line
 CALLS = {
     "a batch": lambda model, loader, _: model(next(iter(loader.shuffle(0).batched(8)))[0]),
     "some rows": lambda model, loader, rows: model(loader.encoding.encode(rows)[2:5].to("cpu")),
+    "a container": lambda model, loader, rows: nn.Sequential(
+        nn.Sequential(model, nn.ReLU()), nn.ReLU()
+    )(loader.encoding.encode(rows)),
     "predict": lambda model, loader, rows: st.ModuleTrainer().predict(
         model, loader.encoding.encode(rows)
     ),
+    "evaluate": lambda model, loader, _: st.ModuleTrainer().evaluate(
+        model, nn.CrossEntropy(), list(loader.batched(8))
+    ),
+    "fit": lambda model, loader, _: fit(model, list(loader.batched(8))),
 }
 
 
@@ -372,8 +379,11 @@ def test_a_container_takes_a_frame_of_encoded_rows_as_an_array():
     rows = rows_with(WORDS[:3] * 20)
     model, predict = trained(rows), st.ModuleTrainer().predict
     x = encoding_of(model).encode(rows)
-    for frame in pandas.DataFrame(x.numpy()), pandas.DataFrame(rows):
+    named = pandas.DataFrame(x.numpy(), columns=encoding_of(model).names())
+    for frame in pandas.DataFrame(x.numpy()), named, pandas.DataFrame(rows):
         assert predict(nn.Sequential(model), frame).outputs.tolist() == model(x).tolist()
+    with pytest.raises(st.OutOfRange, match="got no column"):
+        predict(nn.Sequential(model), named.rename(columns={"size": "Size"}))
 
 
 @pytest.mark.parametrize("distinct", [4, 60])
@@ -387,3 +397,15 @@ def test_a_column_that_was_trained_on_nanoseconds_gets_times_in_that_unit(
     times = rows_with(seconds.astype(f"{kind}[s]").astype(f"{kind}[{unit}]"))
     encoding = from_table(numbers, "y").loader().encoding
     assert encoding.encode(times).tolist() == encoding.encode(numbers).tolist()
+    records = [dict(zip(times, row, strict=True)) for row in zip(*times.values(), strict=True)]
+    assert encoding.encode(records).tolist() == encoding.encode(numbers).tolist()
+
+
+@pytest.mark.parametrize("step", [10**6, 10**12])
+def test_a_model_of_nanoseconds_is_not_trained_on_seconds_in_its_encoding(step):
+    numbers = step * (1 + np.arange(120))
+    model = trained(rows_with(numbers.tolist()))
+    loader = from_table(rows_with(numbers.astype("m8[ns]")), "y").loader()
+    with pytest.warns(st.DataWarning, match="ten million times smaller"):
+        fit(model, loader)
+    assert encoding_of(model).agrees_with(loader.encoding)
