@@ -6820,7 +6820,7 @@ class Prediction:
     outputs : array
         One row for each sample, and for classes one column for each class.
     names : list of str, optional
-        The names of the classes.
+        The names of the classes. A data frame gives those of its columns.
     scores : {'logits', 'probabilities', 'log_probabilities'}, default 'logits'
         What the outputs are. If it is left out, the result of a tensor's `sigmoid`,
         `softmax` or `log_softmax` is read as what it is.
