@@ -35,7 +35,6 @@ EXPECT_NO_REPETITION = (
     "test_nn_curvatures.py::test_the_pairs_of_a_table_have_its_curvature",
     "test_nn_loading.py::test_a_plain_collection_of_modules_warns_*",
     "test_prediction_endings.py::test_a_loss_that_takes_logits_warns_once_*",
-    "test_prediction_endings.py::test_probabilities_without_a_mark_are_pointed_out*",
     "test_schedules.py::test_a_softmax_too_many_warns_once",
     "test_trainer_edges.py::test_an_optimizer_trains_layers_of_a_plain_list",
     "test_training_default_step.py::test_a_hyperbolic_model_without_tapes_warns_once*",
@@ -43,19 +42,20 @@ EXPECT_NO_REPETITION = (
     "test_training_faults.py::test_a_layer_that_was_added_later_is_named_once",
     "test_training_faults.py::test_a_schedule_that_has_ended_warns",
     "test_training_lost_parameters.py::test_a_lost_parameter_warns_once*",
-    "test_wgpu_errors.py::test_mps_without_an_adapter_on_metal",
 )
 
 Errors = tuple[type[BaseException], ...]
 FAILED_ASSERTIONS: Errors = AssertionError, pytest.fail.Exception  # `pytest.raises` throws the last
 
 NEW_NAMES = "inventory of names: its table lacks the new ones"
+REPEATED = "corrected result: a warning came once, although Python's filter asked for each"
 CATEGORY = "changed warning: its class is now a subclass of RuntimeWarning"
 REWORDED = "changed warning: it states a fact, without a count or a guess"
 LOADED_WEIGHTS = "corrected result: a tape's count did not follow the loaded weights"
 REMOVED = "removed detector: it kept a hidden history, or tested a proxy"
 OTHER_ERRORS: dict[str, Errors] = {
     NEW_NAMES: (KeyError,),
+    REPEATED: (ValueError,),  # the test unpacks a list of one warning
     REWORDED: (RuntimeWarning,),  # pytest repeats a warning that does not match
     REMOVED: (ValueError,),
 }
@@ -74,6 +74,13 @@ FAILURES = {
         "test_random_programs.py::test_no_random_program_finds_a_fault?calls-*",
         "test_round_trips.py::test_every_class_that_is_stored_has_an_example",
         "test_training_defaults.py::test_every_layer_has_a_model",
+    ),
+    REPEATED: (  # these run in another process, or count the warnings of each object
+        "test_nn_curvatures.py::test_a_chain_warns_once_whether_*?first0?",
+        "test_nn_curvatures.py::test_points_of_another_space_get_one_warning?*Loss?",
+        "test_nn_curvatures.py::test_points_of_another_space_get_one_warning?*CrossEntropy?",
+        "test_prediction_endings.py::test_probabilities_without_a_mark_are_pointed_out?*-1-st.*",
+        "test_wgpu_errors.py::test_mps_without_an_adapter_on_metal",
     ),
     CATEGORY: (
         "test_errors.py::test_an_absent_device_warns_once_and_says_so",
