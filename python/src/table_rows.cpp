@@ -60,7 +60,7 @@ nb::object in_nanoseconds(nb::handle rows,
   }
   if (columns.empty() || PyDict_Check(rows.ptr()) == 0) return nb::borrow(rows);
 
-  const nb::dict out;
+  nb::dict out;
   for (const auto [key, values] : nb::borrow<nb::dict>(rows)) {
     out[key] = values;
     if (!is_numpy_time(values)) continue;
