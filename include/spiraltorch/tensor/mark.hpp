@@ -42,7 +42,7 @@ class RowEncoding {
 /// Operations that select, join or move whole rows keep it, and all other results are unmarked. An
 /// in-place change clears the mark, unless the tensor is a parameter. A change through shared
 /// memory, such as a NumPy array's, does not clear it. But such a tensor counts as unmarked while
-/// one of 64 evenly spaced rows contradicts the mark, as a point outside its ball does.
+/// one of a few sampled rows contradicts the mark, as a point outside its ball does.
 struct Mark {
   Content content = Content::unknown;
   /// The space of points and coordinates. A learnable curvature is stored as 0.
