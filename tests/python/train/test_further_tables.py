@@ -321,16 +321,11 @@ def test_class_weights_say_whose_classes_they_number():
     assert weights[1] == 2 * weights[2]
 
 
-class Own(nn.Module):
-    def __init__(self, width):
-        super().__init__()
-        self.layer = nn.Linear(width, 3)
-
-    def forward(self, x):
-        return self.layer(x)
-
-
-MODELS = [lambda width: nn.Linear(width, 3), lambda width: nn.Sequential(nn.Linear(width, 3)), Own]
+MODELS = [
+    lambda width: nn.Linear(width, 3),
+    lambda width: nn.Sequential(nn.Linear(width, 3)),
+    lambda width: Recorder(width, 3),
+]
 CALLS = {
     "a batch": lambda model, loader, _: model(next(iter(loader.shuffle(0).batched(8)))[0]),
     "some rows": lambda model, loader, rows: model(loader.encoding.encode(rows)[2:5].to("cpu")),
