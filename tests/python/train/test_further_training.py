@@ -247,14 +247,17 @@ def test_a_model_that_is_reset_to_its_initial_weights_takes_the_new_encoding():
         assert model.metadata()["table"] == loader.encoding.to_json()
 
 
-@pytest.mark.parametrize("state", ["is frozen", "is in evaluation mode"])
-def test_a_batch_norm_that_never_gets_statistics_causes_a_warning(state):
+@pytest.mark.parametrize(
+    ("name", "state"), [("poincare_batch_norm", "is frozen"), ("1", "is in evaluation mode")]
+)
+def test_a_batch_norm_that_never_gets_statistics_causes_a_warning(name, state):
     ball, norm = st.PoincareBall(), nn.PoincareBatchNorm(4)
     model = nn.Sequential(ball.expmap0, norm, ball.logmap0, nn.Linear(4, 1))
     trainer = st.ModuleTrainer(optimizer=optim.Adam(model.parameters()))
     stop = norm.eval if "mode" in state else lambda: norm.requires_grad_(False)
     stop()
-    with pytest.warns(st.ModelWarning, match=f"{state} and has its initial running statistics"):
+    message = f"'{name}' {state} and has its initial running statistics"
+    with pytest.warns(st.ModelWarning, match=message):
         trainer.train_epoch(model, MSE, BATCHES)
 
     trainer.train_epoch(model.train().requires_grad_(True), MSE, BATCHES)
