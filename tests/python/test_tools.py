@@ -102,6 +102,15 @@ def test_the_toolkits_budget_holds_only_a_release(check, tmp_path, monkeypatch, 
     assert "8 lines of code, 3 of them in the toolkit" in capsys.readouterr().out
 
 
+def test_a_stray_file_in_the_root_is_found(check, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "docs").mkdir()
+    names = ["README.md", "model.st", "docs/model.st"]
+    for name in names:
+        (tmp_path / name).write_bytes(b"\xff")
+    assert [bool(list(check.stray(pathlib.Path(name)))) for name in names] == [False, True, False]
+
+
 def test_the_toolkit_is_its_layers_and_io(check, root):
     texts = {"src/embed/a.cpp": 1, "include/spiraltorch/serve/b.hpp": 2, "src/view/c.js": 4}
     texts |= {"src/io/c.cpp": 8, "src/nn/c.cpp": 16}
