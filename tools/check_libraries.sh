@@ -25,7 +25,7 @@ if [ "${1:-}" = --tier ]; then
   exit
 fi
 
-run_tests --tier test tests/python/{bridges/test_{torch*,jax},docs/test_docstrings,test_exchange}.py \
+run_tests --tier test --junit-xml=build/dev/bridges.xml tests/python/{bridges/test_{torch*,jax},docs/test_docstrings,test_exchange}.py \
   tests/python/tensor/test_{everyday_gradients,foreign_arrays}.py \
   tests/python/dist/test_dist.py::test_torchrun_starts_ranks_of_gpus
 "$python" -m pytest -q tests/python/test_snippets.py -k "a_page and (README.md or gpu.md or integrations.md or pytorch)"

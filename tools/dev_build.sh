@@ -104,7 +104,7 @@ cpp_tests() { ctest --output-on-failure --no-tests=error -j "$(nproc)" "$@"; }
 cpp_tier() { cpp_tests --test-dir build/dev -L "^long-$1\$"; }
 python_tests() {
   build tests/fakes/all >/dev/null
-  SPIRALTORCH_TEST_FAKES=$PWD/build/dev/tests/fakes SPIRALTORCH_TEST_WGPU=1 \
+  SPIRALTORCH_STEPS='' SPIRALTORCH_TEST_FAKES=$PWD/build/dev/tests/fakes SPIRALTORCH_TEST_WGPU=1 \
     "$python" -m pytest -q -rs -n "$(nproc)" --dist loadgroup "$@"
 }
 

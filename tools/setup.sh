@@ -5,7 +5,13 @@
 build_packages="g++ cmake ninja-build python3 python3-venv python3-dev libhwy-dev libkissfft-dev nlohmann-json3-dev
   libcli11-dev zlib1g-dev libzstd-dev liblzma-dev libexpat1-dev libyaml-dev"
 
-say() { printf '\n== %s\n' "$*"; }
+# say TITLE: begins a step, with the minutes and seconds since the outermost script began.
+export SPIRALTORCH_STARTED=${SPIRALTORCH_STARTED:-$(date +%s)}
+say() {
+  local seconds=$(($(date +%s) - SPIRALTORCH_STARTED))
+  printf '\n== [%d:%02d] %s\n' $((seconds / 60)) $((seconds % 60)) "$*"
+  [ -z "${SPIRALTORCH_STEPS:-}" ] || echo "$seconds $*" >>"$SPIRALTORCH_STEPS"
+}
 
 # ensure_packages NAME...: installs the Debian packages that are missing.
 ensure_packages() {

@@ -37,7 +37,9 @@ def compile_times() -> dict[str, float]:
 def run_times() -> dict[str, float]:
     """Returns each test's run time, summed over the cases of a parametrised test."""
     seconds: dict[str, float] = collections.defaultdict(float)
-    for report in ("ctest.xml", "pytest.xml"):
+    for report in ("ctest.xml", "pytest.xml", "bridges.xml"):
+        if not (BUILD / report).exists():  # ./test.sh alone does not test the bridges
+            continue
         for case in ElementTree.parse(BUILD / report).iter("testcase"):
             name = re.split(r"[\[@]", case.attrib["name"])[0]
             module = case.attrib["classname"].removeprefix("tests.python.").replace(".", "/")
