@@ -46,7 +46,8 @@ void check_repeats_to(std::string_view op, Shape value, Shape target) {
     return;
   }
   fail(Errc::shape_mismatch, op,
-       text("value: got ", to_text(value), ", expected one that repeats to ", to_text(target)));
+       text("value: got ", to_text(value), ", expected one that repeats to ", to_text(target),
+            value == Shape{target.cols, target.rows} ? ": transpose it, as in v.T" : ""));
 }
 
 // Precedes a write of all elements, whose source must have values.
@@ -230,6 +231,11 @@ Tensor& Tensor::operator/=(double value) {
   return *this /= full(1, 1, value, {.requires_grad = false, .device = device()});
 }
 
+Slice detail::slice_to_set(Axis axis, std::int64_t i, Shape shape) {
+  return axis == Axis::rows ? ops::index_slice("set", "row", i, shape.rows)
+                            : ops::index_slice("set", "column", i, shape.cols);
+}
+
 Tensor TensorElement::part() const {
   const Tensor row = of_.row(i_);
   return row.slice({}, ops::index_slice("at", "column", j_, of_.cols()));
@@ -240,26 +246,26 @@ void TensorElement::put(const Tensor& value) {
              ops::index_slice("set", "column", j_, of_.cols()), value);
 }
 
-TensorElement& TensorElement::operator=(const TensorElement& other) {
-  if (!is_recorded({&of_, &other.of_})) return *this = static_cast<double>(other);
+TensorElement& TensorElement::assign(const TensorElement& other) {
+  if (!is_recorded({&of_, &other.of_})) return assign(static_cast<double>(other));
   put(other.part());
   return *this;
 }
 
 TensorElement& TensorElement::operator+=(double value) {
-  if (!is_recorded({&of_})) return *this = *this + value;
+  if (!is_recorded({&of_})) return assign(*this + value);
   put(part() + value);
   return *this;
 }
 
 TensorElement& TensorElement::operator*=(double value) {
-  if (!is_recorded({&of_})) return *this = *this * value;
+  if (!is_recorded({&of_})) return assign(*this * value);
   put(part() * value);
   return *this;
 }
 
 TensorElement& TensorElement::operator/=(double value) {
-  if (!is_recorded({&of_})) return *this = *this / value;
+  if (!is_recorded({&of_})) return assign(*this / value);
   put(part() / value);
   return *this;
 }

@@ -48,6 +48,18 @@ st::Tensor correct_writes(st::Tensor& x, const st::Tensor& y, nn::PoincareBatchN
   return st::Tensor::cat_rows({either(true), x[0], x.slice({0, 1}, {})});
 }
 
+void named_elements(st::Tensor& x) {
+  auto best = x(0, 0);
+  best = 3.0;       // warning: declare a double
+  best = x(1, 1);   // warning: declare a double
+  best += x(0, 1);  // warning: declare a double
+  best *= 2;        // warning: declare a double
+  x(0, 1) = best;   // warning: declare a double
+  x(0, 0) = x(0, 1) = x(1, 1);
+  x(0, 0) -= x(1, 1);
+  x(1, 0) = best + 1;
+}
+
 void unnamed_scopes() {
   st::InterruptScope([] {});                          // warning: nodiscard
   st::ProgressScope([](const st::CallProgress&) {});  // warning: nodiscard

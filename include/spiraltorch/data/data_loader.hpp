@@ -72,7 +72,8 @@ class SPIRALTORCH_API DataLoader {
 
   /// Position i ← permutation(len, seed, epoch)[i]. With a window of w samples: a buffer of w,
   /// where each next sample takes a random slot whose old sample leaves. `take` and `skip` behind
-  /// it keep the samples of epoch 0 in every epoch, each in an order of its own.
+  /// it keep the samples of epoch 0 in every epoch, each in an order of its own. The first
+  /// argument is the seed, so `shuffle(false)` shuffles too.
   [[nodiscard]] DataLoader shuffle(std::uint64_t seed,
                                    std::optional<std::int64_t> window = {}) const;
   [[nodiscard]] DataLoader take(std::int64_t n) const;

@@ -41,11 +41,18 @@ class SPIRALTORCH_API Embedding final : public Module {
   Tensor forward(const Rows& input) {
     return detail::look_up(weight_, input);
   }
+  /// Two integers in braces are two rows to look up, and not the shape of a tensor of zeros.
+  template <std::integral I, std::size_t N>
+  requires(N == 2) Tensor forward(const I (&rows)[N]) {
+    return forward(IndexTensor{rows[0], rows[1]});
+  }
   using Module::operator();
   template <detail::DeducedIndices Rows = IndexTensor>
   Tensor operator()(const Rows& input) {
     return forward(input);
   }
+  template <std::integral I, std::size_t N>
+  requires(N == 2) Tensor operator()(const I (&rows)[N]) { return forward(rows); }
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
   [[nodiscard]] std::string repr() const override;
 
@@ -101,11 +108,18 @@ class SPIRALTORCH_API PoincareEmbedding final : public Module {
   Tensor forward(const Rows& input) {
     return detail::look_up(weight_, input);
   }
+  /// Two integers in braces are two rows to look up, and not the shape of a tensor of zeros.
+  template <std::integral I, std::size_t N>
+  requires(N == 2) Tensor forward(const I (&rows)[N]) {
+    return forward(IndexTensor{rows[0], rows[1]});
+  }
   using Module::operator();
   template <detail::DeducedIndices Rows = IndexTensor>
   Tensor operator()(const Rows& input) {
     return forward(input);
   }
+  template <std::integral I, std::size_t N>
+  requires(N == 2) Tensor operator()(const I (&rows)[N]) { return forward(rows); }
   /// Between the points i and j.
   [[nodiscard]] double distance(std::int64_t i, std::int64_t j) const;
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }

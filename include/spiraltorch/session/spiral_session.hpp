@@ -113,7 +113,8 @@ class SPIRALTORCH_API SpiralSession {
   [[nodiscard]] std::unique_ptr<ModuleTrainer> trainer(Shared<optim::Optimizer> optimizer = {},
                                                        Shared<optim::Scheduler> scheduler = {},
                                                        std::optional<double> clip_norm = {}) const;
-  /// A schedule whose plans are for the session's device; `options.device` is replaced.
+  /// Returns a schedule for batches of `rows` samples with `cols` outputs. Its plans are for the
+  /// session's device, which replaces `options.device`.
   [[nodiscard]] RoundtableSchedule roundtable(std::int64_t rows, std::int64_t cols,
                                               RoundtableOptions options = {}) const;
   /// Moves the parameters to the session's device and gives each a fresh tape on its own manifold,
@@ -122,7 +123,7 @@ class SPIRALTORCH_API SpiralSession {
   /// live graph keeps one: nothing has changed then. Warns of each other layer whose fixed
   /// curvature is not the session's. It drops any pending gradients.
   nn::ModulePtr prepare_module(const nn::ModulePtr& module) const;
-  /// The trainer's.
+  /// Trains the module for one pass over the batches, by `trainer.train_epoch`.
   EpochStats train_epoch(ModuleTrainer& trainer, const nn::ModulePtr& module,
                          const nn::AnyLoss& loss, const EpochSource& batches,
                          const RoundtableSchedule* schedule = nullptr) const;

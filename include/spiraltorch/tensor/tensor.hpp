@@ -56,6 +56,12 @@ struct Number {
       : value(static_cast<double>(number)) {}
   double value;
 };
+
+/// Only empty braces convert to this type, and they prefer it to the integer 0.
+using WholeAxis = std::initializer_list<void (*)(Number)>;
+
+/// Returns the slice of row or column i for `Tensor::set`. Throws `OutOfRange` if there is none.
+[[nodiscard]] SPIRALTORCH_API Slice slice_to_set(Axis axis, std::int64_t i, Shape shape);
 }  // namespace detail
 
 class TensorElement;
@@ -112,7 +118,7 @@ class SPIRALTORCH_API Tensor {
   /// Uniform on [0, 1); without a seed from the process-wide generator (base/philox.hpp).
   [[nodiscard]] static Tensor rand(std::int64_t rows, std::int64_t cols,
                                    std::optional<std::uint64_t> seed = {}, TensorOptions o = {});
-  /// Standard normal.
+  /// Standard normal. The third argument is the seed: it is neither a size nor `requires_grad`.
   [[nodiscard]] static Tensor randn(std::int64_t rows, std::int64_t cols,
                                     std::optional<std::uint64_t> seed = {}, TensorOptions o = {});
   /// `empty_input` without rows, `length_mismatch` for ragged ones.
@@ -159,7 +165,8 @@ class SPIRALTORCH_API Tensor {
   /// The same to write through, at any time: graphs keep copies of such a tensor from then on,
   /// which costs memory. `graph` for one that is tracked or that a live graph keeps.
   [[nodiscard]] std::span<float> writable_span() &;
-  /// Flat row-major copy.
+  /// Returns a flat row-major copy, so writing to it leaves the tensor unchanged. To write, use
+  /// `writable_span`.
   [[nodiscard]] std::vector<float> data() const;
   [[nodiscard]] std::vector<float> to_vector() const { return data(); }
   /// Rows, widened to double.
@@ -195,23 +202,26 @@ class SPIRALTORCH_API Tensor {
   /// Same storage, not tracked.
   [[nodiscard]] Tensor detach() const;
   [[nodiscard]] Tensor to(DeviceId device) const;
-  // NumPy and PyTorch return views from the following four. Here they return copies, so
-  // `x.row(0).fill_(1)` leaves x as it is. `assign` and `set` write to a part of a tensor.
+  /// Returns the transposed tensor, as a copy and not a view.
   [[nodiscard]] Tensor transpose() const;
   /// Same elements in another shape (a copy); -1 for one side infers it.
   [[nodiscard]] Tensor reshape(std::int64_t rows, std::int64_t cols) const;
-  /// Rows and columns selected as by Python's slices; an empty selection is `invalid_shape`.
+  /// Returns a copy of the rows and columns that Python's slices would select. It is no view, so
+  /// `x.slice(…).fill_(0)` leaves x unchanged: write with `assign` or `set`. An empty selection is
+  /// `invalid_shape`.
   [[nodiscard]] Tensor slice(Slice rows, Slice cols) const;
-  /// One row, (1, cols); a negative i counts from the end.
+  /// Returns a (1, cols) copy of a row; a negative i counts from the end. It is no view, so
+  /// `x.row(0) *= 2` leaves x unchanged: write with `assign` or `set`.
   [[nodiscard]] Tensor row(std::int64_t i) const;
   /// Negative positions count from the end; `out_of_range`.
   [[nodiscard]] double at(std::int64_t i, std::int64_t j) const;
 
-  /// An element to read and to write: x(0, 1) = 3.
+  /// An element to read and to write: x(0, 1) = 3. The number that is read has no gradient, whereas
+  /// `x.slice({i, i + 1}, {j, j + 1})` has.
   [[nodiscard]] double operator()(std::int64_t i, std::int64_t j) const& { return at(i, j); }
   [[nodiscard]] double operator()(std::int64_t i, std::int64_t j) && { return at(i, j); }
   [[nodiscard]] TensorElement operator()(std::int64_t i, std::int64_t j) &;
-  /// Row i, a copy, of which [j] is an element.
+  /// Row i, a copy, of which [j] is an element without a gradient; `slice` keeps the gradient.
   [[nodiscard]] TensorRow operator[](std::int64_t i) const;
 
   // --- arithmetic (broadcasting: (1,c), (r,1), (1,1)) ---------------------------------------
@@ -285,6 +295,26 @@ class SPIRALTORCH_API Tensor {
   /// A part, each element the same, or one row of numbers that is repeated.
   void set(Slice rows, Slice cols, double value);
   void set(Slice rows, Slice cols, std::initializer_list<detail::Number> row);
+  /// Empty braces stand for a whole axis: `x.set(2, {}, 0.0)` sets row 2, `x.set({}, 2, 0.0)`
+  /// column 2, and `x.set({2}, {}, 0.0)` the rows from 2 on.
+  template <int = 0>
+  void set(detail::WholeAxis /*rows*/, detail::WholeAxis /*cols*/, double value) {
+    set(Slice{}, Slice{}, value);
+  }
+  void set(std::integral auto i, detail::WholeAxis /*cols*/, double value) {
+    set(detail::slice_to_set(Axis::rows, static_cast<std::int64_t>(i), shape()), Slice{}, value);
+  }
+  void set(detail::WholeAxis /*rows*/, std::integral auto j, double value) {
+    set(Slice{}, detail::slice_to_set(Axis::cols, static_cast<std::int64_t>(j), shape()), value);
+  }
+  template <std::integral I>
+  void set(const I (&start)[1], detail::WholeAxis /*cols*/, double value) {
+    set(Slice{static_cast<std::int64_t>(start[0])}, Slice{}, value);
+  }
+  template <std::integral I>
+  void set(detail::WholeAxis /*rows*/, const I (&start)[1], double value) {
+    set(Slice{}, Slice{static_cast<std::int64_t>(start[0])}, value);
+  }
   /// In place, so that other handles see it: x += 1 is x.copy_(x + 1). An undefined tensor becomes
   /// what is added to it.
   Tensor& operator+=(const Tensor& o);
@@ -338,19 +368,28 @@ class SPIRALTORCH_API Tensor {
 
 /// What x(i, j) is: a number, and a place to write one. As a number it has no gradient; changes by
 /// += and the like, and the assignment of another element, are part of the graph. It keeps its
-/// tensor and follows its changes: `double v = x(0, 0)` does not.
+/// tensor and follows its changes: `double v = x(0, 0)` does not. So the compiler warns where an
+/// element in a variable, as `auto v = x(0, 0)` declares it, is written to or assigned from.
 class SPIRALTORCH_API TensorElement {
  public:
   TensorElement(const TensorElement&) = delete;
   ~TensorElement() = default;
   operator double() const { return of_.at(i_, j_); }  // NOLINT(google-explicit-constructor)
-  TensorElement& operator=(double value) {
-    of_.set(i_, j_, value);
-    return *this;
+  TensorElement&& operator=(double value) && { return std::move(assign(value)); }
+  TensorElement&& operator=(TensorElement&& other) && { return std::move(assign(other)); }
+  [[deprecated("writes into the tensor; declare a double")]] TensorElement& operator=(double v) & {
+    return assign(v);
   }
-  TensorElement& operator=(const TensorElement& other);
+  [[deprecated("writes into the tensor; declare a double")]] TensorElement& operator=(
+      const TensorElement& other) & {
+    return assign(other);
+  }
+  [[deprecated("a named element follows its tensor; declare a double")]] TensorElement& operator=(
+      const TensorElement& other) && {
+    return assign(other);
+  }
   TensorElement& operator+=(double value);
-  TensorElement& operator-=(double value) { return *this += -value; }
+  TensorElement& operator-=(double value) { return operator+=(-value); }
   TensorElement& operator*=(double value);
   TensorElement& operator/=(double value);
 
@@ -358,12 +397,39 @@ class SPIRALTORCH_API TensorElement {
   friend class Tensor;
   TensorElement(Tensor of, std::int64_t i, std::int64_t j) noexcept
       : of_(std::move(of)), i_(i), j_(j) {}
+  TensorElement& assign(double value) {
+    of_.set(i_, j_, value);
+    return *this;
+  }
+  TensorElement& assign(const TensorElement& other);
   [[nodiscard]] Tensor part() const;
   void put(const Tensor& value);
   Tensor of_;
   std::int64_t i_;
   std::int64_t j_;
 };
+
+// These operators take only an element in a variable, and warn.
+template <std::same_as<TensorElement> Named>
+[[deprecated("writes into the tensor; declare a double")]] Named& operator+=(
+    Named& element, const std::convertible_to<double> auto& y) {
+  return element.operator+=(static_cast<double>(y));
+}
+template <std::same_as<TensorElement> Named>
+[[deprecated("writes into the tensor; declare a double")]] Named& operator-=(
+    Named& element, const std::convertible_to<double> auto& y) {
+  return element.operator-=(static_cast<double>(y));
+}
+template <std::same_as<TensorElement> Named>
+[[deprecated("writes into the tensor; declare a double")]] Named& operator*=(
+    Named& element, const std::convertible_to<double> auto& y) {
+  return element.operator*=(static_cast<double>(y));
+}
+template <std::same_as<TensorElement> Named>
+[[deprecated("writes into the tensor; declare a double")]] Named& operator/=(
+    Named& element, const std::convertible_to<double> auto& y) {
+  return element.operator/=(static_cast<double>(y));
+}
 
 inline TensorElement Tensor::operator()(std::int64_t i, std::int64_t j) & { return {*this, i, j}; }
 

@@ -146,3 +146,12 @@ TEST_CASE("layers share a parameter") {
   check_error(Errc::curvature_mismatch,
               [&] { decoder->share_parameter("b::weight", PoincareEmbedding(2, 2).weight()); });
 }
+
+TEST_CASE("two integers in braces are two rows of an embedding") {
+  nn::Embedding table(9, 2);
+  CHECK(table({3, 7}).data() == table.weight().slice({3, 8, 4}, {}).data());
+  nn::PoincareEmbedding points(9, 2);
+  const std::int64_t child = 1;
+  const std::int64_t parent = 2;
+  CHECK(points.forward({child, parent}).data() == points.weight().slice({1, 3}, {}).data());
+}

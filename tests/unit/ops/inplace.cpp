@@ -185,3 +185,20 @@ TEST_CASE("memory that others may write is copied for the gradient") {
   y.backward();
   CHECK(w.grad()->data() == std::vector<float>{5, 7});
 }
+
+TEST_CASE("empty braces in set are a whole axis") {
+  const auto after = [](const auto& write) {
+    Tensor x(2, 3, {1, 2, 3, 4, 5, 6});
+    write(x);
+    return x.data();
+  };
+  using Values = std::vector<float>;
+  CHECK(after([](Tensor& x) { x.set(1, {}, 0.0); }) == Values{1, 2, 3, 0, 0, 0});
+  CHECK(after([](Tensor& x) { x.set({}, -1, 0); }) == Values{1, 2, 0, 4, 5, 0});
+  CHECK(after([](Tensor& x) { x.set({}, {}, 0.0); }) == Values(6, 0));
+  CHECK(after([](Tensor& x) { x.set({1}, {}, 0.0); }) == Values{1, 2, 3, 0, 0, 0});
+  CHECK(after([](Tensor& x) { x.set({}, {1}, 0.0); }) == Values{1, 0, 0, 4, 0, 0});
+  CHECK(after([](Tensor& x) { x.set(1, 0, 0.0); }) == Values{1, 2, 3, 0, 5, 6});
+  CHECK_ERROR(after([](Tensor& x) { x.set(2, {}, 0.0); }), out_of_range);
+  CHECK_ERROR(after([](Tensor& x) { x.set({}, -4, 0.0); }), out_of_range);
+}
