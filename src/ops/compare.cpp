@@ -75,6 +75,10 @@ Mask not_equal(const Tensor& a, const Tensor& b) {
   return compared("not_equal", a, b, std::not_equal_to<float>());
 }
 
+Mask any_along(const Mask& mask, Axis axis) { return mask.to_tensor().sum(axis) > 0; }
+
+Mask all_along(const Mask& mask, Axis axis) { return ~any_along(~mask, axis); }
+
 Tensor where(const Mask& mask, const Tensor& a, const Tensor& b) {
   check_same_device("where", {&a, &b});
   const Shape shape =

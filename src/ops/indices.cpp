@@ -145,6 +145,18 @@ IndexTensor IndexTensor::slice(Slice rows, Slice cols) const {
   return ops::slice_indices(*this, rows, cols);
 }
 
+IndexTensor IndexTensor::transpose() const {
+  const std::vector<std::int64_t> values = data();
+  std::vector<std::int64_t> out;
+  out.reserve(values.size());
+  for (std::int64_t j = 0; j < cols(); ++j) {
+    for (std::int64_t i = 0; i < rows(); ++i) {
+      out.push_back(values[static_cast<std::size_t>(i * cols() + j)]);
+    }
+  }
+  return from_values(cols(), rows(), out, type(), device());
+}
+
 IndexTensor IndexTensor::row(std::int64_t i) const {
   return slice(ops::index_slice("row", "row", i, rows()), {});
 }

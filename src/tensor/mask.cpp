@@ -1,8 +1,10 @@
 #include "spiraltorch/tensor/mask.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <functional>
 #include <limits>
+#include <mutex>
 #include <utility>
 
 #include "spiraltorch/base/error.hpp"
@@ -22,13 +24,30 @@ std::int64_t place(std::string_view axis, std::int64_t i, std::int64_t length) {
 
 template <class F>
 Mask combined(const Mask& a, const Mask& b, F f) {
-  check_same_shape("Mask", "other", b.shape(), a.shape());
   std::vector<std::uint8_t> out(a.span().begin(), a.span().end());
-  std::transform(out.begin(), out.end(), b.span().begin(), out.begin(), f);
+  const std::span<const std::uint8_t> other = b.span();
+  check_same_shape("Mask", "other", b.shape(), a.shape());
+  std::transform(out.begin(), out.end(), other.begin(), out.begin(), f);
   return {a.rows(), a.cols(), std::move(out)};
 }
 
 }  // namespace
+
+struct Mask::Values {
+  std::vector<std::uint8_t> elements;
+  std::atomic<bool> is_pending{false};  // whether `compute` has yet to give the elements
+  std::function<Mask()> compute;
+  std::mutex computing;
+};
+
+Mask detail::deferred_mask(Shape shape, std::function<Mask()> compute) {
+  Mask out;
+  out.shape_ = shape;
+  out.values_ = std::make_shared<Mask::Values>();
+  out.values_->compute = std::move(compute);
+  out.values_->is_pending = true;
+  return out;
+}
 
 Mask::Mask(std::int64_t rows, std::int64_t cols, std::vector<std::uint8_t> values)
     : shape_{rows, cols} {
@@ -38,11 +57,22 @@ Mask::Mask(std::int64_t rows, std::int64_t cols, std::vector<std::uint8_t> value
          text("values: got ", values.size(), ", expected ", shape_.size()));
   }
   for (std::uint8_t& value : values) value = value != 0 ? 1 : 0;
-  values_ = std::make_shared<const std::vector<std::uint8_t>>(std::move(values));
+  values_ = std::make_shared<Values>();
+  values_->elements = std::move(values);
 }
 
 std::span<const std::uint8_t> Mask::span() const& {
-  return values_ == nullptr ? std::span<const std::uint8_t>() : std::span(*values_);
+  if (values_ == nullptr) return {};
+  if (values_->is_pending) {
+    const std::lock_guard lock(values_->computing);
+    if (values_->is_pending) {
+      const Mask computed = values_->compute();
+      values_->elements.assign(computed.span().begin(), computed.span().end());
+      values_->compute = nullptr;  // releases the operands
+      values_->is_pending = false;
+    }
+  }
+  return values_->elements;
 }
 
 bool Mask::at(std::int64_t i, std::int64_t j) const {
@@ -61,8 +91,9 @@ std::int64_t Mask::count() const { return std::count(span().begin(), span().end(
 
 IndexTensor Mask::positions(DeviceId device) const {
   std::vector<std::int64_t> found;
+  const std::span<const std::uint8_t> values = span();
   for (std::int64_t i = 0; i < size(); ++i) {
-    if (span()[static_cast<std::size_t>(i)] != 0) found.push_back(i);
+    if (values[static_cast<std::size_t>(i)] != 0) found.push_back(i);
   }
   const bool narrow = size() <= std::numeric_limits<std::int32_t>::max();
   return IndexTensor::from_values(1, std::ssize(found), found,
@@ -73,6 +104,16 @@ Tensor Mask::to_tensor(DeviceId device) const {
   if (size() == 0) return Tensor::empty(rows(), cols(), device);
   const std::vector<float> numbers(span().begin(), span().end());
   return {rows(), cols(), std::span<const float>(numbers), {.device = device}};
+}
+
+Mask Mask::transpose() const {
+  const std::uint8_t* values = span().data();
+  std::vector<std::uint8_t> out;
+  out.reserve(static_cast<std::size_t>(size()));
+  for (std::int64_t j = 0; j < cols(); ++j) {
+    for (std::int64_t i = 0; i < rows(); ++i) out.push_back(values[i * cols() + j]);
+  }
+  return {cols(), rows(), std::move(out)};
 }
 
 std::string Mask::repr() const {

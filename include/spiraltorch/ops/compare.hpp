@@ -1,9 +1,15 @@
 // Elementwise comparisons of tensors, and selection by masks.
 #pragma once
 
+#include <complex>
 #include <concepts>
+#include <cstdint>
+#include <type_traits>
+#include <variant>
 
 #include "spiraltorch/base/api.hpp"
+#include "spiraltorch/tensor/complex_tensor.hpp"
+#include "spiraltorch/tensor/index_tensor.hpp"
 #include "spiraltorch/tensor/mask.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
@@ -24,6 +30,11 @@ namespace ops {
 [[nodiscard]] SPIRALTORCH_API Mask equal(const Tensor& a, const Tensor& b);
 /// Returns the mask of a ≠ b.
 [[nodiscard]] SPIRALTORCH_API Mask not_equal(const Tensor& a, const Tensor& b);
+
+/// Returns whether any element is true: of the whole mask, of each column or of each row.
+[[nodiscard]] SPIRALTORCH_API Mask any_along(const Mask& mask, Axis axis);
+/// Returns whether all elements are true: of the whole mask, of each column or of each row.
+[[nodiscard]] SPIRALTORCH_API Mask all_along(const Mask& mask, Axis axis);
 
 /// Returns a where the mask is true, else b. Each element's gradient flows to the operand that
 /// supplied it.
@@ -52,6 +63,45 @@ concept ComparedTensor = std::derived_from<T, Tensor>;
 [[nodiscard]] inline Tensor beside(const Tensor& x, double value) {
   return Tensor::full(1, 1, value, {.device = x.device()});
 }
+
+/// An operand of `==` and `!=`. A number is a (1,1) matrix of its kind on the host.
+using Comparable = std::variant<Tensor, IndexTensor, ComplexTensor, Mask>;
+
+template <class T>
+concept ComparedMatrix = ComparedTensor<T> || std::same_as<T, IndexTensor> ||
+    std::same_as<T, ComplexTensor> || std::derived_from<T, Mask>;
+template <class T>
+concept ComparedNumber = std::is_arithmetic_v<T> || std::same_as<T, std::complex<float>> ||
+    std::same_as<T, std::complex<double>>;
+template <class A, class B>
+concept ComparedPair = (ComparedMatrix<A> && (ComparedMatrix<B> || ComparedNumber<B>)) ||
+                       (ComparedNumber<A> && ComparedMatrix<B>);
+
+[[nodiscard]] SPIRALTORCH_API Comparable comparable_number(std::int64_t value);
+[[nodiscard]] SPIRALTORCH_API Comparable comparable_number(double value);
+[[nodiscard]] SPIRALTORCH_API Comparable comparable_number(std::complex<double> value);
+
+template <class T>
+[[nodiscard]] Comparable comparable(const T& x) {
+  if constexpr (ComparedMatrix<T>) {
+    return x;
+  } else if constexpr (std::integral<T>) {
+    return comparable_number(static_cast<std::int64_t>(x));
+  } else if constexpr (std::floating_point<T>) {
+    return comparable_number(static_cast<double>(x));
+  } else {
+    return comparable_number(std::complex<double>(x));
+  }
+}
+
+/// Returns the mask of a = b, or with `is_equal` false that of a ≠ b. See `operator==`.
+[[nodiscard]] SPIRALTORCH_API Mask compare_elements(const Comparable& a, const Comparable& b,
+                                                    bool is_equal);
+
+/// Returns the same mask, but reads the operands only when it is first read. That read throws if
+/// their shapes do not fit, or if one of them has been changed in place since.
+[[nodiscard]] SPIRALTORCH_API Mask compare_elements_later(const Comparable& a, const Comparable& b,
+                                                          bool is_equal);
 }  // namespace detail
 
 /// Compares element by element, as in `x > 0` or `x <= y`.
@@ -86,6 +136,47 @@ template <detail::ComparedTensor A>
 template <detail::ComparedTensor A>
 [[nodiscard]] Mask operator>=(const A& a, double b) {
   return ops::greater_equal(a, detail::beside(a, b));
+}
+template <detail::ComparedTensor B>
+[[nodiscard]] Mask operator<(double a, const B& b) {
+  return b > a;
+}
+template <detail::ComparedTensor B>
+[[nodiscard]] Mask operator<=(double a, const B& b) {
+  return b >= a;
+}
+template <detail::ComparedTensor B>
+[[nodiscard]] Mask operator>(double a, const B& b) {
+  return b < a;
+}
+template <detail::ComparedTensor B>
+[[nodiscard]] Mask operator>=(double a, const B& b) {
+  return b <= a;
+}
+
+/// Multiplies by 1 where the mask is true and by 0 elsewhere, as in `x * (x > 0)`.
+template <detail::ComparedTensor A, std::same_as<Mask> B>
+[[nodiscard]] Tensor operator*(const A& x, const B& mask) {
+  return x * mask.to_tensor(x.device());
+}
+template <std::same_as<Mask> A, detail::ComparedTensor B>
+[[nodiscard]] Tensor operator*(const A& mask, const B& x) {
+  return x * mask;
+}
+
+/// Compares the elements of tensors, index tensors, complex tensors, masks and numbers, as in
+/// `predicted == labels` or `x == 0`. Two kinds are compared as the more general one, in the order
+/// Boolean, integer, float32 and complex. One operand must broadcast to the shape of the other, so
+/// a column against a row throws `InvalidArgument`. `Tensor::is_same` tests identity.
+template <class A, class B>
+requires detail::ComparedPair<A, B>
+[[nodiscard]] Mask operator==(const A& a, const B& b) {
+  return detail::compare_elements(detail::comparable(a), detail::comparable(b), true);
+}
+template <class A, class B>
+requires detail::ComparedPair<A, B>
+[[nodiscard]] Mask operator!=(const A& a, const B& b) {
+  return detail::compare_elements(detail::comparable(a), detail::comparable(b), false);
 }
 
 }  // namespace spiraltorch

@@ -118,6 +118,8 @@ class SPIRALTORCH_API IndexTensor {
   [[nodiscard]] IndexTensor row(std::int64_t i) const;
   /// Returns a copy of the listed rows, as `row` does of one.
   [[nodiscard]] IndexTensor operator[](const IndexTensor& rows) const;
+  /// Returns a copy with rows and columns exchanged.
+  [[nodiscard]] IndexTensor transpose() const;
   /// The same tensor if it is there already, else a copy.
   [[nodiscard]] IndexTensor to(DeviceId device) const;
   /// The smallest and the largest element, (0, -1) without elements. Host memory is read each time,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -14,6 +15,14 @@
 #include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch {
+
+class Mask;
+
+namespace detail {
+/// Returns a mask of this shape whose values are those of `compute()`. That function runs at the
+/// first read of an element, and what it throws reaches the reader.
+[[nodiscard]] SPIRALTORCH_API Mask deferred_mask(Shape shape, std::function<Mask()> compute);
+}  // namespace detail
 
 /// An immutable, row-major Boolean matrix in host memory. Copies share the values. Axes may be 0.
 class SPIRALTORCH_API Mask {
@@ -47,6 +56,8 @@ class SPIRALTORCH_API Mask {
   [[nodiscard]] IndexTensor positions(DeviceId device = {}) const;
   /// Returns a tensor with 1 for true and 0 for false.
   [[nodiscard]] Tensor to_tensor(DeviceId device = {}) const;
+  /// Returns the mask with rows and columns exchanged.
+  [[nodiscard]] Mask transpose() const;
   [[nodiscard]] std::string repr() const;
 
   // The logical operators work element by element, and throw `InvalidArgument` if the shapes
@@ -58,8 +69,11 @@ class SPIRALTORCH_API Mask {
   [[nodiscard]] Mask operator^(const Mask& other) const;
 
  private:
+  friend Mask detail::deferred_mask(Shape shape, std::function<Mask()> compute);
+  struct Values;
+
   Shape shape_{0, 0};
-  std::shared_ptr<const std::vector<std::uint8_t>> values_;
+  std::shared_ptr<Values> values_;
 };
 
 }  // namespace spiraltorch

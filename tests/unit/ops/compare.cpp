@@ -105,3 +105,34 @@ TEST_CASE("masks are written to, and that is recorded") {
   CHECK(w.grad()->tolist() == Rows{{2, 0, 0}});
   CHECK(v.grad()->tolist() == Rows{{30, 300}});
 }
+
+TEST_CASE("== and != compare the elements of every kind") {
+  const Tensor x(2, 2, {1, 0, kNan, 1});
+  const IndexTensor labels(2, 1, {1, 0});
+  CHECK(bits(x == 1) == std::vector{1, 0, 0, 1});
+  CHECK(bits(1.0 != x) == std::vector{0, 1, 1, 0});
+  CHECK(bits(x == x.clone()) == std::vector{1, 1, 0, 1});
+  CHECK(bits(labels == x) == std::vector{1, 0, 0, 0});
+  CHECK(bits((x > 0) == false) == std::vector{0, 1, 1, 0});
+  CHECK(bits(ComplexTensor::from_tensor(x) == 1) == std::vector{1, 0});
+  CHECK(bits(labels.transpose() == IndexTensor{1, 1}) == std::vector{1, 0});
+  CHECK_ERROR((labels == IndexTensor{1, 0}), shape_mismatch);
+}
+
+TEST_CASE("a number may stand on the left, and a mask may be a factor") {
+  const Tensor x(1, 3, {1, 2, 3});
+  CHECK(bits(2 < x) == std::vector{0, 0, 1});
+  CHECK(bits(2 <= x) == std::vector{0, 1, 1});
+  CHECK(bits(2 > x) == std::vector{1, 0, 0});
+  CHECK(bits(2 >= x) == std::vector{1, 1, 0});
+  CHECK((x * (x != 2)).tolist() == Rows{{1, 0, 3}});
+  CHECK(((x > 1) * x).tolist() == Rows{{0, 2, 3}});
+}
+
+TEST_CASE("masks are transposed, and reduced along an axis") {
+  const Mask mask(2, 3, {1, 0, 0, 1, 1, 0});
+  CHECK(bits(mask.transpose()) == std::vector{1, 1, 0, 1, 0, 0});
+  CHECK(bits(ops::any_along(mask, Axis::rows)) == std::vector{1, 1, 0});
+  CHECK(bits(ops::all_along(mask, Axis::rows)) == std::vector{1, 0, 0});
+  CHECK(bits(ops::all_along(mask, Axis::cols)) == std::vector{0, 0});
+}

@@ -1,0 +1,157 @@
+// The operators == and != of all kinds of matrices. Masks are on the host, so these compute there.
+#include <complex>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/compare.hpp"
+#include "spiraltorch/tensor/detail.hpp"
+
+namespace spiraltorch::detail {
+namespace {
+
+const char* sign_of(bool is_equal) { return is_equal ? "==" : "!="; }
+
+Shape shape_of(const Comparable& x) {
+  return std::visit([](const auto& matrix) { return matrix.shape(); }, x);
+}
+
+bool broadcasts_to(Shape from, Shape to) {
+  return (from.rows == to.rows || from.rows == 1) && (from.cols == to.cols || from.cols == 1);
+}
+
+Shape larger_shape(Shape a, Shape b) { return broadcasts_to(a, b) ? b : a; }
+
+// A column against a row would give all pairs, and so a wrong accuracy for predictions and labels.
+void check_shapes(Shape a, Shape b, bool is_equal) {
+  if (broadcasts_to(a, b) || broadcasts_to(b, a)) return;
+  const char* sign = sign_of(is_equal);
+  const bool is_crossed = (a.cols == 1 && b.rows == 1) || (a.rows == 1 && b.cols == 1);
+  fail(Errc::shape_mismatch, sign,
+       text("shapes: got ", to_text(a), " and ", to_text(b),
+            ", expected one that broadcasts to the other",
+            is_crossed ? text(". To pair a column with a row, write `a ", sign,
+                              " b.T`. For all pairs of two Tensors, write `a.",
+                              is_equal ? "eq" : "ne", "(b)`")
+                       : std::string()));
+}
+
+// Each of these returns the elements in host memory, which the pointer keeps alive.
+
+std::shared_ptr<const float> host_elements(const Tensor& x) { return x.host(); }
+
+template <class Matrix>
+auto host_elements(const Matrix& x) {
+  const auto values = std::make_shared<decltype(x.data())>(x.data());
+  using Element = typename decltype(x.data())::value_type;
+  return std::shared_ptr<const Element>(values, values->data());
+}
+
+std::shared_ptr<const std::uint8_t> host_elements(const Mask& x) {
+  return {std::make_shared<Mask>(x), x.span().data()};
+}
+
+template <class A, class B>
+bool are_equal(A a, B b) {
+  using Complex = std::complex<float>;
+  if constexpr (std::is_same_v<A, Complex> && !std::is_same_v<B, Complex>) {
+    return a == static_cast<float>(b);
+  } else if constexpr (std::is_same_v<B, Complex> && !std::is_same_v<A, Complex>) {
+    return static_cast<float>(a) == b;
+  } else {
+    return static_cast<std::common_type_t<A, B>>(a) == static_cast<std::common_type_t<A, B>>(b);
+  }
+}
+
+// Compares a matrix with one that broadcasts to its shape.
+template <class A, class B>
+Mask compare_broadcast(const A* whole, Shape shape, const B* part, Shape part_shape,
+                       bool is_equal) {
+  const std::int64_t row_stride = part_shape.rows == 1 ? 0 : part_shape.cols;
+  const std::int64_t col_stride = part_shape.cols == 1 ? 0 : 1;
+  std::vector<std::uint8_t> out(static_cast<std::size_t>(shape.size()));
+  std::uint8_t* to = out.data();
+  for (std::int64_t i = 0; i < shape.rows; ++i) {
+    for (std::int64_t j = 0; j < shape.cols; ++j) {
+      *to++ = are_equal(*whole++, part[i * row_stride + j * col_stride]) == is_equal ? 1 : 0;
+    }
+  }
+  return {shape.rows, shape.cols, std::move(out)};
+}
+
+// Returns null for index tensors and masks, which cannot be changed.
+const Storage* storage_of(const Comparable& x) {
+  if (const auto* complex = std::get_if<ComplexTensor>(&x)) {
+    return complex->storage().impl()->storage.get();
+  }
+  const auto* tensor = std::get_if<Tensor>(&x);
+  return tensor != nullptr ? tensor->impl()->storage.get() : nullptr;
+}
+
+std::uint64_t change_count(const Comparable& x) {
+  const Storage* storage = storage_of(x);
+  return storage != nullptr ? storage->changes.load() : 0;
+}
+
+// Changes through another library's array are not counted.
+bool may_change_unseen(const Comparable& x) {
+  const Storage* storage = storage_of(x);
+  return storage != nullptr && storage->writers > 0;
+}
+
+// A pending comparison must not keep a gradient graph alive.
+Comparable without_graph(const Comparable& x) {
+  const auto* tensor = std::get_if<Tensor>(&x);
+  return tensor != nullptr && !tensor->is_leaf() ? tensor->detach() : x;
+}
+
+}  // namespace
+
+Comparable comparable_number(std::int64_t value) {
+  return IndexTensor::from_values(1, 1, {value}, ElementType::i64, {});
+}
+
+Comparable comparable_number(double value) {
+  return Tensor(1, 1, std::span<const double>(&value, 1), kOnHost);
+}
+
+Comparable comparable_number(std::complex<double> value) {
+  return ComplexTensor::adopt(Tensor(1, 2, {value.real(), value.imag()}, kOnHost));
+}
+
+Mask compare_elements(const Comparable& a, const Comparable& b, bool is_equal) {
+  check_shapes(shape_of(a), shape_of(b), is_equal);
+  const auto compare = [is_equal](const auto& whole, const auto& part) {
+    return compare_broadcast(host_elements(whole).get(), whole.shape(), host_elements(part).get(),
+                             part.shape(), is_equal);
+  };
+  return broadcasts_to(shape_of(a), shape_of(b)) ? std::visit(compare, b, a)
+                                                 : std::visit(compare, a, b);
+}
+
+Mask compare_elements_later(const Comparable& a, const Comparable& b, bool is_equal) {
+  const Shape shape = larger_shape(shape_of(a), shape_of(b));
+  const bool fit = broadcasts_to(shape_of(a), shape) && broadcasts_to(shape_of(b), shape);
+  if (fit && (may_change_unseen(a) || may_change_unseen(b))) {
+    return compare_elements(a, b, is_equal);
+  }
+
+  const std::uint64_t changes = change_count(a) + change_count(b);
+  return deferred_mask(shape, [x = without_graph(a), y = without_graph(b), changes, is_equal] {
+    if (change_count(x) + change_count(y) != changes) {
+      fail(Errc::invalid_value, sign_of(is_equal),
+           text("an operand was changed in place before the mask was first used. Write `a.",
+                is_equal ? "eq" : "ne", "(b)`, which compares at once"));
+    }
+    return compare_elements(x, y, is_equal);
+  });
+}
+
+}  // namespace spiraltorch::detail
