@@ -3,7 +3,16 @@
 from ._namesake import Watch
 
 with Watch():
-    from . import _copies, _core, _metaclass, _shape, _signature, _table_model
+    from . import (
+        _advice,
+        _copies,
+        _core,
+        _metaclass,
+        _pytorch_names,
+        _shape,
+        _signature,
+        _table_model,
+    )
     from ._warnings import (
         DataWarning,
         DeviceWarning,
@@ -118,6 +127,39 @@ with Watch():
 
     # For programs that name the types which callbacks get.
     from ._core import FitState as FitState, ProgressEvent as ProgressEvent
+
+    # These are not in `__all__`, so that `import *` hides none of Python's or NumPy's functions.
+    from ._pytorch_names import (
+        abs as abs,
+        allclose as allclose,
+        argmax as argmax,
+        cat as cat,
+        clamp as clamp,
+        cos as cos,
+        exp as exp,
+        eye as eye,
+        float32 as float32,
+        from_numpy as from_numpy,
+        log as log,
+        log_softmax as log_softmax,
+        matmul as matmul,
+        mean as mean,
+        ones as ones,
+        ones_like as ones_like,
+        rand as rand,
+        randn as randn,
+        randn_like as randn_like,
+        relu as relu,
+        sigmoid as sigmoid,
+        sin as sin,
+        softmax as softmax,
+        sqrt as sqrt,
+        sum as sum,
+        tanh as tanh,
+        tensor as tensor,
+        zeros as zeros,
+        zeros_like as zeros_like,
+    )
     from . import (
         autograd,
         classify,
@@ -264,4 +306,7 @@ _signature.install(_core)
 _shape.install(_core)
 _copies.install()
 _table_model.install()
-del _copies, _core, _metaclass, _shape, _signature, _table_model, Watch
+_pytorch_names.install()
+_advice.install()
+_advice.advise_in(globals())
+del _advice, _copies, _core, _metaclass, _pytorch_names, _shape, _signature, _table_model, Watch

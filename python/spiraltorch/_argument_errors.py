@@ -11,12 +11,15 @@ import copy
 import difflib
 import re
 
+from ._advice import LOADERS
+
 Parameters = list[tuple[str, str]]  # names and types
 
 # Maps a type name in an annotation to the other types that it also accepts.
 _ALSO = {"float": {"int", "bool"}, "int": {"bool"}, "Sequence": {"list", "tuple", "range"}}
 _PLAIN = {"str", "bytes", "int", "float", "bool", "list", "tuple", "dict", "set", "NoneType"}
 _OPEN = re.compile(r"\btyping\.|\babc\.(?!Sequence)|\bobject\b|^$")
+_ARRAY = re.compile(r"(ndarray|Tensor|Series|DataFrame|list)$")
 
 # Advice for keywords that functions of the same name accept in other libraries.
 _INSTEAD = {
@@ -135,6 +138,8 @@ def explain(message: str) -> str:
         name = owner if name == "__init__" else f"{owner}.{name}"
     problems = dict.fromkeys(_problem(spec, positional, keywords) for spec in specs)
     hints = [_INSTEAD[name, word] for word, _ in keywords if (name, word) in _INSTEAD]
+    if name == "ModuleTrainer.fit" and len(positional) > 4 and _ARRAY.search(positional[4]):
+        hints.append(f"It takes batches, and not X and y: {LOADERS}")
     if _is_familiar(name) and (usages := [_usage(name, spec) for spec in specs if not spec.kwarg]):
         hints.append(f"Call it as {' or '.join(usages)}")
     return ". ".join([f"{name}() " + ", or ".join(problems), *hints]).replace("?.", "?")

@@ -21,6 +21,8 @@ from spiraltorch._copies import (
 )
 import spiraltorch._device_name
 from spiraltorch._element import TrackedNumber
+import spiraltorch._elements
+from spiraltorch._pytorch_names import Size
 from spiraltorch._shape import ShapeAttribute
 from spiraltorch._table_model import Load
 import spiraltorch.hierarchy
@@ -292,8 +294,13 @@ class Tensor:
     def to(self, device: str) -> Tensor:
         """The tensor itself if it is there already, else a copy on the device."""
 
+    @overload
     def transpose(self) -> Tensor:
         """The transposed tensor."""
+
+    @overload
+    def transpose(self, dim0: int, dim1: int, /) -> Tensor:
+        """The same, with PyTorch's two axes `dim0` and `dim1`."""
 
     @property
     def T(self) -> Tensor:
@@ -749,7 +756,7 @@ class Tensor:
     def eq(self, other: spiraltorch.typing.TensorLike | float) -> Mask:
         """
         The Mask of the elements that equal `other`, which is a tensor, an array or a
-        number. The operator == tests tensor identity instead.
+        number. Unlike ==, it broadcasts a column against a row.
         """
 
     def ne(self, other: spiraltorch.typing.TensorLike | float) -> Mask:
@@ -830,6 +837,35 @@ class Tensor:
 
     def __deepcopy__(self, memo: dict[int, Any]) -> Tensor: ...
 
+    def __eq__(self, other: object, /) -> Mask: ...  # type: ignore[override]
+
+    def __ne__(self, other: object, /) -> Mask: ...  # type: ignore[override]
+
+    def __hash__(self) -> int: ...
+
+    @property
+    def size(self) -> Size:
+        """The number of elements. `size()` is the shape, and `size(dim)` one of its sides."""
+
+    def numel(self) -> int:
+        """Returns the number of elements."""
+
+    def long(self) -> IndexTensor:
+        """Returns the elements as an IndexTensor. They must be whole numbers."""
+
+    def __round__(self, digits: int | None = None) -> Any: ...
+
+    def cpu(self) -> Tensor:
+        """Returns `to("cpu")`."""
+
+    def pow(self, exponent: Tensor | float) -> Tensor:
+        """Returns `self ** exponent`."""
+
+    def __pos__(self) -> Tensor: ...
+
+    def float(self) -> Tensor:
+        """Returns the elements as a float32 Tensor, which may be this one."""
+
 class Mask:
     """
     A two-dimensional Boolean matrix, the result of comparing tensors.
@@ -848,6 +884,12 @@ class Mask:
         """Whether any element is true."""
 
     @overload
+    def any(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Mask:
+        """
+        The same for each column if `axis` or `dim` is 0, or for each row if it is 1. `keepdim` is always true.
+        """
+
+    @overload
     def any(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
         """
         The overload that NumPy's function of the same name calls. `axis`, `out` and the
@@ -859,6 +901,10 @@ class Mask:
         """Whether all elements are true."""
 
     @overload
+    def all(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Mask:
+        """The same along `axis` or `dim`, with `keepdim`, as in `any`."""
+
+    @overload
     def all(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
         """
         The overload that NumPy's function of the same name calls. `axis`, `out` and the
@@ -866,8 +912,14 @@ class Mask:
         """
 
     @overload
-    def sum(self) -> int:
+    def sum(self) -> spiraltorch._elements.Count:
         """The number of true elements."""
+
+    @overload
+    def sum(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
+        """
+        The counts along `axis` or `dim` as a Tensor, with `keepdim`, as in `any`.
+        """
 
     @overload
     def sum(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
@@ -875,6 +927,23 @@ class Mask:
         The overload that NumPy's function of the same name calls. `axis`, `out` and the
         other `options` are NumPy's.
         """
+
+    @overload
+    def mean(self) -> float:
+        """The fraction of true elements."""
+
+    @overload
+    def mean(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
+        """
+        The overload that NumPy's function of the same name calls. `axis`, `out` and the
+        other `options` are NumPy's.
+        """
+
+    @property
+    def T(self) -> Mask:
+        """The transposed mask."""
+
+    def __array_ufunc__(self, ufunc: Any, method: str, *inputs: Any, **options: Any) -> Any: ...
 
     def count(self) -> int:
         """The number of true elements."""
@@ -939,6 +1008,30 @@ class Mask:
     def __or__(self, other: Mask, /) -> Mask: ...
 
     def __xor__(self, other: Mask, /) -> Mask: ...
+
+    def __eq__(self, other: object, /) -> Mask: ...  # type: ignore[override]
+
+    def __ne__(self, other: object, /) -> Mask: ...  # type: ignore[override]
+
+    def __hash__(self) -> int: ...
+
+    @property
+    def size(self) -> Size:
+        """The number of elements. `size()` is the shape, and `size(dim)` one of its sides."""
+
+    def numel(self) -> int:
+        """Returns the number of elements."""
+
+    def long(self) -> IndexTensor:
+        """Returns the elements as an IndexTensor. They must be whole numbers."""
+
+    def __round__(self, digits: int | None = None) -> int: ...
+
+    def item(self) -> bool:
+        """Returns the element of a (1, 1) mask."""
+
+    def float(self) -> Tensor:
+        """Returns the elements as a float32 Tensor, which may be this one."""
 
 def where(mask: Mask | spiraltorch.typing.ListLike[bool], a: spiraltorch.typing.TensorLike | float, b: spiraltorch.typing.TensorLike | float) -> Tensor:
     """
@@ -1086,6 +1179,12 @@ class ComplexTensor:
         """
 
     def __array__(self, dtype: Any = None, copy: Any = None) -> spiraltorch.typing.ComplexArray: ...
+
+    def __eq__(self, other: object, /) -> Mask: ...  # type: ignore[override]
+
+    def __ne__(self, other: object, /) -> Mask: ...  # type: ignore[override]
+
+    def __hash__(self) -> int: ...
 
 class PoincareBall:
     """
@@ -2562,7 +2661,11 @@ class IndexTensor:
     def item(self) -> int:
         """The element of a (1, 1) tensor."""
 
-    def __eq__(self, other: object, /) -> bool: ...
+    @property
+    def T(self) -> IndexTensor:
+        """The transposed indices, a copy."""
+
+    def __array_ufunc__(self, ufunc: Any, method: str, *inputs: Any, **options: Any) -> Any: ...
 
     def __int__(self) -> int: ...
 
@@ -2625,6 +2728,41 @@ class IndexTensor:
     def __getstate__(self) -> tuple[int, int, list[int], bool]: ...
 
     def __setstate__(self, arg: tuple[int, int, Sequence[int], bool], /) -> None: ...
+
+    def __eq__(self, other: object, /) -> Mask: ...  # type: ignore[override]
+
+    def __ne__(self, other: object, /) -> Mask: ...  # type: ignore[override]
+
+    def __hash__(self) -> int: ...
+
+    @property
+    def size(self) -> Size:
+        """The number of elements. `size()` is the shape, and `size(dim)` one of its sides."""
+
+    def numel(self) -> int:
+        """Returns the number of elements."""
+
+    def long(self) -> IndexTensor:
+        """Returns the elements as an IndexTensor. They must be whole numbers."""
+
+    def __round__(self, digits: int | None = None) -> int: ...
+
+    def cpu(self) -> IndexTensor:
+        """Returns `to("cpu")`."""
+
+    def eq(self, other: object) -> Mask:
+        """Returns `self == other`."""
+
+    def __lt__(self, other: IndexTensor | float, /) -> Mask: ...
+
+    def __le__(self, other: IndexTensor | float, /) -> Mask: ...
+
+    def __gt__(self, other: IndexTensor | float, /) -> Mask: ...
+
+    def __ge__(self, other: IndexTensor | float, /) -> Mask: ...
+
+    def float(self) -> Tensor:
+        """Returns the elements as a float32 Tensor, which may be this one."""
 
 class RankResult(tuple[Tensor, IndexTensor]):
     """
@@ -3422,6 +3560,14 @@ class Linear(Module):
 
     @property
     def bias(self) -> Parameter | None: ...
+
+    @property
+    def in_features(self) -> int:
+        """The width of the inputs."""
+
+    @property
+    def out_features(self) -> int:
+        """The width of the outputs."""
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -6336,6 +6482,8 @@ class BandEnergy:
         """above, here, beneath."""
 
     def __eq__(self, other: object, /) -> bool: ...
+
+    def __hash__(self) -> int: ...
 
     def __repr__(self) -> str: ...
 

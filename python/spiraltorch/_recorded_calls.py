@@ -11,7 +11,6 @@ import json
 from typing import Any
 
 from . import _core
-from ._shape import ShapeAttribute
 
 _native: Any = _core
 
@@ -20,6 +19,7 @@ OPERATIONS: dict[str, dict[str, list[str]]] = json.loads(_native._operations())
 
 # The prefix of each class's operation names. Free functions are listed under "".
 PREFIXES = {"": "", "Tensor": "", "IndexTensor": "indices.", "Mask": "mask."}
+PREFIXES |= {"_Comparison": "mask."}
 PREFIXES |= {"SparseMatrix": "sparse.", "Euclidean": "manifold."}
 PREFIXES |= dict.fromkeys(
     ("PoincareBall", "Lorentz", "LearnableBall", "LearnableLorentz"), "manifold."
@@ -36,11 +36,17 @@ _SPELLINGS = {
     **{"eq": "equal", "ne": "not_equal", "hadamard": "mul", "T": "transpose"},
     **{"__and__": "and", "__or__": "or", "__xor__": "xor", "__invert__": "not"},
     **{"__getitem__": "index", "__init__": "from"},
+    **{"Tensor._data_alias": "detach", "IndexTensor._data_alias": "from"},
     **{"Tensor.__rmatmul__": "matmul", "SparseMatrix.__rmatmul__": "rmatmul"},
 }
 
+# Indices and masks are compared as tensors.
+_COMPARED = {"Tensor", "IndexTensor", "Mask"}
+_EQUALITIES = {"__eq__": "equal", "__ne__": "not_equal"}
+
 # Operations in which an operand's rows may determine the result's columns, or the reverse.
 MIXES_AXES = {"transpose", "sparse.transpose", "reshape", "manifold.dist_matrix"}
+MIXES_AXES |= {"indices.transpose", "mask.transpose"}
 
 SIZES = {"rows", "cols", "shape", "__len__"}
 # Calls that do not change any value. A loaded model keeps all its tensors on one device.
@@ -57,10 +63,6 @@ LEAVES_LIBRARY = (
     "passes a tensor to NumPy or another library, whose work cannot be recorded. Use the methods "
     "of Tensor, and convert NumPy's constants with Tensor() or float() first"
 )
-COMPARES = (
-    "compares a tensor by == or !=, which compare the elements of an array, but only the identity "
-    "of a Tensor. Use the method eq or ne, or write `is`"
-)
 CATCHES = (
     "catches the {} of this call, which may succeed for other inputs. Remove the fallback, or give "
     "an example for which the call succeeds"
@@ -72,7 +74,7 @@ HAS_NO_OPERATION = "is not among the operations that a file can store. Call it o
 
 _REFUSED_NAMES = {
     READS_VALUES: "item tolist data sum_axis0 squared_l2_norm allclose hyperbolic_distance nnz "
-    "product_dist frozen distance state_dict any all count Mask.sum Mask.__getitem__ band_split "
+    "product_dist frozen distance state_dict count Mask.mean Mask.__getitem__ band_split "
     "__bool__ __int__ __float__ __index__ __contains__ __getstate__ __deepcopy__ "
     "__reduce_ex__",
     LEAVES_LIBRARY: "numpy to_scipy __array__ __array_interface__ __array_ufunc__ __jax_array__ "
@@ -102,6 +104,8 @@ def refusal_of(owner: str, name: str) -> str | None:
 
 def operation_of(owner: str, name: str) -> str | None:
     """Returns a function's name in the core's table of operations, or None."""
+    if owner in _COMPARED and name in _EQUALITIES:
+        return _EQUALITIES[name]
     if owner not in PREFIXES:
         return None
     found = PREFIXES[owner] + _SPELLINGS.get(f"{owner}.{name}", _SPELLINGS.get(name, name))
@@ -119,6 +123,6 @@ def function_names() -> dict[int, tuple[str, str]]:
                 names[id(member.fget)] = name, own
                 names[id(member.fset)] = name, own + "_"
             else:
-                function = member.method if isinstance(member, ShapeAttribute) else member
+                function = getattr(thing, own) if own in ("shape", "data") else member
                 names[id(function)] = name, own
     return names

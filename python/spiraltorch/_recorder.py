@@ -176,13 +176,10 @@ class Recorder:
             self._refuse("uses a KVCache of its own. Give the cache to the opened model instead")
         if calls.refusal_of(owner, name) == calls.DRAWS and kwargs.get("seed") is None:
             self._refuse(calls.DRAWS)
-        if owner == "Tensor" and name in ("__eq__", "__ne__"):
-            has_numbers = all(type_of(x) or isinstance(x, numbers.Number) for x in given)
-            if has_numbers and any(map(self._is_followed, given)):
-                self._refuse(calls.COMPARES)
         if is_of_module and operation is None:
             return self._call_of_module(function, name, args, kwargs)
-        if name in calls.FACTS or not any(map(self._is_followed, given)):
+        is_fact = name in calls.FACTS and operation is None and owner != "_TensorData"
+        if is_fact or not any(map(self._is_followed, given)):
             return function(*args, **kwargs)
         if operation is not None:
             return self._call_of_operation(function, (owner, name), operation, args, kwargs)

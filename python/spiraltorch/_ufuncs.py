@@ -5,7 +5,10 @@ from __future__ import annotations
 import operator
 from typing import Any, NoReturn
 
-from ._core import Tensor, Unsupported, is_grad_enabled
+from ._core import IndexTensor, Mask, Tensor, Unsupported, is_grad_enabled
+from ._warnings import UsageWarning, warn
+
+_MATRICES = (Tensor, IndexTensor, Mask)
 
 _RECORDED: dict[str, Any] = {
     "add": operator.add,
@@ -61,11 +64,25 @@ def reduce(name: str, x: Tensor, axis: Any, **options: Any) -> Any:
     return getattr(x, name)(axis, **divisor)
 
 
+def _warn_of_all_pairs(column: Any, vector: Any) -> None:
+    """Warns if NumPy is about to compare each of n predictions with each of n labels."""
+    is_column = isinstance(column, _MATRICES) and column.cols == 1 and column.rows > 1
+    if is_column and getattr(vector, "shape", None) == (column.rows,):
+        warn(
+            "[==] NumPy compares a column with a vector for all pairs of their elements. To "
+            "compare them one by one, write `x.numpy().ravel() == y`",
+            UsageWarning,
+        )
+
+
 def apply(ufunc: Any, method: str, inputs: tuple[Any, ...], options: dict[str, Any]) -> Any:
     """Applies a ufunc: the result is an array, or a Tensor with a gradient for tracked operands."""
     import numpy as np
 
     name = ufunc.__name__
+    if name in ("equal", "not_equal") and method == "__call__":
+        _warn_of_all_pairs(inputs[0], inputs[1])
+        _warn_of_all_pairs(inputs[1], inputs[0])
     if is_grad_enabled() and any(isinstance(x, Tensor) and x.requires_grad for x in inputs):
         if name in _RECORDED and method == "__call__" and not options:
             operands = [x if isinstance(x, Tensor) else Tensor.from_array(x) for x in inputs]
@@ -76,8 +93,10 @@ def apply(ufunc: Any, method: str, inputs: tuple[Any, ...], options: dict[str, A
             _refuse(name, "operand")
 
     def plain(x: Any) -> Any:
-        return np.asarray(x) if isinstance(x, Tensor) else x
+        return np.asarray(x) if isinstance(x, _MATRICES) else x
 
     if "out" in options:
         options["out"] = tuple(plain(x) for x in options["out"])
+    if "where" in options:
+        options["where"] = plain(options["where"])
     return getattr(ufunc, method)(*(plain(x) for x in inputs), **options)

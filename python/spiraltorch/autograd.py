@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from . import _core
+from ._advice import advise_in as _advise_in
 from ._autograd import no_grad
 from ._core import InvalidArgument, Tensor, is_grad_enabled
 
@@ -190,3 +191,6 @@ def gradcheck(
 
     tensors = [x for x in args if isinstance(x, Tensor)]
     return bool(_native._gradcheck(of_tensors, tensors, eps, atol, rtol, raise_exception))
+
+
+_advise_in(globals())

@@ -1,5 +1,6 @@
 """Optimisers for Euclidean and hyperbolic parameters, gradient clipping, LR schedulers."""
 
+from ._advice import advise_in as _advise_in
 from ._core import (
     SGD,
     Adam,
@@ -37,3 +38,5 @@ __all__ = [
     "clip_grad_norm_",
     "gradient_norm",
 ]
+
+_advise_in(globals())

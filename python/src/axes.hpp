@@ -10,3 +10,5 @@
 
 /// Throws unless `dim` is the last axis, for functions that work along rows alone.
 void check_last_dim(const char* op, std::int64_t dim, const char* name = "dim");
+/// Refuses `keepdim=False`.
+void check_keepdim(const char* op, bool keepdim);

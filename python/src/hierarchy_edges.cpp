@@ -241,7 +241,8 @@ void check_directed(nb::handle graph) {
            st::text("edges: got an undirected ", name,
                     ", whose edges have no parents, expected a directed one, such as "
                     "from_edges(nx.bfs_tree(graph, root), reverse=True), or from_edges("
-                    "graph.to_directed()) with both directions of each edge"));
+                    "graph.to_directed()) with both directions of each edge, which embed("
+                    "goal=\"distances\") takes"));
 }
 
 // Builds a hierarchy from a graph's directed edges, their weights, and its isolated nodes.
@@ -301,7 +302,7 @@ Hierarchy hierarchy_of(nb::handle edges, bool reverse) {
 
 std::optional<Hierarchy> read_object(nb::handle source, const st::ReadOptions& options) {
   if (nb::hasattr(source, "__arrow_c_stream__")) return of_frame(source, options);
-  if (is_edge_view(source)) return hierarchy_of(source, options.reverse);
+  if (is_graph(source) || is_edge_view(source)) return hierarchy_of(source, options.reverse);
   if (!is_mapping(source)) return {};
   const bool has_roles =
       options.id || !options.parents.empty() || !options.label.empty() || !options.children.empty();

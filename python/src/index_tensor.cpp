@@ -44,11 +44,23 @@ std::int64_t get_item(const IndexTensor& t, const ElementKey& key) {
   return t.at(row, col);
 }
 
+// Returns the elements where a mask of the same shape is true, as one row.
+IndexTensor selected_elements(const IndexTensor& t, const st::Mask& mask) {
+  const std::vector<std::int64_t> values = t.data();
+  std::vector<std::int64_t> found = mask.positions().data();
+  for (std::int64_t& position : found) position = values[static_cast<std::size_t>(position)];
+  return IndexTensor::from_values(1, std::ssize(found), found, t.type(), t.device());
+}
+
 // A key of two numbers has the overload above.
 IndexTensor get_part(const IndexTensor& t,
                      Given<"int | slice | tuple[int | slice, slice] | tuple[slice, int] | "
                            "spiraltorch.typing.Indices | Mask">
                          key) {
+  if (nb::isinstance<st::Mask>(key) && t.cols() != 1) {
+    const auto& mask = nb::cast<const st::Mask&>(key);
+    if (mask.shape() == t.shape()) return selected_elements(t, mask);
+  }
   if (lists_rows(key))
     return st::ops::select_index_rows(t, rows_named_by("index", "rows", key, t.rows()));
   const auto [rows, cols] = read_key(key, t.shape());
@@ -65,16 +77,6 @@ void construct_indices(IndexTensor* self, Given<"Tensor | spiraltorch.typing.Row
 auto row_lists(const IndexTensor& t) {
   const std::vector<std::int64_t> values = t.data();
   return NumberLists<std::int64_t>().rows(std::span(values), t.rows());
-}
-
-// Objects are compared, also by `!=`, although `token == end` looks like a test of the element.
-nb::object compare_objects(const IndexTensor& /*t*/, nb::handle other) {
-  if (PyLong_CheckExact(other.ptr()) != 0) {
-    st::warn_usage(
-        "[IndexTensor] `==` and `!=` compare objects, so it never equals a number. Compare "
-        "`x.item()`, or use `x.to_tensor().eq(number)` or `ne` for a mask");
-  }
-  return nb::not_implemented();
 }
 
 // Several elements are no error, as they are for a Tensor, because released programs may test
@@ -133,16 +135,14 @@ void bind_index_tensor(nb::module_& m) {
       "Flat row-major list.");
   c.def("tolist", row_lists, "List of rows.");
   c.def("item", &IndexTensor::item, "The element of a (1, 1) tensor.");
-  c.def("__eq__", compare_objects, nb::arg().none(), nb::is_operator(), nb::sig(kEquals));
+  c.def_prop_ro("T", &IndexTensor::transpose, "The transposed indices, a copy.");
+  c.def("__array_ufunc__", apply_ufunc, nb::sig(kArrayUfunc));
   c.def("__int__", &IndexTensor::item);
   c.def("__index__", &IndexTensor::item);
   c.def("__float__", [](const IndexTensor& t) { return static_cast<double>(t.item()); });
   c.def("__bool__", truth_value);
   c.def("__contains__", has_index, "element"_a.none(), "Whether any element equals a number.");
-  c.def("__iter__",
-        [](const IndexTensor& t) -> nb::typed<nb::iterator, nb::typed<nb::list, std::int64_t>> {
-          return nb::iter(row_lists(t));
-        });
+  def_list_iterator<IndexTensor, std::int64_t>(c);
   c.def("__getitem__", get_item, "key"_a);
   c.def("__getitem__", get_part, "key"_a);
   c.def(

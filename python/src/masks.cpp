@@ -2,6 +2,7 @@
 
 #include <nanobind/ndarray.h>
 
+#include <exception>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/ops/compare.hpp>
@@ -9,6 +10,7 @@
 #include <utility>
 
 #include "arrays.hpp"
+#include "axes.hpp"
 #include "buffer.hpp"
 #include "integer_arrays.hpp"
 #include "numpy_calls.hpp"
@@ -23,6 +25,11 @@ namespace {
 
 int get_buffer(const Mask& mask, PyObject* self, Py_buffer* view, int flags) {
   if ((flags & PyBUF_WRITABLE) != 0) return refuse_buffer(view, "masks are read-only");
+  try {
+    (void)mask.span();  // computes a deferred comparison; no exception may leave this function
+  } catch (const std::exception& error) {
+    return refuse_buffer(view, error.what());
+  }
   static char format[] = "?";
   return export_buffer(
       self, view, flags, mask,
@@ -62,6 +69,44 @@ Mask mask_rows(const Mask& x, Given<"spiraltorch.typing.Indices | Mask"> key) {
   return {std::ssize(rows), x.cols(), std::move(values)};
 }
 
+// Binds a reduction along the axis that `axis` or `dim` names.
+template <class Out>
+void def_along_axis(nb::class_<Mask>& c, const char* name, Out (*reduce)(const Mask&, st::Axis),
+                    const char* doc) {
+  c.def(
+      name,
+      [name, reduce](const Mask& x, GivenInteger axis, GivenInteger dim, bool keepdim) {
+        check_keepdim(name, keepdim);
+        return reduce(x, axis_in(name, axis, dim));
+      },
+      "axis"_a = nb::none(), nb::kw_only(), "dim"_a = nb::none(), "keepdim"_a = true, doc);
+}
+
+void bind_reductions(nb::class_<Mask>& c) {
+  c.def("any", &Mask::any, "Whether any element is true.");
+  c.def("all", &Mask::all, "Whether all elements are true.");
+  c.def(
+      "sum", [](const Mask& x) -> Result<"spiraltorch._elements.Count"> {
+        return nb::module_::import_("spiraltorch._elements").attr("Count")(x.count());
+      },
+      "The number of true elements.");
+  c.def(
+      "mean",
+      [](const Mask& x) { return static_cast<double>(x.count()) / static_cast<double>(x.size()); },
+      "The fraction of true elements.");
+
+  def_along_axis(c, "any", st::ops::any_along,
+                 "The same for each column if `axis` or `dim` is 0, or for each row if it is 1. "
+                 "`keepdim` is always true.");
+  def_along_axis(c, "all", st::ops::all_along,
+                 "The same along `axis` or `dim`, with `keepdim`, as in `any`.");
+  def_along_axis<Tensor>(
+      c, "sum",
+      [](const Mask& x, st::Axis axis) { return x.to_tensor(st::default_device()).sum(axis); },
+      "The counts along `axis` or `dim` as a Tensor, with `keepdim`, as in `any`.");
+  for (const char* name : {"any", "all", "sum", "mean"}) def_numpy_call(c, name);
+}
+
 void bind_mask(nb::module_& m) {
   nb::class_<Mask> c(m, "Mask", nb::type_slots(buffer_slots<Mask, Mask, get_buffer>),
                      "A two-dimensional Boolean matrix, the result of comparing tensors.\n\n"
@@ -70,10 +115,9 @@ void bind_mask(nb::module_& m) {
       "dtype",
       [](const Mask&) -> Result<"spiraltorch.typing.BoolType"> { return numpy_type("bool"); },
       "The NumPy dtype bool.");
-  c.def("any", &Mask::any, "Whether any element is true.");
-  c.def("all", &Mask::all, "Whether all elements are true.");
-  c.def("sum", &Mask::count, "The number of true elements.");
-  for (const char* name : {"any", "all", "sum"}) def_numpy_call(c, name);
+  bind_reductions(c);
+  c.def_prop_ro("T", &Mask::transpose, "The transposed mask.");
+  c.def("__array_ufunc__", apply_ufunc, nb::sig(kArrayUfunc));
   c.def("count", &Mask::count, "The number of true elements.");
   c.def("tolist", lists_of, "List of rows.");
   def_array(c, "BoolArray", "The mask as a read-only NumPy array.");
@@ -88,9 +132,7 @@ void bind_mask(nb::module_& m) {
       },
       "key"_a);
   c.def("__getitem__", mask_rows, "key"_a);
-  c.def("__iter__", [](const Mask& x) -> nb::typed<nb::iterator, nb::typed<nb::list, bool>> {
-    return nb::iter(lists_of(x));
-  });
+  def_list_iterator<Mask, bool>(c);
   c.def("__getstate__", mask_state);
   c.def("__setstate__", set_mask_state);
   c.def("__copy__", [](const Mask& x) { return x; });
@@ -182,7 +224,8 @@ std::vector<std::int64_t> true_ones(const char* op, const Mask& mask, const char
   if (mask.size() != length || (mask.rows() != 1 && mask.cols() != 1)) {
     st::fail(st::Errc::shape_mismatch, op,
              st::text(axis, ": got a mask of shape ", st::to_text(mask.shape()), " for an axis of ",
-                      length, ", expected as many truth values"));
+                      length, ", expected as many truth values",
+                      length == 1 ? ". A vector is a row, so write `x.T[mask]`" : ""));
   }
   return mask.positions().data();
 }
@@ -190,7 +233,11 @@ std::vector<std::int64_t> true_ones(const char* op, const Mask& mask, const char
 }  // namespace
 
 std::optional<Mask> try_mask(nb::handle object) {
-  if (nb::isinstance<Mask>(object)) return nb::cast<const Mask&>(object);
+  if (nb::isinstance<Mask>(object)) {
+    const auto& mask = nb::cast<const Mask&>(object);
+    (void)mask.span();  // a deferred comparison reports its own error before its shape is used
+    return mask;
+  }
   if (PyList_Check(object.ptr()) != 0) return mask_of_list(object);
   if (auto mask = mask_of_any_array(object)) return mask;
   // Convert frames and their columns. An object with a buffer has been checked already.
@@ -220,7 +267,9 @@ std::vector<std::int64_t> positions_in(nb::handle key, const char* axis, std::in
   if (nb::isinstance<st::IndexTensor>(key)) {
     out = nb::cast<const st::IndexTensor&>(key).data();
   } else if (tensor_in(key) != nullptr || !is_array_like(key)) {
-    fail_type("index", key, "numbers, a slice, a list of numbers or a mask");
+    fail_type("index", key,
+              "numbers, a slice, a list of numbers or a mask. Convert a Tensor of row numbers by "
+              "`rows.long()`");
   } else if (const auto array = try_integer_array("index", key); array && axes_of(key) != 2U) {
     out = array->data();
   } else {
@@ -253,7 +302,7 @@ void bind_masks(nb::module_& m, nb::class_<Tensor>& c) {
   };
   def("eq", st::ops::equal,
       "The Mask of the elements that equal `other`, which is a tensor, an array or a\n"
-      "number. The operator == tests tensor identity instead.");
+      "number. Unlike ==, it broadcasts a column against a row.");
   def("ne", st::ops::not_equal, "The Mask of the elements that differ from `other`; see `eq`.");
   m.def(
       "where",

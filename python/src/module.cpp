@@ -2,6 +2,8 @@
 #include "bind.hpp"
 #include "cells.hpp"
 #include "classify.hpp"
+#include "comparisons.hpp"
+#include "data_attribute.hpp"
 #include "dist.hpp"
 #include "dlpack.hpp"
 #include "nn_recorded.hpp"
@@ -11,12 +13,18 @@
 
 namespace {
 
-// nanobind's metaclass names a module that does not exist. It is immutable, so its dictionary is
-// written directly. With NB_DOMAIN, no other library shares it.
-void make_metaclass_importable(const nb::module_& m) {
+// nanobind's metaclass names a module that does not exist, and `dir` of a class would list the
+// names that only give advice. It is immutable, so its dictionary is written directly. With
+// NB_DOMAIN, no other library shares it.
+void complete_metaclass(const nb::module_& m) {
   const nb::handle metaclass = nb::object(m.attr("Module")).type();
   const nb::object members = owned(PyObject_GenericGetDict(metaclass.ptr(), nullptr));
   members["__module__"] = "spiraltorch._metaclass";
+  members["__dir__"] = nb::cpp_function(
+      [](nb::handle kind) {
+        return nb::module_::import_("spiraltorch._advice").attr("existing_names")(kind);
+      },
+      nb::is_method());
   PyType_Modified(reinterpret_cast<PyTypeObject*>(metaclass.ptr()));
 }
 
@@ -39,6 +47,8 @@ NB_MODULE(_core, m) {
   bind_zspace(m);
   bind_trace(m);
   bind_rank(m);
+  bind_comparisons(m);
+  bind_data_aliases(m);
   bind_sampling(m);
   bind_tensor_files(m);
   bind_sparse(m);
@@ -79,5 +89,6 @@ NB_MODULE(_core, m) {
   bind_result_copies();
   install_columnar_codec();
   bind_observer(m);
-  make_metaclass_importable(m);
+  install_data_attributes();
+  complete_metaclass(m);
 }

@@ -5,6 +5,8 @@
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/tensor/autograd.hpp>
+#include <spiraltorch/tensor/index_tensor.hpp>
+#include <spiraltorch/tensor/mask.hpp>
 #include <string_view>
 
 #include "arrays.hpp"
@@ -80,7 +82,8 @@ void def_row_iterator(nb::class_<Class>& c) {
 /// Whether the other operand is an array-like object, such as a frame, that has the reflected
 /// operator.
 [[nodiscard]] inline bool takes_arrays(nb::handle other, const char* reflected) {
-  return nb::hasattr(other, "__array_ufunc__") &&
+  const bool is_own = nb::isinstance<st::Mask>(other) || nb::isinstance<st::IndexTensor>(other);
+  return !is_own && nb::hasattr(other, "__array_ufunc__") &&
          !nb::getattr(other.type(), reflected, nb::none()).is_none();
 }
 
@@ -95,19 +98,30 @@ void def_row_iterator(nb::class_<Class>& c) {
   return other.attr(reflected)(array);
 }
 
-/// Makes pandas defer `frame + x` to the operators of x. pandas then defers `==` too, so `==` is
-/// forwarded to the frame; otherwise Python would compare by identity.
+/// Makes pandas defer `frame + x` and `frame == x` to the operators of x.
 template <class Class>
 void def_precedence_over_frames(nb::class_<Class>& c) {
   c.attr("__pandas_priority__") = 5000;  // a DataFrame has 4000
-  for (const char* name : {"__eq__", "__ne__"}) {
-    c.def(
-        name,
-        [name](nb::handle self, nb::handle other) {
-          return is_of_pandas(other) ? answer_to_array(self, other, name) : not_implemented();
-        },
-        nb::is_operator());
-  }
+}
+
+/// Applies a NumPy ufunc by `spiraltorch._ufuncs`, with the arguments of `__array_ufunc__`.
+inline nb::object apply_ufunc(nb::handle /*self*/, nb::handle ufunc, nb::handle method,
+                              const nb::args& inputs, const nb::kwargs& options) {
+  return nb::module_::import_("spiraltorch._ufuncs").attr("apply")(ufunc, method, inputs, options);
+}
+
+constexpr const char* kArrayUfunc =
+    "def __array_ufunc__(self, ufunc: typing.Any, method: str, *inputs: typing.Any, "
+    "**options: typing.Any) -> typing.Any";
+
+/// Binds `__iter__` over the rows as lists, of which one with a single element also stands for that
+/// element.
+template <class Class, class Element>
+void def_list_iterator(nb::class_<Class>& c) {
+  c.def("__iter__", [](nb::handle self) {
+    const nb::object rows = nb::module_::import_("spiraltorch._elements").attr("rows_of");
+    return nb::cast<nb::typed<nb::iterator, nb::typed<nb::list, Element>>>(rows(self));
+  });
 }
 
 /// A frame's values as an array; any other object is returned unchanged. Iterating over a frame

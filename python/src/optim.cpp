@@ -103,6 +103,7 @@ Parameter one_parameter(nb::handle object) {
   Parameter* found = nullptr;
   if (!nb::try_cast(object, found, false) || found == nullptr) {
     raise_type_error("[optim] params: expected Parameters, or dicts with \"params\"",
+                     nb::isinstance<st::Tensor>(object) ? ". Make one by `nn.Parameter(x)`" : "",
                      mix_up(object));
   }
   return *found;

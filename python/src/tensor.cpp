@@ -4,11 +4,13 @@
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/base/warning.hpp>
+#include <spiraltorch/nn/parameter.hpp>
 #include <spiraltorch/ops/compare.hpp>
 #include <spiraltorch/ops/elementwise.hpp>
 #include <spiraltorch/runtime/backend.hpp>
 #include <spiraltorch/tensor/autograd.hpp>
 #include <spiraltorch/tensor/tensor.hpp>
+#include <string_view>
 #include <utility>
 
 #include "array_values.hpp"
@@ -201,6 +203,19 @@ void bind_functions(nb::class_<Tensor>& c) {
       "to", [](const Tensor& t, const char* d) { return t.to(st::resolve_device("to", d)); },
       "device"_a, "The tensor itself if it is there already, else a copy on the device.");
   c.def("transpose", &Tensor::transpose, Unlocked(), "The transposed tensor.");
+  c.def(
+      "transpose",
+      [](const Tensor& t, std::int64_t dim0, std::int64_t dim1) {
+        if (std::min(dim0, dim1) < -2 || std::max(dim0, dim1) > 1 || (dim0 - dim1) % 2 == 0) {
+          st::fail(st::Errc::out_of_range, "transpose",
+                   st::text("dim1: got ", dim1, " beside ", dim0,
+                            ", expected 0 and 1, because a tensor has two dimensions"));
+        }
+        const Unlock unlock;
+        return t.transpose();
+      },
+      nb::arg(), nb::arg(), nb::sig("def transpose(self, dim0: int, dim1: int, /) -> Tensor"),
+      "The same, with PyTorch's two axes `dim0` and `dim1`.");
   c.def_prop_ro("T", &Tensor::transpose, Unlocked(), "The transposed tensor.");
   c.def("reshape", &Tensor::reshape, "rows"_a, "cols"_a, Unlocked(),
         "Same elements in another shape; -1 for one side infers it.");
@@ -312,6 +327,13 @@ std::optional<nb::args> constants(const nb::args& operands) {
   return nb::borrow<nb::args>(nb::tuple(out));
 }
 
+// Whether the ufunc may be == or != and the tensor is a column, which `_ufuncs.apply` checks.
+bool compares_column(nb::handle self, nb::handle ufunc) {
+  const Tensor* tensor = tensor_in(self);
+  return tensor != nullptr && tensor->cols() == 1 &&
+         std::string_view(nb::str(nb::getattr(ufunc, "__name__")).c_str()).ends_with("equal");
+}
+
 // An operator with the tensor on either side. What stands on its left was asked already: only
 // pandas has left the answer to the tensor, and is asked again.
 void def_operator(nb::class_<Tensor>& c, const char* name, const char* reflected,
@@ -331,10 +353,12 @@ void def_operator(nb::class_<Tensor>& c, const char* name, const char* reflected
       nb::is_operator(), nb::sig(signature(reflected).c_str()));
 }
 
-// Python's `p -= step` makes a new tensor, so under `no_grad` a manual step would be lost silently.
+// Python's `p -= step` makes a new tensor, so a manual step under `no_grad`, or one of a frozen
+// parameter, would be lost silently.
 void def_augmented_operators(nb::class_<Tensor>& c) {
-  const auto warn_of_lost_step = [](const Tensor& x, nb::handle /*other*/) {
-    if (!st::grad_enabled() && x.is_leaf() && x.requires_grad()) {
+  const auto warn_of_lost_step = [](nb::pointer_and_handle<Tensor> x, nb::handle /*other*/) {
+    const bool is_trained = x.p->is_leaf() && x.p->requires_grad();
+    if (is_trained ? !st::grad_enabled() : nb::isinstance<st::nn::Parameter>(x.h)) {
       st::warn_usage(
           "-=, +=, *= and /= make a new tensor and do not train the parameter: call "
           "p.add_scaled_inplace(p.grad, -lr) or p.copy_(…), or use an optimiser");
@@ -349,17 +373,15 @@ void def_augmented_operators(nb::class_<Tensor>& c) {
 void bind_operators(nb::class_<Tensor>& c) {
   c.def(
       "__array_ufunc__",
-      [](nb::handle, nb::handle ufunc, nb::handle method, const nb::args& inputs,
+      [](nb::handle self, nb::handle ufunc, nb::handle method, const nb::args& inputs,
          const nb::kwargs& options) -> nb::object {
         if (options.size() == 0 && PyUnicode_Check(method.ptr()) != 0 &&
-            nb::str("__call__").equal(method)) {
+            nb::str("__call__").equal(method) && !compares_column(self, ufunc)) {
           if (const auto arrays = constants(inputs)) return ufunc(**arrays);
         }
-        return nb::module_::import_("spiraltorch._ufuncs")
-            .attr("apply")(ufunc, method, inputs, options);
+        return apply_ufunc(self, ufunc, method, inputs, options);
       },
-      nb::sig("def __array_ufunc__(self, ufunc: typing.Any, method: str, *inputs: typing.Any, "
-              "**options: typing.Any) -> typing.Any"));
+      nb::sig(kArrayUfunc));
   def_operator(c, "__add__", "__radd__", st::operator+);
   def_operator(c, "__sub__", "__rsub__", st::operator-);
   def_operator(c, "__mul__", "__rmul__", st::operator*);
@@ -397,6 +419,10 @@ void bind_operators(nb::class_<Tensor>& c) {
       "__pow__", [](const Tensor& t, GivenFactor exponent) -> Result<"Tensor"> {
         if (const auto tracked = tracked_factor("pow", exponent))
           return nb::cast(st::ops::pow(t, *tracked));
+        if (const Tensor* many = tensor_in(exponent); many != nullptr && many->size() != 1) {
+          raise_type_error("[pow] exponent: got a tensor of the shape ", st::to_text(many->shape()),
+                           ", expected one number. For positive x, write `(y * x.log()).exp()`");
+        }
         double power = 0.0;
         if (!nb::try_cast(exponent, power)) return nb::borrow(nb::handle(Py_NotImplemented));
         const Unlock unlock;

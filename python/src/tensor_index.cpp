@@ -27,6 +27,10 @@ std::optional<std::int64_t> slice_part(nb::handle slice, const char* name) {
   return nb::cast<std::int64_t>(value);
 }
 
+constexpr const char* kTwoDimensions =
+    ". A tensor has two dimensions: write `x[:, 0]` for a column, and `v.T` to make one of a "
+    "vector";
+
 AxisIndex read_axis(nb::handle key, const char* axis, std::int64_t length) {
   if (PySlice_Check(key.ptr())) {
     return {
@@ -34,7 +38,9 @@ AxisIndex read_axis(nb::handle key, const char* axis, std::int64_t length) {
         false};
   }
   if (PyIndex_Check(key.ptr()) == 0) {
-    raise_type_error("[index] ", axis, ": expected a number or a slice");
+    raise_type_error("[index] ", axis, ": expected a number or a slice",
+                     key.is_none() || key.is(nb::ellipsis()) ? kTwoDimensions : "",
+                     nb::isinstance<st::Mask>(key) ? ". For a mask, index `x.numpy()`" : "");
   }
   const Py_ssize_t i = PyNumber_AsSsize_t(key.ptr(), PyExc_IndexError);
   if (i == -1 && PyErr_Occurred() != nullptr) nb::raise_python_error();
@@ -76,6 +82,11 @@ ListKey read_list_key(nb::handle key, st::Shape shape) {
       out.elements = std::move(mask);
     } else if (mask && mask->cols() != 1 && mask->shape() == st::Shape{1, shape.cols}) {
       out.cols = positions_in(key, "column", shape.cols);
+    } else if (mask && mask->cols() != 1 && mask->shape() == st::Shape{1, shape.rows}) {
+      st::fail(
+          st::Errc::shape_mismatch, "index",
+          st::text("mask: got shape ", st::to_text(mask->shape()), " for a tensor of ",
+                   st::to_text(shape), ", expected a column to select rows: write `x[mask.T]`"));
     } else if (mask && mask->cols() != 1) {
       st::check_same_shape("index", "mask", mask->shape(), shape);
     } else {
@@ -209,9 +220,16 @@ IndexTensor rows_of(const char* op, nb::handle object, const Tensor& table) {
 }  // namespace
 
 std::pair<AxisIndex, AxisIndex> read_key(nb::handle key, st::Shape shape) {
+  if (std::int64_t i = 0; shape.rows == 1 && PyLong_Check(key.ptr()) != 0 && nb::try_cast(key, i) &&
+                          i != 0 && i != -1 && i < shape.cols) {
+    st::fail(
+        st::Errc::out_of_range, "index",
+        st::text("row index: got ", i, ", expected -1 to 0. A vector is a row, so write `v[0, ", i,
+                 "]` for its element"));
+  }
   if (PyTuple_Check(key.ptr()) == 0) return {read_axis(key, "row", shape.rows), AxisIndex{}};
   const auto parts = nb::borrow<nb::tuple>(key);
-  if (parts.size() != 2) throw nb::type_error("[index] expected one or two indices");
+  if (parts.size() != 2) raise_type_error("[index] expected one or two indices", kTwoDimensions);
   return {read_axis(parts[0], "row", shape.rows), read_axis(parts[1], "column", shape.cols)};
 }
 

@@ -28,11 +28,6 @@ st::Axis axis_of(nb::handle axis) {
   return value == 0 || value == -2 ? st::Axis::rows : st::Axis::cols;
 }
 
-void check_keepdim(const char* op, bool keepdim) {
-  st::require(keepdim, st::Errc::invalid_value, op,
-              "keepdim: got False, expected True, because every tensor has two axes");
-}
-
 template <class Result>
 void def_reduction(nb::class_<Tensor>& c, const char* name, Result (*f)(const Tensor&, st::Axis),
                    const char* doc) {
@@ -94,6 +89,11 @@ st::Axis axis_in(const char* op, nb::handle axis, nb::handle dim) {
   if (dim.is_none()) return axis_of(axis);
   if (axis.is_none()) return axis_of(dim);
   raise_type_error("[", op, "] axis: got dim as well, expected one of them");
+}
+
+void check_keepdim(const char* op, bool keepdim) {
+  st::require(keepdim, st::Errc::invalid_value, op,
+              "keepdim: got False, expected True, because every tensor has two axes");
 }
 
 void check_last_dim(const char* op, std::int64_t dim, const char* name) {

@@ -72,3 +72,7 @@ class Interruptible : NonCopyable {
   inline static bool awaiting_ = false;  // whether the main thread awaits a batch
   inline static std::thread::id main_thread_{};
 };
+
+/// Ends the error for arrays that are given in place of batches.
+constexpr const char* kMakeBatches =
+    ". For arrays X and y, pass `st.dataset.from_tensors(X, y).shuffle(0).batched(32)`";

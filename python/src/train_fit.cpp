@@ -112,6 +112,9 @@ History fit(nb::handle self, const st::nn::ModulePtr& module, GivenLoss loss, Gi
   auto& trainer = nb::cast<ModuleTrainer&>(self);
   const auto function = loss_of(loss);
   const st::EpochSource source = epoch_source_of(loader);
+  if (nb::isinstance<nb::list>(epochs)) {
+    raise_type_error("[fit] epochs: got a list, expected an integer", kMakeBatches);
+  }
   const std::int64_t count = integer("fit", "epochs", epochs);
   std::optional<st::EpochSource> checks;
   if (!validation.is_none()) checks = epoch_source_of(validation);
@@ -141,6 +144,10 @@ Entries entries_of(const History& history) {
 }
 
 nb::object entry_of(const History& h, nb::handle key) {
+  if (PyUnicode_Check(key.ptr()) != 0) {
+    raise_type_error("[History] key: got a name, expected the number of an epoch. For a value in ",
+                     "all epochs, write `history.to_columns()[\"loss\"]` or `history.to_pandas()`");
+  }
   return owned(PyObject_GetItem(entries_of(h).ptr(), key.ptr()));
 }
 

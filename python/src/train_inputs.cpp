@@ -80,12 +80,18 @@ st::Batch batch_of(nb::handle object) {
   }
   if (!fits) {
     raise_type_error("[train] batch: got ", type_of(object),
-                     ", expected tensors (input, target) or (input, target, weight)");
+                     ", expected tensors (input, target) or (input, target, weight)", kMakeBatches);
   }
   const auto part = [&](int i) { return samples_in("train", nb::object(object[i])); };
   st::Batch batch{part(0), part(1)};
   if (parts == 3 && !object[2].is_none()) batch.weight = part(2);
   return batch;
+}
+
+// Such an array is iterable, but its items are no batches. A frame's items are its labels.
+bool is_array_of_numbers(nb::handle object) {
+  return nb::hasattr(object, "__array__") &&
+         (nb::hasattr(object, "columns") || axes_of(object).has_value());
 }
 
 [[noreturn]] void raise_interrupt() {
@@ -146,10 +152,11 @@ st::BandBy band_by_of(const std::string& by) {
 
 st::EpochSource epoch_source_of(nb::handle object) {
   if (nb::isinstance<PyDataLoader>(object)) return nb::cast<const PyDataLoader&>(object).loader;
-  if (PyType_GetSlot(Py_TYPE(object.ptr()), Py_tp_iter) == nullptr &&
-      !nb::hasattr(object, "__getitem__")) {
+  const bool is_iterable = PyType_GetSlot(Py_TYPE(object.ptr()), Py_tp_iter) != nullptr ||
+                           nb::hasattr(object, "__getitem__");
+  if (!is_iterable || is_array_of_numbers(object)) {
     raise_type_error("[train] batches: got ", type_of(object),
-                     ", expected a DataLoader or an iterable of (input, target)");
+                     ", expected a DataLoader or an iterable of (input, target)", kMakeBatches);
   }
   return st::EpochSource(
       [iterable = keep_alive(nb::borrow(object))] { return start_pass(iterable); });

@@ -83,6 +83,8 @@ void bind_energy(nb::module_& m) {
       .def(
           "__eq__", [](const BandEnergy& a, const BandEnergy& b) { return a == b; },
           nb::is_operator(), nb::sig(kEquals))
+      .def("__hash__",
+           [](const BandEnergy& e) { return nb::hash(nb::make_tuple(e.above, e.here, e.beneath)); })
       .def("__repr__", &BandEnergy::repr);
 }
 

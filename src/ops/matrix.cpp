@@ -78,7 +78,8 @@ Tensor matmul(const Tensor& a, const Tensor& b, bool transpose_a, bool transpose
          text("cannot multiply ", to_text(a.shape()), transpose_a ? " transposed" : "", " by ",
               to_text(b.shape()), transpose_b ? " transposed" : "", ": a has ", inner_a,
               inner_a == 1 ? " column" : " columns", ", b has ", inner_b,
-              inner_b == 1 ? " row" : " rows"));
+              inner_b == 1 ? " row" : " rows",
+              inner_b == 1 && b.size() == inner_a ? ". A vector is a row, so write a @ b.T" : ""));
   }
   const bool ta = transpose_a;
   const bool tb = transpose_b;

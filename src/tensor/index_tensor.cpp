@@ -173,7 +173,8 @@ std::vector<std::vector<std::int64_t>> IndexTensor::tolist() const {
 
 std::int64_t IndexTensor::item() const {
   if (size() != 1) {
-    fail(Errc::shape_mismatch, "item", text("shape: got ", to_text(shape_), ", expected (1, 1)"));
+    fail(Errc::shape_mismatch, "item",
+         text("shape: got ", to_text(shape_), ", expected (1, 1). x.data() lists all elements"));
   }
   return data().front();
 }

@@ -260,7 +260,8 @@ std::vector<std::vector<double>> Tensor::tolist() const {
 
 double Tensor::item() const {
   if (size() != 1) {
-    fail(Errc::shape_mismatch, "item", text("shape: got ", to_text(shape()), ", expected (1, 1)"));
+    fail(Errc::shape_mismatch, "item",
+         text("shape: got ", to_text(shape()), ", expected (1, 1). x.data() lists all elements"));
   }
   return *host();
 }

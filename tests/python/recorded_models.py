@@ -7,6 +7,7 @@ import pytest
 
 import spiraltorch as st
 from spiraltorch import nn
+from spiraltorch._recorder import type_of
 
 BALL, LORENTZ = st.PoincareBall(), st.Lorentz()
 Linear, cat = nn.Linear, st.Tensor.cat_cols
@@ -58,7 +59,7 @@ def dense(x):
 
 
 def bits(result):
-    return [(type(x), dense(x).shape(), bytes(dense(x).detach())) for x in flat(result)]
+    return [(type_of(x), dense(x).shape(), bytes(dense(x).detach())) for x in flat(result)]
 
 
 def shipped(model, path, example, **options):

@@ -36,7 +36,7 @@ PLAIN_ERRORS = (
 )
 # Python's words about its own objects, which go through us as they are.
 FOREIGN = (
-    "base 10: '|released memoryview|sub-views|closed file|index-sized|^[a-z]+ index out of"
+    "base 10: [\"']|released memoryview|sub-views|closed file|index-sized|^[a-z]+ index out of"
     "|^could not convert string to float: [\"']|^cannot convert float"
     "|^The truth value of an array"
     "|^setting an array element with a sequence|^only integers, slices"

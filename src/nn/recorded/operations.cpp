@@ -409,11 +409,16 @@ void add_rearrangements(OperationTable& table) {
   ROW("indices.index", "input:indices rows:int|slice|indices cols:int|slice|null -> indices",
       indexed_indices(c));
   ROW("indices.to_tensor", "input:indices", ops::to_tensor(c.indices(0)));
+  ROW("indices.transpose", "input:indices -> indices", c.indices(0).transpose());
 
+  ROW("mask.all", "input:mask axis:int|null -> mask", ops::all_along(c.mask(0), axis_at(c, 1)));
+  ROW("mask.any", "input:mask axis:int|null -> mask", ops::any_along(c.mask(0), axis_at(c, 1)));
   ROW("mask.and", "input:mask other:mask -> mask", c.mask(0) & c.mask(1));
   ROW("mask.not", "input:mask -> mask", ~c.mask(0));
   ROW("mask.or", "input:mask other:mask -> mask", c.mask(0) | c.mask(1));
+  ROW("mask.sum", "input:mask axis:int|null", c.mask(0).to_tensor(c.device()).sum(axis_at(c, 1)));
   ROW("mask.to_tensor", "input:mask", c.mask(0).to_tensor(c.device()));
+  ROW("mask.transpose", "input:mask -> mask", c.mask(0).transpose());
   ROW("mask.xor", "input:mask other:mask -> mask", c.mask(0) ^ c.mask(1));
 }
 

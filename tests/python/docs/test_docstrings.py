@@ -32,7 +32,7 @@ def public_functions(name, thing):
         yield name, thing, ""
         return
     for member in vars(thing):
-        if not member.startswith("_") or member in CALLED:
+        if (not member.startswith("_") or member in CALLED) and hasattr(thing, member):
             inherited = inspect.getdoc(thing) or "" if member in (*CALLED, "forward") else ""
             yield f"{name}.{member}", getattr(thing, member), inherited
 

@@ -54,8 +54,11 @@ def test_an_undirected_graph():
     graph = nx.cycle_graph(["a", "b", "c", "d", "e", "f"])
     graph.add_weighted_edges_from([("f", "g", 2.5), ("g", "h", 0.5), ("a", "i", 1.5)])
     h = Hierarchy.from_edges(graph.to_directed())
-    with pytest.raises(ValueError, match="cycle"):
-        HierarchyEmbedding(dim=5).fit(h)
+    with pytest.raises(TypeError, match='to_directed.*goal="distances"'):
+        HierarchyEmbedding(dim=5).fit(graph)
+    for given in (h, graph.to_directed()):
+        with pytest.raises(ValueError, match="cycle.*the goal 'distances'"):
+            HierarchyEmbedding(dim=5).fit(given)
     assert HierarchyEmbedding(dim=5, closure=False, epochs=5).fit(h)
     embedding = HierarchyEmbedding(dim=5, goal="distances")
     assert embedding.fit(h)

@@ -5,6 +5,7 @@ src/nn/recorded/operations.cpp and a case below, or a refusal in spiraltorch/_re
 """
 
 import copy
+import inspect
 import json
 
 import numpy as np
@@ -25,8 +26,12 @@ def public_operations():
     for kind in CLASSES:
         for name, member in vars(kind).items():
             is_function = callable(member) or isinstance(member, property) or name == "shape"
-            if is_function and (
-                name not in WITHOUT_TENSORS or calls.refusal_of(kind.__name__, name)
+            # A member that is written in Python only calls those of the core.
+            in_python = inspect.isfunction(getattr(member, "fget", member))
+            if (
+                is_function
+                and not in_python
+                and (name not in WITHOUT_TENSORS or calls.refusal_of(kind.__name__, name))
             ):
                 yield kind.__name__, name
 
@@ -44,7 +49,8 @@ def test_every_public_operation_is_in_the_table_or_is_refused_by_name():
     assert {("Tensor", "relu"), ("Tensor", "T"), ("", "topk"), ("Lorentz", "lift")} <= found
     for owner, name in sorted(found):
         meanings = [calls.operation_of(owner, name), calls.refusal_of(owner, name)]
-        meanings.append(name in calls.SIZES | calls.ALIASES | calls.FACTS)
+        is_comparison = meanings[0] in ("equal", "not_equal")  # that of manifolds is a fact
+        meanings.append(name in calls.SIZES | calls.ALIASES | calls.FACTS and not is_comparison)
         assert sum(map(bool, meanings)) == 1, (owner, name, meanings)
 
 
@@ -82,6 +88,11 @@ CASES = [
     st.topk(h, 1, nan='largest').indices; h.gather(1, st.topk(x, 2).indices)
     st.IndexTensor(i.to_tensor()); st.IndexTensor(i); i[1:]; i[:, -1]; i[[1, 0]]; i.to('cpu')
     ~(h > 0.1); (h > 0.1) & (x < 0.3); (h > 0.1) | (x < 0.3); (h > 0.1) ^ (x < 0.3)
+    h == x; h != 0.25; 1 == i; i != i[:, :1]; (h > 0.1) == (x < 0.3); h[i[:, :1] == 1]; i < 2; i.T
+    (i == 1) & (i != 2); (i == 1) | (i > 2); h * (x != 0); (h > 0.1).T; (h > 0.1).sum(1); h.data
+    (h > 0.1).any(dim=0); (h > 0.1).all(1); (h > 0.1).float(); i.long(); i.data; h.pow(2); +h
+    h.transpose(0, 1); h.reshape(x.size(0), -1); h.reshape(x.numel(), 1); st.cat([h, x], dim=1)
+    st.tanh(h); st.sum(h > 0.1); nn.functional.softmax(h, dim=1); h.cpu(); h + st.ones(1, 4)
     h * (x > 0.2); h[:, :2] + i; st.Tensor.cat_cols([h, i]); nn.Tanh()(x > 0.2); h / np.sqrt(x.cols)
     h * 2 ** x.cols; h * isinstance(x.cols, int); x.cols * h; h + st.Tensor.ones(1, x.cols)
     (h > 0.1).to_tensor(); g @ h; g.matmul(h); h.T @ g; g.T; g.transpose(); g.softmax()

@@ -382,9 +382,6 @@ def test_a_recording_is_compared_with_the_model(tmp_path):
 @pytest.mark.parametrize(
     ("function", "said"),
     [
-        (lambda m, x: m.a(x) * (x != 0), "x != 0.*eq or ne"),
-        (lambda m, x: m.a(x * (-999 == x)), "-999 == x.*eq or ne"),  # noqa: SIM300
-        (lambda m, x: m.a(x) * (x == m.a(x)), "eq or ne"),
         (lambda m, x: m.a(x - x.mean(axis=1)), "other outputs for the example's arrays"),
         (lambda m, x: m.a(x / 255 if isinstance(x, np.ndarray) else x), "example's arrays"),
     ],
@@ -393,6 +390,14 @@ def test_a_forward_that_treats_arrays_otherwise_is_refused(function, said, tmp_p
     with pytest.raises(st.Unsupported, match=said):
         Model(function, a=Linear(4, 4)).save(tmp_path / "model", example=features(4).numpy())
     assert not list(tmp_path.iterdir())
+
+
+def test_a_comparison_is_recorded_but_a_branch_on_it_is_refused(tmp_path):
+    model, x = Model(lambda m, x: m.a(x) * (x != 0), a=Linear(4, 4)), features(9).relu()
+    opened = shipped(model, tmp_path / "model", features(4).relu().numpy())
+    assert bits(opened(x)) == bits(model(x))
+    with pytest.raises(st.Unsupported, match=r"x.sum\(\) == 0.*reads a tensor's values"):
+        Model(lambda m, x: -x if x.sum() == 0 else x).save(tmp_path / "model", example=x)
 
 
 def scale_in_place(m, x):

@@ -57,7 +57,9 @@ def has_compound_items(function):
 def iterable_results():
     stubs = ast.parse(pathlib.Path(st.__file__).with_name("_core.pyi").read_text("utf-8"))
     found = {
-        n for n, kind in vars(core).items() if isinstance(kind, type) and hasattr(kind, "__iter__")
+        name
+        for name, kind in vars(core).items()
+        if isinstance(kind, type) and hasattr(kind, "__iter__") and not name.startswith("_")
     }
     for node in stubs.body:
         is_class = isinstance(node, ast.ClassDef)

@@ -40,6 +40,8 @@ SIZES = [200, 2000] + ([20_000] if LONG else [])
 BASES = {"Module", "Loss", "Optimizer", "Scheduler"}
 # Their files are tested below.
 OTHERWISE = {"ShardedEmbedding", "PathReport"}
+# These are pickled as their base classes.
+OTHERWISE |= {"_Comparison", "_IndexData", "_TensorData"}
 
 
 # Objects with state or resources. All others are plain data.

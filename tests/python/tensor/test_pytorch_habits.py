@@ -1,4 +1,6 @@
-"""Results that are a pair in PyTorch, and the words `axis` and `dim`."""
+"""PyTorch's names, its results that are a pair, and the words `axis` and `dim`."""
+
+import pickle
 
 import numpy as np
 import pytest
@@ -109,3 +111,81 @@ def test_in_finds_an_element():
 def test_shuffle_warns_of_false():
     with pytest.warns(RuntimeWarning, match="got False, which is the seed 0"):
         st.dataset.from_tensors(X, X).shuffle(False)
+
+
+def test_import_star_hides_no_function_of_python_or_numpy():
+    scope = {}
+    exec("from spiraltorch import *", scope)
+    assert not {"sum", "abs", "exp", "zeros", "tensor"} & set(scope)
+
+
+def test_tensors_are_made_as_in_pytorch(device):
+    for make, value in ((st.zeros, 0), (st.ones, 1)):
+        for size in ((2, 3), ((2, 3),), (X.shape,), ([2, 3],)):
+            made = make(*size, dtype=st.float32, device=device, requires_grad=True)
+            assert made.tolist() == [[value] * 3] * 2 and made.requires_grad
+    on_device = X.to(device)
+    assert st.zeros_like(on_device).device == st.randn_like(on_device).device == on_device.device
+    assert st.ones_like(X).tolist() == st.ones(2, 3).tolist() and X.dtype == st.float32
+    assert st.eye(2, 3).tolist() == np.eye(2, 3).tolist() and st.tensor(2).tolist() == [[2]]
+    assert st.cat((X, X)).tolist() == ROWS + ROWS
+    assert st.cat([X, X], dim=-1).tolist() == np.hstack([ROWS, ROWS]).tolist()
+
+
+def test_tensor_copies_and_from_numpy_shares():
+    array = np.zeros((1, 2), np.float32)
+    copied, shared = st.tensor(array), st.from_numpy(array)
+    array += 1
+    assert (copied.tolist(), shared.tolist()) == ([[0, 0]], [[1, 1]])
+    assert not st.tensor(nn.Parameter(X) * 2).requires_grad
+
+
+@pytest.mark.parametrize("name", ["abs", "exp", "log", "sqrt", "sin", "cos", "tanh", "sum", "mean"])
+def test_methods_are_also_functions(name):
+    for given in (X, ROWS, np.array(ROWS), X.long()):
+        assert getattr(st, name)(given).numpy() == pytest.approx(getattr(np, name)(ROWS), rel=1e-5)
+
+
+@pytest.mark.parametrize("x", [X, X.long(), X > 2], ids=["Tensor", "IndexTensor", "Mask"])
+def test_size_is_numpys_number_and_pytorchs_method(x):
+    assert x.size == np.size(x) == x.numel() == 6
+    assert (x.size(), x.size(0), x.size(-1)) == ((2, 3), 2, 3)
+    assert x.T.tolist() == x.numpy().T.tolist()
+    assert x.float().tolist() == x.long().tolist() == x.tolist()
+    with pytest.raises(IndexError, match="two dimensions"):
+        x.size(2)
+
+
+def test_transpose_takes_two_axes():
+    assert X.transpose(0, 1).tolist() == X.transpose(-1, -2).tolist() == X.T.tolist()
+    assert type(np.transpose(X, (1, 0))) is np.ndarray
+    for axes in ((0, 0), (1, -1), (1, 2)):
+        with pytest.raises(IndexError, match="two dimensions"):
+            X.transpose(*axes)
+
+
+def test_a_single_element_is_formatted_and_rounded():
+    loss, index = st.Tensor([[2.625]]), X.argmax()
+    assert (f"{loss:.1e} {index:02d}", round(loss), round(loss, 1)) == ("2.6e+00 05", 3, 2.6)
+    assert f"{X} {loss}" == f"{X!s} {loss!s}"
+
+
+def test_data_is_a_detached_tensor_and_still_a_method():
+    w, labels = nn.Parameter(X), st.IndexTensor([1, 2])
+    method = w.data
+    assert w.data() == method() == st.Tensor.data(w) == [1, 5, 5, 4, 2, 6]
+    assert labels.data() == [1, 2] and (labels.data == labels).all()
+    assert not w.data.requires_grad and type(pickle.loads(pickle.dumps(w.data))) is st.Tensor
+
+    (w * w).sum().backward()
+    w.data -= 0.25 * w.grad
+    w.data *= 4
+    w.data[0] = 0
+    assert w.tolist() == [[0, 0, 0], [8, 4, 12]] and w.is_leaf
+
+
+def test_an_update_that_a_frozen_parameter_would_lose_warns():
+    frozen, trained = nn.Parameter(X, requires_grad=False), nn.Parameter(X)
+    with pytest.warns(st.UsageWarning, match="make a new tensor"):
+        frozen *= 0.99
+    trained += X  # as in `h = self.bias; h += y`

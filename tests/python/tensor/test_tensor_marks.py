@@ -117,7 +117,8 @@ def test_no_other_method_keeps_a_mark():
             is_finite = isinstance(result, st.Tensor) and np.isfinite(result.numpy()).all()
             if is_finite and result.cols > 1 and are_probabilities(result):
                 found.add(name)
-    assert found == {"cat_rows", "clone", "detach", "requires_grad_", "sigmoid", "softmax"}
+    copies = {"cat_rows", "clone", "cpu", "detach", "float", "requires_grad_"}
+    assert found == copies | {"sigmoid", "softmax"}
 
 
 def operations(space, x):

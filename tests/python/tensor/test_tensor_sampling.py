@@ -171,12 +171,9 @@ def test_functions_of_rows_take_the_last_dim_alone():
 
 
 @pytest.mark.parametrize("compare", [lambda x: x == 1, lambda x: x != 1, lambda x: x in [1, 2]])
-def test_comparing_a_drawn_token_with_a_number_warns(compare):
+def test_a_drawn_token_compares_as_its_number(compare):
     token = st.sample_logits(st.Tensor([[0.0, 9.0]]), temperature=0)
-    with pytest.warns(RuntimeWarning, match="never equals a number"):
-        compare(token)
-
-    assert compare(token.item()) == compare(1)
+    assert bool(compare(token)) == compare(1)
     assert token in [None, "end", token] and token in {token}
 
 

@@ -1,6 +1,7 @@
 """Building blocks of models: parameters, modules, layers, losses."""
 
-from ._core import (
+from .._advice import advise_in as _advise_in
+from .._core import (
     BinaryCrossEntropy,
     CrossEntropy,
     Dropout,
@@ -66,16 +67,20 @@ from ._core import (
     positions,
     skip_init,
 )
-from ._core import open as open
-from ._functions_as_layers import Lambda
+from .._core import open as open
+from .._functions_as_layers import Lambda
+from .._pytorch_names import BCEWithLogitsLoss, CrossEntropyLoss, L1Loss, MSELoss
+from . import functional as functional
 
 ReLU = Relu
 GELU = Gelu
 
 # `open` is left out, so that `from spiraltorch.nn import *` does not hide the built-in function.
 __all__ = [
+    "BCEWithLogitsLoss",
     "BinaryCrossEntropy",
     "CrossEntropy",
+    "CrossEntropyLoss",
     "Dropout",
     "Embedding",
     "EntailmentConeLoss",
@@ -92,6 +97,7 @@ __all__ = [
     "HyperbolicGraphAttention",
     "HyperbolicGraphConv",
     "KVCache",
+    "L1Loss",
     "Lambda",
     "LanguageWaveEncoder",
     "LastTokenPooling",
@@ -105,6 +111,7 @@ __all__ = [
     "LogSoftmax",
     "LorentzLinear",
     "LorentzMLR",
+    "MSELoss",
     "ManifoldMap",
     "MeanAbsoluteError",
     "MeanPooling",
@@ -142,3 +149,5 @@ __all__ = [
     "positions",
     "skip_init",
 ]
+
+_advise_in(globals())

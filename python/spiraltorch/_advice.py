@@ -1,0 +1,225 @@
+"""The frequent names of PyTorch that do not exist here, each with what to write instead.
+
+A name is missing if its meaning would differ in silence, as that of `view` would, or if it is rare.
+`tests/python/tensor/test_advice.py` runs all the code that stands in backticks.
+"""
+
+from __future__ import annotations
+
+from ._core import History, IndexTensor, Mask, Module, Tensor
+
+TYPE_CHECKING = False  # importing typing is slow
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import Any, NoReturn
+
+_TWO_DIMENSIONS = (
+    "a tensor always has two dimensions, and a vector is a row. Leave the call out, or write "
+    "`x.T` or `x.reshape(-1, 1)` for a column"
+)
+_TYPES = "every Tensor is float32, and `st.IndexTensor([1, 2])` or `x.long()` holds integers"
+_DEVICES = 'devices are names, as in `x.to("cpu")`, and `st.devices()` lists them'
+_BY_NUMPY = "compute it with NumPy on `x.numpy()`, and convert the result by `st.tensor(array)`"
+_AS_FLOATS = "convert it first, as in `indices.float()`, or compute with `indices.numpy()`"
+_EXTREMA = "write `x.amax(1), x.argmax(1)` for values and indices, or `x.amin(1), x.argmin(1)`"
+_IN_PYTORCH = "it exists only in PyTorch, for which spiraltorch.torch has the hyperbolic layers"
+_INITIALISE = "copy the values in, as in `layer.weight.data.copy_(st.randn(3, 3) * 0.02)`"
+LOADERS = "write `st.dataset.from_tensors(x, y).shuffle(0).batched(32)`"
+
+# The owners are classes and the names of modules. Names that share their advice stand together.
+ADVICE: dict[type | str, dict[str, str]] = {
+    Tensor: {
+        "view view_as": "write `x.reshape(-1, 3)`, which gives a copy with two dimensions",
+        "flatten ravel": "write `x.reshape(1, -1)`, which gives a copy with one row",
+        "squeeze unsqueeze": _TWO_DIMENSIONS,
+        "dim": "write `x.ndim`, which is always 2",
+        "t permute": "write `x.T`",
+        "contiguous": "every tensor is contiguous, so leave the call out; `x.clone()` copies",
+        "expand expand_as repeat": "operands broadcast; for copies, write `st.cat([x] * 2)`",
+        "split chunk": "take slices, as in `x[:2], x[2:]`",
+        "double half int bool type type_as astype": _TYPES,
+        "cuda is_cuda": _DEVICES,
+        "nelement": "write `x.numel()`",
+        "mm dot": "write `x @ x.T`",
+        "mul div neg square": "write the operator, as in `x * x`, `x / 2` or `-x`",
+        "gt ge lt le": "write the operator, as in `x > 0`",
+        "any all": "compare first, as in `(x != 0).any()`",
+        "masked_fill masked_fill_": "write `x = st.where(mask, 0.0, x)`",
+        "values indices": _EXTREMA,
+        "topk": "write `values, indices = st.topk(x, 2)`",
+        "sort argsort": "write `values, indices = st.bottomk(x, x.cols)`, which sorts each row",
+        "add_ sub_": "write `x.add_scaled_inplace(x * x, -0.1)`",
+        "mul_ div_ clamp_ relu_": "copy the result in, as in `x.copy_(x.clamp(0, 1))`",
+        "zero_": "write `x.fill_(0)`, or `x.zero_grad()` for its gradient",
+        "normal_ uniform_": _INITIALISE,
+        "new_zeros new_ones": "write `st.zeros(2, 3, device=x.device)`",
+        "retain_grad register_hook": (
+            "only leaves get a gradient, so cut the graph by `h = x.detach().requires_grad_()`"
+        ),
+        "round floor ceil sign prod median unique nonzero isnan scatter scatter_": _BY_NUMPY,
+        "__rpow__": "for a positive base, write `(x * math.log(2)).exp()`",
+        "__mod__ __floordiv__": _BY_NUMPY,
+    },
+    IndexTensor: {
+        "view view_as reshape flatten squeeze unsqueeze t": "write `indices.T` for a row or column",
+        "ne": "write `indices != 0`",
+        "detach clone": "indices have no gradient and cannot change, so write `indices` itself",
+        "int type": _TYPES,
+        "cuda": _DEVICES,
+        "max min sum mean unique bincount": _AS_FLOATS,
+        "__add__ __radd__ __sub__ __rsub__ __mul__ __rmul__ __truediv__": _AS_FLOATS,
+        "__mod__ __floordiv__": _AS_FLOATS,
+    },
+    Mask: {
+        "int double type to astype": "write `mask.float()` or `mask.long()`",
+        "cpu": "a mask is always on the CPU, so write `mask` itself",
+        "view squeeze unsqueeze t": "write `mask.T` for a row or column",
+        "nonzero": "select with the mask itself, as in `x[mask]`, or take `mask.numpy().nonzero()`",
+        "__add__ __radd__ __sub__ __rsub__ __mul__ __rmul__": "write `mask.float()` for numbers",
+    },
+    Module: {
+        "to cuda cpu": (
+            'move it by `st.SpiralSession("cpu").prepare_module(model)`, or make it inside the '
+            "`with` block of a session"
+        ),
+        "float double half": "every parameter is float32, so use `model` as it is",
+        "apply named_modules named_children": "loop over `model.modules()` or `model.children()`",
+        "buffers": "write `model.named_buffers()`",
+        "add_module register_parameter": "assign an attribute, or use `nn.ModuleList([layer])`",
+    },
+    History: {
+        "history": 'write `history.to_columns()["loss"]`',
+        "plot": "write `print(history.curve())`, or plot the frame `history.to_pandas()`",
+    },
+    "spiraltorch": {
+        "FloatTensor as_tensor": "write `st.tensor([[1.0, 2.0]])`",
+        "LongTensor long int int32 int64 bool float double float16 float64": _TYPES,
+        "device cuda": _DEVICES,
+        "empty": "write `st.zeros(2, 3)`",
+        "full full_like": "write `st.Tensor.full(2, 3, 0.5)`",
+        "rand_like": "write `st.rand(x.shape)`",
+        "normal": "write `0.5 + 2 * st.randn(2, 3)`",
+        "arange linspace randint randperm": "take NumPy's, as in `st.tensor(np.arange(4))`",
+        "stack vstack hstack concat": "write `st.cat([x, x])`, or `st.cat([x, x], dim=1)`",
+        "max min": _EXTREMA,
+        "argmin norm std var pow maximum minimum": "call the method, as in `x.argmin(1)`",
+        "sort argsort": "write `values, indices = st.bottomk(x, x.cols)`, which sorts each row",
+        "mm dot": "write `x @ x.T`",
+        "add sub mul div eq": "write the operator, as in `x * x` or `x == 0`",
+        "equal all any": "write `(x == x).all()`",
+        "reshape flatten transpose squeeze unsqueeze": _TWO_DIMENSIONS,
+        "round floor sign isnan unique nonzero tril triu diag einsum": _BY_NUMPY,
+        "bmm": "it needs the three dimensions of PyTorch; for attention, see `st.attention`",
+        "is_tensor": "write `isinstance(x, st.Tensor)`",
+        "inference_mode": "write `st.no_grad()`",
+        "Generator": "write `st.manual_seed(0)`",
+        "save load": "write `model.save(path)` and `model.load(path)`, or `x.save(path)`",
+        "utils": LOADERS,
+    },
+    "spiraltorch.nn": {
+        "init": _INITIALISE,
+        "utils": "write `st.optim.clip_grad_norm_(model.parameters(), 1.0)`",
+        "BCELoss": "leave the sigmoid out, and give the logits to `nn.BCEWithLogitsLoss()`",
+        "NLLLoss": "write `nn.CrossEntropyLoss()`, which also takes log-probabilities",
+        "SmoothL1Loss HuberLoss": "write `nn.Huber(1.0)`",
+        "LeakyReLU Softplus Identity": "write `nn.Lambda(lambda x: x.leaky_relu())`",
+        "Flatten": "samples are rows already, so leave it out, and write `array.reshape(4, -1)`",
+        "ModuleDict ParameterList": "assign each to an attribute, or use `nn.ModuleList([layer])`",
+        "BatchNorm1d": "write `nn.LayerNorm(3)`, or `nn.PoincareBatchNorm(3)` for points of a ball",
+        "TransformerEncoder TransformerEncoderLayer": "write `nn.TransformerBlock(8, 2)`",
+        "Conv1d Conv2d ConvTranspose2d MaxPool2d AvgPool2d BatchNorm2d Dropout2d": _IN_PYTORCH,
+        "RNN LSTM GRU RNNCell LSTMCell GRUCell Transformer ELU": _IN_PYTORCH,
+    },
+    "spiraltorch.nn.functional": {
+        "dropout": "make the layer `nn.Dropout(0.5)` in __init__, and call it",
+        "gelu silu": "write `nn.GELU()(x)` or `nn.SiLU()(x)`",
+        "softplus": "write `x.softplus()`",
+        "linear": "write `x @ layer.weight + layer.bias`",
+        "normalize": "write `x / x.norm(dim=1)`",
+        "one_hot": "write `st.eye(3)[indices]`",
+        "nll_loss": "write `nn.functional.cross_entropy(x.log_softmax(1), y)`",
+        "l1_loss": "write `nn.L1Loss()(x, x)`",
+        "binary_cross_entropy binary_cross_entropy_with_logits": (
+            "give the logits to `nn.BCEWithLogitsLoss()`"
+        ),
+        "conv1d conv2d max_pool2d avg_pool2d pad": _IN_PYTORCH,
+    },
+    "spiraltorch.autograd": {
+        "grad": "write `loss.backward()`, and read `w.grad`. Second derivatives need PyTorch",
+        "Variable": "write `x.requires_grad_()`",
+    },
+    "spiraltorch.optim": {
+        "lr_scheduler": "write `st.optim.StepLR(10, optimizer=optimizer)`, or use CosineLR",
+        "RMSprop Adadelta Adagrad Adamax LBFGS": "use `st.optim.Adam(model.parameters())`",
+    },
+}
+
+
+def _advice_on(owner: type | str, name: str) -> str | None:
+    return next((text for names, text in ADVICE[owner].items() if name in names.split()), None)
+
+
+def advise_in(namespace: dict[str, Any]) -> None:
+    """Gives a module the `__getattr__` that raises its advice.
+
+    If type checkers saw that function in the module, they would accept every name.
+    """
+    module = namespace["__name__"]
+
+    def refuse(name: str) -> NoReturn:
+        advice = _advice_on(module, name)
+        message = f"module '{module}' has no attribute '{name}'"
+        raise AttributeError(f"{message}: {advice}" if advice else message)
+
+    namespace["__getattr__"] = refuse
+
+
+class Missing:
+    """A member that only raises an AttributeError with advice, so that `hasattr` stays false.
+
+    A `__getattr__` of the class would slow down every call of a method.
+    """
+
+    __slots__ = ("name", "owner")
+
+    def __init__(self, owner: type, name: str) -> None:
+        self.owner, self.name = owner, name
+
+    def __get__(self, instance: object, kind: type) -> Any:
+        # A user's class may get the name from a later base class.
+        try:
+            return getattr(super(self.owner, kind if instance is None else instance), self.name)
+        except AttributeError:
+            advice = _advice_on(self.owner, self.name)
+        raise AttributeError(f"'{kind.__name__}' has no attribute '{self.name}': {advice}")
+
+
+def existing_names(thing: Any) -> list[str]:
+    """Returns `dir` of a class or an instance, without the names that only give advice."""
+    is_class = isinstance(thing, type)
+    scopes = [vars(kind) for kind in (thing if is_class else type(thing)).__mro__]
+    if not is_class:
+        scopes.append(getattr(thing, "__dict__", {}))
+    return list({k for scope in scopes for k, v in scope.items() if not isinstance(v, Missing)})
+
+
+def _missing_operator(owner: type, advice: str) -> Callable[[Any, Any], Any]:
+    def operator(self: Any, other: Any) -> Any:
+        if type(other) not in (int, float, bool) and not isinstance(other, owner):
+            return NotImplemented  # an array or a Tensor computes the result itself
+        raise TypeError(f"'{owner.__name__}' does not have this operator: {advice}")
+
+    return operator
+
+
+def install() -> None:
+    """Adds the advice to the core's classes."""
+    for owner, table in ADVICE.items():
+        if isinstance(owner, str):
+            continue
+        owner.__dir__ = existing_names  # type: ignore[method-assign, assignment]
+        for names, advice in table.items():
+            for name in names.split():
+                is_operator = name.startswith("__")
+                member = _missing_operator(owner, advice) if is_operator else Missing(owner, name)
+                setattr(owner, name, member)

@@ -1,0 +1,7 @@
+"""Answers `from spiraltorch.utils.data import DataLoader` with our spelling."""
+
+from ._advice import LOADERS
+
+raise ModuleNotFoundError(
+    f"No module named 'spiraltorch.utils': for a DataLoader, {LOADERS}", name=__name__
+)

@@ -1,0 +1,149 @@
+#include "comparisons.hpp"
+
+#include <nanobind/stl/complex.h>
+
+#include <complex>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <spiraltorch/ops/compare.hpp>
+#include <utility>
+#include <variant>
+
+#include "arrays.hpp"
+#include "numpy_calls.hpp"
+
+using st::Mask;
+using st::detail::Comparable;
+
+namespace {
+
+// The result of == or !=. Python also asks for its truth value in `x in list` and for dictionary
+// keys, where it must neither raise nor read the elements.
+struct Comparison : Mask {
+  bool truth;
+};
+
+const Comparison* comparison_in(nb::handle object) {
+  return nb::isinstance<Comparison>(object) ? &nb::cast<const Comparison&>(object) : nullptr;
+}
+
+std::optional<Comparable> matrix_in(nb::handle object) {
+  if (const st::Tensor* tensor = tensor_in(object)) return *tensor;
+  if (nb::isinstance<st::IndexTensor>(object)) return nb::cast<const st::IndexTensor&>(object);
+  if (nb::isinstance<Mask>(object)) return nb::cast<const Mask&>(object);
+  if (nb::isinstance<st::ComplexTensor>(object)) return nb::cast<const st::ComplexTensor&>(object);
+  return {};
+}
+
+// NumPy's scalars are left to NumPy, which returns an array.
+std::optional<Comparable> python_number_in(nb::handle object) {
+  PyObject* number = object.ptr();
+  if (std::int64_t whole = 0; PyLong_Check(number) != 0 && nb::try_cast(object, whole)) {
+    return st::detail::comparable_number(whole);
+  }
+  const bool is_real = PyLong_Check(number) != 0 || PyFloat_Check(number) != 0;
+  if ((!is_real && PyComplex_Check(number) == 0) || nb::hasattr(object, "__array_interface__")) {
+    return {};
+  }
+  if (!is_real) return st::detail::comparable_number(nb::cast<std::complex<double>>(object));
+  // The plain value of a tracked element is taken, because a comparison has no gradient to lose.
+  return st::detail::comparable_number(PyFloat_Check(number) != 0 ? PyFloat_AsDouble(number)
+                                                                  : ::number("==", object));
+}
+
+bool is_single(const Comparable& x) {
+  return std::visit([](const auto& matrix) { return matrix.shape() == st::Shape{1, 1}; }, x);
+}
+
+bool is_mutable(const Comparable& x) {
+  return std::holds_alternative<st::Tensor>(x) || std::holds_alternative<st::ComplexTensor>(x);
+}
+
+nb::object compare(nb::handle self, nb::handle other, bool is_equal) {
+  const std::optional<Comparable> a = matrix_in(self);
+  std::optional<Comparable> b = matrix_in(other);
+  const bool is_number = !b;
+  if (is_number) b = python_number_in(other);
+  if (!a || !b) {
+    // pandas leaves `frame == x` to x, so Python would otherwise compare their identities.
+    const bool asks_pandas = a && is_mutable(*a) && is_of_pandas(other);
+    return asks_pandas ? answer_to_array(self, other, is_equal ? "__eq__" : "__ne__")
+                       : not_implemented();
+  }
+
+  // A search in a list compares many matrices and reads no mask, so these masks are deferred.
+  const Comparison* first = comparison_in(self);
+  const Mask mask = is_number && first == nullptr
+                        ? st::detail::compare_elements(*a, *b, is_equal)
+                        : st::detail::compare_elements_later(*a, *b, is_equal);
+
+  // The truth value is that of a single element, as in `if loss == 0`. Otherwise it is the
+  // identity, also for two (1, 1) tensors, which may be different parameters in one list.
+  bool truth = self.is(other) == is_equal;
+  if (first != nullptr && (is_number || comparison_in(other) != nullptr)) {
+    const nb::object second = is_number ? nb::borrow(other) : nb::bool_(other);
+    truth = nb::bool_(first->truth).equal(second) == is_equal;
+  } else if (is_single(*a) && is_single(*b) && (is_number || !is_mutable(*a) || !is_mutable(*b))) {
+    truth = mask.all();
+  }
+  return nb::cast(Comparison{mask, truth});
+}
+
+template <class Class>
+void def_equality(nb::class_<Class> c) {
+  for (const bool is_equal : {true, false}) {
+    c.def(
+        is_equal ? "__eq__" : "__ne__",
+        [is_equal](nb::handle self, nb::handle other) { return compare(self, other, is_equal); },
+        nb::arg().none(), nb::is_operator());
+  }
+}
+
+// A logical operator combines the masks, and apart from them the truth values.
+template <class Operator>
+void def_logical(nb::class_<Comparison, Mask>& c, const char* name, const char* reflected) {
+  const auto with_flag = [](const Comparison& a, bool b) { return Operator()(a.truth, b) != 0; };
+  c.def(
+      name,
+      [](const Comparison& a, const Comparison& b) {
+        const auto combine = [x = Mask(a), y = Mask(b)] { return Operator()(x, y); };
+        return Comparison{st::detail::deferred_mask(a.shape(), combine),
+                          Operator()(a.truth, b.truth) != 0};
+      },
+      nb::is_operator());
+  c.def(
+      name, [](const Comparison& a, const Mask& b) { return Operator()(a, b); }, nb::is_operator());
+  c.def(name, with_flag, nb::is_operator());
+  c.def(reflected, with_flag, nb::is_operator());
+}
+
+}  // namespace
+
+void bind_comparisons(nb::module_& m) {
+  nb::class_<Comparison, Mask> c(m, "_Comparison", nb::is_final(),
+                                 "A Mask that also has the truth value of its == or !=.");
+  for (const char* name : {"__int__", "__hash__"}) {
+    c.def(name, [](const Comparison& x) { return x.truth ? 1 : 0; });
+  }
+  c.def("__bool__", [](const Comparison& x) { return x.truth; });
+  c.def("__float__", [](const Comparison& x) { return x.truth ? 1.0 : 0.0; });
+  c.def(
+      "__radd__",  // as in `sum(p == q for q in parameters)`
+      [](const Comparison& x, nb::handle count) {
+        const bool is_count = PyLong_Check(count.ptr()) != 0 || PyFloat_Check(count.ptr()) != 0;
+        return is_count ? count + nb::bool_(x.truth) : not_implemented();
+      },
+      nb::is_operator());
+  c.def("__reduce_ex__", [](const Comparison& x, nb::handle /*protocol*/) {
+    return nb::make_tuple(nb::module_::import_("copy").attr("copy"), nb::make_tuple(Mask(x)));
+  });
+  def_logical<std::bit_and<>>(c, "__and__", "__rand__");
+  def_logical<std::bit_or<>>(c, "__or__", "__ror__");
+  def_logical<std::bit_xor<>>(c, "__xor__", "__rxor__");
+
+  def_equality(class_of<st::Tensor>());
+  def_equality(class_of<st::IndexTensor>());
+  def_equality(class_of<st::ComplexTensor>());
+  def_equality(class_of<Mask>());
+}
