@@ -31,6 +31,7 @@ VALUES = {
     "non_blocking": "True", "device": "'cpu'", "dim0": "0", "dim1": "1", "shape": "(4, 3)",
     "num_samples": "2", "replacement": "True", "force": "True", "source": "y", "input": "x",
     "k": "2", "largest": "False", "sorted": "True", "condition": "x > y",
+    "exponent": "2", "tensors": "[x, y]", "ndarray": "array",
     "index_select.dim": "0", "index_select.index": "rows", "index_add.dim": "0",
     "index_add.index": "rows", "multinomial.input": "weights", "matmul.other": "y.T",
     # Modules
@@ -46,7 +47,10 @@ VALUES = {
     "persistent": "False", "query": "x", "key": "y", "key_padding_mask": "None",
     "need_weights": "False", "attn_mask": "None", "average_attn_weights": "False",
     "is_causal": "False", "Dropout.p": "0.75", "Softmax.dim": "0", "LogSoftmax.dim": "0",
-    "Embedding.input": "columns",
+    "Embedding.input": "columns", "target": "y.softmax(1)",
+    "size_average": "False", "reduce": "False",
+    "reduction": "'sum'", "weight": "y[0]", "pos_weight": "y[0]", "ignore_index": "1",
+    "label_smoothing": "0.25",
     "MultiheadAttention.value": "y", "Module.state_dict": "layer.state_dict()", "RMSNorm.x": "x",
     # Optimisers
     "params": "[w]", "parameters": "[w]", "lr": "0.1", "momentum": "0.5", "dampening": "0.25",
@@ -82,9 +86,14 @@ PARAMETERS = {
     "index_select": "dim index", "index_add": "dim index source alpha", "numpy": "force",
     "multinomial": "num_samples replacement", "requires_grad_": "requires_grad",
     "reshape": "shape|k dim0", "to": "device", "transpose": "dim0 dim1",
-    "topk": "k dim largest sorted", "where": "condition input other",
+    "topk": "k dim largest sorted", "where": "condition input other", "size": "dim",
+    "pow": "exponent", "cat": "tensors dim", "tensor": "data", "from_numpy": "ndarray",
+    "zeros": "shape requires_grad|k dim", "ones": "shape requires_grad|k dim", "eye": "k dim",
 }  # fmt: skip
-FUNCTIONS = ["cumsum", "gather", "multinomial", "topk", "where"]
+FUNCTIONS = ["cumsum", "gather", "multinomial", "topk", "ones_like", "zeros_like"]  # of an `input`
+FUNCTIONS += ["abs", "allclose", "argmax", "clamp", "cos", "exp", "log", "log_softmax", "matmul"]
+FUNCTIONS += ["mean", "relu", "sigmoid", "sin", "softmax", "sqrt", "sum", "tanh"]
+OTHER_FUNCTIONS = ["cat", "eye", "from_numpy", "ones", "tensor", "where", "zeros"]
 OPERATORS = [f"x {sign} y" for sign in ("+", "-", "*", "/", "<", "<=", ">", ">=", "==", "!=")]
 OPERATORS += ["x @ y.T", "x ** 2", "-x", "abs(x)", "len(x)", "list(x)", "x[1]", "x[:, 1]", "x[1:]"]
 OPERATORS += ["x[1, 2]", "x[rows]", "x[x > y]", "m - m.sum(1)", "m * m[:, 1]"]
@@ -186,6 +195,10 @@ class Scope(dict):
             "ball": lambda: self["geo"].PoincareBall(),
             "lorentz": lambda: self["geo"].Lorentz(),
             "euclidean": lambda: self["geo"].Euclidean(),
+            "array": lambda: np.array(ties, np.float32),
+            "vector": lambda: self.tensor([1, 2, 4]),
+            "table": lambda: with_fixed_weights(self["nn"].Embedding(5, 3)),
+            "tensor": lambda: self["lib"].tensor,
             "fixed": lambda: with_fixed_weights,
         }
         self[name] = makers[name]()
@@ -217,7 +230,7 @@ def calls_of(function, owner, name):
         found = inspect.signature(function).parameters.values()
     except ValueError:
         for overload in PARAMETERS.get(name, "").split("|"):
-            is_function = name in FUNCTIONS and owner == "lib" and name != "where"
+            is_function = name in FUNCTIONS and owner == "lib"
             yield from calls(owner, name, ["input"] * is_function + overload.split(), 0)
         return
     if inspect.isclass(function) and {"args", "kwargs"} <= {p.name for p in found}:
@@ -258,7 +271,7 @@ def spellings(side):
         if hasattr(SIDES[side]["geo"], {"ball": "PoincareBall"}.get(subject, subject.title())):
             found |= members(side, subject, "manifold", of_modules)
     if "lib" in SIDES[side]:
-        found |= members(side, "lib", "lib", public(torch) - set(FUNCTIONS))
+        found |= members(side, "lib", "lib", public(torch) - {*FUNCTIONS, *OTHER_FUNCTIONS})
     if side != "native":
         return found
 
@@ -273,7 +286,8 @@ def spellings(side):
         found[name] = written
         kind = getattr(torch.nn, name.removeprefix("nn."))
         if issubclass(kind, torch.nn.Module) and kind is not torch.nn.Module:
-            layer = f"fixed({instance_of(written)})"
+            layer = instance_of(written)
+            layer = layer if name.endswith("Loss") else f"fixed({layer})"
             found |= members(side, layer, kind.__name__, of_modules)
             lists = calls_of(kind.forward, kind.__name__, "forward")
             found[f"{layer}()"] = sorted({f"{layer}({', '.join(one)})" for one in lists})
@@ -317,6 +331,8 @@ def facts(value, scope):
     if hasattr(value, "dist"):
         points = [value.expmap0(scope["u0"] * t) for t in (1, -2)] if scope.has_time else None
         return facts(value.dist(*(points or (scope["a"], scope["b"]))), scope)
+    if isinstance(value, torch.nn.modules.loss._Loss | st.nn.Loss):
+        return facts(value(scope["x"], scope["y"].softmax(1)), scope)
     if isinstance(value, torch.nn.Module | st.nn.Module):
         return facts(behaviour_of_layer(value, scope), scope)
     if hasattr(value, "param_groups"):
@@ -331,7 +347,7 @@ def observed(side, expression, is_tracked=False):
     """The value, and afterwards the variables that it may have changed; or else its gradient."""
     scope = Scope(side, expression, is_tracked)
     torch.manual_seed(0)
-    value = eval(expression, {}, scope)
+    value = (exec if " = " in expression else eval)(expression, {}, scope)
     if is_tracked:
         (value * value).sum().backward()
         return facts(scope["x"].grad, scope)

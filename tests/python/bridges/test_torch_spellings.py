@@ -24,13 +24,18 @@ ABSTRACT = {"optim.Optimizer", "fixed(nn.ModuleList())()"}  # PyTorch cannot run
 
 # The call of each row of the table, and the spellings that differ for that row's reason.
 COVERED = {
+    "len(vector)": r"len\(vector",
+    "x[0][0] = 7": r"x\[0\]\[0\] =",
+    "z = x; z += 1": r"z = x",
     "m - m.sum(1)": r"m [-*] m",
+    "bool(one == one.clone())": r"bool\(one",
+    "table(rows)": r"table\(rows",
+    "tensor([1, 2]).dtype": r"tensor\(\[1",
+    'f"{one.sum()}"': r'f"',
     "x.max(dim=1)": r"x\.(max|min)\((dim=)?1",
     "x.max()": r"x\.(max|min)\(\)",
     "x.norm(1)": r"x\.norm\(1",
     "x.std()": r"x\.(std|var)\(",
-    "x == y": r"x [=!]= y",
-    "x.data": r"x\.data$",
     "x.fill_(0.5)": r"x\.(fill_|copy_)\(|.*\.append\(",
     "layer.weight": r"layer\.parameters\(|(layer|fixed\(nn\.Linear.*)\.weight$",
     "layer.state_dict()": r"layer\.(state_dict|named_parameters)\(",
@@ -53,7 +58,7 @@ COVERED = {
 
 # An error shows our spelling by the whole call, or by the name of our parameter. Python's own
 # errors of the functions for PyTorch name the argument that is not ours.
-OUR_SPELLING = re.compile(r"Call it as |^\[\w+\] \w+: got |geodesic\(x, y, t\)")
+OUR_SPELLING = re.compile(r"Call it as |^\[\w+\] \w+(, position \d+)?: got |geodesic\(x, y, t\)")
 OF_PYTHON = re.compile(r"unexpected keyword|multiple values|positional argument")
 
 
