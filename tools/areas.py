@@ -78,7 +78,7 @@ AREAS = {
         "",
         modules="examples snippets",
         others="examples/cpp tests/programs",
-        needs=f"{ENCODER} {TABLES} {VULKAN} git networkx scikit-learn",
+        needs=f"{ENCODER} {TABLES} {VULKAN} git ipython networkx scikit-learn",
     ),
     "package": Area(
         "",

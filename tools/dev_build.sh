@@ -14,7 +14,7 @@ test_requirements="numpy==2.4.6 pyarrow==26.0.1 pytest==9.2.0 pytest-xdist==3.9.
   safetensors==0.8.0 scikit-learn==1.9.1 networkx==3.6.1 pandas==3.1.2
   polars==2.2.0 biopython==1.88 rdflib==7.6.0 openpyxl==3.1.5 pydot==4.0.1 pyyaml==6.0.5
   huggingface_hub==2.8.0 tokenizers==0.23.3 hiclass==5.0.8 schemathesis==4.32.5 jsonschema==4.26.0
-  cloudpickle==3.1.3 reconciler==0.2.2 prometheus-client==0.27.0"
+  cloudpickle==3.1.3 reconciler==0.2.2 prometheus-client==0.27.0 ipython==9.19.1"
 python=$PWD/build/venv/bin/python
 
 # Vulkan's software adapter wants a folder of its own.
