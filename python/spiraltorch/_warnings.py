@@ -8,6 +8,11 @@ import warnings
 # A warning points at the first caller outside these packages.
 _LIBRARIES = frozenset({"spiraltorch", "torch", "sklearn", "joblib", "contextlib", "copy"})
 
+# Python forgets which warnings it has shown whenever a library calls `catch_warnings`, as pandas
+# and scikit-learn do. This has each such warning, with the settings under which it was shown.
+_shown: dict[tuple[object, ...], tuple[object, ...]] = {}
+_MOST_SHOWN = 1000
+
 
 class SpiralTorchWarning(RuntimeWarning):
     """The base class of all warnings of SpiralTorch."""
@@ -33,9 +38,25 @@ for _category in SpiralTorchWarning, *SpiralTorchWarning.__subclasses__():
     _category.__module__ = "spiraltorch"
 
 
+def _settings() -> tuple[object, ...]:
+    """Returns the filters, and what decides where warnings go. Python 3.14 has contexts."""
+    context = getattr(warnings, "_get_context", tuple)()
+    filters = list(getattr(context, "_filters", warnings.filters))
+    return filters, context, warnings.showwarning, getattr(warnings, "_showwarnmsg_impl", None)
+
+
 def warn(message: str, category: type[SpiralTorchWarning]) -> None:
     """Gives a warning at the line of the user's program."""
     frame, level = sys._getframe(), 1
     while frame.f_back and frame.f_globals.get("__name__", "").partition(".")[0] in _LIBRARIES:
         frame, level = frame.f_back, level + 1
+    entry = message, category, frame.f_lineno
+    key, settings = (*entry, frame.f_code.co_filename), _settings()
+    if _shown.get(key) == settings:
+        return
+
     warnings.warn(message, category, stacklevel=level)
+    if entry in frame.f_globals.get("__warningregistry__", ()):  # so it is not to be repeated
+        if len(_shown) >= _MOST_SHOWN:
+            _shown.clear()
+        _shown[key] = settings

@@ -92,3 +92,19 @@ def test_a_category_is_a_public_runtime_warning(category):
     assert category.__mro__[1:3] == (st.SpiralTorchWarning, RuntimeWarning)
     assert category.__module__ == "spiraltorch"
     assert type(pickle.loads(pickle.dumps(category("text")))) is category
+
+
+@pytest.mark.parametrize(
+    ("action", "count"), [("default", 2), ("once", 1), ("module", 1), ("always", 10), ("ignore", 0)]
+)
+def test_a_library_that_catches_warnings_does_not_make_a_loop_repeat_them(action, count):
+    loss = nn.CrossEntropy()
+    for _ in range(2):  # each record gets them anew
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter(action)
+            for _ in range(5):
+                loss(X.softmax(), CLASSES)
+                loss(X.softmax(), CLASSES)
+                with warnings.catch_warnings():
+                    warnings.simplefilter("ignore")
+        assert len(caught) == count
