@@ -145,12 +145,17 @@ def categorical_columns(table: Any) -> list[str]:
     return [str(name) for name in table.columns if _is_category(table[name])]
 
 
-def with_python_times(values: Any) -> Any:
-    """Converts NumPy's times to a unit for which `tolist` returns Python times, not integers."""
-    unit = importlib.import_module("numpy").datetime_data(values.dtype)[0]
-    if values.dtype.kind == "m":
-        return values.astype("timedelta64[us]")
-    return values.astype("datetime64[us]") if unit in ("ns", "ps", "fs", "as") else values
+def python_times(values: Any) -> Any:
+    """Converts NumPy's dates to Python's, and the durations of NumPy or Polars to seconds."""
+    if hasattr(values, "to_physical"):
+        per_second = {"ms": 10**3, "us": 10**6, "ns": 10**9}[values.dtype.time_unit]
+        return [None if ticks is None else ticks / per_second for ticks in values.to_physical()]
+    numpy = importlib.import_module("numpy")
+    is_fine = numpy.datetime_data(values.dtype)[0] in ("ns", "ps", "fs", "as")
+    if values.dtype.kind == "M":
+        return (values.astype("datetime64[us]") if is_fine else values).tolist()
+    durations = values if is_fine else values.astype("timedelta64[us]")
+    return (durations / numpy.timedelta64(1, "s")).tolist()
 
 
 def _index_columns(table: Any) -> list[str]:

@@ -29,7 +29,11 @@ Arguments = tuple[Any, ...]
 def save(model: Module, path: Any, example: Any, other_example: Any) -> None:
     """Implements `Module.save`. The file is written last, so an error leaves it unchanged."""
     first = _arguments_of("example", example)
-    with _evaluated(model):
+    was_training = any(module.training for module in Module.modules(model))
+
+    def record_and_save() -> None:
+        if was_training:
+            _call_eval(model)
         if other_example is None:
             second = _derived_arguments(model, first)
         else:
@@ -55,6 +59,8 @@ def save(model: Module, path: Any, example: Any, other_example: Any) -> None:
                 )
             Module.save(model, path)
 
+    _native._in_evaluation(model, record_and_save)
+
 
 def _call_eval(model: Module) -> None:
     """Calls the class's own `eval`, unless it requires arguments and so is not a mode switch."""
@@ -68,33 +74,6 @@ def _call_eval(model: Module) -> None:
             if not model.training:
                 return
     Module.eval(model)
-
-
-def _call_train(module: Module, mode: bool) -> None:
-    """Calls the class's own `train` if its parameter is `mode`, as trainers do."""
-    own = type(module).train
-    sets_mode = inspect.isfunction(own) and [*inspect.signature(own).parameters][1:2] == ["mode"]
-    (own if sets_mode else Module.train)(module, mode)
-
-
-@contextlib.contextmanager
-def _evaluated(model: Module) -> Iterator[None]:
-    modes = [(module, module.training) for module in Module.modules(model)]
-    defaults = [module for module, _ in modes if _native._is_mode_default(module)]
-    try:
-        if any(mode for _, mode in modes):
-            _call_eval(model)
-        yield
-    finally:
-        for module, mode in modes:
-            if module.training != mode:
-                _call_train(module, mode)
-        # Repeat, because `train` also sets submodules, and a shared one has several parents.
-        while changed := [pair for pair in modes if pair[0].training != pair[1]]:
-            for module, mode in changed:
-                Module.train(module, mode)
-        for module in defaults:
-            _native._set_is_mode_default(module, True)
 
 
 @contextlib.contextmanager

@@ -230,6 +230,9 @@ PyDataLoader from_tokens(Given<"spiraltorch.typing.TensorLike | spiraltorch.typi
 }  // namespace
 
 std::vector<Column> columns_of(const char* op, const char* what, nb::handle object) {
+  if (is_frame(object) && nb::hasattr(object, "iloc")) {
+    return columns_of(op, what, object.attr("columns"));
+  }
   std::vector<Column> out;
   if (PyUnicode_Check(object.ptr()) || PySequence_Check(object.ptr()) == 0) {
     out.push_back(column_of(op, what, object));

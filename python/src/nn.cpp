@@ -341,7 +341,7 @@ Tensor forward(Module& module, const Tensor& input) {
   st::require(dynamic_cast<PyModule*>(&module) == nullptr, st::Errc::unsupported, "forward",
               "the class must define forward(input)");
   const Unlock unlock;
-  return module.forward(input);
+  return module(input);
 }
 
 // Whether the `forward` of a Python class takes the keyword `cache`.
@@ -610,15 +610,23 @@ nb::object call_module(nb::handle self, const nb::args& args, nb::kwargs kwargs)
     const Module* module = nb::inst_ptr<Module>(self);
     step.emplace(nb::cast<st::KVCache&>(cache), module, module->instance_number());
   }
-  if (is_ready && args.size() > 0 && !nb::inst_ptr<Module>(self)->metadata().empty()) {
-    if (const st::Tensor* rows = tensor_in(args[0])) {
-      st::detail::warn_of_other_encoding(*nb::inst_ptr<Module>(self), *rows);
+
+  // A recording has only `forward`, since an opened model converts rows itself.
+  std::optional<st::detail::ModuleInput> input;
+  nb::tuple inputs = args;
+  if (is_ready && args.size() > 0 && !nb::inst_ptr<Module>(self)->metadata().empty() &&
+      !thread_recorder().is_valid()) {
+    const st::Tensor* rows = tensor_in(args[0]);
+    if (rows != nullptr && &input.emplace(*nb::inst_ptr<Module>(self), *rows).rows() != rows) {
+      nb::list changed(args);
+      changed[0] = nb::cast(st::Tensor(input->rows()));
+      inputs = nb::tuple(changed);
     }
   }
   const bool is_nested = is_ready && !step && st::KVCache::active() != nullptr &&
                          dynamic_cast<PyModule*>(nb::inst_ptr<Module>(self)) != nullptr;
   nb::object out =
-      is_nested ? with_active_cache(self, args, kwargs) : self.attr("forward")(*args, **kwargs);
+      is_nested ? with_active_cache(self, inputs, kwargs) : self.attr("forward")(*inputs, **kwargs);
   if (step) step->commit();
   return out;
 }

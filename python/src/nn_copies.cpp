@@ -1,4 +1,4 @@
-// What `spiraltorch._copies` needs to know of a module, beyond its public attributes.
+// What copying and saving in Python need of a module, beyond its public attributes.
 #include <spiraltorch/nn/detail.hpp>
 
 #include "bind.hpp"
@@ -12,4 +12,15 @@ void bind_nn_copies(nb::module_& m) {
         "Whether the library chose the module's evaluation mode, so that trainers do not keep it.");
   m.def("_set_is_mode_default", &ModeAccess::set_is_default, "module"_a, "is_default"_a,
         "Sets what `_is_mode_default` returns.");
+  m.def(
+      "_in_evaluation",
+      [](st::nn::Module& module, const nb::callable& work) {
+        const auto parts = module.descendants();  // `work` may replace one
+        const Unlock unlock;
+        st::detail::in_evaluation(module, [&work] {
+          const Lock lock;
+          work();
+        });
+      },
+      "module"_a, "work"_a, "Calls `work` while the module is in evaluation mode.");
 }

@@ -1,6 +1,7 @@
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/nn/activation.hpp>
+#include <spiraltorch/nn/detail.hpp>
 #include <spiraltorch/nn/embedding.hpp>
 #include <spiraltorch/nn/hyperbolic.hpp>
 #include <spiraltorch/nn/linear.hpp>
@@ -79,14 +80,7 @@ nb::object item(const List& list, nb::handle key) {
   for (Py_ssize_t i = 0; std::cmp_less(i, count); ++i) {
     part->append(layers[static_cast<std::size_t>(start + i * step)]);
   }
-
-  // The first layers take the same inputs as the whole model.
-  for (const char* entry : {"table", "text_encoding"}) {
-    const auto found = list.metadata().find(entry);
-    if (start == 0 && count > 0 && found != list.metadata().end()) {
-      part->set_metadata(entry, found->second);
-    }
-  }
+  st::detail::describe_slice(*part, list, start == 0 && count > 0);
   return nb::cast(part);
 }
 

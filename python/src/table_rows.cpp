@@ -41,46 +41,24 @@ TypedCell real_cell(const char* op, nb::handle value) {
   return {utf8_of(op, nb::int_(value)), true};
 }
 
-bool is_numpy_time(nb::handle given) {
-  if (!nb::hasattr(given.type(), "__array_interface__")) return false;
-  const nb::object kind = nb::getattr(nb::getattr(given, "dtype", nb::none()), "kind", nb::none());
-  return nb::str("m").equal(kind) || nb::str("M").equal(kind);
-}
-
-// Converts NumPy's times to nanoseconds in a dict or a list of dicts, for the columns that were
-// trained on such numbers.
-nb::object in_nanoseconds(nb::handle rows,
-                          const std::vector<std::pair<std::string, bool>>& columns) {
-  if (!columns.empty() && (PyList_Check(rows.ptr()) || PyTuple_Check(rows.ptr()))) {
-    nb::list out;
-    for (const nb::handle row : rows) {
-      out.append(PyDict_Check(row.ptr()) ? in_nanoseconds(row, columns) : nb::borrow(row));
-    }
-    return out;
-  }
-  if (columns.empty() || PyDict_Check(rows.ptr()) == 0) return nb::borrow(rows);
-
-  nb::dict out;
-  for (const auto [key, values] : nb::borrow<nb::dict>(rows)) {
-    out[key] = values;
-    if (!is_numpy_time(values)) continue;
-    const bool is_date = nb::str("M").equal(values.attr("dtype").attr("kind"));
-    for (const auto& [name, may_be_date] : columns) {
-      if (name != nb::str(key).c_str() || (is_date && !may_be_date)) continue;
-      out[key] = values.attr("astype")(is_date ? "M8[ns]" : "m8[ns]").attr("tolist")();
-    }
-  }
-  return out;
+// Returns NumPy's letter for an array of times, which is 'M' for dates and 'm' for durations, and
+// 0 for anything else. Polars' durations count too.
+char kind_of_times(nb::handle given) {
+  const nb::object dtype = nb::getattr(given, "dtype", nb::none());
+  if (dtype.is_none()) return 0;
+  if (class_name(dtype) == "Duration") return 'm';
+  const nb::object kind = nb::getattr(dtype, "kind", nb::none());
+  if (!nb::hasattr(given.type(), "__array_interface__")) return 0;
+  return nb::str("m").equal(kind) ? 'm' : nb::str("M").equal(kind) ? 'M' : 0;
 }
 
 // The Python values of an array, a column or one of their scalars; any other object as it is.
 nb::object python_values(nb::handle given) {
+  if (kind_of_times(given) != 0) return frames_function("python_times")(given);
   if (!nb::hasattr(given, "tolist")) return without_arrow(given);
   const nb::object dtype = nb::getattr(given, "dtype", nb::none());
   if (class_name(dtype) == "CategoricalDtype") return frames_function("category_values")(given);
-  const nb::object values =
-      is_numpy_time(given) ? frames_function("with_python_times")(given) : nb::borrow(given);
-  return values.attr("tolist")();
+  return given.attr("tolist")();
 }
 
 // Whether it is a pyarrow scalar or a NumPy timedelta, whose `str` is not the plain value.
@@ -102,7 +80,12 @@ TypedCell cell_of(const char* op, nb::handle given) {
     return real_cell(op, value);
   }
   if (cell.kind() == Kind::other) {
-    if (nb::hasattr(value, "total_seconds")) return real_cell(op, value.attr("total_seconds")());
+    if (nb::hasattr(value, "total_seconds")) {
+      // The method of pandas' durations drops their nanoseconds.
+      const bool has_nanoseconds(nb::bool_(nb::getattr(value, "nanoseconds", nb::none())));
+      return real_cell(op, has_nanoseconds ? value.attr("value") / nb::int_(1'000'000'000)
+                                           : value.attr("total_seconds")());
+    }
     if (nb::hasattr(value, "as_integer_ratio")) return real_cell(op, value);
   }
   std::string text = utf8_of(op, value);  // an enum member may print as its name
@@ -110,7 +93,23 @@ TypedCell cell_of(const char* op, nb::handle given) {
   return {std::move(text), cell.kind() == Kind::integer && digits};
 }
 
+// Declares a column's times by its first cell that is not missing.
+void declare_times(ColumnBatch& to, const std::string& name, const nb::list& cells) {
+  for (const nb::handle cell : cells) {
+    const PyCell::Kind kind = PyCell(cell).kind();
+    if (kind == PyCell::Kind::missing) continue;
+    if (kind == PyCell::Kind::text || PyFloat_Check(cell.ptr()) || PyLong_Check(cell.ptr())) return;
+    if (nb::hasattr(cell, "total_seconds") || kind_of_times(cell) == 'm') {
+      st::detail::TimeColumns::of(to)[name] = "duration";
+    } else if (class_name(cell) == "Period") {
+      st::detail::TimeColumns::of(to)[name] = nb::cast<std::string>(cell.attr("freqstr"));
+    }
+    return;
+  }
+}
+
 void add_cells(const char* op, ColumnBatch& to, std::string name, const nb::list& cells) {
+  declare_times(to, name, cells);
   std::vector<double> floats;
   for (nb::handle cell : cells) {
     if (!cell.is_none() && !PyFloat_Check(cell.ptr())) break;
@@ -182,6 +181,7 @@ ColumnBatch of_columns(const char* op, nb::handle names, nb::handle source) {
     } else {
       const bool frame = !PyDict_Check(source.ptr());  // a frame's columns are already aligned
       const nb::list cells = frame ? cells_of(values) : labels.aligned(op, name, values);
+      if (kind_of_times(values) == 'm') st::detail::TimeColumns::of(out)[name] = "duration";
       add_cells(op, out, std::move(name), cells);
     }
   }
@@ -234,8 +234,7 @@ st::Tensor encode_table_rows(const char* op, const st::dataset::TableEncoding& e
   if (text_encoding && !is_path) {
     st::warn_usage(st::text("[", op, "] encoding has no effect: the rows are not a text file"));
   }
-  const nb::object given = in_nanoseconds(rows, st::detail::nanosecond_columns(encoding));
-  return with_rows(rows_of(op, given), [&](const auto& from) {
+  return with_rows(rows_of(op, rows), [&](const auto& from) {
     if constexpr (std::is_same_v<std::decay_t<decltype(from)>, std::string>) {
       return rules.encode(from, text_encoding);
     } else {

@@ -3,6 +3,7 @@
 #include <span>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/nn/detail.hpp>
 #include <spiraltorch/train/confusion.hpp>
 #include <spiraltorch/train/learning_curve.hpp>
 #include <spiraltorch/train/prediction.hpp>
@@ -167,8 +168,7 @@ Prediction predicted(const st::nn::ModulePtr& module, nb::handle rows, Predict&&
   const bool may_be_raw = !nb::isinstance<Tensor>(rows);
   auto encoded = may_be_raw ? encoded_texts(*module, rows) : std::nullopt;
   if (may_be_raw && !encoded) encoded = encoded_rows(*module, rows);
-  const auto source =
-      encoded ? st::detail::batches_to_predict(module, *encoded) : rows_to_predict(rows);
+  const auto source = encoded ? *encoded : rows_to_predict(rows);
   const Unlock unlock;
   return std::visit(predict, source);
 }

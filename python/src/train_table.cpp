@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/base/warning.hpp>
+#include <spiraltorch/nn/detail.hpp>
 #include <spiraltorch/train/fit_table.hpp>
-#include <spiraltorch/train/text_model.hpp>
 #include <string>
 #include <vector>
 
@@ -106,7 +106,7 @@ Prediction predict(const TableModel& model,
   const st::Tensor encoded =
       encode_table_rows("predict", model.encoding(), rows, encoding, decimal);
   const Unlock unlock;
-  return st::detail::predict_encoded(model, encoded);
+  return model.predict(encoded);
 }
 
 void bind_model(nb::module_& m) {
@@ -251,7 +251,7 @@ bool has_columns(nb::handle rows) {
 }
 
 // Whether a frame cannot be the table, but may hold its encoded rows: it has the names of the
-// inputs, or none of the table's. A container without an encoding takes it as an array.
+// inputs, or none of the table's. A container or a slice of a model takes it as an array.
 bool is_encoded_frame(nb::handle frame, const TableEncoding& encoding) {
   std::vector<std::string> names;
   for (const nb::handle name : frame.attr("columns")) names.emplace_back(nb::str(name).c_str());
@@ -271,7 +271,7 @@ std::optional<st::Tensor> encoded_rows(const st::nn::Module& module, nb::handle 
   const bool frame = nb::hasattr(object, "columns") && st::detail::has_table_encoding(module);
   if (!frame && !has_columns(object)) return {};
   const TableEncoding encoding = st::table_encoding_of(module);
-  if (frame && !module.metadata().contains("table") && is_encoded_frame(object, encoding)) {
+  if (frame && st::detail::has_borrowed_encoding(module) && is_encoded_frame(object, encoding)) {
     return {};
   }
   return encode_table_rows("predict", encoding, object, {}, {});

@@ -52,30 +52,10 @@ std::optional<ListType> list_type(const ArrowSchema& field) {
   return ListType{size};
 }
 
-// Returns the value of a key in a field's metadata, or an empty string. The metadata is a count of
-// pairs, followed by each key and value with its length.
-std::string_view field_metadata(const ArrowSchema& field, std::string_view key) {
-  const char* at = field.metadata;
-  const auto next_integer = [&] {
-    std::int32_t value = 0;
-    std::memcpy(&value, std::exchange(at, at + sizeof value), sizeof value);
-    return static_cast<std::size_t>(std::max(value, 0));
-  };
-  const auto next_text = [&] {
-    const std::size_t size = next_integer();
-    return std::string_view(std::exchange(at, at + size), size);
-  };
-  for (std::size_t pairs = at == nullptr ? 0 : next_integer(); pairs > 0; --pairs) {
-    const bool is_wanted = next_text() == key;
-    if (const std::string_view value = next_text(); is_wanted) return value;
-  }
-  return {};
-}
-
 // Whether the field holds tensors whose elements are not stored in row-major order.
 bool is_permuted_tensor(const ArrowSchema& field) try {
-  if (field_metadata(field, "ARROW:extension:name") != "arrow.fixed_shape_tensor") return false;
-  const Json tensor = Json::parse(field_metadata(field, "ARROW:extension:metadata"));
+  if (io::field_metadata(field, "ARROW:extension:name") != "arrow.fixed_shape_tensor") return false;
+  const Json tensor = Json::parse(io::field_metadata(field, "ARROW:extension:metadata"));
   if (!tensor.contains("permutation")) return false;
   const auto shape = tensor.at("shape").get<std::vector<std::int64_t>>();
   auto axes = tensor.at("permutation").get<std::vector<std::size_t>>();

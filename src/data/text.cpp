@@ -21,38 +21,27 @@ void check_width(std::int64_t width) {
     fail(Errc::invalid_value, kName, text("width: got ", width, ", expected a value >= 1"));
 }
 
+struct Texts {
+  std::vector<std::string> texts;
+  Targets targets;
+};
+
 class TextSource final : public SampleSource {
  public:
-  TextSource(std::vector<std::string> texts, const TextEncoder& encoder, Targets targets,
-             std::optional<std::int64_t> width)
-      : texts_(std::move(texts)), encoder_(encoder.clone()), targets_(std::move(targets)) {
-    std::int64_t longest = 1;
-    for (std::size_t i = 0; i < texts_.size(); ++i) {
-      require(!texts_[i].empty(), Errc::empty_input, kName, text("text ", i, " is empty"));
-      longest = std::max<std::int64_t>(longest, std::ssize(decode_utf8(kName, texts_[i])));
-    }
-    width_ = width.value_or(encoder_->dim().value_or(2 * longest));
-    check_width(width_);
-    if (targets_ && targets_->size() != texts_.size()) {
-      fail(Errc::length_mismatch, kName,
-           text("targets: got ", targets_->size(), ", expected ", texts_.size()));
-    }
-  }
-  [[nodiscard]] std::shared_ptr<const data::TextEncoding> encoding() const {
-    return std::make_shared<data::TextEncoding>(encoder_, width_);
-  }
-  [[nodiscard]] std::int64_t size() const override { return std::ssize(texts_); }
+  TextSource(std::shared_ptr<const Texts> given, std::shared_ptr<const TextEncoder> encoder,
+             std::int64_t width)
+      : given_(std::move(given)), encoder_(std::move(encoder)), width_(width) {}
+  [[nodiscard]] std::int64_t size() const override { return std::ssize(given_->texts); }
   [[nodiscard]] Sample at(std::int64_t index) const override {
     const auto i = static_cast<std::size_t>(index);
-    const Tensor input = encoder_->encode_z_space(texts_[i], width_);
-    return {input, targets_ ? (*targets_)[i] : input};
+    const Tensor input = encoder_->encode_z_space(given_->texts[i], width_);
+    return {input, given_->targets ? (*given_->targets)[i] : input};
   }
 
  private:
-  std::vector<std::string> texts_;
+  std::shared_ptr<const Texts> given_;
   std::shared_ptr<const TextEncoder> encoder_;
-  Targets targets_;
-  std::int64_t width_ = 1;
+  std::int64_t width_;
 };
 
 /// How lines become samples.
@@ -139,9 +128,22 @@ class TextFileSource final : public data::RecordSource {
 DataLoader dataset::from_text(std::vector<std::string> texts, const TextEncoder& encoder,
                               std::optional<std::vector<Tensor>> targets,
                               std::optional<std::int64_t> width) {
-  const auto source =
-      std::make_shared<TextSource>(std::move(texts), encoder, std::move(targets), width);
-  return data::with_text_encoding(DataLoader(source), source->encoding());
+  std::int64_t longest = 1;
+  for (std::size_t i = 0; i < texts.size(); ++i) {
+    require(!texts[i].empty(), Errc::empty_input, kName, text("text ", i, " is empty"));
+    longest = std::max<std::int64_t>(longest, std::ssize(decode_utf8(kName, texts[i])));
+  }
+  if (!width) width = encoder.dim().value_or(2 * longest);
+  check_width(*width);
+  if (targets && targets->size() != texts.size()) {
+    fail(Errc::length_mismatch, kName,
+         text("targets: got ", targets->size(), ", expected ", texts.size()));
+  }
+
+  const auto given = std::make_shared<const Texts>(Texts{std::move(texts), std::move(targets)});
+  return data::TextEncoding::loader(encoder.clone(), *width, [given](auto own, auto own_width) {
+    return std::make_shared<TextSource>(given, std::move(own), own_width);
+  });
 }
 
 DataLoader dataset::from_text_file(const std::string& path, const TextEncoder& encoder,
@@ -152,12 +154,13 @@ DataLoader dataset::from_text_file(const std::string& path, const TextEncoder& e
     fail(Errc::invalid_value, kName, text("width is required for a file with ", encoder.repr()));
   }
   check_width(*width);
-  LineForm form{encoder.clone(), std::move(targets), *width};
-  auto encoding = std::make_shared<data::TextEncoding>(form.encoder, *width);
-  auto source = data::follow_files(kName, {path}, [form = std::move(form)](const auto& paths) {
-    return std::make_shared<TextFileSource>(paths[0], form);
-  });
-  return data::with_text_encoding(DataLoader(std::move(source)), std::move(encoding));
+  const auto make_source = [path, targets = std::move(targets)](auto own, auto own_width) {
+    return data::follow_files(kName, {path},
+                              [form = LineForm{own, targets, own_width}](const auto& paths) {
+                                return std::make_shared<TextFileSource>(paths[0], form);
+                              });
+  };
+  return data::TextEncoding::loader(encoder.clone(), *width, make_source);
 }
 
 }  // namespace spiraltorch

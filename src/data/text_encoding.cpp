@@ -35,7 +35,7 @@ void add_ngram_counts(const NgramFrequencies& frequencies, Json& out) {
   }
   out.set("texts", frequencies.texts);
   out.set("checksum", hex_digits(checksum_of(bytes)));
-  out.set("counts", encode_base64(bytes));  // the last member, as `identity_of` expects
+  out.set("counts", encode_base64(bytes));
 }
 
 NgramFrequencies ngram_counts_in(const Json& stored) {
@@ -102,18 +102,36 @@ std::shared_ptr<const TextEncoding> TextEncoding::from_json(std::string_view jso
                                     ", expected the settings of a text encoder"));
 }
 
-std::string_view TextEncoding::identity_of(std::string_view json) {
-  return json.substr(0, json.find("\"counts\""));
+bool TextEncoding::has_settings_of(const TextEncoding& other) const {
+  const TextEncoder &a = *encoder_, &b = *other.encoder_;
+  if (!has_type(a) || !has_type(b) || typeid(a) != typeid(b)) return false;
+  const auto* wave = dynamic_cast<const LanguageWaveEncoder*>(&a);
+  return a.curvature() == b.curvature() &&
+         (wave == nullptr ||
+          wave->temperature() == dynamic_cast<const LanguageWaveEncoder&>(b).temperature());
 }
 
 const std::string& TextEncoding::to_json() const {
   return json_.get([this] { return encoder_as_json(*encoder_, width_).dump({.repair = true}); });
 }
 
-DataLoader with_text_encoding(const DataLoader& loader,
-                              std::shared_ptr<const TextEncoding> encoding) {
-  auto plan = std::make_shared<DataLoader::Plan>(DataLoader::Plan::of(loader));
+DataLoader TextEncoding::loader(std::shared_ptr<const TextEncoder> encoder, std::int64_t width,
+                                MakeSource make_source) {
+  auto plan = std::make_shared<DataLoader::Plan>();
+  plan->source = make_source(encoder, width);
+  plan->text_encoding =
+      std::make_shared<TextEncoding>(std::move(encoder), width, std::move(make_source));
+  return DataLoader::Plan::loader(std::move(plan));
+}
+
+std::optional<DataLoader> TextEncoding::reencoded(const DataLoader& loader,
+                                                  std::shared_ptr<const TextEncoding> encoding) {
+  const DataLoader::Plan& given = DataLoader::Plan::of(loader);
+  if (!given.text_encoding->make_source_) return {};
+  auto plan = std::make_shared<DataLoader::Plan>(given);
+  plan->source = given.text_encoding->make_source_(encoding->encoder_, encoding->width_);
   plan->text_encoding = std::move(encoding);
+  plan->epoch = given.epoch;
   return DataLoader::Plan::loader(std::move(plan));
 }
 

@@ -284,6 +284,25 @@ std::string_view ArrowValues::viewed(std::int64_t at, std::int64_t row) const {
   return {static_cast<const char*>(buffers_[2 + buffer]) + begin, static_cast<std::size_t>(length)};
 }
 
+// The metadata is a count of pairs, followed by each key and value with its length.
+std::string_view field_metadata(const ArrowSchema& field, std::string_view key) {
+  const char* at = field.metadata;
+  const auto next_integer = [&] {
+    std::int32_t value = 0;
+    std::memcpy(&value, std::exchange(at, at + sizeof value), sizeof value);
+    return static_cast<std::size_t>(std::max(value, 0));
+  };
+  const auto next_text = [&] {
+    const std::size_t size = next_integer();
+    return std::string_view(std::exchange(at, at + size), size);
+  };
+  for (std::size_t pairs = at == nullptr ? 0 : next_integer(); pairs > 0; --pairs) {
+    const bool is_wanted = next_text() == key;
+    if (const std::string_view value = next_text(); is_wanted) return value;
+  }
+  return {};
+}
+
 std::string arrow_label(const ArrowSchema& field, std::int64_t index) {
   return field.name == nullptr ? text("column ", index)
                                : text("column ", index, " '", shown(field.name), "'");

@@ -82,6 +82,9 @@ class ArrowValues {
   std::array<char, 64> digits_{};
 };
 
+/// Returns the value of a key in a field's metadata, or an empty string.
+[[nodiscard]] std::string_view field_metadata(const ArrowSchema& field, std::string_view key);
+
 /// A column's description for messages: "column 0 'parent'".
 [[nodiscard]] std::string arrow_label(const ArrowSchema& field, std::int64_t index);
 

@@ -7,10 +7,10 @@
 #include "nn/curvatures.hpp"
 #include "nn/hyperplanes.hpp"
 #include "nn/init.hpp"
+#include "nn/modes.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/geometry/layers.hpp"
 #include "spiraltorch/nn/poincare_batch_norm.hpp"
 #include "spiraltorch/nn/poincare_fc.hpp"
@@ -185,27 +185,27 @@ void PoincareBatchNorm::follow(const Tensor& mean, const Tensor& variance) const
                         ops::scale(variance, options_.momentum)));
 }
 
-void PoincareBatchNorm::warn_of_initial_statistics() const {
-  if (*has_statistics_ && !bias_.device().is_cpu()) return;
-  *has_statistics_ = running_variance().item() != 1.0F;
-  if (*has_statistics_) return;
-  warn_model(text('[', kBatchNorm, "] the layer '", name_,
-                  "' is frozen and has its initial running statistics, so it does not normalise. "
-                  "To use each batch's statistics, unfreeze it, and leave its parameters out of "
-                  "the optimizer instead"));
+// Statistics are fixed unless they are the initial ones, or the layer estimated them while frozen.
+bool PoincareBatchNorm::has_fixed_statistics() const {
+  if (*is_fixed_ && !bias_.device().is_cpu()) return true;
+  const double variance = running_variance().item();
+  const auto followed = metadata().find(kFollowedVariance);
+  const bool is_followed = followed != metadata().end() && followed->second == to_text(variance);
+  return *is_fixed_ = variance != 1.0 && !is_followed;
 }
 
 Tensor PoincareBatchNorm::forward(const Tensor& input) {
   check_columns(kBatchNorm, input, bias_.cols());
   check_same_device(kBatchNorm, {&input, &bias_});
-  const bool uses_batch = training() && (weight_.requires_grad() || bias_.requires_grad());
+  const bool is_frozen = !weight_.requires_grad() && !bias_.requires_grad();
+  const bool uses_batch =
+      training() && (!is_frozen || (input.rows() > 1 && !has_fixed_statistics()));
   if (uses_batch && input.rows() < 2) {
     fail(Errc::invalid_value, kBatchNorm,
          text("input: got a batch of ", input.rows(),
               ", expected at least 2 rows in training: leave out a smaller last batch (drop_last), "
               "or call eval()"));
   }
-  if (training() && !uses_batch && !is_tracing()) warn_of_initial_statistics();
   const Tensor mean = uses_batch ? ball_.frechet_mean(input) : running_mean();
   const Tensor variance =
       uses_batch ? ops::mean(ball_.dist(mean, input, true)) : running_variance();
@@ -213,7 +213,10 @@ Tensor PoincareBatchNorm::forward(const Tensor& input) {
   const Tensor factor = ops::div(weight_, ops::sqrt(ops::add(variance, eps)));
   const Tensor vectors = ball_.parallel_transport(mean, bias_, ball_.logmap(mean, input));
   Tensor output = hyperbolic_output(*this, input, ball_.expmap(bias_, ops::mul(vectors, factor)));
-  if (uses_batch && !is_tracing()) follow(mean, variance);
+  if (uses_batch && !is_tracing()) {
+    follow(mean, variance);
+    if (is_frozen) set_metadata(kFollowedVariance, to_text(running_variance().item()));
+  }
   return output;
 }
 

@@ -41,7 +41,8 @@ Tensor Linear::forward(const Tensor& input) { return forward(input, false); }
 
 Tensor Linear::forward(const Tensor& input, bool relu) const {
   check_columns("Linear", input, weight_.rows());
-  return ops::linear(input, weight_, bias_ ? &*bias_ : nullptr, relu);
+  Tensor out = ops::linear(input, weight_, bias_ ? &*bias_ : nullptr, relu);
+  return relu ? out : detail::marked(std::move(out), {detail::Content::scores});
 }
 
 std::vector<Parameter*> Linear::kept_parameters() {

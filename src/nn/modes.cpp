@@ -1,6 +1,13 @@
 #include "nn/modes.hpp"
 
+#include <exception>
+#include <unordered_map>
 #include <unordered_set>
+#include <utility>
+
+#include "base/type.hpp"
+#include "spiraltorch/base/one_thread.hpp"
+#include "spiraltorch/nn/poincare_batch_norm.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -12,7 +19,53 @@ void add_modes(Module& module, std::unordered_set<const Module*>& seen,
   modes.push_back({&module, module.training(), detail::ModeAccess::is_default(module)});
 }
 
+// The modules that calls of `in_evaluation` are using, on all threads.
+struct Evaluations {
+  struct Use {
+    int calls;
+    SavedMode before;
+  };
+  OneThread door;
+  std::unordered_map<const Module*, Use> uses;
+};
+
+Evaluations& evaluations() {
+  static Evaluations all;
+  return all;
+}
+
+thread_local bool is_restoring_modes = false;
+
+// Restores the modes of the modules that no other call uses. Returns the first exception of an
+// overridden `train`, or null.
+std::exception_ptr end_evaluation(const std::vector<SavedMode>& modes) {
+  const auto turn = evaluations().door.take_turn();
+  std::vector<SavedMode> released;
+  for (const SavedMode& mode : modes) {
+    const auto use = evaluations().uses.find(mode.module);
+    if (--use->second.calls > 0) continue;
+    released.push_back(use->second.before);
+    evaluations().uses.erase(use);
+  }
+
+  std::exception_ptr failure;
+  const bool was_restoring = std::exchange(is_restoring_modes, true);
+  for (auto mode = released.rbegin(); mode != released.rend(); ++mode) {
+    try {
+      mode->restore();
+    } catch (...) {
+      if (failure == nullptr) failure = std::current_exception();
+    }
+  }
+  is_restoring_modes = was_restoring;
+  return failure;
+}
+
 }  // namespace
+
+bool stays_in_evaluation(const Module& module) {
+  return is_restoring_modes && evaluations().uses.contains(&module);
+}
 
 void SavedMode::restore() const {
   module->train(is_training);
@@ -36,7 +89,9 @@ void evaluate_by_default(Module& model) {
 std::vector<ModulePtr> parts_in_evaluation(const Module& model) {
   std::vector<ModulePtr> parts = model.descendants();
   std::erase_if(parts, [](const ModulePtr& part) {
-    return part->training() || detail::ModeAccess::is_default(*part);
+    if (part->training() || detail::ModeAccess::is_default(*part)) return true;
+    const auto* norm = exact_type<PoincareBatchNorm>(*part);
+    return norm != nullptr && norm->running_variance().item() == 1.0F;
   });
   return parts;
 }
@@ -56,3 +111,24 @@ void train_all_but(Module& model, const std::vector<ModulePtr>& parts) {
 }
 
 }  // namespace spiraltorch::nn
+
+void spiraltorch::detail::in_evaluation(nn::Module& model, const std::function<void()>& work) {
+  std::vector<nn::SavedMode> modes;
+  try {
+    {
+      const auto turn = nn::evaluations().door.take_turn();
+      modes = nn::modes_of(model);
+      bool has_unused = false;
+      for (const nn::SavedMode& mode : modes) {
+        auto& use = nn::evaluations().uses.insert({mode.module, {0, mode}}).first->second;
+        has_unused = use.calls++ == 0 || has_unused;
+      }
+      if (has_unused) model.eval();
+    }
+    work();
+  } catch (...) {
+    (void)nn::end_evaluation(modes);  // the caller gets the error that ended the work
+    throw;
+  }
+  if (const auto failure = nn::end_evaluation(modes)) std::rethrow_exception(failure);
+}

@@ -8,6 +8,10 @@
 
 namespace spiraltorch::nn {
 
+/// The key under which a frozen batch norm that follows its batches stores its last running
+/// variance. It follows them while it has that variance, so loading other statistics ends this.
+inline constexpr const char* kFollowedVariance = "followed_variance";
+
 /// A module's saved training or evaluation mode.
 struct SavedMode {
   Module* module;
@@ -26,7 +30,12 @@ struct SavedMode {
 /// model becomes a submodule.
 void evaluate_by_default(Module& model);
 
-/// Returns the submodules in evaluation mode, except those set by `evaluate_by_default`.
+/// Returns whether `Module::train` must skip a module, because this thread is ending a call of
+/// `in_evaluation` while another call still uses the module.
+[[nodiscard]] bool stays_in_evaluation(const Module& module);
+
+/// Returns the submodules in evaluation mode, except those set by `evaluate_by_default`, and batch
+/// norms that have no statistics to evaluate with.
 [[nodiscard]] std::vector<ModulePtr> parts_in_evaluation(const Module& model);
 
 /// Puts a model into training mode, except for the submodules in `parts`.

@@ -7,6 +7,8 @@
 
 #include "base/shown.hpp"
 #include "nn/description.hpp"
+#include "nn/modes.hpp"
+#include "nn/preprocessing.hpp"
 #include "nn/repr.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -87,6 +89,7 @@ Module::Module(Module&& other) noexcept
     : entries_(std::move(other.entries_)),
       buffers_(std::move(other.buffers_)),
       metadata_(std::move(other.metadata_)),
+      preprocessing_(std::move(other.preprocessing_)),
       fixed_entries_(std::exchange(other.fixed_entries_, 0)),
       training_(other.training_),
       is_mode_default_(other.is_mode_default_),
@@ -149,9 +152,12 @@ std::vector<ModulePtr> Module::descendants() const {
 }
 
 void Module::train(bool mode) {
+  if (stays_in_evaluation(*this)) return;
   training_ = mode;
   is_mode_default_ = false;
-  for (const ModulePtr& child : children()) child->train(mode);
+  for (const ModulePtr& child : children()) {
+    if (!stays_in_evaluation(*child)) child->train(mode);
+  }
 }
 
 void Module::zero_grad() {
@@ -364,6 +370,16 @@ void Module::move_buffers(DeviceId device) {
 
 void Module::set_metadata(std::string_view key, std::string value) {
   require(!key.empty(), Errc::invalid_value, "set_metadata", "the key is empty");
+  for (const auto& [name, entry] : Preprocessing::kEntries) {
+    if (key != name) continue;
+    Preprocessing changed = PreprocessingAccess::of(*this);
+    if (changed.*entry == nullptr || (changed.*entry)->text != value) {
+      changed.*entry =
+          value.empty() ? nullptr : std::make_shared<detail::StoredEntry>(std::move(value));
+    }
+    changed.is_of_slice = false;
+    return PreprocessingAccess::set(*this, std::move(changed));
+  }
   if (value.empty()) {
     metadata_.erase(std::string(key));
   } else {
@@ -386,14 +402,13 @@ spiraltorch::nn::StateDict spiraltorch::detail::own_buffers(const nn::Module& mo
   return ModuleParts::buffers(module);
 }
 
-void spiraltorch::detail::warn_of_other_encoding(const nn::Module& module, const Tensor& rows) {
-  if (module.metadata().empty() || !rows.defined()) return;
-  const auto json = module.metadata().find("table");
-  if (json == module.metadata().end()) return;
-  const Mark mark = mark_of(rows);
-  if (mark.encoding == nullptr || !mark.encoding->conflicts_with(json->second)) return;
-  warn_data(
-      "[forward] input: the rows were encoded with other scales or categories than the module's "
-      "own encoding, metadata()[\"table\"]. Convert their loader with encoded_as. To use their "
-      "encoding instead, fit with new_encoding=True, or store its to_json() with set_metadata");
+void spiraltorch::detail::describe_slice(nn::Module& slice, const nn::Module& model,
+                                         bool takes_input) {
+  ModuleParts::set_own_mode(slice, model.training());
+  ModeAccess::set_is_default(slice, ModeAccess::is_default(model));
+  if (!takes_input) return;
+  Preprocessing inputs = PreprocessingAccess::of(model);
+  inputs.classes = nullptr;
+  inputs.is_of_slice = true;
+  PreprocessingAccess::set(slice, std::move(inputs));
 }

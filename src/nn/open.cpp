@@ -20,6 +20,7 @@
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/state_file.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 
@@ -308,6 +309,7 @@ nn::ModulePtr as_opened(const nn::Module& module) try {
   }
   nn::check_extent(layers);
   nn::ModulePtr copy = deep_copy_of(&module);
+  nn::set_metadata_of(*copy, nn::metadata_of(module));
   nn::check_operations(*copy);
   copy->eval();
   return copy;

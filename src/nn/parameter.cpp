@@ -12,7 +12,6 @@
 #include "spiraltorch/tensor/detail.hpp"
 #include "tensor/leaf_gradients.hpp"
 #include "zspace/tape_rows.hpp"
-#include "zspace/tape_step.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -116,6 +115,9 @@ void Parameter::attach_tape(std::shared_ptr<Hypergrad> tape) {
 }
 
 void Parameter::detach_tape() {
+  if (tape() != nullptr && tape()->step_count() != state_of(*this).steps) {
+    state_of(*this).changes_at_count = impl()->storage->changes;
+  }
   state_of(*this).steps = detail::steps_taken(*this);
   state_of(*this).tape.reset();
 }
@@ -158,19 +160,19 @@ bool is_gradient_used(const Parameter& parameter) {
   return state_of(parameter).stores_when_used == state_of(parameter).stores;
 }
 
-bool has_initial_values(const Tensor& tensor) {
-  const detail::Storage& storage = *tensor.impl()->storage;
-  const auto parameter = Parameter::of(tensor);
-  if (!parameter) return storage.has_initial_values();
-
-  // One change in place may be an initialiser's. Several are updates, as of a moving average.
-  return detail::steps_taken(*parameter) == 0 &&
-         storage.changes <= state_of(*parameter).changes_at_count + 1;
+std::optional<std::int64_t> known_steps(const Parameter& parameter) {
+  // One change in place may be an initialiser's, or the step that an optimiser has just counted.
+  const std::int64_t steps = detail::steps_taken(parameter);
+  const bool is_known =
+      (steps > 0 && parameter.tape() != nullptr) ||
+      parameter.impl()->storage->changes <= state_of(parameter).changes_at_count + 1;
+  return is_known ? std::optional(steps) : std::nullopt;
 }
 
-void record_loading(const Parameter& parameter, bool is_initial) {
-  const std::int64_t trained = std::max(detail::steps_taken(parameter), detail::kStepsToLeastBound);
-  detail::set_steps_taken(parameter, is_initial ? 0 : trained);
+bool is_untrained(const Module& module) {
+  const auto parameters = module.parameters();
+  const auto is_initial = [](const Parameter& parameter) { return known_steps(parameter) == 0; };
+  return !parameters.empty() && std::ranges::all_of(parameters, is_initial);
 }
 
 }  // namespace spiraltorch::nn

@@ -3,10 +3,24 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <span>
 
+#include "base/preprocessing.hpp"
+#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/parameter.hpp"
+
+namespace spiraltorch::detail {
+
+/// What a state's tensor knows of the parameter that it was copied from.
+struct StateOrigin {
+  std::optional<std::int64_t> steps{};  ///< unset for trained values whose count is unknown
+  std::shared_ptr<const Preprocessing> preprocessing{};  ///< shared by the tensors of one state
+};
+
+}  // namespace spiraltorch::detail
 
 namespace spiraltorch::nn {
 
@@ -15,10 +29,12 @@ namespace spiraltorch::nn {
 void record_steps(std::span<const Parameter* const> parameters, std::int64_t count);
 /// Returns whether the gradient has not changed since an optimiser used or refused it.
 [[nodiscard]] bool is_gradient_used(const Parameter& parameter);
-/// Returns whether a tensor is a parameter that has taken no step, or a state's copy of one.
-[[nodiscard]] bool has_initial_values(const Tensor& tensor);
-/// Records that values were loaded. The default step treats them as trained, unless they are
-/// initial ones.
-void record_loading(const Parameter& parameter, bool is_initial);
+/// Returns the number of steps that led to a parameter's values, or nothing if the user has updated
+/// them in place, as for a moving average.
+[[nodiscard]] std::optional<std::int64_t> known_steps(const Parameter& parameter);
+/// Returns whether the module has only initial weights, which know nothing of any data.
+[[nodiscard]] bool is_untrained(const Module& module);
+/// Stores the known counts of steps in the metadata of a model's file.
+void store_steps(const NamedParameters& named, SafetensorsMetadata& metadata);
 
 }  // namespace spiraltorch::nn

@@ -21,10 +21,8 @@ Sequential::Sequential(const std::vector<ModulePtr>& layers) {
 // Linear and a Relu behind it are one operation: the same bits, without the sums in between.
 Tensor Sequential::forward(const Tensor& input) {
   check_not_moved_from();
-  if (size() > 0 && !metadata().contains("table")) {
-    detail::warn_of_other_encoding(*std::get<ModulePtr>(entries().front().part), input);
-  }
-  Tensor x = input;
+  const detail::ModuleInput checked(*this, input);
+  Tensor x = checked.rows();
   for (std::size_t i = 0; i < size(); ++i) {
     const ModulePtr layer = std::get<ModulePtr>(entries()[i].part);
     const auto* linear = find_type<const Linear>(layer.get());

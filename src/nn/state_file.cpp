@@ -16,7 +16,9 @@
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
 #include "nn/description.hpp"
+#include "nn/modes.hpp"
 #include "nn/parameter_history.hpp"
+#include "nn/preprocessing.hpp"
 #include "nn/stored_state.hpp"
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -29,7 +31,9 @@
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/detail.hpp"
 #include "tensor/stored_numbers.hpp"
+#include "zspace/tape_step.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -182,14 +186,55 @@ std::vector<std::string> names_below(std::string_view op, std::string_view prefi
             names.empty() ? "the names, of which there is none" : shown_names(names)));
 }
 
+using detail::StateOrigin;
+using GivenTensors = std::map<std::string_view, const Tensor*>;
+
+std::shared_ptr<const StateOrigin> origin_of(const Tensor& value) {
+  const auto parameter = Parameter::of(value);
+  return parameter ? std::make_shared<StateOrigin>(StateOrigin{known_steps(*parameter)})
+                   : value.impl()->storage->valid_origin();
+}
+
+// Returns whether tensors without an origin, such as arrays, are initial weights. Each hyperbolic
+// layer begins with a bias or offset of zeros, which its first step changes.
+bool are_initial_weights(const Module& module, const GivenTensors& given) {
+  std::set<std::uintptr_t> zeros;
+  for (const auto& [name, parameter] : module.named_parameters()) {
+    const auto found = given.find(name);
+    if (found == given.end() || origin_of(*found->second) != nullptr) continue;
+    if (found->second->squared_l2_norm() == 0) zeros.insert(parameter.identity());
+  }
+  if (zeros.empty()) return false;
+
+  std::set<bool> have_zeros;
+  const auto add = [&](const Module& layer) {
+    const std::vector<Parameter> own = layer.parameters();
+    if (!layer.layer_spaces().input || own.size() < 2) return;
+    have_zeros.insert(
+        std::ranges::any_of(own, [&](const Parameter& p) { return zeros.contains(p.identity()); }));
+  };
+  add(module);
+  for (const ModulePtr& part : module.descendants()) add(*part);
+  return have_zeros == std::set{true};
+}
+
+// Returns a parameter's count of steps after it has got trained or initial values. A parameter that
+// has taken no step is about to be fine-tuned, which the large first steps would disturb.
+std::int64_t steps_after_loading(const Parameter& parameter, const StateOrigin* origin) {
+  const std::int64_t own = detail::steps_taken(parameter);
+  if (origin == nullptr) return own > 0 ? own : detail::kStepsToLeastBound;
+  if (origin->steps && (own > 0 || origin->steps == 0)) return *origin->steps;
+  return std::max(origin->steps.value_or(own), detail::kStepsToLeastBound);
+}
+
 // Whether the loaded tensors are the caller's, or were read for this call alone.
 enum class Source : std::uint8_t { shared, temporary };
 
-LoadReport load_state(const Module& module, const StateDict& state, bool strict,
-                      std::string_view prefix, Source source) {
+LoadReport load_state(Module& module, const StateDict& state, bool strict, std::string_view prefix,
+                      Source source) {
   constexpr std::string_view kName = "load_state_dict";
   const NoGrad guard;
-  std::map<std::string_view, const Tensor*> given;
+  GivenTensors given;
   std::vector<std::string> names;
   for (const auto& [name, value] : state) {
     names.push_back(name);
@@ -204,16 +249,21 @@ LoadReport load_state(const Module& module, const StateDict& state, bool strict,
   // A parameter without memory gets it here, so that nothing can fail after the first change.
   struct Change {
     Tensor own, value;
-    bool is_initial = false;
+    std::int64_t steps = 0;
   };
   std::vector<Change> changes;
+  std::set<std::shared_ptr<const Preprocessing>> sources;
+  const bool are_initial = are_initial_weights(module, given);
   for (const auto& [name, parameter] : module.named_parameters()) {
     const auto found = given.find(name);
     if (found == given.end()) continue;
+    const auto origin = origin_of(*found->second);
     const Tensor value = checked_value(name, parameter, *found->second);
     const bool needs_copy = ops::is_placeholder(parameter) && source == Source::shared;
-    changes.push_back(
-        {parameter, needs_copy ? value.clone() : value, has_initial_values(*found->second)});
+    const bool is_initial = origin == nullptr && are_initial;
+    changes.push_back({parameter, needs_copy ? value.clone() : value,
+                       is_initial ? 0 : steps_after_loading(parameter, origin.get())});
+    sources.insert(origin != nullptr ? origin->preprocessing : nullptr);
   }
   for (const auto& [name, buffer] : module.named_buffers()) {
     const auto found = given.find(name);
@@ -224,13 +274,19 @@ LoadReport load_state(const Module& module, const StateDict& state, bool strict,
   }
 
   const NoInterrupt whole;
-  for (auto& [own, value, is_initial] : changes) {
+  for (auto& [own, value, steps] : changes) {
     if (ops::is_placeholder(own)) {
       own.impl()->storage->buffer = value.buffer();
     } else {
       own.copy_(value);
     }
-    if (const auto parameter = Parameter::of(own)) record_loading(*parameter, is_initial);
+    if (const auto parameter = Parameter::of(own)) detail::set_steps_taken(*parameter, steps);
+  }
+
+  // Trained weights need the encoding that they were trained with.
+  const bool is_whole = left.missing.empty() && prefix.empty() && sources.size() == 1;
+  if (is_whole && *sources.begin() != nullptr && !is_untrained(module)) {
+    replace_encodings(module, **sources.begin());
   }
   return left;
 }
@@ -241,7 +297,8 @@ constexpr const char* kManifolds = "manifolds";
 constexpr const char* kHyperboloids = "hyperboloids";
 constexpr const char* kRims = "rims";
 constexpr const char* kModules = "modules";      // texts by module and key
-constexpr const char* kUntrained = "untrained";  // the names of parameters that have taken no step
+constexpr const char* kSteps = "steps";          // the parameters' counts of steps, by name
+constexpr const char* kUntrained = "untrained";  // version 0.9.0 lists those with a count of 0
 
 std::string to_json(const std::map<std::string, double>& numbers) {
   std::string out = "{";
@@ -269,6 +326,22 @@ T json_in(std::string_view op, const std::string& path, const SafetensorsMetadat
 std::map<std::string, double> numbers_in(std::string_view op, const std::string& path,
                                          const SafetensorsFile& file, const char* key) {
   return json_in<std::map<std::string, double>>(op, path, file.metadata, key, "numbers by name");
+}
+
+// Returns the counts of steps by the parameters' names within the model.
+std::map<std::string, std::int64_t> steps_in(std::string_view op, const std::string& path,
+                                             const SafetensorsFile& file) {
+  if (!file.metadata.contains(kManifolds)) return {};  // other programs use the same key
+  auto out = json_in<std::map<std::string, std::int64_t>>(op, path, file.metadata, kSteps,
+                                                          "counts by name");
+  for (auto& [name, steps] : out) {
+    steps = std::clamp<std::int64_t>(steps, 0, detail::kMostTapeSteps);
+  }
+  for (const std::string& name :
+       json_in<std::vector<std::string>>(op, path, file.metadata, kUntrained, "a list of names")) {
+    out.emplace(name, 0);
+  }
+  return out;
 }
 
 void check_type(std::string_view op, const SafetensorsEntry& entry, bool cast) {
@@ -343,10 +416,12 @@ std::string LoadReport::repr() const {
 StateDict Module::state_dict() const {
   const NoGrad guard;
   StateDict out;
+  const auto preprocessing = std::make_shared<const Preprocessing>(input_preprocessing(*this));
   for (const auto& [name, parameter] : named_parameters()) {
     ops::check_loaded("state_dict", name, parameter);
     out.emplace_back(name, parameter.clone());
-    out.back().second.impl()->storage->is_untrained = has_initial_values(parameter);
+    out.back().second.impl()->storage->origin =
+        std::make_shared<StateOrigin>(StateOrigin{known_steps(parameter), preprocessing});
   }
   for (const auto& [name, buffer] : named_buffers()) out.emplace_back(name, buffer.clone());
   return out;
@@ -466,20 +541,31 @@ void set_metadata_of(Module& module, const MetadataByPlace& metadata, std::strin
   const auto take = [&](const std::string& path, Module& part) {
     const auto found = metadata.find(text(prefix, path));
     if (found == metadata.end()) return;
+    if (found->second.contains(detail::kTableKey)) part.set_metadata(detail::kConvertedKey, "");
     for (const auto& [key, value] : found->second) part.set_metadata(key, value);
   };
 
   // The encoding of a later training would hide the one that the file has for a part.
-  for (const std::string key : {"table", "text_encoding"}) {
+  for (const std::string key : {detail::kTableKey, detail::kTextsKey}) {
     const auto has_key = [&](const auto& place) { return place.second.contains(key); };
     const auto saved = std::ranges::find_if(metadata, has_key);
     if (!prefix.empty() || saved == metadata.end() || !module.metadata().contains(key)) continue;
     if (saved->first.empty() || saved->second.at(key) == module.metadata().at(key)) continue;
     module.set_metadata(key, "");
-    if (key == "table") module.set_metadata("classes", "");
+    if (key == detail::kTableKey) module.set_metadata(detail::kClassesKey, "");
   }
   take("", module);
   for (const auto& [path, part] : module.named_descendants()) take(path, *part);
+}
+
+void store_steps(const NamedParameters& named, SafetensorsMetadata& metadata) {
+  std::map<std::string, std::int64_t> counts;
+  for (const auto& [name, parameter] : named) {
+    // Loading gives the least bound's count to a parameter without an entry.
+    const std::int64_t steps = known_steps(parameter).value_or(detail::kStepsToLeastBound);
+    if (steps != detail::kStepsToLeastBound) counts.emplace(name, steps);
+  }
+  if (!counts.empty()) metadata[kSteps] = Json(counts).dump();
 }
 
 void Module::save(const std::string& path) const {
@@ -491,12 +577,7 @@ void Module::save(const std::string& path) const {
   file.modules = metadata_of(*this);
   file.hyperboloids = hyperboloids_of(named);
   store_description(*this, named, file.metadata);
-
-  std::vector<std::string> untrained;
-  for (const auto& [name, parameter] : named) {
-    if (has_initial_values(parameter)) untrained.push_back(name);
-  }
-  if (!untrained.empty()) file.metadata[kUntrained] = Json(untrained).dump();
+  store_steps(named, file.metadata);
   write_state_file("save", path, "state_dict", file);
 }
 
@@ -555,14 +636,15 @@ LoadReport load_stored_state(std::string_view op, const std::string& path,
     if (foreign.contains(name)) return {};
     return add_entry(op, entry, name, options.cast, state);
   });
-  const auto listed =
-      json_in<std::vector<std::string>>(op, path, raw.metadata, kUntrained, "a list of names");
-  const Names untrained(listed.begin(), listed.end());
+  const auto steps = steps_in(op, path, raw);
   for (const auto& [name, value] : state) {
-    value.impl()->storage->is_untrained = untrained.contains(scope + name);
+    const auto found = steps.find(text(options.prefix, name));
+    value.impl()->storage->origin = std::make_shared<StateOrigin>(
+        found != steps.end() ? StateOrigin{found->second} : StateOrigin{});
   }
-  const MetadataByPlace texts =
+  MetadataByPlace texts =
       json_in<MetadataByPlace>(op, path, raw.metadata, kModules, "texts by module and key");
+  for (auto& [place, kept] : texts) kept.erase(kFollowedVariance);  // only `resume` restores it
   if (options.compares_settings) {
     warn_of_other_settings(op, path, raw.metadata, module, named, options.prefix);
   }

@@ -55,10 +55,10 @@ ModulePtr make_norm(std::int64_t dim, const TransformerOptions& o) {
 Residual::Residual(const ModulePtr& module) { register_module("module", module); }
 
 Tensor Residual::forward(const Tensor& input) {
-  if (!metadata().contains("table")) detail::warn_of_other_encoding(*module(), input);
-  const Tensor change = module()->forward(input);
+  const detail::ModuleInput checked(*this, input);
+  const Tensor change = module()->forward(checked.rows());
   check_same_shape("Residual", "the module's output", change.shape(), input.shape());
-  return input + change;
+  return checked.rows() + change;
 }
 
 std::string Residual::repr() const { return text("Residual(", module()->repr(), ")"); }

@@ -19,7 +19,7 @@ Tensor Tensor::cat_rows(List<Tensor> parts) { return ops::cat(parts, Axis::rows)
 Tensor Tensor::cat_cols(List<Tensor> parts) { return ops::cat(parts, Axis::cols); }
 Tensor Tensor::clone() const {
   Tensor out = ops::clone(*this);
-  if (impl()->storage->has_initial_values()) out.impl()->storage->is_untrained = true;
+  out.impl()->storage->origin = impl()->storage->valid_origin();
   return out;
 }
 Tensor Tensor::to(DeviceId device) const { return ops::to_device(*this, device); }

@@ -20,8 +20,8 @@ target_sources(spiraltorch
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/fit_table.hpp ${inc}/table_model.hpp)
 
-# The encodings that a model carries.
+# Predictions from texts.
 target_sources(spiraltorch
-  PRIVATE preprocessing.cpp
+  PRIVATE text_model.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include FILES ${inc}/text_model.hpp)
 add_subdirectory(ranks)

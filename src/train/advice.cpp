@@ -167,19 +167,6 @@ std::string advice_on_tapes(std::string_view op, const nn::Module& module) {
               "prepare_module, also on a copy of a prepared model, or use an optimizer");
 }
 
-std::string advice_on_statistics(std::string_view op, const nn::Module& module) {
-  for (const auto& [name, part] : module.named_descendants()) {
-    const auto* norm = dynamic_cast<const nn::PoincareBatchNorm*>(part.get());
-    if (norm == nullptr || norm->training() || norm->running_variance().item() != 1.0F) continue;
-    const std::string_view path =
-        std::string_view(name).substr(0, name.size() - 1);  // without its dot
-    return text("[", op, "] the batch norm '", path,
-                "' is in evaluation mode and has its initial running statistics, so it does not "
-                "normalise. To use each batch's statistics, call the model's train() first");
-  }
-  return {};
-}
-
 void ClassCounts::add(const Tensor& target) {
   constexpr float kMostClasses = 4096;
   if (target.cols() != 1 || target.device() != DeviceId{}) return;

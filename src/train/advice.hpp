@@ -39,9 +39,6 @@ void advise(const std::string& message);
 /// Warns that parameters of a hyperbolic model have no tapes, and so take unbounded steps.
 [[nodiscard]] std::string advice_on_tapes(std::string_view op, const nn::Module& module);
 
-/// Warns of a batch norm in evaluation mode whose running statistics were never estimated.
-[[nodiscard]] std::string advice_on_statistics(std::string_view op, const nn::Module& module);
-
 /// How often each class occurs in targets of one column.
 class ClassCounts {
  public:

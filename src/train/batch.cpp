@@ -1,7 +1,5 @@
 #include "train/batch.hpp"
 
-#include <utility>
-
 #include "base/type.hpp"
 #include "nn/token_rows.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -12,13 +10,6 @@ namespace spiraltorch::train {
 
 Tensor brought_to(const Tensor& x, DeviceId device) {
   return x.device() == device ? x.detach() : x.detach().to(device);
-}
-
-Tensor input_on(DeviceId device, const nn::Module& module, const Batch& batch) {
-  Tensor input = brought_to(batch.input, device);
-  const bool is_checked = detail::mark_of(input).content == detail::Content::table_rows &&
-                          module.metadata().contains("table");
-  return is_checked ? detail::marked(std::move(input), {}) : input;
 }
 
 Batch beside(const Tensor& output, const Tensor& input, const Batch& batch) {

@@ -32,9 +32,6 @@ struct StepResult {
 
 /// Moves a tensor to a device, detached from the graph.
 [[nodiscard]] Tensor brought_to(const Tensor& x, DeviceId device);
-/// Moves a batch's input to a device. If the module has an encoding, it drops the mark of a table's
-/// rows: trainers check the first batch against that encoding, which replaces those of its parts.
-[[nodiscard]] Tensor input_on(DeviceId device, const nn::Module& module, const Batch& batch);
 /// Returns the batch with `input` as its input, and with its target and weights on the device of
 /// `output`.
 [[nodiscard]] Batch beside(const Tensor& output, const Tensor& input, const Batch& batch);

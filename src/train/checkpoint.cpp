@@ -16,6 +16,7 @@
 
 #include "base/stream_path.hpp"
 #include "nn/description.hpp"
+#include "nn/parameter_history.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -408,6 +409,7 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   }
   file.modules = nn::metadata_of(*module);
   nn::store_description(*module, named, file.metadata);
+  nn::store_steps(named, file.metadata);
   const auto all = train::all_parameters(*module, state_->options.optimizer.get());
   const bool has_gradients = store_gradients(all, facts, file);
   if (const auto& optimizer = state_->options.optimizer; optimizer != nullptr) {

@@ -319,7 +319,7 @@ void ClassMetric::update(const Tensor& prediction, const Batch& batch) {
   rows.scores = as_logits(prediction);
   // Mistaking probabilities for logits changes neither the argmax nor the AUC of two classes.
   const bool needs_logits = name_ == "auc" ? rows.cols > 2 : rows.cols == 1 || name_ == "log_loss";
-  if (needs_logits && marked_scores(prediction) == Scores::logits) {
+  if (needs_logits && !has_known_scores(prediction)) {
     seen_.add(rows.scores.get(), rows.count, rows.cols);
   }
   if (batch.target.cols() > 1) rows.shares = batch.target.host();

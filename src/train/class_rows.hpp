@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "spiraltorch/data/sample.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 #include "spiraltorch/train/prediction.hpp"
 
@@ -32,6 +33,11 @@ void check_numbers(std::string_view op, std::string_view where, const Tensor& x)
 
 /// Returns the kind of scores that the outputs are marked with. Unmarked outputs are logits.
 [[nodiscard]] Scores marked_scores(const Tensor& outputs);
+
+/// Returns whether the library knows what outputs are, as it does for those of a linear layer.
+[[nodiscard]] inline bool has_known_scores(const Tensor& outputs) {
+  return detail::mark_of(outputs).content != detail::Content::unknown;
+}
 
 /// Returns the index of the first invalid score, or -1. Among the logits or log-probabilities of
 /// several classes, −∞ masks a class, if the row has a finite number too.

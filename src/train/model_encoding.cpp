@@ -5,17 +5,17 @@
 #include <optional>
 #include <utility>
 
+#include "base/shown.hpp"
 #include "data/table/reencoding.hpp"
+#include "data/text_encoding.hpp"
 #include "nn/parameter_history.hpp"
+#include "nn/preprocessing.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/train/table_model.hpp"
-#include "spiraltorch/train/text_model.hpp"
 #include "train/batch.hpp"
-#include "train/preprocessing.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -28,42 +28,79 @@ struct Encodings {
   TableEncoding of_loader;
 };
 
-std::optional<TableEncoding> stored_encoding(const nn::Module& module) try {
-  if (!detail::has_table_encoding(module)) return {};
-  return table_encoding_of(module);
-} catch (const FormatError&) {
-  return {};  // the user stores something else under this key
-}
-
 // Returns the encodings of the module and the loader. A module without an encoding uses that of a
 // submodule that was trained on the same table.
 std::optional<Encodings> encodings_of(const nn::Module& module, const EpochSource& batches) {
   auto of_loader = batches.loader() ? table::encoding_of_rows(*batches.loader()) : std::nullopt;
   if (!of_loader) return {};
-  if (auto own = stored_encoding(module)) return Encodings{*std::move(own), *std::move(of_loader)};
+  if (const auto* own = table::stored_encoding(nn::input_preprocessing(module).table)) {
+    return Encodings{*own, *std::move(of_loader)};
+  }
   for (const nn::ModulePtr& part : module.descendants()) {
-    auto of_part = stored_encoding(*part);
-    if (of_part && table::has_same_task(*batches.loader(), *of_part)) {
-      return Encodings{*std::move(of_part), *std::move(of_loader)};
+    const auto* of_part = table::stored_encoding(nn::input_preprocessing(*part).table);
+    if (of_part != nullptr && table::has_same_task(*batches.loader(), *of_part)) {
+      return Encodings{*of_part, *std::move(of_loader)};
     }
   }
   return {};
 }
 
+const data::TextEncoding* text_encoding_in(const EpochSource& batches) {
+  return batches.loader() ? data::text_encoding_of(*batches.loader()) : nullptr;
+}
+
+// Returns whether the module was trained with another encoding of texts than the loader has.
+bool has_other_texts(const nn::Module& module, const EpochSource& batches) {
+  const auto& own = nn::input_preprocessing(module).texts;
+  const data::TextEncoding* given = text_encoding_in(batches);
+  return own != nullptr && given != nullptr && own->text != given->to_json();
+}
+
+// Returns the module's encoding of texts, or null if it has not stored its encoder.
+std::shared_ptr<const data::TextEncoding> stored_text_encoding(const nn::Module& module) try {
+  return nn::input_preprocessing(module).texts->parsed<data::TextEncoding>();
+} catch (const Error&) {
+  return nullptr;
+}
+
+table::Reencoding reencoded_texts(const nn::Module& module, const DataLoader& loader) {
+  const auto own = stored_text_encoding(module);
+  if (own == nullptr)
+    return {.obstacle = "another text encoder than the module, which does not store its own"};
+  return {data::TextEncoding::reencoded(loader, own),
+          "only encoded rows, as after pickling, and not its texts"};
+}
+
 EpochSource in_encoding_of(std::string_view op, const nn::Module& module,
                            const EpochSource& batches, table::Targets targets) {
-  warn_of_other_text_encoding(op, module, batches);
   const auto both = encodings_of(module, batches);
-  if (!both || both->of_loader.agrees_with(both->of_module)) return batches;
-  const auto [loader, obstacle] = table::reencoded(*batches.loader(), both->of_module, targets);
-  if (loader) return *loader;
+  if (both ? both->of_loader.agrees_with(both->of_module) : !has_other_texts(module, batches)) {
+    return batches;
+  }
+  const table::Reencoding own = both ? table::reencoded(*batches.loader(), both->of_module, targets)
+                                     : reencoded_texts(module, *batches.loader());
+  if (own.loader) return *own.loader;
   warn_data(
       text("[", op,
-           "] the loader has other columns, scales or classes than the module was trained with, "
-           "so its results are not valid. Its rows cannot be given in the module's encoding, "
-           "because it has ",
-           obstacle));
+           "] the loader has another encoding than the module was trained with, so its results "
+           "are not valid. Its rows cannot be given in the module's encoding, because it has ",
+           own.obstacle));
   return batches;
+}
+
+// Warns of what keeps training from continuing in the module's encoding.
+void warn_of_reencoding(std::string_view op, const table::Reencoding& rows) {
+  if (rows.loader && rows.out_of_range.empty()) return;
+  warn_data(
+      rows.loader
+          ? text("[", op, "] most values of ", shown_names(rows.out_of_range),
+                 " lie outside the range or the categories of the module's encoding, so it may not "
+                 "learn from them. To take the loader's encoding, fit with new_encoding=True")
+          : text("[", op,
+                 "] the module is trained in the loader's encoding, not in its own, "
+                 "because the loader has ",
+                 rows.obstacle,
+                 ". So its weights get inputs and targets in another order and scale than before"));
 }
 
 // Returns the module's number of outputs for a batch of the loader, or nothing if the module
@@ -88,12 +125,6 @@ bool is_head_for(std::optional<std::int64_t> outputs, const TableEncoding& encod
   return classes > 0 && (outputs == classes || (outputs == 1 && classes == 2));
 }
 
-// Returns whether the module has only initial weights, which know nothing of an earlier table.
-bool is_untrained(const nn::Module& module) {
-  const auto parameters = module.parameters();
-  return !parameters.empty() && std::ranges::all_of(parameters, nn::has_initial_values);
-}
-
 // Rejects a table with more classes than the module has outputs. Otherwise training would fail only
 // after some steps.
 void check_room_for_classes(std::string_view op, nn::Module& module, const Encodings& both,
@@ -112,15 +143,11 @@ void check_room_for_classes(std::string_view op, nn::Module& module, const Encod
 std::optional<DataLoader> to_continue(std::string_view op, nn::Module& module,
                                       const Encodings& both, const DataLoader& given) {
   if (both.of_loader.agrees_with(both.of_module)) return given;
-  const auto [loader, obstacle] = table::reencoded(given, both.of_module, table::Targets::encoded);
+  const table::Reencoding rows = table::reencoded(given, both.of_module, table::Targets::encoded);
+  const std::optional<DataLoader>& loader = rows.loader;
   if (!loader) {
-    check_room_for_classes(op, module, both, given, obstacle);
-    warn_data(
-        text("[", op,
-             "] the module is trained in the loader's encoding, not in its own, "
-             "because the loader has ",
-             obstacle,
-             ". So its weights get inputs and targets in another order and scale than before"));
+    check_room_for_classes(op, module, both, given, rows.obstacle);
+    warn_of_reencoding(op, rows);
     return {};
   }
 
@@ -128,9 +155,11 @@ std::optional<DataLoader> to_continue(std::string_view op, nn::Module& module,
   // `map` is not probed, since its function may draw random numbers.
   const bool has_same_sizes = both.of_module.width() == both.of_loader.width() &&
                               both.of_module.classes().size() == both.of_loader.classes().size();
-  if (has_same_sizes || given.encoding() == nullptr) return loader;
-  const auto outputs = outputs_for(module, *loader);
-  if (!outputs) return {};
+  const bool is_probed = !has_same_sizes && given.encoding() != nullptr;
+  const auto outputs = is_probed ? outputs_for(module, *loader) : std::nullopt;
+  if (is_probed && !outputs) return {};
+  warn_of_reencoding(op, rows);
+  module.set_metadata(detail::kConvertedKey, both.of_loader.to_json());
   if (both.of_module.classes().empty() || is_head_for(outputs, both.of_module) ||
       !is_head_for(outputs, both.of_loader)) {
     return loader;
@@ -138,6 +167,19 @@ std::optional<DataLoader> to_continue(std::string_view op, nn::Module& module,
   const TableEncoding with_new_head = table::with_target_of(both.of_module, both.of_loader);
   describe_table(module, with_new_head);
   return table::reencoded(given, with_new_head, table::Targets::encoded).loader;
+}
+
+// Returns the texts in the module's encoding, unless the user chose another kind of encoder, or the
+// module takes rows of the loader's other width.
+std::optional<DataLoader> to_continue_texts(std::string_view op, nn::Module& module,
+                                            const DataLoader& given) {
+  const data::TextEncoding& of_loader = *data::text_encoding_of(given);
+  const auto own = stored_text_encoding(module);
+  if (own == nullptr || !own->has_settings_of(of_loader)) return {};
+  if (own->width() != of_loader.width() && outputs_for(module, given)) return {};
+  const table::Reencoding rows = reencoded_texts(module, given);
+  warn_of_reencoding(op, rows);
+  return rows.loader;
 }
 
 }  // namespace
@@ -153,23 +195,33 @@ EpochSource to_predict(std::string_view op, const nn::Module& module, const Epoc
 EpochSource to_train(std::string_view op, nn::Module& module, const EpochSource& batches,
                      bool is_new_encoding) {
   const auto encoding = batches.loader() ? batches.loader()->encoding() : nullptr;
-  require(
-      !is_new_encoding || encoding != nullptr, Errc::invalid_value, op,
-      "new_encoding: got batches without an encoding, expected a loader of from_table without map");
+  const data::TextEncoding* texts = text_encoding_in(batches);
+  require(!is_new_encoding || encoding != nullptr || texts != nullptr, Errc::invalid_value, op,
+          "new_encoding: got batches without an encoding, expected a loader of from_table or "
+          "from_text without map");
 
   // Continue the module's task.
   const auto both = is_new_encoding ? std::nullopt : encodings_of(module, batches);
-  if (both && !is_untrained(module) && table::has_same_task(*batches.loader(), both->of_module)) {
+  if (both && !nn::is_untrained(module) &&
+      table::has_same_task(*batches.loader(), both->of_module)) {
     if (const auto loader = to_continue(op, module, *both, *batches.loader())) {
       // The encoding may come from a submodule, or from the model that this one is a slice of.
-      if (!module.metadata().contains("classes")) describe_table(module, both->of_module);
+      if (nn::PreprocessingAccess::of(module).classes == nullptr) {
+        describe_table(module, both->of_module);
+      }
       return *loader;
     }
   }
+  if (!is_new_encoding && has_other_texts(module, batches) && !nn::is_untrained(module)) {
+    if (const auto loader = to_continue_texts(op, module, *batches.loader())) return *loader;
+  }
 
   // Begin a new task.
-  describe_text(module, batches);
-  if (encoding != nullptr) describe_table(module, *encoding);
+  if (texts != nullptr) module.set_metadata(detail::kTextsKey, texts->to_json());
+  if (encoding != nullptr) {
+    describe_table(module, *encoding);
+    module.set_metadata(detail::kConvertedKey, "");
+  }
   return batches;
 }
 

@@ -1,4 +1,4 @@
-// Re-encodes later tables with the encoding of the table that a module was trained on.
+// Re-encodes later tables and texts with the encoding that a module was trained with.
 #pragma once
 
 #include <memory>

@@ -7,7 +7,11 @@
 
 #include "base/json.hpp"
 #include "base/long_call.hpp"
+#include "base/shown.hpp"
 #include "base/type.hpp"
+#include "data/table/raw_numbers.hpp"
+#include "data/table/reencoding.hpp"
+#include "nn/preprocessing.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -15,10 +19,8 @@
 #include "spiraltorch/nn/sequence.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/train/prediction.hpp"
-#include "spiraltorch/train/text_model.hpp"
 #include "spiraltorch/train/trainer.hpp"
 #include "train/batch.hpp"
-#include "train/preprocessing.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch {
@@ -28,26 +30,26 @@ constexpr std::int64_t kRowsAtOnce = 4096;  // bounds the memory of the layers' 
 
 // The first layer of a container, if the others only turn its logits into probabilities; else null.
 const nn::Module* wrapped_classifier(const nn::Module& module) {
-  const auto* chain = train::as_layer<nn::Sequential>(module);
+  const auto* chain = exact_type<nn::Sequential>(module);
   if (chain == nullptr || chain->size() == 0) return nullptr;
   for (std::size_t i = 1; i < chain->size(); ++i) {
     const nn::Module& layer = *(*chain)[i];
-    const bool keeps_classes = train::as_layer<nn::Softmax>(layer) != nullptr ||
-                               train::as_layer<nn::LogSoftmax>(layer) != nullptr ||
-                               train::as_layer<nn::Sigmoid>(layer) != nullptr;
+    const bool keeps_classes = exact_type<nn::Softmax>(layer) != nullptr ||
+                               exact_type<nn::LogSoftmax>(layer) != nullptr ||
+                               exact_type<nn::Sigmoid>(layer) != nullptr;
     if (!keeps_classes) return nullptr;
   }
   return (*chain)[0].get();
 }
 
 std::vector<std::string> class_names_of(const nn::Module& module) {
-  const auto found = module.metadata().find("classes");
-  if (found == module.metadata().end()) {
+  const auto& names = nn::PreprocessingAccess::of(module).classes;
+  if (names == nullptr) {
     const nn::Module* inner = wrapped_classifier(module);
     return inner != nullptr ? class_names_of(*inner) : std::vector<std::string>();
   }
   try {
-    return Json::parse(found->second).get<std::vector<std::string>>();
+    return Json::parse(names->text).get<std::vector<std::string>>();
   } catch (const JsonError& error) {
     fail(
         Errc::invalid_value, "predict",
@@ -68,14 +70,25 @@ std::int64_t rows_at_once(const nn::ModulePtr& module, const Tensor& rows) {
   parts.push_back(module);
   const bool mixes_rows = std::any_of(parts.begin(), parts.end(), [](const nn::ModulePtr& part) {
     return find_type<const nn::SequenceModule>(part.get()) != nullptr ||
-           train::as_layer<nn::Packed>(*part) != nullptr;
+           exact_type<nn::Packed>(*part) != nullptr;
   });
   return mixes_rows ? rows.rows() : kRowsAtOnce;
 }
 
-}  // namespace
+// Warns if the module expects standardised numbers, and rows without a mark are clearly unscaled.
+void warn_of_raw_numbers(const nn::Module& module, const Tensor& rows) {
+  const auto* encoding = table::stored_encoding(nn::input_preprocessing(module).table);
+  if (encoding == nullptr || detail::mark_of(rows).content == detail::Content::table_rows) return;
+  const auto column = table::column_of_raw_numbers(*encoding, rows);
+  if (!column) return;
+  warn_data(text("[predict] rows: got numbers on the scale of the raw table, as in the column '",
+                 spiraltorch::shown(*column),
+                 "', but the module takes an array as standardised rows. Pass a data ",
+                 "frame, a dict of columns or a path (C++: a ColumnBatch), which it encodes"));
+}
 
-EpochSource detail::batches_to_predict(const nn::ModulePtr& module, const Tensor& rows) {
+EpochSource batches_to_predict(const nn::ModulePtr& module, const Tensor& rows) {
+  if (module != nullptr) warn_of_raw_numbers(*module, rows);
   return EpochSource([rows, most = rows_at_once(module, rows)]() -> NextBatch {
     return [rows, most, begin = std::int64_t{0}]() mutable -> std::optional<Batch> {
       if (begin >= rows.rows()) return {};
@@ -86,6 +99,8 @@ EpochSource detail::batches_to_predict(const nn::ModulePtr& module, const Tensor
     };
   });
 }
+
+}  // namespace
 
 Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
@@ -106,13 +121,11 @@ Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
 }
 
 Prediction predict(const nn::ModulePtr& module, const Tensor& rows) {
-  if (module != nullptr) train::warn_of_raw_numbers(*module, rows);
-  return predict(module, detail::batches_to_predict(module, rows));
+  return predict(module, batches_to_predict(module, rows));
 }
 
 Prediction ModuleTrainer::predict(const nn::ModulePtr& module, const Tensor& rows) {
-  if (module != nullptr) train::warn_of_raw_numbers(*module, rows);
-  return predict(module, detail::batches_to_predict(module, rows));
+  return predict(module, batches_to_predict(module, rows));
 }
 
 Prediction ModuleTrainer::predict(const nn::ModulePtr& module, const EpochSource& batches) {

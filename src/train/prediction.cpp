@@ -35,7 +35,7 @@ std::string table_of(const Prediction& p, const std::vector<std::vector<std::str
 
 void check_scores(std::string_view op, const Tensor& outputs, Scores scores) {
   train::check_class_scores(op, "outputs, ", outputs, scores);
-  if (scores == Scores::logits) {
+  if (scores == Scores::logits && !train::has_known_scores(outputs)) {
     train::LogitsSeen seen;
     seen.add(outputs.host().get(), outputs.rows(), outputs.cols());
     seen.report();

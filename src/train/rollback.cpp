@@ -8,30 +8,35 @@
 namespace spiraltorch::train {
 
 SavedSettings::SavedSettings(nn::ModulePtr module)
-    : modules_(module->descendants()), modes_(nn::modes_of(*module)) {
-  for (const char* key : {"table", "classes", "text_encoding"}) {
-    const auto found = module->metadata().find(key);
-    metadata_.emplace(key, found != module->metadata().end() ? found->second : "");
-  }
+    : modules_(module->descendants()),
+      modes_(nn::modes_of(*module)),
+      preprocessing_(nn::PreprocessingAccess::of(*module)) {
   modules_.push_back(std::move(module));
 }
 
 void SavedSettings::restore() const {
-  for (const auto& [key, value] : metadata_) modules_.back()->set_metadata(key, value);
+  nn::PreprocessingAccess::set(*modules_.back(), preprocessing_);
   for (auto mode = modes_.rbegin(); mode != modes_.rend(); ++mode) mode->restore();
 }
 
-SavedStatistics::SavedStatistics(const nn::Module& module) {
-  const auto add = [this](const nn::Module& part) {
-    if (find_type<const nn::PoincareBatchNorm>(&part) == nullptr) return;
-    for (const auto& [name, buffer] : part.named_buffers()) buffers_.emplace_back(buffer, Tensor());
-  };
-  add(module);
-  for (const nn::ModulePtr& part : module.descendants()) add(*part);
+SavedStatistics::SavedStatistics(nn::Module& module) {
+  std::vector<nn::ModulePtr> parts = module.descendants();
+  parts.emplace_back(nn::ModulePtr(), &module);  // it outlives this object
+  for (const nn::ModulePtr& part : parts) {
+    if (exact_type<nn::PoincareBatchNorm>(*part) == nullptr) continue;
+    followed_.emplace_back(part, "");
+    for (const auto& [name, buffer] : part->named_buffers()) {
+      buffers_.emplace_back(buffer, Tensor());
+    }
+  }
 }
 
 void SavedStatistics::save() {
   for (auto& [buffer, saved] : buffers_) saved = buffer.clone();
+  for (auto& [norm, saved] : followed_) {
+    const auto found = norm->metadata().find(nn::kFollowedVariance);
+    saved = found != norm->metadata().end() ? found->second : "";
+  }
 }
 
 // Skips statistics that an autograd graph holds. They are unchanged, because a layer saves them for
@@ -43,6 +48,7 @@ void SavedStatistics::restore() {
     if (!saved.defined() || buffer.is_kept_by_graph()) continue;
     buffer.copy_(saved);
   }
+  for (const auto& [norm, saved] : followed_) norm->set_metadata(nn::kFollowedVariance, saved);
 }
 
 }  // namespace spiraltorch::train

@@ -1,9 +1,11 @@
 #include "train/step.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 
 #include "base/type.hpp"
+#include "nn/preprocessing.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -126,7 +128,10 @@ std::span<StepResult> Step::run(std::span<const Batch> batches, std::int64_t ind
   results_.clear();
   update_.refresh();
   if (was_declined_) batches = batches.first(1);  // each attempt uploads all that it is given
-  if (const auto steps = dense(metrics)) {
+  const auto takes_batch = [this](const Batch& one) {
+    return nn::takes_as_given(module_, one.input);
+  };
+  if (const auto steps = dense(metrics); steps && std::ranges::all_of(batches, takes_batch)) {
     for (const auto& [loss, norm] : steps->take(batches, options_.clip_norm)) {
       const std::int64_t rows = batches.front().input.rows();
       results_.push_back(
@@ -151,8 +156,8 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
   if (replica_ != nullptr) return with_ranks(batch, index, metrics);
   const NoInterrupt whole;  // or not at all
   const std::uint64_t earlier_passes = detail::recorded_passes();
-  const Tensor input = input_on(device_, module_, batch);
-  Tensor output = module_.forward(input);
+  const Tensor input = brought_to(batch.input, device_);
+  Tensor output = module_(input);
   Batch here = beside(output, input, batch);
   select_tokens(loss_, output, here);
   const Work work = with_loss(here, index, output);
@@ -171,8 +176,8 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
 StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* metrics) {
   const auto forward = [&] {
     if (!batch.input.defined()) return Forward{};
-    const Tensor input = input_on(device_, module_, batch);
-    Forward out{.output = module_.forward(input), .result = {.rows = input.rows()}};
+    const Tensor input = brought_to(batch.input, device_);
+    Forward out{.output = module_(input), .result = {.rows = input.rows()}};
     out.batch = beside(out.output, input, batch);
     select_tokens(loss_, out.output, out.batch);
     Work work = with_loss(out.batch, index, out.output);

@@ -7,8 +7,8 @@
 
 #include "base/json.hpp"
 #include "base/stream_path.hpp"
-#include "data/table/reencoding.hpp"
 #include "nn/modes.hpp"
+#include "nn/preprocessing.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -20,8 +20,6 @@
 #include "spiraltorch/nn/skip_init.hpp"
 #include "spiraltorch/nn/state_file.hpp"
 #include "spiraltorch/ops/matrix.hpp"
-#include "spiraltorch/train/text_model.hpp"
-#include "train/preprocessing.hpp"
 #include "train/random_stream.hpp"
 #include "train/trainer_state.hpp"
 
@@ -31,8 +29,6 @@ namespace {
 using dataset::EncodedColumn;
 using dataset::TableEncoding;
 
-constexpr const char* kTable = "table";
-constexpr const char* kClasses = "classes";
 constexpr const char* kModel = "table_model";
 
 void check(const TableModelOptions& options) {
@@ -100,7 +96,7 @@ TableModel::TableModel(TableEncoding encoding, TableModelOptions options,
     register_buffer("deviation", *deviation_);
   }
   describe_table(*this, encoding_);
-  described_ = metadata().at(kTable);
+  described_ = nn::PreprocessingAccess::of(*this).table->hash;
   set_metadata(kModel, Json({{"hidden", options_.hidden}, {"dropout", options_.dropout}}).dump());
 }
 
@@ -150,7 +146,9 @@ std::int64_t TableModel::add_pieces(train::RandomStream* random) {
   return inputs;
 }
 
-Tensor TableModel::forward(const Tensor& input) {
+Tensor TableModel::forward(const Tensor& rows) {
+  const detail::ModuleInput checked(*this, rows);
+  const Tensor& input = checked.rows();
   if (input.cols() != encoding_.width()) {
     fail(Errc::shape_mismatch, "TableModel",
          text("input: got ", to_text(input.shape()), ", expected ", encoding_.width(),
@@ -168,13 +166,12 @@ Tensor TableModel::forward(const Tensor& input) {
   Tensor out = wide_->forward(x);
   if (deep_ != nullptr)
     out = out + (seeded_ != nullptr && training() ? seeded_ : deep_)->forward(x);
-  return mean_ ? out * *deviation_ + *mean_ : out;
+  return mean_ ? out * *deviation_ + *mean_ : detail::marked(out, {detail::Content::scores});
 }
 
 TableEncoding TableModel::encoding() const {
-  const auto found = metadata().find(kTable);
-  if (found == metadata().end() || found->second == described_) return encoding_;
-  return TableEncoding::from_json(found->second);
+  const auto& stored = nn::PreprocessingAccess::of(*this).table;
+  return stored == nullptr || stored->hash == described_ ? encoding_ : table_encoding_of(*this);
 }
 
 std::shared_ptr<TableModel> TableModel::open(std::istream& in) { return open(StreamPath(in)); }
@@ -201,7 +198,9 @@ std::shared_ptr<TableModel> TableModel::open(const std::string& path) {
   }
   // The initial weights are replaced at once, so they are not drawn from the process-wide
   // generator.
-  auto model = train::SeededTableModel(TableEncoding::from_json(entry(kTable)), options, 0).model();
+  auto model =
+      train::SeededTableModel(TableEncoding::from_json(entry(detail::kTableKey)), options, 0)
+          .model();
   model->load_state_dict(file.tensors);
   nn::set_metadata_of(*model, file.modules);  // including metadata that others have added
   nn::evaluate_by_default(*model);
@@ -215,13 +214,13 @@ Prediction TableModel::predict(const Tensor& rows) const {
   return spiraltorch::predict(nn::ModulePtr(std::shared_ptr<void>(), self), rows);
 }
 Prediction TableModel::predict(const std::string& path) const {
-  return detail::predict_encoded(*this, encoding().encode(path));
+  return predict(encoding().encode(path));
 }
 Prediction TableModel::predict(const dataset::ColumnBatch& rows) const {
-  return detail::predict_encoded(*this, encoding().encode(rows));
+  return predict(encoding().encode(rows));
 }
 Prediction TableModel::predict(ArrowArrayStream* rows) const {
-  return detail::predict_encoded(*this, encoding().encode(rows));
+  return predict(encoding().encode(rows));
 }
 
 std::string TableModel::repr() const {
@@ -232,25 +231,26 @@ std::string TableModel::repr() const {
 }
 
 void describe_table(nn::Module& module, const TableEncoding& encoding) {
-  module.set_metadata(kTable, encoding.to_json());
-  module.set_metadata(kClasses, encoding.classes().empty() ? "" : Json(encoding.classes()).dump());
+  module.set_metadata(detail::kTableKey, encoding.to_json());
+  module.set_metadata(detail::kClassesKey,
+                      encoding.classes().empty() ? "" : Json(encoding.classes()).dump());
 }
 
 TableEncoding table_encoding_of(const nn::Module& module) {
-  const std::string* json = train::input_metadata(module, kTable);
-  require(json != nullptr, Errc::unsupported, "predict",
+  const auto& stored = nn::input_preprocessing(module).table;
+  require(stored != nullptr, Errc::unsupported, "predict",
           "the module was not trained with a loader of from_table, so it takes a Tensor, not a "
           "table");
-  return table::parsed_encoding(*json);
+  return stored->parsed<TableEncoding>();
 }
 
 Prediction predict(const nn::ModulePtr& module, const std::string& path) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
-  return detail::predict_encoded(*module, table_encoding_of(*module).encode(path));
+  return predict(module, table_encoding_of(*module).encode(path));
 }
 Prediction predict(const nn::ModulePtr& module, const dataset::ColumnBatch& rows) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
-  return detail::predict_encoded(*module, table_encoding_of(*module).encode(rows));
+  return predict(module, table_encoding_of(*module).encode(rows));
 }
 
 }  // namespace spiraltorch

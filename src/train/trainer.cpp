@@ -378,7 +378,6 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
   advise_on_epoch(hooks.op, trained, source, schedule);
   has_roundtable = schedule != nullptr;
   set_training_mode(*trained);
-  train::advise(train::advice_on_statistics(hooks.op, *trained));
   adopt(hooks.op, trained);
   const InterruptScope interruptible(interrupt_check);
   train::Step work(*module, loss, schedule, options, fallback_rate, home_of(*module));
@@ -398,7 +397,6 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
     while (whole) {
       const auto batches = pass.draw();
       if (batches.empty()) break;
-      if (sums.batches == 0) detail::warn_of_other_encoding(*trained, batches.front().input);
       const nn::RimCounts::Scope counting(rim, sums.batches);
       const train::StepResult last = take_steps(work, batches, hooks);
       sums.seconds = before + watch.seconds();

@@ -19,6 +19,10 @@
 #include "spiraltorch/tensor/index_tensor.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
+namespace spiraltorch::detail {
+struct TimeColumns;
+}  // namespace spiraltorch::detail
+
 namespace spiraltorch::dataset {
 
 /// The type of a table's column.
@@ -85,9 +89,11 @@ class SPIRALTORCH_API ColumnBatch {
   }
 
  private:
+  friend struct detail::TimeColumns;
   std::vector<std::string> names_;
   std::vector<Values> values_;
   std::vector<std::vector<bool>> numbers_;
+  std::map<std::string, std::string> time_types_;
   std::int64_t rows_ = 0;
 };
 
@@ -170,11 +176,11 @@ class SPIRALTORCH_API TableEncoding {
 
 }  // namespace spiraltorch::dataset
 
-namespace spiraltorch::detail {
-
-/// Before version 0.9.0, NumPy's times and durations in nanoseconds were read as plain numbers.
-/// Returns the columns whose numbers are too large for seconds, and whether they may be dates.
-[[nodiscard]] SPIRALTORCH_API std::vector<std::pair<std::string, bool>> nanosecond_columns(
-    const dataset::TableEncoding& encoding);
-
-}  // namespace spiraltorch::detail
+/// Gives access to the types of a batch's columns of times, by the columns' names. A type is
+/// "duration" for seconds, or the frequency of pandas' periods, such as "M".
+struct spiraltorch::detail::TimeColumns {
+  template <class Batch>
+  static auto& of(Batch& batch) noexcept {
+    return batch.time_types_;
+  }
+};

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/nn/module.hpp"
@@ -21,7 +22,7 @@ struct ModeAccess {
 
 /// Returns the step count with which a new tape (Riemannian SGD buffer) of this parameter starts.
 /// That is the count of its current tape, or else the steps taken by its optimisers and previous
-/// tapes. Loading the parameter raises the count.
+/// tapes. Loading the parameter sets the count.
 [[nodiscard]] SPIRALTORCH_API std::int64_t steps_taken(const nn::Parameter& parameter);
 /// Sets the count that `steps_taken` returns. Throws `InvalidArgument` (`invalid_value`) if it is
 /// negative.
@@ -35,5 +36,19 @@ SPIRALTORCH_API void set_steps_taken(const nn::Parameter& parameter, std::int64_
 
 /// Returns the buffers that are registered in this module itself.
 [[nodiscard]] SPIRALTORCH_API nn::StateDict own_buffers(const nn::Module& module);
+
+/// Runs `work` with the model in evaluation mode. Each module gets its mode back when the last such
+/// call that uses it ends, on any thread.
+SPIRALTORCH_API void in_evaluation(nn::Module& model, const std::function<void()>& work);
+
+/// Gives a slice the mode of its model, and the model's encodings if it `takes_input`.
+SPIRALTORCH_API void describe_slice(nn::Module& slice, const nn::Module& model, bool takes_input);
+
+/// Returns whether a module, or the first layer of a container, stores the encoding of a table.
+/// `has_text_encoding` checks for an encoding of texts.
+[[nodiscard]] SPIRALTORCH_API bool has_table_encoding(const nn::Module& module);
+[[nodiscard]] SPIRALTORCH_API bool has_text_encoding(const nn::Module& module);
+/// Returns whether a module has a table's encoding only as a container or a slice of a model.
+[[nodiscard]] SPIRALTORCH_API bool has_borrowed_encoding(const nn::Module& module);
 
 }  // namespace spiraltorch::detail

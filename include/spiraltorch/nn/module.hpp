@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <concepts>
 #include <cstdint>
 #include <functional>
@@ -28,9 +29,26 @@ namespace spiraltorch::detail {
 struct BuiltInLayers;
 struct ModeAccess;
 struct ModuleParts;
+struct PreprocessingAccess;
 
-/// Warns if the rows come from a table with other scales or categories than the module's table.
-SPIRALTORCH_API void warn_of_other_encoding(const nn::Module& module, const Tensor& rows);
+/// The input of one call of a module. Rows of the table that the module was last trained on are
+/// converted to the module's encoding, and rows with other scales or categories cause a warning.
+/// While this object lives, the module's parts do not check the same rows again.
+class SPIRALTORCH_API ModuleInput {
+ public:
+  ModuleInput(nn::Module& module, const Tensor& rows);
+  ModuleInput(const ModuleInput&) = delete;
+  ModuleInput& operator=(const ModuleInput&) = delete;
+  ~ModuleInput();
+
+  [[nodiscard]] const Tensor& rows() const noexcept { return converted_ ? *converted_ : *given_; }
+
+ private:
+  const Tensor* given_;
+  std::optional<Tensor> converted_;
+  const RowEncoding* encoding_ = nullptr;  // of `rows()`; null if they are not marked
+  const ModuleInput* outer_;               // the last one that checked rows on this thread
+};
 }  // namespace spiraltorch::detail
 
 namespace spiraltorch::nn {
@@ -93,8 +111,8 @@ class SPIRALTORCH_API Module {
   virtual Tensor forward(const Tensor& input) = 0;
   Tensor operator()(const Tensor& input) {
     check_not_moved_from();
-    if (!metadata_.empty()) detail::warn_of_other_encoding(*this, input);
-    return forward(input);
+    if (preprocessing_ == nullptr) return forward(input);
+    return forward(detail::ModuleInput(*this, input).rows());
   }
 
   [[nodiscard]] std::vector<Parameter> parameters() const;
@@ -114,12 +132,14 @@ class SPIRALTORCH_API Module {
   /// A positive number that no other module of this process has or had.
   [[nodiscard]] std::uint64_t instance_number() const noexcept { return instance_number_; }
 
-  /// Of the parameters, then of the buffers.
+  /// Copies of the parameters, then of the buffers. A parameter's copy records its count of steps
+  /// and the module's encoding, until its values change.
   [[nodiscard]] StateDict state_dict() const;
   /// Copies values in by name, projected to the ball where a parameter lives on one; with `strict`
   /// names that are missing or unexpected are errors, without it one name must fit. A state without
   /// any buffer leaves them as they are. With `prefix` only names that begin with it are read,
-  /// without it. All checks come first.
+  /// without it. All checks come first. If the module has an encoding, a whole state of another
+  /// model replaces it with that model's.
   LoadReport load_state_dict(const StateDict& state, bool strict = true,
                              std::string_view prefix = {});
 
@@ -224,6 +244,7 @@ class SPIRALTORCH_API Module {
  private:
   friend struct detail::ModeAccess;
   friend struct detail::ModuleParts;
+  friend struct detail::PreprocessingAccess;
   void put(std::string_view op, std::string_view name, std::variant<Parameter, ModulePtr> part);
   void release_part(std::string_view op, const Entry& entry, const Parameter* successor);
   void warn_if_taken(std::string_view op, std::string_view name,
@@ -232,6 +253,9 @@ class SPIRALTORCH_API Module {
   std::vector<Entry> entries_;
   StateDict buffers_;
   std::map<std::string, std::string> metadata_;
+  std::shared_ptr<const detail::Preprocessing> preprocessing_;  // some entries of `metadata_`
+  // The version of the weights that first got rows which the module does not convert, or 0.
+  std::atomic<std::uint64_t> version_at_other_rows_{0};
   std::size_t fixed_entries_ = 0;  // the first ones, whose modules cannot be replaced
   bool training_ = true;
   bool is_mode_default_ = false;  // whether the library chose the evaluation mode, not the user

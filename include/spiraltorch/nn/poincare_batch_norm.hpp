@@ -25,8 +25,9 @@ struct PoincareBatchNormOptions {
 ///
 /// Training updates the buffers `running_mean` (along the geodesic) and `running_variance`, which
 /// replace μ and v in evaluation. If both parameters are frozen, the layer uses these statistics in
-/// training mode too, and does not update them. `forward` throws `InvalidArgument` if it must
-/// compute the statistics from a batch of fewer than two rows.
+/// training mode too, and does not update them. But a layer that is frozen before it has statistics
+/// keeps using and following its batches, until other statistics are loaded. `forward` throws
+/// `InvalidArgument` if it is trained on a batch of fewer than two rows.
 class SPIRALTORCH_API PoincareBatchNorm final : public Module {
  public:
   explicit PoincareBatchNorm(std::int64_t dim, double curvature = -1.0,
@@ -50,14 +51,14 @@ class SPIRALTORCH_API PoincareBatchNorm final : public Module {
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&weight_, &bias_}; }
   [[nodiscard]] Tensor buffer(std::string_view name) const;
   void follow(const Tensor& mean, const Tensor& variance) const;
-  void warn_of_initial_statistics() const;
+  [[nodiscard]] bool has_fixed_statistics() const;
   PoincareBall ball_;
   std::string name_;
   PoincareBatchNormOptions options_;
   Parameter weight_;
   Parameter bias_;
   // It is cached, because reading the statistics makes a GPU wait.
-  detail::Kept<std::atomic<bool>> has_statistics_{std::make_shared<std::atomic<bool>>(false)};
+  detail::Kept<std::atomic<bool>> is_fixed_{std::make_shared<std::atomic<bool>>(false)};
 };
 
 }  // namespace spiraltorch::nn

@@ -21,6 +21,7 @@ struct GraphNode;
 struct TensorImpl;
 struct RowGradient;
 struct FoundGradient;
+struct StateOrigin;
 
 /// Memory shared by handles, detached tensors and exchange partners.
 struct Storage {
@@ -32,8 +33,8 @@ struct Storage {
   std::weak_ptr<TensorImpl>
       result;                     ///< the recorded operation's result that lies here, if one does
   std::function<void()> explain;  ///< called by a reader on the host who finds a NaN
-  std::atomic<bool> is_of_parameter{false};  ///< whether changes in place keep the mark
-  bool is_untrained = false;  ///< whether it was copied from a parameter that had taken no step
+  std::atomic<bool> is_of_parameter{false};   ///< whether changes in place keep the mark
+  std::shared_ptr<const StateOrigin> origin;  ///< of a tensor of a module's state
 
   // Copy on write: see `reshaped`.
   std::mutex lending;               ///< guards changes of these members
@@ -42,8 +43,10 @@ struct Storage {
   std::shared_ptr<Buffer> own;      ///< a copy made by `pin`, while others may be reading `buffer`
   std::atomic<bool> is_in_own{false};  ///< the elements are in that copy from now on
 
-  /// Returns whether it still has the values of a parameter that had taken no step.
-  [[nodiscard]] bool has_initial_values() const { return is_untrained && changes == 0 && !pinned; }
+  /// Returns the origin, or null if the values may have changed since it was set.
+  [[nodiscard]] std::shared_ptr<const StateOrigin> valid_origin() const {
+    return changes == 0 && !pinned ? origin : nullptr;
+  }
 };
 
 /// Returns x's elements in another shape, as a constant that no later change of x reaches. A large

@@ -3,18 +3,20 @@
 
 #include <cstdint>
 #include <memory>
-#include <string>
 
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/tensor/recorded_space.hpp"
 
 namespace spiraltorch::detail {
 
+struct Preprocessing;
+
 /// What a tensor's rows are.
 enum class Content : std::uint8_t {
   unknown,
   probabilities,
   log_probabilities,
+  scores,      ///< the outputs of a linear layer
   table_rows,  ///< the encoded rows of a table
   points,      ///< the points of a parameter, an embedding or a file
   computed_points,
@@ -28,8 +30,12 @@ enum class Content : std::uint8_t {
 /// on tables.
 class RowEncoding {
  public:
-  /// Returns whether the encoding with this JSON gives the same columns other scales or categories.
-  [[nodiscard]] virtual bool conflicts_with(const std::string& json) const = 0;
+  /// How these rows relate to the table that a model was trained on.
+  enum class Match : std::uint8_t { same, convertible, conflicting, unrelated };
+
+  [[nodiscard]] virtual Match match_with(const Preprocessing& model) const = 0;
+  /// Returns rows that are `convertible` in the model's encoding.
+  [[nodiscard]] virtual Tensor converted(const Tensor& rows, const Preprocessing& model) const = 0;
 
  protected:
   RowEncoding() = default;

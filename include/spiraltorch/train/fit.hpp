@@ -121,8 +121,9 @@ struct FitOptions {
   /// Of training, whose predictions are made while the parameters change, and of the validation.
   /// After a resume amid an epoch, its training metrics are those of the rest.
   Metrics metrics{};
-  /// Whether the module takes the encoding of the table's loader. By default, a module that was
-  /// trained on a table with the same columns and target gets the rows in its own encoding.
+  /// Whether the module takes the encoding of a loader of a table or of texts. By default, a module
+  /// that was trained on the same columns and target, or with the same kind of text encoder, gets
+  /// the rows in its own encoding.
   bool new_encoding = false;
 };
 

@@ -50,7 +50,7 @@ class SPIRALTORCH_API TableModel final : public nn::Module {
   [[nodiscard]] static std::shared_ptr<TableModel> open(std::istream& in);
 
   /// Returns the outputs for rows that `encoding()` has encoded.
-  Tensor forward(const Tensor& input) override;
+  Tensor forward(const Tensor& rows) override;
 
   /// Predicts for raw rows, whose columns are found by name.
   [[nodiscard]] Prediction predict(const std::string& path) const;
@@ -90,7 +90,7 @@ class SPIRALTORCH_API TableModel final : public nn::Module {
                   const std::shared_ptr<train::RandomStream>& random);
 
   dataset::TableEncoding encoding_;
-  std::string described_;  // the metadata JSON that `encoding_` was read from
+  std::uint64_t described_ = 0;  // the hash of the metadata that `encoding_` was stored as
   TableModelOptions options_;
   std::vector<Piece> pieces_;
   std::optional<Tensor> mean_;  // buffers that rescale a numeric target

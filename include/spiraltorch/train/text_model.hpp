@@ -6,7 +6,6 @@
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/base/list.hpp"
 #include "spiraltorch/nn/module.hpp"
-#include "spiraltorch/train/epoch_source.hpp"
 #include "spiraltorch/train/prediction.hpp"
 
 namespace spiraltorch {
@@ -27,20 +26,3 @@ namespace spiraltorch {
                                                        List<std::string> texts);
 
 }  // namespace spiraltorch
-
-namespace spiraltorch::detail {
-
-/// Returns whether a module, or the first layer of a container, stores the encoding of a table.
-/// `has_text_encoding` checks for an encoding of texts.
-[[nodiscard]] SPIRALTORCH_API bool has_table_encoding(const nn::Module& module);
-[[nodiscard]] SPIRALTORCH_API bool has_text_encoding(const nn::Module& module);
-
-/// Splits rows that the library has encoded into batches for `predict`, which then skips its check
-/// for raw, unencoded numbers.
-[[nodiscard]] SPIRALTORCH_API EpochSource batches_to_predict(const nn::ModulePtr& module,
-                                                             const Tensor& rows);
-/// Predicts for rows that the library has encoded.
-[[nodiscard]] SPIRALTORCH_API Prediction predict_encoded(const nn::Module& module,
-                                                         const Tensor& rows);
-
-}  // namespace spiraltorch::detail

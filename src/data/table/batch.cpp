@@ -50,6 +50,7 @@ class BatchTable final : public io::Table {
   }
   [[nodiscard]] std::string_view format() const noexcept override { return "columns"; }
   [[nodiscard]] io::Place place() const noexcept override { return {row_, 0}; }
+  [[nodiscard]] const ColumnBatch& batch() const noexcept { return batch_; }
 
  private:
   void read(const std::string& text, std::size_t column) {
@@ -76,6 +77,11 @@ class BatchTable final : public io::Table {
 
 std::unique_ptr<io::Table> open_batch(const char* op, const dataset::ColumnBatch& batch) {
   return std::make_unique<BatchTable>(op, batch);
+}
+
+const ColumnBatch* batch_of(const io::Table& table) {
+  const auto* own = dynamic_cast<const BatchTable*>(&table);
+  return own != nullptr ? &own->batch() : nullptr;
 }
 
 }  // namespace table

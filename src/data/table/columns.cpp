@@ -170,6 +170,7 @@ void Finder::settle_number(FoundColumn& column) const {
 }
 
 void Finder::settle_date(FoundColumn& column) const {
+  if (rows_.declared(column.place).time.has_dates()) return;
   const DateEvidence& evidence = looks_[column.place].order();
   const std::string_view doubtful = evidence.doubtful();
   if (choices_.dates == "dmy") {
@@ -255,7 +256,7 @@ void Finder::find_out(FoundColumn& column) const {
     return settle(column, ColumnKind::category);
   }
   const bool all_differ = different == look.filled() && different >= kFewest;
-  if (look.dates()) {
+  if (look.dates() || rows_.declared(column.place).time.has_dates()) {
     column.why = "dates";
     return settle(column, ColumnKind::date);
   }

@@ -3,7 +3,6 @@
 #include <cmath>
 #include <cstring>
 #include <numbers>
-#include <unordered_map>
 
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
@@ -42,69 +41,99 @@ void warn_of_other_zones(const LearntColumn& column, const Field& field) {
                       "pass the training's clock times (in pandas, by dt.tz_localize(None))"));
 }
 
-/// Looks up texts in a list of names. For a duplicate name, the first index is returned.
-class Places {
- public:
-  Places(const std::vector<std::string>& names, bool by_value) : by_value_(by_value) {
-    for (std::size_t i = 0; i < names.size(); ++i) add(names[i], static_cast<std::int32_t>(i));
-  }
-  void add(const std::string& name, std::int32_t position) {
-    exact_.emplace(name, position);
-    const auto [same, is_new] = small_.emplace(loose(name), position);
-    if (!is_new && same->second != position) same->second = -1;  // ambiguous, as "a" and "A" are
-  }
-  [[nodiscard]] std::vector<std::int32_t> of(const std::vector<std::string>& texts) const {
-    std::vector<std::int32_t> out(texts.size());
-    std::transform(texts.begin(), texts.end(), out.begin(),
-                   [this](const std::string& text) { return find(text); });
-    return out;
-  }
+// Earlier releases gave a model nanoseconds for NumPy's times, and ordinals for a frame's years.
+// The functions below find the unit that a column was trained on.
 
- private:
-  [[nodiscard]] std::int32_t find(const std::string& text) const {
-    if (const auto same = exact_.find(text); same != exact_.end()) return same->second;
-    const auto number = by_value_ ? io::number_of(text) : std::nullopt;
-    const std::string plain = number ? to_text(*number) : plain_numeral(text);
-    if (const auto same = exact_.find(plain); same != exact_.end()) return same->second;
-    auto like = small_.find(loose(text));
-    if (like == small_.end() && (plain == "1" || plain == "0")) {
-      like = small_.find(plain == "1" ? "true" : "false");
-    }
-    return like == small_.end() ? -1 : like->second;
-  }
-  [[nodiscard]] std::string loose(const std::string& name) const {
-    // Normalise ISO dates, which libraries format differently. The prefix "T" cannot collide with
-    // other keys, which are lower-case.
-    if (name.size() >= 10 && name[4] == '-' && name[7] == '-') {
-      const auto moment = read_date(name, DateOrder::day_first);
-      if (moment) return "T" + to_text(moment->seconds);
-    }
-    return small_letters(by_value_ ? name : plain_numeral(name));
-  }
+constexpr double kLeastYear = 1000;  // and more than any ordinal
 
-  bool by_value_;
-  std::unordered_map<std::string, std::int32_t> exact_, small_;
-};
+double other_form_of_year(double year) {
+  return year < kLeastYear ? year + kEpochYear : year - kEpochYear;
+}
+
+// A column holds nanoseconds if seconds cannot explain its numbers: they exceed three centuries, or
+// they are integers of the size of this duration's nanoseconds. A duration with a fraction of a
+// second may exceed their range, since it would hardly belong to a column of whole seconds.
+bool holds_nanoseconds(const LearntColumn& column, double seconds) {
+  constexpr double kMostSeconds = 1e10, kMostGrowth = 10.0;
+  const auto is_integer = [](double x) { return x == std::floor(x); };
+  const double largest = column.format.largest;
+  const double most = is_integer(seconds) ? largest : kMostGrowth * largest;
+  return largest >= kMostSeconds || (is_integer(largest) && is_integer(2 * column.median) &&
+                                     std::abs(seconds) * kNanoseconds <= most);
+}
+
+double in_trained_unit(const LearntColumn& column, const TimeType& type, double value) {
+  if (type.is_duration && holds_nanoseconds(column, value)) return std::round(value * kNanoseconds);
+  const bool is_other_form = (value < kLeastYear) != (column.format.largest < kLeastYear);
+  return type.months == 12 && is_other_form ? other_form_of_year(value) : value;
+}
+
+// Returns the other name that a time may have among categories, or else `name`.
+std::string other_name_of_time(const TimeType& type, const std::string& name) {
+  const auto number = io::number_of(name);
+  if (!number) {
+    const auto date = read_date(name, {});  // a double does not have all digits of its nanoseconds
+    return date && date->day ? text(std::llround(date->seconds * 1e6), "000") : name;
+  }
+  if (type.months == 12) return to_text(other_form_of_year(*number));
+  if (type.months == 3) {
+    const double years = std::floor(*number / 4);
+    return text(kEpochYear + years, 'Q', *number - 4 * years + 1);
+  }
+  const bool has_nanoseconds = type.is_duration && std::abs(*number) * kNanoseconds < 0x1p63;
+  return has_nanoseconds ? text(std::llround(*number * kNanoseconds)) : name;
+}
 
 }  // namespace
+
+Places::Places(const std::vector<std::string>& names, bool by_value) : by_value_(by_value) {
+  for (std::size_t i = 0; i < names.size(); ++i) add(names[i], static_cast<std::int32_t>(i));
+}
+
+Places::Places(const dataset::NamedPoints& points, bool by_value) : Places(points.names, by_value) {
+  for (const auto& [name, row] : points.also) add(name, static_cast<std::int32_t>(row));
+}
+
+void Places::add(const std::string& name, std::int32_t position) {
+  exact_.emplace(name, position);
+  const auto [same, is_new] = small_.emplace(loose(name), position);
+  if (!is_new && same->second != position) same->second = -1;  // ambiguous, as "a" and "A" are
+}
+
+std::vector<std::int32_t> Places::of(const std::vector<std::string>& texts) const {
+  std::vector<std::int32_t> out(texts.size());
+  std::ranges::transform(texts, out.begin(),
+                         [this](const std::string& text) { return find(text); });
+  return out;
+}
+
+std::int32_t Places::find(const std::string& text) const {
+  if (const auto same = exact_.find(text); same != exact_.end()) return same->second;
+  const auto number = by_value_ ? io::number_of(text) : std::nullopt;
+  const std::string plain = number ? to_text(*number) : plain_numeral(text);
+  if (const auto same = exact_.find(plain); same != exact_.end()) return same->second;
+  auto like = small_.find(loose(text));
+  if (like == small_.end() && (plain == "1" || plain == "0")) {
+    like = small_.find(plain == "1" ? "true" : "false");
+  }
+  return like == small_.end() ? -1 : like->second;
+}
+
+std::string Places::loose(const std::string& name) const {
+  // Normalise ISO dates, which libraries format differently. The prefix "T" cannot collide with
+  // other keys, which are lower-case.
+  if (name.size() >= 10 && name[4] == '-' && name[7] == '-') {
+    const auto moment = read_date(name, DateOrder::day_first);
+    if (moment) return "T" + to_text(moment->seconds);
+  }
+  return small_letters(by_value_ ? name : plain_numeral(name));
+}
 
 void warn_of_mixed_zones(std::string_view op, const Field& field) {
   if (field.with_zone == 0 || field.without_zone == 0) return;
   warn_data(text("[", op, "] column '", shown(field.name), "': got a zone for ", field.with_zone,
                  " of ", field.with_zone + field.without_zone,
                  " times. The others are read as UTC: give all of them a zone, or none"));
-}
-
-std::vector<std::int32_t> places_of(const std::vector<std::string>& texts,
-                                    const std::vector<std::string>& names, bool by_value) {
-  return Places(names, by_value).of(texts);
-}
-
-std::vector<std::int32_t> places_of(const std::vector<std::string>& texts,
-                                    const dataset::NamedPoints& points, bool by_value) {
-  Places places(points.names, by_value);
-  for (const auto& [name, row] : points.also) places.add(name, static_cast<std::int32_t>(row));
-  return places.of(texts);
 }
 
 std::string point_meant(const std::string& text, const dataset::NamedPoints& points) {
@@ -132,61 +161,102 @@ std::int64_t LearntColumn::width() const {
   return 0;
 }
 
+const Places& LearntColumn::places() const {
+  return lazy_places->get([this] {
+    return points ? Places(*points, format.by_value) : Places(categories, format.by_value);
+  });
+}
+
+double LearntColumn::standardised(double raw) const {
+  return ((spread > 0.0 ? std::asinh((raw - centre) / spread) : raw) - mean) / deviation;
+}
+
+double LearntColumn::raw(double standardised) const {
+  const double x = mean + standardised * deviation;
+  return spread > 0.0 ? centre + spread * std::sinh(x) : x;
+}
+
+void encode_number(const LearntColumn& column, double value, float* to) {
+  const bool missing = std::isnan(value);
+  if (column.deviation > 0.0) {
+    *to++ = static_cast<float>(column.standardised(missing ? column.median : value));
+  }
+  if (column.missing_values) *to++ = missing ? 1.0F : 0.0F;
+  if (column.years) to = put_cycle(value / kYear, missing, to);
+  if (column.weeks) to = put_cycle(value / (7.0 * kDay), missing, to);
+  if (column.days) put_cycle(value / kDay, missing, to);
+}
+
+void encode_name(const LearntColumn& column, std::int32_t position, float* to) {
+  const std::int64_t width = column.width();
+  std::fill_n(to, width, 0.0F);
+  if (column.points) {
+    if (position >= 0) {
+      std::copy_n(column.points->points.host().get() + position * width, width, to);
+    }
+  } else if (column.indices) {
+    *to = static_cast<float>(std::max(position + 1, 0));
+  } else if (position >= 0) {
+    to[position] = 1.0F;
+  } else if (position == kMissingName) {
+    if (column.missing_values) to[width - 1] = 1.0F;
+  } else if (column.others) {
+    to[column.categories.size()] = 1.0F;
+  }
+}
+
 Encoder::Encoder(std::shared_ptr<const dataset::TableEncoding::State> encoding,
                  std::span<const Field> fields)
     : encoding_(std::move(encoding)) {
   for (const LearntColumn& column : encoding_->learnt) {
     const auto field = std::ranges::find(fields, column.name, &Field::name);
-    Step step{&column, field->offset};
-    if (column.format.kind == ColumnKind::category) {
-      step.places = places_of(field->names.texts(), column.categories, column.format.by_value);
-    } else if (column.format.kind == ColumnKind::points) {
-      step.places = places_of(field->names.texts(), *column.points, column.format.by_value);
+    Step& step = steps_.emplace_back(Step{&column, field->offset, field->time});
+    if (!column.format.has_names()) continue;
+    const bool may_be_time = column.format.numeric || step.time.is_period();
+    for (const std::string& name : field->names.texts()) {
+      std::int32_t& place = step.places.emplace_back(column.places().find(name));
+      if (place < 0 && may_be_time) {
+        place = column.places().find(other_name_of_time(step.time, name));
+      }
     }
-    steps_.push_back(std::move(step));
   }
 }
 
-float* Encoder::encode_number(const LearntColumn& column, double value, float* to) {
-  const bool missing = std::isnan(value);
-  double x = missing ? column.median : value;
-  if (column.spread > 0.0) x = std::asinh((x - column.centre) / column.spread);
-  if (column.deviation > 0.0) *to++ = static_cast<float>((x - column.mean) / column.deviation);
-  if (column.missing_values) *to++ = missing ? 1.0F : 0.0F;
-  return to;
+double Encoder::Step::number(const char* record) const {
+  const auto value = load<double>(record + offset);
+  return column->format.kind == ColumnKind::number ? in_trained_unit(*column, time, value) : value;
 }
 
-float* Encoder::encode_date(const LearntColumn& column, double seconds, float* to) {
-  to = encode_number(column, seconds, to);
-  const bool missing = std::isnan(seconds);
-  if (column.years) to = put_cycle(seconds / kYear, missing, to);
-  if (column.weeks) to = put_cycle(seconds / (7.0 * kDay), missing, to);
-  if (column.days) to = put_cycle(seconds / kDay, missing, to);
-  return to;
+std::int32_t Encoder::Step::position(const char* record) const {
+  const auto name = load<std::int32_t>(record + offset);
+  if (name == -1) return kMissingName;
+  return name < 0 ? -1 : places[static_cast<std::size_t>(name)];
 }
 
-float* Encoder::encode_name(const Step& step, std::int32_t name, float* to) {
-  const LearntColumn& column = *step.column;
-  const std::int32_t position = name < 0 ? -1 : step.places[static_cast<std::size_t>(name)];
-  if (column.format.kind == ColumnKind::points) {
-    const std::int64_t width = column.points->points.cols();
-    if (position < 0) return std::fill_n(to, width, 0.0F);
-    return std::copy_n(column.points->points.host().get() + position * width, width, to);
+// A much smaller unit leaves the numbers near the mean, but makes them indistinguishable.
+bool Encoder::Step::is_out_of_range(const char* record) const {
+  constexpr double kMostDeviations = 10.0, kMostShrinking = 1000.0;
+  if (column->format.kind == ColumnKind::category) return position(record) == -1;
+  if (!(column->deviation > 0.0)) return false;
+  const double x = number(record);
+  return std::abs(column->standardised(x)) > kMostDeviations ||
+         (x != 0.0 && kMostShrinking * std::abs(x) < std::abs(column->median));
+}
+
+std::vector<std::string> Encoder::columns_out_of_range(const RecordStore& records) const {
+  const std::int64_t rows = std::min<std::int64_t>(records.rows(), 1024);  // evenly spaced ones
+  std::vector<std::string> out;
+  for (const Step& step : steps_) {
+    std::int64_t count = 0;
+    for (std::int64_t i = 0; i < rows; ++i) {
+      count += step.is_out_of_range(records.row(i * records.rows() / rows)) ? 1 : 0;
+    }
+    // A column with rare categories may have had unknown ones in most of its training rows.
+    if (2 * count > rows && (count == rows || !step.column->others)) {
+      out.push_back(step.column->name);
+    }
   }
-  if (column.indices) {
-    *to = static_cast<float>(position + 1);
-    return to + 1;
-  }
-  const auto count = std::ssize(column.categories);
-  float* end = std::fill_n(to, column.width(), 0.0F);
-  if (position >= 0) {
-    to[position] = 1.0F;
-  } else if (name == -1) {
-    if (column.missing_values) end[-1] = 1.0F;
-  } else if (column.others) {
-    to[count] = 1.0F;
-  }
-  return end;
+  return out;
 }
 
 void Encoder::warn_of_unknown(std::span<const Field> fields) const {
@@ -217,22 +287,16 @@ void Encoder::warn_of_unknown(std::span<const Field> fields) const {
   }
 }
 
-void Encoder::encode(const char* record, float* to) const {
-  for (const Step& step : steps_) {
-    const char* from = record + step.offset;
-    switch (step.column->format.kind) {
-      case ColumnKind::number:
-        to = encode_number(*step.column, load<double>(from), to);
-        break;
-      case ColumnKind::date:
-        to = encode_date(*step.column, load<double>(from), to);
-        break;
-      case ColumnKind::text:
-        std::memcpy(to, from, kTextWidth * sizeof(float));
-        to += kTextWidth;
-        break;
-      default:
-        to = encode_name(step, load<std::int32_t>(from), to);
+void Encoder::encode(const char* record, float* row) const {
+  for (std::size_t j = 0; j < steps_.size(); ++j) {
+    const Step& step = steps_[j];
+    float* to = row + encoding_->columns[j].first;
+    if (step.column->format.has_names()) {
+      encode_name(*step.column, step.position(record), to);
+    } else if (step.column->format.kind == ColumnKind::text) {
+      std::memcpy(to, record + step.offset, kTextWidth * sizeof(float));
+    } else {
+      encode_number(*step.column, step.number(record), to);
     }
   }
 }

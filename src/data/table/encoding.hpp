@@ -1,21 +1,43 @@
 // Fitting and applying the encoding of table rows as model inputs.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
+#include "base/lazy.hpp"
 #include "data/table/columns.hpp"
 #include "data/table/packed.hpp"
+#include "io/number.hpp"
 #include "spiraltorch/data/table_encoding.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 
 namespace spiraltorch::table {
+
+/// Looks up texts in a list of names. "true" also matches "True" and 1, "9606.0" matches "9606",
+/// and "1,5" matches "1.5". For `by_value`, see `CellFormat`.
+class Places {
+ public:
+  Places(const std::vector<std::string>& names, bool by_value);
+  Places(const dataset::NamedPoints& points, bool by_value);
+  /// Returns the first index of a text, or −1 if it is absent.
+  [[nodiscard]] std::int32_t find(const std::string& text) const;
+  [[nodiscard]] std::vector<std::int32_t> of(const std::vector<std::string>& texts) const;
+
+ private:
+  void add(const std::string& name, std::int32_t position);
+  [[nodiscard]] std::string loose(const std::string& name) const;
+
+  bool by_value_;
+  std::unordered_map<std::string, std::int32_t> exact_, small_;
+};
 
 /// The fitted encoding of one column. A missing number is imputed, and each number x is
 /// standardised to mean 0 and deviation 1. If `spread` is set, asinh((x − centre)/spread) is
@@ -39,20 +61,18 @@ struct LearntColumn {
   bool others = false;   ///< an input column flags values outside the categories
   bool indices = false;  ///< a single input column holds the category's index, counted from 1
   std::shared_ptr<const dataset::NamedPoints> points{};
+  // These maps are built on first use, and copies of the column share them.
+  std::shared_ptr<Lazy<Places>> lazy_places = std::make_shared<Lazy<Places>>();
+  std::shared_ptr<Lazy<Spellings>> lazy_spellings = std::make_shared<Lazy<Spellings>>();
 
   [[nodiscard]] std::int64_t width() const;
+  /// Returns the look-up of the categories or points.
+  [[nodiscard]] const Places& places() const;
+  /// Converts a number to the column's scale, and back.
+  [[nodiscard]] double standardised(double raw) const;
+  [[nodiscard]] double raw(double standardised) const;
 };
 
-/// Returns the index of each text in the names, or −1 if it is absent. "true" also matches "True"
-/// and 1, "9606.0" matches "9606", and "1,5" matches "1.5". For `by_value`, see `CellFormat`.
-[[nodiscard]] std::vector<std::int32_t> places_of(const std::vector<std::string>& texts,
-                                                  const std::vector<std::string>& names,
-                                                  bool by_value);
-/// Returns the row of the point that each text names, or −1 if there is none. Texts are matched as
-/// in the overload for a list of names.
-[[nodiscard]] std::vector<std::int32_t> places_of(const std::vector<std::string>& texts,
-                                                  const dataset::NamedPoints& points,
-                                                  bool by_value);
 /// Returns a suggestion to append to a message about an unknown point name, such as "; did you mean
 /// 'pug'?", or an empty string.
 [[nodiscard]] std::string point_meant(const std::string& text, const dataset::NamedPoints& points);
@@ -60,27 +80,50 @@ struct LearntColumn {
 /// Warns if some of a field's times have a zone and others have none.
 void warn_of_mixed_zones(std::string_view op, const Field& field);
 
+/// The position of a missing value. That of an unknown name is −1.
+inline constexpr std::int32_t kMissingName = -2;
+
+/// Writes a column's inputs for a number, or for a date in seconds.
+void encode_number(const LearntColumn& column, double value, float* to);
+/// Writes a column's inputs for the position of a category or a point.
+void encode_name(const LearntColumn& column, std::int32_t position, float* to);
+
+/// Finds a column by name, ignoring surrounding spaces, which a data frame's names may have.
+template <class Column>
+const Column* column_named(const std::vector<Column>& columns, const std::string& name) {
+  auto found = std::ranges::find(columns, name, &Column::name);
+  if (found == columns.end()) {
+    found = std::ranges::find_if(
+        columns, [&](const Column& one) { return io::trimmed(one.name) == io::trimmed(name); });
+  }
+  return found != columns.end() ? &*found : nullptr;
+}
+
 /// Encodes packed records as rows of model input.
 class Encoder {
  public:
   /// `fields` describe the records.
   Encoder(std::shared_ptr<const dataset::TableEncoding::State> encoding,
           std::span<const Field> fields);
-  /// Encodes one record into `to`, which must have room for the encoding's width.
-  void encode(const char* record, float* to) const;
+  /// Encodes one record into `row`, which must have room for the encoding's width.
+  void encode(const char* record, float* row) const;
   /// Warns of values not seen in training: unknown point names, numbers that match no category, and
   /// times that have a zone when the training times had none, or vice versa.
   void warn_of_unknown(std::span<const Field> fields) const;
+  /// Returns the columns in which most records lie outside what the encoding was fitted to.
+  [[nodiscard]] std::vector<std::string> columns_out_of_range(const RecordStore& records) const;
 
  private:
   struct Step {
     const LearntColumn* column;
     std::size_t offset;
+    TimeType time;
     std::vector<std::int32_t> places{};  // the category or point index of each of the field's names
+
+    [[nodiscard]] double number(const char* record) const;
+    [[nodiscard]] std::int32_t position(const char* record) const;
+    [[nodiscard]] bool is_out_of_range(const char* record) const;
   };
-  static float* encode_number(const LearntColumn& column, double value, float* to);
-  static float* encode_date(const LearntColumn& column, double seconds, float* to);
-  static float* encode_name(const Step& step, std::int32_t name, float* to);
 
   std::shared_ptr<const dataset::TableEncoding::State> encoding_;
   std::vector<Step> steps_;
@@ -119,10 +162,13 @@ struct TableEncoding::State final : detail::RowEncoding {
   bool first_version = false;
   std::vector<EncodedColumn> columns{};
   std::int64_t width = 0;
+  std::uint64_t hash = 0;  ///< of the input columns with their scales and categories
 
-  /// Fills `columns` and `width`.
+  /// Fills `columns`, `width` and `hash`.
   void count();
-  [[nodiscard]] bool conflicts_with(const std::string& json) const override;
+  [[nodiscard]] Match match_with(const detail::Preprocessing& model) const override;
+  [[nodiscard]] Tensor converted(const Tensor& rows,
+                                 const detail::Preprocessing& model) const override;
 };
 
 }  // namespace spiraltorch::dataset

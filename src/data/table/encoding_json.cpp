@@ -1,6 +1,5 @@
 // Converts a `TableEncoding` to and from JSON.
 #include <bit>
-#include <cmath>
 #include <cstring>
 
 #include "base/base64.hpp"
@@ -97,11 +96,7 @@ Json written(const LearntColumn& column) {
 // values lie within four standard deviations of the mean.
 void estimate_range(LearntColumn& column) {
   constexpr double kDeviations = 4.0;
-  const auto at = [&column](double deviations) {
-    const double x = column.mean + deviations * column.deviation;
-    return column.spread > 0.0 ? column.centre + column.spread * std::sinh(x) : x;
-  };
-  column.format.set_range(at(-kDeviations), at(kDeviations));
+  column.format.set_range(column.raw(-kDeviations), column.raw(kDeviations));
 }
 
 LearntColumn column_of(const Json& json, bool first_version) {

@@ -36,7 +36,10 @@ std::optional<FieldConversion> FieldConversion::find(const Field& from, const Ce
   FieldConversion out(from, format);
   if (from.format.has_names()) return out.read_names() ? std::optional(out) : std::nullopt;
   const bool names_numbers = from.format.kind == ColumnKind::number && format.has_names();
-  if (from.format.kind != format.kind && !names_numbers) return {};
+  const bool has_nanoseconds = from.format.kind == ColumnKind::date &&
+                               format.kind == ColumnKind::number &&
+                               format.largest >= kLeastNanosecondDate;
+  if (from.format.kind != format.kind && !names_numbers && !has_nanoseconds) return {};
   if (from.format.kind == ColumnKind::number) out.index_numbers(known);
   return out;
 }
@@ -51,7 +54,8 @@ bool FieldConversion::read_names() {
     } else if (format.kind == ColumnKind::number) {
       value = number_in(name, format);
     } else if (format.kind == ColumnKind::date) {
-      const auto moment = read_date(name, format.order);
+      auto moment = read_date(name, format.order);
+      if (!moment) moment = read_period(name);
       value = moment ? std::optional(moment->seconds) : std::nullopt;
     }
     if (!value) return false;
@@ -97,6 +101,9 @@ void FieldConversion::convert(const char* record, char* converted) {
   const char* from = record + from_->offset;
   char* to = converted + to_.offset;
   if (from_->format.has_names()) return convert_name(load<std::int32_t>(from), to);
+  if (from_->format.kind == ColumnKind::date && to_.format.kind == ColumnKind::number) {
+    return put_value(to, load<double>(from) * kNanoseconds);
+  }
   if (from_->format.kind != ColumnKind::number) {
     std::memcpy(to, from, to_.bytes());
     return;

@@ -109,6 +109,7 @@ bool Field::varies() const noexcept {
 Packer::Packer(NamedRows& rows, std::vector<Field>& fields, std::ptrdiff_t target)
     : rows_(rows), fields_(fields), target_(target) {
   for (Field& field : fields_) {
+    field.time = rows.declared(field.place).time;
     field.offset = record_;
     record_ += field.bytes();
   }
@@ -142,11 +143,22 @@ std::optional<double> Packer::number_of(Field& field, std::string_view text) con
   return out ? out : read_truth(text);
 }
 
+std::optional<Moment> Packer::moment_of(const Field& field, std::string_view text) const {
+  if (field.time.has_dates() && rows_.is_number(field.place)) return field.time.start_of(text);
+  const auto moment = read_date(text, field.format.order);
+  return moment ? moment : read_period(text);
+}
+
 double Packer::value_of(Field& field, std::string_view text) const {
   std::optional<double> value;
   if (field.format.kind == ColumnKind::number) {
     value = number_of(field, text);
-  } else if (const auto moment = read_date(text, field.format.order)) {
+    if (!value && field.format.largest >= kLeastNanosecondDate) {
+      if (const auto date = read_date(text, {}); date && date->day) {
+        value = date->seconds * kNanoseconds;
+      }
+    }
+  } else if (const auto moment = moment_of(field, text)) {
     const bool as_date = field.format.by_value && !moment->day && rows_.format() == "Excel";
     value = as_date ? as_sheet_date(moment->seconds) : moment->seconds;
     if (moment->day) {
@@ -168,8 +180,9 @@ std::int32_t Packer::name_of(Field& field, std::string_view text) const {
   const bool typed = rows_.is_number(field.place);
   if (!typed && !field.format.numeric) return field.names.number_of(text);
   const std::string name = field.format.name_of(text, typed);
-  const auto spelt = typed ? field.spellings.find(name) : field.spellings.end();
-  return field.names.number_of(spelt == field.spellings.end() ? name : spelt->second);
+  if (!typed || field.spellings == nullptr) return field.names.number_of(name);
+  const auto spelt = field.spellings->find(name);
+  return field.names.number_of(spelt == field.spellings->end() ? name : spelt->second);
 }
 
 void Packer::pack(Field& field, char* to) {

@@ -48,12 +48,16 @@ struct DecimalNotes {
   [[nodiscard]] bool needs(char mark) const noexcept { return mark == '.' ? points : commas; }
 };
 
+/// Maps a number's canonical text to its category, such as "7" to "007".
+using Spellings = std::unordered_map<std::string, std::string>;
+
 /// A column within the packed records. A number or date is a double, NaN if missing. A name is the
 /// index of its text, −1 if missing. A text is a scaled `NgramEncoder` vector.
 struct Field {
   std::string name{};
   std::size_t place = 0;  ///< the column's index in the table
   CellFormat format{};
+  TimeType time{};
   std::size_t offset = 0;
   Names names{};
   std::int64_t missing_values = 0;
@@ -70,9 +74,7 @@ struct Field {
   // These members are used only for new rows.
   bool foreign = false;  ///< the file's delimiter suggests the other decimal mark
   DecimalNotes notes{};
-  /// Maps a number's canonical text to its category, such as "7" to "007". It is used for cells
-  /// that are stored as numbers.
-  std::unordered_map<std::string, std::string> spellings{};
+  const Spellings* spellings = nullptr;  ///< for cells that are stored as numbers
 
   [[nodiscard]] std::size_t bytes() const noexcept;
   [[nodiscard]] bool has_too_many_names() const noexcept {
@@ -111,6 +113,7 @@ class Packer final : public io::ByteSource {
  private:
   void pack(Field& field, char* to);
   [[nodiscard]] std::optional<double> number_of(Field& field, std::string_view text) const;
+  [[nodiscard]] std::optional<Moment> moment_of(const Field& field, std::string_view text) const;
   [[nodiscard]] double value_of(Field& field, std::string_view text) const;
   [[nodiscard]] std::int32_t name_of(Field& field, std::string_view text) const;
   [[noreturn]] void refuse(const Field& field, std::string_view text) const;

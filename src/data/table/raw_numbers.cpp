@@ -18,11 +18,6 @@ constexpr double kLeastSumOfSquares = 49.0;
 // For raw rows, standardising must reduce the sum of squares by at least this factor.
 constexpr double kLeastRatioOfSquares = 4.0;
 
-double standardised(const LearntColumn& column, double raw) {
-  const double x = column.spread > 0.0 ? std::asinh((raw - column.centre) / column.spread) : raw;
-  return (x - column.mean) / column.deviation;
-}
-
 }  // namespace
 
 std::optional<std::string> column_of_raw_numbers(const dataset::TableEncoding& encoding,
@@ -43,7 +38,7 @@ std::optional<std::string> column_of_raw_numbers(const dataset::TableEncoding& e
       const double x = values.get()[i * rows.cols() + encoding.columns()[j].first];
       if (!std::isfinite(x)) continue;
       as_given += x * x;
-      as_raw += standardised(column, x) * standardised(column, x);
+      as_raw += column.standardised(x) * column.standardised(x);
       count += 1.0;
       if (std::abs(x) > largest) furthest = &column;
       largest = std::max(largest, std::abs(x));

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cmath>
 #include <utility>
 #include <vector>
 
@@ -21,17 +20,6 @@ namespace {
 using dataset::Table;
 using dataset::TableEncoding;
 
-// Finds a column by name, ignoring surrounding spaces, which a data frame's names may have.
-template <class Column>
-const Column* column_named(const std::vector<Column>& columns, const std::string& name) {
-  auto found = std::ranges::find(columns, name, &Column::name);
-  if (found == columns.end()) {
-    found = std::ranges::find_if(
-        columns, [&](const Column& one) { return io::trimmed(one.name) == io::trimmed(name); });
-  }
-  return found != columns.end() ? &*found : nullptr;
-}
-
 // Returns whether the options of `from_table` conflict with the given encoding of this column.
 bool is_chosen_otherwise(const dataset::TableChoices& choices, const LearntColumn& column) {
   const ColumnKind kind = column.format.kind;
@@ -42,17 +30,6 @@ bool is_chosen_otherwise(const dataset::TableChoices& choices, const LearntColum
   const auto given = choices.kinds.find(column.name);
   if (given != choices.kinds.end() && given->second != kind) return true;
   return kind == ColumnKind::category && choices.categories == "indices" && !column.indices;
-}
-
-// Returns whether a column was trained on about 10⁹ times the field's numbers. Before version
-// 0.9.0, NumPy's durations were read as nanoseconds, and now they are seconds.
-bool has_seconds_for_nanoseconds(const Field& field, const LearntColumn& column) {
-  if (column.format.kind != ColumnKind::number || field.format.kind != ColumnKind::number) {
-    return false;
-  }
-  const double ratio =
-      column.format.largest / std::max(std::abs(field.least), std::abs(field.most));
-  return ratio > 1e7 && ratio < 1e11;
 }
 
 /// Produces the converted records of some rows of a table.
@@ -147,12 +124,6 @@ class TableConversion {
       return false;
     }
 
-    if (has_seconds_for_nanoseconds(*field, column)) {
-      obstacle_ = text("numbers in the column '", shown(column.name),
-                       "' that are over ten million times smaller than those of the training");
-      return false;
-    }
-
     // Prefer the field with the cells' original text. For dates, prefer the parsed field, since
     // only it records time zones.
     const Field* spelt = column_named(source_.table->as_names, column.name);
@@ -188,7 +159,7 @@ class TableConversion {
     if (out.classes.empty()) return true;
 
     const std::vector<std::string>& names = out.target.names.texts();
-    out.class_of = places_of(names, out.classes, encoding_.first_version);
+    out.class_of = Places(out.classes, encoding_.first_version).of(names);
     std::vector<std::string> unknown;
     for (std::size_t i = 0; i < names.size(); ++i) {
       if (out.class_of[i] < 0) unknown.push_back(names[i]);
@@ -250,13 +221,15 @@ Reencoding reencoded(const DataLoader& loader, const TableEncoding& encoding, Ta
   TableConversion conversion(*std::move(rows), *state, targets);
   const auto table = conversion.run();
   if (table == nullptr) return {.obstacle = conversion.obstacle()};
-  Encoder(state, table->inputs).warn_of_unknown(table->inputs);
+  const Encoder encoder(state, table->inputs);
+  encoder.warn_of_unknown(table->inputs);
 
   auto plan = std::make_shared<DataLoader::Plan>(given);
   plan->source = source_of(table, state, nullptr);
   if (plan->maps == nullptr) plan->encoding = std::make_shared<const TableEncoding>(encoding);
   plan->epoch = given.epoch;
-  return {DataLoader::Plan::loader(std::move(plan))};
+  return {DataLoader::Plan::loader(std::move(plan)), "",
+          encoder.columns_out_of_range(*table->records)};
 }
 
 }  // namespace spiraltorch::table
@@ -265,7 +238,8 @@ spiraltorch::DataLoader spiraltorch::DataLoader::encoded_as(
     const dataset::TableEncoding& encoding) const {
   require(table::encoding_of_rows(*this).has_value(), Errc::invalid_value, "encoded_as",
           "the loader does not come from from_table, so it has no rows to encode");
-  const auto [loader, obstacle] = table::reencoded(*this, encoding, table::Targets::encoded);
+  const auto [loader, obstacle, out_of_range] =
+      table::reencoded(*this, encoding, table::Targets::encoded);
   if (!loader) {
     fail(Errc::invalid_value, "encoded_as",
          text("the rows cannot be given in this encoding, because the loader has ", obstacle));

@@ -4,7 +4,9 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "base/preprocessing.hpp"
 #include "spiraltorch/data/data_loader.hpp"
 #include "spiraltorch/data/table_encoding.hpp"
 
@@ -17,10 +19,14 @@ struct Reencoding {
   std::optional<DataLoader> loader{};  ///< empty if the rows cannot be re-encoded
   /// why re-encoding failed, such as "the class 'x', which the encoding lacks"
   std::string obstacle{};
+  /// the columns in which most rows lie outside what the encoding was fitted to
+  std::vector<std::string> out_of_range{};
 };
 
-/// Parses a table's encoding, or returns it from a cache of recent ones.
-[[nodiscard]] dataset::TableEncoding parsed_encoding(const std::string& json);
+/// Returns the encoding of a table in an entry of a model's metadata, or null if it has no valid
+/// one.
+[[nodiscard]] const dataset::TableEncoding* stored_encoding(
+    const detail::Preprocessing::Entry& entry);
 
 /// Returns the encoding that a loader applies to its table, even if the loader has a `map`.
 [[nodiscard]] std::optional<dataset::TableEncoding> encoding_of_rows(const DataLoader& loader);

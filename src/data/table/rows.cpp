@@ -4,8 +4,10 @@
 #include <unordered_set>
 #include <utility>
 
+#include "base/json.hpp"
 #include "base/shown.hpp"
 #include "data/records.hpp"
+#include "data/table/batch.hpp"
 #include "data/table/date_cell.hpp"
 #include "io/arrow.hpp"
 #include "io/number_cell.hpp"
@@ -117,20 +119,35 @@ void take_no_header(NamedRows& rows) {
   rows.number_columns(first);
 }
 
+TimeType time_type_of(const ArrowSchema& field, std::string_view format) try {
+  if (format.starts_with("tD")) return {.is_duration = true};
+  if (io::field_metadata(field, "ARROW:extension:name") != "pandas.period") return {};
+  const Json period = Json::parse(io::field_metadata(field, "ARROW:extension:metadata"));
+  return TimeType::named(period.at("freq").string());
+} catch (const JsonError&) {
+  return {};  // the column is read as its integers
+}
+
 // Returns the declared types of the named columns. In Arrow, a categorical column has a dictionary,
 // and a time zone follows the colon of a format such as "tsu:".
 std::vector<DeclaredType> declared_types(const io::Table& source, const io::Titles& names) {
   const auto* arrow = dynamic_cast<const io::ArrowTable*>(&source);
-  if (arrow == nullptr) return {};
   std::unordered_map<std::string_view, DeclaredType> by_name;
-  for (std::size_t i = 0; i < source.names().size(); ++i) {
+  if (const dataset::ColumnBatch* batch = batch_of(source)) {
+    for (const auto& [name, type] : detail::TimeColumns::of(*batch)) {
+      by_name[name].time = TimeType::named(type);
+    }
+  }
+  for (std::size_t i = 0; arrow != nullptr && i < source.names().size(); ++i) {
     const ArrowSchema& field = arrow->field(i);
     const char* written = (field.dictionary != nullptr ? *field.dictionary : field).format;
     const std::string_view format = written != nullptr ? written : "";
     const bool is_ordered = (field.flags & ARROW_FLAG_DICTIONARY_ORDERED) != 0;
     by_name[source.names()[i]] = {.is_categorical = field.dictionary != nullptr && !is_ordered,
-                                  .has_zone = format.starts_with("ts") && !format.ends_with(':')};
+                                  .has_zone = format.starts_with("ts") && !format.ends_with(':'),
+                                  .time = time_type_of(field, format)};
   }
+  if (by_name.empty()) return {};
   std::vector<DeclaredType> out;
   out.reserve(names.size());
   for (const std::string& name : names) out.push_back(by_name[name]);

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "data/table/times.hpp"
 #include "io/flat_table.hpp"
 #include "io/table_head.hpp"
 
@@ -35,6 +36,7 @@ void select_columns(io::Table& table, F&& wanted) {
 struct DeclaredType {
   bool is_categorical = false;  ///< the column has unordered categories
   bool has_zone = false;        ///< the column has a time zone, and its cells' texts are in UTC
+  TimeType time{};
 };
 
 /// The rows of an `io::FlatTable` below its header. The first records can be examined before
@@ -121,7 +123,7 @@ class NamedRows {
   io::TableHead head_;
   const io::Table* row_ = &head_;  // the table that holds the current row: `head_` or `table_`
   std::vector<std::string> names_;
-  std::vector<DeclaredType> declared_;  // empty unless the source is Arrow
+  std::vector<DeclaredType> declared_;  // empty for a source without types
   bool named_;
   std::size_t first_ = 0;
 };

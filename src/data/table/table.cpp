@@ -95,7 +95,7 @@ void describe(Table::State& state) {
       const dataset::NamedPoints& points = state.choices.points.at(found.name);
       const std::vector<std::string>& known = points.names;
       const std::vector<std::string>& texts = field.names.texts();
-      const std::vector<std::int32_t> positions = places_of(texts, points, false);
+      const std::vector<std::int32_t> positions = Places(points, false).of(texts);
       const auto unknown = std::count(positions.begin(), positions.end(), -1);
       const auto at = std::find(positions.begin(), positions.end(), -1) - positions.begin();
       const std::string first = unknown > 0 ? texts[static_cast<std::size_t>(at)] : "";
@@ -169,6 +169,7 @@ bool needs_spellings(const FoundColumn& found, const TableChoices& choices, cons
                          choices.points.contains(found.name) ||
                          std::ranges::count(choices.skip, found.name) > 0;
   const ColumnKind kind = found.format.kind;
+  if (!is_chosen && rows.declared(found.place).time.has_dates()) return true;
   if (is_chosen || !rows.complete())
     return !is_chosen && kind == ColumnKind::skip && found.provisional;
   if (kind != ColumnKind::number) return true;
@@ -184,8 +185,10 @@ std::vector<Field> fields_as_names(const Table::State& state, const NamedRows& r
   std::vector<Field> out;
   for (const FoundColumn& found : state.found.inputs) {
     if (!needs_spellings(found, state.choices, rows)) continue;
+    // Models of earlier releases read all ordinals of periods as numbers.
     const bool is_measured =
-        found.format.kind == ColumnKind::number || found.format.kind == ColumnKind::date;
+        !rows.declared(found.place).time.is_period() &&
+        (found.format.kind == ColumnKind::number || found.format.kind == ColumnKind::date);
     out.push_back({.name = found.name,
                    .place = found.place,
                    .format = {.kind = ColumnKind::category,

@@ -1,16 +1,14 @@
 // `TableEncoding`: finds the training columns among new rows, and encodes them.
 #include <algorithm>
+#include <array>
 #include <string_view>
-#include <tuple>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
-#include "base/parsed_encodings.hpp"
+#include "base/checksum.hpp"
 #include "base/shown.hpp"
 #include "data/table/batch.hpp"
 #include "data/table/encoding.hpp"
-#include "data/table/reencoding.hpp"
 #include "data/table/rows.hpp"
 #include "io/bytes.hpp"
 #include "io/delimiter.hpp"
@@ -114,8 +112,8 @@ bool is_foreign(const NamedRows& rows, const TableEncoding::State& encoding, cha
 
 // Maps numbers to category names, since a data frame turns the category "007" into the number 7. If
 // several categories have the same numeric value, that number is mapped to itself.
-std::unordered_map<std::string, std::string> spellings_of(const LearntColumn& column) {
-  std::unordered_map<std::string, std::string> out;
+Spellings spellings_of(const LearntColumn& column) {
+  Spellings out;
   if (column.format.by_value) return out;
   for (const std::string& category : column.categories) {
     const auto number = read_number(category, column.format.decimal);
@@ -178,7 +176,7 @@ std::vector<Field> find_fields(NamedRows& rows, const TableEncoding::State& enco
     out.push_back({.name = column.name,
                    .format = column.format,
                    .foreign = is_foreign(rows, encoding, column.format.decimal),
-                   .spellings = spellings_of(column)});
+                   .spellings = &column.lazy_spellings->get([&] { return spellings_of(column); })});
     wanted.emplace_back(io::trimmed(column.name));
   }
   const bool by_place = encoding.positional && !rows.has_names();
@@ -230,19 +228,19 @@ void add_names(const LearntColumn& column, std::vector<std::string>& out) {
   }
 }
 
-bool have_same_inputs(const TableEncoding::State& a, const TableEncoding::State& b) {
-  const auto facts = [](const LearntColumn& c) {
-    return std::tie(c.name, c.format.kind, c.median, c.centre, c.spread, c.mean, c.deviation,
-                    c.missing_values, c.years, c.weeks, c.days, c.categories, c.others, c.indices);
-  };
-  return a.width == b.width && std::ranges::equal(a.learnt, b.learnt, {}, facts, facts);
+std::uint64_t hash_of(const LearntColumn& c, std::uint64_t seed) {
+  // Adding 0 turns −0 into 0, as storing does.
+  const std::array numbers{c.median + 0.0, c.centre + 0.0, c.spread, c.mean + 0.0, c.deviation};
+  const std::array flags{c.missing_values, c.years, c.weeks, c.days, c.others, c.indices};
+  seed = checksum_of(
+      c.name, checksum_of(kind_name(c.format.kind), seed + static_cast<std::uint64_t>(c.width())));
+  seed = checksum_of(std::as_bytes(std::span(flags)),
+                     checksum_of(std::as_bytes(std::span(numbers)), seed));
+  for (const std::string& category : c.categories) seed = checksum_of(category, seed);
+  return seed;
 }
 
 }  // namespace
-
-TableEncoding parsed_encoding(const std::string& json) {
-  return ParsedEncodings<TableEncoding>::get(json, [&] { return TableEncoding::from_json(json); });
-}
 
 Tensor encode_rows(const std::shared_ptr<const TableEncoding::State>& encoding,
                    std::unique_ptr<io::Table> opened, const std::string& path) {
@@ -291,6 +289,7 @@ const ColumnKind* find_kind(std::string_view name) noexcept {
 void TableEncoding::State::count() {
   columns.clear();
   width = 0;
+  hash = 0;
   for (const table::LearntColumn& column : learnt) {
     columns.push_back({.name = column.name,
                        .kind = column.format.kind,
@@ -299,16 +298,8 @@ void TableEncoding::State::count() {
                        .categories = column.categories,
                        .indices = column.indices});
     width += column.width();
+    hash = table::hash_of(column, hash);
   }
-}
-
-bool TableEncoding::State::conflicts_with(const std::string& json) const try {
-  const TableEncoding parsed = table::parsed_encoding(json);
-  const State& other = parsed.state();
-  return target.name == other.target.name && width == other.width &&
-         !table::have_same_inputs(*this, other);
-} catch (const FormatError&) {
-  return false;  // the user stores something else under the module's key
 }
 
 TableEncoding::TableEncoding(std::shared_ptr<const State> state) noexcept
@@ -359,7 +350,7 @@ TableEncoding TableEncoding::with_decimal(char mark) const {
 }
 
 bool TableEncoding::agrees_with(const TableEncoding& other) const {
-  return classes() == other.classes() && table::have_same_inputs(*state_, *other.state_);
+  return state_->hash == other.state_->hash && classes() == other.classes();
 }
 
 Tensor TableEncoding::encode(const ColumnBatch& rows) const {
@@ -378,21 +369,4 @@ std::string TableEncoding::repr() const {
 }
 
 }  // namespace dataset
-
-std::vector<std::pair<std::string, bool>> detail::nanosecond_columns(
-    const dataset::TableEncoding& encoding) {
-  constexpr double kLeastDuration = 1e10;  // 317 years in seconds
-  constexpr double kLeastDate = 1e17;      // the year 1973 in nanoseconds, or 5138 in microseconds
-  std::vector<std::pair<std::string, bool>> out;
-  for (const table::LearntColumn& column : encoding.state().learnt) {
-    double largest =
-        column.format.kind == dataset::ColumnKind::number ? column.format.largest : 0.0;
-    if (column.format.numeric && !column.categories.empty()) {
-      largest = io::number_of(column.categories.front()).value_or(0.0);
-    }
-    if (largest >= kLeastDuration) out.emplace_back(column.name, largest >= kLeastDate);
-  }
-  return out;
-}
-
 }  // namespace spiraltorch

@@ -7,6 +7,7 @@
 
 #include "base/checksum.hpp"
 #include "base/non_copyable.hpp"
+#include "nn/preprocessing.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/gather.hpp"
@@ -99,13 +100,9 @@ void keep_generators_equal(Packets& all) {
 // Checks that all ranks have the same table encoding. Encodings fitted to each rank's own rows
 // would number classes and scale columns differently.
 void check_encodings(distributed::Group& group, const nn::Module& module) {
-  std::string encoding;
-  for (const char* key : {"classes", "table"}) {
-    if (const auto found = module.metadata().find(key); found != module.metadata().end())
-      encoding += found->second;
-  }
+  const nn::Preprocessing& stored = nn::PreprocessingAccess::of(module);
   Packet own;
-  own.put(encoding.empty() ? std::uint64_t{0} : checksum_of(encoding));
+  own.put(nn::Preprocessing::hash_of(stored.table) ^ nn::Preprocessing::hash_of(stored.classes));
   std::set<std::uint64_t> kinds;
   for (Packet& from : group.gather(own)) kinds.insert(from.take<std::uint64_t>());
   kinds.erase(0);  // a rank sends 0 if it has not loaded the module's file

@@ -284,6 +284,73 @@ def test_a_column_that_mixes_zones_warns():
         encoding.encode(rows)
 
 
+def holders_of(frame, folder):
+    frame.to_parquet(folder / "rows.parquet")
+    return frame, dict(frame), frame.to_dict("records"), folder / "rows.parquet"
+
+
+def rows_of(table):
+    return next(iter(from_table(table, "y").loader().batched(10**4)))[0].tolist()
+
+
+@pytest.mark.parametrize("unit", ["Y", "Q", "Q-NOV", "M", "2M", "W", "W-WED", "D", "h", "min", "s"])
+def test_periods_mean_the_same_in_every_holder(unit, tmp_path):
+    periods = pd.Series([*pd.period_range("1969-12-30", periods=39, freq=unit), pd.NaT])
+    frame = pd.DataFrame({"t": periods, "y": np.arange(40) / 3})
+    if unit == "Y":
+        plain = periods.dt.year.where(periods.notna())
+    else:
+        plain = (
+            (periods.dt.start_time + pd.DateOffset(months=1))
+            if "NOV" in unit
+            else periods.dt.start_time
+        )
+    expected = rows_of(frame.assign(t=plain))
+    holders = holders_of(frame, tmp_path)
+    for first in holders:
+        np.testing.assert_allclose(rows_of(first), expected, atol=1e-5)
+        encoding = from_table(first, "y").loader().encoding
+        for later in holders:
+            np.testing.assert_allclose(encoding.encode(later).tolist(), expected, atol=1e-5)
+
+
+@pytest.mark.parametrize("distinct", [4, 1100])
+@pytest.mark.parametrize("unit", ["Y", "Q", "M", "D"])
+def test_a_model_that_was_trained_on_the_ordinals_of_periods_still_gets_them(unit, distinct):
+    ordinals = 45 + np.arange(1100) % (min(distinct, 200) if unit == "Y" else distinct)
+    frame = pd.DataFrame(
+        {"t": pd.PeriodIndex.from_ordinals(ordinals, freq=unit), "y": np.arange(1100) / 3}
+    )
+    encoding = from_table(frame.assign(t=ordinals), "y").loader().encoding
+    [(x, _)] = from_table(frame, "y").loader().encoded_as(encoding).batched(1100)
+    assert x.tolist() == encoding.encode(frame).tolist() == rows_of(frame.assign(t=ordinals))
+
+
+@pytest.mark.parametrize("unit", ["Y", "Q", "M"])
+def test_a_model_that_was_trained_on_printed_periods_takes_a_frame(unit):
+    periods = pd.Series([*pd.period_range("2015-01-01", periods=8, freq=unit)] * 5)
+    frame = pd.DataFrame({"t": periods, "y": np.arange(40) / 3})
+    printed = frame.astype({"t": str})
+    assert from_table(printed, "y").loader().encoding.encode(frame).tolist() == rows_of(printed)
+
+
+def test_durations_keep_their_nanoseconds(tmp_path):
+    ticks = np.arange(50, 950, 9)
+    frame = pd.DataFrame({"t": ticks.astype("m8[ns]"), "y": np.arange(100) / 3})
+    arrays = {name: column.to_numpy() for name, column in frame.items()}
+    series = pl.DataFrame(arrays).to_dict()
+    scalars = {name: list(column) for name, column in arrays.items()}
+    expected = ((ticks - ticks.mean()) / ticks.std())[:, None]
+    for rows in *holders_of(frame, tmp_path), arrays, series, scalars:
+        np.testing.assert_allclose(rows_of(rows), expected, atol=1e-5)
+
+
+def test_a_frame_names_the_columns_of_from_arrow():
+    frame = pd.DataFrame({"a": [1.0, 2.0], "y": [0.0, 1.0], "b": [3.0, 4.0]})
+    [(x, _)] = st.dataset.from_arrow(frame, frame.drop(columns="y"), "y").batched(2)
+    assert x.tolist() == [[1, 3], [2, 4]]
+
+
 NUMBERED = pd.DataFrame([(9, a, b, a + 500) for a, b in TREE]).drop(columns=0)
 
 

@@ -21,6 +21,7 @@ from holder_calls import FILES, WITHOUT_LISTS, discover, example_of, made, outco
 import spiraltorch as st
 
 PARAMETERS = [found for found in discover() if not WITHOUT_LISTS.match(found.where)]
+COLUMN_NAMES = {"dataset.from_table-skip", "dataset.from_csv-inputs", "dataset.from_arrow-targets"}
 # Item i belongs to class or node i, so the labels of a Series count.
 BY_LABEL = {"CrossEntropy.__init__-class_weights", "Hierarchy.from_parents-parents"}
 
@@ -114,7 +115,7 @@ def test_every_holder_gives_the_result_of_lists_or_an_error(parameter):
         expected = outcome(parameter, reference_of(parameter, lists))
         accepted, wrong = set(), []
         for name, holder in holders_of(lists).items():
-            if (str(parameter), name) == ("dataset.from_table-skip", "one column of pandas"):
+            if str(parameter) in COLUMN_NAMES and name == "one column of pandas":
                 continue  # a frame stands for the names of its columns there
             wanted = expected
             with contextlib.suppress(TypeError, st.Error):

@@ -229,6 +229,8 @@ def test_cpp_opens_every_layer_with_equal_output(root, tmp_path):
     for stem, (model, x) in zip(stems, models, strict=True):
         output = st.Tensor.load(stem.with_suffix(".output"))
         assert output.tolist() == output_of(model.eval(), x).tolist(), model
+        if model is readme["model"]:  # opening raises the counts of steps of a trained model
+            nn.open(stem.with_suffix(".model")).save(stem.with_suffix(".model"))
         assert stem.with_suffix(".copy").read_bytes() == stem.with_suffix(".model").read_bytes()
 
 

@@ -1,5 +1,6 @@
 """A model that was trained on a table gets later tables in its own encoding."""
 
+import copy
 import json
 import pickle
 import random
@@ -46,7 +47,7 @@ COLUMNS = {
     ),
     "a constant": (WORDS[:3] * 80, WORDS[2:3] * 24, "category", "skip"),
     "no numbers": ([0.5, 1.5, None] * 80, [None] * 24, "number", "skip"),
-    "an unknown name": (WORDS[:3] * 80, WORDS[2:5] * 8, "category", "category"),
+    "an unknown name": (WORDS[:3] * 80, WORDS[1:4] * 8, "category", "category"),
     "dates": (
         [f"2021-{1 + i % 12:02}-11" for i in range(240)],
         ["2022-03-01", "2022-03-02"] * 12,
@@ -89,6 +90,10 @@ def trained(rows, **choices):
     return model
 
 
+def stored(model):
+    return {key: model.metadata().get(key) for key in ("table", "classes")}
+
+
 def encoding_of(model):
     return TableEncoding.from_json(model.metadata()["table"])
 
@@ -102,7 +107,7 @@ def test_every_entrance_gives_the_rows_that_prediction_gives(name, categories):
     first, later, first_kind, later_kind = COLUMNS[name]
     model = trained(rows_with(first), categories=categories, weight="weight")
     rows = rows_with(later, ("c", "b"), seed=1)
-    table, metadata = from_table(rows, "y", weight="weight"), model.metadata()
+    table, metadata = from_table(rows, "y", weight="weight"), stored(model)
     assert (encoding_of(model).columns[0].kind, table.columns[0].kind) == (first_kind, later_kind)
 
     expected = encoding_of(model).encode(rows).tolist()
@@ -117,7 +122,7 @@ def test_every_entrance_gives_the_rows_that_prediction_gives(name, categories):
     ):
         call()
         assert model.seen[-1] == expected
-        assert model.metadata() == metadata
+        assert stored(model) == metadata
 
     [(x, y, weight)] = loader.encoded_as(encoding_of(model))
     assert x.tolist() == expected
@@ -215,9 +220,9 @@ def test_a_module_with_new_layers_for_the_new_table_takes_its_encoding(rows, cho
 
 def test_a_column_that_was_constant_is_no_new_task():
     model = trained({**FIRST, "year": [2020] * 240})
-    metadata = model.metadata()
+    metadata = stored(model)
     fit(model, from_table({**LATER, "year": [2020.5, 2021.5] * 12}, "y").loader().batched(100))
-    assert model.metadata() == metadata
+    assert stored(model) == metadata
 
 
 def test_an_unknown_class_is_named():
@@ -254,7 +259,7 @@ def test_a_container_takes_the_encoding_of_its_first_layer():
     model = nn.Sequential(body, nn.Linear(3, 3, name="head"))
     fit(model, loader)
     assert body.seen[-1] == encoding_of(body).encode(LATER).tolist()
-    assert model.metadata() == body.metadata()
+    assert stored(model) == stored(body)
 
 
 @pytest.mark.parametrize("rows", [WORDS[2::-1] * 8, WORDS[1:3] * 12])
@@ -294,7 +299,7 @@ def test_a_slice_and_a_module_of_ones_own_continue_in_the_encoding(wrap):
     other = wrap(model)
     fit(other, from_table(LATER, "y").loader().batched(100))
     assert body.seen[-1] == first.encoding.encode(LATER).tolist()
-    assert other.metadata() == model.metadata()
+    assert stored(other) == stored(model)
 
 
 def test_a_regression_with_several_outputs_stays_one():
@@ -349,7 +354,6 @@ def test_rows_in_a_later_tables_own_encoding_cause_a_warning(make, call):
     loader, other = (from_table(rows, "y").loader() for rows in (first, later))
     model = make(loader.encoding.width)
     fit(model, loader)
-    fit(model, other)
     with pytest.warns(st.DataWarning, match="encoded with other scales or categories"):
         call(model, other, later)
 
@@ -357,6 +361,140 @@ def test_rows_in_a_later_tables_own_encoding_cause_a_warning(make, call):
     call(model, other.encoded_as(encoding_of(model)), later)
     fit(model, other, new_encoding=True)
     call(model, other, later)
+
+
+def mixed_rows(seed):
+    draw = np.random.default_rng(seed)
+    days = np.datetime64("2021-01-01") + draw.integers(0, 400, 120).astype("m8[D]")
+    return {
+        "town": [*draw.choice(WORDS[:4], 116, p=draw.dirichlet([5] * 4)).tolist(), *[None] * 4],
+        "size": [*draw.normal(seed / 4, 1, 119), None],
+        "income": np.exp(draw.normal(0, 3, 120)),
+        "day": days,
+        "note": draw.choice(PHRASES, 120),
+        "y": ["a", "b", "c"] * 40,
+    }
+
+
+def fitted_twice(make=MODELS[1], **choices):
+    first, later = (from_table(mixed_rows(seed), "y", **choices).loader() for seed in (0, 1))
+    model = make(first.encoding.width)
+    for loader in first, later:
+        fit(model, loader.batched(60))
+    return model, later.batched(120), first.encoding.encode(mixed_rows(1))
+
+
+def assert_same_outputs(found, expected):
+    np.testing.assert_allclose(found.tolist(), expected.tolist(), atol=1e-4)
+
+
+@pytest.mark.parametrize("categories", ["indicators", "indices"])
+@pytest.mark.parametrize("make", [*MODELS[:2], lambda width: Wrapper(nn.Linear(width, 3))])
+def test_the_rows_of_the_second_fit_give_the_outputs_of_their_table(make, categories, tmp_path):
+    model, later, in_own_encoding = fitted_twice(make, categories=categories)
+    [(x, _)], expected = later, model(in_own_encoding).detach()
+    model.save(tmp_path / "model", example=x)
+    for one in (
+        model,
+        copy.deepcopy(model),
+        pickle.loads(pickle.dumps(model)),
+        nn.open(tmp_path / "model"),
+        nn.Sequential([model]),
+        nn.Sequential([model])[:1],
+        Wrapper(model),
+    ):
+        assert_same_outputs(one(x), expected)
+        assert_same_outputs(one(x[3:9]), expected[3:9])
+        assert_same_outputs(st.predict(one, x).outputs, expected)
+
+
+def own_steps(model, loader, change):
+    optimizer = optim.SGD(model.parameters(), lr=1e-3)
+    for x, y in [*loader] * 2:
+        optimizer.zero_grad()
+        nn.CrossEntropy()(model(change(x)), y).backward()
+        optimizer.step()
+
+
+@pytest.mark.parametrize("make", MODELS)
+@pytest.mark.parametrize(
+    "train",
+    [own_steps, lambda model, loader, change: fit(model, [(change(x), y) for x, y in loader] * 2)],
+)
+def test_only_a_step_on_other_rows_ends_their_conversion(train, make):
+    model, later, in_own_encoding = fitted_twice(make)
+    [(x, _)] = later
+    train(model, later, lambda x: x)
+    for _ in range(2):
+        model(x + 0)
+        model.load_state_dict(model.state_dict())
+    assert_same_outputs(model(x), model(in_own_encoding))
+
+    train(model, later, lambda x: x + 0)
+    with pytest.warns(st.DataWarning, match="encoded with other scales"):
+        assert model(x).tolist() == model(x + 0).tolist()
+
+
+def test_rows_that_cannot_be_converted_cause_a_warning():
+    model, later, _ = fitted_twice()
+    [(x, _)] = later
+    with pytest.warns(st.DataWarning, match="encoded with other scales"):
+        model(x.requires_grad_()).sum().backward()
+    assert x.grad is not None
+
+    # Their targets would be numbered in another way than the model's outputs.
+    model = trained(FIRST)
+    loader = from_table(rows_with(WORDS[:3] * 8, ("b", "c"), seed=1), "y").loader().batched(24)
+    fit(model, loader)
+    with pytest.warns(st.DataWarning, match="encoded with other scales"):
+        model(next(iter(loader))[0])
+
+
+AMOUNTS = 50 + np.arange(60) / 7
+JANUARY = np.datetime64("2021-01-01") + (np.arange(60) % 30).astype("m8[D]")
+
+
+@pytest.mark.parametrize(
+    ("first", "near", "far"),
+    [
+        (WORDS[:3] * 20, WORDS[1:4] * 20, WORDS[2:5] * 20),
+        ([*WORDS[:3] * 40, WORDS[9]], WORDS[2:5] * 20, WORDS[3:6] * 20),
+        (AMOUNTS, AMOUNTS + 10, AMOUNTS * 100),
+        (AMOUNTS, AMOUNTS * 0.9, AMOUNTS / 10**6),
+        (JANUARY, JANUARY + 31, JANUARY + 334),
+        ([999_999_999, *AMOUNTS], AMOUNTS, AMOUNTS * 10**15),
+    ],
+    ids=["names", "rare names", "larger unit", "smaller unit", "dates", "a placeholder"],
+)
+def test_training_names_a_column_that_has_left_the_first_tables_range(first, near, far):
+    model = trained(rows_with(first))
+    before = stored(model)
+    fit(model, from_table(rows_with(near), "y").loader().batched(100))
+    loader = from_table(rows_with(far), "y").loader().batched(100)
+    with pytest.warns(st.DataWarning, match="most values of 'column' lie outside.*new_encoding"):
+        fit(model, loader)
+    assert stored(model) == before
+    st.predict(model, loader)
+
+
+def test_a_whole_state_brings_the_encoding_of_its_weights():
+    model, other, blank = trained(FIRST), trained(LATER), Recorder(5, 3)
+    first, state = stored(model), other.state_dict()
+    name = next(iter(state))
+    model.load_state_dict({name: state[name]}, strict=False)
+    model.load_state_dict({name: value + 0 for name, value in state.items()})
+    blank.load_state_dict(state)
+    model.load_state_dict(blank.state_dict())
+    assert (stored(model), blank.metadata()) == (first, {})
+
+    model.load_state_dict(copy.deepcopy(state))
+    assert st.predict(model, LATER).outputs.tolist() == st.predict(other, LATER).outputs.tolist()
+    former_rows = TableEncoding.from_json(first["table"]).encode(FIRST)
+    assert_same_outputs(model(former_rows), st.predict(other, FIRST).outputs)
+
+    model.set_metadata("classes", '["x", "y", "z"]')
+    model.load_state_dict(state)
+    assert st.predict(model, LATER).names == ["x", "y", "z"]
 
 
 def test_rows_of_an_equal_table_or_of_another_task_cause_no_warning():
@@ -377,6 +515,11 @@ def test_a_container_takes_a_frame_of_encoded_rows_as_an_array():
     named = pandas.DataFrame(x.numpy(), columns=encoding_of(model).names())
     for frame in pandas.DataFrame(x.numpy()), named, pandas.DataFrame(rows):
         assert predict(nn.Sequential(model), frame).outputs.tolist() == model(x).tolist()
+    chain = nn.Sequential(nn.Linear(x.cols, 3), nn.Tanh())
+    fit(chain, from_table(rows, "y").loader())
+    assert predict(chain[:1], named).outputs.tolist() == chain[0](x).tolist()
+    with pytest.raises(st.OutOfRange, match="got no column"):
+        predict(chain, named)
     with pytest.raises(st.OutOfRange, match="got no column"):
         predict(nn.Sequential(model), named.rename(columns={"size": "Size"}))
 
@@ -396,11 +539,28 @@ def test_a_column_that_was_trained_on_nanoseconds_gets_times_in_that_unit(
     assert encoding.encode(records).tolist() == encoding.encode(numbers).tolist()
 
 
-@pytest.mark.parametrize("step", [10**6, 10**12])
-def test_a_model_of_nanoseconds_is_not_trained_on_seconds_in_its_encoding(step):
-    numbers = step * (1 + np.arange(120))
-    model = trained(rows_with(numbers.tolist()))
-    loader = from_table(rows_with(numbers.astype("m8[ns]")), "y").loader()
-    with pytest.warns(st.DataWarning, match="ten million times smaller"):
-        fit(model, loader)
-    assert encoding_of(model).agrees_with(loader.encoding)
+@pytest.mark.parametrize("distinct", [4, 60])
+@pytest.mark.parametrize(
+    ("kind", "start", "step"),
+    [("m8", 1, 7), ("m8", 0, 10**8), ("m8", 0, 10**12), ("M8", 17 * 10**17, 10**12 + 1000)],
+)
+def test_a_model_of_nanoseconds_gets_them_from_every_holder_and_loader(kind, start, step, distinct):
+    pandas = pytest.importorskip("pandas")
+    numbers = start + step * (np.arange(120) % distinct)
+    model, times = trained(rows_with(numbers.tolist())), rows_with(numbers.astype(f"{kind}[ns]"))
+    expected = encoding_of(model).encode(rows_with(numbers.tolist())).tolist()
+    for rows in times, pandas.DataFrame(times):
+        np.testing.assert_allclose(encoding_of(model).encode(rows).tolist(), expected, atol=1e-5)
+        fit(model, from_table(rows, "y").loader().batched(120))
+        np.testing.assert_allclose(model.seen[-1], expected, atol=1e-5)
+
+
+@pytest.mark.parametrize("longest", [100, 10**5, 3 * 10**8])
+def test_a_model_of_whole_seconds_gets_seconds(longest):
+    encoding = encoding_of(trained(rows_with(np.linspace(0, longest, 60).astype(int).tolist())))
+    seconds = [0, 1, 3, 45.5, 100 * longest]
+    durations = (1000 * np.array(seconds)).astype("m8[ms]")
+    assert (
+        encoding.encode(rows_with(durations)).tolist()
+        == encoding.encode(rows_with(seconds)).tolist()
+    )

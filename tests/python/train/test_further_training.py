@@ -235,6 +235,68 @@ def test_loaded_initial_weights_train_as_if_they_had_not_been_loaded(way, tmp_pa
     np.testing.assert_array_equal(np.concatenate(train(model)), np.concatenate(train(first)))
 
 
+def prepared():
+    layers = nn.Linear(4, 4), st.PoincareBall().expmap0, nn.PoincareMLR(4, 1)
+    return st.SpiralSession(device="cpu", seed=0).prepare_module(nn.Sequential(layers))
+
+
+def counts(model):
+    return {parameter.tape.step_count() for parameter in model.parameters()}
+
+
+def as_arrays(model):
+    return {name: np.array(value.tolist(), "f4") for name, value in model.state_dict().items()}
+
+
+def loader_of_state(way, model, path):
+    """Returns a function that loads the present state of `model` into a model."""
+    if way in ("file", "checkpoint"):
+        model.save(path) if way == "file" else st.ModuleTrainer().checkpoint(path, model)
+        return lambda other: other.load(path)
+    state = as_arrays(model) if way == "arrays" else copy.deepcopy(model.state_dict())
+    return lambda other: other.load_state_dict(state)
+
+
+@pytest.mark.parametrize("way", ["state", "arrays", "file", "checkpoint"])
+def test_loading_a_models_own_state_changes_nothing_that_follows(way, tmp_path):
+    def train(reloads):
+        st.manual_seed(0)
+        model = prepared()
+        for _ in range(3):
+            if reloads:
+                loader_of_state(way, model, tmp_path / "model")(model)
+            st.ModuleTrainer().train_epoch(model, MSE, BATCHES)
+        return [parameter.data() for parameter in model.parameters()]
+
+    assert train(True) == train(False)
+
+
+@pytest.mark.parametrize("has_tapes", [False, True])
+@pytest.mark.parametrize(
+    ("way", "count"), [("state", 4), ("file", 4), ("checkpoint", 4), ("arrays", 8)]
+)
+def test_a_state_carries_its_counts_of_steps(way, count, has_tapes, tmp_path):
+    model, new = prepared(), prepared()
+    for parameter in model.parameters() if not has_tapes else ():
+        parameter.detach_tape()
+    trainer = st.ModuleTrainer(optimizer=None if has_tapes else optim.AdamW(model.parameters()))
+    trainer.train_epoch(model, MSE, BATCHES)
+    load = loader_of_state(way, model, tmp_path / "model")
+    trainer.train_epoch(model, MSE, BATCHES)
+    load(model), load(new)
+    assert counts(st.SpiralSession(device="cpu").prepare_module(model)) == {count}
+    assert counts(new) == {600}
+
+
+def test_trained_arrays_with_a_bias_of_zeros_are_not_initial():
+    trained, model = with_batch_norm(), with_batch_norm()
+    trained[1].requires_grad_(False)
+    trained[0][0].bias.requires_grad_(False).fill_(0)
+    fit(trained)
+    st.SpiralSession(device="cpu").prepare_module(model).load_state_dict(as_arrays(trained))
+    assert counts(model) == {600}
+
+
 def test_a_model_that_is_reset_to_its_initial_weights_takes_the_new_encoding():
     model = nn.Linear(1, 1)
     initial = {name: value.detach().clone() for name, value in model.state_dict().items()}
@@ -247,36 +309,54 @@ def test_a_model_that_is_reset_to_its_initial_weights_takes_the_new_encoding():
         assert model.metadata()["table"] == loader.encoding.to_json()
 
 
-@pytest.mark.parametrize(
-    ("name", "state"), [("poincare_batch_norm", "is frozen"), ("1", "is in evaluation mode")]
-)
-def test_a_batch_norm_that_never_gets_statistics_causes_a_warning(name, state):
-    ball, norm = st.PoincareBall(), nn.PoincareBatchNorm(4)
-    model = nn.Sequential(ball.expmap0, norm, ball.logmap0, nn.Linear(4, 1))
-    trainer = st.ModuleTrainer(optimizer=optim.Adam(model.parameters()))
-    stop = norm.eval if "mode" in state else lambda: norm.requires_grad_(False)
-    stop()
-    message = f"'{name}' {state} and has its initial running statistics"
-    with pytest.warns(st.ModelWarning, match=message):
-        trainer.train_epoch(model, MSE, BATCHES)
-
-    trainer.train_epoch(model.train().requires_grad_(True), MSE, BATCHES)
-    stop()
-    trainer.train_epoch(model, MSE, BATCHES)
+def test_fit_trains_a_batch_norm_in_evaluation_mode_until_it_has_statistics():
+    model = nn.Sequential(st.PoincareBall().expmap0, nn.PoincareBatchNorm(4), nn.PoincareMLR(4, 1))
+    for is_trained in True, False:
+        model[1].eval()
+        assert modes_in_fit(model, 2) == {(True, is_trained, True)}
 
 
-def test_a_frozen_batch_norm_without_statistics_also_warns_in_a_loop_of_ones_own():
-    norm, points = nn.PoincareBatchNorm(4).requires_grad_(False), st.PoincareBall().expmap0(X)
-    with pytest.warns(st.ModelWarning, match="is frozen and has its initial running statistics"):
-        norm(points)
-    norm.eval()(points)
+def test_fit_trains_a_slice_of_a_model_in_evaluation_mode_in_training_mode():
+    model = nn.Sequential(nn.Dropout(0.5), nn.Linear(4, 1), nn.Sigmoid())
+    assert modes_in_fit(model.eval()[:-1]) == {(True, True)}
 
-    initial = norm.state_dict()
-    norm.train().requires_grad_(True)(points)
-    norm.requires_grad_(False)(points)
-    norm.load_state_dict(initial)
-    with pytest.warns(st.ModelWarning, match="initial running statistics"):
-        norm(points)
+
+def test_a_batch_norm_that_is_frozen_without_statistics_follows_its_batches(tmp_path):
+    points = st.PoincareBall().expmap0(X)
+    norm, unfrozen = nn.PoincareBatchNorm(4).requires_grad_(False), nn.PoincareBatchNorm(4)
+
+    def resumed(norm):
+        st.ModuleTrainer().checkpoint(tmp_path / "run", norm)
+        st.ModuleTrainer().resume(tmp_path / "run", out := nn.PoincareBatchNorm(4))
+        return out.requires_grad_(False)
+
+    def after_a_refused_batch(norm):
+        model = nn.Sequential(norm, nn.PoincareMLR(4, 1))
+        with pytest.raises(st.Error, match="finite"):
+            fit(model, batches=[(points, X[:, :1] * math.nan)])
+        return norm
+
+    for interrupt in (
+        copy.deepcopy,
+        resumed,
+        after_a_refused_batch,
+        lambda norm: norm.load_state_dict(norm.state_dict()) and norm,
+        lambda norm: norm.save(tmp_path / "norm") or (norm.load(tmp_path / "norm") and norm),
+    ):
+        norm(points[:1])
+        for _ in range(2):
+            assert norm(points).tolist() == unfrozen(points).tolist()
+            assert buffers(norm) == buffers(unfrozen)
+            norm = interrupt(norm)
+
+    # Loaded statistics stay.
+    opened = nn.open(tmp_path / "norm").train().requires_grad_(False)
+    unfrozen(0.5 * points)
+    norm.load_state_dict(unfrozen.state_dict())
+    for one in norm, opened:
+        before = buffers(one)
+        one(points)
+        assert buffers(one) == before
 
 
 def test_a_batch_norm_that_the_optimizer_lacks_trains_only_its_statistics():

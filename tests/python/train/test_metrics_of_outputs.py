@@ -121,3 +121,20 @@ def test_the_auc_of_several_classes_reports_probabilities_without_a_mark():
 def test_the_auc_of_two_classes_is_the_same_for_probabilities():
     expected = sklearn_metrics.roc_auc_score(LABELS, Z[:, 1] - Z[:, 0])
     assert score("auc", softmax(Z[:, :2]), LABELS) == pytest.approx(expected, abs=1e-4)
+
+
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize(
+    "wrap", [lambda layer: layer, lambda layer: nn.Sequential(layer, nn.Dropout(0.1))]
+)
+def test_the_outputs_of_a_linear_layer_are_not_called_probabilities(wrap):
+    layer, x = nn.Linear(1, 1, bias=False), np.linspace(0.01, 0.9, 200, dtype="f4")[:, None]
+    layer.load_state_dict({"linear::weight": st.Tensor.ones(1, 1)})
+    batches = st.dataset.from_tensors(x, np.ones_like(x)).batched(50)
+    stats = st.ModuleTrainer().evaluate(
+        wrap(layer), nn.BinaryCrossEntropy(), batches, metrics=["accuracy"]
+    )
+    assert stats.metrics["accuracy"] == 1
+    model = wrap(layer)
+    model.set_metadata("classes", '["no", "yes"]')
+    assert st.predict(model, batches).classes == [1] * 200

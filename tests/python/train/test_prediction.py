@@ -226,6 +226,49 @@ def test_threads_that_ask_one_module_get_the_same_answers(net):
     assert all(module.training for module in net.modules())
 
 
+class Gate(nn.Module):
+    """Passes its input on. It holds each thread once, so that their calls overlap."""
+
+    def __init__(self):
+        super().__init__()
+        self.events = {}
+
+    def forward(self, x):
+        if events := self.events.pop(threading.current_thread().name, None):
+            events[0].set()
+            assert events[1].wait(60)
+        return x
+
+
+EVALUATIONS = {
+    "model": lambda model, x, _: st.predict(model, x),
+    "slice": lambda model, x, _: st.predict(model[:-1], x),
+    "wrapper": lambda model, x, _: st.predict(nn.Sequential(model, nn.Softmax()), x),
+    "save": lambda model, x, path: model.save(path, example=x),
+}
+
+
+@pytest.mark.parametrize("second", ["model", "slice"])
+@pytest.mark.parametrize("first", EVALUATIONS)
+def test_a_call_that_ends_leaves_shared_layers_to_another_thread(first, second, tmp_path):
+    gate, x = Gate(), st.Tensor.randn(16, 4)
+    model = nn.Sequential(gate, nn.Dropout(0.5), nn.Linear(4, 4).eval(), nn.Tanh())
+    expected = EVALUATIONS[second](model, x, None).outputs.tolist()
+    has_begun, overlaps, has_ended = (threading.Event() for _ in range(3))
+    gate.events = {"first": (has_begun, overlaps), "MainThread": (overlaps, has_ended)}
+
+    def call_first():
+        EVALUATIONS[first](model, x, tmp_path / "model")
+        has_ended.set()
+
+    thread = threading.Thread(target=call_first, name="first")
+    thread.start()
+    assert has_begun.wait(60)
+    assert EVALUATIONS[second](model, x, None).outputs.tolist() == expected
+    thread.join()
+    assert [module.training for module in model.modules()] == [True, True, True, False, True]
+
+
 def test_numbers_for_classes_with_numbers_as_names():
     prediction = st.Prediction(np.eye(3, dtype=np.float32), ["1", "2", "3"])
     assert st.confusion_matrix(prediction, ["1", "2", "3"]).accuracy == 1.0

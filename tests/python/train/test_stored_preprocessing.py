@@ -1,6 +1,7 @@
 """A model carries the encoding of its table or its texts, also in its file and in a container."""
 
 import json
+import pickle
 import random
 import warnings
 
@@ -14,9 +15,11 @@ TEXTS = ["green tea", "black tea", "mint tea", "claw hammer", "sledge hammer", "
 NEW = ["jasmine tea", "a hammer for nails, with a long handle"]
 
 
-def fitted(model, loader, epochs=20):
+def fitted(model, loader, epochs=20, **options):
     trainer = st.ModuleTrainer(optimizer=st.optim.Adam(model.parameters(), lr=0.05))
-    trainer.fit(model, nn.CrossEntropy(), loader.shuffle(0).batched(16), epochs, progress=False)
+    trainer.fit(
+        model, nn.CrossEntropy(), loader.shuffle(0).batched(16), epochs, progress=False, **options
+    )
     return model
 
 
@@ -64,7 +67,48 @@ def test_the_lines_of_a_file_store_their_encoder_but_a_map_does_not(tmp_path):
     assert not fitted(nn.Linear(64, 2), loader.map(lambda x, y: (2 * x, y))).metadata()
 
 
-def test_another_text_encoder_and_wrong_texts_are_reported():
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize("is_file", [False, True])
+@pytest.mark.parametrize(
+    ("make", "width"),
+    [
+        (lambda texts: st.NgramEncoder(32, -1.0, texts), 32),
+        (lambda _: st.LanguageWaveEncoder(-1.0, 0.5), 26),
+    ],
+)
+def test_a_later_loader_of_texts_gets_the_models_encoding(make, width, is_file, tmp_path):
+    model = nn.Linear(width, 2)
+    initial = model.state_dict()
+    stored = fitted(model, text_loader(make(TEXTS))).metadata()
+    (path := tmp_path / "texts.txt").write_text("\n".join(NEW))
+    later = st.dataset.from_text(path if is_file else NEW, make(NEW), [0, 1], 32)
+    rows = make(TEXTS).encode_rows(NEW, width)
+    assert st.predict(model, later.batched(2)).outputs.tolist() == model(rows).tolist()
+
+    twin = fitted(pickle.loads(pickle.dumps(model)), st.dataset.from_tensors(rows, [0, 1]))
+    assert fitted(model, later).metadata() == stored
+    assert model.weight.tolist() == twin.weight.tolist()
+
+    if width == 32:
+        assert fitted(twin, later, new_encoding=True).metadata() != stored
+        model.load_state_dict(initial)
+        assert fitted(model, later).metadata() == twin.metadata()
+
+
+@pytest.mark.filterwarnings("error")
+def test_another_kind_of_encoder_or_a_new_first_layer_begins_a_new_task():
+    model = fitted(nn.Sequential(nn.Linear(32, 2)), text_loader(st.NgramEncoder(32)))
+    waves = st.LanguageWaveEncoder(-1.0, 0.5)
+    for width in 32, 20:
+        if width != 32:
+            model[0] = nn.Linear(width, 4)
+            fitted(model, st.dataset.from_tensors(st.Tensor.ones(2, width), [0, 1]), 1)
+        fitted(model, text_loader(waves, width=width))
+        expected = model(waves.encode_rows(NEW, width))
+        assert st.predict(model, NEW).outputs.tolist() == expected.tolist()
+
+
+def test_texts_that_cannot_be_encoded_are_reported():
     model = fitted(nn.Linear(32, 2), text_loader(st.NgramEncoder(32, -1.0, TEXTS)))
     fitted(model, text_loader(st.NgramEncoder(32, -1.0, TEXTS)))
     with pytest.raises(TypeError, match=r"list of texts, such as \[text\]"):
@@ -72,12 +116,11 @@ def test_another_text_encoder_and_wrong_texts_are_reported():
     with pytest.raises(TypeError, match="a str for each text"):
         st.predict(model, ["green tea", None])
 
-    other = st.NgramEncoder(32)
-    with pytest.warns(RuntimeWarning, match=r"\[predict\] the loader has another text encoder"):
-        st.predict(model, text_loader(other))
-    with pytest.warns(RuntimeWarning, match="takes the loader's"):
-        fitted(model, text_loader(other))
-    assert st.predict(model, NEW).outputs.tolist() == model(other.encode_rows(NEW)).tolist()
+    other = pickle.loads(pickle.dumps(text_loader(st.NgramEncoder(32))))
+    with pytest.warns(RuntimeWarning, match=r"\[predict\].*not valid.*after pickling"):
+        st.predict(model, other)
+    with pytest.warns(RuntimeWarning, match="trained in the loader's encoding"):
+        fitted(model, other)
 
     stored = json.loads(model.metadata()["text_encoding"])
     model.set_metadata("text_encoding", json.dumps(stored | {"counts": "A" * 16}))
@@ -145,5 +188,6 @@ def test_rows_that_the_model_encodes_itself_are_never_taken_for_raw():
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         assert model.predict(later).values == st.predict(model, later).values
+        assert model.predict(later).values == model.predict(model.encoding.encode(later)).values
     with pytest.warns(RuntimeWarning, match="column 'day'"):
         model.predict(np.array([[100.0], [150.0]]))

@@ -142,11 +142,9 @@ def step_factor(parameter, rate, step):
     return 10 if q <= 1 else 10 * (1 + np.log(q)) / q
 
 
-def expected_values(make, loss, y, rate, bound=None, step=1, is_middle_frozen=False):
+def expected_values(make, loss, y, rate, bound=None, step=1):
     """The values after one step of Riemannian SGD, by the manual's rule unless `bound` is given."""
     parts = parts_of(make)
-    if is_middle_frozen:
-        parts["middle"].eval()  # a frozen batch norm uses its running statistics
     loss(nn.Sequential(*parts.values())(X), y).backward()
     all_parameters = [p for _, p in parameters_of(parts)]
     norm = st.optim.clip_grad_norm_(all_parameters, 1e30)
@@ -291,7 +289,6 @@ def test_a_gradient_that_is_cleared_and_assigned_again_keeps_its_bound():
     check_step(parts, before, expected_values(make, loss, CLASSES, 0.05))
 
 
-@pytest.mark.filterwarnings("ignore:.*is frozen and has its initial running statistics")
 @pytest.mark.parametrize("loop", LOOPS)
 @pytest.mark.parametrize("layer", LAYERS)
 def test_layers_behind_a_frozen_hyperbolic_one_take_the_same_step(layer, loop):
@@ -301,7 +298,7 @@ def test_layers_behind_a_frozen_hyperbolic_one_take_the_same_step(layer, loop):
         parameter.requires_grad_(False)
     session, before = st.SpiralSession(device="cpu"), values_of(parts)
     loop(session.trainer(), session.prepare_module(WAYS["attributes"](parts)), loss, [(X, CLASSES)])
-    expected = expected_values(LAYERS[layer], loss, CLASSES, 0.05, is_middle_frozen=True)
+    expected = expected_values(LAYERS[layer], loss, CLASSES, 0.05)
     count = sum(p.rows * p.cols for p in frozen)
     check_step(parts, before, np.concatenate([before[:count], expected[count:]]))
 

@@ -1,9 +1,11 @@
 #include <cmath>
+#include <functional>
 #include <random>
 
 #include "check_error.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/embed/points.hpp"
+#include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/train/fit_table.hpp"
 #include "spiraltorch/train/outputs.hpp"
 #include "spiraltorch/train/table_model.hpp"
@@ -240,14 +242,36 @@ TEST_CASE("a model keeps its encoding for a later table, unless a new one is ask
     CHECK(batch.input.data() == inputs.data());
   });
 
-  // Only rows in the later table's own encoding cause a warning.
-  Texts warnings;
-  const WarningScope scope([&](std::string_view message) { warnings.emplace_back(message); });
-  (*model)(inputs);
-  CHECK(warnings.empty());
-  (*model)(later.iter().next()->input);
-  CHECK(warnings.size() == 1);
-
   trainer.fit(model, nn::CrossEntropy(), later, 1, {}, {.progress = {}, .new_encoding = true});
   CHECK(table_encoding_of(*model).agrees_with(*later.encoding()));
+}
+
+TEST_CASE(
+    "each way to call a model converts the rows of its last table, and warns once of others") {
+  const DataLoader first = from_table(clouds(90), "kind").loader().batched(90);
+  const DataLoader later = from_table(clouds(40, 2), "kind").loader().batched(40);
+  const Tensor others = from_table(clouds(40, 3), "kind").loader().encoding()->encode(clouds(9));
+  const std::vector<nn::ModulePtr> models{
+      nn::sequential({nn::Linear(first.encoding()->width(), 2)}),
+      std::make_shared<TableModel>(*first.encoding())};
+  for (const nn::ModulePtr& model : models) {
+    ModuleTrainer trainer;
+    trainer.fit(model, nn::CrossEntropy(), first, 1, {}, {.progress = {}});
+    trainer.fit(model, nn::CrossEntropy(), later, 1, {}, {.progress = {}});
+    model->eval();
+    const Tensor expected = (*model)(first.encoding()->encode(clouds(40, 2)));
+    const auto wrapper = nn::sequential({model});
+    const std::vector<std::function<Tensor(const Tensor&)>> calls{
+        [&](const Tensor& x) { return (*model)(x); },
+        [&](const Tensor& x) { return model->forward(x); },
+        [&](const Tensor& x) { return wrapper->forward(x); }};
+    for (const auto& call : calls) {
+      int warnings = 0;
+      const WarningScope scope([&](std::string_view) { ++warnings; });
+      CHECK(call(later.iter().next()->input).allclose(expected, 1e-4, 1e-5));
+      CHECK(warnings == 0);
+      call(others);
+      CHECK(warnings == 1);
+    }
+  }
 }

@@ -1,0 +1,100 @@
+// Compares encoded rows with a model's encoding, and converts them to it.
+#include <algorithm>
+#include <cmath>
+#include <limits>
+#include <utility>
+
+#include "data/table/encoding.hpp"
+#include "data/table/reencoding.hpp"
+#include "spiraltorch/base/format_error.hpp"
+
+namespace spiraltorch {
+namespace table {
+namespace {
+
+using dataset::TableEncoding;
+
+bool is_convertible(const TableEncoding::State& given, const TableEncoding::State& own) {
+  const auto is_given = [&given](const LearntColumn& column) {
+    const LearntColumn* other = column_named(given.learnt, column.name);
+    return other != nullptr && other->format.kind == column.format.kind &&
+           (column.points == nullptr || other->width() == column.width());
+  };
+  return given.target.classes == own.target.classes && std::ranges::all_of(own.learnt, is_given);
+}
+
+double decoded_number(const LearntColumn& column, const float* inputs) {
+  const bool has_value = column.deviation > 0.0;
+  if (column.missing_values && inputs[has_value ? 1 : 0] != 0) {
+    return std::numeric_limits<double>::quiet_NaN();
+  }
+  return has_value ? column.raw(inputs[0]) : column.median;
+}
+
+// Returns the position in `own` of the category that the inputs of `given` encode.
+std::int32_t converted_position(const LearntColumn& given, const LearntColumn& own,
+                                const float* inputs) {
+  const std::int64_t width = given.width();
+  const auto index = static_cast<double>(
+      given.indices ? *inputs - 1
+                    : static_cast<float>(std::find(inputs, inputs + width, 1.0F) - inputs));
+  if (index >= 0 && index < static_cast<double>(given.categories.size())) {
+    return own.places().find(given.categories[static_cast<std::size_t>(index)]);
+  }
+  return !given.indices && given.missing_values && inputs[width - 1] != 0 ? kMissingName : -1;
+}
+
+}  // namespace
+
+const TableEncoding* stored_encoding(const detail::Preprocessing::Entry& entry) try {
+  return entry != nullptr ? &entry->parsed<TableEncoding>() : nullptr;
+} catch (const FormatError&) {
+  return nullptr;  // the user stores something else under this key
+}
+
+}  // namespace table
+
+namespace dataset {
+
+detail::RowEncoding::Match TableEncoding::State::match_with(
+    const detail::Preprocessing& model) const {
+  const TableEncoding* stored = table::stored_encoding(model.table);
+  if (stored == nullptr) return Match::unrelated;
+  const State& own = stored->state();
+  if (hash == own.hash) return Match::same;
+  const TableEncoding* second = table::stored_encoding(model.converted);
+  if (second != nullptr && second->state().hash == hash && table::is_convertible(*this, own)) {
+    return Match::convertible;
+  }
+  return target.name == own.target.name && width == own.width ? Match::conflicting
+                                                              : Match::unrelated;
+}
+
+Tensor TableEncoding::State::converted(const Tensor& rows,
+                                       const detail::Preprocessing& model) const {
+  const TableEncoding& stored = *table::stored_encoding(model.table);
+  const State& own = stored.state();
+  const auto values = rows.host();
+  Tensor out = Tensor::empty(rows.rows(), own.width, DeviceId{});
+  for (std::size_t j = 0; j < own.learnt.size(); ++j) {
+    const table::LearntColumn& column = own.learnt[j];
+    const table::LearntColumn& given = *table::column_named(learnt, column.name);
+    const float* from = values.get() + table::column_named(columns, column.name)->first;
+    float* to = static_cast<float*>(host_view(*out.buffer())) + own.columns[j].first;
+    for (std::int64_t i = 0; i < rows.rows(); ++i, from += width, to += own.width) {
+      if (column.format.kind == ColumnKind::category) {
+        table::encode_name(column, table::converted_position(given, column, from), to);
+      } else if (column.format.kind == ColumnKind::number ||
+                 column.format.kind == ColumnKind::date) {
+        table::encode_number(column, table::decoded_number(given, from), to);
+      } else {
+        std::copy_n(from, column.width(), to);
+      }
+    }
+  }
+  const std::shared_ptr<const State> encoding(model.table, &own);
+  return detail::marked(out.to(rows.device()), {detail::Content::table_rows, {}, encoding});
+}
+
+}  // namespace dataset
+}  // namespace spiraltorch
