@@ -6711,8 +6711,9 @@ class ModuleTrainer:
         - `callbacks`: objects with on_epoch_end or other hooks, which get the FitState.
         - `early_stopping`: an EarlyStopping; without one all epochs are done.
         - `metrics`: names such as 'accuracy' (`metric_names` has all), or functions of (prediction, target).
-        - `new_encoding`: True stores the encoding of a table's loader in the module. By default, a module that
-          was trained on the same columns and target gets the rows in its own encoding.
+        - `new_encoding`: True stores the encoding of a loader of a table or of texts in the module. By default, a
+          module that was trained on the same columns and target, or with the same kind of text encoder, gets
+          the rows in its own encoding.
         """
 
     def train_epoch(self, module: Module, loss: spiraltorch.typing.AnyLoss, batches: spiraltorch.typing.Batches, schedule: RoundtableSchedule | None = None) -> EpochStats:
