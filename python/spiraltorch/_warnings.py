@@ -40,7 +40,7 @@ for _category in SpiralTorchWarning, *SpiralTorchWarning.__subclasses__():
 
 def _settings() -> tuple[object, ...]:
     """Returns the filters, and what decides where warnings go. Python 3.14 has contexts."""
-    context = getattr(warnings, "_get_context", tuple)()
+    context: object = getattr(warnings, "_get_context", tuple)()
     filters = list(getattr(context, "_filters", warnings.filters))
     return filters, context, warnings.showwarning, getattr(warnings, "_showwarnmsg_impl", None)
 

@@ -49,7 +49,7 @@ char kind_of_times(nb::handle given) {
   if (class_name(dtype) == "Duration") return 'm';
   const nb::object kind = nb::getattr(dtype, "kind", nb::none());
   if (!nb::hasattr(given.type(), "__array_interface__")) return 0;
-  return nb::str("m").equal(kind) ? 'm' : nb::str("M").equal(kind) ? 'M' : 0;
+  return nb::str("m").equal(kind) ? 'm' : nb::str("M").equal(kind) ? 'M' : '\0';
 }
 
 // The Python values of an array, a column or one of their scalars; any other object as it is.

@@ -182,6 +182,7 @@ void encode_number(const LearntColumn& column, double value, float* to) {
     *to++ = static_cast<float>(column.standardised(missing ? column.median : value));
   }
   if (column.missing_values) *to++ = missing ? 1.0F : 0.0F;
+  if (column.format.kind != ColumnKind::date) return;
   if (column.years) to = put_cycle(value / kYear, missing, to);
   if (column.weeks) to = put_cycle(value / (7.0 * kDay), missing, to);
   if (column.days) put_cycle(value / kDay, missing, to);
