@@ -10,6 +10,7 @@
 
 #include "base/interruptions.hpp"
 #include "base/per_process.hpp"
+#include "base/subnormals.hpp"
 #include "system/signal.hpp"
 
 namespace spiraltorch {
@@ -52,6 +53,7 @@ void ask(const Check& check, std::int64_t now, std::int64_t& due, std::int64_t e
   if (first) return;
   due = std::numeric_limits<std::int64_t>::max();  // prevents re-entry
   try {
+    const CallbackScope callback;
     check();
   } catch (...) {
     due = now + every;

@@ -13,6 +13,7 @@
 #include "base/message_set.hpp"
 #include "base/per_process.hpp"
 #include "base/shown.hpp"
+#include "base/subnormals.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
 
@@ -73,6 +74,7 @@ void pass_to_handler(WarningCategory category, std::string_view message) {
   } const restore{std::exchange(current_category, category)};
   const WarningHandler handler = handler_slot.load();
   if (handler == nullptr) return;
+  const CallbackScope callback;
 
   // Escaping is most of a warning's cost in a loop, and plain ASCII needs none.
   const bool is_plain = std::ranges::all_of(message, [](char c) { return c >= ' ' && c <= '~'; });

@@ -6,6 +6,7 @@
 
 #include "base/checks.hpp"
 #include "base/non_copyable.hpp"
+#include "base/subnormals.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -167,6 +168,7 @@ Tensor Function::operator()(const std::vector<Tensor>& inputs) const {
   return record(
       std::move(result), "custom function", inputs, saved,
       [own = name, given = backward, layouts = layouts_of(inputs)](const BackwardContext& c) {
+        const CallbackScope callback;
         return checked_gradients(own, given({c.gradient, c.saved, c.needed}), layouts, c.needed);
       });
 }
@@ -192,6 +194,7 @@ std::vector<Tensor> MultiFunction::operator()(const std::vector<Tensor>& inputs)
       const std::optional<Tensor>& one = found[gradients.size()];
       gradients.push_back(one ? *one : Tensor(shape.rows, shape.cols, {.device = device}));
     }
+    const CallbackScope callback;
     return checked_gradients(own, given(gradients, kept), of_inputs, needed);
   };
   detail::record_results(results, "custom function", inputs, saved, {joint, owner});

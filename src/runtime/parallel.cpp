@@ -17,6 +17,7 @@
 #include "base/non_copyable.hpp"
 #include "base/per_process.hpp"
 #include "base/process_limits.hpp"
+#include "base/subnormals.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -153,6 +154,7 @@ class Pool : NonCopyable {
   void grow(int threads) {
     if (threads_ >= threads) return;
     constexpr std::size_t kReserve = std::size_t{40} << 20;  // never touched
+    const CallbackScope outside;  // a new thread begins with the mode of its creator
     const std::lock_guard starting(start_mutex_);
     const std::unique_ptr<void, void (*)(void*)> reserve(system::allocate(64, kReserve),
                                                          system::release);
@@ -310,6 +312,7 @@ void run_on_openmp(int threads, std::int64_t count, const detail::TaskRef& task)
     inside_task = false;
   };
   const auto region = [](void* data) { (*static_cast<decltype(share)*>(data))(); };
+  const CallbackScope foreign;  // threads that OpenMP starts would keep a changed mode for good
   openmp(region, &share, static_cast<unsigned>(threads), 0);
   if (error) std::rethrow_exception(error);
 }
@@ -344,7 +347,14 @@ void run_tasks(std::int64_t count, TaskRef task) {
   const int threads = thread_count();
   if (!inside_task && threads > 1 && count > 1 &&
       count <= std::numeric_limits<std::uint32_t>::max()) {
-    if (openmp != nullptr) return run_on_openmp(threads, count, task);
+    // Each thread computes in the caller's mode, so that results do not depend on the thread.
+    auto as_caller = [&task, mode = subnormal_mode(),
+                      is_in_pass = is_in_backward_pass()](std::int64_t i) {
+      const SubnormalScope subnormals(mode);
+      const BackwardScope pass(is_in_pass);
+      task(i);
+    };
+    if (openmp != nullptr) return run_on_openmp(threads, count, TaskRef(as_caller));
     SharedPool& shared = PerProcess<SharedPool>::get();
     static const StopAtExit stop;
     const std::unique_lock lock(shared.mutex, std::try_to_lock);
@@ -352,10 +362,10 @@ void run_tasks(std::int64_t count, TaskRef task) {
       const DeviceId device = default_device();
       auto there = [&](std::int64_t i) {
         const DeviceScope scope(device);
-        task(i);
+        as_caller(i);
       };
       shared.pool.run(threads, static_cast<std::uint32_t>(count),
-                      device.is_cpu() ? task : TaskRef(there));
+                      device.is_cpu() ? TaskRef(as_caller) : TaskRef(there));
       return;
     }
   }

@@ -1,7 +1,9 @@
 #include <atomic>
 #include <cstdlib>
+#include <optional>
 #include <string>
 
+#include "base/subnormals.hpp"
 #include "runtime/cpu_fallback.hpp"
 #include "runtime/device_fit.hpp"
 #include "runtime/empty_operands.hpp"
@@ -42,6 +44,34 @@ DeviceId common_device(OpId op, const KernelArgs& args) {
     }
   }
   return first == nullptr ? DeviceId{} : first->buffer->device();
+}
+
+// The kernels that flush subnormal numbers in a backward pass. They only add and multiply
+// gradients. One that divides by a saved value or compares it would get far more wrong than the
+// flushed number.
+bool flushes_gradients(OpId op) {
+  switch (op) {
+    case OpId::add:
+    case OpId::sub:
+    case OpId::mul:
+    case OpId::add_scaled:
+    case OpId::sum:
+    case OpId::slice_assign:
+    case OpId::scatter_add_rows:
+    case OpId::tanh_grad:
+    case OpId::sigmoid_grad:
+    case OpId::gelu_grad:
+    case OpId::gelu_tanh_grad:
+    case OpId::silu_grad:
+    case OpId::softmax_grad:
+    case OpId::log_softmax_grad:
+    case OpId::layer_norm_grad:
+    case OpId::sparse_values_grad:
+    case OpId::sparse_softmax_grad:
+      return true;
+    default:
+      return false;
+  }
 }
 
 // Hardware devices in the order of preference of "auto".
@@ -121,6 +151,10 @@ void launch(OpId op, const KernelArgs& args) {
   if (has_empty_operand(op, args)) return settle_empty(op, args);
   const BackendInfo* backend = find_backend(device.type);
   if (backend != nullptr && supports(*backend, op)) {
+    std::optional<SubnormalScope> flush;
+    if (device.is_cpu() && flushes_gradients(op) && is_in_backward_pass()) {
+      flush.emplace(SubnormalMode::flush_results);
+    }
     return (*backend->kernels)[static_cast<std::size_t>(op)](args);
   }
   if (device.is_cpu() || args.rank != nullptr || is_strict()) {

@@ -6,6 +6,7 @@
 
 #include "backend/cpu/allocator.hpp"
 #include "backend/cpu/cpu.hpp"
+#include "base/subnormals.hpp"
 #include "runtime/calls/attention.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
@@ -159,6 +160,7 @@ void clear_key_gradients(const AttentionHead& h) {
 // whole sequences instead, because all queries of a sequence add to the same key gradients.
 template <bool backward>
 void attend(const KernelArgs& args) {
+  const SubnormalScope flush(SubnormalMode::flush);
   const AttentionOperands x(args, backward);
   const bool has_other_keys = args.in[1].rows > 1;
   if (!backward && has_other_keys && x.call.longest == 1) return attend_single_queries(x);

@@ -6,6 +6,7 @@
 #include "backend/cpu/cpu.hpp"
 #include "backend/cpu/rank_job.hpp"
 #include "backend/cpu/simd/select.hpp"
+#include "base/subnormals.hpp"
 #include "runtime/calls/rank_range.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
@@ -37,7 +38,7 @@ struct Bands {
 void count_digit(Bands& b, int digit) {
   std::fill(b.counters.begin(), b.counters.end(), 0U);
   parallel_for(b.pieces(), 1, [&](std::int64_t begin, std::int64_t end) {
-    const GradualUnderflow mode;
+    const SubnormalScope exact(SubnormalMode::gradual);
     std::vector<std::uint32_t> scratch(kHistogramWords);
     for (std::int64_t p = begin; p < end; ++p) {
       const RankRun run{b.sizes + p * kPiece, nullptr, std::min(kPiece, b.n - p * kPiece), 0};
@@ -129,7 +130,7 @@ void band_split(const KernelArgs& args) {
   auto* labels = data<std::int32_t>(args.out[0]);
   const auto tolerance = static_cast<float>(std::max(call.tolerance, 0.0));
   parallel_for(b.pieces(), 1, [&](std::int64_t begin, std::int64_t end) {
-    const GradualUnderflow mode;
+    const SubnormalScope exact(SubnormalMode::gradual);
     for (std::int64_t p = begin; p < end; ++p) {
       label_piece(b, p, tolerance, labels, sums[static_cast<std::size_t>(p)].data());
     }
@@ -149,7 +150,7 @@ void band_scale(const KernelArgs& args) {
   const std::array weights{static_cast<float>(call.above), static_cast<float>(call.here),
                            static_cast<float>(call.beneath)};
   parallel_for(args.in[0].size(), kPiece, [&](std::int64_t begin, std::int64_t end) {
-    const GradualUnderflow mode;
+    const SubnormalScope exact(SubnormalMode::gradual);
     for (std::int64_t i = begin; i < end; ++i) {
       const float weight = weights[static_cast<std::size_t>(labels[i])];
       out[i] = weight == 0.0F ? 0.0F : g[i] * weight;

@@ -8,6 +8,7 @@
 
 #include "backend/cpu/cpu.hpp"
 #include "backend/cpu/simd/rows.hpp"
+#include "base/subnormals.hpp"
 #include "runtime/calls/loss.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
@@ -99,6 +100,7 @@ void against_classes(const RowJob& job, const float* classes) {
 }
 
 void cross_entropy(const KernelArgs& args) {
+  const SubnormalScope flush(SubnormalMode::flush);  // confident rows have tiny gradients
   const KernelOperand& prediction = args.in[0];
   const auto* target = data<const float>(args.in[1]);
   std::vector<double> losses(static_cast<std::size_t>(prediction.rows));

@@ -13,6 +13,7 @@
 #include "backend/cpu/simd/few_rows.hpp"
 #include "backend/cpu/simd/reduce.hpp"
 #include "base/per_thread.hpp"
+#include "base/subnormals.hpp"
 #include "runtime/calls/matmul.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -571,6 +572,7 @@ PackedMatrix::PackedMatrix(const MatrixView& b, std::int64_t k, std::int64_t n)
 
 void PackedMatrix::multiply(const float* a, std::int64_t m, const float* bias, float* c) const {
   const Product p{view_of(a, k_, false), {panels_.get(), 0, 0}, c, m, n_, k_, false, bias};
+  const SubnormalScope flush(SubnormalMode::flush);
   multiply_prepacked(p, table_);
 }
 
@@ -579,6 +581,7 @@ void multiply(const Product& p) {
     constexpr std::int64_t kMost = std::numeric_limits<int>::max();
     if (std::max({p.m, p.n, p.k}) <= kMost) return multiply_external(sgemm, p);
   }
+  const SubnormalScope flush(SubnormalMode::flush);
   const bool ta = p.a.col_stride != 1 && p.k > 1;
   const bool is_flat_column = p.n == 1 && p.b.row_stride == 1;  // not one of a wider matrix
   if (is_flat_column && !ta) return multiply_column(p);

@@ -10,7 +10,7 @@ namespace spiraltorch::cpu {
 
 /// c (m×n, contiguous) = op(a)·op(b), plus c itself if `accumulate`, plus `bias` (n numbers, or
 /// none); with `relu` negative results become 0. Every element is summed in the same order whatever
-/// the threads.
+/// the threads. Subnormal operands and results count as 0.
 struct Product {
   MatrixView a;
   MatrixView b;

@@ -9,32 +9,13 @@
 #include <vector>
 
 #include "backend/cpu/simd/select.hpp"
-#include "base/non_copyable.hpp"
+#include "base/subnormals.hpp"
 #include "spiraltorch/rank/call.hpp"
 #include "spiraltorch/rank/cpu_layout.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
-#if defined(__SSE__)
-#include <xmmintrin.h>
-#endif
-
 // What the parts of the CPU's rank executor share: one execution's job, its launches, its scratch.
 namespace spiraltorch::cpu {
-
-/// Subnormal numbers count as what they are while this lives, whatever the caller's mode.
-class GradualUnderflow : NonCopyable {
- public:
-#if defined(__SSE__)
-  GradualUnderflow() : saved_(_mm_getcsr()) { _mm_setcsr(saved_ & ~0x8040U); }
-  ~GradualUnderflow() { _mm_setcsr(saved_); }
-
- private:
-  unsigned saved_;
-#else
-  GradualUnderflow() {}
-  ~GradualUnderflow() {}
-#endif
-};
 
 /// Runs launches on the pool, each task once, and records them. A worker is a slot of scratch: no
 /// two tasks use one at a time.
@@ -49,7 +30,7 @@ class Phases {
     trace_.push_back({std::string(kernel) + suffix, {tasks, 1, 1}, threads, 0});
     std::atomic<std::int64_t> next{0};
     auto worker = [&](std::int64_t slot) {
-      const GradualUnderflow mode;
+      const SubnormalScope exact(SubnormalMode::gradual);
       for (std::int64_t task = next.fetch_add(1, std::memory_order_relaxed); task < tasks;
            task = next.fetch_add(1, std::memory_order_relaxed)) {
         check_interrupt();

@@ -6,6 +6,7 @@
 #include "backend/cpu/cpu.hpp"
 #include "backend/cpu/rank_job.hpp"
 #include "backend/cpu/simd/select.hpp"
+#include "base/subnormals.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 // Elements of a range of values, and the gradient of a selection.
@@ -18,7 +19,7 @@ void each_cell(const KernelOperand& x, std::int64_t piece, F&& body) {
   const std::int64_t pieces = (x.cols + piece - 1) / piece;
   parallel_for(x.rows * pieces, std::max<std::int64_t>(1, kParallelGrain / piece),
                [&](std::int64_t begin, std::int64_t end) {
-                 const GradualUnderflow mode;
+                 const SubnormalScope exact(SubnormalMode::gradual);
                  for (std::int64_t cell = begin; cell < end; ++cell) {
                    const std::int64_t at = cell % pieces * piece;
                    body(cell, data<const float>(x) + cell / pieces * x.cols + at, at,

@@ -7,6 +7,7 @@
 #include "backend/cpu/cpu.hpp"
 #include "backend/cpu/simd/reduce.hpp"
 #include "backend/cpu/simd/row_sums.hpp"
+#include "base/subnormals.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::cpu {
@@ -30,6 +31,7 @@ void for_sparse_rows(const KernelOperand& offsets, std::int64_t cost, const Body
 }
 
 void sparse_matmul(const KernelArgs& args) {
+  const SubnormalScope flush(SubnormalMode::flush);
   const SparseProduct product{
       .offsets = data<const std::int64_t>(args.in[0]),
       .columns = data<const std::int32_t>(args.in[1]),

@@ -1,4 +1,5 @@
-spiraltorch_test(unit_runtime unit SOURCES "buffer.cpp interrupt.cpp library.cpp parallel.cpp probe.cpp registry.cpp")
+spiraltorch_test(unit_runtime unit SOURCES
+  "buffer.cpp interrupt.cpp library.cpp parallel.cpp probe.cpp registry.cpp subnormals.cpp")
 target_compile_definitions(unit_runtime PRIVATE
   SPIRALTORCH_FAKE_HIP="$<TARGET_FILE:fake_hip>"
   SPIRALTORCH_FAKE_HIP_NO_COUNT="$<TARGET_FILE:fake_hip_no_count>")

@@ -88,11 +88,6 @@ void scale_lines(float* column, std::int64_t lines, V factor) {
   }
 }
 
-// Returns eˣ without subnormal results, which would slow the products down.
-HWY_INLINE V weight_of(V x) {
-  return hn::IfThenZeroElse(hn::Lt(x, hn::Set(D(), -69.0F)), safe_exp(D(), x));
-}
-
 float scale_of(const AttentionHead& h) { return 1.0F / std::sqrt(static_cast<float>(h.width)); }
 
 // Computes the scores of the keys from `key` on, −∞ where masked. Returns the number of keys.
@@ -117,11 +112,11 @@ HWY_INLINE V softmax_step(float* scores, std::int64_t keys, float* tops, float* 
   V top = before, sum = hn::Zero(d);
   for (std::int64_t j = 0; j < keys; ++j) top = hn::Max(top, hn::Load(d, scores + j * kLine));
   for (std::int64_t j = 0; j < keys; ++j) {
-    const V weight = weight_of(hn::Sub(hn::Load(d, scores + j * kLine), top));
+    const V weight = safe_exp(D(), hn::Sub(hn::Load(d, scores + j * kLine), top));
     hn::Store(weight, d, scores + j * kLine);
     sum = hn::Add(sum, weight);
   }
-  const V factor = weight_of(hn::Sub(before, top));
+  const V factor = safe_exp(D(), hn::Sub(before, top));
   hn::Store(top, d, tops);
   hn::Store(hn::MulAdd(hn::Load(d, sums), factor, sum), d, sums);
   return factor;
@@ -165,7 +160,7 @@ HWY_INLINE void softmax_backward(float* scores, float* slopes, std::int64_t keys
                                  V mean_slope, float scale) {
   const D d;
   for (std::int64_t at = 0; at < keys * kLine; at += kLine) {
-    const V weight = weight_of(hn::Sub(hn::Load(d, scores + at), log_sum));
+    const V weight = safe_exp(D(), hn::Sub(hn::Load(d, scores + at), log_sum));
     const V excess = hn::Mul(hn::Sub(hn::Load(d, slopes + at), mean_slope), hn::Set(d, scale));
     hn::Store(weight, d, scores + at);
     hn::Store(hn::Mul(weight, excess), d, slopes + at);
@@ -297,7 +292,7 @@ SoftmaxTotal normalise(float* scores, std::int64_t count) {
   }
   top = hn::MaxOfLanes(d, top);
   for (std::int64_t j = 0; j < count; j += kLanes) {
-    const V weight = weight_of(hn::Sub(hn::Load(d, scores + j), top));
+    const V weight = safe_exp(D(), hn::Sub(hn::Load(d, scores + j), top));
     hn::Store(weight, d, scores + j);
     sum = hn::Add(sum, weight);
   }

@@ -12,6 +12,7 @@
 
 #include "backend/cpu/simd/ball_math-inl.hpp"
 #include "backend/cpu/simd/optim.hpp"
+#include "base/subnormals.hpp"
 
 HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE {
@@ -66,13 +67,6 @@ HWY_INLINE V stepped(Lane<D> lane, V w, double rate, V d) {
   return hn::IfThenElse(hn::Eq(d, lane.of(0.0)), w, hn::NegMulAdd(lane.of(rate), d, w));
 }
 
-// The moment of an idle row decays to 0, not to a denormal number, which some processors are slow
-// at.
-template <class D, class V>
-HWY_INLINE V flushed(Lane<D> lane, V m) {
-  return hn::IfThenZeroElse(hn::Lt(hn::Abs(m), lane.of(std::numeric_limits<float>::min())), m);
-}
-
 template <class D>
 HWY_INLINE void flat_sgd(const OptimRule& k, const OptimRows& x, std::int64_t i, Lane<D> lane) {
   const auto w = lane.load(x.w + i);
@@ -80,7 +74,7 @@ HWY_INLINE void flat_sgd(const OptimRule& k, const OptimRows& x, std::int64_t i,
   if (k.decay != 0.0) h = hn::MulAdd(lane.of(k.decay), w, h);
   auto d = h;
   if (x.first != nullptr) {
-    const auto m = flushed(lane, hn::MulAdd(lane.of(k.beta1), lane.load(x.first + i), h));
+    const auto m = hn::MulAdd(lane.of(k.beta1), lane.load(x.first + i), h);
     lane.store(m, x.first + i);
     d = k.nesterov ? hn::MulAdd(lane.of(k.beta1), m, h) : m;
   }
@@ -108,10 +102,10 @@ struct AdamTerms {
     V h = lane.load(x.g + i);
     if (k.decay != 0.0 && k.decoupled) w = hn::NegMulAdd(decay, w, w);
     if (k.decay != 0.0 && !k.decoupled) h = hn::MulAdd(decay, w, h);
-    const V m = flushed(lane, hn::MulAdd(beta1, lane.load(x.first + i), hn::Mul(rest1, h)));
+    V m = hn::MulAdd(beta1, lane.load(x.first + i), hn::Mul(rest1, h));
     V u = hn::MulAdd(beta2, lane.load(x.second + i), hn::Mul(hn::Mul(rest2, h), h));
-    if constexpr (!Lane<D>::kIsWide) {  // in double, a tiny `eps` may leave such a moment relevant
-      u = flushed(lane, u);
+    if constexpr (Lane<D>::kIsWide) {  // see `flat_rows`
+      m = hn::IfThenZeroElse(hn::Lt(hn::Abs(m), lane.of(std::numeric_limits<float>::min())), m);
     }
     lane.store(m, x.first + i);
     lane.store(u, x.second + i);
@@ -139,8 +133,11 @@ void flat_run(const OptimRule rule, const OptimRows rows) {
 // From this `eps` on, Adam computes in float32: squares that underflow there are lost beside it.
 constexpr double kLeastFloatEps = 1e-12;
 
+// The moments of idle rows decay to 0, not to subnormal numbers. Beside a tiny `eps`, a subnormal
+// second moment still matters, so the step in double flushes only the first.
 inline void flat_rows(const OptimRule& rule, const OptimRows& rows) {
   if (rule.adam && rule.eps < kLeastFloatEps) return flat_run<Wide>(rule, rows);
+  const SubnormalScope flush(SubnormalMode::flush);
   flat_run<hn::ScalableTag<float>>(rule, rows);
 }
 

@@ -44,6 +44,19 @@ HWY_INLINE void map_floats(const RowGroup& g, const float* a, const float* b, Do
   }
 }
 
+// Returns p·factor for probabilities p. Where some are tiny it multiplies in double, which gives
+// the same bits: x86 converts subnormal numbers at full speed, but multiplies them slowly.
+HWY_INLINE F scaled_probabilities(F p, F factor) {
+  const Floats d;
+  const auto is_tiny = hn::And(hn::Gt(p, hn::Zero(d)), hn::Lt(p, hn::Set(d, 0x1p-110F)));
+  if (HWY_LIKELY(hn::AllFalse(d, is_tiny))) return hn::Mul(p, factor);
+  std::array<float, kLanes> left{}, right{};
+  hn::StoreU(p, d, left.data());
+  hn::StoreU(factor, d, right.data());
+  store(load(left.data()) * load(right.data()), left.data());
+  return hn::LoadU(d, left.data());
+}
+
 // Σ term(i) of each row, in two chains of additions.
 template <class Term>
 HWY_INLINE Doubles sum_of(const RowGroup& g, Term term) {
@@ -99,7 +112,8 @@ void softmax(const RowJob& job) {
       const Doubles by = log_of(sum);
       for (std::int64_t i = 0; i < g.size; i += kLanes) store(load(g.x + i) - top - by, g.out + i);
     } else {
-      map_floats(g, g.out, g.out, 1.0 / sum, [](F e, F, F by) HWY_ATTR { return hn::Mul(e, by); });
+      map_floats(g, g.out, g.out, 1.0 / sum,
+                 [](F e, F, F by) HWY_ATTR { return scaled_probabilities(e, by); });
     }
   });
 }
@@ -112,7 +126,7 @@ void softmax_grad(const RowJob& job) {
     });
     map_floats(g, g.x, g.other, total, [](F y, F gradient, F sum) HWY_ATTR {
       return logarithm ? hn::NegMulAdd(safe_exp(Floats(), y), sum, gradient)
-                       : hn::Mul(y, hn::Sub(gradient, sum));
+                       : scaled_probabilities(y, hn::Sub(gradient, sum));
     });
   });
 }
