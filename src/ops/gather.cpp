@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <limits>
 
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -10,6 +9,7 @@
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/mark.hpp"
+#include "tensor/gradient_parts.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -45,31 +45,18 @@ Tensor gathered(const Tensor& x, const IndexTensor& rows) {
   return run_new(OpId::gather_rows, {rows.size(), x.cols()}, x.device(), {operand_of(x), numbers});
 }
 
-// The gradient of a selection: zeros to which the rows are added in place.
-Tensor spread(const Tensor& gradient, const IndexTensor& rows, Shape shape) {
-  const KernelOperand numbers = checked("index_select", rows, shape.rows);
-  Tensor out = zeros(shape, gradient.device());
-  const KernelOperand table = operand_of(out);
-  run(OpId::scatter_add_rows, {table, operand_of(gradient), numbers}, table);
-  return out;
-}
-
 }  // namespace
 
 Tensor index_select(const Tensor& x, const IndexTensor& rows) {
   check_rows("index_select", x, rows);
-  const Shape shape = x.shape();
   Tensor out = detail::marked(gathered(x, rows), detail::mark_of(x));
-  return record(std::move(out), "index_select", {x}, {}, [rows, shape](const BackwardContext& c) {
-    const bool few = rows.size() * detail::kRowGradientShare <= shape.rows &&
-                     shape.rows <= std::numeric_limits<std::int32_t>::max();
-    if (c.rows == nullptr || !few) {
-      return Gradients{spread(c.gradient, rows, shape)};
-    }
-    (void)checked("index_select", rows, shape.rows);
-    *c.rows = detail::RowGradient{rows, c.gradient};
-    return Gradients(1);
-  });
+  if (!is_recorded({&x})) return out;
+  const auto backward = [rows, length = x.rows()](const BackwardContext& c) {
+    (void)checked("index_select", rows, length);  // the indices may have changed since
+    return Gradients{c.gradient};
+  };
+  return detail::record_parts(std::move(out), "index_select", {x}, {detail::ListedRows{rows}}, {},
+                              backward);
 }
 
 Tensor index_add(const Tensor& x, const IndexTensor& rows, const Tensor& source) {

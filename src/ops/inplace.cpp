@@ -10,6 +10,7 @@
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/runtime/placeholder.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/leaf_gradients.hpp"
 
 // The members of Tensor that change it. Each checks the rules of the gradient graph first, is
 // not interrupted from then on, and is recorded as an operation whose first input is the tensor as
@@ -184,11 +185,11 @@ void Tensor::assign(Slice rows, Slice cols, const Tensor& value) {
   }
   record_change(*this, "assign", {*this, value}, [r, k, by_value](const BackwardContext& c) {
     Gradients out(2);
-    if (c.needed[0]) {
-      out[0] = c.gradient.clone();
+    if (c.needed[1]) out[1] = by_value(c.gradient);
+    if (c.needed[0]) {  // a chain of assignments passes one buffer on, and each clears its block
+      out[0] = detail::is_exclusive(c.gradient) ? c.gradient : c.gradient.clone();
       ops::put(ops::zeros({1, 1}, c.gradient.device()), *out[0], r, k);
     }
-    if (c.needed[1]) out[1] = by_value(c.gradient);
     return out;
   });
 }

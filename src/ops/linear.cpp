@@ -7,6 +7,7 @@
 #include "ops/linear_columns.hpp"
 #include "runtime/calls/matmul.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/gradient_parts.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -74,19 +75,12 @@ spiraltorch::Tensor spiraltorch::detail::linear_columns(const Tensor& x, const T
                                                         const Tensor* b, std::int64_t first,
                                                         std::int64_t count) {
   const auto backward = [columns = Slice{first, first + count}](const BackwardContext& c) {
-    const Tensor& whole = c.saved[1];
-    const std::vector saved{c.saved[0], whole.slice({}, columns)};
-    ops::Gradients out = ops::gradients({c.gradient, saved, c.needed}, false);
-
-    // The other columns of the weight and the bias get 0.
-    for (std::size_t i = 1; i < out.size(); ++i) {
-      if (!out[i]) continue;
-      Tensor padded = ops::zeros({out[i]->rows(), whole.cols()}, whole.device());
-      padded.assign({}, columns, *out[i]);
-      out[i] = std::move(padded);
-    }
-    return out;
+    const std::vector saved{c.saved[0], c.saved[1].slice({}, columns)};
+    return ops::gradients({c.gradient, saved, c.needed}, false);
   };
-  return record(ops::product_of(x, w, b, count, {.first_col = first}), "linear",
-                ops::inputs_of(x, w, b), {x, w}, backward);
+  std::vector<std::optional<GradientPlace>> places{
+      std::nullopt, SliceAssignCall{.rows = w.rows(), .col0 = first, .cols = count}};
+  if (b != nullptr) places.emplace_back(SliceAssignCall{.rows = 1, .col0 = first, .cols = count});
+  return record_parts(ops::product_of(x, w, b, count, {.first_col = first}), "linear",
+                      ops::inputs_of(x, w, b), std::move(places), {x, w}, backward);
 }

@@ -8,6 +8,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/mark.hpp"
+#include "tensor/gradient_parts.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -18,11 +19,13 @@ Tensor run_matmul(const Tensor& a, const Tensor& b, bool ta, bool tb) {
                  MatmulCall{.trans_a = ta, .trans_b = tb});
 }
 
-// The gradient of a selection: zeros with the selected part written in.
-Tensor scatter(const Tensor& gradient, Shape shape, const Range& rows, const Range& cols) {
-  Tensor out = zeros(shape, gradient.device());
-  put(gradient, out, rows, cols);
-  return out;
+SliceAssignCall block_of(const Range& rows, const Range& cols) {
+  return {.row0 = rows.start,
+          .row_step = rows.step,
+          .rows = rows.length,
+          .col0 = cols.start,
+          .col_step = cols.step,
+          .cols = cols.length};
 }
 
 Range whole(std::int64_t length) { return {0, 1, length}; }
@@ -36,12 +39,7 @@ Tensor select(const Tensor& x, const Range& rows, const Range& cols) {
 
 void put(const Tensor& x, const Tensor& to, const Range& rows, const Range& cols) {
   run(OpId::slice_assign, {operand_of(x, {rows.length, cols.length})}, operand_of(to),
-      SliceAssignCall{.row0 = rows.start,
-                      .row_step = rows.step,
-                      .rows = rows.length,
-                      .col0 = cols.start,
-                      .col_step = cols.step,
-                      .cols = cols.length});
+      block_of(rows, cols));
 }
 
 Range resolve(std::string_view op, const Slice& slice, std::int64_t length) {
@@ -138,13 +136,12 @@ Tensor reshape(const Tensor& x, std::int64_t rows, std::int64_t cols) {
 Tensor slice(const Tensor& x, Slice rows, Slice cols) {
   const Range r = resolve("slice", rows, x.rows());
   const Range k = resolve("slice", cols, x.cols());
-  const Shape shape = x.shape();
   const bool has_whole_rows = k.length == x.cols() && k.step == 1;
   Tensor out =
       detail::marked(select(x, r, k), has_whole_rows ? detail::mark_of(x) : detail::Mark{});
-  return record(std::move(out), "slice", {x}, {}, [r, k, shape](const BackwardContext& c) {
-    return Gradients{scatter(c.gradient, shape, r, k)};
-  });
+  if (!is_recorded({&x})) return out;
+  return detail::record_parts(std::move(out), "slice", {x}, {block_of(r, k)}, {},
+                              [](const BackwardContext& c) { return Gradients{c.gradient}; });
 }
 
 Tensor cat(List<Tensor> parts, Axis axis) {

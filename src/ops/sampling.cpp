@@ -12,6 +12,7 @@
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/ops/rank.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/gradient_parts.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -97,13 +98,8 @@ Tensor gather(const Tensor& x, Axis axis, const IndexTensor& index) {
   const IndexTensor positions = flat_positions(x, axis, index);
   Tensor out = Tensor::empty(index.rows(), index.cols(), x.device());
   run(OpId::gather_rows, {as_column(x), positions.operand()}, as_column(out));
-  const auto backward = [positions, shape = x.shape()](const BackwardContext& c) {
-    const Tensor sums = zeros(shape, c.gradient.device());
-    run(OpId::scatter_add_rows, {as_column(sums), as_column(c.gradient), positions.operand()},
-        as_column(sums));
-    return Gradients{sums};
-  };
-  return record(std::move(out), "gather", {x}, {}, backward);
+  return detail::record_parts(std::move(out), "gather", {x}, {detail::ListedElements{positions}},
+                              {}, [](const BackwardContext& c) { return Gradients{c.gradient}; });
 }
 
 IndexTensor multinomial(const Tensor& weights, std::int64_t num_samples, bool replacement,

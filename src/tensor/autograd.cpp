@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/non_copyable.hpp"
+#include "base/subnormals.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/detail.hpp"
@@ -15,6 +16,7 @@
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/early_gradients.hpp"
 #include "tensor/gradient_marks.hpp"
+#include "tensor/gradient_parts.hpp"
 #include "tensor/leaf_gradients.hpp"
 #include "tensor/recent_passes.hpp"
 #include "tensor/saved_foreign_memory.hpp"
@@ -55,6 +57,7 @@ struct GraphNode : NonCopyable {
     saved.clear();
     foreign_memory.clear();
     backward = nullptr;
+    places.clear();
     joint.reset();
   }
 
@@ -81,6 +84,7 @@ struct GraphNode : NonCopyable {
   std::vector<bool> needed;
   std::vector<Tensor> saved;
   BackwardFunction backward;
+  std::vector<std::optional<GradientPlace>> places;  // see `record_parts`; empty for `record`
   // An operation with several results has a node for each, whose only edge leads to a joint node.
   std::optional<JointBackward> joint;
   std::vector<std::weak_ptr<GraphNode>> results;   // of a joint node
@@ -98,6 +102,7 @@ struct GraphNode : NonCopyable {
 
 namespace {
 
+using detail::GradientSum;
 using detail::GraphEdge;
 using detail::GraphNode;
 
@@ -137,16 +142,6 @@ class Numbers {
 
 using Leaf = std::shared_ptr<detail::TensorImpl>;
 
-void accumulate(std::optional<Tensor>& sum, Tensor part) {
-  if (!sum) {
-    sum = std::move(part);
-  } else if (detail::is_exclusive(*sum)) {
-    sum->add_scaled_inplace(part, 1.0);
-  } else {
-    sum = sum->add(part);
-  }
-}
-
 [[noreturn]] void fail_freed(std::string_view op) {
   fail(Errc::graph, "backward",
        text("graph at '", op,
@@ -163,7 +158,8 @@ void check_gradient(const GraphNode& node, const std::vector<std::optional<Tenso
   }
   const GraphEdge& edge = node.edges[i];
   const std::optional<Tensor>& part = parts[i];
-  if (!part || (part->shape() == edge.shape && part->device() == edge.device)) return;
+  const bool has_place = !node.places.empty() && node.places[i];  // only the library's own do
+  if (!part || has_place || (part->shape() == edge.shape && part->device() == edge.device)) return;
   const std::string what = text("gradient that backward returned for tensor input ", i);
   check_same_shape(node.op, what, part->shape(), edge.shape);
   fail(Errc::device, node.op,
@@ -179,7 +175,7 @@ class Pass : NonCopyable {
       at_node_.resize(order_.size());
       sides_.resize(order_.size());
       find_nodes_behind_hyperbolic_layers();
-      at_node_[numbers_.of(root)] = std::move(gradient);
+      at_node_[numbers_.of(root)].add(std::move(gradient));
     } catch (...) {
       leave(false);
       throw;
@@ -189,13 +185,7 @@ class Pass : NonCopyable {
 
   void run() {
     for (GraphNode* node : order_) {
-      visit(*node, node->needed, true);
-    }
-
-    // Rows join a dense gradient that is this pass' own in place, which saves a copy of the table.
-    for (detail::FoundGradient& found : leaves_) {
-      if (!found.dense || !detail::is_exclusive(*found.dense)) continue;
-      for (const auto& part : std::exchange(found.rows, {})) detail::add_rows(part, *found.dense);
+      visit(*node, node->needed);
     }
     deliver();
   }
@@ -210,13 +200,11 @@ class Pass : NonCopyable {
       for (const GraphEdge& edge : node->edges) ++readers[edge.leaf.get()];
     }
     for (GraphNode* node : order_) {
-      visit(*node, node->needed, !is_taken(node->edges.front().leaf));
+      visit(*node, node->needed);
       for (const GraphEdge& edge : node->edges) {
         if (--readers[edge.leaf.get()] > 0 || !is_taken(edge.leaf)) continue;
-        detail::FoundGradient& found = at_leaf(edge.leaf);
-        if (const auto dense = std::exchange(found.dense, std::nullopt)) {
-          taker.take(Tensor(edge.leaf), *dense, found.path);
-        }
+        ReachedLeaf& found = at_leaf(edge.leaf);
+        if (!found.sum.empty()) taker.take(Tensor(edge.leaf), found.sum.take_dense(), found.path);
       }
     }
     deliver();
@@ -237,9 +225,10 @@ class Pass : NonCopyable {
     }
     for (GraphNode* node : order_) {
       const std::vector<bool>& way = ways[numbers_.of(node)];
-      if (!way.empty()) visit(*node, way, false);
+      if (!way.empty()) visit(*node, way);
     }
-    return leaves_.empty() ? std::nullopt : std::move(leaves_.front().dense);
+    if (leaves_.empty() || leaves_.front().sum.empty()) return std::nullopt;
+    return leaves_.front().sum.take_dense();
   }
 
   // Frees the graph once the pass ends.
@@ -249,6 +238,12 @@ class Pass : NonCopyable {
   // Whether a node's result goes into a hyperbolic layer, and whether it comes from one.
   struct Sides {
     bool is_before = false, is_behind = false;
+  };
+
+  struct ReachedLeaf {
+    Leaf leaf;
+    GradientSum sum{};
+    GradientPath path{};
   };
 
   // Nodes reachable from `root`, every node before the nodes of its inputs.
@@ -278,24 +273,30 @@ class Pass : NonCopyable {
     std::reverse(order_.begin(), order_.end());
   }
 
-  void visit(GraphNode& node, const std::vector<bool>& needed, bool takes_row_gradients) {
-    std::optional<Tensor>& found = at_node_[numbers_.of(&node)];
-    if (!found) return;
-    const Tensor gradient = *std::exchange(found, std::nullopt);
+  void visit(GraphNode& node, const std::vector<bool>& needed) {
+    GradientSum& found = at_node_[numbers_.of(&node)];
+    if (found.empty()) return;
     pass_path_on(node, needed);
-    std::optional<detail::RowGradient> rows;
     const GraphEdge& first = node.edges.front();
     if (node.position) {
       auto& gradients = at_results_[first.node.get()];
       gradients.resize(first.node->results.size());
-      at_node_[numbers_.of(first.node.get())] = gradients[*node.position] = gradient;
+      gradients[*node.position] = found.take_dense();
+      GradientSum& joint = sum_at(first);  // any term marks the joint node as reached
+      if (joint.empty()) joint.add(*gradients[*node.position]);
       return;
     }
-    const bool offered = takes_row_gradients && first.leaf != nullptr;
+
+    // The node's gradient is released before its inputs' are summed, which may then reuse it.
+    std::optional<detail::RowGradient> rows;
+    const bool offered = needed[0] && (first.node != nullptr || first.leaf != nullptr);
     auto parts =
-        node.joint ? node.joint->function(std::exchange(at_results_[&node], {}), node.saved, needed)
-                   : node.backward({gradient, node.saved, needed, offered ? &rows : nullptr});
-    if (rows) at_leaf(first.leaf).rows.push_back(*std::move(rows));
+        node.joint
+            ? node.joint->function(std::exchange(at_results_[&node], {}), node.saved, needed)
+            : node.backward({found.take_dense(), node.saved, needed, offered ? &rows : nullptr});
+    if (node.joint) found = {};
+
+    if (rows) add_part(first, std::move(rows->values), detail::ListedRows{rows->rows});
     for (std::size_t i = 0; i < node.edges.size(); ++i) {
       if (needed[i]) check_gradient(node, parts, i);
       if (!needed[i] || !parts[i]) continue;
@@ -308,16 +309,32 @@ class Pass : NonCopyable {
                   "': got a tensor whose other elements come from a freed graph, expected new ones "
                   "(fill_ a buffer before it is used again)"));
       }
-      accumulate(
-          edge.node != nullptr ? at_node_[numbers_.of(edge.node.get())] : at_leaf(edge.leaf).dense,
-          std::move(part));
+      if (!node.places.empty() && node.places[i]) {
+        add_part(edge, std::move(part), *node.places[i]);
+      } else {
+        sum_at(edge).add(std::move(part));
+      }
     }
   }
 
+  GradientSum& sum_at(const GraphEdge& edge) {
+    return edge.node != nullptr ? at_node_[numbers_.of(edge.node.get())] : at_leaf(edge.leaf).sum;
+  }
+
+  void add_part(const GraphEdge& edge, Tensor values, const detail::GradientPlace& place) {
+    sum_at(edge).add(std::move(values), place, edge.shape, edge.node == nullptr);
+  }
+
   void deliver() {
-    std::erase_if(leaves_, [](const auto& found) { return !found.dense && found.rows.empty(); });
-    detail::record_pass(leaves_);
-    detail::add_to_leaves(leaves_);
+    std::vector<detail::FoundGradient> found;
+    found.reserve(leaves_.size());
+    for (auto& [leaf, sum, path] : leaves_) {
+      if (sum.empty()) continue;
+      found.push_back({leaf, std::nullopt, sum.take_rows(), path});
+      if (!sum.empty()) found.back().dense = sum.take_dense();
+    }
+    detail::record_pass(found);
+    detail::add_to_leaves(found);
   }
 
   void find_nodes_behind_hyperbolic_layers() {
@@ -362,21 +379,22 @@ class Pass : NonCopyable {
     }
   }
 
-  detail::FoundGradient& at_leaf(const Leaf& leaf) {
+  ReachedLeaf& at_leaf(const Leaf& leaf) {
     const std::size_t i = leaf_numbers_.of(leaf.get());
-    if (i == leaves_.size()) leaves_.push_back({leaf, std::nullopt, {}});
+    if (i == leaves_.size()) leaves_.push_back({leaf});
     return leaves_[i];
   }
 
+  BackwardScope scope_{true};
   std::vector<GraphNode*> entered_;
   std::vector<GraphNode*> order_;
   bool frees_ = false;
   Numbers numbers_;
-  std::vector<std::optional<Tensor>> at_node_;
+  std::vector<GradientSum> at_node_;
   std::vector<Sides> sides_;
   std::map<const GraphNode*, std::vector<std::optional<Tensor>>> at_results_;  // by joint node
   Numbers leaf_numbers_;
-  std::vector<detail::FoundGradient> leaves_;
+  std::vector<ReachedLeaf> leaves_;
 };
 
 // Results in shared memory are compared with what they were up to this size: after each change one
@@ -494,6 +512,14 @@ Tensor record(Tensor result, std::string_view op, const std::vector<Tensor>& inp
   if (result.impl()->requires_grad || std::ranges::any_of(inputs, is_result))
     result = result.detach().clone();
   connect(result, op, inputs, saved, std::move(backward));
+  return result;
+}
+
+Tensor detail::record_parts(Tensor result, std::string_view op, const std::vector<Tensor>& inputs,
+                            std::vector<std::optional<GradientPlace>> places,
+                            const std::vector<Tensor>& saved, BackwardFunction backward) {
+  result = record(std::move(result), op, inputs, saved, std::move(backward));
+  if (result.impl()->node != nullptr) result.impl()->node->places = std::move(places);
   return result;
 }
 

@@ -136,7 +136,7 @@ bool has_sink(const TensorImpl& leaf) { return leaf.sink != nullptr && leaf.sink
 
 bool is_exclusive(const Tensor& x) {
   return x.impl().use_count() == 1 && x.impl()->storage.use_count() == 1 &&
-         x.buffer().use_count() == 1;
+         x.buffer().use_count() == 1 && x.impl()->storage->writers == 0;
 }
 
 void add_to_leaves(std::span<const FoundGradient> found) {

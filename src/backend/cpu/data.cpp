@@ -1,6 +1,7 @@
 #include "runtime/calls/data.hpp"
 
 #include <algorithm>
+#include <functional>
 
 #include "backend/cpu/copy_rows.hpp"
 #include "backend/cpu/cpu.hpp"
@@ -52,22 +53,26 @@ struct Strided {
 };
 
 // Narrow blocks are copied column by column, so that the inner loop is long.
+template <bool adds = false>
 void copy_strided(Strided from, Strided to, Shape shape) {
   const std::int64_t cols = shape.cols;
   const bool runs = from.col_step == 1 && to.col_step == 1 && cols >= 4;
   const std::int64_t block = runs || cols > 16 ? 1 : 64;
   const auto copy = [from, to, runs, block, n = cols](std::int64_t begin, std::int64_t end) {
+    const auto put = [](float value, float& target) { target = adds ? target + value : value; };
     for (std::int64_t i = begin; i < end; i += block) {
       const float* a = from.first + i * from.row_step;
       float* b = to.first + i * to.row_step;
-      if (runs) {
+      if (runs && adds) {
+        std::transform(a, a + n, b, b, std::plus());
+      } else if (runs) {
         copy_row(a, n, b);
       } else if (block == 1) {
-        for (std::int64_t j = 0; j < n; ++j) b[j * to.col_step] = a[j * from.col_step];
+        for (std::int64_t j = 0; j < n; ++j) put(a[j * from.col_step], b[j * to.col_step]);
       } else {
         const std::int64_t count = std::min(block, end - i);
         for (std::int64_t j = 0; j < n; ++j, a += from.col_step, b += to.col_step) {
-          for (std::int64_t r = 0; r < count; ++r) b[r * to.row_step] = a[r * from.row_step];
+          for (std::int64_t r = 0; r < count; ++r) put(a[r * from.row_step], b[r * to.row_step]);
         }
       }
     }
@@ -88,10 +93,11 @@ void slice_assign(const KernelArgs& args) {
   const KernelOperand& x = args.in[0];
   const KernelOperand& y = args.out[0];
   const auto call = read_call<SliceAssignCall>(args);
-  copy_strided({data<float>(x), x.row_stride, x.col_stride},
-               {data<float>(y) + call.row0 * y.cols + call.col0,
-                (call.rows > 1 ? call.row_step : 0) * y.cols, call.cols > 1 ? call.col_step : 0},
-               {call.rows, call.cols});
+  const auto write = call.accumulate ? copy_strided<true> : copy_strided<false>;
+  write({data<float>(x), x.row_stride, x.col_stride},
+        {data<float>(y) + call.row0 * y.cols + call.col0,
+         (call.rows > 1 ? call.row_step : 0) * y.cols, call.cols > 1 ? call.col_step : 0},
+        {call.rows, call.cols});
 }
 
 void complex_plane(const KernelArgs& args) {

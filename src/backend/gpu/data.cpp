@@ -19,13 +19,13 @@ const Shader kJoin{"complex_join", {wgsl::complex_join}};
 const Shader kPhilox{"philox_uniform", {wgsl::philox_words, wgsl::philox}};
 
 void move(const KernelArgs& args, const Place& from, const Place& to, std::int64_t rows,
-          std::int64_t cols) {
+          std::int64_t cols, bool adds = false) {
   Device& device = device_of(args);
   const Walk walks[] = {{args.in[0], from}, {args.out[0], to}};
   in_areas(device, walks, {0, rows, 0, cols}, [&](const Area& area) {
     const std::int64_t count = area.rows * area.cols;
     const std::int64_t blocks = ceil_div(count, kThreads * kEach);
-    Task task(device, kStrided, {{"WG", kThreads}, {"EACH", kEach}});
+    Task task(device, kStrided, {{"WG", kThreads}, {"EACH", kEach}, {"ADDS", adds ? 1 : 0}});
     const Place positions[] = {bind_area(device, task, walks[0], area),
                                bind_area(device, task, walks[1], area)};
     task.u(count).u(area.cols).u(kThreads / area.cols).u(kThreads % area.cols).u(blocks);
@@ -66,7 +66,7 @@ void slice_assign(const KernelArgs& args) {
   const auto call = read_call<SliceAssignCall>(args);
   move(args, {0, x.row_stride, x.col_stride},
        {call.row0 * y_cols + call.col0, call.row_step * y_cols, call.col_step}, call.rows,
-       call.cols);
+       call.cols, call.accumulate);
 }
 
 void complex_plane(const KernelArgs& args) {

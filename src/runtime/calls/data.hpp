@@ -26,8 +26,9 @@ struct SliceAssignCall {
   std::int64_t col0 = 0;
   std::int64_t col_step = 1;
   std::int64_t cols = 0;
+  bool accumulate = false;  ///< adds to the block instead of replacing it
 
-  auto fields() { return std::tie(row0, row_step, rows, col0, col_step, cols); }
+  auto fields() { return std::tie(row0, row_step, rows, col0, col_step, cols, accumulate); }
 };
 
 /// `philox_uniform`

@@ -52,6 +52,13 @@ TEST_CASE("slice: steps of both signs") {
   check(OpId::slice, {any_bits(4, 65537, 5)}, {{2, 32769}}, {3, -3, 65536, -2});
 }
 
+TEST_CASE("slice_assign: adding to a block") {
+  if (!adapter_here()) return;
+  const Out base{{257, 129}, {}, normal(257, 129, 6).words};
+  check(OpId::slice_assign, {normal(100, 40, 7)}, base, {250, -2, 100, 120, -3, 40, 1});
+  check(OpId::slice_assign, {normal(3, 129, 8)}, base, {7, 1, 3, 0, 1, 129, 1});
+}
+
 TEST_CASE("slice_assign: the rest stays") {
   if (!adapter_here()) return;
   const In base = any_bits(257, 129, 6);

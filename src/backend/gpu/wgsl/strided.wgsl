@@ -1,5 +1,6 @@
 // Moves a matrix between two strided places, words as they are; steps wrap, so they may be
 // negative. Its `cols` columns are walked without a division: WG = skip_rows * cols + skip_cols.
+// With ADDS, the words are floats, which are added to those of the result.
 struct Params {
   count: u32, cols: u32, skip_rows: u32, skip_cols: u32, blocks: u32,
   from_first: u32, from_row: u32, from_col: u32,
@@ -16,8 +17,10 @@ fn run(block: u32, lid: u32) {
   var j = first - i * p.cols;
   for (var k = 0u; k < EACH; k++) {
     if (first + k * WG < p.count) {
-      result[p.to_first + i * p.to_row + j * p.to_col] =
-          source[p.from_first + i * p.from_row + j * p.from_col];
+      let at = p.to_first + i * p.to_row + j * p.to_col;
+      var word = source[p.from_first + i * p.from_row + j * p.from_col];
+      if (ADDS == 1u) { word = bitcast<u32>(bitcast<f32>(result[at]) + bitcast<f32>(word)); }
+      result[at] = word;
     }
     i += p.skip_rows;
     j += p.skip_cols;

@@ -1,0 +1,118 @@
+#include "tensor/gradient_parts.hpp"
+
+#include <array>
+#include <limits>
+#include <utility>
+
+#include "spiraltorch/tensor/detail.hpp"
+#include "tensor/leaf_gradients.hpp"
+
+namespace spiraltorch::detail {
+namespace {
+
+// A slice of a table becomes a list of rows only where that costs much less than a dense gradient.
+// Merging lists takes microseconds on the CPU, and waits for a GPU.
+constexpr std::int64_t kLeastSlicedTableOnCpu = std::int64_t{1} << 18;
+constexpr std::int64_t kLeastSlicedTableOnGpu = std::int64_t{1} << 22;
+constexpr std::int64_t kSlicedRowShare = 32;
+
+bool has_short_row_numbers(Shape shape) {
+  return shape.rows <= std::numeric_limits<std::int32_t>::max();
+}
+
+bool is_worth_listing(std::int64_t sliced_rows, Shape table, DeviceId device) {
+  return table.size() >= (device.is_cpu() ? kLeastSlicedTableOnCpu : kLeastSlicedTableOnGpu) &&
+         sliced_rows * kSlicedRowShare <= table.rows && has_short_row_numbers(table);
+}
+
+IndexTensor rows_of(const SliceAssignCall& block, DeviceId device) {
+  std::vector<std::int64_t> rows;
+  rows.reserve(static_cast<std::size_t>(block.rows));
+  for (std::int64_t i = 0; i < block.rows; ++i) rows.push_back(block.row0 + i * block.row_step);
+  return IndexTensor::from_values(1, block.rows, rows, ElementType::i32, device);
+}
+
+void add_elements(const Tensor& values, const IndexTensor& positions, const Tensor& to) {
+  const KernelOperand column = operand(*to.buffer(), {to.size(), 1});
+  const std::array in{column, operand(*values.buffer(), {values.size(), 1}), positions.operand()};
+  launch(OpId::scatter_add_rows, in, {&column, 1});
+}
+
+void add_part(const Tensor& values, const GradientPlace& place, Tensor& to, bool is_zero) {
+  if (const auto* listed = std::get_if<ListedRows>(&place)) {
+    add_rows({listed->rows, values}, to);
+  } else if (const auto* elements = std::get_if<ListedElements>(&place)) {
+    add_elements(values, elements->positions, to);
+  } else {
+    SliceAssignCall block = std::get<SliceAssignCall>(place);
+    block.accumulate = !is_zero;
+    launch(OpId::slice_assign, std::array{operand_of(values)}, std::array{operand_of(to)}, block);
+  }
+}
+
+}  // namespace
+
+void GradientSum::add(Tensor whole) {
+  if (!dense_) {
+    dense_ = std::move(whole);
+  } else if (is_exclusive(*dense_)) {
+    dense_->add_scaled_inplace(whole, 1.0);
+  } else {
+    dense_ = dense_->add(whole);
+  }
+}
+
+void GradientSum::add(Tensor values, const GradientPlace& place, Shape shape, bool is_of_leaf) {
+  const bool stays_sparse = is_of_leaf && std::holds_alternative<ListedRows>(place) &&
+                            values.rows() * kRowGradientShare <= shape.rows &&
+                            has_short_row_numbers(shape);
+  shape_ = shape;
+  pending_size_ += stays_sparse ? 0 : values.size();
+  pending_.push_back({std::move(values), place});
+  if (pending_size_ * kRowGradientShare > shape.size() || (dense_ && is_exclusive(*dense_))) {
+    add_pending();
+  }
+}
+
+void GradientSum::add_pending() {
+  bool is_zero = !dense_;
+  if (!dense_) {
+    dense_ = Tensor::empty(shape_.rows, shape_.cols, pending_.front().values.device());
+    dense_->fill_(0.0);
+  } else if (!is_exclusive(*dense_)) {
+    dense_ = dense_->clone();
+  }
+  for (const Part& part : pending_) {
+    add_part(part.values, part.place, *dense_, std::exchange(is_zero, false));
+  }
+  pending_.clear();
+  pending_size_ = 0;
+}
+
+std::vector<RowGradient> GradientSum::take_rows() {
+  if (dense_) return {};
+  std::int64_t sliced_rows = 0;
+  for (const auto& [values, place] : pending_) {
+    if (std::holds_alternative<ListedRows>(place)) continue;
+    const auto* block = std::get_if<SliceAssignCall>(&place);
+    if (block == nullptr || block->cols != shape_.cols || block->col_step != 1) return {};
+    sliced_rows += block->rows;
+    if (!is_worth_listing(sliced_rows, shape_, values.device())) return {};
+  }
+
+  std::vector<RowGradient> out;
+  for (const auto& [values, place] : std::exchange(pending_, {})) {
+    const auto* block = std::get_if<SliceAssignCall>(&place);
+    out.push_back(
+        {block != nullptr ? rows_of(*block, values.device()) : std::get<ListedRows>(place).rows,
+         values});
+  }
+  return out;
+}
+
+Tensor GradientSum::take_dense() {
+  if (!pending_.empty()) add_pending();
+  return *std::exchange(dense_, std::nullopt);
+}
+
+}  // namespace spiraltorch::detail
