@@ -23,8 +23,12 @@ struct Elements {
 template <class Better>
 std::int64_t best_of(const Elements& x, Better better) {
   std::int64_t best = 0;
-  for (std::int64_t i = 0; i < x.count && !std::isnan(x[best]); ++i) {
-    if (better(x[i], x[best]) || std::isnan(x[i])) best = i;
+  float value = x[0];  // not read again through `best`, which would chain the iterations
+  for (std::int64_t i = 0; i < x.count; ++i) {
+    const float next = x[i];
+    if (std::isnan(next)) return i;
+    best = better(next, value) ? i : best;
+    value = better(next, value) ? next : value;
   }
   return best;
 }
