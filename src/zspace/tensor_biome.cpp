@@ -8,6 +8,7 @@
 #include "base/number_text.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/recorded_space.hpp"
 #include "zspace/checks.hpp"
 #include "zspace/scatter.hpp"
@@ -73,7 +74,7 @@ Tensor TensorBiome::canopy(CanopyMode mode) const {
   const double total = std::accumulate(shares.begin(), shares.end(), 0.0);
   for (double& w : shares) w /= total;
   const Shape shape = shoots_.front().shape();
-  const Tensor flat = stack().reshape(static_cast<std::int64_t>(shoots_.size()), shape.size());
+  const Tensor flat = detail::reshaped(stack(), {std::ssize(shoots_), shape.size()});
   const Tensor mean = ops::weighted_sum(flat, shares).reshape(shape.rows, shape.cols);
   return topos_.rewrite("canopy", mean);
 }
