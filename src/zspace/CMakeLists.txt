@@ -12,3 +12,4 @@ target_sources(spiraltorch
                ${inc}/resonance.hpp ${inc}/tensor_biome.hpp ${inc}/text_encoder.hpp)
 spiraltorch_apart(fourier.cpp resonance_view.cpp scatter.cpp text_view.cpp)
 spiraltorch_kernels(soft_sums soft_sums.cpp)
+spiraltorch_kernels(zspace_sums density_sums.cpp piece_sums.cpp)

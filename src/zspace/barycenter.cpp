@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <memory>
 #include <numeric>
 
 #include "base/long_call.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/runtime/parallel.hpp"
 #include "zspace/checks.hpp"
+#include "zspace/density_sums.hpp"
 #include "zspace/soft_sums.hpp"
 #include "zspace/transport.hpp"
 
@@ -50,6 +53,7 @@ void check_weights(std::span<const Tensor> densities, const Numbers& weights,
   }
 }
 
+// Reports the first invalid entry or density.
 void check_entries(std::span<const Tensor> densities) {
   for (std::size_t u = 0; u < densities.size(); ++u) {
     zspace::check_finite(kName, text("density ", u), densities[u]);
@@ -97,30 +101,59 @@ Numbers normalised(Numbers masses) {
   return masses;
 }
 
+// A density on the host. A cell's share is its mass divided by `total`, or `empty` if it has none.
+struct Density {
+  std::shared_ptr<const float> data;
+  std::span<const float> masses;
+  double total;
+  double empty = 0.0;
+
+  [[nodiscard]] Numbers shares() const {
+    Numbers out(masses.size());
+    std::ranges::transform(masses, out.begin(),
+                           [this](double mass) { return mass > 0.0 ? mass / total : empty; });
+    return out;
+  }
+};
+
+std::vector<Density> checked_densities(std::span<const Tensor> given) {
+  std::vector<Density> out;
+  for (const Tensor& tensor : given) {
+    check_interrupt();
+    const auto data = tensor.host();
+    const std::span masses(data.get(), static_cast<std::size_t>(tensor.size()));
+    const auto [total, least] = zspace::density_sums().summarise(masses);
+    if (!std::isfinite(total) || total <= 0.0 || least < 0.0) check_entries(given);
+    out.push_back({data, masses, total});
+  }
+  return out;
+}
+
 // Gives empty cells a share that is less than all others, so that divergences are finite.
-std::vector<Numbers> filled(std::vector<Numbers> shares) {
-  for (Numbers& share : shares) {
-    double least = kFloor;
-    for (const double v : share) least = v > 0.0 ? std::min(least, v) : least;
-    std::replace(share.begin(), share.end(), 0.0, least);
-    share = normalised(std::move(share));
+std::vector<Density> filled(std::vector<Density> densities) {
+  for (Density& density : densities) {
+    double least = kFloor * density.total;
+    double empty_cells = 0.0;
+    for (const double mass : density.masses) {
+      least = mass > 0.0 ? std::min(least, mass) : least;
+      empty_cells += mass > 0.0 ? 0.0 : 1.0;
+    }
+    density.total += empty_cells * least;
+    density.empty = least / density.total;
   }
-  return shares;
+  return densities;
 }
 
-// KL(p‖q) = Σ (p ln(p/q) − p + q): each term is ≥ 0, so rounding cannot make the sum negative.
-double divergence(const Numbers& p, const Numbers& q) {
-  double sum = 0.0;
-  for (std::size_t i = 0; i < p.size(); ++i) {
-    const double term = (p[i] > 0 ? p[i] * std::log(p[i] / q[i]) : 0.0) - p[i] + q[i];
-    sum += std::max(0.0, term);
-  }
-  return sum;
+std::vector<Numbers> shares_of(const std::vector<Density>& densities) {
+  std::vector<Numbers> out(densities.size());
+  std::ranges::transform(densities, out.begin(), &Density::shares);
+  return out;
 }
 
-double entropy_of(const Numbers& p) {
+// −Σ p·logs over the cells where p is positive. For p's own logarithms, this is its entropy.
+double cross_entropy_of(const Numbers& p, const Numbers& logs) {
   double sum = 0.0;
-  for (const double v : p) sum -= v > 0 ? v * std::log(v) : 0.0;
+  for (std::size_t i = 0; i < p.size(); ++i) sum -= p[i] > 0 ? p[i] * logs[i] : 0.0;
   return sum;
 }
 
@@ -147,11 +180,11 @@ Pairs coupled_pairs(const BarycenterOptions& options, std::size_t count) {
 }
 
 // D_uv for each pair.
-Numbers pair_distances(const std::vector<Numbers>& shares, const Pairs& pairs,
+Numbers pair_distances(const std::vector<Density>& densities, const Pairs& pairs,
                        const std::optional<zspace::Transport>& transport) {
   Numbers out;
   if (pairs.empty()) return out;
-  const auto full = transport ? std::vector<Numbers>() : filled(shares);
+  const auto full = transport ? std::vector<Numbers>() : shares_of(filled(densities));
   std::vector<Numbers> logs(full.size());
   std::ranges::transform(full, logs.begin(), zspace::logarithms);
   for (const auto& [u, v] : pairs) {
@@ -195,62 +228,74 @@ Numbers reweighted(Numbers weights, const Numbers& disagreement, double beta) {
   return weights;
 }
 
-// exp(a/W_e)/Z by log-sum-exp; the maximum goes first, since a/W_e overflows for a small W_e.
-Numbers pooled(const std::vector<Numbers>& shares, const Numbers& weights, double effective) {
-  Numbers a(shares[0].size(), 0.0);
-  for (std::size_t u = 0; u < shares.size(); ++u) {
-    if (weights[u] == 0.0) continue;
-    for (std::size_t i = 0; i < a.size(); ++i) a[i] += weights[u] * std::log(shares[u][i]);
-  }
-  const double top = *std::max_element(a.begin(), a.end());
-  double z = 0.0;
-  for (double& v : a) z += v = std::exp((v - top) / effective);
-  for (double& v : a) v /= z;
-  return a;
-}
+// The weighted means of the densities' shares and of their logarithms, cell by cell. Both count
+// only the cells that all densities of positive weight have: elsewhere they are 0 and −∞.
+struct Pooled {
+  Numbers means, logs;
+};
 
-// The weighted mean on the cells that all densities of positive weight have, and 0 elsewhere.
-Numbers common_mean(const std::vector<Numbers>& shares, const Numbers& weights, double total) {
-  Numbers out(shares[0].size(), 0.0);
-  for (std::size_t i = 0; i < out.size(); ++i) {
-    bool common = true;
-    for (std::size_t u = 0; u < shares.size(); ++u) {
-      out[i] += weights[u] / total * shares[u][i];
-      common = common && (weights[u] == 0.0 || shares[u][i] > 0.0);
+Pooled pooled(const std::vector<Density>& densities, const Numbers& weights, double total) {
+  constexpr std::int64_t kCells = 1024;  // whose sums stay in the first-level cache
+  const std::size_t cells = densities[0].masses.size();
+  Pooled out{Numbers(cells), Numbers(cells)};
+  const auto pool = zspace::density_sums().pool;
+  parallel_blocks(std::ssize(out.logs), kCells, [&](auto, std::int64_t begin, std::int64_t end) {
+    const auto first = static_cast<std::size_t>(begin);
+    std::vector<zspace::DensityCells> run;  // consecutive densities of one weight
+    for (std::size_t u = 0; u < densities.size(); ++u) {
+      if (weights[u] == 0.0) continue;
+      const Density& density = densities[u];
+      const auto masses = density.masses.subspan(first, static_cast<std::size_t>(end - begin));
+      run.push_back({masses, 1.0 / density.total, density.empty});
+      const bool continues = u + 1 < densities.size() && weights[u + 1] == weights[u];
+      if (continues && run.size() < zspace::kMostPooled) continue;
+      pool(run, weights[u] / total, &out.means[first], &out.logs[first]);
+      run.clear();
     }
-    if (!common) out[i] = 0.0;
+  });
+  for (std::size_t i = 0; i < cells; ++i) {
+    if (std::isinf(out.logs[i])) out.means[i] = 0.0;
   }
   return out;
+}
+
+// exp(power·logs)/Z by log-sum-exp. The maximum is subtracted first, since the power may be large.
+Numbers normalised_power(Numbers logs, double power) {
+  const double top = std::ranges::max(logs);
+  for (double& v : logs) v = std::isinf(v) ? v : (v - top) * power;
+  return normalised(zspace::exponentials(std::move(logs)));
 }
 
 Tensor as_tensor(const Numbers& p, Shape shape, DeviceId device) {
   return {shape.rows, shape.cols, std::span<const double>(p), {.device = device}};
 }
 
-// Straight from the weighted mean to the minimiser.
-std::vector<zspace::TransportStage> geometric_stages(std::vector<Numbers> shares,
-                                                     const Numbers& weights, double total,
-                                                     double effective,
-                                                     std::span<const double> alphas) {
-  Numbers start = common_mean(shares, weights, total);
-  if (std::ranges::max(start) == 0.0) {
+struct Stage {
+  Numbers density;
+  double energy, entropy;
+};
+
+// Straight from the weighted mean to the minimiser. A stage's energy Σ W_u·KL(p‖q_u) depends on the
+// densities only through their mean logarithm.
+std::vector<Stage> geometric_stages(const std::vector<Density>& densities, const Numbers& weights,
+                                    double total, double effective,
+                                    std::span<const double> alphas) {
+  Pooled sums = pooled(densities, weights, total);
+  if (std::ranges::max(sums.means) == 0.0) {
     warn_model(
         "[barycenter] no cell has mass in all densities, so their geometric mean is undefined and "
         "this result is arbitrary. To move mass between cells, use the mode 'transport'");
-    shares = filled(std::move(shares));
-    start = common_mean(shares, weights, total);
+    sums = pooled(filled(densities), weights, total);
   }
-  start = normalised(std::move(start));
-  const Numbers best = pooled(shares, weights, effective);
-  std::vector<zspace::TransportStage> out;
+  const Numbers start = normalised(std::move(sums.means));
+  const Numbers best = normalised_power(sums.logs, total / effective);
+  std::vector<Stage> out;
   for (const double alpha : alphas) {
     Numbers p(best.size());
     for (std::size_t i = 0; i < p.size(); ++i) p[i] = (1.0 - alpha) * start[i] + alpha * best[i];
-    double energy = 0.0;
-    for (std::size_t u = 0; u < shares.size(); ++u) {
-      if (weights[u] > 0.0) energy += weights[u] * divergence(p, shares[u]);
-    }
-    out.push_back({std::move(p), energy});
+    const double entropy = cross_entropy_of(p, zspace::logarithms(p));
+    const double divergence = std::max(cross_entropy_of(p, sums.logs) - entropy, 0.0);
+    out.push_back({std::move(p), total * divergence, entropy});
   }
   return out;
 }
@@ -286,48 +331,46 @@ ZSpaceBarycenter z_space_barycenter(List<Tensor> densities, const std::optional<
   for (std::size_t u = 1; u < densities.size(); ++u) {
     check_same_shape(kName, text("density ", u), densities[u].shape(), shape);
   }
-  check_entries(densities);
+  const std::vector<Density> on_host = checked_densities(densities);
   check_coupling(options, densities.size());
   check_positions(options, shape.size());
-  std::vector<Numbers> shares;
-  for (const Tensor& density : densities) {
-    const auto data = density.data();
-    shares.push_back(normalised({data.begin(), data.end()}));
-  }
   const auto alphas = std::span(kAlphas).last(options.intermediates ? kAlphas.size() : 1);
-  const Pairs pairs = coupled_pairs(options, shares.size());
+  const Pairs pairs = coupled_pairs(options, densities.size());
   const LongCall call(kName, zspace::Transport::kUnits * (std::ssize(pairs) + std::ssize(alphas)));
+  std::vector<Numbers> shares;
   std::optional<zspace::Transport> transport;
   if (options.mode == BarycenterMode::transport) {
+    shares = shares_of(on_host);
     transport.emplace(shares, shape,
                       options.positions ? options.positions->data() : std::vector<float>());
   }
 
   // How much the densities differ, and what that does to their weights.
-  const Numbers distances = pair_distances(shares, pairs, transport);
-  Numbers differences = disagreements(shares.size(), pairs, distances, options);
+  const Numbers distances = pair_distances(on_host, pairs, transport);
+  Numbers differences = disagreements(densities.size(), pairs, distances, options);
   const double coupling =
       0.5 * options.beta_j * std::accumulate(differences.begin(), differences.end(), 0.0);
   const double total = std::accumulate(weights.begin(), weights.end(), 0.0);
   const double effective = total + options.entropy_weight;
   if (options.reweight && transport) {
     const double most = most_distance(distances, options.beta_j);
-    differences = disagreements(shares.size(), pairs, distances, options, most);
+    differences = disagreements(densities.size(), pairs, distances, options, most);
   }
   if (options.reweight) weights = reweighted(weights, differences, options.beta_j);
 
-  std::vector<zspace::TransportStage> solved;
+  std::vector<Stage> solved;
   if (transport) {
     for (const double alpha : alphas) {
-      solved.push_back(transport->stage(weights, alpha, options.energies));
+      auto [p, energy] = transport->stage(weights, alpha, options.energies);
+      const double entropy = cross_entropy_of(p, zspace::logarithms(p));
+      solved.push_back({std::move(p), energy, entropy});
     }
   } else {
-    solved = geometric_stages(std::move(shares), weights, total, effective, alphas);
+    solved = geometric_stages(on_host, weights, total, effective, alphas);
   }
   std::vector<BarycenterIntermediate> stages;
   for (std::size_t k = 0; k < solved.size(); ++k) {
-    const auto& [p, energy] = solved[k];
-    const double entropy = entropy_of(p);
+    const auto& [p, energy, entropy] = solved[k];
     const double objective = energy - options.entropy_weight * entropy + coupling;
     const bool is_left_out = transport && !options.energies && std::isnan(energy);
     zspace::check_finite(kName, "objective", is_left_out ? coupling : objective);

@@ -4,17 +4,21 @@
 #include <array>
 #include <cmath>
 #include <limits>
+#include <memory>
 #include <numeric>
 #include <utility>
 
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/recording.hpp"
+#include "zspace/piece_sums.hpp"
 
 namespace spiraltorch::zspace {
 namespace {
 
 using Numbers = std::vector<double>;
+using HostFloats = std::shared_ptr<const float>;
 
 Numbers host_numbers(const Tensor& x) {
   const auto host = x.host();
@@ -33,8 +37,6 @@ std::int64_t column_for(std::string_view op, std::span<const double> row,
 // changes by less than 1, the tolerance is relative to that change, down to kSmallestChange.
 constexpr double kAim = 5e-4;
 constexpr double kSmallestChange = 0.1;
-// The relative rounding error of a model's float32 output.
-constexpr double kRounding = 4e-7;
 constexpr std::size_t kFurtherCalls = 2000;
 constexpr int kRounds = 16;
 // Three-point Gauss-Legendre quadrature on [-1, 1].
@@ -48,10 +50,10 @@ struct Piece {
   double from, to;
   double before, after;            // the sum of the explained outputs at both ends
   std::array<double, 3> slopes{};  // the sum's derivative at the quadrature nodes
-  Numbers shares{};                // each input's attribution
-  Numbers errors{};                // squared errors, relative to the tolerance
+  std::vector<float> shares{};     // each input's attribution
+  std::vector<float> errors{};     // squared errors, relative to the tolerance
   double gap = 0.0;                // |Σ shares − change|, relative to the tolerance
-  [[nodiscard]] double worst() const { return std::max(gap, *std::ranges::max_element(errors)); }
+  [[nodiscard]] double worst() const { return std::max<double>(gap, std::ranges::max(errors)); }
 };
 
 struct Spot {
@@ -81,104 +83,104 @@ struct Group {
   std::vector<Piece> pieces{};
   Numbers shares{}, errors{};  // totals over the accepted pieces
   double gap = 0.0;
+  Numbers limits{};  // for the errors of one piece in this round
+  double gap_limit = 0.0;
 
-  void measure(Piece& p, std::span<const Numbers> slopes, const Numbers& way) const {
-    const double half = 0.5 * (p.to - p.from);
+  void measure(Piece& p, std::span<const HostFloats, 3> gradients, const Line& line) const {
     p.shares.resize(size);
     p.errors.resize(size);
-    p.slopes = {};
-    for (std::size_t i = 0; i < size; ++i) {
-      std::array<double, 3> s{};
-      for (std::size_t k = 0; k < s.size(); ++k) {
-        s[k] = slopes[k][begin + i] * way[begin + i];
-        p.slopes[k] += s[k];
-        p.shares[i] += half * kWeights[k] * s[k];
-      }
-      // Estimate the error by the difference from the midpoint rule. That is far too large where
-      // the slope is smooth, so multiply it by bend/change, which is small there.
-      const double noise = kRounding * (std::abs(s[0]) + 2.0 * std::abs(s[1]) + std::abs(s[2]));
-      const double bend = std::max(0.0, std::abs(s[0] - 2.0 * s[1] + s[2]) - noise);
-      const double change = std::max(bend, std::abs(s[2] - s[0]));
-      p.errors[i] = bend > 0.0 ? half * kWeights[0] * bend * bend / change : 0.0;
+    Quadrature job{line, {}, {}, allowed_error, p.shares.data(), p.errors.data()};
+    for (std::size_t k = 0; k < gradients.size(); ++k) {
+      job.gradients[k] = gradients[k].get() + begin;
+      job.weights[k] = 0.5 * (p.to - p.from) * kWeights[k];
     }
-    const double sum = std::accumulate(p.shares.begin(), p.shares.end(), 0.0);
+    p.slopes = piece_sums().integrate(job);
+    const double sum =
+        std::inner_product(p.slopes.begin(), p.slopes.end(), job.weights.begin(), 0.0);
     p.gap = std::max(0.0, std::abs(sum - (p.after - p.before)) - rounding) / allowed_gap;
   }
 
-  // Divides the errors by the tolerance, and squares them.
-  void scale_errors() {
+  // Makes the tolerance relative to the largest attribution, if that exceeds the output's change.
+  void widen_tolerance() {
+    Numbers sums(size);
+    for (const Piece& p : pieces) piece_sums().add(p.shares, sums.data());
+    const double before = allowed_error;
+    for (const double sum : sums) allowed_error = std::max(allowed_error, kAim * std::abs(sum));
+    const double factor = (before / allowed_error) * (before / allowed_error);
     for (Piece& p : pieces) {
-      for (double& e : p.errors) e = e * e / (allowed_error * allowed_error);
+      for (float& e : p.errors) e = static_cast<float>(factor * e);
     }
   }
 
-  void settle(const Piece& p) {
-    for (std::size_t i = 0; i < size; ++i) {
-      shares[i] += p.shares[i];
-      errors[i] += p.errors[i];
-    }
+  // Moves a piece's attributions into the totals, and frees them.
+  void settle(Piece& p) {
+    piece_sums().add(std::exchange(p.shares, {}), shares.data());
+    piece_sums().add(std::exchange(p.errors, {}), errors.data());
     gap += p.gap;
   }
 
-  // Accepts the pieces that are accurate enough, and leaves at most `most` pieces to split.
-  void select(std::size_t most) {
+  // Gives each piece of a new round an equal part of half the tolerance that is left.
+  void set_limits() {
     const double part = 0.5 / static_cast<double>(std::max<std::size_t>(pieces.size(), 1));
-    constexpr double kNone = std::numeric_limits<double>::infinity();
-    const auto limit = [part](double settled, double pending) {
-      return settled + pending <= 1.0 ? kNone : part * std::max(1.0 - settled, 0.1);
-    };
-    double gaps = 0.0;
-    Numbers limits(size);
+    const auto limit = [part](double settled) { return part * std::max(1.0 - settled, 0.1); };
+    gap_limit = limit(gap);
+    limits.resize(size);
+    std::ranges::transform(errors, limits.begin(), limit);
+  }
+
+  [[nodiscard]] bool exceeds_limits(const Piece& p) const {
+    return p.gap > gap_limit ||
+           !std::equal(p.errors.begin(), p.errors.end(), limits.begin(), std::less_equal<>());
+  }
+
+  // Accepts the pieces that are accurate enough, and leaves at most `most` pieces to split. A limit
+  // does not apply where all pieces together are within the tolerance.
+  void select(std::size_t most) {
+    std::erase_if(pieces, [](const Piece& p) { return p.shares.empty(); });  // already settled
+    double all_gaps = gap;
+    Numbers all_errors = errors;
     for (const Piece& p : pieces) {
-      gaps += p.gap;
-      for (std::size_t i = 0; i < size; ++i) limits[i] += p.errors[i];
+      all_gaps += p.gap;
+      piece_sums().add(p.errors, all_errors.data());
     }
-    const double gap_limit = limit(gap, gaps);
-    for (std::size_t i = 0; i < size; ++i) limits[i] = limit(errors[i], limits[i]);
-    const auto is_wrong = [&](const Piece& p) {
-      return p.gap > gap_limit ||
-             !std::equal(p.errors.begin(), p.errors.end(), limits.begin(), std::less_equal<>());
-    };
+    constexpr double kNone = std::numeric_limits<double>::infinity();
+    if (all_gaps <= 1.0) gap_limit = kNone;
+    for (std::size_t i = 0; i < size; ++i) {
+      if (all_errors[i] <= 1.0) limits[i] = kNone;
+    }
+
+    const auto is_wrong = [this](const Piece& p) { return exceeds_limits(p); };
     auto end = std::stable_partition(pieces.begin(), pieces.end(), is_wrong);
     if (static_cast<std::size_t>(end - pieces.begin()) > most) {
       std::stable_sort(pieces.begin(), end,
                        [](const Piece& a, const Piece& b) { return a.worst() > b.worst(); });
       end = pieces.begin() + static_cast<std::ptrdiff_t>(most);
     }
-    std::for_each(end, pieces.end(), [this](const Piece& p) { settle(p); });
+    std::for_each(end, pieces.end(), [this](Piece& p) { settle(p); });
     pieces.erase(end, pieces.end());
   }
 };
 
 class Integral {
  public:
-  Integral(const ExplainedOutputs& outputs, std::span<const Tensor> points)
-      : outputs_(outputs), first_(points.front()), ones_(outputs.columns().size(), 1.0) {
-    for (const Tensor& x : points) {
-      points_.push_back(host_numbers(x));
-      answers_.push_back(outputs.at(x));
-    }
-    for (std::size_t k = 0; k + 1 < points_.size(); ++k) {
-      ways_.push_back(points_[k + 1]);
-      for (std::size_t i = 0; i < ways_[k].size(); ++i) ways_[k][i] -= points_[k][i];
+  Integral(const ExplainedOutputs& outputs, const PathPoints& points)
+      : outputs_(outputs),
+        first_(points.at(0)),
+        stacked_(points.stacked.host()),
+        ones_(outputs.columns().size(), 1.0) {
+    for (std::int64_t k = 0; k < points.count; ++k) {
+      points_.push_back(stacked_.get() + k * first_.size());
+      answers_.push_back(outputs.at(points.at(k)));
     }
     const std::size_t count = rows_are_apart() ? ones_.size() : 1;
-    for (std::size_t g = 0; g < count; ++g) add_group(g, points_[0].size() / count, count);
+    const auto size = static_cast<std::size_t>(first_.size());
+    for (std::size_t g = 0; g < count; ++g) add_group(g, size / count, count);
   }
 
   Contributions run() {
-    measure();
+    measure(false);
     check_recorded();
-    for (Group& g : groups_) {
-      Numbers sums(g.size);
-      for (const Piece& p : g.pieces) {
-        for (std::size_t i = 0; i < g.size; ++i) sums[i] += p.shares[i];
-      }
-      for (const double sum : sums) {
-        g.allowed_error = std::max(g.allowed_error, kAim * std::abs(sum));
-      }
-      g.scale_errors();
-    }
+    for (Group& g : groups_) g.widen_tolerance();
     std::size_t calls = 0;
     for (int round = 0; round <= kRounds; ++round) {
       const std::size_t most = round < kRounds ? (kFurtherCalls - calls) / kCallsToSplit : 0;
@@ -186,8 +188,7 @@ class Integral {
       if (most_pieces() == 0) break;
       calls += kCallsToSplit * most_pieces();
       split();
-      measure();
-      for (Group& g : groups_) g.scale_errors();
+      measure(true);
     }
     return result();
   }
@@ -205,40 +206,39 @@ class Integral {
       if (k > 0) change += std::abs(sums[k] - sums[k - 1]);
       largest = std::max(largest, std::abs(sums[k]));
     }
-    g.rounding = kRounding * largest;
+    g.rounding = kModelRounding * largest;
     g.allowed_gap = kAim * std::clamp(change, kSmallestChange, 1.0);
     g.allowed_error = kAim * std::max(change, kSmallestChange);
     g.shares.resize(size);
     g.errors.resize(size);
-    for (std::size_t k = 0; k < ways_.size(); ++k) {
-      const auto way = std::span(ways_[k]).subspan(g.begin, size);
-      if (std::all_of(way.begin(), way.end(), [](double w) { return w == 0.0; })) continue;
+    for (std::size_t k = 0; k + 1 < points_.size(); ++k) {
+      const Line line = line_of(g, k);
+      if (std::equal(line.from, line.from + size, line.to)) continue;
       g.pieces.push_back({k, 0.0, 1.0, sums[k], sums[k + 1]});
     }
     changes_.push_back(sums.back() - sums.front());
     groups_.push_back(std::move(g));
   }
 
-  [[nodiscard]] Tensor tensor(const Numbers& x) const {
-    return {first_.rows(), first_.cols(), std::span<const double>(x), {.device = first_.device()}};
+  [[nodiscard]] Line line_of(const Group& g, std::size_t number) const {
+    return {points_[number] + g.begin, points_[number + 1] + g.begin, g.size};
   }
 
   // Returns a model input in which each group lies on its piece `number`, at the position that
   // `place` gives. An element that is equal at both ends of a line stays bit-identical along it.
   template <class F>
   [[nodiscard]] Tensor spread(std::size_t number, F&& place) const {
-    Numbers x(points_[0].size());
+    Tensor x = Tensor::empty(first_.rows(), first_.cols(), DeviceId());
+    float* const out = x.writable_span().data();
     for (const Group& g : groups_) {
       Spot at;  // arbitrary for a group with fewer pieces
       if (!g.pieces.empty()) {
         const Piece& p = g.pieces[std::min(number, g.pieces.size() - 1)];
         at = {p.line, place(p)};
       }
-      for (std::size_t i = g.begin; i < g.begin + g.size; ++i) {
-        x[i] = points_[at.line][i] + at.position * ways_[at.line][i];
-      }
+      piece_sums().interpolate(line_of(g, at.line), at.position, out + g.begin);
     }
-    return tensor(x);
+    return x.to(first_.device());
   }
 
   [[nodiscard]] std::size_t most_pieces() const {
@@ -247,17 +247,22 @@ class Integral {
     return out;
   }
 
-  void measure() {
+  // Once the tolerance is known, accurate pieces are settled at once, which saves their memory.
+  void measure(bool knows_tolerance) {
+    for (Group& g : groups_) g.set_limits();
     for (std::size_t n = 0; n < most_pieces(); ++n) {
-      std::array<Numbers, 3> slopes;
+      std::array<HostFloats, 3> slopes;
       for (std::size_t k = 0; k < slopes.size(); ++k) {
         const auto node = [k](const Piece& p) {
           return p.from + 0.5 * (p.to - p.from) * (1.0 + kNodes[k]);
         };
-        slopes[k] = outputs_.gradient(spread(n, node), ones_);
+        slopes[k] = outputs_.gradient(spread(n, node), ones_).host();
       }
       for (Group& g : groups_) {
-        if (n < g.pieces.size()) g.measure(g.pieces[n], slopes, ways_[g.pieces[n].line]);
+        if (n >= g.pieces.size()) continue;
+        Piece& p = g.pieces[n];
+        g.measure(p, slopes, line_of(g, p.line));
+        if (knows_tolerance && !g.exceeds_limits(p)) g.settle(p);
       }
     }
   }
@@ -285,7 +290,7 @@ class Integral {
     const auto rows = static_cast<std::size_t>(first_.rows());
     if (rows != ones_.size()) return false;
     if (rows == 1) return true;
-    const std::size_t count = points_.size(), cols = points_[0].size() / rows;
+    const std::size_t count = points_.size(), cols = static_cast<std::size_t>(first_.cols());
     const std::size_t stride = std::max<std::size_t>(1, count * 2 / 5);
     double largest = 0.0;
     for (const Numbers& answer : answers_) {
@@ -293,11 +298,15 @@ class Integral {
     }
     for (std::size_t k = 0; k < count; ++k) {
       const auto point = [=](std::size_t row) { return (k + row * stride) % count; };
-      Numbers x(points_[0].size());
-      for (std::size_t i = 0; i < x.size(); ++i) x[i] = points_[point(i / cols)][i];
-      const Numbers answer = outputs_.unchecked(tensor(x));
+      Tensor x = Tensor::empty(first_.rows(), first_.cols(), DeviceId());
+      float* const out = x.writable_span().data();
       for (std::size_t i = 0; i < rows; ++i) {
-        if (!(std::abs(answer[i] - answers_[point(i)][i]) <= kRounding * largest)) return false;
+        std::copy_n(points_[point(i)] + i * cols, cols, out + i * cols);
+      }
+      const Numbers answer = outputs_.unchecked(x.to(first_.device()));
+      for (std::size_t i = 0; i < rows; ++i) {
+        if (!(std::abs(answer[i] - answers_[point(i)][i]) <= kModelRounding * largest))
+          return false;
       }
     }
     return true;
@@ -336,10 +345,11 @@ class Integral {
   }
 
   const ExplainedOutputs& outputs_;
-  const Tensor& first_;
+  Tensor first_;
+  HostFloats stacked_;
   Numbers ones_;
-  std::vector<Numbers> points_, answers_;
-  std::vector<Numbers> ways_;  // the difference from each point to the next
+  std::vector<const float*> points_;
+  std::vector<Numbers> answers_;
   std::vector<Group> groups_;
   Numbers changes_;  // the change of each group's sum along the whole path
 };
@@ -386,7 +396,7 @@ Numbers ExplainedOutputs::at(const Tensor& x) const {
   return out;
 }
 
-Numbers ExplainedOutputs::gradient(const Tensor& x, std::span<const double> weights) const {
+Tensor ExplainedOutputs::gradient(const Tensor& x, std::span<const double> weights) const {
   const Recording recording;
   Tensor leaf = x.detach().clone();
   leaf.requires_grad_();
@@ -399,15 +409,14 @@ Numbers ExplainedOutputs::gradient(const Tensor& x, std::span<const double> weig
   const Tensor weighted(shape_.rows, shape_.cols, std::span<const double>(picked),
                         {.requires_grad = false, .device = answer.device()});
   const auto found = gradient_by(leaf, answer, weighted);
-  if (!found) return Numbers(static_cast<std::size_t>(x.size()));
+  if (!found) return {x.rows(), x.cols(), {.requires_grad = false, .device = x.device()}};
   has_gradient_ = true;
-  Numbers out = host_numbers(*found);
-  for (const double v : out) {
-    if (std::isfinite(v)) continue;
+  if (const std::int64_t at = ops::first_non_finite(*found); at >= 0) {
     fail(Errc::non_finite, op_,
-         text("model's gradient: got ", v, ", expected finite numbers along the path"));
+         text("model's gradient: got ", found->at(at / x.cols(), at % x.cols()),
+              ", expected finite numbers along the path"));
   }
-  return out;
+  return found->detach().clone();  // a custom backward function may reuse its result
 }
 
 Numbers ExplainedOutputs::along(const Tensor& x, const Tensor& direction) const {
@@ -416,13 +425,13 @@ Numbers ExplainedOutputs::along(const Tensor& x, const Tensor& direction) const 
   for (std::size_t i = 0; i < columns_.size(); ++i) {
     Numbers one(columns_.size());
     one[i] = 1.0;
-    const Numbers slope = gradient(x, one);
+    const Numbers slope = host_numbers(gradient(x, one));
     out.push_back(std::inner_product(slope.begin(), slope.end(), way.begin(), 0.0));
   }
   return out;
 }
 
-Contributions contributions(const ExplainedOutputs& outputs, std::span<const Tensor> points) {
+Contributions contributions(const ExplainedOutputs& outputs, const PathPoints& points) {
   return Integral(outputs, points).run();
 }
 

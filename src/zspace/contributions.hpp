@@ -27,8 +27,7 @@ class ExplainedOutputs {
   /// The selected output of each row.
   [[nodiscard]] std::vector<double> at(const Tensor& x) const;
   /// Returns the gradient with respect to x of the weighted sum of the selected outputs.
-  [[nodiscard]] std::vector<double> gradient(const Tensor& x,
-                                             std::span<const double> weights) const;
+  [[nodiscard]] Tensor gradient(const Tensor& x, std::span<const double> weights) const;
   /// The directional derivative of each selected output.
   [[nodiscard]] std::vector<double> along(const Tensor& x, const Tensor& direction) const;
   /// Like `at`, without checking that the outputs are finite.
@@ -43,6 +42,18 @@ class ExplainedOutputs {
   Shape shape_;
   std::vector<std::int64_t> columns_;
   mutable bool has_gradient_ = false;
+};
+
+/// The points of a path. They have one shape, and lie below each other in one tensor.
+struct PathPoints {
+  Tensor stacked;
+  std::int64_t count = 0;
+
+  [[nodiscard]] Slice rows_of(std::int64_t k) const {
+    const std::int64_t rows = stacked.rows() / count;
+    return {.start = k * rows, .stop = (k + 1) * rows};
+  }
+  [[nodiscard]] Tensor at(std::int64_t k) const { return stacked.slice(rows_of(k), {}); }
 };
 
 /// The attribution of a change in a model's output to its inputs.
@@ -60,6 +71,6 @@ struct Contributions {
 /// Gauss-Legendre quadrature. A segment is split if its attributions miss the change, or if a
 /// gradient is not smooth. Independent rows are split separately.
 [[nodiscard]] Contributions contributions(const ExplainedOutputs& outputs,
-                                          std::span<const Tensor> points);
+                                          const PathPoints& points);
 
 }  // namespace spiraltorch::zspace

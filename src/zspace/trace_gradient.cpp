@@ -45,7 +45,7 @@ Tensor SpiralDifferentialTrace::flow_end(const Tensor& seed) const {
 
 // The gradient of the explained outputs' sum, times a weight.
 Tensor SpiralDifferentialTrace::output_gradient(const Tensor& at, double weight) const {
-  std::vector<double> slopes;
+  Tensor slopes;
   while_tracing([&] {
     const zspace::ExplainedOutputs outputs([this](const Tensor& x) { return answer(x); }, seed_,
                                            output_, kObjectiveGradient);
@@ -54,7 +54,7 @@ Tensor SpiralDifferentialTrace::output_gradient(const Tensor& at, double weight)
             "the model's output has no gradient by its input: compute it with operations of "
             "tensors, without detach or no_grad");
   });
-  return {at.rows(), at.cols(), std::span<const double>(slopes), {.device = at.device()}};
+  return slopes;
 }
 
 Tensor SpiralDifferentialTrace::objective_gradient(const TraceWeights& weights) const {

@@ -5,6 +5,7 @@
 #include "base/number_text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
 #include "zspace/checks.hpp"
 #include "zspace/contributions.hpp"
@@ -67,7 +68,7 @@ Tensor SpiralDifferentialTrace::entered(std::string_view what, const Tensor& giv
 
 struct SpiralDifferentialTrace::Path {
   std::vector<double> positions;
-  std::vector<Tensor> points;
+  zspace::PathPoints points;
 };
 
 SpiralDifferentialTrace::Path SpiralDifferentialTrace::path() const {
@@ -88,17 +89,23 @@ SpiralDifferentialTrace::Path SpiralDifferentialTrace::path() const {
     from = step(from, by);
   }
   Path out{positions_of(radii_ ? radii_() : std::vector<double>{}, parts.size()), {}};
-  for (const double position : out.positions) {
-    const double way = position * static_cast<double>(parts.size());
+  const std::int64_t count = std::ssize(out.positions);
+  out.points = {Tensor::empty(count * seed.rows(), seed.cols(), seed.device()), count};
+  detail::Mark mark;
+  for (std::int64_t k = 0; k < count; ++k) {
+    const double way =
+        out.positions[static_cast<std::size_t>(k)] * static_cast<double>(parts.size());
     const std::size_t part = std::min(static_cast<std::size_t>(way), parts.size() - 1);
-    const Tensor x = parts[part](way - static_cast<double>(part));
+    Tensor x = parts[part](way - static_cast<double>(part));
     if (settings_.topos) {
-      out.points.push_back(settings_.topos->rewrite("path", x));
+      x = settings_.topos->rewrite("path", x);
     } else {
       zspace::check_finite("resonate", "path", x);
-      out.points.push_back(x);
     }
+    out.points.stacked.assign(out.points.rows_of(k), {}, x);
+    mark = k == 0 ? detail::mark_of(x) : mark.joined(detail::mark_of(x));
   }
+  out.points.stacked = detail::marked(out.points.stacked, mark);
   return out;
 }
 
@@ -107,13 +114,14 @@ Tensor SpiralDifferentialTrace::distances(const Path& path, std::string_view wha
   std::vector<Tensor> anchors;
   for (const Tensor& y : from) anchors.push_back(in_ball("resonate", what, y.to(seed_.device())));
   std::vector<double> out;
-  for (const Tensor& x : path.points) {
+  for (std::int64_t k = 0; k < path.points.count; ++k) {
+    const Tensor x = path.points.at(k);
     for (const Tensor& y : anchors) {
       out.push_back(deformations_.empty() ? std::sqrt(x.sub(y).squared_l2_norm())
                                           : x.hyperbolic_distance(y, settings_.curvature));
     }
   }
-  return matrix(out, std::ssize(path.points), seed_.device());
+  return matrix(out, path.points.count, seed_.device());
 }
 
 Tensor SpiralDifferentialTrace::linearisation() const {
@@ -127,11 +135,11 @@ Tensor SpiralDifferentialTrace::linearisation() const {
 
 void SpiralDifferentialTrace::add_path(DifferentialResonance& out) const {
   const Path way = path();
-  const std::int64_t count = std::ssize(way.points);
+  const std::int64_t count = way.points.count;
   const auto put = [&out](std::string_view name, const Tensor& x) {
     out.values_.emplace_back(name, x);
   };
-  put("path_points", Tensor::cat_rows(way.points));
+  put("path_points", way.points.stacked);
   put("path_positions", matrix(way.positions, count, seed_.device()));
   const bool has_density = barycenter_ && barycenter_->shape() == seed_.shape();
   std::optional<Tensor> tower;

@@ -4,6 +4,7 @@
 
 #include "check_error.hpp"
 #include "golden.hpp"
+#include "levels.hpp"
 
 using namespace spiraltorch;
 using golden::Json;
@@ -206,4 +207,19 @@ TEST_CASE("a stage as a tuple, names for printing") {
   CHECK(b.intermediates[1].density.sum().item() == doctest::Approx(1));
   CHECK(b.repr().substr(0, 27) == "ZSpaceBarycenter(objective=");
   CHECK(b.intermediates[0].repr().substr(0, 37) == "BarycenterIntermediate(interpolation=");
+}
+
+TEST_CASE("barycenter: each stage has the objective of its definition, on every instruction set") {
+  const std::vector<double> weights{0.5, 0.0, 2.0, 2.0, 2.0, 2.0, 0.5};
+  each_level([&] {
+    for (const std::int64_t cells : {1, 7, 1037}) {  // within a vector, and beyond a block
+      const auto densities = random_densities(7, cells);
+      const auto found = z_space_barycenter(densities, weights, {.entropy_weight = 0.25});
+      for (const BarycenterIntermediate& stage : found.intermediates) {
+        const std::vector<float> p = stage.density.data();
+        const double expected = objective({p.begin(), p.end()}, densities, weights, 0.25);
+        CHECK(stage.objective == doctest::Approx(expected).epsilon(1e-6));
+      }
+    }
+  });
 }

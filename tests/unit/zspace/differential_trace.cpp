@@ -4,6 +4,7 @@
 
 #include "check_error.hpp"
 #include "golden.hpp"
+#include "levels.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 
 using namespace spiraltorch;
@@ -243,4 +244,15 @@ TEST_CASE("a deferred barycenter is completed once, and only by resonate") {
   }
   CHECK(calls == 1);
   check_error(Errc::invalid_value, [&] { deferred.with_deferred_barycenter(kSeed, {}); });
+}
+
+TEST_CASE("trace: a sum of kinks attributes each change to its input, on every instruction set") {
+  const Tensor x = Tensor::randn(3, 19, 1), baseline = Tensor::randn(3, 19, 2);
+  const auto terms = [](const Tensor& at) { return at.relu() + at.tanh(); };
+  each_level([&] {
+    auto trace = trace_of(x);
+    trace.compared_with(baseline).via_function(
+        [&](const Tensor& at) { return terms(at).sum(Axis::cols); });
+    CHECK(trace.resonate().contributions().allclose(terms(x) - terms(baseline), 0.0, 2e-3));
+  });
 }
