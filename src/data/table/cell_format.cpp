@@ -14,16 +14,16 @@ namespace {
 
 // Whether a text is a spreadsheet's error value.
 bool is_sheet_error(std::string_view text) {
-  constexpr std::array<std::string_view, 7> kErrors{"#N/A",  "#DIV/0!", "#VALUE!", "#REF!",
-                                                    "#NUM!", "#NAME?",  "#NULL!"};
+  static constexpr std::array<std::string_view, 7> kErrors{"#N/A",  "#DIV/0!", "#VALUE!", "#REF!",
+                                                           "#NUM!", "#NAME?",  "#NULL!"};
   return text == "#n/a" || std::find(kErrors.begin(), kErrors.end(), text) != kErrors.end();
 }
 
 }  // namespace
 
 bool is_usual_missing(std::string_view text, bool signs) {
-  constexpr std::array<std::string_view, 11> kMissing{"?",  "na",   "n/a",  "nan", "nat", "null",
-                                                      "--", "<na>", "n.a.", "inf", "-inf"};
+  static constexpr std::array<std::string_view, 11> kMissing{
+      "?", "na", "n/a", "nan", "nat", "null", "--", "<na>", "n.a.", "inf", "-inf"};
   constexpr std::size_t kLongest = 4;
   if (text.empty()) return true;
   if (text == "-" || text == ".") return !signs;

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <cmath>
-#include <unordered_map>
+#include <ranges>
 
 #include "data/table/cell_format.hpp"
+#include "data/table/value_counts.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/unicode.hpp"
@@ -30,6 +31,29 @@ bool is_long_integer(std::string_view text) {
   return plain_integer(text) == text && text.find_last_not_of('0') >= kDoubleDigits;
 }
 
+// Whether a text is a finite number as programs print it, such as "-12.5" or "1.5e-07", and has too
+// few digits for a long integer.
+bool is_plain_number(std::string_view text) {
+  constexpr std::size_t kWholeDigits = 15, kFractionDigits = 30, kExponentDigits = 2;
+  const auto take = [&text](char one, char other) {
+    const bool is_next = !text.empty() && (text[0] == one || text[0] == other);
+    text.remove_prefix(is_next ? 1 : 0);
+    return is_next;
+  };
+  const auto take_digits = [&text](std::size_t most) {
+    std::size_t count = 0;
+    while (count < text.size() && io::is_digit(text[count])) ++count;
+    text.remove_prefix(count);
+    return count >= 1 && count <= most;
+  };
+  take('-', '+');
+  if (!take_digits(kWholeDigits)) return false;
+  if (take('.', '.') && !take_digits(kFractionDigits)) return false;
+  if (!take('e', 'E')) return text.empty();
+  take('-', '+');
+  return take_digits(kExponentDigits) && text.empty();
+}
+
 bool has_several_words(std::string_view text) {
   constexpr std::size_t kLongestWord = 4;  // in characters, for scripts without spaces
   std::size_t unspaced = 0;
@@ -48,19 +72,18 @@ bool has_several_words(std::string_view text) {
 ColumnProfile::ColumnProfile(const NamedRows& rows, std::size_t column,
                              const dataset::TableChoices& choices, bool literal)
     : rows_(rows), column_(column) {
-  std::unordered_map<std::string_view, std::size_t> indices;
+  ValueCounts counts(rows.seen());
   for (std::size_t r = rows.first_row(); r < rows.seen(); ++r) {
     const std::string_view value = rows.seen(r, column);
-    const auto [entry, is_new] = indices.try_emplace(value, values_.size());
-    if (is_new) values_.emplace_back(value, 0);
-    ++values_[entry->second].second;
+    counts.add(value);
+    signs_ = signs_ || value == "+";
     typed_ = typed_ && (value.empty() || rows.seen_number(r, column));
   }
   for (std::size_t r = rows.first_row(); r < rows.seen() && !typed_; ++r) {
     if (rows.seen_number(r, column)) typed_values_.insert(rows.seen(r, column));
   }
   check_interrupt();
-  signs_ = indices.contains("+");
+  values_ = std::move(counts).values();
   const auto is_missing = [&](const auto& value) {
     return (literal ? value.first.empty() : is_usual_missing(value.first, signs_)) ||
            is_given_missing(value.first, choices.gaps, true);
@@ -97,7 +120,11 @@ std::optional<double> ColumnProfile::number(std::string_view value, char decimal
 }
 
 void ColumnProfile::profile_numbers() {
+  // Plain numbers are parsed only until one has shown the decimal point, and one a fraction. The
+  // others cannot change the profile.
+  plain_ = std::ranges::all_of(std::views::keys(values_), is_plain_number);
   for (const auto& [value, count] : values_) {
+    if (plain_ && !decimal_.silent()) break;
     if (!is_typed(value)) decimal_.add(value, count);
   }
   const char decimal = decimal_.likely() == ',' ? ',' : '.';
@@ -108,6 +135,10 @@ void ColumnProfile::profile_numbers() {
     return name && (name->size() == value.size() || with_fraction.insert(*name).second);
   };
   for (const auto& [value, count] : values_) {
+    if (plain_ && !whole_ && !integers_) {
+      numbers_ = filled_;
+      break;
+    }
     const auto read = number(value, decimal);
     if (read) {
       numbers_ += count;

@@ -36,6 +36,8 @@ class ColumnProfile {
   [[nodiscard]] const DateEvidence& order() const noexcept { return order_; }
 
   [[nodiscard]] bool numbers() const noexcept { return filled_ > 0 && numbers_ == filled_; }
+  /// Whether all values are numbers as programs print them, such as "-12.5" and "1.5e-07".
+  [[nodiscard]] bool plain() const noexcept { return plain_; }
   /// Whether all values are numbers, apart from a few words or a small fraction of the cells.
   [[nodiscard]] bool mostly_numbers() const noexcept;
   /// Returns the number of rows that contain a number.
@@ -74,6 +76,7 @@ class ColumnProfile {
   std::size_t malformed_ = 0;   // rows with a non-numeric value that has digits
   std::size_t multi_word_ = 0;  // rows with several words
   bool signs_ = false;
+  bool plain_ = false;
   bool whole_ = true;
   bool dates_ = false;
   bool integers_ = true;

@@ -164,6 +164,7 @@ void Finder::settle_number(FoundColumn& column) const {
                       read_number(cell, ',').value_or(0.0),
                       ", expected decimal=\".\" or decimal=\",\" with it"));
   }
+  if (look.plain() && column.format.decimal == '.') return;
   take_words_as_missing(column, "a number", [&](std::string_view value) {
     return look.number(value, column.format.decimal).has_value();
   });

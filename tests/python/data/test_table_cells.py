@@ -260,3 +260,19 @@ def test_an_encoding_of_version_1_reads_elapsed_times_as_dates_of_1900(hours_in_
     encoding = st.dataset.TableEncoding.from_json(json.dumps(stored | {"version": 1}))
     sheet = hours_in_a_sheet([36, 20 * 24 + 3, 61 * 24 + 6])  # serial 61 is 1 March
     assert encoding.encode(sheet).tolist() == encoding.encode(dates).tolist()
+
+
+@pytest.mark.parametrize(
+    ("cell", "value"),
+    [("-1.25e+02", -125), ("+7", 7), ("(3.5)", -3.5), ("$3", 3), (".5", 0.5), ("45%", 0.45)],
+)
+def test_the_last_cell_of_a_column_of_plain_numbers_counts_too(cell, value):
+    plain = [i + 0.5 for i in range(29)]
+    table = from_table({"x": [*map(str, plain), cell], "y": [*"ab" * 15]}, "y")
+    np.testing.assert_allclose(inputs_of(table)[:, 0], scaled([*plain, value]), atol=1e-5)
+
+
+@pytest.mark.parametrize("cell", ["3o", "1.5.2", "1e999", "2e"])
+def test_a_typo_after_plain_numbers_is_refused(cell):
+    with pytest.raises(ValueError, match="expected a number"):
+        from_table({"x": [*(f"{i}.5" for i in range(29)), cell], "y": [*"ab" * 15]}, "y")
