@@ -160,7 +160,13 @@ void bind_trainer(nb::module_& m) {
   c.def(
       "apply_step",
       [](ModuleTrainer& self, const st::nn::ModulePtr& module) {
-        const Interruptible interruptible(self, "apply_step");
+        // Ctrl-C cannot cut a native step short, but it could a `step` that is written in Python.
+        const TrainerUse use(self, "apply_step");
+        std::optional<Interruptible> deferred;
+        const nb::object optimizer = nb::find(self.optimizer().get());
+        if (optimizer.is_valid() && nb::inst_python_derived(optimizer)) {
+          deferred.emplace(self, "apply_step");
+        }
         const Unlock unlock;
         return self.apply_step(module);
       },

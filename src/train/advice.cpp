@@ -63,15 +63,15 @@ void advise(const std::string& message) {
 }
 
 std::string advice_on_parameters(std::string_view op, const nn::Module& module,
+                                 const nn::NamedParameters& named,
                                  const optim::Optimizer* optimizer) {
-  const nn::NamedParameters named = module.named_parameters();
   std::unordered_set<std::uintptr_t> known;
   if (optimizer != nullptr) {
     for (const nn::Parameter& parameter : optimizer->parameters()) {
       known.insert(parameter.identity());
     }
   }
-  const std::unordered_set<std::uintptr_t> optional = batch_norm_parameters(module);
+  std::optional<std::unordered_set<std::uintptr_t>> optional;  // few steps need this search
   std::size_t own = 0;  // counts the optimiser's parameters; others may belong to a loss
   std::size_t trained = 0;
   std::vector<std::string> left;
@@ -80,8 +80,9 @@ std::string advice_on_parameters(std::string_view op, const nn::Module& module,
     if (!parameter.requires_grad()) continue;
     if (optimizer == nullptr || known.contains(parameter.identity())) {
       ++trained;
-    } else if (!optional.contains(parameter.identity())) {
-      left.push_back(name);
+    } else {
+      if (!optional) optional = batch_norm_parameters(module);
+      if (!optional->contains(parameter.identity())) left.push_back(name);
     }
   }
   if (!left.empty()) {

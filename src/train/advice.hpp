@@ -17,8 +17,9 @@ namespace spiraltorch::train {
 /// Emits the message as a warning of the category `model`, unless it is empty.
 void advise(const std::string& message);
 
-/// Warns of parameters that no optimiser updates.
+/// Warns of those among the module's parameters, `named`, that no optimiser updates.
 [[nodiscard]] std::string advice_on_parameters(std::string_view op, const nn::Module& module,
+                                               const nn::NamedParameters& named,
                                                const optim::Optimizer* optimizer);
 /// Throws `invalid_value` because the optimiser belongs to another network.
 [[noreturn]] void refuse_optimizer(std::string_view op, const nn::NamedParameters& parameters);

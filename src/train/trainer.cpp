@@ -181,10 +181,11 @@ void ModuleTrainer::State::attach_scheduler(const nn::Module& target) {
   scheduled_tapes = std::move(tapes);
 }
 
-void ModuleTrainer::State::adopt(std::string_view op, const nn::ModulePtr& trained) {
+void ModuleTrainer::State::adopt(std::string_view op, const nn::ModulePtr& trained,
+                                 const nn::NamedParameters& named) {
   module = trained;
   first_tape.reset();
-  for (const auto& parameter : module->parameters()) {
+  for (const auto& [name, parameter] : named) {
     if (first_tape == nullptr) first_tape = parameter.tape();
   }
   attach_scheduler(*module);
@@ -374,12 +375,13 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
                                        const EpochSource& source,
                                        const RoundtableSchedule* schedule,
                                        const train::EpochHooks& hooks, train::Replica* replica) {
-  std::string untrained = train::advice_on_parameters(hooks.op, *trained, options.optimizer.get());
+  std::string untrained = train::advice_on_parameters(
+      hooks.op, *trained, trained->named_parameters(), options.optimizer.get());
   advise_on_epoch(hooks.op, trained, source, schedule);
   has_roundtable = schedule != nullptr;
   set_training_mode(*trained);
   train::advise(train::advice_on_statistics(hooks.op, *trained));
-  adopt(hooks.op, trained);
+  adopt(hooks.op, trained, trained->named_parameters());
   const InterruptScope interruptible(interrupt_check);
   train::Step work(*module, loss, schedule, options, fallback_rate, home_of(*module));
   work.clear();
@@ -519,10 +521,11 @@ double ModuleTrainer::apply_step(const nn::ModulePtr& module) {
     state_->ranks.residuals.clear();
     state_->ranks.next_own_step = -1;
   }
-  std::string untrained = train::advice_on_parameters(kOp, *module, optimizer().get());
-  state_->adopt(kOp, module);
-
   train::Update update(kOp, *module, state_->options, state_->fallback_rate);
+  std::string untrained =
+      train::advice_on_parameters(kOp, *module, update.named(), optimizer().get());
+  state_->adopt(kOp, module, update.named());
+
   const bool has_gradient = update.has_gradient();
   const std::vector<Tensor> unlisted = detail::take_unlisted_beside(update.is_listed());
   train::StepResult result;

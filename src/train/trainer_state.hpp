@@ -199,7 +199,7 @@ struct ModuleTrainer::State {
   /// Base rates are read when a module's tapes are seen first.
   void attach_scheduler(const nn::Module& module);
   /// Makes this the module that is trained, and schedules its rates.
-  void adopt(std::string_view op, const nn::ModulePtr& trained);
+  void adopt(std::string_view op, const nn::ModulePtr& trained, const nn::NamedParameters& named);
   /// `apply_step` with the mean of the ranks' gradients.
   [[nodiscard]] train::StepResult apply_with_ranks(distributed::Group& group,
                                                    train::Update& update);

@@ -163,3 +163,27 @@ def test_set_grad_enabled_decorates_a_function(outside, inside):
         assert st.is_grad_enabled() == outside
         assert mode() == inside
         assert st.is_grad_enabled() == outside
+
+
+@pytest.mark.usefixtures("interruptible")
+def test_apply_step_defers_ctrl_c_only_for_a_step_in_python(monkeypatch: Any) -> None:
+    class Interrupted(optim.SGD):
+        def step(self) -> None:
+            signal.raise_signal(signal.SIGINT)
+            super().step()
+
+    def step(kind: Any) -> None:
+        model(st.Tensor.ones(1, 1)).backward()
+        st.ModuleTrainer(optimizer=kind(model.parameters(), lr=1.0)).apply_step(model)
+        sum(range(10))  # Python runs its signal handlers after a call
+
+    model = nn.Linear(1, 1)
+    before = model.weight.item()
+    with pytest.raises(KeyboardInterrupt):
+        step(Interrupted)
+    assert model.weight.item() == pytest.approx(before - 1)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(signal, "signal", None)
+        step(optim.SGD)
+    assert model.weight.item() == pytest.approx(before - 2)
