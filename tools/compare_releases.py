@@ -6,7 +6,7 @@
 OLD and NEW are wheels, or folders that contain the package. CHECKOUT is that of the last release,
 whose benchmarks at small sizes, examples and README run with both, in turns and on one thread. A
 program that CHECKOUT lacks is taken from this checkout, so it may use only the last release's API.
-The Python that runs this needs PyTorch, ONNX Runtime and scikit-learn.
+The Python that runs this needs PyTorch, geoopt, pandas, ONNX Runtime and scikit-learn.
 `tools/long_checks.sh released` provides all of that.
 
 The figures are each program's CPU time and peak memory, and the times and scores that it prints.
@@ -51,7 +51,6 @@ class Kind(NamedTuple):
 
 
 TIME = Kind("time", True, LARGEST_RATIO)
-SPEED = Kind("speed", False, LARGEST_RATIO)
 MEMORY = Kind("memory", True, LARGEST_RATIO)
 SCORE = Kind("score", False, 1.0, 0.02)
 PERCENT = Kind("score", False, 1.0, 2.0)
@@ -83,11 +82,10 @@ PROGRAMS = [
     ),
     benchmark("bench_layers.py 1", {r"spiraltorch +# us": TIME}, hidden=("torch",)),
     benchmark("bench_optim.py 1", {r"spiraltorch +# ms": TIME}, hidden=("torch",)),
-    benchmark("bench_loops.py", {r": # µs": TIME, r" # µs$": TIME}),
+    benchmark("bench_jobs.py --rounds 3", {": # times": TIME}),
     benchmark(
         "bench_data.py", {r"^spiraltorch(?: +| map in Python +)# ms": TIME}, hidden=("torch",)
     ),
-    benchmark("bench_train.py 1", {r"spiraltorch +# M": SPEED}, hidden=("torch", "numpy", "jax")),
     benchmark(
         "bench_tapes.py --rehearse",
         {r"# times": TIME, r"accuracies.*tapes #": SCORE, r"losses.*tapes #": LOSS},
@@ -215,12 +213,8 @@ def worse(old: Figures, new: Figures) -> list[tuple[str, Kind]]:
 
 
 def typical_ratio(old: Figures, new: Figures, name: str) -> str:
-    """Returns the median of new ÷ old. Speeds are inverted, so that they compare like times."""
-    ratios = [
-        (new[key] / old[key]) ** (1 if key[1].is_lower_better else -1)
-        for key in old
-        if old[key] and new[key] and key[1].name.replace("speed", "time") == name
-    ]
+    """Returns the median of new ÷ old."""
+    ratios = [new[key] / old[key] for key in old if old[key] and new[key] and key[1].name == name]
     return f"{statistics.median(ratios):.2f}" if ratios else ""
 
 

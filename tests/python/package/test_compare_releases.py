@@ -80,7 +80,8 @@ def test_only_a_program_that_the_release_lacks_is_taken_from_here(tmp_path, chec
 
 
 @pytest.mark.parametrize(
-    ("program", "found"), [("bench_train.py", []), ("bench_tapes.py", ["jax", "numpy", "torch"])]
+    ("program", "found"),
+    [("bench_rank.py", ["numpy"]), ("bench_tapes.py", ["jax", "numpy", "torch"])],
 )
 def test_hidden_libraries_are_missing_for_their_program_alone(tmp_path, program, found):
     source = f"""
@@ -93,7 +94,7 @@ for name in "jax", "numpy", "torch":
     except ImportError:
         pass
 assert found == {found}, found
-print("spiraltorch 1.0 M samples/s, 1.0 times")
+print("auto 1.0 ms, 1.0 times")
 """
     # Empty modules stand in for the libraries. They precede those that are installed.
     programs = {f"peers/{name}.py": "" for name in ("jax", "numpy", "torch")}
@@ -114,6 +115,18 @@ def test_it_compares_the_times_and_the_peak_of_many_tensors(tmp_path):
     programs = {"here/bench/bench_many_tensors.py": MANY_TENSORS}
     done = compare(tmp_path, programs, "many_tensors", RATIO=1.4)
     assert (done.returncode, listed(done.stdout)) == (0, ["time", "time", "memory"])
+
+
+def test_it_compares_each_job_by_its_ratio_to_the_peer(tmp_path):
+    source = """
+import spiraltorch as st
+print(f"lstm: {0.6 * st.RATIO:.3f} times (30.0 against 50.0 ms)")
+print(f"gru: 0.600 times ({30 * st.RATIO:.1f} against {50 * st.RATIO:.1f} ms)")
+print("table is skipped: it needs pandas")
+"""
+    done = compare(tmp_path, {"here/bench/bench_jobs.py": source}, "jobs", RATIO=1.4)
+    assert (done.returncode, listed(done.stdout)) == (0, ["time"])
+    assert "| lstm (1) |" in done.stdout
 
 
 def test_it_compares_each_loss_of_further_training(tmp_path):
