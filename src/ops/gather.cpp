@@ -51,12 +51,12 @@ Tensor index_select(const Tensor& x, const IndexTensor& rows) {
   check_rows("index_select", x, rows);
   Tensor out = detail::marked(gathered(x, rows), detail::mark_of(x));
   if (!is_recorded({&x})) return out;
-  const auto backward = [rows, length = x.rows()](const BackwardContext& c) {
+  auto backward = [rows, length = x.rows()](const BackwardContext& c) {
     (void)checked("index_select", rows, length);  // the indices may have changed since
     return Gradients{c.gradient};
   };
   return detail::record_parts(std::move(out), "index_select", {x}, {detail::ListedRows{rows}}, {},
-                              backward);
+                              std::move(backward));
 }
 
 Tensor index_add(const Tensor& x, const IndexTensor& rows, const Tensor& source) {

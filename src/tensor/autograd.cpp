@@ -173,7 +173,6 @@ class Pass : NonCopyable {
     try {
       find_order(root);
       at_node_.resize(order_.size());
-      sides_.resize(order_.size());
       find_nodes_behind_hyperbolic_layers();
       at_node_[numbers_.of(root)].add(std::move(gradient));
     } catch (...) {
@@ -342,14 +341,16 @@ class Pass : NonCopyable {
     const auto is_behind = [this](const GraphEdge& edge) {
       return edge.node != nullptr && sides_[numbers_.of(edge.node.get())].is_behind;
     };
-    for (auto node = std::find_if(order_.rbegin(), order_.rend(), is_hyperbolic);
-         node != order_.rend(); ++node) {
+    auto node = std::find_if(order_.rbegin(), order_.rend(), is_hyperbolic);
+    if (node != order_.rend()) sides_.resize(order_.size());
+    for (; node != order_.rend(); ++node) {
       sides_[numbers_.of(*node)].is_behind =
           is_hyperbolic(*node) || std::ranges::any_of((*node)->edges, is_behind);
     }
   }
 
   void pass_path_on(const GraphNode& node, const std::vector<bool>& needed) {
+    if (sides_.empty()) return;
     const Sides sides = sides_[numbers_.of(&node)];
     if (!sides.is_before && !sides.is_behind) {
       return;
@@ -391,7 +392,7 @@ class Pass : NonCopyable {
   bool frees_ = false;
   Numbers numbers_;
   std::vector<GradientSum> at_node_;
-  std::vector<Sides> sides_;
+  std::vector<Sides> sides_;  // empty without a hyperbolic layer
   std::map<const GraphNode*, std::vector<std::optional<Tensor>>> at_results_;  // by joint node
   Numbers leaf_numbers_;
   std::vector<ReachedLeaf> leaves_;
@@ -462,6 +463,7 @@ void connect(const Tensor& result, std::string_view op, const std::vector<Tensor
   auto node = std::make_shared<GraphNode>();
   node->op = op;
   node->backward = std::move(backward);
+  node->edges.reserve(inputs.size());
   for (const Tensor& x : inputs) {
     const std::shared_ptr<GraphNode>& from = x.impl()->node;
     // What a changed tensor was before, once its graph is freed: an edge to nowhere, along which

@@ -10,11 +10,13 @@
 namespace spiraltorch::detail {
 namespace {
 
-// A slice of a table becomes a list of rows only where that costs much less than a dense gradient.
-// Merging lists takes microseconds on the CPU, and waits for a GPU.
-constexpr std::int64_t kLeastSlicedTableOnCpu = std::int64_t{1} << 18;
+// A slice of a table becomes a list of rows only where that costs much less than a dense gradient,
+// which an optimiser may still need. Merging lists takes microseconds on the CPU and waits for a
+// GPU, and each listed row costs as much as some further columns.
+constexpr std::int64_t kLeastSlicedTableOnCpu = std::int64_t{1} << 20;
 constexpr std::int64_t kLeastSlicedTableOnGpu = std::int64_t{1} << 22;
-constexpr std::int64_t kSlicedRowShare = 32;
+constexpr std::int64_t kListingColumns = 64;
+constexpr std::int64_t kSlicedShare = 64;
 
 bool has_short_row_numbers(Shape shape) {
   return shape.rows <= std::numeric_limits<std::int32_t>::max();
@@ -22,7 +24,8 @@ bool has_short_row_numbers(Shape shape) {
 
 bool is_worth_listing(std::int64_t sliced_rows, Shape table, DeviceId device) {
   return table.size() >= (device.is_cpu() ? kLeastSlicedTableOnCpu : kLeastSlicedTableOnGpu) &&
-         sliced_rows * kSlicedRowShare <= table.rows && has_short_row_numbers(table);
+         sliced_rows * (table.cols + kListingColumns) <= table.size() / kSlicedShare &&
+         has_short_row_numbers(table);
 }
 
 IndexTensor rows_of(const SliceAssignCall& block, DeviceId device) {
@@ -68,17 +71,21 @@ void GradientSum::add(Tensor values, const GradientPlace& place, Shape shape, bo
                             has_short_row_numbers(shape);
   shape_ = shape;
   pending_size_ += stays_sparse ? 0 : values.size();
-  pending_.push_back({std::move(values), place});
   if (pending_size_ * kRowGradientShare > shape.size() || (dense_ && is_exclusive(*dense_))) {
-    add_pending();
+    const bool is_zero = add_pending(values.device());
+    add_part(values, place, *dense_, is_zero);
+  } else {
+    pending_.push_back({std::move(values), place});
   }
 }
 
-void GradientSum::add_pending() {
+bool GradientSum::add_pending(DeviceId device) {
   bool is_zero = !dense_;
   if (!dense_) {
-    dense_ = Tensor::empty(shape_.rows, shape_.cols, pending_.front().values.device());
-    dense_->fill_(0.0);
+    dense_ = Tensor::empty(shape_.rows, shape_.cols, device);
+    const KernelOperand all = operand_of(*dense_);
+    constexpr double kZero = 0.0;
+    launch(OpId::fill, {.in = {}, .out = {&all, 1}, .scalars = {&kZero, 1}, .ints = {}});
   } else if (!is_exclusive(*dense_)) {
     dense_ = dense_->clone();
   }
@@ -87,6 +94,7 @@ void GradientSum::add_pending() {
   }
   pending_.clear();
   pending_size_ = 0;
+  return is_zero;
 }
 
 std::vector<RowGradient> GradientSum::take_rows() {
@@ -111,7 +119,7 @@ std::vector<RowGradient> GradientSum::take_rows() {
 }
 
 Tensor GradientSum::take_dense() {
-  if (!pending_.empty()) add_pending();
+  if (!pending_.empty()) add_pending(pending_.front().values.device());
   return *std::exchange(dense_, std::nullopt);
 }
 

@@ -57,7 +57,9 @@ class GradientSum {
     GradientPlace place;
   };
 
-  void add_pending();
+  /// Makes `dense_` a buffer of its own that includes the pending parts. Returns whether it is a
+  /// new one that holds only zeros.
+  bool add_pending(DeviceId device);
 
   std::optional<Tensor> dense_;
   // Small parts wait here, because a dense term may still arrive and serve as their buffer.

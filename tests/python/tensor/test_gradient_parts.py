@@ -92,7 +92,7 @@ def test_a_custom_function_gets_the_whole_gradient_and_keeps_its_own_array():
 )
 def test_a_slice_of_a_table_trains_like_the_list_of_its_rows(device, make):
     def trained(key):
-        table = nn.Parameter(st.Tensor.ones(1 << 16, 4 if device == "cpu" else 64, device=device))
+        table = nn.Parameter(st.Tensor.ones(1 << 16, 16 if device == "cpu" else 64, device=device))
         optimizer = make(table)
         for _ in range(2):
             optimizer.zero_grad()

@@ -64,7 +64,7 @@ TEST_CASE("parts: a gradient with another handle is not changed") {
 }
 
 TEST_CASE("parts: short slices of a large table stay rows") {
-  Tensor table = Tensor::zeros(1 << 16, 4, {.requires_grad = true});
+  Tensor table = Tensor::zeros(1 << 18, 4, {.requires_grad = true});
   const auto listed = IndexTensor::from_values(1, 1, {7}, ElementType::i32);
   (table.slice({.start = 9, .stop = 4, .step = -2}, {}).sum() +
    ops::index_select(table, listed).sum())
