@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <set>
 #include <utility>
 
 #include "nn/curvatures.hpp"
@@ -52,12 +51,20 @@ void Update::refresh() {
 
 void Update::list_parameters() {
   std::vector<nn::Parameter> plain;
+  parameters_.reserve(named_.size());
+  identities_.reserve(named_.size());
   for (const auto& [name, parameter] : named_) {
     is_trained_.push_back(parameter.requires_grad());
     if (!parameter.requires_grad()) continue;
     parameters_.push_back(parameter);
-    (parameter.tape() != nullptr ? on_tape_ : plain).push_back(parameter);
+    identities_.push_back(parameter.identity());
+    if (parameter.tape() != nullptr) {
+      on_tape_.push_back(parameter);
+    } else if (options_.optimizer == nullptr) {
+      plain.push_back(parameter);
+    }
   }
+  std::ranges::sort(identities_);
   has_frozen_hyperbolic_layer_ =
       parameters_.size() < named_.size() && nn::has_frozen_hyperbolic_layer(module_);
   if (options_.optimizer != nullptr) {
@@ -65,27 +72,26 @@ void Update::list_parameters() {
   } else if (!plain.empty()) {
     fallback_ = std::make_unique<optim::SGD>(std::move(plain), optim::SgdOptions{});
   }
-
-  for (const auto& parameter : parameters_) identities_.push_back(parameter.identity());
-  std::ranges::sort(identities_);
 }
 
 // Adds the optimiser's parameters from outside the module, so that they are measured and clipped
 // too.
 void Update::add_foreign_parameters() {
-  std::set<std::uintptr_t> known;
-  for (const auto& parameter : parameters_) known.insert(parameter.identity());
-  reaches_ = known.empty();
+  const auto known = std::ssize(identities_);
+  reaches_ = known == 0;
   const auto own = options_.optimizer->parameters();
   for (std::size_t i = 0; i < own.size(); ++i) {
-    const bool is_known = known.contains(own[i].identity());
+    const bool is_known =
+        std::binary_search(identities_.begin(), identities_.begin() + known, own[i].identity());
     reaches_ = reaches_ || is_known;
     foreign_ = foreign_ || !is_known;
     if (!is_known && own[i].requires_grad()) {
       parameters_.push_back(own[i]);
+      identities_.push_back(own[i].identity());
       foreign_named_.emplace_back(text("#", i), own[i]);
     }
   }
+  std::ranges::sort(identities_);
 }
 
 detail::IsListed Update::is_listed() const {

@@ -251,8 +251,7 @@ TEST_CASE("trace: a sum of kinks attributes each change to its input, on every i
   const auto terms = [](const Tensor& at) { return at.relu() + at.tanh(); };
   each_level([&] {
     auto trace = trace_of(x);
-    trace.compared_with(baseline).via_function(
-        [&](const Tensor& at) { return terms(at).sum(Axis::cols); });
+    trace.compared_with(baseline).via([&](const Tensor& at) { return terms(at).sum(Axis::cols); });
     CHECK(trace.resonate().contributions().allclose(terms(x) - terms(baseline), 0.0, 2e-3));
   });
 }
