@@ -27,6 +27,10 @@ from torch.nn import functional
 import spiraltorch as st
 
 
+def indices(ours: bool, array: Any) -> Any:
+    return st.IndexTensor(array) if ours else torch.from_numpy(array)
+
+
 def row_blocks(ours: bool, x: Any, size: int) -> Any:
     return [x[i : i + size] for i in range(0, x.rows, size)] if ours else x.split(size)
 
@@ -179,8 +183,7 @@ def mixture_of_experts(ours: bool, scale: int) -> Run:
         chosen = gates.argmax(1, keepdim=True)
         gate, mixed = gates.gather(1, chosen), x
         for e in range(count):
-            own = np.flatnonzero(chosen.numpy() == e)
-            own = st.IndexTensor(own) if ours else torch.from_numpy(own)
+            own = indices(ours, np.flatnonzero(chosen.numpy() == e))
             answer = (x[own] @ experts[2 * e]).relu() @ experts[2 * e + 1] * gate[own]
             mixed = mixed.index_add(own, answer) if ours else mixed.index_add(0, own, answer)
         return cross_entropy(ours)(mixed @ out, y)
@@ -211,11 +214,10 @@ def factorisation(ours: bool, scale: int) -> Run:
     """Ratings of 6,000 users for 4,000 items, by 32 factors and biases, with dense Adam."""
     users, items = 6000 * scale, 4000 * scale
     u, v, user_bias, item_bias = w = weights(ours, (users, 32), (items, 32), (users, 1), (items, 1))
-    index: Any = st.IndexTensor if ours else torch.from_numpy
     batches = [
         (
-            index(integers(i, users, 4096)),
-            index(integers(50 + i, items, 4096)),
+            indices(ours, integers(i, users, 4096)),
+            indices(ours, integers(50 + i, items, 4096)),
             tensor(ours, normal(i, 4096, 1)),
         )
         for i in range(10)
