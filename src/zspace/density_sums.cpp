@@ -39,12 +39,16 @@ zspace::MassSummary summarise(std::span<const float> masses) {
   return {first.total + rest.total, std::min(first.least, rest.least)};
 }
 
+struct CellRange {
+  std::size_t begin, end;
+};
+
 template <class D>
-HWY_INLINE void pool_part(D d, std::span<const zspace::DensityCells> densities, std::size_t begin,
-                          std::size_t end, double weight, double* means, double* logs) {
+HWY_INLINE void pool_part(D d, std::span<const zspace::DensityCells> densities, CellRange range,
+                          double weight, double* means, double* logs) {
   const auto zero = hn::Zero(d);
   const auto w = hn::Set(d, weight);
-  for (std::size_t i = begin; i < end; i += hn::Lanes(d)) {
+  for (std::size_t i = range.begin; i < range.end; i += hn::Lanes(d)) {
     auto sum = zero, product = hn::Set(d, 1.0);
     for (const zspace::DensityCells& cells : densities) {
       const auto mass = load_floats(d, &cells.masses[i]);
@@ -62,8 +66,8 @@ HWY_INLINE void pool_part(D d, std::span<const zspace::DensityCells> densities, 
 void pool(std::span<const zspace::DensityCells> densities, double weight, double* means,
           double* logs) {
   const std::size_t size = densities.front().masses.size(), whole = in_whole_vectors(size);
-  pool_part(WholeVector(), densities, 0, whole, weight, means, logs);
-  pool_part(SingleLane(), densities, whole, size, weight, means, logs);
+  pool_part(WholeVector(), densities, {0, whole}, weight, means, logs);
+  pool_part(SingleLane(), densities, {whole, size}, weight, means, logs);
 }
 
 }  // namespace

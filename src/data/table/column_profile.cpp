@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <ranges>
 
 #include "data/table/cell_format.hpp"
 #include "data/table/value_counts.hpp"
@@ -122,7 +121,7 @@ std::optional<double> ColumnProfile::number(std::string_view value, char decimal
 void ColumnProfile::profile_numbers() {
   // Plain numbers are parsed only until one has shown the decimal point, and one a fraction. The
   // others cannot change the profile.
-  plain_ = std::ranges::all_of(std::views::keys(values_), is_plain_number);
+  plain_ = std::ranges::all_of(values_, [](const auto& one) { return is_plain_number(one.first); });
   for (const auto& [value, count] : values_) {
     if (plain_ && !decimal_.silent()) break;
     if (!is_typed(value)) decimal_.add(value, count);
