@@ -37,7 +37,7 @@ HAS_OPENVINO = importlib.util.find_spec("openvino") is not None
 # The two columns of the guide: the error, and for each of its rows the radius up to which it holds.
 COLUMNS = {"in float16": 0.02, "without float64": 0.005}
 OTHERS, BALL = "layers, losses and operations of manifolds", "those of the ball"
-ATTENTION, GEOOPT = "attention and transformer layers", "geoopt's interface"
+ATTENTION, GEOOPT = "attention, transformer layers, centroids by a matrix", "geoopt's interface"
 INNER, TRAINING = "`Lorentz.inner` and `proju`", "`LorentzBatchNorm` in training"
 RADII = {
     OTHERS: (4, 10),
