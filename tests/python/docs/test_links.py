@@ -10,6 +10,8 @@ PAGES = [
     *(ROOT / name for name in ("README.md", "CONTRIBUTING.md", "MAINTAINING.md", "CHANGELOG.md")),
     *sorted((ROOT / "docs").rglob("*.md")),
     *sorted((ROOT / "src").rglob("README.md")),
+    *sorted((ROOT / "python").glob("*/**/README.md")),
+    ROOT / "bench" / "README.md",
 ]
 FOLDERS = "bench|data|docs|examples|include|src|tests|tools"
 
