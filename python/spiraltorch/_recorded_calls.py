@@ -39,9 +39,6 @@ _SPELLINGS = {
     **{"Tensor.__rmatmul__": "matmul", "SparseMatrix.__rmatmul__": "rmatmul"},
 }
 
-# Operations in which an operand's rows may determine the result's columns, or the reverse.
-MIXES_AXES = {"transpose", "sparse.transpose", "reshape", "manifold.dist_matrix"}
-
 SIZES = {"rows", "cols", "shape", "__len__"}
 # Calls that do not change any value. A loaded model keeps all its tensors on one device.
 ALIASES = {"to", "__copy__"}
@@ -52,6 +49,10 @@ FACTS |= {"__repr__", "__eq__", "__ne__", "__iadd__", "__isub__", "__imul__", "_
 READS_VALUES = (
     "reads a tensor's values into Python, so what follows may depend on them. Compute with "
     "tensors instead, and choose between them with st.where"
+)
+READS_ELEMENT = (
+    "reads one of a tensor's values into Python, so what follows may depend on it. Take a slice "
+    "instead, as in w[:1, i : i + 1], which is a tensor"
 )
 LEAVES_LIBRARY = (
     "passes a tensor to NumPy or another library, whose work cannot be recorded. Use the methods "
@@ -68,6 +69,19 @@ CATCHES = (
 LOOPS = "loops over the rows of a tensor. Compute with all rows at once"
 WRITES = "changes a tensor in place. Compute a new one, as with st.where or Tensor.cat_cols"
 DRAWS = "draws random numbers. Draw them only in training mode, or outside the model"
+SHARES = (
+    "shares a tensor between a layer of a Sequential, Residual or Packed and the code around that "
+    "container. Call the layers one by one, and pass the tensor on"
+)
+KEEPS_INPUT = (
+    "uses a result of an earlier call's inputs, which the model keeps as its state or in a cache. "
+    "Compute it in each call, or make it an input"
+)
+KEEPS_WEIGHT = (
+    "uses a tensor that was computed from weights before this call, and would not follow them in "
+    "the file. Compute it in forward, and if forward caches it, empty that cache before saving. To "
+    "store it as a constant, keep its detach()"
+)
 HAS_NO_OPERATION = "is not among the operations that a file can store. Call it outside the model"
 
 _REFUSED_NAMES = {
@@ -76,7 +90,7 @@ _REFUSED_NAMES = {
     "__bool__ __int__ __float__ __index__ __contains__ __getstate__ __deepcopy__ "
     "__reduce_ex__",
     LEAVES_LIBRARY: "numpy to_scipy __array__ __array_interface__ __array_ufunc__ __jax_array__ "
-    "__dlpack__ __dlpack_device__",
+    "__dlpack__ __dlpack_device__ __buffer__ __release_buffer__",
     LOOPS: "__iter__",
     WRITES: "__setitem__ add_row_inplace add_scaled_inplace copy_ fill_",
     DRAWS: "rand randn multinomial sample_logits sample_neighbors sample_negative_edges "
@@ -85,7 +99,7 @@ _REFUSED_NAMES = {
     "use with_values of a fixed one": "from_coo from_csr from_edges from_edge_index "
     "from_hierarchy from_scipy",
     "creates a tensor from another one. Use that one itself, or its clone()": "Tensor.__init__ "
-    "Parameter.__init__ from_array from_dlpack from_rows eye full ones zeros",
+    "Parameter.__init__ from_array from_dlpack from_rows",
     "computes or changes gradients. Do that outside forward": "backward grad requires_grad_ "
     "zero_grad attach_tape detach_tape tape",
     "is an autograd.Function, whose backward is Python code. Write it with the methods of Tensor, "

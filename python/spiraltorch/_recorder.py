@@ -6,19 +6,21 @@ call with such a tensor becomes a step or is refused. All other tensors are cons
 
 from __future__ import annotations
 
+import inspect
 import json
 import math
 import numbers
 import operator
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple, NoReturn
 
 from . import _core
 from . import _recorded_calls as calls
+from ._autograd import set_grad_enabled
 from ._core import IndexTensor, Mask, Module, SparseMatrix, Tensor, Unsupported
 from ._functions_as_layers import manifold_map
-from ._recorded_modules import OUTER_MEMBER
-from ._traces import Event, Size, Trace, refusal, user_instruction, user_line
+from ._recorded_modules import OUTER_MEMBER, flattened, key_of
+from ._traces import Event, Formula, Size, Trace, refusal, user_instruction, user_line
 
 _native: Any = _core
 
@@ -47,21 +49,46 @@ def leaves(x: Any) -> Iterator[Any]:
         yield x
 
 
-def _with_used_sizes(x: Any) -> Any:
+def _with_numbers(x: Any, number_of: Callable[[Size], float]) -> Any:
     """Replaces each `Size` in the arguments of a call by its number."""
+    if not any(isinstance(item, Size) for item in leaves(x)):
+        return x
     if isinstance(x, slice):
-        return slice(*_with_used_sizes((x.start, x.stop, x.step)))
+        return slice(*_with_numbers((x.start, x.stop, x.step), number_of))
     if isinstance(x, dict):
-        return {key: _with_used_sizes(item) for key, item in x.items()}
+        return {key: _with_numbers(item, number_of) for key, item in x.items()}
     if isinstance(x, list | tuple):
-        return (list if isinstance(x, list) else tuple)(map(_with_used_sizes, x))
-    return x.used() if isinstance(x, Size) else x
+        return (list if isinstance(x, list) else tuple)(_with_numbers(i, number_of) for i in x)
+    return number_of(x)
 
 
-def _key_of(member: Any) -> tuple[bool, int]:
-    """Returns a key that identifies a module, or that all handles of one tensor share."""
-    is_module = isinstance(member, Module)
-    return is_module, id(member) if is_module else _native._handle_identity(member)
+def _with_plain_sizes(function: Any) -> Any:
+    """Wraps a function so that it gets the number of each `Size`, which the trace does not note."""
+
+    def call(*args: Any, **kwargs: Any) -> Any:
+        args, kwargs = _with_numbers((args, kwargs), lambda size: size.value)
+        return function(*args, **kwargs)
+
+    return call
+
+
+def _layout(x: Any, operand_of: Callable[[Any], Any]) -> Any:
+    """Describes how values are nested in tuples, lists and dictionaries."""
+    if isinstance(x, dict) and all(isinstance(key, str) for key in x):
+        return {"dict": {key: _layout(item, operand_of) for key, item in x.items()}}
+    if isinstance(x, list | tuple | _core.RankResult):
+        return {"list" if isinstance(x, list) else "tuple": [_layout(i, operand_of) for i in x]}
+    return operand_of(x)
+
+
+def _argument_names(module: Module, count: int) -> list[str]:
+    """Names the first arguments of `forward`. Those that `*inputs` collects get their positions."""
+    try:
+        parameters = [*inspect.signature(module.forward).parameters.values()]
+    except (TypeError, ValueError):  # a compiled function may have no signature
+        parameters = []
+    names = [p.name for p in parameters if p.kind <= p.POSITIONAL_OR_KEYWORD]
+    return [*names[:count], *map(str, range(len(names), count))]
 
 
 def _member_paths(root: Module) -> dict[tuple[bool, int], tuple[list[str], Any]]:
@@ -70,28 +97,12 @@ def _member_paths(root: Module) -> dict[tuple[bool, int], tuple[list[str], Any]]
     pending: list[tuple[list[str], Module]] = [([], root)]
     for path, module in pending:
         for name, member in _native._members(module):
-            if name == OUTER_MEMBER or _key_of(member) in found:
+            if name == OUTER_MEMBER or key_of(member) in found:
                 continue
-            found[_key_of(member)] = [*path, name], member
+            found[key_of(member)] = [*path, name], member
             if isinstance(member, Module):
                 pending.append(([*path, name], member))
     return found
-
-
-# The inputs on which a tensor's row count and column count depend. A count that looks constant may
-# still depend on one: `x[-3:]` has three rows unless x is short. Traces that use a count must agree
-# on these inputs.
-_Causes = tuple[frozenset[object], frozenset[object]]
-
-
-def _may_select_rows(layer: Module) -> bool:
-    """Returns whether the layer contains a user-defined `forward`. Such code may select rows
-    without this appearing in the caller's trace."""
-    return any(
-        isinstance(part, _core.RecordedModule)
-        or not (is_built_in(part) or manifold_map(part) is not None)
-        for part in Module.modules(layer)
-    )
 
 
 class _Value(NamedTuple):
@@ -100,13 +111,26 @@ class _Value(NamedTuple):
     kept: Any  # keeps the object alive, so that its id is not reused
     depends_on_input: bool = True
     has_selected_size: bool = False  # its size, or an operand's, depends on a mask
-    size_causes: _Causes = frozenset(), frozenset()
+    # If it depends only on sizes and constants, the steps that would make it a constant.
+    size_checks: frozenset[Formula] | None = None
+    step: Any = None  # the arguments of `_add_step`, to compute it again if it is cached
+
+
+def _look_up(values: dict[object, _Value], x: object) -> _Value | None:
+    """Looks up a recorded value by object id. The parts of a top-k result are new objects on each
+    access, so they are looked up by tensor handle."""
+    if id(x) in values or not isinstance(x, Tensor | IndexTensor):
+        return values.get(id(x))
+    return values.get(key_of(x))
 
 
 class Recorder:
-    """Records traces. The core calls its methods `on_call`, `on_layer` and `on_export`."""
+    """Records traces. The core calls its methods `on_call`, `on_layer` and `on_export`.
 
-    def __init__(self, model: Module) -> None:
+    `earlier` has recorded a previous call, whose results the model may have cached.
+    """
+
+    def __init__(self, model: Module, earlier: Recorder | None = None) -> None:
         self.model = model
         self.traces: dict[int, list[Trace]] = {}  # keyed by module id
         # For each module, the members of other modules that it uses.
@@ -116,10 +140,14 @@ class Recorder:
         self._failure: Unsupported | None = None  # raised if `forward` catches a failed call
         self._paths = {id(model): _member_paths(model)}
         self._values: dict[object, _Value] = {}
+        self._earlier: dict[object, _Value] = earlier._values if earlier else {}
+        self._constants: dict[str, str] = earlier._constants if earlier else {}
+        self._has_gradients = True  # the mode in which the model was called
         self._trace = Trace(None)
 
     def record(self, arguments: tuple[Any, ...]) -> None:
         """Adds the traces of one call of the model."""
+        self._values, self._has_gradients = dict(self._earlier), _core.is_grad_enabled()
         try:
             if is_built_in(self.model):  # only its Python submodules have traces
                 _native._observe(self, self.model, arguments)
@@ -129,7 +157,8 @@ class Recorder:
             if self.error is None or self.error is error:
                 raise
         finally:
-            self._values.clear()
+            if self._has_gradients:  # the results' graphs hold the weights
+                self._values.clear()
         if refused := self.error or self._failure:
             raise refused
 
@@ -137,10 +166,12 @@ class Recorder:
         """Runs a Python module that a built-in container calls, and gives it its own trace."""
         if manifold_map(module) is not None:
             return module.forward(x)
-        return self._record(module, module.forward, (_native._new_input(x),))
+        with set_grad_enabled(self._has_gradients):  # a caller's `no_grad` is in the caller's trace
+            return self._record(module, module.forward, (_native._new_input(x),))
 
     def on_export(self, exported: object) -> None:
         """Stores an error for later, because the buffer protocol cannot raise it."""
+        self._make_constant([exported])
         if self._is_followed(exported):
             self.error = self.error or refusal(user_line(), calls.LEAVES_LIBRARY)
 
@@ -151,7 +182,9 @@ class Recorder:
         try:
             return self._observed_call(function, args, kwargs)
         except Exception as error:
-            operands = [*filter(self._is_followed_tensor, leaves([args, kwargs]))]
+            given = [*leaves([args, kwargs])]
+            self._make_constant(x for x in given if isinstance(x, Size))  # they may be the cause
+            operands = [*filter(self._is_followed_tensor, given)]
             is_fixed = not any(v and v.depends_on_input for v in map(self._value_of, operands))
             # An IndexError is the normal end of a loop over a weight's rows.
             ends_loop = is_fixed and isinstance(error, IndexError)
@@ -163,15 +196,25 @@ class Recorder:
     def _observed_call(self, function: Any, args: list[Any], kwargs: dict[str, Any]) -> Any:
         owner, name = calls.function_names().get(id(function), ("", "a function"))
         given = list(leaves([args[name in ("__init__", "__setstate__") :], kwargs]))
-        if any(isinstance(x, Size) for x in given):
-            if name == "reshape" and self._is_followed(args[0]):
-                return self._reshape_by_sizes(function, args, kwargs)
-            args, kwargs = _with_used_sizes((args, kwargs))
+        operation = calls.operation_of(owner, name)
+        if (owner, name, len(args)) == ("Tensor", "__init__", 3) and "data" not in kwargs:
+            operation = "zeros" if any(isinstance(x, Size) for x in args) else None
+        elif name == "__init__" and not any(map(self._is_followed, given)):
+            operation = None
+
+        # Sizes stay symbolic in steps. Any other call gets their numbers, and makes them constants.
+        is_query = name in calls.FACTS or name in calls.SIZES or name in calls.ALIASES
+        if operation is None and not is_query and name != "forward":
+            args, kwargs = _with_numbers((args, kwargs), Size.used)
+            self._make_constant([] if name == "__setattr__" else given)
+        self._make_constant(x for x in given if not self._is_of_this_trace(x))
+        has_sizes = any(isinstance(x, Size) for x in leaves([args, kwargs]))
+        if has_sizes:
+            function = _with_plain_sizes(function)
 
         is_of_module = isinstance(getattr(_core, owner, None), type) and issubclass(
             getattr(_core, owner), Module
         )
-        operation = calls.operation_of(owner, name)
         if owner == "KVCache":
             self._refuse("uses a KVCache of its own. Give the cache to the opened model instead")
         if calls.refusal_of(owner, name) == calls.DRAWS and kwargs.get("seed") is None:
@@ -182,7 +225,7 @@ class Recorder:
                 self._refuse(calls.COMPARES)
         if is_of_module and operation is None:
             return self._call_of_module(function, name, args, kwargs)
-        if name in calls.FACTS or not any(map(self._is_followed, given)):
+        if name in calls.FACTS or not (has_sizes or any(map(self._is_followed, given))):
             return function(*args, **kwargs)
         if operation is not None:
             return self._call_of_operation(function, (owner, name), operation, args, kwargs)
@@ -194,8 +237,10 @@ class Recorder:
             for x in leaves(arguments):
                 self._trace.inputs.append((str(type_of(x)), x.rows, x.cols))
                 self._add_value(x)
+            for name, x in zip(_argument_names(module, len(arguments)), arguments, strict=True):
+                self._trace.arguments[name] = _layout(x, self._followed)
             result = _native._observe(self, forward, arguments)
-            self._trace.output = self._output(result)
+            self._trace.output = _layout(result, self._output)
             self.traces.setdefault(id(module), []).append(self._trace)
             return result
         finally:
@@ -215,11 +260,14 @@ class Recorder:
         result = function(*args, **kwargs)
         if result is NotImplemented:
             return result
+        owner, name = called
         if isinstance(result, numbers.Number):
-            self._refuse(calls.READS_VALUES)
+            self._make_constant(given := [*leaves([args, kwargs])])
+            if not any(map(self._is_followed, given)):
+                return result
+            self._refuse(calls.READS_ELEMENT if name == "__getitem__" else calls.READS_VALUES)
 
         # Reorder and rename the arguments to match the table of operations.
-        owner, name = called
         results = [result] if type_of(result) else result
         if name == "__init__":
             results, args = args[:1], args[1:]
@@ -233,18 +281,12 @@ class Recorder:
             self._refuse(calls.LEAVES_LIBRARY)
         named = {"axis" if k == "dim" else k: x for k, x in kwargs.items() if x is not None}
         named.pop("keepdim", None)  # always true
+        named.pop("device", None)  # a loaded model keeps all its tensors on one device
+        named.pop("requires_grad", None)  # the gradient of a new tensor cannot be read
         if isinstance(result, _core.RankResult):
             named.pop("axis", None)  # always the last axis
 
         self._add_step(operation, args, named, results)
-        return result
-
-    def _reshape_by_sizes(self, function: Any, args: Any, kwargs: Any) -> Any:
-        def plain(x: Any) -> Any:
-            return x.value if isinstance(x, Size) else x
-
-        result = function(*map(plain, args), **{name: plain(x) for name, x in kwargs.items()})
-        self._add_step("reshape", args, kwargs, [result])
         return result
 
     def _call_of_module(self, function: Any, name: str, args: Any, kwargs: Any) -> Any:
@@ -272,17 +314,17 @@ class Recorder:
             )
 
         layer, *inputs = args
+        if isinstance(layer, _core.RecordedModule):
+            self._add_step("call", [layer, flattened(layer, tuple(inputs), kwargs)], {}, [result])
+            return result
+
         named = {key: x for key, x in kwargs.items() if key.endswith("lengths") and x is not None}
         inputs += [
             kwargs[k] for k in ("input", "adjacency", "query", "key", "value") if k in kwargs
         ]
-        if isinstance(layer, _core.RecordedModule):
-            inputs = [
-                x for given in inputs for x in (given if _native._holds_inputs(given) else [given])
-            ]
-        elif len(inputs) == 2 and not isinstance(inputs[1], SparseMatrix):
+        if len(inputs) == 2 and not isinstance(inputs[1], SparseMatrix):
             named["lengths"] = inputs.pop()
-        if not isinstance(layer, _core.RecordedModule) and isinstance(inputs[0], Mask):
+        if isinstance(inputs[0], Mask):
             mask, inputs[0] = inputs[0], inputs[0].to_tensor()
             self._add_step("mask.to_tensor", [mask], {}, inputs[:1])
         self._add_step("call", [layer, inputs], named, [result])
@@ -313,40 +355,49 @@ class Recorder:
             )
         if value is None or not value.depends_on_input:
             return size
-        trace, tensor = value.trace, {"value": value.number}
-        trace.reads_sizes = True
-        if name == "__len__":
-            if value.number not in trace.lengths:
-                trace.lengths[value.number] = trace.add_size(("size.of", tensor, 0))["value"]
-            read = [trace.lengths[value.number], size, value.size_causes[0]]
-            trace.events.append(Event("len", read, user_line(), instruction=user_instruction()))
-            return size
+        trace = value.trace
         sides = [
-            Size(side, trace, ("size.of", tensor, axis), [side, value.size_causes[axis]])
+            Size(side, trace, ("size.of", value.number, axis))
             for axis, side in enumerate(value.kept.shape())
         ]
+        if name == "__len__":
+            read = [trace.add_size(sides[0].formula), size]
+            trace.events.append(Event("len", read, user_line(), instruction=user_instruction()))
+            trace.value_count += 1
+            trace.hides_sizes = True
+            return size
         return tuple(sides) if name == "shape" else sides[name == "cols"]
 
     # Values and steps.
 
     def _value_of(self, x: object) -> _Value | None:
-        """Looks up a recorded value by object id. The parts of a top-k result are new objects on
-        each access, so they are looked up by tensor handle."""
-        if id(x) in self._values or not isinstance(x, Tensor | IndexTensor):
-            return self._values.get(id(x))
-        return self._values.get(_key_of(x))
+        return _look_up(self._values, x)
 
     def _is_member(self, x: object) -> bool:
-        return isinstance(x, Tensor | Module) and _key_of(x) in self._paths[id(self.model)]
+        """Whether it is a part of the model, or a sparse matrix whose values are."""
+        x = x.values() if isinstance(x, SparseMatrix) else x
+        return isinstance(x, Tensor | Module) and key_of(x) in self._paths[id(self.model)]
 
     def _is_followed(self, x: object) -> bool:
-        return self._is_followed_tensor(x) or self._is_member(x)
+        return self._value_of(x) is not None or self._is_member(x)
 
     def _is_followed_tensor(self, x: object) -> bool:
-        if isinstance(x, Module):
-            return False
-        weights = x.values() if isinstance(x, SparseMatrix) else x
-        return self._value_of(x) is not None or self._is_member(weights)
+        return not isinstance(x, Module) and self._is_followed(x)
+
+    def _is_of_this_trace(self, x: object) -> bool:
+        holder = x if isinstance(x, Size) else self._value_of(x)
+        return holder is not None and holder.trace is self._trace
+
+    def _make_constant(self, given: Iterable[Any]) -> None:
+        """Stops following sizes, and tensors that depend only on sizes and constants. Their traces
+        then refuse other sizes."""
+        for x in given:
+            if isinstance(x, Size):
+                x.used()
+            elif (value := self._value_of(x)) and value.size_checks is not None:
+                for check in sorted(value.size_checks, key=repr):
+                    value.trace.add_size(check)
+                self._values.pop(id(x) if id(x) in self._values else key_of(x))
 
     def _add_value(self, x: object, **facts: Any) -> None:
         self._values[id(x)] = _Value(self._trace, self._trace.value_count, x, **facts)
@@ -362,14 +413,17 @@ class Recorder:
         # Note what the results depend on.
         operands = list(leaves(given))
         sources = [value for value in map(self._value_of, operands) if value is not None]
+        sizes = [x for x in operands if isinstance(x, Size) and x.trace is self._trace]
+        checks = [value.size_checks for value in sources] + [{size.check()} for size in sizes]
+        has_weights = operation == "call" or any(map(self._is_member, operands))
         selects = operation == "index" and any(
             isinstance(x, Mask) and self._value_of(x) for x in operands
         )
         facts = {
-            "depends_on_input": any(value.depends_on_input for value in sources)
-            or any(isinstance(x, Size) for x in operands),
+            "depends_on_input": bool(sizes) or any(value.depends_on_input for value in sources),
             "has_selected_size": selects or any(value.has_selected_size for value in sources),
-            "size_causes": self._size_causes(operation, given, sources),
+            "size_checks": None if has_weights or None in checks else frozenset().union(*checks),
+            "step": (operation, args, named, results),
         }
         tensors = list(results)
         step = Event(operation, arguments, user_line(), tensors[0].shape(), user_instruction())
@@ -387,45 +441,10 @@ class Recorder:
                 self._trace.detached[self._trace.value_count] = source["value"]
                 self._add_value(x, **facts)
             if isinstance(results, _core.RankResult):
-                self._values[_key_of(x)] = self._values[id(x)]
-
-    def _size_causes(self, operation: str, given: dict[str, Any], sources: list[_Value]) -> _Causes:
-        """Returns the inputs on which a result's size depends, through operands or the
-        operation."""
-        rows, cols = ({c for value in sources for c in value.size_causes[axis]} for axis in (0, 1))
-        for size in (x for x in given.values() if isinstance(x, Size)):
-            rows.update(*(causes for causes in size.sources if isinstance(causes, frozenset)))
-        is_index = operation in ("index", "indices.index")
-        if operation in calls.MIXES_AXES or (is_index and self._value_of(given.get("cols"))):
-            rows, cols = rows | cols, rows | cols
-
-        # A product's column count depends only on its right factor. A reshape may fix the count.
-        if operation == "matmul":
-            right = self._value_of(given["other"])
-            cols = set(right.size_causes[1] if right else ())
-        elif operation == "reshape" and type(given.get("cols")) is int and given["cols"] >= 0:
-            cols = set()
-
-        # The size of a slice depends on the size of the sliced axis.
-        if is_index and (sliced := self._value_of(given["input"])):
-            for causes, name, size in zip(
-                (rows, cols), ("rows", "cols"), sliced.kept.shape(), strict=True
-            ):
-                if isinstance(given.get(name), slice) and given[name] != slice(None):
-                    causes.add((sliced.number, size))
-
-        # The row count has an unknown cause. A new object() ensures that no two traces agree on it.
-        if self._is_followed(given.get("groups")) or (
-            operation == "call" and _may_select_rows(given["layer"])
-        ):
-            rows.add(object())
-        return frozenset(rows), frozenset(cols)
+                self._values[key_of(x)] = self._values[id(x)]
 
     def _output(self, result: Any) -> Any:
-        if isinstance(result, dict) and all(isinstance(key, str) for key in result):
-            return {"dict": {key: self._output(item) for key, item in result.items()}}
-        if isinstance(result, list | tuple | _core.RankResult):
-            return {"list" if isinstance(result, list) else "tuple": [*map(self._output, result)]}
+        self._make_constant([] if self._is_of_this_trace(result) else [result])
         end = f"the end of {type(self._trace.module).__name__}"
         if type_of(result) is None:
             kind = type(result).__name__
@@ -443,15 +462,22 @@ class Recorder:
         """Encodes an argument for a parameter that takes these types."""
         if x is None:
             return None
-        if isinstance(x, Size):
-            return self._trace.add_size(x.formula) if x.trace is self._trace else x.used()
+        if isinstance(x, Size) and x.trace is self._trace and "word" not in types:
+            if "int" in types or "number" in types:
+                return self._trace.add_size(x.formula)
+            if "tensor" in types:  # as in `x / x.rows`
+                number = Tensor.full(1, 1, x.value)
+                self._add_step("full", [1, 1, x], {}, [number])
+                return self._followed(number)
         if isinstance(x, Module):
             return self._member(x) if self._is_member(x) else self._unregistered_layer(x)
-        if type(x) in _FIXED_MANIFOLDS:
+        if isinstance(x, _FIXED_MANIFOLDS):
             settings = _native._layer_settings(_core.ManifoldMap(x, "expmap0"))
             return {"manifold": json.loads(settings)["manifold"]}
         if isinstance(x, slice):
-            return {"slice": [n if n is None else self._integer(n) for n in leaves(x)]}
+            if any(map(self._is_followed, leaves(x))):
+                self._refuse(calls.READS_VALUES)
+            return {"slice": [self._operand(bound, ["int"], name) for bound in leaves(x)]}
         if type_of(x) in types:
             return self._followed(x) if self._is_followed(x) else self._constant(x)
         if "tensor" in types and isinstance(x, Mask | IndexTensor):  # as in `x * (x > 0)`
@@ -466,7 +492,7 @@ class Recorder:
             return [self._operand(item, item_types, name) for item in x]
         if any(map(self._is_followed, leaves(x))):
             self._refuse(calls.READS_VALUES)
-        return self._plain_operand(x, types)
+        return self._plain_operand(_with_numbers(x, Size.used), types)
 
     def _plain_operand(self, x: Any, types: list[str]) -> Any:
         """Converts a number, a list or an array as the bindings do."""
@@ -476,7 +502,7 @@ class Recorder:
         if "number" in types and (is_scalar or "tensor" not in types):
             return float(x) if math.isfinite(x) else str(float(x))
         if "int" in types and is_scalar:
-            return self._integer(x)
+            return int(operator.index(x))
 
         first = next(leaves(x.tolist() if hasattr(x, "tolist") else x), None)
         if "mask" in types and isinstance(first, bool):
@@ -489,13 +515,11 @@ class Recorder:
         is_column = "number" in types and tensor.rows == 1  # one number for each row
         return self._constant(tensor.T if is_column else tensor)
 
-    def _integer(self, x: Any) -> int:
-        if self._is_followed(x):
-            self._refuse(calls.READS_VALUES)
-        return int(operator.index(x))
-
-    def _constant(self, x: object) -> dict[str, str]:
-        return {"constant": _native._constant_json(x)}
+    def _constant(self, x: Any) -> dict[str, str]:
+        if isinstance(x, Tensor) and not x.is_leaf:
+            self._refuse(calls.KEEPS_WEIGHT)
+        stored = _native._constant_json(x)
+        return {"constant": self._constants.setdefault(stored, stored)}  # one copy for all uses
 
     def _followed(self, x: Any) -> dict[str, Any]:
         value = self._value_of(x)
@@ -506,22 +530,44 @@ class Recorder:
             return self._followed(weighted)
         if value is None:
             return self._member(x)
-        if value.trace is not self._trace:
-            self._refuse(
-                "shares a tensor between a layer of a Sequential, Residual or Packed and the code "
-                "around that container. Call the layers one by one, and pass the tensor on"
-            )
-        return {"value": value.number}
+        if value.trace is self._trace:
+            return {"value": value.number}
+        if _look_up(self._earlier, x) is None:
+            self._refuse(calls.SHARES)
+        self._compute_again(x)
+        return self._followed(x)
+
+    def _compute_again(self, cached: Any) -> None:
+        """Repeats the steps of a cached result of the weights, so that the file trains them."""
+        steps: dict[int, tuple[Any, ...]] = {}  # by the number of a result
+        pending = [(cached, True)]
+        while pending:
+            x, is_at_end = pending.pop()
+            value = _look_up(self._earlier, x)
+            if value is None or value.number in steps or self._is_of_this_trace(x):
+                continue
+            if value.step is None:
+                self._refuse(calls.KEEPS_INPUT)
+
+            # A `detach` at the end only keeps the graph out of the cache.
+            operation, args, named, results = value.step
+            is_at_end = is_at_end and operation in ("detach", "clone")
+            steps[value.number] = "clone" if is_at_end else operation, args, named, results
+            pending += [(operand, is_at_end) for operand in leaves([args, named])]
+
+        with set_grad_enabled(self._has_gradients):
+            for number in sorted(steps):
+                self._add_step(*steps[number])
 
     def _member(self, x: Any) -> dict[str, list[str]]:
         module = self._trace.module
         if id(module) not in self._paths:
             self._paths[id(module)] = _member_paths(module)
-        if _key_of(x) in self._paths[id(module)]:
-            return {"member": self._paths[id(module)][_key_of(x)][0]}
+        if key_of(x) in self._paths[id(module)]:
+            return {"member": self._paths[id(module)][key_of(x)][0]}
         outer = self.outer.setdefault(id(module), {})
-        outer.setdefault(_key_of(x), self._paths[id(self.model)][_key_of(x)][1])
-        return {"member": [OUTER_MEMBER, str(list(outer).index(_key_of(x)))]}
+        outer.setdefault(key_of(x), self._paths[id(self.model)][key_of(x)][1])
+        return {"member": [OUTER_MEMBER, str(list(outer).index(key_of(x)))]}
 
     def _unregistered_layer(self, layer: Module) -> dict[str, Any]:
         name = type(layer).__name__

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import contextlib
 import copy
+import functools
 import inspect
+import itertools
 import json
 import math
 import statistics
@@ -14,9 +16,18 @@ from typing import Any
 from . import _core
 from ._autograd import no_grad, set_grad_enabled
 from ._cache_argument import cache_parameter_of_function
-from ._core import IndexTensor, InvalidArgument, Mask, Module, SparseMatrix, Tensor, Unsupported
+from ._core import (
+    Error,
+    IndexTensor,
+    InvalidArgument,
+    Mask,
+    Module,
+    SparseMatrix,
+    Tensor,
+    Unsupported,
+)
 from ._functions_as_layers import Lambda, manifold_map, recorded_modules
-from ._recorded_modules import OUTER_MEMBER
+from ._recorded_modules import OUTER_MEMBER, holds_inputs
 from ._recorder import Recorder, is_built_in, leaves, type_of
 from ._traces import check_same_without_gradients, common_program
 from ._warnings import ModelWarning, warn
@@ -28,32 +39,54 @@ Arguments = tuple[Any, ...]
 
 def save(model: Module, path: Any, example: Any, other_example: Any) -> None:
     """Implements `Module.save`. The file is written last, so an error leaves it unchanged."""
+    example, other_example = _encoded(model, example), _encoded(model, other_example)
     first = _arguments_of("example", example)
-    with _evaluated(model):
-        if other_example is None:
-            second = _derived_arguments(model, first)
-        else:
-            second = _arguments_of("other_example", other_example)
-            _check_same_types(first, second)
+    others = [] if other_example is None else [_arguments_of("other_example", other_example)]
+    for other in others:
+        _check_same_types(first, other)
 
-        recorder = Recorder(model)
+    with _evaluated(model), _attributes_restored_after_error(model):
+        warm_up = _warm_up(model, first)
         with set_grad_enabled(True):  # so that the model's own `no_grad` is detected
-            recorder.record(first)
-            recorder.record(second)
+            recorder, second = _recorded(warm_up, first, others)
         with _described_by(_recordings(recorder)):
             _check_outputs(model, _native._as_opened(model), (first, second))
-            _check_gradient_modes(recorder, (first, second))
+            _check_gradient_modes(recorder, Recorder(model, warm_up), (first, second))
             _check_arrays(model, example, first)
             if other_example is not None:
                 _check_arrays(model, other_example, second)
-            if recorder.reads_mode:
-                warn(
-                    f"[save] {recorder.reads_mode} reads `training`. The file has what forward "
-                    "computes in evaluation mode, and only built-in layers follow the mode of the "
-                    "opened model",
-                    ModelWarning,
-                )
+            _warn_of_modes(recorder)
             Module.save(model, path)
+
+
+def _warn_of_modes(recorder: Recorder) -> None:
+    causes = [f"{recorder.reads_mode} reads `training`"] if recorder.reads_mode else []
+    for kind in map(type, Module.modules(recorder.model)):
+        if inspect.isfunction(kind.train) and "mode" in inspect.signature(kind.train).parameters:
+            causes.append(f"{kind.__name__} overrides `train`")
+    if causes:
+        warn(
+            f"[save] {causes[0]}. The file has what forward computes in evaluation mode, and only "
+            "built-in layers follow the mode of the opened model. A tensor that the model has "
+            "already cached for this mode is stored as a constant, whose weights are not trained",
+            ModelWarning,
+        )
+
+
+@contextlib.contextmanager
+def _attributes_restored_after_error(model: Module) -> Iterator[None]:
+    """Takes back the tensors that `forward` has kept, which a later `save` would store."""
+    modules = [module for module in Module.modules(model) if not is_built_in(module)]
+    before = [(own, dict(own)) for own in (getattr(m, "__dict__", {}) for m in modules)]
+    try:
+        yield
+    except Exception:
+        for own, former in before:
+            for name in own.keys() - former.keys():
+                if type(own[name]) is Tensor:
+                    del own[name]
+            own.update({name: x for name, x in former.items() if type(own.get(name)) is Tensor})
+        raise
 
 
 def _call_eval(model: Module) -> None:
@@ -109,24 +142,43 @@ def _described_by(recordings: dict[int, Module]) -> Iterator[None]:
 # The two inputs.
 
 
-def _mapped(arguments: Arguments, function: Any) -> Arguments:
-    """Applies a function to each input. An argument may be a list or a tuple of several."""
-    return tuple(
-        (tuple if isinstance(x, tuple) else list)(map(function, x))
-        if _native._holds_inputs(x)
-        else function(x)
-        for x in arguments
-    )
+def _mapped(arguments: Any, function: Any) -> Any:
+    """Applies a function to each input. Arguments may be nested lists, tuples and dictionaries."""
+
+    def item(x: Any) -> Any:
+        return _mapped(x, function) if holds_inputs(x) else function(x)
+
+    if isinstance(arguments, dict):
+        return {key: item(x) for key, x in arguments.items()}
+    make = getattr(arguments, "_make", tuple if isinstance(arguments, tuple) else list)
+    return make(map(item, arguments))
+
+
+def _encoded(model: Module, example: Any) -> Any:
+    """Applies the model's stored encoding to texts or a table, as `predict` does."""
+    if example is None or isinstance(example, tuple) or any(map(type_of, leaves(example))):
+        return example
+    try:
+        encoded = _native._encoded_input(model, example)
+    except Unsupported:  # the model has no encoding
+        return example
+    except Error:
+        with contextlib.suppress(TypeError, ValueError):  # a frame may hold the encoded rows
+            return _native._new_input(example)
+        raise
+    return example if encoded is None else encoded
 
 
 def _arguments_of(name: str, example: Any) -> Arguments:
     """Gives each input an object of its own, even if the same tensor is given twice."""
+    given = example if isinstance(example, tuple) else (example,)
     try:
-        return _mapped(example if isinstance(example, tuple) else (example,), _native._new_input)
+        return tuple(_mapped(given, _native._new_input))
     except TypeError as error:
         raise TypeError(
             f"[save] {name}: {str(error).partition(': ')[2]}. Give any other argument of forward "
-            "a default, or make it an attribute of the model"
+            "a default, or make it an attribute of the model. Texts and tables need a stored "
+            "encoding; without one, pass the inputs of a loader's batch"
         ) from None
 
 
@@ -145,8 +197,11 @@ def _other_values(x: Tensor) -> Tensor:
     return Tensor(*x.shape(), halves if any(values) else [1] * len(values), device=x.device)
 
 
-def _doubled(x: Any, row_counts: set[int], changes_values: bool) -> Any:
+def _doubled(x: Any, row_counts: set[int], changes_values: bool, keeps_squares: bool) -> Any:
     """An input with each row twice. A graph becomes two copies that share no node."""
+    if keeps_squares and isinstance(x, Tensor) and x.rows == x.cols:  # as a dense graph is
+        zeros = Tensor.zeros(*x.shape(), device=x.device)
+        return Tensor.cat_rows([Tensor.cat_cols([x, zeros]), Tensor.cat_cols([zeros, x])])
     rows = [*range(x.rows)] * 2
     if isinstance(x, SparseMatrix):
         if x.cols not in row_counts:  # its columns are features
@@ -162,20 +217,39 @@ def _doubled(x: Any, row_counts: set[int], changes_values: bool) -> Any:
     return _other_values(x[rows])
 
 
-def _derived_arguments(model: Module, first: Arguments) -> Arguments:
-    """Derives a second valid input with twice as many rows and, if possible, other values."""
+def _warm_up(model: Module, first: Arguments) -> Recorder:
+    """Calls the model once, so that its caches are filled from the example and by known steps."""
+    recorder = Recorder(model)
+    with no_grad(), contextlib.suppress(Exception):  # the recording meets any error again
+        recorder.record(_mapped(first, _native._new_input))
+    return recorder
+
+
+def _recorded(
+    warm_up: Recorder, first: Arguments, others: list[Arguments]
+) -> tuple[Recorder, Arguments]:
+    """Records the example and a second input. Without `others`, it derives one with twice as many
+    rows and, if the model takes them, other values."""
     row_counts = {x.rows for x in leaves(first)}
     failure: Exception | None = None
-    with no_grad():
-        for changes_values in True, False:
-            try:
-                second = _mapped(first, lambda x, c=changes_values: _doubled(x, row_counts, c))
-                Recorder(model).record(second)
-            except Exception as error:
-                failure = error
-            else:
-                return second
-        Recorder(model).record(first)  # report an error in the example itself first
+    for keeps_squares, changes_values in itertools.product((False, True), (True, False)):
+        recorder = Recorder(warm_up.model, warm_up)
+        recorder.record(first)
+        doubled = functools.partial(
+            _doubled,
+            row_counts=row_counts,
+            changes_values=changes_values,
+            keeps_squares=keeps_squares,
+        )
+        try:
+            second = others[0] if others else _mapped(first, doubled)
+            recorder.record(second)
+        except Exception as error:
+            if others:
+                raise
+            failure = failure if keeps_squares else error
+        else:
+            return recorder, second
     raise InvalidArgument(
         "[save] the recording is checked on a second input, but the model fails for one with "
         f"twice the example's rows ({type(failure).__name__}: {failure}). Pass other_example, with "
@@ -235,9 +309,10 @@ def _check_outputs(model: Module, opened: Module, inputs: tuple[Arguments, ...])
     )
 
 
-def _check_gradient_modes(recorder: Recorder, inputs: tuple[Arguments, ...]) -> None:
+def _check_gradient_modes(
+    recorder: Recorder, serving: Recorder, inputs: tuple[Arguments, ...]
+) -> None:
     """Compares traces with and without `no_grad`, since equal outputs may hide a branch."""
-    serving = Recorder(recorder.model)
     with no_grad():
         for arguments in inputs:
             serving.record(_mapped(arguments, lambda x: x.detach() if isinstance(x, Tensor) else x))

@@ -8,14 +8,17 @@ import dis
 import itertools
 import json
 import linecache
+import math
 import operator
 import os
 import sys
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
-from ._core import Unsupported
+from ._core import Tensor, Unsupported
 from ._recorded_calls import OPERATIONS
+
+Formula = tuple[Any, ...]  # an operation on sizes, and its arguments, which may be formulas
 
 _PACKAGE = os.path.dirname(__file__) + os.sep
 
@@ -51,11 +54,7 @@ def refusal(line: str, what: str) -> Unsupported:
 
 
 class Event(NamedTuple):
-    """An operation with its arguments, or a record that a size was read.
-
-    "use" has the sizes that an integer came from, and their causes. "len" has the number of its
-    value, its size, and the causes of that size.
-    """
+    """An operation with its arguments, or "len" with the operand of a size and its number."""
 
     name: str
     arguments: list[Any]
@@ -69,46 +68,61 @@ class Trace:
     """One call of a module. Its values are numbered: the inputs, and then the results."""
 
     module: Any
+    arguments: dict[str, Any] = dataclasses.field(default_factory=dict)  # layouts, by name
     inputs: list[tuple[str, int, int]] = dataclasses.field(default_factory=list)
     events: list[Event] = dataclasses.field(default_factory=list)
-    # For each value passed to `len`, the value that holds its row count.
-    lengths: dict[int, int] = dataclasses.field(default_factory=dict)
+    # The value that holds each formula of a size.
+    sizes: dict[Formula, int] = dataclasses.field(default_factory=dict)
     # Maps each detached value to its source.
     detached: dict[int, int] = dataclasses.field(default_factory=dict)
     value_count: int = 0
     output: Any = None
-    reads_sizes: bool = False
+    hides_sizes: bool = False  # whether a size went where no step follows it: `len` or a text
 
     def add_size(self, formula: Any) -> Any:
-        """Adds the steps that compute a size, and returns the argument that refers to the
-        result."""
+        """Adds the steps that compute a size, unless the trace has them, and returns the operand
+        that refers to the result."""
         if not isinstance(formula, tuple):
             return formula
-        self.events.append(Event(formula[0], [*map(self.add_size, formula[1:])], user_line()))
-        self.value_count += 1
-        return {"value": self.value_count - 1}
+        if formula not in self.sizes:
+            operation, *given = formula
+            if operation == "size.of":
+                given[0] = {"value": given[0]}
+            self.events.append(Event(operation, [*map(self.add_size, given)], user_line()))
+            self.sizes[formula] = self.value_count
+            self.value_count += 1
+        return {formula[0].partition(".")[0]: {"value": self.sizes[formula]}}
 
 
 class Size:
-    """A symbolic row or column count, or an integer computed from such counts.
+    """A symbolic row or column count, or a number computed from such counts.
 
-    `reshape` records its formula. Every other use is noted, so that `if x.rows > 100` is noticed
-    even though no example has that many rows. It is no subclass of int, because `range` and its
-    like would read one without a call.
+    An operation records its formula. A comparison, and any use as a plain number, becomes a step
+    that refuses the inputs for which it would turn out otherwise. It is no subclass of int, because
+    `range` and its like would read one without a call.
     """
 
-    def __init__(self, value: int, trace: Trace, formula: Any, sources: list[Any]) -> None:
-        self.value, self.trace, self.sources = value, trace, sources
-        self.formula = formula  # an operation and its arguments, which may be formulas
+    def __init__(self, value: float, trace: Trace, formula: Formula) -> None:
+        self.value, self.trace, self.formula = value, trace, formula
 
-    def used(self) -> int:
-        """Returns the number, and notes that it was used."""
-        self.trace.events.append(Event("use", self.sources, user_line()))
+    def check(self) -> Formula:
+        """Returns the step that requires the size to have its present value."""
+        return "size.check", self.formula, "==", self.value
+
+    def used(self) -> float:
+        """Returns the number, which the trace then requires."""
+        self.trace.add_size(self.check())
         return self.value
+
+    def __neg__(self) -> Size:
+        return self * -1  # type: ignore[operator, no-any-return]
+
+    def __bool__(self) -> bool:
+        return self != 0
 
     @property  # type: ignore[misc]
     def __class__(self) -> type:  # makes `isinstance(size, int)` true
-        return int
+        return type(self.value)
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self.used(), name)
@@ -117,44 +131,67 @@ class Size:
         return sys.modules["numpy"].array(self.used(), *arguments, **options)
 
     def __repr__(self) -> str:
-        return repr(self.value)
+        return format(self)
 
     def __format__(self, specification: str) -> str:
+        self.trace.hides_sizes = True
         return format(self.value, specification)
 
     def __reduce_ex__(self, protocol: Any) -> tuple[Any, ...]:
-        return int, (self.used(),)
+        return type(self.value), (self.used(),)
+
+
+# For each comparison, the relation that holds if it is false, and if it is true.
+_RELATIONS = {"lt": (">=", "<"), "le": (">", "<="), "gt": ("<=", ">"), "ge": ("<", ">=")}
+_RELATIONS |= {"eq": ("!=", "=="), "ne": ("==", "!=")}
+
+
+def _formula_in(trace: Trace, x: Any) -> Formula | float | None:
+    """Returns what stands for an operand in the trace's formulas, or None if nothing can."""
+    if type(x) is Size:
+        return x.formula if x.trace is trace else None
+    return x if type(x) is int or (type(x) is float and math.isfinite(x)) else None
 
 
 def _define_operator(name: str, function: Any, is_reflected: bool = False) -> None:
-    operation = f"size.{function.__name__}"
-
     def method(size: Size, *others: Any) -> Any:
+        if size.trace.output is None and any(isinstance(x, Tensor) for x in others):
+            return NotImplemented  # the tensor's operator records the size
         operands = (*others, size) if is_reflected else (size, *others)
-        sizes = [x for x in operands if type(x) is Size and x.trace is size.trace]
-        if operation not in OPERATIONS or len(sizes) + [*map(type, operands)].count(int) < 2:
-            return function(*(x.used() if type(x) is Size else x for x in operands))
-        value = function(*(x.value if type(x) is Size else x for x in operands))
-        formula = (operation, *(x.formula if type(x) is Size else x for x in operands))
-        return Size(value, size.trace, formula, [n for x in sizes for n in x.sources])
+        formulas = [_formula_in(size.trace, x) for x in operands]
+
+        if len(formulas) == 2 and None not in formulas:
+            value = function(*(x.value if type(x) is Size else x for x in operands))
+            operation = f"{'size' if type(value) is int else 'real'}.{function.__name__}"
+            if name in _RELATIONS:
+                size.trace.add_size(
+                    ("size.check", formulas[0], _RELATIONS[name][value], formulas[1])
+                )
+                return value
+            if operation in OPERATIONS and _formula_in(size.trace, value) is not None:
+                return Size(value, size.trace, (operation, *formulas))
+        return function(*(x.used() if type(x) is Size else x for x in operands))
 
     setattr(Size, f"__{name}__", method)
 
 
 _BINARY = "add sub mul floordiv mod truediv pow and or xor lshift rshift"
-_WITHOUT_REFLECTION = "lt le gt ge eq ne neg pos abs index"
 for _name in _BINARY.split():
     _define_operator(_name, getattr(operator, f"__{_name}__"))
     _define_operator(f"r{_name}", getattr(operator, f"__{_name}__"), is_reflected=True)
-for _name in _WITHOUT_REFLECTION.split():
+for _name in *_RELATIONS, "pos", "abs", "index":
     _define_operator(_name, getattr(operator, f"__{_name}__"))
-for _function in bool, int, float, hash, round, divmod:
+for _function in int, float, hash, round, divmod, math.trunc:
     _define_operator(_function.__name__, _function)
 
 _USES_ROWS = (
-    "uses the number of rows, which differs between inputs, in a loop, a condition or a constant. "
-    "Only reshape may use it. Compute with all rows at once: a tensor of one row broadcasts, and "
-    "mean(axis=0) divides by their number"
+    "uses a size that differs between inputs, such as the number of rows, in a loop or as a plain "
+    "number. Use only operators and operations on it, as in x.rows ** 0.5 or table[: x.rows], and "
+    "compute with all rows at once. To fix that size instead, pass an other_example that has it too"
+)
+_BRANCHES_ON_ROWS = (
+    "compares a size, such as the number of rows, with another outcome for each example. A file "
+    "has only one branch, so give an example and an other_example that both take it"
 )
 _OTHER_CONSTANT = (
     "uses a constant that differs between calls. It was read from the input's shape, or it is "
@@ -175,6 +212,8 @@ _UNCLEAR_LEN = (
 # Name prefixes of the bytecode instructions that prepare a call's arguments. They neither store a
 # value, nor compare it, nor pass it to a function.
 _PREPARING = "LOAD_", "BINARY_", "UNARY_NEGATIVE", "KW_NAMES", "PRECALL", "EXTENDED_ARG", "NOP"
+# The operators that may be applied to the result of `len`, also by their names in Python 3.10.
+_ARITHMETIC = {"+", "-", "*", "//", "ADD", "SUBTRACT", "MULTIPLY", "FLOOR_DIVIDE"}
 
 
 def _is_argument(read: Event, reshape: Event) -> bool:
@@ -184,9 +223,19 @@ def _is_argument(read: Event, reshape: Event) -> bool:
     (code, start), (other_code, end) = read.instruction, reshape.instruction
     if code is not other_code or start >= end:
         return False
-    names = [i.opname for i in dis.get_instructions(code) if start <= i.offset < end]
-    between = names[2 if names[0] == "PRECALL" else 1 :]  # Python 3.11 calls in two instructions
-    return all(name.startswith(_PREPARING) for name in between)
+    found = [i for i in dis.get_instructions(code) if start <= i.offset < end]
+    between = found[2 if found[0].opname == "PRECALL" else 1 :]  # Python 3.11 calls in two steps
+
+    depth = 0  # the number of values on the stack above that result
+    for i in between:
+        depth += dis.stack_effect(i.opcode, i.arg)
+        if not i.opname.startswith(_PREPARING):
+            return False
+        if i.opname.startswith("BINARY_") and depth <= 0:
+            if (i.argrepr or i.opname.removeprefix("BINARY_")) not in _ARITHMETIC:
+                return False
+            depth = 0
+    return True
 
 
 def _common_reshape(
@@ -205,12 +254,18 @@ def _common_reshape(
             continue
         other_sides = {event.shape[1 - axis] for event in events}
         if [read.arguments[1] for read in reads] == given:
-            sides[axis] = {"value": reads[0].arguments[0]}
+            sides[axis] = reads[0].arguments[0]
         elif has_one_input and len(other_sides) == 1:  # the size can be inferred
             return [first.arguments[0], *([-1, *other_sides] if axis == 0 else [*other_sides, -1])]
         else:
             raise refusal(first.line, _UNCLEAR_LEN if reads else _OTHER_CONSTANT)
     return [first.arguments[0], *sides]
+
+
+def _why_arguments_vary(events: tuple[Event, ...]) -> str:
+    if events[0].name != "size.check":
+        return _OTHER_CONSTANT
+    return _BRANCHES_ON_ROWS if len({event.arguments[1] for event in events}) > 1 else _USES_ROWS
 
 
 def _common_steps(traces: list[Trace]) -> list[list[Any]]:
@@ -223,31 +278,34 @@ def _common_steps(traces: list[Trace]) -> list[list[Any]]:
         name, arguments, line, *_ = events[0]
         varies = any(event.arguments != arguments for event in events)
 
-        if varies and name == "len":
-            unexplained.append(events)
+        if name == "len":
+            # The step has a value, so it is also there if the lengths vary, and then always holds.
+            size, number = arguments
+            name, arguments = "size.check", [size, "==", size if varies else number]
+            unexplained += [events] if varies else []
         elif varies and name == "reshape" and all(e.arguments[0] == arguments[0] for e in events):
             if unexplained and not _is_argument(unexplained[-1][0], events[0]):
-                raise refusal(unexplained[-1][0].line, _UNCLEAR_LEN)
+                break
             reads = unexplained.pop() if unexplained else ()
             arguments = _common_reshape(events, reads, has_one_input)
+        elif varies and unexplained:
+            break
         elif varies:
-            raise refusal(line, _USES_ROWS if name == "use" else _OTHER_CONSTANT)
-        if name in OPERATIONS:
-            steps.append([name, *arguments])
+            raise refusal(line, _why_arguments_vary(events))
+        steps.append([name, *arguments])
 
     if unexplained:
-        raise refusal(unexplained[0][0].line, _UNCLEAR_LEN)
+        raise refusal(unexplained[-1][0].line, _UNCLEAR_LEN)
     return steps
 
 
 def _common_inputs(traces: list[Trace]) -> list[dict[str, Any]]:
-    """Describes the inputs. If `forward` reads a size, sizes equal in all traces become
-    required."""
-    reads_sizes = any(trace.reads_sizes for trace in traces)
+    """Describes the inputs. If a size is hidden, those equal in all traces become required."""
+    hides_sizes = any(trace.hides_sizes for trace in traces)
     inputs = []
     for seen in zip(*(trace.inputs for trace in traces), strict=True):
         types, rows, cols = map(set, zip(*seen, strict=True))
-        fixed = [sizes.pop() if reads_sizes and len(sizes) == 1 else None for sizes in (rows, cols)]
+        fixed = [sizes.pop() if hides_sizes and len(sizes) == 1 else None for sizes in (rows, cols)]
         inputs.append({"type": types.pop(), "rows": fixed[0], "cols": fixed[1]})
     return inputs
 
@@ -270,8 +328,9 @@ def common_program(traces: list[Trace]) -> dict[str, Any]:
 
     steps = numbered(steps)
     return {
-        "version": 1,
+        "version": 2,
         "inputs": _common_inputs(traces),
+        "arguments": traces[0].arguments,
         "constants": [json.loads(constant) for constant in constants],
         "steps": steps,
         "output": traces[0].output,
@@ -296,7 +355,7 @@ def _without_detach(trace: Trace) -> list[Event]:
     steps = [
         step
         for step in trace.events
-        if step.name in OPERATIONS and not (step.name == "detach" and "value" in step.arguments[0])
+        if not (step.name == "detach" and "value" in step.arguments[0])
     ]
     steps.append(Event("return", [trace.output], f"the end of {type(trace.module).__name__}"))
     return [step._replace(arguments=renumbered(step.arguments)) for step in steps]

@@ -17,8 +17,9 @@ namespace {
 constexpr const char* kRecordedModuleDoc =
     R"(What `nn.open` returns for a class of your own that was saved with an example.
 
-It has the same layers, parameters and buffers under the same names, and repeats the operations of
-that class's `forward`. It can be trained, saved and copied like any built-in layer.
+It has the same layers, parameters and buffers as attributes of the same names, which may be
+replaced, and repeats the operations of that class's `forward`. It can be trained, saved and copied
+like any built-in layer.
 
 Examples
 --------
@@ -70,19 +71,24 @@ nb::object object_of(const AnyTensor& value) {
   return std::visit([](const auto& x) { return nb::cast(x, nb::rv_policy::copy); }, value);
 }
 
-// Whether it is a list or a tuple of several inputs, and not the rows of one.
-bool holds_inputs(nb::handle object) {
-  if (!nb::isinstance<nb::list>(object) && !nb::isinstance<nb::tuple>(object)) return false;
-  return nb::len(object) > 0 && any_tensor_in(object[0]).has_value();
+nb::object helper(const char* name) {
+  return nb::module_::import_("spiraltorch._recorded_modules").attr(name);
 }
 
-AnyResult recorded_forward(RecordedModule& module, const nb::args& given) {
-  std::vector<AnyTensor> inputs;
-  for (const nb::handle argument : given) {
-    const nb::object items =
-        holds_inputs(argument) ? nb::borrow(argument) : nb::make_tuple(argument);
-    for (const nb::handle item : items) inputs.push_back(input_of(item));
+AnyResult recorded_forward(nb::pointer_and_handle<RecordedModule> self, const nb::args& given,
+                           const nb::kwargs& named) {
+  RecordedModule& module = *self.p;
+  bool is_flat = named.size() == 0;
+  for (const nb::handle x : given) {
+    is_flat &= !nb::isinstance<nb::list>(x) && !nb::isinstance<nb::tuple>(x) &&
+               !nb::isinstance<nb::dict>(x);
   }
+  std::vector<AnyTensor> inputs;
+  for (const nb::handle x :
+       is_flat ? nb::borrow(given) : helper("flattened")(self.h, given, named)) {
+    inputs.push_back(input_of(x));
+  }
+
   const st::nn::ModulePtr unowned(st::nn::ModulePtr(), &module);
   const auto outputs = unlocked([&] { return st::nn::call(unowned, std::move(inputs)); });
 
@@ -90,7 +96,21 @@ AnyResult recorded_forward(RecordedModule& module, const nb::args& given) {
   if (layout.starts_with("{\"value\"")) return object_of(outputs.front());
   nb::list flat;
   for (const AnyTensor& output : outputs) flat.append(object_of(output));
-  return nb::module_::import_("spiraltorch._recorded_modules").attr("arranged")(layout, flat);
+  return helper("arranged")(layout, flat);
+}
+
+nb::typed<nb::dict, nb::str, nb::typed<nb::dict, nb::str, nb::str>> signature_of(
+    const RecordedModule& module) {
+  const auto types_by_name = [](const std::vector<st::nn::Signature::Entry>& entries) {
+    nb::dict out;
+    for (const auto& [name, type] : entries) out[nb::cast(name)] = type;
+    return out;
+  };
+  const st::nn::Signature signature = module.signature();
+  nb::dict out;
+  out["inputs"] = types_by_name(signature.inputs);
+  out["outputs"] = types_by_name(signature.outputs);
+  return out;
 }
 
 nb::list members_of(const st::nn::Module& module) {
@@ -103,6 +123,16 @@ nb::list members_of(const st::nn::Module& module) {
                                                         : nb::cast(std::get<0>(member))));
   }
   return out;
+}
+
+void replace_member(RecordedModule& module, const std::string& name, nb::handle member) {
+  if (nb::isinstance<st::nn::Parameter>(member)) {
+    module.replace_parameter(name, nb::cast<const st::nn::Parameter&>(member));
+  } else if (const st::Tensor* buffer = tensor_in(member)) {
+    module.register_buffer(name, *buffer);
+  } else {
+    module.replace_module(name, nb::cast<st::nn::ModulePtr>(member));
+  }
 }
 
 std::shared_ptr<RecordedModule> recorded_module(std::string name, const nb::dict& given,
@@ -128,9 +158,8 @@ std::uintptr_t handle_identity(nb::handle object) {
 
 template <class Layer>
 void def_reduce(nb::class_<Layer, st::nn::Module>& c) {
-  c.def("__reduce__", [](nb::handle self) -> AnyTuple {
-    return nb::tuple(nb::module_::import_("spiraltorch._recorded_modules").attr("reduced")(self));
-  });
+  c.def("__reduce__",
+        [](nb::handle self) -> AnyTuple { return nb::tuple(helper("reduced")(self)); });
 }
 
 }  // namespace
@@ -139,8 +168,22 @@ void bind_nn_recorded(nb::module_& m) {
   nb::class_<RecordedModule, st::nn::Module> recorded(m, "RecordedModule", nb::is_final(),
                                                       kRecordedModuleDoc);
   recorded.def("forward", recorded_forward, nb::arg("inputs: typing.Any"),
-               "Takes the `inputs` by position, as the example gave them, and returns what the "
-               "recorded `forward` returns.");
+               nb::arg("named: typing.Any"),
+               "Takes the `inputs` by position or `named`, nested as in the example, and returns "
+               "what the recorded `forward` returns.");
+  recorded.def("signature", signature_of,
+               "The class of each of the \"inputs\" and \"outputs\" by its name. An item of a "
+               "tuple, a list or a dictionary has a path, such as \"graphs.0\".");
+  recorded.def(
+      "__getattr__",
+      [](nb::handle self, GivenText name) -> AnyResult { return helper("member")(self, name); },
+      "name"_a);
+  recorded.def(
+      "__setattr__",
+      [](nb::handle self, GivenText name, Given<"typing.Any"> value) {
+        helper("replace")(self, name, value);
+      },
+      "name"_a, "value"_a.none());
   recorded.def_prop_ro("class_name", &RecordedModule::class_name,
                        "The name of the class that was recorded.");
   def_reduce(recorded);
@@ -153,9 +196,10 @@ void bind_nn_recorded(nb::module_& m) {
 
   m.def("_members", members_of);
   m.def("_recorded_module", recorded_module);
+  m.def("_recorded_arguments", &Recordings::arguments_json);
+  m.def("_replace_member", replace_member);
   m.def("_operations", &Recordings::operations_json);
   m.def("_handle_identity", handle_identity);
-  m.def("_holds_inputs", holds_inputs, nb::arg().none());
   m.def(
       "_new_input", [](nb::handle x) { return object_of(input_of(x)); }, nb::arg().none());
   m.def("_constant_json", [](nb::handle x) { return Recordings::constant_json(input_of(x)); });

@@ -162,11 +162,16 @@ std::optional<Tensor> encoded_texts(const st::nn::Module& module, nb::handle row
   return unlocked([&] { return st::encode_texts(module, texts); });
 }
 
+// Applies the module's stored encoding to texts or a table. Returns nothing for other rows.
+std::optional<Tensor> encoded_input(const st::nn::Module& module, nb::handle rows) {
+  if (nb::isinstance<Tensor>(rows)) return {};
+  const auto encoded = encoded_texts(module, rows);
+  return encoded ? encoded : encoded_rows(module, rows);
+}
+
 template <class Predict>
 Prediction predicted(const st::nn::ModulePtr& module, nb::handle rows, Predict&& predict) {
-  const bool may_be_raw = !nb::isinstance<Tensor>(rows);
-  auto encoded = may_be_raw ? encoded_texts(*module, rows) : std::nullopt;
-  if (may_be_raw && !encoded) encoded = encoded_rows(*module, rows);
+  const auto encoded = encoded_input(*module, rows);
   const auto source =
       encoded ? st::detail::batches_to_predict(module, *encoded) : rows_to_predict(rows);
   const Unlock unlock;
@@ -335,6 +340,7 @@ void bind_curve(nb::module_& m) {
 }  // namespace
 
 void bind_train_predictions(nb::module_& m) {
+  m.def("_encoded_input", encoded_input);
   bind_prediction(m);
   m.def(
       "predict",

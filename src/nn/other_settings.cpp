@@ -128,7 +128,10 @@ class SettingsComparison {
     if (const Json* program = own_[own].settings.find("program")) {
       const Json* stored = saved_[saved].settings.find("program");
       const bool are_recorded = !program->is_null() && stored != nullptr && !stored->is_null();
-      return are_recorded && !(*program == *stored) ? "was saved with another forward" : "";
+      // The versions of the format write the same forward differently.
+      const bool are_comparable = are_recorded && stored->contains("version") &&
+                                  stored->at("version") == program->at("version");
+      return are_comparable && !(*program == *stored) ? "was saved with another forward" : "";
     }
     const Module& layer = *modules_[own];
     const Json compared = layer_type_of(layer)->settings(layer).compared;

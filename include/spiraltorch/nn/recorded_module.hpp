@@ -24,6 +24,19 @@ namespace spiraltorch::nn {
 /// An input or an output of a model.
 using AnyTensor = std::variant<Tensor, IndexTensor, Mask, SparseMatrix>;
 
+/// The inputs and outputs of a recorded `forward`, in the order in which `nn::call` has them.
+struct Signature {
+  struct Entry {
+    /// An argument's name in `forward`, or an output's key. An item of a tuple, a list or a
+    /// dictionary has a path, such as "graphs.0". A single output is "output". An argument without
+    /// a name, as in the files of version 0.9.0, has its position.
+    std::string name{};
+    std::string type{};  ///< "Tensor", "IndexTensor", "Mask" or "SparseMatrix"
+  };
+  std::vector<Entry> inputs{};
+  std::vector<Entry> outputs{};
+};
+
 /// The module that `nn::open` returns for a class that Python saved with `model.save(path,
 /// example=x)`. It has the same layers, parameters and buffers under the same names, and replays
 /// the operations of that class's `forward`. It can be trained, saved and copied like any built-in
@@ -34,6 +47,9 @@ class SPIRALTORCH_API RecordedModule final : public Module {
   Tensor forward(const Tensor& input) override;
   /// Returns the name of the class that was recorded.
   [[nodiscard]] const std::string& class_name() const noexcept SPIRALTORCH_BOUND { return name_; }
+  /// Lists the inputs and the outputs. Throws `Unsupported` for a module that was recorded only as
+  /// a part of the enclosing module's `forward`.
+  [[nodiscard]] Signature signature() const;
 
  private:
   friend struct detail::RecordedLayers;
@@ -79,6 +95,8 @@ struct SPIRALTORCH_API Recordings {
   [[nodiscard]] static const Program* program(const nn::Module& module) noexcept;
   /// Returns, as JSON, how the outputs are nested in tuples, lists and dictionaries.
   [[nodiscard]] static std::string output_json(const nn::RecordedModule& module);
+  /// Returns the same for the inputs, as an object with a member for each argument.
+  [[nodiscard]] static std::string arguments_json(const nn::RecordedModule& module);
   /// Returns the table of operations as JSON: for each name, its parameters with their types.
   [[nodiscard]] static std::string operations_json();
   /// Returns a constant as JSON, in the form that a program stores.

@@ -2,9 +2,12 @@
 // parameter order, so a changed operation needs a new name. Parameters are named as in Python,
 // where the recorder reads this table, and null means Python's default.
 #include <algorithm>
+#include <bit>
+#include <cmath>
 #include <string>
 #include <type_traits>
 
+#include "base/shown.hpp"
 #include "nn/recorded/program.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -33,7 +36,7 @@ using Integers = std::vector<std::int64_t>;
 // Argument readers that several operations share.
 
 std::int64_t integer_at(const StepCall& c, std::size_t i, std::int64_t otherwise = 0) {
-  return c.literal<std::int64_t>(i).value_or(otherwise);
+  return c.integer(c[i]).value_or(otherwise);
 }
 
 bool flag_at(const StepCall& c, std::size_t i) { return c.literal<bool>(i).value_or(false); }
@@ -49,8 +52,9 @@ template <class T>
 std::vector<T> literals_at(const StepCall& c, std::size_t i) {
   std::vector<T> out;
   for (const Operand& item : c[i].items) {
-    require(item.literal.is_number(), Errc::non_finite, "forward", "a list's entry is not finite");
-    out.push_back(item.literal.get<T>());
+    require(!item.literal.is_string(), Errc::non_finite, "forward", "a list's entry is not finite");
+    if constexpr (std::is_integral_v<T>) out.push_back(c.integer(item).value_or(0));
+    if constexpr (!std::is_integral_v<T>) out.push_back(c.number(item).value_or(0));
   }
   return out;
 }
@@ -84,7 +88,11 @@ std::optional<Sequences> lengths_at(const StepCall& c, std::size_t i, const AnyT
 // Indexing, as by Python's `x[rows, cols]`.
 
 Slice slice_at(const StepCall& c, std::size_t i, std::int64_t length) {
-  if (!c.is(i, "int")) return c[i].slice;
+  if (c.is(i, "slice")) {
+    const std::vector<Operand>& bounds = c[i].items;
+    return {c.integer(bounds[0]), c.integer(bounds[1]), c.integer(bounds[2]).value_or(1)};
+  }
+  if (!c.is(i, "int")) return {};
   return ops::index_slice("index", i == 1 ? "row" : "column", integer_at(c, i), length);
 }
 
@@ -143,11 +151,7 @@ IndexTensor indexed_indices(const StepCall& c) {
   return ops::slice_indices(x, slice_at(c, 1, x.rows()), slice_at(c, 2, x.cols()));
 }
 
-// Sizes that `reshape` takes from a tensor's shape. Each is an index tensor of one element.
-
-std::int64_t size_at(const StepCall& c, std::size_t i) {
-  return c.is(i, "int") ? integer_at(c, i) : c.indices(i).item();
-}
+// Sizes that come from a tensor's shape. Each is an index tensor of one element.
 
 IndexTensor as_size(std::int64_t size) {
   return IndexTensor::from_values(1, 1, {size}, ElementType::i64, {});
@@ -161,14 +165,37 @@ IndexTensor size_of_axis(const StepCall& c) {
 // Computes a size with Python's integer arithmetic, in which division rounds down.
 IndexTensor computed_size(const StepCall& c, char sign) {
   constexpr std::int64_t kLargestSize = std::int64_t{1} << 31;  // so that products fit
-  const std::int64_t a = size_at(c, 0), b = size_at(c, 1);
+  const std::int64_t a = integer_at(c, 0), b = integer_at(c, 1);
   require(std::max(a, b) <= kLargestSize && std::min(a, b) >= -kLargestSize, Errc::invalid_shape,
-          "reshape", "a size in its arithmetic exceeds 2^31");
+          "forward", "a size in its arithmetic exceeds 2^31");
   if (sign == '+' || sign == '-') return as_size(sign == '+' ? a + b : a - b);
   if (sign == '*') return as_size(a * b);
-  require(b != 0, Errc::invalid_shape, "reshape", "a size is divided by 0");
+  require(b != 0, Errc::invalid_shape, "forward", "a size is divided by 0");
   const std::int64_t remainder = (a % b + b) % b;
   return as_size(sign == '%' ? remainder : (a - remainder) / b);
+}
+
+// A real number that is computed from sizes, such as 1/n, is held as the bits of a double.
+IndexTensor as_real(double number) {
+  require(std::isfinite(number), Errc::non_finite, "forward",
+          "its arithmetic on the inputs' sizes has no finite result");
+  return as_size(std::bit_cast<std::int64_t>(number));
+}
+
+double real_at(const StepCall& c, std::size_t i) { return c.number(i).value_or(0.0); }
+
+// The steps hold only for inputs that give a comparison of sizes the recorded outcome.
+IndexTensor checked_size(const StepCall& c) {
+  const double a = real_at(c, 0), b = real_at(c, 2);
+  const std::string& relation = c[1].literal.string();
+  const std::string_view outcome = a < b ? "<" : a > b ? ">" : "=";
+  if (relation == "!=" ? a == b : relation.find(outcome) == std::string::npos) {
+    fail(Errc::shape_mismatch, "RecordedModule",
+         text("a size of the inputs: got ", a, ", expected ", shown(relation), ' ', b,
+              ", because forward compares or uses this size, and only the example's case was "
+              "recorded"));
+  }
+  return as_size(1);
 }
 
 // Operations that need more than one expression.
@@ -182,6 +209,10 @@ Tensor with_factor(const StepCall& c) {
   const Tensor& factor = c.tensor(1);
   return factor.size() == 1 && is_recorded({&factor}) ? by_tensor(c.tensor(0), factor)
                                                       : by_number(c.tensor(0), factor.item());
+}
+
+Tensor filled(const StepCall& c, double value) {
+  return Tensor::full(integer_at(c, 0), integer_at(c, 1), value, {.device = c.device()});
 }
 
 template <Tensor (*along_rows)(const Tensor&)>
@@ -209,7 +240,7 @@ Tensor products_of_rows(StepCall& c) {
 Tensor attended(const StepCall& c) {
   return ops::attention(c.tensor(0), c.tensor(1), c.tensor(2),
                         {integer_at(c, 3, 1), lengths_at(c, 4, c.tensor(0)), flag_at(c, 5),
-                         lengths_at(c, 6, c.tensor(1)), c.literal<std::int64_t>(7)});
+                         lengths_at(c, 6, c.tensor(1)), c.integer(c[7])});
 }
 
 Tensor token_positions_of(const StepCall& c) {
@@ -395,15 +426,28 @@ void add_rearrangements(OperationTable& table) {
       ops::index_add(c.tensor(0), c.indices(1), c.tensor(2)));
   ROW("index_select", "input rows:indices", ops::index_select(c.tensor(0), c.indices(1)));
   ROW("reshape", "input rows:int|indices cols:int|indices",
-      c.tensor(0).reshape(size_at(c, 1), size_at(c, 2)));
+      c.tensor(0).reshape(integer_at(c, 1), integer_at(c, 2)));
+  ROW("eye", "n:int cols:int|null",
+      Tensor::eye(integer_at(c, 0), c.integer(c[1]), {.device = c.device()}));
+  ROW("full", "rows:int cols:int value:number", filled(c, real_at(c, 2)));
+  ROW("ones", "rows:int cols:int", filled(c, 1));
+  ROW("zeros", "rows:int cols:int", filled(c, 0));
 
   constexpr auto kTwoSizes = "a:int|indices b:int|indices -> indices";
   ROW("size.add", kTwoSizes, computed_size(c, '+'));
+  ROW("size.check", "a:number relation:word b:number -> indices", checked_size(c));
   ROW("size.floordiv", kTwoSizes, computed_size(c, '/'));
   ROW("size.mod", kTwoSizes, computed_size(c, '%'));
   ROW("size.mul", kTwoSizes, computed_size(c, '*'));
   ROW("size.of", "input:tensor|indices|mask|sparse axis:int -> indices", size_of_axis(c));
   ROW("size.sub", kTwoSizes, computed_size(c, '-'));
+
+  constexpr auto kTwoReals = "a:number b:number -> indices";
+  ROW("real.add", kTwoReals, as_real(real_at(c, 0) + real_at(c, 1)));
+  ROW("real.mul", kTwoReals, as_real(real_at(c, 0) * real_at(c, 1)));
+  ROW("real.pow", kTwoReals, as_real(std::pow(real_at(c, 0), real_at(c, 1))));
+  ROW("real.sub", kTwoReals, as_real(real_at(c, 0) - real_at(c, 1)));
+  ROW("real.truediv", kTwoReals, as_real(real_at(c, 0) / real_at(c, 1)));
 
   ROW("indices.from", "data:indices|tensor -> indices", c.indices(0));
   ROW("indices.index", "input:indices rows:int|slice|indices cols:int|slice|null -> indices",

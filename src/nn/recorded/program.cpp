@@ -14,7 +14,8 @@
 namespace spiraltorch::detail {
 namespace {
 
-constexpr int kProgramVersion = 1;
+constexpr int kProgramVersion = 2;
+constexpr std::size_t kMostInputs = 20'000;
 constexpr std::size_t kKeptValue = SIZE_MAX;  // the "last reader" of a value that is returned
 
 void check_members(const Json& object, std::initializer_list<std::string_view> known) {
@@ -84,6 +85,27 @@ bool fits(const Operand& operand, const OperationParameter& parameter) {
          std::ranges::all_of(operand.items, [&](const Operand& item) { return takes(item, true); });
 }
 
+const JsonMember& only_member(const Json& stored) {
+  if (stored.items().size() != 1) throw JsonError("a malformed operand");
+  return stored.items().front();
+}
+
+// Calls visit(path, operand) for each value in nested tuples, lists and dictionaries.
+template <class Visit>
+void each_value(const Json& stored, const std::string& path, const Visit& visit) {
+  const auto& [key, content] = only_member(stored);
+  const std::string prefix = path.empty() ? "" : path + '.';
+  if (key == "tuple" || key == "list") {
+    for (std::size_t i = 0; const Json& item : content) each_value(item, text(prefix, i++), visit);
+  } else if (key == "dict") {
+    for (const auto& [name, item] : content.items()) each_value(item, prefix + name, visit);
+  } else if (key == "value") {
+    visit(path, stored);
+  } else {
+    throw JsonError("an input or an output that is no value");
+  }
+}
+
 }  // namespace
 
 // Values are numbered in the order of their creation: the inputs, and then the results of steps.
@@ -99,6 +121,25 @@ class Program::Reader {
                                 integer_or_null(stored.at("rows")),
                                 integer_or_null(stored.at("cols"))});
     add_value(*type);
+  }
+
+  // Version 1 has no names, and each input is an argument.
+  void add_arguments(const Json* stored) {
+    if (types_.size() > kMostInputs) throw JsonError(text("over ", kMostInputs, " inputs"));
+    if (stored != nullptr) program_.arguments_ = *stored;
+    for (std::size_t i = 0; stored == nullptr && i < types_.size(); ++i) {
+      program_.arguments_.set(text(i), {{"value", i}});
+    }
+
+    std::vector<nn::Signature::Entry>& named = program_.signature_.inputs;
+    for (const auto& [name, layout] : program_.arguments_.items()) {
+      each_value(layout, name, [&](const std::string& path, const Json& value) {
+        const std::size_t index = operand(value).index;
+        if (index != named.size()) throw JsonError("arguments in another order than the inputs");
+        named.push_back({path, class_of(index)});
+      });
+    }
+    if (named.size() != types_.size()) throw JsonError("an input that is in no argument");
   }
 
   void add_step(const Json& stored) {
@@ -123,19 +164,12 @@ class Program::Reader {
     program_.steps_.push_back(std::move(step));
   }
 
-  // Flattens tuples, lists and dictionaries.
   void add_outputs(const Json& stored) {
-    const auto& [key, content] = only_member(stored);
-    if (key == "tuple" || key == "list") {
-      for (const Json& item : content) add_outputs(item);
-    } else if (key == "dict") {
-      for (const auto& [name, item] : content.items()) add_outputs(item);
-    } else if (key == "value") {
-      program_.outputs_.push_back(operand(stored));
-      last_readers_[program_.outputs_.back().index] = kKeptValue;
-    } else {
-      throw JsonError("an output that is no value");
-    }
+    each_value(stored, "", [&](const std::string& path, const Json& value) {
+      const std::size_t index = program_.outputs_.emplace_back(operand(value)).index;
+      last_readers_[index] = kKeptValue;
+      program_.signature_.outputs.push_back({path.empty() ? "output" : path, class_of(index)});
+    });
   }
 
   void finish() const {
@@ -147,9 +181,9 @@ class Program::Reader {
   }
 
  private:
-  static const JsonMember& only_member(const Json& stored) {
-    if (stored.items().size() != 1) throw JsonError("a malformed operand");
-    return stored.items().front();
+  [[nodiscard]] std::string class_of(std::size_t value) const {
+    const auto type = std::ranges::find(kTensorTypes, types_[value]) - kTensorTypes.begin();
+    return std::string(kTensorClasses.at(static_cast<std::size_t>(type)));
   }
 
   void add_value(std::string_view type) {
@@ -173,6 +207,14 @@ class Program::Reader {
       last_readers_[index] = program_.steps_.size();
       return {.source = Operand::Source::value, .types = {types_[index]}, .index = index};
     }
+    if (tag == "size" || tag == "real") {
+      Operand size = operand(content);
+      if (size.source != Operand::Source::value || size.types.front() != "indices") {
+        throw JsonError("a size that no step computes");
+      }
+      size.types = {tag == "size" ? "int" : "number", "number"};
+      return size;
+    }
     if (tag == "constant") {
       const auto index = content.get<std::size_t>();
       if (index >= program_.constants_.size()) throw JsonError("a constant that is not stored");
@@ -186,9 +228,12 @@ class Program::Reader {
               .path = path};
     }
     if (tag == "slice" && content.size() == 3) {
-      const Slice slice{integer_or_null(content.at(0)), integer_or_null(content.at(1)),
-                        integer_or_null(content.at(2)).value_or(1)};
-      return {.types = {"slice"}, .slice = slice};
+      Operand slice{.types = {"slice"}};
+      for (const Json& bound : content) {
+        slice.items.push_back(operand(bound));
+        if (!fits(slice.items.back(), {"", {"int", "null"}})) throw JsonError("a malformed slice");
+      }
+      return slice;
     }
     if (tag == "manifold") {
       constexpr std::array<std::string_view, 3> kManifoldTypes{"euclidean", "ball", "lorentz"};
@@ -206,14 +251,17 @@ class Program::Reader {
 };
 
 Program::Program(Json stored, const nn::Module& owner) : stored_(std::move(stored)) {
-  if (const int version = stored_.at("version").get<int>(); version != kProgramVersion) {
+  if (const int version = stored_.at("version").get<int>();
+      version < 1 || version > kProgramVersion) {
     throw JsonError(text("a program of version ", version, ", which needs a later release"));
   }
-  check_members(stored_, {"version", "inputs", "constants", "steps", "output", "refuses_cache"});
+  check_members(
+      stored_, {"version", "inputs", "arguments", "constants", "steps", "output", "refuses_cache"});
   refuses_cache_ = stored_.value("refuses_cache", false);
 
   Reader reader(*this, owner);
   for (const Json& input : stored_.at("inputs")) reader.add_input(input);
+  reader.add_arguments(stored_.find("arguments"));
   for (const Json& constant : stored_.at("constants")) {
     constants_.push_back(constant_from_json(constant));
   }

@@ -30,6 +30,8 @@ class StepCall;
 /// The types of `AnyTensor`, in its order.
 inline constexpr std::array<std::string_view, 4> kTensorTypes{"tensor", "indices", "mask",
                                                               "sparse"};
+inline constexpr std::array<std::string_view, 4> kTensorClasses{"Tensor", "IndexTensor", "Mask",
+                                                                "SparseMatrix"};
 
 /// A parameter of an operation, with the types that it takes. "[int]" is a list of integers.
 struct OperationParameter {
@@ -54,9 +56,8 @@ struct Operand {
   std::vector<std::string_view> types{};  ///< all types that it matches, the most specific first
   std::size_t index = 0;                  ///< the index of a value or a constant
   std::vector<std::string> path{};        ///< the path to a member of the module or of a submodule
-  std::vector<Operand> items{};
+  std::vector<Operand> items{};           ///< those of a list, or a slice's start, stop and step
   Json literal{};
-  Slice slice{};
   Manifold manifold{};
   nn::ModulePtr layer{};  ///< a layer without weights that is not a member
 };
@@ -69,6 +70,9 @@ class Program {
   Program(Json stored, const nn::Module& owner);
 
   [[nodiscard]] const Json& json() const noexcept { return stored_; }
+  /// Returns how the inputs are nested in each argument of `forward`.
+  [[nodiscard]] const Json& arguments() const noexcept { return arguments_; }
+  [[nodiscard]] const nn::Signature& signature() const noexcept { return signature_; }
   [[nodiscard]] std::size_t step_count() const noexcept { return steps_.size(); }
   /// Returns the layers that the program calls, once for each call.
   [[nodiscard]] std::vector<const nn::Module*> called_layers(const nn::Module& owner) const;
@@ -98,6 +102,8 @@ class Program {
   [[nodiscard]] const std::vector<AnyTensor>& constants_on(DeviceId device) const;
 
   Json stored_;
+  Json arguments_ = Json::object();
+  nn::Signature signature_;
   std::vector<Input> inputs_;
   std::vector<AnyTensor> constants_;  // on the host
   std::vector<Step> steps_;
@@ -131,7 +137,10 @@ class StepCall {
   [[nodiscard]] DeviceId device() const noexcept { return device_; }
 
   // These accessors return nothing for a null argument.
-  [[nodiscard]] std::optional<double> number(std::size_t i) const;
+  // A number is a literal, or an earlier step has computed it from sizes.
+  [[nodiscard]] std::optional<double> number(std::size_t i) const { return number(arguments[i]); }
+  [[nodiscard]] std::optional<double> number(const Operand& operand) const;
+  [[nodiscard]] std::optional<std::int64_t> integer(const Operand& operand) const;
   template <class T>
   [[nodiscard]] std::optional<T> literal(std::size_t i) const {
     const Json& value = arguments[i].literal;

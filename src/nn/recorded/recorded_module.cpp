@@ -123,6 +123,10 @@ std::string Recordings::output_json(const nn::RecordedModule& module) {
   return program_to_run(module).json().at("output").dump();
 }
 
+std::string Recordings::arguments_json(const nn::RecordedModule& module) {
+  return program_to_run(module).arguments().dump();
+}
+
 std::string Recordings::operations_json() {
   Json out = Json::object();
   for (const auto& [name, operation] : operations()) {
@@ -213,6 +217,8 @@ Tensor RecordedModule::forward(const Tensor& input) {
   return (program_ != nullptr ? *program_ : detail::program_to_run(*this))
       .forward(name_, *this, input);
 }
+
+Signature RecordedModule::signature() const { return detail::program_to_run(*this).signature(); }
 
 std::string RecordedModule::type_name() const { return text("RecordedModule[", name_, "]"); }
 

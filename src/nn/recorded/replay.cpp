@@ -1,5 +1,6 @@
 // Runs a program.
 #include <algorithm>
+#include <bit>
 #include <cstdlib>
 #include <utility>
 
@@ -8,14 +9,30 @@
 #include "nn/recorded/program.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/indices.hpp"
 #include "spiraltorch/ops/kv_cache.hpp"
 
 namespace spiraltorch::detail {
 namespace {
 
-constexpr std::array<std::string_view, 4> kTensorClasses{"a Tensor", "an IndexTensor", "a Mask",
-                                                         "a SparseMatrix"};
+std::string with_article(std::size_t type) {
+  return text(type == 1 ? "an " : "a ", kTensorClasses.at(type));
+}
+
+// Loaders and arrays give row numbers and truth values as tensors, and samplers give row numbers as
+// index tensors. Other inputs stay as they are.
+void convert(AnyTensor& input, std::size_t type) {
+  const auto* tensor = std::get_if<Tensor>(&input);
+  if (tensor != nullptr && type == 1) {
+    input = ops::to_indices(*tensor);
+  } else if (tensor != nullptr && type == 2) {
+    const Mask mask = ops::not_equal(*tensor, Tensor(1, 1, {.device = tensor->device()}));
+    if (ops::equal(*tensor, mask.to_tensor(tensor->device())).all()) input = mask;
+  } else if (input.index() == 1 && type == 0) {
+    input = ops::to_tensor(std::get<IndexTensor>(input));
+  }
+}
 
 // Returns the device for constants: that of the model's weights, or else of its input.
 DeviceId device_of_run(const nn::Module& owner, const std::vector<AnyTensor>& inputs) {
@@ -90,9 +107,22 @@ nn::AnyManifold StepCall::manifold(std::size_t i) const {
   return std::shared_ptr<nn::LearnableLorentz>(nn::ModulePtr(), hyperboloid);
 }
 
-std::optional<double> StepCall::number(std::size_t i) const {
-  const Json& value = arguments[i].literal;
-  return value.is_string() ? std::strtod(value.string().c_str(), nullptr) : literal<double>(i);
+std::optional<double> StepCall::number(const Operand& operand) const {
+  if (operand.source != Operand::Source::literal) {
+    const std::int64_t bits = integer(operand).value_or(0);
+    return operand.types.front() == "int" ? static_cast<double>(bits) : std::bit_cast<double>(bits);
+  }
+  const Json& value = operand.literal;
+  if (value.is_string()) return std::strtod(value.string().c_str(), nullptr);
+  return value.is_null() ? std::nullopt : std::optional(value.get<double>());
+}
+
+std::optional<std::int64_t> StepCall::integer(const Operand& operand) const {
+  if (operand.source != Operand::Source::literal) {
+    return std::get<IndexTensor>(held(operand)).item();
+  }
+  const Json& value = operand.literal;
+  return value.is_null() ? std::nullopt : std::optional(value.get<std::int64_t>());
 }
 
 const std::vector<AnyTensor>& Program::constants_on(DeviceId device) const {
@@ -129,14 +159,11 @@ void Program::check_inputs(std::string_view name, std::vector<AnyTensor>& inputs
   for (std::size_t i = 0; i < inputs.size(); ++i) {
     const auto& [type, rows, cols] = inputs_[i];
     AnyTensor& input = inputs[i];
-
-    // Loaders give row numbers as tensors, and samplers give them as index tensors.
-    if (input.index() == 0 && type == 1) input = ops::to_indices(std::get<Tensor>(input));
-    if (input.index() == 1 && type == 0) input = ops::to_tensor(std::get<IndexTensor>(input));
+    convert(input, type);
     if (input.index() != type) {
       fail(Errc::invalid_value, name,
-           text("input ", i, ": got ", kTensorClasses.at(input.index()), ", expected ",
-                kTensorClasses.at(type)));
+           text("input ", i, ": got ", with_article(input.index()), ", expected ",
+                with_article(type)));
     }
 
     if (!rows && !cols) continue;

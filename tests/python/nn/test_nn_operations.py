@@ -9,7 +9,7 @@ import json
 
 import numpy as np
 import pytest
-from recorded_models import BALL, Linear, Model, bits, features, flat, ring, shipped, weights
+from recorded_models import BALL, Linear, Model, bits, features, flat, ids, ring, shipped, weights
 
 import spiraltorch as st
 from spiraltorch import _core as core
@@ -72,6 +72,14 @@ CASES = [
     h.reshape(1 + x.rows - 1, 13 % (x.cols + 5)); (g @ h).reshape(g.rows, -1)
     h.reshape((0 - 4 * x.rows) // -2, 2); (h @ x.T).reshape(x.rows * i.rows, 1)
     h.reshape(*x.shape); h / x.cols; h[:, : x.shape[1] // 2]; sum(row for row in m.m) * h
+    h / x.rows; x.rows - h; h ** (x.rows % 2); h.clamp(max=x.rows - 3); h[x.rows - 1]
+    h[-x.rows + 1 :: x.rows - 2]; h[:, [0, x.cols - 1]]; h + st.Tensor.zeros(x.rows, 4); h > x.rows
+    st.Tensor.ones(rows=x.rows, cols=x.cols, device=x.device); st.Tensor.full(2, 1, x.rows).sqrt()
+    st.Tensor.eye(x.rows) @ h; st.Tensor.eye(2, x.rows); st.Tensor(x.rows, 2); features(9)[: x.rows]
+    st.Tensor.zeros(x.rows + 4, 4).index_add(i[:, 0], h); st.topk(h.T, x.rows - 1)
+    st.attention(h, h, h, lengths=x.rows); nn.positions(h, [1, x.rows - 1])
+    h * (x.shape == h.shape); i[: x.rows - 1]; h * x.rows**-0.5; h.scale(0.1 + 1 / x.rows)
+    st.Tensor.full(x.rows, 1, -(1.5 - 0.3 * x.rows)); h[:, : int(x.cols / 2)]
     st.Tensor.cat_cols([h, x]); st.Tensor.cat_rows((h, m.w, [[1, 2, 3, 4]]))
     h[0]; h[-1]; h[1:]; h[::-1]; h[:, 1]; h[:, -2:]; h[0, 1:]; h[[1, -1]]; h[:, [3, 0]]
     h[[0, 1], [2, 3]]; h[[1, 0], 1:]; h[1:, np.array([3, -1])]; m.m[i]; h[:, i[0]]; h[h > 0.05]
@@ -124,7 +132,7 @@ for space, methods in METHODS.items():
 
 def model_of(space, expression):
     def forward(m, x, i, g):
-        names = {"st": st, "nn": nn, "np": np, "copy": copy, "ring": ring}
+        names = {"st": st, "nn": nn, "np": np, "copy": copy, "ring": ring, "features": features}
         names |= {"m": m, "x": x, "i": i, "g": g, "h": x * m.w}
         if s := eval(space, names):  # noqa: S307
             lift = getattr(s, "lift", lambda v: v)
@@ -187,23 +195,93 @@ def by_size(x):
     "function",
     [
         of_last_rows(lambda m, last: by_size(last)),
-        of_last_rows(lambda m, last: last.sum(axis=0) / len(last)),
         of_last_rows(lambda m, last: by_size(m.a(last).tanh())),
         of_last_rows(lambda m, last: last / last.T.cols),
         of_last_rows(lambda m, last: last / BALL.dist_matrix(BALL.expmap0(last)).cols),
-        of_last_rows(lambda m, last: last.reshape(len(last), -1)),
-        lambda m, x, i: by_size(x[::100]),
+        lambda m, x, i: by_size(x[::10]),
         lambda m, x, i: x / x.T[:, :3].cols,
         lambda m, x, i: x / i[:3].rows,
         lambda m, x, i: by_size(m.last(x)),
         lambda m, x, i: by_size(BALL.group_means(BALL.expmap0(x), i)),
     ],
 )
-def test_a_size_that_is_equal_only_in_the_examples_is_refused(function, tmp_path):
+def test_a_size_that_is_equal_only_in_the_examples_is_followed(function, tmp_path):
+    def rows(n):
+        return features(n), st.IndexTensor([[k % max(n // 4, 2)] for k in range(n)])
+
     model = Model(function, a=Linear(4, 4), last=nn.Sequential(lambda x: x[-3:]))
-    first, second = ((features(n), st.IndexTensor([[k % 2] for k in range(n)])) for n in (4, 6))
-    with pytest.raises(st.Unsupported, match="number of rows"):
-        model.save(tmp_path / "model", example=first, other_example=second)
+    opened = shipped(model, tmp_path / "model", rows(4), other_example=rows(6))
+    for n in 2, 20:
+        assert bits(opened(*rows(n))) == bits(model(*rows(n)))
+
+
+def causal_mean(m, x):
+    """Writes a tensor of a size in place, which fixes that size."""
+    last = x[-3:]
+    mixer = st.Tensor.zeros(last.rows, last.rows)
+    mixer[1:, :2] = 0.5
+    return mixer @ last
+
+
+@pytest.mark.parametrize(
+    ("function", "good", "bad", "said"),
+    [
+        (lambda m, x: x if x.rows < 10 else -x, 9, 10, "got 10, expected < 10"),
+        (lambda m, x: -x if x.rows == 1 else x, 2, 1, "got 1, expected != 1"),
+        (lambda m, x: x if x.rows - 2 else -x, 1, 2, "got 0, expected != 0"),
+        (lambda m, x: x[: min(3, x.rows)], 3, 2, "got 2, expected >= 3"),
+        (lambda m, x: x if x.rows >= x.cols else -x, 4, 3, "got 3, expected >= 4"),
+        (lambda m, x: x / len(x[-3:]), 3, 2, "got 2, expected == 3"),
+        (lambda m, x: x / np.sqrt(x[-3:].rows), 3, 2, "got 2, expected == 3"),
+        (lambda m, x: x * np.sum(st.Tensor.eye(x[-3:].rows).numpy()), 3, 2, "expected == 3"),
+        (lambda m, x: x * st.Tensor.ones(x[-3:].rows, 1).cumsum(0)[-1, 0], 3, 2, "expected == 3"),
+        (lambda m, x: x if 1 / x.rows < 0.5 else -x, 3, 2, "got 0.5, expected < 0.5"),
+        (causal_mean, 3, 2, "got 2, expected == 3"),
+    ],
+)
+def test_a_size_that_is_compared_or_read_refuses_other_inputs(function, good, bad, said, tmp_path):
+    opened = shipped(model := Model(function), tmp_path / "model", features(4))
+    assert bits(opened(features(good))) == bits(model(features(good)))
+    with pytest.raises(st.InvalidArgument, match=said):
+        opened(features(bad))
+
+
+def test_a_loop_over_a_fixed_number_of_rows_is_unrolled(tmp_path):
+    model = Model(lambda m, x: sum(i * x[i] for i in range(x.rows)))
+    opened = shipped(model, tmp_path / "model", features(3), other_example=2 * features(3))
+    assert bits(opened(-features(3))) == bits(model(-features(3)))
+    with pytest.raises(st.InvalidArgument, match="got 4, expected == 3"):
+        opened(features(4))
+
+
+def test_a_size_in_a_text_fixes_the_width(tmp_path):
+    model = Model(lambda m, x: x * {"4": 1, "5": 2}[f"{x.cols}"] * bool(str(x.shape)))
+    opened = shipped(model, tmp_path / "model", features(3))
+    assert bits(opened(features(9))) == bits(features(9))
+    with pytest.raises(st.InvalidArgument, match=r"got shape \(9, 5\), expected \(9, 4\)"):
+        opened(features(9, 5))
+
+
+def test_an_assertion_of_equal_shapes_holds_in_the_opened_model(tmp_path):
+    def forward(m, a, b):
+        assert a.shape == b.shape
+        return a - b
+
+    opened = shipped(Model(forward), tmp_path / "model", (features(2), features(2)))
+    assert opened([[3.0]], [[1.0]]).item() == 2
+    with pytest.raises(st.InvalidArgument, match="got 5, expected == 1"):
+        opened(features(5), features(1))
+
+
+def test_the_width_of_one_example_is_followed_into_lengths_and_slices(tmp_path):
+    def forward(m, tokens):
+        h = m.table(tokens.reshape(-1, 1)).reshape(tokens.rows, -1) + m.places[:, : 4 * tokens.cols]
+        return m.block(h.reshape(-1, 4), lengths=tokens.cols)
+
+    parts = {"table": nn.Embedding(6, 4), "places": weights(1, 40)}
+    model = Model(forward, block=nn.TransformerBlock(4, 2), **parts).eval()
+    opened = shipped(model, tmp_path / "model", ids(2, 3))
+    assert bits(opened(ids(3, 7))) == bits(model(ids(3, 7)))
 
 
 def test_the_other_size_of_a_slice_is_used_and_its_rows_are_reshaped(tmp_path):
@@ -239,6 +317,8 @@ def in_chunks(m, x):
         lambda m, x: x.reshape(len(x), -1) if len(x) < 1000 else x,
         lambda m, x: x.reshape(n := len(x), -1) * (n < 1000),
         lambda m, x: x.reshape(min(len(x), 1000), -1),
+        lambda m, x: x.reshape(len(x) % 16, -1),
+        lambda m, x: x + st.Tensor.zeros(len(x), 4),
         lambda m, x: (len(x) < 1000) * x.reshape(len(x), -1),
     ],
 )
@@ -248,7 +328,9 @@ def test_a_reshape_excuses_no_other_use_of_len(function, tmp_path):
 
 
 def test_len_is_an_argument_of_reshape_also_in_code_that_python_has_specialised(tmp_path):
-    model = Model(lambda m, x: x.reshape(len(x), x.cols).reshape(rows=len(x) * 2, cols=-1))
+    model = Model(
+        lambda m, x: x.reshape(len(x), x.cols).reshape(rows=len(x) * (5 % m.k), cols=-1), k=3
+    )
     for _ in range(100):
         expected = model(features(7))
     assert bits(shipped(model, tmp_path / "model", features(3))(features(7))) == bits(expected)

@@ -53,6 +53,11 @@ class Enclosing(nn.Module):
         return self.body(x)
 
 
+class Scoring(st.PoincareBall):
+    def score(self, x):
+        return -self.dist(self.expmap0(x), self.expmap0(-x))
+
+
 def tied_by_a_function():
     table = nn.Embedding(6, 1)
     return nn.Sequential(table, Linear(4, 1), lambda h: h @ table.weight.T)
@@ -110,6 +115,11 @@ MODELS = {
     "packed": (decoder, tokens),
     "trained edges": (with_trained_edges, one),
     "no_grad": (lambda: Model(partly_frozen, a=Linear(4, 4), b=Linear(4, 4)), one),
+    "part with and without gradients": (
+        lambda: Model(partly_frozen, a=nn.Sequential(Block(), abs), b=Linear(4, 4)),
+        one,
+    ),
+    "subclass of a manifold": (lambda: Model(lambda m, x: Scoring(-0.5).score(x)), one),
     "points": (
         lambda: Model(
             lambda m, x: BALL.dist_matrix(BALL.expmap0(x), m.p),
@@ -145,6 +155,10 @@ MODELS = {
             b=nn.HyperbolicGraphConv(3, 2, nn.LearnableBall(), euclidean_input=True),
         ),
         lambda rows: (features(rows), [ring(rows), ring(rows).T]),
+    ),
+    "dense graph": (
+        lambda: Model(lambda m, x, g: (g + st.Tensor.eye(g.rows)) @ m.a(x), a=Linear(4, 2)),
+        lambda rows: (features(rows), ring(rows).to_dense()),
     ),
     "attention": (
         lambda: Model(
@@ -308,7 +322,7 @@ class Cube(st.autograd.Function):
 REFUSED = [
     (lambda m, x: m.a(x) if x.sum().item() > 0 else x, "x.sum().item()", "values.*st.where"),
     (lambda m, x: m.a(x) if x.max() > 1e9 else x, "x.max() > 1e9", "values.*st.where"),
-    (lambda m, x: x * x[0, 0], "x[0, 0]", "values"),
+    (lambda m, x: x * x[0, 0], "x[0, 0]", "values.*Take a slice"),
     (lambda m, x: x * float(m.a.bias.sum()), "float(m.a.bias", "values"),
     (lambda m, x: x[:, : x.argmax()], "x.argmax()", "values"),
     (lambda m, x: x.clamp(x.mean()), "x.clamp", "only a constant"),
@@ -327,10 +341,9 @@ REFUSED = [
     (lambda m, x: x if np.asarray(x).max() < 1e9 else -x, "np.asarray(x)", "NumPy"),
     (lambda m, x: x * np.sum(x), "np.sum(x)", "NumPy"),
     (lambda m, x: x if memoryview(x.argmax())[0, 0] < 99 else -x, "memoryview", "NumPy"),
-    (lambda m, x: x / x.rows, "x / x.rows", "number of rows"),
-    (lambda m, x: x / len(x), "x / len(x)", "read from the input's shape"),
-    (lambda m, x: x + st.Tensor.ones(x.shape[0], 4), "Tensor.ones", "number of rows"),
-    (lambda m, x: x if x.rows < 1000 else -x, "x.rows < 1000", "number of rows"),
+    (lambda m, x: x / np.sqrt(x.rows), "sqrt(x.rows)", r"number of rows.*x.rows \*\* 0.5"),
+    (lambda m, x: x / len(x), "x / len(x)", "Write x.rows"),
+    (lambda m, x: x if x.rows < 5 else -x, "x.rows < 5", "another outcome.*other_example"),
     (lambda m, x: x if len(x) < 1000 else -x, "len(x) < 1000", "number of rows"),
     (lambda m, x: x + st.Tensor.randn(1, 4), "randn(1, 4)", "random"),
     (lambda m, x: Linear(4, 4)(x), "Linear(4, 4)(x)", "no part of the model"),
@@ -425,7 +438,8 @@ def test_an_overridden_train_is_undone(mode, is_root, tmp_path):
     noisy = Noisy()
     model = noisy if is_root else nn.Sequential([noisy])
     noisy.train(mode)
-    assert shipped(model, tmp_path / "model", features(2))([[1.0]]).item() == 1
+    with pytest.warns(st.ModelWarning, match="Noisy overrides `train`.*evaluation mode"):
+        assert shipped(model, tmp_path / "model", features(2))([[1.0]]).item() == 1
     assert (noisy.training, noisy.noise) == (mode, 0.5 * mode)
 
 
@@ -437,7 +451,8 @@ def test_an_overridden_eval_is_called(tmp_path):
             return self
 
     model = Doubling()
-    assert shipped(model, tmp_path / "model", features(2))([[1.0]]).item() == 3
+    with pytest.warns(st.ModelWarning, match="Doubling overrides"):
+        assert shipped(model, tmp_path / "model", features(2))([[1.0]]).item() == 3
     assert (model.training, model.noise) == (True, 0.5)
 
 
@@ -482,14 +497,14 @@ def test_a_branch_on_the_mode_gets_a_warning(tmp_path):
 
 
 def test_a_second_example_is_asked_for_if_none_can_be_derived(tmp_path):
-    model = Model(lambda m, x, w: (x @ w).reshape(x.rows, -1))
+    model = Model(lambda m, x, w: (x @ w).reshape(len(x), -1))
     example, path = (features(3), features(4, 2)), tmp_path / "model"
     with pytest.raises(st.InvalidArgument, match="Pass other_example"):
         model.save(path, example=example)
     opened = shipped(model, path, example, other_example=(features(5), features(4, 2)))
     assert bits(opened(features(9), example[1])) == bits(features(9) @ example[1])
 
-    # The program holds for the sizes that `forward` may have read.
+    # The program holds for the sizes that `len` may have read.
     with pytest.raises(st.InvalidArgument, match=r"input 1: got shape \(4, 6\), expected \(4, 2\)"):
         opened(features(9), features(4, 6))
 
@@ -603,7 +618,7 @@ def in_program(*keys, value):
 @pytest.mark.parametrize(
     ("damage", "said"),
     [
-        (in_program("version", value=2), "needs a later release"),
+        (in_program("version", value=3), "needs a later release"),
         (in_program("hook", value="os.system"), "unexpected 'hook'"),
         (in_program("steps", 0, 0, value="eval"), "operation 'eval'"),
         (in_program("steps", 1, value=["mul", {"value": 0}]), "'mul' with 1 arguments"),
@@ -645,6 +660,10 @@ def in_program(*keys, value):
         ),
         (in_program("output", value={"value": 9}), "no earlier step"),
         (in_program("output", value={"constant": 0}), "no value"),
+        (in_program("arguments", value={}), "in no argument"),
+        (in_program("arguments", "y", value={"value": 0}), "another order"),
+        (in_program("steps", 1, 1, value={"size": {"value": 0}}), "no step computes"),
+        (in_program("steps", 1, 1, value={"slice": [0.5, None, None]}), "malformed slice"),
         (in_program("inputs", 0, "type", value="file"), "unknown type"),
         (
             lambda layers: layers[-1]["settings"]["members"][1].update(shape=[2**20, 2**19]),

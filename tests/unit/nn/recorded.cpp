@@ -67,6 +67,22 @@ TEST_CASE("call passes several inputs, and returns several outputs") {
   CHECK(std::get<Tensor>(call(model, {x, y}).at(0)).data() == std::vector<float>{0, 3});
 }
 
+TEST_CASE("the signature names the inputs and outputs in the order of call") {
+  const char* program = R"({"version": 2, "constants": [],
+    "inputs": [{"type": "tensor", "rows": null, "cols": null},
+               {"type": "sparse", "rows": null, "cols": null}],
+    "arguments": {"x": {"value": 0}, "graphs": {"list": [{"value": 1}]}},
+    "steps": [["argmax", {"value": 0}, 1]], "output": {"dict": {"best": {"value": 2}}}})";
+  const ModulePtr model = reopened(*detail::Recordings::make("Best", {}, program));
+  const auto [inputs, outputs] = dynamic_cast<RecordedModule&>(*model).signature();
+  REQUIRE(inputs.size() == 2);
+  CHECK(inputs[0].name == "x");
+  CHECK(inputs[1].name == "graphs.0");
+  CHECK(inputs[1].type == "SparseMatrix");
+  CHECK(outputs.at(0).name == "best");
+  CHECK(outputs.at(0).type == "IndexTensor");
+}
+
 TEST_CASE("call takes the inputs of built-in layers") {
   const auto layer = std::make_shared<GraphConv>(2, 3);
   const Tensor x = Tensor::randn(2, 2, 0);
