@@ -55,9 +55,8 @@ std::u32string spelling_of(Stems stems, bool is_sorted) {
 
 // The names and synonyms of one side.
 struct NameList {
-  explicit NameList(const MatchSide& given) : side(given), rows(at(given.space.tree.size())) {
+  explicit NameList(const MatchSide& given) : side(given) {
     for (std::int32_t row = 0; row < given.names; ++row) {
-      rows[at(node_of(row))].push_back(row);
       stems.push_back(stems_of(given.texts.texts[at(row)]));
       for (const std::u32string& stem : stems.back()) ++counts[stem];
       const std::size_t least = has_acronym(given.texts.texts[at(row)]) ? 2 : 3;
@@ -82,8 +81,7 @@ struct NameList {
   }
 
   const MatchSide& side;
-  std::vector<std::vector<std::int32_t>> rows;  // by position
-  std::vector<Stems> stems;                     // by row
+  std::vector<Stems> stems;  // by row
   std::unordered_map<std::u32string, std::size_t> counts;
   std::unordered_map<std::u32string, std::vector<std::int32_t>> by_spelling;
 };
@@ -129,7 +127,7 @@ std::vector<std::int32_t> sole_namesakes(const NameList& from, const NameList& t
     merge(owners[to.side.keys[at(row)]], to.node_of(row));
   owners.erase(0);
 
-  std::vector<std::int32_t> out(from.rows.size());
+  std::vector<std::int32_t> out(from.side.rows.size());
   for (std::int32_t row = 0; row < count(from); ++row) {
     const auto owner = owners.find(from.side.keys[at(row)]);
     if (owner != owners.end()) merge(out[at(from.node_of(row))], owner->second);
@@ -137,18 +135,6 @@ std::vector<std::int32_t> sole_namesakes(const NameList& from, const NameList& t
   return out;
 }
 
-// Whether two names share a key only through English stemming, although one is not English.
-bool are_other_words(const MatchSide& ours, std::int32_t a, const MatchSide& theirs,
-                     std::int32_t b) {
-  const auto is_foreign = [](const NameLanguages& x) {
-    return !x.tags.empty() && !x.tags.contains("en");
-  };
-  return (is_foreign(ours.languages[at(a)]) || is_foreign(theirs.languages[at(b)])) &&
-         differ_in_ending(ours.texts.texts[at(a)], theirs.texts.texts[at(b)]);
-}
-
-/// The best kind of name that two nodes share.
-enum class Shared : std::uint8_t { nothing, other_language, related_synonym, synonym, label };
 /// The reason for which a pair is assigned early. Pairs of higher precedence are assigned first.
 enum class Precedence : std::uint8_t { none, unique_name, unique_label, confirmed };
 
@@ -259,22 +245,14 @@ class Aligner {
 
   // Two nodes are as similar as their most similar names.
   static void compare_names(const NameList& ours, const NameList& theirs, Pair& pair) {
-    const std::span<const std::int32_t> rows = ours.rows[at(pair.v)],
-                                        others = theirs.rows[at(pair.y)];
+    const std::span<const std::int32_t> rows = ours.side.rows[at(pair.v)],
+                                        others = theirs.side.rows[at(pair.y)];
     for (std::size_t i = 0; i < rows.size(); ++i) {
       for (std::size_t j = 0; j < others.size(); ++j) {
         const std::int32_t a = rows[i], b = others[j];
-        const NameKey key = ours.side.keys[at(a)];
-        const bool is_same = key != 0 && key == theirs.side.keys[at(b)] &&
-                             !are_other_words(ours.side, a, theirs.side, b);
-        if (is_same) {
-          const bool is_proper = a < ours.side.proper_names && b < theirs.side.proper_names;
-          Shared kind = is_proper ? Shared::synonym : Shared::related_synonym;
-          if (i + j == 0) kind = Shared::label;
-          if (!ours.side.languages[at(a)].agree(theirs.side.languages[at(b)]))
-            kind = Shared::other_language;
-          pair.shared = std::max(pair.shared, kind);
-        }
+        const Shared kind = equal_names(ours.side, a, theirs.side, b);
+        const bool is_same = kind != Shared::nothing;
+        pair.shared = std::max(pair.shared, kind);
         if (!is_same && std::min(i, j) >= kLeadingNames) continue;
         const float s = name_similarity(ours.side.vectors, a, theirs.side.vectors, b);
         if (s > pair.names) offer(pair, s, ours.stems[at(a)], theirs.stems[at(b)], is_same);

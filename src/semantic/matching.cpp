@@ -5,6 +5,7 @@
 #include <cmath>
 #include <map>
 #include <numeric>
+#include <unordered_map>
 
 #include "base/long_call.hpp"
 #include "semantic/candidates.hpp"
@@ -30,6 +31,8 @@ constexpr float kAnchorName = 0.85F;     // the least similarity of an anchor's 
 constexpr float kAnchorBonus = 0.4F;
 // Scores within this margin count as a tie and give no anchor. Equal names also get it as a bonus.
 constexpr float kTie = 0.01F;
+// The similarity of the names of nodes that share a synonym or a translation. Equal labels have 1.
+constexpr float kSharedSynonym = 0.95F;
 
 // The lengths of a node's lists of states.
 constexpr std::size_t kMostSimilar = 24, kInherited = 24, kExpanded = 4, kChildren = 12, kVoted = 8;
@@ -78,6 +81,27 @@ Tensor surroundings(const TreeSpace& space) {
   return out;
 }
 
+// For each source position, the targets that have one of its names in the same language, with the
+// similarity that this gives. A node's vector blends all its names, and so hides an equal one.
+using Namesakes = std::vector<std::vector<std::pair<std::int32_t, float>>>;
+Namesakes namesakes_of(const MatchSide& from, const MatchSide& to) {
+  std::unordered_map<NameKey, std::vector<std::int32_t>> owners;
+  for (std::size_t row = 0; row < at(to.proper_names); ++row)
+    owners[to.keys[row]].push_back(to.space.tree.position[at(to.texts.nodes[row])]);
+  std::erase_if(owners, [](const auto& owner) { return owner.second.size() > kMostSimilar; });
+
+  Namesakes out(from.rows.size());
+  for (std::size_t row = 0; row < at(from.proper_names); ++row) {
+    const std::int32_t v = from.space.tree.position[at(from.texts.nodes[row])];
+    for (const std::int32_t y : owners[from.keys[row]]) {
+      const Shared kind = shared_name(from, v, to, y);
+      if (kind < Shared::synonym) continue;
+      out[at(v)].emplace_back(y, kind == Shared::label ? 1 : kSharedSynonym);
+    }
+  }
+  return out;
+}
+
 // The similarity of source and target nodes: the mean of the similarities of their names and of
 // their surroundings. Anchors, which are each other's best match and have nearly the same name, get
 // a bonus.
@@ -90,6 +114,7 @@ class PairSimilarity {
         source_(from.space),
         target_(to.space),
         keys_{from.keys, to.keys},
+        namesakes_(namesakes_of(from, to)),
         around_{surroundings(source_), surroundings(target_)},
         anchors_(most_similar.size()),
         partners_(best_of_target.size(), {-1, 0}) {
@@ -98,6 +123,11 @@ class PairSimilarity {
     if (!is_exact) {
       most_similar = CandidateIndex(target, {target.nodes.dense, around_[1]})
                          .search({source.nodes.dense, around_[0]}, source.nodes.sparse, kCompared);
+      for (std::size_t v = 1; v < namesakes_.size(); ++v) {
+        for (const auto& [y, similarity] : namesakes_[v]) {
+          if (std::ranges::count(most_similar[v], y) == 0) most_similar[v].push_back(y);
+        }
+      }
     }
     const LongCall call("compare nodes", source.tree.size());
     const std::int64_t block = block_rows(is_exact ? target.tree.size() : 1);
@@ -110,7 +140,7 @@ class PairSimilarity {
     for (std::int32_t v = 1; v < source.tree.size(); ++v) {
       std::int32_t& y = anchors_[at(v)];
       if (partners_[at(y)].second != v ||
-          name_similarity(source.nodes, v, target.nodes, y) < kAnchorName)
+          of_names(v, y, name_similarity(source.nodes, v, target.nodes, y)) < kAnchorName)
         y = 0;
       if (confirmed[at(v)] > 0 && y != confirmed[at(v)]) y = 0;
       if (y > 0) best_of_target[at(y)] = std::max(best_of_target[at(y)], (*this)(v, {&y, 1})[0]);
@@ -133,6 +163,14 @@ class PairSimilarity {
   std::vector<float> best_of_target;
 
  private:
+  // Raises the similarity of two nodes' vectors if they share a name.
+  [[nodiscard]] float of_names(std::int32_t v, std::int32_t y, float of_vectors) const {
+    for (const auto& [node, similarity] : namesakes_[at(v)]) {
+      if (node == y) return std::max(of_vectors, similarity);
+    }
+    return of_vectors;
+  }
+
   // For each target, the two results of `blended`.
   using Scores = std::array<std::vector<float>, 2>;
   [[nodiscard]] Scores scores(std::int32_t v, std::span<const std::int32_t> targets) const {
@@ -145,7 +183,8 @@ class PairSimilarity {
       prefetch(std::span(target_.nodes.sparse[at(ahead)]));
       const float names = (1 - kNameNgrams) * dot(ours[v], theirs[y]) +
                           kNameNgrams * ngrams.dot(target_.nodes.sparse[at(y)]);
-      std::tie(out[0][i], out[1][i]) = blended(names, dot(Rows(around_[0])[v], around[y]));
+      std::tie(out[0][i], out[1][i]) =
+          blended(of_names(v, y, names), dot(Rows(around_[0])[v], around[y]));
     }
     return out;
   }
@@ -161,6 +200,8 @@ class PairSimilarity {
         const std::span<float> z = for_anchors[i], s = similarity[i];
         target_.index.add_products(source_.nodes.sparse[at(first + i)],
                                    kNameNgrams / (1 - kNameNgrams), z);
+        for (const auto& [y, least] : namesakes_[at(first + i)])
+          z[at(y)] = std::max(z[at(y)], least / (1 - kNameNgrams));
         for (std::size_t y = 0; y < z.size(); ++y) {
           std::tie(z[y], s[y]) = blended((1 - kNameNgrams) * z[y], s[y]);
         }
@@ -211,6 +252,7 @@ class PairSimilarity {
 
   const TreeSpace &source_, &target_;
   std::array<std::span<const NameKey>, 2> keys_;
+  Namesakes namesakes_;
   std::array<Tensor, 2> around_;
   std::vector<std::int32_t> anchors_;                     // the anchor of each source node, or 0
   std::vector<std::pair<float, std::int32_t>> partners_;  // the best source of each target node
@@ -425,6 +467,32 @@ std::array<std::vector<std::int32_t>, 2> translations(const MatchSide& source,
 }
 
 }  // namespace
+
+Shared equal_names(const MatchSide& ours, std::int32_t a, const MatchSide& theirs, std::int32_t b) {
+  if (ours.keys[at(a)] == 0 || ours.keys[at(a)] != theirs.keys[at(b)]) return Shared::nothing;
+
+  // The keys may be equal only through English stemming, although a name is not English.
+  const NameLanguages &one = ours.languages[at(a)], &other = theirs.languages[at(b)];
+  const auto is_foreign = [](const auto& x) { return !x.tags.empty() && !x.tags.contains("en"); };
+  if ((is_foreign(one) || is_foreign(other)) &&
+      differ_in_ending(ours.texts.texts[at(a)], theirs.texts.texts[at(b)])) {
+    return Shared::nothing;
+  }
+
+  if (!one.agree(other)) return Shared::other_language;
+  if (a >= ours.proper_names || b >= theirs.proper_names) return Shared::related_synonym;
+  const bool are_labels = a == ours.texts.nodes[at(a)] && b == theirs.texts.nodes[at(b)];
+  return are_labels ? Shared::label : Shared::synonym;
+}
+
+Shared shared_name(const MatchSide& ours, std::int32_t v, const MatchSide& theirs, std::int32_t y) {
+  Shared best = Shared::nothing;
+  for (const std::int32_t a : ours.rows[at(v)]) {
+    for (const std::int32_t b : theirs.rows[at(y)])
+      best = std::max(best, equal_names(ours, a, theirs, b));
+  }
+  return best;
+}
 
 float name_similarity(const TextVectors& a, std::int32_t i, const TextVectors& b, std::int32_t j) {
   return (1 - kNameNgrams) * dot(Rows(a.dense)[i], Rows(b.dense)[j]) +

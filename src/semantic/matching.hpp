@@ -23,8 +23,18 @@ struct MatchSide {
   std::vector<NameKey> keys;  ///< one for each of the first `names` texts
   TextVectors vectors;        ///< one for each text, with n-gram weights from both sides
   TreeSpace space;
-  std::vector<NameLanguages> languages;  ///< one for each name
+  std::vector<NameLanguages> languages;           ///< one for each name
+  std::vector<std::vector<std::int32_t>> rows{};  ///< the names of each position, its label first
 };
+
+/// The kinds of equal names, the best last.
+enum class Shared : std::uint8_t { nothing, other_language, related_synonym, synonym, label };
+/// Compares name `a` of one side with name `b` of the other.
+[[nodiscard]] Shared equal_names(const MatchSide& ours, std::int32_t a, const MatchSide& theirs,
+                                 std::int32_t b);
+/// Returns the best kind of name that the nodes at the positions v and y share.
+[[nodiscard]] Shared shared_name(const MatchSide& ours, std::int32_t v, const MatchSide& theirs,
+                                 std::int32_t y);
 
 /// A reviewer's decisions, by positions in the two trees.
 struct MatchConstraints {

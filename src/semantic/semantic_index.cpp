@@ -56,9 +56,10 @@ void follow_namesakes(const semantic::MatchSide& source, const semantic::MatchSi
 }
 
 // Among nodes with the same label, pairs those that also have the same id, as if confirmed. Ids are
-// used only if most shared ids have equal labels, which rules out row numbers.
-void pair_namesakes(const Hierarchy& source, const semantic::Tree& ours, const Hierarchy& target,
-                    const semantic::Tree& theirs, semantic::MatchConstraints& given) {
+// used only if most shared ids have a name in common, which rules out row numbers.
+void pair_namesakes(const Hierarchy& source, const semantic::MatchSide& ours,
+                    const Hierarchy& target, const semantic::MatchSide& theirs,
+                    semantic::MatchConstraints& given) {
   const auto has_namesakes = [](const Hierarchy& h, std::int32_t node) {
     return labels_of(h).nodes.size(labels_of(h).label_of[at(node)]) > 1;
   };
@@ -69,11 +70,12 @@ void pair_namesakes(const Hierarchy& source, const semantic::Tree& ours, const H
         HierarchyBuilder::names_of(target)->find_id(source.nodes()[at(node)]);
     if (other < 0 || !has_id(source, node) || !has_id(target, other)) continue;
     ++common;
-    if (short_label(source, node) != short_label(target, other)) continue;
+    const std::int32_t v = ours.space.tree.position[at(node)];
+    const std::int32_t y = theirs.space.tree.position[at(other)];
+    const bool has_same_label = short_label(source, node) == short_label(target, other);
+    if (!has_same_label && shared_name(ours, v, theirs, y) < semantic::Shared::synonym) continue;
     ++alike;
-    if (has_namesakes(source, node) || has_namesakes(target, other)) {
-      pairs.emplace_back(ours.position[at(node)], theirs.position[at(other)]);
-    }
+    if (has_namesakes(source, node) || has_namesakes(target, other)) pairs.emplace_back(v, y);
   }
   if (2 * alike <= common) return;
 
@@ -314,7 +316,11 @@ HierarchyMapping SemanticIndex::match(const SemanticIndex& other,
     semantic::TreeSpace space(semantic::Tree(semantic::first_parents(s.hierarchy)), s.texts,
                               vectors);
     std::vector<semantic::NameKey> keys(at(s.names));
-    for (std::size_t i = 0; i < keys.size(); ++i) keys[i] = semantic::name_key(s.texts.texts[i]);
+    std::vector<std::vector<std::int32_t>> rows(at(space.tree.size()));
+    for (std::int32_t row = 0; row < s.names; ++row) {
+      keys[at(row)] = semantic::name_key(s.texts.texts[at(row)]);
+      rows[at(space.tree.position[at(s.texts.nodes[at(row)])])].push_back(row);
+    }
     const std::int64_t proper = s.names - semantic::count_related(s.hierarchy, s.texts);
     return semantic::MatchSide{s.texts,
                                proper,
@@ -322,7 +328,8 @@ HierarchyMapping SemanticIndex::match(const SemanticIndex& other,
                                std::move(keys),
                                std::move(vectors),
                                std::move(space),
-                               semantic::name_languages(s.hierarchy, s.texts, s.names)};
+                               semantic::name_languages(s.hierarchy, s.texts, s.names),
+                               std::move(rows)};
   };
   semantic::MatchSide source = side_of(*state_), target = side_of(*other.state_);
 
@@ -330,7 +337,7 @@ HierarchyMapping SemanticIndex::match(const SemanticIndex& other,
   const semantic::Tree &ours = source.space.tree, &theirs = target.space.tree;
   const semantic::MatchConstraints given = semantic::apply_decisions(options, ours, theirs, out);
   semantic::MatchConstraints paired = given;
-  pair_namesakes(hierarchy(), ours, other.hierarchy(), theirs, paired);
+  pair_namesakes(hierarchy(), source, other.hierarchy(), target, paired);
   std::vector<RankedIds> ranked =
       semantic::match_trees(source, target, paired, encoder().has_value());
   if (equivalent) {
