@@ -131,6 +131,7 @@ void bind_path_report(nb::module_& m) {
   c.def_ro("tested", &PathReport::tested, "The number of evaluated texts.");
   c.def_ro("skipped", &PathReport::skipped, "Rows without a label, or of weight 0.");
   c.def_ro("classes", &PathReport::classes, "The number of the classifier's classes.");
+  c.def_ro("added_classes", &PathReport::added_classes, "The classes that an update has added.");
   c.def_ro("untested_classes", &PathReport::untested_classes, "Classes without a tested text.");
   c.def_ro("single_text_classes", &PathReport::single_text_classes,
            "Classes with one distinct text in this training, which is never held out.");

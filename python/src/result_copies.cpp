@@ -68,7 +68,8 @@ struct spiraltorch::ResultFields {
   SPIRALTORCH_FIELDS(PathReport::Node, path, texts, right)
   SPIRALTORCH_FIELDS(PathReport, learnt, tested, skipped, classes, accuracy, distance, calibration,
                      levels, thresholds, confusions, suspects, nodes, untested, single,
-                     single_share, from_names, unknown, weighted, labels, precision, recall, f1)
+                     single_share, from_names, unknown, weighted, labels, precision, recall, f1,
+                     added)
 
   template <class T>
   static T blank() {
@@ -117,9 +118,12 @@ nb::object packed(T& x) {
 template <class T>
 void unpack(nb::handle state, T& x) {
   if constexpr (Record<T>) {
+    // A field that was appended after the state was written keeps its default.
     std::size_t next = 0;
-    std::apply([&](auto&... field) { (unpack(nb::object(state[next++]), field), ...); },
-               Fields::of(x));
+    const auto take = [&](auto& field) {
+      if (next < nb::len(state)) unpack(nb::object(state[next++]), field);
+    };
+    std::apply([&](auto&... field) { (take(field), ...); }, Fields::of(x));
   } else if constexpr (Records<T>) {
     x.clear();
     for (const nb::handle item : state) unpack(item, x.emplace_back());

@@ -65,6 +65,7 @@ std::string scope_of(const PathReport& r) {
 std::string summary_of(const PathReport& r) {
   const bool is_training = r.learnt + r.from_names > 0;
   std::string out = text(r.classes, " classes, ");
+  if (r.added_classes > 0) out += text(r.added_classes, " of them new, ");
   out += is_training ? text(r.learnt, " training texts, ", r.tested, " held out")
                      : text(r.tested, " texts tested");
   if (r.from_names > 0) out += text(", ", r.from_names, " classes trained on their names alone");
@@ -193,6 +194,7 @@ std::string PathReport::json() const {
            {"tested", tested},
            {"skipped", skipped},
            {"classes", classes},
+           {"added_classes", added_classes},
            {"untested_classes", untested_classes},
            {"single_text_classes", single_text_classes},
            {"single_text_share", single_text_share},

@@ -319,6 +319,10 @@ Trained train(const Task& task) {
   PathReport report = report_on(model, model.tree, corpus, task);
   report.learnt = intake.texts - report.tested;
   report.from_names = corpus.classes_without_texts();
+  if (task.before != nullptr) {
+    const std::size_t added = model.tree.classes() - task.before->tree.classes();
+    report.added_classes = static_cast<std::int64_t>(added);
+  }
   report.skipped = intake.skipped;
   report.weighted_training = intake.is_weighted;
   if (!model.encoder) count_single_texts(corpus, report);

@@ -1,5 +1,6 @@
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "base/shown.hpp"
 #include "command/commands.hpp"
@@ -88,7 +89,24 @@ void check_learning(LearnArguments& a) {
     warn_if_given(*a.command, "--feature-weight", "without --features");
 }
 
+// Guards against labels that lack their upper levels, which give each class a twin at the top.
+void check_replacement(const PathClassifier& updated, const std::string& path,
+                       const std::vector<std::vector<std::string>>& former) {
+  std::set<std::vector<std::string>> endings, known(former.begin(), former.end());
+  for (const auto& old : former) {
+    for (auto level = old.begin(); level != old.end(); ++level) endings.emplace(level, old.end());
+  }
+  auto added = updated.classes();
+  std::erase_if(added, [&](const auto& one) { return known.contains(one); });
+  const auto twins = std::ranges::count_if(added, [&](auto& one) { return endings.contains(one); });
+  if (twins < 2 || 2 * twins <= std::ssize(added)) return;
+  throw Failure(text("'", path, "' is unchanged, because ", twins, " of the ", added.size(),
+                     " new classes are known ones without their upper levels. Give the whole paths "
+                     "with --label, or name the output file with --out to add these classes"));
+}
+
 int learn_table(LearnArguments& a) {
+  const bool replaces_by_default = a.update && a.out.empty();
   check_learning(a);
   const ScopedThreadCount count(a.threads);
   a.options.encoder = a.encoder.open();
@@ -104,6 +122,7 @@ int learn_table(LearnArguments& a) {
   }
   if (a.hierarchy) a.fit.hierarchy = read_hierarchy(*a.hierarchy, {});
   a.fit.update = a.update.has_value();
+  const auto former = replaces_by_default ? classifier.classes() : decltype(classifier.classes())();
   const GracefulInterrupt graceful;
   const PathReport report = [&] {
     const ProgressScope scope(shown_calls());
@@ -111,6 +130,7 @@ int learn_table(LearnArguments& a) {
     a.fit.column_names.text = a.columns.text;
     return classifier.fit({}, {}, a.fit);
   }();
+  if (replaces_by_default) check_replacement(classifier, a.out, former);
   {
     const NoInterrupt whole;  // the checkpoint is already deleted
     classifier.save(a.out);

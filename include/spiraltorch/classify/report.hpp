@@ -74,6 +74,7 @@ struct SPIRALTORCH_API PathReport {
   /// fraction of all true labels that are among the k best classes (recall).
   std::vector<double> precision_at{}, recall_at{};
   std::optional<double> f1{};  ///< The micro-averaged F1 of the labels that reach the threshold.
+  std::int64_t added_classes = 0;  ///< how many of `classes` an update has added
 
   /// Returns the report as readable text.
   [[nodiscard]] std::string text() const;

@@ -109,6 +109,26 @@ def test_the_command_updates_its_file_by_default(tmp_path):
     assert ("tea",) in PathClassifier.load(path).classes
 
 
+def test_an_update_counts_its_new_classes():
+    model = PathClassifier()
+    assert model.fit(TEXTS, CODES).added_classes == 0
+    report = model.fit(["green tea", "small saw", "oak desk"], ["31", "21", "13"], update=True)
+    assert report.added_classes == copy.deepcopy(report).added_classes == 2
+    assert str(report).startswith("5 classes, 2 of them new, ")
+
+
+def test_labels_without_their_upper_levels_do_not_replace_the_file(tmp_path):
+    model, path, table = PathClassifier(), tmp_path / "m.safetensors", tmp_path / "more.csv"
+    model.fit(TEXTS, [f"shop > {code}" for code in CODES])
+    model.save(path)
+    before = path.read_bytes()
+    table.write_text("text,label\noak sofa,11\ndesk lamp,12\n")
+    update = "train", table, "--text", "text", "--label", "label", "--update", path
+    done = run(*update)
+    assert done.code == 1 and "2 of the 2 new classes" in done.err and path.read_bytes() == before
+    assert run(*update, "--out", path).code == 0 and len(PathClassifier.load(path).classes) == 5
+
+
 @HEADS
 def test_a_class_that_was_only_named_learns_like_a_new_one(head, tmp_path):
     titles, late = Titles(0), range(200, 220)
