@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <memory>
 #include <optional>
 
@@ -58,7 +59,9 @@ int extend(const ExtendArguments& a) {
   HierarchyEmbedding embedding = load(a.embedding);
   const EmbeddingSaveOptions saved = updated_parts(a.embedding, embedding, a.hierarchy);
   if (!a.before.empty()) remind(embedding, a);
-  const Hierarchy hierarchy = read_hierarchy(a.edges, a.reading);
+  const Hierarchy hierarchy = read_silently(a.edges, a.reading);
+  const auto is_known = [&](const std::string& root) { return embedding.contains(root); };
+  say_what_was_read(a.edges, hierarchy, a.add && std::ranges::all_of(hierarchy.roots(), is_known));
   const std::int64_t before = embedding.size();
   const EmbeddingGrowth growth = embedding.extend(hierarchy, {a.refine, a.epochs, a.add});
   check_interrupt();

@@ -14,9 +14,12 @@
 #include "hierarchy/read/table_layout.hpp"
 #include "io/table_head.hpp"
 #include "spiraltorch/base/format_error.hpp"
+#include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/command/run.hpp"
+#include "spiraltorch/nn/open.hpp"
+#include "spiraltorch/nn/recorded_module.hpp"
 
 // `spiraltorch info` and `file_info`: identify and describe a file.
 namespace spiraltorch::command {
@@ -51,6 +54,21 @@ Json embedding_facts(const HierarchyEmbedding& e, std::optional<std::int64_t> ep
   return out;
 }
 
+// Adds the inputs and outputs of a model whose `forward` was recorded.
+void put_signature(Json& out, const std::string& path) try {
+  const auto model = std::dynamic_pointer_cast<nn::RecordedModule>(nn::open(path));
+  if (model == nullptr) return;
+  const auto& [inputs, outputs] = model->signature();
+  for (const auto& [key, entries] : {std::pair{"inputs", inputs}, {"outputs", outputs}}) {
+    Json types = Json::object();
+    for (const auto& [name, type] : entries) types.set(name, type);
+    out.set(key, std::move(types));
+  }
+} catch (const Error& e) {
+  check_interrupt();
+  out.set("cannot_be_opened", e.what());
+}
+
 Json safetensors_facts(const std::string& path) {
   constexpr std::size_t kLongestValue = 1000;
   constexpr std::pair<std::string_view, const char*> kKinds[]{
@@ -69,6 +87,9 @@ Json safetensors_facts(const std::string& path) {
   }
   for (const auto& [key, value] : file.metadata) {  // modules and checkpoints have a "kind"
     if (value.size() <= kLongestValue && key != kSafetensorsChecksum) out.set(key, value);
+  }
+  if (file.metadata["layers"].find("\"RecordedModule\"") != std::string::npos) {
+    put_signature(out, path);
   }
   Json tensors = Json::object();
   for (const auto& [name, dtype, shape, bytes] : file.entries) {
@@ -91,6 +112,13 @@ Json table_facts(const std::string& path, const ReadOptions& reading) {
           {"rows", rows},
           {"columns", head.columns()},
           {"header", layout.titles}};
+}
+
+// Whether a file that can be read as CSV is rather in a format of graphs, such as Turtle.
+bool is_graph_file(const std::string& path, const ReadOptions& reading) try {
+  return io::open_table("info", path, read::table_options("info", reading))->format() != "CSV";
+} catch (const FormatError&) {
+  return true;
 }
 
 // Recognises the library's other output files, which the hierarchy reader might misread.
@@ -139,6 +167,7 @@ Json file_facts(const std::string& path, const ReadOptions& options, Read read) 
     if (e.code() != Errc::empty_input && dynamic_cast<const FormatError*>(&e) == nullptr) throw;
     if (start.empty() || !kind.empty()) throw;  // a pipe cannot be read again
     out = table_facts(path, options);
+    if (out["format"].string() == "CSV" && is_graph_file(path, options)) out = {{"kind", "other"}};
     out.set("not_a_hierarchy", e.what());
   }
   return out;

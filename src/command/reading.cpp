@@ -184,11 +184,15 @@ Hierarchy read_silently(const std::string& path, const Reading& reading) {
   return reading.cycles == CyclePolicy::raise ? out : out.without_cycles(reading.cycles);
 }
 
-void say_what_was_read(const std::string& path, const Hierarchy& hierarchy) {
+void say_what_was_read(const std::string& path, const Hierarchy& hierarchy,
+                       bool has_known_parents) {
   const std::string source = path == "-" ? "standard input" : path;
   note(text(printable(source), ": ",
             printable_lines(join(summary_parts(hierarchy, reading_flags), "\n  ")), '\n'));
-  for (const std::string& warning : hierarchy.warnings()) complain("warning: " + warning);
+  for (const std::string& warning : hierarchy.warnings()) {
+    if (has_known_parents && warning.starts_with("parents without a row")) continue;
+    complain("warning: " + warning);
+  }
 }
 
 void refuse_reading(const CLI::App& command, std::string_view missing, bool takes_language) {

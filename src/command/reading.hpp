@@ -32,7 +32,9 @@ void add_hierarchy_flag(CLI::App& command, const std::string& help, std::optiona
 [[nodiscard]] Hierarchy read_hierarchy(const std::string& path, const Reading& reading);
 /// The two steps of `read_hierarchy`: reading, and printing the summary.
 [[nodiscard]] Hierarchy read_silently(const std::string& path, const Reading& reading);
-void say_what_was_read(const std::string& path, const Hierarchy& hierarchy);
+/// `has_known_parents` says that the file adds rows to a hierarchy which has its roots.
+void say_what_was_read(const std::string& path, const Hierarchy& hierarchy,
+                       bool has_known_parents = false);
 /// Throws Usage if reading options were given although no file is read. `missing` is the argument
 /// that would name one. `takes_language` exempts --language, for use on a stored hierarchy.
 void refuse_reading(const CLI::App& command, std::string_view missing, bool takes_language = false);

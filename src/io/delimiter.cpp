@@ -225,7 +225,9 @@ Layout layout_of(std::string_view text, bool whole, char line_end, std::string_v
   const Fit colons = fit_of(records(':'), ':');
   const Commas stand = commas_of(by_commas);
   const bool comma = commas.even();
-  if (comma && !stand.in_cells) return {',', false, commas.width};
+  const bool is_all_semicolons = semicolons.even() && semicolons.equal == semicolons.records &&
+                                 by_commas.front().find(',') == kNone;
+  if (comma && !stand.in_cells && !is_all_semicolons) return {',', false, commas.width};
   if (semicolons.even()) return {';', false, semicolons.width};
   if (bars.even()) return {'|', false, bars.width};
   if (comma && !(stand.in_numbers && blanks.even())) return {',', false, commas.width};

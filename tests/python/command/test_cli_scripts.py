@@ -105,3 +105,26 @@ def test_another_label_for_a_known_id_is_reported(label):
     assert run("children", "shop.safetensors", "11").out == "Office chairs (13)\nBenches (14)\n"
     assert ("other labels for known ids (1)" in done.err) == (label == "Stools")
     assert ("'Stools' for Office chairs (13)" in done.err) == (label == "Stools")
+
+
+@pytest.mark.parametrize(("parent", "warns"), [("11", False), ("1l", True)])
+def test_added_rows_need_no_row_for_a_known_parent(parent, warns):
+    rows = [f"90,{parent},Benches,Pews", "91,90,Park benches,Seats", "92,90,Piano benches,Stools"]
+    Path("new.csv").write_text("\n".join(["id,parent,label,synonyms", *rows, ""]))
+    done = run("extend", "shop.safetensors", "new.csv", "--add")
+    assert ("parents without a row" in done.err) == warns
+
+
+def test_a_flat_vocabulary_is_no_table():
+    lines = [f'<https://example.org/{n}> a skos:Concept ; skos:prefLabel "{n}"@en .' for n in "abc"]
+    prefix = "@prefix skos: <http://www.w3.org/2004/02/skos/core#> ."
+    Path("flat.ttl").write_text("\n".join([prefix, *lines, ""]))
+    facts = json.loads(run("info", "flat.ttl", "--json").out)
+    assert facts.keys() == {"kind", "not_a_hierarchy"} and facts["kind"] == "other"
+
+
+def test_semicolons_beside_decimal_commas_and_a_comma_in_a_name():
+    rows = [f"{'hammer,small' if i == 7 else f'saw {i}'};Tools;{i},99" for i in range(40)]
+    Path("prices.csv").write_text("\n".join(["name;group;price", *rows, ""]))
+    table = st.dataset.from_table("prices.csv", "price")
+    assert [column.name for column in table.columns][:2] == ["name", "group"]
