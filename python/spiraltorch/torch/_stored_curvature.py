@@ -9,6 +9,7 @@ import weakref
 from typing import Any
 
 import torch
+from torch.utils.weak import WeakIdKeyDictionary
 
 from .. import _bridge
 from .._warnings import ModelWarning, warn
@@ -21,6 +22,8 @@ from ._operands import can_wait_for
 # Maps each manifold to a record of its latest load: the list of missing keys (which identifies the
 # load), the keys missing under each of the manifold's names, and the curvatures seen so far.
 _loads: Any = weakref.WeakKeyDictionary()
+# Maps each copy in a state to the view that PyTorch would have there, and to its first value.
+_views: Any = WeakIdKeyDictionary()
 
 
 class StoredCurvature(Loadable):
@@ -181,7 +184,11 @@ class StoredCurvature(Loadable):
             _loads[self] = missing, [], {}
         _, lacking, curvatures = _loads[self]
         for name in (*self._parameters, FIXED_CURVATURE):
-            _warn_of_another_curvature(curvatures, name, prefix + name, state.get(prefix + name))
+            if prefix + name not in state:
+                continue
+            stored = state[prefix + name] = _as_shared(state[prefix + name])
+            if not _is_view(stored, self._parameters.get(name)):
+                _warn_of_another_curvature(curvatures, name, prefix + name, stored)
 
         if self._is_fixed() and key in state:
             self._set_fixed(state.pop(key))
@@ -227,13 +234,26 @@ def _state_for_trace(traced: Any, state: Any, key: str, errors: list[str]) -> An
 
 
 def _unshare(state: Any, prefix: str, name: str) -> None:
-    """Replaces the previous entry of a shared parameter by a copy, because safetensors refuses keys
-    that share memory. The last entry, which is the one that loading keeps, is not copied."""
+    """Replaces the entry of a shared parameter by a copy, because safetensors refuses keys that
+    share memory. The first entry, whose name `named_parameters` has too, stays a view."""
     entry = state.get(prefix + name)
-    if type(entry) is not torch.Tensor or entry.is_meta:
-        return
-    for key in reversed(state):
-        other: Any = state[key] if key.endswith(name) and key != prefix + name else None
-        if type(other) is torch.Tensor and other.device == entry.device and other.is_set_to(entry):
-            state[key] = other.clone()
+    for key, other in state.items():
+        if key.endswith(name) and key != prefix + name and _is_view(entry, other):
+            state[prefix + name] = copy = entry.clone()
+            _views[copy] = entry, entry.clone()
             return
+
+
+def _is_view(entry: Any, other: Any) -> bool:
+    """Whether an entry of a state has the memory of another tensor."""
+    if type(entry) is not torch.Tensor or type(other) not in (torch.Tensor, torch.nn.Parameter):
+        return False
+    return not entry.is_meta and other.device == entry.device and bool(entry.is_set_to(other))
+
+
+def _as_shared(entry: Any) -> Any:
+    """Returns the view that a copy by `_unshare` stands for, unless the copy was changed."""
+    view, original = (
+        _views.get(entry, (None, None)) if type(entry) is torch.Tensor else (None, None)
+    )
+    return view if view is not None and torch.equal(entry, original) else entry

@@ -485,3 +485,50 @@ def test_a_subclass_of_averaged_model_keeps_its_own_arguments():
     for step, mode in enumerate(("sum", "centroid")):
         average.update_parameters(step, block)
         assert average.module.residual1.mode == mode
+
+
+def copy_by_names(new, trained):
+    own = new.state_dict()
+    for name, parameter in trained.named_parameters():
+        own[name].copy_(parameter.detach())
+
+
+def update_with(part):
+    def recipe(new, trained):
+        entries = {key: x for key, x in trained.state_dict().items() if key.startswith(part)}
+        new.load_state_dict(new.state_dict() | entries)
+
+    return recipe
+
+
+def load_an_earlier_state(new, trained):
+    """A state holds views, so it follows the later changes of its model."""
+    earlier = new.state_dict()
+    new.load_state_dict(trained.state_dict())
+    new.load_state_dict(earlier)
+
+
+def edit_the_last_entry(new, _):
+    state = new.state_dict()
+    state[next(reversed(state))].fill_(-1.0)
+    new.load_state_dict(state)
+
+
+@pytest.mark.parametrize(
+    "recipe",
+    [copy_by_names, update_with("0"), update_with("2"), load_an_earlier_state, edit_the_last_entry],
+)
+@pytest.mark.parametrize(
+    "make",
+    [
+        lambda: torch.nn.Linear(1, 1, bias=False),  # shows what PyTorch does
+        lambda: Lorentz(learnable=True),
+        lambda: geoopt.PoincareBall(learnable=True),
+    ],
+)
+@pytest.mark.filterwarnings("error")
+def test_an_edited_state_reaches_a_shared_curvature(make, recipe):
+    new, trained = (torch.nn.ModuleList([make()] * 3) for _ in range(2))
+    next(trained.parameters()).detach().fill_(-1.0)
+    recipe(new, trained)
+    assert [p.item() for p in new.parameters()] == [-1.0]
