@@ -2,7 +2,8 @@
 
 "accuracy" compares each layer's float32 gradients with float64 on the CPU, and fails beyond 1%.
 "block" times a transformer block and "distances" all distances of two sets, forward and backward,
-against the same from plain formulas. Times are medians of runs that take turns: CPU time of one
+against the same from plain formulas. "centroids" times the centroids by a matrix of weights against
+the bare matrix product. Times are medians of runs that take turns: CPU time of one
 thread, or the GPU's. Memory is the peak on a GPU, and otherwise what the backward pass keeps.
 """
 
@@ -12,6 +13,7 @@ from __future__ import annotations
 
 import argparse
 import functools
+import math
 import pathlib
 import sys
 import time
@@ -119,7 +121,8 @@ def megabytes(step: Callable[[], None], is_cuda: bool) -> float:
     kept: dict[int, int] = {}
 
     def note(x: Tensor) -> Tensor:
-        kept[x.untyped_storage().data_ptr()] = x.untyped_storage().nbytes()
+        storage = (x._values() if x.is_sparse else x).untyped_storage()
+        kept[storage.data_ptr()] = storage.nbytes()
         return x
 
     with torch.autograd.graph.saved_tensors_hooks(note, lambda x: x):
@@ -193,8 +196,25 @@ def distances(options: Any) -> bool:
     return bool(difference < TOLERANCE)
 
 
+def centroids(options: Any) -> bool:
+    rows, dim = (64, 32) if options.rehearse else (1000, 128)
+    dense = torch.rand(rows, rows, device=options.device)
+    is_right = True
+    for radius in 3, 6:
+        space = functional.normalize(torch.randn(rows, dim, device=options.device), dim=-1)
+        x = nn.add_time(space * math.sinh(radius)).requires_grad_()
+        for weights in dense, (dense * (dense < 0.01) + torch.eye(rows).to(dense)).to_sparse():
+            ours = functools.partial(nn.lorentz_centroid, x, weights)
+            product = functools.partial(torch.mm, weights, x)
+            difference = relative_error([ours().detach()], [normalized(product().detach())])
+            is_right &= difference < TOLERANCE
+            title = f"centroids: {rows} × {dim} at radius {radius}, {weights.layout}"
+            compare(title, {"lorentz_centroid": ours, "matrix product": product}, [x])
+    return is_right
+
+
 def main() -> None:
-    parts = {"block": block, "distances": distances, "accuracy": accuracy}
+    parts = {"block": block, "distances": distances, "centroids": centroids, "accuracy": accuracy}
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("parts", nargs="*", metavar="PART", help=", ".join(parts))
     parser.add_argument("--device", choices=list(BLOCKS), default="cpu")

@@ -121,6 +121,7 @@ LAYERS = {
         "point:bl",
         calls=Calls((8, 19), (14, 25)),
     ),
+    f"{CONES} factor": layer(CONES, "point:bl point:bl", aperture_factor=0.7),
     "ChangeCurvature ball": Row(
         lambda space: nn.ChangeCurvature(space, PoincareBall(-2.0)), "point:bl", PoincareBall
     ),
@@ -305,6 +306,9 @@ LAYERS = {
     "lorentz_centroid": function(lambda space, x: nn.lorentz_centroid(x, None, space), "point:bl"),
     "lorentz_centroid weights": function(
         lambda space, x, weights: nn.lorentz_centroid(x, weights, space), "point:bl numbers:l"
+    ),
+    "lorentz_centroid matrix": function(
+        lambda space, x, weights: nn.lorentz_centroid(x, weights, space), "point:bl numbers:b3l"
     ),
     "topk": function(lambda _, x: tuple(topk(x, 2, 1)), "features:bl"),
 }

@@ -248,6 +248,59 @@ def test_the_centroid_of_two_points_is_their_midpoint() -> None:
     assert_close(found, Lorentz().geodesic(x[0], x[1], 0.5))
 
 
+@pytest.mark.parametrize("layout", ["clone", "to_sparse", "to_sparse_csr"])
+@pytest.mark.parametrize("radius", [1.0, 4.0, 11.0])
+@pytest.mark.filterwarnings("ignore:Sparse CSR")
+def test_a_matrix_of_weights_gives_a_centroid_for_each_row(layout: str, radius: float) -> None:
+    """The points are a tight cluster, whose sums cancel most. The last row has no weight."""
+    centre = torch.tensor([math.sinh(radius) / 2, 0, 0, 0])
+    inputs = centre + 0.1 * torch.randn(50, 4), torch.rand(7, 50) * (torch.rand(7, 50) < 0.3)
+    inputs[1][-1] = 0
+
+    def by_matrix(space: Any, weights: Any) -> Any:
+        manifold = Lorentz(-4.0)
+        found = nn.lorentz_centroid(
+            nn.add_time(space, manifold), getattr(weights, layout)(), manifold
+        )
+        assert found[-1].tolist() == [0.5, 0, 0, 0, 0]
+        return found[:-1]
+
+    def by_formula(space: Any, weights: Any) -> Any:
+        time = (0.25 + space.double().square().sum(-1, keepdim=True)).sqrt()
+        sums = weights[:-1].double() @ torch.cat((time, space), -1)
+        return (sums / (2 * (sums[:, :1] ** 2 - sums[:, 1:].square().sum(-1, True)).sqrt())).float()
+
+    results = []
+    for function in by_matrix, by_formula:
+        space, weights = (x.clone().requires_grad_() for x in inputs)
+        found = function(space, weights)
+        found.sum().backward()
+        results.append((found, space.grad, weights.grad * (weights > 0)))
+    for found, expected in zip(*results, strict=True):
+        assert (found - expected).abs().max() < 0.01 * expected.abs().max()
+
+
+def test_matrices_of_weights_broadcast() -> None:
+    x, weights = points(2, 5, 3), torch.rand(1, 4, 5)
+    expected = nn.lorentz_centroid(x[:, None].expand(2, 4, 5, 4), weights.expand(2, 4, 5))
+    assert_close(nn.lorentz_centroid(x, weights), expected)
+
+
+@pytest.mark.parametrize("factor", [0.7, 1.2])
+def test_a_factor_scales_the_aperture_of_a_cone(factor: float) -> None:
+    parent = nn.add_time(torch.tensor([2.0, 0]))
+    children = nn.add_time(torch.tensor([[5.0, 0], [1, 0]]))  # straight outward, and inward
+    found = nn.EntailmentConeLoss(0.5, aperture_factor=factor).energy(parent, children)
+    assert_close(found, torch.tensor([0, math.pi - factor * math.asin(0.5)]))
+
+
+def test_an_average_of_points_is_refused_with_advice_that_works() -> None:
+    average = nn.add_time(torch.tensor([[2.0, 0], [0, 2]])).mean(0)
+    with pytest.raises(ValueError, match="manifold.project"):
+        nn.EntailmentConeLoss()(average, average)
+    assert nn.EntailmentConeLoss()(*[Lorentz().project(average)] * 2) == 0
+
+
 def test_the_contrastive_loss_with_targets_is_a_cross_entropy() -> None:
     x, y, target = points(3, 4), points(7, 4), torch.tensor([6, 0, 2])
     logits = -(x[:, :1] * y[:, 0] - x[:, 1:] @ y[:, 1:].T).acosh() / 0.5
@@ -310,6 +363,9 @@ def test_an_empty_batch_gives_an_empty_result(name: str) -> None:
         ("nn.HyperbolicContrastiveLoss()(points(2, 3), points(3, 3))", ValueError, "its row of y"),
         ("nn.EntailmentConeLoss()(*points(2, 3), torch.ones(()))", ValueError, "booleans"),
         ("nn.lorentz_centroid(points(2, 3), -torch.ones(2))", ValueError, "at least 0"),
+        ("nn.lorentz_centroid(points(2, 3), -torch.eye(2).to_sparse())", ValueError, "at least 0"),
+        ("nn.lorentz_centroid(points(2, 3), torch.eye(3))", ValueError, "2 columns"),
+        ("nn.lorentz_centroid(points(2, 2, 3), torch.eye(2).to_sparse())", ValueError, "one set"),
     ],
 )
 def test_bad_input_raises_a_clear_error(call: str, error: type[Exception], message: str) -> None:

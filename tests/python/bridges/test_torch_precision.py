@@ -37,7 +37,7 @@ HAS_OPENVINO = importlib.util.find_spec("openvino") is not None
 # The two columns of the guide: the error, and for each of its rows the radius up to which it holds.
 COLUMNS = {"in float16": 0.02, "without float64": 0.005}
 OTHERS, BALL = "layers, losses and operations of manifolds", "those of the ball"
-ATTENTION, GEOOPT = "attention and transformer layers", "geoopt's interface"
+ATTENTION, GEOOPT = "attention, transformer layers, centroids by a matrix", "geoopt's interface"
 INNER, TRAINING = "`Lorentz.inner` and `proju`", "`LorentzBatchNorm` in training"
 RADII = {
     OTHERS: (4, 10),
@@ -62,7 +62,7 @@ def radii_of(name):
     """Those of the row of the guide that covers this row of the tests."""
     groups = {
         GEOOPT: name.startswith("geoopt"),
-        ATTENTION: re.search("ttention|Transformer", name),
+        ATTENTION: re.search("ttention|Transformer|centroid matrix", name),
         INNER: name in ("Lorentz.inner", "Lorentz.proju"),
         TRAINING: ROWS[name].is_training,
         BALL: ROWS[name].space is PoincareBall or name == "Lorentz.from_poincare",

@@ -11,11 +11,11 @@ from torch import Tensor
 from torch.nn import functional
 
 from .._elementary import dot, hypot, norm
-from .._modes import is_exporting
+from .._modes import is_exporting, without_autocast
 from .._recomputation import gradients_by_formula, needs_formula
 from . import _exported
 from ._fused import Fused, Wanted, apply, empty_like, has_kernel, is_by_hand, private, run
-from ._lift import lift_formula, time_and_space
+from ._lift import lift, lift_formula, time_and_space
 from ._powers import times
 from ._precision import cast, widened
 
@@ -95,6 +95,24 @@ def normalize(total: Tensor, curvature: Curvature) -> Tensor:
     """Scales weighted sums of points onto the hyperboloid. An empty sum gives the origin."""
     points: Tensor = apply(_NORMALIZE, curvature, total, None)
     return points
+
+
+# The largest time at curvature −1 for which sums in float32 suffice. The squared norm of a sum
+# cancels by up to the square of this, which leaves a relative error of about 1e-4.
+_LARGEST_FLOAT32_TIME = 32.0
+
+
+def matrix_centroids(x: Tensor, weights: Tensor, curvature: Curvature) -> Tensor:
+    """Returns a centroid of checked points (…, points, n + 1) for each row of dense or sparse
+    weights (…, rows, points)."""
+    kappa = curvature.value if has_kernel(x) else None
+    is_near = kappa is not None and x.detach()[..., 0].max() * kappa**0.5 <= _LARGEST_FLOAT32_TIME
+    points = lift(x[..., 1:] if is_near else widened(x[..., 1:]), curvature, is_private=True)
+    weights = cast(weights, points.dtype)
+    with without_autocast(x):
+        is_dense = weights.layout is torch.strided
+        sums = weights @ points if is_dense else torch.sparse.mm(weights, points)
+    return cast(normalize(sums, curvature), x.dtype)
 
 
 # Windows of grids, and whole sets

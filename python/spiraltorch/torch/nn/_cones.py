@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 class Cones(NamedTuple):
     aperture: float
     rims: tuple[float, float] | None  # for the parents and the children, if they lie in the ball
+    factor: float = 1.0  # of the half-aperture; the kernels have only 1
 
 
 def _atan(x: Tensor) -> Tensor:
@@ -71,7 +72,7 @@ def _formula(curvature: Curvature, parent: Tensor, child: Tensor, cones: Cones) 
 
     sine = 2 * cones.aperture  # the half-aperture's sine, multiplied by `length`
     cosine = (length * length - sine**2).clamp_min(LEAST_NORM**2).sqrt()
-    energy = (angle - _atan(sine / cosine)).relu()
+    energy = (angle - times(_atan(sine / cosine), cones.factor)).relu()
     energy = energy.masked_fill(length <= LEAST_NORM, 0).squeeze(-1)  # the origin entails all
     if is_exporting() and cones.rims:
         # An exporter maps a stored table to the hyperboloid in advance, and may round differently
@@ -97,7 +98,11 @@ def _backward(
     return run("cone_gradient", _call(kappa, parent, child, cones), arriving, *found), *found
 
 
-_ENERGIES = Fused(_formula, _forward, _backward, lambda x, y, _: x.shape == y.shape)
+def _fits(parent: Tensor, child: Tensor, cones: Cones) -> bool:
+    return parent.shape == child.shape and cones.factor == 1
+
+
+_ENERGIES = Fused(_formula, _forward, _backward, _fits)
 
 
 def energies(parent: Tensor, child: Tensor, curvature: Curvature, cones: Cones) -> Tensor:

@@ -155,7 +155,8 @@ def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) ->
         raise InvalidArgument(
             f"[{name}] {argument}: got a point with time {time[is_off][0]:.4g}, expected "
             f"{expected[is_off][0]:.4g} on the hyperboloid: make points with add_time or "
-            "manifold.expmap0, and give all layers the same manifold"
+            "manifold.expmap0, repair averaged points with manifold.project, and give all layers "
+            "the same manifold"
         )
     # Layers that read only spatial coordinates would lose a NaN in the time.
     return points + 0 * x[..., :1] if time.isnan().any() else points

@@ -164,6 +164,9 @@ class EntailmentConeLoss(_Loss):
         cone of half-angle asin(min(1, K(1 − r²)/r)).
     margin : float, default=1.0
         The angle by which a negative child should lie outside the cone.
+    aperture_factor : float, default=1.0
+        Multiplies that half-angle, as η does in HyCoCLIP (Pal et al. 2025). Other values than 1
+        are slower on the CPU.
     reduction : {'mean', 'sum', 'none'}, default='mean'
         How the losses are combined.
     manifold : Lorentz or PoincareBall, default=None
@@ -171,17 +174,21 @@ class EntailmentConeLoss(_Loss):
         points.
     """
 
+    aperture_factor = 1.0  # the default for old pickles
+
     def __init__(
         self,
         aperture: float = 0.1,
         margin: float = 1.0,
         *,
+        aperture_factor: float = 1.0,
         reduction: str = "mean",
         manifold: Manifold | None = None,
     ) -> None:
         super().__init__(manifold, reduction)
         self.aperture = checked_positive(self._name, "aperture", aperture)
         self.margin = checked_positive(self._name, "margin", margin)
+        self.aperture_factor = checked_positive(self._name, "aperture_factor", aperture_factor)
 
     def energy(self, parent: Tensor, child: Tensor) -> Tensor:
         """The angle by which each child lies outside its parent's cone; 0 inside."""
@@ -190,7 +197,8 @@ class EntailmentConeLoss(_Loss):
         manifold, rims = self._manifold(), None
         if isinstance(manifold, PoincareBall):
             rims = rim_of(manifold, parent.dtype), rim_of(manifold, child.dtype)
-        return energies(parent, child, curvature_of(manifold), Cones(self.aperture, rims))
+        cones = Cones(self.aperture, rims, self.aperture_factor)
+        return energies(parent, child, curvature_of(manifold), cones)
 
     def forward(self, parent: Tensor, child: Tensor, target: Tensor | None = None) -> Tensor:
         energy = self.energy(parent, child)

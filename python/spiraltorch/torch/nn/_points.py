@@ -14,8 +14,8 @@ from .._manifolds import Lorentz
 from .._mix_ups import refuse_native
 from .._modes import is_portable
 from .._operands import can_wait_for
-from ._centroids import centroids
-from ._layer import checked_manifold, checked_points, checked_tensor
+from ._centroids import centroids, matrix_centroids
+from ._layer import checked_manifold, checked_points, checked_tensor, last_sizes
 from ._lift import lift
 from ._powers import UNIT_CURVATURE, curvature_of
 
@@ -89,22 +89,26 @@ def lorentz_centroid(
 ) -> Tensor:
     """The centroids of sets of points (Law et al. 2019).
 
-    They are computed in float64, and are accurate up to radius 12.
+    They are accurate up to radius 12. With a matrix of weights, this is the aggregation of a
+    graph network.
 
     Parameters
     ----------
     x : Tensor of shape (…, points, n + 1)
         The sets.
-    weights : Tensor of shape (…, points), default=None
+    weights : Tensor of shape (…, points) or (…, rows, points), default=None
         Not negative; a boolean mask counts as 0 and 1. Where all are 0 the result is the
-        origin.
+        origin. Weights with as many axes as x are matrices, which give a centroid for each row,
+        and whose leading axes broadcast. For one set, the matrix may be sparse (COO or CSR),
+        which PyTorch neither compiles nor exports. On the CPU, the matrix product is in float32
+        if all points are within radius 4, and otherwise in float64.
     manifold : Lorentz, default=None
         None means curvature −1.
 
     Returns
     -------
-    Tensor of shape (…, n + 1)
-        One point for each set.
+    Tensor of shape (…, n + 1) or (…, rows, n + 1)
+        One point for each set, or for each row of a matrix.
     """
     name = "lorentz_centroid"
     space = checked_manifold(name, manifold, Lorentz)
@@ -112,10 +116,32 @@ def lorentz_centroid(
     if weights is None:
         return centroids(x, curvature)
     refuse_native(name, weights)
-    if weights.shape != (x.shape[-2:-1] if weights.ndim == 1 else x.shape[:-1]):
-        raise InvalidArgument(
-            f"[{name}] weights: got shape {tuple(weights.shape)}, expected {tuple(x.shape[:-1])}"
-        )
-    if weights.is_cpu and can_wait_for(weights) and (weights < 0).any():
-        raise InvalidArgument(f"[{name}] weights: got {weights.min()}, expected at least 0")
+    _check_weights(name, weights, x)
+    if weights.ndim == x.ndim:
+        return matrix_centroids(x, weights, curvature)
     return centroids(x, curvature, weights=weights)
+
+
+def _check_weights(name: str, weights: Tensor, x: Tensor) -> None:
+    if weights.ndim == x.ndim:
+        batches = last_sizes(weights.shape[:-2], x.shape[:-2])
+        fits = weights.shape[-1] == x.shape[-2] and all(a == b or 1 in (a, b) for a, b in batches)
+    else:
+        fits = weights.shape == (x.shape[-2:-1] if weights.ndim == 1 else x.shape[:-1])
+    if not fits:
+        raise InvalidArgument(
+            f"[{name}] weights: got shape {tuple(weights.shape)}, expected {tuple(x.shape[:-1])}, "
+            f"or a matrix with {x.ndim} axes and {x.shape[-2]} columns"
+        )
+
+    is_dense = weights.layout is torch.strided
+    if not is_dense and (weights.ndim, x.ndim) != (2, 2):
+        raise InvalidArgument(
+            f"[{name}] weights: got a sparse tensor for points of shape {tuple(x.shape)}, expected "
+            "a sparse matrix only for one set. Join several graphs into a block-diagonal matrix"
+        )
+    if weights.is_cpu and can_wait_for(weights):
+        plain = weights.detach()
+        values = plain if is_dense else plain._values() if plain.is_sparse else plain.values()
+        if values.numel() and values.min() < 0:
+            raise InvalidArgument(f"[{name}] weights: got {values.min()}, expected at least 0")
