@@ -112,12 +112,13 @@ const struct TrimOnUnload : NonCopyable {
 void* try_allocate(std::size_t bytes) {
   if (bytes < kLarge) return small_blocks().allocate(size_class(bytes));
   Cache& c = cache();
-  const std::lock_guard lock(c.mutex);
+  std::unique_lock lock(c.mutex);
   void* memory = c.pages.allocate(bytes);
 
   // Large blocks cannot reuse what the heap has free, so the heap gives that back while they grow.
-  if (c.pages.mapped() - c.mapped_at_trim >= std::max(kGrowthBetweenTrims, c.pages.held() / 8)) {
+  if (c.pages.mapped() - c.mapped_at_trim >= std::max(kGrowthBetweenTrims, c.pages.held() / 4)) {
     c.mapped_at_trim = c.pages.mapped();
+    lock.unlock();  // a fragmented heap takes long to trim
     system::trim_heap();
   }
   return memory;
