@@ -47,7 +47,9 @@ bool SafetensorsReader::read_header() {
   const bool is_file = StreamPath::input(path_) == nullptr &&
                        path_.find('\0') == std::string::npos &&
                        !system::is_device(path_);  // a pipe must not be opened twice
-  file_.number = is_file ? system::open_to_read(path_) : -1;
+  if (!is_file) return false;
+  file_.number = system::open_without_writers(path_);
+  if (file_.number < 0 && errno == EBUSY) refuse_changed_file(op_, path_);
   if (file_.number < 0) return false;
   stamp_ = system::stamp_of(file_.number);
   const auto facts = system::facts_of(file_.number);
@@ -73,7 +75,7 @@ void SafetensorsReader::read_at(std::uint64_t offset, std::span<std::byte> to) {
     if (got > 0) {
       offset += static_cast<std::uint64_t>(got);
       to = to.subspan(static_cast<std::size_t>(got));
-    } else if (got == 0) {
+    } else if (got == 0 || system::is_stale(errno)) {
       has_verdict_ = true;
       refuse_changed_file(op_, path_);
     } else if (errno != EINTR) {

@@ -20,7 +20,7 @@ namespace spiraltorch {
 /// Reads one consistent version of a file or throws `FormatError`, even if the file changes
 /// meanwhile. The checksum covers exactly the bytes that the caller gets. The file is not
 /// memory-mapped, because truncating a mapped file would kill the process. The constructor reads
-/// streams and pipes whole.
+/// a stream whole, and refuses a pipe.
 class SafetensorsReader : NonCopyable {
  public:
   /// Receives the next piece of an entry. No element is split between pieces, whatever its type.

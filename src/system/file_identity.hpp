@@ -21,5 +21,10 @@ struct FileStamp {
 };
 /// Returns a file's stamp, or nothing if the system does not record these times.
 [[nodiscard]] std::optional<FileStamp> stamp_of(int file);
+/// Opens a file for reading. A system without stamps denies writers while it is open, and fails
+/// with EBUSY if there is one already.
+[[nodiscard]] int open_without_writers(const std::string& path);
+/// Whether this value of `errno` says that another machine has replaced an open file, as on NFS.
+[[nodiscard]] bool is_stale(int error) noexcept;
 
 }  // namespace spiraltorch::system

@@ -83,6 +83,9 @@ std::array<std::uint64_t, 2> identity_of(const std::string& path) {
   return {found.st_ino, static_cast<std::uint64_t>(found.st_ctime)};
 }
 
+int open_without_writers(const std::string& path) { return open_to_read(path); }
+bool is_stale(int error) noexcept { return error == ESTALE; }
+
 std::optional<FileStamp> stamp_of(int file) {
   struct stat found {};
   if (::fstat(file, &found) != 0) return {};

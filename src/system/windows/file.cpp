@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <io.h>
+#include <share.h>
 #include <sys/stat.h>
 #include <windows.h>
 
@@ -40,6 +41,20 @@ FileFacts facts_in(const struct _stat64& from) {
   return out;
 }
 
+std::wstring full_path(const std::string& path) {
+  std::wstring full(32768, L'\0');
+  full.resize(::GetFullPathNameW(wide(path).c_str(), static_cast<DWORD>(full.size()), full.data(),
+                                 nullptr));
+  return full;
+}
+
+// The name of a temporary file is longer than its target's, and may need the prefix of long paths.
+std::wstring long_path(const std::string& path) {
+  const std::wstring full = full_path(path);
+  if (full.size() < MAX_PATH || full.starts_with(LR"(\\?\)")) return wide(path);
+  return full.starts_with(LR"(\\)") ? LR"(\\?\UNC)" + full.substr(1) : LR"(\\?\)" + full;
+}
+
 }  // namespace
 
 fs::path path_of(std::string_view utf8) { return {wide(utf8)}; }
@@ -54,7 +69,7 @@ int open_to_write(const std::string& path) {
 
 // A new file inherits its folder's permissions, so the flag for private files is unused.
 int create(const std::string& path, bool) {
-  return ::_wopen(wide(path).c_str(), _O_WRONLY | _O_CREAT | _O_EXCL | kPlain,
+  return ::_wopen(long_path(path).c_str(), _O_WRONLY | _O_CREAT | _O_EXCL | kPlain,
                   _S_IREAD | _S_IWRITE);
 }
 
@@ -153,6 +168,13 @@ std::array<std::uint64_t, 2> identity_of(const std::string& path) {
 
 std::optional<FileStamp> stamp_of(int /*file*/) { return {}; }
 
+int open_without_writers(const std::string& path) {
+  const int file = ::_wsopen(wide(path).c_str(), _O_RDONLY | kPlain, _SH_DENYWR);
+  if (file < 0 && errno == EACCES && _doserrno == ERROR_SHARING_VIOLATION) errno = EBUSY;
+  return file;
+}
+bool is_stale(int /*error*/) noexcept { return false; }
+
 // Copies the former file's explicit ACL. The new file inherits the rest from the same folder.
 void give_rights(int file, const std::string& former_path, const FileFacts&) {
   constexpr SECURITY_INFORMATION kUsers = DACL_SECURITY_INFORMATION;
@@ -199,7 +221,7 @@ bool replace(const std::string& from, const std::string& to) {
   constexpr int kAttempts = 40;
   constexpr DWORD kMilliseconds = 50;
   for (int attempt = 1;; ++attempt) {
-    if (::MoveFileExW(wide(from).c_str(), wide(to).c_str(),
+    if (::MoveFileExW(long_path(from).c_str(), long_path(to).c_str(),
                       MOVEFILE_REPLACE_EXISTING | MOVEFILE_WRITE_THROUGH) != 0) {
       return true;
     }
@@ -213,12 +235,7 @@ bool replace(const std::string& from, const std::string& to) {
 }
 
 // In every folder, "NUL" resolves to the device \\.\NUL.
-bool is_device(const std::string& path) {
-  std::wstring full(32768, L'\0');
-  full.resize(::GetFullPathNameW(wide(path).c_str(), static_cast<DWORD>(full.size()), full.data(),
-                                 nullptr));
-  return full.starts_with(L"\\\\.\\");
-}
+bool is_device(const std::string& path) { return full_path(path).starts_with(L"\\\\.\\"); }
 
 bool is_writable(const std::string& folder) { return ::_waccess(wide(folder).c_str(), 2) == 0; }
 

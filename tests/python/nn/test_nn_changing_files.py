@@ -2,6 +2,8 @@
 
 import os
 import shutil
+import subprocess
+import sys
 import threading
 
 import pytest
@@ -85,3 +87,31 @@ def test_entries_of_several_pieces_are_read_whole(tmp_path):
         found = st.load_safetensors(tmp_path / "file")
         assert (found["a"].numpy() == values.astype(dtype)).all()
         assert (found["b"].numpy() == values[:3].astype(dtype)).all()
+
+
+STALE_READS = """
+#include <errno.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+ssize_t pread64(int file, void* to, size_t bytes, off_t at) {
+  if (at > 100000) return errno = ESTALE, -1;
+  return syscall(SYS_pread64, file, to, bytes, at);
+}
+ssize_t pread(int file, void* to, size_t bytes, off_t at) { return pread64(file, to, bytes, at); }
+"""
+
+
+@pytest.mark.skipif(sys.platform != "linux" or not shutil.which("cc"), reason="needs Linux and cc")
+def test_a_file_that_another_machine_replaces_on_nfs(tmp_path):
+    compile_it = ["cc", "-shared", "-fPIC", "-xc", "-", "-o", tmp_path / "stale.so"]
+    subprocess.run(compile_it, input=STALE_READS, text=True, check=True)
+    filled(1).save(tmp_path / "model")
+    done = subprocess.run(
+        [sys.executable, "-c", "import spiraltorch as st; st.nn.open('model')"],
+        cwd=tmp_path,
+        env=os.environ | {"LD_PRELOAD": str(tmp_path / "stale.so")},
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert "FormatError" in done.stderr and "was changed while it was read" in done.stderr
