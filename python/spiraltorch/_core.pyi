@@ -5222,8 +5222,9 @@ class RecordedModule(Module):
     """
     What `nn.open` returns for a class of your own that was saved with an example.
 
-    It has the same layers, parameters and buffers under the same names, and repeats the operations of
-    that class's `forward`. It can be trained, saved and copied like any built-in layer.
+    It has the same layers, parameters and buffers as attributes of the same names, which may be
+    replaced, and repeats the operations of that class's `forward`. It can be trained, saved and copied
+    like any built-in layer.
 
     Examples
     --------
@@ -5236,10 +5237,19 @@ class RecordedModule(Module):
     [[10.0]]
     """
 
-    def forward(self, *inputs: Any) -> Any:
+    def forward(self, *inputs: Any, **named: Any) -> Any:
         """
-        Takes the `inputs` by position, as the example gave them, and returns what the recorded `forward` returns.
+        Takes the `inputs` by position or `named`, nested as in the example, and returns what the recorded `forward` returns.
         """
+
+    def signature(self) -> dict[str, dict[str, str]]:
+        """
+        The class of each of the "inputs" and "outputs" by its name. An item of a tuple, a list or a dictionary has a path, such as "graphs.0".
+        """
+
+    def __getattr__(self, name: str) -> Any: ...
+
+    def __setattr__(self, name: str, value: Any | None) -> None: ...
 
     @property
     def class_name(self) -> str:
@@ -10006,6 +10016,10 @@ class PathReport:
     @property
     def classes(self) -> int:
         """The number of the classifier's classes."""
+
+    @property
+    def added_classes(self) -> int:
+        """The classes that an update has added."""
 
     @property
     def untested_classes(self) -> int:
