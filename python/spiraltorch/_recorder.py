@@ -414,7 +414,8 @@ class Recorder:
         operands = list(leaves(given))
         sources = [value for value in map(self._value_of, operands) if value is not None]
         sizes = [x for x in operands if isinstance(x, Size) and x.trace is self._trace]
-        checks = [value.size_checks for value in sources] + [{size.check()} for size in sizes]
+        checks: list[Any] = [value.size_checks for value in sources]
+        checks += [{size.check()} for size in sizes]
         has_weights = operation == "call" or any(map(self._is_member, operands))
         selects = operation == "index" and any(
             isinstance(x, Mask) and self._value_of(x) for x in operands

@@ -61,7 +61,7 @@ def save(model: Module, path: Any, example: Any, other_example: Any) -> None:
 
 def _warn_of_modes(recorder: Recorder) -> None:
     causes = [f"{recorder.reads_mode} reads `training`"] if recorder.reads_mode else []
-    for kind in map(type, Module.modules(recorder.model)):
+    for kind in (type(module) for module in Module.modules(recorder.model)):
         if inspect.isfunction(kind.train) and "mode" in inspect.signature(kind.train).parameters:
             causes.append(f"{kind.__name__} overrides `train`")
     if causes:

@@ -114,11 +114,11 @@ class Size:
         self.trace.add_size(self.check())
         return self.value
 
-    def __neg__(self) -> Size:
-        return self * -1  # type: ignore[operator, no-any-return]
+    def __neg__(self: Any) -> Any:
+        return self * -1
 
-    def __bool__(self) -> bool:
-        return self != 0
+    def __bool__(self: Any) -> bool:
+        return bool(self != 0)
 
     @property  # type: ignore[misc]
     def __class__(self) -> type:  # makes `isinstance(size, int)` true

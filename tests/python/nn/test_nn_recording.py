@@ -367,7 +367,8 @@ def test_what_cannot_be_recorded_is_refused_at_its_line(function, line, said, wr
     model.register_buffer("mean", st.Tensor(1, 4))
     before = bits(model.state_dict())
     (path := tmp_path / "model").write_text("the former file")
-    with pytest.raises(st.Unsupported, match=rf"^\[save\] forward cannot be recorded.*{said}") as e:
+    # The message quotes the row of the table, so `said` must come after that.
+    with pytest.raises(st.Unsupported, match=rf"^\[save\] forward cannot be .*: it .*{said}") as e:
         wrap(model).save(path, example=features(3))
     assert line in str(e.value)
     assert path.read_text() == "the former file" and list(tmp_path.iterdir()) == [path]
