@@ -11,7 +11,7 @@ environment=build/torchenv
 python=$environment/bin/python
 ensure_pytorch "$environment" 2.13.0 numpy=2.4.6 scipy=1.17.1
 export PIP_ROOT_USER_ACTION=ignore # the environment is ours alone
-ensure_venv "$environment" geoopt==0.5.1 jax==0.10.2 pytest==9.2.0 pytest-xdist==3.9.0 scikit-learn==1.9.1 \
+ensure_venv "$environment" geoopt==0.5.1 jax==0.10.2 pandas==3.1.2 pytest==9.2.0 pytest-xdist==3.9.0 scikit-learn==1.9.1 \
   safetensors==0.8.0 transformers==5.27.1 accelerate==1.16.0 peft==0.22.0 onnx==1.24.0 onnxscript==0.7.2 onnxruntime==1.32.0
 [ "${1:-}" != --install ] || exit 0
 

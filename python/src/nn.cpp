@@ -226,6 +226,17 @@ void set_attribute(nb::handle self, GivenText name, Given<"typing.Any"> given) {
     value = own_buffer(module, key, value);
   }
   const nb::object attributes = nb::getattr(self, "__dict__", nb::none());
+  const nb::object weight = attributes.is_none() && nb::isinstance<Tensor>(value)
+                                ? nb::getattr(self, name, nb::none())
+                                : nb::none();
+  if (nb::isinstance<Parameter>(weight)) {
+    throw nb::attribute_error(
+        st::text("[Module] ", key,
+                 ": a built-in layer's parameter cannot be replaced. Copy values ",
+                 "into it by `layer.", key, ".data.copy_(values)`. To tie an output layer to an ",
+                 "embedding, use `nn.TiedLinear(embedding)`")
+            .c_str());
+  }
   const bool had = !attributes.is_none() && nb::cast<bool>(attributes.attr("__contains__")(name));
   const nb::object before = had ? nb::object(attributes[name]) : nb::object();
   set_plain(self, name, value);  // a native layer takes none: nothing is registered then

@@ -62,6 +62,11 @@ std::size_t count_operations(const nn::Module& model, std::size_t most) {
 std::vector<AnyTensor> call_layer(nn::Module& layer, std::vector<AnyTensor> inputs,
                                   const std::optional<Sequences>& key_lengths) {
   if (const auto* recorded = find_type<const nn::RecordedModule>(&layer)) {
+    // As in a call with one input, the first one may hold rows of a table.
+    std::optional<ModuleInput> checked;
+    const Tensor* first = inputs.empty() ? nullptr : std::get_if<Tensor>(inputs.data());
+    const Tensor given = first != nullptr ? *first : Tensor();
+    if (first != nullptr) inputs[0] = checked.emplace(layer, given).rows();
     return program_to_run(*recorded).run(recorded->class_name(), layer, std::move(inputs));
   }
   const auto has = [&inputs]<class... Types>(std::type_identity<Types>... /*types*/) {
@@ -121,6 +126,10 @@ const nn::ModulePtr* RecordedLayers::outer(const nn::Module& module) noexcept {
 
 std::string Recordings::output_json(const nn::RecordedModule& module) {
   return program_to_run(module).json().at("output").dump();
+}
+
+std::string Recordings::arguments_json(const nn::RecordedModule& module) {
+  return program_to_run(module).arguments().dump();
 }
 
 std::string Recordings::operations_json() {
@@ -213,6 +222,8 @@ Tensor RecordedModule::forward(const Tensor& input) {
   return (program_ != nullptr ? *program_ : detail::program_to_run(*this))
       .forward(name_, *this, input);
 }
+
+Signature RecordedModule::signature() const { return detail::program_to_run(*this).signature(); }
 
 std::string RecordedModule::type_name() const { return text("RecordedModule[", name_, "]"); }
 

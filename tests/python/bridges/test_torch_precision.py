@@ -62,7 +62,7 @@ def radii_of(name):
     """Those of the row of the guide that covers this row of the tests."""
     groups = {
         GEOOPT: name.startswith("geoopt"),
-        ATTENTION: re.search("ttention|Transformer", name),
+        ATTENTION: re.search("ttention|Transformer|centroid matrix", name),
         INNER: name in ("Lorentz.inner", "Lorentz.proju"),
         TRAINING: ROWS[name].is_training,
         BALL: ROWS[name].space is PoincareBall or name == "Lorentz.from_poincare",

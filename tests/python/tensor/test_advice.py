@@ -127,6 +127,7 @@ def test_arithmetic_with_an_array_or_a_tensor_needs_no_advice(sign, scope):
         ("x[indices.T > 0]", "x[mask.T]"),
         ("x[st.tensor([0, 1])]", "rows.long()"),
         ("st.ComplexTensor(2, 2)[st.ComplexTensor(2, 2) == 0]", "x.numpy()"),
+        ("layer.weight = nn.Parameter(x)", "layer.weight.data.copy_(values)"),
         ("w.data = x", "x.data.copy_(values)"),
         ("f'{x:.2f}'", "x.tolist()"),
     ],
