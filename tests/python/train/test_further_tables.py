@@ -408,6 +408,13 @@ def test_the_rows_of_the_second_fit_give_the_outputs_of_their_table(make, catego
         assert_same_outputs(st.predict(one, x).outputs, expected)
 
 
+def test_the_forward_of_a_recorded_model_converts_them_too(tmp_path):
+    model, later, in_own_encoding = fitted_twice(lambda width: Wrapper(nn.Linear(width, 3)))
+    [(x, _)] = later
+    model.save(tmp_path / "model", example=x)
+    assert_same_outputs(nn.open(tmp_path / "model").forward(x), model(in_own_encoding))
+
+
 def own_steps(model, loader, change):
     optimizer = optim.SGD(model.parameters(), lr=1e-3)
     for x, y in [*loader] * 2:
