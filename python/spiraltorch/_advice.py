@@ -14,8 +14,8 @@ if TYPE_CHECKING:
     from typing import Any, NoReturn
 
 _TWO_DIMENSIONS = (
-    "a tensor always has two dimensions, and a vector is a row. Leave the call out, or write "
-    "`x.T` or `x.reshape(-1, 1)` for a column"
+    "a tensor always has two dimensions, and a vector is a row. If `x.shape` is what you need, "
+    "leave the call out. Otherwise write `x.T` or `x.reshape(-1, 1)` for a column"
 )
 _TYPES = "every Tensor is float32, and `st.IndexTensor([1, 2])` or `x.long()` holds integers"
 _DEVICES = 'devices are names, as in `x.to("cpu")`, and `st.devices()` lists them'
@@ -40,7 +40,8 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "double half int bool type type_as astype": _TYPES,
         "cuda is_cuda": _DEVICES,
         "nelement": "write `x.numel()`",
-        "mm dot": "write `x @ x.T`",
+        "mm": "write the operator, as in `x @ layer.weight`",
+        "dot": "write `(x * x).sum()`",
         "mul div neg square": "write the operator, as in `x * x`, `x / 2` or `-x`",
         "gt ge lt le": "write the operator, as in `x > 0`",
         "any all": "compare first, as in `(x != 0).any()`",
@@ -59,6 +60,7 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "round floor ceil sign prod median unique nonzero isnan scatter scatter_": _BY_NUMPY,
         "__rpow__": "for a positive base, write `(x * math.log(2)).exp()`",
         "__mod__ __floordiv__": _BY_NUMPY,
+        "__invert__": "a Tensor holds numbers, so write `x == 0` for a mask, or `1 - x`",
     },
     IndexTensor: {
         "view view_as reshape flatten squeeze unsqueeze t": "write `indices.T` for a row or column",
@@ -104,12 +106,14 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "max min": _EXTREMA,
         "argmin norm std var pow maximum minimum": "call the method, as in `x.argmin(1)`",
         "sort argsort": "write `values, indices = st.bottomk(x, x.cols)`, which sorts each row",
-        "mm dot": "write `x @ x.T`",
+        "mm": "write the operator, as in `x @ layer.weight`",
+        "dot": "write `(x * x).sum()`",
         "add sub mul div eq": "write the operator, as in `x * x` or `x == 0`",
         "equal all any": "write `(x == x).all()`",
         "reshape flatten transpose squeeze unsqueeze": _TWO_DIMENSIONS,
-        "round floor sign isnan unique nonzero tril triu diag einsum": _BY_NUMPY,
+        "round floor sign isnan unique nonzero tril triu diag einsum bincount": _BY_NUMPY,
         "bmm": "it needs the three dimensions of PyTorch; for attention, see `st.attention`",
+        "cdist": "write `nn.Euclidean.dist_matrix(x, x)`",
         "is_tensor": "write `isinstance(x, st.Tensor)`",
         "inference_mode": "write `st.no_grad()`",
         "Generator": "write `st.manual_seed(0)`",
@@ -122,7 +126,9 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "BCELoss": "leave the sigmoid out, and give the logits to `nn.BCEWithLogitsLoss()`",
         "NLLLoss": "write `nn.CrossEntropyLoss()`, which also takes log-probabilities",
         "SmoothL1Loss HuberLoss": "write `nn.Huber(1.0)`",
-        "LeakyReLU Softplus Identity": "write `nn.Lambda(lambda x: x.leaky_relu())`",
+        "LeakyReLU": "write `nn.Lambda(lambda x: x.leaky_relu(0.01))`",
+        "Softplus": "write `nn.Lambda(lambda x: x.softplus())`",
+        "Identity": "write `nn.Lambda(lambda x: x)`",
         "Flatten": "samples are rows already, so leave it out, and write `array.reshape(4, -1)`",
         "ModuleDict ParameterList": "assign each to an attribute, or use `nn.ModuleList([layer])`",
         "BatchNorm1d": "write `nn.LayerNorm(3)`, or `nn.PoincareBatchNorm(3)` for points of a ball",
@@ -138,6 +144,7 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "normalize": "write `x / x.norm(dim=1)`",
         "one_hot": "write `st.eye(3)[indices]`",
         "nll_loss": "write `nn.functional.cross_entropy(x.log_softmax(1), y)`",
+        "smooth_l1_loss huber_loss": "write `nn.Huber(1.0)(x, x)`",
         "l1_loss": "write `nn.L1Loss()(x, x)`",
         "binary_cross_entropy binary_cross_entropy_with_logits": (
             "give the logits to `nn.BCEWithLogitsLoss()`"
@@ -204,7 +211,7 @@ def existing_names(thing: Any) -> list[str]:
 
 
 def _missing_operator(owner: type, advice: str) -> Callable[[Any, Any], Any]:
-    def operator(self: Any, other: Any) -> Any:
+    def operator(self: Any, other: Any = 0) -> Any:  # a unary one has no other operand
         if type(other) not in (int, float, bool) and not isinstance(other, owner):
             return NotImplemented  # an array or a Tensor computes the result itself
         raise TypeError(f"'{owner.__name__}' does not have this operator: {advice}")

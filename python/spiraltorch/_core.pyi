@@ -21,7 +21,6 @@ from spiraltorch._copies import (
 )
 import spiraltorch._device_name
 from spiraltorch._element import TrackedNumber
-import spiraltorch._elements
 from spiraltorch._pytorch_names import Size
 from spiraltorch._shape import ShapeAttribute
 from spiraltorch._table_model import Load
@@ -912,7 +911,7 @@ class Mask:
         """
 
     @overload
-    def sum(self) -> spiraltorch._elements.Count:
+    def sum(self) -> int:
         """The number of true elements."""
 
     @overload

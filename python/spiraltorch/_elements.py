@@ -11,7 +11,7 @@ from ._core import IndexTensor, InvalidArgument, Mask, Tensor
 
 
 class Count(int):
-    """The result of `mask.sum()`: an int with the methods that PyTorch's programs call on it."""
+    """The result of `(a == b).sum()`: an int with the methods that PyTorch's users call."""
 
     __slots__ = ()
 
@@ -90,6 +90,7 @@ for _name in ("__eq__", "__ne__", "__lt__", "__le__", "__gt__", "__ge__"):
     setattr(Row, _name, _comparison(_name))
 
 
-def rows_of(matrix: IndexTensor | Mask) -> Iterator[Row]:
-    """Returns an iterator over the rows."""
-    return map(Row, matrix.tolist())
+def rows_of(matrix: IndexTensor | Mask) -> Iterator[list[Any]]:
+    """Returns an iterator over the rows. A matrix of indices that is no vector has plain lists."""
+    is_plain = isinstance(matrix, IndexTensor) and min(matrix.shape) > 1
+    return iter(matrix.tolist()) if is_plain else map(Row, matrix.tolist())

@@ -2,6 +2,4 @@
 
 from ._advice import LOADERS
 
-raise ModuleNotFoundError(
-    f"No module named 'spiraltorch.utils': for a DataLoader, {LOADERS}", name=__name__
-)
+raise ModuleNotFoundError(f"No module named 'spiraltorch.utils': for a DataLoader, {LOADERS}")

@@ -4,11 +4,14 @@
 
 #include <complex>
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <optional>
+#include <spiraltorch/nn/parameter.hpp>
 #include <spiraltorch/ops/compare.hpp>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "arrays.hpp"
 #include "numpy_calls.hpp"
@@ -22,7 +25,22 @@ namespace {
 // keys, where it must neither raise nor read the elements.
 struct Comparison : Mask {
   bool truth;
+  bool counts_objects = false;  // whether `sum(p == q for q in parameters)` adds the truth value
+
+  // Throws for several elements, of which a sum would silently be 0.
+  [[nodiscard]] bool number() const { return counts_objects ? truth : static_cast<bool>(*this); }
 };
+
+// A truth value never raises, so an error waits for the first read of the mask.
+template <class Compute>
+Mask mask_or_error(st::Shape shape, const Compute& compute) {
+  try {
+    return compute();
+  } catch (const st::Error&) {
+    return st::detail::deferred_mask(
+        shape, [error = std::current_exception()]() -> Mask { std::rethrow_exception(error); });
+  }
+}
 
 const Comparison* comparison_in(nb::handle object) {
   return nb::isinstance<Comparison>(object) ? &nb::cast<const Comparison&>(object) : nullptr;
@@ -52,6 +70,16 @@ std::optional<Comparable> python_number_in(nb::handle object) {
                                                                   : ::number("==", object));
 }
 
+// Returns nothing for a list that is no matrix, which then equals no tensor.
+std::optional<Comparable> list_in(nb::handle object) {
+  if (PyList_CheckExact(object.ptr()) == 0 || nb::len(object) == 0) return {};
+  try {
+    return import_array(object, st::CopyPolicy::always);
+  } catch (const std::exception&) {
+    return {};
+  }
+}
+
 bool is_single(const Comparable& x) {
   return std::visit([](const auto& matrix) { return matrix.shape() == st::Shape{1, 1}; }, x);
 }
@@ -63,6 +91,7 @@ bool is_mutable(const Comparable& x) {
 nb::object compare(nb::handle self, nb::handle other, bool is_equal) {
   const std::optional<Comparable> a = matrix_in(self);
   std::optional<Comparable> b = matrix_in(other);
+  if (!b) b = list_in(other);
   const bool is_number = !b;
   if (is_number) b = python_number_in(other);
   if (!a || !b) {
@@ -72,22 +101,26 @@ nb::object compare(nb::handle self, nb::handle other, bool is_equal) {
                        : not_implemented();
   }
 
-  // A search in a list compares many matrices and reads no mask, so these masks are deferred.
   const Comparison* first = comparison_in(self);
-  const Mask mask = is_number && first == nullptr
-                        ? st::detail::compare_elements(*a, *b, is_equal)
-                        : st::detail::compare_elements_later(*a, *b, is_equal);
+  const auto compute = [&] {
+    return is_number ? st::detail::compare_elements(*a, *b, is_equal)
+                     : st::detail::compare_elements_later(*a, *b, is_equal);
+  };
+  const st::Shape shape = std::visit([](const auto& matrix) { return matrix.shape(); }, *a);
+  Comparison out{mask_or_error(shape, compute), self.is(other) == is_equal};
 
   // The truth value is that of a single element, as in `if loss == 0`. Otherwise it is the
   // identity, also for two (1, 1) tensors, which may be different parameters in one list.
-  bool truth = self.is(other) == is_equal;
+  const bool are_single = is_single(*a) && is_single(*b);
+  const bool are_objects = !is_number && is_mutable(*a) && is_mutable(*b);
   if (first != nullptr && (is_number || comparison_in(other) != nullptr)) {
     const nb::object second = is_number ? nb::borrow(other) : nb::bool_(other);
-    truth = nb::bool_(first->truth).equal(second) == is_equal;
-  } else if (is_single(*a) && is_single(*b) && (is_number || !is_mutable(*a) || !is_mutable(*b))) {
-    truth = mask.all();
+    out.truth = nb::bool_(first->truth).equal(second) == is_equal;
+  } else if (are_single && !are_objects && PyList_Check(other.ptr()) == 0) {
+    out.truth = out.all();
   }
-  return nb::cast(Comparison{mask, truth});
+  out.counts_objects = are_objects && (!are_single || nb::isinstance<st::nn::Parameter>(self));
+  return nb::cast(out);
 }
 
 template <class Class>
@@ -103,15 +136,16 @@ void def_equality(nb::class_<Class> c) {
 // A logical operator combines the masks, and apart from them the truth values.
 template <class Operator>
 void def_logical(nb::class_<Comparison, Mask>& c, const char* name, const char* reflected) {
-  const auto with_flag = [](const Comparison& a, bool b) { return Operator()(a.truth, b) != 0; };
-  c.def(
-      name,
-      [](const Comparison& a, const Comparison& b) {
-        const auto combine = [x = Mask(a), y = Mask(b)] { return Operator()(x, y); };
-        return Comparison{st::detail::deferred_mask(a.shape(), combine),
-                          Operator()(a.truth, b.truth) != 0};
-      },
-      nb::is_operator());
+  const auto combine = [](const Comparison& a, const Comparison& b) {
+    const auto compute = [&] { return Operator()(Mask(a), Mask(b)); };
+    return Comparison{mask_or_error(a.shape(), compute), Operator()(a.truth, b.truth) != 0,
+                      a.counts_objects && b.counts_objects};
+  };
+  const auto with_flag = [combine](const Comparison& a, bool flag) {
+    const std::vector<std::uint8_t> flags(static_cast<std::size_t>(a.size()), flag ? 1 : 0);
+    return combine(a, Comparison{Mask(a.rows(), a.cols(), flags), flag, true});
+  };
+  c.def(name, combine, nb::is_operator());
   c.def(
       name, [](const Comparison& a, const Mask& b) { return Operator()(a, b); }, nb::is_operator());
   c.def(name, with_flag, nb::is_operator());
@@ -123,18 +157,24 @@ void def_logical(nb::class_<Comparison, Mask>& c, const char* name, const char* 
 void bind_comparisons(nb::module_& m) {
   nb::class_<Comparison, Mask> c(m, "_Comparison", nb::is_final(),
                                  "A Mask that also has the truth value of its == or !=.");
-  for (const char* name : {"__int__", "__hash__"}) {
-    c.def(name, [](const Comparison& x) { return x.truth ? 1 : 0; });
-  }
   c.def("__bool__", [](const Comparison& x) { return x.truth; });
-  c.def("__float__", [](const Comparison& x) { return x.truth ? 1.0 : 0.0; });
+  c.def("__hash__", [](const Comparison& x) { return x.truth ? 1 : 0; });
+  c.def("__int__", [](const Comparison& x) { return x.number() ? 1 : 0; });
+  c.def("__float__", [](const Comparison& x) { return x.number() ? 1.0 : 0.0; });
   c.def(
-      "__radd__",  // as in `sum(p == q for q in parameters)`
+      "__radd__",
       [](const Comparison& x, nb::handle count) {
         const bool is_count = PyLong_Check(count.ptr()) != 0 || PyFloat_Check(count.ptr()) != 0;
-        return is_count ? count + nb::bool_(x.truth) : not_implemented();
+        return is_count ? count + nb::bool_(x.number()) : not_implemented();
       },
       nb::is_operator());
+
+  // Other masks return a plain int, which released programs store with `torch.save` or as YAML.
+  c.def("sum", [](nb::handle self, const nb::args& args, const nb::kwargs& options) {
+    nb::object sum = nb::type<Mask>().attr("sum")(self, *args, **options);
+    if (PyLong_CheckExact(sum.ptr()) == 0) return sum;
+    return nb::module_::import_("spiraltorch._elements").attr("Count")(sum);
+  });
   c.def("__reduce_ex__", [](const Comparison& x, nb::handle /*protocol*/) {
     return nb::make_tuple(nb::module_::import_("copy").attr("copy"), nb::make_tuple(Mask(x)));
   });

@@ -85,11 +85,7 @@ void def_along_axis(nb::class_<Mask>& c, const char* name, Out (*reduce)(const M
 void bind_reductions(nb::class_<Mask>& c) {
   c.def("any", &Mask::any, "Whether any element is true.");
   c.def("all", &Mask::all, "Whether all elements are true.");
-  c.def(
-      "sum", [](const Mask& x) -> Result<"spiraltorch._elements.Count"> {
-        return nb::module_::import_("spiraltorch._elements").attr("Count")(x.count());
-      },
-      "The number of true elements.");
+  c.def("sum", &Mask::count, "The number of true elements.");
   c.def(
       "mean",
       [](const Mask& x) { return static_cast<double>(x.count()) / static_cast<double>(x.size()); },
@@ -269,7 +265,7 @@ std::vector<std::int64_t> positions_in(nb::handle key, const char* axis, std::in
   } else if (tensor_in(key) != nullptr || !is_array_like(key)) {
     fail_type("index", key,
               "numbers, a slice, a list of numbers or a mask. Convert a Tensor of row numbers by "
-              "`rows.long()`");
+              "`rows.long()`, and one of truth values by `flags != 0`");
   } else if (const auto array = try_integer_array("index", key); array && axes_of(key) != 2U) {
     out = array->data();
   } else {
@@ -279,7 +275,8 @@ std::vector<std::int64_t> positions_in(nb::handle key, const char* axis, std::in
   for (std::int64_t& i : out) {
     if (i < -length || i >= length) {
       st::fail(st::Errc::out_of_range, "index",
-               st::text(axis, ": got ", i, ", expected one of an axis of ", length));
+               st::text(axis, ": got ", i, ", expected one of an axis of ", length,
+                        length == 1 ? ". A vector is a row, so write `x.T[rows]`" : ""));
     }
     if (i < 0) i += length;
   }

@@ -106,6 +106,25 @@ bool may_change_unseen(const Comparable& x) {
   return storage != nullptr && storage->writers > 0;
 }
 
+bool is_on_gpu(const Comparable& x) {
+  const auto is_elsewhere = [](const auto& matrix) {
+    if constexpr (requires { matrix.device(); }) {
+      return !matrix.device().is_cpu();
+    } else {
+      return false;
+    }
+  };
+  return std::visit(is_elsewhere, x);
+}
+
+// Programs search lists for parameters, and reading a GPU would make them wait for it.
+bool is_worth_deferring(const Comparable& x) {
+  const Storage* storage = storage_of(x);
+  const auto* tensor = std::get_if<Tensor>(&x);
+  const bool is_trained = tensor != nullptr && tensor->is_leaf() && tensor->requires_grad();
+  return is_trained || (storage != nullptr && storage->is_of_parameter) || is_on_gpu(x);
+}
+
 // A pending comparison must not keep a gradient graph alive.
 Comparable without_graph(const Comparable& x) {
   const auto* tensor = std::get_if<Tensor>(&x);
@@ -139,12 +158,13 @@ Mask compare_elements(const Comparable& a, const Comparable& b, bool is_equal) {
 Mask compare_elements_later(const Comparable& a, const Comparable& b, bool is_equal) {
   const Shape shape = larger_shape(shape_of(a), shape_of(b));
   const bool fit = broadcasts_to(shape_of(a), shape) && broadcasts_to(shape_of(b), shape);
-  if (fit && (may_change_unseen(a) || may_change_unseen(b))) {
-    return compare_elements(a, b, is_equal);
-  }
+  const bool is_deferred = (is_worth_deferring(a) || is_worth_deferring(b)) &&
+                           !may_change_unseen(a) && !may_change_unseen(b);
+  if (fit && !is_deferred) return compare_elements(a, b, is_equal);
 
   const std::uint64_t changes = change_count(a) + change_count(b);
   return deferred_mask(shape, [x = without_graph(a), y = without_graph(b), changes, is_equal] {
+    check_shapes(shape_of(x), shape_of(y), is_equal);
     if (change_count(x) + change_count(y) != changes) {
       fail(Errc::invalid_value, sign_of(is_equal),
            text("an operand was changed in place before the mask was first used. Write `a.",

@@ -115,6 +115,10 @@ IndexTensor ops::select_index_rows(const IndexTensor& x, const IndexTensor& rows
   const IndexTensor host = x.to(DeviceId());
   std::vector<std::int64_t> part;
   for (const std::int64_t row : rows.data()) {
+    if (x.rows() == 1 && x.cols() > 1 && row != 0 && row != -1) {
+      fail(Errc::out_of_range, "index",
+           text("rows: got ", row, ", expected 0. A vector is a row, so write x.T[rows]"));
+    }
     for (std::int64_t j = 0; j < x.cols(); ++j) part.push_back(host.at(row, j));
   }
   return IndexTensor::from_values(rows.size(), x.cols(), part, x.type(), x.device());

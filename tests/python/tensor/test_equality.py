@@ -97,10 +97,9 @@ def test_containers_find_the_object_and_not_its_values(kind):
     assert a in items and items.index(a) == 5 and items.count(a) == 1
     assert {a: 1, twin: 2}[twin] == 2 and len({a, twin, other}) == 3
     assert a == a and a != twin and not a == other and not a == 0  # noqa: PLR0124, SIM201
-    assert sum(a == item for item in items) == 1
     assert {True: "same", False: "other"}[a == twin] == "other"
     assert ((a == twin) | (a == a)) and not ((a == other) & (a == a))  # noqa: PLR0124
-    assert (True & (a == twin), (a == other) == False) == (False, True)  # noqa: E712
+    assert not True & (a == twin) and (a == other) == False  # noqa: E712
 
 
 def test_only_a_single_element_has_its_own_truth_value():
@@ -119,15 +118,47 @@ def test_a_search_among_parameters_reads_none_of_them():
 
 
 def test_a_mask_never_shows_values_that_were_written_after_its_comparison():
-    array = np.zeros((2, 2), np.float32)
-    x, y, shared = st.Tensor(2, 2), st.Tensor(2, 2), st.Tensor(array)
-    unread, read, with_number, with_array = x == y, x == y, x == 0, y == shared
+    array, zeros = np.zeros((2, 2), np.float32), st.Tensor(2, 2)
+    x, w, shared = zeros.clone(), nn.Parameter(zeros), st.Tensor(array)
+    unread, read = w == zeros, w == zeros
+    at_once = [x == zeros, w == 0, w == shared, read]
     assert read.all()
-    x.fill_(1)
-    array[:] = 1
-    assert read.all() and with_number.all() and with_array.all()
+    w.data.fill_(1)
+    array[:] = x.numpy()[:] = 1
+    assert all(mask.all() for mask in at_once)
     with pytest.raises(st.InvalidArgument, match=r"changed in place.*`a\.eq\(b\)`"):
         unread.all()
+
+
+def test_a_long_chain_of_comparisons_is_combined():
+    x = st.Tensor([[1, 2, 0.5]])
+    found, every = x == 0, True
+    for i in range(50_000):
+        found |= x == i
+    every &= x == 2
+    assert (found.tolist(), every.tolist()) == ([[True, True, False]], [[False, True, False]])
+
+
+def test_a_sum_of_comparisons_counts_single_elements_and_refuses_several():
+    column = st.Tensor([[1], [2], [3]])
+    assert sum(a == b for a, b in zip(column, column.clamp(max=2), strict=True)) == 2
+    for shape in (1, 1), (2, 2):
+        biases = [nn.Parameter(st.Tensor(*shape)) for _ in range(3)]
+        assert sum(biases[0] == bias for bias in biases) == 1
+    with pytest.raises(st.InvalidArgument, match=r"any\(\) or all\(\)"):
+        1 + (column.long() == column)
+
+
+def test_a_list_is_compared_as_an_array():
+    indices = st.IndexTensor([0, 1, 2])
+    assert (indices == [0, 1, 1]).tolist() == [[True, True, False]]
+    assert indices not in ([0, 1, 2], [], ["a"], [[1], [2, 3]], [None])
+
+
+def test_what_released_programs_store_has_plain_types():
+    indices = st.IndexTensor([[1, 2], [3, 4]])
+    assert type((indices > 1).sum()) is int and {*map(type, indices)} == {list}
+    assert (indices == 1).sum().item() == (indices == 1).sum().float().item() == 1
 
 
 def test_an_optimisers_step_counts_as_a_change():
