@@ -24,7 +24,7 @@ using GivenRow =
 using GivenRows = Given<
     "collections.abc.Iterable[str | int | None | collections.abc.Sequence[str | int | None]]">;
 using GivenLabels = Given<"collections.abc.Iterable[typing.Any]">;
-using GivenNames = Given<"str | collections.abc.Sequence[str]">;
+using GivenNames = Given<"str | int | collections.abc.Sequence[str | int]">;
 using GivenFeatures = Given<"spiraltorch.typing.TensorLike">;
 using MaybeText = std::optional<std::string>;
 using Class = nb::class_<PathClassifier>;
@@ -262,8 +262,7 @@ constexpr const char* kFitFileDoc =
     "Beyond 64 MiB, the texts are shuffled through a temporary file in TMPDIR.\n\n"
     "Parameters\n----------\n"
     "path : str or path\n"
-    "    A table with a header, or a file in fastText's format, which needs no column\n"
-    "    names.\n"
+    "    A table, or a file in fastText's format, which needs no column names.\n"
     "text : str or list of str\n"
     "    The columns of text.\n"
     "label : str or list of str\n"
@@ -277,6 +276,8 @@ constexpr const char* kFitFileDoc =
     "    The column of sample weights.\n"
     "delimiter, encoding, part : str, optional\n"
     "    As in `Hierarchy.read`; detected by default.\n"
+    "header : bool, default True\n"
+    "    Whether the table has a header. If not, give columns by position, from 0.\n"
     "hierarchy, update, checkpoint, checkpoint_seconds, suspects, unlabelled, inner_nodes\n"
     "    As in `fit`.\n\n"
     "Returns\n-------\n"
@@ -288,20 +289,24 @@ void bind_files(Class& c) {
   c.def(
       "evaluate_file",
       [](const PathClassifier& self, GivenPath path, GivenNames text, GivenNames label,
-         std::int64_t suspects) {
-        const st::PathColumns columns{column_names("evaluate_file", "text", text),
-                                      column_names("evaluate_file", "label", label)};
+         std::int64_t suspects, bool header) {
+        const st::PathColumns columns{.text = column_names("evaluate_file", "text", text),
+                                      .label = column_names("evaluate_file", "label", label),
+                                      .header = header};
         return asked(self, [&, file = path_of(path)](auto& copy) {
           return copy.evaluate_file(file, columns, suspects);
         });
       },
       "path"_a, "text"_a = nb::none(), "label"_a = nb::none(), nb::kw_only(), "suspects"_a = 20,
+      "header"_a = true,
       "Compares predictions with the labels of a table, as `evaluate` does.\n\n"
       "Parameters\n----------\n"
       "path : str or path\n"
-      "    The table, with a header.\n"
+      "    The table.\n"
       "text, label : str or list of str, optional\n"
       "    The table's columns; by default those used in training.\n"
+      "header : bool, default True\n"
+      "    Whether the table has a header. If not, give columns by position, from 0.\n"
       "suspects : int, default 20\n"
       "    The maximum number of suspected label errors in the report.");
   c.def(
@@ -311,16 +316,17 @@ void bind_files(Class& c) {
          const MaybeText& encoding, const MaybeText& part,
          const std::optional<st::Hierarchy>& hierarchy, bool update, GivenPath checkpoint,
          double checkpoint_seconds, std::int64_t suspects, GivenRows unlabelled,
-         std::optional<bool> inner_nodes) {
+         std::optional<bool> inner_nodes, bool header) {
         constexpr const char* kOp = "fit_file";
         const std::string file = path_of(path);
-        const st::PathColumns columns{column_names(kOp, "text", text),
-                                      column_names(kOp, "label", label),
-                                      column_names(kOp, "features", features),
-                                      weight,
-                                      character(kOp, "delimiter", delimiter),
-                                      encoding,
-                                      part};
+        const st::PathColumns columns{.text = column_names(kOp, "text", text),
+                                      .label = column_names(kOp, "label", label),
+                                      .features = column_names(kOp, "features", features),
+                                      .weight = weight,
+                                      .delimiter = character(kOp, "delimiter", delimiter),
+                                      .encoding = encoding,
+                                      .part = part,
+                                      .header = header};
         st::PathFitOptions options{
             {}, {}, hierarchy, update, optional_path(checkpoint), checkpoint_seconds, suspects};
         Inputs in(kOp, PathClassifier());
@@ -335,7 +341,7 @@ void bind_files(Class& c) {
       "encoding"_a = nb::none(), "part"_a = nb::none(), "hierarchy"_a = nb::none(),
       "update"_a = false, "checkpoint"_a = nb::none(),
       "checkpoint_seconds"_a = usual.checkpoint_seconds, "suspects"_a = usual.suspects,
-      "unlabelled"_a = nb::none(), "inner_nodes"_a = nb::none(), kFitFileDoc);
+      "unlabelled"_a = nb::none(), "inner_nodes"_a = nb::none(), "header"_a = true, kFitFileDoc);
 }
 
 constexpr const char* kPredictPathDoc =
@@ -491,7 +497,7 @@ void bind_label_file(Class& c) {
       [](const PathClassifier& self, GivenPath path, GivenPath out, std::optional<double> threshold,
          double sure, std::int64_t top, std::int64_t why, bool guard_formulas, GivenNames text,
          GivenNames features, const MaybeText& delimiter, const MaybeText& encoding,
-         const MaybeText& part, bool lines) {
+         const MaybeText& part, bool lines, bool header) {
         constexpr const char* kOp = "label_file";
         const std::string from = path_of(path), to = path_of(out);
         const st::PathColumns columns{.text = column_names(kOp, "text", text),
@@ -499,7 +505,8 @@ void bind_label_file(Class& c) {
                                       .delimiter = character(kOp, "delimiter", delimiter),
                                       .encoding = encoding,
                                       .part = part,
-                                      .lines = lines};
+                                      .lines = lines,
+                                      .header = header};
         return asked(self, [&](auto& copy) {
           return copy.label_file(
               from, to,
@@ -509,7 +516,7 @@ void bind_label_file(Class& c) {
       "path"_a, "out"_a, nb::kw_only(), "threshold"_a = nb::none(), "sure"_a = 0.0, "top"_a = 0,
       "why"_a = 0, "guard_formulas"_a = false, "text"_a = nb::none(), "features"_a = nb::none(),
       "delimiter"_a = nb::none(), "encoding"_a = nb::none(), "part"_a = nb::none(),
-      "lines"_a = false,
+      "lines"_a = false, "header"_a = true,
       "Copies a table row by row, and appends the predictions.\n\n"
       "The new columns are path and confidence, and level_1, level_1_confidence and so\n"
       "on. If one of the names exists, they get the prefix 'new_'.\n\n"
@@ -532,6 +539,8 @@ void bind_label_file(Class& c) {
       "    The columns to read; by default those of the training.\n"
       "delimiter, encoding, part : str, optional\n"
       "    As in `Hierarchy.read`; detected by default.\n"
+      "header : bool, default True\n"
+      "    Whether the table has a header. If not, give columns by position, from 0.\n"
       "lines : bool, default False\n"
       "    Whether the file has one text on each line, and no header.\n\n"
       "Returns\n-------\n"

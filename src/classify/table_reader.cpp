@@ -157,6 +157,38 @@ std::unique_ptr<io::Table> opened(const char* op, const std::string& path,
   return io::open_table(op, path, std::move(bytes), options);
 }
 
+constexpr std::string_view kUnnamedColumn = "column_";
+
+bool is_position(std::string_view name) {
+  return !name.empty() && name.find_first_not_of("0123456789") == std::string_view::npos;
+}
+
+// Replaces positions by the names that a table without a header gives its columns.
+PathColumns with_unnamed_columns(PathColumns columns) {
+  if (columns.header) return columns;
+  const auto rename = [](std::string& name) {
+    if (is_position(name)) name.insert(0, kUnnamedColumn);
+  };
+  for (ColumnList* list : {&columns.text, &columns.label, &columns.features}) {
+    std::ranges::for_each(*list, rename);
+  }
+  if (columns.weight) rename(*columns.weight);
+  return columns;
+}
+
+// Refuses a column that is missing from the header, if it seems meant for a table without one.
+void check_not_position(const char* op, const ColumnList& header, const ColumnList& wanted) {
+  for (const std::string& name : wanted) {
+    const bool is_unnamed = name.starts_with(kUnnamedColumn);
+    if (!is_position(name.substr(is_unnamed ? kUnnamedColumn.size() : 0))) continue;
+    if (io::find_title(header, name)) continue;
+    fail(Errc::invalid_value, op,
+         text("got the column '", name, "', expected one of ", shown_names(header),
+              ". If the table has no header, pass header=False (--no-header), and count its "
+              "columns from 0"));
+  }
+}
+
 TableReader::Labels labels_of(const PathClassifierOptions& options) {
   return options.multilabel ? TableReader::Labels::several : TableReader::Labels::one;
 }
@@ -166,7 +198,7 @@ TableReader::Labels labels_of(const PathClassifierOptions& options) {
 TableReader::TableReader(const char* op, const std::string& path, PathColumns columns,
                          const Model* model, Labels labels)
     : op_(op),
-      columns_(std::move(columns)),
+      columns_(with_unnamed_columns(std::move(columns))),
       labels_wanted_(labels),
       call_("read", io::size_to_read(path), LongCall::Counts::bytes) {
   const PathColumns given = columns_;
@@ -187,12 +219,7 @@ TableReader::TableReader(const char* op, const std::string& path, PathColumns co
           "text is empty: name the columns that hold the texts to classify");
   const bool has_header = table_->format() != "JSON" && table_->names().empty();
   is_ahead_ = has_header ? next_with_value(*table_) : table_->next();
-  if (is_ahead_ && has_header && table_->names().empty()) {
-    io::Titles wanted = columns_.text;
-    wanted.insert(wanted.end(), columns_.label.begin(), columns_.label.end());
-    header_ = io::read_header(op, *table_, wanted).titles;
-    is_ahead_ = false;
-  }
+  if (is_ahead_ && has_header && table_->names().empty()) name_columns();
   for (ColumnList* list : {&columns_.text, &columns_.label, &columns_.features}) {
     for (std::string& name : *list) {  // the model stores the names as the file spells them
       if (const auto found = io::find_title(names(), name)) name = names()[*found];
@@ -205,7 +232,26 @@ TableReader::TableReader(const char* op, const std::string& path, PathColumns co
   warn_of_columns();
 }
 
+// Takes the names from the header, or numbers the columns of the current record.
+void TableReader::name_columns() {
+  if (!columns_.header) {
+    for (std::size_t i = 0; i < table_->size(); ++i) header_.push_back(text(kUnnamedColumn, i));
+    return;
+  }
+  io::Titles wanted = columns_.text;
+  wanted.insert(wanted.end(), columns_.label.begin(), columns_.label.end());
+  header_ = io::read_header(op_, *table_, wanted).titles;
+  check_not_position(op_, header_, wanted);
+  is_ahead_ = false;
+
+  // Predictions keep their rows' positions.
+  skips_headers_ = !is_predicting() && io::is_distinct_header(header_);
+}
+
 void TableReader::warn_of_columns() const {
+  if (!columns_.header && header_.empty() && table_->format() != "text" && is_ahead_) {
+    warn_usage(text(op_, ": header has no effect on ", table_->format(), " files"));
+  }
   if (columns_.delimiter && table_->format() != "CSV") {
     warn_usage(text(op_, ": delimiter has no effect on ", table_->format(), " files"));
   }
@@ -244,6 +290,7 @@ void TableReader::warn_of_omissions() const {
     if (count > 0) warn_data(text(op_, ": left out ", what, ": ", count));
   };
   left_out("blank rows", dropped_rows_);
+  left_out("repeated headers", repeated_headers_);
   left_out("lines that look like a table's border or row count, such as '---'", rulings_);
   for (const auto& [what, count] : table_->skipped().others) {
     if (!what.ends_with("sheets")) {
@@ -310,10 +357,18 @@ void TableReader::add_features(std::size_t place, std::vector<float>& out) const
   }
 }
 
+bool TableReader::next_record() {
+  while (table_->next()) {
+    count_lines();
+    if (!skips_headers_ || !io::repeats_header(*table_, header_)) return true;
+    ++repeated_headers_;
+  }
+  return false;
+}
+
 bool TableReader::next(Example& out) {
   const bool was_ahead = std::exchange(is_ahead_, false);
-  const bool has_record = was_ahead || table_->next();
-  if (has_record && !was_ahead) count_lines();
+  const bool has_record = was_ahead || next_record();
   if (!has_record || names().size() != known_names_) find_columns(!has_record);
   if (!has_record) {
     warn_of_omissions();
@@ -337,7 +392,8 @@ void TableReader::read_record(Example& out) const {
     if (i < known_names_ || table_->text(i).empty()) continue;
     table_->refuse(
         text(table_->size(), " cells"),
-        text(known_names_, " as in the header, and quotes around texts with delimiters"));
+        text(known_names_, columns_.header ? " as in the header" : " as in the first row",
+             ", and quotes around texts with delimiters"));
   }
   const auto put = [this](const std::vector<std::size_t>& positions, auto& cells) {
     cells.clear();
@@ -369,7 +425,8 @@ TextRows PathClassifier::read_texts(const std::string& path, const PathColumns& 
                                 .delimiter = columns.delimiter,
                                 .encoding = columns.encoding,
                                 .part = columns.part,
-                                .lines = columns.lines},
+                                .lines = columns.lines,
+                                .header = columns.header},
                                nullptr, classify::TableReader::Labels::none);
   TextRows out;
   for (classify::Example example; reader.next(example);) {

@@ -13,7 +13,7 @@
 
 namespace spiraltorch::classify {
 
-/// Reads the records of a table with a header as examples.
+/// Reads the records of a table as examples.
 class TableReader {
  public:
   /// How many labels a row has.
@@ -38,6 +38,9 @@ class TableReader {
                                                    const std::vector<std::string>& wanted,
                                                    bool must_exist) const;
   [[nodiscard]] bool is_predicting() const { return labels_wanted_ == Labels::none; }
+  void name_columns();
+  /// Advances to the next record that is not a repeated header.
+  bool next_record();
   void read_record(Example& out) const;
   void count_lines();
   void warn_of_columns() const;
@@ -55,7 +58,8 @@ class TableReader {
   std::vector<std::size_t> texts_, labels_, features_, weights_;
   std::size_t known_names_ = 0;
   std::int64_t records_ = 0, last_line_ = 0, blank_lines_ = 0;  // so far, including the header
-  std::int64_t dropped_rows_ = 0, rulings_ = 0;
+  std::int64_t dropped_rows_ = 0, rulings_ = 0, repeated_headers_ = 0;
+  bool skips_headers_ = false;
   bool is_ahead_ = false;  // the current record has not been returned yet
   bool is_empty_row_ = false;
 };

@@ -249,6 +249,9 @@ void add_table_options(CLI::App& c, ClassifyArguments& a) {
          a.columns.features, words);
   option(c, "--delimiter", "CHAR", "the cell delimiter (detected by default)", a.columns.delimiter,
          delimiter);
+  c.add_flag_callback(
+      "--no-header", [&a] { a.columns.header = false; },
+      "the table has no header, and COLUMNS are positions, counted from 0");
   option(c, "--encoding", "NAME", "the text encoding (UTF-8)", a.columns.encoding);
   option(c, "--part", "NAME", "the sheet of a workbook, or the file in an archive", a.columns.part);
   option(c, "--threads", "N", "the number of threads (all cores); the results do not depend on it",
@@ -315,10 +318,9 @@ void add_learn(Parser& parser) {
                       ".classifier.safetensors)",
                       a->out),
                kSafetensors);
-  files.input(option(
-      c, "table", "",
-      "CSV, JSON, Parquet or a workbook with a header, or fastText's format; - is standard input",
-      a->table));
+  files.input(option(c, "table", "",
+                     "CSV, JSON, Parquet or a workbook, or fastText's format; - is standard input",
+                     a->table));
   add_table_options(c, *a);
   files
       .input(option(c, "--unlabelled", "FILE",
@@ -369,7 +371,7 @@ void add_label(Parser& parser) {
   option(c, "--why", "N", "add the N most influential words", a->options.why, whole);
   c.add_flag("--guard-formulas", a->options.guard_formulas,
              "escape cells that spreadsheets would run as formulas, such as =1+1");
-  parser.add_input(c, "table", "a table with a header, or a text; - is standard input", a->table);
+  parser.add_input(c, "table", "a table, or a text; - is standard input", a->table);
   c.add_flag("--lines", a->columns.lines, "the file is no table, but has one text on each line");
   add_table_options(c, *a);
 }

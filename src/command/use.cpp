@@ -40,7 +40,7 @@ void tell(const Evaluation& result, const Hierarchy& hierarchy, bool json) {
 // Refuses the options that are for the other kind of model.
 void check_kind(const CLI::App& command, bool of_classifier) {
   constexpr std::string_view kCommon =
-      "embedding edges --json --quiet --delimiter --encoding --part";
+      "embedding edges --json --quiet --delimiter --encoding --part --header";
   for (const CLI::Option* given : command.get_options()) {
     if (given->count() == 0 || io::is_listed(kCommon, given->get_name())) continue;
     const std::string& group = given->get_group();
@@ -59,7 +59,8 @@ int eval(const EvalArguments& a) {
                             .label = a.columns.label,
                             .delimiter = read.delimiter,
                             .encoding = read.encoding,
-                            .part = read.part},
+                            .part = read.part,
+                            .header = read.header.value_or(true)},
                            a.encoder, a.json);
   }
   if (a.distances && (a.per_depth || a.only_parents || !a.links.empty())) {

@@ -24,6 +24,15 @@ std::size_t blank_at(std::string_view text) noexcept {
   return 0;
 }
 
+template <class TextOf>
+bool has_texts(const Titles& titles, std::size_t width, const TextOf& text_of) {
+  if (width != titles.size()) return false;
+  for (std::size_t i = width; i > 0; --i) {
+    if (stripped(text_of(i - 1)) != titles[i - 1]) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 std::string_view stripped(std::string_view text) noexcept {
@@ -71,6 +80,18 @@ TableHead::TableHead(const char* op, std::string path, Errc code, Table& table, 
 void TableHead::begin_with(const Table& table) {
   rows_.emplace(rows_.begin(), table);
   columns_ = std::max(columns_, table.size());
+}
+
+std::int64_t TableHead::remove_headers(std::size_t first, const Titles& titles) {
+  const std::size_t before = rows_.size();
+  std::size_t end = std::min(first, before);
+  for (std::size_t row = end; row < before; ++row) {
+    if (has_texts(titles, width(row), [&](std::size_t i) { return untrimmed(row, i); })) continue;
+    if (end != row) rows_[end] = std::move(rows_[row]);
+    ++end;
+  }
+  rows_.erase(rows_.begin() + static_cast<std::ptrdiff_t>(end), rows_.end());
+  return static_cast<std::int64_t>(before - end);
 }
 
 bool TableHead::next() {
@@ -139,6 +160,15 @@ std::optional<std::size_t> find_title(const Titles& titles, const std::string& n
   }
   if (found == titles.end()) return {};
   return static_cast<std::size_t>(found - titles.begin());
+}
+
+bool repeats_header(const Table& record, const Titles& titles) {
+  return has_texts(titles, record.size(), [&](std::size_t i) { return record.text(i); });
+}
+
+bool is_distinct_header(const Titles& titles) {
+  const auto is_word = [](const std::string& title) { return !title.empty() && !number_of(title); };
+  return titles.size() > 1 && std::ranges::any_of(titles, is_word);
 }
 
 FoundHeader read_header(const char* op, Table& table, Titles wanted) {

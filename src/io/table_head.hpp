@@ -35,6 +35,9 @@ class TableHead final : public Table {
   /// Inserts another table's current record before the first record.
   void begin_with(const Table& table);
 
+  /// Removes the records from `first` on that repeat this header, and returns their number.
+  std::int64_t remove_headers(std::size_t first, const std::vector<std::string>& titles);
+
   /// Sets the comment that precedes the first record.
   void head_with(std::string comment) { skipped_.heading = std::move(comment); }
 
@@ -116,6 +119,13 @@ class TableHead final : public Table {
 };
 
 using Titles = std::vector<std::string>;
+
+/// Returns whether the table's current record repeats the header, as in files that were
+/// concatenated. `titles` must be stripped.
+[[nodiscard]] bool repeats_header(const Table& record, const Titles& titles);
+/// Returns whether a row of samples that equals this header is surely no sample. It could be one
+/// under a single title, or under titles such as "0" and "1".
+[[nodiscard]] bool is_distinct_header(const Titles& titles);
 
 /// Returns the index of the first record that `is_header` accepts, after at most 50 title rows.
 /// Blank records do not count towards that limit. `cells_of` is called with 0, 1, 2 … and must

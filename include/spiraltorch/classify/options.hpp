@@ -99,6 +99,9 @@ struct PathColumns {
   std::optional<std::string> encoding{};  ///< by default UTF-8
   std::optional<std::string> part{};      ///< the sheet of a workbook, or the file in an archive
   bool lines = false;  ///< the file has one text on each line, instead of a table
+  /// Whether the table has a header. If not, columns are given by position, as "0", "1" and so on,
+  /// and get the names "column_0", "column_1" and so on.
+  bool header = true;
 };
 
 /// What `label_file` reads and adds.

@@ -55,11 +55,7 @@ void Rows::other_width(const io::Table& record) {
 }
 
 bool Rows::repeats_header(const io::Table& record) const {
-  if (layout_.skip == 0 || record.size() != layout_.titles.size()) return false;
-  for (std::size_t c = record.size(); c > 0; --c) {
-    if (stripped(record.text(c - 1)) != layout_.titles[c - 1]) return false;
-  }
-  return true;
+  return layout_.skip > 0 && io::repeats_header(record, layout_.titles);
 }
 
 bool Rows::is_data(const io::Table& record) {
