@@ -11,6 +11,7 @@
 
 #include "array_values.hpp"
 #include "arrays.hpp"
+#include "axes.hpp"
 #include "buffer.hpp"
 #include "lists.hpp"
 #include "numpy_calls.hpp"
@@ -256,6 +257,23 @@ void bind_arithmetic(nb::class_<ComplexTensor>& c) {
       "other"_a, "Matrix product, without conjugation.");
 }
 
+void bind_unary(nb::class_<ComplexTensor>& c) {
+  c.def("__neg__", &ComplexTensor::neg);
+  c.def("__abs__", &ComplexTensor::abs);
+  c.def("neg", &ComplexTensor::neg, "The negated elements.");
+  c.def("transpose", &ComplexTensor::transpose, "The transposed tensor, without conjugation.");
+  c.def_prop_ro("T", &ComplexTensor::transpose, "The transposed tensor, without conjugation.");
+  c.def(
+      "sum",
+      [](const ComplexTensor& z, GivenInteger axis, GivenInteger dim) {
+        return z.sum(axis_in("sum", axis, dim));
+      },
+      "axis"_a = nb::none(), nb::kw_only(), "dim"_a = nb::none(),
+      "The sum of all elements, or of each column (`axis` or `dim` 0) or row (1). The result has "
+      "two axes.");
+  def_numpy_call(c, "sum");
+}
+
 }  // namespace
 
 void bind_complex_tensor(nb::module_& m) {
@@ -301,5 +319,6 @@ void bind_complex_tensor(nb::module_& m) {
                 "ComplexTensor | complex"));
   c.def("__setitem__", set, "key"_a, "value"_a);
   bind_arithmetic(c);
+  bind_unary(c);
   bind_exchange(c);
 }

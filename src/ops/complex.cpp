@@ -59,6 +59,16 @@ ComplexTensor ComplexTensor::clone() const { return ComplexTensor(values_.clone(
 ComplexTensor ComplexTensor::to(DeviceId device) const { return ComplexTensor(values_.to(device)); }
 ComplexTensor ComplexTensor::conj() const { return from_parts(real(), ops::neg(imag())); }
 
+ComplexTensor ComplexTensor::neg() const { return ComplexTensor(ops::neg(values_)); }
+
+ComplexTensor ComplexTensor::transpose() const {
+  return from_parts(real().transpose(), imag().transpose());
+}
+
+ComplexTensor ComplexTensor::sum(Axis axis) const {
+  return from_parts(real().sum(axis), imag().sum(axis));
+}
+
 ComplexTensor ComplexTensor::add(const ComplexTensor& o) const {
   return from_parts(real() + o.real(), imag() + o.imag());
 }

@@ -61,6 +61,11 @@ class SPIRALTORCH_API ComplexTensor {
   /// No conjugation.
   [[nodiscard]] ComplexTensor matmul(const ComplexTensor& o) const;
   [[nodiscard]] ComplexTensor conj() const;
+  [[nodiscard]] ComplexTensor neg() const;
+  /// Swaps rows and columns, without conjugation.
+  [[nodiscard]] ComplexTensor transpose() const;
+  /// Sums over an axis, as `Tensor::sum` does.
+  [[nodiscard]] ComplexTensor sum(Axis axis = Axis::all) const;
   [[nodiscard]] Tensor real() const;
   [[nodiscard]] Tensor imag() const;
   /// Moduli (hypot) and arguments (atan2).

@@ -251,3 +251,12 @@ def test_complex_numbers_of_numpy_arrive_whole():
 def test_a_column_is_not_taken_for_a_method():
     frame = pytest.importorskip("pandas").DataFrame(A, columns=["filled", "resolve_neg"])
     assert st.Tensor(frame).tolist() == A.tolist()
+
+
+def test_a_complex_tensor_is_negated_transposed_and_summed_as_an_array_is():
+    array = np.array([[1 + 2j, 3 - 1j, 0.5j], [-2, 4j, 1 + 1j]], "c8")
+    z = st.ComplexTensor.from_array(array)
+    for function in lambda x: -x, abs, lambda x: x.T, lambda x: x.transpose(), np.transpose, np.sum:
+        np.testing.assert_allclose(function(z), function(array), rtol=1e-6)
+    for axis in None, 0, 1:
+        np.testing.assert_array_equal(z.sum(axis), array.sum(axis, keepdims=True))

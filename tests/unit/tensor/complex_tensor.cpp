@@ -123,3 +123,11 @@ TEST_CASE("complex quotients are finite wherever the true ones are") {
   CHECK(std::isinf(std::abs(quotient({1, 2}, 0))));
   CHECK(std::isnan(quotient(0, 0).real()));
 }
+
+TEST_CASE("a complex matrix is negated, transposed without conjugation, and summed") {
+  const auto a = make(2, 2, kA);
+  check_close(a.neg().data(), {-kA[0], -kA[1], -kA[2], -kA[3]});
+  check_close(a.transpose().data(), {kA[0], kA[2], kA[1], kA[3]});
+  check_close(a.sum().data(), {kA[0] + kA[1] + kA[2] + kA[3]});
+  check_close(a.sum(Axis::rows).data(), {kA[0] + kA[2], kA[1] + kA[3]});
+}
