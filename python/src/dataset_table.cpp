@@ -32,9 +32,9 @@ constexpr const char* kFromTableDoc =
     "Reads a table, and detects the type of each column from the first 65,536 rows.\n\n"
     "The header is the first row that has the target and all named columns; up to 50\n"
     "title rows may precede it. Below it, a line that starts with # is data only if it\n"
-    "has as many cells as the other rows. Comments, ruler lines, further sheets and\n"
-    "rows without a target are skipped with a warning. In a target with more than 20\n"
-    "distinct numbers, a word such as 'unknown' counts as missing.\n\n"
+    "has as many cells as the other rows. Comments, ruler lines, repeated headers,\n"
+    "further sheets and rows without a target are skipped with a warning. In a target with\n"
+    "more than 20 distinct numbers, a word such as 'unknown' counts as missing.\n\n"
     "Classes, categories and names are compared as text: 007 is not 7, and long ids\n"
     "keep every digit. Only in a column of plain integers do 7.0 and 7e0 equal 7.\n\n"
     "Parameters\n----------\n"
@@ -71,7 +71,16 @@ constexpr const char* kFromTableDoc =
     "    next to 85,5 the cell 1.200 is 1200.\n"
     "default_gaps : bool, optional\n"
     "    Whether 'NA', 'null', '?' and the like are missing among classes, categories\n"
-    "    and texts too. By default they are, unless `gaps` is an empty list.\n\n"
+    "    and texts too. By default they are, unless `gaps` is an empty list.\n"
+    "unit_texts : bool, optional\n"
+    "    Whether a text's vector has the norm 1, and so weighs as much as one number.\n"
+    "    By default it is 16, which lets a model memorise names.\n"
+    "repeated_texts : bool, optional\n"
+    "    Whether 20 or more distinct values, mostly of five or more words, are texts\n"
+    "    although they repeat. By default they are categories.\n"
+    "ignore_rounding : bool, optional\n"
+    "    Whether numbers that differ only by the rounding of doubles count as constant.\n"
+    "    By default their differences are scaled like any others.\n\n"
     "Returns\n-------\n"
     "Table\n"
     "    Print it to see each column's type and the reason. If two readings are equally\n"
@@ -175,7 +184,9 @@ Table from_table(GivenTable rows, GivenColumn target,
                  const std::optional<std::string>& dates, GivenInteger most_columns,
                  const std::optional<std::string>& delimiter, std::optional<bool> header,
                  const std::optional<std::string>& decimal,
-                 const std::optional<std::string>& encoding, std::optional<bool> default_gaps) {
+                 const std::optional<std::string>& encoding, std::optional<bool> default_gaps,
+                 std::optional<bool> unit_texts, std::optional<bool> repeated_texts,
+                 std::optional<bool> ignore_rounding) {
   const nb::object skipped = is_frame(skip) ? nb::object(skip.attr("columns")) : nb::borrow(skip);
   TableChoices choices{.kinds = kinds ? kinds_of(*kinds) : std::map<std::string, ColumnKind>(),
                        .skip = texts_of("skip", skipped),
@@ -189,7 +200,10 @@ Table from_table(GivenTable rows, GivenColumn target,
                        .delimiter = character(kName, "delimiter", delimiter),
                        .header = header,
                        .decimal = character(kName, "decimal", decimal),
-                       .encoding = encoding};
+                       .encoding = encoding,
+                       .unit_texts = unit_texts,
+                       .repeated_texts = repeated_texts,
+                       .ignore_rounding = ignore_rounding};
   choices.default_gaps = default_gaps.value_or(gaps.is_none() || !choices.gaps.empty());
   const st::dataset::Column column = target_of(rows, target);
   PyRows source = rows_of(kName, rows);
@@ -352,5 +366,6 @@ void bind_dataset_table(nb::module_& m) {
         "categories"_a = "indicators", "points"_a = nb::none(), "gaps"_a = nb::none(),
         "dates"_a = nb::none(), "most_columns"_a = 4096, "delimiter"_a = nb::none(),
         "header"_a = nb::none(), "decimal"_a = nb::none(), "encoding"_a = nb::none(),
-        "default_gaps"_a = nb::none(), kFromTableDoc);
+        "default_gaps"_a = nb::none(), "unit_texts"_a = nb::none(), "repeated_texts"_a = nb::none(),
+        "ignore_rounding"_a = nb::none(), kFromTableDoc);
 }

@@ -62,7 +62,9 @@ constexpr const char* kFitTableDoc =
     "progress : bool or callable, default False\n"
     "    As in `ModuleTrainer.fit`.\n"
     "**columns\n"
-    "    The options of `dataset.from_table`, such as `kinds` and `skip`.\n\n"
+    "    The options of `dataset.from_table`, such as `kinds` and `skip`. Here\n"
+    "    `unit_texts`, `repeated_texts` and `ignore_rounding` are true by default. A\n"
+    "    `Table` keeps the options that it was read with.\n\n"
     "Returns\n-------\n"
     "TableFit\n"
     "    With `model` and `report`.";
@@ -198,7 +200,11 @@ const Table& table_of(nb::handle rows, nb::handle target, const nb::kwargs& colu
     return nb::cast<const Table&>(rows);
   }
   if (target.is_none()) throw nb::type_error("[fit_table] target: got None, expected a column");
-  retained = nb::module_::import_("spiraltorch._core").attr("from_table")(rows, target, **columns);
+  const nb::dict choices = nb::borrow<nb::dict>(columns.attr("copy")());
+  for (const char* name : {"unit_texts", "repeated_texts", "ignore_rounding"}) {
+    if (choices.get(name, nb::none()).is_none()) choices[name] = true;
+  }
+  retained = nb::module_::import_("spiraltorch._core").attr("from_table")(rows, target, **choices);
   return nb::cast<const Table&>(retained);
 }
 

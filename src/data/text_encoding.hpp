@@ -36,6 +36,7 @@ class TextEncoding {
       const DataLoader& loader, std::shared_ptr<const TextEncoding> encoding);
 
   [[nodiscard]] Tensor encode(List<std::string> texts) const {
+    const DeviceScope on_host(DeviceId{});
     return encoder_->encode_rows(texts, width_);
   }
   [[nodiscard]] const std::string& to_json() const;

@@ -236,7 +236,11 @@ TableFit fit_table(const Table& table, const FitTableOptions& options) {
 TableFit fit_table(const std::string& path, const dataset::Column& target,
                    const FitTableOptions& options, const dataset::TableChoices& choices) {
   check(options);  // before a long file is read
-  return fit_table(dataset::from_table(path, target, choices), options);
+  dataset::TableChoices own = choices;
+  for (auto* choice : {&own.unit_texts, &own.repeated_texts, &own.ignore_rounding}) {
+    *choice = choice->value_or(true);
+  }
+  return fit_table(dataset::from_table(path, target, own), options);
 }
 
 double TableReport::metric(const std::string& name) const {

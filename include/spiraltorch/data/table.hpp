@@ -43,6 +43,16 @@ struct TableChoices {
   /// Whether "NA", "null", "?" and the like are missing values in columns of classes, categories
   /// and texts. In columns of numbers and dates, they always count as missing.
   bool default_gaps = true;
+  // The next three are true by default for `fit_table` with a path. For `from_table` they are
+  // false, since a network's stored weights may need the rows that it gave without them.
+  /// Whether a text's vector has the norm 1, and so weighs as much as one number. Otherwise it
+  /// is 16.
+  std::optional<bool> unit_texts{};
+  /// Whether 20 or more distinct values, mostly of five or more words, are texts although they
+  /// repeat. Otherwise they are categories.
+  std::optional<bool> repeated_texts{};
+  /// Whether numbers that differ only by the rounding of doubles count as constant.
+  std::optional<bool> ignore_rounding{};
 };
 
 /// The inferred type of a column, and its statistics.

@@ -66,6 +66,21 @@ bool has_several_words(std::string_view text) {
   return false;
 }
 
+// In scripts without spaces, two characters count as a word.
+std::size_t count_words(std::string_view text) {
+  std::size_t words = 0, unspaced = 0;
+  bool is_in_word = false;
+  for (auto code = first_code_point(text); code; code = first_code_point(text)) {
+    const bool is_unspaced = is_unspaced_script(*code);
+    const bool is_letter = !is_unspaced && !is_white_space(*code);
+    unspaced += is_unspaced ? 1 : 0;
+    words += is_letter && !is_in_word ? 1 : 0;
+    is_in_word = is_letter;
+    text.remove_prefix(utf8_length(text[0]));
+  }
+  return words + unspaced / 2;
+}
+
 }  // namespace
 
 ColumnProfile::ColumnProfile(const NamedRows& rows, std::size_t column,
@@ -172,6 +187,12 @@ bool ColumnProfile::counts_rows() const {
     before = *value;
   }
   return true;
+}
+
+bool ColumnProfile::long_texts() const {
+  constexpr std::size_t kFewestWords = 5;
+  const auto is_long = [](const auto& value) { return count_words(value.first) >= kFewestWords; };
+  return 2 * std::ranges::count_if(values_, is_long) > std::ssize(values_);
 }
 
 std::size_t ColumnProfile::record_of(std::string_view value) const {

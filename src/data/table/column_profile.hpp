@@ -57,6 +57,8 @@ class ColumnProfile {
 
   /// Whether most values have several words.
   [[nodiscard]] bool several_words() const noexcept { return 2 * multi_word_ > filled_; }
+  /// Whether most distinct values have five words or more.
+  [[nodiscard]] bool long_texts() const;
   /// Returns the index of the first record that contains `value`.
   [[nodiscard]] std::size_t record_of(std::string_view value) const;
 

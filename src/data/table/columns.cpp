@@ -300,6 +300,10 @@ void Finder::find_out_text(FoundColumn& column) const {
     column.why = "mostly different texts";
     return settle(column, ColumnKind::text);
   }
+  if (choices_.repeated_texts.value_or(false) && different >= kFewest && look.long_texts()) {
+    column.why = text(different, " different texts of five words or more");
+    return settle(column, ColumnKind::text);
+  }
   column.why = text(different, different == 1 ? " text" : " different texts");
   settle(column, ColumnKind::category);
 }
@@ -394,6 +398,7 @@ FoundTable find_columns(NamedRows& rows, const dataset::Column& target,
   if (choices.weight) wanted.push_back(*choices.weight);
   FoundTable out;
   out.positional = !find_titles(rows, wanted, choices.header);
+  rows.skip_repeated_headers();
   const std::size_t answer = target_index(rows, target);
   check_names(rows, choices);
   const Finder finder(rows, choices);

@@ -206,6 +206,11 @@ void encode_name(const LearntColumn& column, std::int32_t position, float* to) {
   }
 }
 
+void encode_text(const LearntColumn& column, const float* from, float norm, float* to) {
+  const float factor = column.text_norm() / norm;
+  std::transform(from, from + kTextWidth, to, [factor](float x) { return factor * x; });
+}
+
 Encoder::Encoder(std::shared_ptr<const dataset::TableEncoding::State> encoding,
                  std::span<const Field> fields)
     : encoding_(std::move(encoding)) {
@@ -296,6 +301,7 @@ void Encoder::encode(const char* record, float* row) const {
       encode_name(*step.column, step.position(record), to);
     } else if (step.column->format.kind == ColumnKind::text) {
       std::memcpy(to, record + step.offset, kTextWidth * sizeof(float));
+      encode_text(*step.column, to, kPackedTextNorm, to);
     } else {
       encode_number(*step.column, step.number(record), to);
     }

@@ -58,8 +58,9 @@ struct LearntColumn {
   /// before version 0.9.0.
   std::optional<bool> zones{};
   std::vector<std::string> categories{};
-  bool others = false;   ///< an input column flags values outside the categories
-  bool indices = false;  ///< a single input column holds the category's index, counted from 1
+  bool others = false;        ///< an input column flags values outside the categories
+  bool indices = false;       ///< a single input column holds the category's index, counted from 1
+  bool is_unit_text = false;  ///< a text's inputs have the norm 1 instead of `kPackedTextNorm`
   std::shared_ptr<const dataset::NamedPoints> points{};
   // These maps are built on first use, and copies of the column share them.
   std::shared_ptr<Lazy<Places>> lazy_places = std::make_shared<Lazy<Places>>();
@@ -68,6 +69,7 @@ struct LearntColumn {
   [[nodiscard]] std::int64_t width() const;
   /// Returns the look-up of the categories or points.
   [[nodiscard]] const Places& places() const;
+  [[nodiscard]] float text_norm() const noexcept { return is_unit_text ? 1.0F : kPackedTextNorm; }
   /// Converts a number to the column's scale, and back.
   [[nodiscard]] double standardised(double raw) const;
   [[nodiscard]] double raw(double standardised) const;
@@ -87,6 +89,11 @@ inline constexpr std::int32_t kMissingName = -2;
 void encode_number(const LearntColumn& column, double value, float* to);
 /// Writes a column's inputs for the position of a category or a point.
 void encode_name(const LearntColumn& column, std::int32_t position, float* to);
+/// Writes a column's inputs for a text's vector of the given norm. `from` may equal `to`.
+void encode_text(const LearntColumn& column, const float* from, float norm, float* to);
+
+/// Returns whether the numbers in [least, most] differ only by the rounding of a few operations.
+[[nodiscard]] bool is_rounding_noise(double least, double most);
 
 /// Finds a column by name, ignoring surrounding spaces, which a data frame's names may have.
 template <class Column>

@@ -1,4 +1,5 @@
 // Converts a `TableEncoding` to and from JSON.
+#include <algorithm>
 #include <bit>
 #include <cstring>
 
@@ -13,7 +14,9 @@ namespace table {
 namespace {
 
 using dataset::NamedPoints;
-constexpr int kVersion = 2;
+// Version 3 adds texts of the norm 1, which earlier readers would scale wrongly. Encodings without
+// them are written as version 2.
+constexpr int kVersion = 3;
 
 static_assert(std::endian::native == std::endian::little,
               "points are stored as they lie in memory");
@@ -73,6 +76,7 @@ void each_member(Column& column, F&& f) {
   f("literal", column.format.literal);
   f("smallest", column.format.smallest);
   f("largest", column.format.largest);
+  f("unit text", column.is_unit_text);
 }
 
 Json written(const LearntColumn& column) {
@@ -125,7 +129,10 @@ std::string dataset::TableEncoding::to_json() const {
   for (const table::LearntColumn& column : state_->learnt)
     columns.push_back(table::written(column));
   const EncodedTarget& target = state_->target;
-  Json out{{"version", state_->first_version ? 1 : table::kVersion},
+  const bool has_unit_texts =
+      std::ranges::any_of(state_->learnt, &table::LearntColumn::is_unit_text);
+  const int earlier_version = state_->first_version ? 1 : 2;
+  Json out{{"version", has_unit_texts ? table::kVersion : earlier_version},
            {"target", Json{{"name", target.name},
                            {"classes", target.classes},
                            {"mean", target.mean},

@@ -3,6 +3,7 @@
 // vocabulary of their frequent values.
 #include <algorithm>
 #include <cmath>
+#include <limits>
 #include <numeric>
 
 #include "data/table/encoding.hpp"
@@ -123,12 +124,18 @@ void fit_heavy_tail(ColumnStatistics& statistics, LearntColumn& out) {
   out.deviation = scaled.deviation();
 }
 
-void fit_numeric(ColumnStatistics& statistics, LearntColumn& out) {
+void fit_numeric(ColumnStatistics& statistics, bool ignores_rounding, LearntColumn& out) {
   out.median = median_of(statistics.sample);
   out.mean = statistics.moments.mean();
   out.deviation = statistics.moments.deviation();
   out.missing_values = statistics.missing_values > 0 && statistics.moments.count > 0;
-  if (out.format.kind == ColumnKind::number) return fit_heavy_tail(statistics, out);
+  if (out.format.kind == ColumnKind::number) {
+    if (ignores_rounding && is_rounding_noise(statistics.moments.least, statistics.moments.most)) {
+      out.deviation = 0.0;
+    }
+    return fit_heavy_tail(statistics, out);
+  }
+
   // A short range of dates gets no seasonal features, which would not generalise.
   const double span = statistics.moments.most - statistics.moments.least;
   constexpr double kFewestWeeks = 2.0, kFewestDays = 60.0;
@@ -173,6 +180,12 @@ void fit_categories(const Field& field, const ColumnStatistics& statistics, std:
 
 }  // namespace
 
+// The limit is relative, so numbers in tiny units vary. So do timestamps that span a millisecond.
+bool is_rounding_noise(double least, double most) {
+  constexpr double kMostError = 16 * std::numeric_limits<double>::epsilon();
+  return least < most && most - least <= kMostError * std::max(-least, most);
+}
+
 std::pair<double, double> moments(const RecordStore& records, const Field& field,
                                   const Field* weight, const std::vector<std::int64_t>* rows) {
   Moments out;
@@ -209,11 +222,14 @@ std::vector<LearntColumn> fit_encoding(const RecordStore& records, std::span<con
     switch (column.format.kind) {
       case ColumnKind::number:
       case ColumnKind::date:
-        fit_numeric(statistics[f], column);
+        fit_numeric(statistics[f], choices.ignore_rounding.value_or(false), column);
         break;
       case ColumnKind::category:
         column.indices = choices.categories == "indices";
         fit_categories(fields[f], statistics[f], training.size(), column);
+        break;
+      case ColumnKind::text:
+        column.is_unit_text = choices.unit_texts.value_or(false);
         break;
       case ColumnKind::points:
         column.points =

@@ -65,10 +65,8 @@ class Joined final : public io::ByteSource {
 
 void pack_text(const NgramEncoder& encoder, std::string_view text, char* to) {
   const auto from = encoder.encode(text).host();
-  // Scale the unit-norm vector, so that its entries have the variance of standardised numbers.
-  const float scale = std::sqrt(static_cast<float>(kTextWidth));
   for (std::int64_t i = 0; i < kTextWidth; ++i) {
-    store(to + i * static_cast<std::ptrdiff_t>(sizeof(float)), scale * from.get()[i]);
+    store(to + i * static_cast<std::ptrdiff_t>(sizeof(float)), kPackedTextNorm * from.get()[i]);
   }
 }
 

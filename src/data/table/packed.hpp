@@ -86,6 +86,8 @@ struct Field {
 
 /// The number of input columns for a text column.
 inline constexpr std::int64_t kTextWidth = 256;
+/// The norm of a packed text. It gives the entries the variance of standardised numbers.
+inline constexpr float kPackedTextNorm = 16.0F;
 
 /// Loads a value from a record, where it may be unaligned.
 template <class T>

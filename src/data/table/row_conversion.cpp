@@ -87,6 +87,8 @@ Tensor TableEncoding::State::converted(const Tensor& rows,
       } else if (column.format.kind == ColumnKind::number ||
                  column.format.kind == ColumnKind::date) {
         table::encode_number(column, table::decoded_number(given, from), to);
+      } else if (column.format.kind == ColumnKind::text) {
+        table::encode_text(column, from, given.text_norm(), to);
       } else {
         std::copy_n(from, column.width(), to);
       }

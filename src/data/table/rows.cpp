@@ -119,6 +119,19 @@ void take_no_header(NamedRows& rows) {
   rows.number_columns(first);
 }
 
+// Returns the most frequent number of cells in the first rows, so that an error names a row that
+// deviates from it.
+std::size_t usual_width(const NamedRows& rows) {
+  std::unordered_map<std::size_t, std::size_t> counts;
+  std::size_t usual = 0;
+  for (std::size_t r = rows.first_row(); r < rows.seen(); ++r) {
+    if (rows.is_blank(r)) continue;
+    const std::size_t count = ++counts[rows.cells(r)];
+    if (count > counts[usual]) usual = rows.cells(r);
+  }
+  return usual;
+}
+
 TimeType time_type_of(const ArrowSchema& field, std::string_view format) try {
   if (format.starts_with("tD")) return {.is_duration = true};
   if (io::field_metadata(field, "ARROW:extension:name") != "pandas.period") return {};
@@ -184,6 +197,7 @@ std::string name_of_column(std::size_t column) { return text("column ", column +
 void NamedRows::take_names(std::size_t record) {
   first_ = record + 1;
   head_.rewind(first_);
+  header_ = head_.values(record);
   names_.clear();
   // R writes no title for its column of row names, so its rows have one cell more than the header.
   // If the extra last cell is always empty, it is only a trailing delimiter.
@@ -201,11 +215,22 @@ void NamedRows::number_columns(std::size_t first) {
   first_ = first;
   head_.rewind(first_);
   names_.clear();
-  for (std::size_t i = 0; i < head_.columns(); ++i) names_.push_back(text(i));
+  const std::size_t usual = format() == "CSV" ? usual_width(*this) : 0;
+  const std::size_t count = usual > 0 ? usual : head_.columns();
+  for (std::size_t i = 0; i < count; ++i) names_.push_back(text(i));
+}
+
+void NamedRows::skip_repeated_headers() {
+  skips_headers_ = io::is_distinct_header(header_);
+  if (skips_headers_) repeated_headers_ = head_.remove_headers(first_, header_);
 }
 
 bool NamedRows::next() {
   const io::Table* row = head_.next_in(table_);
+  while (row != nullptr && skips_headers_ && io::repeats_header(*row, header_)) {
+    ++repeated_headers_;
+    row = head_.next_in(table_);
+  }
   if (row == nullptr) return false;
   row_ = row;
   if (!named_ && row_->size() != names_.size()) check_width();
@@ -226,6 +251,10 @@ void NamedRows::check_width() const {
 void NamedRows::warn_of_skipped() const {
   const io::Skipped& skipped = table_.source().skipped();
   if (!sparse()) data::warn_of_skipped_lines(op(), head_.path(), skipped);
+  if (repeated_headers_ > 0) {
+    warn_data(
+        text("[", op(), "] ", head_.path(), ": left out repeated headers: ", repeated_headers_));
+  }
   for (const auto& [what, count] : skipped.others) {
     if (!what.ends_with("sheets")) continue;  // cells with an error are missing values
     warn_data(text("[", op(), "] ", head_.path(), ": one sheet is read; left out: ", what, " (",

@@ -78,6 +78,8 @@ class NamedRows {
   void take_names(std::size_t record);
   /// Names the columns "0", "1", and so on. Data rows begin at the record `first`.
   void number_columns(std::size_t first);
+  /// Leaves out the rows that repeat the record with the names, if there is one.
+  void skip_repeated_headers();
   [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
   [[nodiscard]] DeclaredType declared(std::size_t column) const noexcept {
     return column < declared_.size() ? declared_[column] : DeclaredType{};
@@ -126,6 +128,9 @@ class NamedRows {
   std::vector<DeclaredType> declared_;  // empty for a source without types
   bool named_;
   std::size_t first_ = 0;
+  io::Titles header_;  // the record with the names, or empty
+  bool skips_headers_ = false;
+  std::int64_t repeated_headers_ = 0;
 };
 
 // Finding the header of a table for training.

@@ -91,6 +91,11 @@ void describe(Table::State& state) {
       out.kind = ColumnKind::skip;
       out.why = "the same in every row";
     }
+    if (out.kind == ColumnKind::number && state.choices.ignore_rounding.value_or(false) &&
+        field.missing_values == 0 && is_rounding_noise(field.least, field.most)) {
+      out.kind = ColumnKind::skip;
+      out.why = "the same in every row, up to rounding";
+    }
     if (out.kind == ColumnKind::points) {
       const dataset::NamedPoints& points = state.choices.points.at(found.name);
       const std::vector<std::string>& known = points.names;

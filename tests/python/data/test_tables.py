@@ -394,3 +394,26 @@ def test_points_with_numbers_as_names_are_found_in_frames_with_gaps():
     frame = pd.DataFrame({"species": [9606, None, 9615], "y": ["a", "b", "a"]})
     x, _ = whole(from_table(frame, "y", points={"species": points}).loader())
     assert x.tolist() == [[0.25], [0], [0.5]]
+
+
+@pytest.mark.parametrize("count", [60, 66000])
+@pytest.mark.parametrize("mark", ["", "\ufeff"])
+def test_a_repeated_header_is_left_out(count, mark, tmp_path):
+    part = mark + "code,paid\n" + "".join(f"{i % 3},{i % 2}\n" for i in range(count))
+    (tmp_path / "t.csv").write_text(part * 2, encoding="utf-8")
+    with pytest.warns(st.DataWarning, match="left out repeated headers: 1"):
+        table = st.dataset.from_table(tmp_path / "t.csv", "paid")
+    assert (len(table), table.classes, table.columns[0].kind) == (2 * count, ["0", "1"], "category")
+
+
+def test_a_row_may_equal_a_header_of_numbers(tmp_path):
+    (tmp_path / "t.csv").write_text("0,1\n" + "0,1\n1,0\n" * 10)
+    assert len(st.dataset.from_table(tmp_path / "t.csv", "1")) == 20
+
+
+@pytest.mark.parametrize("line", [1, 41])
+def test_without_a_header_the_error_names_the_long_row(line, tmp_path):
+    rows = ["4,5,6,1" if i == line else f"{i},{i * i % 7},{i % 2}" for i in range(1, 61)]
+    (tmp_path / "t.csv").write_text("\n".join(rows))
+    with pytest.raises(st.FormatError, match=f"line {line}: got 4 columns, expected 3"):
+        st.dataset.from_table(tmp_path / "t.csv", 2, header=False)

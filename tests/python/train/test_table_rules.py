@@ -401,7 +401,12 @@ def outcome(rows, options):
     return tensors, fit.report.trained, fit.model.encoding.names(), encoding["target"]
 
 
-@pytest.mark.parametrize("option", keywords_of(from_table) + keywords_of(st.fit_table))
+# `fit_table` sets these for every table, whichever columns it has.
+READINGS = ("unit_texts", "repeated_texts", "ignore_rounding")
+OPTIONS = keywords_of(from_table) + keywords_of(st.fit_table)
+
+
+@pytest.mark.parametrize("option", [option for option in OPTIONS if option not in READINGS])
 @pytest.mark.filterwarnings("ignore:.*1 of 24 rows is left out")
 def test_an_option_without_effect_warns(option, tmp_path):
     cases = [(NUMBERS, mode) for mode in MODES if option not in mode]

@@ -275,3 +275,20 @@ TEST_CASE(
     }
   }
 }
+
+TEST_CASE("fit_table gives a file's repeated texts the norm 1, and predicts the classes' values") {
+  std::string csv = "note,size\n";
+  for (int i = 0; i < 120; ++i) {
+    csv += text("please send me the ", i % 2 == 0 ? "small" : "large", " box ", i % 30, ",",
+                2 + i % 2 * 2, "\n");
+  }
+  const TemporaryFolder folder;
+  const std::string path = folder.write("notes.csv", csv);
+  CHECK(from_table(path, "size").columns()[0].kind == dataset::ColumnKind::category);
+
+  const auto model = fit_table(path, "size", {.epochs = 20}).model;
+  ColumnBatch later;
+  later.add("note", Texts{"a small one", "a large one"});
+  CHECK(model->encoding().encode(later).squared_l2_norm() == doctest::Approx(2));
+  CHECK(model->predict(later).values() == std::vector<double>{2, 4});
+}

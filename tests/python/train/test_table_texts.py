@@ -1,0 +1,100 @@
+"""What `fit_table` reads otherwise than `from_table`, and the values of its classes."""
+
+import numpy as np
+import pytest
+
+import spiraltorch as st
+from spiraltorch import nn
+from spiraltorch.dataset import TableEncoding, from_table
+
+
+def guests(count=400):
+    """The size decides, with noise, and the name tells nothing."""
+    draw = np.random.default_rng(0)
+    words = ["".join(draw.choice(list("abcdefghiklmnoprstu"), 6)) for _ in range(2 * count)]
+    size = draw.normal(size=count)
+    names = [f"{a} {b}" for a, b in zip(words[::2], words[1::2], strict=True)]
+    return {"name": names, "size": size, "y": (size + draw.normal(0, 0.7, count) > 0).astype(int)}
+
+
+def text_norms(encoding, rows):
+    return np.linalg.norm(encoding.encode(rows).numpy()[:, :256], axis=1)
+
+
+def test_names_do_not_spoil_a_table():
+    found = st.fit_table(guests(), "y").report.metrics
+    best = st.fit_table(guests(), "y", skip="name").report.metrics
+    assert (
+        found["accuracy"] > best["accuracy"] - 0.05 and found["log_loss"] < 1.3 * best["log_loss"]
+    )
+
+
+@pytest.mark.parametrize("option", [None, True, False])
+def test_the_norm_of_texts_is_an_option_that_is_stored(option):
+    rows = guests(40)
+    own = from_table(rows, "y", unit_texts=option).loader().encoding
+    fitted = st.fit_table(rows, "y", epochs=1, unit_texts=option).model.encoding
+    for encoding, norm in (own, 1 if option else 16), (fitted, 16 if option is False else 1):
+        stored = TableEncoding.from_json(encoding.to_json())
+        np.testing.assert_allclose(text_norms(stored, rows), norm, rtol=1e-5)
+    assert own.agrees_with(from_table(rows, "y").loader().encoding) == (not option)
+
+
+def test_a_model_gets_a_later_tables_texts_with_its_own_norm():
+    rows = guests(40)
+    model, later = (
+        st.fit_table(rows, "y", epochs=1).model,
+        from_table(rows, "y").loader().batched(40),
+    )
+    st.ModuleTrainer().fit(model, nn.CrossEntropy(), later, 1, progress=False)
+    expected = model.predict(rows).outputs.numpy()
+    np.testing.assert_allclose(st.predict(model, later).outputs, expected, atol=1e-5)
+    np.testing.assert_allclose(model.eval()(next(iter(later))[0]).detach(), expected, atol=1e-5)
+
+
+@pytest.mark.parametrize(
+    ("wording", "different", "is_text"),
+    [
+        ("please look at case {}", 20, True),
+        ("请尽快查看这个工单的内容{}", 20, True),
+        ("please look at case {}", 19, False),
+        ("the old mill {}", 40, False),
+    ],
+)
+def test_long_texts_that_repeat_are_texts(wording, different, is_text):
+    rows = {"note": [wording.format(i % different) for i in range(200)], "y": [0, 1] * 100}
+    kind = "text" if is_text else "category"
+    assert st.fit_table(rows, "y", epochs=1).model.encoding.columns[0].kind == kind
+    assert from_table(rows, "y", repeated_texts=True).columns[0].kind == kind
+    assert from_table(rows, "y").columns[0].kind == "category"
+
+
+def test_rounding_noise_is_no_feature_but_tiny_units_and_timestamps_are():
+    parts = np.random.default_rng(0).random((100, 3))
+    a, b, c = (parts / parts.sum(1, keepdims=True)).T
+    rows = {"total": a + b + c, "tiny": a * 1e-30, "time": 1.7e9 + b * 1e-3, "y": a}
+    assert np.ptp(rows["total"]) > 0
+    assert st.fit_table(rows, "y", epochs=1).model.encoding.names() == ["tiny", "time"]
+    assert from_table(rows, "y", ignore_rounding=True).columns[0].kind == "skip"
+    assert from_table(rows, "y").loader().encoding.width == 3
+
+
+def test_the_path_of_a_table_gets_the_same_readings(tmp_path):
+    rows = guests(40)
+    lines = ["name,y", *(f"{name},{y}" for name, y in zip(rows["name"], rows["y"], strict=True))]
+    (tmp_path / "t.csv").write_text("\n".join(lines))
+    encoding = st.fit_table(tmp_path / "t.csv", "y", epochs=1).model.encoding
+    np.testing.assert_allclose(text_norms(encoding, rows), 1, rtol=1e-5)
+
+
+@pytest.mark.parametrize("classes", [(2, 4), (-1, 10), (False, True)])
+def test_values_are_the_targets_own(classes):
+    rows = {"x": np.linspace(0, 1, 40), "y": [classes[0]] * 20 + [classes[1]] * 20}
+    values = st.fit_table(rows, "y", holdout=0).model.predict({"x": [0.0, 1.0]}).values
+    assert values == list(classes) and type(values[0]) is type(classes[0])
+
+
+@pytest.mark.parametrize("names", [["007", "8"], ["true", "1"], ["a", "b"], ["1", str(2**53 + 1)]])
+def test_other_classes_have_no_values(names):
+    with pytest.raises(st.Error, match="classes that are integers or Booleans"):
+        _ = st.Prediction(st.Tensor(1, 2), names).values
