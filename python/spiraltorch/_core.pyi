@@ -1127,6 +1127,33 @@ class ComplexTensor:
     def matmul(self, other: ComplexTensor | Tensor | complex) -> ComplexTensor:
         """Matrix product, without conjugation."""
 
+    def __neg__(self) -> ComplexTensor: ...
+
+    def __abs__(self) -> Tensor: ...
+
+    def neg(self) -> ComplexTensor:
+        """The negated elements."""
+
+    def transpose(self) -> ComplexTensor:
+        """The transposed tensor, without conjugation."""
+
+    @property
+    def T(self) -> ComplexTensor:
+        """The transposed tensor, without conjugation."""
+
+    @overload
+    def sum(self, axis: int | None = None, *, dim: int | None = None) -> ComplexTensor:
+        """
+        The sum of all elements, or of each column (`axis` or `dim` 0) or row (1). The result has two axes.
+        """
+
+    @overload
+    def sum(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
+        """
+        The overload that NumPy's function of the same name calls. `axis`, `out` and the
+        other `options` are NumPy's.
+        """
+
     @staticmethod
     def from_array(obj: complex | spiraltorch.typing.ComplexNumbers, copy: bool | None = None) -> ComplexTensor:
         """
@@ -2227,10 +2254,13 @@ class Hypergrad:
 
     def apply(self, weights: spiraltorch.typing.TensorLike) -> None:
         """
-        Takes a Riemannian gradient step of the weights in place, then one step towards all targets, whose order does not matter: n targets together cover 1 - (1 - rate)**n of the way to their mean. Empties the buffer and drops the targets. The step is never bounded: to train a model in your own loop, call `ModuleTrainer.apply_step`.
+        Takes a Riemannian gradient step of the weights in place, then one step towards all targets, whose order does not matter: n targets together cover 1 - (1 - rate)**n of the way to their mean. Empties the buffer and drops the targets. This is the plain step: to train a model in your own loop, call `ModuleTrainer.apply_step`.
         """
 
-    def __getstate__(self) -> tuple[float, float, float, float, OpenTopos, Tensor, tuple[bool, bool, bool], list[list[Tensor]], int]: ...
+    def __getstate__(self) -> tuple[float, float, float, float, OpenTopos, Tensor, tuple[bool, bool, bool], list[list[Tensor]], int, bool, int]: ...
+
+    @overload
+    def __setstate__(self, arg: tuple[float, float, float, float, OpenTopos, spiraltorch.typing.TensorLike, tuple[bool, bool, bool], Sequence[Sequence[spiraltorch.typing.TensorLike]], int, bool, int], /) -> None: ...
 
     @overload
     def __setstate__(self, arg: tuple[float, float, float, float, OpenTopos, spiraltorch.typing.TensorLike, tuple[bool, bool, bool], Sequence[Sequence[spiraltorch.typing.TensorLike]], int], /) -> None: ...
@@ -6336,15 +6366,15 @@ class Table:
 
     def __repr__(self) -> str: ...
 
-def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: Mapping[str, str] | None = None, skip: str | Iterable[str] | None = None, weight: str | None = None, task: str | None = None, categories: str = 'indicators', points: Mapping[str, HierarchyEmbedding | tuple[Sequence[str], Tensor]] | None = None, gaps: str | Iterable[str] | None = None, dates: str | None = None, most_columns: int = 4096, delimiter: str | None = None, header: bool | None = None, decimal: str | None = None, encoding: str | None = None, default_gaps: bool | None = None) -> Table:
+def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: Mapping[str, str] | None = None, skip: str | Iterable[str] | None = None, weight: str | None = None, task: str | None = None, categories: str = 'indicators', points: Mapping[str, HierarchyEmbedding | tuple[Sequence[str], Tensor]] | None = None, gaps: str | Iterable[str] | None = None, dates: str | None = None, most_columns: int = 4096, delimiter: str | None = None, header: bool | None = None, decimal: str | None = None, encoding: str | None = None, default_gaps: bool | None = None, unit_texts: bool | None = None, repeated_texts: bool | None = None, ignore_rounding: bool | None = None) -> Table:
     """
     Reads a table, and detects the type of each column from the first 65,536 rows.
 
     The header is the first row that has the target and all named columns; up to 50
     title rows may precede it. Below it, a line that starts with # is data only if it
-    has as many cells as the other rows. Comments, ruler lines, further sheets and
-    rows without a target are skipped with a warning. In a target with more than 20
-    distinct numbers, a word such as 'unknown' counts as missing.
+    has as many cells as the other rows. Comments, ruler lines, repeated headers,
+    further sheets and rows without a target are skipped with a warning. In a target with
+    more than 20 distinct numbers, a word such as 'unknown' counts as missing.
 
     Classes, categories and names are compared as text: 007 is not 7, and long ids
     keep every digit. Only in a column of plain integers do 7.0 and 7e0 equal 7.
@@ -6385,6 +6415,15 @@ def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: 
     default_gaps : bool, optional
         Whether 'NA', 'null', '?' and the like are missing among classes, categories
         and texts too. By default they are, unless `gaps` is an empty list.
+    unit_texts : bool, optional
+        Whether a text's vector has the norm 1, and so weighs as much as one number.
+        By default it is 16, which lets a model memorise names.
+    repeated_texts : bool, optional
+        Whether 20 or more distinct values, mostly of five or more words, are texts
+        although they repeat. By default they are categories.
+    ignore_rounding : bool, optional
+        Whether numbers that differ only by the rounding of doubles count as constant.
+        By default their differences are scaled like any others.
 
     Returns
     -------
@@ -6406,7 +6445,9 @@ class Metric:
 
     @property
     def higher_is_better(self) -> bool:
-        """Whether larger values are better. Early stopping uses this."""
+        """
+        Whether larger values are better. A subclass may set it as a class attribute, which early stopping then follows.
+        """
 
     def fresh(self) -> Metric:
         """A new, empty metric of the same kind."""
@@ -6647,10 +6688,19 @@ class EvalStats:
 
 class EarlyStopping:
     """
-    Ends a fit after `patience` epochs without a loss below best - min_delta, or without a better value of the metric that it monitors.
+    Ends a fit after `patience` epochs without an improvement of more than `min_delta`.
+
+    `monitor` names one of the fit's metrics; by default the loss is monitored. `mode` is 'min' if
+    small values are better, and 'max' if large ones are. With 'auto', a built-in metric decides, and
+    so does the attribute `higher_is_better` of your own. Any other metric is called once on a perfect
+    prediction. If that gives 0, the value nearest to 0 is the best, and otherwise the largest.
     """
 
-    def __init__(self, patience: int = 5, min_delta: float = 0.0, restore_best: bool = True, *, monitor: str = '') -> None: ...
+    def __init__(self, patience: int = 5, min_delta: float = 0.0, restore_best: bool = True, *, monitor: str = '', mode: str = 'auto') -> None: ...
+
+    @property
+    def mode(self) -> str:
+        """'auto', 'min' or 'max'."""
 
     @property
     def patience(self) -> int:
@@ -6668,8 +6718,12 @@ class EarlyStopping:
     def monitor(self) -> str:
         """One of the fit's metrics; '' is the loss."""
 
-    def __getstate__(self) -> tuple[int, float, bool, str]: ...
+    def __getstate__(self) -> tuple[int, float, bool, str, str]: ...
 
+    @overload
+    def __setstate__(self, arg: tuple[int, float, bool, str, str], /) -> None: ...
+
+    @overload
     def __setstate__(self, arg: tuple[int, float, bool, str], /) -> None: ...
 
 class History:
@@ -6798,7 +6852,7 @@ class ProgressEvent:
 class ModuleTrainer:
     """Trains modules: epochs, fits, evaluation, checkpoints."""
 
-    def __init__(self, device: str | None = None, curvature: float = -1.0, hyper_learning_rate: float = 0.05, fallback_learning_rate: float = 0.01, *, optimizer: Optimizer | None = None, scheduler: Scheduler | None = None, clip_norm: float | None = None) -> None: ...
+    def __init__(self, device: str | None = None, curvature: float = -1.0, hyper_learning_rate: float = 0.05, fallback_learning_rate: float = 0.01, *, optimizer: Optimizer | None = None, scheduler: Scheduler | None = None, clip_norm: float | None = None, default_step: bool | None = None) -> None: ...
 
     @property
     def device(self) -> str:
@@ -6827,6 +6881,12 @@ class ModuleTrainer:
     @property
     def clip_norm(self) -> float | None:
         """Bound of the gradient's norm, or None."""
+
+    @property
+    def default_step(self) -> bool | None:
+        """
+        Whether tapes take the default step; None if that depends on the model.
+        """
 
     @property
     def batches_at_once(self) -> int:
@@ -7015,7 +7075,10 @@ class Prediction:
 
     @property
     def values(self) -> list[float]:
-        """The predicted value of each row, for a regression."""
+        """
+        The predicted value of each row: a number for a regression, and for classes that are
+        integers or Booleans, the target's own value.
+        """
 
     def top(self, count: int = 3) -> list[list[tuple[str | int, float]]]:
         """
@@ -7335,7 +7398,9 @@ def fit_table(rows: Table | spiraltorch.typing.TableRows, target: str | int | No
     progress : bool or callable, default False
         As in `ModuleTrainer.fit`.
     **columns
-        The options of `dataset.from_table`, such as `kinds` and `skip`.
+        The options of `dataset.from_table`, such as `kinds` and `skip`. Here
+        `unit_texts`, `repeated_texts` and `ignore_rounding` are true by default. A
+        `Table` keeps the options that it was read with.
 
     Returns
     -------
@@ -7348,7 +7413,7 @@ class SpiralSession:
     Holds a device, a curvature and learning rates, and creates barycenters, tapes and traces with them.
     """
 
-    def __init__(self, device: str | None = None, curvature: float = -1.0, hyper_learning_rate: float = 0.05, fallback_learning_rate: float = 0.01, entropy_weight: float = 0.1, beta_j: float = 0.0, topos: OpenTopos | None = None, coupling: spiraltorch.typing.TensorLike | None = None, seed: int | None = None, strict: bool = False) -> None:
+    def __init__(self, device: str | None = None, curvature: float = -1.0, hyper_learning_rate: float = 0.05, fallback_learning_rate: float = 0.01, entropy_weight: float = 0.1, beta_j: float = 0.0, topos: OpenTopos | None = None, coupling: spiraltorch.typing.TensorLike | None = None, seed: int | None = None, strict: bool = False, *, default_step: bool | None = None) -> None:
         """
         An absent device becomes the CPU with a warning, or with strict=True an error.
 
@@ -7361,6 +7426,9 @@ class SpiralSession:
         - `topos`: a guard for tapes and traces.
         - `coupling`: the coupling matrix of barycenters.
         - `seed`: calls `manual_seed` once. All sessions share that generator, so the last seed applies.
+        - `default_step`: whether the tapes of its trainers take the default step, or else plain SGD steps. By
+          default a model with a hyperbolic layer takes it, and so does a network of more than one layer if
+          you give no learning rate.
         """
 
     @property
@@ -7395,6 +7463,12 @@ class SpiralSession:
     @property
     def fallback_learning_rate(self) -> float:
         """The learning rate of parameters without a tape."""
+
+    @property
+    def default_step(self) -> bool | None:
+        """
+        Whether tapes take the default step; None if that depends on the model.
+        """
 
     @property
     def entropy_weight(self) -> float:
@@ -7432,7 +7506,7 @@ class SpiralSession:
 
     def align_hypergrad(self, hypergrad: Hypergrad, barycenter: ZSpaceBarycenter | dict[str, Any]) -> None:
         """
-        Makes the tape's apply move towards a barycenter, by way of its stages. It takes the result of `barycenter` or of `z_space_barycenter`.
+        Makes the tape's apply move towards a barycenter: along its stages if the weights are on that path, and otherwise straight. It takes the result of `barycenter` or of `z_space_barycenter`.
         """
 
     def trace(self, seed: spiraltorch.typing.TensorLike, sot: dict[str, Any] | None = None) -> SpiralDifferentialTrace:
@@ -7484,6 +7558,11 @@ class SpiralSessionBuilder:
     def strict(self, value: bool) -> SpiralSessionBuilder:
         """Whether an absent device is an error instead of the CPU."""
 
+    def default_step(self, value: bool | None) -> SpiralSessionBuilder:
+        """
+        Whether tapes take the default step, or else plain SGD steps. With None, the model decides.
+        """
+
     def coupling(self, tensor: spiraltorch.typing.TensorLike | None = None) -> SpiralSessionBuilder:
         """The coupling matrix of barycenters, or None."""
 
@@ -7496,8 +7575,12 @@ class SpiralSessionBuilder:
     def clear_topos(self) -> SpiralSessionBuilder:
         """No guard."""
 
-    def __getstate__(self) -> tuple[str, float, float, float, float, float, OpenTopos | None, Tensor | None, int | None, bool]: ...
+    def __getstate__(self) -> tuple[str, float, float, float, float, float, OpenTopos | None, Tensor | None, int | None, bool, bool | None, bool]: ...
 
+    @overload
+    def __setstate__(self, arg: tuple[str, float, float, float, float, float, OpenTopos | None, spiraltorch.typing.TensorLike | None, int | None, bool, bool | None, bool], /) -> None: ...
+
+    @overload
     def __setstate__(self, arg: tuple[str, float, float, float, float, float, OpenTopos | None, spiraltorch.typing.TensorLike | None, int | None, bool], /) -> None: ...
 
     def build(self) -> SpiralSession:
@@ -10444,21 +10527,23 @@ class PathClassifier:
             The scores on held-out texts.
         """
 
-    def evaluate_file(self, path: spiraltorch.typing.AnyPath, text: str | Sequence[str] | None = None, label: str | Sequence[str] | None = None, *, suspects: int = 20) -> PathReport:
+    def evaluate_file(self, path: spiraltorch.typing.AnyPath, text: str | int | Sequence[str | int] | None = None, label: str | int | Sequence[str | int] | None = None, *, suspects: int = 20, header: bool = True) -> PathReport:
         """
         Compares predictions with the labels of a table, as `evaluate` does.
 
         Parameters
         ----------
         path : str or path
-            The table, with a header.
+            The table.
         text, label : str or list of str, optional
             The table's columns; by default those used in training.
+        header : bool, default True
+            Whether the table has a header. If not, give columns by position, from 0.
         suspects : int, default 20
             The maximum number of suspected label errors in the report.
         """
 
-    def fit_file(self, path: spiraltorch.typing.AnyPath, text: str | Sequence[str] | None = None, label: str | Sequence[str] | None = None, *, features: str | Sequence[str] | None = None, weight: str | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, hierarchy: Hierarchy | None = None, update: bool = False, checkpoint: spiraltorch.typing.AnyPath | None = None, checkpoint_seconds: float = 30.0, suspects: int = 20, unlabelled: Iterable[str | int | None | Sequence[str | int | None]] | None = None, inner_nodes: bool | None = None) -> PathReport:
+    def fit_file(self, path: spiraltorch.typing.AnyPath, text: str | int | Sequence[str | int] | None = None, label: str | int | Sequence[str | int] | None = None, *, features: str | int | Sequence[str | int] | None = None, weight: str | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, hierarchy: Hierarchy | None = None, update: bool = False, checkpoint: spiraltorch.typing.AnyPath | None = None, checkpoint_seconds: float = 30.0, suspects: int = 20, unlabelled: Iterable[str | int | None | Sequence[str | int | None]] | None = None, inner_nodes: bool | None = None, header: bool = True) -> PathReport:
         """
         Trains on a table, which may be sorted and larger than memory.
 
@@ -10467,8 +10552,7 @@ class PathClassifier:
         Parameters
         ----------
         path : str or path
-            A table with a header, or a file in fastText's format, which needs no column
-            names.
+            A table, or a file in fastText's format, which needs no column names.
         text : str or list of str
             The columns of text.
         label : str or list of str
@@ -10482,6 +10566,8 @@ class PathClassifier:
             The column of sample weights.
         delimiter, encoding, part : str, optional
             As in `Hierarchy.read`; detected by default.
+        header : bool, default True
+            Whether the table has a header. If not, give columns by position, from 0.
         hierarchy, update, checkpoint, checkpoint_seconds, suspects, unlabelled, inner_nodes
             As in `fit`.
 
@@ -10594,7 +10680,7 @@ class PathClassifier:
             The scores.
         """
 
-    def label_file(self, path: spiraltorch.typing.AnyPath, out: spiraltorch.typing.AnyPath, *, threshold: float | None = None, sure: float = 0.0, top: int = 0, why: int = 0, guard_formulas: bool = False, text: str | Sequence[str] | None = None, features: str | Sequence[str] | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, lines: bool = False) -> int:
+    def label_file(self, path: spiraltorch.typing.AnyPath, out: spiraltorch.typing.AnyPath, *, threshold: float | None = None, sure: float = 0.0, top: int = 0, why: int = 0, guard_formulas: bool = False, text: str | int | Sequence[str | int] | None = None, features: str | int | Sequence[str | int] | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, lines: bool = False, header: bool = True) -> int:
         """
         Copies a table row by row, and appends the predictions.
 
@@ -10621,6 +10707,8 @@ class PathClassifier:
             The columns to read; by default those of the training.
         delimiter, encoding, part : str, optional
             As in `Hierarchy.read`; detected by default.
+        header : bool, default True
+            Whether the table has a header. If not, give columns by position, from 0.
         lines : bool, default False
             Whether the file has one text on each line, and no header.
 

@@ -19,13 +19,19 @@ using st::Tensor;
 
 namespace {
 
-// Wraps a Python Metric and keeps it alive, for use on C++ threads.
+// Wraps a metric from Python and keeps it alive, for use on C++ threads.
 class HeldMetric final : public Metric {
  public:
   explicit HeldMetric(nb::handle object)
       : owner_(keep_alive(nb::borrow(object))), metric_(nb::inst_ptr<Metric>(object)) {}
+  // Wraps the metric of a function that has stated its direction.
+  explicit HeldMetric(const std::shared_ptr<Metric>& metric)
+      : owner_(metric), metric_(metric.get()), is_stated_(true) {}
   [[nodiscard]] std::string name() const override { return metric_->name(); }
   [[nodiscard]] bool higher_is_better() const override { return metric_->higher_is_better(); }
+  [[nodiscard]] bool states_direction() const override {
+    return is_stated_ || metric_->states_direction();
+  }
   [[nodiscard]] std::unique_ptr<Metric> fresh() const override { return metric_->fresh(); }
   void update(const Tensor& prediction, const st::Batch& batch) override {
     metric_->update(prediction, batch);
@@ -39,6 +45,7 @@ class HeldMetric final : public Metric {
  private:
   std::shared_ptr<void> owner_;
   Metric* metric_;
+  bool is_stated_ = false;
 };
 
 // A metric that is written in Python.
@@ -54,6 +61,11 @@ class PyMetric final : public Metric {
   [[nodiscard]] bool higher_is_better() const override {
     const Lock lock;
     return static_cast<bool>(nb::bool_(nb_trampoline.base().attr("higher_is_better")));
+  }
+  [[nodiscard]] bool states_direction() const override {
+    const Lock lock;
+    const nb::object own = nb_trampoline.base().type().attr("higher_is_better");
+    return !own.is(nb::type<Metric>().attr("higher_is_better"));
   }
   [[nodiscard]] std::unique_ptr<Metric> fresh() const override {
     const Lock lock;
@@ -123,7 +135,8 @@ void bind_metric(nb::module_& m) {
           [](const Metric& metric) {
             return written_in_python(metric) != nullptr || metric.higher_is_better();
           },
-          "Whether larger values are better. Early stopping uses this.")
+          "Whether larger values are better. A subclass may set it as a class attribute, which "
+          "early stopping then follows.")
       .def("fresh", fresh, "A new, empty metric of the same kind.")
       .def("update", update, "prediction"_a, "target"_a, "weight"_a = nb::none(),
            "Accumulates a batch.\n\n"
@@ -174,16 +187,17 @@ std::shared_ptr<const Metric> metric_from(nb::handle object) {
   const std::string name = nb::hasattr(object, "__name__")
                                ? nb::cast<std::string>(object.attr("__name__"))
                                : class_name(object);
-  const bool higher = !nb::hasattr(object, "higher_is_better") ||
-                      static_cast<bool>(nb::bool_(object.attr("higher_is_better")));
+  const bool is_stated = nb::hasattr(object, "higher_is_better");
+  const bool higher = !is_stated || static_cast<bool>(nb::bool_(object.attr("higher_is_better")));
   const auto function = keep_alive(nb::borrow(object));
-  return st::metric_of(
+  const std::shared_ptr<Metric> metric = st::metric_of(
       name,
       [function](const Tensor& prediction, const Tensor& target) {
         const Lock lock;
         return number("metric", (*function)(prediction, target));
       },
       higher);
+  return is_stated ? std::make_shared<HeldMetric>(metric) : metric;
 }
 
 NumberDict dict_of(const st::MetricValues& metrics) {

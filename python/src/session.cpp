@@ -9,6 +9,7 @@
 #include "arrays.hpp"
 #include "barycenter.hpp"
 #include "device.hpp"
+#include "learning_rates.hpp"
 #include "rank.hpp"
 #include "train.hpp"
 
@@ -35,23 +36,27 @@ constexpr const char* kSessionOptions =
 - `beta_j`: how much the coupling weighs.
 - `topos`: a guard for tapes and traces.
 - `coupling`: the coupling matrix of barycenters.
-- `seed`: calls `manual_seed` once. All sessions share that generator, so the last seed applies.)";
+- `seed`: calls `manual_seed` once. All sessions share that generator, so the last seed applies.
+- `default_step`: whether the tapes of its trainers take the default step, or else plain SGD steps. By
+  default a model with a hyperbolic layer takes it, and so does a network of more than one layer if
+  you give no learning rate.)";
 
 void construct(SpiralSession* self, std::optional<std::string> device, double curvature,
-               double hyper_learning_rate, double fallback_learning_rate, double entropy_weight,
-               double beta_j, std::optional<st::OpenTopos> topos, std::optional<Tensor> coupling,
-               std::optional<std::uint64_t> seed, bool strict) {
+               GivenRate hyper_learning_rate, GivenRate fallback_learning_rate,
+               double entropy_weight, double beta_j, std::optional<st::OpenTopos> topos,
+               std::optional<Tensor> coupling, std::optional<std::uint64_t> seed, bool strict,
+               std::optional<bool> default_step) {
   st::SessionOptions o;
   o.device = device.value_or("auto");
   o.curvature = curvature;
-  o.hyper_learning_rate = hyper_learning_rate;
-  o.fallback_learning_rate = fallback_learning_rate;
+  set_rates("SpiralSession", o, hyper_learning_rate, fallback_learning_rate);
   o.entropy_weight = entropy_weight;
   o.beta_j = beta_j;
   o.topos = topos;
   o.coupling = std::move(coupling);
   o.seed = seed;
   o.strict = strict;
+  o.default_step = default_step;
   new (self) SpiralSession(std::move(o));
 }
 
@@ -76,10 +81,12 @@ LazyBarycenter session_barycenter(const SpiralSession& s, GivenTensors densities
       progress);
 }
 
-// The members of `SessionOptions`, in their order.
-using BuilderState =
+// The members of `SessionOptions`, in their order. Pickles up to 0.9.0 lack the last two.
+template <class... Later>
+using BuilderStateWith =
     std::tuple<std::string, double, double, double, double, double, std::optional<st::OpenTopos>,
-               std::optional<Tensor>, std::optional<std::uint64_t>, bool>;
+               std::optional<Tensor>, std::optional<std::uint64_t>, bool, Later...>;
+using BuilderState = BuilderStateWith<std::optional<bool>, bool>;
 
 BuilderState builder_state(const Builder& builder) {
   const st::SessionOptions& o = builder.options();
@@ -92,10 +99,13 @@ BuilderState builder_state(const Builder& builder) {
           o.topos,
           o.coupling,
           o.seed,
-          o.strict};
+          o.strict,
+          o.default_step,
+          o.has_chosen_rate};
 }
 
-void set_builder_state(Builder& self, const BuilderState& state) {
+template <class State>
+void set_builder_state(Builder& self, const State& state) {
   new (&self)
       Builder(std::apply([](const auto&... all) { return st::SessionOptions{all...}; }, state));
 }
@@ -123,6 +133,9 @@ void bind_builder(nb::module_& m) {
            "Makes build call manual_seed. All sessions share that generator.")
       .def("strict", &Builder::strict, "value"_a, kSelf,
            "Whether an absent device is an error instead of the CPU.")
+      .def("default_step", &Builder::default_step, "value"_a.none(), kSelf,
+           "Whether tapes take the default step, or else plain SGD steps. With None, the model "
+           "decides.")
       .def("coupling", &Builder::coupling, "tensor"_a = nb::none(), kSelf,
            "The coupling matrix of barycenters, or None.")
       .def("topos", &Builder::topos, "curvature"_a, "tolerance"_a, "saturation"_a, "max_depth"_a,
@@ -130,7 +143,8 @@ void bind_builder(nb::module_& m) {
       .def("topos_guard", &Builder::topos_guard, "topos"_a, kSelf, "The guard of tapes and traces.")
       .def("clear_topos", &Builder::clear_topos, kSelf, "No guard.")
       .def("__getstate__", builder_state)
-      .def("__setstate__", set_builder_state)
+      .def("__setstate__", set_builder_state<BuilderState>)
+      .def("__setstate__", set_builder_state<BuilderStateWith<>>)
       .def("build", &Builder::build, "Checks everything and makes the session.");
 }
 
@@ -192,9 +206,10 @@ void bind_session(nb::module_& m) {
                                      "Holds a device, a curvature and learning rates, and creates "
                                      "barycenters, tapes and traces with them.");
   c.def("__init__", construct, "device"_a = nb::none(), "curvature"_a = -1.0,
-        "hyper_learning_rate"_a = 0.05, "fallback_learning_rate"_a = 0.01, "entropy_weight"_a = 0.1,
+        "hyper_learning_rate"_a = nb::borrow(default_hyper_rate()),
+        "fallback_learning_rate"_a = nb::borrow(default_fallback_rate()), "entropy_weight"_a = 0.1,
         "beta_j"_a = 0.0, "topos"_a = nb::none(), "coupling"_a = nb::none(), "seed"_a = nb::none(),
-        "strict"_a = false, kSessionOptions);
+        "strict"_a = false, nb::kw_only(), "default_step"_a = nb::none(), kSessionOptions);
   c.def_prop_ro(
       "device", [](const SpiralSession& s) -> Result<"spiraltorch._device_name.DeviceName"> {
         const auto name = nb::module_::import_("spiraltorch._device_name").attr("DeviceName");
@@ -236,6 +251,8 @@ void bind_session(nb::module_& m) {
                 "The learning rate of tapes.");
   c.def_prop_ro("fallback_learning_rate", &SpiralSession::fallback_learning_rate,
                 "The learning rate of parameters without a tape.");
+  c.def_prop_ro("default_step", &SpiralSession::default_step,
+                "Whether tapes take the default step; None if that depends on the model.");
   c.def_prop_ro("entropy_weight", &SpiralSession::entropy_weight, "Entropy weight of barycenters.");
   c.def_prop_ro("beta_j", &SpiralSession::beta_j, "Coupling scale of barycenters.");
   c.def_prop_ro("coupling", &SpiralSession::coupling, "Coupling matrix, or None.");
@@ -263,8 +280,9 @@ void bind_session(nb::module_& m) {
             barycenter_of("align_hypergrad", barycenter).with({.stages = true, .energies = false}));
       },
       "hypergrad"_a, "barycenter"_a,
-      "Makes the tape's apply move towards a barycenter, by way of its stages. It takes the result "
-      "of `barycenter` or of `z_space_barycenter`.");
+      "Makes the tape's apply move towards a barycenter: along its stages if the weights are on "
+      "that path, and otherwise straight. It takes the result of `barycenter` or of "
+      "`z_space_barycenter`.");
   c.def("trace", trace, "seed"_a, "sot"_a = nb::none(),
         "Starts a trace that explains a model's output for the input `seed`. `sot` spaces the "
         "path's steps by a spiral: a dict of generate_plan's options, with 'steps' (by default the "

@@ -5,6 +5,7 @@
 
 #include "arrays.hpp"
 #include "dataset.hpp"
+#include "learning_rates.hpp"
 #include "metrics.hpp"
 #include "rank.hpp"
 
@@ -15,12 +16,18 @@ using st::ModuleTrainer;
 namespace {
 
 void construct(ModuleTrainer* self, std::optional<std::string> device, double curvature,
-               double hyper_learning_rate, double fallback_learning_rate,
+               GivenRate hyper_learning_rate, GivenRate fallback_learning_rate,
                std::shared_ptr<st::optim::Optimizer> optimizer,
-               std::shared_ptr<st::optim::Scheduler> scheduler, std::optional<double> clip_norm) {
-  new (self) ModuleTrainer({device.value_or("auto"), curvature, hyper_learning_rate,
-                            fallback_learning_rate, std::move(optimizer), std::move(scheduler),
-                            clip_norm});
+               std::shared_ptr<st::optim::Scheduler> scheduler, std::optional<double> clip_norm,
+               std::optional<bool> default_step) {
+  st::TrainerOptions options{.device = device.value_or("auto"),
+                             .curvature = curvature,
+                             .optimizer = std::move(optimizer),
+                             .scheduler = std::move(scheduler),
+                             .clip_norm = clip_norm,
+                             .default_step = default_step};
+  set_rates("ModuleTrainer", options, hyper_learning_rate, fallback_learning_rate);
+  new (self) ModuleTrainer(std::move(options));
 }
 
 // A trainer keeps its module, which may know the trainer: the garbage collector follows what nobody
@@ -102,6 +109,8 @@ void bind_facts(nb::class_<ModuleTrainer>& c) {
   c.def_prop_ro("scheduler", &ModuleTrainer::scheduler,
                 nb::sig("def scheduler(self) -> Scheduler | None"), "The scheduler, or None.");
   c.def_prop_ro("clip_norm", &ModuleTrainer::clip_norm, "Bound of the gradient's norm, or None.");
+  c.def_prop_ro("default_step", &ModuleTrainer::default_step,
+                "Whether tapes take the default step; None if that depends on the model.");
   c.def_prop_ro("batches_at_once", &ModuleTrainer::batches_at_once,
                 "What set_batches_at_once has set; at first 1.");
   c.def(
@@ -151,8 +160,10 @@ void bind_trainer(nb::module_& m) {
                               "Trains modules: epochs, fits, evaluation, checkpoints.",
                               nb::type_slots(trainer_slots));
   c.def("__init__", construct, "device"_a = nb::none(), "curvature"_a = -1.0,
-        "hyper_learning_rate"_a = 0.05, "fallback_learning_rate"_a = 0.01, nb::kw_only(),
-        "optimizer"_a = nb::none(), "scheduler"_a = nb::none(), "clip_norm"_a = nb::none());
+        "hyper_learning_rate"_a = nb::borrow(default_hyper_rate()),
+        "fallback_learning_rate"_a = nb::borrow(default_fallback_rate()), nb::kw_only(),
+        "optimizer"_a = nb::none(), "scheduler"_a = nb::none(), "clip_norm"_a = nb::none(),
+        "default_step"_a = nb::none());
   bind_facts(c);
   bind_trainer_fit(c);
   c.def("train_epoch", train_epoch, "module"_a, "loss"_a, "batches"_a, "schedule"_a = nb::none(),

@@ -30,6 +30,8 @@
 void bind_train_fit(nb::module_& m);
 void bind_trainer_fit(nb::class_<st::ModuleTrainer>& c);
 void bind_roundtable(nb::module_& m);
+/// Reads the `mode` of `EarlyStopping`.
+[[nodiscard]] st::MonitorMode monitor_mode_of(const std::string& text);
 void bind_train_copies();  // behind the others, whose results it makes to be copied
 
 /// A call of a trainer, from before the interpreter's lock is let go.

@@ -43,7 +43,33 @@ void set_history_state(History& self, const HistoryState& state) {
   new (&self) History(std::move(out));
 }
 
+// Pickles up to 0.9.0 lack the mode.
+void bind_early_stopping_state() {
+  using FormerState = std::tuple<std::int64_t, double, bool, std::string>;
+  using State = std::tuple<std::int64_t, double, bool, std::string, std::string>;
+  const auto set = [](EarlyStopping& self, const State& state) {
+    const auto& [patience, min_delta, restore_best, monitor, mode] = state;
+    new (&self) EarlyStopping{patience, min_delta, restore_best, monitor, monitor_mode_of(mode)};
+  };
+  class_of<EarlyStopping>()
+      .def("__getstate__",
+           [](const EarlyStopping& e) {
+             return State(e.patience, e.min_delta, e.restore_best, e.monitor, st::to_text(e.mode));
+           })
+      .def("__setstate__", set)
+      .def("__setstate__", [set](EarlyStopping& self, const FormerState& state) {
+        set(self, std::tuple_cat(state, std::tuple("auto")));
+      });
+}
+
 }  // namespace
+
+st::MonitorMode monitor_mode_of(const std::string& text) {
+  using st::MonitorMode;
+  return parse_option<MonitorMode>(
+      "EarlyStopping", "mode", text,
+      {{"auto", MonitorMode::automatic}, {"min", MonitorMode::min}, {"max", MonitorMode::max}});
+}
 
 void bind_train_copies() {
   bind_state(class_of<BandEnergy>(), &BandEnergy::above, &BandEnergy::here, &BandEnergy::beneath);
@@ -54,8 +80,7 @@ void bind_train_copies() {
   bind_state(class_of<EvalStats>(), &EvalStats::batches, &EvalStats::samples,
              &EvalStats::average_loss, &EvalStats::mean_loss, &EvalStats::seconds,
              &EvalStats::metrics);
-  bind_state(class_of<EarlyStopping>(), &EarlyStopping::patience, &EarlyStopping::min_delta,
-             &EarlyStopping::restore_best, &EarlyStopping::monitor);
+  bind_early_stopping_state();
   class_of<History>().def("__getstate__", history_state).def("__setstate__", set_history_state);
   class_of<st::nn::Module>().def(
       "_move_buffers",

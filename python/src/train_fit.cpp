@@ -43,6 +43,14 @@ constexpr const char* kFit = R"(Several epochs, with a validation after each. Re
   module that was trained on the same columns and target, or with the same kind of text encoder, gets
   the rows in its own encoding.)";
 
+constexpr const char* kEarlyStopping =
+    R"(Ends a fit after `patience` epochs without an improvement of more than `min_delta`.
+
+`monitor` names one of the fit's metrics; by default the loss is monitored. `mode` is 'min' if
+small values are better, and 'max' if large ones are. With 'auto', a built-in metric decides, and
+so does the attribute `higher_is_better` of your own. Any other metric is called once on a perfect
+prediction. If that gives 0, the value nearest to 0 is the best, and otherwise the largest.)";
+
 // Such as on_epoch_begin, the name elsewhere.
 bool is_like_a_hook(const std::string& name) {
   const auto has = [&](const char* part) { return name.find(part) != std::string::npos; };
@@ -230,12 +238,19 @@ void bind_train_fit(nb::module_& m) {
       .def(nb::init<bool>(), "live"_a)
       .def("show_bar", &st::detail::ProgressLine::show_bar, "done"_a, "total"_a, "line"_a, "ends"_a,
            "columns"_a = 0, "The text to write; empty if nothing is due.");
-  nb::class_<st::EarlyStopping>(
-      m, "EarlyStopping",
-      "Ends a fit after `patience` epochs without a loss below best - min_delta, or without a "
-      "better value of the metric that it monitors.")
-      .def(nb::init<std::int64_t, double, bool, std::string>(), "patience"_a = 5,
-           "min_delta"_a = 0.0, "restore_best"_a = true, nb::kw_only(), "monitor"_a = "")
+  nb::class_<st::EarlyStopping>(m, "EarlyStopping", kEarlyStopping)
+      .def(
+          "__init__",
+          [](st::EarlyStopping* self, std::int64_t patience, double min_delta, bool restore_best,
+             std::string monitor, const std::string& mode) {
+            new (self) st::EarlyStopping{patience, min_delta, restore_best, std::move(monitor),
+                                         monitor_mode_of(mode)};
+          },
+          "patience"_a = 5, "min_delta"_a = 0.0, "restore_best"_a = true, nb::kw_only(),
+          "monitor"_a = "", "mode"_a = "auto")
+      .def_prop_ro(
+          "mode", [](const st::EarlyStopping& e) { return std::string(st::to_text(e.mode)); },
+          "'auto', 'min' or 'max'.")
       .def_ro("patience", &st::EarlyStopping::patience, "Epochs without improvement.")
       .def_ro("min_delta", &st::EarlyStopping::min_delta, "What counts as one.")
       .def_ro("restore_best", &st::EarlyStopping::restore_best,

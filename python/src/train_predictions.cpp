@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cctype>
 #include <cmath>
 #include <span>
 #include <spiraltorch/base/error.hpp>
@@ -123,11 +124,21 @@ void bind_prediction(nb::module_& m) {
           "A column for each class: the softmax of logits, else the outputs' probabilities.")
       .def_prop_ro(
           "values",
-          [](const Prediction& p) {
+          [](const Prediction& p) -> nb::typed<nb::list, nb::float_> {
             const auto numbers = p.values();
-            return NumberLists<nb::float_>().flat(std::span(numbers));
+            if (p.names().empty()) return NumberLists<nb::float_>().flat(std::span(numbers));
+
+            // The names are all integers, or all "true" and "false".
+            const bool are_booleans = std::isalpha(p.names().front().front()) != 0;
+            nb::list out;
+            for (const double number : numbers) {
+              are_booleans ? out.append(number != 0)
+                           : out.append(static_cast<std::int64_t>(number));
+            }
+            return out;
           },
-          "The predicted value of each row, for a regression.")
+          "The predicted value of each row: a number for a regression, and for classes that are\n"
+          "integers or Booleans, the target's own value.")
       .def("top", choices_of, "count"_a = 3,
            "The `count` most likely classes of each row as (label, probability), the best\n"
            "first.")

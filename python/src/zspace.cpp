@@ -222,15 +222,18 @@ void bind_ngram_encoder(nb::module_& m) {
 }
 
 // Curvature, rim (1 on the hyperboloid), base rate, rate, guard, gradient, the three flags of its
-// path, the stages of each target, and the count of steps, which pickles of 0.7.0 lack.
+// path, the stages of each target, the count of steps, which pickles of 0.7.0 lack, and the two
+// members of `TapeUse`, which those up to 0.9.0 lack.
 using PathFlags = std::tuple<bool, bool, bool>;
-template <class... Count>
+template <class... Later>
 using TapeState = std::tuple<double, double, double, double, st::OpenTopos, st::Tensor, PathFlags,
-                             std::vector<std::vector<st::Tensor>>, Count...>;
+                             std::vector<std::vector<st::Tensor>>, Later...>;
+using WholeTapeState = TapeState<std::int64_t, bool, std::int64_t>;
 
-TapeState<std::int64_t> tape_state(const st::Hypergrad& given) {
+WholeTapeState tape_state(const st::Hypergrad& given) {
   const st::Hypergrad tape = given;  // whose gradient of few rows stays one
   const st::GradientPath path = tape.gradient_path();
+  const st::detail::TapeUse use = st::detail::use_of(tape);
   return {tape.curvature(),
           st::rim_of(tape.manifold()),
           tape.base_rate(),
@@ -239,11 +242,14 @@ TapeState<std::int64_t> tape_state(const st::Hypergrad& given) {
           tape.buffer().to(st::DeviceId{}),
           PathFlags{path.has_hyperbolic_layer, path.is_steep, path.is_hidden},
           tape.targets(),
-          tape.step_count()};
+          tape.step_count(),
+          use.has_default_rate,
+          use.recent_steps};
 }
 
-void set_tape_state(st::Hypergrad& self, const TapeState<std::int64_t>& state) {
-  const auto& [curvature, rim, base_rate, rate, topos, gradient, path, targets, count] = state;
+void set_tape_state(st::Hypergrad& self, const WholeTapeState& state) {
+  const auto& [curvature, rim, base_rate, rate, topos, gradient, path, targets, count,
+               has_default_rate, recent_steps] = state;
   const auto [rows, cols] = gradient.shape();
   st::Hypergrad tape = curvature == 0.0 ? st::Hypergrad::euclidean(1.0, rows, cols, topos)
                                         : st::Hypergrad(curvature, 1.0, rows, cols, topos);
@@ -253,10 +259,12 @@ void set_tape_state(st::Hypergrad& self, const TapeState<std::int64_t>& state) {
   }
   tape.schedule_rate(base_rate, rate);
   tape.set_step_count(count);
+  st::detail::set_use(tape, {has_default_rate, recent_steps});
 
-  // A tape without a gradient follows the first one to its device.
+  // A pickle has no device, so the tape follows the first tensor that it gets.
   if (gradient.abs().max().item() != 0) {
     tape.accumulate_wave(gradient);
+    st::detail::release_device(tape);
   }
   tape.set_gradient_path({std::get<0>(path), std::get<1>(path), std::get<2>(path)});
   for (const std::vector<st::Tensor>& densities : targets) {
@@ -324,13 +332,17 @@ void bind_tape(nb::module_& m) {
       .def("apply", &Hypergrad::apply, "weights"_a,
            "Takes a Riemannian gradient step of the weights in place, then one step towards all "
            "targets, whose order does not matter: n targets together cover 1 - (1 - rate)**n of "
-           "the way to their mean. Empties the buffer and drops the targets. The step is never "
-           "bounded: to train a model in your own loop, call `ModuleTrainer.apply_step`.")
+           "the way to their mean. Empties the buffer and drops the targets. This is the plain "
+           "step: to train a model in your own loop, call `ModuleTrainer.apply_step`.")
       .def("__getstate__", tape_state)
       .def("__setstate__", set_tape_state)
       .def("__setstate__",
+           [](Hypergrad& self, const TapeState<std::int64_t>& state) {
+             set_tape_state(self, std::tuple_cat(state, std::tuple(false, 0)));
+           })
+      .def("__setstate__",
            [](Hypergrad& self, const TapeState<>& state) {
-             set_tape_state(self, std::tuple_cat(state, std::tuple<std::int64_t>(0)));
+             set_tape_state(self, std::tuple_cat(state, std::tuple(0, false, 0)));
            })
       .def("__copy__", [](const Hypergrad& tape) { return tape; })
       .def(

@@ -222,9 +222,9 @@ bool are_initial_weights(const Module& module, const GivenTensors& given) {
 // has taken no step is about to be fine-tuned, which the large first steps would disturb.
 std::int64_t steps_after_loading(const Parameter& parameter, const StateOrigin* origin) {
   const std::int64_t own = detail::steps_taken(parameter);
-  if (origin == nullptr) return own > 0 ? own : detail::kStepsToLeastBound;
-  if (origin->steps && (own > 0 || origin->steps == 0)) return *origin->steps;
-  return std::max(origin->steps.value_or(own), detail::kStepsToLeastBound);
+  const std::optional<std::int64_t> loaded = origin != nullptr ? origin->steps : std::nullopt;
+  if (loaded && (own > 0 || loaded == 0)) return *loaded;
+  return std::max(loaded.value_or(own), detail::kStepsToLeastBound);
 }
 
 // Whether the loaded tensors are the caller's, or were read for this call alone.

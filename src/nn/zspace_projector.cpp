@@ -115,7 +115,19 @@ Tensor ZSpaceProjector::project(const Tensor& x) const {
 Tensor ZSpaceProjector::encode_text(std::string_view text, std::optional<std::int64_t> dim) const {
   Tensor point = encoder_->encode_z_space(text, dim);
   topos_.guard_tensor("encode_text", point);
-  return point;
+
+  // Released programs encode longer texts, so the depth gives a warning and not an error.
+  const auto is_first_byte = [](char c) {
+    return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U;
+  };
+  if (std::ranges::count_if(text, is_first_byte) >= topos_.max_depth()) {
+    warn_usage(
+        spiraltorch::text("[encode_text] text: expected fewer characters than the topos' "
+                          "max_depth, ",
+                          topos_.max_depth(), ". All of them are encoded"));
+  }
+  if (point.abs().max().item() <= topos_.saturation()) return point;
+  return detail::computed_in(shortened(topos_, point), {false, curvature()});
 }
 
 Tensor ZSpaceProjector::project_spiral(const SoT3DPlan& plan, std::optional<double> radius) const {

@@ -374,12 +374,12 @@ Tensor SentenceEncoder::encode_rows(List<std::string> texts,
   }
   semantic::normalize_rows(out);
   const double root = std::sqrt(-curvature());
-  return out.scale(std::min(std::tanh(root), kBallMax) / root);
+  return out.scale(std::min(std::tanh(root), kBallMax) / root).to(default_device());
 }
 
 Tensor SentenceEncoder::encode_z_space(std::string_view text,
                                        std::optional<std::int64_t> dim) const {
-  return encode_rows({std::string(text)}, dim).to(default_device());
+  return encode_rows({std::string(text)}, dim);
 }
 
 std::optional<std::int64_t> SentenceEncoder::dim() const noexcept { return model_->dim; }

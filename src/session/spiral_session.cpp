@@ -43,6 +43,12 @@ void check_options(const SessionOptions& o) {
   }
 }
 
+bool has_chosen_rate(const SessionOptions& o) {
+  const SessionOptions usual;
+  return o.has_chosen_rate || o.hyper_learning_rate != usual.hyper_learning_rate ||
+         o.fallback_learning_rate != usual.fallback_learning_rate;
+}
+
 }  // namespace
 
 SpiralSession::SpiralSession(SessionOptions options) : options_(std::move(options)) {
@@ -137,9 +143,10 @@ std::unique_ptr<ModuleTrainer> SpiralSession::trainer(Shared<optim::Optimizer> o
                                                       Shared<optim::Scheduler> scheduler,
                                                       std::optional<double> clip_norm) const {
   check_open("trainer");
+  const std::optional<bool> step = optimizer == nullptr ? options_.default_step : std::nullopt;
   return std::make_unique<ModuleTrainer>(TrainerOptions{
       device(), options_.curvature, options_.hyper_learning_rate, options_.fallback_learning_rate,
-      std::move(optimizer), std::move(scheduler), clip_norm});
+      std::move(optimizer), std::move(scheduler), clip_norm, step, options_.has_chosen_rate});
 }
 
 RoundtableSchedule SpiralSession::roundtable(std::int64_t rows, std::int64_t cols,
@@ -173,6 +180,7 @@ nn::ModulePtr SpiralSession::prepare_module(const nn::ModulePtr& module) const {
   nn::warn_of_other_curvatures(*module, options_.curvature);
   for (auto& [parameter, tape] : tapes) {
     parameter.move_to(device_);
+    detail::set_use(*tape, {.has_default_rate = !has_chosen_rate(options_)});
     parameter.attach_tape(tape);
   }
   module->move_buffers(device_);
@@ -198,6 +206,7 @@ SpiralSessionBuilder& SpiralSessionBuilder::curvature(double value) {
 }
 SpiralSessionBuilder& SpiralSessionBuilder::hyper_learning_rate(double value) {
   options_.hyper_learning_rate = value;
+  options_.has_chosen_rate = true;
   return *this;
 }
 SpiralSessionBuilder& SpiralSessionBuilder::entropy_weight(double value) {
@@ -210,6 +219,7 @@ SpiralSessionBuilder& SpiralSessionBuilder::beta_j(double value) {
 }
 SpiralSessionBuilder& SpiralSessionBuilder::fallback_learning_rate(double value) {
   options_.fallback_learning_rate = value;
+  options_.has_chosen_rate = true;
   return *this;
 }
 SpiralSessionBuilder& SpiralSessionBuilder::topos(double curvature, double tolerance,
@@ -236,6 +246,10 @@ SpiralSessionBuilder& SpiralSessionBuilder::seed(std::uint64_t value) {
 }
 SpiralSessionBuilder& SpiralSessionBuilder::strict(bool value) {
   options_.strict = value;
+  return *this;
+}
+SpiralSessionBuilder& SpiralSessionBuilder::default_step(std::optional<bool> value) {
+  options_.default_step = value;
   return *this;
 }
 

@@ -156,14 +156,18 @@ std::string advice_on_loss(double first, double now, bool is_bounded) {
                  : ", lower the learning rate, or set the trainer's clip_norm");
 }
 
-std::string advice_on_tapes(std::string_view op, const nn::Module& module) {
+std::string advice_on_tapes(std::string_view op, const nn::Module& module,
+                            const TrainerOptions& options) {
   std::vector<std::string> names;
   for (const auto& [name, parameter] : module.named_parameters()) {
     if (parameter.requires_grad() && parameter.tape() == nullptr) {
       names.push_back(name);
     }
   }
-  return text("[", op, "] the model has a hyperbolic layer, but no tape for ", listed(names),
+  return text("[", op, "] ",
+              options.default_step ? "default_step is set, but the model has"
+                                   : "the model has a hyperbolic layer, but",
+              " no tape for ", listed(names),
               ". Steps without a tape are unbounded, and can ruin it. Call a session's "
               "prepare_module, also on a copy of a prepared model, or use an optimizer");
 }

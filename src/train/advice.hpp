@@ -10,6 +10,7 @@
 #include "spiraltorch/optim/optimizer.hpp"
 #include "spiraltorch/optim/scheduler.hpp"
 #include "spiraltorch/train/stats.hpp"
+#include "spiraltorch/train/trainer.hpp"
 
 /// Warnings about training. Each function named `advice` returns its message, or an empty string.
 namespace spiraltorch::train {
@@ -38,7 +39,8 @@ void advise(const std::string& message);
 [[nodiscard]] std::string advice_on_loss(double first, double now, bool is_bounded);
 
 /// Warns that parameters of a hyperbolic model have no tapes, and so take unbounded steps.
-[[nodiscard]] std::string advice_on_tapes(std::string_view op, const nn::Module& module);
+[[nodiscard]] std::string advice_on_tapes(std::string_view op, const nn::Module& module,
+                                          const TrainerOptions& options);
 
 /// How often each class occurs in targets of one column.
 class ClassCounts {

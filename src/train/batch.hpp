@@ -26,8 +26,9 @@ struct StepResult {
   std::int64_t batches = 1;    ///< one per rank
   /// The number of batches that other ranks took from a shared source in this step.
   std::int64_t dealt_to_others = 0;
-  bool is_bounded = false;   ///< whether a hyperbolic model took the default step
-  bool lacks_tapes = false;  ///< whether a default step left some parameters unbounded
+  bool is_bounded = false;     ///< whether the tapes took the default step
+  bool is_of_network = false;  ///< whether that was for a Euclidean network, without the option
+  bool lacks_tapes = false;    ///< whether a default step left some parameters unbounded
 };
 
 /// Moves a tensor to a device, detached from the graph.

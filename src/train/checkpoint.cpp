@@ -29,6 +29,7 @@
 #include "spiraltorch/optim/scheduler.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "train/checkpoint_json.hpp"
+#include "train/default_step.hpp"
 #include "train/pending_gradient.hpp"
 #include "train/trainer_state.hpp"
 #include "zspace/tape_rows.hpp"
@@ -128,6 +129,7 @@ optim::OptimizerState optimizer_state(Reader& reader, const CheckpointFacts& fac
 struct StoredTape {
   std::shared_ptr<Hypergrad> tape;
   double rate;
+  std::int64_t recent_steps;
 };
 
 // What resume will write, gathered and checked before anything changes.
@@ -155,6 +157,9 @@ void store_tape(const std::string& name, const Hypergrad& tape, nn::StateFile& f
   const detail::TapeValues values = detail::TapeRows::values(tape);
   facts.tape_rates.emplace(name, values.learning_rate);
   facts.tape_steps.emplace(name, values.step_count);
+  if (values.use.recent_steps != values.step_count) {
+    facts.recent_steps.emplace(name, values.use.recent_steps);
+  }
   for (std::size_t i = 0; i < values.ways.size(); ++i) {
     for (std::size_t k = 0; k < values.ways[i].size(); ++k) {
       file.tensors.emplace_back(target_name(i, k, name), values.ways[i][k]);
@@ -254,8 +259,11 @@ void gather_parameter(Reader& reader, const CheckpointFacts& facts, const std::s
     return;
   }
 
-  changes.tapes.push_back({parameter.tape(), rate->second});
-  changes.steps.emplace_back(parameter, facts.tape_steps.at(name));
+  const std::int64_t steps = facts.tape_steps.at(name);
+  const auto recent = facts.recent_steps.find(name);
+  changes.tapes.push_back({parameter.tape(), rate->second,
+                           recent != facts.recent_steps.end() ? recent->second : steps});
+  changes.steps.emplace_back(parameter, steps);
   for (std::size_t i = 0; reader.has(target_name(i, 0, name)); ++i) {
     auto& stages = changes.targets.emplace_back(parameter.tape(), 0).second;
     while (reader.has(target_name(i, stages.size(), name))) {
@@ -314,6 +322,13 @@ Changes gather(const std::string& path, const nn::StateFile& file, const Checkpo
   return changes;
 }
 
+void warn_of_other_step(const TrainerOptions& options, const CheckpointFacts& facts) {
+  if (!options.default_step || options.default_step == facts.default_step) return;
+  warn_usage(
+      "[resume] default_step has no effect: the run continues with the checkpoint's option, which "
+      "differs. To change the step, create a new trainer after resuming");
+}
+
 void write(const Changes& changes, const CheckpointFacts& facts, ModuleTrainer::State& state) {
   const NoInterrupt whole;
   if (changes.optimizer) {
@@ -334,10 +349,13 @@ void write(const Changes& changes, const CheckpointFacts& facts, ModuleTrainer::
     parameter.copy_(value);
   }
   for (auto [buffer, value] : changes.buffers) buffer.copy_(value);
-  for (const auto& [tape, rate] : changes.tapes) {
+  for (const auto& [tape, rate, recent_steps] : changes.tapes) {
     tape->reset();
     tape->schedule_rate(facts.scheduler ? tape->base_rate() : rate, rate);
+    detail::set_use(*tape, {facts.has_default_rates, recent_steps});
   }
+  state.options.default_step = facts.default_step;
+  state.options.has_chosen_rate = !facts.has_default_rates;
   for (const auto& [parameter, count] : changes.steps) detail::set_steps_taken(parameter, count);
   for (auto [parameter, gradient] : changes.gradients) {
     train::set_pending_gradient(parameter, gradient);
@@ -384,6 +402,7 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   const auto alone = hold("checkpoint");
   const NoGrad guard;
   const nn::ModulePtr module = module_for("checkpoint", given, state_->module);
+  if (state_->step == 0) state_->take_over_tapes(*module);
   // Before the first epoch it is not; another module's rates are none of the running schedule.
   if (state_->module == nullptr || state_->module == module) state_->attach_scheduler(*module);
   const auto named = module->named_parameters();
@@ -396,6 +415,8 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   facts.position = state_->position_in(loader ? loader : state_->loader);
   facts.fallback_rate = *state_->fallback_rate;
   facts.has_roundtable = state_->has_roundtable;
+  facts.default_step = state_->options.default_step;
+  facts.has_default_rates = train::has_default_rates(state_->options, named);
   for (const auto& [name, parameter] : named) {
     file.tensors.emplace_back("model/" + name, parameter);
     if (parameter.tape() != nullptr) {
@@ -450,6 +471,7 @@ void ModuleTrainer::resume(const std::string& path, const nn::ModulePtr& given,
   facts.generator = own.generator.value_or(facts.generator);
   Changes changes = gather(path, file, facts, *module, state_->options);
   nn::warn_of_other_settings("resume", path, file.metadata, *module, module->named_parameters());
+  warn_of_other_step(state_->options, facts);
   state_->module = module;
   state_->attach_scheduler(*module);
   write(changes, facts, *state_);

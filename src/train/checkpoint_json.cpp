@@ -83,6 +83,17 @@ struct CheckpointFields {
 using FactReader = FieldReader<CheckpointFields>;
 using FactWriter = FieldWriter<CheckpointFields>;
 
+std::map<std::string, std::int64_t> counts_in(const Json& j, const char* key) {
+  std::map<std::string, std::int64_t> out;
+  if (const Json* counts = j.find(key)) counts->get_to(out);
+  for (const auto& [name, count] : out) {
+    if (count < 0 || count > detail::kMostTapeSteps) {
+      throw JsonError("a parameter's count of steps that is out of range");
+    }
+  }
+  return out;
+}
+
 CheckpointFacts facts_of(const Json& j) {
   CheckpointFacts f;
   f.epoch = j.at("epoch").get<std::int64_t>();
@@ -114,12 +125,10 @@ CheckpointFacts facts_of(const Json& j) {
     }
     f.tape_steps.emplace(name, count);
   }
-  if (const Json* counts = j.find("other_steps")) counts->get_to(f.other_steps);
-  for (const auto& [name, count] : f.other_steps) {
-    if (count < 0 || count > detail::kMostTapeSteps) {
-      throw JsonError("a parameter's count of steps that is out of range");
-    }
-  }
+  f.other_steps = counts_in(j, "other_steps");
+  f.recent_steps = counts_in(j, "recent_steps");
+  if (const Json* option = j.find("default_step")) f.default_step = option->get<bool>();
+  f.has_default_rates = j.value<bool>("default_rates", false);
   if (const Json* counts = j.find("optimizer_parameter_steps")) {
     counts->get_to(f.optimizer_parameter_steps);
   }
@@ -148,6 +157,9 @@ std::string to_json(const CheckpointFacts& f) {
            {"fit", FactWriter::json_of(f.fit)}};
   if (!f.tape_steps.empty()) out.set("tape_steps", f.tape_steps);
   if (!f.other_steps.empty()) out.set("other_steps", f.other_steps);
+  if (!f.recent_steps.empty()) out.set("recent_steps", f.recent_steps);
+  if (f.default_step) out.set("default_step", *f.default_step);
+  if (f.has_default_rates) out.set("default_rates", true);
   if (!f.optimizer_parameter_steps.empty()) {
     out.set("optimizer_parameter_steps", f.optimizer_parameter_steps);
   }

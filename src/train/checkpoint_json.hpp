@@ -25,6 +25,11 @@ struct CheckpointFacts {
   std::map<std::string, std::int64_t> tape_steps{};  ///< of the same parameters
   /// The steps that the parameters without a tape have taken, where they differ from `step`.
   std::map<std::string, std::int64_t> other_steps{};
+  std::optional<bool> default_step{};  ///< the trainer's option
+  /// Whether nobody chose a learning rate. Earlier releases treated all rates as chosen ones.
+  bool has_default_rates = false;
+  /// The tapes' recent steps, where they differ from `tape_steps`.
+  std::map<std::string, std::int64_t> recent_steps{};
   bool has_roundtable = false;
   std::vector<double> group_rates{};
   std::optional<std::int64_t> optimizer_step{};

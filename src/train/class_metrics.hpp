@@ -32,6 +32,7 @@ class ClassMetric : public Metric {
  public:
   explicit ClassMetric(std::string name) : name_(std::move(name)) {}
   [[nodiscard]] std::string name() const final { return name_; }
+  [[nodiscard]] bool states_direction() const final { return true; }
   void update(const Tensor& prediction, const Batch& batch) final;
   void merge(const Metric& other) final;
   [[nodiscard]] double value() const final {

@@ -14,6 +14,8 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "train/default_step.hpp"
+#include "train/direction.hpp"
 #include "train/ranks/replica.hpp"
 #include "train/trainer_state.hpp"
 
@@ -62,9 +64,15 @@ class Fit {
         epochs_(epochs),
         validation_(validation),
         options_(options),
+        direction_(options, loss),
         seen_{trainer, std::move(module)} {
     state_.first_loss.reset();
-    if (state_.to_finish && state_.to_finish->fit) take_up();
+    state_.constant_loss.reset();
+    if (state_.to_finish && state_.to_finish->fit) {
+      take_up();
+    } else if (!state_.to_finish || !state_.to_finish->place.in_epoch) {
+      train::forget_recent_steps(*seen_.module);
+    }
     remember();
     if (!state_.to_finish) state_.forget_place();  // of an epoch that was broken off before
   }
@@ -102,7 +110,16 @@ class Fit {
       progress_->best_values.clear();  // `last_history` needs none
     }
     if (state_.to_finish) state_.to_finish->fit.reset();
+    advise_on_targets();
     return out;
+  }
+
+  // The mean of a short epoch lags behind the model, so the last batch must be poor too.
+  void advise_on_targets() {
+    const std::optional<double> constant = state_.constant_loss;
+    if (!constant || progress_->history.empty()) return;
+    const double final_loss = std::min(progress_->history.back().train.mean_loss, last_loss_);
+    train::advise(train::advice_on_targets(*constant, final_loss));
   }
 
   [[nodiscard]] std::int64_t done() const { return std::ssize(progress_->history); }
@@ -136,7 +153,8 @@ class Fit {
     if (*fit.best_epoch >= 0 && *fit.best_epoch < done()) {
       const HistoryEntry& entry = fit.history[static_cast<std::size_t>(*fit.best_epoch)];
       const bool has_same_rows = entry.validation.has_value() == validation_.has_value();
-      if (has_same_rows && find_cost(entry) == fit.best) return;
+      const auto value = monitored(entry);
+      if (has_same_rows && value && direction_.may_cost(*value, fit.best)) return;
     }
     const std::scoped_lock quiet(state_.published);
     fit.best_epoch.reset();
@@ -174,6 +192,7 @@ class Fit {
 
   bool after_batch(double loss, std::int64_t batches) {
     batches_done_ += batches;
+    last_loss_ = loss;
     if (steps_each_batch()) step(*state_.options.scheduler, loss);
     seen_.stats = state_.stats();
     seen_.batch = seen_.stats.batches;
@@ -208,7 +227,7 @@ class Fit {
     const bool look = validation_ && !group_ && !looked_ && entropy && !entropy->ignore_index();
     train::ClassCounts here;
     train::ClassCounts there;
-    train::Gathered metrics(options_.metrics, loss_);
+    train::Gathered metrics(options_.metrics, loss_, validation_ ? nullptr : &direction_);
     const train::EpochHooks hooks{
         "fit", [this](double loss, std::int64_t batches) { return after_batch(loss, batches); },
         options_.metrics.empty() ? nullptr : &metrics, look ? &here : nullptr, steps_each_batch()};
@@ -219,42 +238,49 @@ class Fit {
     HistoryEntry entry{*state_.last_stats};
     // Before the epoch's end: an interrupted validation is made anew after a resume.
     if (validation_) {
-      entry.validation = state_.evaluate(seen_.module, loss_, *validation_, options_.metrics,
-                                         {"fit", true, look ? &there : nullptr, group_.get()});
+      entry.validation =
+          state_.evaluate(seen_.module, loss_, *validation_, options_.metrics,
+                          {"fit", true, look ? &there : nullptr, group_.get(), &direction_});
     }
     // No exchange follows, so that a failure of another rank finds the epoch either counted and
     // recorded, or neither.
+    const std::string on_direction = find_direction(entry);
     const double cost = cost_of(entry);
     if (group_) group_->agree(text("an epoch that early stopping judges by ", cost));
     state_.end_epoch();
     finish(entry, cost);
     looked_ = looked_ || look;
+    train::advise(on_direction);
     state_.advise_on_loss();
     if (look) train::advise(train::ClassCounts::advice(here, there));
     return entry;
   }
 
-  // What is to be small: the loss, or what early stopping monitors.
-  [[nodiscard]] std::optional<double> find_cost(const HistoryEntry& entry) const {
+  // The loss, or the metric that early stopping monitors.
+  [[nodiscard]] std::optional<double> monitored(const HistoryEntry& entry) const {
     const auto& early = options_.early_stopping;
     if (!early || early->monitor.empty()) return loss_of(entry);
     const auto& values = entry.validation ? entry.validation->metrics : entry.train.metrics;
     const auto found = std::ranges::find(values, early->monitor, &MetricValues::value_type::first);
-    if (found == values.end()) return {};
-    const auto metric = std::ranges::find_if(
-        options_.metrics, [&](const auto& one) { return one->name() == early->monitor; });
-    return (*metric)->higher_is_better() ? -found->second : found->second;
+    return found != values.end() ? std::optional(found->second) : std::nullopt;
   }
+
+  // Returns the text of a warning, or an empty text.
+  std::string find_direction(const HistoryEntry& entry) {
+    const auto value = monitored(entry);
+    if (direction_.is_known() || !value) return {};
+    std::string advice = direction_.decide(*value);
+    forget_other_costs();
+    return advice;
+  }
+
   [[nodiscard]] double cost_of(const HistoryEntry& entry) const {
-    const auto cost = find_cost(entry);
-    if (!cost) return std::nan("");  // an epoch that was resumed without a batch left
+    const auto value = monitored(entry);
+    if (!value) return std::nan("");  // an epoch that was resumed without a batch left
     const auto& early = options_.early_stopping;
-    if (std::isfinite(*cost) || !early || early->monitor.empty()) return *cost;
-    const auto& values = entry.validation ? entry.validation->metrics : entry.train.metrics;
-    const auto found = std::ranges::find(values, early->monitor, &MetricValues::value_type::first);
+    if (std::isfinite(*value) || !early || early->monitor.empty()) return direction_.cost(*value);
     fail(Errc::non_finite, "fit",
-         text(early->monitor, ", epoch ", done(), ": got ", found->second,
-              ", expected a finite number"));
+         text(early->monitor, ", epoch ", done(), ": got ", *value, ", expected a finite number"));
   }
   [[nodiscard]] static double loss_of(const HistoryEntry& entry) {
     return entry.validation ? entry.validation->mean_loss : entry.train.mean_loss;
@@ -374,6 +400,7 @@ class Fit {
   std::int64_t epochs_;
   const std::optional<EpochSource>& validation_;
   const FitOptions& options_;
+  train::Direction direction_;
   FitState seen_;
   std::shared_ptr<distributed::Group> group_ = state_.ranks.group();
   bool has_callbacks_ = false;  // on any rank of the group
@@ -381,6 +408,7 @@ class Fit {
   std::optional<std::int64_t> batches_each_{};  // of an epoch, once known
   bool looked_ = false;                         // at the classes
   bool schedule_seen_ = false;
+  double last_loss_ = 0.0;         // of a batch
   std::int64_t batches_done_ = 0;  // since this call began: a resumed fit has more behind it
   train::Stopwatch watch_;
 };
@@ -428,6 +456,11 @@ std::string_view to_text(StopReason reason) noexcept {
     default:
       return "completed";
   }
+}
+
+std::string_view to_text(MonitorMode mode) noexcept {
+  if (mode == MonitorMode::automatic) return "auto";
+  return mode == MonitorMode::min ? "min" : "max";
 }
 
 std::string History::repr() const {

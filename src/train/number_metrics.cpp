@@ -63,6 +63,7 @@ class NumberMetric final : public Metric {
 
   [[nodiscard]] std::string name() const override { return name_; }
   [[nodiscard]] bool higher_is_better() const override { return name_ == "r2"; }
+  [[nodiscard]] bool states_direction() const override { return true; }
   [[nodiscard]] std::unique_ptr<Metric> fresh() const override {
     return std::make_unique<NumberMetric>(name_, of_column_);
   }

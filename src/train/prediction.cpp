@@ -2,14 +2,17 @@
 #include "spiraltorch/train/prediction.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <cmath>
 #include <numeric>
+#include <optional>
 
 #include "base/checks.hpp"
 #include "base/columns.hpp"
 #include "base/index.hpp"
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
+#include "base/small_letters.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -40,6 +43,38 @@ void check_scores(std::string_view op, const Tensor& outputs, Scores scores) {
     seen.add(outputs.host().get(), outputs.rows(), outputs.cols());
     seen.report();
   }
+}
+
+// Returns the integer that a name spells, unless a double would round it.
+std::optional<double> integer_in(const std::string& name) {
+  constexpr std::int64_t kMostExact = std::int64_t{1} << 53;
+  std::int64_t value = 0;
+  std::from_chars(name.data(), name.data() + name.size(), value);
+  const bool is_exact =
+      std::to_string(value) == name && value >= -kMostExact && value <= kMostExact;
+  return is_exact ? std::optional(static_cast<double>(value)) : std::nullopt;
+}
+
+std::optional<double> truth_in(const std::string& name) {
+  const std::string word = small_letters(name);
+  return word == "true" || word == "false" ? std::optional(word == "true" ? 1.0 : 0.0)
+                                           : std::nullopt;
+}
+
+std::vector<double> values_of_classes(const std::vector<std::string>& names) {
+  const auto read = truth_in(names.front()) ? truth_in : integer_in;
+  std::vector<double> out;
+  for (const std::string& name : names) {
+    const std::optional<double> value = read(name);
+    if (!value) {
+      fail(Errc::unsupported, "values",
+           text("outputs: got scores of the classes ", shown_names(names),
+                ", expected numbers, or classes that are integers or Booleans (labels, classes and "
+                "probabilities are for any classification)"));
+    }
+    out.push_back(*value);
+  }
+  return out;
 }
 
 }  // namespace
@@ -164,9 +199,10 @@ std::vector<std::vector<Choice>> Prediction::top(std::int64_t count) const {
 
 std::vector<double> Prediction::values() const {
   if (!names_.empty()) {
-    fail(Errc::unsupported, "values",
-         text("outputs: got scores of the classes ", shown_names(names_),
-              ", expected numbers (labels, classes and probabilities are for classification)"));
+    const std::vector<double> of_classes = values_of_classes(names_);
+    std::vector<double> out;
+    for (const std::int64_t number : classes()) out.push_back(of_classes[at(number)]);
+    return out;
   }
   if (outputs_.cols() != 1) {
     fail(Errc::unsupported, "values",

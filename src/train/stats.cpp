@@ -8,6 +8,7 @@
 #include "spiraltorch/nn/hyperbolic_loss.hpp"
 #include "train/batch.hpp"
 #include "train/class_metrics.hpp"
+#include "train/direction.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch {
@@ -72,8 +73,8 @@ EpochStats train::Sums::stats() const {
 }
 
 train::Gathered::Gathered(const std::vector<std::shared_ptr<const Metric>>& metrics,
-                          const nn::Loss& loss)
-    : loss_(loss) {
+                          const nn::Loss& loss, Direction* direction)
+    : loss_(loss), direction_(direction) {
   for (const auto& metric : metrics) metrics_.push_back(metric->fresh());
 }
 
@@ -81,6 +82,7 @@ void train::Gathered::add(const Tensor& output, const Batch& batch) {
   const auto* entropy = find_type<const nn::CrossEntropy>(&loss_);
   if (entropy != nullptr && entropy->ignore_index() && mass_of(loss_, batch) == 0) return;
   any_ = true;
+  if (direction_ != nullptr) direction_->add(output, batch);
   std::optional<Tensor> logits;  // computed for the first metric of classes
   for (const auto& metric : metrics_) {
     const bool takes_logits = find_type<ClassMetric>(metric.get()) != nullptr;

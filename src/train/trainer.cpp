@@ -18,6 +18,7 @@
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "tensor/recent_passes.hpp"
+#include "train/default_step.hpp"
 #include "train/dense_steps.hpp"
 #include "train/ranks/replica.hpp"
 #include "train/rollback.hpp"
@@ -40,6 +41,12 @@ TrainerOptions checked(TrainerOptions options) {
   check_rate("hyper_learning_rate", options.hyper_learning_rate);
   check_rate("fallback_learning_rate", options.fallback_learning_rate);
   if (options.clip_norm) check_rate("clip_norm", *options.clip_norm);
+  require(options.default_step != true || options.optimizer == nullptr, Errc::invalid_value,
+          "ModuleTrainer",
+          "default_step is a step of tapes, so it cannot be combined with an optimizer");
+  const TrainerOptions usual;
+  options.has_chosen_rate |= options.hyper_learning_rate != usual.hyper_learning_rate ||
+                             options.fallback_learning_rate != usual.fallback_learning_rate;
   return options;
 }
 
@@ -95,6 +102,9 @@ const std::shared_ptr<optim::Scheduler>& ModuleTrainer::scheduler() const noexce
 }
 std::optional<double> ModuleTrainer::clip_norm() const noexcept {
   return state_->options.clip_norm;
+}
+std::optional<bool> ModuleTrainer::default_step() const noexcept {
+  return state_->options.default_step;
 }
 std::int64_t ModuleTrainer::batches_at_once() const noexcept { return state_->batches_at_once; }
 void ModuleTrainer::set_batches_at_once(std::int64_t count) {
@@ -163,14 +173,22 @@ void ModuleTrainer::State::attach_scheduler(const nn::Module& target) {
   for (const auto& parameter : target.parameters()) {
     if (parameter.tape() != nullptr) tapes.push_back(parameter.tape());
   }
-  if (!scheduled.empty() && tapes == scheduled_tapes) return;
-  // Rates that were scheduled before go back to their base, which is read anew.
   const std::vector<double> bases = options.scheduler->state().base_rates;
+  if (!scheduled.empty() && tapes == scheduled_tapes) {
+    // A trainer without a scheduler may have returned the tapes to their base rates.
+    for (std::size_t i = 0; i < tapes.size() && i < bases.size(); ++i) {
+      if (tapes[i]->learning_rate() != bases[i]) continue;
+      tapes[i]->schedule_rate(bases[i], bases[i] * options.scheduler->state().factor);
+    }
+    return;
+  }
+
+  // Rates that were scheduled before go back to their base, which is read anew.
   for (std::size_t i = 0; i < scheduled.size() && i < bases.size(); ++i) scheduled[i].set(bases[i]);
   std::vector<optim::RateHandle> rates;
   for (const auto& tape : tapes) {
     rates.push_back({[tape] { return tape->base_rate(); },
-                     [tape](double rate) { tape->set_learning_rate(rate); },
+                     [tape](double rate) { tape->schedule_rate(rate, rate); },
                      [tape](double base, double rate) { tape->schedule_rate(base, rate); }});
   }
   rates.push_back({[rate = fallback_rate] { return *rate; },
@@ -184,12 +202,24 @@ void ModuleTrainer::State::attach_scheduler(const nn::Module& target) {
 void ModuleTrainer::State::adopt(std::string_view op, const nn::ModulePtr& trained,
                                  const nn::NamedParameters& named) {
   module = trained;
-  first_tape.reset();
+  const std::shared_ptr<Hypergrad> former_tape = std::exchange(first_tape, nullptr);
   for (const auto& [name, parameter] : named) {
     if (first_tape == nullptr) first_tape = parameter.tape();
   }
+  if (step == 0 || first_tape != former_tape) take_over_tapes(*module);
   attach_scheduler(*module);
   advise_on_rate(op);
+}
+
+void ModuleTrainer::State::take_over_tapes(const nn::Module& target) const {
+  if (options.optimizer != nullptr) return;
+  if (step == 0) train::forget_recent_steps(target);
+  if (options.scheduler != nullptr) return;
+  for (const auto& parameter : target.parameters()) {
+    if (const auto& tape = parameter.tape()) {
+      tape->schedule_rate(tape->base_rate(), tape->base_rate());
+    }
+  }
 }
 
 train::Flag ModuleTrainer::State::begin(std::string_view op) {
@@ -400,10 +430,13 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
       const auto batches = pass.draw();
       if (batches.empty()) break;
       const nn::RimCounts::Scope counting(rim, sums.batches);
+      const bool is_first = step == 0;
       const train::StepResult last = take_steps(work, batches, hooks);
+      const std::string on_data = is_first ? examine_data(hooks.op, loss, batches[0], last) : "";
       sums.seconds = before + watch.seconds();
       const bool reports_tapes = last.lacks_tapes && !std::exchange(lacks_tapes, true);
-      const std::string on_tapes = reports_tapes ? train::advice_on_tapes(hooks.op, *module) : "";
+      const std::string on_tapes =
+          reports_tapes ? train::advice_on_tapes(hooks.op, *module, options) : "";
       const std::string on_lost = lost.after_step(hooks.op, *trained, work.take_unlisted());
       whole = !hooks.after_batch || hooks.after_batch(last.loss, std::ssize(batches));
       // A callback that moves the module with prepare_module has replaced its tapes.
@@ -412,6 +445,7 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
       // A warning may throw, so it comes after the scheduler's step, as an interruption does.
       train::advise(
           std::exchange(untrained, {}));  // the first batch refuses another network's optimiser
+      train::advise(on_data);
       train::advise(on_tapes);
       train::advise(on_lost);
       if (interrupt_check) interrupt_check();
@@ -434,6 +468,13 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
     train::advise(train::advice_on_gradient(hooks.op, *last_stats));
   rim.report(hooks.op);
   return whole;
+}
+
+std::string ModuleTrainer::State::examine_data(std::string_view op, const nn::Loss& loss,
+                                               const Batch& batch, const train::StepResult& first) {
+  if (!first.is_of_network) return {};
+  constant_loss = train::constant_loss_of_large_targets(loss, batch);
+  return train::advice_on_inputs(op, batch, first);
 }
 
 void ModuleTrainer::State::publish_stats() {
@@ -547,7 +588,7 @@ double ModuleTrainer::apply_step(const nn::ModulePtr& module) {
         "backward() on a loss of this module first";
   }
   train::advise(untrained);
-  if (result.lacks_tapes) train::advise(train::advice_on_tapes(kOp, *module));
+  if (result.lacks_tapes) train::advise(train::advice_on_tapes(kOp, *module, state_->options));
   train::advise(state_->lost.after_step(kOp, *module, unlisted));
   return result.norm;
 }

@@ -22,6 +22,7 @@
 namespace spiraltorch {
 namespace train {
 
+class Direction;
 class Replica;
 class Step;
 class Update;
@@ -66,8 +67,9 @@ struct Position {
 /// Fresh metrics that gather batches.
 class Gathered {
  public:
-  /// A batch whose targets `loss` all ignores is left out.
-  Gathered(const std::vector<std::shared_ptr<const Metric>>& metrics, const nn::Loss& loss);
+  /// A batch whose targets `loss` all ignores is left out. `direction` gets the batches too.
+  Gathered(const std::vector<std::shared_ptr<const Metric>>& metrics, const nn::Loss& loss,
+           Direction* direction = nullptr);
   void add(const Tensor& output, const Batch& batch);
   /// The library's own metrics do not.
   [[nodiscard]] bool may_read_inputs() const;
@@ -76,6 +78,7 @@ class Gathered {
 
  private:
   const nn::Loss& loss_;
+  Direction* direction_;
   bool any_ = false;
   std::vector<std::unique_ptr<Metric>> metrics_;
 };
@@ -133,6 +136,7 @@ struct EvalHooks {
   bool strict = false;  ///< whether a loss that is not finite is an error, else a warning
   ClassCounts* classes = nullptr;
   distributed::Group* group = nullptr;  ///< whose ranks share the batches
+  Direction* direction = nullptr;
 };
 
 /// `empty_input` without a batch, `invalid_value` where no row counts.
@@ -182,8 +186,10 @@ struct ModuleTrainer::State {
   std::shared_ptr<train::FitProgress> last_fit{};
   bool in_epoch = false;               ///< while an epoch runs, validation included
   std::optional<double> first_loss{};  ///< of the running fit, or epoch outside one
-  bool was_bounded = false;            ///< whether the last step was a bounded default step
-  bool has_roundtable = false;         ///< whether the last epoch had a schedule
+  /// The loss of a constant, if this trainer began with large targets. Its first fit reads it.
+  std::optional<double> constant_loss{};
+  bool was_bounded = false;     ///< whether the last step was the default step
+  bool has_roundtable = false;  ///< whether the last epoch had a schedule
   /// The parts that the user had in evaluation mode when the model was last seen in training mode,
   /// during this call of `fit` or `train_epoch`.
   std::vector<std::weak_ptr<nn::Module>> evaluated_parts{};
@@ -198,6 +204,9 @@ struct ModuleTrainer::State {
   [[nodiscard]] DeviceId home_of(const nn::Module& target);
   /// Base rates are read when a module's tapes are seen first.
   void attach_scheduler(const nn::Module& module);
+  /// Removes from a module's tapes what another trainer has left: the rate of its schedule, and
+  /// before the first step its recent steps.
+  void take_over_tapes(const nn::Module& target) const;
   /// Makes this the module that is trained, and schedules its rates.
   void adopt(std::string_view op, const nn::ModulePtr& trained, const nn::NamedParameters& named);
   /// `apply_step` with the mean of the ranks' gradients.
@@ -246,6 +255,9 @@ struct ModuleTrainer::State {
   /// Warns of mistakes that are known before the first batch.
   void advise_on_epoch(std::string_view op, const nn::ModulePtr& trained, const EpochSource& source,
                        const RoundtableSchedule* schedule);
+  /// Looks at the scale of this trainer's first batch. Returns the text of a warning, if any.
+  std::string examine_data(std::string_view op, const nn::Loss& loss, const Batch& batch,
+                           const train::StepResult& first);
   /// Trains on them and counts them. Returns the last result.
   train::StepResult take_steps(train::Step& work, std::span<const Batch> batches,
                                const train::EpochHooks& hooks);

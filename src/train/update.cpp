@@ -12,8 +12,8 @@
 #include "spiraltorch/tensor/row_gradient.hpp"
 #include "tensor/leaf_gradients.hpp"
 #include "train/advice.hpp"
+#include "train/default_step.hpp"
 #include "zspace/tape_rows.hpp"
-#include "zspace/tape_step.hpp"
 
 namespace spiraltorch::train {
 
@@ -107,6 +107,11 @@ bool Update::is_of_hyperbolic_model() const {
          });
 }
 
+bool Update::is_network_with_defaults() const {
+  return !options_.default_step && !options_.clip_norm && are_several_layers(on_tape_) &&
+         has_default_rates(options_, named_);
+}
+
 bool Update::has_gradient() const {
   return std::ranges::any_of(parameters_, [](const nn::Parameter& p) {
     if (const auto& tape = p.tape()) {
@@ -152,10 +157,15 @@ void Update::apply(StepResult& result) {
   }
 
   if (options_.optimizer == nullptr) {
-    const bool is_default_step = is_of_hyperbolic_model() && !options_.clip_norm;
-    result.is_bounded = is_default_step && has_tapes();
-    result.lacks_tapes = is_default_step && fallback_ != nullptr;
-    step_tapes(result.is_bounded);
+    const bool is_hyperbolic = is_of_hyperbolic_model();
+    const bool needs_default_step =
+        options_.default_step.value_or(is_hyperbolic && !options_.clip_norm);
+    result.is_bounded = has_tapes() && (needs_default_step || is_network_with_defaults());
+    result.is_of_network = result.is_bounded && !needs_default_step;
+    result.lacks_tapes = needs_default_step && fallback_ != nullptr;
+    const auto default_rule = is_hyperbolic ? detail::StepRule::default_of_hyperbolic
+                                            : detail::StepRule::default_of_euclidean;
+    step_tapes(result.is_bounded ? default_rule : detail::StepRule::plain);
   } else {
     options_.optimizer->step_finite();
   }
@@ -163,11 +173,12 @@ void Update::apply(StepResult& result) {
 }
 
 // All checks come first, so that either every parameter takes its step, or none does.
-void Update::step_tapes(bool is_bounded) {
+void Update::step_tapes(detail::StepRule rule) {
+  check_own_tapes();
   std::vector<std::pair<Hypergrad*, detail::TapeStep>> steps;
   for (const nn::Parameter& parameter : on_tape_) {
     if (Hypergrad* tape = parameter.tape().get()) {  // a callback may have detached it
-      steps.emplace_back(tape, detail::TapeStep(*tape, parameter, {.is_bounded = is_bounded}));
+      steps.emplace_back(tape, detail::TapeStep(*tape, parameter, {.rule = rule}));
     }
   }
   if (optim::Optimizer* fallback = optimizer()) {
@@ -175,6 +186,24 @@ void Update::step_tapes(bool is_bounded) {
   }
   for (auto& [tape, step] : steps) {
     step.take(*tape);
+  }
+}
+
+// A tape holds one gradient, so two parameters that shared it would each take the sum of both.
+void Update::check_own_tapes() const {
+  std::vector<std::pair<std::uintptr_t, const std::string*>> tapes;
+  tapes.reserve(named_.size());
+  for (const auto& [name, parameter] : named_) {
+    if (parameter.tape() == nullptr || !parameter.requires_grad()) continue;
+    tapes.emplace_back(reinterpret_cast<std::uintptr_t>(parameter.tape().get()), &name);
+  }
+  std::ranges::sort(tapes);
+  const auto shared = std::ranges::adjacent_find(tapes, {}, [](auto& one) { return one.first; });
+  if (shared != tapes.end()) {
+    fail(Errc::invalid_value, op_,
+         text("the parameters '", *shared[0].second, "' and '", *shared[1].second,
+              "' share one tape, which mixes their gradients. Attach a tape of its own to each, as "
+              "a session's prepare_module does"));
   }
 }
 

@@ -12,6 +12,7 @@
 #include "spiraltorch/train/trainer.hpp"
 #include "tensor/recent_passes.hpp"
 #include "train/batch.hpp"
+#include "zspace/tape_step.hpp"
 
 namespace spiraltorch::train {
 
@@ -58,7 +59,11 @@ class Update {
   void list_parameters();
   void add_foreign_parameters();
   [[nodiscard]] bool is_of_hyperbolic_model() const;
-  void step_tapes(bool is_bounded);
+  /// Whether the model has several layers, and its user chose neither a step nor a rate.
+  [[nodiscard]] bool is_network_with_defaults() const;
+  void step_tapes(detail::StepRule rule);
+  /// Throws `invalid_value` if two trained parameters share a tape.
+  void check_own_tapes() const;
   /// Throws `invalid_value` if none of the optimiser's parameters has a gradient.
   void check_reached() const;
 

@@ -62,7 +62,8 @@ struct Leg {
 
 // A leg is joined where the distances from its two ends add up to little more than its length.
 // These sums are convex along geodesics, so who heads for a leg's end stays on it, and there joins
-// the next. Who is on none heads for the first stage.
+// the next. Weights on no leg head for the last stage: if they returned to the first one, a
+// barycenter that changes, or any other pull, would keep them there.
 Leg next_leg(const Manifold& manifold, const Tensor& from, const std::vector<Tensor>& stages) {
   const std::size_t legs = stages.size() - 1;
   std::vector<Pair> pairs;
@@ -78,12 +79,11 @@ Leg next_leg(const Manifold& manifold, const Tensor& from, const std::vector<Ten
     if (all[k - 1] + all[k] <= lengths[k - 1] + room) return {k, all[k], afterwards};
     afterwards += lengths[k - 1];
   }
-  return {0, all[0], whole};
+  return {legs, all[legs], 0.0};
 }
 
 // Moves `from` towards the next stage by the fraction `share` of the remaining path, but not past
-// that stage. All rows move together. Repeated calls join the path, follow it, and reach the last
-// stage.
+// that stage. All rows move together. Repeated calls reach the last stage.
 Tensor approached(const Manifold& manifold, const Tensor& from, std::span<const Tensor> stages,
                   double share) {
   std::vector<Tensor> inside(stages.begin(), stages.end());
@@ -275,7 +275,11 @@ void Hypergrad::scale_learning_rate(double factor) {
   set_learning_rate(rate);
 }
 
-void Hypergrad::set_learning_rate(double rate) { schedule_rate(rate, rate); }
+void Hypergrad::set_learning_rate(double rate) {
+  schedule_rate(rate, rate);
+  const GradientLock lock;
+  state_.use.has_default_rate = false;
+}
 
 void Hypergrad::schedule_rate(double base, double rate) {
   if (!(rate >= 0) || !std::isfinite(rate)) {
@@ -405,8 +409,8 @@ Tensor Hypergrad::approaching(const Tensor& points, const detail::TapeValues& va
     return points;
   }
 
-  // Another target or a gradient pulls the points off a path. They would then keep heading for its
-  // first stage and never for the barycenter, so only an undisturbed path is followed by stages.
+  // Another target or a gradient pulls the points off a path. Only an undisturbed path is followed
+  // by stages.
   std::vector<std::vector<Tensor>> targets = values.ways;
   const bool is_disturbed =
       targets.size() > 1 || (targets.front().size() > 1 && !values.gradient.is_blank &&

@@ -204,7 +204,7 @@ Tensor LanguageWaveEncoder::encode_stream(const std::function<std::optional<std:
     codes.erase(codes.begin(), codes.begin() + hop);
     reader.fill(codes, width + 1);
   }
-  return {rows, cols, std::span<const float>(out)};
+  return detail::computed_in({rows, cols, std::span<const float>(out)}, {false, curvature()});
 }
 
 }  // namespace spiraltorch

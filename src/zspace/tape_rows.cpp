@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/checks.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/leaf_gradients.hpp"
@@ -155,6 +156,30 @@ void TapeRows::end_step(Hypergrad& tape, TapeGradient emptied) {
   std::swap(tape.state_.gradient, emptied);
   tape.state_.ways.clear();
   ++tape.state_.step_count;
+  ++tape.state_.use.recent_steps;
+}
+
+TapeUse TapeRows::use(const Hypergrad& tape) {
+  const GradientLock lock;
+  return tape.state_.use;
+}
+
+void TapeRows::set_use(Hypergrad& tape, TapeUse use) {
+  const GradientLock lock;
+  tape.state_.use = use;
+}
+
+TapeUse use_of(const Hypergrad& tape) { return TapeRows::use(tape); }
+
+void set_use(Hypergrad& tape, TapeUse use) {
+  check_count("Hypergrad", "recent steps", use.recent_steps, 0, kMostTapeSteps);
+  TapeRows::set_use(tape, use);
+}
+
+void release_device(Hypergrad& tape) {
+  TapeGradient gradient = TapeRows::held(tape);
+  gradient.has_home = false;
+  TapeRows::hold(tape, std::move(gradient));
 }
 
 }  // namespace spiraltorch::detail

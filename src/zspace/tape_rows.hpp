@@ -42,6 +42,9 @@ struct TapeRows {
                                         std::span<const RowGradient> parts);
   /// Works like `replace_buffer`, for a sparse gradient.
   static void replace(Hypergrad& tape, const RowGradient& gradient);
+  /// These two implement `use_of` and `set_use`.
+  [[nodiscard]] static TapeUse use(const Hypergrad& tape);
+  static void set_use(Hypergrad& tape, TapeUse use);
   /// Counts a step, stores `emptied`, and drops the targets.
   static void end_step(Hypergrad& tape, TapeGradient emptied);
 };

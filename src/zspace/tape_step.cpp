@@ -1,7 +1,10 @@
 #include "zspace/tape_step.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
+#include <numeric>
+#include <utility>
 #include <vector>
 
 #include "spiraltorch/base/interrupt.hpp"
@@ -38,31 +41,101 @@ Tensor gradient_lengths(const Manifold& manifold, const Tensor& points, const Te
   return gradient.norm(Axis::cols);
 }
 
-// Returns the gradient's length as a fraction of the parameter's size. Only rows with a gradient
-// count, so dense and sparse gradients agree. Hyperbolic space is homogeneous, so points are
-// treated as small parameters wherever they lie.
-double relative_length(const Hypergrad& tape, const Tensor& points, const Tensor& gradient) {
+// Sums over the rows that have a gradient, so that dense and sparse gradients agree.
+struct RowSums {
+  double squared_length = 0.0;
+  double squared_size = 0.0;
+  double entries = 0.0;
+
+  // Returns the gradient's length as a fraction of the parameter's size.
+  [[nodiscard]] double relative_length() const {
+    const double size = std::max(std::sqrt(squared_size), kLeastEntry * std::sqrt(entries));
+    return entries == 0 ? 0.0 : std::sqrt(squared_length) / size;
+  }
+};
+
+// Hyperbolic space is homogeneous, so points are treated as small parameters wherever they lie.
+RowSums row_sums(const Hypergrad& tape, const Tensor& points, const Tensor& gradient) {
   const std::vector<float> lengths = gradient_lengths(tape.manifold(), points, gradient).data();
   const std::vector<float> sizes =
       tape.curvature() == 0.0 ? points.norm(Axis::cols).data() : std::vector<float>(lengths.size());
-  double squared_length = 0.0, squared_size = 0.0, entries = 0.0;
+  RowSums out;
   for (std::size_t i = 0; i < lengths.size(); ++i) {
     if (lengths[i] != 0) {
-      squared_length += static_cast<double>(lengths[i]) * lengths[i];
-      squared_size += static_cast<double>(sizes[i]) * sizes[i];
-      entries += static_cast<double>(points.cols());
+      out.squared_length += static_cast<double>(lengths[i]) * lengths[i];
+      out.squared_size += static_cast<double>(sizes[i]) * sizes[i];
+      out.entries += static_cast<double>(points.cols());
     }
   }
-  const double size = std::max(std::sqrt(squared_size), kLeastEntry * std::sqrt(entries));
-  return entries == 0 ? 0.0 : std::sqrt(squared_length) / size;
+  return out;
 }
 
-// A soft form of adaptive gradient clipping (Brock et al. 2021), whose bound falls over time.
-double default_step_factor(const TapeValues& values, double relative_gradient) {
-  const auto step = static_cast<double>(values.step_count + 1);
+// Independent sums, unrolled so that they stay in registers, let the compiler use vector
+// instructions.
+template <std::size_t... Lane>
+float sum_of_squares(const float* x, std::size_t count, std::index_sequence<Lane...> /*lanes*/) {
+  constexpr std::size_t kLanes = sizeof...(Lane);
+  std::array<float, kLanes> sums{};
+  std::size_t i = 0;
+  for (; i + kLanes <= count; i += kLanes) ((sums[Lane] += x[i + Lane] * x[i + Lane]), ...);
+  float total = std::accumulate(sums.begin(), sums.end(), 0.0F);
+  for (; i < count; ++i) total += x[i] * x[i];
+  return total;
+}
+
+// Computes `row_sums` without launching kernels, which would cost a small Euclidean network a large
+// part of its step. It rounds differently, so hyperbolic models do not use it.
+RowSums quick_row_sums(const Hypergrad& tape, const Tensor& points, const Tensor& gradient) {
+  if (tape.curvature() != 0.0 || !points.device().is_cpu()) return row_sums(tape, points, gradient);
+  const auto values = points.host(), slopes = gradient.host();
+  const auto cols = static_cast<std::size_t>(points.cols());
+  const auto size = static_cast<std::size_t>(points.size());
+  const auto has_gradient = [&](std::size_t row) {
+    return std::any_of(slopes.get() + row, slopes.get() + row + cols,
+                       [](float g) { return g != 0; });
+  };
+
+  // Consecutive rows are summed together, in runs that are short enough for float32.
+  constexpr std::size_t kLongestRun = 4096;
+  constexpr std::make_index_sequence<32> kLanes{};
+  RowSums out;
+  for (std::size_t first = 0; first < size;) {
+    std::size_t end = first;
+    while (end < size && end - first < kLongestRun && has_gradient(end)) end += cols;
+    if (end == first) {
+      first += cols;
+      continue;
+    }
+    out.squared_length += sum_of_squares(slopes.get() + first, end - first, kLanes);
+    out.squared_size += sum_of_squares(values.get() + first, end - first, kLanes);
+    out.entries += static_cast<double>(end - first);
+    first = end;
+  }
+  const bool overflows = !std::isfinite(out.squared_length + out.squared_size);
+  return overflows ? row_sums(tape, points, gradient) : out;
+}
+
+// Returns the default step as a multiple of the plain one. It is a soft form of adaptive gradient
+// clipping (Brock et al. 2021), whose bound falls with the count of steps.
+double default_step_factor(std::int64_t count, double rate, double relative_gradient) {
+  const auto step = static_cast<double>(count + 1);
   const double bound = std::max(kFirstBound / (1 + step / kStepsToHalfBound), kLeastBound);
-  const double length = kShortStepGain * values.base_rate * relative_gradient / bound;
+  const double length = kShortStepGain * rate * relative_gradient / bound;
   return kShortStepGain * (length > 1.0 ? (1.0 + std::log(length)) / length : 1.0);
+}
+
+double step_factor(StepRule rule, const Hypergrad& tape, const TapeValues& values,
+                   const Tensor& points, const Tensor& gradient) {
+  if (rule == StepRule::plain) return 1.0;
+  const bool is_hyperbolic = rule == StepRule::default_of_hyperbolic;
+  const double relative =
+      (is_hyperbolic ? row_sums : quick_row_sums)(tape, points, gradient).relative_length();
+  const double factor = default_step_factor(values.step_count, values.base_rate, relative);
+  if (is_hyperbolic || values.use.recent_steps >= values.step_count) return factor;
+
+  // At their small bound, trained weights would learn a new task more slowly than by plain steps.
+  const double if_new = default_step_factor(values.use.recent_steps, values.base_rate, relative);
+  return std::max(factor, std::min(1.0, if_new));
 }
 
 }  // namespace
@@ -93,15 +166,19 @@ TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions
   if (rows_) {
     before_ = ops::index_select(weights, *rows_);
   }
-  if (ops::first_non_finite(before_) >= 0) {
+
+  // A Euclidean step keeps bad weights in its result, so they need no pass of their own.
+  const bool is_flat = tape.curvature() == 0.0 && values.ways.empty();
+  if (!is_flat && ops::first_non_finite(before_) >= 0) {
     zspace::check_finite("apply", "weights", weights);
   }
 
-  const double factor = options.is_bounded
-                            ? default_step_factor(values, relative_length(tape, before_, gradient))
-                            : 1.0;
+  const double factor = step_factor(options.rule, tape, values, before_, gradient);
   next_ = tape.approaching(tape.moved(before_, gradient, factor * values.learning_rate), values);
-  zspace::check_finite("apply", rows_ ? "updated rows" : "updated weights", next_);
+  if (ops::first_non_finite(next_) >= 0) {
+    zspace::check_finite("apply", "weights", weights);
+    zspace::check_finite("apply", rows_ ? "updated rows" : "updated weights", next_);
+  }
 }
 
 void TapeStep::take(Hypergrad& tape) {

@@ -13,8 +13,14 @@ namespace spiraltorch::detail {
 /// there.
 inline constexpr std::int64_t kStepsToLeastBound = 600;
 
+enum class StepRule : std::uint8_t {
+  plain,
+  default_of_hyperbolic,  ///< the default step
+  default_of_euclidean,   ///< the same, but a new tape's step is not shorter than the plain one
+};
+
 struct TapeStepOptions {
-  bool is_bounded = false;    ///< whether it is the default step of a hyperbolic model
+  StepRule rule = StepRule::plain;
   bool may_take_rows = true;  ///< whether a sparse gradient updates only its rows
 };
 

@@ -59,7 +59,7 @@ Tensor TextEncoder::encode_rows(List<std::string> texts, std::optional<std::int6
     float* const row = rows + static_cast<std::int64_t>(i) * width;
     std::fill(std::copy_n(point.host().get(), point.cols(), row), row + width, 0.0F);
   });
-  return detail::computed_in(std::move(out), {false, curvature_});
+  return detail::computed_in(out.to(default_device()), {false, curvature_});
 }
 
 }  // namespace spiraltorch

@@ -212,7 +212,8 @@ class Life:
         return self.breaks is not None and self.breaks.random() < 0.2
 
     def maybe_continue_with_a_copy(self):
-        if self.is_time_for_a_break():
+        # With new tapes, a trained Euclidean network begins a new job, with longer steps.
+        if self.is_time_for_a_break() and (self.geometry, self.rule) != ("flat", "tapes"):
             duplicate = self.breaks.choice([copy.deepcopy, lambda x: pickle.loads(pickle.dumps(x))])
             self.model, optimizer = duplicate((self.model, self.optimizer))
             self.new_trainer(optimizer)

@@ -598,3 +598,20 @@ def test_a_checkpoint_warns_that_it_lacks_the_pending_gradients_of_other_ranks(c
         trainer.checkpoint(folder / "pending", net)
     trainer.apply_step(net)
     trainer.checkpoint(folder / "applied", net)
+
+
+@pytest.mark.parametrize("has_own_loop", [False, True])
+def test_a_frozen_batch_norm_without_statistics_follows_its_batches_on_all_ranks(
+    comm, has_own_loop
+):
+    norm = nn.PoincareBatchNorm(8).requires_grad_(False)
+    net, trainer = plain(st.PoincareBall().expmap0, norm)
+    if has_own_loop:
+        nn.CrossEntropy()(net(X[comm.rank :: 8]), CLASSES[comm.rank :: 8]).backward()
+        trainer.apply_step(net)
+    else:
+        trainer.train_epoch(net, nn.CrossEntropy(), DATA.take(128).batched(8))
+    before = [buffer.tolist() for _, buffer in norm.named_buffers()]
+    net(X)
+    follows = before != [buffer.tolist() for _, buffer in norm.named_buffers()]
+    assert dist.all_gather(np.float32([[follows]])).numpy().all()

@@ -69,7 +69,8 @@ class SPIRALTORCH_API ZSpaceProjector final : public nn::Module {
     return *encoder_;
   }
   Tensor forward(const Tensor& input) override;
-  /// The encoder's point of Z-space, guarded.
+  /// The encoder's point of Z-space, guarded, and shortened until no entry exceeds the saturation.
+  /// Warns of a text that reaches the guard's depth.
   [[nodiscard]] Tensor encode_text(std::string_view text,
                                    std::optional<std::int64_t> dim = {}) const;
   /// (n,3): forward(plan.as_tensor()). For a hyperbolic plan, and with `radius` for every plan,

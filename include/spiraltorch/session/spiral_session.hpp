@@ -32,6 +32,11 @@ struct SessionOptions {
   std::optional<Tensor> coupling{};      ///< J of barycenters
   std::optional<std::uint64_t> seed{};   ///< calls `manual_seed`, for all sessions
   bool strict = false;                   ///< an absent device is an error instead of the CPU
+  /// `TrainerOptions::default_step` of the session's trainers that have no optimizer.
+  std::optional<bool> default_step{};
+  /// Whether the learning rates count as chosen although they equal their defaults. The builder
+  /// sets it with either rate.
+  bool has_chosen_rate = false;
 };
 
 /// Options of a trace's spiral plan.
@@ -85,6 +90,7 @@ class SPIRALTORCH_API SpiralSession {
   [[nodiscard]] double fallback_learning_rate() const noexcept {
     return options_.fallback_learning_rate;
   }
+  [[nodiscard]] std::optional<bool> default_step() const noexcept { return options_.default_step; }
   [[nodiscard]] double entropy_weight() const noexcept { return options_.entropy_weight; }
   [[nodiscard]] std::optional<Tensor> coupling() const;
   [[nodiscard]] double beta_j() const noexcept { return options_.beta_j; }
@@ -109,7 +115,7 @@ class SPIRALTORCH_API SpiralSession {
   /// points lie.
   [[nodiscard]] SpiralDifferentialTrace trace(
       const Tensor& seed, const std::optional<TracePlanOptions>& plan = {}) const;
-  /// A trainer with the session's device, curvature and rates.
+  /// A trainer with the session's device, curvature, rates and `default_step`.
   [[nodiscard]] std::unique_ptr<ModuleTrainer> trainer(Shared<optim::Optimizer> optimizer = {},
                                                        Shared<optim::Scheduler> scheduler = {},
                                                        std::optional<double> clip_norm = {}) const;
@@ -178,6 +184,8 @@ class SPIRALTORCH_API SpiralSessionBuilder {
   SpiralSessionBuilder& seed(std::uint64_t value);
   /// Sets `SessionOptions::strict`.
   SpiralSessionBuilder& strict(bool value);
+  /// Sets `SessionOptions::default_step`.
+  SpiralSessionBuilder& default_step(std::optional<bool> value);
   /// Checks everything and makes the session; the builder can go on.
   [[nodiscard]] SpiralSession build() const { return SpiralSession(options_); }
   /// The options as they are set so far.

@@ -60,6 +60,11 @@ class SPIRALTORCH_API Callback {
 [[nodiscard]] SPIRALTORCH_API std::shared_ptr<Callback> after_batch(
     std::function<void(FitState&)> function);
 
+/// Whether early stopping looks for small or for large values.
+enum class MonitorMode : std::uint8_t { automatic, min, max };
+/// "auto", "min", "max".
+[[nodiscard]] SPIRALTORCH_API std::string_view to_text(MonitorMode mode) noexcept;
+
 /// Ends a fit after `patience` epochs in a row without a mean loss below best − min_delta, of the
 /// validation if there is one, else of the training. With `restore_best` the parameters and
 /// buffers of the best epoch stand at the end of the fit.
@@ -67,7 +72,11 @@ struct EarlyStopping {
   std::int64_t patience = 5;
   double min_delta = 0.0;
   bool restore_best = true;
-  std::string monitor{};  ///< one of the fit's metrics, which knows what is better; empty: the loss
+  std::string monitor{};  ///< one of the fit's metrics; empty: the loss
+  /// By default the loss is minimised, and a metric that states its direction decides. Any other
+  /// metric is computed once for a perfect prediction. If that gives 0, the metric is an error, and
+  /// the value nearest to 0 is the best. Otherwise it is maximised.
+  MonitorMode mode = MonitorMode::automatic;
 };
 
 /// Where a fit is, for whoever shows it.

@@ -21,6 +21,9 @@ class SPIRALTORCH_API Metric {
 
   [[nodiscard]] virtual std::string name() const = 0;
   [[nodiscard]] virtual bool higher_is_better() const { return true; }
+  /// Whether `higher_is_better` is known to be right. If not, early stopping finds out whether the
+  /// metric is an error (see `EarlyStopping::mode`).
+  [[nodiscard]] virtual bool states_direction() const { return !higher_is_better(); }
   /// Returns a new metric of the same type that has seen no batch.
   [[nodiscard]] virtual std::unique_ptr<Metric> fresh() const = 0;
   /// Adds a batch. `prediction` is the module's output for `batch.input`.

@@ -60,7 +60,8 @@ class SPIRALTORCH_API Prediction {
   /// Returns the `count` most likely classes of each row, the most likely first; all if there are
   /// fewer.
   [[nodiscard]] std::vector<std::vector<Choice>> top(std::int64_t count = 3) const;
-  /// Returns the predicted value of a regression for each row.
+  /// Returns the predicted value of a regression for each row. If the classes' names are integers,
+  /// it returns those of the predicted classes, and for "true" and "false" 1 and 0.
   [[nodiscard]] std::vector<double> values() const;
 
   /// Returns the first rows as a table.

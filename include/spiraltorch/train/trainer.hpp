@@ -32,14 +32,20 @@ struct TrainerOptions {
   Shared<optim::Optimizer> optimizer{};  ///< by default tapes and the fallback rate
   Shared<optim::Scheduler> scheduler{};  ///< of the learning rate; `fit` steps it
   std::optional<double> clip_norm{};     ///< most norm of all gradients together
+  /// Whether tapes take the default step, or else plain SGD steps. If it is unset and there is no
+  /// `clip_norm`, a model with a hyperbolic layer takes it, and so does a network of more than one
+  /// layer for which no learning rate was chosen. With an optimizer, true is `invalid_value`.
+  std::optional<bool> default_step{};
+  /// Whether the learning rates count as chosen although they equal their defaults.
+  bool has_chosen_rate = false;
 };
 
 /// Trains modules. Each batch: prediction, loss and its gradient (weighted by a schedule's bands),
 /// one backward pass, the gradient's norm over all parameters (clipped to clip_norm), then the
 /// update: the optimizer's if there is one; else each parameter's tape applies, and parameters
-/// without tape take an SGD step of the fallback rate on their manifold. With neither optimizer
-/// nor clip_norm, each tape of a model with a hyperbolic layer takes the default step, which is
-/// bounded by the size of its parameter (docs/training.md has the formula).
+/// without tape take an SGD step of the fallback rate on their manifold. The default step of a
+/// tape is bounded by the size of its parameter (docs/training.md has the formula), and
+/// `TrainerOptions::default_step` says which models take it.
 ///
 /// A loss, gradient or norm that is not finite is `non_finite` with the batch's number and the
 /// first bad parameter; any exception leaves parameters, optimizer and rates as before its batch
@@ -65,6 +71,8 @@ class SPIRALTORCH_API ModuleTrainer {
   [[nodiscard]] const std::shared_ptr<optim::Scheduler>& scheduler() const noexcept
       SPIRALTORCH_BOUND;
   [[nodiscard]] std::optional<double> clip_norm() const noexcept;
+  /// The option of that name, or after `resume` the checkpoint's.
+  [[nodiscard]] std::optional<bool> default_step() const noexcept;
   /// Lets a card train a dense network on up to `count` batches before it answers, 1 to 1024
   /// (`invalid_value`). The bits are the same. These batches are drawn ahead, and callbacks,
   /// progress and interruptions come after the last of them. Other trainings go on batch by batch.

@@ -21,6 +21,8 @@
 
 namespace spiraltorch {
 
+class Hypergrad;
+
 namespace detail {
 struct RowGradient;
 struct TapeRows;
@@ -36,11 +38,23 @@ struct TapeGradient {
   GradientPath path{};
 };
 
+/// What the default step of a model without a hyperbolic layer needs to know of a tape.
+struct TapeUse {
+  bool has_default_rate = false;  ///< whether the rate is a session's default, which nobody chose
+  std::int64_t recent_steps = 0;  ///< since the tape, its trainer or its fit was new
+};
+[[nodiscard]] SPIRALTORCH_API TapeUse use_of(const Hypergrad& tape);
+/// Throws `invalid_value` unless the number of steps is between 0 and 2⁶².
+SPIRALTORCH_API void set_use(Hypergrad& tape, TapeUse use);
+/// Lets the tape's gradient move to the device of the next tensor that the tape gets.
+SPIRALTORCH_API void release_device(Hypergrad& tape);
+
 /// All of a tape that training changes. Every access takes the lock of all gradients.
 struct TapeValues {
   double learning_rate = 0.0;
   double base_rate = 0.0;
   std::int64_t step_count = 0;
+  TapeUse use{};
   TapeGradient gradient{};
   std::vector<std::vector<Tensor>> ways{};  ///< stages to approach one after the other
   bool is_referenced = false;               ///< whether `Hypergrad::buffer` was called
@@ -108,8 +122,8 @@ class SPIRALTORCH_API Hypergrad {
   /// gradient of few rows becomes the whole matrix; without the memory for that, the result is an
   /// undefined tensor.
   [[nodiscard]] const Tensor& buffer() const noexcept SPIRALTORCH_BOUND;
-  /// Whether that gradient is of a model with a hyperbolic layer, whose steps `ModuleTrainer`
-  /// bounds. It stays until a backward pass finds the tape empty, so it also holds for a gradient
+  /// Whether that gradient is of a model with a hyperbolic layer, which takes the default step at
+  /// any rate. It stays until a backward pass finds the tape empty, so it also holds for a gradient
   /// that is assigned.
   [[nodiscard]] GradientPath gradient_path() const noexcept;
   /// Replaces it, as a backward pass does.
@@ -144,8 +158,9 @@ class SPIRALTORCH_API Hypergrad {
   /// and another length is restricted to the tape's coordinates.
   void accumulate_pair(const Tensor& prediction, const Tensor& target);
   /// `apply` moves the weights towards the next stage, by its learning rate's share of the way that
-  /// is left and at most to there. Repeated, this arrives at the barycenter from anywhere, by way
-  /// of the stages. Warns if the barycenter lies outside the ball.
+  /// is left and at most to there. Weights that are not on the path head straight for the
+  /// barycenter. Repeated, this arrives there from anywhere. Warns if the barycenter lies outside
+  /// the ball.
   void accumulate_barycenter_path(List<BarycenterIntermediate> intermediates);
   /// G ← sat(G + z), z the text's point: `apply` then moves away from the text.
   void absorb_text(const TextEncoder& encoder, std::string_view text);
@@ -155,8 +170,8 @@ class SPIRALTORCH_API Hypergrad {
   /// import; a zero row of the buffer leaves an imported row bit for bit. In flat space w ← w − ηg.
   /// One step towards all paths and texts follows: the mean of the steps towards each, which for n
   /// targets cover 1 − (1 − η)ⁿ of the way. Their order does not matter.
-  /// Then the buffer is zero. `non_finite` also where a step overflows. The step is never bounded:
-  /// `ModuleTrainer::apply_step` takes that of a model.
+  /// Then the buffer is zero. `non_finite` also where a step overflows. This is the plain step:
+  /// `ModuleTrainer::apply_step` takes a model's default step.
   void apply(Tensor& weights);
   /// The two halves of `apply`, so that the steps of several tapes are taken all or none: what the
   /// weights become, with every check, and the change itself.

@@ -7,9 +7,11 @@
 
 #include "base/checksum.hpp"
 #include "base/non_copyable.hpp"
+#include "nn/modes.hpp"
 #include "nn/preprocessing.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/poincare_batch_norm.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/rank.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
@@ -68,8 +70,9 @@ std::string settings_of(const ModuleTrainer::State& state) {
            o.optimizer != nullptr ? o.optimizer->repr() : "no optimizer", '\n',
            o.scheduler != nullptr ? portable(o.scheduler->repr()) : "no scheduler", "\nclip_norm ",
            o.clip_norm ? text(*o.clip_norm) : "none", "\nfallback_learning_rate ",
-           *state.fallback_rate, "\nbucket_bytes ", d.bucket_bytes, '\n',
-           d.compression ? d.compression->repr() : "no compression", '\n');
+           *state.fallback_rate, "\ndefault_step ",
+           o.default_step ? (*o.default_step ? "true" : "false") : "unset", "\nbucket_bytes ",
+           d.bucket_bytes, '\n', d.compression ? d.compression->repr() : "no compression", '\n');
   if (o.optimizer == nullptr) return out;
   for (const optim::ParamGroup& g : o.optimizer->param_groups()) {
     out += text(g.params.size(), " parameters with lr ", g.lr, " and weight_decay ", g.weight_decay,
@@ -113,6 +116,23 @@ void check_encodings(distributed::Group& group, const nn::Module& module) {
         "same. Call from_table with the same rows and seed on every rank, and take a part by the "
         "loader's shard(rank, world_size)");
   });
+}
+
+std::vector<std::shared_ptr<nn::PoincareBatchNorm>> frozen_batch_norms(const nn::Module& module) {
+  std::vector<std::shared_ptr<nn::PoincareBatchNorm>> out;
+  for (const nn::ModulePtr& part : module.descendants()) {
+    const auto norm = std::dynamic_pointer_cast<nn::PoincareBatchNorm>(part);
+    if (norm != nullptr && !norm->weight().requires_grad() && !norm->bias().requires_grad()) {
+      out.push_back(norm);
+    }
+  }
+  return out;
+}
+
+bool follows_batches(const nn::PoincareBatchNorm& norm) {
+  const auto followed = norm.metadata().find(nn::kFollowedVariance);
+  return followed != norm.metadata().end() &&
+         followed->second == to_text(double{norm.running_variance().item()});
 }
 
 void add_rank(StepResult& sum, const StepResult& one, double share) {
@@ -322,7 +342,8 @@ std::string settings_of(std::int64_t epochs, bool validates, const FitOptions& o
   const auto& e = options.early_stopping;
   if (!e) return out + "\nno early stopping";
   return text(out, "\nearly stopping on '", e->monitor, "' with patience ", e->patience,
-              ", min_delta ", e->min_delta, e->restore_best ? ", restore_best" : "");
+              ", min_delta ", e->min_delta, e->restore_best ? ", restore_best" : "", ", mode ",
+              to_text(e->mode));
 }
 
 std::string settings_of(const RoundtableSchedule* schedule) {
@@ -368,12 +389,18 @@ void Replica::take_first_step_counts() const {
   Packet own;
   for (const auto& [name, parameter] : parameters_) {
     own.put(parameter.tape() != nullptr ? parameter.tape()->step_count() : std::int64_t{0});
+    const detail::TapeUse use =
+        parameter.tape() != nullptr ? detail::use_of(*parameter.tape()) : detail::TapeUse{};
+    own.put(use.has_default_rate);
+    own.put(use.recent_steps);
   }
   Packets all = group_.gather(own);
   for (const auto& [name, parameter] : parameters_) {
     const auto count = all.front().take<std::int64_t>();
+    const detail::TapeUse use{all.front().take<bool>(), all.front().take<std::int64_t>()};
     if (parameter.tape() != nullptr) {
       parameter.tape()->set_step_count(count);
+      detail::set_use(*parameter.tape(), use);
     }
   }
 }
@@ -383,6 +410,11 @@ void Replica::take_first(const nn::StateDict& tensors) const {
   const NoGrad guard;
   Packet own;
   for (const auto& [name, x] : tensors) own.put(checksum_of(x));
+
+  // A batch norm that gets rank 0's statistics follows its batches if that of rank 0 does.
+  const auto norms = frozen_batch_norms(module_);
+  for (const auto& norm : norms) own.put(follows_batches(*norm));
+
   Packets all = group_.gather(own);
   std::vector<std::pair<Tensor, Tensor>> changes;
   for (auto& [name, x] : tensors) {
@@ -395,6 +427,11 @@ void Replica::take_first(const nn::StateDict& tensors) const {
   }
   const NoInterrupt whole;
   for (auto& [x, first] : changes) x.copy_(first);
+  for (const auto& norm : norms) {
+    const bool follows = all.front().take<bool>();
+    norm->set_metadata(nn::kFollowedVariance,
+                       follows ? to_text(double{norm->running_variance().item()}) : std::string());
+  }
 }
 
 void Replica::end_epoch() const {

@@ -254,7 +254,7 @@ def test_the_hyperbolic_layer_may_belong_to_the_loss(loop):
 
 
 def test_a_euclidean_twin_in_the_same_loop_keeps_its_plain_steps():
-    session, loss = st.SpiralSession(device="cpu"), nn.CrossEntropy()
+    session, loss = st.SpiralSession(device="cpu", hyper_learning_rate=0.05), nn.CrossEntropy()
     both = [parts_of(make) for make in (LAYERS["PoincareMLR"], nn.Tanh)]
     models, before = (
         [session.prepare_module(WAYS["Sequential"](p)) for p in both],

@@ -1,5 +1,7 @@
 """Tapes arrive where they are sent, on every device."""
 
+import pickle
+
 import numpy as np
 import pytest
 
@@ -118,3 +120,39 @@ def test_a_tape_warns_that_one_row_is_not_repeated(add):
         add(st.Hypergrad(-1.0, 0.1, rows, cols))
     with pytest.warns(st.UsageWarning, match="not repeated for the tape's 3 rows"):
         add(st.Hypergrad(-1.0, 0.1, 3, 8))
+
+
+def peak(at, spread=8):
+    return st.Tensor([np.exp(-((np.arange(32) - at) ** 2) / spread).tolist()])
+
+
+def centre(density):
+    return np.average(np.arange(32), weights=density.data())
+
+
+def test_a_tape_follows_barycenters_that_change():
+    # The barycenters lie at 15, 16 and 17, and their first stages at 5, 6 and 7.
+    session = st.SpiralSession("cpu")
+    targets = [session.barycenter([peak(5 + k), peak(25 + k)], mode="transport") for k in range(3)]
+    weights, tape = st.Tensor.full(1, 32, 1 / 32), session.hypergrad(1, 32)
+    for target in targets * 50:
+        session.align_hypergrad(tape, target)
+        tape.apply(weights)
+    assert centre(weights) == pytest.approx(16, abs=0.3)
+
+
+def test_a_tape_stays_between_two_similar_barycenters():
+    session = st.SpiralSession("cpu")
+    old, new = (session.barycenter([peak(5), peak(25, k)], mode="transport") for k in (8, 14))
+    weights, tape = old.density.clone(), session.hypergrad(1, 32)
+    for _ in range(30):
+        session.align_hypergrad(tape, new)
+        tape.apply(weights)
+        assert centre(weights) == pytest.approx(15, abs=0.5)
+
+
+def test_an_unpickled_tape_follows_its_weights_to_their_device(device):
+    tape, weights = st.Hypergrad.euclidean(0.5, 1, 2), st.Tensor(1, 2, device=device)
+    tape.accumulate_wave(st.Tensor(1, 2, [1, 2], device=device))
+    pickle.loads(pickle.dumps(tape)).apply(weights)
+    assert weights.data() == [-0.5, -1]

@@ -155,3 +155,26 @@ def test_a_picture_of_closeness(tmp_path):
         NgramEncoder(8).view(path, ["a"] * 101)
     with pytest.raises(OSError, match="absent"):
         NgramEncoder(8).view(tmp_path / "absent" / "a.svg", ["a"])
+
+
+def test_rows_are_made_on_the_sessions_device(device):
+    encoder = NgramEncoder(8)
+    with st.SpiralSession(device):
+        gaps = encoder.encode_rows(NAMES) - encoder.encode_z_space(NAMES[0])
+    assert gaps[0].abs().max().item() == 0
+
+
+def test_the_points_of_a_stream_record_their_space():
+    points = LanguageWaveEncoder(-2.0, 0.5).encode_stream(NAMES, 4, 4)
+    with pytest.warns(st.ModelWarning, match="curvature"):
+        st.nn.PoincareMLR(8, 2)(points)
+
+
+def test_a_projector_applies_its_guard_to_a_text():
+    encoder = NgramEncoder(8)
+    projector = st.nn.ZSpaceProjector(st.OpenTopos(-1.0, 1e-6, 0.1, 5), encoder)
+    point = encoder.encode_z_space("thé")
+    expected = point * (0.1 / point.abs().max().item())
+    assert projector.encode_text("thé").data() == pytest.approx(expected.data(), abs=1e-6)
+    with pytest.warns(st.UsageWarning, match="max_depth"):
+        projector.encode_text("tisane")

@@ -192,3 +192,17 @@ TEST_CASE("progress: one line an epoch, or one live line") {
     CHECK((out.find('\r') != std::string::npos) == live);
   }
 }
+
+TEST_CASE("early stopping minimises an error function, unless its mode says otherwise") {
+  const Tensor x = Tensor::randn(20, 2, 1);
+  const DataLoader rows = dataset::from_tensors(x, x + 10.0).batched(20);
+  const auto gap = [](const Tensor& p, const Tensor& t) { return (p - t).abs().mean().item(); };
+  for (const MonitorMode mode : {MonitorMode::automatic, MonitorMode::min, MonitorMode::max}) {
+    FitOptions options = silent();
+    options.metrics = {metric_of("gap", gap)};
+    options.early_stopping = EarlyStopping{.monitor = "gap", .mode = mode};
+    const History history = ModuleTrainer().fit(std::make_shared<nn::Linear>(2, 2),
+                                                nn::MeanSquaredError(), rows, 4, rows, options);
+    CHECK(history.best_epoch == (mode == MonitorMode::max ? 0 : 3));
+  }
+}

@@ -1,0 +1,38 @@
+// Which models without a hyperbolic layer take the default step, and warnings about data that
+// are too large for it.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "spiraltorch/nn/module.hpp"
+#include "spiraltorch/train/trainer.hpp"
+#include "train/batch.hpp"
+
+namespace spiraltorch::train {
+
+/// Returns whether nobody chose a learning rate for the trainer or the tapes of these parameters.
+[[nodiscard]] bool has_default_rates(const TrainerOptions& options,
+                                     const nn::NamedParameters& parameters);
+
+/// Returns whether the parameters are more than a weight and a bias. Plain SGD is the faster rule
+/// for such a single layer, whose loss is usually convex.
+[[nodiscard]] bool are_several_layers(std::span<const nn::Parameter> parameters);
+
+/// Makes the module's tapes count as new, so that trained weights can learn a new task.
+void forget_recent_steps(const nn::Module& module);
+
+/// Returns the text of a warning if a network's first step shows that its inputs are too large, and
+/// otherwise an empty text.
+[[nodiscard]] std::string advice_on_inputs(std::string_view op, const Batch& batch,
+                                           const StepResult& step);
+
+/// Returns the loss of predicting the batch's mean, if it is a regression on large targets.
+[[nodiscard]] std::optional<double> constant_loss_of_large_targets(const nn::Loss& loss,
+                                                                   const Batch& batch);
+/// Returns the text of a warning if a fit ends far above that loss, and otherwise an empty text.
+[[nodiscard]] std::string advice_on_targets(double constant_loss, double final_loss);
+
+}  // namespace spiraltorch::train

@@ -1,0 +1,111 @@
+#include "train/direction.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/shown.hpp"
+#include "base/type.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/hyperbolic_loss.hpp"
+#include "train/class_rows.hpp"
+
+namespace spiraltorch::train {
+namespace {
+
+// Returns the targets in the shape of the output, with class numbers as one-hot rows.
+std::optional<Tensor> targets_shaped_like(const Tensor& output, const Tensor& target) {
+  if (target.shape() == output.shape()) return target.detach().clone();
+  if (target.shape() != Shape{output.rows(), 1}) return {};
+  const std::vector<float> classes = target.data();
+  const auto is_class = [&](auto row, auto col) {
+    return classes[static_cast<std::size_t>(row)] == static_cast<float>(col);
+  };
+  return Tensor::from_fn(output.rows(), output.cols(), is_class).to(output.device());
+}
+
+// Returns the output with which the model would be right for every row.
+std::optional<Tensor> perfect_output(const nn::Loss& loss, const Tensor& output,
+                                     const Tensor& target) {
+  constexpr double kSureLogit = 16;  // its probability is 1 − 10⁻⁷, which float32 can tell from 1
+  if (find_type<const nn::FermiDiracLoss>(&loss) != nullptr) return {};
+  auto out = targets_shaped_like(output, target);
+  const bool has_logits = target.shape() != output.shape() ||
+                          find_type<const nn::CrossEntropy>(&loss) != nullptr ||
+                          find_type<const nn::BinaryCrossEntropy>(&loss) != nullptr ||
+                          find_type<const nn::HyperbolicCrossEntropy>(&loss) != nullptr;
+  const Scores scores = marked_scores(output);
+  if (!out || !has_logits || scores == Scores::probabilities) return out;
+  return (scores == Scores::logits ? *out * 2.0 - 1.0 : *out - 1.0) * kSureLogit;
+}
+
+// Returns whether `action` succeeded. A score may be undefined for a perfect prediction, as the
+// signal-to-noise ratio is.
+template <class Action>
+bool succeeds(const Action& action) {
+  try {
+    action();
+    return true;
+  } catch (const std::exception&) {
+    check_interrupt();
+    return false;
+  }
+}
+
+}  // namespace
+
+Direction::Direction(const FitOptions& options, const nn::Loss& loss) : loss_(loss) {
+  const auto& early = options.early_stopping;
+  if (early && early->mode == MonitorMode::max) kind_ = Kind::max;
+  if (!early || early->mode != MonitorMode::automatic || early->monitor.empty()) return;
+
+  const Metric& metric = **std::ranges::find(options.metrics, early->monitor, &Metric::name);
+  if (metric.states_direction()) {
+    kind_ = metric.higher_is_better() ? Kind::max : Kind::min;
+  } else {
+    kind_ = Kind::unknown;
+    perfect_ = metric.fresh();
+  }
+}
+
+void Direction::add(const Tensor& output, const Batch& batch) {
+  if (perfect_ == nullptr) return;
+  const auto perfect = perfect_output(loss_, output, batch.target);
+  if (!perfect || !succeeds([&] { perfect_->update(*perfect, batch); })) perfect_.reset();
+}
+
+std::string Direction::decide(double value) {
+  const std::unique_ptr<Metric> metric = std::move(perfect_);
+  double best = std::numeric_limits<double>::quiet_NaN();
+  if (metric != nullptr) succeeds([&] { best = metric->value(); });
+
+  // An error may have a small constant that keeps a root or a quotient finite.
+  constexpr double kNearZero = 1e-3;
+  if (std::abs(best) <= kNearZero * std::abs(value)) {
+    kind_ = Kind::nearest_to_zero;
+    return {};
+  }
+
+  // A score can be low for the perfect prediction, if it reads outputs otherwise than the loss.
+  kind_ = Kind::max;
+  if (!(best < value - kNearZero * std::abs(value))) return {};
+  return text("[fit] early stopping maximises '", shown(metric->name()),
+              "', although a perfect prediction gives a lower value than the model's. Give "
+              "EarlyStopping the mode 'min' or 'max'");
+}
+
+double Direction::cost(double value) const {
+  if (kind_ == Kind::nearest_to_zero) return std::abs(value);
+  return kind_ == Kind::min ? value : -value;
+}
+
+bool Direction::may_cost(double value, double stored) const {
+  return cost(value) == stored || (!is_known() && std::abs(value) == stored);
+}
+
+}  // namespace spiraltorch::train

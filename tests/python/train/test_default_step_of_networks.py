@@ -1,0 +1,273 @@
+"""Which models without a hyperbolic layer take the default step, and how it continues."""
+
+import contextlib
+import json
+import pickle
+import struct
+
+import numpy as np
+import pytest
+
+import spiraltorch as st
+from spiraltorch import nn, optim
+
+X = st.Tensor.randn(8, 3, seed=1)
+BATCHES = [(X, X * X * 4)]
+MSE = nn.MeanSquaredError()
+
+
+def network():
+    return nn.Sequential(nn.Linear(3, 11), nn.Tanh(), nn.Linear(11, 3))
+
+
+def without_biases():
+    return nn.Sequential(nn.Linear(3, 5, bias=False), nn.Tanh(), nn.Linear(5, 3, bias=False))
+
+
+def with_frozen_body():
+    model = network()
+    model[0].requires_grad_(False)
+    return model
+
+
+def one_layer():
+    return nn.Linear(3, 3)
+
+
+def hyperbolic():
+    return nn.Sequential(nn.Linear(3, 3), st.PoincareBall().expmap0, nn.PoincareMLR(3, 3))
+
+
+def start(make=network, **options):
+    session = st.SpiralSession("cpu", seed=0, **options)
+    return session.prepare_module(make()), session.trainer()
+
+
+def default_factor(w, g, count):
+    """The manual's formula, as a multiple of the plain step."""
+    bound = max(0.02 / (1 + (count + 1) / 30), 0.001)
+    q = 10 * 0.05 * np.linalg.norm(g) / (bound * max(np.linalg.norm(w), 0.05 * w.size**0.5))
+    return 10 if q <= 1 else 10 * (1 + np.log(q)) / q
+
+
+def check_step(model, trainer, factor):
+    """Takes a step, and compares it with `factor(w, g)` plain steps of 0.05."""
+    MSE(model(X), BATCHES[0][1]).backward()
+    trained = [p for p in model.parameters() if p.requires_grad]
+    before = [(np.array(p.tolist()), np.array(p.grad.tolist())) for p in trained]
+    trainer.apply_step(model)
+    for parameter, (w, g) in zip(trained, before, strict=True):
+        np.testing.assert_allclose(w - parameter.tolist(), 0.05 * factor(w, g) * g, 1e-3, 1e-6)
+
+
+def default(w, g):
+    return default_factor(w, g, 0)
+
+
+def plain(w, g):
+    return 1
+
+
+def values_of(model):
+    return [parameter.data() for parameter in model.parameters()]
+
+
+@pytest.mark.parametrize(
+    ("make", "usual"),
+    [
+        (network, default),
+        (without_biases, default),
+        (hyperbolic, default),
+        (with_frozen_body, plain),
+        (one_layer, plain),
+    ],
+)
+@pytest.mark.parametrize("option", [None, True, False])
+def test_the_option_or_else_the_model_decides(make, usual, option, device):
+    expected = {None: usual, True: default, False: plain}[option]
+    session = st.SpiralSession(device, seed=0, default_step=option)
+    with session:
+        model = session.prepare_module(make())
+    assert session.default_step is option and session.trainer().default_step is option
+    if device == "cpu":
+        check_step(model, session.trainer(), expected)
+        check_step(start(make)[0], st.ModuleTrainer(default_step=option), expected)
+    else:
+        twin, trainer = start(make, default_step=option)
+        model.load_state_dict(twin.state_dict())
+        trainer.train_epoch(twin, MSE, BATCHES)
+        session.trainer().train_epoch(model, MSE, BATCHES)
+        np.testing.assert_allclose(sum(values_of(model), []), sum(values_of(twin), []), 1e-3, 1e-5)
+
+
+def by_builder():
+    builder = st.SpiralSessionBuilder("cpu").hyper_learning_rate(0.05)
+    session = pickle.loads(pickle.dumps(builder)).build().builder().build()
+    return session.prepare_module(network()), session.trainer()
+
+
+def by_tapes_of_ones_own():
+    model = network()
+    for parameter in model.parameters():
+        parameter.attach_tape(st.Hypergrad.euclidean(0.05, *parameter.shape()))
+    return model, st.ModuleTrainer()
+
+
+def by_one_tapes_rate():
+    model, trainer = start()
+    model[0].bias.tape.set_learning_rate(0.05)
+    return model, trainer
+
+
+@pytest.mark.parametrize(
+    "choose",
+    [
+        lambda: start(hyper_learning_rate=0.05),
+        lambda: start(fallback_learning_rate=0.01),
+        lambda: (start(hyper_learning_rate=0.05)[0], st.ModuleTrainer()),
+        lambda: (start()[0], st.ModuleTrainer(hyper_learning_rate=0.05)),
+        lambda: (start()[0], st.SpiralSession("cpu").trainer(clip_norm=1e30)),
+        by_builder,
+        by_tapes_of_ones_own,
+        by_one_tapes_rate,
+    ],
+)
+def test_a_chosen_rate_or_clip_norm_keeps_plain_steps_even_if_it_equals_the_default(choose):
+    check_step(*choose(), plain)
+
+
+def test_the_option_wins_over_a_chosen_rate():
+    check_step(*start(hyper_learning_rate=0.05, default_step=True), default)
+    builder = pickle.loads(pickle.dumps(st.SpiralSessionBuilder("cpu").default_step(False)))
+    assert builder.build().default_step is False
+
+
+def test_the_option_needs_tapes():
+    model = network()
+    with pytest.raises(ValueError, match="cannot be combined with an optimizer"):
+        st.ModuleTrainer(optimizer=optim.Adam(model.parameters()), default_step=True)
+    session = st.SpiralSession("cpu", default_step=True)
+    assert session.trainer(optim.Adam(model.parameters())).default_step is None
+    with pytest.warns(st.ModelWarning, match="default_step is set, but the model has no tape"):
+        session.trainer().train_epoch(model, MSE, BATCHES)
+
+
+def at_least_plain(count, recent):
+    def factor(w, g):
+        return max(default_factor(w, g, count), min(1, default_factor(w, g, recent)))
+
+    return factor
+
+
+@pytest.mark.parametrize("new", ["tapes", "trainer", "fit", "nothing"])
+def test_trained_weights_begin_a_new_job_with_at_least_the_plain_step(new):
+    model, trainer = start()
+    trainer.train_epoch(model, MSE, [(X, X)] * 300)
+    if new == "tapes":
+        st.SpiralSession("cpu").prepare_module(model)
+    elif new == "trainer":
+        trainer = st.ModuleTrainer()
+    elif new == "fit":
+        trainer.fit(model, MSE, BATCHES, 0, progress=False)
+    check_step(model, trainer, at_least_plain(300, 300 if new == "nothing" else 0))
+    check_step(model, trainer, at_least_plain(301, 301 if new == "nothing" else 1))
+
+
+def test_a_hyperbolic_model_keeps_its_least_bound_with_new_tapes():
+    model, trainer = start(hyperbolic)
+    for parameter in model.parameters():
+        parameter.tape.set_step_count(600)
+    check_step(model, trainer, lambda w, g: default_factor(w, g, 600))
+
+
+@pytest.mark.parametrize("began", [{}, {"default_step": False}, {"hyper_learning_rate": 0.05}])
+@pytest.mark.parametrize("resumed", [{}, {"hyper_learning_rate": 0.2}])
+def test_a_checkpoint_continues_by_its_own_rule(began, resumed, tmp_path):
+    model, trainer = start(**began)
+    for parameter in model.parameters():
+        parameter.tape.set_step_count(600)
+    trainer.train_epoch(model, MSE, BATCHES * 20)
+    trainer.checkpoint(tmp_path / "run")
+    trainer.train_epoch(model, MSE, BATCHES * 5)
+
+    other, second = start(**resumed)
+    second.resume(tmp_path / "run", other)
+    with pytest.warns(match="which is in force") if resumed else contextlib.nullcontext():
+        second.train_epoch(other, MSE, BATCHES * 5)
+    assert values_of(other) == values_of(model)
+
+
+def test_a_checkpoint_of_an_earlier_release_continues_with_plain_steps(tmp_path):
+    model, trainer = start()
+    trainer.checkpoint(tmp_path / "run", model)
+    data = (tmp_path / "run").read_bytes()
+    end = 8 + struct.unpack("<Q", data[:8])[0]
+    header = json.loads(data[8:end])
+    facts = json.loads(header["__metadata__"]["trainer"])
+    del facts["default_rates"]
+    header["__metadata__"]["trainer"] = json.dumps(facts)
+    text = json.dumps(header).encode()
+    (tmp_path / "run").write_bytes(struct.pack("<Q", len(text)) + text + data[end:])
+
+    model, trainer = start(default_step=True)
+    with pytest.warns(st.UsageWarning, match="default_step has no effect"):
+        trainer.resume(tmp_path / "run", model)
+    check_step(model, trainer, plain)
+
+
+def test_a_pickled_tape_keeps_its_rule():
+    model, trainer = start()
+    for parameter in model.parameters():
+        parameter.attach_tape(pickle.loads(pickle.dumps(parameter.tape)))
+    check_step(model, trainer, default)
+
+
+def test_a_schedule_belongs_to_its_trainer():
+    model, other = start(one_layer)
+    scheduled = st.ModuleTrainer(scheduler=optim.StepLR(1, 0.5))
+    scheduled.fit(model, MSE, BATCHES, 3, progress=False)
+    check_step(model, other, plain)
+    check_step(model, scheduled, lambda w, g: 0.5**3)
+
+
+def test_a_scheduler_is_no_chosen_rate():
+    model, _ = start()
+    trainer = st.ModuleTrainer(scheduler=optim.StepLR(1, 0.5))
+    trainer.fit(start()[0], MSE, BATCHES, 1, progress=False)
+    check_step(model, trainer, lambda w, g: 0.5 * default(w, g))
+
+
+def test_one_tape_on_two_parameters_is_refused():
+    model = nn.Sequential(one_layer(), one_layer())
+    trainer, before = st.ModuleTrainer(), values_of(model)
+    model[0].weight.attach_tape(tape := st.Hypergrad.euclidean(0.1, 3, 3))
+    model[1].weight.attach_tape(tape)
+    with pytest.raises(ValueError, match="share one tape"):
+        trainer.train_epoch(model, MSE, BATCHES)
+    assert values_of(model) == before
+
+
+def test_a_network_learns_targets_in_their_own_units():
+    """Linear regression has an R² of 0.52 on these rows, and plain steps diverge."""
+    x, y = pytest.importorskip("sklearn.datasets").load_diabetes(return_X_y=True, scaled=False)
+    batches = st.dataset.from_tensors((x - x.mean(0)) / x.std(0), y).shuffle(0).batched(32)
+    model, trainer = start(lambda: nn.Sequential(nn.Linear(10, 16), nn.ReLU(), nn.Linear(16, 1)))
+    trainer.fit(model, MSE, batches, 30, progress=False)
+    assert trainer.evaluate(model, MSE, batches, metrics="r2").metrics["r2"] > 0.45
+
+
+@pytest.mark.parametrize(
+    ("inputs", "targets", "epochs", "message"),
+    [
+        (X * 100 + 500, X, 1, "the inputs are large"),
+        (X, X * 1000 + 10000, 3, "above that of predicting the targets' mean"),
+        (X, X * 10 + 100, 300, None),
+    ],
+)
+def test_data_that_make_plain_steps_diverge_are_learnt_or_reported(
+    inputs, targets, epochs, message
+):
+    model, trainer = start(lambda: nn.Sequential(nn.Linear(3, 16), nn.ReLU(), nn.Linear(16, 3)))
+    with pytest.warns(st.ModelWarning, match=message) if message else contextlib.nullcontext():
+        history = trainer.fit(model, MSE, [(inputs, targets)], epochs, progress=False)
+    assert message or history[-1][0].mean_loss < targets.var(0).mean().item()
