@@ -5,8 +5,6 @@ A pickle holds what the constructors take, by name, and the numbers: later relea
 
 from __future__ import annotations
 
-from weakref import WeakValueDictionary
-
 from . import _core
 from ._core import (  # type: ignore[attr-defined]
     _handle_identity,
@@ -21,9 +19,12 @@ from ._core import (  # type: ignore[attr-defined]
 TYPE_CHECKING = False  # importing typing is slow
 if TYPE_CHECKING:
     from ast import expr
-    from typing import Any, NoReturn
+    from typing import Any, NoReturn, TypeVar
+    from weakref import WeakValueDictionary
 
     from ._core import DataLoader, Module, Optimizer, Parameter, TableModel
+
+    T = TypeVar("T")
 
 # For each class, the attributes that return its constructor's arguments.
 _ARGUMENTS = {
@@ -52,13 +53,23 @@ _REASONS = {
 }
 
 
-# One parameter can have many Python handles. Copying and pickling use a single one, which preserves
-# sharing between layers, and between a model and its optimiser.
-_handles: WeakValueDictionary[int, Parameter] = WeakValueDictionary()
+_representatives: dict[str, WeakValueDictionary[int, Any]] = {}
+
+
+def _representative(kind: str, identity: int, candidate: T) -> T:
+    """Returns the first candidate of this kind and identity that is still alive."""
+    if kind not in _representatives:
+        from weakref import WeakValueDictionary  # importing it is slow
+
+        _representatives.setdefault(kind, WeakValueDictionary())
+    first: T = _representatives[kind].setdefault(identity, candidate)
+    return first
 
 
 def _one_handle(parameter: Parameter) -> Parameter:
-    return _handles.setdefault(_parameter_identity(parameter), parameter)
+    """One parameter can have many Python handles. Copying and pickling use a single one, which
+    preserves sharing between layers, and between a model and its optimiser."""
+    return _representative("parameter", _parameter_identity(parameter), parameter)
 
 
 def _same(parameter: Parameter) -> Parameter:
@@ -99,11 +110,8 @@ class _Buffer:
         self.tensor = state["tensor"]
 
 
-_buffers: WeakValueDictionary[int, _Buffer] = WeakValueDictionary()
-
-
 def _one_buffer(tensor: _core.Tensor) -> _Buffer:
-    return _buffers.setdefault(_handle_identity(tensor), _Buffer(tensor))
+    return _representative("buffer", _handle_identity(tensor), _Buffer(tensor))
 
 
 def _value(node: expr) -> Any:
