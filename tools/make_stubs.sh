@@ -19,5 +19,5 @@ patterns=$(mktemp)
 trap 'rm -f "$patterns"' EXIT
 sed "s/@LAYERS@/$layers/; s/@MISSING@/$missing/" python/stubs.txt >"$patterns"
 
-"$python" -m nanobind.stubgen -m spiraltorch._core -P -p "$patterns" \
+"$python" tools/write_stub.py -m spiraltorch._core -P -p "$patterns" \
   -o "${2:-python/spiraltorch/_core.pyi}"

@@ -7,6 +7,7 @@ with Watch():
         _advice,
         _copies,
         _core,
+        _help,
         _metaclass,
         _pytorch_names,
         _shape,
@@ -309,4 +310,5 @@ _table_model.install()
 _pytorch_names.install()
 _advice.install()
 _advice.advise_in(globals())
-del _advice, _copies, _core, _metaclass, _pytorch_names, _shape, _signature, _table_model, Watch
+del _advice, _copies, _core, _help, _metaclass, _pytorch_names, _shape, _signature, _table_model
+del Watch

@@ -57,49 +57,65 @@ class SupportsColumns(Protocol):
     """A data frame."""
 
     @property
-    def columns(self) -> Any: ...
+    def columns(self) -> Any:
+        """The names of the columns."""
+        ...
 
 
 class Graph(Protocol):
     """A networkx graph, or an object with the same interface."""
 
-    def is_directed(self) -> bool: ...
+    def is_directed(self) -> bool:
+        """Returns whether the edges have a direction."""
+        ...
 
 
 class HasForward(Protocol[P, T_co]):
     """A module whose call has the signature of its `forward`."""
 
-    def forward(self, *args: P.args, **kwargs: P.kwargs) -> T_co: ...
+    def forward(self, *args: P.args, **kwargs: P.kwargs) -> T_co:
+        """Computes the module's result."""
+        ...
 
 
 class OnFitStart(Protocol):
     """A callback that is called when a fit begins."""
 
-    def on_fit_start(self, state: FitState, /) -> Any: ...
+    def on_fit_start(self, state: FitState, /) -> Any:
+        """Receives the state before the first epoch."""
+        ...
 
 
 class OnEpochStart(Protocol):
     """A callback that is called before each epoch."""
 
-    def on_epoch_start(self, state: FitState, /) -> Any: ...
+    def on_epoch_start(self, state: FitState, /) -> Any:
+        """Receives the state before an epoch."""
+        ...
 
 
 class OnBatchEnd(Protocol):
     """A callback that is called after each batch."""
 
-    def on_batch_end(self, state: FitState, /) -> Any: ...
+    def on_batch_end(self, state: FitState, /) -> Any:
+        """Receives the state after a batch."""
+        ...
 
 
 class OnEpochEnd(Protocol):
     """A callback that is called after each epoch."""
 
-    def on_epoch_end(self, state: FitState, /) -> Any: ...
+    def on_epoch_end(self, state: FitState, /) -> Any:
+        """Receives the state after an epoch."""
+        ...
 
 
 class OnFitEnd(Protocol):
     """A callback that is called when a fit ends."""
 
-    def on_fit_end(self, state: FitState, /) -> Any: ...
+    def on_fit_end(self, state: FitState, /) -> Any:
+        """Receives the state after the last epoch."""
+        ...
 
 
 Callback: TypeAlias = OnFitStart | OnEpochStart | OnBatchEnd | OnEpochEnd | OnFitEnd

@@ -25,7 +25,7 @@ class Manifold(StoredCurvature):
     `curvature` is a negative number, or a tensor of one, through which gradients go too. With
     `learnable=True` the manifold has a parameter of its own, whose curvature stays negative.
     Optimisers of geoopt take a manifold as they take their own: their names for its methods are
-    here as well.
+    here as well, and so are geoopt's attributes `name`, `ndim` and `reversible`.
     """
 
     name: ClassVar[str] = ""

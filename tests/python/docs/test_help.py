@@ -2,11 +2,14 @@
 
 import importlib
 import inspect
+import pathlib
+import pydoc
 import re
 
 import pytest
 
 import spiraltorch as st
+from spiraltorch._advice import Missing
 
 PARTS = (
     "dataset",
@@ -97,3 +100,98 @@ def test_inspect_knows_what_constructors_take():
             super().__init__()
 
     assert list(inspect.signature(Wide).parameters) == ["width"]
+
+
+# The only public members without a description of their own. Each is a plain value of a class,
+# which cannot have a docstring, so the text of the class or of a base class must name it.
+PLAIN_VALUES = """
+    code call status status_name device
+    name ndim reversible curvature
+    cv method smooth sparse_output target_type ignore_index mode
+"""
+# The classes that a program written with a session meets.
+MAIN_CLASSES = """
+    Tensor ComplexTensor OpenTopos LanguageWaveEncoder Hypergrad TensorBiome ZSpaceBarycenter
+    BarycenterIntermediate SpiralSession SpiralSessionBuilder SpiralDifferentialTrace
+    DifferentialResonance DataLoader SoT3DPlan SoT3DStep MacroSummary ZSpaceProjector Linear
+    Sequential MeanSquaredError ModuleTrainer RoundtableSchedule BandEnergy EpochStats EvalStats
+    RankPlan RankResult Launch
+"""
+
+
+def public_modules():
+    package = pathlib.Path(st.__file__).parent
+    paths = (p.parent if p.stem == "__init__" else p.with_suffix("") for p in package.rglob("*.py"))
+    names = (".".join(path.relative_to(package.parent).parts) for path in paths)
+    return sorted(name for name in names if "._" not in name and name != "spiraltorch.utils")
+
+
+def is_described(thing):
+    """Whether help() shows more than a signature."""
+    function = getattr(thing, "fget", thing)
+    if not isinstance(thing, type) and hasattr(function, "__nb_signature__"):
+        is_replaced = thing.__doc__ != function.__doc__
+        return is_replaced or any(text for _, text, *_ in function.__nb_signature__)
+    return bool(thing.__doc__) and thing.__doc__ != type(thing).__doc__
+
+
+def undescribed(name, thing):
+    """Yields the name, or the names of its members, that lack a description."""
+    if not is_described(thing):
+        yield name
+    members = vars(thing) if isinstance(thing, type) else {}
+    for member, value in members.items():
+        if member.startswith("_") or isinstance(value, Missing):
+            continue
+        if member in PLAIN_VALUES.split() and not hasattr(value, "__get__"):
+            texts = " ".join(base.__doc__ or "" for base in thing.__mro__)
+            if re.search(rf"\b{member}\b", texts):
+                continue
+        # help() shows the text of a base class for a Python method that overrides it.
+        owners = thing.__mro__ if inspect.isfunction(value) else [thing]
+        if not any(is_described(getattr(o, member)) for o in owners if member in vars(o)):
+            yield f"{name}.{member}"
+
+
+@pytest.mark.parametrize("name", public_modules())
+def test_every_public_name_has_a_description(name):
+    for library in {"torch", "jax", "sklearn"} & {*name.split(".")}:
+        pytest.importorskip(library)
+    module = importlib.import_module(name)
+    missing = []
+    for public in (public for public in dir(module) if not public.startswith("_")):
+        thing = getattr(module, public)
+        home = str(getattr(thing, "__module__", ""))
+        is_exported = home in (name, "spiraltorch._core") or public in vars(module).get(
+            "__all__", ()
+        )
+        if is_exported and home.startswith("spiraltorch") and callable(thing):
+            missing += undescribed(public, thing)
+    assert missing == [], "add a docstring, or a text in python/spiraltorch/_help"
+
+
+def test_a_missing_description_is_found():
+    class Example:
+        """Has a text."""
+
+        size = property(st.nn.Linear.weight.fget)  # a native getter without a docstring
+        described = st.nn.Linear.weight
+
+        def method(self):
+            pass
+
+    assert list(undescribed("Example", Example)) == ["Example.size", "Example.method"]
+
+
+@pytest.mark.parametrize("name", MAIN_CLASSES.split())
+def test_a_main_class_explains_its_arguments_and_has_an_example(name):
+    """test_package.py runs the examples."""
+    kind = getattr(importlib.import_module("spiraltorch._core"), name)
+    shown = pydoc.render_doc(kind, renderer=pydoc.plaintext)
+    assert kind.__doc__.splitlines()[0] in shown
+    assert "\nExamples\n--------\n>>> " in kind.__doc__
+
+    signatures = "".join(text for text, *_ in getattr(kind.__init__, "__nb_signature__", ()))
+    arguments = set(re.findall(r"[(,] ?\*?(\w+): ", signatures))
+    entries = re.findall(r"^(\w[\w, *]*) : ", kind.__doc__, flags=re.MULTILINE)
+    assert arguments <= set(re.findall(r"\w+", " ".join(entries)))

@@ -16,7 +16,11 @@ from ._borrowed import fallback
 
 
 def _at_point(name: str) -> Any:
-    return lambda self, *others, **options: getattr(self.manifold, name)(self, *others, **options)
+    def method(self: ManifoldTensor, *others: Any, **options: Any) -> Any:
+        return getattr(self.manifold, name)(self, *others, **options)
+
+    method.__doc__ = f"Calls the manifold's `{name}` at these points."
+    return method
 
 
 class ManifoldTensor(Tensor):

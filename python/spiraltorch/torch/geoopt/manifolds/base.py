@@ -23,7 +23,11 @@ Verdict = tuple[bool, str | None]  # the result of a check, and the reason if it
 
 
 class Manifold(torch.nn.Module, abc.ABC):
-    """A subclass provides `ndim`, `inner`, `egrad2rgrad`, `projx`, `proju`, `retr` and `expmap`."""
+    """A subclass provides `ndim`, `inner`, `egrad2rgrad`, `projx`, `proju`, `retr` and `expmap`.
+
+    `ndim` is the number of axes of one point, `name` is the manifold's name for display, and
+    `reversible` says whether a retraction can be undone by the opposite step.
+    """
 
     name: Any = None
     ndim: Any = None

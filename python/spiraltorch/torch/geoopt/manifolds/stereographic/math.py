@@ -41,7 +41,12 @@ def _at_unit_curvature(name: str, function: Any) -> Any:
         return function(x) if isinstance(unit, float) and unit == 1 else function(x * unit) / unit
 
     by_keyword = function_of(_Ball, __name__, name, scaled)
-    return lambda x, k: by_keyword(x, k=k)
+
+    def by_position(x: Tensor, k: Any) -> Any:
+        return by_keyword(x, k=k)
+
+    by_position.__doc__ = f"Returns {function.__name__}(x·√-k)/√-k for the negative curvature `k`."
+    return by_position
 
 
 def artanh(x: Tensor) -> Tensor:
