@@ -51,7 +51,22 @@ class Unsupported(Error, NotImplementedError):
     """Not available here."""
 
 class DeviceError(Error, RuntimeError):
-    """A device is absent, lost or not the operands' own."""
+    """
+    A device is absent or lost, or operands are on different devices.
+
+    If a driver's function failed, the attributes describe that call. Unknown values are None.
+
+    Attributes
+    ----------
+    call : str or None
+        The function, such as 'wgpuCommandEncoderFinish'.
+    status : int or None
+        The code that it returned.
+    status_name : str or None
+        The name of that code, such as 'WGPUErrorType_Validation'.
+    device : str or None
+        The device, such as 'wgpu:1'.
+    """
     call: str | None
     status: int | None
     status_name: str | None
@@ -184,10 +199,55 @@ def hip_probe() -> dict[str, Any]:
 
 class Tensor:
     """
-    A two-dimensional, row-major float32 matrix; each row is a point.
+    A float32 matrix with automatic differentiation.
 
-    >>> Tensor(1, 2, [0.5, 0.25]) + 1
-    Tensor([[1.5, 1.25]])
+    A tensor always has two dimensions, and each row is a point or a sample. `Tensor(rows, cols)` is a
+    matrix of zeros, `Tensor(rows, cols, data)` copies a flat sequence, and `Tensor(data)` converts an
+    array or a list of rows. Axes of length 1 broadcast as in NumPy.
+
+    Parameters
+    ----------
+    rows, cols : int
+        The shape. Both must be positive, although a selection may be empty.
+    data : sequence or array, optional
+        With a shape, rows * cols numbers in row-major order. Without one, a list of rows, or an array
+        that supports DLPack, the buffer protocol or NumPy's array interface. A one-dimensional array
+        becomes a row, and the masked elements of a masked array become NaN.
+    copy : bool, optional
+        By default a writable, aligned, C-contiguous float32 array is shared, and any other is copied.
+        True always copies, and False raises an error instead of copying.
+    requires_grad : bool, default False
+        Whether operations on the tensor are recorded, so that `backward()` fills its `grad`.
+    device : str, optional
+        By default the device of the innermost `with session:` block, or else the CPU.
+
+    Attributes
+    ----------
+    shape : tuple of int
+        (rows, cols). `shape()` returns the same.
+    grad : Tensor or None
+        The sum of the gradients of all backward passes since `zero_grad()`.
+    T : Tensor
+        A transposed copy.
+
+    Notes
+    -----
+    Slices, `T` and `reshape` behave as copies, so write `x[0, 0] = 7` and not `x[0][0] = 7`.
+    `clone()` copies a tensor, whereas `copy.copy` shares its memory.
+
+    `max` and `min` return only values, and give the gradient to the first of equal elements. `amax`
+    and `amin` share it among them. The sum and the norm of an empty tensor are 0, and its mean is NaN.
+
+    If the tensor is tracked, the float `x[i, j]` is differentiable too, and keeps its graph alive
+    until a backward pass. Use `float(x[i, j])` for logging.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> x = st.Tensor(2, 2, [1.0, 2.0, 3.0, 4.0], requires_grad=True)
+    >>> (x * x).sum().backward()
+    >>> x.grad.tolist()
+    [[2.0, 4.0], [6.0, 8.0]]
     """
 
     @overload
@@ -1051,7 +1111,35 @@ def where(mask: Mask | spiraltorch.typing.ListLike[bool], a: spiraltorch.typing.
     """
 
 class ComplexTensor:
-    """A two-dimensional, row-major complex64 matrix; not differentiable."""
+    """
+    A complex64 matrix, such as the spectrum of a text.
+
+    It has arithmetic, `matmul`, `conj`, `real`, `imag`, `abs` and `angle`, but no gradients.
+    `to_tensor` and `from_tensor` convert to and from a `Tensor` in which real and imaginary parts
+    alternate.
+
+    Parameters
+    ----------
+    rows, cols : int
+        The shape.
+    data : sequence, optional
+        rows * cols complex numbers or (real, imaginary) pairs, in row-major order. The default is
+        zeros.
+    device : str, optional
+        By default the device of the innermost `with session:` block, or else the CPU.
+
+    Attributes
+    ----------
+    shape : tuple of int
+        (rows, cols). `shape()` returns the same.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> z = st.ComplexTensor(1, 2, [3 + 4j, 1j])
+    >>> z.abs().tolist(), z.to_tensor().tolist()
+    ([[5.0, 1.0]], [[3.0, 4.0, 0.0, 1.0]])
+    """
 
     def __init__(self, rows: int, cols: int, data: spiraltorch.typing.ComplexNumbers | None = None, *, device: str | None = None) -> None:
         """Zeros, or rows·cols complex numbers or (re, im) pairs."""
@@ -1866,7 +1954,33 @@ class Lorentz:
         """
 
 class OpenTopos:
-    """A numeric guard: bounds on values, sizes and depth."""
+    """
+    A numeric guard, which bounds values and sizes.
+
+    Tapes, biomes, traces and projectors check their inputs with one. It rejects tensors that are too
+    large or not finite, and clips large values. It does not check that rows lie inside the ball: use
+    `PoincareBall.project` for that. The limits cannot change, and each has a method of its name.
+
+    Parameters
+    ----------
+    curvature : float
+        The negative curvature of the ball that the guarded objects use.
+    tolerance : float, default 1e-6
+        Two curvatures a and b match if |a - b| <= tolerance * max(1, |a|, |b|).
+    saturation : float, default 1e6
+        Values are clipped to the range from -saturation to saturation.
+    max_depth : int, default 4096
+        A text that a tape reads must have fewer characters than this.
+    max_volume : int, default 1048576
+        The largest number of elements in a tensor.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> topos = st.OpenTopos(-1.0, saturation=10.0)
+    >>> topos.rewrite("readings", st.Tensor([[3.0, -500.0]])).tolist()
+    [[3.0, -10.0]]
+    """
 
     def __init__(self, curvature: float, tolerance: float = 1e-06, saturation: float = 1000000.0, max_depth: int = 4096, max_volume: int = 1048576) -> None: ...
 
@@ -1905,7 +2019,31 @@ class OpenTopos:
     def __repr__(self) -> str: ...
 
 class TensorBiome:
-    """A weighted list of equally shaped tensors."""
+    """
+    A list of labelled, weighted tensors of one shape.
+
+    `absorb` and `absorb_weighted` add a copy of a tensor, which is called a *shoot*. `canopy` returns
+    the weighted mean of the shoots, and `stack` concatenates their rows. Neither has a gradient.
+    `labels()`, `weights()` and `shoots()` list the contents, and `view(path)` draws them.
+
+    Parameters
+    ----------
+    topos : OpenTopos
+        The guard that checks and clips each tensor.
+    points : bool, default False
+        Whether the rows are points of the ball of the topos' curvature. If so,
+        `ZSpaceProjector.reimport_biome` returns their hyperbolic mean, `canopy("gyro")`. Otherwise it
+        maps the ordinary mean into the ball, as a tangent vector.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> biome = st.TensorBiome(st.OpenTopos(-1.0))
+    >>> biome.absorb("monday", st.Tensor([[0.0, 4.0]]))
+    >>> biome.absorb_weighted("tuesday", st.Tensor([[4.0, 0.0]]), weight=3.0)
+    >>> biome.canopy().tolist(), biome.stack().shape
+    ([[3.0, 1.0]], (2, 2))
+    """
 
     def __init__(self, topos: OpenTopos, points: bool = False) -> None: ...
 
@@ -1993,7 +2131,30 @@ class TextEncoder:
 
 class LanguageWaveEncoder(TextEncoder):
     """
-    Text to a point of Z-space by the Fourier transform of its code points: a spectrum, good at a text's record width and rhythm. NgramEncoder goes by the words.
+    Encodes a text by the Fourier transform of its characters.
+
+    It detects periodic structure, such as the width of records. It does not compare meaning, and texts
+    of equal length are close whatever they say. Use `NgramEncoder` to compare spelling.
+
+    For a text of n characters, `encode_wave` returns the complex (1, n) spectrum, and `encode_z_space`
+    a (1, 2n) point of the ball. With `dim`, the point is cut or padded with zeros to that width.
+    `encode_rows` returns a tensor with a row for each of several texts.
+
+    Parameters
+    ----------
+    curvature : float
+        The negative curvature of the ball.
+    temperature : float
+        A positive factor of the signal. A smaller one gives points nearer to the origin.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> encoder = st.LanguageWaveEncoder(-1.0, 0.5)
+    >>> encoder.encode_wave("spiral").shape, encoder.encode_z_space("spiral").shape
+    ((1, 6), (1, 12))
+    >>> encoder.encode_rows(["spiral", "torch"], dim=8).shape
+    (2, 8)
     """
 
     def __init__(self, curvature: float, temperature: float) -> None: ...
@@ -2020,10 +2181,33 @@ class LanguageWaveEncoder(TextEncoder):
 
 class NgramEncoder(TextEncoder):
     """
-    Text to a point of Z-space by its groups of 2 to 4 letters: texts that share words, or are spelt alike, are close together. With texts, rare groups count more.
+    Encodes a text by hashing its groups of 2 to 4 characters.
 
-    >>> NgramEncoder(256).encode_rows(['Coffee Makers', 'cofee maker']).shape()
-    (2, 256)
+    Texts that share words, or are spelt alike, get close points. Synonyms such as "sofa" and "couch"
+    do not. `encode_z_space` returns a point of the ball, `encode_rows` a row for each of several
+    texts, and `encode` a Euclidean unit vector.
+
+    Case is ignored, and white space is collapsed. Accents matter and Unicode is not normalised, so
+    normalise texts first. Encodings are identical across machines and releases.
+
+    Parameters
+    ----------
+    dim : int
+        The number of columns. Use 256 for nearest neighbours, and 4,096 for class centroids and
+        linear models.
+    curvature : float, default -1.0
+        The negative curvature of the ball.
+    texts : sequence of str, optional
+        Groups that are rare in these texts get more weight, which suits comparing topics. To recreate
+        the encoder, pass the same texts again.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> encoder, names = st.NgramEncoder(256), ["Tea Kettles", "Coffee Makers"]
+    >>> typed = encoder.encode_z_space("cofee maker")
+    >>> names[st.PoincareBall().dist_matrix(typed, encoder.encode_rows(names)).argmin().item()]
+    'Coffee Makers'
     """
 
     def __init__(self, dim: int, curvature: float = -1.0, texts: Sequence[str] | None = None) -> None: ...
@@ -2037,23 +2221,54 @@ class NgramEncoder(TextEncoder):
 
 class BarycenterIntermediate:
     """
-    A stage between the weighted mean (interpolation 0), or for transport the first density, and the barycenter (1). `z_space_barycenter` describes its energies.
+    One of five stages on the path to a barycenter.
+
+    `ZSpaceBarycenter.intermediates()` returns them, and `Hypergrad.accumulate_barycenter_path` takes
+    them. Their objectives do not increase, and the last stage is the barycenter.
+
+    At the interpolation a, a geometric stage is (1 - a) * mean + a * barycenter. The mean is the
+    weighted mean of the densities, on the cells where the barycenter is positive. A stage of transport
+    is the barycenter for weights that move linearly from (1, 0, ...) to the given ones.
+
+    Attributes
+    ----------
+    interpolation : float
+        The position on the path: 0, 0.25, 0.5, 0.75 or 1.
+    density : Tensor
+        The density of this stage.
+    kl_energy, entropy, objective : float
+        As in `ZSpaceBarycenter`, for this density.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> densities = [st.Tensor([[0.9, 0.1]]), st.Tensor([[0.3, 0.7]])]
+    >>> stages = st.SpiralSession("cpu").barycenter(densities).intermediates()
+    >>> [stage.interpolation for stage in stages]
+    [0.0, 0.25, 0.5, 0.75, 1.0]
+    >>> stages[-1].objective < stages[0].objective
+    True
     """
 
     @property
-    def interpolation(self) -> float: ...
+    def interpolation(self) -> float:
+        """The position on the path, from 0 at its start to 1 at the barycenter."""
 
     @property
-    def density(self) -> Tensor: ...
+    def density(self) -> Tensor:
+        """The density of this stage."""
 
     @property
-    def kl_energy(self) -> float: ...
+    def kl_energy(self) -> float:
+        """The energy of this density, as in `ZSpaceBarycenter.kl_energy`."""
 
     @property
-    def entropy(self) -> float: ...
+    def entropy(self) -> float:
+        """The entropy of this density, in nats."""
 
     @property
-    def objective(self) -> float: ...
+    def objective(self) -> float:
+        """The barycenter's objective at this density."""
 
     def as_tuple(self) -> tuple[float, Tensor, float, float, float]:
         """(interpolation, density, kl_energy, entropy, objective)."""
@@ -2066,26 +2281,76 @@ class BarycenterIntermediate:
 
 class ZSpaceBarycenter:
     """
-    The barycenter of densities and its energies, which `z_space_barycenter` describes.
+    The weighted average of densities, such as histograms or images.
+
+    `SpiralSession.barycenter` returns it, and `z_space_barycenter` describes the arguments. To move a
+    tensor towards it, pass it to `SpiralSession.align_hypergrad`. `view(path)` draws it.
+
+    Attributes
+    ----------
+    density : Tensor
+        The barycenter. It has the shape of the densities, sums to 1, and has no gradient.
+    objective : float
+        The minimised value, kl_energy - entropy_weight * entropy + coupling_energy.
+    kl_energy, entropy, coupling_energy : float
+        The parts of the objective.
+    weights : list of float
+        The weights of the densities, after any reweighting.
+    effective_weight : float
+        The sum of the weights and the entropy weight.
+
+    Notes
+    -----
+    A geometric barycenter combines the densities cell by cell, and is 0 wherever one of positive
+    weight is. A transport barycenter moves the mass, by a method that depends on the cells:
+
+    - One row or column is solved exactly, with cells as evenly filled intervals. `kl_energy` is
+      measured before the result is binned into cells.
+    - An image uses entropic transport and deconvolution, or an exact plan for a few single cells.
+      Details of one cell survive, and mass between cells is shared among them.
+    - With `positions`, entropic transport is refined until the objective is within 1% of the optimum.
+
+    For images and `positions`, `kl_energy` is within 1% of the returned density's energy, or on a grid
+    within 0.001 squared steps per unit of weight. It can be too low for large, noisy images whose
+    mass moves by less than a cell. The energies and stages of transport are computed when they are
+    first read, which can take longer than the density.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> left, right = st.Tensor([[1.0, 0.0, 0.0]]), st.Tensor([[0.0, 0.0, 1.0]])
+    >>> result = st.SpiralSession("cpu").barycenter([left, right], mode="transport")
+    >>> result.density.tolist(), round(result.kl_energy, 3)
+    ([[0.0, 1.0, 0.0]], 2.0)
     """
 
     @property
-    def density(self) -> Tensor: ...
+    def density(self) -> Tensor:
+        """The barycenter, which has the shape of the densities and sums to 1."""
 
     @property
-    def kl_energy(self) -> float: ...
+    def kl_energy(self) -> float:
+        """
+        The weighted sum of the divergences from the densities. For transport, it is that of the squared Wasserstein distances.
+        """
 
     @property
-    def entropy(self) -> float: ...
+    def entropy(self) -> float:
+        """The entropy of the barycenter, in nats."""
 
     @property
-    def coupling_energy(self) -> float: ...
+    def coupling_energy(self) -> float:
+        """
+        The sum of the coupled differences between densities, times beta_j / 2.
+        """
 
     @property
-    def objective(self) -> float: ...
+    def objective(self) -> float:
+        """The value kl_energy - entropy_weight * entropy + coupling_energy."""
 
     @property
-    def effective_weight(self) -> float: ...
+    def effective_weight(self) -> float:
+        """The sum of the weights and the entropy weight."""
 
     @property
     def weights(self) -> list[float]:
@@ -2160,7 +2425,66 @@ def z_space_barycenter(densities: Sequence[spiraltorch.typing.TensorLike], weigh
 
 class Hypergrad:
     """
-    Accumulates Euclidean differentials and steps inside the Poincaré ball.
+    A tape, which collects gradients and takes Riemannian SGD steps.
+
+    It moves a tensor whose rows are points of the Poincare ball, and keeps them inside. First give it
+    gradients or targets, and then call `apply(weights)`. That changes the weights in place, and
+    empties the tape.
+
+    - `accumulate_wave` adds a Euclidean gradient, and `accumulate_pair` adds prediction - target.
+    - `approach_text` and `accumulate_barycenter_path` set a target. `apply` then covers a fraction of
+      the remaining distance that equals the learning rate. Set the target again before each step.
+    - `absorb_text` adds a text's point as a gradient, which moves the weights *away* from the text.
+
+    Parameters
+    ----------
+    curvature : float
+        The negative curvature of the ball. `Hypergrad.euclidean` makes a tape for ordinary weights.
+    learning_rate : float
+        The positive size of a step, which `set_learning_rate` changes.
+    rows, cols : int
+        The shape of the tensor that the tape moves.
+    topos : OpenTopos, optional
+        The guard of values and sizes. The default one clips the gradient at 1e6.
+
+    Attributes
+    ----------
+    shape : tuple of int
+        (rows, cols).
+    manifold : PoincareBall, Lorentz or nn.Euclidean
+        The space in which the tape steps.
+
+    Notes
+    -----
+    A row of the weights that lies outside the ball, from 1.0001 radii on, is read as a tangent vector
+    and mapped into the ball. A norm of 1.01 thus becomes 0.77. `x[0]` is a copy, so `apply(x[0])`
+    leaves `x` unchanged.
+
+    A barycenter can be reached only if it lies inside the ball, which a curvature above -1 ensures.
+    Several targets before one `apply` count equally, in any order.
+
+    A text, or a one-row target of `accumulate_pair`, is not repeated for each row. It fills the tape
+    row after row, and is cut or padded with zeros.
+
+    The buffer is allocated with the first gradient and freed by the step, so the tapes of frozen
+    parameters cost no memory. If a batch reads at most a quarter of a table's rows, the tape holds
+    only these, and a step costs as much as they do. `gradient()` still returns the whole matrix.
+    Reading the parameter's `grad` makes that step a dense one.
+
+    Copies and pickles keep the gradient, the targets and the `step_count()`, and so do checkpoints.
+    Training clears a model's tapes, so call `apply` first. While one thread trains, others may read
+    and copy the tape.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> point, target = st.Tensor([[0.1, 0.2]]), st.Tensor([[0.5, -0.4]])
+    >>> tape = st.Hypergrad(-1.0, 0.5, 1, 2)
+    >>> for _ in range(200):
+    ...     tape.accumulate_pair(point, target)
+    ...     tape.apply(point)
+    >>> [round(value, 2) for value in point.data()]
+    [0.5, -0.4]
     """
 
     def __init__(self, curvature: float, learning_rate: float, rows: int, cols: int, topos: OpenTopos | None = None) -> None: ...
@@ -2247,7 +2571,37 @@ class Hypergrad:
 
 class DifferentialResonance:
     """
-    The results of a trace. contributions() attributes the model's output to its inputs. Methods named flow and path describe the path, functor the model, and infinity and tower the reference tensors of with_infinity.
+    The result of a `SpiralDifferentialTrace`.
+
+    `contributions()` attributes the change in the model's output to the input's columns, and
+    `view(path)` draws them. The other methods describe the four parts of the trace:
+
+    - The *flow* is the path: `path_points`, `path_positions`, `homotopy_flow` and `commutator`.
+    - The *functor* is the model: `path_answers`, `functor_value` and `functor_linearisation`.
+    - The *barycenter* is a reference density: `path_barycenter_distances` and `recursive_objective`.
+    - The *tower* has the reference tensors of `with_infinity`: `path_tower_distances`,
+      `infinity_projection` and `infinity_energy`.
+
+    Distances are hyperbolic if the path has deformations, and otherwise Euclidean.
+
+    Notes
+    -----
+    Contributions are relative to the baseline. They do not predict the effect of changing one column
+    alone.
+
+    Each row of contributions sums to the change in the output within 0.001, and `unexplained()` is the
+    largest residual. It is larger for discontinuous models, and for outputs in the thousands.
+
+    If a model mixes rows, as attention does, the contributions explain the sum of all rows' outputs.
+    To explain one row, make the model return only that row.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> trace = st.SpiralSession("cpu").trace(st.Tensor([[3.0, 2.0]]))
+    >>> result = trace.compared_with([[1.0, 1.0]]).via(st.Tensor([[10.0], [-1.0]])).resonate()
+    >>> result.functor_value().item(), [round(value) for value in result.contributions().data()]
+    (28.0, [20, -1])
     """
 
     def homotopy_flow(self) -> Tensor:
@@ -2328,7 +2682,44 @@ class DifferentialResonance:
 
 class SpiralDifferentialTrace:
     """
-    Evaluates a model along a path, to attribute its output at the seed to the inputs (integrated gradients). Setters return the trace, so branch it with copy.copy.
+    Explains a model's output by integrated gradients.
+
+    `SpiralSession.trace(seed)` creates a trace for the input `seed`. The trace evaluates a model along
+    a path from a baseline to each row of the seed, and attributes the change in the output to the
+    columns (Sundararajan, Taly and Yan 2017). `resonate()` returns the `DifferentialResonance`.
+
+    The following methods change the trace and return it. To branch it, call `copy.copy` first.
+
+    - `via(model)` appends a module, a function or a matrix. To explain probabilities, append
+      `via(Tensor.softmax)` too.
+    - `compared_with(reference)` sets the baseline, such as the mean of the training data. The default
+      is zero. A trace through matrices alone computes contributions only after this call.
+    - `deform(generator, direction)` extends the path beyond the seed, along a geodesic of the ball.
+    - `with_barycenter` and `with_infinity` set a barycenter and reference tensors (the *tower*), from
+      which the path's distances are measured. `with_barycenter_from` computes that barycenter with the
+      session's settings, and `with_barycenter_with` does so with another coupling.
+
+    Attributes
+    ----------
+    sot_plan : SoT3DPlan or None
+        The spiral whose radii space the path's steps. Without one, the path has 32 equal steps.
+
+    Notes
+    -----
+    A trace does not change a module's gradients, mode or buffers. Call `model.eval()` first if the
+    model has dropout.
+
+    `resonate_with_hypergrad(tape)` resonates, and makes the barycenter the tape's target. The other
+    parts do not affect the tape. `objective_gradient` returns a gradient that uses all parts.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> def price(x):
+    ...     return 3 * x[:, :1] + x[:, 1:] ** 2
+    >>> trace = st.SpiralSession("cpu").trace(st.Tensor([[1.0, 2.0]])).via(price)
+    >>> [round(value, 2) for value in trace.resonate().contributions().data()]
+    [3.0, 4.0]
     """
 
     def __copy__(self) -> SpiralDifferentialTrace: ...
@@ -2405,7 +2796,25 @@ class SpiralDifferentialTrace:
     def __repr__(self) -> str: ...
 
 class Launch:
-    """One launch of a plan."""
+    """
+    One kernel launch of a `RankPlan`, as `RankPlan.lower()` lists them.
+
+    Attributes
+    ----------
+    kernel : str
+        The name of the kernel.
+    grid, block, shared_bytes
+        On a GPU, the numbers of workgroups, and the threads and the shared memory of each.
+    tasks, threads : int
+        On the CPU, the number of tasks, and of the threads that run them.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> plan = st.plan_topk(rows=1, cols=100, k=2, device="cpu")
+    >>> [(launch.tasks, launch.threads) for launch in plan.lower()]
+    [(1, 1)]
+    """
 
     @property
     def kernel(self) -> str:
@@ -2443,10 +2852,39 @@ class Launch:
 
 class RankPlan:
     """
-    How a selection will run: a read-only mapping with the keys kind, rows, cols, k and choice, and more as attributes.
+    Describes how a top-k, mid-k or bottom-k selection will run.
 
-        >>> plan("topk", 8, 65536, 1024)["choice"]["workgroup"] > 0
-        True
+    `plan`, `plan_topk` and `SpiralSession.plan` create it, and `rank(plan, x)` runs it. The planner
+    measures nothing: it applies the first rule that fits the problem and the device. `explain()` gives
+    its reasons, `replace` changes its choice, and `to_dict` and `from_dict` store the plan.
+
+    A plan is valid for one kind, shape and k. It needs a device with the capabilities that it was made
+    for, which include the number of threads. A selection without `plan=` uses a cache of the last
+    1,024 plans.
+
+    Attributes
+    ----------
+    kind, rows, cols, k
+        The problem. With `choice`, they are also the keys of the plan as a read-only mapping.
+    choice : mapping
+        The settings of the kernel, such as 'workgroup' and 'tile'.
+    algorithm : str
+        The chosen algorithm. `rejected` lists the earlier candidates, each with its reason.
+    workspace_bytes : int
+        The size of the one buffer of scratch memory.
+    simulated : bool
+        Whether the device is absent, so that the plan was made from a template and cannot run.
+    provenance : {'rule', 'tuned', 'override'}
+        Whether a rule, `spiraltorch tune` or `replace` chose the algorithm.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> plan = st.plan_topk(rows=1, cols=4, k=2, device="cpu")
+    >>> plan["kind"], plan.k, plan.simulated
+    ('topk', 2, False)
+    >>> st.rank(plan, st.Tensor([[1.0, 9.0, 4.0, 7.0]])).values.tolist()
+    [[9.0, 7.0]]
     """
 
     @property
@@ -2766,7 +3204,28 @@ class IndexTensor:
 
 class RankResult(tuple[Tensor, IndexTensor]):
     """
-    Unpacks as (values, indices), each of shape (rows, k). Slots that no element fills hold NaN and index -1.
+    The elements that `topk`, `midk`, `bottomk` or `rank` has selected.
+
+    It unpacks as (values, indices). If NaN leaves a row fewer than k candidates, the remaining slots
+    hold NaN (with the bits 0x7FC00000) and the index -1.
+
+    Attributes
+    ----------
+    values : Tensor of shape (rows, k)
+        The selected elements, which are differentiable.
+    indices : IndexTensor of shape (rows, k)
+        Their columns, as int32, or as int64 from 2**31 columns on.
+    plan : RankPlan
+        The plan that ran.
+    trace : tuple of Launch
+        The kernel launches, which equal `plan.lower(sorted, nan)`.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> values, indices = st.bottomk(st.Tensor([[5.0, float("nan"), 2.0]]), 3)
+    >>> values.tolist(), indices.tolist()
+    ([[2.0, 5.0, nan]], [[2, 0, -1]])
     """
 
     @property
@@ -3335,7 +3794,32 @@ class Euclidean:
     def __hash__(self) -> int: ...
 
 class Parameter(Tensor):
-    """A leaf tensor that knows its manifold and may have a tape."""
+    """
+    A trainable tensor that belongs to a manifold.
+
+    Optimisers and tapes keep its rows on that manifold.
+
+    Parameters
+    ----------
+    tensor : Tensor or array
+        The initial values, which are copied. Rows on a ball are projected into it, now and on loading.
+    manifold : nn.Euclidean, PoincareBall or Lorentz, optional
+        The space of each row. The default is Euclidean.
+    requires_grad : bool, default True
+        False freezes the parameter.
+
+    Attributes
+    ----------
+    tape : Hypergrad or None
+        If a tape is attached, each backward pass adds the gradient to it, and `grad` reads its buffer.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> points = st.nn.Parameter(st.Tensor([[3.0, 4.0]]), st.PoincareBall())
+    >>> points.norm().item() < 1
+    True
+    """
 
     def __init__(self, tensor: spiraltorch.typing.TensorLike, manifold: Euclidean | PoincareBall | Lorentz = ..., requires_grad: bool = True) -> None: ...
 
@@ -3380,7 +3864,44 @@ class LoadReport:
 
 class Module:
     """
-    A differentiable map with parameters. A class derived from it calls super().__init__() first and defines forward; attributes that are parameters or modules register themselves.
+    The base class of layers and models.
+
+    A subclass calls `super().__init__()` first, and defines `forward`. Parameters and modules are
+    registered when you assign them to attributes. Those in a plain list, tuple or dict are neither
+    trained nor saved, so use a `ModuleList`. Built-in layers cannot be subclassed.
+
+    Calling a module passes its `args` and `kwargs` to `forward`, and activates a `cache=`, if given.
+
+    Attributes
+    ----------
+    training : bool
+        The mode, which `train()` and `eval()` set recursively. A subclass may override `train(mode)`,
+        which trainers call too.
+
+    Notes
+    -----
+    A layer named L has the parameters `L::weight` and `L::bias`. A parent module adds the prefix
+    `attribute.`, and the entries of a `ModuleList` are named 0, 1 and so on.
+
+    A layer may occur several times, and its parameters count once. `copy.deepcopy` preserves such
+    sharing within a model.
+
+    Initial weights are drawn from the generator of `manual_seed` in the order of construction, so a
+    seed gives the same model in Python and C++. Hyperbolic layers between points of equal dimension
+    start near the identity, so that deep stacks pass their input on.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> class Block(st.nn.Module):
+    ...     def __init__(self):
+    ...         super().__init__()
+    ...         self.inner = st.nn.Linear(4, 4)
+    ...
+    ...     def forward(self, x):
+    ...         return x + self.inner(x).tanh()
+    >>> list(Block().state_dict())
+    ['inner.linear::weight', 'inner.linear::bias']
     """
 
     def __init__(self) -> None: ...
@@ -3551,15 +4072,46 @@ def open(path: spiraltorch.typing.AnyPath) -> Module:
     """
 
 class Linear(Module):
-    """Y = XW + b; W is input_dim × output_dim."""
+    """
+    A fully connected layer, which computes input @ weight + bias.
+
+    Parameters
+    ----------
+    input_dim, output_dim : int
+        The columns of the input and of the result.
+    name : str, default 'linear'
+        The prefix of the parameters' names in `state_dict`.
+    bias : bool, default True
+        Whether a bias is added.
+    init : {'kaiming', 'xavier', 'zeros'}, default 'kaiming'
+        'kaiming' draws weights uniformly within gain / sqrt(input_dim), as PyTorch does. 'xavier' draws
+        them within gain * sqrt(6 / (input_dim + output_dim)), with a bias of zeros.
+    gain : float, default 1.0
+        Scales the initial weights. A deep stack with ReLU trains better with 6 ** 0.5.
+
+    Attributes
+    ----------
+    weight : Parameter of shape (input_dim, output_dim)
+        It is the transpose of PyTorch's weight.
+    bias : Parameter of shape (1, output_dim), or None
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> layer = st.nn.Linear(4, 2, name="head")
+    >>> layer(st.Tensor(8, 4)).shape, list(layer.state_dict())
+    ((8, 2), ['head::weight', 'head::bias'])
+    """
 
     def __init__(self, input_dim: int, output_dim: int, name: str = 'linear', *, bias: bool = True, init: str = 'kaiming', gain: float = 1.0) -> None: ...
 
     @property
-    def weight(self) -> Parameter: ...
+    def weight(self) -> Parameter:
+        """The trainable (input_dim, output_dim) matrix."""
 
     @property
-    def bias(self) -> Parameter | None: ...
+    def bias(self) -> Parameter | None:
+        """The trainable (1, output_dim) bias, or None with `bias=False`."""
 
     @property
     def in_features(self) -> int:
@@ -3573,7 +4125,27 @@ class Linear(Module):
 
 class Sequential(Module):
     """
-    Runs `layers`, and any `more`, in order. A layer is a module, or a function of a tensor.
+    Runs layers in order, each on the result of the one before.
+
+    It can be indexed and iterated like a list.
+
+    Parameters
+    ----------
+    layers, *more : Module or callable
+        The layers, as one list or as separate arguments. A layer may be a plain function of a tensor,
+        but the parameters that such a function uses are not trained.
+
+    Notes
+    -----
+    If the layers have distinct names, their parameters keep these names, so adding a uniquely named
+    layer renames nothing. Otherwise each name is prefixed with the layer's position.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> model = st.nn.Sequential(st.nn.Linear(4, 8), st.nn.ReLU(), st.nn.Linear(8, 2), abs)
+    >>> model(st.Tensor(5, 4)).shape, model[0].weight.shape
+    ((5, 2), (4, 8))
     """
 
     def __init__(self, layers: Iterable[spiraltorch.typing.Layer] | spiraltorch.typing.Layer = (), *more: spiraltorch.typing.Layer) -> None: ...
@@ -3679,7 +4251,8 @@ class Dropout(Module):
     def __init__(self, p: float = 0.5) -> None: ...
 
     @property
-    def p(self) -> float: ...
+    def p(self) -> float:
+        """The probability that an element is dropped in training."""
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -3689,10 +4262,12 @@ class LayerNorm(Module):
     def __init__(self, dim: int, eps: float = 1e-05, name: str = 'layer_norm', *, affine: bool = True, bias: bool = True) -> None: ...
 
     @property
-    def weight(self) -> Parameter | None: ...
+    def weight(self) -> Parameter | None:
+        """The trainable (1, dim) factor, or None if the layer has none."""
 
     @property
-    def bias(self) -> Parameter | None: ...
+    def bias(self) -> Parameter | None:
+        """The trainable (1, dim) bias, or None if the layer has none."""
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -3704,7 +4279,8 @@ class RMSNorm(Module):
     def __init__(self, dim: int, eps: float | None = None, name: str = 'rms_norm', *, affine: bool = True) -> None: ...
 
     @property
-    def weight(self) -> Parameter | None: ...
+    def weight(self) -> Parameter | None:
+        """The trainable (1, dim) factor, or None with `affine=False`."""
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -3723,7 +4299,8 @@ class Embedding(Module):
         """
 
     @property
-    def weight(self) -> Parameter: ...
+    def weight(self) -> Parameter:
+        """The trainable (count, dim) table."""
 
 class TiedLinear(Module):
     """
@@ -3735,7 +4312,8 @@ class TiedLinear(Module):
     def __init__(self, embedding: Embedding) -> None: ...
 
     @property
-    def embedding(self) -> Embedding: ...
+    def embedding(self) -> Embedding:
+        """The embedding whose table is this layer's weight."""
 
 class PoincareEmbedding(Module):
     """Points of the ball by number."""
@@ -3766,7 +4344,8 @@ class PoincareEmbedding(Module):
         """That of the ball."""
 
     @property
-    def weight(self) -> Parameter: ...
+    def weight(self) -> Parameter:
+        """The trainable (count, dim) table of points."""
 
 class PoincareLinear(Module):
     """(W ⊗ x) ⊕ b in the ball."""
@@ -3777,18 +4356,43 @@ class PoincareLinear(Module):
         """That of the ball."""
 
     @property
-    def weight(self) -> Parameter: ...
+    def weight(self) -> Parameter:
+        """The trainable (input_dim, output_dim) matrix."""
 
     @property
-    def bias(self) -> Parameter | None: ...
+    def bias(self) -> Parameter | None:
+        """The trainable (1, output_dim) point, or None with `bias=False`."""
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class PoincareMLR(Module):
     """
-    Logits from signed distances to hyperplanes of the ball.
+    Multinomial logistic regression in the ball (Shimizu et al. 2021).
 
-    `logit_scale` multiplies the logits and divides the initial weights, as in `LorentzMLR`.
+    It maps (r, dim) points to (r, classes) logits, which grow with the signed distances to
+    hyperplanes. They are finite for every finite offset. Train it with `CrossEntropy`.
+
+    Parameters
+    ----------
+    dim, classes : int
+        The columns of a point, and the number of classes.
+    curvature : float, default -1.0
+        The negative curvature.
+    name : str
+        The prefix of the parameters' names in `state_dict`.
+    gain : float, default 1.0
+        Scales the initial weights. For points farther than about 6 from the origin, Adam needs 0.25.
+    rim : float, default 0.99999
+        Where points are clipped, as in `PoincareBall`.
+    logit_scale : float, default 1.0
+        Multiplies the logits and divides the initial weights, so that Adam moves the logits that much
+        faster. Stored weights need the value that they were trained with.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> st.nn.PoincareMLR(4, 3)(st.PoincareBall().expmap0(st.Tensor.ones(5, 4))).shape
+    (5, 3)
     """
 
     def __init__(self, dim: int, classes: int, curvature: float = -1.0, name: str = 'poincare_mlr', *, gain: float = 1.0, rim: float = 0.99999, logit_scale: float = 1.0) -> None: ...
@@ -3797,10 +4401,16 @@ class PoincareMLR(Module):
         """That of the ball."""
 
     @property
-    def weight(self) -> Parameter: ...
+    def weight(self) -> Parameter:
+        """
+        The trainable (dim, classes) matrix, whose columns are the hyperplanes' normals.
+        """
 
     @property
-    def offset(self) -> Parameter: ...
+    def offset(self) -> Parameter:
+        """
+        Half the signed distance of each hyperplane from the origin, as a trainable row.
+        """
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -4197,10 +4807,16 @@ class PoincareFC(Module):
         """The curvature of the ball."""
 
     @property
-    def weight(self) -> Parameter: ...
+    def weight(self) -> Parameter:
+        """
+        The trainable (input_dim, output_dim) matrix, whose columns are hyperplanes' normals.
+        """
 
     @property
-    def offset(self) -> Parameter: ...
+    def offset(self) -> Parameter:
+        """
+        Half the signed distance of each hyperplane from the origin, as a trainable row.
+        """
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -4234,16 +4850,20 @@ class PoincareBatchNorm(Module):
         """The curvature of the ball."""
 
     @property
-    def weight(self) -> Parameter: ...
+    def weight(self) -> Parameter:
+        """The trainable (1, 1) standard deviation of the result."""
 
     @property
-    def bias(self) -> Parameter: ...
+    def bias(self) -> Parameter:
+        """The trainable (1, dim) point to which the batch's mean is moved."""
 
     @property
-    def running_mean(self) -> Tensor: ...
+    def running_mean(self) -> Tensor:
+        """The (1, dim) point that replaces the batch's mean in evaluation."""
 
     @property
-    def running_variance(self) -> Tensor: ...
+    def running_variance(self) -> Tensor:
+        """The (1, 1) value that replaces the batch's variance in evaluation."""
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -4451,7 +5071,8 @@ class Residual(Module):
         """
 
     @property
-    def module(self) -> Module: ...
+    def module(self) -> Module:
+        """The module whose result is added to the input."""
 
 class Packed(Module):
     """
@@ -4475,16 +5096,20 @@ class Packed(Module):
     def __init__(self, module: Module, *, token_dim: int = 1, seq_len: int | None = None, padding: float | None = None) -> None: ...
 
     @property
-    def module(self) -> Module: ...
+    def module(self) -> Module:
+        """The module that runs on the tokens."""
 
     @property
-    def token_dim(self) -> int: ...
+    def token_dim(self) -> int:
+        """The columns of a token."""
 
     @property
-    def seq_len(self) -> int | None: ...
+    def seq_len(self) -> int | None:
+        """The rows of a sequence, or None if each input row is a whole sequence."""
 
     @property
-    def padding(self) -> float | None: ...
+    def padding(self) -> float | None:
+        """The value of the tokens that are left out, or None."""
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -4512,7 +5137,8 @@ class LearnedPositions(Module):
         """
 
     @property
-    def weight(self) -> Parameter: ...
+    def weight(self) -> Parameter:
+        """The trainable (max_len, dim) table of positions."""
 
 class SinusoidalPositions(Module):
     """
@@ -4635,7 +5261,19 @@ def doubtful(module: Module, loss: Loss) -> str:
     """
 
 class MeanSquaredError(Loss):
-    """Mean of (prediction - target)²."""
+    """
+    The mean of (prediction - target) ** 2 over all elements.
+
+    This is the usual loss for regression, and `nn.MSELoss` is another name for it. Call it with a
+    prediction and a target of one shape, or pass it to a trainer. The result has the shape (1, 1). If
+    some targets are outliers, use `nn.Huber`.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> st.nn.MeanSquaredError()(st.Tensor([[1.0, 5.0]]), st.Tensor([[1.0, 2.0]])).item()
+    4.5
+    """
 
     def __init__(self) -> None: ...
 
@@ -5038,10 +5676,14 @@ class LorentzLinear(Module):
         """The curvature of the hyperboloid."""
 
     @property
-    def weight(self) -> Parameter: ...
+    def weight(self) -> Parameter:
+        """
+        The trainable (input_dim + 1, output_dim) matrix. Row 0 is for the time coordinate.
+        """
 
     @property
-    def bias(self) -> Parameter | None: ...
+    def bias(self) -> Parameter | None:
+        """The trainable (1, output_dim) bias, or None with `bias=False`."""
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -5075,10 +5717,16 @@ class LorentzMLR(Module):
         """The curvature of the hyperboloid."""
 
     @property
-    def weight(self) -> Parameter: ...
+    def weight(self) -> Parameter:
+        """
+        The trainable (dim, classes) matrix, whose columns are the hyperplanes' normals.
+        """
 
     @property
-    def offset(self) -> Parameter: ...
+    def offset(self) -> Parameter:
+        """
+        The signed distance of each hyperplane from the origin, as a trainable row.
+        """
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -5125,10 +5773,12 @@ class GraphConv(Module):
         """
 
     @property
-    def weight(self) -> Parameter: ...
+    def weight(self) -> Parameter:
+        """The trainable (input_dim, output_dim) matrix."""
 
     @property
-    def bias(self) -> Parameter | None: ...
+    def bias(self) -> Parameter | None:
+        """The trainable (1, output_dim) bias, or None with `bias=False`."""
 
 class GraphAttention(Module):
     """
@@ -5174,10 +5824,12 @@ class GraphAttention(Module):
         """
 
     @property
-    def weight(self) -> Parameter: ...
+    def weight(self) -> Parameter:
+        """The trainable (input_dim, output_dim) matrix."""
 
     @property
-    def bias(self) -> Parameter | None: ...
+    def bias(self) -> Parameter | None:
+        """The trainable (1, output_dim) bias, or None with `bias=False`."""
 
 class HyperbolicGraphConv(Module):
     """
@@ -5241,10 +5893,12 @@ class HyperbolicGraphConv(Module):
         """
 
     @property
-    def weight(self) -> Parameter: ...
+    def weight(self) -> Parameter:
+        """The trainable (input_dim, output_dim) matrix."""
 
     @property
-    def bias(self) -> Parameter | None: ...
+    def bias(self) -> Parameter | None:
+        """The trainable (1, output_dim) bias, or None with `bias=False`."""
 
     @property
     def ball(self) -> PoincareBall | LearnableBall:
@@ -5310,10 +5964,12 @@ class HyperbolicGraphAttention(Module):
         """
 
     @property
-    def weight(self) -> Parameter: ...
+    def weight(self) -> Parameter:
+        """The trainable (input_dim, output_dim) matrix."""
 
     @property
-    def bias(self) -> Parameter | None: ...
+    def bias(self) -> Parameter | None:
+        """The trainable (1, output_dim) bias, or None with `bias=False`."""
 
     @property
     def ball(self) -> PoincareBall | LearnableBall:
@@ -5575,14 +6231,74 @@ class Optimizer:
 
 class SGD(Optimizer):
     """
-    w <- w - lr·d with momentum; on the ball along geodesics (Bonnabel 2013).
+    Stochastic gradient descent, on the manifold of each parameter.
+
+    Points move along geodesics (Bonnabel 2013). `RiemannianSGD` is the same optimiser. Without
+    momentum and decay, a step touches only the rows of an embedding table that have a gradient.
+
+    Parameters
+    ----------
+    params : iterable of Parameter or of dict
+        The parameters, or groups such as {"params": ..., "lr": 0.1} with options of their own. A
+        parameter may be in only one group.
+    lr : float, default 0.01
+        The learning rate.
+    momentum : float, default 0.0
+        The factor of the previous direction.
+    weight_decay : float, default 0.0
+        Draws the parameters towards the origin.
+    nesterov : bool, default False
+        Whether to use Nesterov's form of momentum.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> w = st.nn.Parameter(st.Tensor([[1.0]]))
+    >>> optimizer = st.optim.SGD([w], lr=0.25)
+    >>> (w * w).backward()
+    >>> optimizer.step()
+    >>> w.item()
+    0.5
     """
 
     def __init__(self, params: Iterable[Parameter | dict[str, Any]], lr: float = 0.01, momentum: float = 0.0, weight_decay: float = 0.0, nesterov: bool = False) -> None: ...
 
 class Adam(Optimizer):
     """
-    Steps by running means of each gradient and its square (Kingma & Ba 2015); on the ball Bécigneul & Ganea 2019.
+    Adam (Kingma and Ba 2015), on the manifold of each parameter.
+
+    Points move along geodesics, with one second moment for each row (Becigneul and Ganea 2019).
+    `RiemannianAdam` is the same optimiser. `AdamW` has the same arguments, but applies the decay
+    directly to the parameters, with a default of 0.01.
+
+    Parameters
+    ----------
+    params : iterable of Parameter or of dict
+        The parameters, or groups such as {"params": ..., "lr": 0.1} with options of their own. A
+        parameter may be in only one group.
+    lr : float, default 0.001
+        The learning rate.
+    betas : (float, float), default (0.9, 0.999)
+        The decay rates of the running means of the gradient and of its square.
+    eps : float, default 1e-8
+        Added to the denominator. GPUs raise it to at least 1e-19.
+    weight_decay : float, default 0.0
+        Draws the parameters towards the origin.
+    amsgrad : bool, default False
+        Whether to divide by the largest second moment so far (Reddi et al. 2018).
+    lazy : bool, default False
+        Whether to update only the rows that have a gradient, as suits an embedding table. The moments
+        of the other rows then do not decay, and the count of steps is that of the whole parameter.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> w = st.nn.Parameter(st.Tensor([[1.0]]))
+    >>> optimizer = st.optim.Adam([w], lr=0.1)
+    >>> (w * w).backward()
+    >>> optimizer.step()
+    >>> round(w.item(), 3)
+    0.9
     """
 
     def __init__(self, params: Iterable[Parameter | dict[str, Any]], lr: float = 0.001, betas: tuple[float, float] = (0.9, 0.999), eps: float = 1e-08, weight_decay: float = 0.0, amsgrad: bool = False, lazy: bool = False) -> None: ...
@@ -5675,26 +6391,52 @@ class PlateauLR(Scheduler):
 
 class SoT3DStep:
     """
-    One step of a spiral plan. The steps are grouped into macro blocks, these into meso blocks, and these into micro blocks. For each kind a step has its block's index and length, its position in the block, its phase (that position from 0 to 1), and reflection, which is true for the block's last step.
+    One step of a spiral plan, as `SoT3DPlan.steps()` returns it.
+
+    The steps are grouped into *macro* blocks of Fibonacci lengths. These are divided into *meso*
+    blocks of tribonacci lengths, and those into *micro* blocks of tetranacci lengths. The blocks shape
+    the height, and do not affect x and y.
+
+    Attributes
+    ----------
+    index : int
+        The number of the step, from 0.
+    angle, radius, x, y, height : float
+        Its polar and Cartesian coordinates.
+    macro_index, macro_length, macro_position, macro_phase, macro_reflection
+        Its macro block, and its place in that block. Meso and micro blocks have the same attributes.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> steps = st.sot.generate_plan(7, spacing="vogel").steps()
+    >>> steps[3].radius, [step.macro_index for step in steps]
+    (2.0, [0, 1, 2, 2, 3, 3, 3])
     """
 
     @property
-    def index(self) -> int: ...
+    def index(self) -> int:
+        """The number of the step, from 0."""
 
     @property
-    def angle(self) -> float: ...
+    def angle(self) -> float:
+        """The index times the golden angle, in radians."""
 
     @property
-    def radius(self) -> float: ...
+    def radius(self) -> float:
+        """The distance from the spiral's axis."""
 
     @property
-    def x(self) -> float: ...
+    def x(self) -> float:
+        """The coordinate radius * cos(angle)."""
 
     @property
-    def y(self) -> float: ...
+    def y(self) -> float:
+        """The coordinate radius * sin(angle)."""
 
     @property
-    def height(self) -> float: ...
+    def height(self) -> float:
+        """The `z_track`, plus the swings within the meso and the micro block."""
 
     @property
     def z_track(self) -> float:
@@ -5703,52 +6445,74 @@ class SoT3DStep:
         """
 
     @property
-    def curvature(self) -> float: ...
+    def curvature(self) -> float:
+        """The curvature of the planar spiral at this step."""
 
     @property
-    def macro_index(self) -> int: ...
+    def macro_index(self) -> int:
+        """The number of the step's macro block in the plan, from 0."""
 
     @property
-    def macro_length(self) -> int: ...
+    def macro_length(self) -> int:
+        """The number of steps in the step's macro block."""
 
     @property
-    def macro_position(self) -> int: ...
+    def macro_position(self) -> int:
+        """The step's position in its macro block, from 0."""
 
     @property
-    def macro_phase(self) -> float: ...
+    def macro_phase(self) -> float:
+        """
+        The step's position in its macro block, scaled to the range from 0 to 1.
+        """
 
     @property
-    def macro_reflection(self) -> bool: ...
+    def macro_reflection(self) -> bool:
+        """Whether this is the last step of its macro block."""
 
     @property
-    def meso_index(self) -> int: ...
+    def meso_index(self) -> int:
+        """The number of the step's meso block in the plan, from 0."""
 
     @property
-    def meso_length(self) -> int: ...
+    def meso_length(self) -> int:
+        """The number of steps in the step's meso block."""
 
     @property
-    def meso_position(self) -> int: ...
+    def meso_position(self) -> int:
+        """The step's position in its meso block, from 0."""
 
     @property
-    def meso_phase(self) -> float: ...
+    def meso_phase(self) -> float:
+        """
+        The step's position in its meso block, scaled to the range from 0 to 1.
+        """
 
     @property
-    def meso_reflection(self) -> bool: ...
+    def meso_reflection(self) -> bool:
+        """Whether this is the last step of its meso block."""
 
     @property
-    def micro_index(self) -> int: ...
+    def micro_index(self) -> int:
+        """The number of the step's micro block in the plan, from 0."""
 
     @property
-    def micro_length(self) -> int: ...
+    def micro_length(self) -> int:
+        """The number of steps in the step's micro block."""
 
     @property
-    def micro_position(self) -> int: ...
+    def micro_position(self) -> int:
+        """The step's position in its micro block, from 0."""
 
     @property
-    def micro_phase(self) -> float: ...
+    def micro_phase(self) -> float:
+        """
+        The step's position in its micro block, scaled to the range from 0 to 1.
+        """
 
     @property
-    def micro_reflection(self) -> bool: ...
+    def micro_reflection(self) -> bool:
+        """Whether this is the last step of its micro block."""
 
     @property
     def meso_role(self) -> str:
@@ -5773,28 +6537,54 @@ class SoT3DStep:
     def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
 
 class MacroSummary:
-    """One macro block of a spiral plan."""
+    """
+    One macro block of a spiral plan, which `SoT3DStep` explains.
+
+    `SoT3DPlan.macro_summaries()` returns them.
+
+    Attributes
+    ----------
+    index, start, length, reflection_step : int
+        The block's number, its first step, its number of steps, and its last step.
+    ideal_length : int
+        Its Fibonacci number. Only the last block may be shorter.
+    height_gain, mean_curvature : float
+        The rise over the block, and the mean curvature of the spiral in it.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> [(block.length, block.ideal_length) for block in st.sot.generate_plan(6).macro_summaries()]
+    [(1, 1), (1, 1), (2, 2), (2, 3)]
+    """
 
     @property
-    def index(self) -> int: ...
+    def index(self) -> int:
+        """The number of the block, from 0."""
 
     @property
-    def start(self) -> int: ...
+    def start(self) -> int:
+        """The index of the block's first step."""
 
     @property
-    def length(self) -> int: ...
+    def length(self) -> int:
+        """The number of steps in the block."""
 
     @property
-    def ideal_length(self) -> int: ...
+    def ideal_length(self) -> int:
+        """The block's Fibonacci number, which the last block may not reach."""
 
     @property
-    def reflection_step(self) -> int: ...
+    def reflection_step(self) -> int:
+        """The index of the block's last step."""
 
     @property
-    def height_gain(self) -> float: ...
+    def height_gain(self) -> float:
+        """The rise of `z_track` over the block."""
 
     @property
-    def mean_curvature(self) -> float: ...
+    def mean_curvature(self) -> float:
+        """The mean `curvature` of the block's steps."""
 
     def as_dict(self) -> dict[str, Any]:
         """All values."""
@@ -5805,29 +6595,75 @@ class MacroSummary:
 
 class SoT3DPlan:
     """
-    A spiral of golden-angle steps in nested blocks of Fibonacci, tribonacci and tetranacci lengths.
+    A sequence of points on a spiral, each turned by the golden angle.
+
+    `sot.generate_plan` creates it. With `spacing="hyperbolic"` the points cover a hyperbolic disk
+    evenly, which suits initial points, anchors, or a search from near to far. `as_points` returns them
+    as points of the Poincare disk, `as_tensor` as rows of (x, y, height), and `steps` with all details.
+    `view(path)` draws them.
+
+    Attributes
+    ----------
+    total_steps : int
+        The number n of steps.
+    spacing : {'log', 'vogel', 'hyperbolic'}
+        The rule for the radius of step i, with a = base_radius. 'log' gives a * exp(radial_growth * i).
+        'vogel' gives a * sqrt(i + 1), so that steps cover equal areas of the plane. 'hyperbolic' gives
+        2 * asinh(sqrt((i + 0.5) / n) * sinh(a / 2)), so that they cover equal areas of the disk.
+    base_radius, radial_growth : float
+        The numbers of that rule.
+    base_height, meso_gain, micro_gain : float
+        The rise of the height, and its swings within the blocks that `SoT3DStep` describes.
+
+    Notes
+    -----
+    `as_points` measures distances in units of the ball's `radius()`, so the coverage is even for any
+    curvature. Steps farther than 12.2 from the origin are clipped. To avoid that, pass `radius`, the
+    distance of the outermost step.
+
+    `grow_biome` returns a biome of points for a hyperbolic plan, or with `only_points=True`. Otherwise
+    the biome also has angles, phases and gains, which are meant for `stack` rather than for averaging.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> plan = st.sot.generate_plan(100, base_radius=3.0, spacing="hyperbolic")
+    >>> radii = st.PoincareBall().dist(plan.as_points(), st.Tensor(1, 2))
+    >>> radii.shape, round(radii.max().item(), 1)
+    ((100, 1), 3.0)
     """
 
     @property
-    def total_steps(self) -> int: ...
+    def total_steps(self) -> int:
+        """The number of steps."""
 
     @property
-    def base_radius(self) -> float: ...
+    def base_radius(self) -> float:
+        """
+        The radius of the first step, or with hyperbolic spacing that of the disk.
+        """
 
     @property
-    def radial_growth(self) -> float: ...
+    def radial_growth(self) -> float:
+        """With log spacing, the growth of the radius' logarithm in each step."""
 
     @property
-    def base_height(self) -> float: ...
+    def base_height(self) -> float:
+        """
+        The rise of the first macro block. Each next one rises 0.618 times as much.
+        """
 
     @property
-    def meso_gain(self) -> float: ...
+    def meso_gain(self) -> float:
+        """The swing of the height within a meso block."""
 
     @property
-    def micro_gain(self) -> float: ...
+    def micro_gain(self) -> float:
+        """The swing of the height within a micro block."""
 
     @property
-    def spacing(self) -> str: ...
+    def spacing(self) -> str:
+        """The rule for the radii: 'log', 'vogel' or 'hyperbolic'."""
 
     def __len__(self) -> int: ...
 
@@ -5909,16 +6745,50 @@ class Canvas(Tensor):
 
 class ZSpaceProjector(Module):
     """
-    Rows of numbers, texts, spirals and biomes as points of the ball: guarded, scaled down until no entry exceeds the topos' saturation, and mapped by the exponential map at the origin. Rows are multiplied by scale before the map; with inverse, forward maps points back.
+    A layer that maps features into the Poincare ball, or back.
+
+    It checks its input with the guard, scales it down until no entry exceeds the guard's saturation,
+    and applies the exponential map at the origin. `encode_text`, `project_spiral` and `reimport_biome`
+    map texts, spiral plans and biomes into the ball.
+
+    Parameters
+    ----------
+    topos : OpenTopos
+        The guard, which also gives the curvature. In a layer, its `max_volume` limits each row and not
+        the batch.
+    encoder : TextEncoder
+        The encoder of `encode_text`. It must have the same curvature.
+    scale : float, default 1.0
+        Multiplies the rows before the map. Rows with a norm far above 1 end up near the boundary, where
+        neighbourhoods are lost. After a `LayerNorm` of D columns, use D ** -0.5.
+    inverse : bool, default False
+        Whether the layer maps points back to features. It undoes a projector of the same scale.
+
+    Notes
+    -----
+    For a hyperbolic plan, or with `radius`, `project_spiral` returns the plan's `as_points` with a
+    third column of zeros. Otherwise it maps (x, y, height) as tangent vectors, so that distant steps
+    are clipped to the rim and lose their radius.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> topos, encoder = st.OpenTopos(-1.0), st.LanguageWaveEncoder(-1.0, 0.5)
+    >>> points = st.nn.ZSpaceProjector(topos, encoder, scale=0.1)(st.Tensor([[3.0, 4.0]]))
+    >>> back = st.nn.ZSpaceProjector(topos, encoder, scale=0.1, inverse=True)
+    >>> round(points.norm().item(), 2), [round(value, 2) for value in back(points).data()]
+    (0.46, [3.0, 4.0])
     """
 
     def __init__(self, topos: OpenTopos, encoder: TextEncoder, scale: float = 1.0, inverse: bool = False) -> None: ...
 
     @property
-    def scale(self) -> float: ...
+    def scale(self) -> float:
+        """The factor of the rows before they are mapped into the ball."""
 
     @property
-    def inverse(self) -> bool: ...
+    def inverse(self) -> bool:
+        """Whether the layer maps points back to features."""
 
     def curvature(self) -> float:
         """That of the ball."""
@@ -5981,7 +6851,31 @@ class DataIterator:
 
 class DataLoader:
     """
-    Samples in an order, in batches. Immutable: an adapter returns a new loader that shares the source.
+    Yields batches of (input, target) tensors, one epoch for each loop.
+
+    The functions of `spiraltorch.dataset` create it, such as `from_vec`, `from_tensors` and
+    `from_table`. A loader with sample weights yields (input, target, weight).
+
+    Methods such as `shuffle`, `batched` and `prefetch` return a new loader that shares the samples.
+    `shuffle`, `take`, `skip`, `split` and `shard` apply in the order of your calls. A shuffled order
+    depends only on the seed and the epoch, so each epoch gets another one, and runs repeat.
+
+    Attributes
+    ----------
+    batch_size : int
+        The samples in a batch, as `batched` has set it.
+    epoch : int
+        The epoch that the next loop yields. `set_epoch` changes it.
+    encoding : TableEncoding or None
+        How a table's rows became these samples.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> samples = [(st.Tensor([[i, i]]), st.Tensor([[2 * i]])) for i in range(5)]
+    >>> loader = st.dataset.from_vec(samples).shuffle(0).batched(2).prefetch(2)
+    >>> [inputs.shape for inputs, targets in loader]
+    [(2, 2), (2, 2), (1, 2)]
     """
 
     def shuffle(self, seed: int, window: int | None = None) -> DataLoader:
@@ -6138,17 +7032,20 @@ class EncodedColumn:
     """The input columns that one column of a table becomes."""
 
     @property
-    def name(self) -> str: ...
+    def name(self) -> str:
+        """The name of the column in the table."""
 
     @property
-    def kind(self) -> str: ...
+    def kind(self) -> str:
+        """The type of the column, such as 'number', 'category' or 'date'."""
 
     @property
     def first(self) -> int:
         """The index of its first input column."""
 
     @property
-    def width(self) -> int: ...
+    def width(self) -> int:
+        """The number of input columns that it becomes."""
 
     @property
     def categories(self) -> list[str]:
@@ -6170,7 +7067,8 @@ class EncodedTarget:
     """The target of a table: what is to be predicted."""
 
     @property
-    def name(self) -> str: ...
+    def name(self) -> str:
+        """The name of the target column."""
 
     @property
     def classes(self) -> list[str]:
@@ -6200,13 +7098,15 @@ class TableEncoding:
         """The number of input columns."""
 
     @property
-    def columns(self) -> list[EncodedColumn]: ...
+    def columns(self) -> list[EncodedColumn]:
+        """How each column of the table becomes input columns."""
 
     def names(self) -> list[str]:
         """A name for each column of the input."""
 
     @property
-    def target(self) -> EncodedTarget: ...
+    def target(self) -> EncodedTarget:
+        """How the target column is encoded."""
 
     @property
     def classes(self) -> list[str]:
@@ -6244,10 +7144,12 @@ class TableColumn:
     """The detected type and statistics of a column."""
 
     @property
-    def name(self) -> str: ...
+    def name(self) -> str:
+        """The name of the column."""
 
     @property
-    def kind(self) -> str: ...
+    def kind(self) -> str:
+        """The type of the column, such as 'number', 'category' or 'date'."""
 
     @property
     def gaps(self) -> int:
@@ -6258,7 +7160,8 @@ class TableColumn:
         """The column's first distinct values."""
 
     @property
-    def why(self) -> str: ...
+    def why(self) -> str:
+        """The reason for `kind`, such as '3 different texts'."""
 
     def __repr__(self) -> str: ...
 
@@ -6285,7 +7188,8 @@ class Table:
         """All columns but the target."""
 
     @property
-    def target(self) -> str: ...
+    def target(self) -> str:
+        """The name of the target column."""
 
     @property
     def weight(self) -> str | None:
@@ -6447,7 +7351,25 @@ def class_weights(targets: spiraltorch.typing.ArrayLike | DataLoader, classes: i
     """
 
 class BandEnergy:
-    """Sums of |g| over a gradient's bands."""
+    """
+    The sums of a gradient's absolute values in the bands of a roundtable.
+
+    `RoundtableSchedule.band_energy` computes them, and `EpochStats.band_energy` has their means over an
+    epoch. The object unpacks as (above, here, beneath).
+
+    Parameters
+    ----------
+    above, here, beneath : float, default 0.0
+        The sums of the largest entries, of the rest, and of the smallest entries. They are also its
+        attributes.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> schedule = st.RoundtableSchedule(1, 4, top_k=1, bottom_k=1, device="cpu")
+    >>> list(schedule.band_energy(st.Tensor([[2.0, -50.0, 1.0, 3.0]])))
+    [50.0, 5.0, 1.0]
+    """
 
     def __init__(self, above: float = 0.0, here: float = 0.0, beneath: float = 0.0) -> None: ...
 
@@ -6493,7 +7415,48 @@ class BandEnergy:
 
 class RoundtableSchedule:
     """
-    Splits a loss' gradient by size into Above, Here and Beneath and weights the bands.
+    A trimmed loss, which limits the effect of corrupted targets.
+
+    It splits the gradient of the loss into three bands by absolute value, and multiplies each band by
+    its weight. *Above* has the largest entries, *Beneath* the smallest, and *Here* the rest. Corrupted
+    targets give the largest gradients, so the weights (0, 1, 1) drop them.
+
+    `SpiralSession.roundtable` creates one for the session's device. Pass it to `train_epoch` or `fit`,
+    and again after resuming, because checkpoints do not store it. The reported loss is not trimmed.
+
+    Parameters
+    ----------
+    rows, cols : int
+        The shape of a batch's output. It only sizes `plans`, and does not change the bands.
+    top_k : int, default 8
+        The size of Above. Ties go to the lowest index. It must cover the corrupted rows of every batch.
+    mid_k : int, default 8
+        It only sizes the mid-k plan in `plans`.
+    bottom_k : int, default 8
+        The size of Beneath, which takes the smallest entries that are not Above.
+    here_tolerance : float, default 1e-5
+        Entries of at most this size are always Here.
+    weights : (float, float, float) or callable, default (1, 1, 1)
+        The factors of Above, Here and Beneath, or a function that computes them from each batch's
+        `BandEnergy`. The default changes nothing.
+    device : str, optional
+        The device of `plans`.
+    by : {'entry', 'row'}, default 'entry'
+        With 'row', the bands hold whole rows of the output, ordered by their sums of absolute values.
+        These are samples, or the tokens of a sequence model. Use 'row' for classification, because the
+        true class has the largest entry.
+
+    Attributes
+    ----------
+    plans : tuple of RankPlan
+        The top-k, mid-k and bottom-k plans for the shape (rows, cols).
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> schedule = st.SpiralSession("cpu").roundtable(1, 4, top_k=1, bottom_k=1)
+    >>> [band.data() for band in schedule.split(st.Tensor([[2.0, -50.0, 1.0, 3.0]]))]
+    [[0.0, -50.0, 0.0, 0.0], [2.0, 0.0, 0.0, 3.0], [0.0, 0.0, 1.0, 0.0]]
     """
 
     def __init__(self, rows: int, cols: int, top_k: int = 8, mid_k: int = 8, bottom_k: int = 8, here_tolerance: float = 1e-05, weights: spiraltorch.typing.BandWeights = (1.0, 1.0, 1.0), device: str | None = None, by: str = 'entry') -> None: ...
@@ -6507,17 +7470,20 @@ class RoundtableSchedule:
         """Columns that the plans are for."""
 
     @property
-    def top_k(self) -> int: ...
+    def top_k(self) -> int:
+        """The largest number of entries or rows in the band Above."""
 
     @property
     def mid_k(self) -> int:
         """The k of the midk plan in `plans`. It does not change the bands."""
 
     @property
-    def bottom_k(self) -> int: ...
+    def bottom_k(self) -> int:
+        """The largest number of entries or rows in the band Beneath."""
 
     @property
-    def here_tolerance(self) -> float: ...
+    def here_tolerance(self) -> float:
+        """Entries of at most this size are always in the band Here."""
 
     @property
     def weights(self) -> tuple[float, float, float] | Callable[[BandEnergy], tuple[float, float, float]]:
@@ -6551,7 +7517,35 @@ class RoundtableSchedule:
     def __repr__(self) -> str: ...
 
 class EpochStats:
-    """What one pass over the training batches gave."""
+    """
+    The statistics of one training epoch, as `train_epoch` returns them.
+
+    The losses are measured while the weights change. For those of the final weights, call
+    `ModuleTrainer.evaluate`.
+
+    Attributes
+    ----------
+    batches, samples : int
+        The numbers of batches and of input rows.
+    average_loss, mean_loss : float
+        The mean of the loss over batches, and over samples. They differ if the last batch is short.
+    grad_norm : float
+        The mean norm of the gradient, before clipping.
+    band_energy : BandEnergy or None
+        The mean energies of the bands, if the epoch had a roundtable schedule.
+    metrics : dict of str to float
+        The metrics that `fit` was asked for.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> session = st.SpiralSession("cpu")
+    >>> model = session.prepare_module(st.nn.Linear(2, 1, init="zeros"))
+    >>> batches = [(st.Tensor(4, 2), st.Tensor.full(4, 1, 3.0))]
+    >>> stats = session.train_epoch(session.trainer(), model, st.nn.MeanSquaredError(), batches)
+    >>> stats.batches, stats.samples, stats.average_loss
+    (1, 4, 9.0)
+    """
 
     @property
     def batches(self) -> int:
@@ -6604,7 +7598,27 @@ class EpochStats:
     def __setstate__(self, arg: tuple[int, int, float, float, float, float, BandEnergy | None, float, float, float, Sequence[tuple[str, float]]], /) -> None: ...
 
 class EvalStats:
-    """What one evaluation gave."""
+    """
+    The statistics of an evaluation, as `ModuleTrainer.evaluate` returns.
+
+    Attributes
+    ----------
+    batches, samples : int
+        The numbers of batches and of input rows.
+    average_loss, mean_loss : float
+        The mean of the loss over batches, and over samples. They differ if the last batch is short.
+    metrics : dict of str to float
+        The requested metrics, by name.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> model = st.nn.Linear(2, 1, init="zeros")
+    >>> loader = st.dataset.from_tensors(st.Tensor(3, 2), [0.0, 0.0, 3.0]).batched(2)
+    >>> stats = st.ModuleTrainer().evaluate(model, st.nn.MeanSquaredError(), loader)
+    >>> stats.average_loss, stats.mean_loss
+    (4.5, 3.0)
+    """
 
     @property
     def batches(self) -> int:
@@ -6787,7 +7801,50 @@ class ProgressEvent:
     def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
 
 class ModuleTrainer:
-    """Trains modules: epochs, fits, evaluation, checkpoints."""
+    """
+    Trains and evaluates modules, and saves checkpoints.
+
+    `SpiralSession.trainer()` creates one with the session's settings. `fit` runs several epochs with
+    validation, and `train_epoch` runs one. In a loop of your own, call `apply_step` after `backward`.
+    A trainer serves one thread at a time.
+
+    Parameters
+    ----------
+    device : str, optional
+        Where batches go if the module has no parameter. Otherwise they go to its parameters.
+    curvature, hyper_learning_rate : float, default -1.0 and 0.05
+        Those of the session. The trainer makes no tapes with them: `prepare_module` does.
+    fallback_learning_rate : float, default 0.01
+        The learning rate of parameters that have neither a tape nor an optimiser.
+    optimizer : Optimizer, optional
+        Updates the parameters. Without one, their tapes do.
+    scheduler : Scheduler, optional
+        Changes the learning rates of the optimiser, or else of the tapes.
+    clip_norm : float, optional
+        The largest norm of all gradients together, with those of the optimiser's other parameters.
+    default_step : bool, optional
+        Whether tapes take the default step, which adapts its length, or else plain SGD steps.
+
+    Attributes
+    ----------
+    epoch, step : int
+        The numbers of finished epochs and batches.
+    last_stats : EpochStats or None
+        The statistics of the last epoch.
+    last_history : History
+        The epochs of the running or the last `fit`, also after an exception.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> x = st.Tensor.randn(64, 1, seed=0)
+    >>> loader = st.dataset.from_tensors(x, 3 * x).batched(16)
+    >>> model = st.nn.Linear(1, 1)
+    >>> trainer = st.ModuleTrainer(optimizer=st.optim.SGD(model.parameters(), lr=0.1))
+    >>> history = trainer.fit(model, st.nn.MeanSquaredError(), loader, 20, progress=False)
+    >>> trainer.step, round(model.weight.item(), 2)
+    (80, 3.0)
+    """
 
     def __init__(self, device: str | None = None, curvature: float = -1.0, hyper_learning_rate: float = 0.05, fallback_learning_rate: float = 0.01, *, optimizer: Optimizer | None = None, scheduler: Scheduler | None = None, clip_norm: float | None = None) -> None: ...
 
@@ -7279,10 +8336,12 @@ class TableFit:
     """A table's trained model and its report."""
 
     @property
-    def model(self) -> TableModel: ...
+    def model(self) -> TableModel:
+        """The trained model, which predicts from raw rows."""
 
     @property
-    def report(self) -> TableReport: ...
+    def report(self) -> TableReport:
+        """The model's scores, and the history of its training."""
 
     def __repr__(self) -> str: ...
 
@@ -7336,7 +8395,69 @@ def fit_table(rows: Table | spiraltorch.typing.TableRows, target: str | int | No
 
 class SpiralSession:
     """
-    Holds a device, a curvature and learning rates, and creates barycenters, tapes and traces with them.
+    Holds a device, a curvature and learning rates.
+
+    A session creates the objects that use these settings: tapes (`hypergrad`), barycenters
+    (`barycenter`), traces (`trace`), trainers (`trainer`), trimmed losses (`roundtable`) and top-k
+    plans (`plan`). Inside `with session:`, new tensors and layers are created on its device.
+
+    Parameters
+    ----------
+    device : str, optional
+        'cpu', 'gpu', 'cuda', 'hip', 'wgpu' or 'mps'. The default, 'auto', is the first GPU, or else
+        the CPU. A missing device is replaced by the CPU, with a warning.
+    curvature : float, default -1.0
+        The negative curvature of the Poincare ball, whose radius is 1 / sqrt(-curvature). Layers do
+        not take it from the session, so give them the same one.
+    hyper_learning_rate : float, default 0.05
+        The learning rate of tapes.
+    fallback_learning_rate : float, default 0.01
+        The learning rate of parameters that have neither a tape nor an optimiser.
+    entropy_weight : float, default 0.1
+        Smooths geometric barycenters, and more so if their weights are small. The barycenter of
+        (0.9, 0.1) and itself is then (0.89, 0.11). With 0, the default of `z_space_barycenter`, it is
+        (0.9, 0.1). Transport barycenters ignore it.
+    beta_j : float, default 0.0
+        The factor of `coupling`.
+    topos : OpenTopos, optional
+        The guard of tapes and traces. The default one refuses gradients that are not finite, and
+        clips them at 1e6.
+    coupling : Tensor, optional
+        Says how much the differences between a barycenter's densities count; see
+        `z_space_barycenter`. It changes the density only with `reweight=True`. Differences are then
+        capped at the smallest one plus 30 / beta_j, so that a remote outlier does not decide between
+        the other densities.
+    seed : int, optional
+        Calls `manual_seed` once. All sessions share that generator, so the last seed applies. Runs
+        without a seed repeat too.
+    strict : bool, default False
+        Whether a missing device is an error.
+
+    Attributes
+    ----------
+    device, requested_device : str
+        The device that computes, and the one that you asked for.
+    hyper_learning_rate, fallback_learning_rate, entropy_weight, beta_j, coupling
+        The arguments of these names. `curvature()` and `topos()` are methods.
+
+    Notes
+    -----
+    `prepare_module` moves a module to the device, and attaches a tape to each parameter. Points get
+    tapes of their manifold, and ordinary weights get Euclidean ones. Each call makes new tapes, and
+    drops the gradients that no step has used yet. To evaluate on another device without disturbing
+    the training, build a second model there and call its `load_state_dict`.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> session = st.SpiralSession(device="cpu", curvature=-1.0)
+    >>> mean = session.barycenter([st.Tensor([[0.7, 0.3]]), st.Tensor([[0.2, 0.8]])])
+    >>> tape, point = session.hypergrad(1, 2), st.Tensor(1, 2)
+    >>> for _ in range(300):
+    ...     session.align_hypergrad(tape, mean)
+    ...     tape.apply(point)
+    >>> [round(value, 2) for value in point.data()]
+    [0.44, 0.56]
     """
 
     def __init__(self, device: str | None = None, curvature: float = -1.0, hyper_learning_rate: float = 0.05, fallback_learning_rate: float = 0.01, entropy_weight: float = 0.1, beta_j: float = 0.0, topos: OpenTopos | None = None, coupling: spiraltorch.typing.TensorLike | None = None, seed: int | None = None, strict: bool = False) -> None:
@@ -7450,7 +8571,29 @@ class SpiralSession:
     def __repr__(self) -> str: ...
 
 class SpiralSessionBuilder:
-    """A session's options one by one; every setter returns the builder."""
+    """
+    Collects the settings of a `SpiralSession` one by one.
+
+    Its methods have the names of the arguments of `SpiralSession`, which describes them. Each changes
+    the builder and returns it, and `build` checks the settings and creates the session. `topos_guard`
+    takes an `OpenTopos`, and `topos` takes the arguments of one.
+
+    `session.builder()` starts from the settings of a session. These include its seed, so `build`
+    seeds the random generator again.
+
+    Parameters
+    ----------
+    device : str, optional
+        The session's device. The default is the first GPU, or else the CPU.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> session = st.SpiralSessionBuilder("cpu").curvature(-0.5).hyper_learning_rate(0.1).build()
+    >>> faster = session.builder().hyper_learning_rate(0.2).build()
+    >>> faster.curvature(), faster.hyper_learning_rate
+    (-0.5, 0.2)
+    """
 
     def __init__(self, device: str | None = None) -> None: ...
 
@@ -7823,16 +8966,20 @@ class EmbeddingLevel:
     """The scores of a part of the pairs."""
 
     @property
-    def mean_rank(self) -> float: ...
+    def mean_rank(self) -> float:
+        """The mean rank of the ancestors, which is 1 at best."""
 
     @property
-    def map(self) -> float: ...
+    def map(self) -> float:
+        """The mean average precision, which is 1 at best."""
 
     @property
-    def nodes(self) -> int: ...
+    def nodes(self) -> int:
+        """The number of nodes in this part."""
 
     @property
-    def pairs(self) -> int: ...
+    def pairs(self) -> int:
+        """The number of pairs in this part."""
 
     def __getstate__(self) -> tuple[float, float, int, int]: ...
 
@@ -7850,10 +8997,12 @@ class EmbeddingEvaluation:
         """Over nodes with one."""
 
     @property
-    def nodes(self) -> int: ...
+    def nodes(self) -> int:
+        """The number of nodes that were evaluated."""
 
     @property
-    def pairs(self) -> int: ...
+    def pairs(self) -> int:
+        """The number of pairs that were ranked."""
 
     @property
     def sampled(self) -> bool:
@@ -7918,19 +9067,24 @@ class EmbeddingProgress:
     """The progress after one epoch."""
 
     @property
-    def epoch(self) -> int: ...
+    def epoch(self) -> int:
+        """The epoch that has ended, counted from 1 and with the burn-in."""
 
     @property
-    def epochs(self) -> int: ...
+    def epochs(self) -> int:
+        """The number of epochs in the whole run."""
 
     @property
-    def loss(self) -> float: ...
+    def loss(self) -> float:
+        """The mean loss of the epoch's pairs."""
 
     @property
-    def pairs_per_second(self) -> float: ...
+    def pairs_per_second(self) -> float:
+        """The speed of the training."""
 
     @property
-    def seconds_left(self) -> float: ...
+    def seconds_left(self) -> float:
+        """An estimate of the remaining time."""
 
     def __repr__(self) -> str: ...
 
@@ -8457,10 +9611,12 @@ class ComparedSetting:
     """A setting that was tried, and its scores."""
 
     @property
-    def dim(self) -> int: ...
+    def dim(self) -> int:
+        """The number of dimensions."""
 
     @property
-    def objective(self) -> str: ...
+    def objective(self) -> str:
+        """The name of the training objective."""
 
     @property
     def method(self) -> str:
@@ -8469,10 +9625,12 @@ class ComparedSetting:
         """
 
     @property
-    def map(self) -> float: ...
+    def map(self) -> float:
+        """The mean average precision, which is 1 at best."""
 
     @property
-    def mean_rank(self) -> float: ...
+    def mean_rank(self) -> float:
+        """The mean rank of the ancestors, which is 1 at best."""
 
     def __repr__(self) -> str: ...
 
@@ -8556,22 +9714,28 @@ class ReportedNode:
     """How well a node's ancestors are found."""
 
     @property
-    def name(self) -> str: ...
+    def name(self) -> str:
+        """The name of the node."""
 
     @property
-    def label(self) -> str: ...
+    def label(self) -> str:
+        """The label of the node, or else its name."""
 
     @property
-    def depth(self) -> int: ...
+    def depth(self) -> int:
+        """The depth of the node in the hierarchy."""
 
     @property
-    def ancestors(self) -> int: ...
+    def ancestors(self) -> int:
+        """The number of the node's ancestors."""
 
     @property
-    def mean_rank(self) -> float: ...
+    def mean_rank(self) -> float:
+        """The mean rank of the ancestors, which is 1 at best."""
 
     @property
-    def average_precision(self) -> float: ...
+    def average_precision(self) -> float:
+        """The average precision of the ancestors, which is 1 at best."""
 
     def __repr__(self) -> str: ...
 
@@ -8583,10 +9747,12 @@ class ReportedBranch:
     """The scores of a node together with its descendants."""
 
     @property
-    def name(self) -> str: ...
+    def name(self) -> str:
+        """The name of the branch's top node."""
 
     @property
-    def label(self) -> str: ...
+    def label(self) -> str:
+        """The label of that node."""
 
     @property
     def size(self) -> int:
@@ -8597,13 +9763,16 @@ class ReportedBranch:
         """The number of the branch's nodes that were ranked."""
 
     @property
-    def pairs(self) -> int: ...
+    def pairs(self) -> int:
+        """The number of pairs that were ranked for the branch's nodes."""
 
     @property
-    def mean_rank(self) -> float: ...
+    def mean_rank(self) -> float:
+        """The mean rank of the ancestors, which is 1 at best."""
 
     @property
-    def map(self) -> float: ...
+    def map(self) -> float:
+        """The mean average precision, which is 1 at best."""
 
     def __repr__(self) -> str: ...
 
@@ -8772,10 +9941,12 @@ class EmbeddingGrowth:
     """The names of the nodes that `extend` changed."""
 
     @property
-    def added(self) -> list[str]: ...
+    def added(self) -> list[str]:
+        """The names of the new nodes."""
 
     @property
-    def removed(self) -> list[str]: ...
+    def removed(self) -> list[str]:
+        """The names of the nodes that were removed."""
 
     @property
     def moved(self) -> list[str]:
@@ -8793,7 +9964,8 @@ class VectorGuide:
     """
 
     @property
-    def engine(self) -> str: ...
+    def engine(self) -> str:
+        """The name of the vector database."""
 
     @property
     def metric(self) -> str:
@@ -8804,7 +9976,8 @@ class VectorGuide:
         """With the metric 'l2', queries are divided by 1 + shrink."""
 
     @property
-    def vectors(self) -> int: ...
+    def vectors(self) -> int:
+        """The number of exported vectors."""
 
     @property
     def width(self) -> int:
@@ -9011,7 +10184,8 @@ class Index:
         """The name of a row."""
 
     @property
-    def curvature(self) -> float: ...
+    def curvature(self) -> float:
+        """The curvature of the indexed points' space."""
 
     @property
     def width(self) -> int:
