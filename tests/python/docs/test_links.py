@@ -12,6 +12,7 @@ PAGES = [
     *sorted((ROOT / "src").rglob("README.md")),
     *sorted((ROOT / "python").glob("*/**/README.md")),
     ROOT / "bench" / "README.md",
+    ROOT / "cmake" / "README.md",
 ]
 FOLDERS = "bench|data|docs|examples|include|src|tests|tools"
 
