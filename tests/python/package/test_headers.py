@@ -6,8 +6,10 @@ import pathlib
 import re
 import shutil
 import subprocess
+import sys
 
 import pytest
+from conftest import ROOT
 
 COPIES = {  # name in CMake: its header, its place in the repository, a source that includes it
     "HIGHWAY": ("hwy", "", "backend/cpu/simd/level.cpp"),
@@ -130,3 +132,34 @@ def test_what_needs_the_toolkit_is_refused_without_it(root, tmp_path, option, me
     done = configure(root, tmp_path / "build", *options)
     assert done.returncode != 0
     assert message in " ".join(done.stderr.split())
+
+
+def documented_backends():
+    page = (ROOT / "docs" / "install.md").read_text(encoding="utf-8")
+    listed = re.findall(r'^\| `--features .+` \| `"([a-z;]+)"` \|', page, flags=re.MULTILINE)
+    assert len(listed) == 4
+    return sorted(set(listed))
+
+
+@pytest.mark.xdist_group("backends")
+@pytest.mark.parametrize("backends", documented_backends())
+def test_a_wheel_can_be_configured_with_the_documented_back_ends(root, tmp_path_factory, backends):
+    for package in ("nanobind", "wgpu"):
+        if importlib.util.find_spec(package) is None:
+            pytest.skip(f"{package}, which pip installs for a build, is missing")
+    if not pathlib.Path("/usr/include/hwy").is_dir():
+        pytest.skip("the system's headers are missing")
+
+    build = tmp_path_factory.getbasetemp() / "backends"  # shared, so CMake probes only once
+    wheel = ["BUILD_PYTHON=ON", "BUILD_TESTS=OFF", "INSTALL=OFF", f"BACKENDS={backends}"]
+    offline = ["SERVER=OFF", f"MIRROR=file://{build}"]
+    command = ["cmake", "-S", root, "-B", build, "-G", "Ninja"]
+    command += [f"-DPython_EXECUTABLE={sys.executable}"]
+    command += [f"-DSPIRALTORCH_{option}" for option in wheel + offline]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+
+    registry = (build / "src" / "runtime" / "builtin_backends.inc").read_text(encoding="utf-8")
+    assert re.findall(r"BackendInfo (\w+)_backend", registry) == backends.split(";")
+    installed = (build / "python" / "cmake_install.cmake").read_text(encoding="utf-8")
+    assert ("wgpu_native" in installed) == ("wgpu" in backends)
