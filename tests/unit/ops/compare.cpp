@@ -116,7 +116,7 @@ TEST_CASE("== and != compare the elements of every kind") {
   CHECK(bits((x > 0) == false) == std::vector{0, 1, 1, 0});
   CHECK(bits(ComplexTensor::from_tensor(x) == 1) == std::vector{1, 0});
   CHECK(bits(labels.transpose() == IndexTensor{1, 1}) == std::vector{1, 0});
-  CHECK_ERROR((labels == IndexTensor{1, 0}), shape_mismatch);
+  check_error(Errc::shape_mismatch, [&] { (void)(labels == IndexTensor{1, 0}); });
 }
 
 TEST_CASE("a number may stand on the left, and a mask may be a factor") {

@@ -199,6 +199,6 @@ TEST_CASE("empty braces in set are a whole axis") {
   CHECK(after([](Tensor& x) { x.set({1}, {}, 0.0); }) == Values{1, 2, 3, 0, 0, 0});
   CHECK(after([](Tensor& x) { x.set({}, {1}, 0.0); }) == Values{1, 0, 0, 4, 0, 0});
   CHECK(after([](Tensor& x) { x.set(1, 0, 0.0); }) == Values{1, 2, 3, 0, 5, 6});
-  CHECK_ERROR(after([](Tensor& x) { x.set(2, {}, 0.0); }), out_of_range);
-  CHECK_ERROR(after([](Tensor& x) { x.set({}, -4, 0.0); }), out_of_range);
+  check_error(Errc::out_of_range, [&] { after([](Tensor& x) { x.set(2, {}, 0.0); }); });
+  check_error(Errc::out_of_range, [&] { after([](Tensor& x) { x.set({}, -4, 0.0); }); });
 }
