@@ -98,8 +98,8 @@ template <class T>
 [[nodiscard]] SPIRALTORCH_API Mask compare_elements(const Comparable& a, const Comparable& b,
                                                     bool is_equal);
 
-/// Returns the same mask, but reads the operands only when it is first read. That read throws if
-/// their shapes do not fit, or if one of them has been changed in place since.
+/// Returns the same mask, which for parameters and tensors on a GPU is computed at its first read.
+/// That read throws if the shapes do not fit, or if an operand has been changed in place since.
 [[nodiscard]] SPIRALTORCH_API Mask compare_elements_later(const Comparable& a, const Comparable& b,
                                                           bool is_equal);
 }  // namespace detail
