@@ -152,12 +152,24 @@ def _function(name: str) -> Callable[..., Any]:
 
 
 if TYPE_CHECKING:
-    abs, exp, log, sqrt = Tensor.abs, Tensor.exp, Tensor.log, Tensor.sqrt
-    sin, cos, tanh = Tensor.sin, Tensor.cos, Tensor.tanh
-    relu, leaky_relu, sigmoid = Tensor.relu, Tensor.leaky_relu, Tensor.sigmoid
-    softmax, log_softmax, clamp = Tensor.softmax, Tensor.log_softmax, Tensor.clamp
-    sum, mean, argmax = Tensor.sum, Tensor.mean, Tensor.argmax
-    matmul, allclose = Tensor.matmul, Tensor.allclose
+    abs = Tensor.abs
+    exp = Tensor.exp
+    log = Tensor.log
+    sqrt = Tensor.sqrt
+    sin = Tensor.sin
+    cos = Tensor.cos
+    tanh = Tensor.tanh
+    relu = Tensor.relu
+    leaky_relu = Tensor.leaky_relu
+    sigmoid = Tensor.sigmoid
+    softmax = Tensor.softmax
+    log_softmax = Tensor.log_softmax
+    clamp = Tensor.clamp
+    sum = Tensor.sum
+    mean = Tensor.mean
+    argmax = Tensor.argmax
+    matmul = Tensor.matmul
+    allclose = Tensor.allclose
 else:
     abs, exp, log, sqrt = map(_function, ("abs", "exp", "log", "sqrt"))
     sin, cos, tanh = map(_function, ("sin", "cos", "tanh"))
