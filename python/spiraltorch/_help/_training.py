@@ -55,9 +55,9 @@ Examples
 
 _core.ComplexTensor.__doc__ = """A complex64 matrix, such as the spectrum of a text.
 
-It has arithmetic, `matmul`, `conj`, `real`, `imag`, `abs` and `angle`, but no gradients.
-`to_tensor` and `from_tensor` convert to and from a `Tensor` in which real and imaginary parts
-alternate.
+It has arithmetic, `matmul`, `sum`, `conj`, `real`, `imag`, `abs` and `angle`, but no gradients.
+`transpose()` and `T` transpose it without conjugation. `to_tensor` and `from_tensor` convert to and
+from a `Tensor` in which real and imaginary parts alternate.
 
 Parameters
 ----------
@@ -107,6 +107,18 @@ sharing within a model.
 Initial weights are drawn from the generator of `manual_seed` in the order of construction, so a
 seed gives the same model in Python and C++. Hyperbolic layers between points of equal dimension
 start near the identity, so that deep stacks pass their input on.
+
+`load` and `load_state_dict` need matching names, but a state without any buffers leaves the buffers
+unchanged. With `strict=False` they load what matches, so several files can each fill a part. With
+`prefix`, they load only the names with that prefix, and strip it. `load` rounds other float types
+to float32 if `cast` is true.
+
+`fit` keeps a part in evaluation mode if you called `eval()` on that part. If you called it on the
+whole model, or the model comes from `nn.open`, `fit` puts all of it into training mode.
+
+A `PoincareBatchNorm` whose parameters are both frozen uses its running statistics, and leaves them
+unchanged. If it has none yet, it follows its batches until you load some. One optimiser can serve
+before and after unfreezing, because Adam counts the steps of each parameter.
 
 Examples
 --------
@@ -326,6 +338,20 @@ epoch : int
 encoding : TableEncoding or None
     How a table's rows became these samples.
 
+Notes
+-----
+`take` and `skip` select the same samples of a shuffled loader in every epoch.
+
+The function of `map` runs when a sample is read, and may change it in place without changing the
+data.
+
+`prefetch` keeps the order. An exception is raised once, at its position, and ends the epoch. The
+thread stops when you drop the iterator or call its `close()`.
+
+`holdout` stratifies integer targets, unless more than half of the values or a tenth of the rows
+are unique, as in regression. It always stratifies the classes of a table. `stratify` overrides
+this choice.
+
 Examples
 --------
 >>> import spiraltorch as st
@@ -356,7 +382,9 @@ scheduler : Scheduler, optional
 clip_norm : float, optional
     The largest norm of all gradients together, with those of the optimiser's other parameters.
 default_step : bool, optional
-    Whether tapes take the default step, which adapts its length, or else plain SGD steps.
+    Whether tapes take the default step, which adapts its length, or else plain SGD steps. By
+    default a model with a hyperbolic layer takes it, and so does a network of more than one layer
+    if you gave no learning rate. With a `clip_norm`, the default is plain steps.
 
 Attributes
 ----------
@@ -366,6 +394,19 @@ last_stats : EpochStats or None
     The statistics of the last epoch.
 last_history : History
     The epochs of the running or the last `fit`, also after an exception.
+
+Notes
+-----
+A callback of `fit` may have `on_fit_start`, `on_epoch_start`, `on_batch_end`, `on_epoch_end` and
+`on_fit_end`. Each receives a state with `trainer`, `module`, `epoch`, `batch`, `stats` and
+`validation`. The losses in `stats` are running means. Set the state's `stop` to end the fit.
+
+With two classes, the metrics 'f1', 'precision' and 'recall' refer to class 1. With more, they are
+macro averages. The metrics of classes read the output as the loss does, so with `FermiDiracLoss` a
+short distance means class 1. A function gets the raw prediction and target of all rows. To
+accumulate a score batch by batch, derive from `Metric`.
+
+`predict` leaves the module's mode unchanged. A logit of minus infinity masks its class.
 
 Examples
 --------
@@ -377,6 +418,41 @@ Examples
 >>> history = trainer.fit(model, st.nn.MeanSquaredError(), loader, 20, progress=False)
 >>> trainer.step, round(model.weight.item(), 2)
 (80, 3.0)
+"""
+
+_core.EarlyStopping.__doc__ = """Ends a fit when a loss or a metric no longer improves.
+
+Pass it to `ModuleTrainer.fit` as `early_stopping`.
+
+Parameters
+----------
+patience : int, default 5
+    The number of epochs without an improvement after which the fit ends.
+min_delta : float, default 0.0
+    The change that an improvement must exceed.
+restore_best : bool, default True
+    Whether the best epoch's parameters and buffers are restored at the end.
+monitor : str, optional
+    The name of one of the fit's metrics. The default is the mean validation loss, or the training
+    loss if there is no validation.
+mode : {'auto', 'min', 'max'}, default 'auto'
+    'min' if small values are better, and 'max' if large ones are. With 'auto', a built-in metric
+    decides, and so does the attribute `higher_is_better` of your own. Any other metric is called
+    once on a perfect prediction. If that gives 0, the value nearest to 0 is the best, and otherwise
+    the largest.
+"""
+
+_core.TableReport.__doc__ = """How a table's model was trained, and its scores on held-out rows.
+
+Attributes
+----------
+metrics : dict of str to float
+    'accuracy', 'balanced_accuracy', 'f1' and 'log_loss', or for regression 'r2' and errors in the
+    target's unit. With two classes, 'f1' refers to the second.
+baseline : float or None
+    For classes, the accuracy of always predicting the most frequent one.
+confusion, history
+    The confusion matrix of the held-out rows, and the `History` of the training.
 """
 
 _core.RoundtableSchedule.__doc__ = """A trimmed loss, which limits the effect of corrupted targets.
@@ -394,6 +470,7 @@ rows, cols : int
     The shape of a batch's output. It only sizes `plans`, and does not change the bands.
 top_k : int, default 8
     The size of Above. Ties go to the lowest index. It must cover the corrupted rows of every batch.
+    With 10% corrupted rows, dropping 20% is better than 5% or 40%.
 mid_k : int, default 8
     It only sizes the mid-k plan in `plans`.
 bottom_k : int, default 8
@@ -459,6 +536,12 @@ band_energy : BandEnergy or None
     The mean energies of the bands, if the epoch had a roundtable schedule.
 metrics : dict of str to float
     The metrics that `fit` was asked for.
+
+Notes
+-----
+`average_loss` leaves out batches in which no row counts. `mean_loss` uses the sample and class
+weights. So it does not depend on the batch size, unless label smoothing is combined with a class
+of weight 0.
 
 Examples
 --------

@@ -39,6 +39,10 @@ seed : int, optional
     without a seed repeat too.
 strict : bool, default False
     Whether a missing device is an error.
+default_step : bool, optional
+    Whether the tapes of its trainers take the default step, which adapts its length, or else plain
+    SGD steps. By default a model with a hyperbolic layer takes it, and so does a network of more
+    than one layer if you give neither learning rate.
 
 Attributes
 ----------
@@ -52,7 +56,8 @@ Notes
 `prepare_module` moves a module to the device, and attaches a tape to each parameter. Points get
 tapes of their manifold, and ordinary weights get Euclidean ones. Each call makes new tapes, and
 drops the gradients that no step has used yet. To evaluate on another device without disturbing
-the training, build a second model there and call its `load_state_dict`.
+the training, build a second model there and call its `load_state_dict`. A copy of a model has no
+tapes, so prepare it again.
 
 Examples
 --------
@@ -126,7 +131,13 @@ and mapped into the ball. A norm of 1.01 thus becomes 0.77. `x[0]` is a copy, so
 leaves `x` unchanged.
 
 A barycenter can be reached only if it lies inside the ball, which a curvature above -1 ensures.
-Several targets before one `apply` count equally, in any order.
+A tensor that starts on the path to a barycenter passes through its stages. Any other heads straight
+for the barycenter, so a tape also follows one that changes. The stages are skipped too if the tape
+holds a gradient or another target.
+
+`apply` first takes the step of the gradient, and then moves towards the targets. These count
+equally, in any order. Each of n targets proposes to cover 1 - (1 - learning_rate) ** n of its
+distance, and the tensor takes the mean of these moves.
 
 A text, or a one-row target of `accumulate_pair`, is not repeated for each row. It fills the tape
 row after row, and is cut or padded with zeros.
@@ -138,7 +149,8 @@ Reading the parameter's `grad` makes that step a dense one.
 
 Copies and pickles keep the gradient, the targets and the `step_count()`, and so do checkpoints.
 Training clears a model's tapes, so call `apply` first. While one thread trains, others may read
-and copy the tape.
+and copy the tape. In C++, call `buffer()` and `targets()` on such a copy, because the references
+that they return are not guarded.
 
 Examples
 --------
@@ -340,10 +352,11 @@ columns (Sundararajan, Taly and Yan 2017). `resonate()` returns the `Differentia
 The following methods change the trace and return it. To branch it, call `copy.copy` first.
 
 - `via(model)` appends a module, a function or a matrix. To explain probabilities, append
-  `via(Tensor.softmax)` too.
+  `via(Tensor.softmax)` too. `output` is the column to explain, by default the largest in each row.
 - `compared_with(reference)` sets the baseline, such as the mean of the training data. The default
   is zero. A trace through matrices alone computes contributions only after this call.
-- `deform(generator, direction)` extends the path beyond the seed, along a geodesic of the ball.
+- `deform(generator, direction)` extends the path beyond the seed, along a geodesic of the ball. Rows
+  of the seed, the baseline or the tower that lie outside the ball are then read as tangent vectors.
 - `with_barycenter` and `with_infinity` set a barycenter and reference tensors (the *tower*), from
   which the path's distances are measured. `with_barycenter_from` computes that barycenter with the
   session's settings, and `with_barycenter_with` does so with another coupling.
@@ -351,7 +364,8 @@ The following methods change the trace and return it. To branch it, call `copy.c
 Attributes
 ----------
 sot_plan : SoT3DPlan or None
-    The spiral whose radii space the path's steps. Without one, the path has 32 equal steps.
+    The spiral whose radii space the path's steps, as from `trace(seed, sot={"steps": 64})`. That
+    dict may also have a `spacing`. Without a spiral, the path has 32 equal steps.
 
 Notes
 -----
@@ -359,7 +373,9 @@ A trace does not change a module's gradients, mode or buffers. Call `model.eval(
 model has dropout.
 
 `resonate_with_hypergrad(tape)` resonates, and makes the barycenter the tape's target. The other
-parts do not affect the tape. `objective_gradient` returns a gradient that uses all parts.
+parts do not affect the tape. `objective_gradient` returns the gradient, with respect to the seed,
+of a weighted sum at the end of the path. Its terms are the explained `output`, the distance from
+the `barycenter` and the distances from the `tower`, and each weight is 1 by default.
 
 Examples
 --------
@@ -429,6 +445,9 @@ Notes
 `as_points` measures distances in units of the ball's `radius()`, so the coverage is even for any
 curvature. Steps farther than 12.2 from the origin are clipped. To avoid that, pass `radius`, the
 distance of the outermost step.
+
+To move a point a of the disk to the centre, apply (z - a) / (1 - z * a.conjugate()) to the points
+as a `ComplexTensor`.
 
 `grow_biome` returns a biome of points for a hyperbolic plan, or with `only_points=True`. Otherwise
 the biome also has angles, phases and gains, which are meant for `stack` rather than for averaging.
