@@ -51,6 +51,7 @@ nav:
       - graphs.md
       - embedding-tables.md
       - training.md
+      - data-loading.md
       - fine-tuning.md
       - top-k.md
       - zspace.md

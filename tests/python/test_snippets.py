@@ -51,7 +51,7 @@ def folder(root, tmp_path, monkeypatch):
 
 
 # Libraries that may be missing.
-OTHERS = r"^(?:import|from) (?:spiraltorch\.)?(duckdb|jax|pandas|sklearn|torch)\b"
+OTHERS = r"^(?:import|from) (?:spiraltorch\.)?(duckdb|jax|pandas|pyarrow|sklearn|torch)\b"
 
 
 def with_tier(program):

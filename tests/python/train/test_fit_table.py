@@ -38,8 +38,8 @@ def test_the_page_on_tables_runs(root, tmp_path, monkeypatch, capsys):
     shutil.copy(root / PETS, tmp_path / PETS)
     monkeypatch.chdir(tmp_path)
     page = (root / "docs" / "tabular.md").read_text(encoding="utf-8")
-    for program in re.findall(r"```python\n(.*?)```", page, flags=re.DOTALL):
-        exec(compile(program, "tabular.md", "exec"), {})  # noqa: S102
+    program = "".join(re.findall(r"```python\n(.*?)```", page, flags=re.DOTALL))
+    exec(compile(program, "tabular.md", "exec"), {})  # noqa: S102
     assert capsys.readouterr().out.splitlines()[-1] == "['dog', 'cat', 'dog']"
     assert (tmp_path / "pets.model").exists()
 
