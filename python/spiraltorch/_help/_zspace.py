@@ -355,8 +355,8 @@ The following methods change the trace and return it. To branch it, call `copy.c
   `via(Tensor.softmax)` too. `output` is the column to explain, by default the largest in each row.
 - `compared_with(reference)` sets the baseline, such as the mean of the training data. The default
   is zero. A trace through matrices alone computes contributions only after this call.
-- `deform(generator, direction)` extends the path beyond the seed, along a geodesic of the ball. Rows
-  of the seed, the baseline or the tower that lie outside the ball are then read as tangent vectors.
+- `deform(generator, direction)` extends the path beyond the seed, along a geodesic of the ball.
+  Rows of the seed, the baseline or the tower outside the ball are then read as tangent vectors.
 - `with_barycenter` and `with_infinity` set a barycenter and reference tensors (the *tower*), from
   which the path's distances are measured. `with_barycenter_from` computes that barycenter with the
   session's settings, and `with_barycenter_with` does so with another coupling.
