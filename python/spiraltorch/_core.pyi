@@ -1113,9 +1113,9 @@ class ComplexTensor:
     """
     A complex64 matrix, such as the spectrum of a text.
 
-    It has arithmetic, `matmul`, `conj`, `real`, `imag`, `abs` and `angle`, but no gradients.
-    `to_tensor` and `from_tensor` convert to and from a `Tensor` in which real and imaginary parts
-    alternate.
+    It has arithmetic, `matmul`, `sum`, `conj`, `real`, `imag`, `abs` and `angle`, but no gradients.
+    `transpose()` and `T` transpose it without conjugation. `to_tensor` and `from_tensor` convert to and
+    from a `Tensor` in which real and imaginary parts alternate.
 
     Parameters
     ----------
@@ -2487,7 +2487,13 @@ class Hypergrad:
     leaves `x` unchanged.
 
     A barycenter can be reached only if it lies inside the ball, which a curvature above -1 ensures.
-    Several targets before one `apply` count equally, in any order.
+    A tensor that starts on the path to a barycenter passes through its stages. Any other heads straight
+    for the barycenter, so a tape also follows one that changes. The stages are skipped too if the tape
+    holds a gradient or another target.
+
+    `apply` first takes the step of the gradient, and then moves towards the targets. These count
+    equally, in any order. Each of n targets proposes to cover 1 - (1 - learning_rate) ** n of its
+    distance, and the tensor takes the mean of these moves.
 
     A text, or a one-row target of `accumulate_pair`, is not repeated for each row. It fills the tape
     row after row, and is cut or padded with zeros.
@@ -2499,7 +2505,8 @@ class Hypergrad:
 
     Copies and pickles keep the gradient, the targets and the `step_count()`, and so do checkpoints.
     Training clears a model's tapes, so call `apply` first. While one thread trains, others may read
-    and copy the tape.
+    and copy the tape. In C++, call `buffer()` and `targets()` on such a copy, because the references
+    that they return are not guarded.
 
     Examples
     --------
@@ -2720,10 +2727,11 @@ class SpiralDifferentialTrace:
     The following methods change the trace and return it. To branch it, call `copy.copy` first.
 
     - `via(model)` appends a module, a function or a matrix. To explain probabilities, append
-      `via(Tensor.softmax)` too.
+      `via(Tensor.softmax)` too. `output` is the column to explain, by default the largest in each row.
     - `compared_with(reference)` sets the baseline, such as the mean of the training data. The default
       is zero. A trace through matrices alone computes contributions only after this call.
     - `deform(generator, direction)` extends the path beyond the seed, along a geodesic of the ball.
+      Rows of the seed, the baseline or the tower outside the ball are then read as tangent vectors.
     - `with_barycenter` and `with_infinity` set a barycenter and reference tensors (the *tower*), from
       which the path's distances are measured. `with_barycenter_from` computes that barycenter with the
       session's settings, and `with_barycenter_with` does so with another coupling.
@@ -2731,7 +2739,8 @@ class SpiralDifferentialTrace:
     Attributes
     ----------
     sot_plan : SoT3DPlan or None
-        The spiral whose radii space the path's steps. Without one, the path has 32 equal steps.
+        The spiral whose radii space the path's steps, as from `trace(seed, sot={"steps": 64})`. That
+        dict may also have a `spacing`. Without a spiral, the path has 32 equal steps.
 
     Notes
     -----
@@ -2739,7 +2748,9 @@ class SpiralDifferentialTrace:
     model has dropout.
 
     `resonate_with_hypergrad(tape)` resonates, and makes the barycenter the tape's target. The other
-    parts do not affect the tape. `objective_gradient` returns a gradient that uses all parts.
+    parts do not affect the tape. `objective_gradient` returns the gradient, with respect to the seed,
+    of a weighted sum at the end of the path. Its terms are the explained `output`, the distance from
+    the `barycenter` and the distances from the `tower`, and each weight is 1 by default.
 
     Examples
     --------
@@ -3918,6 +3929,18 @@ class Module:
     Initial weights are drawn from the generator of `manual_seed` in the order of construction, so a
     seed gives the same model in Python and C++. Hyperbolic layers between points of equal dimension
     start near the identity, so that deep stacks pass their input on.
+
+    `load` and `load_state_dict` need matching names, but a state without any buffers leaves the buffers
+    unchanged. With `strict=False` they load what matches, so several files can each fill a part. With
+    `prefix`, they load only the names with that prefix, and strip it. `load` rounds other float types
+    to float32 if `cast` is true.
+
+    `fit` keeps a part in evaluation mode if you called `eval()` on that part. If you called it on the
+    whole model, or the model comes from `nn.open`, `fit` puts all of it into training mode.
+
+    A `PoincareBatchNorm` whose parameters are both frozen uses its running statistics, and leaves them
+    unchanged. If it has none yet, it follows its batches until you load some. One optimiser can serve
+    before and after unfreezing, because Adam counts the steps of each parameter.
 
     Examples
     --------
@@ -6660,6 +6683,9 @@ class SoT3DPlan:
     curvature. Steps farther than 12.2 from the origin are clipped. To avoid that, pass `radius`, the
     distance of the outermost step.
 
+    To move a point a of the disk to the centre, apply (z - a) / (1 - z * a.conjugate()) to the points
+    as a `ComplexTensor`.
+
     `grow_biome` returns a biome of points for a hyperbolic plan, or with `only_points=True`. Otherwise
     the biome also has angles, phases and gains, which are meant for `stack` rather than for averaging.
 
@@ -6907,6 +6933,20 @@ class DataLoader:
         The epoch that the next loop yields. `set_epoch` changes it.
     encoding : TableEncoding or None
         How a table's rows became these samples.
+
+    Notes
+    -----
+    `take` and `skip` select the same samples of a shuffled loader in every epoch.
+
+    The function of `map` runs when a sample is read, and may change it in place without changing the
+    data.
+
+    `prefetch` keeps the order. An exception is raised once, at its position, and ends the epoch. The
+    thread stops when you drop the iterator or call its `close()`.
+
+    `holdout` stratifies integer targets, unless more than half of the values or a tenth of the rows
+    are unique, as in regression. It always stratifies the classes of a table. `stratify` overrides
+    this choice.
 
     Examples
     --------
@@ -7480,6 +7520,7 @@ class RoundtableSchedule:
         The shape of a batch's output. It only sizes `plans`, and does not change the bands.
     top_k : int, default 8
         The size of Above. Ties go to the lowest index. It must cover the corrupted rows of every batch.
+        With 10% corrupted rows, dropping 20% is better than 5% or 40%.
     mid_k : int, default 8
         It only sizes the mid-k plan in `plans`.
     bottom_k : int, default 8
@@ -7585,6 +7626,12 @@ class EpochStats:
         The mean energies of the bands, if the epoch had a roundtable schedule.
     metrics : dict of str to float
         The metrics that `fit` was asked for.
+
+    Notes
+    -----
+    `average_loss` leaves out batches in which no row counts. `mean_loss` uses the sample and class
+    weights. So it does not depend on the batch size, unless label smoothing is combined with a class
+    of weight 0.
 
     Examples
     --------
@@ -7702,12 +7749,26 @@ class EvalStats:
 
 class EarlyStopping:
     """
-    Ends a fit after `patience` epochs without an improvement of more than `min_delta`.
+    Ends a fit when a loss or a metric no longer improves.
 
-    `monitor` names one of the fit's metrics; by default the loss is monitored. `mode` is 'min' if
-    small values are better, and 'max' if large ones are. With 'auto', a built-in metric decides, and
-    so does the attribute `higher_is_better` of your own. Any other metric is called once on a perfect
-    prediction. If that gives 0, the value nearest to 0 is the best, and otherwise the largest.
+    Pass it to `ModuleTrainer.fit` as `early_stopping`.
+
+    Parameters
+    ----------
+    patience : int, default 5
+        The number of epochs without an improvement after which the fit ends.
+    min_delta : float, default 0.0
+        The change that an improvement must exceed.
+    restore_best : bool, default True
+        Whether the best epoch's parameters and buffers are restored at the end.
+    monitor : str, optional
+        The name of one of the fit's metrics. The default is the mean validation loss, or the training
+        loss if there is no validation.
+    mode : {'auto', 'min', 'max'}, default 'auto'
+        'min' if small values are better, and 'max' if large ones are. With 'auto', a built-in metric
+        decides, and so does the attribute `higher_is_better` of your own. Any other metric is called
+        once on a perfect prediction. If that gives 0, the value nearest to 0 is the best, and otherwise
+        the largest.
     """
 
     def __init__(self, patience: int = 5, min_delta: float = 0.0, restore_best: bool = True, *, monitor: str = '', mode: str = 'auto') -> None: ...
@@ -7886,7 +7947,9 @@ class ModuleTrainer:
     clip_norm : float, optional
         The largest norm of all gradients together, with those of the optimiser's other parameters.
     default_step : bool, optional
-        Whether tapes take the default step, which adapts its length, or else plain SGD steps.
+        Whether tapes take the default step, which adapts its length, or else plain SGD steps. By
+        default a model with a hyperbolic layer takes it, and so does a network of more than one layer
+        if you gave no learning rate. With a `clip_norm`, the default is plain steps.
 
     Attributes
     ----------
@@ -7896,6 +7959,19 @@ class ModuleTrainer:
         The statistics of the last epoch.
     last_history : History
         The epochs of the running or the last `fit`, also after an exception.
+
+    Notes
+    -----
+    A callback of `fit` may have `on_fit_start`, `on_epoch_start`, `on_batch_end`, `on_epoch_end` and
+    `on_fit_end`. Each receives a state with `trainer`, `module`, `epoch`, `batch`, `stats` and
+    `validation`. The losses in `stats` are running means. Set the state's `stop` to end the fit.
+
+    With two classes, the metrics 'f1', 'precision' and 'recall' refer to class 1. With more, they are
+    macro averages. The metrics of classes read the output as the loss does, so with `FermiDiracLoss` a
+    short distance means class 1. A function gets the raw prediction and target of all rows. To
+    accumulate a score batch by batch, derive from `Metric`.
+
+    `predict` leaves the module's mode unchanged. A logit of minus infinity masks its class.
 
     Examples
     --------
@@ -8340,7 +8416,19 @@ class TableModel(Module):
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class TableReport:
-    """How a table's model was trained, and its scores on held-out rows."""
+    """
+    How a table's model was trained, and its scores on held-out rows.
+
+    Attributes
+    ----------
+    metrics : dict of str to float
+        'accuracy', 'balanced_accuracy', 'f1' and 'log_loss', or for regression 'r2' and errors in the
+        target's unit. With two classes, 'f1' refers to the second.
+    baseline : float or None
+        For classes, the accuracy of always predicting the most frequent one.
+    confusion, history
+        The confusion matrix of the held-out rows, and the `History` of the training.
+    """
 
     @property
     def table(self) -> str:
@@ -8506,6 +8594,10 @@ class SpiralSession:
         without a seed repeat too.
     strict : bool, default False
         Whether a missing device is an error.
+    default_step : bool, optional
+        Whether the tapes of its trainers take the default step, which adapts its length, or else plain
+        SGD steps. By default a model with a hyperbolic layer takes it, and so does a network of more
+        than one layer if you give neither learning rate.
 
     Attributes
     ----------
@@ -8519,7 +8611,8 @@ class SpiralSession:
     `prepare_module` moves a module to the device, and attaches a tape to each parameter. Points get
     tapes of their manifold, and ordinary weights get Euclidean ones. Each call makes new tapes, and
     drops the gradients that no step has used yet. To evaluate on another device without disturbing
-    the training, build a second model there and call its `load_state_dict`.
+    the training, build a second model there and call its `load_state_dict`. A copy of a model has no
+    tapes, so prepare it again.
 
     Examples
     --------
