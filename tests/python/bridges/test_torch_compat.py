@@ -16,6 +16,7 @@ import pytest
         ("0.5.0/files.py",),
         ("0.6.0/files.py",),
         ("0.7.0/inference_head.py",),
+        ("0.10.0/pickles.py",),
         ("check_api.py", "--all", "--bridges"),
     ],
     ids=lambda check: check[0],
