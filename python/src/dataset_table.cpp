@@ -77,7 +77,7 @@ constexpr const char* kFromTableDoc =
     "    By default it is 16, which lets a model memorise names.\n"
     "repeated_texts : bool, optional\n"
     "    Whether 20 or more distinct values, mostly of five or more words, are texts\n"
-    "    although they repeat. By default they are categories.\n"
+    "    although they repeat. They keep the norm 16. By default they are categories.\n"
     "ignore_rounding : bool, optional\n"
     "    Whether numbers that differ only by the rounding of doubles count as constant.\n"
     "    By default their differences are scaled like any others.\n\n"

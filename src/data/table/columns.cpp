@@ -302,6 +302,7 @@ void Finder::find_out_text(FoundColumn& column) const {
   }
   if (choices_.repeated_texts.value_or(false) && different >= kFewest && look.long_texts()) {
     column.why = text(different, " different texts of five words or more");
+    column.has_repeated_texts = true;
     return settle(column, ColumnKind::text);
   }
   column.why = text(different, different == 1 ? " text" : " different texts");

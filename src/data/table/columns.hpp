@@ -26,6 +26,7 @@ struct FoundColumn {
   std::string why{};
   /// the kind was inferred from the few distinct values in the first rows
   bool provisional = false;
+  bool has_repeated_texts = false;
 };
 
 struct FoundTable {

@@ -229,7 +229,8 @@ std::vector<LearntColumn> fit_encoding(const RecordStore& records, std::span<con
         fit_categories(fields[f], statistics[f], training.size(), column);
         break;
       case ColumnKind::text:
-        column.is_unit_text = choices.unit_texts.value_or(false);
+        // Texts that repeat identify no row, and a model must tell them apart like categories.
+        column.is_unit_text = choices.unit_texts.value_or(false) && !fields[f].has_repeated_texts;
         break;
       case ColumnKind::points:
         column.points =

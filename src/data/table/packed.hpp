@@ -57,6 +57,7 @@ struct Field {
   std::string name{};
   std::size_t place = 0;  ///< the column's index in the table
   CellFormat format{};
+  bool has_repeated_texts = false;
   TimeType time{};
   std::size_t offset = 0;
   Names names{};

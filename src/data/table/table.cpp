@@ -120,7 +120,10 @@ void describe(Table::State& state) {
 }
 
 Field field_of(const FoundColumn& found) {
-  return {.name = found.name, .place = found.place, .format = found.format};
+  return {.name = found.name,
+          .place = found.place,
+          .format = found.format,
+          .has_repeated_texts = found.has_repeated_texts};
 }
 
 // Returns a field that tests a column's provisional kind on all rows. It parses a categorical

@@ -69,6 +69,17 @@ def test_long_texts_that_repeat_are_texts(wording, different, is_text):
     assert from_table(rows, "y").columns[0].kind == "category"
 
 
+def test_long_names_of_categories_are_learnt_as_well_as_categories():
+    draw = np.random.default_rng(0)
+    effects, clinics = draw.normal(size=60), draw.integers(60, size=600)
+    rows = {
+        "clinic": [f"Clinic of the northern district number {i}" for i in clinics],
+        "y": effects[clinics] + draw.normal(0, 0.2, 600),
+    }
+    as_categories = st.fit_table(rows, "y", repeated_texts=False).report.metrics["r2"]
+    assert st.fit_table(rows, "y").report.metrics["r2"] > as_categories - 0.05
+
+
 def test_rounding_noise_is_no_feature_but_tiny_units_and_timestamps_are():
     parts = np.random.default_rng(0).random((100, 3))
     a, b, c = (parts / parts.sum(1, keepdims=True)).T
