@@ -18,6 +18,9 @@
 namespace spiraltorch::train {
 namespace {
 
+// An error may have a small constant that keeps a root or a quotient finite.
+constexpr double kNearZero = 1e-3;
+
 // Returns the targets in the shape of the output, with class numbers as one-hot rows.
 std::optional<Tensor> targets_shaped_like(const Tensor& output, const Tensor& target) {
   if (target.shape() == output.shape()) return target.detach().clone();
@@ -29,19 +32,26 @@ std::optional<Tensor> targets_shaped_like(const Tensor& output, const Tensor& ta
   return Tensor::from_fn(output.rows(), output.cols(), is_class).to(output.device());
 }
 
-// Returns the output with which the model would be right for every row.
+bool takes_logits(const nn::Loss& loss) {
+  return find_type<const nn::CrossEntropy>(&loss) != nullptr ||
+         find_type<const nn::BinaryCrossEntropy>(&loss) != nullptr ||
+         find_type<const nn::HyperbolicCrossEntropy>(&loss) != nullptr;
+}
+
+// Returns the output with which the model would be right for every row, if that is known.
 std::optional<Tensor> perfect_output(const nn::Loss& loss, const Tensor& output,
                                      const Tensor& target) {
   constexpr double kSureLogit = 16;  // its probability is 1 − 10⁻⁷, which float32 can tell from 1
-  if (find_type<const nn::FermiDiracLoss>(&loss) != nullptr) return {};
   auto out = targets_shaped_like(output, target);
-  const bool has_logits = target.shape() != output.shape() ||
-                          find_type<const nn::CrossEntropy>(&loss) != nullptr ||
-                          find_type<const nn::BinaryCrossEntropy>(&loss) != nullptr ||
-                          find_type<const nn::HyperbolicCrossEntropy>(&loss) != nullptr;
+  if (!out) return {};
   const Scores scores = marked_scores(output);
-  if (!out || !has_logits || scores == Scores::probabilities) return out;
-  return (scores == Scores::logits ? *out * 2.0 - 1.0 : *out - 1.0) * kSureLogit;
+  if ((takes_logits(loss) || target.shape() != output.shape()) && scores != Scores::probabilities) {
+    out = (scores == Scores::logits ? *out * 2.0 - 1.0 : *out - 1.0) * kSureLogit;
+  }
+
+  // Other losses may read the output as a distance or a variance, so they must confirm it.
+  if (!takes_logits(loss) && !(std::abs(loss(*out, target).item()) <= kNearZero)) return {};
+  return out;
 }
 
 // Returns whether `action` succeeded. A score may be undefined for a perfect prediction, as the
@@ -69,13 +79,18 @@ Direction::Direction(const FitOptions& options, const nn::Loss& loss) : loss_(lo
     kind_ = metric.higher_is_better() ? Kind::max : Kind::min;
   } else {
     kind_ = Kind::unknown;
+    name_ = early->monitor;
     perfect_ = metric.fresh();
   }
 }
 
 void Direction::add(const Tensor& output, const Batch& batch) {
   if (perfect_ == nullptr) return;
-  const auto perfect = perfect_output(loss_, output, batch.target);
+  std::optional<Tensor> perfect;
+  succeeds([&] { perfect = perfect_output(loss_, output, batch.target); });
+  if (!perfect) {
+    doubt_ = "it states no direction, and the perfect prediction for this loss is unknown";
+  }
   if (!perfect || !succeeds([&] { perfect_->update(*perfect, batch); })) perfect_.reset();
 }
 
@@ -84,8 +99,6 @@ std::string Direction::decide(double value) {
   double best = std::numeric_limits<double>::quiet_NaN();
   if (metric != nullptr) succeeds([&] { best = metric->value(); });
 
-  // An error may have a small constant that keeps a root or a quotient finite.
-  constexpr double kNearZero = 1e-3;
   if (std::abs(best) <= kNearZero * std::abs(value)) {
     kind_ = Kind::nearest_to_zero;
     return {};
@@ -93,10 +106,12 @@ std::string Direction::decide(double value) {
 
   // A score can be low for the perfect prediction, if it reads outputs otherwise than the loss.
   kind_ = Kind::max;
-  if (!(best < value - kNearZero * std::abs(value))) return {};
-  return text("[fit] early stopping maximises '", shown(metric->name()),
-              "', although a perfect prediction gives a lower value than the model's. Give "
-              "EarlyStopping the mode 'min' or 'max'");
+  if (best < value - kNearZero * std::abs(value)) {
+    doubt_ = "a perfect prediction gives a lower value than the model's";
+  }
+  if (doubt_.empty()) return {};
+  return text("[fit] early stopping maximises '", shown(name_), "', although ", doubt_,
+              ". Give EarlyStopping the mode 'min' or 'max'");
 }
 
 double Direction::cost(double value) const {

@@ -35,6 +35,8 @@ class Direction {
   const nn::Loss& loss_;
   Kind kind_ = Kind::min;
   std::unique_ptr<Metric> perfect_;  // null once a perfect prediction has proved impossible
+  std::string name_;
+  std::string doubt_;  // why the metric may be an error, although it is maximised
 };
 
 }  // namespace spiraltorch::train

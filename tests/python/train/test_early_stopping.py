@@ -15,6 +15,8 @@ JOBS = {
     "numbers": (nn.MeanSquaredError(), X[:, :1] + 10, 1),
     "classes": (nn.CrossEntropy(), SIDES, 2),
     "labels": (nn.BinaryCrossEntropy(), SIDES, 1),
+    "own loss": (lambda p, t: ((p - t) ** 4).mean(), X[:, :1] + 10, 1),
+    "distances": (lambda p, t: ((p - (1 - t)) ** 2).mean(), SIDES, 1),
 }
 
 
@@ -82,6 +84,7 @@ def log_loss(prediction, target):
     [
         (mape, "numbers", np.argmin),
         (rmse, "numbers", np.argmin),
+        (mape, "own loss", np.argmin),
         (negated, "numbers", np.argmax),
         (closeness, "numbers", np.argmax),
         (signal_to_noise, "numbers", np.argmax),
@@ -142,6 +145,15 @@ def test_the_mode_wins_over_the_attribute_and_that_over_one_more_call(mode, stat
 def test_a_doubtful_direction_is_kept_with_a_warning():
     with pytest.warns(st.ModelWarning, match="Give EarlyStopping the mode"):
         values, epoch = fit(lambda p, t: 1 + mape(p, t), "<lambda>")
+    assert epoch == np.argmax(values)
+
+
+def test_a_score_is_maximised_if_the_targets_are_not_the_perfect_prediction():
+    def near(distance, is_near):
+        return np.mean((distance.numpy() < 0.5) == is_near.numpy())
+
+    with pytest.warns(st.ModelWarning, match="perfect prediction for this loss is unknown"):
+        values, epoch = fit(near, "near", "distances")
     assert epoch == np.argmax(values)
 
 
