@@ -42,6 +42,12 @@ class SubnormalScope : NonCopyable {
 /// Whether this thread computes gradients. `launch` then flushes in more of the CPU's kernels.
 [[nodiscard]] bool is_in_backward_pass() noexcept;
 
+/// Returns the mode for a matrix product, which flushes only gradients. A forward product may hold
+/// tiny probabilities, whose logarithms must stay finite.
+[[nodiscard]] inline SubnormalMode subnormal_mode_of_products() noexcept {
+  return is_in_backward_pass() ? SubnormalMode::flush : subnormal_mode();
+}
+
 /// Sets `is_in_backward_pass` while it lives. Tasks of the thread pool inherit the value.
 class BackwardScope : NonCopyable {
  public:

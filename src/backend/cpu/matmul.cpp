@@ -572,7 +572,6 @@ PackedMatrix::PackedMatrix(const MatrixView& b, std::int64_t k, std::int64_t n)
 
 void PackedMatrix::multiply(const float* a, std::int64_t m, const float* bias, float* c) const {
   const Product p{view_of(a, k_, false), {panels_.get(), 0, 0}, c, m, n_, k_, false, bias};
-  const SubnormalScope flush(SubnormalMode::flush);
   multiply_prepacked(p, table_);
 }
 
@@ -581,7 +580,7 @@ void multiply(const Product& p) {
     constexpr std::int64_t kMost = std::numeric_limits<int>::max();
     if (std::max({p.m, p.n, p.k}) <= kMost) return multiply_external(sgemm, p);
   }
-  const SubnormalScope flush(SubnormalMode::flush);
+  const SubnormalScope flush(subnormal_mode_of_products());
   const bool ta = p.a.col_stride != 1 && p.k > 1;
   const bool is_flat_column = p.n == 1 && p.b.row_stride == 1;  // not one of a wider matrix
   if (is_flat_column && !ta) return multiply_column(p);

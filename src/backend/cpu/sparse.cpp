@@ -31,7 +31,7 @@ void for_sparse_rows(const KernelOperand& offsets, std::int64_t cost, const Body
 }
 
 void sparse_matmul(const KernelArgs& args) {
-  const SubnormalScope flush(SubnormalMode::flush);
+  const SubnormalScope flush(subnormal_mode_of_products());
   const SparseProduct product{
       .offsets = data<const std::int64_t>(args.in[0]),
       .columns = data<const std::int32_t>(args.in[1]),

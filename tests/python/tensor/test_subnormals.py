@@ -9,9 +9,9 @@ from spiraltorch import nn
 TINY = 2.0**-140
 
 
-def test_products_flush_and_copies_keep_their_bits(tmp_path):
+def test_forward_products_and_copies_keep_their_bits(tmp_path):
     x = st.Tensor([[TINY, 3 * TINY], [2 * TINY, 0.0]])
-    assert (x @ st.Tensor.eye(2)).tolist() == [[0, 0], [0, 0]]
+    assert (x @ st.Tensor.eye(2)).tolist() == x.tolist()
     x.save(tmp_path / "x.npy")
     for copy in x.clone(), x.T.T, x[:, :], x[[0, 1]], x * 1.0, st.Tensor.load(tmp_path / "x.npy"):
         assert copy.tolist() == [[TINY, 3 * TINY], [2 * TINY, 0.0]]

@@ -76,15 +76,16 @@ TEST_CASE("subnormals: every worker takes the mode of the caller") {
   }
 }
 
-TEST_CASE("subnormals: products and backward passes flush, and other operations do not") {
+TEST_CASE("subnormals: backward passes flush, and other operations do not") {
   const Tensor tiny = Tensor::full(256, 256, 0x1p-70);
   for (const int count : {1, 3}) {
     const ScopedThreadCount threads(count);
-    CHECK(is_zero(tiny.matmul(tiny)));
+    CHECK(tiny.matmul(tiny).at(255, 255) == 0x1p-132);
     CHECK((tiny * tiny).at(255, 255) == 0x1p-140);
 
     const Tensor x = Tensor::ones(256, 256, {.requires_grad = true});
     (x * tiny).backward(tiny);
+    x.matmul(tiny).backward(tiny);
     CHECK(is_zero(*x.grad()));
     CHECK(!flushes());
   }
