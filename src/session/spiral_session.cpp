@@ -180,7 +180,8 @@ nn::ModulePtr SpiralSession::prepare_module(const nn::ModulePtr& module) const {
   nn::warn_of_other_curvatures(*module, options_.curvature);
   for (auto& [parameter, tape] : tapes) {
     parameter.move_to(device_);
-    detail::set_use(*tape, {.has_default_rate = !has_chosen_rate(options_)});
+    const bool is_plain = has_chosen_rate(options_) || options_.default_step == false;
+    detail::set_use(*tape, {.has_default_rate = !is_plain});
     parameter.attach_tape(tape);
   }
   module->move_buffers(device_);

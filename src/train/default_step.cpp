@@ -21,7 +21,8 @@ bool has_default_rates(const TrainerOptions& options, const nn::NamedParameters&
 
 bool are_several_layers(std::span<const nn::Parameter> parameters) {
   const auto is_matrix = [](const nn::Parameter& p) { return p.rows() > 1; };
-  return parameters.size() > 2 || std::ranges::count_if(parameters, is_matrix) > 1;
+  const auto matrices = std::ranges::count_if(parameters, is_matrix);
+  return matrices > 1 || (matrices == 1 && parameters.size() > 2);
 }
 
 void forget_recent_steps(const nn::Module& module) {

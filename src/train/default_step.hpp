@@ -17,8 +17,8 @@ namespace spiraltorch::train {
 [[nodiscard]] bool has_default_rates(const TrainerOptions& options,
                                      const nn::NamedParameters& parameters);
 
-/// Returns whether the parameters are more than a weight and a bias. Plain SGD is the faster rule
-/// for such a single layer, whose loss is usually convex.
+/// Returns whether the parameters are more than a weight and a bias, or a formula's coefficients.
+/// Plain SGD is the faster rule for those, whose loss is usually convex.
 [[nodiscard]] bool are_several_layers(std::span<const nn::Parameter> parameters);
 
 /// Makes the module's tapes count as new, so that trained weights can learn a new task.

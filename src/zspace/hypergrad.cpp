@@ -277,8 +277,10 @@ void Hypergrad::scale_learning_rate(double factor) {
 
 void Hypergrad::set_learning_rate(double rate) {
   schedule_rate(rate, rate);
+
+  // A run that is under way keeps its step, since a lower rate must not make it diverge.
   const GradientLock lock;
-  state_.use.has_default_rate = false;
+  if (state_.use.recent_steps == 0) state_.use.has_default_rate = false;
 }
 
 void Hypergrad::schedule_rate(double base, double rate) {

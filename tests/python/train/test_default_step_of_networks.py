@@ -34,6 +34,15 @@ def one_layer():
     return nn.Linear(3, 3)
 
 
+class Parabola(nn.Module):
+    def __init__(self):
+        super().__init__()
+        self.a, self.b, self.c = (nn.Parameter(st.Tensor.ones(1, 1)) for _ in range(3))
+
+    def forward(self, x):
+        return self.a + self.b * x + self.c * x * x
+
+
 def hyperbolic():
     return nn.Sequential(nn.Linear(3, 3), st.PoincareBall().expmap0, nn.PoincareMLR(3, 3))
 
@@ -80,6 +89,7 @@ def values_of(model):
         (hyperbolic, default),
         (with_frozen_body, plain),
         (one_layer, plain),
+        (Parabola, plain),
     ],
 )
 @pytest.mark.parametrize("option", [None, True, False])
@@ -127,6 +137,7 @@ def by_one_tapes_rate():
         lambda: (start(hyper_learning_rate=0.05)[0], st.ModuleTrainer()),
         lambda: (start()[0], st.ModuleTrainer(hyper_learning_rate=0.05)),
         lambda: (start()[0], st.SpiralSession("cpu").trainer(clip_norm=1e30)),
+        lambda: (start(default_step=False)[0], st.ModuleTrainer()),
         by_builder,
         by_tapes_of_ones_own,
         by_one_tapes_rate,
@@ -134,6 +145,14 @@ def by_one_tapes_rate():
 )
 def test_a_chosen_rate_or_clip_norm_keeps_plain_steps_even_if_it_equals_the_default(choose):
     check_step(*choose(), plain)
+
+
+def test_a_rate_that_is_set_amid_a_run_keeps_its_step():
+    model, trainer = start()
+    check_step(model, trainer, default)
+    for parameter in model.parameters():
+        parameter.tape.scale_learning_rate(1.0)
+    check_step(model, trainer, lambda w, g: default_factor(w, g, 1))
 
 
 def test_the_option_wins_over_a_chosen_rate():
