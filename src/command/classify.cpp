@@ -175,8 +175,8 @@ int label_text(const LabelArguments& a) {
     throw Usage(text("cannot open '", shown(a.table),
                      "': no such file. A text is classified without --out and --lines"));
   }
-  for (const char* name :
-       {"--text", "--features", "--delimiter", "--encoding", "--part", "--guard-formulas"})
+  for (const char* name : {"--text", "--features", "--delimiter", "--encoding", "--part",
+                           "--no-header", "--guard-formulas"})
     warn_if_given(*a.command, name, "without a table");
   if (a.options.top != 0) warn_if_given(*a.command, "--threshold", "for a text with --top");
   const PathClassifier classifier = open_classifier(a);

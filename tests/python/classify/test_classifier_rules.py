@@ -316,6 +316,7 @@ def test_an_option_for_files_has_an_effect_or_warns(tmp_path, suffix):
         "unlabelled": ["aaa"],
         "inner_nodes": True,
         "lines": True,
+        "header": False,
     }
 
     def fit_file(**options):
