@@ -16,7 +16,7 @@
 
 namespace spiraltorch::data {
 
-/// Most bytes of a record, as docs/training.md says.
+/// Most bytes of a record, as src/data/README.md says.
 inline constexpr std::size_t kLongestRecord = std::size_t{1} << 26;
 
 /// Warns of the skipped lines of a CSV file that may have been meant as rows, if there are any.

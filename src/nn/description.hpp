@@ -1,4 +1,4 @@
-// The description of the layers in a model's file. docs/saving.md has the format.
+// The description of the layers in a model's file. src/nn/README.md has the format.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
-// The recorded operations of a `forward`, and the table of all operations. docs/saving.md has the
-// format.
+// The recorded operations of a `forward`, and the table of all operations. src/nn/README.md has
+// the format.
 #pragma once
 
 #include <array>
