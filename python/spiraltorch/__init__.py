@@ -3,10 +3,10 @@
 from ._namesake import Watch
 
 with Watch():
+    from . import _core  # first, so that the error names it if it is missing
     from . import (
         _advice,
         _copies,
-        _core,
         _help,
         _metaclass,
         _pytorch_names,
