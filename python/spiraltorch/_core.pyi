@@ -7364,7 +7364,7 @@ def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: 
         By default it is 16, which lets a model memorise names.
     repeated_texts : bool, optional
         Whether 20 or more distinct values, mostly of five or more words, are texts
-        although they repeat. By default they are categories.
+        although they repeat. They keep the norm 16. By default they are categories.
     ignore_rounding : bool, optional
         Whether numbers that differ only by the rounding of doubles count as constant.
         By default their differences are scaled like any others.
