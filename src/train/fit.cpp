@@ -68,11 +68,11 @@ class Fit {
         seen_{trainer, std::move(module)} {
     state_.first_loss.reset();
     state_.constant_loss.reset();
-    if (state_.to_finish && state_.to_finish->fit) {
-      take_up();
-    } else if (!state_.to_finish || !state_.to_finish->place.in_epoch) {
-      train::forget_recent_steps(*seen_.module);
-    }
+    if (state_.to_finish && state_.to_finish->fit) take_up();
+    const auto& resumed = state_.to_finish;
+    const bool is_amid_epoch =
+        resumed && resumed->place.in_epoch && resumed->place.sums.batches > 0;
+    if (done() == 0 && !is_amid_epoch) train::forget_recent_steps(*seen_.module);
     remember();
     if (!state_.to_finish) state_.forget_place();  // of an epoch that was broken off before
   }
