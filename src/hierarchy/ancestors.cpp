@@ -53,8 +53,8 @@ std::string cycle_text(const Hierarchy& h, const NodeRows& parents, const Ids& o
   fail(Errc::invalid_value, op,
        text("edges: got the cycle ", cycle_text(h, parents, order),
             ", expected none (the hierarchy's without_cycles, or the flag --cycles: 'collapse' ",
-            "merges them, 'drop' leaves out the edge that closes one). An undirected graph is ",
-            "embedded with the goal 'distances'"));
+            "merges them, 'drop' leaves out the edge that closes one). An undirected graph ",
+            "needs the goal 'distances'"));
 }
 
 [[noreturn]] void fail_pairs(std::string_view op, const std::string& got, std::int64_t most) {
