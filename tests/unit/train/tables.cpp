@@ -276,7 +276,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("fit_table gives a file's repeated texts the norm 1, and predicts the classes' values") {
+TEST_CASE("fit_table reads a file's repeated texts as texts, and predicts the classes' values") {
   std::string csv = "note,size\n";
   for (int i = 0; i < 120; ++i) {
     csv += text("please send me the ", i % 2 == 0 ? "small" : "large", " box ", i % 30, ",",
@@ -289,6 +289,6 @@ TEST_CASE("fit_table gives a file's repeated texts the norm 1, and predicts the 
   const auto model = fit_table(path, "size", {.epochs = 20}).model;
   ColumnBatch later;
   later.add("note", Texts{"a small one", "a large one"});
-  CHECK(model->encoding().encode(later).squared_l2_norm() == doctest::Approx(2));
+  CHECK(model->encoding().encode(later).squared_l2_norm() == doctest::Approx(2 * 16 * 16));
   CHECK(model->predict(later).values() == std::vector<double>{2, 4});
 }
