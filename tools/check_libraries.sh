@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The bridges to PyTorch and JAX, beside geoopt and transformers, and ranks that torchrun starts. Needs micromamba and the wheel
 # of test.sh. With --install, it only installs these packages. With --tier PART, it runs only the tests for PyTorch
-# that are marked as that long check's.
+# that are marked as that long check's. With --sample BASE, it runs a sample of the large tables, and no benchmark.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=tools/setup.sh
@@ -25,10 +25,13 @@ if [ "${1:-}" = --tier ]; then
   exit
 fi
 
-run_tests --tier test --junit-xml=build/dev/bridges.xml tests/python/{bridges/test_{torch*,jax},docs/test_docstrings,test_exchange}.py \
+sample=()
+[ "${1:-}" != --sample ] || sample=("--sample-bridges=$2")
+run_tests --tier test "${sample[@]}" --junit-xml=build/dev/bridges.xml tests/python/{bridges/test_{torch*,jax},docs/test_docstrings,test_exchange}.py \
   tests/python/tensor/test_{everyday_gradients,foreign_arrays}.py \
   tests/python/dist/test_dist.py::test_torchrun_starts_ranks_of_gpus
 "$python" -m pytest -q tests/python/test_snippets.py -k "a_page and (README.md or gpu.md or integrations.md or pytorch)"
+[ "${1:-}" != --sample ] || exit 0
 "$python" bench/bench_torch_nn.py --rehearse --radii 3 >/dev/null
 "$python" bench/bench_torch_price.py --rounds 1 --only "head, small" "narrow network" >/dev/null
 "$python" bench/bench_torch_inference.py --rounds 1 >/dev/null

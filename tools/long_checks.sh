@@ -24,6 +24,7 @@ stack      ^cmake/|CMakeLists|^include/spiraltorch/spiraltorch\.hpp|^examples/cp
 workflow   ^\.github/|^tools/rehearse_workflow
 wheels     ^cmake/|^CMakeLists|^pyproject|^src/system/|^tools/(build|check)_wheels|^tools/check_sdist
 released   ^(src|include|python)/.*p[py]$|^tools/(check_last_release|last_release_failures|compare_releases)
+bridges    ^python/(spiraltorch|src)/|^src/(tensor|ops|geometry|backend/cpu)/|^tools/check_libraries
 deployment ^python/spiraltorch/torch/|torch_(compilation|deployment|precision|recipes)|accuracy_torch_half|^tools/check_libraries
 oldest     ^python/spiraltorch/torch/|torch_versions|^python/spiraltorch/(jax|sklearn|_columnar)|^tools/check_(oldest|least_versions)
 newest     ^python/spiraltorch/torch/|torch_versions|^tools/check_newest
@@ -163,6 +164,13 @@ check_released() {
   tools/check_last_release.sh
 }
 
+check_bridges() {
+  say "All tests of the bridges to PyTorch and JAX, of which .ci/run may take a sample"
+  prepare
+  install_wheel
+  tools/check_libraries.sh
+}
+
 check_deployment() {
   say "Every layer and operation for PyTorch: compiled, exported, in ONNX Runtime, float16 and OpenVINO, traced and under torch.func"
   prepare
@@ -226,6 +234,7 @@ check_gpu() {
   current_package
   build tests/unit/gpu/all tests/unit/rtc/all tests/fakes/all
   if [ -n "${SINCE:-}" ]; then "$python" tools/sample_gpu_tests.py build/dev "$SINCE"; else cpp_tier gpu; fi
+  cpp_tier ci
   python_tier gpu
   tools/check_gpu.sh --emulated
   # With PyTorch, so that the rehearsal skips none of the parts that can use the CPU.

@@ -26,7 +26,8 @@ jobs:
     env:
       CCACHE_DIR: /ccache
       CCACHE_MAXSIZE: 2G
-      SPIRALTORCH_BASE: ${{ github.event.pull_request.base.sha || github.event.before }} # for clang-tidy
+      MESA_SHADER_CACHE_DIR: /ccache/shaders # of the software adapter
+      SPIRALTORCH_BASE: ${{ github.event.pull_request.base.sha || github.event.before }} # selects checks by the changes
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates ccache zstd
       - uses: actions/checkout@v7
@@ -37,6 +38,10 @@ jobs:
           path: /ccache
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
+      - uses: actions/cache@v5
+        with:
+          path: build/torchenv
+          key: torchenv-${{ hashFiles('tools/check_libraries.sh') }}
       - uses: mamba-org/setup-micromamba@v3 # for PyTorch's CPU build
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

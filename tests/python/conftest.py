@@ -1,3 +1,4 @@
+import collections
 import functools
 import importlib.metadata
 import json
@@ -19,6 +20,7 @@ import spiraltorch as st
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SAMPLED_TIERS = ("deployment", "gpu")
+LARGE_TABLE = 12  # cases of one test function
 SAMPLE_SUMMARY = pytest.StashKey[str]()
 
 
@@ -26,6 +28,11 @@ def pytest_addoption(parser):
     parser.addoption(
         "--tier",
         help="run one tier's tests: test (./test.sh), lint (.ci/run) or a part of long_checks.sh",
+    )
+    parser.addoption(
+        "--sample-bridges",
+        metavar="BASE",
+        help="run only a sample of the bridges' large tables, chosen as for the changes since BASE",
     )
 
 
@@ -49,19 +56,26 @@ def tier_of(item):
     return next((mark.args[0] for mark in marks if mark.name == "tier"), unmarked)
 
 
-def keep_sample(config, items, base):
-    """Deselects the cases of the sampled tiers that the rule of tools/sampling.py leaves out."""
+def in_large_tables_of_bridges(items):
+    tables = collections.defaultdict(list)
+    for item in items:
+        if item.path.parent.name == "bridges":
+            tables[item.path, item.originalname].append(item)
+    return [item for table in tables.values() if len(table) >= LARGE_TABLE for item in table]
+
+
+def keep_sample(config, items, sampled, base):
+    """Deselects those of the sampled cases that the rule of tools/sampling.py leaves out."""
     with pytest.MonkeyPatch.context() as patch:
         patch.syspath_prepend(ROOT / "tools")
         from changed_code import merge_base
         from sampling import Case, changed_definitions, sample, summary
 
     cases = {}
-    for item in items:
-        if tier_of(item) in SAMPLED_TIERS:
-            test, mark = f"{item.path.name}::", item.get_closest_marker("subject")
-            subject = mark.args[0] if mark else ""
-            cases[item] = Case(test + item.name, test + item.originalname, subject)
+    for item in sampled:
+        test, mark = f"{item.path.name}::", item.get_closest_marker("subject")
+        subject = mark.args[0] if mark else ""
+        cases[item] = Case(test + item.name, test + item.originalname, subject)
 
     changed = changed_definitions(ROOT, base, list(cases.values()))
     kept = sample(list(cases.values()), merge_base(ROOT, base), changed)
@@ -90,9 +104,13 @@ def pytest_terminal_summary(terminalreporter, config):
 def pytest_collection_modifyitems_last(config, items):
     """With SINCE=BASE in the environment, samples the cases that remain after --tier and -k."""
     result = yield
-    base = os.environ.get("SINCE")
-    if base and any(tier_of(item) in SAMPLED_TIERS for item in items):
-        keep_sample(config, items, base)
+    if base := config.getoption("--sample-bridges"):
+        sampled = in_large_tables_of_bridges(items)
+    else:
+        base = os.environ.get("SINCE")
+        sampled = [item for item in items if tier_of(item) in SAMPLED_TIERS]
+    if base and sampled:
+        keep_sample(config, items, sampled, base)
     return result
 
 

@@ -243,3 +243,25 @@ def test_pytest_samples_the_long_cases_only_with_a_base(checkout):
     printed = checkout.run("env", "SINCE=v1", *command)
     assert "leaves out 17 of 20 cases" in printed  # A keeps two, and B one
     assert "6 passed" in printed
+
+
+BRIDGE_TESTS = """
+import pytest
+
+@pytest.mark.parametrize("row", range(11))
+def test_small(row): pass
+
+@pytest.mark.parametrize("row", range(36))
+def test_large(row): pass
+"""
+
+
+def test_only_large_tables_of_the_bridges_are_sampled(checkout):
+    for name in "tools/sampling.py", "tests/python/conftest.py":
+        checkout.write(name, (ROOT / name).read_text(encoding="utf-8"))
+    checkout.write("tests/python/reading_invariants.py", "check_invariants = None\n")
+    checkout.write("tests/python/bridges/test_bridge.py", BRIDGE_TESTS)
+    checkout.write("tests/python/test_other.py", BRIDGE_TESTS)
+
+    command = sys.executable, "-m", "pytest", "-q", "tests/python", "--sample-bridges=v1"
+    assert f"{11 + 36 // 12 + 11 + 36} passed" in checkout.run(*command)
