@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=tools/dev_build.sh
 . tools/dev_build.sh
 
-release=17c06415 # 0.8.0
+release=31663d09 # 0.9.0
 here=$PWD
 old=$here/build/last_release
 failed=0
