@@ -60,6 +60,11 @@ namespace detail {
 template <class T>
 concept ComparedTensor = std::derived_from<T, Tensor>;
 
+/// The same constraint for an operator whose other operand is a `double`. Clang 14 checks a concept
+/// too late, and would refuse to declare that operator for two numbers.
+template <class T>
+using IfTensor = std::enable_if_t<ComparedTensor<T>, int>;
+
 [[nodiscard]] inline Tensor beside(const Tensor& x, double value) {
   return Tensor::full(1, 1, value, {.device = x.device()});
 }
@@ -121,35 +126,35 @@ template <detail::ComparedTensor A, detail::ComparedTensor B>
 [[nodiscard]] Mask operator>=(const A& a, const B& b) {
   return ops::greater_equal(a, b);
 }
-template <detail::ComparedTensor A>
+template <class A, detail::IfTensor<A> = 0>
 [[nodiscard]] Mask operator<(const A& a, double b) {
   return ops::less(a, detail::beside(a, b));
 }
-template <detail::ComparedTensor A>
+template <class A, detail::IfTensor<A> = 0>
 [[nodiscard]] Mask operator<=(const A& a, double b) {
   return ops::less_equal(a, detail::beside(a, b));
 }
-template <detail::ComparedTensor A>
+template <class A, detail::IfTensor<A> = 0>
 [[nodiscard]] Mask operator>(const A& a, double b) {
   return ops::greater(a, detail::beside(a, b));
 }
-template <detail::ComparedTensor A>
+template <class A, detail::IfTensor<A> = 0>
 [[nodiscard]] Mask operator>=(const A& a, double b) {
   return ops::greater_equal(a, detail::beside(a, b));
 }
-template <detail::ComparedTensor B>
+template <class B, detail::IfTensor<B> = 0>
 [[nodiscard]] Mask operator<(double a, const B& b) {
   return b > a;
 }
-template <detail::ComparedTensor B>
+template <class B, detail::IfTensor<B> = 0>
 [[nodiscard]] Mask operator<=(double a, const B& b) {
   return b >= a;
 }
-template <detail::ComparedTensor B>
+template <class B, detail::IfTensor<B> = 0>
 [[nodiscard]] Mask operator>(double a, const B& b) {
   return b < a;
 }
-template <detail::ComparedTensor B>
+template <class B, detail::IfTensor<B> = 0>
 [[nodiscard]] Mask operator>=(double a, const B& b) {
   return b <= a;
 }

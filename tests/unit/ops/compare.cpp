@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <atomic>
 #include <cmath>
 #include <limits>
 #include <vector>
@@ -117,6 +118,11 @@ TEST_CASE("== and != compare the elements of every kind") {
   CHECK(bits(ComplexTensor::from_tensor(x) == 1) == std::vector{1, 0});
   CHECK(bits(labels.transpose() == IndexTensor{1, 1}) == std::vector{1, 0});
   check_error(Errc::shape_mismatch, [&] { (void)(labels == IndexTensor{1, 0}); });
+}
+
+TEST_CASE("the operators leave the comparisons of other classes with numbers alone") {
+  const std::atomic<int> count{1};
+  CHECK((count > 0 && 0 < count && count <= 1 && 1 >= count));
 }
 
 TEST_CASE("a number may stand on the left, and a mask may be a factor") {
