@@ -80,6 +80,19 @@ std::vector<std::string> class_names(nb::handle given) {
   return out;
 }
 
+nb::typed<nb::list, nb::float_> values_of(const Prediction& p) {
+  const auto numbers = p.values();
+  if (p.names().empty()) return NumberLists<nb::float_>().flat(std::span(numbers));
+
+  // The names are all integers, or all "true" and "false".
+  const bool are_booleans = std::isalpha(p.names().front().front()) != 0;
+  nb::list out;
+  for (const double number : numbers) {
+    are_booleans ? out.append(number != 0) : out.append(static_cast<std::int64_t>(number));
+  }
+  return out;
+}
+
 void bind_prediction(nb::module_& m) {
   nb::class_<Prediction>(
       m, "Prediction",
@@ -123,20 +136,7 @@ void bind_prediction(nb::module_& m) {
           "probabilities", &Prediction::probabilities,
           "A column for each class: the softmax of logits, else the outputs' probabilities.")
       .def_prop_ro(
-          "values",
-          [](const Prediction& p) -> nb::typed<nb::list, nb::float_> {
-            const auto numbers = p.values();
-            if (p.names().empty()) return NumberLists<nb::float_>().flat(std::span(numbers));
-
-            // The names are all integers, or all "true" and "false".
-            const bool are_booleans = std::isalpha(p.names().front().front()) != 0;
-            nb::list out;
-            for (const double number : numbers) {
-              are_booleans ? out.append(number != 0)
-                           : out.append(static_cast<std::int64_t>(number));
-            }
-            return out;
-          },
+          "values", values_of,
           "The predicted value of each row: a number for a regression, and for classes that are\n"
           "integers or Booleans, the target's own value.")
       .def("top", choices_of, "count"_a = 3,
