@@ -49,7 +49,7 @@ struct TableChoices {
   /// is 16.
   std::optional<bool> unit_texts{};
   /// Whether 20 or more distinct values, mostly of five or more words, are texts although they
-  /// repeat. Otherwise they are categories.
+  /// repeat. They keep the norm 16. Otherwise they are categories.
   std::optional<bool> repeated_texts{};
   /// Whether numbers that differ only by the rounding of doubles count as constant.
   std::optional<bool> ignore_rounding{};

@@ -44,7 +44,7 @@ struct TrainerOptions {
 /// one backward pass, the gradient's norm over all parameters (clipped to clip_norm), then the
 /// update: the optimizer's if there is one; else each parameter's tape applies, and parameters
 /// without tape take an SGD step of the fallback rate on their manifold. The default step of a
-/// tape is bounded by the size of its parameter (docs/training.md has the formula), and
+/// tape is bounded by the size of its parameter (src/train/README.md has the formula), and
 /// `TrainerOptions::default_step` says which models take it.
 ///
 /// A loss, gradient or norm that is not finite is `non_finite` with the batch's number and the
