@@ -32,6 +32,7 @@ cmake --build build/examples
 for source in $(grep -l '^// Expected output' examples/cpp/*.cpp); do
   program=$old/build/examples/$(basename "$source" .cpp)
   [[ $program != *plugin_host ]] || program+=";$old/build/examples/plugin.so"
+  [[ $program != */generate ]] || program+=";tests/compat/0.8.0/files/layers-counter.safetensors;4;6;7"
   cmake "-DPROGRAM=$program" "-DSOURCE=$source" -P tests/programs/compare.cmake || failed=1
 done
 build/examples/table examples/pets.csv kind >build/log || failed=1
