@@ -1,5 +1,6 @@
 #include "spiraltorch/ops/matrix.hpp"
 
+#include "base/subnormals.hpp"
 #include "ops/launch.hpp"
 #include "ops/range.hpp"
 #include "runtime/calls/data.hpp"
@@ -29,6 +30,14 @@ SliceAssignCall block_of(const Range& rows, const Range& cols) {
 }
 
 Range whole(std::int64_t length) { return {0, 1, length}; }
+
+// A sharp softmax has many subnormal weights, which are slow and negligible beside its others.
+Tensor forward_product(const Tensor& a, const Tensor& b, bool transpose_a, bool transpose_b) {
+  const bool has_weights = detail::mark_of(a).content == detail::Content::probabilities;
+  if (!has_weights || !a.device().is_cpu()) return run_matmul(a, b, transpose_a, transpose_b);
+  const SubnormalScope flush(SubnormalMode::flush);
+  return run_matmul(a, b, transpose_a, transpose_b);
+}
 
 }  // namespace
 
@@ -81,7 +90,7 @@ Tensor matmul(const Tensor& a, const Tensor& b, bool transpose_a, bool transpose
   }
   const bool ta = transpose_a;
   const bool tb = transpose_b;
-  Tensor result = run_matmul(a, b, ta, tb);
+  Tensor result = forward_product(a, b, ta, tb);
   if (!is_recorded({&a, &b})) return result;
   std::vector<Tensor> saved;  // each factor for the other's gradient
   if (is_recorded({&a})) saved.push_back(b);

@@ -18,6 +18,11 @@ def test_forward_products_and_copies_keep_their_bits(tmp_path):
     assert st.topk(x, 1).values.tolist() == [[3 * TINY], [2 * TINY]]
 
 
+def test_a_product_leaves_out_the_subnormal_weights_of_a_softmax():
+    weights = st.Tensor([[95.0, 0.0]]).softmax()
+    assert weights.data()[1] > 0 and (weights @ st.Tensor.eye(2)).tolist() == [[1, 0]]
+
+
 @pytest.mark.parametrize(
     "loss_of", [lambda x: nn.CrossEntropy()(x, [[0]]), lambda x: x.softmax()[:, 1:].sum()]
 )
