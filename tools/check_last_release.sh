@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=tools/dev_build.sh
 . tools/dev_build.sh
 
-release=31663d09 # 0.9.0
+release=$last_release
 here=$PWD
 old=$here/build/last_release
 failed=0

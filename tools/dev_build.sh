@@ -73,6 +73,9 @@ prepare_areas() {
     "$build_requirements $(only_named "$needs" "$test_requirements")"
 }
 
+# The commit of the last release.
+last_release=31663d09 # 0.9.0
+
 # build TARGET...
 build() { cmake --build --preset dev --target "$@"; }
 

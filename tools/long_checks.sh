@@ -328,8 +328,7 @@ case ${1:-} in
     parts=$(changed_parts)
     ;;
   --release)
-    SINCE=$(sed -n 's/^release=\([^ ]*\).*/\1/p' tools/check_last_release.sh)
-    export SINCE
+    export SINCE=$last_release
     COMPILERS=${COMPILERS:-clang++-14 clang++-19 g++-14}
     find_changes
     touched=$(changed_parts '^tools/check_') # a release does not contain the scripts that check it

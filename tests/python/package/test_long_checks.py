@@ -41,9 +41,9 @@ def checkout(tmp_path):
     """A repository whose last release is its only commit."""
     checkout = Checkout(tmp_path.resolve())
     checkout.write(".gitignore", "build\n")
-    checkout.write("tools/dev_build.sh", "".join(f"{name}() {{ :; }}\n" for name in SILENCED))
+    functions = "".join(f"{name}() {{ :; }}\n" for name in SILENCED)
+    checkout.write("tools/dev_build.sh", f"last_release=v1\n{functions}")
     checkout.write("build/long_checks.log", "")
-    checkout.write("tools/check_last_release.sh", "release=v1 # 0.1.0\n")
     for name in "long_checks.sh", "changed_code.py":
         shutil.copy(ROOT / "tools" / name, tmp_path / "tools")
     for name in STAND_INS:
@@ -69,7 +69,7 @@ def test_a_release_needs_four_parts_first_and_those_that_its_changes_touch(check
     assert needed() == ["threads", "stack", "fuzz", "newest", "browser", "lengths", "openrefine"]
     assert needed("gpu", "benchmarks") == ["gpu", "alone"]
 
-    checkout.write("tools/check_last_release.sh", "release=unknown\n")
+    checkout.run("git", "tag", "--delete", "v1")
     with pytest.raises(subprocess.CalledProcessError):
         needed("gpu")
 
