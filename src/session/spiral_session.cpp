@@ -15,6 +15,7 @@
 #include "spiraltorch/runtime/probe.hpp"
 #include "spiraltorch/sot/plan.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "train/default_step.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -41,12 +42,6 @@ void check_options(const SessionOptions& o) {
     fail(Errc::curvature_mismatch, kName,
          text("topos: got curvature ", o.topos->curvature(), ", expected ", o.curvature));
   }
-}
-
-bool has_chosen_rate(const SessionOptions& o) {
-  const SessionOptions usual;
-  return o.has_chosen_rate || o.hyper_learning_rate != usual.hyper_learning_rate ||
-         o.fallback_learning_rate != usual.fallback_learning_rate;
 }
 
 }  // namespace
@@ -180,7 +175,7 @@ nn::ModulePtr SpiralSession::prepare_module(const nn::ModulePtr& module) const {
   nn::warn_of_other_curvatures(*module, options_.curvature);
   for (auto& [parameter, tape] : tapes) {
     parameter.move_to(device_);
-    const bool is_plain = has_chosen_rate(options_) || options_.default_step == false;
+    const bool is_plain = train::has_chosen_rate(options_) || options_.default_step == false;
     detail::set_use(*tape, {.has_default_rate = !is_plain});
     parameter.attach_tape(tape);
   }

@@ -62,8 +62,7 @@ std::string advice_on_targets(double constant_loss, double final_loss) {
   if (!(constant_loss > 0 && final_loss > kMargin * constant_loss)) return {};
   return "[fit] the last loss is above that of predicting the targets' mean, because the default "
          "step needs many steps to reach large targets. Train for more epochs, or scale the "
-         "targets "
-         "to a mean of 0 and a standard deviation of 1";
+         "targets to a mean of 0 and a standard deviation of 1";
 }
 
 }  // namespace spiraltorch::train

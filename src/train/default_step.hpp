@@ -13,6 +13,14 @@
 
 namespace spiraltorch::train {
 
+/// Returns whether the options of a session or a trainer have a learning rate that somebody chose.
+template <class Options>
+[[nodiscard]] bool has_chosen_rate(const Options& options) {
+  const Options usual;
+  return options.has_chosen_rate || options.hyper_learning_rate != usual.hyper_learning_rate ||
+         options.fallback_learning_rate != usual.fallback_learning_rate;
+}
+
 /// Returns whether nobody chose a learning rate for the trainer or the tapes of these parameters.
 [[nodiscard]] bool has_default_rates(const TrainerOptions& options,
                                      const nn::NamedParameters& parameters);

@@ -44,9 +44,7 @@ TrainerOptions checked(TrainerOptions options) {
   require(options.default_step != true || options.optimizer == nullptr, Errc::invalid_value,
           "ModuleTrainer",
           "default_step is a step of tapes, so it cannot be combined with an optimizer");
-  const TrainerOptions usual;
-  options.has_chosen_rate |= options.hyper_learning_rate != usual.hyper_learning_rate ||
-                             options.fallback_learning_rate != usual.fallback_learning_rate;
+  options.has_chosen_rate = train::has_chosen_rate(options);
   return options;
 }
 
