@@ -103,8 +103,7 @@ detail::ModuleInput::ModuleInput(nn::Module& module, const Tensor& rows)
 
   Match match = match_of(encoding_, rows, own());
   if (own().converted != nullptr && grad_enabled()) {
-    const bool is_known = match == Match::same || match == Match::convertible;
-    PreprocessingAccess::watch_training(module, owner, !is_known);
+    PreprocessingAccess::watch_training(module, owner, match != Match::same);
     if (own().converted == nullptr) match = match_of(encoding_, rows, own());
   }
 

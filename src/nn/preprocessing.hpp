@@ -11,7 +11,8 @@ struct PreprocessingAccess {
   [[nodiscard]] static const Preprocessing& of(const nn::Module& module) noexcept;
   /// Replaces it, also in the metadata. Earlier calls on other rows no longer count as training.
   static void set(nn::Module& module, Preprocessing value);
-  /// Ends the conversion of a later table's rows once the module has been trained on other rows.
+  /// Ends the conversion of a later table's rows once a loop has trained the module on rows that
+  /// lack its encoding. Arrays of such rows then give the same outputs as the rows themselves.
   /// `owner` is the module or its first layer.
   static void watch_training(nn::Module& module, nn::Module& owner, bool has_other_rows);
 };

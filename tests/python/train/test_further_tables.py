@@ -4,6 +4,7 @@ import copy
 import json
 import pickle
 import random
+import warnings
 
 import numpy as np
 import pytest
@@ -424,22 +425,28 @@ def own_steps(model, loader, change):
 
 
 @pytest.mark.parametrize("make", MODELS)
+@pytest.mark.parametrize("change", [lambda x: x, lambda x: x + 0])
 @pytest.mark.parametrize(
     "train",
     [own_steps, lambda model, loader, change: fit(model, [(change(x), y) for x, y in loader] * 2)],
 )
-def test_only_a_step_on_other_rows_ends_their_conversion(train, make):
+def test_only_a_step_on_rows_without_the_models_encoding_ends_the_conversion(train, change, make):
     model, later, in_own_encoding = fitted_twice(make)
     [(x, _)] = later
-    train(model, later, lambda x: x)
+    train(model, later.encoded_as(encoding_of(model)), lambda x: x)
     for _ in range(2):
-        model(x + 0)
+        model(change(x))
         model.load_state_dict(model.state_dict())
+        model(change(x))
+        fit(model, later)
     assert_same_outputs(model(x), model(in_own_encoding))
 
-    train(model, later, lambda x: x + 0)
+    # After such a loop, an array of the rows gives the same outputs as the rows themselves.
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", ".*encoded with other scales")
+        train(model, later, change)
     with pytest.warns(st.DataWarning, match="encoded with other scales"):
-        assert model(x).tolist() == model(x + 0).tolist()
+        assert model(x).tolist() == model(st.Tensor(x.tolist())).tolist()
 
 
 def test_rows_that_cannot_be_converted_cause_a_warning():
