@@ -7310,7 +7310,7 @@ class Table:
 
     def __repr__(self) -> str: ...
 
-def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: Mapping[str, str] | None = None, skip: str | Iterable[str] | None = None, weight: str | None = None, task: str | None = None, categories: str = 'indicators', points: Mapping[str, HierarchyEmbedding | tuple[Sequence[str], Tensor]] | None = None, gaps: str | Iterable[str] | None = None, dates: str | None = None, most_columns: int = 4096, delimiter: str | None = None, header: bool | None = None, decimal: str | None = None, encoding: str | None = None, default_gaps: bool | None = None, unit_texts: bool | None = None, repeated_texts: bool | None = None, ignore_rounding: bool | None = None) -> Table:
+def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: Mapping[str, str] | None = None, skip: str | Iterable[str] | None = None, weight: str | None = None, task: str | None = None, categories: str = 'indicators', points: Mapping[str, HierarchyEmbedding | tuple[Sequence[str], Tensor]] | None = None, gaps: str | Iterable[str] | None = None, dates: str | None = None, most_columns: int = 4096, delimiter: str | None = None, header: bool | None = None, decimal: str | None = None, encoding: str | None = None, default_gaps: bool | None = None, scale_texts: bool | None = None, repeated_texts: bool | None = None, ignore_rounding: bool | None = None, periods_as_dates: bool | None = None) -> Table:
     """
     Reads a table, and detects the type of each column from the first 65,536 rows.
 
@@ -7359,15 +7359,19 @@ def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: 
     default_gaps : bool, optional
         Whether 'NA', 'null', '?' and the like are missing among classes, categories
         and texts too. By default they are, unless `gaps` is an empty list.
-    unit_texts : bool, optional
-        Whether a text's vector has the norm 1, and so weighs as much as one number.
-        By default it is 16, which lets a model memorise names.
+    scale_texts : bool, optional
+        Whether the norm of a text's vector is log2 of the number of classes, and 1
+        for a numeric target. By default it is 16, which lets a model memorise names.
     repeated_texts : bool, optional
         Whether 20 or more distinct values, mostly of five or more words, are texts
         although they repeat. They keep the norm 16. By default they are categories.
     ignore_rounding : bool, optional
         Whether numbers that differ only by the rounding of doubles count as constant.
         By default their differences are scaled like any others.
+    periods_as_dates : bool, optional
+        Whether pandas' periods, other than years, are the dates on which they start.
+        By default a frame or a Parquet file gives their ordinals, and a dict or a
+        list of records their printed form.
 
     Returns
     -------
@@ -8546,8 +8550,8 @@ def fit_table(rows: Table | spiraltorch.typing.TableRows, target: str | int | No
         As in `ModuleTrainer.fit`.
     **columns
         The options of `dataset.from_table`, such as `kinds` and `skip`. Here
-        `unit_texts`, `repeated_texts` and `ignore_rounding` are true by default. A
-        `Table` keeps the options that it was read with.
+        `scale_texts`, `repeated_texts`, `ignore_rounding` and `periods_as_dates` are
+        true by default. A `Table` keeps the options that it was read with.
 
     Returns
     -------

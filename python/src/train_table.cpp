@@ -63,8 +63,8 @@ constexpr const char* kFitTableDoc =
     "    As in `ModuleTrainer.fit`.\n"
     "**columns\n"
     "    The options of `dataset.from_table`, such as `kinds` and `skip`. Here\n"
-    "    `unit_texts`, `repeated_texts` and `ignore_rounding` are true by default. A\n"
-    "    `Table` keeps the options that it was read with.\n\n"
+    "    `scale_texts`, `repeated_texts`, `ignore_rounding` and `periods_as_dates` are\n"
+    "    true by default. A `Table` keeps the options that it was read with.\n\n"
     "Returns\n-------\n"
     "TableFit\n"
     "    With `model` and `report`.";
@@ -201,7 +201,8 @@ const Table& table_of(nb::handle rows, nb::handle target, const nb::kwargs& colu
   }
   if (target.is_none()) throw nb::type_error("[fit_table] target: got None, expected a column");
   const nb::dict choices = nb::borrow<nb::dict>(columns.attr("copy")());
-  for (const char* name : {"unit_texts", "repeated_texts", "ignore_rounding"}) {
+  for (const char* name :
+       {"scale_texts", "repeated_texts", "ignore_rounding", "periods_as_dates"}) {
     if (choices.get(name, nb::none()).is_none()) choices[name] = true;
   }
   retained = nb::module_::import_("spiraltorch._core").attr("from_table")(rows, target, **choices);

@@ -237,7 +237,8 @@ TableFit fit_table(const std::string& path, const dataset::Column& target,
                    const FitTableOptions& options, const dataset::TableChoices& choices) {
   check(options);  // before a long file is read
   dataset::TableChoices own = choices;
-  for (auto* choice : {&own.unit_texts, &own.repeated_texts, &own.ignore_rounding}) {
+  for (auto* choice :
+       {&own.scale_texts, &own.repeated_texts, &own.ignore_rounding, &own.periods_as_dates}) {
     *choice = choice->value_or(true);
   }
   return fit_table(dataset::from_table(path, target, own), options);

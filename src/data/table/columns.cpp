@@ -257,7 +257,8 @@ void Finder::find_out(FoundColumn& column) const {
     return settle(column, ColumnKind::category);
   }
   const bool all_differ = different == look.filled() && different >= kFewest;
-  if (look.dates() || rows_.declared(column.place).time.has_dates()) {
+  const bool has_periods = rows_.declared(column.place).time.has_dates();
+  if (look.dates() || (has_periods && choices_.periods_as_dates == true)) {
     column.why = "dates";
     return settle(column, ColumnKind::date);
   }

@@ -58,9 +58,9 @@ struct LearntColumn {
   /// before version 0.9.0.
   std::optional<bool> zones{};
   std::vector<std::string> categories{};
-  bool others = false;        ///< an input column flags values outside the categories
-  bool indices = false;       ///< a single input column holds the category's index, counted from 1
-  bool is_unit_text = false;  ///< a text's inputs have the norm 1 instead of `kPackedTextNorm`
+  bool others = false;       ///< an input column flags values outside the categories
+  bool indices = false;      ///< a single input column holds the category's index, counted from 1
+  double scaled_norm = 0.0;  ///< the norm of a text's inputs under `scale_texts`, and otherwise 0
   std::shared_ptr<const dataset::NamedPoints> points{};
   // These maps are built on first use, and copies of the column share them.
   std::shared_ptr<Lazy<Places>> lazy_places = std::make_shared<Lazy<Places>>();
@@ -69,7 +69,10 @@ struct LearntColumn {
   [[nodiscard]] std::int64_t width() const;
   /// Returns the look-up of the categories or points.
   [[nodiscard]] const Places& places() const;
-  [[nodiscard]] float text_norm() const noexcept { return is_unit_text ? 1.0F : kPackedTextNorm; }
+  [[nodiscard]] bool is_scaled_text() const noexcept { return scaled_norm > 0.0; }
+  [[nodiscard]] float text_norm() const noexcept {
+    return is_scaled_text() ? static_cast<float>(scaled_norm) : kPackedTextNorm;
+  }
   /// Converts a number to the column's scale, and back.
   [[nodiscard]] double standardised(double raw) const;
   [[nodiscard]] double raw(double standardised) const;
@@ -147,11 +150,13 @@ class Encoder {
                                                 const Field* weight,
                                                 const std::vector<std::int64_t>* rows);
 
-/// Fits an encoding of the input fields to the given rows, or to all if `rows` is null.
+/// Fits an encoding of the input fields to the given rows, or to all if `rows` is null. `classes`
+/// is the number of the target's classes.
 [[nodiscard]] std::vector<LearntColumn> fit_encoding(const RecordStore& records,
                                                      std::span<const Field> fields,
                                                      const std::vector<std::int64_t>* rows,
-                                                     const dataset::TableChoices& choices);
+                                                     const dataset::TableChoices& choices,
+                                                     std::size_t classes);
 
 }  // namespace spiraltorch::table
 

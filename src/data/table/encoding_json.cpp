@@ -14,7 +14,7 @@ namespace table {
 namespace {
 
 using dataset::NamedPoints;
-// Version 3 adds texts of the norm 1, which earlier readers would scale wrongly. Encodings without
+// Version 3 adds the norms of texts, which earlier readers would scale wrongly. Encodings without
 // them are written as version 2.
 constexpr int kVersion = 3;
 
@@ -76,7 +76,7 @@ void each_member(Column& column, F&& f) {
   f("literal", column.format.literal);
   f("smallest", column.format.smallest);
   f("largest", column.format.largest);
-  f("unit text", column.is_unit_text);
+  f("text norm", column.scaled_norm);
 }
 
 Json written(const LearntColumn& column) {
@@ -116,6 +116,9 @@ LearntColumn column_of(const Json& json, bool first_version) {
   each_member(out, [&json](const char* name, auto& value) {
     if (const Json* found = json.find(name)) found->get_to(value);
   });
+  if (out.scaled_norm != 0.0 && !(out.scaled_norm >= 1.0 && out.scaled_norm <= kPackedTextNorm)) {
+    throw JsonError("a norm of texts outside the range from 1 to 16");
+  }
   if (out.format.kind == ColumnKind::points) out.points = points_of(json.at("points"));
   if (first_version) estimate_range(out);
   return out;
@@ -129,10 +132,10 @@ std::string dataset::TableEncoding::to_json() const {
   for (const table::LearntColumn& column : state_->learnt)
     columns.push_back(table::written(column));
   const EncodedTarget& target = state_->target;
-  const bool has_unit_texts =
-      std::ranges::any_of(state_->learnt, &table::LearntColumn::is_unit_text);
+  const bool has_scaled_texts =
+      std::ranges::any_of(state_->learnt, &table::LearntColumn::is_scaled_text);
   const int earlier_version = state_->first_version ? 1 : 2;
-  Json out{{"version", has_unit_texts ? table::kVersion : earlier_version},
+  Json out{{"version", has_scaled_texts ? table::kVersion : earlier_version},
            {"target", Json{{"name", target.name},
                            {"classes", target.classes},
                            {"mean", target.mean},

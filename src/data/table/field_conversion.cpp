@@ -56,6 +56,7 @@ bool FieldConversion::read_names() {
     } else if (format.kind == ColumnKind::date) {
       auto moment = read_date(name, format.order);
       if (!moment) moment = read_period(name);
+      if (!moment && from_->time.has_dates()) moment = from_->time.start_of(name);
       value = moment ? std::optional(moment->seconds) : std::nullopt;
     }
     if (!value) return false;

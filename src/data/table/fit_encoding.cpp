@@ -178,6 +178,15 @@ void fit_categories(const Field& field, const ColumnStatistics& statistics, std:
   }
 }
 
+// A large norm lets a model memorise names, and a small one underfits many classes: the logit of a
+// confident prediction grows with the logarithm of their number.
+double scaled_norm_of(const Field& field, std::size_t classes) {
+  // Texts that repeat identify no row, and a model must tell them apart like categories.
+  if (field.has_repeated_texts) return kPackedTextNorm;
+  const double bits = std::log2(static_cast<double>(std::max<std::size_t>(classes, 2)));
+  return std::min<double>(bits, kPackedTextNorm);
+}
+
 }  // namespace
 
 // The limit is relative, so numbers in tiny units vary. So do timestamps that span a millisecond.
@@ -199,7 +208,7 @@ std::pair<double, double> moments(const RecordStore& records, const Field& field
 
 std::vector<LearntColumn> fit_encoding(const RecordStore& records, std::span<const Field> fields,
                                        const std::vector<std::int64_t>* rows,
-                                       const dataset::TableChoices& choices) {
+                                       const dataset::TableChoices& choices, std::size_t classes) {
   const TrainingRows training{records, rows};
   std::vector<ColumnStatistics> statistics(fields.size());
   for (std::size_t i = 0; i < fields.size(); ++i) {
@@ -229,8 +238,7 @@ std::vector<LearntColumn> fit_encoding(const RecordStore& records, std::span<con
         fit_categories(fields[f], statistics[f], training.size(), column);
         break;
       case ColumnKind::text:
-        // Texts that repeat identify no row, and a model must tell them apart like categories.
-        column.is_unit_text = choices.unit_texts.value_or(false) && !fields[f].has_repeated_texts;
+        if (choices.scale_texts == true) column.scaled_norm = scaled_norm_of(fields[f], classes);
         break;
       case ColumnKind::points:
         column.points =

@@ -29,10 +29,7 @@ bool is_chosen_otherwise(const dataset::TableChoices& choices, const LearntColum
   }
   const auto given = choices.kinds.find(column.name);
   if (given != choices.kinds.end() && given->second != kind) return true;
-  if (kind == ColumnKind::text) {
-    if (column.is_unit_text) return choices.unit_texts == false;
-    return choices.unit_texts == true && choices.repeated_texts != true;
-  }
+  if (kind == ColumnKind::text) return choices.scale_texts == !column.is_scaled_text();
   return kind == ColumnKind::category && choices.categories == "indices" && !column.indices;
 }
 

@@ -237,7 +237,8 @@ std::string read_records(Table::State& state, NamedRows& rows) {
 std::shared_ptr<const TableEncoding::State> learn_encoding(const Table::State& state,
                                                            const Rows* rows) {
   auto out = std::make_shared<TableEncoding::State>();
-  out->learnt = fit_encoding(*state.records, state.inputs, rows, state.choices);
+  out->learnt =
+      fit_encoding(*state.records, state.inputs, rows, state.choices, state.classes.size());
   out->target = {.name = state.target.name, .classes = state.classes};
   if (state.classes.empty()) {
     std::tie(out->target.mean, out->target.deviation) =

@@ -230,9 +230,9 @@ void add_names(const LearntColumn& column, std::vector<std::string>& out) {
 
 std::uint64_t hash_of(const LearntColumn& c, std::uint64_t seed) {
   // Adding 0 turns −0 into 0, as storing does.
-  const std::array numbers{c.median + 0.0, c.centre + 0.0, c.spread, c.mean + 0.0, c.deviation};
-  const std::array flags{c.missing_values, c.years,   c.weeks,       c.days,
-                         c.others,         c.indices, c.is_unit_text};
+  const std::array numbers{c.median + 0.0, c.centre + 0.0, c.spread,
+                           c.mean + 0.0,   c.deviation,    static_cast<double>(c.text_norm())};
+  const std::array flags{c.missing_values, c.years, c.weeks, c.days, c.others, c.indices};
   seed = checksum_of(
       c.name, checksum_of(kind_name(c.format.kind), seed + static_cast<std::uint64_t>(c.width())));
   seed = checksum_of(std::as_bytes(std::span(flags)),

@@ -55,7 +55,7 @@ def make() -> None:
         trainer.checkpoint(FILES / f"step-{name}.safetensors")
         outputs[name] = fit(trainer, net)
 
-    encoding = from_table(NOTES, "y", unit_texts=True).loader().encoding
+    encoding = from_table(NOTES, "y", scale_texts=True).loader().encoding
     outputs["texts"] = encoding.encode({"note": ["a late parcel"]}).data()
     tape = st.Hypergrad(-1.0, 0.05, 1, 2)
     tape.set_step_count(7)

@@ -289,14 +289,14 @@ def holders_of(frame, folder):
     return frame, dict(frame), frame.to_dict("records"), folder / "rows.parquet"
 
 
-def rows_of(table):
-    return next(iter(from_table(table, "y").loader().batched(10**4)))[0].tolist()
+def rows_of(table, **options):
+    return next(iter(from_table(table, "y", **options).loader().batched(10**4)))[0].tolist()
 
 
 @pytest.mark.parametrize("unit", ["Y", "Q", "Q-NOV", "M", "2M", "W", "W-WED", "D", "h", "min", "s"])
 def test_periods_mean_the_same_in_every_holder(unit, tmp_path):
     periods = pd.Series([*pd.period_range("1969-12-30", periods=39, freq=unit), pd.NaT])
-    frame = pd.DataFrame({"t": periods, "y": np.arange(40) / 3})
+    frame = pd.DataFrame({"t": periods, "x": np.arange(40) / 7, "y": np.arange(40) / 3})
     if unit == "Y":
         plain = periods.dt.year.where(periods.notna())
     else:
@@ -308,10 +308,24 @@ def test_periods_mean_the_same_in_every_holder(unit, tmp_path):
     expected = rows_of(frame.assign(t=plain))
     holders = holders_of(frame, tmp_path)
     for first in holders:
-        np.testing.assert_allclose(rows_of(first), expected, atol=1e-5)
-        encoding = from_table(first, "y").loader().encoding
+        np.testing.assert_allclose(rows_of(first, periods_as_dates=True), expected, atol=1e-5)
+        encoding = st.fit_table(first, "y", epochs=1, holdout=0).model.encoding
         for later in holders:
             np.testing.assert_allclose(encoding.encode(later).tolist(), expected, atol=1e-5)
+            [(x, _)] = from_table(later, "y").loader().encoded_as(encoding).batched(40)
+            np.testing.assert_allclose(x.tolist(), expected, atol=1e-5)
+
+
+@pytest.mark.parametrize("distinct", [4, 20])
+@pytest.mark.parametrize("unit", ["Y", "Q", "M", "W", "D", "h"])
+def test_from_table_reads_periods_as_ordinals_or_texts_by_default(unit, distinct, tmp_path):
+    ordinals = 45 + np.arange(200) * 7 % distinct
+    frame = pd.DataFrame(
+        {"t": pd.PeriodIndex.from_ordinals(ordinals, freq=unit), "y": np.arange(200) / 3}
+    )
+    _, columns, records, path = holders_of(frame, tmp_path)
+    assert rows_of(frame) == rows_of(path) == rows_of(frame.assign(t=ordinals))
+    assert rows_of(columns) == rows_of(records) == rows_of(frame.astype({"t": str}))
 
 
 @pytest.mark.parametrize("distinct", [4, 1100])
@@ -322,7 +336,8 @@ def test_a_model_that_was_trained_on_the_ordinals_of_periods_still_gets_them(uni
         {"t": pd.PeriodIndex.from_ordinals(ordinals, freq=unit), "y": np.arange(1100) / 3}
     )
     encoding = from_table(frame.assign(t=ordinals), "y").loader().encoding
-    [(x, _)] = from_table(frame, "y").loader().encoded_as(encoding).batched(1100)
+    table = from_table(frame, "y", periods_as_dates=True)
+    [(x, _)] = table.loader().encoded_as(encoding).batched(1100)
     assert x.tolist() == encoding.encode(frame).tolist() == rows_of(frame.assign(t=ordinals))
 
 

@@ -402,7 +402,7 @@ def outcome(rows, options):
 
 
 # `fit_table` sets these for every table, whichever columns it has.
-READINGS = ("unit_texts", "repeated_texts", "ignore_rounding")
+READINGS = ("scale_texts", "repeated_texts", "ignore_rounding", "periods_as_dates")
 OPTIONS = keywords_of(from_table) + keywords_of(st.fit_table)
 
 

@@ -1,11 +1,17 @@
 """What `fit_table` reads otherwise than `from_table`, and the values of its classes."""
 
+import json
+import pathlib
+
 import numpy as np
+import pandas as pd
 import pytest
 
 import spiraltorch as st
 from spiraltorch import nn
 from spiraltorch.dataset import TableEncoding, from_table
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 
 
 def guests(count=400):
@@ -32,12 +38,39 @@ def test_names_do_not_spoil_a_table():
 @pytest.mark.parametrize("option", [None, True, False])
 def test_the_norm_of_texts_is_an_option_that_is_stored(option):
     rows = guests(40)
-    own = from_table(rows, "y", unit_texts=option).loader().encoding
-    fitted = st.fit_table(rows, "y", epochs=1, unit_texts=option).model.encoding
+    own = from_table(rows, "y", scale_texts=option).loader().encoding
+    fitted = st.fit_table(rows, "y", epochs=1, scale_texts=option).model.encoding
     for encoding, norm in (own, 1 if option else 16), (fitted, 16 if option is False else 1):
         stored = TableEncoding.from_json(encoding.to_json())
         np.testing.assert_allclose(text_norms(stored, rows), norm, rtol=1e-5)
     assert own.agrees_with(from_table(rows, "y").loader().encoding) == (not option)
+
+
+@pytest.mark.parametrize(("classes", "norm"), [(2, 1), (4, 2), (32, 5), (None, 1)])
+def test_the_norm_of_texts_is_the_binary_logarithm_of_the_number_of_classes(classes, norm):
+    rows = guests(64)
+    rows["y"] = [f"class {i % classes}" for i in range(64)] if classes else rows.pop("size")
+    encoding = from_table(rows, "y", scale_texts=True).loader().encoding
+    stored = TableEncoding.from_json(encoding.to_json())
+    np.testing.assert_allclose(text_norms(stored, rows), norm, rtol=1e-5)
+
+
+@pytest.mark.parametrize("norm", [-1, 0.5, 1e300])
+def test_a_stored_norm_out_of_range_is_refused(norm):
+    stored = json.loads(from_table(guests(40), "y", scale_texts=True).loader().encoding.to_json())
+    stored["columns"][0]["text norm"] = norm
+    with pytest.raises(st.Error, match="norm of texts"):
+        TableEncoding.from_json(json.dumps(stored))
+
+
+def test_short_texts_of_many_classes_are_learnt_as_well_as_without_scaling():
+    frame = pd.read_csv(ROOT / "examples/products.csv")[["name", "segment"]]
+    scaled, unscaled = (
+        st.fit_table(frame, "segment", scale_texts=option).report.metrics
+        for option in (None, False)
+    )
+    assert scaled["accuracy"] > unscaled["accuracy"] - 0.01
+    assert scaled["log_loss"] < unscaled["log_loss"]
 
 
 def test_a_model_gets_a_later_tables_texts_with_its_own_norm():

@@ -142,3 +142,16 @@ TEST_CASE("a column that is there twice, or of another length, is refused") {
   check_error(Errc::out_of_range, [&] { (void)rows["b"]; });
   CHECK(rows.names() == Texts{"a"});
 }
+
+TEST_CASE("a scaled text has the norm log2 of the number of classes") {
+  ColumnBatch rows;
+  rows.add("note", Texts{"late", "lost", "torn", "fine"}).add("kind", Texts{"a", "b", "c", "d"});
+  dataset::TableChoices choices{.kinds = {{"note", dataset::ColumnKind::text}}};
+  for (const bool is_scaled : {false, true}) {
+    choices.scale_texts = is_scaled;
+    const Tensor input = from_table(rows, "kind", choices).loader().batched(1).iter().next()->input;
+    double squares = 0;
+    for (const float x : input.data()) squares += x * x;
+    CHECK(std::sqrt(squares) == doctest::Approx(is_scaled ? 2 : 16));
+  }
+}
