@@ -82,6 +82,8 @@ void nn::replace_encodings(Module& module, const Preprocessing& source) {
   Preprocessing next = own;
   if (differs && source.has_encoding()) {
     next = {source.table, source.classes, source.texts, own.table};
+  } else if (source.has_encoding()) {
+    next.converted = source.converted;
   }
   PreprocessingAccess::set(owner_of_encodings(module), std::move(next));
 }

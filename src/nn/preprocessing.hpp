@@ -29,7 +29,8 @@ using detail::PreprocessingAccess;
 [[nodiscard]] const Preprocessing& input_preprocessing(const Module& module);
 
 /// Replaces the encodings of a module's input, if both it and `source` have any and they differ.
-/// The module then converts rows of its former table.
+/// The module then converts rows of its former table. If they agree, it converts what `source`
+/// does.
 void replace_encodings(Module& module, const Preprocessing& source);
 
 /// Returns whether a call of the module neither converts these rows nor takes note of them.

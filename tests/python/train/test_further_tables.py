@@ -449,6 +449,15 @@ def test_only_a_step_on_rows_without_the_models_encoding_ends_the_conversion(tra
         assert model(x).tolist() == model(st.Tensor(x.tolist())).tolist()
 
 
+def test_the_state_of_a_copy_that_no_longer_converts_them_ends_the_conversion():
+    model, later, _ = fitted_twice()
+    [(x, _)], twin = later, copy.deepcopy(model)
+    own_steps(twin, later, lambda x: x + 0)
+    model.load_state_dict(twin.state_dict())
+    with pytest.warns(st.DataWarning, match="encoded with other scales"):
+        assert model(x).tolist() == twin(x + 0).tolist()
+
+
 def test_rows_that_cannot_be_converted_cause_a_warning():
     model, later, _ = fitted_twice()
     [(x, _)] = later
