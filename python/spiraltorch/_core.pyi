@@ -7360,8 +7360,9 @@ def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: 
         Whether 'NA', 'null', '?' and the like are missing among classes, categories
         and texts too. By default they are, unless `gaps` is an empty list.
     scale_texts : bool, optional
-        Whether the norm of a text's vector is log2 of the number of classes, and 1
-        for a numeric target. By default it is 16, which lets a model memorise names.
+        Whether the norm of a text's vector is half the number of classes, from 1 to
+        16, and 1 for a numeric target. By default it is 16, which lets a model
+        memorise names.
     repeated_texts : bool, optional
         Whether 20 or more distinct values, mostly of five or more words, are texts
         although they repeat. They keep the norm 16. By default they are categories.
@@ -7369,9 +7370,9 @@ def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: 
         Whether numbers that differ only by the rounding of doubles count as constant.
         By default their differences are scaled like any others.
     periods_as_dates : bool, optional
-        Whether pandas' periods, other than years, are the dates on which they start.
-        By default a frame or a Parquet file gives their ordinals, and a dict or a
-        list of records their printed form.
+        Whether pandas' periods from seconds to quarters are the dates on which they
+        start, unless they are inferred to be categories. By default a frame or a
+        Parquet file gives their ordinals, and a dict or records their printed form.
 
     Returns
     -------

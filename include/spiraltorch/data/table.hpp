@@ -45,16 +45,17 @@ struct TableChoices {
   bool default_gaps = true;
   // The next four are true by default for `fit_table` with a path. For `from_table` they are
   // false, since a network's stored weights may need the rows that it gave without them.
-  /// Whether the norm of a text's vector is log₂ of the number of classes, and 1 for a numeric
-  /// target. With the norm 1, a text weighs as much as one number. Otherwise the norm is 16.
+  /// Whether the norm of a text's vector is half the number of classes, from 1 to 16, and 1 for a
+  /// numeric target. With the norm 1, a text weighs as much as one number. Otherwise it is 16.
   std::optional<bool> scale_texts{};
   /// Whether 20 or more distinct values, mostly of five or more words, are texts although they
   /// repeat. They keep the norm 16. Otherwise they are categories.
   std::optional<bool> repeated_texts{};
   /// Whether numbers that differ only by the rounding of doubles count as constant.
   std::optional<bool> ignore_rounding{};
-  /// Whether pandas' periods, other than years, are the dates on which they start. Otherwise Arrow
-  /// and Parquet give their ordinals, and other sources their printed form.
+  /// Whether pandas' periods from seconds to quarters are the dates on which they start, unless
+  /// they are inferred to be categories. Otherwise Arrow and Parquet give their ordinals, and other
+  /// sources their printed form.
   std::optional<bool> periods_as_dates{};
 };
 

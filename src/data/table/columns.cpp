@@ -50,6 +50,7 @@ class Finder {
   [[nodiscard]] FoundColumn begin(std::size_t place) const;
   [[nodiscard]] std::optional<ColumnKind> given(const std::string& name) const;
   void find_out(FoundColumn& column) const;
+  void prefer_dates_for_periods(FoundColumn& column) const;
   void find_out_text(FoundColumn& column) const;
   void settle(FoundColumn& column, ColumnKind kind) const;
   void settle_number(FoundColumn& column) const;
@@ -95,6 +96,7 @@ FoundColumn Finder::input(std::size_t place) const {
   const auto kind = given(out.name);
   if (!kind) {
     find_out(out);
+    prefer_dates_for_periods(out);
   } else {
     out.why = *kind == ColumnKind::skip ? "skipped as requested" : "as asked";
     settle(out, *kind);
@@ -257,8 +259,7 @@ void Finder::find_out(FoundColumn& column) const {
     return settle(column, ColumnKind::category);
   }
   const bool all_differ = different == look.filled() && different >= kFewest;
-  const bool has_periods = rows_.declared(column.place).time.has_dates();
-  if (look.dates() || (has_periods && choices_.periods_as_dates == true)) {
+  if (look.dates()) {
     column.why = "dates";
     return settle(column, ColumnKind::date);
   }
@@ -308,6 +309,15 @@ void Finder::find_out_text(FoundColumn& column) const {
   }
   column.why = text(different, different == 1 ? " text" : " different texts");
   settle(column, ColumnKind::category);
+}
+
+// Categories stay, because each of them may have an effect that no trend or season explains.
+void Finder::prefer_dates_for_periods(FoundColumn& column) const {
+  if (choices_.periods_as_dates != true || !rows_.declared(column.place).time.has_dates()) return;
+  if (column.format.kind == ColumnKind::category || looks_[column.place].filled() == 0) return;
+  column = begin(column.place);
+  column.why = "dates";
+  settle(column, ColumnKind::date);
 }
 
 // Returns whether the numbers in the target column are class labels.

@@ -178,13 +178,12 @@ void fit_categories(const Field& field, const ColumnStatistics& statistics, std:
   }
 }
 
-// A large norm lets a model memorise names, and a small one underfits many classes: the logit of a
-// confident prediction grows with the logarithm of their number.
+// A large norm lets a model memorise names. A small one underfits many classes, whose weights each
+// have the same penalty but fewer rows.
 double scaled_norm_of(const Field& field, std::size_t classes) {
   // Texts that repeat identify no row, and a model must tell them apart like categories.
   if (field.has_repeated_texts) return kPackedTextNorm;
-  const double bits = std::log2(static_cast<double>(std::max<std::size_t>(classes, 2)));
-  return std::min<double>(bits, kPackedTextNorm);
+  return std::clamp<double>(static_cast<double>(classes) / 2, 1, kPackedTextNorm);
 }
 
 }  // namespace

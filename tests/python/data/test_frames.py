@@ -316,6 +316,18 @@ def test_periods_mean_the_same_in_every_holder(unit, tmp_path):
             np.testing.assert_allclose(x.tolist(), expected, atol=1e-5)
 
 
+@pytest.mark.parametrize("unit", ["Q", "W"])
+def test_periods_that_are_categories_stay_so_unless_their_kind_is_given(unit):
+    ordinals = 45 + np.arange(200) % 4
+    frame = pd.DataFrame(
+        {"t": pd.PeriodIndex.from_ordinals(ordinals, freq=unit), "y": np.arange(200) / 3}
+    )
+    expected = rows_of(frame.assign(t=frame.t.dt.start_time))
+    for rows in frame, dict(frame):
+        assert from_table(rows, "y", periods_as_dates=True).columns[0].kind == "category"
+        np.testing.assert_allclose(rows_of(rows, kinds={"t": "date"}), expected, atol=1e-5)
+
+
 @pytest.mark.parametrize("distinct", [4, 20])
 @pytest.mark.parametrize("unit", ["Y", "Q", "M", "W", "D", "h"])
 def test_from_table_reads_periods_as_ordinals_or_texts_by_default(unit, distinct, tmp_path):

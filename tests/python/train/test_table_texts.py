@@ -46,8 +46,8 @@ def test_the_norm_of_texts_is_an_option_that_is_stored(option):
     assert own.agrees_with(from_table(rows, "y").loader().encoding) == (not option)
 
 
-@pytest.mark.parametrize(("classes", "norm"), [(2, 1), (4, 2), (32, 5), (None, 1)])
-def test_the_norm_of_texts_is_the_binary_logarithm_of_the_number_of_classes(classes, norm):
+@pytest.mark.parametrize(("classes", "norm"), [(2, 1), (5, 2.5), (40, 16), (None, 1)])
+def test_the_norm_of_texts_is_half_the_number_of_classes(classes, norm):
     rows = guests(64)
     rows["y"] = [f"class {i % classes}" for i in range(64)] if classes else rows.pop("size")
     encoding = from_table(rows, "y", scale_texts=True).loader().encoding

@@ -143,7 +143,7 @@ TEST_CASE("a column that is there twice, or of another length, is refused") {
   CHECK(rows.names() == Texts{"a"});
 }
 
-TEST_CASE("a scaled text has the norm log2 of the number of classes") {
+TEST_CASE("a scaled text has half the number of classes as its norm") {
   ColumnBatch rows;
   rows.add("note", Texts{"late", "lost", "torn", "fine"}).add("kind", Texts{"a", "b", "c", "d"});
   dataset::TableChoices choices{.kinds = {{"note", dataset::ColumnKind::text}}};
