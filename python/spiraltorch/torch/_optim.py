@@ -114,22 +114,41 @@ class _Riemannian(torch.optim.Optimizer):
                 numbers = iter(saved["params"])
                 saved["params"] = [None if new else next(numbers) for new in is_new]
 
-        final: list[dict[str, Any]] = []  # the state as the user's hooks leave it
+        # PyTorch rounds the float32 moments of half-precision points, and since version 2.16 warns
+        # of that. So it gets rounded ones, which are then replaced.
+        moments: list[tuple[torch.Tensor, str, torch.Tensor]] = []
+
+        def set_aside(_: object, loaded: dict[str, Any]) -> dict[str, Any]:
+            state = dict(loaded["state"])
+            for number, x in self._half_precision_points(loaded):
+                state[number] = dict(state[number])
+                for name, value in loaded["state"][number].items():
+                    if name != "step" and isinstance(value, torch.Tensor):
+                        moments.append((x, name, value))
+                        state[number][name] = value.to(x.dtype)
+            return loaded | {"state": state}
+
+        def restore(_: object) -> None:
+            for x, name, value in moments:
+                self.state[x][name] = value.to(x.device, torch.float32, copy=True)
+
+        # The user's own hooks run before the first and after the second.
         with (
-            self.register_load_state_dict_pre_hook(lambda _, state: final.append(state)),
-            self.register_load_state_dict_post_hook(lambda _: self._unround(*final), prepend=True),
+            self.register_load_state_dict_pre_hook(set_aside),
+            self.register_load_state_dict_post_hook(restore, prepend=True),
         ):
             super().load_state_dict(state_dict | {"param_groups": groups})
 
-    def _unround(self, loaded: dict[str, Any]) -> None:
-        """Restores the float32 moments of half-precision points, which PyTorch rounds on
-        loading."""
-        for saved, group in zip(loaded["param_groups"], self.param_groups, strict=True):
-            for number, x in zip(saved["params"], group["params"], strict=True):
-                if self._is_curved(x) and x.dtype in (torch.float16, torch.bfloat16):
-                    for name, value in loaded["state"].get(number, {}).items():
-                        if name != "step" and isinstance(value, torch.Tensor):
-                            self.state[x][name] = value.to(x.device, torch.float32, copy=True)
+    def _half_precision_points(self, loaded: dict[str, Any]) -> list[tuple[int, torch.Tensor]]:
+        """The half-precision points that have a state in `loaded`, each with its number there."""
+        return [
+            (number, x)
+            for saved, group in zip(loaded["param_groups"], self.param_groups, strict=False)
+            for number, x in zip(saved["params"], group["params"], strict=False)
+            if number in loaded["state"]
+            and self._is_curved(x)
+            and x.dtype in (torch.float16, torch.bfloat16)
+        ]
 
     def _is_curved(self, parameter: torch.Tensor) -> bool:
         """Whether a parameter, of any library, lies on a manifold other than Euclidean space."""
