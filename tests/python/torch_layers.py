@@ -137,7 +137,7 @@ LAYERS = {
     CONES: layer(
         CONES,
         "point:bl point:bl flags:bl",
-        calls=Calls((10, 12), (177, 197), counted_on=layer(CONES, "point:b point:b")),
+        calls=Calls((10, 14), (177, 197), counted_on=layer(CONES, "point:b point:b")),
     ),
     f"{CONES} ball": layer(CONES, "point:b1 point:bl", space=PoincareBall, reduction="none"),
     CONTRASTIVE: layer(

@@ -606,7 +606,7 @@ def test_self_attention_compiles_whole():
     assert_close(torch.compile(attend, backend="aot_eager", fullgraph=True)(x), attend(x))
 
 
-@pytest.mark.filterwarnings("ignore::DeprecationWarning")
+@pytest.mark.filterwarnings("ignore:.*torch.jit")
 @pytest.mark.parametrize("dtype", [torch.float32, torch.float64])
 def test_relu_has_a_forward_mode_derivative(dtype):
     forward_ad = torch.autograd.forward_ad
