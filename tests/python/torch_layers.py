@@ -197,7 +197,7 @@ LAYERS = {
         padding=2,
         dilation=2,
         calls=Calls(
-            (18, 20),
+            (20, 22),
             (43, 58),
             is_fused=True,
             counted_on=layer("LorentzConv1d", "point:bl", WIDTH, 3, 3, padding=1),
@@ -211,7 +211,7 @@ LAYERS = {
         (3, 2),
         2,
         1,
-        calls=Calls((16, 18), (49, 63), is_fused=True),
+        calls=Calls((18, 20), (49, 63), is_fused=True),
     ),
     "LorentzDropout": layer("LorentzDropout", "point:bl", calls=Calls((8, 10), (14, 21))),
     "LorentzEmbedding": layer(
