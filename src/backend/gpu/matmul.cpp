@@ -22,6 +22,7 @@ struct ProductEnd {
 constexpr std::int64_t kDotThreads = 128;
 constexpr std::int64_t kJoinThreads = 256;
 constexpr std::int64_t kBusyTiles = 128;  // about one per multiprocessor of a large GPU
+constexpr std::int64_t kNarrowCols = 16;  // of matmul_16.wgsl
 constexpr std::int64_t kInnerSlice = 16;  // BK of matmul_slices.wgsl
 
 const Shader kDot{"matmul",
@@ -32,21 +33,23 @@ const Shader kJoinPieces{"matmul", {wgsl::matmul_params, wgsl::matmul_c_words, w
 
 // Selects the tiled shader. It loads an operand as vec4 if the operand's number of columns allows
 // it.
-const Shader& tiled_shader(const KernelArgs& args, std::int64_t first_col, bool large) {
-  static const std::array<Shader, 16> shaders = [] {
-    std::array<Shader, 16> all;
+const Shader& tiled_shader(const KernelArgs& args, std::int64_t first_col, std::int64_t tile_cols) {
+  static const std::array<Shader, 24> shaders = [] {
+    const std::array tiles{wgsl::matmul_16, wgsl::matmul_64, wgsl::matmul_128};
+    std::array<Shader, 24> all;
     for (std::size_t i = 0; i < all.size(); ++i) {
       all[i] = {"matmul",
                 {wgsl::matmul_params, (i & 1U) != 0 ? wgsl::matmul_a_fours : wgsl::matmul_a_words,
                  (i & 2U) != 0 ? wgsl::matmul_b_fours : wgsl::matmul_b_words,
                  (i & 4U) != 0 ? wgsl::matmul_c_fours : wgsl::matmul_c_words, wgsl::matmul_slices,
-                 (i & 8U) != 0 ? wgsl::matmul_128 : wgsl::matmul_64}};
+                 tiles[i / 8]}};
     }
     return all;
   }();
   const auto fours = [](const KernelOperand& x) { return x.cols % 4 == 0 ? 1U : 0U; };
   const unsigned b_fours = first_col % 4 == 0 ? fours(args.in[1]) : 0U;
-  return shaders[fours(args.in[0]) + 2 * b_fours + 4 * fours(args.out[0]) + (large ? 8 : 0)];
+  const auto tile = static_cast<unsigned>(tile_cols / 64);
+  return shaders[fours(args.in[0]) + 2 * b_fours + 4 * fours(args.out[0]) + 8 * tile];
 }
 
 class TiledProduct {
@@ -90,7 +93,12 @@ class TiledProduct {
     const bool along_b = call_.trans_b || args_.in[1].cols == 1;
     const std::int64_t shorter = std::min(out_.rows, out_.cols);
     if (along_a && along_b && shorter <= 8 && inner_ >= 64) return 1;
-    return shorter > 64 && tiles(128) >= kBusyTiles ? 128 : 64;
+    return (shorter > 64 || out_.cols <= kNarrowCols) && tiles(128) >= kBusyTiles ? 128 : 64;
+  }
+
+  // A large tile is narrow if that covers all columns of the result.
+  [[nodiscard]] std::int64_t tile_cols() const {
+    return side_ == 128 && out_.cols <= kNarrowCols ? kNarrowCols : side_;
   }
 
   // Returns the number of split-K pieces. With too few tiles the inner dimension is split, if it is
@@ -106,10 +114,11 @@ class TiledProduct {
     const Constant adds{"ACCUMULATE", accumulate}, split{"SPLIT", pieces_ > 1};
     const Constant bias{"BIAS", end.bias != nullptr}, relu{"RELU", end.relu};
     const Constant trans_a{"TRANS_A", call_.trans_a}, trans_b{"TRANS_B", call_.trans_b};
+    const Constant rows{"TILE_ROWS", side_}, cols{"TILE_COLS", tile_cols()};
     const Shader& dot = device_.limits().subgroups ? kDotSubgroup : kDot;
     Task task = side_ == 1 ? Task(device_, dot, {{"WG", kDotThreads}, split, adds, bias, relu})
-                           : Task(device_, tiled_shader(args_, first_col_, side_ == 128),
-                                  {{"TILE", side_}, trans_a, trans_b, split, adds, bias, relu});
+                           : Task(device_, tiled_shader(args_, first_col_, tile_cols()),
+                                  {rows, cols, trans_a, trans_b, split, adds, bias, relu});
     task.bind(args_.in[0]).bind(args_.in[1]).bind(to);
     dispatch(task, end, pieces_ * tiles(side_));
   }

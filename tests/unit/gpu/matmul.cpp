@@ -1,3 +1,5 @@
+#include <limits>
+
 #include "conformance.hpp"
 
 using namespace conformance;
@@ -98,6 +100,33 @@ TEST_CASE("matmul: large tiles") {
     for (const bool trans_b : {false, true}) {
       check(1412, 1410, 17, trans_a, trans_b, false);
       check(1412, 1412, 20, trans_a, trans_b, trans_a);
+    }
+  }
+}
+
+TEST_CASE("matmul: narrow tiles") {
+  if (!adapter_here()) return;
+  for (const bool trans_a : {false, true}) {
+    for (const bool trans_b : {false, true}) {
+      check(16389, trans_a ? 10 : 16, trans_b ? 21 : 20, trans_a, trans_b, trans_a);
+    }
+  }
+}
+
+// A slice that reaches beyond the inner dimension must not multiply a copy of its last term by 0.
+TEST_CASE("matmul: infinity at the end of the inner dimension stays") {
+  if (!adapter_here()) return;
+  constexpr float kInfinity = std::numeric_limits<float>::infinity();
+  for (const std::int64_t inner : {5, 8}) {
+    for (const bool is_transposed : {false, true}) {
+      std::vector<float> values(static_cast<std::size_t>(4 * inner), 1);
+      values.back() = kInfinity;
+      const In x = is_transposed ? floats(inner, 4, values) : floats(4, inner, values);
+      const auto got = as_floats(
+          run(kGpu, OpId::matmul, {x, x}, {{{4, 4}}}, {}, {is_transposed, !is_transposed, 0})[0]);
+      for (std::size_t i = 0; i < 16; ++i) {
+        CHECK(got[i] == (i / 4 == 3 || i % 4 == 3 ? kInfinity : static_cast<float>(inner)));
+      }
     }
   }
 }

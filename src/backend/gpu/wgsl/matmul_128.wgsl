@@ -1,77 +1,48 @@
-// A workgroup computes a tile of 128×128, each of its 16×16 threads 8×8 elements in registers that
-// are named one by one: an array of them would be kept in memory. The next slices of the operands
-// are loaded while the present ones are multiplied. Comes after matmul_slices.
-const WG: u32 = 256u;
-fn run(group: u32, lane: u32) {
-  if (group >= p.pieces * p.tiles) {
-    return;
-  }
-  let piece = select(0u, group / p.tiles, SPLIT == 1u);
-  let tile = group - piece * p.tiles;
-  let begin = piece * p.piece_length;
-  let end = select(p.k, min(begin + p.piece_length, p.k), SPLIT == 1u);
-  let row0 = tile / p.tiles_n * 128u;
-  let col0 = tile % p.tiles_n * 128u;
-  let tx = lane % 16u;
-  let ty = lane / 16u;
-  var c00 = vec4<f32>();
-  var c01 = vec4<f32>();
-  var c10 = vec4<f32>();
-  var c11 = vec4<f32>();
-  var c20 = vec4<f32>();
-  var c21 = vec4<f32>();
-  var c30 = vec4<f32>();
-  var c31 = vec4<f32>();
-  var c40 = vec4<f32>();
-  var c41 = vec4<f32>();
-  var c50 = vec4<f32>();
-  var c51 = vec4<f32>();
-  var c60 = vec4<f32>();
-  var c61 = vec4<f32>();
-  var c70 = vec4<f32>();
-  var c71 = vec4<f32>();
-  var next_a0 = fetch_a(lane, row0, begin);
-  var next_b0 = fetch_b(lane, col0, begin);
-  var next_a1 = fetch_a(lane + 256u, row0, begin);
-  var next_b1 = fetch_b(lane + 256u, col0, begin);
-  for (var k0 = begin; k0 < end; k0 += BK) {
-    workgroupBarrier();
-    keep_a(lane, next_a0);
-    keep_b(lane, next_b0);
-    keep_a(lane + 256u, next_a1);
-    keep_b(lane + 256u, next_b1);
-    workgroupBarrier();
-    if (k0 + BK < end) {
-      next_a0 = fetch_a(lane, row0, k0 + BK);
-      next_b0 = fetch_b(lane, col0, k0 + BK);
-      next_a1 = fetch_a(lane + 256u, row0, k0 + BK);
-      next_b1 = fetch_b(lane + 256u, col0, k0 + BK);
-    }
-    for (var k = 0u; k < BK; k++) {
-      let a0 = slice_a[k * 32u + ty];
-      let a1 = slice_a[k * 32u + ty + 16u];
-      let b0 = slice_b[k * 32u + tx];
-      let b1 = slice_b[k * 32u + tx + 16u];
-      c00 = fma(a0.xxxx, b0, c00);
-      c01 = fma(a0.xxxx, b1, c01);
-      c10 = fma(a0.yyyy, b0, c10);
-      c11 = fma(a0.yyyy, b1, c11);
-      c20 = fma(a0.zzzz, b0, c20);
-      c21 = fma(a0.zzzz, b1, c21);
-      c30 = fma(a0.wwww, b0, c30);
-      c31 = fma(a0.wwww, b1, c31);
-      c40 = fma(a1.xxxx, b0, c40);
-      c41 = fma(a1.xxxx, b1, c41);
-      c50 = fma(a1.yyyy, b0, c50);
-      c51 = fma(a1.yyyy, b1, c51);
-      c60 = fma(a1.zzzz, b0, c60);
-      c61 = fma(a1.zzzz, b1, c61);
-      c70 = fma(a1.wwww, b0, c70);
-      c71 = fma(a1.wwww, b1, c71);
-    }
-  }
-  let row = row0 + ty * 4u;
-  let col = col0 + tx * 4u;
+// A tile of 128×128. Each of the 16×16 threads has 8×8 elements, in registers that are named one by
+// one because an array may be kept in memory.
+var<private> c00: vec4<f32>;
+var<private> c01: vec4<f32>;
+var<private> c10: vec4<f32>;
+var<private> c11: vec4<f32>;
+var<private> c20: vec4<f32>;
+var<private> c21: vec4<f32>;
+var<private> c30: vec4<f32>;
+var<private> c31: vec4<f32>;
+var<private> c40: vec4<f32>;
+var<private> c41: vec4<f32>;
+var<private> c50: vec4<f32>;
+var<private> c51: vec4<f32>;
+var<private> c60: vec4<f32>;
+var<private> c61: vec4<f32>;
+var<private> c70: vec4<f32>;
+var<private> c71: vec4<f32>;
+
+fn multiply_at(k: u32, lane: u32) {
+  let a0 = slice_a[place_a(k, lane / 16u)];
+  let a1 = slice_a[place_a(k, lane / 16u) + 16u];
+  let b0 = slice_b[place_b(k, lane % 16u)];
+  let b1 = slice_b[place_b(k, lane % 16u) + 16u];
+  c00 = fma(a0.xxxx, b0, c00);
+  c01 = fma(a0.xxxx, b1, c01);
+  c10 = fma(a0.yyyy, b0, c10);
+  c11 = fma(a0.yyyy, b1, c11);
+  c20 = fma(a0.zzzz, b0, c20);
+  c21 = fma(a0.zzzz, b1, c21);
+  c30 = fma(a0.wwww, b0, c30);
+  c31 = fma(a0.wwww, b1, c31);
+  c40 = fma(a1.xxxx, b0, c40);
+  c41 = fma(a1.xxxx, b1, c41);
+  c50 = fma(a1.yyyy, b0, c50);
+  c51 = fma(a1.yyyy, b1, c51);
+  c60 = fma(a1.zzzz, b0, c60);
+  c61 = fma(a1.zzzz, b1, c61);
+  c70 = fma(a1.wwww, b0, c70);
+  c71 = fma(a1.wwww, b1, c71);
+}
+
+fn store_tile(piece: u32, row0: u32, col0: u32, lane: u32) {
+  let row = row0 + lane / 16u * 4u;
+  let col = col0 + lane % 16u * 4u;
   store(piece, row, col, c00);
   store(piece, row, col + 64u, c01);
   store(piece, row + 1u, col, c10);

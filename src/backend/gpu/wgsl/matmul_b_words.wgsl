@@ -1,12 +1,9 @@
-// Loads four adjacent elements of b one by one, with zeros outside the matrix.
+// Loads four adjacent elements of b one by one. Indices outside the matrix are clamped.
 @group(0) @binding(2) var<storage, read_write> b: array<f32>;
 
 fn load_b(i: u32, j: u32) -> vec4<f32> {
-  var out = vec4<f32>();
-  if (i < p.b_rows) {
-    for (var k = 0u; k < 4u; k++) {
-      if (j + k < p.b_cols) { out[k] = b[i * p.b_cols + j + k]; }
-    }
-  }
-  return out;
+  let row = min(i, p.b_rows - 1u) * p.b_cols;
+  let last = p.b_cols - 1u;
+  return vec4<f32>(b[row + min(j, last)], b[row + min(j + 1u, last)],
+                   b[row + min(j + 2u, last)], b[row + min(j + 3u, last)]);
 }
