@@ -141,6 +141,16 @@ def test_topk_equals_pytorchs(shape, dtype):
         torch.testing.assert_close(view.gather(-1, found.indices), found.values, equal_nan=True)
 
 
+@pytest.mark.parametrize("cols, k", [(50_257, 5_000), (1_000_000, 2_048), (4_096, 300)])
+@pytest.mark.parametrize("dtype", [torch.float16, torch.bfloat16])
+def test_topk_orders_the_ties_of_half_precision_by_index(cols, k, dtype):
+    x = torch.randn(4, cols, device="cuda").to(dtype)
+    x[1], x[2, ::7], x[3] = x[1].round(), torch.nan, 1
+    for largest in (True, False):
+        expected = x.cpu().float().sort(descending=largest, stable=True).indices[:, :k]
+        assert torch.equal(hyperbolic.topk(x, k, largest=largest).indices.cpu(), expected)
+
+
 def model_and_step(kind, learnable=False):
     torch.manual_seed(0)
     space = kind(learnable=learnable).cuda()

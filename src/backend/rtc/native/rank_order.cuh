@@ -55,10 +55,18 @@ DEVICE bool group_list(u32 count, BinOf bin_of) {
   return true;
 }
 
-// Writes the columns of the list's k least entries to `memory.chosen`, in order.
-DEVICE void rank_list(const Selection& s, u32 count, Range keys) {
+// The lowest bits of an element's key, which do not affect its order.
+constexpr u32 kSpareBits = ELEMENT == 0 ? 0 : 0xFFFFU;
+
+// Writes the columns of the list's k least entries to `memory.chosen`, in order. Elements of 16 bits
+// have many ties, so the leading bits of the column replace `spare_bits` to spread them over bins.
+DEVICE void rank_list(const Selection& s, u32 count, Range keys, u32 spare_bits) {
+  keys = {keys.low & ~spare_bits, keys.high | spare_bits};
   const u32 shift = keys.bin_shift();
-  const auto bin_of = [&](u64 entry) { return (key_in(entry) - keys.low) >> shift; };
+  const auto bin_of = [&](u64 entry) {
+    const u32 leading_bits = place_in(entry) << __clz(s.cols) >> 16;
+    return (((key_in(entry) & ~spare_bits) | (leading_bits & spare_bits)) - keys.low) >> shift;
+  };
   const bool is_grouped = group_list(count, bin_of);
   if (!is_grouped) sort_list(count);
   for (u32 i = threadIdx.x; i < count; i += WG) {

@@ -95,12 +95,12 @@ extern "C" __global__ void __launch_bounds__(WG, 1024 / WG)
   if (!SPLIT) find_maxima(s, row, 0, 1, maxima);
   __syncthreads();
   const Listed best = list_best(s, row, {reinterpret_cast<const vec4u*>(maxima), row.chunks()});
-  rank_list(s, best.count, best.keys);
+  rank_list(s, best.count, best.keys, kSpareBits);
   if (!s.is_sorted) {
     for (u32 i = threadIdx.x; i < s.k; i += WG) {
       memory.list[i] = entry_of(memory.chosen[i], memory.chosen[i]);
     }
-    rank_list(s, s.k, {0, s.cols + s.k});
+    rank_list(s, s.k, {0, s.cols + s.k}, 0);
   }
 #pragma unroll 1
   for (u32 i = threadIdx.x; i < s.k; i += WG) s.report(number, i, memory.chosen[i]);
