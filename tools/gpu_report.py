@@ -231,7 +231,7 @@ def details(part: Part) -> str:
         return part.output.strip()
     lines = (part.output + (part.errors if part.has_failed else "")).strip().splitlines()
     lines = [line for line in lines if not PASSED_TEST.search(line)]
-    if not (part.has_failed or "--check" in part.command):
+    if not (part.has_failed or "--check" in part.command or part.name.startswith("benchmark")):
         lines = lines[-8:]
     elif len(lines) > 150:
         first_failure = next((i for i, line in enumerate(lines) if "= FAILURES =" in line), 0)

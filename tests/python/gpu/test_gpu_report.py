@@ -46,3 +46,9 @@ def test_a_failure_before_a_timeout_is_shown(tool, tmp_path):
     part = part_after(tool, "def test_slow(): time.sleep(600)", tmp_path / "test_slow.py", 15)
     assert part.result == "timed out"
     assert "the cause" in tool.details(part)
+
+
+def test_a_benchmark_is_shown_whole(tool):
+    lines = [f"case {i}: 1.0 ms" for i in range(20)]
+    part = tool.Part("benchmark: layers", [], result="passed", output="\n".join(lines))
+    assert [line.strip() for line in tool.details(part).splitlines()] == lines
