@@ -1,8 +1,9 @@
 """SpiralTorch on PyTorch's CUDA tensors, beside its peers: bench_torch_cuda.py [PART …]
 
 Parts: topk (beside torch.topk), geoopt (one model with either library's imports), encoder (beside
-sentence-transformers in float32), transformer (a training step beside eager PyTorch) and matmul
-(WebGPU beside PyTorch in float32). Times are wall times and include the calls' overhead.
+sentence-transformers in float32), transformer (a training step beside eager PyTorch), lorentz (both
+passes of a Lorentz transformer layer beside its Euclidean twin) and matmul (WebGPU beside PyTorch
+in float32). Times are wall times and include the calls' overhead.
 """
 
 # mypy: disable-error-code="import-not-found, import-untyped, misc"
@@ -41,6 +42,12 @@ SELECTIONS = (  # rows, columns, k
     (8_192, 256, 8),  # a mixture of experts' router
 )
 PRODUCTS = ((512, 512, 512), (1024, 1024, 1024), (4096, 4096, 4096), (65_536, 512, 10))
+LAYERS = (  # sequences, tokens, dropout, and whether under bfloat16 autocast
+    (64, 128, 0.1, False),
+    (64, 128, 0.0, False),
+    (8, 1024, 0.0, False),
+    (64, 128, 0.0, True),
+)
 MINILM = {  # the shape of sentence-transformers/all-MiniLM-L6-v2
     "vocab_size": 30_522,
     "hidden_size": 384,
@@ -209,6 +216,35 @@ def transformer(options: argparse.Namespace) -> None:
             row(name, f"{peer:.2f}", f"{ours:.2f}", f"{peer / ours:.2f}")
 
 
+def both_passes(layer: Any, x: torch.Tensor, is_half: bool) -> Callable[[], Any]:
+    leaves, arriving = [x.requires_grad_(), *layer.parameters()], torch.randn_like(x)
+
+    def step() -> Any:
+        with torch.autocast(x.device.type, torch.bfloat16, enabled=is_half):
+            result = layer(x)
+        return torch.autograd.grad(result, leaves, arriving.to(result.dtype))
+
+    return step
+
+
+def lorentz(options: argparse.Namespace) -> None:
+    """The layers have 8 heads and a width of 512."""
+    kinds = torch.nn.TransformerEncoderLayer, hyperbolic.nn.LorentzTransformerEncoderLayer
+    titles = "twin, ms", "Lorentz", "ratio"
+    header("sequences × tokens, dropout", *titles, "compiled: " + titles[0], *titles[1:])
+    for sequences, tokens, dropout, is_half in [(2, 4, 0.1, False)] if options.rehearse else LAYERS:
+        layers = [kind(512, 8, dropout=dropout, batch_first=True) for kind in kinds]
+        layers = [layer.to(options.device) for layer in layers]
+        x = torch.randn(sequences, tokens, 512, device=options.device)
+        inputs, cells = (x, hyperbolic.nn.add_time(x)), []
+        torch.compiler.reset()
+        for pair in (layers, [torch.compile(layer, fullgraph=True) for layer in layers]):
+            steps = [both_passes(*each, is_half) for each in zip(pair, inputs, strict=True)]
+            twin, ours = map(milliseconds, steps)
+            cells += [f"{twin:.2f}", f"{ours:.2f}", f"{ours / twin:.2f}"]
+        row(f"{sequences} × {tokens:,}, {dropout:g}{', bfloat16' * is_half}", *cells)
+
+
 def matmul(options: argparse.Namespace) -> None:
     torch.backends.cuda.matmul.allow_tf32 = False
     header("m × k × n", "PyTorch, ms", "WebGPU, ms", "×")
@@ -225,7 +261,8 @@ def matmul(options: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    parts = {part.__name__: part for part in (topk, geoopt, encoder, transformer, matmul)}
+    functions = topk, geoopt, encoder, transformer, lorentz, matmul
+    parts = {function.__name__: function for function in functions}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("parts", nargs="*", default=list(parts))
     parser.add_argument("--model", help="by default MiniLM's shape with random weights")
