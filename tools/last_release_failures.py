@@ -40,6 +40,7 @@ FAILURES = {
         "test_round_trips.py::test_every_class_that_is_stored_has_an_example",
         "test_table_rules.py::test_an_option_without_effect_warns?*_texts?",
         "test_table_rules.py::test_an_option_without_effect_warns?ignore_rounding?",
+        "test_table_rules.py::test_an_option_without_effect_warns?periods_as_dates?",
         "test_tensor_marks.py::test_no_other_method_keeps_a_mark",
         "test_torch_spellings.py::test_each_*?native?",
     ),
@@ -63,7 +64,7 @@ FAILURES = {
     ),
     "corrected result: the call warned, and is now right": (
         "test_further_tables.py::test_a_model_of_nanoseconds_is_not_trained_on_seconds_*",
-        "test_further_tables.py::test_rows_in_a_later_tables_own_encoding_cause_a_warning*",
+        "test_further_tables.py::test_rows_in_a_later_tables_own_encoding_cause_a_warning?[!f]*",
         "test_further_training.py::test_a_batch_norm_that_never_gets_statistics_causes_*",
         "test_further_training.py::test_a_frozen_batch_norm_without_statistics_also_warns_*",
         "test_stored_preprocessing.py::test_another_text_encoder_and_wrong_texts_are_reported",
