@@ -37,6 +37,7 @@ inline constexpr const char* kTableKey = "table";
 inline constexpr const char* kClassesKey = "classes";
 inline constexpr const char* kTextsKey = "text_encoding";
 inline constexpr const char* kConvertedKey = "converted_rows";
+inline constexpr const char* kConvertedWeightsKey = "converted_weights";
 
 /// How a model gets its inputs, and what its outputs are called. A missing entry is null.
 struct Preprocessing {
@@ -48,13 +49,16 @@ struct Preprocessing {
   /// A second `TableEncoding`, as of the later table that the model was last trained on. A call of
   /// the model converts rows of that encoding to its own.
   Entry converted{};
+  /// The checksums of the parameters for which that conversion holds. It needs `converted`.
+  Entry converted_weights{};
   bool is_of_slice = false;  ///< whether it comes from the model that this one is a slice of
 
-  static constexpr std::array<std::pair<const char*, Entry Preprocessing::*>, 4> kEntries{
+  static constexpr std::array<std::pair<const char*, Entry Preprocessing::*>, 5> kEntries{
       {{kTableKey, &Preprocessing::table},
        {kClassesKey, &Preprocessing::classes},
        {kTextsKey, &Preprocessing::texts},
-       {kConvertedKey, &Preprocessing::converted}}};
+       {kConvertedKey, &Preprocessing::converted},
+       {kConvertedWeightsKey, &Preprocessing::converted_weights}}};
 
   [[nodiscard]] bool has_encoding() const noexcept { return table != nullptr || texts != nullptr; }
   [[nodiscard]] static std::uint64_t hash_of(const Entry& entry) noexcept {

@@ -1,13 +1,17 @@
 #include "nn/preprocessing.hpp"
 
+#include <algorithm>
 #include <memory>
+#include <span>
+#include <string>
 #include <utility>
 
+#include "base/checksum.hpp"
 #include "base/type.hpp"
+#include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/nn/transformer.hpp"
-#include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 
 namespace spiraltorch {
@@ -30,10 +34,27 @@ Module& owner_of_encodings(Module& module) {
   return chain != nullptr && chain->size() > 0 ? owner_of_encodings<Module>(*(*chain)[0]) : module;
 }
 
-// A conversion is not differentiable, so rows that need a gradient stay as they are.
-Match match_of(const detail::RowEncoding* encoding, const Tensor& rows, const Preprocessing& own) {
-  const Match match = encoding != nullptr ? encoding->match_with(own) : Match::unrelated;
-  return match == Match::convertible && rows.requires_grad() ? Match::conflicting : match;
+// Returns the parameter's entry in `converted_weights`.
+std::string checksum_entry(const nn::Parameter& parameter) {
+  const auto values = parameter.detach().host();
+  const std::span all(values.get(), static_cast<std::size_t>(parameter.size()));
+  return text('[', checksum_of(std::as_bytes(all), 0), ']');
+}
+
+// The last parameters are compared first, because they are small and nearly always trained.
+bool has_confirmed_weights(const nn::Module& module, const Preprocessing& own) {
+  if (own.converted_weights == nullptr) return false;
+  const std::string& checksums = own.converted_weights->text;
+  const auto is_listed = [&](const nn::Parameter& parameter) {
+    return checksums.find(checksum_entry(parameter)) != std::string::npos;
+  };
+  const auto parameters = module.parameters();
+  return std::ranges::count(checksums, '[') == std::ssize(parameters) &&
+         std::all_of(parameters.rbegin(), parameters.rend(), is_listed);
+}
+
+Match match_of(const detail::RowEncoding* encoding, const Preprocessing& own) {
+  return encoding != nullptr ? encoding->match_with(own) : Match::unrelated;
 }
 
 }  // namespace
@@ -44,6 +65,7 @@ const Preprocessing& PreprocessingAccess::of(const nn::Module& module) noexcept 
 }
 
 void PreprocessingAccess::set(nn::Module& module, Preprocessing value) {
+  if (value.converted == nullptr) value.converted_weights = nullptr;
   for (const auto& [key, entry] : Preprocessing::kEntries) {
     if (value.*entry == nullptr) {
       module.metadata_.erase(key);
@@ -52,22 +74,6 @@ void PreprocessingAccess::set(nn::Module& module, Preprocessing value) {
     }
   }
   module.preprocessing_ = std::make_shared<const Preprocessing>(std::move(value));
-  module.version_at_other_rows_ = 0;
-}
-
-// A call cannot know whether a step will follow, so the next call looks for changed weights.
-void PreprocessingAccess::watch_training(nn::Module& module, nn::Module& owner,
-                                         bool has_other_rows) {
-  const std::uint64_t noted = owner.version_at_other_rows_;
-  if (noted == 0 && !has_other_rows) return;
-  std::uint64_t version = 1;
-  for (const nn::Parameter& parameter : module.parameters()) {
-    version += parameter.impl()->storage->changes;
-  }
-  owner.version_at_other_rows_ = version;
-  if (noted == 0 || noted == version) return;
-  module.set_metadata(kConvertedKey, "");
-  for (const nn::ModulePtr& part : module.descendants()) part->set_metadata(kConvertedKey, "");
 }
 
 const Preprocessing& nn::input_preprocessing(const Module& module) {
@@ -84,35 +90,41 @@ void nn::replace_encodings(Module& module, const Preprocessing& source) {
     next = {source.table, source.classes, source.texts, own.table};
   } else if (source.has_encoding()) {
     next.converted = source.converted;
+    next.converted_weights = source.converted_weights;
   }
   PreprocessingAccess::set(owner_of_encodings(module), std::move(next));
+  if (differs && source.has_encoding()) confirm_conversion(owner_of_encodings(module));
+}
+
+void nn::confirm_conversion(Module& module) {
+  Preprocessing next = PreprocessingAccess::of(module);
+  if (next.converted == nullptr) return;
+  std::string checksums;
+  for (const Parameter& parameter : module.parameters()) checksums += checksum_entry(parameter);
+  next.converted_weights = std::make_shared<detail::StoredEntry>(std::move(checksums));
+  PreprocessingAccess::set(module, std::move(next));
 }
 
 bool nn::takes_as_given(const Module& module, const Tensor& rows) {
   const Preprocessing& own = input_preprocessing(module);
   if (own.table == nullptr) return true;
-  const Match match = match_of(detail::mark_of(rows).encoding.get(), rows, own);
-  return match == Match::same || (match == Match::unrelated && own.converted == nullptr);
+  const Match match = match_of(detail::mark_of(rows).encoding.get(), own);
+  return match == Match::same || match == Match::unrelated;
 }
 
 detail::ModuleInput::ModuleInput(nn::Module& module, const Tensor& rows)
     : given_(&rows), outer_(checked_input) {
-  nn::Module& owner = owner_of_encodings(module);
-  const auto own = [&owner]() -> const Preprocessing& { return PreprocessingAccess::of(owner); };
-  if (own().table == nullptr || !rows.defined()) return;
+  const Preprocessing& own = nn::input_preprocessing(module);
+  if (own.table == nullptr || !rows.defined()) return;
   encoding_ = mark_of(rows).encoding.get();
   if (outer_ != nullptr && outer_->encoding_ == encoding_) return;
 
-  Match match = match_of(encoding_, rows, own());
-  if (own().converted != nullptr && grad_enabled()) {
-    PreprocessingAccess::watch_training(module, owner, match != Match::same);
-    if (own().converted == nullptr) match = match_of(encoding_, rows, own());
-  }
-
-  if (match == Match::convertible) {
-    converted_ = encoding_->converted(rows, own());
+  // A conversion is not differentiable, so rows that need a gradient stay as they are.
+  const Match match = match_of(encoding_, own);
+  if (match == Match::convertible && !rows.requires_grad() && has_confirmed_weights(module, own)) {
+    converted_ = encoding_->converted(rows, own);
     encoding_ = mark_of(*converted_).encoding.get();
-  } else if (match == Match::conflicting) {
+  } else if (match == Match::convertible || match == Match::conflicting) {
     warn_data(
         "[forward] input: the rows were encoded with other scales or categories than the module's "
         "own encoding, metadata()[\"table\"]. Convert their loader with encoded_as. To use their "

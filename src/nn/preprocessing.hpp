@@ -9,12 +9,8 @@ namespace spiraltorch::detail {
 struct PreprocessingAccess {
   /// Returns the preprocessing in the module's own metadata.
   [[nodiscard]] static const Preprocessing& of(const nn::Module& module) noexcept;
-  /// Replaces it, also in the metadata. Earlier calls on other rows no longer count as training.
+  /// Replaces it, also in the metadata.
   static void set(nn::Module& module, Preprocessing value);
-  /// Ends the conversion of a later table's rows once a loop has trained the module on rows that
-  /// lack its encoding. Arrays of such rows then give the same outputs as the rows themselves.
-  /// `owner` is the module or its first layer.
-  static void watch_training(nn::Module& module, nn::Module& owner, bool has_other_rows);
 };
 
 }  // namespace spiraltorch::detail
@@ -33,7 +29,11 @@ using detail::PreprocessingAccess;
 /// does.
 void replace_encodings(Module& module, const Preprocessing& source);
 
-/// Returns whether a call of the module neither converts these rows nor takes note of them.
+/// Records that the module's present weights expect rows in its own encoding. Calls convert a later
+/// table's rows only for these weights, since other training may have used that table's encoding.
+void confirm_conversion(Module& module);
+
+/// Returns whether a call of the module neither converts these rows nor warns about them.
 [[nodiscard]] bool takes_as_given(const Module& module, const Tensor& rows);
 
 }  // namespace spiraltorch::nn

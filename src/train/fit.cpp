@@ -9,6 +9,7 @@
 #include "base/checks.hpp"
 #include "base/long_call.hpp"
 #include "base/type.hpp"
+#include "nn/preprocessing.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -236,6 +237,7 @@ class Fit {
       return {};
     }
     HistoryEntry entry{*state_.last_stats};
+    nn::confirm_conversion(*seen_.module);  // for validation, callbacks and their checkpoints
     // Before the epoch's end: an interrupted validation is made anew after a resume.
     if (validation_) {
       entry.validation =

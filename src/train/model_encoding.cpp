@@ -218,10 +218,8 @@ EpochSource to_train(std::string_view op, nn::Module& module, const EpochSource&
 
   // Begin a new task.
   if (texts != nullptr) module.set_metadata(detail::kTextsKey, texts->to_json());
-  if (encoding != nullptr) {
-    describe_table(module, *encoding);
-    module.set_metadata(detail::kConvertedKey, "");
-  }
+  if (encoding != nullptr) describe_table(module, *encoding);
+  module.set_metadata(detail::kConvertedKey, "");
   return batches;
 }
 

@@ -11,6 +11,7 @@
 #include "nn/curvatures.hpp"
 #include "nn/doubtful.hpp"
 #include "nn/modes.hpp"
+#include "nn/preprocessing.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/philox.hpp"
@@ -336,9 +337,10 @@ void ModuleTrainer::State::train_with(std::string_view op, const nn::ModulePtr& 
   try {
     train(train::to_train(op, *trained, batches, is_new_encoding));
   } catch (...) {
-    if (step == first_step) before.restore();
+    step == first_step ? before.restore() : nn::confirm_conversion(*trained);
     throw;
   }
+  if (step != first_step) nn::confirm_conversion(*trained);
 }
 
 // A callback may leave the whole model in evaluation mode, which says nothing about its parts.

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <atomic>
 #include <concepts>
 #include <cstdint>
 #include <functional>
@@ -254,8 +253,6 @@ class SPIRALTORCH_API Module {
   StateDict buffers_;
   std::map<std::string, std::string> metadata_;
   std::shared_ptr<const detail::Preprocessing> preprocessing_;  // some entries of `metadata_`
-  // The version of the weights that first got rows which the module does not convert, or 0.
-  std::atomic<std::uint64_t> version_at_other_rows_{0};
   std::size_t fixed_entries_ = 0;  // the first ones, whose modules cannot be replaced
   bool training_ = true;
   bool is_mode_default_ = false;  // whether the library chose the evaluation mode, not the user

@@ -416,37 +416,83 @@ def test_the_forward_of_a_recorded_model_converts_them_too(tmp_path):
     assert_same_outputs(nn.open(tmp_path / "model").forward(x), model(in_own_encoding))
 
 
-def own_steps(model, loader, change):
+def own_steps(model, loader, change, function=None):
     optimizer = optim.SGD(model.parameters(), lr=1e-3)
     for x, y in [*loader] * 2:
         optimizer.zero_grad()
-        nn.CrossEntropy()(model(change(x)), y).backward()
+        nn.CrossEntropy()((function or model)(change(x)), y).backward()
         optimizer.step()
 
 
-@pytest.mark.parametrize("make", MODELS)
+def two_layers(width):
+    return nn.Sequential(nn.Linear(width, 4), nn.Tanh(), nn.Linear(4, 3))
+
+
+def assert_takes_rows_as_they_are(function, x):
+    with pytest.warns(st.DataWarning, match="encoded with other scales"):
+        assert function(x).tolist() == function(st.Tensor(x.tolist())).tolist()
+
+
+OTHER_TRAINING = {
+    "the model": own_steps,
+    "its layers": lambda model, *data: own_steps(
+        model, *data, lambda x: model[2](model[1](model[0](x)))
+    ),
+    "a slice": lambda model, *data: own_steps(model, *data, lambda x: model[2](model[:2](x))),
+    "its first layer": lambda model, *data: own_steps(model[0], *data, model),
+    "a fit on a list": lambda model, loader, change: fit(
+        model, [(change(x), y) for x, y in loader] * 2
+    ),
+}
+
+
 @pytest.mark.parametrize("change", [lambda x: x, lambda x: x + 0])
-@pytest.mark.parametrize(
-    "train",
-    [own_steps, lambda model, loader, change: fit(model, [(change(x), y) for x, y in loader] * 2)],
-)
-def test_only_a_step_on_rows_without_the_models_encoding_ends_the_conversion(train, change, make):
-    model, later, in_own_encoding = fitted_twice(make)
+@pytest.mark.parametrize("train", OTHER_TRAINING.values(), ids=OTHER_TRAINING)
+def test_training_outside_a_fit_on_a_table_ends_the_conversion(train, change, tmp_path):
+    model, later, in_own_encoding = fitted_twice(two_layers)
     [(x, _)] = later
-    train(model, later.encoded_as(encoding_of(model)), lambda x: x)
-    for _ in range(2):
-        model(change(x))
-        model.load_state_dict(model.state_dict())
-        model(change(x))
-        fit(model, later)
+    model(change(x))
+    model.load_state_dict(model.state_dict())
     assert_same_outputs(model(x), model(in_own_encoding))
 
     # After such a loop, an array of the rows gives the same outputs as the rows themselves.
     with warnings.catch_warnings():
         warnings.filterwarnings("ignore", ".*encoded with other scales")
         train(model, later, change)
-    with pytest.warns(st.DataWarning, match="encoded with other scales"):
-        assert model(x).tolist() == model(st.Tensor(x.tolist())).tolist()
+    model.save(tmp_path / "model")
+    for one in copy.deepcopy(model), nn.open(tmp_path / "model"), model:
+        with st.no_grad():
+            assert_takes_rows_as_they_are(one, x)
+
+    fit(model, later)
+    assert_same_outputs(model(x), model(in_own_encoding))
+
+
+def test_a_slice_or_another_head_takes_the_rows_as_they_are():
+    model, [(x, _)], _ = fitted_twice(two_layers)
+    assert_takes_rows_as_they_are(model[:2], x)
+    assert_takes_rows_as_they_are(nn.Sequential(model, nn.Linear(3, 2)), x)
+
+
+def test_the_conversion_holds_after_each_epoch_and_for_the_restored_best_weights():
+    model, later, in_own_encoding = fitted_twice(two_layers)
+    [(x, _)], epochs = later, []
+
+    def age(prediction, target):  # makes the first epoch the best one
+        return len(epochs)
+
+    class Check:
+        def on_epoch_end(self, state):
+            assert_same_outputs(model(x), model(in_own_encoding))
+            epochs.append(model(x).tolist())
+
+    trainer = st.ModuleTrainer(optimizer=optim.SGD(model.parameters(), lr=1e-3))
+    options = {
+        "metrics": [age],
+        "early_stopping": st.EarlyStopping(patience=2, monitor="age", mode="min"),
+    }
+    trainer.fit(model, nn.CrossEntropy(), later, 9, callbacks=[Check()], progress=False, **options)
+    assert model(x).tolist() == epochs[0] != epochs[-1]
 
 
 def test_the_state_of_a_copy_that_no_longer_converts_them_ends_the_conversion():
