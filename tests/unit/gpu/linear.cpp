@@ -45,8 +45,9 @@ TEST_CASE("linear and its gradients: shapes, with and without bias and cut") {
   check(5, 3, 10);
   check(64, 64, 10);
   check(70, 130, 33);
-  check(12, 600, 8);  // in pieces
-  check(9, 100, 1);   // a workgroup an element
+  check(12, 600, 8);    // in pieces
+  check(9, 100, 1);     // a workgroup an element
+  check(16389, 3, 10);  // narrow tiles
 }
 
 TEST_CASE("linear: the cut keeps NaN of either sign") {
