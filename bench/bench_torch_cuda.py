@@ -192,6 +192,7 @@ def encoder(options: argparse.Namespace) -> None:
         sample = texts[:200]
         tokens = statistics.mean(len(ours.tokenize(text)) for text in sample)
         error = abs(ours.encode(sample).numpy() - peer.encode(sample)).max()
+        assert error < 1e-4
         theirs = max(
             texts_per_second(lambda some, n=n: peer.encode(some, batch_size=n), texts)
             for n in (256, 2_048)
