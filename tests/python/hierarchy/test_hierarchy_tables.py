@@ -532,3 +532,11 @@ def test_ids_beside_a_column_of_paths_name_the_nodes(tmp_path, joint):
     tree = st.embed.Hierarchy.read(path)
     assert tree.edges_by_name() == [("2", "1"), ("3", "1")]
     assert tree.labels == ["Pets", "Dogs", "Cats"]
+
+
+@pytest.mark.parametrize("records", [1, 3])
+def test_records_without_fields_are_refused(tmp_path, records):
+    path = tmp_path / "empty.jsonl"
+    path.write_text("{}\n" * records)
+    with pytest.raises(st.FormatError, match="needs a column of children"):
+        st.Hierarchy.read(path)
