@@ -224,6 +224,7 @@ check_fuzz() {
   say "Readers against mutated files under the sanitizers, for ten CPU minutes"
   sanitized asan fuzz_readers
   cd build
+  export UBSAN_OPTIONS=print_stacktrace=1:abort_on_error=1 # the driver stores the input on an abort
   local cores seed=$RANDOM
   cores=$(nproc)
   seq "$seed" $((seed + cores - 1)) | xargs -t -n 1 -P 0 asan/tests/fuzz/fuzz_readers --seconds $((600 / cores)) --seed
