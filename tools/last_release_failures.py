@@ -104,7 +104,8 @@ def without_new_metadata(request: pytest.FixtureRequest, monkeypatch: pytest.Mon
     metadata = module_class.metadata
 
     def former_metadata(module: object) -> dict[str, str]:
-        return {key: text for key, text in metadata(module).items() if "converted" not in key}
+        new_keys = "converted_rows", "converted_weights"
+        return {key: text for key, text in metadata(module).items() if key not in new_keys}
 
     monkeypatch.setattr(module_class, "metadata", former_metadata)
 
