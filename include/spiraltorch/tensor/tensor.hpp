@@ -301,10 +301,10 @@ class SPIRALTORCH_API Tensor {
   void set(detail::WholeAxis /*rows*/, detail::WholeAxis /*cols*/, double value) {
     set(Slice{}, Slice{}, value);
   }
-  void set(std::integral auto i, detail::WholeAxis /*cols*/, double value) {
+  void set(std::convertible_to<std::int64_t> auto&& i, detail::WholeAxis /*cols*/, double value) {
     set(detail::slice_to_set(Axis::rows, static_cast<std::int64_t>(i), shape()), Slice{}, value);
   }
-  void set(detail::WholeAxis /*rows*/, std::integral auto j, double value) {
+  void set(detail::WholeAxis /*rows*/, std::convertible_to<std::int64_t> auto&& j, double value) {
     set(Slice{}, detail::slice_to_set(Axis::cols, static_cast<std::int64_t>(j), shape()), value);
   }
   template <std::integral I>
@@ -314,6 +314,10 @@ class SPIRALTORCH_API Tensor {
   template <std::integral I>
   void set(detail::WholeAxis /*rows*/, const I (&start)[1], double value) {
     set(Slice{}, Slice{static_cast<std::int64_t>(start[0])}, value);
+  }
+  template <std::integral I, std::integral J>
+  void set(const I (&row)[1], const J (&col)[1], double value) {
+    set(Slice{static_cast<std::int64_t>(row[0])}, Slice{static_cast<std::int64_t>(col[0])}, value);
   }
   /// In place, so that other handles see it: x += 1 is x.copy_(x + 1). An undefined tensor becomes
   /// what is added to it.
