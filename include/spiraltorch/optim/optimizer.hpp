@@ -135,6 +135,7 @@ class SPIRALTORCH_API Optimizer {
 
  private:
   friend class FusedStepAccess;
+  friend class PlannedStep;
   using Slots = std::map<std::string, Tensor>;
   struct Work;
   struct Reached;

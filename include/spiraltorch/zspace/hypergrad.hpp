@@ -42,9 +42,12 @@ struct TapeGradient {
 struct TapeUse {
   bool has_default_rate = false;  ///< whether the rate is a session's default, which nobody chose
   std::int64_t recent_steps = 0;  ///< since the tape, its trainer or its fit was new
+  /// The largest relative gradient of its default steps. Tapes with a small one take longer steps.
+  double largest_gradient = 0.0;
 };
 [[nodiscard]] SPIRALTORCH_API TapeUse use_of(const Hypergrad& tape);
-/// Throws `invalid_value` unless the number of steps is between 0 and 2⁶².
+/// Throws `invalid_value` unless the number of steps is between 0 and 2⁶², and the largest gradient
+/// is finite and not negative.
 SPIRALTORCH_API void set_use(Hypergrad& tape, TapeUse use);
 /// Lets the tape's gradient move to the device of the next tensor that the tape gets.
 SPIRALTORCH_API void release_device(Hypergrad& tape);
