@@ -1,3 +1,4 @@
+#include <limits>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/zspace/hypergrad.hpp>
@@ -222,13 +223,14 @@ void bind_ngram_encoder(nb::module_& m) {
 }
 
 // Curvature, rim (1 on the hyperboloid), base rate, rate, guard, gradient, the three flags of its
-// path, the stages of each target, the count of steps, which pickles of 0.7.0 lack, and the two
-// members of `TapeUse`, which those up to 0.9.0 lack.
+// path, the stages of each target, the count of steps, which pickles of 0.7.0 lack, and the three
+// members of `TapeUse`. Pickles up to 0.9.0 lack all three, and those of 0.10.0 the last.
 using PathFlags = std::tuple<bool, bool, bool>;
 template <class... Later>
 using TapeState = std::tuple<double, double, double, double, st::OpenTopos, st::Tensor, PathFlags,
                              std::vector<std::vector<st::Tensor>>, Later...>;
-using WholeTapeState = TapeState<std::int64_t, bool, std::int64_t>;
+using WholeTapeState = TapeState<std::int64_t, bool, std::int64_t, double>;
+constexpr double kUnknownGradient = std::numeric_limits<double>::infinity();
 
 WholeTapeState tape_state(const st::Hypergrad& given) {
   const st::Hypergrad tape = given;  // whose gradient of few rows stays one
@@ -244,12 +246,13 @@ WholeTapeState tape_state(const st::Hypergrad& given) {
           tape.targets(),
           tape.step_count(),
           use.has_default_rate,
-          use.recent_steps};
+          use.recent_steps,
+          use.largest_gradient};
 }
 
 void set_tape_state(st::Hypergrad& self, const WholeTapeState& state) {
   const auto& [curvature, rim, base_rate, rate, topos, gradient, path, targets, count,
-               has_default_rate, recent_steps] = state;
+               has_default_rate, recent_steps, largest_gradient] = state;
   const auto [rows, cols] = gradient.shape();
   st::Hypergrad tape = curvature == 0.0 ? st::Hypergrad::euclidean(1.0, rows, cols, topos)
                                         : st::Hypergrad(curvature, 1.0, rows, cols, topos);
@@ -259,7 +262,7 @@ void set_tape_state(st::Hypergrad& self, const WholeTapeState& state) {
   }
   tape.schedule_rate(base_rate, rate);
   tape.set_step_count(count);
-  st::detail::set_use(tape, {has_default_rate, recent_steps});
+  st::detail::set_use(tape, {has_default_rate, recent_steps, largest_gradient});
 
   // A pickle has no device, so the tape follows the first tensor that it gets.
   if (gradient.abs().max().item() != 0) {
@@ -337,12 +340,16 @@ void bind_tape(nb::module_& m) {
       .def("__getstate__", tape_state)
       .def("__setstate__", set_tape_state)
       .def("__setstate__",
+           [](Hypergrad& self, const TapeState<std::int64_t, bool, std::int64_t>& state) {
+             set_tape_state(self, std::tuple_cat(state, std::tuple(kUnknownGradient)));
+           })
+      .def("__setstate__",
            [](Hypergrad& self, const TapeState<std::int64_t>& state) {
-             set_tape_state(self, std::tuple_cat(state, std::tuple(false, 0)));
+             set_tape_state(self, std::tuple_cat(state, std::tuple(false, 0, kUnknownGradient)));
            })
       .def("__setstate__",
            [](Hypergrad& self, const TapeState<>& state) {
-             set_tape_state(self, std::tuple_cat(state, std::tuple(0, false, 0)));
+             set_tape_state(self, std::tuple_cat(state, std::tuple(0, false, 0, kUnknownGradient)));
            })
       .def("__copy__", [](const Hypergrad& tape) { return tape; })
       .def(

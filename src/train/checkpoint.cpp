@@ -33,6 +33,7 @@
 #include "train/pending_gradient.hpp"
 #include "train/trainer_state.hpp"
 #include "zspace/tape_rows.hpp"
+#include "zspace/tape_step.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -129,7 +130,7 @@ optim::OptimizerState optimizer_state(Reader& reader, const CheckpointFacts& fac
 struct StoredTape {
   std::shared_ptr<Hypergrad> tape;
   double rate;
-  std::int64_t recent_steps;
+  detail::TapeUse use;
 };
 
 // What resume will write, gathered and checked before anything changes.
@@ -159,6 +160,9 @@ void store_tape(const std::string& name, const Hypergrad& tape, nn::StateFile& f
   facts.tape_steps.emplace(name, values.step_count);
   if (values.use.recent_steps != values.step_count) {
     facts.recent_steps.emplace(name, values.use.recent_steps);
+  }
+  if (values.use.largest_gradient != detail::kUnknownGradient) {
+    facts.largest_gradients.emplace(name, values.use.largest_gradient);
   }
   for (std::size_t i = 0; i < values.ways.size(); ++i) {
     for (std::size_t k = 0; k < values.ways[i].size(); ++k) {
@@ -238,6 +242,14 @@ void gather_gradient(Reader& reader, const CheckpointFacts& facts, const std::st
   }
 }
 
+detail::TapeUse stored_use(const std::string& name, const CheckpointFacts& facts) {
+  const auto recent = facts.recent_steps.find(name);
+  const auto largest = facts.largest_gradients.find(name);
+  return {facts.has_default_rates,
+          recent != facts.recent_steps.end() ? recent->second : facts.tape_steps.at(name),
+          largest != facts.largest_gradients.end() ? largest->second : detail::kUnknownGradient};
+}
+
 void gather_parameter(Reader& reader, const CheckpointFacts& facts, const std::string& name,
                       const nn::Parameter& parameter, Changes& changes) {
   check_inplace("resume", parameter);
@@ -260,9 +272,7 @@ void gather_parameter(Reader& reader, const CheckpointFacts& facts, const std::s
   }
 
   const std::int64_t steps = facts.tape_steps.at(name);
-  const auto recent = facts.recent_steps.find(name);
-  changes.tapes.push_back({parameter.tape(), rate->second,
-                           recent != facts.recent_steps.end() ? recent->second : steps});
+  changes.tapes.push_back({parameter.tape(), rate->second, stored_use(name, facts)});
   changes.steps.emplace_back(parameter, steps);
   for (std::size_t i = 0; reader.has(target_name(i, 0, name)); ++i) {
     auto& stages = changes.targets.emplace_back(parameter.tape(), 0).second;
@@ -349,14 +359,14 @@ void write(const Changes& changes, const CheckpointFacts& facts, ModuleTrainer::
     parameter.copy_(value);
   }
   for (auto [buffer, value] : changes.buffers) buffer.copy_(value);
-  for (const auto& [tape, rate, recent_steps] : changes.tapes) {
+  for (const auto& [parameter, count] : changes.steps) detail::set_steps_taken(parameter, count);
+  for (const auto& [tape, rate, use] : changes.tapes) {
     tape->reset();
     tape->schedule_rate(facts.scheduler ? tape->base_rate() : rate, rate);
-    detail::set_use(*tape, {facts.has_default_rates, recent_steps});
+    detail::set_use(*tape, use);
   }
   state.options.default_step = facts.default_step;
   state.options.has_chosen_rate = !facts.has_default_rates;
-  for (const auto& [parameter, count] : changes.steps) detail::set_steps_taken(parameter, count);
   for (auto [parameter, gradient] : changes.gradients) {
     train::set_pending_gradient(parameter, gradient);
   }

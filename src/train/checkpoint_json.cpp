@@ -127,6 +127,10 @@ CheckpointFacts facts_of(const Json& j) {
   }
   f.other_steps = counts_in(j, "other_steps");
   f.recent_steps = counts_in(j, "recent_steps");
+  if (const Json* sizes = j.find("largest_gradients")) sizes->get_to(f.largest_gradients);
+  for (const auto& [name, size] : f.largest_gradients) {
+    if (!(size >= 0)) throw JsonError("a tape's largest gradient that is negative");
+  }
   if (const Json* option = j.find("default_step")) f.default_step = option->get<bool>();
   f.has_default_rates = j.value<bool>("default_rates", false);
   if (const Json* counts = j.find("optimizer_parameter_steps")) {
@@ -158,6 +162,7 @@ std::string to_json(const CheckpointFacts& f) {
   if (!f.tape_steps.empty()) out.set("tape_steps", f.tape_steps);
   if (!f.other_steps.empty()) out.set("other_steps", f.other_steps);
   if (!f.recent_steps.empty()) out.set("recent_steps", f.recent_steps);
+  if (!f.largest_gradients.empty()) out.set("largest_gradients", f.largest_gradients);
   if (f.default_step) out.set("default_step", *f.default_step);
   if (f.has_default_rates) out.set("default_rates", true);
   if (!f.optimizer_parameter_steps.empty()) {

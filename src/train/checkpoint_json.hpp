@@ -30,6 +30,8 @@ struct CheckpointFacts {
   bool has_default_rates = false;
   /// The tapes' recent steps, where they differ from `tape_steps`.
   std::map<std::string, std::int64_t> recent_steps{};
+  /// The tapes' largest relative gradients. Releases up to 0.10.0 stored none.
+  std::map<std::string, double> largest_gradients{};
   bool has_roundtable = false;
   std::vector<double> group_rates{};
   std::optional<std::int64_t> optimizer_step{};

@@ -28,7 +28,9 @@ bool are_several_layers(std::span<const nn::Parameter> parameters) {
 void forget_recent_steps(const nn::Module& module) {
   for (const nn::Parameter& parameter : module.parameters()) {
     if (const auto& tape = parameter.tape()) {
-      detail::set_use(*tape, {.has_default_rate = detail::use_of(*tape).has_default_rate});
+      detail::TapeUse use = detail::use_of(*tape);
+      use.recent_steps = 0;
+      detail::set_use(*tape, use);
     }
   }
 }

@@ -163,8 +163,9 @@ void Update::apply(StepResult& result) {
     result.is_bounded = has_tapes() && (needs_default_step || is_network_with_defaults());
     result.is_of_network = result.is_bounded && !needs_default_step;
     result.lacks_tapes = needs_default_step && fallback_ != nullptr;
-    const auto default_rule = is_hyperbolic ? detail::StepRule::default_of_hyperbolic
-                                            : detail::StepRule::default_of_euclidean;
+    const auto default_rule = is_hyperbolic          ? detail::StepRule::default_of_hyperbolic
+                              : result.is_of_network ? detail::StepRule::default_of_network
+                                                     : detail::StepRule::default_of_euclidean;
     step_tapes(result.is_bounded ? default_rule : detail::StepRule::plain);
   } else {
     options_.optimizer->step_finite();

@@ -229,6 +229,7 @@ void Hypergrad::set_step_count(std::int64_t count) {
   check_count("set_step_count", "count", count, 0, detail::kMostTapeSteps);
   const GradientLock lock;
   state_.step_count = count;
+  state_.use.largest_gradient = count > 0 ? detail::kOrdinaryGradient : 0.0;
 }
 
 void Hypergrad::reset() {

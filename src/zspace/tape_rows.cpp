@@ -1,5 +1,6 @@
 #include "zspace/tape_rows.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -151,12 +152,14 @@ void TapeRows::replace(Hypergrad& tape, const RowGradient& gradient) {
   hold(tape, gradient.empty() ? none : sum(tape, none, {&gradient, 1}));
 }
 
-void TapeRows::end_step(Hypergrad& tape, TapeGradient emptied) {
+void TapeRows::end_step(Hypergrad& tape, TapeGradient emptied, double relative_gradient) {
   const GradientLock lock;
   std::swap(tape.state_.gradient, emptied);
   tape.state_.ways.clear();
   ++tape.state_.step_count;
-  ++tape.state_.use.recent_steps;
+  TapeUse& use = tape.state_.use;
+  ++use.recent_steps;
+  use.largest_gradient = std::max(use.largest_gradient, relative_gradient);
 }
 
 TapeUse TapeRows::use(const Hypergrad& tape) {
@@ -173,6 +176,10 @@ TapeUse use_of(const Hypergrad& tape) { return TapeRows::use(tape); }
 
 void set_use(Hypergrad& tape, TapeUse use) {
   check_count("Hypergrad", "recent steps", use.recent_steps, 0, kMostTapeSteps);
+  if (!(use.largest_gradient >= 0)) {
+    fail(Errc::invalid_value, "Hypergrad",
+         text("largest gradient: got ", use.largest_gradient, ", expected a number >= 0"));
+  }
   TapeRows::set_use(tape, use);
 }
 

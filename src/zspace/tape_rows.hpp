@@ -45,8 +45,9 @@ struct TapeRows {
   /// These two implement `use_of` and `set_use`.
   [[nodiscard]] static TapeUse use(const Hypergrad& tape);
   static void set_use(Hypergrad& tape, TapeUse use);
-  /// Counts a step, stores `emptied`, and drops the targets.
-  static void end_step(Hypergrad& tape, TapeGradient emptied);
+  /// Counts a step, stores `emptied`, and drops the targets. A default step gives its gradient's
+  /// relative length.
+  static void end_step(Hypergrad& tape, TapeGradient emptied, double relative_gradient = 0.0);
 };
 
 }  // namespace spiraltorch::detail

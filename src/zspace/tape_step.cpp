@@ -25,6 +25,7 @@ constexpr double kFirstBound = 0.02;
 constexpr double kStepsToHalfBound = 30;
 constexpr double kLeastBound = 0.001;
 constexpr double kLeastEntry = 0.05;
+constexpr double kMostExtraGain = 100;
 static_assert(kFirstBound / (1 + kStepsToLeastBound / kStepsToHalfBound) <= kLeastBound);
 
 // The Riemannian length of each row's gradient, as a column.
@@ -117,24 +118,29 @@ RowSums quick_row_sums(const Hypergrad& tape, const Tensor& points, const Tensor
 
 // Returns the default step as a multiple of the plain one. It is a soft form of adaptive gradient
 // clipping (Brock et al. 2021), whose bound falls with the count of steps.
-double default_step_factor(std::int64_t count, double rate, double relative_gradient) {
+double default_step_factor(std::int64_t count, double gain, double rate, double relative_gradient) {
   const auto step = static_cast<double>(count + 1);
   const double bound = std::max(kFirstBound / (1 + step / kStepsToHalfBound), kLeastBound);
-  const double length = kShortStepGain * rate * relative_gradient / bound;
-  return kShortStepGain * (length > 1.0 ? (1.0 + std::log(length)) / length : 1.0);
+  const double length = gain * rate * relative_gradient / bound;
+  return gain * (length > 1.0 ? (1.0 + std::log(length)) / length : 1.0);
 }
 
-double step_factor(StepRule rule, const Hypergrad& tape, const TapeValues& values,
-                   const Tensor& points, const Tensor& gradient) {
+// Returns the step as a multiple of the plain one, for all back ends.
+double step_factor(StepRule rule, const TapeValues& values, double relative) {
   if (rule == StepRule::plain) return 1.0;
-  const bool is_hyperbolic = rule == StepRule::default_of_hyperbolic;
-  const double relative =
-      (is_hyperbolic ? row_sums : quick_row_sums)(tape, points, gradient).relative_length();
-  const double factor = default_step_factor(values.step_count, values.base_rate, relative);
-  if (is_hyperbolic || values.use.recent_steps >= values.step_count) return factor;
+  double gain = kShortStepGain;
+  if (const double largest = std::max(values.use.largest_gradient, relative);
+      rule == StepRule::default_of_network && largest > 0) {
+    gain *= std::clamp(kOrdinaryGradient / largest, 1.0, kMostExtraGain);
+  }
+  const double factor = default_step_factor(values.step_count, gain, values.base_rate, relative);
+  if (rule == StepRule::default_of_hyperbolic || values.use.recent_steps >= values.step_count) {
+    return factor;
+  }
 
   // At their small bound, trained weights would learn a new task more slowly than by plain steps.
-  const double if_new = default_step_factor(values.use.recent_steps, values.base_rate, relative);
+  const double if_new =
+      default_step_factor(values.use.recent_steps, gain, values.base_rate, relative);
   return std::max(factor, std::min(1.0, if_new));
 }
 
@@ -173,7 +179,11 @@ TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions
     zspace::check_finite("apply", "weights", weights);
   }
 
-  const double factor = step_factor(options.rule, tape, values, before_, gradient);
+  if (options.rule != StepRule::plain) {
+    const auto measure = options.rule == StepRule::default_of_hyperbolic ? row_sums : quick_row_sums;
+    relative_gradient_ = measure(tape, before_, gradient).relative_length();
+  }
+  const double factor = step_factor(options.rule, values, relative_gradient_);
   next_ = tape.approaching(tape.moved(before_, gradient, factor * values.learning_rate), values);
   if (ops::first_non_finite(next_) >= 0) {
     zspace::check_finite("apply", "weights", weights);
@@ -182,15 +192,15 @@ TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions
 }
 
 void TapeStep::take(Hypergrad& tape) {
-  if (!rows_) {
-    return tape.take_step(weights_, next_);
-  }
   const NoGrad guard;
   const NoInterrupt whole;
-  if (next_.defined()) {
+  TapeGradient emptied = TapeRows::blank(tape, weights_.device());
+  if (!rows_) {
+    weights_.copy_(next_);
+  } else if (next_.defined()) {
     replace_rows(*rows_, before_, next_, weights_);
   }
-  TapeRows::end_step(tape, TapeRows::blank(tape, weights_.device()));
+  TapeRows::end_step(tape, std::move(emptied), relative_gradient_);
 }
 
 }  // namespace spiraltorch::detail

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <optional>
 
 #include "spiraltorch/tensor/index_tensor.hpp"
@@ -13,10 +14,17 @@ namespace spiraltorch::detail {
 /// there.
 inline constexpr std::int64_t kStepsToLeastBound = 600;
 
+/// A network's tape takes longer steps while its relative gradients stay below this. An ordinary
+/// first layer has 0.13 to 0.5, and a stalled one at most 0.03. Trained weights start there.
+inline constexpr double kOrdinaryGradient = 0.12;
+/// Stands for the largest gradient of a tape that was stored without one.
+inline constexpr double kUnknownGradient = std::numeric_limits<double>::infinity();
+
 enum class StepRule : std::uint8_t {
   plain,
   default_of_hyperbolic,  ///< the default step
   default_of_euclidean,   ///< the same, but a new tape's step is not shorter than the plain one
+  default_of_network,     ///< the same, and steps are longer if all gradients have been small
 };
 
 struct TapeStepOptions {
@@ -39,6 +47,7 @@ class TapeStep {
   Tensor weights_;
   std::optional<IndexTensor> rows_;  // unset means all rows
   Tensor before_, next_;
+  double relative_gradient_ = 0.0;  // of a default step
 };
 
 }  // namespace spiraltorch::detail

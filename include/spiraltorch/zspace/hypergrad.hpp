@@ -43,11 +43,12 @@ struct TapeUse {
   bool has_default_rate = false;  ///< whether the rate is a session's default, which nobody chose
   std::int64_t recent_steps = 0;  ///< since the tape, its trainer or its fit was new
   /// The largest relative gradient of its default steps. Tapes with a small one take longer steps.
+  /// It is infinite for a tape that an earlier release stored, which keeps that release's steps.
   double largest_gradient = 0.0;
 };
 [[nodiscard]] SPIRALTORCH_API TapeUse use_of(const Hypergrad& tape);
 /// Throws `invalid_value` unless the number of steps is between 0 and 2⁶², and the largest gradient
-/// is finite and not negative.
+/// is not negative.
 SPIRALTORCH_API void set_use(Hypergrad& tape, TapeUse use);
 /// Lets the tape's gradient move to the device of the next tensor that the tape gets.
 SPIRALTORCH_API void release_device(Hypergrad& tape);
@@ -133,7 +134,8 @@ class SPIRALTORCH_API Hypergrad {
   void set_gradient_path(GradientPath path) noexcept;
   /// The number of steps that this tape has taken. The bound of the default step falls with it.
   [[nodiscard]] std::int64_t step_count() const noexcept;
-  /// Replaces that number. Throws `invalid_value` unless it is between 0 and 2⁶².
+  /// Replaces that number, and forgets the sizes of earlier gradients. Throws `invalid_value` unless
+  /// it is between 0 and 2⁶².
   void set_step_count(std::int64_t count);
   /// The paths and texts to approach, each as its stages.
   [[nodiscard]] const std::vector<std::vector<Tensor>>& targets() const noexcept {

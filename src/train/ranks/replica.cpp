@@ -393,11 +393,13 @@ void Replica::take_first_step_counts() const {
         parameter.tape() != nullptr ? detail::use_of(*parameter.tape()) : detail::TapeUse{};
     own.put(use.has_default_rate);
     own.put(use.recent_steps);
+    own.put(use.largest_gradient);
   }
   Packets all = group_.gather(own);
   for (const auto& [name, parameter] : parameters_) {
     const auto count = all.front().take<std::int64_t>();
-    const detail::TapeUse use{all.front().take<bool>(), all.front().take<std::int64_t>()};
+    const detail::TapeUse use{all.front().take<bool>(), all.front().take<std::int64_t>(),
+                              all.front().take<double>()};
     if (parameter.tape() != nullptr) {
       parameter.tape()->set_step_count(count);
       detail::set_use(*parameter.tape(), use);

@@ -52,16 +52,20 @@ def start(make=network, **options):
     return session.prepare_module(make()), session.trainer()
 
 
-def default_factor(w, g, count):
+def relative_gradient(w, g):
+    return np.linalg.norm(g) / max(np.linalg.norm(w), 0.05 * w.size**0.5)
+
+
+def default_factor(w, g, count, gain=10):
     """The manual's formula, as a multiple of the plain step."""
     bound = max(0.02 / (1 + (count + 1) / 30), 0.001)
-    q = 10 * 0.05 * np.linalg.norm(g) / (bound * max(np.linalg.norm(w), 0.05 * w.size**0.5))
-    return 10 if q <= 1 else 10 * (1 + np.log(q)) / q
+    q = gain * 0.05 * relative_gradient(w, g) / bound
+    return gain if q <= 1 else gain * (1 + np.log(q)) / q
 
 
-def check_step(model, trainer, factor):
+def check_step(model, trainer, factor, scale=1.0):
     """Takes a step, and compares it with `factor(w, g)` plain steps of 0.05."""
-    MSE(model(X), BATCHES[0][1]).backward()
+    (MSE(model(X), BATCHES[0][1]) * scale).backward()
     trained = [p for p in model.parameters() if p.requires_grad]
     before = [(np.array(p.tolist()), np.array(p.grad.tolist())) for p in trained]
     trainer.apply_step(model)
@@ -216,17 +220,22 @@ def test_a_checkpoint_continues_by_its_own_rule(began, resumed, tmp_path):
     assert values_of(other) == values_of(model)
 
 
-def test_a_checkpoint_of_an_earlier_release_continues_with_plain_steps(tmp_path):
-    model, trainer = start()
-    trainer.checkpoint(tmp_path / "run", model)
-    data = (tmp_path / "run").read_bytes()
+def remove_fact(path, name):
+    """Rewrites a checkpoint as a release wrote it that did not know this entry."""
+    data = path.read_bytes()
     end = 8 + struct.unpack("<Q", data[:8])[0]
     header = json.loads(data[8:end])
     facts = json.loads(header["__metadata__"]["trainer"])
-    del facts["default_rates"]
+    del facts[name]
     header["__metadata__"]["trainer"] = json.dumps(facts)
     text = json.dumps(header).encode()
-    (tmp_path / "run").write_bytes(struct.pack("<Q", len(text)) + text + data[end:])
+    path.write_bytes(struct.pack("<Q", len(text)) + text + data[end:])
+
+
+def test_a_checkpoint_of_an_earlier_release_continues_with_plain_steps(tmp_path):
+    model, trainer = start()
+    trainer.checkpoint(tmp_path / "run", model)
+    remove_fact(tmp_path / "run", "default_rates")
 
     model, trainer = start(default_step=True)
     with pytest.warns(st.UsageWarning, match="default_step has no effect"):
@@ -239,6 +248,86 @@ def test_a_pickled_tape_keeps_its_rule():
     for parameter in model.parameters():
         parameter.attach_tape(pickle.loads(pickle.dumps(parameter.tape)))
     check_step(model, trainer, default)
+
+
+def with_extra_gain(w, g):
+    return default_factor(w, g, 0, 10 * np.clip(0.12 / relative_gradient(w, g), 1, 100))
+
+
+@pytest.mark.parametrize("scale", [1e-2, 1e-3, 1e-5])
+@pytest.mark.parametrize(
+    ("make", "options", "factor"),
+    [
+        (network, {}, with_extra_gain),
+        (without_biases, {}, with_extra_gain),
+        (network, {"default_step": True}, default),
+        (hyperbolic, {}, default),
+        (one_layer, {}, plain),
+    ],
+)
+def test_only_networks_with_defaults_lengthen_the_steps_of_small_gradients(
+    make, options, factor, scale
+):
+    check_step(*start(make, **options), factor, scale)
+
+
+@pytest.mark.parametrize("then", ["nothing", "trainer", "pickle", "count"])
+def test_one_large_gradient_ends_the_longer_steps_until_the_count_is_reset(then):
+    model, trainer = start()
+    check_step(model, trainer, default)
+    for parameter in model.parameters():
+        if then == "pickle":
+            parameter.attach_tape(pickle.loads(pickle.dumps(parameter.tape)))
+        elif then == "count":
+            parameter.tape.set_step_count(0)
+    factor = with_extra_gain if then == "count" else lambda w, g: default_factor(w, g, 1)
+    check_step(model, st.ModuleTrainer() if then == "trainer" else trainer, factor, 1e-3)
+
+
+def test_trained_weights_on_new_tapes_take_no_longer_steps():
+    model, trainer = start()
+    check_step(model, trainer, with_extra_gain, 1e-3)
+    st.SpiralSession("cpu").prepare_module(model)
+    check_step(model, trainer, lambda w, g: default_factor(w, g, 1), 1e-3)
+
+
+def test_a_run_with_small_gradients_resumes_exactly(tmp_path):
+    def small(output, target):
+        return MSE(output, target) * 1e-3
+
+    model, trainer = start()
+    trainer.train_epoch(model, small, BATCHES * 20)
+    trainer.checkpoint(tmp_path / "run")
+    trainer.train_epoch(model, small, BATCHES * 5)
+    other, second = start()
+    second.resume(tmp_path / "run", other)
+    second.train_epoch(other, small, BATCHES * 5)
+    assert values_of(other) == values_of(model)
+
+
+@pytest.mark.parametrize(("make", "factor"), [(network, default), (with_frozen_body, plain)])
+def test_a_checkpoint_without_largest_gradients_keeps_the_steps_of_its_release(
+    make, factor, tmp_path
+):
+    model, trainer = start(make)
+    trainer.checkpoint(tmp_path / "run", model)
+    remove_fact(tmp_path / "run", "largest_gradients")
+    for _ in range(2):  # a new checkpoint of that run keeps them too
+        trainer.resume(tmp_path / "run", model)
+        trainer.checkpoint(tmp_path / "run", model)
+    check_step(model, trainer, factor, 1e-3)
+
+
+def test_a_network_of_sigmoids_learns_from_a_squared_error():
+    """A constant has an accuracy of 0.1, and steps without the extra gain reach 0.22."""
+    x, y = pytest.importorskip("sklearn.datasets").load_digits(return_X_y=True)
+    layers = [(64, 30), (30, 10)]
+    model, trainer = start(
+        lambda: nn.Sequential([m for n in layers for m in (nn.Linear(*n), nn.Sigmoid())])
+    )
+    batches = st.dataset.from_tensors(x[:1400] / 16, np.eye(10)[y[:1400]]).shuffle(0).batched(32)
+    trainer.fit(model, MSE, batches, 20, progress=False)
+    assert np.mean(model(x[1400:] / 16).numpy().argmax(1) == y[1400:]) > 0.35
 
 
 def test_a_schedule_belongs_to_its_trainer():
