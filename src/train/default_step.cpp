@@ -4,11 +4,18 @@
 
 #include "base/type.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "zspace/tape_step.hpp"
 
 namespace spiraltorch::train {
 namespace {
 
 constexpr double kLargeValue = 10;  // standardised data hardly reach it
+
+bool has_largest_gradient(const nn::Parameter& parameter) {
+  const auto& tape = parameter.tape();
+  const double largest = tape != nullptr ? detail::use_of(*tape).largest_gradient : 0.0;
+  return largest > 0 && largest != detail::kUnknownGradient;
+}
 
 }  // namespace
 
@@ -19,10 +26,19 @@ bool has_default_rates(const TrainerOptions& options, const nn::NamedParameters&
   });
 }
 
-bool are_several_layers(std::span<const nn::Parameter> parameters) {
-  const auto is_matrix = [](const nn::Parameter& p) { return p.rows() > 1; };
-  const auto matrices = std::ranges::count_if(parameters, is_matrix);
-  return matrices > 1 || (matrices == 1 && parameters.size() > 2);
+bool are_several_layers(std::span<const nn::Parameter> trained, const nn::NamedParameters& all) {
+  std::size_t count = 0, matrices = 0;
+  const auto add = [&](const nn::Parameter& parameter) {
+    ++count;
+    matrices += parameter.rows() > 1 ? 1 : 0;
+  };
+  std::ranges::for_each(trained, add);
+  if (trained.size() < all.size() && std::ranges::any_of(trained, has_largest_gradient)) {
+    for (const auto& [name, parameter] : all) {
+      if (!parameter.requires_grad()) add(parameter);
+    }
+  }
+  return matrices > 1 || (matrices == 1 && count > 2);
 }
 
 void forget_recent_steps(const nn::Module& module) {

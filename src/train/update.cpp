@@ -108,7 +108,7 @@ bool Update::is_of_hyperbolic_model() const {
 }
 
 bool Update::is_network_with_defaults() const {
-  return !options_.default_step && !options_.clip_norm && are_several_layers(on_tape_) &&
+  return !options_.default_step && !options_.clip_norm && are_several_layers(on_tape_, named_) &&
          has_default_rates(options_, named_);
 }
 

@@ -330,6 +330,33 @@ def test_a_network_of_sigmoids_learns_from_a_squared_error():
     assert np.mean(model(x[1400:] / 16).numpy().argmax(1) == y[1400:]) > 0.35
 
 
+@pytest.mark.parametrize("between", ["nothing", "trainer", "checkpoint", "file"])
+def test_a_run_keeps_its_step_when_all_but_its_last_layer_is_frozen(between, tmp_path):
+    model, trainer = start()
+    check_step(model, trainer, default)
+    count, recent = 1, 1
+    if between == "trainer":
+        trainer, recent = st.ModuleTrainer(), 0
+    elif between == "checkpoint":
+        trainer.checkpoint(tmp_path / "run")
+        model, trainer = start()
+        trainer.resume(tmp_path / "run", model)
+    elif between == "file":
+        model.save(tmp_path / "model")
+        model, trainer = start(lambda: nn.open(tmp_path / "model"))
+        count, recent = 600, 0
+    model[0].requires_grad_(False)
+    check_step(model, trainer, at_least_plain(count, recent))
+
+
+def test_a_new_head_on_a_trained_and_frozen_body_keeps_its_plain_steps():
+    body, trainer = start()
+    check_step(body, trainer, default)
+    model, trainer = start(lambda: nn.Sequential(body.requires_grad_(False), one_layer()))
+    for _ in range(3):
+        check_step(model, trainer, plain)
+
+
 def test_a_schedule_belongs_to_its_trainer():
     model, other = start(one_layer)
     scheduled = st.ModuleTrainer(scheduler=optim.StepLR(1, 0.5))
