@@ -80,7 +80,8 @@ OpenTopos SpiralSession::topos() const {
 std::string SpiralSession::repr() const {
   return text("SpiralSession(device=", device(), ", curvature=", options_.curvature,
               ", hyper_lr=", options_.hyper_learning_rate,
-              ", fallback_lr=", options_.fallback_learning_rate, ")");
+              ", fallback_lr=", options_.fallback_learning_rate,
+              train::step_options_in_repr(options_), ")");
 }
 
 std::optional<Tensor> SpiralSession::coupling() const {

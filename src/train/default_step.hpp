@@ -21,6 +21,16 @@ template <class Options>
          options.fallback_learning_rate != usual.fallback_learning_rate;
 }
 
+/// Returns the end of a session's or a trainer's repr, with the options that select the step.
+template <class Options>
+[[nodiscard]] std::string step_options_in_repr(const Options& options) {
+  std::string out = has_chosen_rate(options) ? ", rate_given=True" : "";
+  if (options.default_step) {
+    out += *options.default_step ? ", default_step=True" : ", default_step=False";
+  }
+  return out;
+}
+
 /// Returns whether nobody chose a learning rate for the trainer or the tapes of these parameters.
 [[nodiscard]] bool has_default_rates(const TrainerOptions& options,
                                      const nn::NamedParameters& parameters);

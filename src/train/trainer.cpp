@@ -135,7 +135,8 @@ const std::function<void()>& ModuleTrainer::interrupt_check() const noexcept {
 
 std::string ModuleTrainer::repr() const {
   return text("ModuleTrainer(curvature=", curvature(), ", hyper_lr=", hyper_learning_rate(),
-              ", fallback_lr=", fallback_learning_rate(), ")");
+              ", fallback_lr=", fallback_learning_rate(),
+              train::step_options_in_repr(state_->options), ")");
 }
 
 void ModuleTrainer::State::advise_on_rate(std::string_view op) {

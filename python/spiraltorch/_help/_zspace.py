@@ -17,7 +17,9 @@ curvature : float, default -1.0
     The negative curvature of the Poincare ball, whose radius is 1 / sqrt(-curvature). Layers do
     not take it from the session, so give them the same one.
 hyper_learning_rate : float, default 0.05
-    The learning rate of tapes.
+    The learning rate of tapes. Giving this rate or the next one selects plain SGD for a network
+    without a hyperbolic layer, even if you write the default value. The repr then shows
+    `rate_given=True`. To keep the default step, also pass `default_step=True`.
 fallback_learning_rate : float, default 0.01
     The learning rate of parameters that have neither a tape nor an optimiser.
 entropy_weight : float, default 0.1

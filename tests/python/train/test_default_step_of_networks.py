@@ -151,6 +151,21 @@ def test_a_chosen_rate_or_clip_norm_keeps_plain_steps_even_if_it_equals_the_defa
     check_step(*choose(), plain)
 
 
+@pytest.mark.parametrize(
+    ("options", "end"),
+    [
+        ({}, "fallback_lr=0.01)"),
+        ({"hyper_learning_rate": 0.05}, "fallback_lr=0.01, rate_given=True)"),
+        ({"fallback_learning_rate": 0.5}, "fallback_lr=0.5, rate_given=True)"),
+        ({"default_step": False}, "fallback_lr=0.01, default_step=False)"),
+    ],
+)
+def test_reprs_show_what_selects_the_step(options, end):
+    session = st.SpiralSession("cpu", **options)
+    for shown in (session, session.trainer(), st.ModuleTrainer(**options)):
+        assert repr(shown).endswith(end)
+
+
 def test_a_rate_that_is_set_amid_a_run_keeps_its_step():
     model, trainer = start()
     check_step(model, trainer, default)
