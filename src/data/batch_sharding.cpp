@@ -92,6 +92,10 @@ std::optional<Sample> peek_sample(DataLoader& loader) {
   return first;
 }
 
+bool have_same_source(const DataLoader& a, const DataLoader& b) {
+  return DataLoader::Plan::of(a).source == DataLoader::Plan::of(b).source;
+}
+
 bool repeats_shuffle(const DataLoader& earlier, const DataLoader& next) {
   const DataLoader::Plan& a = DataLoader::Plan::of(earlier);
   const DataLoader::Plan& b = DataLoader::Plan::of(next);

@@ -30,5 +30,7 @@ struct BatchSharding {
 /// Returns whether `next` is a different loader from `earlier`, but is about to repeat the shuffled
 /// order that `earlier` has just used.
 [[nodiscard]] bool repeats_shuffle(const DataLoader& earlier, const DataLoader& next);
+/// Returns whether two loaders draw their samples from one source.
+[[nodiscard]] bool have_same_source(const DataLoader& a, const DataLoader& b);
 
 }  // namespace spiraltorch::data

@@ -79,7 +79,7 @@ std::string advice_on_targets(double constant_loss, double final_loss) {
   constexpr double kMargin = 2;  // for the noise of both estimates
   if (!(constant_loss > 0 && final_loss > kMargin * constant_loss)) return {};
   return "[fit] the last loss is above that of predicting the targets' mean, because the default "
-         "step needs many steps to reach large targets. Train for more epochs, or scale the "
+         "step reaches large targets slowly, and cannot settle on them. Scale the "
          "targets to a mean of 0 and a standard deviation of 1";
 }
 

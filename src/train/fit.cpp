@@ -68,6 +68,7 @@ class Fit {
         direction_(options, loss),
         seen_{trainer, std::move(module)} {
     state_.first_loss.reset();
+    state_.repeated = {};
     state_.constant_loss.reset();
     if (state_.to_finish && state_.to_finish->fit) take_up();
     const auto& resumed = state_.to_finish;

@@ -17,6 +17,7 @@
 #include "train/batch.hpp"
 #include "train/lost_parameters.hpp"
 #include "train/model_encoding.hpp"
+#include "train/repeated_epochs.hpp"
 #include "train/ranks/distribution.hpp"
 
 namespace spiraltorch {
@@ -186,6 +187,8 @@ struct ModuleTrainer::State {
   std::shared_ptr<train::FitProgress> last_fit{};
   bool in_epoch = false;               ///< while an epoch runs, validation included
   std::optional<double> first_loss{};  ///< of the running fit, or epoch outside one
+  Tensor first_target{};               ///< of the batch that had this loss
+  train::RepeatedEpochs repeated{};
   /// The loss of a constant, if this trainer began with large targets. Its first fit reads it.
   std::optional<double> constant_loss{};
   bool was_bounded = false;     ///< whether the last step was the default step

@@ -421,3 +421,31 @@ def test_data_that_make_plain_steps_diverge_are_learnt_or_reported(
     with pytest.warns(st.ModelWarning, match=message) if message else contextlib.nullcontext():
         history = trainer.fit(model, MSE, [(inputs, targets)], epochs, progress=False)
     assert message or history[-1][0].mean_loss < targets.var(0).mean().item()
+
+
+HEIGHTS = st.Tensor(15, 1, [float(inches) for inches in range(58, 73)])
+
+
+@pytest.mark.parametrize("holder", ["loader", "new loaders", "tensors", "arrays"])
+def test_a_loss_that_grows_over_epochs_of_one_batch_is_reported(holder):
+    """A plain step multiplies the error by about 1 - 2 * 0.05 * 65 ** 2."""
+    model, trainer = start(lambda: nn.Linear(1, 1))
+    samples = st.dataset.from_tensors(HEIGHTS, HEIGHTS * 2)
+    loader = samples.batched(16)
+    make = {
+        "loader": lambda: loader,
+        "new loaders": lambda: samples.batched(16),
+        "tensors": lambda: [(HEIGHTS, HEIGHTS * 2)],
+        "arrays": lambda: [(HEIGHTS.numpy(), HEIGHTS.numpy() * 2.0)],
+    }[holder]
+    trainer.train_epoch(model, nn.MeanSquaredError(), make())
+    with pytest.warns(st.ModelWarning, match="training diverges"):
+        trainer.train_epoch(model, nn.MeanSquaredError(), make())
+
+
+@pytest.mark.parametrize("hold", [lambda x, y: [(x, y)], st.dataset.from_tensors])
+@pytest.mark.filterwarnings("error")
+def test_a_larger_loss_on_other_data_is_no_divergence(hold):
+    model, trainer = start(one_layer)
+    first = trainer.train_epoch(model, MSE, hold(X, X))
+    assert trainer.train_epoch(model, MSE, hold(X, X * 1e3)).mean_loss > 1e3 * first.mean_loss
