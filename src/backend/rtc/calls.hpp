@@ -31,6 +31,8 @@ struct Calls {
   int (*destroy_event)(void* event) = nullptr;
   int (*allocate)(void** memory, std::size_t bytes) = nullptr;
   int (*release)(void* memory) = nullptr;
+  /// Allocates page-locked host memory. It is optional.
+  int (*allocate_pinned)(void** memory, std::size_t bytes, unsigned flags) = nullptr;
   int (*upload)(void* to, const void* from, std::size_t bytes, void* stream) = nullptr;
   int (*download)(void* to, const void* from, std::size_t bytes, void* stream) = nullptr;
   int (*load)(void** module, const void* image) = nullptr;

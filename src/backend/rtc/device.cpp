@@ -4,6 +4,7 @@
 #include <array>
 #include <cstring>
 #include <map>
+#include <utility>
 
 #include "backend/gpu/shader_text.hpp"
 #include "backend/gpu/task.hpp"
@@ -49,6 +50,8 @@ constexpr std::int64_t kSharedBytes = 49152;
 // Uploads up to this size are staged, since a driver may read a caller's pinned memory after the
 // call returns.
 constexpr std::size_t kStagedUpload = std::size_t{256} << 10U;
+// Larger ones, such as batches, go through this much pinned memory, so that the host need not wait.
+constexpr std::size_t kPinnedBytes = std::size_t{16} << 20U;
 
 // Matches the struct in prelude.cuh.
 struct Arguments {
@@ -246,16 +249,36 @@ void Device::release(gpu::Block* block) noexcept {
   }
 }
 
-void Device::upload(gpu::Block& to, std::uint64_t offset, const void* from, std::uint64_t bytes) {
-  const Turn turn(*this, "upload");
-  const bool is_staged = bytes <= kStagedUpload;
-  if (is_staged) {
+void Device::wait(std::string_view op) {
+  check(op, "wait", platform_.calls().wait(stream()));
+  if (stream() == nullptr) pinned_used_ = 0;
+}
+
+const void* Device::staged(const void* from, std::uint64_t bytes) {
+  if (bytes <= kStagedUpload) {
     const auto* first = static_cast<const std::byte*>(from);
     staging_.assign(first, first + bytes);
-    from = staging_.data();
+    return staging_.data();
   }
-  check("upload", "upload", platform_.calls().upload(address(to, offset), from, bytes, stream()));
-  if (!is_staged) wait("upload");
+  if (stream() != nullptr || pinned_used_ + bytes > kPinnedBytes) return nullptr;
+  if (!pinned_) {
+    void* memory = nullptr;
+    const auto allocate = platform_.calls().allocate_pinned;
+    const bool succeeded = allocate != nullptr && allocate(&memory, kPinnedBytes, 0) == 0;
+    pinned_ = succeeded ? static_cast<std::byte*>(memory) : nullptr;
+  }
+  if (*pinned_ == nullptr) return nullptr;
+  const std::uint64_t first = std::exchange(pinned_used_, pinned_used_ + (bytes + 255) / 256 * 256);
+  return std::memcpy(*pinned_ + first, from, bytes);
+}
+
+void Device::upload(gpu::Block& to, std::uint64_t offset, const void* from, std::uint64_t bytes) {
+  const Turn turn(*this, "upload");
+  const void* copy = staged(from, bytes);
+  check("upload", "upload",
+        platform_.calls().upload(address(to, offset), copy != nullptr ? copy : from, bytes,
+                                 stream()));
+  if (copy == nullptr) wait("upload");
 }
 
 void Device::download(const gpu::Block& from, std::uint64_t offset, void* to, std::uint64_t bytes) {

@@ -33,6 +33,7 @@ const std::map<std::string_view, std::pair<const char*, const char*>> kVendorNam
     {"destroy_event", {"cuEventDestroy_v2", "hipEventDestroy"}},
     {"allocate", {"cuMemAlloc_v2", "hipMalloc"}},
     {"release", {"cuMemFree_v2", "hipFree"}},
+    {"allocate_pinned", {"cuMemHostAlloc", "hipHostMalloc"}},
     {"upload", {"cuMemcpyHtoDAsync_v2", "hipMemcpyHtoDAsync"}},
     {"download", {"cuMemcpyDtoHAsync_v2", "hipMemcpyDtoHAsync"}},
     {"load", {"cuModuleLoadData", "hipModuleLoadData"}},
@@ -112,6 +113,8 @@ std::string_view Platform::name_of(std::string_view call) const noexcept {
 }
 
 void Platform::load() {
+  calls_.allocate_pinned =
+      reinterpret_cast<decltype(calls_.allocate_pinned)>(find("allocate_pinned"));
   const auto take = [this](std::string_view call, auto& function) {
     function = reinterpret_cast<std::remove_reference_t<decltype(function)>>(find(call));
     if (function == nullptr && error_.empty()) {

@@ -3,6 +3,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
@@ -67,6 +68,7 @@ thread_local std::vector<int> entered;  // CUDA: contexts; HIP: the device alone
 std::mutex memory_mutex;
 std::map<std::uintptr_t, std::size_t> memory;  // what is allocated
 std::size_t allocated = 0;
+std::vector<std::vector<char>> pinned;  // page-locked host memory, which is never freed
 
 std::int64_t number(const char* name, std::int64_t otherwise) {
   const char* value = std::getenv(name);
@@ -106,6 +108,14 @@ void check_range(const void* at, std::size_t bytes, const char* what) {
   const auto first = reinterpret_cast<std::uintptr_t>(at);
   auto found = memory.upper_bound(first);
   if (found == memory.begin() || (--found)->first + found->second < first + bytes) forbidden(what);
+}
+
+bool is_pinned(const void* at) {
+  const std::lock_guard lock(memory_mutex);
+  return std::ranges::any_of(pinned, [at](const std::vector<char>& block) {
+    return std::less_equal<const void*>()(block.data(), at) &&
+           std::less<const void*>()(at, block.data() + block.size());
+  });
 }
 
 void count_bytes(const char* call, std::size_t bytes) {
@@ -232,10 +242,22 @@ CALL NAMED(cuMemFree_v2, hipFree)(void* at) {
   return failure(__func__);
 }
 
+CALL NAMED(cuMemHostAlloc, hipHostMalloc)(void** out, std::size_t bytes, unsigned) {
+  need_device();
+  if (const int failed = failure(__func__)) return failed;
+  const std::lock_guard lock(memory_mutex);
+  *out = pinned.emplace_back(bytes).data();
+  return 0;
+}
+
 CALL NAMED(cuMemcpyHtoDAsync_v2, hipMemcpyHtoDAsync)(void* to, const void* from, std::size_t bytes,
                                                      void* stream) {
   check_range(to, bytes, "a copy to memory that is not the device's");
   count_bytes(__func__, bytes);
+  if (is_pinned(from)) {  // it is read only when the stream reaches the copy
+    fake::enqueue(stream, [=] { std::memcpy(to, from, bytes); });
+    return failure(__func__);
+  }
   fake::enqueue(stream, [to, staged = std::string(static_cast<const char*>(from), bytes)] {
     std::memcpy(to, staged.data(), staged.size());
   });
