@@ -23,6 +23,13 @@ Device& Device::get(DeviceId id, std::string_view op) {
   return find(id.index, op);
 }
 
+void Device::dispatch_all(const Shader& shader, std::span<const Constant> constants,
+                          std::span<const Dispatch> dispatches) {
+  for (const Dispatch& one : dispatches) {
+    dispatch(shader, constants, one.bindings, one.params, one.workgroups);
+  }
+}
+
 std::array<std::uint32_t, 3> spread(std::uint64_t count, std::uint64_t most) {
   const std::uint64_t x = std::min(count, most);
   const std::uint64_t rows = (count + x - 1) / x;

@@ -73,6 +73,15 @@ struct Binding {
   bool operator==(const Binding&) const = default;
 };
 
+/// One of several independent dispatches of a kernel.
+struct Dispatch {
+  std::span<const Binding> bindings;
+  std::span<const std::byte> params;
+  std::uint64_t workgroups = 0;
+};
+/// The most bytes of parameters that such a dispatch has.
+inline constexpr std::size_t kListedParamBytes = 88;
+
 /// One GPU with its memory and its in-order queue. It is opened on first use and stays open until
 /// the process ends. Calls from several threads are serialised.
 class Device : NonCopyable {
@@ -98,6 +107,10 @@ class Device : NonCopyable {
   virtual void dispatch(const Shader& shader, std::span<const Constant> constants,
                         std::span<const Binding> bindings, std::span<const std::byte> params,
                         std::uint64_t workgroups) = 0;
+  /// Enqueues independent dispatches of a kernel that defines `run(workgroup, thread)`. CUDA and HIP
+  /// join them into few launches.
+  virtual void dispatch_all(const Shader& shader, std::span<const Constant> constants,
+                            std::span<const Dispatch> dispatches);
 
   /// Overrides the limits, for tests. They must not exceed the real ones.
   void pretend(const Limits& limits) noexcept { limits_ = limits; }

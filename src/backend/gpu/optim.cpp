@@ -23,6 +23,7 @@ const Shader kNorms{
     {wgsl::pair, wgsl::pair_math, wgsl::optim_params, wgsl::optim_rows, wgsl::optim_norms}};
 
 constexpr std::int64_t kFlatThreads = 256;
+constexpr std::int64_t kFlatEach = 4;  // elements of a thread
 constexpr std::int64_t kRowThreads = 128;
 
 struct Step : BallOptimStepCall {
@@ -71,16 +72,16 @@ void run(const Step& step, Task& task, std::int64_t groups) {
   task.f(step.beta2).f(1.0 - step.beta2).f(step.narrow_eps());
   task.f(1.0 / step.correction1).f(1.0 / step.correction2);
   task.pair(1.0 - step.rate * step.decay);
-  task.run(static_cast<std::uint64_t>(groups));
+  task.run_in_list(static_cast<std::uint64_t>(groups));
 }
 
 void flat_step(const KernelArgs& args) {
   const Step step(args, false);
-  const std::int64_t lanes = row_lanes(args.in[0].cols);
+  const std::int64_t lanes = step.lazy ? row_lanes(args.in[0].cols) : 1;
   Task task(device_of(args), kFlat,
-            {{"WG", kFlatThreads}, {"LANES", lanes}, {"FLAGS", step.flags()}});
+            {{"WG", kFlatThreads}, {"EACH", kFlatEach}, {"LANES", lanes}, {"FLAGS", step.flags()}});
   const std::int64_t groups = step.lazy ? ceil_div(args.in[0].rows, kFlatThreads / lanes)
-                                        : ceil_div(args.in[0].size(), kFlatThreads);
+                                        : ceil_div(args.in[0].size(), kFlatThreads * kFlatEach);
   run(step, task, groups);
 }
 

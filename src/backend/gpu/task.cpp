@@ -1,6 +1,8 @@
 #include "backend/gpu/task.hpp"
 
 #include <algorithm>
+#include <memory>
+#include <utility>
 
 #include "backend/gpu/wgsl.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -32,7 +34,7 @@ Task& Task::word(std::uint32_t value) {
   return *this;
 }
 
-void Task::run(std::uint64_t workgroups) {
+void Task::check_bindings() const {
   const std::uint64_t most = device_.limits().binding_bytes;
   for (std::size_t i = 0; i < binding_count_; ++i) {
     if (bindings_[i].bytes <= most) continue;
@@ -40,9 +42,48 @@ void Task::run(std::uint64_t workgroups) {
          text("operand on ", to_text(device_.id()), ": got ", bindings_[i].bytes,
               " bytes, expected at most ", most, ", the device's largest binding"));
   }
+}
+
+void Task::run(std::uint64_t workgroups) {
+  check_bindings();
   device_.dispatch(shader_, {constants_.data(), constant_count_},
                    {bindings_.data(), binding_count_},
                    std::as_bytes(std::span(params_.data(), param_count_)), workgroups);
+}
+
+void Task::run_in_list(std::uint64_t workgroups) {
+  LaunchList* list = LaunchList::current();
+  if (list == nullptr) return run(workgroups);
+  if (list->pending() == nullptr) list->pending() = std::make_unique<TaskList>();
+  static_cast<TaskList&>(*list->pending()).add(*this, workgroups);
+}
+
+void TaskList::add(const Task& task, std::uint64_t workgroups) {
+  task.check_bindings();
+  require(task.param_count_ * 4 <= kListedParamBytes && task.constant_count_ < kMaxConstants,
+          Errc::internal, task.shader_.name, "too many parameters for a list");
+  if (workgroups == 0) return;
+  const auto key_of = [](const Task& one) {
+    return std::pair(&one.device_, KernelKey(one.shader_, one.constants_));
+  };
+  const auto same = std::ranges::find(by_kernel_, key_of(task),
+                                      [&](const auto& all) { return key_of(all.front().task); });
+  (same != by_kernel_.end() ? *same : by_kernel_.emplace_back()).push_back({task, workgroups});
+}
+
+void TaskList::run() {
+  for (const std::vector<Entry>& entries : std::exchange(by_kernel_, {})) {
+    std::vector<Dispatch> dispatches;
+    dispatches.reserve(entries.size());
+    for (const auto& [task, workgroups] : entries) {
+      dispatches.push_back({{task.bindings_.data(), task.binding_count_},
+                            std::as_bytes(std::span(task.params_.data(), task.param_count_)),
+                            workgroups});
+    }
+    const Task& first = entries.front().task;
+    first.device_.dispatch_all(first.shader_, {first.constants_.data(), first.constant_count_},
+                               dispatches);
+  }
 }
 
 std::vector<std::uint32_t> read_words(Device& device, const Block& from, std::uint64_t count) {

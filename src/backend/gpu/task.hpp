@@ -11,6 +11,7 @@
 
 #include "backend/gpu/device.hpp"
 #include "base/non_copyable.hpp"
+#include "runtime/launch_list.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 #include "spiraltorch/runtime/placeholder.hpp"
@@ -99,8 +100,12 @@ class Task {
   }
 
   void run(std::uint64_t workgroups);
+  /// Runs it, or leaves it to this thread's `LaunchList` if there is one.
+  void run_in_list(std::uint64_t workgroups);
 
  private:
+  friend class TaskList;
+  void check_bindings() const;
   Task& word(std::uint32_t value);
   Device& device_;
   const Shader& shader_;
@@ -110,6 +115,21 @@ class Task {
   std::size_t binding_count_ = 0;
   std::array<std::uint32_t, kParamBytes / 4> params_{};
   std::size_t param_count_ = 0;
+};
+
+/// Tasks that do not depend on each other. Those of one kernel are dispatched together.
+class TaskList final : public LaunchList::Pending {
+ public:
+  void add(const Task& task, std::uint64_t workgroups);
+  /// Runs the tasks, and empties the list.
+  void run() override;
+
+ private:
+  struct Entry {
+    Task task;
+    std::uint64_t workgroups;
+  };
+  std::vector<std::vector<Entry>> by_kernel_;
 };
 
 /// Copies words to the host: submits and waits.

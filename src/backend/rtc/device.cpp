@@ -33,12 +33,13 @@ void offer_ball_parts(const DeviceCaps& caps, gpu::Limits& limits) {
   limits.tiles_from = 1U << 18U;
 }
 
-// Returns the native parts that a kernel requests through its constants DOUBLES and TILED.
-NativeParts ball_parts(std::span<const gpu::Constant> constants) {
+// Returns the native parts that a kernel requests through its constants DOUBLES, TILED and IN_LIST.
+NativeParts native_parts(std::span<const gpu::Constant> constants) {
   NativeParts parts;
   for (const gpu::Constant& c : constants) {
     if (c.name == "DOUBLES" && c.value != 0) parts.pairs = native::pair_double;
     if (c.name == "TILED" && c.value != 0) parts.main = native::ball_tiles;
+    if (c.name == "IN_LIST") parts.takes_list = true;
   }
   return parts;
 }
@@ -53,11 +54,18 @@ constexpr std::size_t kStagedUpload = std::size_t{256} << 10U;
 // Larger ones, such as batches, go through this much pinned memory, so that the host need not wait.
 constexpr std::size_t kPinnedBytes = std::size_t{16} << 20U;
 
-// Matches the struct in prelude.cuh.
+// These match the structs in prelude.cuh.
 struct Arguments {
   std::array<void*, gpu::kMaxBindings> bindings{};
   alignas(16) std::array<std::byte, gpu::kParamBytes> words{};
 };
+
+struct ListedArguments {
+  std::array<void*, gpu::kMaxBindings> bindings{};
+  std::array<std::byte, gpu::kListedParamBytes> words{};
+  std::uint32_t first = UINT32_MAX;
+};
+using ArgumentList = std::array<ListedArguments, 25>;
 
 struct OpenDevices {
   ForkMutex mutex;
@@ -82,8 +90,9 @@ Translation native_text(const gpu::Shader& shader, std::span<const gpu::Constant
   return out;
 }
 
-Arguments arguments_of(std::span<const gpu::Binding> bindings, std::span<const std::byte> params) {
-  Arguments arguments;
+template <class Result = Arguments>
+Result arguments_of(std::span<const gpu::Binding> bindings, std::span<const std::byte> params) {
+  Result arguments;
   for (std::size_t i = 0; i < bindings.size(); ++i) {
     arguments.bindings[i] = address(*bindings[i].block, bindings[i].offset);
   }
@@ -324,7 +333,7 @@ Device::Kernel Device::make_kernel(const gpu::Shader& shader,
   const Translation made = shader.is_native
                                ? native_text(shader, constants)
                                : translate(shader.name, gpu::shader_text(shader.parts, constants),
-                                           ball_parts(constants));
+                                           native_parts(constants));
   const std::string code = code_of(shader.name, text(kPrelude, made.text));
   Kernel out{.threads = made.threads};
   void* module = nullptr;  // never unloaded, since it owns the function
@@ -349,18 +358,41 @@ const Device::Kernel& Device::kernel(const gpu::Shader& shader,
   return kernels_.emplace(key, make_kernel(shader, constants)).first->second;
 }
 
+void Device::launch(std::string_view name, const Kernel& kernel, void* arguments,
+                    std::uint64_t workgroups) {
+  const auto groups = gpu::spread(workgroups, limits_.max_groups);
+  check(name, "run",
+        platform_.calls().run(kernel.function, groups[0], groups[1], groups[2], kernel.threads, 1,
+                              1, kernel.requested_bytes, stream(), &arguments, nullptr));
+}
+
 void Device::dispatch(const gpu::Shader& shader, std::span<const gpu::Constant> constants,
                       std::span<const gpu::Binding> bindings, std::span<const std::byte> params,
                       std::uint64_t workgroups) {
   if (workgroups == 0) return;
   const Turn turn(*this, shader.name);
-  const Kernel& found = kernel(shader, constants);
   Arguments arguments = arguments_of(bindings, params);
-  const auto groups = gpu::spread(workgroups, limits_.max_groups);
-  void* given[] = {&arguments};
-  check(shader.name, "run",
-        platform_.calls().run(found.function, groups[0], groups[1], groups[2], found.threads, 1, 1,
-                              found.requested_bytes, stream(), given, nullptr));
+  launch(shader.name, kernel(shader, constants), &arguments, workgroups);
+}
+
+void Device::dispatch_all(const gpu::Shader& shader, std::span<const gpu::Constant> constants,
+                          std::span<const gpu::Dispatch> dispatches) {
+  constexpr std::uint64_t kFullGrid = std::uint64_t{1} << 30U;  // workgroups have 32-bit numbers
+  std::vector<gpu::Constant> of_list(constants.begin(), constants.end());
+  of_list.push_back({"IN_LIST", 1});
+  const Turn turn(*this, shader.name);
+  const Kernel& found = kernel(shader, of_list);
+  for (auto next = dispatches.begin(); next != dispatches.end();) {
+    ArgumentList list;
+    std::uint64_t workgroups = 0;
+    for (ListedArguments& arguments : list) {
+      if (next == dispatches.end() || workgroups >= kFullGrid) break;
+      arguments = arguments_of<ListedArguments>(next->bindings, next->params);
+      arguments.first = static_cast<std::uint32_t>(workgroups);
+      workgroups += (next++)->workgroups;
+    }
+    launch(shader.name, found, &list, workgroups);
+  }
 }
 
 bool Device::dispatch_together(const gpu::Shader& shader, std::span<const gpu::Constant> constants,

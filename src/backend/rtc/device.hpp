@@ -58,6 +58,8 @@ class Device final : public gpu::Device {
   void dispatch(const gpu::Shader& shader, std::span<const gpu::Constant> constants,
                 std::span<const gpu::Binding> bindings, std::span<const std::byte> params,
                 std::uint64_t workgroups) override;
+  void dispatch_all(const gpu::Shader& shader, std::span<const gpu::Constant> constants,
+                    std::span<const gpu::Dispatch> dispatches) override;
   /// Launches a cooperative kernel, whose workgroups run at once and may wait for each other.
   /// Returns false if the GPU, or this process's partition of it, cannot run one.
   [[nodiscard]] bool dispatch_together(const gpu::Shader& shader,
@@ -100,6 +102,7 @@ class Device final : public gpu::Device {
   static std::unique_ptr<Device> open(DeviceId id, std::string_view op);
   Device(DeviceId id, const Platform& platform, const Compiler& compiler, std::string_view op);
   const Kernel& kernel(const gpu::Shader& shader, std::span<const gpu::Constant> constants);
+  void launch(std::string_view name, const Kernel& kernel, void* arguments, std::uint64_t workgroups);
   Kernel make_kernel(const gpu::Shader& shader, std::span<const gpu::Constant> constants);
   [[nodiscard]] std::string code_of(std::string_view name, const std::string& text);
   void* obtain(std::uint64_t bytes, std::string& reason);

@@ -28,6 +28,17 @@ struct Arguments {
   alignas(16) u32 words[60];
 };
 
+// The arguments of several dispatches of one kernel, within the limit of 4 KiB. Each has the
+// workgroups from its `first` to that of the next. Unused entries have the largest `first`.
+struct ListedArguments {
+  void* bindings[8];
+  u32 words[22];
+  u32 first;
+};
+struct ArgumentList {
+  ListedArguments all[25];
+};
+
 template <class T>
 struct Same {
   using type = T;
@@ -228,6 +239,16 @@ DEVICE vec3<u32> workgroup_id() { return {blockIdx.x, blockIdx.y, blockIdx.z}; }
 DEVICE vec3<u32> num_workgroups() { return {gridDim.x, gridDim.y, gridDim.z}; }
 // Workgroups are numbered through x, then y, then z.
 DEVICE u32 workgroup() { return blockIdx.x + gridDim.x * (blockIdx.y + gridDim.y * blockIdx.z); }
+
+// Returns the number of the dispatch that this workgroup belongs to.
+DEVICE u32 listed_dispatch(const ArgumentList& list) {
+  u32 found = 0;
+#pragma unroll
+  for (u32 step = 16; step > 0; step /= 2) {
+    if (found + step < 25 && list.all[found + step].first <= workgroup()) found += step;
+  }
+  return found;
+}
 
 DEVICE void workgroupBarrier() { __syncthreads(); }
 DEVICE void storageBarrier() {

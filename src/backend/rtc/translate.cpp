@@ -68,13 +68,20 @@ class Translator {
     while (now().kind != Kind::end) declaration();
     const Arrangement made =
         arranged(functions_, names_, has_native_pairs() ? kLargeWithNativePairs : kLarge);
-    const std::string call =
+    std::string head = "Arguments arguments) {\n";
+    std::string call =
         native_.main.empty() ? text("kernel.main_(", given_, ')') : "native_main(kernel)";
+    if (native_.takes_list) {
+      head =
+          "ArgumentList list) {\n"
+          "  const ListedArguments& arguments = list.all[listed_dispatch(list)];\n";
+      call = "kernel.run(workgroup() - arguments.first, threadIdx.x)";
+    }
     return {text(native_.pairs, "namespace {\n", head_, shared_, made.free, "struct Kernel {\n",
                  bound_, members_, made.members, "};\n", native_.main,
                  "}\nextern \"C\" __global__ void __launch_bounds__(", threads_, ") ", kEntry,
-                 "(const GRID_CONSTANT Arguments arguments) {\n  Kernel kernel{", started_,
-                 "};\n  ", call, ";\n}\n"),
+                 "(const GRID_CONSTANT ", head, "  Kernel kernel{", started_, "};\n  ", call,
+                 ";\n}\n"),
             count_of_threads()};
   }
 

@@ -22,6 +22,8 @@ struct NativeParts {
   std::string_view pairs{};
   /// `native_main(Kernel&)`, which runs instead of main.
   std::string_view main{};
+  /// Whether the kernel takes an `ArgumentList`. It then calls `run(workgroup, thread)`, not main.
+  bool takes_list = false;
 };
 
 /// The name of every translated kernel.

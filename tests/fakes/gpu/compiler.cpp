@@ -22,6 +22,20 @@ constexpr const char* kShim =
 #include "shim.inc"
     ;
 
+// Follows a kernel's text, and lets the driver call it without knowing the type of its arguments.
+constexpr const char* kCaller = R"(
+template <class Given>
+Given given_to(void (*)(Given));
+using KernelArguments = decltype(given_to(spiraltorch_kernel));
+static_assert(sizeof(KernelArguments) <= 4096, "a driver's limit");
+extern "C" const unsigned long argument_bytes = sizeof(KernelArguments);
+extern "C" void call_kernel(const void* given) {
+  KernelArguments arguments;
+  memcpy(&arguments, given, sizeof arguments);
+  spiraltorch_kernel(arguments);
+}
+)";
+
 struct Program {
   std::string name;
   std::string text;
@@ -82,7 +96,7 @@ CALL NAMED(nvrtcCompileProgram, hiprtcCompileProgram)(void* handle, int, const c
   const char* temporary = std::getenv("TMPDIR");
   std::string folder = std::string(temporary == nullptr ? "/tmp" : temporary) + "/fake_gpu_XXXXXX";
   if (mkdtemp(folder.data()) == nullptr) return 1;
-  std::ofstream(folder + "/kernel.cpp") << kShim << made.text;
+  std::ofstream(folder + "/kernel.cpp") << kShim << made.text << kCaller;
   const std::string command =
       "cd '" + folder +
       "' && c++ -std=c++20 -O1 -w -fPIC -shared -ffp-contract=off "

@@ -10,6 +10,7 @@
 #include <cstring>
 #include <map>
 #include <mutex>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -310,7 +311,9 @@ CALL NAMED(cuModuleGetFunction, hipModuleGetFunction)(void** function, void* mod
     *function = module;
     return 0;
   }
-  auto* found = new fake::Kernel{reinterpret_cast<void (*)(fake::Arguments)>(dlsym(module, name)),
+  if (dlsym(module, name) == nullptr) return kNotFound;
+  auto* found = new fake::Kernel{reinterpret_cast<void (*)(const void*)>(dlsym(module, "call_kernel")),
+                                 *static_cast<const std::size_t*>(dlsym(module, "argument_bytes")),
                                  static_cast<fake::Machine**>(dlsym(module, "machine")),
                                  static_cast<char* const*>(dlsym(module, "shared_memory"))};
   *function = found;
@@ -330,17 +333,16 @@ CALL NAMED(cuLaunchKernel, hipModuleLaunchKernel)(void* function, unsigned x, un
   if (threads == 0 || threads > NAMED(1024, 512) || threads_y != 1 || threads_z != 1) {
     forbidden("a block beyond the limits");
   }
-  const auto& given = *static_cast<const fake::Arguments*>(arguments[0]);
-  for (const void* binding : given.bindings) {
+  for (const void* binding : std::span(static_cast<void**>(arguments[0]), fake::kBindings)) {
     if (binding != nullptr)
       check_range(binding, 1, "a kernel over memory that is not the device's");
   }
   if (fake::is_dry()) {
     return 0;
   }
-  fake::enqueue(stream, [=] {
-    fake::run(*static_cast<const fake::Kernel*>(function), given, {x, y, z}, threads, false);
-  });
+  const auto& kernel = *static_cast<const fake::Kernel*>(function);
+  const std::string bytes(static_cast<const char*>(arguments[0]), kernel.argument_bytes);
+  fake::enqueue(stream, [=] { fake::run(kernel, bytes.data(), {x, y, z}, threads, false); });
   return 0;
 }
 
@@ -384,8 +386,7 @@ CALL cuLaunchCooperativeKernel(void* function, unsigned x, unsigned y, unsigned 
   fake::wait(stream);
   if (const int failed = failure(__func__)) return failed;
   if (static_cast<int>(x * y * z) > multiprocessors()) forbidden("more blocks than run at once");
-  fake::run(*static_cast<const fake::Kernel*>(function),
-            *static_cast<const fake::Arguments*>(arguments[0]), {x, y, z}, threads, true);
+  fake::run(*static_cast<const fake::Kernel*>(function), arguments[0], {x, y, z}, threads, true);
   return 0;
 }
 CALL cuFuncSetAttribute(void*, int attribute, int bytes) {

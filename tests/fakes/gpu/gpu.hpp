@@ -59,14 +59,11 @@ struct Machine {
   void (*let_others_run)();  ///< other workgroups, for which a thread waits
 };
 
-constexpr int kBindings = 8;
-/// As the kernels' own.
-struct alignas(16) Arguments {
-  void* bindings[kBindings];
-  alignas(16) unsigned words[60];
-};
+/// A kernel's arguments begin with the addresses of so many buffers.
+constexpr std::size_t kBindings = 8;
 struct Kernel {
-  void (*run)(Arguments arguments);
+  void (*run)(const void* arguments);
+  std::size_t argument_bytes;
   Machine** machine;
   char* const* shared;  ///< begin and end of a workgroup's memory; null without
 };
@@ -74,7 +71,6 @@ struct Kernel {
 /// Runs all workgroups, one behind the other, on memory full of ones. The threads of each take
 /// turns at barriers, forwards and backwards, so that a missing barrier shows. Workgroups that run
 /// `together` may wait for each other.
-void run(const Kernel& kernel, const Arguments& arguments, Three groups, unsigned threads,
-         bool together);
+void run(const Kernel& kernel, const void* arguments, Three groups, unsigned threads, bool together);
 
 }  // namespace fake

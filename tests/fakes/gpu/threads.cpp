@@ -31,7 +31,7 @@ std::vector<std::unique_ptr<Fiber>> fibers;
 jmp_buf scheduler;
 Fiber* current = nullptr;
 const Kernel* running = nullptr;
-const Arguments* given = nullptr;
+const void* given = nullptr;
 Machine machine{};
 std::array<unsigned long long, kWarp> offers{};  // of the running warp's last exchange
 
@@ -42,7 +42,7 @@ void pause(State state) {
 
 void live() {
   for (;;) {
-    running->run(*given);
+    running->run(given);
     current->offer = 0;
     pause(State::done);
   }
@@ -133,10 +133,10 @@ class Group {
 
 }  // namespace
 
-void run(const Kernel& kernel, const Arguments& arguments, Three groups, unsigned threads,
+void run(const Kernel& kernel, const void* arguments, Three groups, unsigned threads,
          bool together) {
   running = &kernel;
-  given = &arguments;
+  given = arguments;
   *kernel.machine = &machine;
   machine.barrier = [] { pause(State::at_group); };
   machine.let_others_run = [] { pause(State::ready); };

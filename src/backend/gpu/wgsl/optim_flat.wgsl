@@ -1,5 +1,5 @@
-// Elementwise optimiser steps. Needs optim_params.wgsl. A lazy step gives a row LANES threads, which
-// look for an entry that is not zero first.
+// Elementwise optimiser steps. Needs optim_params.wgsl. A thread takes EACH elements, but a lazy
+// step gives a row LANES threads, which look for an entry that is not zero first.
 fn direction(at: u32, h: f32) -> f32 {
   if (ADAM == 0u) {
     if (WITH_M == 0u) { return h; }
@@ -36,9 +36,13 @@ var<workgroup> touched: array<u32, WG>;
 fn run(group: u32, tid: u32) {
   if (group >= p.groups) { return; }
   if (LAZY == 0u) {
-    let i = group * WG + tid;
-    if (i >= p.rows * p.cols) { return; }
-    step_entry(i, target_of(i / p.cols) * p.cols + i % p.cols);
+    for (var k = 0u; k < EACH; k++) {
+      let i = (group * EACH + k) * WG + tid;
+      if (i >= p.rows * p.cols) { return; }
+      var at = i;
+      if (LISTED != 0u) { at = list[i / p.cols] * p.cols + i % p.cols; }
+      step_entry(i, at);
+    }
     return;
   }
   let row = group * (WG / LANES) + tid / LANES;
