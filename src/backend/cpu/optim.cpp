@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <vector>
 
 #include "backend/cpu/copy_rows.hpp"
@@ -158,12 +159,57 @@ void squares(const KernelArgs& args) {
   data<double>(args.out[0])[call.slot] = sum;
 }
 
+std::array<float, 2> as_pair(double sum) {
+  const auto high = static_cast<float>(sum);
+  return {high, static_cast<float>(sum - static_cast<double>(high))};
+}
+
+// Without weights, every element counts as a row.
+ListedSums sums_of(const KernelOperand& x, const KernelOperand* weights) {
+  const auto* values = data<const float>(x);
+  const std::int64_t cols = weights != nullptr ? x.cols : 1;
+  const auto is_bad = [](float value) { return !(std::abs(value) < kLargestListedElement); };
+  ListedSums out{{}, {}, 0, std::any_of(values, values + x.size(), is_bad) ? 1U : 0U, values[0], 0};
+  double weight_squares = 0.0;
+  for (std::int64_t at = 0; at < x.size(); at += cols) {
+    const bool is_zero = optim_table().all_zero(values + at, cols);
+    out.rows += is_zero ? 0 : 1;
+    if (weights == nullptr) continue;
+    const float* row = data<const float>(*weights) + at;
+    out.is_bad |= std::any_of(row, row + cols, is_bad) ? 1U : 0U;
+    weight_squares += is_zero ? 0.0 : reduce_table().sum_squares(row, cols);
+  }
+  out.squares = as_pair(reduce_table().sum_squares(values, x.size()));
+  out.weight_squares = as_pair(weight_squares);
+  return out;
+}
+
+void list_sums(const KernelArgs& args) {
+  const KernelOperand* next = args.in.data();
+  auto* out = data<ListedSums>(args.out[0]);
+  for (const std::int64_t has_weights : args.ints) {
+    *out++ = sums_of(*next, has_weights != 0 ? next + 1 : nullptr);
+    next += has_weights != 0 ? 2 : 1;
+  }
+}
+
+void list_scale(const KernelArgs& args) {
+  const auto factor = Buffer::allocate({}, sizeof(float));
+  *static_cast<float*>(factor->native()) = static_cast<float>(args.scalars[0]);
+  for (const KernelOperand& x : args.out) {
+    const std::array in{x, KernelOperand{factor.get(), x.rows, x.cols, 0, 0}};
+    launch(OpId::mul, in, {&x, 1});
+  }
+}
+
 }  // namespace
 
 void register_optim(KernelTable& table) {
   set_kernel(table, OpId::optim_step, step<false>);
   set_kernel(table, OpId::ball_optim_step, step<true>);
   set_kernel(table, OpId::optim_squares, squares);
+  set_kernel(table, OpId::list_sums, list_sums);
+  set_kernel(table, OpId::list_copy, list_scale);
 }
 
 }  // namespace spiraltorch::cpu

@@ -13,6 +13,7 @@ target_sources(spiraltorch PRIVATE
   embed.cpp
   gather.cpp
   kernels.cpp
+  lists.cpp
   lorentz.cpp
   loss.cpp
   matmul.cpp

@@ -11,6 +11,7 @@ void register_elementwise(KernelTable& table);
 void register_embed(KernelTable& table);
 void register_matmul(KernelTable& table);
 void register_optim(KernelTable& table);
+void register_lists(KernelTable& table);
 void register_attention(KernelTable& table);
 void register_loss(KernelTable& table);
 void register_norm(KernelTable& table);

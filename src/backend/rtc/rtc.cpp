@@ -91,7 +91,6 @@ const KernelTable& kernels() {
     KernelTable all = gpu::kernels();
     rtc::register_embed_pools(all);
     rtc::register_embed_ranks(all);
-    rtc::register_gradient_norm(all);
     rtc::register_products(all);
     rtc::register_rank(all);
     return all;

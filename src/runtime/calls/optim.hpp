@@ -1,6 +1,7 @@
 // The arguments of the optimiser kernels.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <tuple>
 
@@ -54,6 +55,19 @@ struct OptimSquaresCall {
   std::int64_t slot = 0;
 
   auto fields() { return std::tie(ball.kappa, ball.rim, slot); }
+};
+
+/// From this size on, `list_sums` reports an element as bad, since its sums could overflow.
+inline constexpr float kLargestListedElement = 0x1p47F;
+
+/// One row of the result of `list_sums`. A sum is a pair of float32, whose parts are to be added.
+struct ListedSums {
+  std::array<float, 2> squares;
+  std::array<float, 2> weight_squares;
+  std::uint32_t rows;
+  std::uint32_t is_bad;
+  float first;
+  std::uint32_t unused;
 };
 
 }  // namespace spiraltorch
