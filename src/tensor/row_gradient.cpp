@@ -3,19 +3,60 @@
 #include <array>
 #include <vector>
 
+#include "runtime/calls/data.hpp"
 #include "runtime/row_groups.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "tensor/leaf_gradients.hpp"
+#include "tensor/listed_rows.hpp"
 
 namespace spiraltorch::detail {
 namespace {
 
+KernelOperand as_row(const IndexTensor& rows) {
+  return operand(*rows.buffer(), {1, rows.size()}, rows.type());
+}
+
 void scatter(const Tensor& values, const IndexTensor& rows, Tensor& to) {
   const KernelOperand table = operand_of(to);
-  const std::array in{table, operand_of(values),
-                      operand(*rows.buffer(), {1, rows.size()}, rows.type())};
+  const std::array in{table, operand_of(values), as_row(rows)};
   launch(OpId::scatter_add_rows, {.in = in, .out = {&table, 1}, .scalars = {}, .ints = {}});
+}
+
+// Joins the parts' rows on their device. They fit 32 bits, and the kernel copies words bit for bit.
+IndexTensor joined_rows(std::span<const RowGradient> parts, std::int64_t count, DeviceId device) {
+  if (parts.size() == 1) return parts.front().rows.to(device);
+  const IndexTensor out = IndexTensor::empty(1, count, ElementType::i32, device);
+  std::int64_t first = 0;
+  for (const RowGradient& part : parts) {
+    const std::int64_t n = part.rows.size(), step = part.rows.type() == ElementType::i64 ? 2 : 1;
+    if (n == 0) continue;
+    const IndexTensor rows = part.rows.to(device);
+    const KernelOperand low_words{rows.buffer().get(), n, 1, step, 1};
+    const KernelOperand column = operand(*out.buffer(), {count, 1});
+    launch(OpId::slice_assign, {&low_words, 1}, {&column, 1},
+           SliceAssignCall{.row0 = first, .row_step = 1, .rows = n, .col0 = 0, .col_step = 1, .cols = 1});
+    first += n;
+  }
+  return out;
+}
+
+// The host would have to wait for the number of distinct rows, so the result keeps all entries.
+RowGradient merged_on_gpu(std::span<const RowGradient> parts, DeviceId device) {
+  std::vector<Tensor> values;
+  for (const RowGradient& part : parts) {
+    if (!part.empty()) values.push_back(part.values);
+  }
+  if (values.empty()) {
+    return {IndexTensor::empty(1, 0, ElementType::i32, device), parts.front().values};
+  }
+  const Tensor source = values.size() == 1 ? values.front() : Tensor::cat_rows(values);
+  const IndexTensor rows = joined_rows(parts, source.rows(), device);
+  RowGradient sum{IndexTensor::empty(1, source.rows(), ElementType::i32, device),
+                  Tensor::empty(source.rows(), source.cols(), device)};
+  launch(OpId::group_rows, std::array{operand_of(source), as_row(rows)},
+         std::array{operand_of(sum.values), sum.rows.operand()});
+  return sum;
 }
 
 }  // namespace
@@ -23,6 +64,7 @@ void scatter(const Tensor& values, const IndexTensor& rows, Tensor& to) {
 RowGradient merged(std::span<const RowGradient> parts) {
   const NoGrad guard;
   const DeviceId device = parts.front().values.device();
+  if (!device.is_cpu()) return merged_on_gpu(parts, device);
   std::vector<std::int64_t> all;
   std::vector<Tensor> values;
   for (const RowGradient& part : parts) {
@@ -57,10 +99,18 @@ Tensor dense_gradient(std::span<const RowGradient> parts, Shape shape, DeviceId 
   return dense;
 }
 
-// Two scatters replace the rows exactly: the first leaves zeros.
-void replace_rows(const IndexTensor& rows, const Tensor& before, const Tensor& after, Tensor& in) {
-  scatter(before.scale(-1.0), rows, in);
-  scatter(after, rows, in);
+Tensor listed_rows(const Tensor& table, const IndexTensor& rows) {
+  Tensor out = Tensor::empty(rows.size(), table.cols(), table.device());
+  launch(OpId::gather_rows, std::array{operand_of(table), as_row(rows)}, std::array{operand_of(out)});
+  return out;
+}
+
+void put_rows(const IndexTensor& rows, const Tensor& values, Tensor& table) {
+  launch(OpId::spare_m0, std::array{operand_of(values), as_row(rows)}, std::array{operand_of(table)});
+}
+
+void replace_rows(const IndexTensor& rows, const Tensor& /*before*/, const Tensor& after, Tensor& in) {
+  put_rows(rows, after, in);
 }
 
 std::shared_ptr<const RowGradient> row_gradient(const Tensor& leaf) {

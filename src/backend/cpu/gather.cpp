@@ -7,7 +7,7 @@
 #include "runtime/row_groups.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
-// Rows by number: gather_rows and scatter_add_rows.
+// Rows by number: gather_rows, scatter_add_rows, group_rows and put_rows.
 namespace spiraltorch::cpu {
 namespace {
 
@@ -98,11 +98,48 @@ void scatter_add_rows(const KernelArgs& args) {
                                       : scatter_add<std::int32_t>(args);
 }
 
+std::vector<std::int64_t> row_numbers_of(const KernelOperand& rows) {
+  if (rows.type == ElementType::i64) {
+    return {data<const std::int64_t>(rows), data<const std::int64_t>(rows) + rows.size()};
+  }
+  return {data<const std::int32_t>(rows), data<const std::int32_t>(rows) + rows.size()};
+}
+
+void group_rows(const KernelArgs& args) {
+  const std::int64_t count = args.in[0].rows, cols = args.in[0].cols;
+  const RowGroups groups = group_by_row(row_numbers_of(args.in[1]).data(), count);
+  auto* sums = data<float>(args.out[0]);
+  std::fill_n(sums, count * cols, 0.0F);
+  for (std::int64_t g = 0; g < count; ++g) {
+    const auto own = static_cast<std::size_t>(std::min(g, groups.size() - 1));
+    data<std::int32_t>(args.out[1])[g] = static_cast<std::int32_t>(groups.rows[own]);
+    if (g >= groups.size()) continue;
+    const auto listed = groups.positions(g);
+    row_sums_table().add({sums + g * cols, data<const float>(args.in[0]), listed.data(),
+                          listed.data() + listed.size(), cols, sums + g * cols});
+  }
+}
+
+void put_rows(const KernelArgs& args) {
+  const std::int64_t cols = args.in[0].cols;
+  const std::vector<std::int64_t> rows = row_numbers_of(args.in[1]);
+  parallel_for(std::ssize(rows), rows_grain(cols), [&](std::int64_t begin, std::int64_t end) {
+    for (std::int64_t i = begin; i < end; ++i) {
+      const std::int64_t* row = rows.data() + i;
+      if (i > 0 && row[0] == row[-1]) continue;
+      std::copy_n(data<const float>(args.in[0]) + i * cols, cols,
+                  data<float>(args.out[0]) + *row * cols);
+    }
+  });
+}
+
 }  // namespace
 
 void register_gather(KernelTable& table) {
   set_kernel(table, OpId::gather_rows, gather_rows);
   set_kernel(table, OpId::scatter_add_rows, scatter_add_rows);
+  set_kernel(table, OpId::group_rows, group_rows);
+  set_kernel(table, OpId::spare_m0, put_rows);
   offer_of<SampledKernelsOf>(DeviceType::cpu) = [] { return row_sums_table().sampled; };
 }
 

@@ -3,9 +3,10 @@
 
 #include "backend/gpu/kernels.hpp"
 #include "backend/gpu/parts.hpp"
+#include "backend/gpu/temporary.hpp"
 #include "backend/gpu/wgsl.hpp"
 
-// Rows by number: gather_rows and scatter_add_rows.
+// Rows by number: gather_rows, scatter_add_rows, group_rows and put_rows.
 namespace spiraltorch::gpu {
 namespace {
 
@@ -29,6 +30,8 @@ const Shader kPieces{
 const Shader kJoin{
     "scatter_join",
     {wgsl::bits, wgsl::sums, wgsl::reduce_sum, wgsl::scatter_params, wgsl::scatter_join}};
+const Shader kGroup{"group_rows", {wgsl::group_rows}};
+const Shader kPut{"put_rows", {wgsl::put_rows}};
 
 // Words of an index: those of i64 are below 2^32, so their low word says all.
 std::int64_t stride_of(const KernelOperand& rows) { return rows.type == ElementType::i64 ? 2 : 1; }
@@ -103,16 +106,34 @@ std::int64_t piece_of(std::int64_t count, std::int64_t cols) {
   return std::clamp(static_cast<std::int64_t>(std::bit_floor(wanted)), kFewest, kMost);
 }
 
+// Adds the source's rows to those of `out`, as the sorted pairs (target row, source row) say.
+void add_sorted(Device& device, const Scratch& pairs, const KernelOperand& source,
+                const KernelOperand& out) {
+  const std::int64_t count = source.rows, cols = source.cols;
+  const std::int64_t piece = piece_of(count, cols);
+  const std::int64_t pieces = ceil_div(count, piece);
+  const Scratch parts(device, static_cast<std::uint64_t>(2 * pieces * cols) * kPartBytes);
+  const auto run = [&](Task& task, std::int64_t tiles, std::int64_t blocks) {
+    task.u(count).u(cols).u(piece).u(pieces).u(tiles).u(blocks).u(0);
+    task.run(static_cast<std::uint64_t>(blocks));
+  };
+  Task sums(device, kPieces, {{"WG", kThreads}, {"KIND", 0}});
+  sums.bind(out).bind(pairs).bind(parts).bind(source);
+  run(sums, 1, ceil_div(pieces * cols, kThreads));
+  if (pieces == 1) return;
+  const auto across = std::min(
+      kAcross, static_cast<std::int64_t>(std::bit_ceil(static_cast<std::uint64_t>(cols))));
+  const std::int64_t tiles = ceil_div(cols, across);
+  Task join(device, kJoin, {{"WG", kThreads}, {"TX", across}, {"KIND", 0}});
+  join.bind(out).bind(pairs).bind(parts);
+  run(join, tiles, pieces * tiles);
+}
+
 void scatter_add_rows(const KernelArgs& args) {
   Device& device = device_of(args);
   const KernelOperand& x = args.in[0];
-  const KernelOperand& source = args.in[1];
   const KernelOperand& out = args.out[0];
-  const std::int64_t count = source.rows;
-  const std::int64_t piece = piece_of(count, x.cols);
-  const std::int64_t pieces = ceil_div(count, piece);
-  const Scratch pairs(device, static_cast<std::uint64_t>(count) * kPairBytes);
-  const Scratch parts(device, static_cast<std::uint64_t>(2 * pieces * x.cols) * kPartBytes);
+  const Scratch pairs(device, static_cast<std::uint64_t>(args.in[1].rows) * kPairBytes);
   if (out.buffer != x.buffer) {
     copy_block(device, block_of(x), 0, block_of(out), 0, static_cast<std::uint64_t>(x.size()) * 4);
   }
@@ -121,20 +142,32 @@ void scatter_add_rows(const KernelArgs& args) {
   } else {
     sort_pairs(device, pairs, args.in[2]);
   }
-  const auto run = [&](Task& task, std::int64_t tiles, std::int64_t blocks) {
-    task.u(count).u(x.cols).u(piece).u(pieces).u(tiles).u(blocks).u(0);
-    task.run(static_cast<std::uint64_t>(blocks));
-  };
-  Task sums(device, kPieces, {{"WG", kThreads}, {"KIND", 0}});
-  sums.bind(out).bind(pairs).bind(parts).bind(source);
-  run(sums, 1, ceil_div(pieces * x.cols, kThreads));
-  if (pieces == 1) return;
-  const auto across = std::min(
-      kAcross, static_cast<std::int64_t>(std::bit_ceil(static_cast<std::uint64_t>(x.cols))));
-  const std::int64_t tiles = ceil_div(x.cols, across);
-  Task join(device, kJoin, {{"WG", kThreads}, {"TX", across}, {"KIND", 0}});
-  join.bind(out).bind(pairs).bind(parts);
-  run(join, tiles, pieces * tiles);
+  add_sorted(device, pairs, args.in[1], out);
+}
+
+void group_rows(const KernelArgs& args) {
+  Device& device = device_of(args);
+  const std::int64_t count = args.in[0].rows;
+  const std::int64_t tiles = ceil_div(count, kTile);
+  const Scratch pairs(device, static_cast<std::uint64_t>(count) * kPairBytes);
+  const Scratch numbered(device, pairs.bytes());
+  const Scratch counts(device, static_cast<std::uint64_t>(tiles) * 4);
+  sort_pairs(device, pairs, args.in[1]);
+  for (const int stage : {0, 1}) {
+    Task task(device, kGroup, {{"WG", kThreads}, {"EACH", kTile / kThreads}});
+    task.bind(pairs).bind(counts).bind(numbered).bind(args.out[1]);
+    task.u(stage).u(count).u(tiles).run(static_cast<std::uint64_t>(tiles));
+  }
+  run_op(OpId::fill, {}, {args.out[0]}, {}, {0.0});
+  add_sorted(device, numbered, args.in[0], args.out[0]);
+}
+
+void put_rows(const KernelArgs& args) {
+  const KernelOperand& source = args.in[0];
+  const std::int64_t groups = ceil_div(source.size(), kThreads);
+  Task task(device_of(args), kPut, {{"WG", kThreads}, {"STRIDE", stride_of(args.in[1])}});
+  task.bind(source).bind(args.in[1]).bind(args.out[0]);
+  task.u(source.size()).u(source.cols).u(groups).run(static_cast<std::uint64_t>(groups));
 }
 
 }  // namespace
@@ -142,6 +175,8 @@ void scatter_add_rows(const KernelArgs& args) {
 void register_gather(KernelTable& table) {
   set_kernel(table, OpId::gather_rows, gather_rows);
   set_kernel(table, OpId::scatter_add_rows, scatter_add_rows);
+  set_kernel(table, OpId::group_rows, group_rows);
+  set_kernel(table, OpId::spare_m0, put_rows);
 }
 
 }  // namespace spiraltorch::gpu

@@ -12,7 +12,7 @@ using namespace spiraltorch;
 
 namespace {
 
-constexpr std::int64_t kRows = 3000;
+constexpr std::int64_t kRows = 6000;
 constexpr std::int64_t kCols = 5;
 
 // Points of norms below 0.9.
@@ -72,8 +72,14 @@ TEST_CASE("few rows of a long table stay rows on a GPU, the same ones each time"
   };
   const auto expected = found(kCpu);
   const auto got = found(kGpu);
-  CHECK(got.rows.data() == expected.rows.data());
-  check_close(got.values.data(), expected.values.data(), 1.2e-7, 1e-7);
+
+  // A GPU pads the distinct rows to the number that were read, with the last row and zeros.
+  std::vector<std::int64_t> rows = expected.rows.data();
+  std::vector<float> values = expected.values.data();
+  rows.resize(static_cast<std::size_t>(got.rows.size()), rows.back());
+  values.resize(rows.size() * kCols);
+  CHECK(got.rows.data() == rows);
+  check_close(got.values.data(), values, 1.2e-7, 1e-7);
   CHECK(found(kGpu).values.data() == got.values.data());
 }
 
