@@ -30,8 +30,7 @@ class State final : public detail::GradientSink {
       next.path = before.is_blank ? GradientPath{} : before.path;
       next.path.merge(contribution.path);
       if (contribution.dense) {
-        target->topos().guard_tensor("wave", *contribution.dense);
-        next = TapeRows::sum(*target, next, *contribution.dense);
+        next = TapeRows::guarded_sum(*target, next, *contribution.dense);
       }
       if (!contribution.rows.empty()) {
         next = TapeRows::sum(*target, next, contribution.rows);

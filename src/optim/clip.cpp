@@ -1,5 +1,6 @@
 #include "spiraltorch/optim/clip.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 #include <cstdint>
@@ -9,14 +10,15 @@
 #include "base/checks.hpp"
 #include "optim/checks.hpp"
 #include "optim/gradient.hpp"
+#include "optim/gradient_norms.hpp"
 #include "optim/hyperboloid.hpp"
 #include "runtime/calls/optim.hpp"
 #include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "tensor/leaf_gradients.hpp"
+#include "tensor/listed_rows.hpp"
 
 namespace spiraltorch::optim {
 namespace {
@@ -43,7 +45,7 @@ Term term_of(const nn::Parameter& p, const Tensor& gradient) {
 
 Term term_of(const nn::Parameter& p, const detail::RowGradient& gradient) {
   const bool flat = std::holds_alternative<Euclidean>(p.manifold());
-  return term_at(flat ? gradient.values : ops::index_select(p, gradient.rows), p.manifold(),
+  return term_at(flat ? gradient.values : detail::listed_rows(p, gradient.rows), p.manifold(),
                  gradient.values);
 }
 
@@ -72,25 +74,95 @@ bool is_unshared(const Tensor& gradient) {
          gradient.buffer().use_count() == 1 && storage->writers == 0;
 }
 
-// Another thread may have taken a handle since it was found unshared.
-void scale_gradient(nn::Parameter& p, double factor) {
+// Whether a GPU's sparse gradient has no handle but the stored one and this.
+bool is_unshared(const std::shared_ptr<const detail::RowGradient>& rows) {
+  return !rows->values.device().is_cpu() && rows.use_count() == 2 &&
+         detail::is_exclusive(rows->values);
+}
+
+// Scales each device's gradients in one launch. Another thread may have taken a handle since they
+// were found unshared.
+void scale_in_place(const std::map<std::uintptr_t, nn::Parameter*>& parameters, double factor) {
   const detail::GradientLock lock;
-  const auto gradient = gradient_of(p);
-  if (!gradient) {
-    return;
+  std::map<std::pair<DeviceType, int>, std::vector<KernelOperand>> by_device;
+  const auto add = [&](const Tensor& x) {
+    if (x.size() > 0) by_device[{x.device().type, x.device().index}].push_back(detail::operand_of(x));
+  };
+  for (const auto& [identity, p] : parameters) {
+    if (const auto rows = detail::row_gradient(*p)) {
+      if (rows->empty()) continue;
+      is_unshared(rows) ? add(rows->values)
+                        : detail::set_row_gradient(*p, {rows->rows, rows->values.scale(factor)});
+    } else if (const auto gradient = gradient_of(*p)) {
+      is_unshared(*gradient) ? add(*gradient) : p->set_grad(gradient->scale(factor));
+    }
   }
-  if (!is_unshared(*gradient)) {
-    return p.set_grad(gradient->scale(factor));
+  for (const auto& [device, gradients] : by_device) {
+    launch(OpId::list_copy, {.in = {}, .out = gradients, .scalars = {&factor, 1}, .ints = {}});
   }
-  const Tensor by = Tensor::full(1, 1, factor, {.requires_grad = false, .device = p.device()});
-  const KernelOperand values = detail::operand_of(*gradient);
-  const std::array in{values, detail::operand_of(by, gradient->shape())};
-  launch(OpId::mul, {.in = in, .out = {&values, 1}, .scalars = {}, .ints = {}});
 }
 
 }  // namespace
 
-double gradient_norm(List<nn::Parameter> parameters) { return gradient_norm(parameters, {}).norm; }
+bool are_on_gpu(std::span<const nn::Parameter> parameters) {
+  const auto is_on_host = [](const nn::Parameter& p) { return p.device().is_cpu(); };
+  return !parameters.empty() && std::ranges::none_of(parameters, is_on_host);
+}
+
+GradientNorms::GradientNorms(detail::Readout& readout, std::span<const nn::Parameter> parameters,
+                             bool for_tapes) {
+  const NoGrad guard;
+  for (const nn::Parameter& p : parameters) {
+    auto& request = requests_.emplace_back();
+    const bool with_sizes = for_tapes && p.tape() != nullptr;
+    if (const auto rows = detail::row_gradient(p)) {
+      if (rows->empty()) continue;
+      request.emplace(readout, p.manifold(), p, rows->values, &rows->rows, with_sizes);
+    } else if (const auto gradient = gradient_of(p)) {
+      check_same_device("gradient_norm", {&p, &*gradient});
+      request.emplace(readout, p.manifold(), p, *gradient, nullptr, with_sizes);
+    }
+  }
+}
+
+std::optional<double> GradientNorms::norm(const detail::Readout& readout) const {
+  constexpr double kLeastNorm = 1e8 * detail::kLeastSummed;  // the lost squares do not matter
+  double squares = 0.0;
+  bool is_zero = true;
+  for (const auto& request : requests_) {
+    if (!request) continue;
+    const auto sums = request->result(readout);
+    if (!sums) return {};
+    squares += sums->squared_length;
+    is_zero = is_zero && sums->entries == 0;
+  }
+  const double norm = std::sqrt(squares);
+  return is_zero || norm >= kLeastNorm ? std::optional(norm) : std::nullopt;
+}
+
+std::vector<std::optional<detail::RowSums>> GradientNorms::sums(
+    const detail::Readout& readout) const {
+  std::vector<std::optional<detail::RowSums>> out;
+  out.reserve(requests_.size());
+  for (const auto& request : requests_) {
+    out.push_back(request ? request->result(readout) : std::nullopt);
+  }
+  return out;
+}
+
+double exact_gradient_norm(std::span<const nn::Parameter> parameters) {
+  return gradient_norm(parameters, {}).norm;
+}
+
+double gradient_norm(List<nn::Parameter> parameters) {
+  if (are_on_gpu(parameters)) {
+    detail::Readout readout;
+    const GradientNorms norms(readout, parameters, false);
+    readout.read();
+    if (const auto norm = norms.norm(readout)) return *norm;
+  }
+  return exact_gradient_norm(parameters);
+}
 
 WatchedNorm gradient_norm(List<nn::Parameter> parameters, List<Tensor> watched) {
   const NoGrad guard;
@@ -121,14 +193,8 @@ WatchedNorm gradient_norm(List<nn::Parameter> parameters, List<Tensor> watched) 
   return out;
 }
 
-double clip_grad_norm_(std::span<nn::Parameter> parameters, double max_norm) {
-  constexpr std::string_view kName = "clip_grad_norm_";
-  check_setting(kName, "max_norm", max_norm, max_norm > 0.0, "> 0");
-  const double norm = gradient_norm(parameters);
-  check_finite(kName, "norm of the gradients", norm);
-  if (norm <= max_norm) return norm;
+void scale_gradients(std::span<nn::Parameter> parameters, double factor) {
   const NoGrad guard;
-  const double factor = max_norm / norm;
 
   // Copies come first, so that a lack of memory changes nothing.
   std::map<std::uintptr_t, nn::Parameter*> unshared;  // each once, however often it is listed
@@ -137,7 +203,11 @@ double clip_grad_norm_(std::span<nn::Parameter> parameters, double max_norm) {
   for (nn::Parameter& p : parameters) {
     if (const auto rows = detail::row_gradient(p)) {
       if (rows->empty()) continue;
-      scaled_rows.emplace_back(&p, detail::RowGradient{rows->rows, rows->values.scale(factor)});
+      if (is_unshared(rows)) {
+        unshared.emplace(p.identity(), &p);
+      } else {
+        scaled_rows.emplace_back(&p, detail::RowGradient{rows->rows, rows->values.scale(factor)});
+      }
     } else if (const auto gradient = gradient_of(p)) {
       if (is_unshared(*gradient)) {
         unshared.emplace(p.identity(), &p);
@@ -148,9 +218,17 @@ double clip_grad_norm_(std::span<nn::Parameter> parameters, double max_norm) {
   }
 
   const NoInterrupt whole;
-  for (const auto& [identity, p] : unshared) scale_gradient(*p, factor);
+  scale_in_place(unshared, factor);
   for (auto& [p, gradient] : scaled) p->set_grad(gradient);
   for (auto& [p, gradient] : scaled_rows) detail::set_row_gradient(*p, std::move(gradient));
+}
+
+double clip_grad_norm_(std::span<nn::Parameter> parameters, double max_norm) {
+  constexpr std::string_view kName = "clip_grad_norm_";
+  check_setting(kName, "max_norm", max_norm, max_norm > 0.0, "> 0");
+  const double norm = gradient_norm(parameters);
+  check_finite(kName, "norm of the gradients", norm);
+  if (norm > max_norm) scale_gradients(parameters, max_norm / norm);
   return norm;
 }
 

@@ -8,7 +8,7 @@
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/reduce.hpp"
-#include "spiraltorch/tensor/row_gradient.hpp"
+#include "tensor/listed_rows.hpp"
 
 namespace spiraltorch::optim {
 namespace {
@@ -73,21 +73,28 @@ HyperboloidStep::HyperboloidStep(const Lorentz& hyperboloid, const OptimStepCall
                                  Tensor gradient, std::optional<IndexTensor> rows,
                                  std::vector<Tensor> state)
     : rows_(std::move(rows)), state_(std::move(state)) {
-  // A lazy rule skips the rows whose gradient is zero.
-  if (rule.lazy) {
-    const IndexTensor moving = (gradient.abs().max(Axis::cols) > 0.0).positions();
-    if (moving.size() == 0) return;
-    std::vector<std::int64_t> listed = moving.data();
+  // A lazy rule skips the rows whose gradient is zero. The CPU leaves them out. A GPU computes them
+  // and drops the results, since the host would have to wait for their number.
+  std::optional<Mask> moving;
+  if (rule.lazy) moving = gradient.abs().max(Axis::cols) > 0.0;
+  if (moving && gradient.device().is_cpu()) {
+    const IndexTensor positions = std::exchange(moving, std::nullopt)->positions();
+    if (positions.size() == 0) return;
+    std::vector<std::int64_t> listed = positions.data();
     if (rows_) {
       const std::vector<std::int64_t> given = rows_->data();
       for (std::int64_t& row : listed) row = given[static_cast<std::size_t>(row)];
     }
-    rows_ = IndexTensor::from_values(1, moving.size(), listed, ElementType::i64, gradient.device());
-    gradient = ops::index_select(gradient, moving.to(gradient.device()));
+    rows_ = IndexTensor::from_values(1, positions.size(), listed, ElementType::i64, {});
+    gradient = ops::index_select(gradient, positions);
   }
 
-  for (const Tensor& x : state_) before_.push_back(rows_ ? ops::index_select(x, *rows_) : x);
-  after_ = stepped_state(hyperboloid, rule, gradient, before_);
+  std::vector<Tensor> before;
+  for (const Tensor& x : state_) before.push_back(rows_ ? detail::listed_rows(x, *rows_) : x);
+  after_ = stepped_state(hyperboloid, rule, gradient, before);
+  for (std::size_t i = 0; moving && i < after_.size(); ++i) {
+    after_[i] = ops::where(*moving, after_[i], before[i]);
+  }
 }
 
 bool HyperboloidStep::is_finite() const {
@@ -100,7 +107,7 @@ void HyperboloidStep::apply() {
       state_[i].copy_(after_[i]);
       continue;
     }
-    detail::replace_rows(*rows_, before_[i], after_[i], state_[i]);
+    detail::put_rows(*rows_, after_[i], state_[i]);
   }
 }
 

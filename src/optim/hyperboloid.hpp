@@ -25,6 +25,8 @@ class HyperboloidStep {
   HyperboloidStep(const Lorentz& hyperboloid, const OptimStepCall& rule, Tensor gradient,
                   std::optional<IndexTensor> rows, std::vector<Tensor> state);
 
+  /// The new rows of the state.
+  [[nodiscard]] const std::vector<Tensor>& results() const noexcept { return after_; }
   [[nodiscard]] bool is_finite() const;
   /// Writes the new rows into the state.
   void apply();
@@ -32,7 +34,6 @@ class HyperboloidStep {
  private:
   std::optional<IndexTensor> rows_;
   std::vector<Tensor> state_;
-  std::vector<Tensor> before_;  // the rows of the state that change
   std::vector<Tensor> after_;
 };
 

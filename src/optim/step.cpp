@@ -12,10 +12,11 @@
 #include "optim/fused_step_access.hpp"
 #include "optim/gradient.hpp"
 #include "optim/hyperboloid.hpp"
+#include "optim/planned_step.hpp"
 #include "runtime/calls/optim.hpp"
+#include "runtime/launch_list.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/ops/reduce.hpp"
-#include "spiraltorch/optim/clip.hpp"
 #include "spiraltorch/optim/detail.hpp"
 #include "spiraltorch/optim/optimizer.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
@@ -23,7 +24,7 @@
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 
-// Steps: all that can fail comes first, then one kernel a parameter.
+// Steps: all that can fail comes first, then the kernels of all parameters.
 namespace spiraltorch::optim {
 namespace {
 
@@ -150,9 +151,37 @@ struct Optimizer::Work {
     std::vector<Tensor> state{parameter};
     for (const std::string_view slot : slots_used(rule, *group))
       state.push_back(slots.at(std::string(slot)));
-    on_hyperboloid.emplace(*hyperboloid, call_of(rule, *group, t), gradient, rows,
-                           std::move(state));
-    if (on_hyperboloid->is_finite()) return;
+    on_hyperboloid.emplace(*hyperboloid, call(rule, t), gradient, rows, std::move(state));
+  }
+
+  [[nodiscard]] bool is_on_host() const { return parameter.device().is_cpu(); }
+
+  // A lazy step skips the rows with which a GPU pads a sparse gradient.
+  [[nodiscard]] OptimStepCall call(Rule rule, double t) const {
+    OptimStepCall out = call_of(rule, *group, t);
+    out.listed = rows.has_value();
+    out.lazy = out.lazy || (out.listed && !is_on_host());
+    return out;
+  }
+
+  void launch_step(Rule rule, double t) {
+    if (on_hyperboloid) return on_hyperboloid->apply();
+    std::vector<KernelOperand> in{detail::operand_of(gradient)};
+    if (rows) in.push_back(rows->operand());
+    std::vector<KernelOperand> out{detail::operand_of(parameter)};
+    for (const std::string_view slot : slots_used(rule, *group)) {
+      out.push_back(detail::operand_of(slots.at(std::string(slot))));
+    }
+    if (const double kappa = -curvature_of(parameter.manifold()); kappa > 0.0) {
+      launch(OpId::ball_optim_step, in, out,
+             BallOptimStepCall{call(rule, t), {kappa, rim_of(parameter.manifold())}});
+    } else {
+      launch(OpId::optim_step, in, out, call(rule, t));
+    }
+  }
+
+  void check_result() const {
+    if (!on_hyperboloid || on_hyperboloid->is_finite()) return;
     fail(Errc::non_finite, "step",
          text("the step of parameter ", index,
               " on the hyperboloid overflows float32: clip the gradients, or lower the learning "
@@ -194,19 +223,89 @@ std::vector<Optimizer::Work> Optimizer::prepare(bool trusted, Reached& reached) 
       }
     }
   }
-  // A device is asked once for all gradients, and again only to name what was found.
-  const auto on_host = [](const Work& w) { return w.parameter.device() == DeviceId{}; };
-  if (!trusted && !std::all_of(all.begin(), all.end(), on_host)) {
-    std::vector<nn::Parameter> parameters;
-    for (const Work& w : all) parameters.push_back(w.parameter);
-    trusted = std::isfinite(gradient_norm(parameters));
-  }
   for (Work& w : all) {
-    if (!trusted) w.check_finite();
+    if (!trusted && w.is_on_host()) w.check_finite();
     make_slots(rule_, *w.group, w.parameter, w.slots);
     w.plan_hyperboloid_step(rule_, static_cast<double>(parameter_steps_[w.index] + 1));
   }
   return all;
+}
+
+struct PlannedStep::Parts {
+  Optimizer& optimizer;
+  OneThread::Use turn;
+  bool trusted;
+  Optimizer::Reached reached{};
+  std::vector<Optimizer::Work> all{};
+  std::vector<std::size_t> measured{};  // numbers in the readout
+
+  // Gradients that are not finite count as used. Other errors leave them to a later step.
+  template <class Action>
+  void checking(const Action& action) const {
+    try {
+      action();
+    } catch (const Error& error) {
+      if (error.code() == Errc::non_finite) nn::record_steps(reached.parameters, 0);
+      throw;
+    }
+  }
+};
+
+bool PlannedStep::has_results_to_check(const Optimizer& optimizer) {
+  const auto is_on_hyperboloid = [](const nn::Parameter& p) {
+    return std::holds_alternative<Lorentz>(p.manifold());
+  };
+  return is_of_library(optimizer) && std::ranges::any_of(optimizer.groups_, [&](const auto& group) {
+           return std::ranges::any_of(group.params, is_on_hyperboloid);
+         });
+}
+
+PlannedStep::PlannedStep(Optimizer& optimizer, bool trusted)
+    : parts_(new Parts{optimizer, optimizer.turns_.take_turn(), trusted}) {
+  const NoGrad guard;
+  parts_->checking([&] { parts_->all = optimizer.prepare(trusted, parts_->reached); });
+}
+
+PlannedStep::~PlannedStep() = default;
+
+void PlannedStep::measure(detail::Readout& readout) {
+  for (const Optimizer::Work& w : parts_->all) {
+    if (w.is_on_host()) continue;
+    if (!parts_->trusted) parts_->measured.push_back(readout.add_sums(w.gradient));
+    if (!w.on_hyperboloid) continue;
+    for (const Tensor& result : w.on_hyperboloid->results()) {
+      parts_->measured.push_back(readout.add_sums(result));
+    }
+  }
+}
+
+bool PlannedStep::is_confirmed(const detail::Readout& readout) const {
+  return std::ranges::all_of(parts_->measured,
+                             [&](std::size_t number) { return readout.sums(number).is_ordinary; });
+}
+
+void PlannedStep::check(bool is_confirmed) const {
+  parts_->checking([&] {
+    for (const Optimizer::Work& w : parts_->all) {
+      if (is_confirmed && !w.is_on_host()) continue;
+      if (!parts_->trusted && !w.is_on_host()) w.check_finite();
+      w.check_result();
+    }
+  });
+}
+
+void PlannedStep::take() {
+  const NoGrad guard;
+  Optimizer& optimizer = parts_->optimizer;
+  ++optimizer.steps_;
+  for (const std::size_t index : parts_->reached.indices) ++optimizer.parameter_steps_[index];
+  nn::record_steps(parts_->reached.parameters, 1);
+  LaunchList list;
+  for (Optimizer::Work& w : parts_->all) {
+    w.launch_step(optimizer.rule_, static_cast<double>(optimizer.parameter_steps_[w.index]));
+    optimizer.slots_[w.index] = std::move(w.slots);
+  }
+  list.finish();
 }
 
 void Optimizer::run(bool trusted) {
@@ -215,42 +314,14 @@ void Optimizer::run(bool trusted) {
       "the optimizer was moved from, and has lost its parameters: use the one that it was moved "
       "to, such as trainer.optimizer(), or share it with std::make_shared");
   const NoInterrupt whole;
-  const auto turn = turns_.take_turn();
-  const NoGrad guard;
-  Reached reached;
-  std::vector<Work> all;
-  try {
-    all = prepare(trusted, reached);
-  } catch (const Error& error) {
-    // Other errors leave gradients that a later step can use.
-    if (error.code() == Errc::non_finite) nn::record_steps(reached.parameters, 0);
-    throw;
-  }
+  PlannedStep step(*this, trusted);
 
-  ++steps_;
-  for (const std::size_t index : reached.indices) ++parameter_steps_[index];
-  nn::record_steps(reached.parameters, 1);
-  for (Work& w : all) {
-    const ParamGroup& g = *w.group;
-    const double kappa = -curvature_of(w.parameter.manifold());
-    OptimStepCall call = call_of(rule_, g, static_cast<double>(parameter_steps_[w.index]));
-    call.listed = w.rows.has_value();
-    std::vector<KernelOperand> in{detail::operand_of(w.gradient)};
-    if (w.rows) in.push_back(w.rows->operand());
-    std::vector<KernelOperand> out{detail::operand_of(w.parameter)};
-    for (const std::string_view slot : slots_used(rule_, g)) {
-      out.push_back(detail::operand_of(w.slots.at(std::string(slot))));
-    }
-    if (w.on_hyperboloid) {
-      w.on_hyperboloid->apply();
-    } else if (kappa > 0.0) {
-      launch(OpId::ball_optim_step, in, out,
-             BallOptimStepCall{call, {kappa, rim_of(w.parameter.manifold())}});
-    } else {
-      launch(OpId::optim_step, in, out, call);
-    }
-    slots_[w.index] = std::move(w.slots);
-  }
+  // A GPU is asked once for all tensors, and again only to name what was found.
+  detail::Readout readout;
+  step.measure(readout);
+  readout.read();
+  step.check(step.is_confirmed(readout));
+  step.take();
 }
 
 void Optimizer::step() { run(false); }

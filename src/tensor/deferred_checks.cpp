@@ -1,7 +1,10 @@
 #include "tensor/deferred_checks.hpp"
 
 #include <array>
+#include <cmath>
 #include <cstdint>
+#include <limits>
+#include <span>
 #include <utility>
 
 #include "spiraltorch/runtime/kernel.hpp"
@@ -38,17 +41,40 @@ void DeferredChecks::close() noexcept {
   if (std::exchange(is_open_, false)) collecting_checks = outer_;
 }
 
-void DeferredChecks::report() {
+void DeferredChecks::add(const Tensor& probe, double limit, std::function<void()> check) {
+  collecting_checks->checks_.push_back({probe.detach(), limit, std::move(check)});
+}
+
+void DeferredChecks::measure(Readout& readout) {
   close();
-  for (std::size_t i = 0; i < probes_.size(); ++i) {
-    if (has_non_finite(probes_[i])) explanations_[i]();
+  for (Check& check : checks_) check.number = readout.add_sums(check.probe);
+}
+
+bool DeferredChecks::run(const Readout& readout, std::size_t first, std::size_t end) {
+  bool has_run = false;
+  for (const Check& check : std::span(checks_).subspan(first, end - first)) {
+    // The norm bounds every element. The margin covers the rounding of the squares.
+    const TensorSums& sums = readout.sums(check.number);
+    if (sums.is_ordinary && std::sqrt(sums.squares) + kLeastSummed < 0.999 * check.limit) continue;
+    check.run();
+    has_run = true;
   }
+  return has_run;
+}
+
+void DeferredChecks::finish() {
+  Readout readout;
+  measure(readout);
+  readout.read();
+  run(readout, 0, size());
 }
 
 void check_if_non_finite(const Tensor& probe, std::function<void()> explain) {
   if (DeferredChecks::defers(probe)) {
-    collecting_checks->probes_.push_back(probe.detach());
-    collecting_checks->explanations_.push_back(std::move(explain));
+    DeferredChecks::add(probe, std::numeric_limits<double>::infinity(),
+                        [values = probe.detach(), explain = std::move(explain)] {
+                          if (has_non_finite(values)) explain();
+                        });
   } else if (has_non_finite(probe)) {
     explain();
   }

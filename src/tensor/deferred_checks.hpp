@@ -1,36 +1,50 @@
 // Checks of values on a GPU that share one wait with other checks.
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <vector>
 
+#include "base/non_copyable.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
+#include "tensor/readout.hpp"
 
 namespace spiraltorch::detail {
 
 /// While it lives, it collects this thread's checks of tensors on a GPU. Its owner measures all
-/// probes together, and calls `report` if one of them is not finite.
-class DeferredChecks {
+/// probes in one readout, and then runs the checks that may fail.
+class DeferredChecks : NonCopyable {
  public:
   DeferredChecks();
   ~DeferredChecks();
-  DeferredChecks(const DeferredChecks&) = delete;
-  DeferredChecks& operator=(const DeferredChecks&) = delete;
 
   /// Returns whether a check of this tensor would be deferred now.
   [[nodiscard]] static bool defers(const Tensor& probe);
-  /// Stops collecting, so that later checks run at once.
-  void close() noexcept;
-  [[nodiscard]] const std::vector<Tensor>& probes() const noexcept { return probes_; }
-  /// Closes, and calls the functions of the probes that are not finite, in their order.
-  void report();
+  /// Defers `check`, which runs only if an element of `probe` may not be finite, or may exceed
+  /// `limit` in size. `defers(probe)` must hold.
+  static void add(const Tensor& probe, double limit, std::function<void()> check);
+
+  [[nodiscard]] std::size_t size() const noexcept { return checks_.size(); }
+  /// Stops collecting, so that later checks run at once, and adds the probes to `readout`.
+  void measure(Readout& readout);
+  /// Runs the doubtful ones among the checks from `first` up to `end`, in their order. `readout`
+  /// has been read. Returns whether there was any.
+  bool run(const Readout& readout, std::size_t first, std::size_t end);
+  /// Measures the probes, and runs the doubtful checks.
+  void finish();
 
  private:
-  friend void check_if_non_finite(const Tensor& probe, std::function<void()> explain);
+  struct Check {
+    Tensor probe;
+    double limit;
+    std::function<void()> run;
+    std::size_t number = 0;  // in the readout
+  };
+  void close() noexcept;
+
   DeferredChecks* outer_;
   bool is_open_ = true;
-  std::vector<Tensor> probes_;
-  std::vector<std::function<void()>> explanations_;
+  std::vector<Check> checks_;
 };
 
 /// Calls `explain` if an element of `probe` is NaN or infinite. That function finds the cause and

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/per_process.hpp"
+#include "tensor/deferred_checks.hpp"
 
 namespace spiraltorch::detail {
 namespace {
@@ -86,6 +87,12 @@ class Contribution {
   std::uint64_t stores_ = 0;
 };
 
+bool needs_own_checks(const FoundGradient& found) {
+  if (!has_sink(*found.leaf) || (!found.dense && found.rows.empty())) return false;
+  const Tensor& values = found.dense ? *found.dense : found.rows.front().values;
+  return !values.device().is_cpu() && !DeferredChecks::defers(values);
+}
+
 }  // namespace
 
 GradientLock::GradientLock() : lock_(PerProcess<GradientMutex>::get().mutex) {}
@@ -143,7 +150,10 @@ void add_to_leaves(std::span<const FoundGradient> found) {
   while (true) {
     std::vector<Contribution> all;
     all.reserve(found.size());
+    std::optional<DeferredChecks> checks;  // so that all tapes share one wait for a GPU
+    if (std::ranges::any_of(found, needs_own_checks)) checks.emplace();
     for (const FoundGradient& one : found) all.emplace_back(one);
+    if (checks) checks->finish();
     const GradientLock lock;
     if (!std::all_of(all.begin(), all.end(), [](const auto& c) { return c.is_current(); })) {
       continue;

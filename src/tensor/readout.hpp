@@ -12,9 +12,12 @@
 
 namespace spiraltorch::detail {
 
+/// Elements below this size may be missing from a sum of squares, which is of float32.
+inline constexpr double kLeastSummed = 1e-18;
+
 /// What a readout finds in one tensor.
 struct TensorSums {
-  double squares = 0.0;         ///< squares below 10⁻³⁸ are lost
+  double squares = 0.0;
   double weight_squares = 0.0;  ///< over the rows that are not zero
   std::int64_t rows = 0;        ///< those that are not zero; without weights, the elements
   float first = 0.0F;           ///< the first element

@@ -109,10 +109,6 @@ void put_rows(const IndexTensor& rows, const Tensor& values, Tensor& table) {
   launch(OpId::spare_m0, std::array{operand_of(values), as_row(rows)}, std::array{operand_of(table)});
 }
 
-void replace_rows(const IndexTensor& rows, const Tensor& /*before*/, const Tensor& after, Tensor& in) {
-  put_rows(rows, after, in);
-}
-
 std::shared_ptr<const RowGradient> row_gradient(const Tensor& leaf) {
   return has_sink(*leaf.impl()) ? sink_rows(*leaf.impl()) : stored_gradient(*leaf.impl()).rows;
 }

@@ -1,7 +1,7 @@
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/zspace)
 target_sources(spiraltorch
   PRIVATE barycenter.cpp barycenter_view.cpp contributions.cpp deblur.cpp differential_trace.cpp
-          fourier.cpp hypergrad.cpp language_wave_encoder.cpp ngram_encoder.cpp open_topos.cpp
+          fourier.cpp gradient_sums.cpp hypergrad.cpp language_wave_encoder.cpp ngram_encoder.cpp open_topos.cpp
           resonance.cpp resonance_view.cpp scatter.cpp sparse_kernel.cpp tape_rows.cpp
           tape_step.cpp tensor_biome.cpp
           text_encoder.cpp text_view.cpp trace_gradient.cpp trace_path.cpp transport.cpp

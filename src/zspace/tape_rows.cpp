@@ -1,12 +1,14 @@
 #include "zspace/tape_rows.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <vector>
 
 #include "base/checks.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/deferred_checks.hpp"
 #include "tensor/leaf_gradients.hpp"
 
 namespace spiraltorch::detail {
@@ -24,6 +26,32 @@ TapeValues independent_copy(const TapeValues& source) {
   buffer = copy.gradient.is_blank || !buffer.defined() ? Tensor() : buffer.detach().clone();
   copy.is_referenced = false;
   return copy;
+}
+
+// Returns the sum of a tape's gradient and a tensor, on the device that the tape is to have.
+Tensor plain_sum(const Hypergrad& tape, const TapeGradient& gradient, const Tensor& differential) {
+  if (gradient.is_blank) return differential.detach();
+  const Tensor before = TapeRows::whole(tape, gradient);
+  return (gradient.has_home ? before : before.to(differential.device())).add(differential.detach());
+}
+
+TapeGradient dense_tape_gradient(const Tensor& values, GradientPath path) {
+  return {.buffer = values,
+          .device = values.device(),
+          .is_blank = false,
+          .has_home = true,
+          .path = path};
+}
+
+// Nearly all gradients are far below the guard's bound, which the deferred check confirms. The
+// others are saturated in place, since the tape owns `values`.
+void saturate_later(const OpenTopos& topos, const Tensor& values, std::function<void()> check) {
+  DeferredChecks::add(values, topos.saturation(), [topos, values, check = std::move(check)] {
+    const NoGrad guard;
+    check();
+    Tensor own = values;
+    topos.saturate_tensor(own);
+  });
 }
 
 }  // namespace
@@ -104,18 +132,26 @@ TapeGradient TapeRows::blank(const Hypergrad& tape, DeviceId device) {
 TapeGradient TapeRows::sum(const Hypergrad& tape, const TapeGradient& gradient,
                            const Tensor& differential) {
   const NoGrad guard;
-  Tensor total = differential.detach();
-  if (!gradient.is_blank) {
-    const Tensor before = whole(tape, gradient);
-    total = (gradient.has_home ? before : before.to(total.device())).add(total);
-  }
 
   // The terms are finite, so the sum is never NaN. It may overflow, which the guard clamps.
-  return {.buffer = tape.topos_.rewrite("gradient", total),
-          .device = total.device(),
-          .is_blank = false,
-          .has_home = true,
-          .path = gradient.path};
+  const Tensor total = plain_sum(tape, gradient, differential);
+  return dense_tape_gradient(tape.topos_.rewrite("gradient", total), gradient.path);
+}
+
+TapeGradient TapeRows::guarded_sum(const Hypergrad& tape, const TapeGradient& gradient,
+                                   const Tensor& differential) {
+  const NoGrad guard;
+  const OpenTopos& topos = tape.topos_;
+  if (!DeferredChecks::defers(differential) || differential.size() > topos.max_volume()) {
+    topos.guard_tensor("wave", differential);
+    return sum(tape, gradient, differential);
+  }
+  const Tensor total = !gradient.is_blank           ? plain_sum(tape, gradient, differential)
+                       : is_exclusive(differential) ? differential.detach()
+                                                    : differential.detach().clone();
+  saturate_later(topos, total,
+                 [topos, given = differential.detach()] { topos.guard_tensor("wave", given); });
+  return dense_tape_gradient(total, gradient.path);
 }
 
 TapeGradient TapeRows::sum(const Hypergrad& tape, const TapeGradient& gradient,
@@ -123,9 +159,7 @@ TapeGradient TapeRows::sum(const Hypergrad& tape, const TapeGradient& gradient,
   const NoGrad guard;
   const DeviceId device = parts.front().values.device();
   if (gradient.rows == nullptr && !gradient.is_blank) {
-    const Tensor differential = dense_gradient(parts, tape.shape_, device);
-    tape.topos_.guard_tensor("wave", differential);
-    return sum(tape, gradient, differential);
+    return guarded_sum(tape, gradient, dense_gradient(parts, tape.shape_, device));
   }
 
   std::vector<RowGradient> all(parts.begin(), parts.end());
@@ -136,10 +170,22 @@ TapeGradient TapeRows::sum(const Hypergrad& tape, const TapeGradient& gradient,
   if (total.empty()) {
     return gradient;
   }
-  if (ops::first_non_finite(total.values) >= 0) {  // the error names the row of the table
-    tape.topos_.guard_tensor("wave", dense_gradient({&total, 1}, tape.shape_, device));
+  if (total.values.rows() > tape.shape_.rows) {  // a GPU's padded rows grow with every sum
+    return guarded_sum(tape, {.path = gradient.path},
+                       dense_gradient({&total, 1}, tape.shape_, device));
   }
-  total.values = tape.topos_.rewrite("gradient", total.values);
+
+  const auto check = [topos = tape.topos_, shape = tape.shape_, total, device] {
+    if (ops::first_non_finite(total.values) >= 0) {  // the error names the row of the table
+      topos.guard_tensor("wave", dense_gradient({&total, 1}, shape, device));
+    }
+  };
+  if (DeferredChecks::defers(total.values) && total.values.size() <= tape.topos_.max_volume()) {
+    saturate_later(tape.topos_, total.values, check);
+  } else {
+    check();
+    total.values = tape.topos_.rewrite("gradient", total.values);
+  }
   return {.rows = std::make_shared<const RowGradient>(std::move(total)),
           .device = device,
           .is_blank = false,

@@ -7,10 +7,11 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/calls/optim.hpp"
 #include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "tensor/listed_rows.hpp"
 #include "zspace/checks.hpp"
 #include "zspace/tape_rows.hpp"
 
@@ -28,32 +29,14 @@ constexpr double kLeastEntry = 0.05;
 constexpr double kMostExtraGain = 100;
 static_assert(kFirstBound / (1 + kStepsToLeastBound / kStepsToHalfBound) <= kLeastBound);
 
-// The Riemannian length of each row's gradient, as a column.
-Tensor gradient_lengths(const Manifold& manifold, const Tensor& points, const Tensor& gradient) {
-  if (const auto* ball = std::get_if<PoincareBall>(&manifold)) {
-    return gradient.norm(Axis::cols) / ball->conformal_factor(points);
-  }
-  if (const auto* hyperboloid = std::get_if<Lorentz>(&manifold)) {
-    // Measure at the origin, by the Euclidean norm. Elsewhere the Minkowski product loses digits.
-    const Tensor origin(1, points.cols(), {.requires_grad = false, .device = points.device()});
-    const Tensor tangents = hyperboloid->egrad2rgrad(points, gradient);
-    return hyperboloid->parallel_transport(points, origin, tangents).norm(Axis::cols);
-  }
-  return gradient.norm(Axis::cols);
+// A step up to this length cannot make finite weights overflow, even far out on a hyperboloid.
+constexpr double kLongestSafeStep = 1e12;
+
+// Returns the gradient's length as a fraction of the parameter's size.
+double relative_length(const RowSums& sums) {
+  const double size = std::max(std::sqrt(sums.squared_size), kLeastEntry * std::sqrt(sums.entries));
+  return sums.entries == 0 ? 0.0 : std::sqrt(sums.squared_length) / size;
 }
-
-// Sums over the rows that have a gradient, so that dense and sparse gradients agree.
-struct RowSums {
-  double squared_length = 0.0;
-  double squared_size = 0.0;
-  double entries = 0.0;
-
-  // Returns the gradient's length as a fraction of the parameter's size.
-  [[nodiscard]] double relative_length() const {
-    const double size = std::max(std::sqrt(squared_size), kLeastEntry * std::sqrt(entries));
-    return entries == 0 ? 0.0 : std::sqrt(squared_length) / size;
-  }
-};
 
 // Hyperbolic space is homogeneous, so points are treated as small parameters wherever they lie.
 RowSums row_sums(const Hypergrad& tape, const Tensor& points, const Tensor& gradient) {
@@ -147,7 +130,7 @@ double step_factor(StepRule rule, const TapeValues& values, double relative) {
 }  // namespace
 
 TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions options)
-    : weights_(weights), before_(weights) {
+    : weights_(weights) {
   const NoGrad guard;
   check_same_shape("apply", "weights", weights.shape(), tape.shape());
 
@@ -169,36 +152,64 @@ TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions
   }
   check_same_device("apply", {&weights, &gradient});
   check_inplace("apply", weights);
-  if (rows_) {
-    before_ = ops::index_select(weights, *rows_);
-  }
+  if (options.sums && values.ways.empty() && plan_from_sums(tape, values, gradient, options)) return;
+  const Tensor before = rows_ ? listed_rows(weights, *rows_) : weights;
 
   // A Euclidean step keeps bad weights in its result, so they need no pass of their own.
   const bool is_flat = tape.curvature() == 0.0 && values.ways.empty();
-  if (!is_flat && ops::first_non_finite(before_) >= 0) {
+  if (!is_flat && ops::first_non_finite(before) >= 0) {
     zspace::check_finite("apply", "weights", weights);
   }
 
   if (options.rule != StepRule::plain) {
     const auto measure = options.rule == StepRule::default_of_hyperbolic ? row_sums : quick_row_sums;
-    relative_gradient_ = measure(tape, before_, gradient).relative_length();
+    relative_gradient_ = relative_length(measure(tape, before, gradient));
   }
   const double factor = step_factor(options.rule, values, relative_gradient_);
-  next_ = tape.approaching(tape.moved(before_, gradient, factor * values.learning_rate), values);
+  next_ = tape.approaching(tape.moved(before, gradient, factor * values.learning_rate), values);
   if (ops::first_non_finite(next_) >= 0) {
     zspace::check_finite("apply", "weights", weights);
     zspace::check_finite("apply", rows_ ? "updated rows" : "updated weights", next_);
   }
 }
 
+// The sums show that weights and gradient are finite. If the step is short too, its result needs no
+// check, and so the host does not wait for it.
+bool TapeStep::plan_from_sums(const Hypergrad& tape, const TapeValues& values,
+                              const Tensor& gradient, const TapeStepOptions& options) {
+  const double relative = options.rule == StepRule::plain ? 0.0 : relative_length(*options.sums);
+  const double rate = step_factor(options.rule, values, relative) * values.learning_rate;
+  if (!(rate * std::max(std::sqrt(options.sums->squared_length), 1.0) < kLongestSafeStep)) {
+    return false;
+  }
+  relative_gradient_ = relative;
+  if (tape.curvature() == 0.0) {
+    flat_gradient_ = gradient;
+    flat_rate_ = rate;
+  } else {
+    next_ = tape.moved(rows_ ? listed_rows(weights_, *rows_) : weights_, gradient, rate);
+  }
+  return true;
+}
+
+void TapeStep::step_in_place() {
+  std::vector<KernelOperand> in{operand_of(flat_gradient_)};
+  if (rows_) in.push_back(rows_->operand());
+  const bool is_listed = rows_.has_value();  // a lazy step skips the rows that pad the list
+  launch(OpId::optim_step, in, std::array{operand_of(weights_)},
+         OptimStepCall{.rate = flat_rate_, .lazy = is_listed, .listed = is_listed});
+}
+
 void TapeStep::take(Hypergrad& tape) {
   const NoGrad guard;
   const NoInterrupt whole;
   TapeGradient emptied = TapeRows::blank(tape, weights_.device());
-  if (!rows_) {
+  if (flat_gradient_.defined()) {
+    step_in_place();
+  } else if (!rows_) {
     weights_.copy_(next_);
   } else if (next_.defined()) {
-    replace_rows(*rows_, before_, next_, weights_);
+    put_rows(*rows_, next_, weights_);
   }
   TapeRows::end_step(tape, std::move(emptied), relative_gradient_);
 }

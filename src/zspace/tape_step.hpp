@@ -7,6 +7,7 @@
 
 #include "spiraltorch/tensor/index_tensor.hpp"
 #include "spiraltorch/zspace/hypergrad.hpp"
+#include "zspace/gradient_sums.hpp"
 
 namespace spiraltorch::detail {
 
@@ -30,6 +31,9 @@ enum class StepRule : std::uint8_t {
 struct TapeStepOptions {
   StepRule rule = StepRule::plain;
   bool may_take_rows = true;  ///< whether a sparse gradient updates only its rows
+  /// The sums of the tape's gradient, if a GPU has measured them. The step then needs no wait, and
+  /// `next` may be undefined.
+  std::optional<RowSums> sums{};
 };
 
 /// A step is computed first and applied later, so that several tapes step either all or not at all.
@@ -40,13 +44,20 @@ class TapeStep {
 
   /// The new values of the rows that move.
   [[nodiscard]] const Tensor& next() const noexcept { return next_; }
-  /// Writes the new values into the weights, empties the tape, and counts the step.
+  /// Writes the new values into the weights, empties the tape, and counts the step. Inside a
+  /// `LaunchList`, this object must live until the list has finished.
   void take(Hypergrad& tape);
 
  private:
+  [[nodiscard]] bool plan_from_sums(const Hypergrad& tape, const TapeValues& values,
+                                    const Tensor& gradient, const TapeStepOptions& options);
+  void step_in_place();
+
   Tensor weights_;
   std::optional<IndexTensor> rows_;  // unset means all rows
-  Tensor before_, next_;
+  Tensor next_;
+  Tensor flat_gradient_;  // with its rate, in place of `next_`
+  double flat_rate_ = 0.0;
   double relative_gradient_ = 0.0;  // of a default step
 };
 
