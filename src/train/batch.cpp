@@ -59,6 +59,29 @@ double divisor_of(const nn::Loss& loss, const Batch& batch) {
   return sum;
 }
 
+RequestedDivisor::RequestedDivisor(const nn::Loss& loss, const Batch& batch,
+                                   detail::Readout& readout)
+    : loss_(loss), batch_(batch) {
+  const auto request = [&](const Tensor& x) {
+    return readout.add_copy(x.buffer(), static_cast<std::size_t>(x.size()) * sizeof(float));
+  };
+  if (!class_weights_of(loss, batch).empty()) target_ = request(batch.target);
+  if (batch.weight) weight_ = request(*batch.weight);
+}
+
+double RequestedDivisor::result(const detail::Readout& readout) const {
+  const auto on_host = [&](std::size_t number, const Tensor& x) {
+    Tensor out = Tensor::empty(x.rows(), x.cols(), DeviceId{});
+    const auto bytes = readout.copy(number);
+    if (!bytes.empty()) upload(*out.buffer(), 0, bytes.data(), bytes.size());
+    return out;
+  };
+  Batch batch = batch_;
+  if (target_) batch.target = on_host(*target_, batch_.target);
+  if (weight_) batch.weight = on_host(*weight_, *batch_.weight);
+  return divisor_of(loss_, batch);
+}
+
 std::string bad_row(const Batch& batch, std::string_view name) {
   const auto row = [](const Tensor& x, std::string_view what) {
     const std::int64_t bad = ops::first_non_finite(x);

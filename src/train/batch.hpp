@@ -13,6 +13,7 @@
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/train/outputs.hpp"
 #include "spiraltorch/train/roundtable.hpp"
+#include "tensor/readout.hpp"
 
 namespace spiraltorch::train {
 
@@ -53,6 +54,18 @@ void select_tokens(const nn::Loss& loss, Tensor& output, Batch& batch);
 /// Returns the denominator of a batch's mean loss: `mass_of`, with the class weights applied. The
 /// loss has checked the targets.
 [[nodiscard]] double divisor_of(const nn::Loss& loss, const Batch& batch);
+/// A request for what `divisor_of` reads of a batch on a GPU.
+class RequestedDivisor {
+ public:
+  RequestedDivisor(const nn::Loss& loss, const Batch& batch, detail::Readout& readout);
+  /// Returns `divisor_of`. The loss must have checked the targets.
+  [[nodiscard]] double result(const detail::Readout& readout) const;
+
+ private:
+  const nn::Loss& loss_;
+  Batch batch_;
+  std::optional<std::size_t> target_, weight_;  // their numbers in the readout
+};
 /// Locates a batch's first non-finite value, as in "row 3 of the target"; empty if there is none.
 [[nodiscard]] std::string bad_row(const Batch& batch, std::string_view input = "input");
 

@@ -1,13 +1,18 @@
 #include "spiraltorch/train/roundtable.hpp"
 
 #include <cmath>
+#include <cstring>
 #include <utility>
 
 #include "base/checks.hpp"
+#include "runtime/calls/rank_range.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/reduce.hpp"
+#include "spiraltorch/tensor/detail.hpp"
+#include "tensor/deferred_checks.hpp"
+#include "train/pending_bands.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -46,6 +51,15 @@ BandMap map_of_rows(const Tensor& g, const RoundtableOptions& options) {
 }
 
 BandEnergy energy_of(const std::array<double, 3>& sums) { return {sums[0], sums[1], sums[2]}; }
+
+Tensor scaled_by_band(const Tensor& gradient, const BandMap& map, const BandWeights& weights,
+                      BandBy by) {
+  if (by == BandBy::entry) return band_scale(gradient, map, weights);
+  const DeviceId device = gradient.device();
+  const Tensor ones = Tensor::ones(gradient.rows(), 1, {.device = device});
+  const Tensor product = ops::mul(gradient, band_scale(ones, map, weights));
+  return ops::add(product, Tensor::zeros(1, 1, {.device = device}));  // +0 for -0
+}
 
 }  // namespace
 
@@ -89,11 +103,7 @@ BandMap RoundtableSchedule::map_of(const Tensor& gradient) const {
 
 Tensor RoundtableSchedule::scaled(const Tensor& gradient, const BandMap& map,
                                   const BandWeights& weights) const {
-  if (options_.by == BandBy::entry) return band_scale(gradient, map, weights);
-  const DeviceId device = gradient.device();
-  const Tensor ones = Tensor::ones(gradient.rows(), 1, {.device = device});
-  const Tensor product = ops::mul(gradient, band_scale(ones, map, weights));
-  return ops::add(product, Tensor::zeros(1, 1, {.device = device}));  // +0 for -0
+  return scaled_by_band(gradient, map, weights, options_.by);
 }
 
 std::array<Tensor, 3> RoundtableSchedule::split(const Tensor& gradient) const {
@@ -116,6 +126,39 @@ RoundtableSchedule::Weighted RoundtableSchedule::weighted(const Tensor& gradient
   if (fixed == nullptr) check_weights(weights);
   if (weights == BandWeights{1.0, 1.0, 1.0}) return {g, energy};
   return {scaled(g, map, weights), energy};
+}
+
+bool train::PendingBands::serves(const RoundtableSchedule& schedule) {
+  return std::holds_alternative<BandWeights>(schedule.options().weights);
+}
+
+train::PendingBands::PendingBands(const RoundtableSchedule& schedule, const Tensor& gradient,
+                                  detail::Readout& readout)
+    : gradient_(gradient.detach()) {
+  const RoundtableOptions& options = schedule.options();
+  const Tensor sizes = options.by == BandBy::row ? ops::sum(ops::abs(gradient_), Axis::cols) : gradient_;
+  detail::check_if_non_finite(sizes, [&schedule, g = gradient_] { (void)schedule.band_energy(g); });
+
+  const BandMap map{IndexTensor::empty(1, sizes.size(), ElementType::i32, sizes.device())};
+  const auto sums = Buffer::allocate(sizes.device(), sizeof map.sums);
+  launch(OpId::band_split, std::array{detail::operand_of(sizes)},
+         std::array{map.bands.operand(), operand(*sums, {1, 3}, ElementType::f64)},
+         BandSplitCall{.tolerance = options.here_tolerance,
+                       .above = options.top_k,
+                       .beneath = options.bottom_k});
+  number_ = readout.add_copy(sums, sizeof map.sums);
+
+  const auto& weights = std::get<BandWeights>(options.weights);
+  if (weights == BandWeights{1.0, 1.0, 1.0}) return;
+  Tensor weighted = scaled_by_band(gradient_, map, weights, options.by);
+  weighted.add_scaled_inplace(gradient_, 0.0);
+  gradient_ = weighted;
+}
+
+BandEnergy train::PendingBands::energy(const detail::Readout& readout) const {
+  std::array<double, 3> sums{};
+  std::memcpy(sums.data(), readout.copy(number_).data(), sizeof sums);
+  return energy_of(sums);
 }
 
 }  // namespace spiraltorch

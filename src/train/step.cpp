@@ -1,7 +1,6 @@
 #include "train/step.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 
 #include "base/type.hpp"
@@ -10,10 +9,10 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/reduce.hpp"
-#include "spiraltorch/optim/clip.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/gradient_marks.hpp"
 #include "tensor/recent_passes.hpp"
+#include "train/pending_bands.hpp"
 #include "train/ranks/replica.hpp"
 #include "train/table_loss.hpp"
 #include "train/trainer_state.hpp"
@@ -35,6 +34,7 @@ std::string Step::first_bad(const Work& work) const {
   for (const auto& [name, parameter] : update_.named()) {
     if (ops::first_non_finite(parameter) >= 0) return text("parameter '", name, "'");
   }
+  if (work.has_gradients) return update_.bad_gradient();
   for (const auto& [name, parameter] : update_.named()) {
     if (!work.output.requires_grad() || !parameter.requires_grad()) continue;
     const auto grad = gradient_by(parameter, work.output, work.at.gradient);
@@ -74,43 +74,67 @@ Step::Work Step::with_loss(const Batch& batch, std::int64_t index, const Tensor&
   return {batch, index, is_hyperbolic ? detail::marked_hyperbolic(output) : output, std::move(at)};
 }
 
-Tensor Step::checked_gradient(const Work& work, StepResult& result) const {
-  result.loss = work.at.value.item();
-  if (!std::isfinite(result.loss)) refuse("loss", result.loss, work, first_bad(work));
-  Tensor gradient = work.at.gradient;
+double Step::checked_loss(const Work& work) const {
+  const double loss = work.at.value.item();
+  if (!std::isfinite(loss)) refuse("loss", loss, work, first_bad(work));
+  const Tensor& gradient = work.at.gradient;
   if (const std::int64_t bad = ops::first_non_finite(gradient); bad >= 0) {
     refuse("gradient of the loss", gradient.at(bad / gradient.cols(), bad % gradient.cols()), work,
            first_bad(work));
   }
-  if (schedule_ != nullptr) {
-    const auto weighted = schedule_->weighted(gradient);
-    gradient = weighted.gradient;
-    result.energy = weighted.energy;
-  }
-  return gradient;
+  return loss;
+}
+
+Tensor Step::checked_gradient(const Work& work, StepResult& result) const {
+  result.loss = checked_loss(work);
+  if (schedule_ == nullptr) return work.at.gradient;
+  const auto weighted = schedule_->weighted(work.at.gradient);
+  result.energy = weighted.energy;
+  return weighted.gradient;
+}
+
+void Step::check_norm(const Work& work, double norm) const {
+  if (!std::isfinite(norm)) refuse("gradient norm", norm, work, update_.bad_gradient());
 }
 
 void Step::checked_first(const Work& work, StepResult& result) {
+  result.mass = divisor_of(loss_, work.batch);
   backward(work, checked_gradient(work, result));
-  result.norm = optim::gradient_norm(update_.parameters());
-  if (!std::isfinite(result.norm))
-    refuse("gradient norm", result.norm, work, update_.bad_gradient());
+  result.norm = update_.norm();
+  check_norm(work, result.norm);
 }
 
-void Step::checked_last(const Work& work, StepResult& result) {
-  backward(work, work.at.gradient);
-  const std::array watched{work.at.value, work.at.gradient};
-  const optim::WatchedNorm all = optim::gradient_norm(update_.parameters(), watched);
-  result.norm = all.norm;
-  const std::string bad =
-      std::isfinite(all.norm) ? std::string("no gradient") : update_.bad_gradient();
-  if (!std::isfinite(all.squares[0])) refuse("loss", work.at.value.item(), work, bad);
-  if (!std::isfinite(all.squares[1])) refuse("gradient of the loss", all.squares[1], work, bad);
-  if (!std::isfinite(result.norm)) refuse("gradient norm", result.norm, work, bad);
-  // The root of its square saves a second wait where a loss has no sign.
-  const bool has_no_sign = find_type<const nn::MeanSquaredError>(&loss_) != nullptr ||
-                           find_type<const nn::CrossEntropy>(&loss_) != nullptr;
-  result.loss = has_no_sign ? static_cast<float>(std::sqrt(all.squares[0])) : work.at.value.item();
+void Step::checked_last(Work& work, detail::DeferredChecks& checks, StepResult& result) {
+  // Enqueue the rest of the step's work, and what has to be known of it.
+  detail::Readout readout;
+  const std::size_t value = readout.add_sums(work.at.value);
+  for (const Tensor& probe : {work.at.value, work.at.gradient}) {
+    detail::check_if_non_finite(probe, [&] { (void)checked_loss(work); });
+  }
+  const RequestedDivisor divisor(loss_, work.batch, readout);
+  std::optional<PendingBands> bands;
+  if (schedule_ != nullptr) bands.emplace(*schedule_, work.at.gradient, readout);
+  const std::size_t before_backward = checks.size();
+  backward(work, bands ? bands->gradient() : work.at.gradient);
+  work.has_gradients = true;
+  update_.request(readout);
+  checks.measure(readout);
+  readout.read();
+
+  // Run the checks that may fail, in the order of `checked_first`.
+  checks.run(readout, 0, before_backward);
+  bool have_changed = false;  // a tape may saturate its gradient
+  try {
+    have_changed = checks.run(readout, before_backward, checks.size());
+  } catch (const Error& error) {
+    if (error.code() != Errc::non_finite) throw;
+    refuse("gradient", std::nan(""), work, first_bad(work));
+  }
+  result.loss = readout.sums(value).is_ordinary ? readout.sums(value).first : work.at.value.item();
+  result.mass = divisor.result(readout);
+  if (bands) result.energy = bands->energy(readout);
+  result.norm = have_changed ? update_.norm() : update_.receive(readout);
+  check_norm(work, result.norm);
 }
 
 std::optional<DenseSteps> Step::dense(const Gathered* metrics) const {
@@ -156,17 +180,24 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
   if (replica_ != nullptr) return with_ranks(batch, index, metrics);
   const NoInterrupt whole;  // or not at all
   const std::uint64_t earlier_passes = detail::recorded_passes();
+  std::optional<detail::DeferredChecks> checks;
+  if (update_.is_on_gpu()) checks.emplace();
   const Tensor input = brought_to(batch.input, device_);
   Tensor output = module_(input);
   Batch here = beside(output, input, batch);
   select_tokens(loss_, output, here);
-  const Work work = with_loss(here, index, output);
+  Work work = with_loss(here, index, output);
   StepResult result;
   result.rows = batch.input.rows();
-  result.mass = divisor_of(loss_, here);
-  // Tapes look at gradients in the backward pass, and schedules before it.
-  const bool on_host = output.device() == DeviceId{} || schedule_ != nullptr || update_.has_tapes();
-  on_host ? checked_first(work, result) : checked_last(work, result);
+  if (checks && detail::DeferredChecks::defers(work.at.value) &&
+      detail::DeferredChecks::defers(work.at.gradient) &&
+      (schedule_ == nullptr || PendingBands::serves(*schedule_))) {
+    checked_last(work, *checks, result);
+  } else {
+    if (checks) checks->finish();
+    checked_first(work, result);
+  }
+  checks.reset();  // its handles would keep gradients from being clipped in place
   unlisted_ = detail::take_unlisted_since(earlier_passes, update_.is_listed());
   if (metrics != nullptr) metrics->add(output.detach(), here);
   update_.apply(result);

@@ -14,6 +14,7 @@
 #include "spiraltorch/optim/optimizer.hpp"
 #include "spiraltorch/train/roundtable.hpp"
 #include "spiraltorch/train/trainer.hpp"
+#include "tensor/deferred_checks.hpp"
 #include "train/batch.hpp"
 #include "train/dense_steps.hpp"
 #include "train/rollback.hpp"
@@ -54,16 +55,20 @@ class Step {
     std::int64_t index;
     Tensor output;
     nn::LossResult at;
+    bool has_gradients = false;  ///< whether its backward pass has run, which frees the graph
   };
   [[nodiscard]] nn::LossResult loss_at(const Tensor& output, const Batch& batch) const;
   [[nodiscard]] Work with_loss(const Batch& batch, std::int64_t index, const Tensor& output) const;
+  /// Throws if the loss or its gradient is not finite. Returns the loss.
+  double checked_loss(const Work& work) const;
   /// Checks the loss, and returns its gradient as the schedule weights it.
   [[nodiscard]] Tensor checked_gradient(const Work& work, StepResult& result) const;
   /// Loss, gradients and their norm, each checked before the next is made.
   void checked_first(const Work& work, StepResult& result);
-  /// The same on a card, where the loss is checked last, so that the host waits once.
-  void checked_last(const Work& work, StepResult& result);
+  /// Computes the same on a GPU, and checks it last, so that the host waits once.
+  void checked_last(Work& work, detail::DeferredChecks& checks, StepResult& result);
   void backward(const Work& work, const Tensor& gradient);
+  void check_norm(const Work& work, double norm) const;
 
   [[noreturn]] void refuse(std::string_view what, double value, const Work& work,
                            const std::string& bad) const;

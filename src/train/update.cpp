@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "nn/curvatures.hpp"
+#include "runtime/launch_list.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/reduce.hpp"
@@ -139,8 +140,40 @@ std::string Update::bad_gradient() const {
   return "no parameter";
 }
 
-void Update::measure(StepResult& result, std::string_view what) const {
-  result.norm = optim::gradient_norm(parameters_);
+void Update::request(detail::Readout& readout) {
+  forget_measurements();
+  norms_.emplace(readout, parameters_, options_.optimizer == nullptr);
+  optim::Optimizer* own = optimizer();
+  if (own != nullptr && optim::PlannedStep::has_results_to_check(*own)) {
+    planned_ = std::make_unique<optim::PlannedStep>(*own, true);
+    planned_->measure(readout);
+  }
+}
+
+double Update::receive(const detail::Readout& readout) {
+  sums_ = norms_->sums(readout);
+  is_plan_finite_ = planned_ != nullptr && planned_->is_confirmed(readout);
+  const std::optional<double> norm = norms_->norm(readout);
+  return norm ? *norm : optim::exact_gradient_norm(parameters_);
+}
+
+void Update::forget_measurements() {
+  norms_.reset();
+  sums_.clear();
+  planned_.reset();
+  is_plan_finite_ = false;
+}
+
+double Update::norm() {
+  if (!is_on_gpu()) return optim::gradient_norm(parameters_);
+  detail::Readout readout;
+  request(readout);
+  readout.read();
+  return receive(readout);
+}
+
+void Update::measure(StepResult& result, std::string_view what) {
+  result.norm = norm();
   if (!std::isfinite(result.norm)) {
     fail(Errc::non_finite, op_,
          text(what, ": got ", result.norm,
@@ -150,7 +183,7 @@ void Update::measure(StepResult& result, std::string_view what) const {
 
 void Update::apply(StepResult& result) {
   if (options_.clip_norm && result.norm > *options_.clip_norm) {
-    (void)optim::clip_grad_norm_(parameters_, *options_.clip_norm);
+    clip(*options_.clip_norm / result.norm);
   }
   if (!std::exchange(reaches_, true)) {
     check_reached();
@@ -168,26 +201,49 @@ void Update::apply(StepResult& result) {
                                                      : detail::StepRule::default_of_euclidean;
     step_tapes(result.is_bounded ? default_rule : detail::StepRule::plain);
   } else {
-    options_.optimizer->step_finite();
+    step_optimizer(*options_.optimizer);
   }
   clear();
+}
+
+void Update::clip(double factor) {
+  planned_.reset();
+  optim::scale_gradients(parameters_, factor);
+  for (auto& sums : sums_) {
+    if (sums) sums->squared_length *= factor * factor;
+  }
+}
+
+// Clipping voids a plan, but a step that was finite stays so with shorter gradients.
+void Update::step_optimizer(optim::Optimizer& optimizer) {
+  std::unique_ptr<optim::PlannedStep> step = std::move(planned_);
+  if (step == nullptr && !is_plan_finite_) return optimizer.step_finite();
+  if (step == nullptr) step = std::make_unique<optim::PlannedStep>(optimizer, true);
+  step->check(is_plan_finite_);
+  step->take();
 }
 
 // All checks come first, so that either every parameter takes its step, or none does.
 void Update::step_tapes(detail::StepRule rule) {
   check_own_tapes();
   std::vector<std::pair<Hypergrad*, detail::TapeStep>> steps;
+  steps.reserve(on_tape_.size());
+  std::size_t at = 0;  // in `parameters_`, which has the same order
   for (const nn::Parameter& parameter : on_tape_) {
+    while (parameters_[at].identity() != parameter.identity()) ++at;
     if (Hypergrad* tape = parameter.tape().get()) {  // a callback may have detached it
-      steps.emplace_back(tape, detail::TapeStep(*tape, parameter, {.rule = rule}));
+      const auto sums = sums_.empty() ? std::nullopt : sums_[at];
+      steps.emplace_back(tape, detail::TapeStep(*tape, parameter, {.rule = rule, .sums = sums}));
     }
   }
   if (optim::Optimizer* fallback = optimizer()) {
-    fallback->step_finite();
+    step_optimizer(*fallback);
   }
+  LaunchList list;
   for (auto& [tape, step] : steps) {
     step.take(*tape);
   }
+  list.finish();
 }
 
 // A tape holds one gradient, so two parameters that shared it would each take the sum of both.
@@ -209,6 +265,7 @@ void Update::check_own_tapes() const {
 }
 
 void Update::clear() {
+  forget_measurements();
   for (auto& [name, parameter] : named_) parameter.zero_grad();
   if (foreign_) options_.optimizer->zero_grad();
 }

@@ -3,10 +3,13 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "optim/gradient_norms.hpp"
+#include "optim/planned_step.hpp"
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/optim/optimizer.hpp"
 #include "spiraltorch/train/trainer.hpp"
@@ -46,9 +49,17 @@ class Update {
   /// Names the first parameter whose gradient is not finite.
   [[nodiscard]] std::string bad_gradient() const;
 
+  /// Returns the gradient's norm, which may not be finite.
+  [[nodiscard]] double norm();
   /// Stores the gradient's norm in `result`. Throws `non_finite` if the norm is not finite; the
   /// message calls the norm `what`.
-  void measure(StepResult& result, std::string_view what) const;
+  void measure(StepResult& result, std::string_view what);
+  /// Whether the parameters are on GPUs, where the norm can be measured by the next two functions.
+  [[nodiscard]] bool is_on_gpu() const { return optim::are_on_gpu(parameters_); }
+  /// Adds all that the update has to know to a readout, so that `apply` needs no wait.
+  void request(detail::Readout& readout);
+  /// Returns the gradient's norm, after that readout has been read.
+  [[nodiscard]] double receive(const detail::Readout& readout);
   /// Clips the gradients, updates the parameters, and clears the gradients. `result` must hold the
   /// gradient's finite norm. If this throws, only gradients may have changed.
   void apply(StepResult& result);
@@ -61,7 +72,10 @@ class Update {
   [[nodiscard]] bool is_of_hyperbolic_model() const;
   /// Whether the model has several layers, and its user chose neither a step nor a rate.
   [[nodiscard]] bool is_network_with_defaults() const;
+  void clip(double factor);
+  void step_optimizer(optim::Optimizer& optimizer);
   void step_tapes(detail::StepRule rule);
+  void forget_measurements();
   /// Throws `invalid_value` if two trained parameters share a tape.
   void check_own_tapes() const;
   /// Throws `invalid_value` if none of the optimiser's parameters has a gradient.
@@ -82,6 +96,12 @@ class Update {
   /// whether the optimiser has any of the module's parameters, or got a gradient from a batch
   bool reaches_ = true;
   std::unique_ptr<optim::SGD> fallback_;  ///< updates the parameters without a tape
+
+  // What a GPU has measured of the present gradients.
+  std::optional<optim::GradientNorms> norms_;
+  std::vector<std::optional<detail::RowSums>> sums_;  ///< one for each of `parameters_`, or none
+  std::unique_ptr<optim::PlannedStep> planned_;
+  bool is_plan_finite_ = false;  ///< whether the optimiser's step is known not to overflow
 };
 
 }  // namespace spiraltorch::train

@@ -3,6 +3,7 @@
 
 #include "backend/gpu/kernels.hpp"
 #include "backend/gpu/rank_job.hpp"
+#include "backend/gpu/temporary.hpp"
 #include "backend/gpu/wgsl.hpp"
 #include "runtime/calls/rank_range.hpp"
 
@@ -56,7 +57,7 @@ class Bands {
   Scratch counts_;
   Scratch unused_;  // no list of candidates: the label pass needs every element
   Scratch unused2_;
-  Scratch sums_;
+  Temporary sums_;
 };
 
 Bands::Bands(const KernelArgs& args)
@@ -71,7 +72,7 @@ Bands::Bands(const KernelArgs& args)
                            std::max<std::int64_t>(256, (n_ + kPiece - 1) / kPiece * 16))),
       unused_(device_, 256),
       unused2_(device_, 256),
-      sums_(device_, kSums) {
+      sums_(g_, {1, kSums / 4}) {
   const auto call = read_call<BandSplitCall>(args);
   const std::int64_t above = std::min(call.above, n_);
   const std::int64_t beneath = std::min(call.beneath, n_ - above);
@@ -125,15 +126,14 @@ void Bands::walk() {
 }
 
 void Bands::label() {
-  const std::vector<std::uint32_t> zeros(kSums / 4, 0);
-  device_.upload(sums_.block(), 0, zeros.data(), kSums);
+  run_op(OpId::fill, {}, {sums_.operand}, {}, {0.0});
   for (const Part part : parts_) {
     RankTask t = task(kLabel, part);
     x(t, part).bind_whole(state_);
     counts(t, part).bind(labels_, {part.first * 4, part.n * 4}, &RankParams::values);
-    t.bind_whole(sums_).run(part.pieces());
+    t.bind_whole(sums_.operand).run(part.pieces());
   }
-  task(kSumUp, {0, n_}).bind_whole(sums_).bind_whole(doubles_).run(1);
+  task(kSumUp, {0, n_}).bind_whole(sums_.operand).bind_whole(doubles_).run(1);
 }
 
 void band_split(const KernelArgs& args) {
