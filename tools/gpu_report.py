@@ -30,6 +30,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 STAGES = {"devices": 35, "tests": 170, "sanitizer": 60, "benchmarks": 260}  # time limits in seconds
 GRACE = 3  # seconds in which an interrupted part may print its results
 BENCHMARKS = {  # the program with its arguments, and what it needs beside PyTorch on a GPU
+    "whole jobs": ("bench_gpu_training.py", ()),
     "topk": ("bench_torch_cuda.py topk", ()),
     "layers for PyTorch": ("bench_torch_nn.py block distances --device cuda", ()),
     "graph network": ("bench_graph.py speed --device cuda", ("scipy", "cuda")),

@@ -1,6 +1,7 @@
 #include "tensor/readout.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <cstring>
 #include <utility>
 
@@ -13,7 +14,7 @@ namespace {
 TensorSums sums_from(const ListedSums& listed) {
   const auto total = [](const std::array<float, 2>& pair) { return double{pair[0]} + pair[1]; };
   return {total(listed.squares), total(listed.weight_squares), listed.rows, listed.first,
-          listed.is_bad == 0};
+          std::isfinite(listed.squares[0])};
 }
 
 void add_once(std::vector<DeviceId>& devices, DeviceId device) {

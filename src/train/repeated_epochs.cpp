@@ -14,15 +14,14 @@ bool RepeatedEpochs::has_same_data(const EpochSource& source, const Tensor& firs
           first_target.data() == first_target_.data());
 }
 
-double RepeatedEpochs::add(const nn::ModulePtr& module, const nn::Loss& loss,
+double RepeatedEpochs::add(const nn::Loss& loss,
                            const EpochSource& source, double first_loss,
                            const Tensor& first_target) {
   std::string name = loss.repr();
   name = name.substr(0, name.find(" at 0x"));  // a program may create its loss for each epoch
-  if (module_.lock() != module || name != loss_ || !has_same_data(source, first_target)) {
+  if (name != loss_ || !has_same_data(source, first_target)) {
     first_loss_ = first_loss;
   }
-  module_ = module;
   loss_ = std::move(name);
   loader_ = source.loader();
   first_target_ = loader_ || !first_target.defined() ? Tensor() : first_target.detach();

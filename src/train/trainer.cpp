@@ -201,6 +201,7 @@ void ModuleTrainer::State::attach_scheduler(const nn::Module& target) {
 
 void ModuleTrainer::State::adopt(std::string_view op, const nn::ModulePtr& trained,
                                  const nn::NamedParameters& named) {
+  if (module != trained) repeated = {};
   module = trained;
   const std::shared_ptr<Hypergrad> former_tape = std::exchange(first_tape, nullptr);
   for (const auto& [name, parameter] : named) {
@@ -528,7 +529,7 @@ EpochStats ModuleTrainer::train_epoch(const nn::ModulePtr& module, const nn::Any
   ++state_->single_epochs;
   const Tensor target = std::exchange(state_->first_target, {});
   if (auto& first = state_->first_loss) {
-    first = std::min(*first, state_->repeated.add(module, *loss, batches, *first, target));
+    first = std::min(*first, state_->repeated.add(*loss, batches, *first, target));
   }
   state_->advise_on_loss();
   return *state_->last_stats;

@@ -169,17 +169,18 @@ ListedSums sums_of(const KernelOperand& x, const KernelOperand* weights) {
   const auto* values = data<const float>(x);
   const std::int64_t cols = weights != nullptr ? x.cols : 1;
   const auto is_bad = [](float value) { return !(std::abs(value) < kLargestListedElement); };
-  ListedSums out{{}, {}, 0, std::any_of(values, values + x.size(), is_bad) ? 1U : 0U, values[0], 0};
+  bool has_bad = std::any_of(values, values + x.size(), is_bad);
+  ListedSums out{.first = values[0]};
   double weight_squares = 0.0;
   for (std::int64_t at = 0; at < x.size(); at += cols) {
     const bool is_zero = optim_table().all_zero(values + at, cols);
     out.rows += is_zero ? 0 : 1;
     if (weights == nullptr) continue;
     const float* row = data<const float>(*weights) + at;
-    out.is_bad |= std::any_of(row, row + cols, is_bad) ? 1U : 0U;
+    has_bad = has_bad || std::any_of(row, row + cols, is_bad);
     weight_squares += is_zero ? 0.0 : reduce_table().sum_squares(row, cols);
   }
-  out.squares = as_pair(reduce_table().sum_squares(values, x.size()));
+  out.squares = as_pair(has_bad ? std::nan("") : reduce_table().sum_squares(values, x.size()));
   out.weight_squares = as_pair(weight_squares);
   return out;
 }

@@ -1,6 +1,7 @@
 // Sums and scalings of lists of tensors, such as all gradients of a step.
 #include <algorithm>
 #include <bit>
+#include <limits>
 #include <vector>
 
 #include "backend/gpu/kernels.hpp"
@@ -16,7 +17,7 @@ constexpr std::int64_t kListThreads = 256;
 constexpr std::int64_t kMostSumGroups = 1024;  // of one tensor; they fill a large GPU
 constexpr std::int64_t kSummedByThread = 16;   // elements, before another workgroup is worthwhile
 
-const Shader kListSums{"list_sums", {wgsl::sums, wgsl::list_sums}};
+const Shader kListSums{"list_sums", {wgsl::bits, wgsl::sums, wgsl::list_sums}};
 const Shader kListScale{"list_scale", {wgsl::list_scale}};
 
 // The kinds of list_sums.wgsl.
@@ -66,7 +67,7 @@ void list_sums(const KernelArgs& args) {
   for (std::size_t i = 0; i < all.size(); ++i) {
     const auto& [x, weights, lanes, groups, first_part] = all[i];
     if (!fits_binding(device, *x)) {
-      const ListedSums bad{{}, {}, 0, 1, 0, 0};
+      const ListedSums bad{.squares = {std::numeric_limits<float>::quiet_NaN(), 0.0F}};
       device.upload(block_of(args.out[0]), i * sizeof bad, &bad, sizeof bad);
       continue;
     }

@@ -62,12 +62,12 @@ inline constexpr float kLargestListedElement = 0x1p47F;
 
 /// One row of the result of `list_sums`. A sum is a pair of float32, whose parts are to be added.
 struct ListedSums {
-  std::array<float, 2> squares;
-  std::array<float, 2> weight_squares;
-  std::uint32_t rows;
-  std::uint32_t is_bad;
-  float first;
-  std::uint32_t unused;
+  std::array<float, 2> squares{};  ///< NaN for a bad element
+  std::array<float, 2> weight_squares{};
+  std::uint32_t rows = 0;
+  std::uint32_t of_kernel = 0;
+  float first = 0.0F;
+  std::uint32_t unused = 0;
 };
 
 }  // namespace spiraltorch

@@ -1,6 +1,8 @@
 #include <cmath>
+#include <cstring>
 
 #include "ball.hpp"
+#include "runtime/calls/optim.hpp"
 #include "spiraltorch/base/limits.hpp"
 
 using namespace ball_test;
@@ -205,6 +207,66 @@ TEST_CASE("optim: squares of gradients that are not finite are not either") {
           CHECK_FALSE(std::isfinite(got[0]));
         }
       }
+    }
+  }
+}
+
+TEST_CASE("optim: sums of a list of tensors") {
+  using spiraltorch::ListedSums;
+  if (!adapter_here()) return;
+  const std::vector<spiraltorch::Shape> shapes{{1, 1}, {77, 1}, {77, 10}, {40, 600}, {3000, 7}};
+  std::vector<In> in;
+  std::vector<std::int64_t> has_weights;
+  for (int round = 0; round < 6; ++round) {  // more tensors than one launch takes
+    for (const auto& [rows, cols] : shapes) {
+      in.push_back(gradient(rows, cols, static_cast<unsigned>(round)));
+      has_weights.push_back(round % 2);
+      if (round % 2 == 1) in.push_back(normal(rows, cols, 9));
+    }
+  }
+  in.back().words[3] = 0x7FC00000U;  // a NaN among the weights of a row without a gradient
+
+  for (const auto device : {kCpu, kGpu}) {
+    const Words words =
+        run(device, OpId::list_sums, in, {{{std::ssize(has_weights), 8}}}, {}, has_weights)[0];
+    auto next = in.begin();
+    for (std::size_t k = 0; k < has_weights.size(); ++k) {
+      CAPTURE(k);
+      ListedSums got{};
+      std::memcpy(&got, words.data() + 8 * k, sizeof got);
+      const In& x = *next++;
+      const std::vector<float> values = as_floats(x.words);
+      const std::vector<float> weights = as_floats(has_weights[k] != 0 ? (next++)->words : x.words);
+      CHECK(std::isnan(got.squares[0]) == (k + 1 == has_weights.size()));
+      if (std::isnan(got.squares[0])) continue;
+
+      double squares = 0, weight_squares = 0;
+      for (std::size_t i = 0; i < values.size(); ++i) {
+        squares += std::pow(double{values[i]}, 2);
+        weight_squares += values[i] != 0 && has_weights[k] != 0 ? std::pow(double{weights[i]}, 2) : 0;
+      }
+      const std::int64_t rows = x.rows - (x.rows + 2) / 3;
+      CHECK(got.rows == rows * (has_weights[k] != 0 ? 1 : x.cols));
+      CHECK(double{got.squares[0]} + got.squares[1] == doctest::Approx(squares).epsilon(1e-7));
+      CHECK(double{got.weight_squares[0]} + got.weight_squares[1] ==
+            doctest::Approx(weight_squares).epsilon(1e-7));
+    }
+  }
+}
+
+TEST_CASE("optim: a list of tensors is scaled in place") {
+  if (!adapter_here()) return;
+  std::vector<Out> out;
+  for (unsigned k = 0; k < 30; ++k) {
+    const std::int64_t cols = 1 + 70 * std::int64_t{k};
+    out.push_back({{3, cols}, ElementType::f32, normal(3, cols, k).words});
+  }
+  for (const auto device : {kCpu, kGpu}) {
+    const auto got = run(device, OpId::list_copy, {}, out, {0.3});
+    for (std::size_t k = 0; k < out.size(); ++k) {
+      std::vector<float> expected = as_floats(out[k].start);
+      for (float& value : expected) value *= 0.3F;
+      CHECK(as_floats(got[k]) == expected);
     }
   }
 }

@@ -1,6 +1,8 @@
 // Gradients of tables of which few rows were read, on a GPU.
 #include "spiraltorch/tensor/row_gradient.hpp"
 
+#include <map>
+
 #include "conformance.hpp"
 #include "spiraltorch/nn/parameter.hpp"
 #include "spiraltorch/ops/gather.hpp"
@@ -124,6 +126,40 @@ TEST_CASE("steps after a look-up without rows") {
       lazy.step();
       CHECK(table.data() == before);
       CHECK(table.grad()->squared_l2_norm() == 0.0);
+    }
+  }
+}
+
+TEST_CASE("rows are grouped, and written back without their padding") {
+  if (!adapter_here()) return;
+  for (const std::int64_t count : {1, 50, 5000}) {  // the last has three tiles
+    CAPTURE(count);
+    std::mt19937 engine(1);
+    In rows{1, count, {}, count, 1, ElementType::i32};
+    std::map<std::uint32_t, float> sums;
+    std::vector<float> values;
+    for (std::int64_t i = 0; i < count; ++i) {
+      rows.words.push_back(static_cast<std::uint32_t>(engine() % static_cast<unsigned>(count)));
+      values.push_back(static_cast<float>(1 + engine() % 9));
+      sums[rows.words.back()] += values.back();
+    }
+    Words distinct;
+    std::vector<float> grouped, table(values.size(), std::bit_cast<float>(kSentinel));
+    for (const auto& [row, sum] : sums) {
+      distinct.push_back(row);
+      grouped.push_back(table[row] = sum);
+    }
+    distinct.resize(values.size(), distinct.back());
+    grouped.resize(values.size());
+
+    for (const DeviceId device : {kCpu, kGpu}) {
+      const auto got = run(device, OpId::group_rows, {floats(count, 1, values), rows},
+                           {{{count, 1}}, {{1, count}, ElementType::i32}});
+      CHECK(as_floats(got[0]) == grouped);
+      CHECK(got[1] == distinct);
+      const In listed{1, count, distinct, count, 1, ElementType::i32};
+      CHECK(as_floats(run(device, OpId::spare_m0, {floats(count, 1, grouped), listed},
+                          {{{count, 1}}})[0]) == table);
     }
   }
 }

@@ -1,4 +1,5 @@
-// The sums that a step needs of one tensor. Each workgroup writes one `Sums`. Needs sums.wgsl.
+// The sums that a step needs of one tensor. Each workgroup writes one `Sums`. Needs bits.wgsl and
+// sums.wgsl.
 const OF_ELEMENTS: u32 = 0u;  // every element counts as a row
 const OF_ROWS: u32 = 1u;      // with the weights of the rows that are not zero
 const OF_PARTS: u32 = 2u;     // adds up the results of `rows` workgroups, from `first_in` on
@@ -6,7 +7,7 @@ const OF_PARTS: u32 = 2u;     // adds up the results of `rows` workgroups, from 
 struct Params {
   kind: u32, rows: u32, cols: u32, lanes: u32, groups: u32, first_in: u32, first_out: u32, zero: u32,
 }
-// As `ListedSums` of the host.
+// As `ListedSums` of the host, which does not read `is_bad`.
 struct Sums {
   squares: vec2<f32>, weight_squares: vec2<f32>, rows: u32, is_bad: u32, first: u32, unused: u32,
 }
@@ -92,5 +93,6 @@ fn run(group: u32, tid: u32) {
   if (tid != 0u) { return; }
   var total = of_threads[0];
   total.first = values[0];
+  if (total.is_bad != 0u) { total.squares = vec2<f32>(nan_value(), 0.0); }
   if (p.groups > 1u) { parts[p.first_out + group] = total; } else { results[p.first_out] = total; }
 }
