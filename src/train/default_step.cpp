@@ -1,6 +1,7 @@
 #include "train/default_step.hpp"
 
 #include <algorithm>
+#include <vector>
 
 #include "base/type.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -26,19 +27,30 @@ bool has_default_rates(const TrainerOptions& options, const nn::NamedParameters&
   });
 }
 
-bool are_several_layers(std::span<const nn::Parameter> trained, const nn::NamedParameters& all) {
-  std::size_t count = 0, matrices = 0;
-  const auto add = [&](const nn::Parameter& parameter) {
-    ++count;
-    matrices += parameter.rows() > 1 ? 1 : 0;
-  };
-  std::ranges::for_each(trained, add);
-  if (trained.size() < all.size() && std::ranges::any_of(trained, has_largest_gradient)) {
-    for (const auto& [name, parameter] : all) {
-      if (!parameter.requires_grad()) add(parameter);
-    }
+bool are_several_layers(std::span<const nn::Parameter> parameters) {
+  const auto is_matrix = [](const nn::Parameter& p) { return p.rows() > 1; };
+  const auto matrices = std::ranges::count_if(parameters, is_matrix);
+  return matrices > 1 || (matrices == 1 && parameters.size() > 2);
+}
+
+bool is_rest_of_network(std::span<const nn::Parameter> trained, const nn::NamedParameters& all) {
+  if (trained.size() == all.size() || std::ranges::none_of(trained, has_largest_gradient)) {
+    return false;
   }
-  return matrices > 1 || (matrices == 1 && count > 2);
+  std::vector<nn::Parameter> layers(trained.begin(), trained.end());
+  for (const auto& [name, parameter] : all) {
+    if (!parameter.requires_grad()) layers.push_back(parameter);
+  }
+  return are_several_layers(layers);
+}
+
+std::int64_t recent_steps_of_frozen(const nn::NamedParameters& all) {
+  std::int64_t most = 0;
+  for (const auto& [name, parameter] : all) {
+    if (parameter.requires_grad() || parameter.tape() == nullptr) continue;
+    most = std::max(most, detail::use_of(*parameter.tape()).recent_steps);
+  }
+  return most;
 }
 
 void forget_recent_steps(const nn::Module& module) {

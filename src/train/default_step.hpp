@@ -36,11 +36,15 @@ template <class Options>
                                      const nn::NamedParameters& parameters);
 
 /// Returns whether the parameters are more than a weight and a bias, or a formula's coefficients.
-/// Plain SGD is the faster rule for those, whose loss is usually convex. The frozen ones among `all`
-/// count once a `trained` one has taken a default step, or has loaded values. So a run keeps its
-/// step when layers are frozen, and a new head on a frozen body takes plain steps.
-[[nodiscard]] bool are_several_layers(std::span<const nn::Parameter> trained,
+/// Plain SGD is the faster rule for those, whose loss is usually convex.
+[[nodiscard]] bool are_several_layers(std::span<const nn::Parameter> parameters);
+
+/// Returns whether `trained` is the rest of a network whose other layers were frozen after it had
+/// taken default steps, or had been loaded. It keeps its step, while a new head takes plain steps.
+[[nodiscard]] bool is_rest_of_network(std::span<const nn::Parameter> trained,
                                       const nn::NamedParameters& all);
+/// Returns the most recent steps that a frozen parameter took before it was frozen.
+[[nodiscard]] std::int64_t recent_steps_of_frozen(const nn::NamedParameters& all);
 
 /// Makes the module's tapes count as new, so that trained weights can learn a new task.
 void forget_recent_steps(const nn::Module& module);

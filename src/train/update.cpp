@@ -109,7 +109,8 @@ bool Update::is_of_hyperbolic_model() const {
 }
 
 bool Update::is_network_with_defaults() const {
-  return !options_.default_step && !options_.clip_norm && are_several_layers(on_tape_, named_) &&
+  return !options_.default_step && !options_.clip_norm && 
+         (are_several_layers(on_tape_) || is_rest_of_network(on_tape_, named_)) &&
          has_default_rates(options_, named_);
 }
 
@@ -226,14 +227,20 @@ void Update::step_optimizer(optim::Optimizer& optimizer) {
 // All checks come first, so that either every parameter takes its step, or none does.
 void Update::step_tapes(detail::StepRule rule) {
   check_own_tapes();
+
+  // The one layer that is left after freezing begins anew, as it does in a new `fit`.
+  const bool is_rest = rule == detail::StepRule::default_of_network && !are_several_layers(on_tape_);
+  detail::TapeStepOptions step_options{
+      .rule = rule, .earlier_steps = is_rest ? recent_steps_of_frozen(named_) : 0};
+
   std::vector<std::pair<Hypergrad*, detail::TapeStep>> steps;
   steps.reserve(on_tape_.size());
   std::size_t at = 0;  // in `parameters_`, which has the same order
   for (const nn::Parameter& parameter : on_tape_) {
     while (parameters_[at].identity() != parameter.identity()) ++at;
     if (Hypergrad* tape = parameter.tape().get()) {  // a callback may have detached it
-      const auto sums = sums_.empty() ? std::nullopt : sums_[at];
-      steps.emplace_back(tape, detail::TapeStep(*tape, parameter, {.rule = rule, .sums = sums}));
+      step_options.sums = sums_.empty() ? std::nullopt : sums_[at];
+      steps.emplace_back(tape, detail::TapeStep(*tape, parameter, step_options));
     }
   }
   if (optim::Optimizer* fallback = optimizer()) {

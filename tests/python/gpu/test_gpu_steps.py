@@ -99,13 +99,13 @@ def spoiled(values, by):
 
 def with_infinite_slope():
     """The loss is finite, but the root has no derivative at 0."""
-    return {"loss": lambda: lambda output, _: (output - output.detach()).sqrt().sum()}
+    return {"loss": lambda: lambda output, *_: (output - output.detach()).sqrt().sum()}
 
 
 FAULTS = {
     "input": {"x": spoiled(FEATURES, np.nan)},
     "label": {"y": spoiled(LABELS, 7)},
-    "loss": {"loss": lambda: lambda output, _: output.sum() * 1e38 * 1e38},
+    "loss": {"loss": lambda: lambda output, *_: output.sum() * 1e38 * 1e38},
     "gradient of the loss": with_infinite_slope(),
 }
 
@@ -136,6 +136,7 @@ def test_a_gradient_that_goes_wrong_inside_the_model_is_named_as_on_the_cpu(wgpu
     assert message(wgpu) == message("cpu")
 
 
+@pytest.mark.filterwarnings("ignore:.*the inputs are large")
 @pytest.mark.parametrize("x", [FEATURES, IDS], ids=["dense", "rows"])
 @pytest.mark.parametrize("scale", [1e9, 1e20, 1e-25])
 def test_huge_gradients_saturate_and_tiny_ones_count_as_on_the_cpu(wgpu, x, scale):

@@ -348,10 +348,10 @@ def test_a_network_of_sigmoids_learns_from_a_squared_error():
 @pytest.mark.parametrize("between", ["nothing", "trainer", "checkpoint", "file"])
 def test_a_run_keeps_its_step_when_all_but_its_last_layer_is_frozen(between, tmp_path):
     model, trainer = start()
-    check_step(model, trainer, default)
-    count, recent = 1, 1
+    trainer.train_epoch(model, MSE, [(X, X)] * 300)
+    count = 300
     if between == "trainer":
-        trainer, recent = st.ModuleTrainer(), 0
+        trainer = st.ModuleTrainer()
     elif between == "checkpoint":
         trainer.checkpoint(tmp_path / "run")
         model, trainer = start()
@@ -359,9 +359,10 @@ def test_a_run_keeps_its_step_when_all_but_its_last_layer_is_frozen(between, tmp
     elif between == "file":
         model.save(tmp_path / "model")
         model, trainer = start(lambda: nn.open(tmp_path / "model"))
-        count, recent = 600, 0
+        count = 600
     model[0].requires_grad_(False)
-    check_step(model, trainer, at_least_plain(count, recent))
+    check_step(model, trainer, at_least_plain(count, 0))
+    check_step(model, trainer, at_least_plain(count + 1, 1))
 
 
 def test_a_new_head_on_a_trained_and_frozen_body_keeps_its_plain_steps():
