@@ -169,3 +169,22 @@ def test_an_optimiser_names_a_bad_gradient_on_a_gpu(wgpu):
     with pytest.raises(ValueError, match=r"parameter 1: got inf at \(1, 0\)"):
         optimizer.step()
     assert weights[0].data() == [0] * 4
+
+
+def test_a_hyperbolic_network_learns_digits_on_a_gpu(wgpu):
+    """The most frequent class has an accuracy of 0.1, and logistic regression 0.96."""
+    x, y = pytest.importorskip("sklearn.datasets").load_digits(return_X_y=True)
+    train, held_out = st.dataset.from_tensors(x / 16, y).holdout(0.25)
+    session = st.SpiralSession(wgpu, seed=0, strict=True)
+    layers = [nn.Linear(64, 32), nn.Tanh(), nn.Dropout(0.1), nn.Linear(32, 4)]
+    model = nn.Sequential(*layers, st.PoincareBall().expmap0, nn.PoincareMLR(4, 10))
+    history = session.trainer().fit(
+        session.prepare_module(model),
+        nn.CrossEntropy(),
+        train.shuffle(0).batched(64),
+        12,
+        held_out.batched(150),
+        metrics="accuracy",
+        progress=False,
+    )
+    assert history[-1][1].metrics["accuracy"] > 0.8

@@ -18,6 +18,7 @@ if(SPIRALTORCH_TEST_WGPU_LIBRARY)
     "embed_distances.cpp embed_pools.cpp parts.cpp sampling.cpp survive.cpp"
     "loss.cpp optim.cpp"
     matmul.cpp
+    training.cpp
     norm.cpp
     rank.cpp)
   spiraltorch_needs_toolkit(embed.cpp embed_distances.cpp embed_pools.cpp)
