@@ -54,6 +54,7 @@ bool flushes_gradients(OpId op) {
     case OpId::add:
     case OpId::sub:
     case OpId::mul:
+    case OpId::dropout:
     case OpId::add_scaled:
     case OpId::sum:
     case OpId::slice_assign:

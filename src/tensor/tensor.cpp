@@ -5,10 +5,11 @@
 
 #include "base/element_index.hpp"
 #include "runtime/calls/data.hpp"
-#include "runtime/calls/normal_numbers.hpp"
+#include "runtime/calls/random.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 
@@ -108,13 +109,22 @@ Tensor Tensor::full(std::int64_t rows, std::int64_t cols, double value, TensorOp
 }
 
 Tensor Tensor::eye(std::int64_t n, std::optional<std::int64_t> cols, TensorOptions o) {
-  const Shape shape{n, cols.value_or(n)};
-  check_shape("eye", shape.rows, shape.cols);
-  std::vector<float> values(static_cast<std::size_t>(shape.size()), 0.0F);
-  for (std::int64_t i = 0; i < std::min(shape.rows, shape.cols); ++i) {
-    values[static_cast<std::size_t>(i * shape.cols + i)] = 1.0F;
+  Tensor out = allocate("eye", {n, cols.value_or(n)}, o);
+  fill_new(out, 0.0);
+  const std::int64_t length = std::min(out.rows(), out.cols());
+  const std::int64_t step = out.cols() + 1;
+  if (auto* values = static_cast<float*>(host_view(*out.buffer()))) {
+    for (std::int64_t i = 0; i < length; ++i) values[i * step] = 1.0F;
+    return out;
   }
-  return {shape.rows, shape.cols, std::span<const float>(values), o};
+
+  // The diagonal is a strided slice of the flattened matrix.
+  const Tensor one = ones(1, 1, {.device = o.device});
+  const KernelOperand in = detail::operand_of(one, {1, length});
+  const KernelOperand flat = operand(*out.buffer(), {1, out.size()});
+  launch(OpId::slice_assign, {&in, 1}, {&flat, 1},
+         SliceAssignCall{.rows = 1, .col_step = step, .cols = length});
+  return out;
 }
 
 Tensor Tensor::rand(std::int64_t rows, std::int64_t cols, std::optional<std::uint64_t> seed,
@@ -134,10 +144,15 @@ Tensor Tensor::randn(std::int64_t rows, std::int64_t cols, std::optional<std::ui
   const std::int64_t n = rows * cols;
   const PhiloxState state =
       seed ? PhiloxState{*seed, 0} : reserve_random_words(static_cast<std::uint64_t>(n + n % 2));
-  Tensor out = allocate("randn", {rows, cols}, kOnHost);
-  auto* values = static_cast<float*>(host_view(*out.buffer()));
-  offer_of<DrawNormals>(DeviceType::cpu)(state, {values, static_cast<std::size_t>(n)});
-  if (!o.device.is_cpu()) out = out.to(o.device);
+
+  // A device without doubles cannot compute the same bits, so the host draws its numbers.
+  const BackendInfo* backend = find_backend(o.device.type);
+  const bool draws_there = backend != nullptr && supports(*backend, OpId::philox_normal);
+  Tensor out = allocate("randn", {rows, cols}, {.device = draws_there ? o.device : DeviceId()});
+  const KernelOperand result = detail::operand_of(out);
+  launch(OpId::philox_normal, {}, {&result, 1},
+         PhiloxNormalCall{.seed = state.seed, .block = state.block});
+  if (!draws_there) out = out.to(o.device);
   out.requires_grad_(o.requires_grad);
   return out;
 }

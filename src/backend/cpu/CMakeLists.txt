@@ -15,7 +15,9 @@ target_sources(spiraltorch PRIVATE
   embed.cpp
   embed_nearest.cpp
   embed_ranks.cpp
+  entry_loss.cpp
   gather.cpp
+  indices.cpp
   linear.cpp
   lorentz.cpp
   loss.cpp
@@ -25,6 +27,7 @@ target_sources(spiraltorch PRIVATE
   optim.cpp
   page_cache.cpp
   pair_distances.cpp
+  pointwise.cpp
   rank.cpp
   rank_radix.cpp
   rank_range.cpp
@@ -36,7 +39,8 @@ target_sources(spiraltorch PRIVATE
   simd/machine_level.cpp)
 spiraltorch_apart(ball.cpp ball_mean.cpp linear.cpp mlr.cpp optim.cpp pair_distances.cpp
   reduce.cpp)
-spiraltorch_apart(data.cpp elementwise.cpp gather.cpp)  # their loops are vectorised from -O3 on
+# Their loops are vectorised from -O3 on.
+spiraltorch_apart(data.cpp elementwise.cpp entry_loss.cpp gather.cpp indices.cpp pointwise.cpp)
 # Two files whose private names collide stand in different units.
 spiraltorch_kernels(points simd/ball.cpp)
 spiraltorch_kernels(steps simd/gemm.cpp simd/optim.cpp simd/embed.cpp)

@@ -25,6 +25,9 @@ KernelTable make_table() {
   cpu::register_linear(table);
   cpu::register_attention(table);
   cpu::register_loss(table);
+  cpu::register_entry_loss(table);
+  cpu::register_pointwise(table);
+  cpu::register_indices(table);
   cpu::register_norm(table);
   cpu::register_ball(table);
   cpu::register_ball_grad(table);

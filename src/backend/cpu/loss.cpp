@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "backend/cpu/cpu.hpp"
+#include "backend/cpu/elements.hpp"
 #include "backend/cpu/simd/rows.hpp"
 #include "base/subnormals.hpp"
 #include "runtime/calls/loss.hpp"
@@ -80,29 +81,83 @@ std::int64_t class_of(float t, std::int64_t count) {
              : -1;
 }
 
-// Classes become distributions, a few rows at a time. A number that names no class gives zeros.
-void against_classes(const RowJob& job, const float* classes) {
+// Classes become distributions, a few rows at a time. A number that names no class gives zeros,
+// unless it is the ignored one.
+void against_classes(RowKernel kernel, const RowJob& job, const float* classes, double ignored) {
   const std::int64_t block = std::max<std::int64_t>(1, kBlock / job.cols);
   std::vector<float> targets(static_cast<std::size_t>(std::min(block, job.rows) * job.cols));
   for (std::int64_t first = 0; first < job.rows; first += block) {
     RowJob some = job.part(first, std::min(job.rows, first + block));
     const auto mark = [&](float value) {
       for (std::int64_t i = 0; i < some.rows; ++i) {
-        const std::int64_t k = class_of(classes[first + i], job.cols);
+        const float number = classes[first + i];
+        const std::int64_t k = number == ignored ? 0 : class_of(number, job.cols);
         if (k >= 0) targets[static_cast<std::size_t>(i * job.cols + k)] = value;
       }
     };
     some.other = targets.data();
     mark(1.0F);
-    rows_table().cross_entropy(some);
+    kernel(some);
     mark(0.0F);
   }
 }
 
+// Whether an option has an effect on this batch.
+bool needs_weights(const KernelArgs& args, const CrossEntropyCall& call) {
+  if (call.smoothing != 0.0 || call.weighs_rows || call.weighs_classes) return true;
+  const auto* classes = data<const float>(args.in[1]);
+  return !std::isnan(call.ignored) && args.in[1].cols == 1 &&
+         std::count(classes, classes + args.in[1].rows, call.ignored) > 0;
+}
+
+// Returns the weight of each class, padded for a `RowJob`.
+std::vector<double> class_factors(const KernelArgs& args, const CrossEntropyCall& call) {
+  const std::int64_t count = args.in[0].cols;
+  std::vector<double> out(static_cast<std::size_t>(count + RowJob::kFactorPadding));
+  if (!call.weighs_classes) {
+    std::fill_n(out.begin(), count, 1.0);
+  } else if (args.in.back().type == ElementType::f64) {
+    std::copy_n(data<const double>(args.in.back()), count, out.begin());
+  } else {
+    std::copy_n(data<const float>(args.in.back()), count, out.begin());
+  }
+  return out;
+}
+
+// Returns each row's weight over the mean's denominator, padded for a `RowJob`.
+std::vector<double> row_factors(const KernelArgs& args, const CrossEntropyCall& call,
+                                const double* class_weights) {
+  const std::int64_t rows = args.in[0].rows;
+  const float* classes = args.in[1].cols == 1 ? data<const float>(args.in[1]) : nullptr;
+  const float* weights = call.weighs_rows ? data<const float>(args.in[2]) : nullptr;
+  std::vector<double> out(static_cast<std::size_t>(rows + RowJob::kFactorPadding));
+  double mass = 0.0;
+  for (std::int64_t i = 0; i < rows; ++i) {
+    const double weight = weights != nullptr ? checked_weight(weights[i]) : 1.0;
+    const double counted = classes != nullptr && classes[i] == call.ignored ? 0.0 * weight : weight;
+    const std::int64_t k = classes != nullptr ? class_of(classes[i], args.in[0].cols) : -1;
+    out.data()[i] = counted;
+    mass += k >= 0 ? counted * class_weights[k] : counted;
+  }
+  for (double& weight : out) weight = mass == 0.0 ? 0.0 : weight / mass;
+  return out;
+}
+
 void cross_entropy(const KernelArgs& args) {
-  const SubnormalScope flush(SubnormalMode::flush);  // confident rows have tiny gradients
+  const auto call = read_call<CrossEntropyCall>(args);
   const KernelOperand& prediction = args.in[0];
   const auto* target = data<const float>(args.in[1]);
+  const auto rows = static_cast<double>(prediction.rows);
+
+  const bool is_weighted = needs_weights(args, call);
+  std::vector<double> of_classes;
+  std::vector<double> of_rows;
+  if (is_weighted) {
+    of_classes = class_factors(args, call);
+    of_rows = row_factors(args, call, of_classes.data());
+  }
+
+  const SubnormalScope flush(SubnormalMode::flush);  // confident rows have tiny gradients
   std::vector<double> losses(static_cast<std::size_t>(prediction.rows));
   const RowJob job{.rows = prediction.rows,
                    .cols = prediction.cols,
@@ -110,13 +165,17 @@ void cross_entropy(const KernelArgs& args) {
                    .other = args.in[1].cols == 1 ? nullptr : target,
                    .out = gradient_of(args),
                    .results = losses.data(),
-                   .number = 1.0 / static_cast<double>(prediction.rows)};
+                   .number = is_weighted ? call.smoothing : 1.0 / rows,
+                   .row_factors = is_weighted ? of_rows.data() : nullptr,
+                   .column_factors = of_classes.data()};
+  const RowKernel kernel = is_weighted ? rows_table().weighted_entropy : rows_table().cross_entropy;
   parallel_for(job.rows, row_grain(job.cols), [&](std::int64_t begin, std::int64_t end) {
     const RowJob some = job.part(begin, end);
-    job.other == nullptr ? against_classes(some, target + begin) : rows_table().cross_entropy(some);
+    job.other == nullptr ? against_classes(kernel, some, target + begin, call.ignored)
+                         : kernel(some);
   });
   const double sum = std::accumulate(losses.begin(), losses.end(), 0.0);
-  *data<float>(args.out[0]) = static_cast<float>(sum / static_cast<double>(prediction.rows));
+  *data<float>(args.out[0]) = static_cast<float>(is_weighted ? sum : sum / rows);
 }
 
 }  // namespace

@@ -20,6 +20,7 @@ target_sources(spiraltorch PRIVATE
   norm.cpp
   optim.cpp
   parts.cpp
+  pointwise.cpp
   pool.cpp
   rank.cpp
   rank_radix.cpp

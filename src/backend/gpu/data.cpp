@@ -1,9 +1,13 @@
 // Launches the shaders that copy, transpose, slice and fill tensors.
 #include "runtime/calls/data.hpp"
 
+#include <array>
+#include <cmath>
+
 #include "backend/gpu/kernels.hpp"
 #include "backend/gpu/parts.hpp"
 #include "backend/gpu/wgsl.hpp"
+#include "runtime/calls/random.hpp"
 
 namespace spiraltorch::gpu {
 namespace {
@@ -16,7 +20,8 @@ constexpr std::int64_t kThin = 8;  // a matrix this thin is transposed without t
 const Shader kStrided{"strided", {wgsl::strided}};
 const Shader kTranspose{"transpose", {wgsl::transpose}};
 const Shader kJoin{"complex_join", {wgsl::complex_join}};
-const Shader kPhilox{"philox_uniform", {wgsl::philox_words, wgsl::philox}};
+const Shader kUniform{"philox_uniform", {wgsl::philox_words, wgsl::philox, wgsl::philox_uniform}};
+const Shader kDropout{"dropout", {wgsl::philox_words, wgsl::philox, wgsl::philox_dropout}};
 
 void move(const KernelArgs& args, const Place& from, const Place& to, std::int64_t rows,
           std::int64_t cols, bool adds = false) {
@@ -84,20 +89,38 @@ void complex_join(const KernelArgs& args) {
   });
 }
 
-void philox_uniform(const KernelArgs& args) {
+// Runs a shader that turns word i of a random stream into element i of the result.
+void draw(const KernelArgs& args, const Shader& shader, std::uint64_t seed, std::uint64_t block,
+          const std::array<std::uint32_t, 3>& settings) {
   constexpr std::int64_t kWords = 4;  // words per Philox block
-  const auto call = read_call<PhiloxUniformCall>(args);
   Device& device = device_of(args);
   in_runs(device, args.out[0].size(), 4, [&](std::int64_t first, std::int64_t count) {
     const std::int64_t blocks = ceil_div(count, kThreads * kEach);
-    Task task(device, kPhilox, {{"WG", kThreads}});
+    Task task(device, shader, {{"WG", kThreads}});
     bind_run(task, args.out[0], first, count).u(count).u(blocks);
-    const std::uint64_t begin = call.block + static_cast<std::uint64_t>(first / kWords);
-    for (const std::uint64_t wide : {call.seed, begin}) {
+    for (const KernelOperand& in : args.in) bind_run(task, in, first, count);
+    for (const std::uint64_t wide : {seed, block + static_cast<std::uint64_t>(first / kWords)}) {
       task.u(wide).u(wide >> 32U);
     }
+    for (const std::uint32_t setting : settings) task.u(setting);
     task.run(static_cast<std::uint64_t>(blocks));
   });
+}
+
+void philox_uniform(const KernelArgs& args) {
+  const auto call = read_call<PhiloxUniformCall>(args);
+  int exponent = 0;
+  const double fraction = call.symmetric ? std::frexp(call.bound, &exponent) : 0.0;
+  const auto digits = static_cast<std::uint64_t>(std::ldexp(fraction, 64));
+  draw(args, kUniform, call.seed, call.block,
+       {static_cast<std::uint32_t>(digits >> 32U), static_cast<std::uint32_t>(digits),
+        static_cast<std::uint32_t>(exponent)});
+}
+
+void dropout(const KernelArgs& args) {
+  const auto call = read_call<DropoutCall>(args);
+  draw(args, kDropout, call.seed, call.block,
+       {call.threshold, std::bit_cast<std::uint32_t>(static_cast<float>(call.scale)), 0});
 }
 
 }  // namespace
@@ -109,6 +132,7 @@ void register_data(KernelTable& table) {
   set_kernel(table, OpId::complex_plane, complex_plane);
   set_kernel(table, OpId::complex_join, complex_join);
   set_kernel(table, OpId::philox_uniform, philox_uniform);
+  set_kernel(table, OpId::dropout, dropout);
 }
 
 }  // namespace spiraltorch::gpu

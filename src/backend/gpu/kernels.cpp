@@ -13,6 +13,7 @@ const KernelTable& kernels() {
     register_optim(all);
     register_attention(all);
     register_loss(all);
+    register_pointwise(all);
     register_norm(all);
     register_reduce(all);
     register_search(all);

@@ -9,7 +9,7 @@
 #include "backend/gpu/wgsl.hpp"
 #include "runtime/calls/reduce.hpp"
 
-// Kernels that look for elements: extremum_grad, all_close, first_non_finite.
+// Kernels that look for elements: extrema, differences and invalid values.
 namespace spiraltorch::gpu {
 namespace {
 
@@ -22,6 +22,8 @@ const Shader kFind{"extremum_find", {wgsl::extremum_params, wgsl::extremum_find}
 const Shader kPut{"extremum_put", {wgsl::extremum_params, wgsl::extremum_put}};
 const Shader kAllClose{"all_close", {wgsl::bits, wgsl::sums, wgsl::all_close}};
 const Shader kFirstNonFinite{"first_non_finite", {wgsl::first_non_finite}};
+const Shader kRangeProbe{"range_probe", {wgsl::order_key, wgsl::value_key, wgsl::range_probe}};
+const Shader kIndexBounds{"index_bounds", {wgsl::index_bounds}};
 
 template <class Memory>
 void set_words(Device& device, const Memory& to, std::int64_t count, std::uint32_t value) {
@@ -29,26 +31,60 @@ void set_words(Device& device, const Memory& to, std::int64_t count, std::uint32
   task.bind(to).u(count).u(value).run((static_cast<std::uint64_t>(count) + 1023) / 1024);
 }
 
+// Runs a shader over the elements of `matrix`, which has the shape of the first operand. `first`
+// has a position for each group of the reduction.
+template <class Memory>
+void over_groups(const KernelArgs& args, const Shader& shader, const KernelOperand& matrix,
+                 const KernelOperand& of_groups, const Memory& first) {
+  Device& device = device_of(args);
+  const std::int64_t axis = args.ints[0] < 0 ? 2 : args.ints[0];
+  in_runs(device, matrix.size(), 4, [&](std::int64_t begin, std::int64_t count) {
+    const std::int64_t blocks = (count + kThreads * kEach - 1) / (kThreads * kEach);
+    Task task(device, shader, {{"AXIS", axis}, {"WG", kThreads}, {"EACH", kEach}});
+    bind_run(task, matrix, begin, count).bind(of_groups).bind(first);
+    task.u(count).u(matrix.cols).u(blocks).u(begin);
+    task.run(static_cast<std::uint64_t>(blocks));
+  });
+}
+
 // Finds the first element of each group that equals its extremum, then writes the gradient.
 void extremum_grad(const KernelArgs& args) {
   Device& device = device_of(args);
-  const KernelOperand& x = args.in[0];
   const std::int64_t groups = args.in[1].size();
   const Scratch first(device, static_cast<std::uint64_t>(groups) * 4);
   set_words(device, first, groups, 0xFFFFFFFFU);
-  const std::int64_t axis = args.ints[0] < 0 ? 2 : args.ints[0];
-  const auto launch_on = [&](const Shader& shader, const KernelOperand& matrix,
-                             const KernelOperand& of_groups) {
-    in_runs(device, x.size(), 4, [&](std::int64_t begin, std::int64_t count) {
-      const std::int64_t blocks = (count + kThreads * kEach - 1) / (kThreads * kEach);
-      Task task(device, shader, {{"AXIS", axis}, {"WG", kThreads}, {"EACH", kEach}});
-      bind_run(task, matrix, begin, count).bind(of_groups).bind(first);
-      task.u(count).u(x.cols).u(blocks).u(begin);
-      task.run(static_cast<std::uint64_t>(blocks));
-    });
+  over_groups(args, kFind, args.in[0], args.in[1], first);
+  over_groups(args, kPut, args.out[0], args.in[2], first);
+}
+
+void extremum_index(const KernelArgs& args) {
+  const KernelOperand& out = args.out[0];
+  const Temporary extrema(out, {out.rows, out.cols});
+  run_op(args.ints[1] != 0 ? OpId::min : OpId::max, {args.in[0]}, {extrema.operand},
+         {args.ints[0]});
+  set_words(device_of(args), out, out.size(), 0xFFFFFFFFU);
+  over_groups(args, kFind, args.in[0], extrema.operand, out);
+}
+
+void range_probe(const KernelArgs& args) {
+  const std::int64_t blocks = ceil_div(args.out[0].size(), kThreads);
+  Task task(device_of(args), kRangeProbe, {{"WG", kThreads}});
+  task.bind(args.in[0]).bind(args.out[0]).u(args.in[0].size()).u(args.out[0].size()).u(blocks);
+  task.f(args.scalars[0]).f(args.scalars[1]).run(static_cast<std::uint64_t>(blocks));
+}
+
+// Each workgroup writes two bounds. If there are several, a second launch takes their bounds.
+void index_bounds(const KernelArgs& args) {
+  const auto reduce = [&](const KernelOperand& x, const KernelOperand& out) {
+    Task task(device_of(args), kIndexBounds, {{"WG", kThreads}});
+    task.bind(x).bind(out).u(x.size()).u(out.rows).u(size_of(x.type) / 4);
+    task.run(static_cast<std::uint64_t>(out.rows));
   };
-  launch_on(kFind, x, args.in[1]);
-  launch_on(kPut, args.out[0], args.in[2]);
+  const std::int64_t blocks = std::min(kBlocks, ceil_div(args.in[0].size(), 32 * kThreads));
+  if (blocks == 1) return reduce(args.in[0], args.out[0]);
+  const Temporary parts(args.in[0], {blocks, 2}, ElementType::i32);
+  reduce(args.in[0], parts.operand);
+  reduce(parts.operand, args.out[0]);
 }
 
 // Holds an operand whose last group of four can be read as a vec4, making a padded copy if needed.
@@ -118,6 +154,9 @@ void first_non_finite(const KernelArgs& args) {
 
 void register_search(KernelTable& table) {
   set_kernel(table, OpId::extremum_grad, extremum_grad);
+  set_kernel(table, OpId::extremum_index, extremum_index);
+  set_kernel(table, OpId::spare_a2, range_probe);
+  set_kernel(table, OpId::spare_a0, index_bounds);
   set_kernel(table, OpId::all_close, all_close);
   set_kernel(table, OpId::first_non_finite, first_non_finite);
 }

@@ -8,6 +8,7 @@ namespace spiraltorch::rtc {
 void register_embed_pools(KernelTable& table);
 void register_embed_ranks(KernelTable& table);
 void register_gradient_norm(KernelTable& table);
+void register_normal_numbers(KernelTable& table);
 void register_products(KernelTable& table);
 void offer_distance_epoch(DeviceType type);
 void offer_dense_steps(DeviceType type);

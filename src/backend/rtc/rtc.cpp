@@ -92,6 +92,7 @@ const KernelTable& kernels() {
     rtc::register_embed_pools(all);
     rtc::register_embed_ranks(all);
     rtc::register_gradient_norm(all);
+    rtc::register_normal_numbers(all);
     rtc::register_products(all);
     rtc::register_rank(all);
     return all;

@@ -1,4 +1,4 @@
-// The arguments of the kernels that slice and fill tensors.
+// The arguments of the kernels that slice tensors.
 #pragma once
 
 #include <cstdint>
@@ -29,14 +29,6 @@ struct SliceAssignCall {
   bool accumulate = false;  ///< adds to the block instead of replacing it
 
   auto fields() { return std::tie(row0, row_step, rows, col0, col_step, cols, accumulate); }
-};
-
-/// `philox_uniform`
-struct PhiloxUniformCall {
-  std::uint64_t seed = 0;
-  std::uint64_t block = 0;  ///< the first counter block of the stream
-
-  auto fields() { return std::tie(seed, block); }
 };
 
 }  // namespace spiraltorch

@@ -1,10 +1,7 @@
 #include <cstring>
 
 #include "kernel_test.hpp"
-#include "runtime/calls/normal_numbers.hpp"
-#include "runtime/offer.hpp"
 #include "spiraltorch/base/philox.hpp"
-#include "spiraltorch/runtime/backend.hpp"
 
 using namespace spiraltorch;
 using namespace kernel_test;
@@ -74,16 +71,15 @@ TEST_CASE("complex planes and their join are inverse") {
 TEST_CASE("normal numbers have the bits of normals_from_words on every instruction set") {
   const PhiloxState first{static_cast<std::uint64_t>(-5), (std::uint64_t{1} << 32) - 100};
   for (const std::size_t n : {1U, 7U, 258U, 400'001U}) {
-    std::vector<float> wanted(n), got(n);
+    std::vector<float> wanted(n);
     for (std::size_t i = 0; i < n; ++i) {
       const auto words = philox_block(first.seed, first.block + i / 4);
       wanted[i] = static_cast<float>(normals_from_words(words[i & 2], words[(i & 2) + 1])[i % 2]);
     }
     every_level(
         [&] {
-          REQUIRE(find_backend(DeviceType::cpu) != nullptr);
-          offer_of<DrawNormals>(DeviceType::cpu)(first, got);
-          return got;
+          return run_guarded(OpId::philox_normal, {}, {1, static_cast<std::int64_t>(n)}, {},
+                             {-5, static_cast<std::int64_t>(first.block)});
         },
         [&](const std::vector<float>& values) {
           CHECK(std::memcmp(values.data(), wanted.data(), n * sizeof(float)) == 0);

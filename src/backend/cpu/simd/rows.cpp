@@ -1,6 +1,7 @@
 // Reductions, softmax, cross-entropy and layer normalisation of rows.
 #include "backend/cpu/simd/rows.hpp"
 
+#include <algorithm>
 #include <array>
 #include <limits>
 #include <utility>
@@ -160,6 +161,62 @@ void cross_entropy(const RowJob& job) {
   });
 }
 
+// Returns 0 for each row whose targets are probabilities, and NaN for the others.
+HWY_INLINE Doubles target_fault(const RowGroup& g) {
+  const Doubles mass = sum_of(g, [g](std::int64_t i) HWY_ATTR {
+    const Doubles t = load(g.other + i);
+    return where_at_most(0.0, t, t, kNan);
+  });
+  return where_at_most(larger(mass - 1.0, 1.0 - mass), 1e-4, 0.0 * mass, kNan);
+}
+
+void weighted_entropy(const RowJob& job) {
+  static_assert(kLanes <= RowJob::kFactorPadding);
+  RowWalk walk(job, -kInfinity);
+  std::vector<double> memory(static_cast<std::size_t>(walk.size()));
+  const double* next_factors = job.row_factors;
+  walk.each([&next_factors, powers = memory.data(), weights = job.column_factors,
+             own = 1.0 - job.number,
+             spread = job.number / static_cast<double>(job.cols)](const RowGroup g) HWY_ATTR {
+    const double* factors = std::exchange(next_factors, next_factors + (g.across ? kLanes : 1));
+    const Doubles fault = target_fault(g);
+    if (!g.across && *factors == 0.0) {
+      store(fault, g.results);
+      std::fill_n(g.out, g.size, 0.0F);
+      return;
+    }
+
+    const Doubles top = top_of(g);
+    for (std::int64_t i = 0; i < g.size; i += kLanes) {
+      store(exp_of(load(g.x + i) - top), powers + i);
+    }
+    const Doubles sum = sum_of(g, [powers](std::int64_t i) HWY_ATTR { return load(powers + i); });
+
+    // A weighted target of 0 adds nothing, even with a logit of −∞.
+    const auto target_at = [=](std::int64_t i) HWY_ATTR {
+      const Doubles weight = g.across ? Doubles(weights[i / kLanes]) : load(weights + i);
+      return weight * fused(load(g.other + i), own, spread);
+    };
+    Doubles mass = 0.0;
+    Doubles loss = 0.0;
+    for (std::int64_t i = 0; i < g.size; i += kLanes) {
+      const Doubles t = target_at(i);
+      mass = mass + t;
+      loss = loss + where_at_most(t, 0.0, 0.0, t * (top - load(g.x + i)));
+    }
+    mass = g.total(mass);
+    const Doubles factor = g.across ? load(factors) : Doubles(*factors);
+    loss = factor * fused(mass, log_of(sum), g.total(loss));
+    store(where_at_most(factor, 0.0, 0.0, loss) + fault, g.results);
+
+    const Doubles share = mass / sum;
+    for (std::int64_t i = 0; i < g.size; i += kLanes) {
+      const Doubles gradient = (load(powers + i) * share - target_at(i)) * factor;
+      store(g.across ? where_at_most(factor, 0.0, 0.0, gradient) : gradient, g.out + i);
+    }
+  });
+}
+
 // Moments of the differences from a row's first element. The shift keeps a single pass accurate.
 struct Moments {
   Doubles sum, squares;
@@ -232,10 +289,10 @@ void layer_norm_grad(const RowJob& job) {
 }
 
 }  // namespace
-const RowsTable kRowKernels{row_sums<false>,     row_sums<true>,     row_extrema<1>,
-                            row_extrema<-1>,     softmax<false>,     softmax<true>,
-                            softmax_grad<false>, softmax_grad<true>, cross_entropy,
-                            layer_norm,          layer_norm_grad,    transpose_to};
+const RowsTable kRowKernels{
+    row_sums<false>, row_sums<true>,      row_extrema<1>,     row_extrema<-1>, softmax<false>,
+    softmax<true>,   softmax_grad<false>, softmax_grad<true>, cross_entropy,   weighted_entropy,
+    layer_norm,      layer_norm_grad,     transpose_to};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 

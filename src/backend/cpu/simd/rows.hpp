@@ -18,6 +18,10 @@ struct RowJob {
   double* results = nullptr;      ///< one for each row
   double* column_sums = nullptr;  ///< two rows, to which the kernel adds
   double number = 0.0;
+  /// One factor for each row and one for each column. Both lists end with `kFactorPadding` zeros.
+  const double* row_factors = nullptr;
+  const double* column_factors = nullptr;
+  static constexpr std::int64_t kFactorPadding = 64;
 
   /// The rows [begin, end) of the job.
   [[nodiscard]] RowJob part(std::int64_t begin, std::int64_t end) const {
@@ -27,6 +31,7 @@ struct RowJob {
     if (other != nullptr) some.other += begin * cols;
     if (out != nullptr) some.out += begin * cols;
     if (results != nullptr) some.results += begin;
+    if (row_factors != nullptr) some.row_factors += begin;
     return some;
   }
 };
@@ -40,6 +45,9 @@ struct RowsTable {
   /// Writes the loss against the distribution `other` to `results`, and the loss's gradient times
   /// `number` to `out`.
   RowKernel cross_entropy;
+  /// The same with the label smoothing `number`, and the factors of rows and columns as weights. A
+  /// row whose factor is 0 has zeros as loss and gradient, whatever its logits are.
+  RowKernel weighted_entropy;
   RowKernel layer_norm;       ///< `number` is ε
   RowKernel layer_norm_grad;  ///< `column_sums`: the gradients of the weight and of the bias
   /// Writes rows×cols at `from` as cols×rows at `to`.

@@ -1,4 +1,4 @@
-// The least flat index of each group's elements equal to y (both NaN counts).
+// The first position within each group of an element equal to y (both NaN counts).
 @group(0) @binding(1) var<storage, read_write> x: array<u32>;
 @group(0) @binding(2) var<storage, read_write> y: array<u32>;
 @group(0) @binding(3) var<storage, read_write> first: array<atomic<u32>>;
@@ -15,8 +15,8 @@ fn run(block: u32, lid: u32) {
   for (var k = 0u; k < EACH; k++) {
     let i = block * (WG * EACH) + k * WG + lid;
     if (i >= p.count) { return; }
-    let n = p.begin + i;
-    let group = group_of(n);
+    let n = place_of(p.begin + i);
+    let group = group_of(p.begin + i);
     if (same(x[i], y[group]) && n < atomicLoad(&first[group])) { atomicMin(&first[group], n); }
   }
 }

@@ -7,3 +7,9 @@ fn group_of(i: u32) -> u32 {
   if (AXIS == 2u) { return 0u; }
   return select(i % p.cols, i / p.cols, AXIS == 1u);
 }
+
+// Returns the position of element i within its group.
+fn place_of(i: u32) -> u32 {
+  if (AXIS == 2u) { return i; }
+  return select(i / p.cols, i % p.cols, AXIS == 1u);
+}

@@ -10,6 +10,6 @@ fn run(block: u32, lid: u32) {
     let i = block * (WG * EACH) + k * WG + lid;
     if (i >= p.count) { return; }
     let group = group_of(p.begin + i);
-    out[i] = select(0u, g[group], first[group] == p.begin + i);
+    out[i] = select(0u, g[group], first[group] == place_of(p.begin + i));
   }
 }

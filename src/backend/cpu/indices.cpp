@@ -1,0 +1,112 @@
+// Kernels whose operands or results are integers.
+#include <algorithm>
+#include <cmath>
+#include <functional>
+#include <limits>
+
+#include "backend/cpu/elements.hpp"
+#include "runtime/calls/pointwise.hpp"
+
+namespace spiraltorch::cpu {
+namespace {
+
+// Calls f with a zero of the operand's integer type.
+template <class Function>
+void with_integer_type(const KernelOperand& x, const Function& f) {
+  x.type == ElementType::i32 ? f(std::int32_t{}) : f(std::int64_t{});
+}
+
+template <class From>
+void convert_checked(const KernelArgs& args, const ConvertCall& call) {
+  const ElementView<From> x(args.in[0], call.first);
+  const auto fits = [=](std::int64_t i, std::int64_t j) {
+    const double value = x(i, j);
+    const bool is_exact = std::is_integral_v<From> || std::abs(value) <= 0x1p24;
+    return is_exact && value >= call.low && value <= call.high && value == std::floor(value);
+  };
+  fill_elements<std::int32_t>(args.out[0], [=](std::int64_t i, std::int64_t j) {
+    return fits(i, j) ? static_cast<std::int32_t>(x(i, j)) : call.substitute;
+  });
+  if (args.out.size() == 1) return;
+  fill_elements<float>(args.out[1], [=](std::int64_t i, std::int64_t j) {
+    return fits(i, j) ? 0.0F : std::numeric_limits<float>::quiet_NaN();
+  });
+}
+
+void convert(const KernelArgs& args) {
+  const auto call = read_call<ConvertCall>(args);
+  if (call.checked) {
+    return args.in[0].type == ElementType::f32 ? convert_checked<float>(args, call)
+                                               : convert_checked<std::int32_t>(args, call);
+  }
+  with_integer_type(args.in[0], [&]<class From>(From) {
+    const ElementView<From> x(args.in[0], call.first);
+    if (args.out[0].type != ElementType::f32) return fill_elements<From>(args.out[0], x);
+    fill_elements<float>(
+        args.out[0], [x](std::int64_t i, std::int64_t j) { return static_cast<float>(x(i, j)); });
+  });
+}
+
+void flat_positions(const KernelArgs& args) {
+  const auto call = read_call<FlatPositionsCall>(args);
+  with_integer_type(args.in[0], [&]<class From>(From) {
+    with_integer_type(args.out[0], [&]<class To>(To) {
+      const ElementView<From> index(args.in[0]);
+      fill_elements<To>(args.out[0], [=](std::int64_t i, std::int64_t j) {
+        return static_cast<To>(i * call.row_step + j * call.col_step +
+                               index(i, j) * call.index_step);
+      });
+    });
+  });
+}
+
+void index_bounds(const KernelArgs& args) {
+  using Limits = std::numeric_limits<std::int32_t>;
+  with_integer_type(args.in[0], [&]<class T>(T) {
+    const T* x = data<const T>(args.in[0]);
+    const auto [low, high] = std::minmax_element(x, x + args.in[0].size());
+    auto* out = data<std::int32_t>(args.out[0]);
+    out[0] = static_cast<std::int32_t>(std::clamp<T>(*low, Limits::min(), Limits::max()));
+    out[1] = static_cast<std::int32_t>(std::clamp<T>(*high, Limits::min(), Limits::max()));
+  });
+}
+
+// Returns the position of the first NaN, or else of the first of the best elements.
+template <class Better>
+std::int64_t best_of(const float* x, std::int64_t count, std::int64_t step, Better better) {
+  std::int64_t best = 0;
+  float value = x[0];  // not read again through `best`, which would chain the iterations
+  for (std::int64_t i = 0; i < count; ++i) {
+    const float next = x[i * step];
+    if (std::isnan(next)) return i;
+    best = better(next, value) ? i : best;
+    value = better(next, value) ? next : value;
+  }
+  return best;
+}
+
+void extremum_index(const KernelArgs& args) {
+  const KernelOperand& x = args.in[0];
+  const std::int64_t count = x.size() / args.out[0].size();
+  const std::int64_t step = args.ints[0] == 0 ? x.cols : 1;
+  const bool is_least = args.ints[1] != 0;
+  with_integer_type(args.out[0], [&]<class T>(T) {
+    const auto find = [&](std::int64_t i, std::int64_t j) {
+      const float* first = data<const float>(x) + i * x.cols + j;
+      return static_cast<T>(is_least ? best_of(first, count, step, std::less<>())
+                                     : best_of(first, count, step, std::greater<>()));
+    };
+    fill_elements<T>(args.out[0], find, std::max<std::int64_t>(1, kParallelGrain / count));
+  });
+}
+
+}  // namespace
+
+void register_indices(KernelTable& table) {
+  set_kernel(table, OpId::convert, convert);
+  set_kernel(table, OpId::flat_positions, flat_positions);
+  set_kernel(table, OpId::spare_a0, index_bounds);
+  set_kernel(table, OpId::extremum_index, extremum_index);
+}
+
+}  // namespace spiraltorch::cpu
