@@ -2,12 +2,12 @@
 
 #include <cmath>
 #include <utility>
-#include <vector>
 
 #include "base/process_limits.hpp"
 #include "ops/launch.hpp"
+#include "ops/random.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/skip_init.hpp"
 
@@ -49,14 +49,8 @@ Tensor symmetric(std::int64_t rows, std::int64_t cols, double bound) {
               " elements, which memory holds"));
   }
 
-  // A uniform number is exactly (k + 2²³)·2⁻²⁴.
-  Tensor out = Tensor::rand(rows, cols, {}, kOnHost);
-  auto* values = static_cast<float*>(host_view(*out.buffer()));
-  for (std::int64_t i = 0, count = rows * cols; i < count; ++i) {
-    if (i % 65536 == 0) check_interrupt();
-    values[i] = static_cast<float>(bound * (2.0 * values[i] - 1.0));
-  }
-  return default_device().is_cpu() ? out : out.to(default_device());
+  const PhiloxState first = reserve_random_words(static_cast<std::uint64_t>(rows * cols));
+  return detail::symmetric_uniform({rows, cols}, bound, first);
 }
 
 Tensor uniform_weight(std::string_view op, std::int64_t in, std::int64_t out, double gain,
@@ -88,12 +82,9 @@ Tensor head_weight(std::string_view op, Shape shape, double gain, double logit_s
 
 Tensor near_identity(const Tensor& random, double scale) {
   if (random.rows() != random.cols() || ops::is_placeholder(random)) return random;
-  std::vector<float> values = random.data();
-  for (float& value : values) value *= 0.1F;
-  for (std::int64_t i = 0; i < random.rows(); ++i) {
-    values.data()[i * (random.cols() + 1)] += static_cast<float>(scale);
-  }
-  return {random.rows(), random.cols(), std::span<const float>(values)};
+  Tensor out = random.detach().scale(0.1);
+  out.add_scaled_inplace(Tensor::eye(out.rows(), {}, {.device = out.device()}), scale);
+  return out.to(default_device());
 }
 
 void check_dropout(std::string_view op, std::string_view what, double p) {

@@ -1,12 +1,12 @@
 #include "spiraltorch/nn/regularise.hpp"
 
-#include <algorithm>
 #include <cmath>
 #include <limits>
 #include <utility>
 #include <vector>
 
 #include "nn/init.hpp"
+#include "ops/random.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -14,33 +14,14 @@
 #include "spiraltorch/ops/norm.hpp"
 
 namespace spiraltorch::nn {
-namespace {
-
-// 0 for what is dropped, the scale for what is kept.
-Tensor dropout_mask(Shape shape, double p, DeviceId device) {
-  const auto count = static_cast<std::uint64_t>(shape.size());
-  const auto threshold = static_cast<std::uint32_t>(std::ceil(p * 0x1p24));
-  const auto scale = static_cast<float>(1.0 / (1.0 - p));
-  std::vector<float> mask(count);
-  const PhiloxState start = reserve_random_words(count);
-  for (std::uint64_t i = 0; i < count; i += 4) {
-    const PhiloxBlock words = philox_block(start.seed, start.block + i / 4);
-    for (std::uint64_t j = i; j < std::min(count, i + 4); ++j) {
-      mask[j] = (words[j - i] >> 8) >= threshold ? scale : 0.0F;
-    }
-  }
-  return {shape.rows, shape.cols, std::span<const float>(mask), {.device = device}};
-}
-
-}  // namespace
 
 Dropout::Dropout(double p) : p_(p) { check_dropout("Dropout", "p", p); }
 
 Tensor Dropout::forward(const Tensor& input) {
   check_not_moved_from();
   if (p_ == 0 || !training() || input.size() == 0) return input;
-  const Tensor mask = dropout_mask(input.shape(), p_, input.device());
-  return detail::in_space_of(ops::mul(input, mask), input);
+  const PhiloxState first = reserve_random_words(static_cast<std::uint64_t>(input.size()));
+  return detail::in_space_of(detail::dropout(input, p_, first), input);
 }
 
 std::string Dropout::repr() const { return text("Dropout(", p_, ")"); }

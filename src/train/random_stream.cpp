@@ -4,9 +4,9 @@
 #include <span>
 #include <utility>
 
+#include "ops/random.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/dist/communicator.hpp"
-#include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
 namespace spiraltorch::train {
@@ -23,9 +23,7 @@ class StreamDropout final : public nn::Module {
  public:
   StreamDropout(double p, std::shared_ptr<RandomStream> random)
       : p_(p), random_(std::move(random)), rank_(distributed::current().rank()) {}
-  Tensor forward(const Tensor& input) override {
-    return ops::mul(input, random_->dropout_mask(input, p_, rank_));
-  }
+  Tensor forward(const Tensor& input) override { return random_->dropout(input, p_, rank_); }
 
  private:
   double p_;
@@ -35,12 +33,12 @@ class StreamDropout final : public nn::Module {
 
 }  // namespace
 
-std::vector<std::uint32_t> RandomStream::words(std::int64_t count, std::uint64_t salt) {
+std::vector<std::uint32_t> RandomStream::words(std::int64_t count) {
   constexpr std::size_t kBetweenChecks = 65536;
   std::vector<std::uint32_t> out(static_cast<std::size_t>((count + 3) / 4 * 4));
   for (std::size_t i = 0; i < out.size(); i += 4) {
     if (i > 0 && i % kBetweenChecks == 0) check_interrupt();
-    const PhiloxBlock block = philox_block(state_.seed ^ salt, state_.block++);
+    const PhiloxBlock block = philox_block(state_.seed, state_.block++);
     std::copy(block.begin(), block.end(), &out[i]);
   }
   return out;
@@ -68,15 +66,12 @@ void RandomStream::fill_normal(Tensor parameter) {
   parameter.copy_(shaped_like(parameter, values));
 }
 
-Tensor RandomStream::dropout_mask(const Tensor& like, double p, int rank) {
+Tensor RandomStream::dropout(const Tensor& input, double p, int rank) {
   constexpr std::uint64_t kGoldenRatio = 0x9E3779B97F4A7C15U;  // 2⁶⁴/φ, which spreads small numbers
-  const auto scale = static_cast<float>(1.0 / (1.0 - p));
-  const auto drawn = words(like.size(), static_cast<std::uint64_t>(rank) * kGoldenRatio);
-  std::vector<float> mask(drawn.size());
-  std::transform(drawn.begin(), drawn.end(), mask.begin(), [&](std::uint32_t word) {
-    return double{uniform_from_word(word)} >= p ? scale : 0.0F;
-  });
-  return shaped_like(like, mask);
+  const PhiloxState first{state_.seed ^ (static_cast<std::uint64_t>(rank) * kGoldenRatio),
+                          state_.block};
+  state_.block += static_cast<std::uint64_t>((input.size() + 3) / 4);
+  return detail::dropout(input, p, first);
 }
 
 nn::ModulePtr stream_dropout(double p, std::shared_ptr<RandomStream> random) {

@@ -22,12 +22,12 @@ class RandomStream {
   /// Overwrites a parameter with uniform numbers in [-bound, bound), or standard normal ones.
   void fill_uniform(Tensor parameter, double bound);
   void fill_normal(Tensor parameter);
-  /// Returns a mask of 0 with probability p, and else 1/(1 - p). Each rank gets different masks.
-  [[nodiscard]] Tensor dropout_mask(const Tensor& like, double p, int rank);
+  /// Applies dropout with probability p. Each rank gets different masks.
+  [[nodiscard]] Tensor dropout(const Tensor& input, double p, int rank);
 
  private:
   /// At least `count` random words, rounded up to whole Philox blocks.
-  [[nodiscard]] std::vector<std::uint32_t> words(std::int64_t count, std::uint64_t salt = 0);
+  [[nodiscard]] std::vector<std::uint32_t> words(std::int64_t count);
 
   PhiloxState state_;
 };
