@@ -6,21 +6,22 @@
 
 #include "nn/curvatures.hpp"
 #include "nn/init.hpp"
+#include "ops/index_parts.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/indices.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/ops/reduce.hpp"
+#include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/recorded_space.hpp"
 
 namespace spiraltorch {
 
 Tensor detail::look_up(const Tensor& table, const IndexTensor& input) {
-  const IndexTensor flat =
-      input.rows() == 1
-          ? input
-          : IndexTensor::from_values(1, input.size(), input.data(), input.type(), input.device());
+  // The backward pass needs a copy of a host column, which its owner may change. A GPU's cannot be.
+  const bool is_list = input.rows() == 1 || (input.cols() == 1 && !input.device().is_cpu());
+  const IndexTensor flat = is_list ? input : flattened(input);
   const Tensor found = ops::index_select(table, flat.to(table.device()));
   if (input.cols() == 1) return found;
   return detail::in_space_of(ops::reshape(found, input.rows(), input.cols() * table.cols()), found);
@@ -32,6 +33,19 @@ namespace spiraltorch::nn {
 namespace {
 
 constexpr double kInitRadius = 1e-3;  // what a repr shows without one
+
+// Converts the input to row numbers. On the table's GPU they are checked without a download.
+IndexTensor table_rows(std::string_view op, const Tensor& input, const Tensor& table) {
+  const std::int64_t count = table.rows();
+  if (input.device().is_cpu() || input.device() != table.device() || input.size() == 0 ||
+      count == 0) {
+    return detail::integers_of(op, input, {});
+  }
+  return detail::checked_row_numbers(
+      detail::operand_of(input), count, [op, count, given = input.detach()] {
+        detail::check_row_numbers("index_select", detail::integers_of(op, given, {}), count);
+      });
+}
 
 Tensor normal_table(std::int64_t count, std::int64_t dim, double deviation) {
   check_size("Embedding", "count", count);
@@ -54,7 +68,7 @@ Embedding::Embedding(std::int64_t count, std::int64_t dim, std::string name, dou
 }
 
 Tensor Embedding::forward(const Tensor& input) {
-  return forward(detail::integers_of("Embedding", input, {}));
+  return forward(table_rows("Embedding", input, weight_));
 }
 
 std::string Embedding::repr() const {
@@ -126,7 +140,7 @@ std::shared_ptr<PoincareEmbedding> PoincareEmbedding::from_pretrained(const Tens
 }
 
 Tensor PoincareEmbedding::forward(const Tensor& input) {
-  return forward(detail::integers_of("PoincareEmbedding", input, {}));
+  return forward(table_rows("PoincareEmbedding", input, weight_));
 }
 
 double PoincareEmbedding::distance(std::int64_t i, std::int64_t j) const {

@@ -1,8 +1,8 @@
 #include "spiraltorch/ops/gather.hpp"
 
-#include <algorithm>
 #include <cstdint>
 
+#include "ops/index_parts.hpp"
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -16,16 +16,7 @@ namespace {
 
 // The indices as (1,m), each in [0, length).
 KernelOperand checked(std::string_view op, const IndexTensor& rows, std::int64_t length) {
-  const auto [low, high] = rows.bounds();
-  if (low < 0 || high >= length) {
-    const auto values = rows.data();
-    const auto bad = std::find_if(values.begin(), values.end(),
-                                  [&](std::int64_t v) { return v < 0 || v >= length; });
-    const std::int64_t value = bad != values.end() ? *bad : (low < 0 ? low : high);
-    fail(Errc::out_of_range, op,
-         text("rows, position ", bad - values.begin(), ": got ", value,
-              ", expected a value in [0, ", length, ")"));
-  }
+  detail::check_row_numbers(op, rows, length);
   return operand(*rows.buffer(), {1, rows.size()}, rows.type());
 }
 

@@ -4,13 +4,18 @@
 #include <array>
 #include <cmath>
 #include <cstring>
+#include <limits>
 #include <utility>
 #include <vector>
 
+#include "base/element_index.hpp"
+#include "ops/index_parts.hpp"
+#include "ops/launch.hpp"
 #include "ops/range.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/matrix.hpp"
+#include "tensor/deferred_checks.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -44,24 +49,95 @@ IndexTensor copied_integers(const ArrayView& array) {
   return *std::move(out);
 }
 
-// Reads a slice of a host tensor in place.
-template <class T>
-std::vector<std::int64_t> sliced_values(const IndexTensor& x, ops::Range down, ops::Range across) {
-  const auto* all = static_cast<const T*>(host_view(*x.buffer()));
-  std::vector<std::int64_t> part(static_cast<std::size_t>(down.length * across.length));
-  auto next = part.begin();
-  for (std::int64_t i = 0; i < down.length; ++i) {
-    const std::int64_t first = (down.start + i * down.step) * x.cols() + across.start;
-    for (std::int64_t j = 0; j < across.length; ++j) {
-      *next++ = all[first + j * across.step];
+// Copies the elements of x at first + i·row_step + j·col_step.
+IndexTensor strided_copy(const IndexTensor& x, Shape shape, std::int64_t first,
+                         std::int64_t row_step, std::int64_t col_step) {
+  IndexTensor out = IndexTensor::empty(shape.rows, shape.cols, x.type(), x.device());
+  if (out.size() == 0) return out;
+  const KernelOperand in{x.buffer().get(), shape.rows, shape.cols, row_step, col_step, x.type()};
+  ops::run(OpId::convert, {in}, out.operand(), ConvertCall{.first = first});
+  detail::set_known_range(out, detail::known_range(x));
+  return out;
+}
+
+// Converts on a GPU, or returns nullopt if an element does not fit. One read both checks the
+// elements and finds the bounds that the indices' next use needs.
+std::optional<IndexTensor> integers_on_gpu(const Tensor& x) {
+  constexpr std::int32_t kInvalid = std::numeric_limits<std::int32_t>::min();
+  const IndexTensor out = IndexTensor::empty(x.rows(), x.cols(), ElementType::i32, x.device());
+  ops::run(
+      OpId::convert, {detail::operand_of(x)}, out.operand(),
+      ConvertCall{
+          .checked = true, .low = -kExactIntegers, .high = kExactIntegers, .substitute = kInvalid});
+  return out.bounds().first == kInvalid ? std::nullopt : std::optional(out);
+}
+
+// Returns the listed rows of x as numbers that are not negative.
+std::vector<std::int64_t> resolved_rows(const IndexTensor& x, const IndexTensor& rows) {
+  std::vector<std::int64_t> out = rows.data();
+  for (std::int64_t& row : out) {
+    if (x.rows() == 1 && x.cols() > 1 && row != 0 && row != -1) {
+      fail(Errc::out_of_range, "index",
+           text("rows: got ", row, ", expected 0. A vector is a row, so write x.T[rows]"));
     }
+    row = element_index("at", x.shape(), row, 0).first;
   }
-  return part;
+  return out;
+}
+
+// Returns the elements as the words that a kernel for float32 moves bit for bit.
+KernelOperand as_words(const IndexTensor& x) {
+  return operand(*x.buffer(), {x.rows(), x.cols() * (x.type() == ElementType::i64 ? 2 : 1)});
 }
 
 }  // namespace
 
+IndexTensor detail::flattened(const IndexTensor& x) {
+  return strided_copy(x, {1, x.size()}, 0, 0, 1);
+}
+
+IndexTensor detail::flat_positions(const IndexTensor& index, const FlatPositionsCall& steps,
+                                   std::int64_t count) {
+  const ElementType type = std::in_range<std::int32_t>(count) ? ElementType::i32 : ElementType::i64;
+  IndexTensor out = IndexTensor::empty(1, index.size(), type, index.device());
+  if (out.size() == 0) return out;
+  ops::run(OpId::flat_positions, {index.operand()}, operand(*out.buffer(), index.shape(), type),
+           steps);
+  set_known_range(out, IndexRange{0, count - 1});
+  return out;
+}
+
+void detail::check_row_numbers(std::string_view op, const IndexTensor& rows, std::int64_t count) {
+  if (lies_within(rows, {0, count - 1})) return;
+  const auto [low, high] = rows.bounds();
+  const auto values = rows.data();
+  const auto bad =
+      std::ranges::find_if(values, [&](std::int64_t v) { return v < 0 || v >= count; });
+  const std::int64_t value = bad != values.end() ? *bad : (low < 0 ? low : high);
+  fail(Errc::out_of_range, op,
+       text("rows, position ", bad - values.begin(), ": got ", value, ", expected a value in [0, ",
+            count, ")"));
+}
+
+IndexTensor detail::checked_row_numbers(const KernelOperand& x, std::int64_t count,
+                                        std::function<void()> explain) {
+  const DeviceId device = x.buffer->device();
+  const auto last = static_cast<std::int32_t>(
+      std::min<std::int64_t>(count - 1, std::numeric_limits<std::int32_t>::max()));
+  IndexTensor out = IndexTensor::empty(x.rows, x.cols, ElementType::i32, device);
+  const Tensor probe = Tensor::empty(x.rows, x.cols, device);
+  launch(OpId::convert, {&x, 1}, std::array{out.operand(), operand_of(probe)},
+         ConvertCall{.checked = true, .high = last});
+  check_if_non_finite(probe, std::move(explain));
+  set_known_range(out, IndexRange{0, last});
+  return out;
+}
+
 IndexTensor detail::integers_of(std::string_view op, const Tensor& x, DeviceId device) {
+  if (!device.is_cpu() && x.device() == device && x.size() > 0) {
+    if (std::optional<IndexTensor> found = integers_on_gpu(x)) return *std::move(found);
+  }
+
   const auto host = x.host();
   std::vector<std::int64_t> numbers(static_cast<std::size_t>(x.size()));
   for (std::size_t i = 0; i < numbers.size(); ++i) {
@@ -92,19 +168,14 @@ IndexTensor ops::to_indices(const ArrayView& array, DeviceId device) {
 }
 
 Tensor ops::to_tensor(const IndexTensor& x) {
-  const auto [low, high] = x.bounds();
-  if (low < -kExactIntegers || high > kExactIntegers) {
+  if (!detail::lies_within(x, {-kExactIntegers, kExactIntegers})) {
+    const auto [low, high] = x.bounds();
     fail(Errc::invalid_value, "to_tensor",
          text("index: got ", high > kExactIntegers ? high : low,
               ", expected at most 2^24, beyond which float32 skips integers"));
   }
   if (x.size() == 0) return Tensor::empty(x.rows(), x.cols(), x.device());
-
-  const std::vector<std::int64_t> indices = x.data();
-  std::vector<float> values(indices.size());
-  std::ranges::transform(indices, values.begin(),
-                         [](std::int64_t i) { return static_cast<float>(i); });
-  return {x.rows(), x.cols(), std::span<const float>(values), {.device = x.device()}};
+  return run_new(OpId::convert, x.shape(), x.device(), {x.operand()});
 }
 
 IndexTensor ops::select_index_rows(const IndexTensor& x, const IndexTensor& rows) {
@@ -112,37 +183,26 @@ IndexTensor ops::select_index_rows(const IndexTensor& x, const IndexTensor& rows
     fail(Errc::shape_mismatch, "index",
          text("rows: got shape ", to_text(rows.shape()), ", expected one row or column"));
   }
-  const IndexTensor host = x.to(DeviceId());
-  std::vector<std::int64_t> part;
-  for (const std::int64_t row : rows.data()) {
-    if (x.rows() == 1 && x.cols() > 1 && row != 0 && row != -1) {
-      fail(Errc::out_of_range, "index",
-           text("rows: got ", row, ", expected 0. A vector is a row, so write x.T[rows]"));
-    }
-    for (std::int64_t j = 0; j < x.cols(); ++j) part.push_back(host.at(row, j));
-  }
-  return IndexTensor::from_values(rows.size(), x.cols(), part, x.type(), x.device());
+  IndexTensor out = IndexTensor::empty(rows.size(), x.cols(), x.type(), x.device());
+  if (out.size() == 0) return out;
+
+  const IndexTensor listed = detail::lies_within(rows, {0, x.rows() - 1})
+                                 ? rows.to(x.device())
+                                 : IndexTensor::from_values(1, rows.size(), resolved_rows(x, rows),
+                                                            ElementType::i64, x.device());
+  run(OpId::gather_rows, {as_words(x), operand(*listed.buffer(), {1, rows.size()}, listed.type())},
+      as_words(out));
+  detail::set_known_range(out, detail::known_range(x));
+  return out;
 }
 
 IndexTensor ops::slice_indices(const IndexTensor& x, Slice rows, Slice cols) {
-  Range down = resolve("slice", rows, x.rows());
+  const Range down = resolve("slice", rows, x.rows());
   const Range across = resolve("slice", cols, x.cols());
-
-  // A GPU transfers only the rows from the first selected one to the last.
-  IndexTensor host = x;
-  if (!x.device().is_cpu() && down.length * across.length > 0) {
-    const std::int64_t last = down.start + (down.length - 1) * down.step;
-    const std::int64_t first = std::min(down.start, last);
-    host = IndexTensor::empty(std::abs(last - down.start) + 1, x.cols(), x.type());
-    const std::size_t row_bytes = static_cast<std::size_t>(x.cols()) * size_of(x.type());
-    download(*x.buffer(), static_cast<std::size_t>(first) * row_bytes, host_view(*host.buffer()),
-             static_cast<std::size_t>(host.rows()) * row_bytes);
-    down.start -= first;
-  }
-
-  const auto part = x.type() == ElementType::i32 ? sliced_values<std::int32_t>(host, down, across)
-                                                 : sliced_values<std::int64_t>(host, down, across);
-  return IndexTensor::from_values(down.length, across.length, part, x.type(), x.device());
+  // The step of a single row or column may be too large to multiply.
+  return strided_copy(x, {down.length, across.length}, down.start * x.cols() + across.start,
+                      down.length > 1 ? down.step * x.cols() : 0,
+                      across.length > 1 ? across.step : 0);
 }
 
 IndexTensor IndexTensor::slice(Slice rows, Slice cols) const {
@@ -150,15 +210,7 @@ IndexTensor IndexTensor::slice(Slice rows, Slice cols) const {
 }
 
 IndexTensor IndexTensor::transpose() const {
-  const std::vector<std::int64_t> values = data();
-  std::vector<std::int64_t> out;
-  out.reserve(values.size());
-  for (std::int64_t j = 0; j < cols(); ++j) {
-    for (std::int64_t i = 0; i < rows(); ++i) {
-      out.push_back(values[static_cast<std::size_t>(i * cols() + j)]);
-    }
-  }
-  return from_values(cols(), rows(), out, type(), device());
+  return strided_copy(*this, {cols(), rows()}, 0, 1, cols());
 }
 
 IndexTensor IndexTensor::row(std::int64_t i) const {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "ops/index_parts.hpp"
 #include "ops/launch.hpp"
 #include "ops/sampled_pairs.hpp"
 #include "runtime/row_groups.hpp"
@@ -90,7 +91,12 @@ struct Backward {
 
 SampledPairs::SampledPairs(std::string_view op, const Tensor& queries, const Tensor& table,
                            const IndexTensor& rows, std::int64_t first_col)
-    : op_(op), queries_(queries), table_(table), shape_(rows.shape()), first_col_(first_col) {
+    : op_(op),
+      queries_(queries),
+      table_(table),
+      shape_(rows.shape()),
+      first_col_(first_col),
+      given_rows_(rows) {
   check_same_device(op, {&queries, &table});
   check_same_shape(op, "queries", queries.shape(), {queries.rows(), table.cols()});
   if (rows.rows() != queries.rows()) {
@@ -99,6 +105,7 @@ SampledPairs::SampledPairs(std::string_view op, const Tensor& queries, const Ten
               ", k), with k row numbers for each query"));
   }
 
+  if (!table.device().is_cpu() && detail::lies_within(rows, {0, table.rows() - 1})) return;
   rows_ = std::make_shared<const std::vector<std::int64_t>>(rows.data());
   const auto is_outside = [n = table.rows()](std::int64_t row) { return row < 0 || row >= n; };
   const auto bad = std::ranges::find_if(*rows_, is_outside);
@@ -110,14 +117,9 @@ SampledPairs::SampledPairs(std::string_view op, const Tensor& queries, const Ten
 }
 
 std::pair<Tensor, Tensor> SampledPairs::copies() const {
-  std::vector<std::int64_t> owners(rows_->size());
-  for (std::int64_t e = 0; e < shape_.size(); ++e) owners.data()[e] = e / shape_.cols;
-  const auto select = [](const Tensor& x, const std::vector<std::int64_t>& rows) {
-    const bool is_long = x.rows() > std::numeric_limits<std::int32_t>::max();
-    const ElementType type = is_long ? ElementType::i64 : ElementType::i32;
-    return index_select(x, IndexTensor::from_values(1, std::ssize(rows), rows, type, x.device()));
-  };
-  return {select(queries_, owners), select(table_, *rows_)};
+  const IndexTensor rows = given_rows_.to(table_.device());
+  return {index_select(queries_, detail::flat_positions(rows, {.row_step = 1}, queries_.rows())),
+          index_select(table_, detail::flat_positions(rows, {.index_step = 1}, table_.rows()))};
 }
 
 void SampledPairs::visit(bool differences, const Visitor& visitor) const {

@@ -53,7 +53,8 @@ class SampledPairs {
   Tensor table_;
   Shape shape_;
   std::int64_t first_col_;
-  std::shared_ptr<const std::vector<std::int64_t>> rows_;  // an immutable copy
+  IndexTensor given_rows_;
+  std::shared_ptr<const std::vector<std::int64_t>> rows_;  // an immutable copy, for the CPU
 };
 
 /// The elements of a new tensor on the host.

@@ -6,13 +6,16 @@
 #include <vector>
 
 #include "base/checks.hpp"
+#include "ops/index_parts.hpp"
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/ops/rank.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/deferred_checks.hpp"
 #include "tensor/gradient_parts.hpp"
+#include "tensor/value_checks.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -22,7 +25,7 @@ void check_one_axis(std::string_view op, Axis axis) {
 }
 
 // Returns the row-major index in x of each element that `gather` selects.
-IndexTensor flat_positions(const Tensor& x, Axis axis, const IndexTensor& index) {
+IndexTensor gathered_positions(const Tensor& x, Axis axis, const IndexTensor& index) {
   const bool is_down = axis == Axis::rows;
   if (is_down ? index.cols() > x.cols() : index.rows() > x.rows()) {
     fail(Errc::shape_mismatch, "gather",
@@ -30,19 +33,18 @@ IndexTensor flat_positions(const Tensor& x, Axis axis, const IndexTensor& index)
               is_down ? text(x.cols(), " columns") : text(x.rows(), " rows")));
   }
   const std::int64_t length = is_down ? x.rows() : x.cols();
-  std::vector<std::int64_t> positions = index.data();
-  auto next = positions.begin();
-  for (std::int64_t i = 0; i < index.rows(); ++i) {
-    for (std::int64_t j = 0; j < index.cols(); ++j, ++next) {
-      if (*next < 0 || *next >= length) {
-        fail(Errc::out_of_range, "gather",
-             text("index (", i, ", ", j, "): got ", *next, ", expected a value in [0, ", length,
-                  ")"));
-      }
-      *next = is_down ? *next * x.cols() + j : i * x.cols() + *next;
-    }
+  if (!detail::lies_within(index, {0, length - 1})) {
+    const std::vector<std::int64_t> values = index.data();
+    const auto is_outside = [length](std::int64_t k) { return k < 0 || k >= length; };
+    const auto at = std::find_if(values.begin(), values.end() - 1, is_outside) - values.begin();
+    fail(Errc::out_of_range, "gather",
+         text("index (", at / index.cols(), ", ", at % index.cols(), "): got ", values.data()[at],
+              ", expected a value in [0, ", length, ")"));
   }
-  return IndexTensor::from_values(1, index.size(), positions, ElementType::i64, x.device());
+  const FlatPositionsCall steps = is_down
+                                      ? FlatPositionsCall{.col_step = 1, .index_step = x.cols()}
+                                      : FlatPositionsCall{.row_step = x.cols(), .index_step = 1};
+  return detail::flat_positions(index.to(x.device()), steps, x.size());
 }
 
 KernelOperand as_column(const Tensor& x) { return operand(*x.buffer(), {x.size(), 1}); }
@@ -59,11 +61,11 @@ void check_choices(std::string_view op, const Tensor& x) {
   }
 }
 
-// Samples a column of `weights` for each uniform number, and maps it through `names` if given. Only
-// the samples are copied to the host. They reveal any row whose sum is not positive and finite, and
-// `problem` describes such a row in the error.
+// Samples a column of `weights` for each uniform number, and maps it through `names` if given. The
+// results lie in [0, count), but −1 reveals a row whose sum is not positive and finite. `problem`
+// is a literal that describes such a row in the error.
 IndexTensor draw_columns(std::string_view op, const Tensor& weights, const Tensor& uniforms,
-                         double top_p, const std::optional<IndexTensor>& names,
+                         double top_p, const std::optional<IndexTensor>& names, std::int64_t count,
                          std::string_view problem) {
   const Tensor sums = running_sums(weights, false);
   IndexTensor out =
@@ -74,12 +76,28 @@ IndexTensor draw_columns(std::string_view op, const Tensor& weights, const Tenso
   } else {
     run(OpId::inverse_cdf, {operand_of(sums), operand_of(uniforms)}, out.operand(), {top_p});
   }
-  if (out.bounds().first < 0) {
+
+  const auto explain = [op, out, problem] {
     const std::vector<std::int64_t> drawn = out.data();
     const std::int64_t row = (std::ranges::find(drawn, -1) - drawn.begin()) / out.cols();
     fail(Errc::non_finite, op, text("row ", row, ' ', problem));
+  };
+  if (detail::DeferredChecks::defers(weights)) {
+    return detail::checked_row_numbers(out.operand(), count, explain);
   }
+  if (out.bounds().first < 0) explain();
   return out;
+}
+
+void check_sampling_weights(std::string_view op, const Tensor& weights) {
+  const auto explain = [op, given = weights.detach()] {
+    const auto extremes = Tensor::cat_cols({given.min(), given.max()}).data();
+    if (extremes[0] >= 0 && std::isfinite(extremes[1])) return;
+    fail(Errc::invalid_value, op,
+         text("weights: got ", extremes[extremes[0] >= 0 ? 1 : 0],
+              ", expected finite numbers >= 0"));
+  };
+  detail::check_if_outside(weights, 0.0F, std::numeric_limits<float>::max(), explain);
 }
 
 }  // namespace
@@ -95,7 +113,7 @@ Tensor cumsum(const Tensor& x, Axis axis) {
 
 Tensor gather(const Tensor& x, Axis axis, const IndexTensor& index) {
   check_one_axis("gather", axis);
-  const IndexTensor positions = flat_positions(x, axis, index);
+  const IndexTensor positions = gathered_positions(x, axis, index);
   Tensor out = Tensor::empty(index.rows(), index.cols(), x.device());
   run(OpId::gather_rows, {as_column(x), positions.operand()}, as_column(out));
   return detail::record_parts(std::move(out), "gather", {x}, {detail::ListedElements{positions}},
@@ -108,18 +126,13 @@ IndexTensor multinomial(const Tensor& weights, std::int64_t num_samples, bool re
   const NoGrad guard;
   check_choices(kOp, weights);
   check_count(kOp, "num_samples", num_samples, 1);
-  const Tensor largest = weights.max(Axis::cols);
-  const auto extremes = Tensor::cat_cols({weights.min(), largest.max()}).data();
-  if (!(extremes[0] >= 0 && std::isfinite(extremes[1]))) {
-    fail(Errc::invalid_value, kOp,
-         text("weights: got ", extremes[extremes[0] >= 0 ? 1 : 0],
-              ", expected finite numbers >= 0"));
-  }
+  check_sampling_weights(kOp, weights);
 
   const TensorOptions beside{.requires_grad = false, .device = weights.device()};
   if (replacement || num_samples == 1) {
     const Tensor uniforms = Tensor::rand(weights.rows(), num_samples, seed, beside);
-    return draw_columns(kOp, weights / largest, uniforms, 1.0, {}, "has no positive weight");
+    return draw_columns(kOp, weights / weights.max(Axis::cols), uniforms, 1.0, {}, weights.cols(),
+                        "has no positive weight");
   }
 
   // Top-k of the log-weights plus Gumbel noise samples without replacement (Kool et al. 2019).
@@ -127,10 +140,11 @@ IndexTensor multinomial(const Tensor& weights, std::int64_t num_samples, bool re
   const Tensor uniforms = Tensor::rand(weights.rows(), weights.cols(), seed, beside);
   const Tensor noise = uniforms.clamp(0x1p-25, 1.0).log().neg().log();
   const RankResult drawn = topk(weights.log() - noise, num_samples);
-  if (!std::isfinite(drawn.values.min().item())) {
+  detail::check_if_non_finite(drawn.values, [kOp, num_samples, keys = drawn.values] {
+    if (std::isfinite(keys.min().item())) return;
     fail(Errc::invalid_value, kOp,
          text("a row has fewer than ", num_samples, " positive weights: draw with replacement"));
-  }
+  });
   return drawn.indices;
 }
 
@@ -165,7 +179,7 @@ IndexTensor sample_logits(const Tensor& logits, const SamplingOptions& options) 
                               ? zeros({logits.rows(), 1}, logits.device())
                               : Tensor::rand(logits.rows(), 1, options.seed,
                                              {.requires_grad = false, .device = logits.device()});
-  return draw_columns(kOp, weights, uniforms, options.top_p, tokens,
+  return draw_columns(kOp, weights, uniforms, options.top_p, tokens, logits.cols(),
                       "of the logits has NaN, +inf, or no finite number");
 }
 

@@ -2,39 +2,18 @@
 
 #include <cmath>
 #include <limits>
-#include <vector>
 
+#include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/reduce.hpp"
+#include "tensor/index_ranges.hpp"
 
 namespace spiraltorch::ops {
 namespace {
 
-// A strided view of elements in memory.
-struct Elements {
-  const float* first;
-  std::int64_t count;
-  std::int64_t step;
-  [[nodiscard]] float operator[](std::int64_t i) const { return first[i * step]; }
-};
-
-template <class Better>
-std::int64_t best_of(const Elements& x, Better better) {
-  std::int64_t best = 0;
-  float value = x[0];  // not read again through `best`, which would chain the iterations
-  for (std::int64_t i = 0; i < x.count; ++i) {
-    const float next = x[i];
-    if (std::isnan(next)) return i;
-    best = better(next, value) ? i : best;
-    value = better(next, value) ? next : value;
-  }
-  return best;
-}
-
-template <class Better>
-IndexTensor extreme(const char* op, const Tensor& x, Axis axis, Better better) {
+IndexTensor extreme(const char* op, const Tensor& x, Axis axis, bool is_least) {
   const bool down = axis == Axis::rows;
   const std::int64_t count = axis == Axis::all ? x.size() : down ? x.rows() : x.cols();
   if (count == 0) {
@@ -42,16 +21,18 @@ IndexTensor extreme(const char* op, const Tensor& x, Axis axis, Better better) {
          text("tensor: got shape ", to_text(x.shape()), ", expected an element"));
   }
   const std::int64_t results = axis == Axis::all ? 1 : down ? x.cols() : x.rows();
-  const auto values = x.host();
-  std::vector<std::int64_t> out;
-  out.reserve(static_cast<std::size_t>(results));
-  for (std::int64_t i = 0; i < results; ++i) {
-    const float* first = values.get() + (down ? i : i * x.cols());
-    out.push_back(best_of({first, count, down ? x.cols() : 1}, better));
-  }
   const bool narrow = count <= std::numeric_limits<std::int32_t>::max();
-  return IndexTensor::from_values(down ? 1 : results, down ? results : 1, out,
-                                  narrow ? ElementType::i32 : ElementType::i64, x.device());
+  if (!narrow && !x.device().is_cpu()) {  // a GPU's kernel writes only int32
+    return extreme(op, x.detach().to(DeviceId()), axis, is_least).to(x.device());
+  }
+
+  IndexTensor out = IndexTensor::empty(down ? 1 : results, down ? results : 1,
+                                       narrow ? ElementType::i32 : ElementType::i64, x.device());
+  if (results == 0) return out;
+  const std::int64_t along = axis == Axis::all ? -1 : down ? 0 : 1;
+  run(OpId::extremum_index, {operand_of(x)}, out.operand(), {}, {along, is_least ? 1 : 0});
+  detail::set_known_range(out, detail::IndexRange{0, count - 1});
+  return out;
 }
 
 // Subtracts the mean in two passes. The second removes the float32 rounding error of the first.
@@ -70,13 +51,9 @@ Tensor per_element(const Tensor& sums, const Tensor& x, Axis axis, double ddof, 
 
 }  // namespace
 
-IndexTensor argmax(const Tensor& x, Axis axis) {
-  return extreme("argmax", x, axis, [](float a, float b) { return a > b; });
-}
+IndexTensor argmax(const Tensor& x, Axis axis) { return extreme("argmax", x, axis, false); }
 
-IndexTensor argmin(const Tensor& x, Axis axis) {
-  return extreme("argmin", x, axis, [](float a, float b) { return a < b; });
-}
+IndexTensor argmin(const Tensor& x, Axis axis) { return extreme("argmin", x, axis, true); }
 
 Tensor var(const Tensor& x, Axis axis, double ddof) {
   const Tensor spread = centred(x, axis);

@@ -3,6 +3,7 @@ target_sources(spiraltorch
   PRIVATE arrays.cpp autograd.cpp complex_tensor.cpp copy_on_write.cpp deferred_checks.cpp exchange.cpp files.cpp
           gradient_parts.cpp index_tensor.cpp leaf_gradients.cpp mark.cpp mask.cpp recent_passes.cpp
           recorded_space.cpp repr.cpp row_gradient.cpp saved_foreign_memory.cpp tensor.cpp
+          value_checks.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/autograd.hpp ${inc}/complex_tensor.hpp ${inc}/detail.hpp ${inc}/exchange.hpp ${inc}/files.hpp
                ${inc}/gradient_path.hpp ${inc}/index_tensor.hpp ${inc}/mark.hpp ${inc}/mask.hpp

@@ -1,6 +1,7 @@
 #include "spiraltorch/tensor/index_tensor.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <limits>
 #include <mutex>
 #include <span>
@@ -9,11 +10,13 @@
 #include "base/element_index.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "tensor/index_ranges.hpp"
 
 namespace spiraltorch {
 namespace {
 
 constexpr std::size_t kMostGiven = std::size_t{1} << 16U;
+constexpr std::int64_t kMostReadForBounds = 256;  // reading so few costs less than a launch
 
 template <class T>
 std::vector<std::int64_t> widened(const Buffer& buffer, std::int64_t n) {
@@ -32,6 +35,22 @@ std::pair<std::int64_t, std::int64_t> bounds_of(std::span<const T> values) {
     high = std::max(high, value);
   }
   return {low, high};
+}
+
+// Only the two bounds are downloaded, unless the kernel's result may have saturated.
+std::pair<std::int64_t, std::int64_t> bounds_on_gpu(const IndexTensor& x) {
+  if (x.size() > kMostReadForBounds) {
+    const IndexTensor found = IndexTensor::empty(1, 2, ElementType::i32, x.device());
+    const KernelOperand in = x.operand();
+    const KernelOperand out = found.operand();
+    launch(OpId::spare_a0, {.in = {&in, 1}, .out = {&out, 1}, .scalars = {}, .ints = {}});
+    const std::vector<std::int64_t> ends = found.data();
+    const bool is_inside = ends[0] > std::numeric_limits<std::int32_t>::min() &&
+                           ends[1] < std::numeric_limits<std::int32_t>::max();
+    if (is_inside || x.type() == ElementType::i32) return {ends[0], ends[1]};
+  }
+  const std::vector<std::int64_t> values = x.data();
+  return bounds_of(std::span(values));
 }
 
 std::vector<std::int64_t> listed_values(std::initializer_list<detail::ListedInteger> list) {
@@ -65,11 +84,48 @@ std::string list_text(const std::vector<T>& list) {
 
 }  // namespace
 
-struct IndexTensor::Bounds {
+// What the host knows about an index tensor on a GPU.
+struct KnownIndices {
   std::once_flag once;
-  std::pair<std::int64_t, std::int64_t> value;
+  std::pair<std::int64_t, std::int64_t> value;  // the exact bounds
+  std::atomic<bool> has_value{false};
+  std::optional<detail::IndexRange> range;  // a wider range, from the operation that made it
   std::vector<std::int64_t> given;  // few elements that came from the host: no wait to read them
+
+  template <class Find>
+  std::pair<std::int64_t, std::int64_t> bounds(const Find& find) {
+    std::call_once(once, [&] {
+      value = find();
+      has_value = true;
+    });
+    return value;
+  }
 };
+
+// Returns null for a tensor on the CPU.
+inline KnownIndices* known_indices(const IndexTensor& x);
+
+struct IndexTensor::Bounds : KnownIndices {
+  static KnownIndices* of(const IndexTensor& x) { return x.bounds_.get(); }
+  friend KnownIndices* known_indices(const IndexTensor& x) { return of(x); }
+};
+
+std::optional<detail::IndexRange> detail::known_range(const IndexTensor& x) {
+  const KnownIndices* known = known_indices(x);
+  if (known == nullptr) return {};
+  return known->has_value ? IndexRange{known->value.first, known->value.second} : known->range;
+}
+
+void detail::set_known_range(const IndexTensor& x, std::optional<IndexRange> range) {
+  if (KnownIndices* known = known_indices(x)) known->range = range;
+}
+
+bool detail::lies_within(const IndexTensor& x, IndexRange range) {
+  const std::optional<IndexRange> known = known_range(x);
+  if (x.size() == 0 || (known && known->low >= range.low && known->high <= range.high)) return true;
+  const auto [low, high] = x.bounds();
+  return low >= range.low && high <= range.high;
+}
 
 IndexTensor::IndexTensor() noexcept : shape_{}, type_(ElementType::i32) {
   // Never freed: static tensors may outlive any other static object.
@@ -132,8 +188,7 @@ IndexTensor IndexTensor::from_values(std::int64_t rows, std::int64_t cols,
   }
   if (values.empty()) return out;
   if (out.bounds_ != nullptr) {
-    std::call_once(out.bounds_->once,
-                   [&] { out.bounds_->value = bounds_of(std::span<const std::int64_t>(values)); });
+    (void)out.bounds_->bounds([&] { return bounds_of(std::span(values)); });
     if (values.size() <= kMostGiven) out.bounds_->given = values;
   }
   if (type == ElementType::i64) {
@@ -198,13 +253,7 @@ IndexTensor IndexTensor::to(DeviceId device) const {
 }
 
 std::pair<std::int64_t, std::int64_t> IndexTensor::bounds() const {
-  if (bounds_ != nullptr) {
-    std::call_once(bounds_->once, [this] {
-      const auto values = data();
-      bounds_->value = bounds_of(std::span<const std::int64_t>(values));
-    });
-    return bounds_->value;
-  }
+  if (bounds_ != nullptr) return bounds_->bounds([this] { return bounds_on_gpu(*this); });
   const void* host = host_view(*buffer_);
   const auto count = static_cast<std::size_t>(size());
   return type_ == ElementType::i32
