@@ -231,7 +231,7 @@ std::vector<std::int64_t> true_ones(const char* op, const Mask& mask, const char
 std::optional<Mask> try_mask(nb::handle object) {
   if (nb::isinstance<Mask>(object)) {
     const auto& mask = nb::cast<const Mask&>(object);
-    (void)mask.span();  // a deferred comparison reports its own error before its shape is used
+    st::detail::compute_deferred(mask);  // it reports its own error before its shape is used
     return mask;
   }
   if (PyList_Check(object.ptr()) != 0) return mask_of_list(object);

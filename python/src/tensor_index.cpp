@@ -169,9 +169,30 @@ void assign(Tensor& t, const ListKey& key, const Tensor& given) {
   }
 }
 
+// Selects rows of a GPU's tensor by a column mask or by indices of that GPU, without reading them
+// on the host. Returns nullopt for other keys, which include negative and invalid indices.
+std::optional<Tensor> rows_on_gpu(const Tensor& t, nb::handle key) {
+  if (t.device().is_cpu()) return {};
+  if (nb::isinstance<st::Mask>(key)) {
+    const auto mask = try_mask(key);
+    if (!mask || mask->shape() != st::Shape{t.rows(), 1}) return {};
+    return unlocked([&] { return st::ops::masked_select(t, *mask); });
+  }
+  if (!nb::isinstance<IndexTensor>(key)) return {};
+  const auto& rows = nb::cast<const IndexTensor&>(key);
+  if (rows.device() != t.device() || (rows.rows() != 1 && rows.cols() != 1)) return {};
+  try {
+    return unlocked([&] { return st::ops::index_select(t, rows); });
+  } catch (const st::Error& error) {
+    if (error.code() != st::Errc::out_of_range) throw;
+    return {};
+  }
+}
+
 nb::object get(const Tensor& t, nb::handle key) {
   warn_of_pair_index(t, key);
   if (has_list(key)) {
+    if (auto rows = rows_on_gpu(t, key)) return nb::cast(*std::move(rows));
     const ListKey list = read_list_key(key, t.shape());
     auto out = unlocked([&] { return select(t, list); });
     return nb::cast(std::move(out));

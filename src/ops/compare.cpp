@@ -9,15 +9,27 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/matrix.hpp"
+#include "spiraltorch/ops/rank.hpp"
+#include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/device_mask.hpp"
+#include "tensor/index_ranges.hpp"
 
 namespace spiraltorch::ops {
 namespace {
 
+// A loss may hold an error that only a read of its value on the host raises.
+bool may_explain_nan(const Tensor& x) { return x.impl()->storage->explain != nullptr; }
+
 template <class Holds>
-Mask compared(std::string_view op, const Tensor& a, const Tensor& b, Holds holds) {
+Mask compared(std::string_view op, const Tensor& a, const Tensor& b, Relation relation,
+              Holds holds) {
   check_same_device(op, {&a, &b});
   const Shape shape = broadcast_shape(op, a.shape(), b.shape());
+  if (!a.device().is_cpu() && shape.size() > 0 && !may_explain_nan(a) && !may_explain_nan(b)) {
+    return detail::compare_on_gpu(a, b, shape, relation);
+  }
+
   const auto left = a.host();
   const auto right = b.host();
   const auto strides = [&](const Tensor& x) {
@@ -48,9 +60,20 @@ Tensor selected_columns(const Tensor& x, const IndexTensor& cols) {
   return transpose(index_select(transpose(x), cols));
 }
 
+// Returns `mask.positions(device)`. A GPU that has the mask's flags compacts them itself.
+IndexTensor true_positions(const Mask& mask, DeviceId device) {
+  const std::optional<Tensor> flags = detail::gpu_flags(mask);
+  if (!flags || flags->device() != device) return mask.positions(device);
+  const Tensor row = flags->detach();
+  row.impl()->shape = {1, mask.size()};
+  IndexTensor found = compact_range(row, 1.0, 1.0).indices;
+  detail::set_known_range(found, detail::IndexRange{0, mask.size() - 1});
+  return found;
+}
+
 // Places the n values at the mask's n true positions, and 0 elsewhere.
 Tensor scattered(const Mask& mask, const Tensor& values) {
-  const IndexTensor positions = mask.positions(values.device());
+  const IndexTensor positions = true_positions(mask, values.device());
   const Tensor none = zeros({mask.size(), 1}, values.device());
   const Tensor column = reshape(values, values.size(), 1);
   return reshape(index_add(none, positions, column), mask.rows(), mask.cols());
@@ -58,24 +81,29 @@ Tensor scattered(const Mask& mask, const Tensor& values) {
 
 }  // namespace
 
-Mask less(const Tensor& a, const Tensor& b) { return compared("less", a, b, std::less<float>()); }
+Mask less(const Tensor& a, const Tensor& b) {
+  return compared("less", a, b, Relation::less, std::less<float>());
+}
 Mask less_equal(const Tensor& a, const Tensor& b) {
-  return compared("less_equal", a, b, std::less_equal<float>());
+  return compared("less_equal", a, b, Relation::less_equal, std::less_equal<float>());
 }
 Mask greater(const Tensor& a, const Tensor& b) {
-  return compared("greater", a, b, std::greater<float>());
+  return compared("greater", a, b, Relation::greater, std::greater<float>());
 }
 Mask greater_equal(const Tensor& a, const Tensor& b) {
-  return compared("greater_equal", a, b, std::greater_equal<float>());
+  return compared("greater_equal", a, b, Relation::greater_equal, std::greater_equal<float>());
 }
 Mask equal(const Tensor& a, const Tensor& b) {
-  return compared("equal", a, b, std::equal_to<float>());
+  return compared("equal", a, b, Relation::equal, std::equal_to<float>());
 }
 Mask not_equal(const Tensor& a, const Tensor& b) {
-  return compared("not_equal", a, b, std::not_equal_to<float>());
+  return compared("not_equal", a, b, Relation::not_equal, std::not_equal_to<float>());
 }
 
-Mask any_along(const Mask& mask, Axis axis) { return mask.to_tensor().sum(axis) > 0; }
+Mask any_along(const Mask& mask, Axis axis) {
+  const std::optional<Tensor> flags = detail::gpu_flags(mask);
+  return sum(flags ? *flags : mask.to_tensor(), axis) > 0;
+}
 
 Mask all_along(const Mask& mask, Axis axis) { return ~any_along(~mask, axis); }
 
@@ -83,11 +111,15 @@ Tensor where(const Mask& mask, const Tensor& a, const Tensor& b) {
   check_same_device("where", {&a, &b});
   const Shape shape =
       broadcast_shape("where", mask.shape(), broadcast_shape("where", a.shape(), b.shape()));
-  const Tensor yes = mask.to_tensor(a.device());
-  const Tensor no = (~mask).to_tensor(a.device());
-  const Tensor first = kept(yes, a, shape);
-  const Tensor second = kept(no, b, shape);
-  Tensor out = run_new(OpId::add, shape, a.device(), {operand_of(first), operand_of(second)});
+  const Tensor yes = detail::flags_on(mask, a.device());
+  Tensor out = Tensor::empty(shape.rows, shape.cols, a.device());
+  if (out.size() > 0) {
+    run(OpId::where, {operand_of(yes, shape), operand_of(a, shape), operand_of(b, shape)},
+        operand_of(out));
+  }
+  if (!is_recorded({&a, &b})) return out;
+
+  const Tensor no = is_recorded({&b}) ? detail::flags_on(~mask, a.device()) : yes;
   return record(std::move(out), "where", {a, b}, {yes, no},
                 [sa = a.shape(), sb = b.shape(), shape](const BackwardContext& c) {
                   Gradients parts(2);
@@ -106,7 +138,7 @@ Tensor take(const Tensor& x, const IndexTensor& positions) {
 }
 
 Tensor masked_select(const Tensor& x, const Mask& mask) {
-  const IndexTensor found = mask.positions(x.device());
+  const IndexTensor found = true_positions(mask, x.device());
   if (mask.shape() == Shape{x.rows(), 1}) return index_select(x, found);
   if (mask.shape() == Shape{1, x.cols()}) return selected_columns(x, found);
   check_same_shape("masked_select", "mask", mask.shape(), x.shape());

@@ -1,7 +1,8 @@
-// The operators == and != of all kinds of matrices. Masks are on the host, so these compute there.
+// The operators == and != of all kinds of matrices.
 #include <complex>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <type_traits>
@@ -12,7 +13,10 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/compare.hpp"
+#include "spiraltorch/ops/indices.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "tensor/device_mask.hpp"
+#include "tensor/index_ranges.hpp"
 
 namespace spiraltorch::detail {
 namespace {
@@ -86,6 +90,48 @@ Mask compare_broadcast(const A* whole, Shape shape, const B* part, Shape part_sh
   return {shape.rows, shape.cols, std::move(out)};
 }
 
+// Returns the device that has the elements.
+DeviceId home_of(const Comparable& x) {
+  const auto device = [](const auto& matrix) {
+    if constexpr (requires { matrix.device(); }) {
+      return matrix.device();
+    } else {
+      const std::optional<Tensor> flags = gpu_flags(matrix);
+      return flags ? flags->device() : DeviceId();
+    }
+  };
+  return std::visit(device, x);
+}
+
+// Returns the elements as float32 on their own device, if that type holds them exactly.
+std::optional<Tensor> exact_floats(const Comparable& x) {
+  constexpr std::int64_t kMostExact = std::int64_t{1} << 24;
+  if (const auto* tensor = std::get_if<Tensor>(&x)) return tensor->detach();
+  if (const auto* mask = std::get_if<Mask>(&x)) return flags_on(*mask, home_of(x));
+  const auto* indices = std::get_if<IndexTensor>(&x);
+  if (indices == nullptr || !lies_within(*indices, {-kMostExact, kMostExact})) return {};
+  return ops::to_tensor(*indices);
+}
+
+// Compares on a GPU, if each operand is there or is a smaller one on the host.
+std::optional<Mask> compare_if_on_gpu(const Comparable& a, const Comparable& b, bool is_equal) {
+  const Shape shape = larger_shape(shape_of(a), shape_of(b));
+  const DeviceId device = home_of(a).is_cpu() ? home_of(b) : home_of(a);
+  const auto is_near = [&](const Comparable& x) {
+    return home_of(x) == device || (home_of(x).is_cpu() && shape_of(x).size() < shape.size());
+  };
+  if (device.is_cpu() || !is_near(a) || !is_near(b)) return {};
+  const std::optional<Tensor> left = exact_floats(a);
+  const std::optional<Tensor> right = exact_floats(b);
+  if (!left || !right) return {};
+
+  const auto there = [device](const Tensor& x) {
+    const bool is_number = x.size() == 1 && x.device().is_cpu();
+    return is_number ? Tensor::full(1, 1, x.item(), {.device = device}) : x.to(device);
+  };
+  return (is_equal ? ops::equal : ops::not_equal)(there(*left), there(*right));
+}
+
 // Returns null for index tensors and masks, which cannot be changed.
 const Storage* storage_of(const Comparable& x) {
   if (const auto* complex = std::get_if<ComplexTensor>(&x)) {
@@ -147,6 +193,7 @@ Comparable comparable_number(std::complex<double> value) {
 
 Mask compare_elements(const Comparable& a, const Comparable& b, bool is_equal) {
   check_shapes(shape_of(a), shape_of(b), is_equal);
+  if (std::optional<Mask> found = compare_if_on_gpu(a, b, is_equal)) return *std::move(found);
   const auto compare = [is_equal](const auto& whole, const auto& part) {
     return compare_broadcast(host_elements(whole).get(), whole.shape(), host_elements(part).get(),
                              part.shape(), is_equal);

@@ -1,14 +1,19 @@
 #include "spiraltorch/tensor/mask.hpp"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
+#include <cmath>
 #include <functional>
 #include <limits>
 #include <mutex>
+#include <optional>
 #include <utility>
 
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/tensor/detail.hpp"
+#include "tensor/device_mask.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -22,23 +27,118 @@ std::int64_t place(std::string_view axis, std::int64_t i, std::int64_t length) {
   return found;
 }
 
-template <class F>
-Mask combined(const Mask& a, const Mask& b, F f) {
-  std::vector<std::uint8_t> out(a.span().begin(), a.span().end());
-  const std::span<const std::uint8_t> other = b.span();
-  check_same_shape("Mask", "other", b.shape(), a.shape());
-  std::transform(out.begin(), out.end(), other.begin(), out.begin(), f);
-  return {a.rows(), a.cols(), std::move(out)};
-}
-
 }  // namespace
 
 struct Mask::Values {
   std::vector<std::uint8_t> elements;
-  std::atomic<bool> is_pending{false};  // whether `compute` has yet to give the elements
+  std::optional<Tensor> flags;          // the elements on a GPU
+  std::atomic<bool> is_pending{false};  // whether `compute` has yet to give elements or flags
+  std::atomic<bool> is_unread{false};   // whether only the flags have the elements
+  std::atomic<std::int64_t> count{-1};  // of the true flags, once it is known
   std::function<Mask()> compute;
   std::mutex computing;
+
+  void compute_pending() {
+    if (!is_pending) return;
+    const std::lock_guard lock(computing);
+    if (!is_pending) return;
+    const Mask computed = compute();
+    flags = detail::gpu_flags(computed);
+    if (!flags) elements.assign(computed.span().begin(), computed.span().end());
+    compute = nullptr;  // releases the operands
+    is_unread = flags.has_value();
+    is_pending = false;
+  }
+
+  void read_flags() {
+    if (!is_unread) return;
+    const std::lock_guard lock(computing);
+    if (!is_unread || !flags) return;
+    const std::vector<float> numbers = flags->data();
+    elements.resize(numbers.size());
+    std::ranges::transform(numbers, elements.begin(), [](float flag) { return flag != 0.0F; });
+    is_unread = false;
+  }
 };
+
+struct detail::MaskAccess {
+  static Mask of_flags(Tensor flags) {
+    Mask out;
+    out.shape_ = flags.shape();
+    out.values_ = std::make_shared<Mask::Values>();
+    out.values_->flags = std::move(flags);
+    out.values_->is_unread = true;
+    return out;
+  }
+
+  static std::optional<Tensor> flags_of(const Mask& mask) {
+    if (mask.values_ == nullptr) return {};
+    mask.values_->compute_pending();
+    return mask.values_->flags;
+  }
+};
+
+namespace {
+
+constexpr std::int64_t kMostReadForCount = 256;  // reading so few costs less than a launch
+
+// Returns the mask whose flags a kernel writes.
+Mask launched_mask(OpId op, std::span<const KernelOperand> in, Shape shape,
+                   std::span<const std::int64_t> ints = {}) {
+  Tensor flags = Tensor::empty(shape.rows, shape.cols, in[0].buffer->device());
+  const KernelOperand out = detail::operand_of(flags);
+  launch(op, {.in = in, .out = {&out, 1}, .scalars = {}, .ints = ints});
+  return detail::MaskAccess::of_flags(std::move(flags));
+}
+
+// Combines the elements by `on_host`, or the flags by `on_gpu` if either mask has them.
+template <class OnHost, class OnGpu>
+Mask combined(const Mask& a, const Mask& b, OnHost on_host, OnGpu on_gpu) {
+  const std::optional<Tensor> of_a = detail::gpu_flags(a);
+  const std::optional<Tensor> of_b = detail::gpu_flags(b);
+  check_same_shape("Mask", "other", b.shape(), a.shape());
+  if (of_a || of_b) {
+    const DeviceId device = of_a ? of_a->device() : of_b->device();
+    return on_gpu(detail::flags_on(a, device), detail::flags_on(b, device));
+  }
+  std::vector<std::uint8_t> out(a.span().begin(), a.span().end());
+  std::transform(out.begin(), out.end(), b.span().begin(), out.begin(), on_host);
+  return {a.rows(), a.cols(), std::move(out)};
+}
+
+template <OpId op>
+Mask mask_by_kernel(const Tensor& a, const Tensor& b) {
+  return launched_mask(op, std::array{detail::operand_of(a), detail::operand_of(b)}, a.shape());
+}
+
+Mask differing_flags(const Tensor& a, const Tensor& b) {
+  return detail::compare_on_gpu(a, b, a.shape(), Relation::not_equal);
+}
+
+std::int64_t count_flags(const Tensor& flags) {
+  double sum = 0.0;  // a sum in float32 would be exact only up to 2²⁴
+  const auto found = Buffer::allocate(flags.device(), sizeof sum);
+  launch(OpId::squared_norm, std::array{detail::operand_of(flags)},
+         std::array{operand(*found, {1, 1}, ElementType::f64)});
+  download(*found, 0, &sum, sizeof sum);
+  return std::llround(sum);
+}
+
+}  // namespace
+
+Mask detail::compare_on_gpu(const Tensor& a, const Tensor& b, Shape shape, Relation relation) {
+  return launched_mask(OpId::compare, std::array{operand_of(a, shape), operand_of(b, shape)}, shape,
+                       std::array{static_cast<std::int64_t>(relation)});
+}
+
+std::optional<Tensor> detail::gpu_flags(const Mask& mask) { return MaskAccess::flags_of(mask); }
+
+Tensor detail::flags_on(const Mask& mask, DeviceId device) {
+  const std::optional<Tensor> flags = gpu_flags(mask);
+  return flags && flags->device() == device ? flags->detach() : mask.to_tensor(device);
+}
+
+void detail::compute_deferred(const Mask& mask) { (void)gpu_flags(mask); }
 
 Mask detail::deferred_mask(Shape shape, std::function<Mask()> compute) {
   Mask out;
@@ -63,15 +163,8 @@ Mask::Mask(std::int64_t rows, std::int64_t cols, std::vector<std::uint8_t> value
 
 std::span<const std::uint8_t> Mask::span() const& {
   if (values_ == nullptr) return {};
-  if (values_->is_pending) {
-    const std::lock_guard lock(values_->computing);
-    if (values_->is_pending) {
-      const Mask computed = values_->compute();
-      values_->elements.assign(computed.span().begin(), computed.span().end());
-      values_->compute = nullptr;  // releases the operands
-      values_->is_pending = false;
-    }
-  }
+  values_->compute_pending();
+  values_->read_flags();
   return values_->elements;
 }
 
@@ -87,7 +180,14 @@ Mask::operator bool() const {
             ", expected (1, 1): any() or all() reduce several"));
 }
 
-std::int64_t Mask::count() const { return std::count(span().begin(), span().end(), 1); }
+std::int64_t Mask::count() const {
+  const std::optional<Tensor> flags = detail::gpu_flags(*this);
+  if (!flags || !values_->is_unread || size() <= kMostReadForCount) {
+    return std::count(span().begin(), span().end(), 1);
+  }
+  if (values_->count < 0) values_->count = count_flags(*flags);
+  return values_->count;
+}
 
 IndexTensor Mask::positions(DeviceId device) const {
   std::vector<std::int64_t> found;
@@ -102,11 +202,17 @@ IndexTensor Mask::positions(DeviceId device) const {
 
 Tensor Mask::to_tensor(DeviceId device) const {
   if (size() == 0) return Tensor::empty(rows(), cols(), device);
+  if (const auto flags = detail::gpu_flags(*this); flags && flags->device() == device) {
+    return detail::reshaped(*flags, shape());  // a copy, which the caller may change
+  }
   const std::vector<float> numbers(span().begin(), span().end());
   return {rows(), cols(), std::span<const float>(numbers), {.device = device}};
 }
 
 Mask Mask::transpose() const {
+  if (const auto flags = detail::gpu_flags(*this)) {
+    return launched_mask(OpId::transpose, std::array{detail::operand_of(*flags)}, {cols(), rows()});
+  }
   const std::uint8_t* values = span().data();
   std::vector<std::uint8_t> out;
   out.reserve(static_cast<std::size_t>(size()));
@@ -122,13 +228,22 @@ std::string Mask::repr() const {
 }
 
 Mask Mask::operator~() const {
+  if (const auto flags = detail::gpu_flags(*this)) {
+    return differing_flags(*flags, Tensor::ones(1, 1, {.device = flags->device()}));
+  }
   std::vector<std::uint8_t> out(span().begin(), span().end());
   for (std::uint8_t& value : out) value ^= 1;
   return {rows(), cols(), std::move(out)};
 }
 
-Mask Mask::operator&(const Mask& other) const { return combined(*this, other, std::bit_and()); }
-Mask Mask::operator|(const Mask& other) const { return combined(*this, other, std::bit_or()); }
-Mask Mask::operator^(const Mask& other) const { return combined(*this, other, std::bit_xor()); }
+Mask Mask::operator&(const Mask& other) const {
+  return combined(*this, other, std::bit_and(), mask_by_kernel<OpId::mul>);
+}
+Mask Mask::operator|(const Mask& other) const {
+  return combined(*this, other, std::bit_or(), mask_by_kernel<OpId::maximum>);
+}
+Mask Mask::operator^(const Mask& other) const {
+  return combined(*this, other, std::bit_xor(), differing_flags);
+}
 
 }  // namespace spiraltorch

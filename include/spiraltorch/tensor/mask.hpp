@@ -22,9 +22,15 @@ namespace detail {
 /// Returns a mask of this shape whose values are those of `compute()`. That function runs at the
 /// first read of an element, and what it throws reaches the reader.
 [[nodiscard]] SPIRALTORCH_API Mask deferred_mask(Shape shape, std::function<Mask()> compute);
+/// Runs that function now if it has not run yet. A result on a GPU stays there.
+SPIRALTORCH_API void compute_deferred(const Mask& mask);
+struct MaskAccess;
 }  // namespace detail
 
-/// An immutable, row-major Boolean matrix in host memory. Copies share the values. Axes may be 0.
+/// An immutable, row-major Boolean matrix. Copies share the values. Axes may be 0.
+///
+/// A mask combines with tensors of any device. One that a GPU has computed stays there until the
+/// host reads its elements.
 class SPIRALTORCH_API Mask {
  public:
   /// Creates an empty (0,0) mask.
@@ -70,6 +76,7 @@ class SPIRALTORCH_API Mask {
 
  private:
   friend Mask detail::deferred_mask(Shape shape, std::function<Mask()> compute);
+  friend struct detail::MaskAccess;
   struct Values;
 
   Shape shape_{0, 0};
