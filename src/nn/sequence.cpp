@@ -5,23 +5,24 @@
 
 #include "nn/init.hpp"
 #include "ops/attention_parts.hpp"
+#include "ops/cached_uploads.hpp"
 #include "ops/kv_cache_state.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/gather.hpp"
+#include "tensor/host_copy.hpp"
 
 namespace spiraltorch::nn {
 namespace {
 
-IndexTensor row_numbers(const std::vector<std::int64_t>& rows, DeviceId device) {
-  return IndexTensor::from_values(1, std::ssize(rows), rows, ElementType::i32, device);
-}
+using detail::constant_indices;
 
 // Returns `count` rows of zeros with row i of x added to row rows[i].
 Tensor sum_into(std::int64_t count, const std::vector<std::int64_t>& rows, const Tensor& x) {
   const Tensor zeros(count, x.cols(), {.requires_grad = false, .device = x.device()});
-  return ops::index_add(zeros, row_numbers(rows, x.device()), x);
+  return ops::index_add(zeros, constant_indices(rows, x.device()), x);
 }
 
 Shape position_shape(std::string_view op, std::int64_t max_len, std::int64_t dim) {
@@ -39,7 +40,7 @@ Tensor add_positions(std::string_view op, const Tensor& x, const Tensor& table) 
          text("a sequence has ", longest, " tokens", is_cached ? " with the cache's" : "",
               ", but max_len is ", table.rows()));
   }
-  return x + ops::index_select(table, row_numbers(positions, table.device()));
+  return x + ops::index_select(table, constant_indices(positions, table.device()));
 }
 
 thread_local std::uint64_t poolings = 0;  // forward passes of pooling layers
@@ -56,6 +57,22 @@ void allow_own_cache(const Module& layer) {
   if (cache != nullptr && cache->tokens.module == &layer) {
     cache->needs_attention = false;
   }
+}
+
+// Returns the rows that are not all padding. A GPU sends the host one number for each token.
+std::vector<std::int64_t> unpadded_rows(const Tensor& tokens, float padding) {
+  const Tensor given = detail::HostCopy::or_same(tokens);
+  if (!given.device().is_cpu() && given.cols() > 1) {
+    const Tensor pad = Tensor::full(1, 1, padding, {.device = given.device()});
+    return ops::any_along(ops::not_equal(given, pad), Axis::cols).positions().data();
+  }
+  const auto values = given.host();
+  std::vector<std::int64_t> rows;
+  for (std::int64_t i = 0; i < tokens.rows(); ++i) {
+    const float* token = values.get() + i * tokens.cols();
+    if (std::count(token, token + tokens.cols(), padding) != tokens.cols()) rows.push_back(i);
+  }
+  return rows;
 }
 
 // Warns if a nested `Packed` treats each outer token as a sequence. This is not an error, because a
@@ -80,8 +97,8 @@ Tensor SequenceModule::operator()(const Tensor& input, const Sequences& lengths)
 Tensor positions(const Tensor& tokens) {
   const std::vector<std::int64_t> all = detail::token_positions("positions", tokens.rows());
   const std::vector<double> numbers(all.begin(), all.end());
-  return {
-      tokens.rows(), 1, std::span(numbers), {.requires_grad = false, .device = tokens.device()}};
+  const Tensor column = detail::constant_tensor({tokens.rows(), 1}, numbers, tokens.device());
+  return tokens.device().is_cpu() ? column : column.clone();
 }
 
 // The default deviation equals that of an `Embedding`, whose token vectors would dominate smaller
@@ -155,7 +172,7 @@ Tensor MeanPooling::forward(const Tensor& input) {
     lengths.push_back(static_cast<double>(offsets[s] - offsets[s - 1]));
   }
   return sum_into(sequences.count(), owners, input) /
-         Tensor(sequences.count(), 1, std::span<const double>(lengths), {.device = input.device()});
+         detail::constant_tensor({sequences.count(), 1}, lengths, input.device());
 }
 
 Tensor FirstTokenPooling::forward(const Tensor& input) {
@@ -163,7 +180,7 @@ Tensor FirstTokenPooling::forward(const Tensor& input) {
   ++poolings;
   auto starts = Sequences::current("FirstTokenPooling", input.rows()).offsets();
   starts.pop_back();
-  return ops::index_select(input, row_numbers(starts, input.device()));
+  return ops::index_select(input, constant_indices(starts, input.device()));
 }
 
 Tensor LastTokenPooling::forward(const Tensor& input) {
@@ -173,7 +190,7 @@ Tensor LastTokenPooling::forward(const Tensor& input) {
   for (std::int64_t& end : ends) {
     --end;
   }
-  return ops::index_select(input, row_numbers(ends, input.device()));
+  return ops::index_select(input, constant_indices(ends, input.device()));
 }
 
 Packed::Packed(const ModulePtr& module, PackedOptions options) : options_(options) {
@@ -199,18 +216,14 @@ Tensor Packed::forward(const Tensor& input) {
   const Tensor tokens = options_.seq_len ? input : input.reshape(-1, options_.token_dim);
   const SequenceScope scope(Sequences::uniform(tokens.rows(), length));
   if (!options_.padding) return module()->forward(tokens);
+  const detail::HostCopy on_host(tokens, detail::HostCopy::or_same(input));
   return without_padding(tokens, length, static_cast<float>(*options_.padding));
 }
 
 Tensor Packed::without_padding(const Tensor& tokens, std::int64_t length, float padding) {
-  const auto values = tokens.detach().host();
-  std::vector<std::int64_t> rows, lengths(static_cast<std::size_t>(tokens.rows() / length));
-  for (std::int64_t i = 0; i < tokens.rows(); ++i) {
-    const float* token = values.get() + i * tokens.cols();
-    if (std::count(token, token + tokens.cols(), padding) == tokens.cols()) continue;
-    rows.push_back(i);
-    ++lengths[static_cast<std::size_t>(i / length)];
-  }
+  const std::vector<std::int64_t> rows = unpadded_rows(tokens, padding);
+  std::vector<std::int64_t> lengths(static_cast<std::size_t>(tokens.rows() / length));
+  for (const std::int64_t row : rows) ++lengths[static_cast<std::size_t>(row / length)];
 
   // In a cached step, a sequence that has ended gets no token.
   detail::KVCacheState* cache = detail::KVCacheState::current();
@@ -231,7 +244,8 @@ Tensor Packed::without_padding(const Tensor& tokens, std::int64_t length, float 
 
   const SequenceScope scope(lengths);
   const std::uint64_t before = poolings;
-  Tensor out = module()->forward(ops::index_select(tokens, row_numbers(rows, tokens.device())));
+  Tensor out =
+      module()->forward(ops::index_select(tokens, constant_indices(rows, tokens.device())));
   const auto spread = [&out](std::int64_t all, const std::vector<std::int64_t>& places) {
     return detail::marked(sum_into(all, places, out), detail::mark_of(out));
   };

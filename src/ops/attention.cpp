@@ -7,6 +7,7 @@
 #include <numeric>
 
 #include "ops/attention_parts.hpp"
+#include "ops/cached_uploads.hpp"
 #include "ops/kv_cache_state.hpp"
 #include "ops/launch.hpp"
 #include "runtime/calls/attention.hpp"
@@ -122,7 +123,7 @@ IndexTensor Sequences::offsets(DeviceId device) const {
     const std::lock_guard lock(state_->mutex);
     if (state_->cached && state_->cached->device() == device) return *state_->cached;
   }
-  IndexTensor made = IndexTensor::from_values(1, count() + 1, offsets(), ElementType::i32, device);
+  IndexTensor made = detail::constant_indices(offsets(), device);
   const std::lock_guard lock(state_->mutex);
   state_->cached = made;
   return made;

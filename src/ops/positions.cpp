@@ -4,6 +4,7 @@
 
 #include "base/checks.hpp"
 #include "ops/attention_parts.hpp"
+#include "ops/cached_uploads.hpp"
 #include "ops/kv_cache_state.hpp"
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -27,9 +28,8 @@ KVCacheState::Angles angles_of(const std::vector<std::int64_t>& positions, Rotat
     rates.push_back(std::pow(rotation.base, -power));
   }
   const std::vector<double> times(positions.begin(), positions.end());
-  const TensorOptions there{.requires_grad = false, .device = device};
-  const Tensor angles = Tensor(std::ssize(times), 1, std::span(times), there) *
-                        Tensor(1, std::ssize(rates), std::span<const double>(rates), there);
+  const Tensor angles = constant_tensor({std::ssize(times), 1}, times, device) *
+                        constant_tensor({1, std::ssize(rates)}, rates, device);
   return {rotation.base, angles.cos(), angles.sin()};
 }
 

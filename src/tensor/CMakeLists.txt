@@ -1,7 +1,7 @@
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/tensor)
 target_sources(spiraltorch
   PRIVATE arrays.cpp autograd.cpp complex_tensor.cpp copy_on_write.cpp deferred_checks.cpp exchange.cpp files.cpp
-          gradient_parts.cpp index_tensor.cpp leaf_gradients.cpp mark.cpp mask.cpp recent_passes.cpp
+          gradient_parts.cpp host_copy.cpp index_tensor.cpp leaf_gradients.cpp mark.cpp mask.cpp recent_passes.cpp
           recorded_space.cpp repr.cpp row_gradient.cpp saved_foreign_memory.cpp tensor.cpp
           value_checks.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
