@@ -14,5 +14,4 @@ target_sources(spiraltorch
                ${inc}/sequence.hpp ${inc}/sequential.hpp ${inc}/skip_init.hpp ${inc}/state_file.hpp
                ${inc}/open.hpp ${inc}/transformer.hpp ${inc}/zspace_projector.hpp
                ${inc}/entailment_cones.hpp ${inc}/graph.hpp ${inc}/learnable_lorentz.hpp ${inc}/lorentz.hpp)
-spiraltorch_apart(entry_loss.cpp)  # it computes, and the folder's unit is barely optimised
 add_subdirectory(recorded)

@@ -1,7 +1,4 @@
-#include <algorithm>
-#include <array>
 #include <cmath>
-#include <numeric>
 #include <string>
 
 #include "nn/loss_parts.hpp"
@@ -10,54 +7,19 @@
 #include "spiraltorch/nn/loss.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
-// Losses that are a mean over entries and have no kernel of their own.
+// Losses that are a mean over entries.
 namespace spiraltorch::nn {
 namespace {
 
-// Without weights, one pass over all entries is enough.
-template <class Entry>
-LossResult entry_mean(std::string_view op, const Tensor& prediction, const Tensor& target,
-                      const Tensor* weight, const Entry& entry) {
-  if (weight != nullptr || prediction.size() == 0) {
-    return mean_of_entries(op, prediction, target, weight, entry);
-  }
-  check_same_shape(op, "target", target.shape(), prediction.shape());
-  check_same_device(op, {&prediction, &target});
-  const auto p = prediction.host();
-  const auto t = target.host();
-  const Tensor gradient = Tensor::empty(prediction.rows(), prediction.cols());
-  auto* slopes = static_cast<float*>(host_view(*gradient.buffer()));
-  const std::int64_t n = prediction.size();
-  const double share = 1.0 / static_cast<double>(n);
-  std::array<double, 256> sums{};  // many, so that the inner loop is vectorised
-  for (std::int64_t first = 0; first < n; first += std::ssize(sums)) {
-    for (std::int64_t i = first; i < std::min(n, first + std::ssize(sums)); ++i) {
-      const EntryValue value = entry(p.get()[i], t.get()[i]);
-      sums.data()[i - first] += value.loss;
-      slopes[i] = static_cast<float>(value.slope * share);
-    }
-  }
-  const double sum = std::accumulate(sums.begin(), sums.end(), 0.0);
-  const DeviceId device = prediction.device();
-  return {Tensor::full(1, 1, sum / static_cast<double>(n), {.device = device}),
-          gradient.to(device)};
-}
-
-// The per-entry formulas avoid branches, which would be mispredicted.
 LossResult absolute(const Tensor& prediction, const Tensor& target, const Tensor* weight) {
-  return entry_mean("MeanAbsoluteError", prediction, target, weight, [](double p, double t) {
-    const double d = p - t;
-    return EntryValue{std::abs(d), d == 0 ? 0.0 : std::copysign(1.0, d)};
-  });
+  return mean_of_entries("MeanAbsoluteError", prediction, target, weight,
+                         {.kind = EntryLoss::absolute});
 }
 
 LossResult huber(const Tensor& prediction, const Tensor& target, const Tensor* weight,
                  double delta) {
-  return entry_mean("Huber", prediction, target, weight, [delta](double p, double t) {
-    const double d = p - t;
-    const double slope = std::min(std::max(d, -delta), delta);
-    return EntryValue{slope * (d - slope / 2), slope};
-  });
+  return mean_of_entries("Huber", prediction, target, weight,
+                         {.delta = delta, .kind = EntryLoss::huber});
 }
 
 void check_binary(const Tensor& prediction, const Tensor& target) {

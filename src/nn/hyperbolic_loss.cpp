@@ -1,6 +1,7 @@
 #include "spiraltorch/nn/hyperbolic_loss.hpp"
 
 #include <cmath>
+#include <limits>
 
 #include "base/checks.hpp"
 #include "base/type.hpp"
@@ -14,6 +15,7 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "tensor/value_checks.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -143,7 +145,9 @@ LossResult FermiDiracLoss::value_and_gradient(const Tensor& prediction,
 LossResult FermiDiracLoss::weighted(const Tensor& prediction, const Tensor& target,
                                     const Tensor& weight) const {
   check_same_shape("FermiDiracLoss", "target", target.shape(), prediction.shape());
-  check_edges(prediction, target);
+  const auto explain = [p = prediction.detach(), t = target.detach()] { check_edges(p, t); };
+  detail::check_if_outside(prediction, 0.0F, std::numeric_limits<float>::infinity(), explain);
+  detail::check_if_outside(target, 0.0F, 1.0F, explain);
   const ops::LogisticOptions options{.slope = -1.0 / temperature_, .shift = radius_ / temperature_};
   return weighted_logistic("FermiDiracLoss", prediction, target, weight, options);
 }

@@ -2,7 +2,8 @@
 
 #include <algorithm>
 #include <cmath>
-#include <span>
+#include <limits>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -15,15 +16,27 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/recording.hpp"
+#include "tensor/deferred_checks.hpp"
+#include "tensor/host_copy.hpp"
+#include "tensor/value_checks.hpp"
 
 namespace spiraltorch::nn {
 namespace {
 
 using Gradients = std::vector<std::optional<Tensor>>;
 
-void check_classes(const std::vector<float>& numbers, std::int64_t count) {
+constexpr float kNoClass = std::numeric_limits<float>::quiet_NaN();
+
+float ignored_class(const CrossEntropy& loss) {
+  const std::optional<std::int64_t> index = loss.ignore_index();
+  return index ? static_cast<float>(*index) : kNoClass;
+}
+
+void check_classes(const std::vector<float>& numbers, std::int64_t count,
+                   float ignored = kNoClass) {
   for (std::size_t i = 0; i < numbers.size(); ++i) {
     const float k = numbers[i];
+    if (k == ignored) continue;
     if (k >= 0 && k < static_cast<float>(count) && k == std::floor(k)) continue;
     fail(Errc::invalid_value, "CrossEntropy",
          text("target, row ", i, ": got ", k, ", expected a class in [0, ", count, ")"));
@@ -72,36 +85,17 @@ ops::LossParts entropy(const Tensor& prediction, const Tensor& target, bool grad
   return parts;
 }
 
-// What a row of targets comes to with weights of the classes and smoothing.
-struct WeightedTargets {
-  const std::vector<double>& weights;
-  double smoothing;
-  bool classes;
-
-  [[nodiscard]] double weight(std::size_t k) const { return weights.empty() ? 1.0 : weights[k]; }
-
-  RowValue entropy(std::span<const float> p, std::span<const float> t, std::span<double> g) const {
-    const std::size_t count = p.size();
-    const double top = *std::max_element(p.begin(), p.end());
-    double sum = 0.0;
-    for (std::size_t j = 0; j < count; ++j) sum += g[j] = std::exp(p[j] - top);
-    const double log_sum = top + std::log(sum);
-    const std::size_t own = classes ? static_cast<std::size_t>(t[0]) : count;
-    const auto share = [&](std::size_t j) {
-      const double label = classes ? (j == own ? 1.0 : 0.0) : double{t[j]};
-      return weight(j) * ((1.0 - smoothing) * label + smoothing / static_cast<double>(count));
-    };
-    double loss = 0.0;
-    double all = 0.0;
-    for (std::size_t j = 0; j < count; ++j) {
-      const double part = share(j);
-      if (part > 0) loss += part * (log_sum - p[j]);
-      all += part;
-    }
-    for (std::size_t j = 0; j < count; ++j) g[j] = all * g[j] / sum - share(j);
-    return {loss, classes ? weight(own) : 1.0};
+// The CPU's kernel skips an ignored row only if it is wide. If most narrow rows are ignored, it is
+// faster to copy the others.
+bool is_worth_selecting(const CrossEntropy& loss, const Tensor& prediction, const Tensor& target) {
+  constexpr std::int64_t kMostNarrow = 32;
+  if (!loss.ignore_index() || !target.device().is_cpu() || prediction.cols() > kMostNarrow) {
+    return false;
   }
-};
+  const auto classes = target.host();
+  return 2 * std::count(classes.get(), classes.get() + target.size(), ignored_class(loss)) >
+         target.size();
+}
 
 ops::LossParts squares(const Tensor& prediction, const Tensor& target, bool gradient) {
   check_same_shape("MeanSquaredError", "target", target.shape(), prediction.shape());
@@ -178,9 +172,8 @@ LossResult MeanSquaredError::value_and_gradient(const Tensor& prediction,
 
 LossResult MeanSquaredError::weighted(const Tensor& prediction, const Tensor& target,
                                       const Tensor& weight) const {
-  return mean_of_entries("MeanSquaredError", prediction, target, &weight, [](double p, double t) {
-    return EntryValue{(p - t) * (p - t), 2.0 * (p - t)};
-  });
+  return mean_of_entries("MeanSquaredError", prediction, target, &weight,
+                         {.kind = EntryLoss::squared});
 }
 
 CrossEntropy::CrossEntropy(std::vector<double> class_weights, double label_smoothing,
@@ -204,7 +197,7 @@ CrossEntropy::CrossEntropy(std::vector<double> class_weights, double label_smoot
        text("label_smoothing: got ", smoothing_, ", expected a number in [0, 1)"));
 }
 
-TokenRows token_rows(const CrossEntropy& loss, TokenRows given) {
+TokenRows flat_tokens(TokenRows given) {
   auto& [prediction, target, weight, selected] = given;
   if (target.cols() > 1 && target.size() == prediction.rows()) {
     if (weight && weight->shape() == Shape{target.rows(), 1}) {
@@ -213,20 +206,32 @@ TokenRows token_rows(const CrossEntropy& loss, TokenRows given) {
     }
     target = target.reshape(-1, 1);
   }
-  const auto ignored = loss.ignore_index();
-  if (!ignored || !check_shapes(prediction, target)) return given;
-  std::vector<float> classes = target.data();
+  return given;
+}
+
+TokenRows token_rows(const CrossEntropy& loss, TokenRows given) {
+  if (!loss.ignore_index()) return flat_tokens(std::move(given));
+  const Tensor readable = detail::HostCopy::or_same(given.target);
+  given = flat_tokens(std::move(given));
+  auto& [prediction, target, weight, selected] = given;
+  if (!check_shapes(prediction, target)) return given;
+
+  // Find the rows that count.
+  const std::vector<float> classes = readable.data();
+  const float ignored = ignored_class(loss);
+  check_classes(classes, prediction.cols(), ignored);
   std::vector<std::int64_t> rows;
   for (std::size_t i = 0; i < classes.size(); ++i) {
-    if (classes[i] != static_cast<float>(*ignored)) {
-      rows.push_back(static_cast<std::int64_t>(i));
-    } else {
-      classes[i] = 0.0F;
-    }
+    if (classes[i] != ignored) rows.push_back(static_cast<std::int64_t>(i));
   }
-  check_classes(classes, prediction.cols());
   if (rows.size() == classes.size()) return given;
-  if (weight) check_weight("CrossEntropy", prediction, *weight);
+
+  // Select them. The loss will not see the other rows' weights, so check all of them here.
+  if (weight) {
+    weight = weight_beside("CrossEntropy", prediction, *weight);
+    detail::check_if_outside(*weight, 0.0F, std::numeric_limits<float>::max(),
+                             [all = *weight] { check_weight_values("CrossEntropy", all); });
+  }
   const bool none = rows.empty();
   if (none) rows.push_back(0);
   const DeviceId device = prediction.device();
@@ -234,7 +239,7 @@ TokenRows token_rows(const CrossEntropy& loss, TokenRows given) {
   prediction = ops::index_select(prediction, *selected);
   const Tensor zero(1, 1, {.device = device});
   target = none ? zero : ops::index_select(target, *selected);
-  if (none || weight) weight = none ? zero : ops::index_select(weight->to(device), *selected);
+  if (none || weight) weight = none ? zero : ops::index_select(*weight, *selected);
   return given;
 }
 
@@ -262,10 +267,12 @@ LossResult CrossEntropy::evaluate(const Tensor& prediction, const Tensor& target
                                   const Tensor* weight) const {
   check_logits("CrossEntropy", prediction, AppliedFunction::softmax);
   const NoGrad guard;
-  const TokenRows rows = token_rows(
-      *this, {prediction, target, weight != nullptr ? std::optional(*weight) : std::nullopt});
+  TokenRows rows{prediction, target, weight != nullptr ? std::optional(*weight) : std::nullopt};
+  rows = is_worth_selecting(*this, prediction, target) ? token_rows(*this, std::move(rows))
+                                                       : flat_tokens(std::move(rows));
+  const bool ignores = ignore_index_ && rows.target.cols() == 1 && !rows.selected;
   LossResult out =
-      class_weights_.empty() && smoothing_ == 0.0 && !rows.weight
+      class_weights_.empty() && smoothing_ == 0.0 && !rows.weight && !ignores
           ? result_of(entropy(rows.prediction, rows.target, true))
           : by_rows(rows.prediction, rows.target, rows.weight ? &*rows.weight : nullptr);
   if (!rows.selected) return out;
@@ -282,10 +289,21 @@ LossResult CrossEntropy::by_rows(const Tensor& prediction, const Tensor& target,
          text("class_weights: got ", class_weights_.size(), ", expected ", count,
               ", one a column of the prediction"));
   }
-  classes ? check_classes(target.data(), prediction.cols()) : check_probabilities(target);
-  const WeightedTargets targets{class_weights_, smoothing_, classes};
-  return mean_of_rows("CrossEntropy", prediction, target, weight,
-                      [&](auto p, auto t, auto g) { return targets.entropy(p, t, g); });
+  std::optional<Tensor> weights;
+  if (weight != nullptr) weights = weight_beside("CrossEntropy", prediction, *weight);
+  check_shape("CrossEntropy", prediction.rows(), prediction.cols());
+
+  const float ignored = ignored_class(*this);
+  LossResult out = result_of(
+      ops::weighted_entropy(prediction, target, weights, class_weights_, smoothing_, ignored));
+
+  // A bad target or weight makes the value NaN, and is looked for only then.
+  detail::check_if_non_finite(
+      out.value, [goal = target.detach(), weights, classes, ignored, cols = prediction.cols()] {
+        classes ? check_classes(goal.data(), cols, ignored) : check_probabilities(goal);
+        if (weights) check_weight_values("CrossEntropy", *weights);
+      });
+  return out;
 }
 
 std::string CrossEntropy::repr() const {

@@ -1,28 +1,24 @@
 #include "nn/loss_parts.hpp"
 
-#include <algorithm>
 #include <cmath>
-#include <memory>
+#include <optional>
 
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/recording.hpp"
+#include "tensor/deferred_checks.hpp"
+#include "tensor/value_checks.hpp"
 
 namespace spiraltorch::nn {
-namespace {
 
-std::span<const float> row_of(const std::shared_ptr<const float>& data, const Tensor& x,
-                              std::int64_t row) {
-  const auto cols = static_cast<std::size_t>(x.cols());
-  return {data.get() + static_cast<std::size_t>(row) * cols, cols};
+Tensor weight_beside(std::string_view op, const Tensor& prediction, const Tensor& weight) {
+  check_same_shape(op, "weight", weight.shape(), {prediction.rows(), 1});
+  return weight.detach().to(prediction.device());
 }
 
-}  // namespace
-
-void check_weight(std::string_view op, const Tensor& prediction, const Tensor& weight) {
-  check_same_shape(op, "weight", weight.shape(), {prediction.rows(), 1});
+void check_weight_values(std::string_view op, const Tensor& weight) {
   const auto values = weight.host();
   for (std::int64_t i = 0; i < weight.rows(); ++i) {
     const float value = values.get()[i];
@@ -32,59 +28,36 @@ void check_weight(std::string_view op, const Tensor& prediction, const Tensor& w
   }
 }
 
-LossResult mean_of_rows(std::string_view op, const Tensor& prediction, const Tensor& target,
-                        const Tensor* weight, const RowLoss& row) {
-  const NoGrad guard;
+LossResult mean_of_entries(std::string_view op, const Tensor& prediction, const Tensor& target,
+                           const Tensor* weight, const EntryLossCall& loss) {
+  check_same_shape(op, "target", target.shape(), prediction.shape());
   check_same_device(op, {&prediction, &target});
-  if (weight != nullptr) check_weight(op, prediction, *weight);
-  const auto predictions = prediction.host();
-  const auto targets = target.host();
-  const auto weights = weight == nullptr ? nullptr : weight->host();
-  const auto cols = static_cast<std::size_t>(prediction.cols());
-  std::vector<double> gradient(static_cast<std::size_t>(prediction.size()));
-  double loss = 0.0;
-  double mass = 0.0;
-  for (std::int64_t i = 0; i < prediction.rows(); ++i) {
-    const double w = weights == nullptr ? 1.0 : double{weights.get()[i]};
-    const std::span out = std::span(gradient).subspan(static_cast<std::size_t>(i) * cols, cols);
-    if (w == 0.0) continue;  // skip the row, whatever values it holds
-    const RowValue value = row(row_of(predictions, prediction, i), row_of(targets, target, i), out);
-    if (w != 1.0) std::for_each(out.begin(), out.end(), [w](double& g) { g *= w; });
-    loss += w * value.loss;
-    mass += w * value.mass;
+  std::optional<Tensor> weights;
+  if (weight != nullptr) weights = weight_beside(op, prediction, *weight);
+  check_shape(op, prediction.rows(), prediction.cols());
+
+  LossResult out = result_of(ops::entry_loss(prediction, target, weights, loss));
+  if (weights) {
+    detail::check_if_non_finite(out.value, [op, all = *weights] { check_weight_values(op, all); });
   }
-  if (mass == 0.0) {
-    loss = 0.0;
-    std::fill(gradient.begin(), gradient.end(), 0.0);
-    mass = 1.0;
-  }
-  if (mass != 1.0) {
-    for (double& g : gradient) g /= mass;
-  }
-  const double value = loss / mass;
-  const TensorOptions options{.requires_grad = false, .device = prediction.device()};
-  return {Tensor(1, 1, std::span(&value, 1), options),
-          Tensor(prediction.rows(), prediction.cols(), std::span<const double>(gradient), options)};
+  return out;
 }
 
 LossResult weighted_logistic(std::string_view op, const Tensor& prediction, const Tensor& target,
                              const Tensor& weight, const ops::LogisticOptions& options) {
-  return mean_of_entries(op, prediction, target, &weight, [&options](double p, double t) {
-    const double z = options.slope * p + options.shift;
-    const double label = std::clamp(t, options.low, options.high);
-    const double small = std::exp(-std::abs(z));
-    const double softplus = std::max(z, 0.0) + std::log1p(small);
-    const double share = (z >= 0 ? 1.0 : small) / (1.0 + small);
-    return EntryValue{softplus - label * z, options.slope * (share - label)};
-  });
+  return mean_of_entries(op, prediction, target, &weight,
+                         {.slope = options.slope,
+                          .shift = options.shift,
+                          .low = options.low,
+                          .high = options.high,
+                          .kind = EntryLoss::logistic});
 }
 
 LossResult weighted_mean(std::string_view op, const Tensor& prediction, const Tensor& weight,
                          const std::function<Tensor(const Tensor&)>& row_losses) {
-  check_weight(op, prediction, weight);
-  double sum = 0.0;
-  for (const float w : weight.data()) sum += w;
-  const Tensor shares = weight.detach().to(prediction.device()).scale(sum == 0.0 ? 0.0 : 1.0 / sum);
+  const Tensor weights = weight_beside(op, prediction, weight);
+  const Tensor shares = weights.size() == 0 ? weights : ops::row_shares(weights);
+  detail::check_if_non_finite(shares, [op, weights] { check_weight_values(op, weights); });
 
   const Recording recording;
   Tensor leaf = prediction.detach();
@@ -106,15 +79,15 @@ void check_logits(std::string_view op, const Tensor& prediction, AppliedFunction
 }
 
 void check_unit_labels(std::string_view op, const Tensor& target) {
-  const Tensor given = target.detach();
-  if (given.size() == 0 || (given.min().item() >= 0 && given.max().item() <= 1)) return;
-  const auto labels = target.host();
-  for (std::int64_t i = 0; i < target.size(); ++i) {
-    const float label = labels.get()[i];
-    if (label >= 0 && label <= 1) continue;
-    fail(Errc::invalid_value, op,
-         text("target, row ", i / target.cols(), ": got ", label, ", expected labels in [0, 1]"));
-  }
+  detail::check_if_outside(target, 0.0F, 1.0F, [op, given = target.detach()] {
+    const auto labels = given.host();
+    for (std::int64_t i = 0; i < given.size(); ++i) {
+      const float label = labels.get()[i];
+      if (label >= 0 && label <= 1) continue;
+      fail(Errc::invalid_value, op,
+           text("target, row ", i / given.cols(), ": got ", label, ", expected labels in [0, 1]"));
+    }
+  });
 }
 
 }  // namespace spiraltorch::nn

@@ -18,8 +18,12 @@ struct TokenRows {
   std::optional<IndexTensor> selected{};
 };
 
-/// Turns (B, T) class numbers into a column, repeats the weights of sequences for their tokens, and
-/// leaves out ignored rows. If all are ignored, one row of weight 0 remains.
+/// Turns (B, T) class numbers into a column, and repeats the weights of sequences for their tokens.
+/// It reads no values.
+[[nodiscard]] TokenRows flat_tokens(TokenRows given);
+
+/// Works like `flat_tokens`, and leaves out ignored rows. If all are ignored, one row of weight 0
+/// remains. To find them it reads the target on the host, through a `HostCopy` if there is one.
 [[nodiscard]] TokenRows token_rows(const CrossEntropy& loss, TokenRows given);
 
 }  // namespace spiraltorch::nn
