@@ -147,6 +147,7 @@ std::vector<double> wide_scores(nb::handle given) {
 // above the true row's score. This preserves the ranks, whereas rounding to float32 would create
 // ties. Invalid scores are passed on for the caller to reject.
 st::Tensor comparable_scores(nb::handle given, std::span<const std::int64_t> true_rows) {
+  if (const st::Tensor* tensor = tensor_in(given)) return tensor->detach();
   st::Tensor scores = import_placed(given, true);
   std::vector<double> wide = scores.size() > 0 ? wide_scores(given) : std::vector<double>();
   const auto is_scored = [&](std::int64_t row) { return row >= 0 && row < scores.cols(); };

@@ -1,12 +1,10 @@
-#include <cmath>
-#include <vector>
 
 #include "ops/launch.hpp"
 #include "ops/range.hpp"
+#include "runtime/calls/pointwise.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/matrix.hpp"
-#include "spiraltorch/runtime/parallel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/complex_tensor.hpp"
 
@@ -25,15 +23,21 @@ void check_constant(std::initializer_list<const Tensor*> parts) {
           "operand: got a tracked tensor, expected a constant: not differentiable (detach() it)");
 }
 
-// In double the squares of float32 numbers neither overflow nor vanish and their products are
-// exact, which saves the scaling of Smith (1962).
-std::complex<float> quotient(std::complex<double> a, std::complex<double> b) {
-  const double square = b.real() * b.real() + b.imag() * b.imag();
-  const bool plain =
-      square > 0.0 && std::isfinite(square) && std::isfinite(a.real()) && std::isfinite(a.imag());
-  if (!plain) return std::complex<float>(a / b);
-  return {static_cast<float>((a.real() * b.real() + a.imag() * b.imag()) / square),
-          static_cast<float>((a.imag() * b.real() - a.real() * b.imag()) / square)};
+// Returns z as an operand of 8-byte elements, repeated to `shape` by zero strides.
+KernelOperand complex_operand(const ComplexTensor& z, Shape shape) {
+  KernelOperand out = operand(*z.storage().buffer(), shape, ElementType::f64);
+  out.row_stride = z.rows() == 1 ? 0 : z.cols();
+  out.col_stride = z.cols() == 1 ? 0 : 1;
+  return out;
+}
+
+ComplexTensor quotients(std::initializer_list<KernelOperand> in, const ComplexDivCall& call) {
+  const KernelOperand& first = *in.begin();
+  check_shape("ComplexTensor", first.rows, first.cols);
+  const Tensor out = Tensor::empty(first.rows, 2 * first.cols, first.buffer->device());
+  ops::run(OpId::spare_a3, in, operand(*out.buffer(), {first.rows, first.cols}, ElementType::f64),
+           call);
+  return ComplexTensor::adopt(out);
 }
 
 }  // namespace
@@ -88,32 +92,15 @@ ComplexTensor ComplexTensor::mul(const ComplexTensor& o) const {
 ComplexTensor ComplexTensor::div(const ComplexTensor& o) const {
   check_same_device("div", {&values_, &o.values_});
   const Shape shape = broadcast_shape("div", this->shape(), o.shape());
-  const std::vector<std::complex<float>> above = data();
-  const std::vector<std::complex<float>> below = o.data();
-  std::vector<std::complex<float>> out(static_cast<std::size_t>(shape.size()));
-  const auto at = [&](const ComplexTensor& z, std::int64_t i) {
-    const std::int64_t row = z.rows() == 1 ? 0 : i / shape.cols;
-    const std::int64_t column = z.cols() == 1 ? 0 : i % shape.cols;
-    return static_cast<std::size_t>(row * z.cols() + column);
-  };
-  parallel_for(shape.size(), std::int64_t{1} << 14, [&](std::int64_t from, std::int64_t to) {
-    for (std::int64_t i = from; i < to; ++i) {
-      out[static_cast<std::size_t>(i)] = quotient(above[at(*this, i)], below[at(o, i)]);
-    }
-  });
-  return {shape.rows, shape.cols, out, device()};
+  return quotients({complex_operand(*this, shape), complex_operand(o, shape)}, {});
 }
 
 ComplexTensor ComplexTensor::div(std::complex<double> value) const {
-  std::vector<std::complex<float>> out = data();
-  for (std::complex<float>& z : out) z = quotient(z, value);
-  return {rows(), cols(), out, device()};
+  return quotients({complex_operand(*this, shape())}, {value.real(), value.imag()});
 }
 
 ComplexTensor ComplexTensor::reciprocal(std::complex<double> value) const {
-  std::vector<std::complex<float>> out = data();
-  for (std::complex<float>& z : out) z = quotient(value, z);
-  return {rows(), cols(), out, device()};
+  return quotients({complex_operand(*this, shape())}, {value.real(), value.imag(), true});
 }
 
 ComplexTensor ComplexTensor::scale(std::complex<double> value) const {

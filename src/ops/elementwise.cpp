@@ -7,6 +7,7 @@
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
@@ -144,12 +145,9 @@ Tensor pow(const Tensor& x, double exponent) {
 Tensor pow(const Tensor& x, const Tensor& exponent) {
   const Tensor value = pow(x, exponent.item());
   if (!is_recorded({&exponent})) return value;
-  std::vector<float> slopes = value.data();
-  const std::vector<float> bases = x.data();
-  for (std::size_t i = 0; i < slopes.size(); ++i) {
-    slopes[i] = bases[i] == 0.0F ? 0.0F : slopes[i] * std::log(bases[i]);
-  }
-  const Tensor slope(x.rows(), x.cols(), std::span<const float>(slopes), {.device = x.device()});
+  const Tensor base = x.detach();
+  const Tensor zero = zeros({1, 1}, x.device());
+  const Tensor slope = where(equal(base, zero), zero, mul(value.detach(), log(base)));
   return record(value.detach().clone(), "pow", {value, exponent}, {slope},
                 [](const BackwardContext& c) {
                   Gradients out(2);

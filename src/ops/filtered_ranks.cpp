@@ -1,5 +1,6 @@
 // Ranks of true rows among all rows of a table, a batch of queries at a time.
 #include <algorithm>
+#include <cmath>
 #include <limits>
 #include <span>
 #include <vector>
@@ -8,10 +9,12 @@
 #include "ops/sampled_pairs.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/ops/sampled.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/device_mask.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -39,17 +42,74 @@ void check_true_rows(std::string_view what, std::span<const Example> examples, s
   }
 }
 
+// Counts 2 for a score above `own`, and 1 for a tie.
+std::int64_t halves(float other, float own) {
+  return (other > own ? 1 : 0) + (other >= own ? 1 : 0);
+}
+
+// Calls `visit` with the example's true row, and then with the other known rows of its query.
 // `known` is sorted and has no duplicates.
-float rank_of(Example example, std::span<const float> scores, const std::vector<Example>& known) {
-  const float own = scores.data()[example.back()];
-  const auto halves = [own](float other) { return (other > own ? 1 : 0) + (other >= own ? 1 : 0); };
-  std::int64_t ahead = -halves(own);
-  for (const float other : scores) ahead += halves(other);
+template <class Visit>
+void each_left_out(Example example, const std::vector<Example>& known, const Visit& visit) {
+  visit(example.back());
   const auto [first, last] = std::equal_range(known.begin(), known.end(), example, has_lower_query);
   for (const Example same : std::span(first, last)) {
-    if (same.back() != example.back()) ahead -= halves(scores.data()[same.back()]);
+    if (same.back() != example.back()) visit(same.back());
   }
-  return 1.0F + 0.5F * static_cast<float>(ahead);
+}
+
+float rank_after(std::int64_t halves_ahead) {
+  return 1.0F + 0.5F * static_cast<float>(halves_ahead);
+}
+
+void rank_on_host(std::span<const Example> tests, const Tensor& scores,
+                  const std::vector<Example>& known, float* ranks) {
+  const std::int64_t count = scores.cols();
+  parallel_for(scores.rows(), 1 + 65536 / count, [&](std::int64_t begin, std::int64_t end) {
+    for (std::int64_t i = begin; i < end; ++i) {
+      const float* row = elements_of(scores) + i * count;
+      const float own = row[tests.data()[i].back()];
+      std::int64_t ahead = 0;
+      for (const float other : std::span(row, row + count)) ahead += halves(other, own);
+      each_left_out(tests.data()[i], known, [&](std::int64_t k) { ahead -= halves(row[k], own); });
+      ranks[i] = rank_after(ahead);
+    }
+  });
+}
+
+// The GPU counts the scores ahead. The host reads these counts and the scores that are left out.
+void rank_on_gpu(std::span<const Example> tests, const Tensor& scores,
+                 const std::vector<Example>& known, float* ranks) {
+  const std::int64_t n = scores.rows();
+  std::vector<std::int64_t> positions;  // first those of the true rows
+  std::vector<std::int64_t> owners;
+  for (std::int64_t i = 0; i < n; ++i) {
+    positions.push_back(i * scores.cols() + tests.data()[i].back());
+  }
+  for (std::int64_t i = 0; i < n; ++i) {
+    each_left_out(tests.data()[i], known, [&](std::int64_t k) {
+      positions.push_back(i * scores.cols() + k);
+      owners.push_back(i);
+    });
+  }
+
+  const DeviceId device = scores.device();
+  const Tensor picked = take(scores, IndexTensor::from_values(1, std::ssize(positions), positions,
+                                                              ElementType::i64, device))
+                            .reshape(-1, 1);
+  const Tensor own = picked.slice({.stop = n}, {});
+  const Tensor above = sum(detail::flags_on(greater(scores, own), device), Axis::cols);
+  const Tensor not_below = sum(detail::flags_on(greater_equal(scores, own), device), Axis::cols);
+  const std::vector<float> all = Tensor::cat_rows({above, not_below, picked}).data();
+
+  const float* own_scores = all.data() + 2 * n;
+  const float* left_out = own_scores + n;
+  std::vector<std::int64_t> ahead(tests.size());
+  for (const std::int64_t i : owners) ahead.data()[i] -= halves(*left_out++, own_scores[i]);
+  for (std::int64_t i = 0; i < n; ++i) {
+    ranks[i] =
+        rank_after(ahead.data()[i] + std::llround(all.data()[i]) + std::llround(all.data()[n + i]));
+  }
 }
 
 }  // namespace
@@ -78,8 +138,9 @@ Tensor filtered_ranks(const ScoreRows& score, const IndexTensor& examples, const
   Tensor ranks = Tensor::empty(examples.rows(), 1);
   for (std::int64_t first = 0, count = 0; first < examples.rows(); first += batch_size) {
     const std::int64_t n = std::min(batch_size, examples.rows() - first);
+    const std::span batch(tests.data() + first, tests.data() + first + n);
     std::vector<std::int64_t> queries;
-    for (const Example test : std::span(tests.data() + first, tests.data() + first + n)) {
+    for (const Example test : batch) {
       queries.insert(queries.end(), test.begin(), test.end() - 1);
     }
     const Tensor scores =
@@ -96,14 +157,8 @@ Tensor filtered_ranks(const ScoreRows& score, const IndexTensor& examples, const
                 ": got nan, expected a number"));
     }
 
-    const auto values = scores.host();
-    parallel_for(n, 1 + 65536 / count, [&](std::int64_t begin, std::int64_t end) {
-      for (std::int64_t i = begin; i < end; ++i) {
-        const float* row = values.get() + i * count;
-        elements_of(ranks)[first + i] =
-            rank_of(tests.data()[first + i], {row, row + count}, filter);
-      }
-    });
+    const auto rank = scores.device().is_cpu() ? rank_on_host : rank_on_gpu;
+    rank(batch, scores, filter, elements_of(ranks) + first);
   }
   return ranks;
 }
