@@ -1,9 +1,10 @@
 #include "spiraltorch/geometry/wrapped_normal.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
+#include <limits>
 #include <numbers>
-#include <span>
 #include <string_view>
 #include <vector>
 
@@ -12,6 +13,8 @@
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/detail.hpp"
+#include "tensor/value_checks.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -33,38 +36,35 @@ void check_scale(const Tensor& scale, const Tensor& mean) {
          text("scale: got ", to_text(scale.shape()), ", expected a number or a shape that fits ",
               to_text(mean.shape())));
   }
-  for (const double value : scale.data()) {
-    if (value > 0 && std::isfinite(value)) continue;
-    fail(std::isfinite(value) ? Errc::invalid_value : Errc::non_finite, kWrapped,
-         text("scale: got ", value, ", expected finite numbers > 0"));
+}
+
+void check_scale_value(double value) {
+  if (value > 0 && std::isfinite(value)) return;
+  fail(std::isfinite(value) ? Errc::invalid_value : Errc::non_finite, kWrapped,
+       text("scale: got ", value, ", expected finite numbers > 0"));
+}
+
+void check_scale_values(const Scalars& scale) {
+  if (const auto* number = std::get_if<double>(&scale)) {
+    return check_scale_value(static_cast<float>(*number));
   }
+  using Limits = std::numeric_limits<float>;
+  const Tensor given = std::get<Tensor>(scale).detach();
+  detail::check_if_outside(given, Limits::denorm_min(), Limits::max(),
+                           [given] { std::ranges::for_each(given.data(), check_scale_value); });
 }
 
-// ln(sinh(x)/x) and its derivative coth(x) − 1/x, x >= 0.
-double log_sinhc(double x) {
-  if (x < 0.01) return x * x * (1.0 / 6.0 - x * x / 180.0);
-  return x + std::log1p(-std::exp(-2.0 * x)) - std::log(2.0 * x);
-}
-double log_sinhc_slope(double x) {
-  if (x < 0.01) return x * (1.0 / 3.0 - x * x / 45.0);
-  return 1.0 / std::tanh(x) - 1.0 / x;
-}
-
-// Computes ln(sinh(t·x)/(t·x)) of a column on the host, since float32 would cancel near 0.
+// Computes ln(sinh(t·x)/(t·x)) by a kernel, since a composition in float32 would cancel near 0.
 Tensor log_sinhc(const Tensor& x, double t) {
-  const std::vector<float> at = x.data();
-  std::vector<double> values(at.size());
-  std::vector<double> slopes(at.size());
-  for (std::size_t i = 0; i < at.size(); ++i) {
-    values[i] = log_sinhc(t * at[i]);
-    slopes[i] = t * log_sinhc_slope(t * at[i]);
-  }
-  const TensorOptions there{.requires_grad = false, .device = x.device()};
-  const Tensor slope(x.rows(), x.cols(), std::span<const double>(slopes), there);
-  return record(Tensor(x.rows(), x.cols(), std::span<const double>(values), there), "log_sinhc",
-                {x}, {slope}, [](const BackwardContext& c) {
-                  return std::vector<std::optional<Tensor>>{ops::mul(c.gradient, c.saved[0])};
-                });
+  check_shape("log_prob", x.rows(), x.cols());
+  Tensor value = Tensor::empty(x.rows(), x.cols(), x.device());
+  const Tensor slope = Tensor::empty(x.rows(), x.cols(), x.device());
+  const std::array in{detail::operand_of(x)};
+  const std::array out{detail::operand_of(value), detail::operand_of(slope)};
+  launch(OpId::spare_a4, {.in = in, .out = out, .scalars = {&t, 1}, .ints = {}});
+  return record(std::move(value), "log_sinhc", {x}, {slope}, [](const BackwardContext& c) {
+    return std::vector<std::optional<Tensor>>{ops::mul(c.gradient, c.saved[0])};
+  });
 }
 
 Tensor origin_of(const Tensor& mean) {
@@ -76,6 +76,7 @@ Tensor origin_of(const Tensor& mean) {
 WrappedNormal::WrappedNormal(const Tensor& mean, const Scalars& scale, const PoincareBall& ball)
     : ball_(ball), mean_(mean), scale_(scale_tensor(scale, mean)) {
   check_scale(scale_, mean_);
+  check_scale_values(scale);
 }
 
 std::string WrappedNormal::repr() const {

@@ -23,9 +23,15 @@ double row_norm(const float* row, std::int64_t cols) {
   return std::sqrt(squares);
 }
 
-void check_inside(std::string_view op, std::string_view label, const Tensor& tensor,
-                  double curvature) {
-  const double root = std::sqrt(-curvature);
+// Whether a GPU's norms show that all rows are inside the ball, despite their rounding errors.
+bool is_clearly_inside(const Tensor& tensor, double root) {
+  constexpr double kMostScaledNorm = 1.0 - 2e-6;
+  return !tensor.device().is_cpu() && tensor.size() > 0 &&
+         root * tensor.detach().norm(Axis::cols).max().item() < kMostScaledNorm;
+}
+
+void check_rows_inside(std::string_view op, std::string_view label, const Tensor& tensor,
+                       double root) {
   const std::shared_ptr<const float> data = tensor.host();
   for (std::int64_t i = 0; i < tensor.rows(); ++i) {
     const double norm = root * row_norm(data.get() + i * tensor.cols(), tensor.cols());
@@ -33,6 +39,12 @@ void check_inside(std::string_view op, std::string_view label, const Tensor& ten
     fail(Errc::invalid_value, op,
          text("row ", i, " of '", label, "': got scaled norm ", norm, ", expected less than 1"));
   }
+}
+
+void check_inside(std::string_view op, std::string_view label, const Tensor& tensor,
+                  double curvature) {
+  const double root = std::sqrt(-curvature);
+  if (!is_clearly_inside(tensor, root)) check_rows_inside(op, label, tensor, root);
   detail::warn_of_other_space(op, detail::space_of(tensor), "poincare", curvature);
 }
 

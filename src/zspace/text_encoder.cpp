@@ -1,13 +1,17 @@
 #include "spiraltorch/zspace/text_encoder.hpp"
 
 #include <algorithm>
+#include <typeinfo>
 #include <utility>
 
 #include "base/checks.hpp"
+#include "base/type.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/tensor/mark.hpp"
+#include "spiraltorch/zspace/language_wave_encoder.hpp"
+#include "spiraltorch/zspace/ngram_encoder.hpp"
 #include "zspace/each_text.hpp"
 
 namespace spiraltorch {
@@ -18,6 +22,12 @@ void check_width(std::string_view op, const Tensor& point, std::int64_t width) {
   if (point.rows() == 1 && point.cols() <= width) return;
   fail(Errc::shape_mismatch, op,
        text("the encoder's point: got ", to_text(point.shape()), ", expected (1, ", width, ")"));
+}
+
+// The built-in encoders compute on the host. A user's encoder may need the default device.
+bool encodes_on_host(const TextEncoder& encoder) {
+  return has_type(encoder) && (typeid(encoder) == typeid(NgramEncoder) ||
+                               typeid(encoder) == typeid(LanguageWaveEncoder));
 }
 
 }  // namespace
@@ -41,6 +51,8 @@ std::vector<Tensor> TextEncoder::encode_many(List<std::string> texts,
 Tensor TextEncoder::encode_rows(List<std::string> texts, std::optional<std::int64_t> dim) const {
   constexpr const char* kName = "encode_rows";
   require(!texts.empty(), Errc::empty_input, kName, "texts must not be empty");
+  const DeviceId device = default_device();
+  const DeviceScope while_encoding(encodes_on_host(*this) ? DeviceId() : device);
   std::vector<std::optional<Tensor>> ready(texts.size());
   std::int64_t width = dim.value_or(this->dim().value_or(0));
   if (!dim && width == 0) {  // use the width of the widest encoded text
@@ -59,7 +71,7 @@ Tensor TextEncoder::encode_rows(List<std::string> texts, std::optional<std::int6
     float* const row = rows + static_cast<std::int64_t>(i) * width;
     std::fill(std::copy_n(point.host().get(), point.cols(), row), row + width, 0.0F);
   });
-  return detail::computed_in(out.to(default_device()), {false, curvature_});
+  return detail::computed_in(out.to(device), {false, curvature_});
 }
 
 }  // namespace spiraltorch
