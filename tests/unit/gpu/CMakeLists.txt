@@ -16,7 +16,7 @@ if(SPIRALTORCH_TEST_WGPU_LIBRARY)
     "ball_mean.cpp rank_golden.cpp rank_range.cpp row_gradient.cpp softmax.cpp"
     "data.cpp detour.cpp lorentz.cpp search.cpp table.cpp"
     "embed_distances.cpp embed_pools.cpp parts.cpp sampling.cpp survive.cpp"
-    "loss.cpp optim.cpp"
+    "loss.cpp optim.cpp pointwise.cpp"
     matmul.cpp
     norm.cpp
     rank.cpp)
@@ -55,7 +55,7 @@ SPIRALTORCH_CACHE_DIR=${CMAKE_CURRENT_BINARY_DIR}/cache")
     # One case for each family of kernels that CUDA has of its own, and some translated ones.
     spiraltorch_case(unit_gpu.cuda unit unit_gpu "-tc=*native* a warp a row,*native* split rows,\
 ball: tiles of rows,embed_pools: short steps*,embed: distances*,embed_ranks: coincident*,\
-embed_nearest*,attention*,sampling*,softmax: rows sum*,ball: gyromidpoint,the op table*")
+embed_nearest*,attention*,sampling*,softmax: rows sum*,ball: gyromidpoint,pointwise: random*,the op table*")
     set_tests_properties(unit_gpu.cuda PROPERTIES COST 90 TIMEOUT ${patience} ENVIRONMENT "${emulated}")
   endif()
 else()
