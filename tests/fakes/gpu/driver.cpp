@@ -3,12 +3,14 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <map>
 #include <mutex>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -67,6 +69,7 @@ thread_local std::vector<int> entered;  // CUDA: contexts; HIP: the device alone
 std::mutex memory_mutex;
 std::map<std::uintptr_t, std::size_t> memory;  // what is allocated
 std::size_t allocated = 0;
+std::vector<std::vector<char>> pinned;  // page-locked host memory, which is never freed
 
 std::int64_t number(const char* name, std::int64_t otherwise) {
   const char* value = std::getenv(name);
@@ -106,6 +109,14 @@ void check_range(const void* at, std::size_t bytes, const char* what) {
   const auto first = reinterpret_cast<std::uintptr_t>(at);
   auto found = memory.upper_bound(first);
   if (found == memory.begin() || (--found)->first + found->second < first + bytes) forbidden(what);
+}
+
+bool is_pinned(const void* at) {
+  const std::lock_guard lock(memory_mutex);
+  return std::ranges::any_of(pinned, [at](const std::vector<char>& block) {
+    return std::less_equal<const void*>()(block.data(), at) &&
+           std::less<const void*>()(at, block.data() + block.size());
+  });
 }
 
 void count_bytes(const char* call, std::size_t bytes) {
@@ -232,10 +243,22 @@ CALL NAMED(cuMemFree_v2, hipFree)(void* at) {
   return failure(__func__);
 }
 
+CALL NAMED(cuMemHostAlloc, hipHostMalloc)(void** out, std::size_t bytes, unsigned) {
+  need_device();
+  if (const int failed = failure(__func__)) return failed;
+  const std::lock_guard lock(memory_mutex);
+  *out = pinned.emplace_back(bytes).data();
+  return 0;
+}
+
 CALL NAMED(cuMemcpyHtoDAsync_v2, hipMemcpyHtoDAsync)(void* to, const void* from, std::size_t bytes,
                                                      void* stream) {
   check_range(to, bytes, "a copy to memory that is not the device's");
   count_bytes(__func__, bytes);
+  if (is_pinned(from)) {  // it is read only when the stream reaches the copy
+    fake::enqueue(stream, [=] { std::memcpy(to, from, bytes); });
+    return failure(__func__);
+  }
   fake::enqueue(stream, [to, staged = std::string(static_cast<const char*>(from), bytes)] {
     std::memcpy(to, staged.data(), staged.size());
   });
@@ -288,7 +311,9 @@ CALL NAMED(cuModuleGetFunction, hipModuleGetFunction)(void** function, void* mod
     *function = module;
     return 0;
   }
-  auto* found = new fake::Kernel{reinterpret_cast<void (*)(fake::Arguments)>(dlsym(module, name)),
+  if (dlsym(module, name) == nullptr) return kNotFound;
+  auto* found = new fake::Kernel{reinterpret_cast<void (*)(const void*)>(dlsym(module, "call_kernel")),
+                                 *static_cast<const std::size_t*>(dlsym(module, "argument_bytes")),
                                  static_cast<fake::Machine**>(dlsym(module, "machine")),
                                  static_cast<char* const*>(dlsym(module, "shared_memory"))};
   *function = found;
@@ -308,17 +333,16 @@ CALL NAMED(cuLaunchKernel, hipModuleLaunchKernel)(void* function, unsigned x, un
   if (threads == 0 || threads > NAMED(1024, 512) || threads_y != 1 || threads_z != 1) {
     forbidden("a block beyond the limits");
   }
-  const auto& given = *static_cast<const fake::Arguments*>(arguments[0]);
-  for (const void* binding : given.bindings) {
+  for (const void* binding : std::span(static_cast<void**>(arguments[0]), fake::kBindings)) {
     if (binding != nullptr)
       check_range(binding, 1, "a kernel over memory that is not the device's");
   }
   if (fake::is_dry()) {
     return 0;
   }
-  fake::enqueue(stream, [=] {
-    fake::run(*static_cast<const fake::Kernel*>(function), given, {x, y, z}, threads, false);
-  });
+  const auto& kernel = *static_cast<const fake::Kernel*>(function);
+  const std::string bytes(static_cast<const char*>(arguments[0]), kernel.argument_bytes);
+  fake::enqueue(stream, [=] { fake::run(kernel, bytes.data(), {x, y, z}, threads, false); });
   return 0;
 }
 
@@ -362,8 +386,7 @@ CALL cuLaunchCooperativeKernel(void* function, unsigned x, unsigned y, unsigned 
   fake::wait(stream);
   if (const int failed = failure(__func__)) return failed;
   if (static_cast<int>(x * y * z) > multiprocessors()) forbidden("more blocks than run at once");
-  fake::run(*static_cast<const fake::Kernel*>(function),
-            *static_cast<const fake::Arguments*>(arguments[0]), {x, y, z}, threads, true);
+  fake::run(*static_cast<const fake::Kernel*>(function), arguments[0], {x, y, z}, threads, true);
   return 0;
 }
 CALL cuFuncSetAttribute(void*, int attribute, int bytes) {

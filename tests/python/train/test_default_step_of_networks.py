@@ -52,16 +52,20 @@ def start(make=network, **options):
     return session.prepare_module(make()), session.trainer()
 
 
-def default_factor(w, g, count):
+def relative_gradient(w, g):
+    return np.linalg.norm(g) / max(np.linalg.norm(w), 0.05 * w.size**0.5)
+
+
+def default_factor(w, g, count, gain=10):
     """The manual's formula, as a multiple of the plain step."""
     bound = max(0.02 / (1 + (count + 1) / 30), 0.001)
-    q = 10 * 0.05 * np.linalg.norm(g) / (bound * max(np.linalg.norm(w), 0.05 * w.size**0.5))
-    return 10 if q <= 1 else 10 * (1 + np.log(q)) / q
+    q = gain * 0.05 * relative_gradient(w, g) / bound
+    return gain if q <= 1 else gain * (1 + np.log(q)) / q
 
 
-def check_step(model, trainer, factor):
+def check_step(model, trainer, factor, scale=1.0):
     """Takes a step, and compares it with `factor(w, g)` plain steps of 0.05."""
-    MSE(model(X), BATCHES[0][1]).backward()
+    (MSE(model(X), BATCHES[0][1]) * scale).backward()
     trained = [p for p in model.parameters() if p.requires_grad]
     before = [(np.array(p.tolist()), np.array(p.grad.tolist())) for p in trained]
     trainer.apply_step(model)
@@ -147,6 +151,21 @@ def test_a_chosen_rate_or_clip_norm_keeps_plain_steps_even_if_it_equals_the_defa
     check_step(*choose(), plain)
 
 
+@pytest.mark.parametrize(
+    ("options", "end"),
+    [
+        ({}, "fallback_lr=0.01)"),
+        ({"hyper_learning_rate": 0.05}, "fallback_lr=0.01, rate_given=True)"),
+        ({"fallback_learning_rate": 0.5}, "fallback_lr=0.5, rate_given=True)"),
+        ({"default_step": False}, "fallback_lr=0.01, default_step=False)"),
+    ],
+)
+def test_reprs_show_what_selects_the_step(options, end):
+    session = st.SpiralSession("cpu", **options)
+    for shown in (session, session.trainer(), st.ModuleTrainer(**options)):
+        assert repr(shown).endswith(end)
+
+
 def test_a_rate_that_is_set_amid_a_run_keeps_its_step():
     model, trainer = start()
     check_step(model, trainer, default)
@@ -216,17 +235,22 @@ def test_a_checkpoint_continues_by_its_own_rule(began, resumed, tmp_path):
     assert values_of(other) == values_of(model)
 
 
-def test_a_checkpoint_of_an_earlier_release_continues_with_plain_steps(tmp_path):
-    model, trainer = start()
-    trainer.checkpoint(tmp_path / "run", model)
-    data = (tmp_path / "run").read_bytes()
+def remove_fact(path, name):
+    """Rewrites a checkpoint as a release wrote it that did not know this entry."""
+    data = path.read_bytes()
     end = 8 + struct.unpack("<Q", data[:8])[0]
     header = json.loads(data[8:end])
     facts = json.loads(header["__metadata__"]["trainer"])
-    del facts["default_rates"]
+    del facts[name]
     header["__metadata__"]["trainer"] = json.dumps(facts)
     text = json.dumps(header).encode()
-    (tmp_path / "run").write_bytes(struct.pack("<Q", len(text)) + text + data[end:])
+    path.write_bytes(struct.pack("<Q", len(text)) + text + data[end:])
+
+
+def test_a_checkpoint_of_an_earlier_release_continues_with_plain_steps(tmp_path):
+    model, trainer = start()
+    trainer.checkpoint(tmp_path / "run", model)
+    remove_fact(tmp_path / "run", "default_rates")
 
     model, trainer = start(default_step=True)
     with pytest.warns(st.UsageWarning, match="default_step has no effect"):
@@ -239,6 +263,113 @@ def test_a_pickled_tape_keeps_its_rule():
     for parameter in model.parameters():
         parameter.attach_tape(pickle.loads(pickle.dumps(parameter.tape)))
     check_step(model, trainer, default)
+
+
+def with_extra_gain(w, g):
+    return default_factor(w, g, 0, 10 * np.clip(0.12 / relative_gradient(w, g), 1, 100))
+
+
+@pytest.mark.parametrize("scale", [1e-2, 1e-3, 1e-5])
+@pytest.mark.parametrize(
+    ("make", "options", "factor"),
+    [
+        (network, {}, with_extra_gain),
+        (without_biases, {}, with_extra_gain),
+        (network, {"default_step": True}, default),
+        (hyperbolic, {}, default),
+        (one_layer, {}, plain),
+    ],
+)
+def test_only_networks_with_defaults_lengthen_the_steps_of_small_gradients(
+    make, options, factor, scale
+):
+    check_step(*start(make, **options), factor, scale)
+
+
+@pytest.mark.parametrize("then", ["nothing", "trainer", "pickle", "count"])
+def test_one_large_gradient_ends_the_longer_steps_until_the_count_is_reset(then):
+    model, trainer = start()
+    check_step(model, trainer, default)
+    for parameter in model.parameters():
+        if then == "pickle":
+            parameter.attach_tape(pickle.loads(pickle.dumps(parameter.tape)))
+        elif then == "count":
+            parameter.tape.set_step_count(0)
+    factor = with_extra_gain if then == "count" else lambda w, g: default_factor(w, g, 1)
+    check_step(model, st.ModuleTrainer() if then == "trainer" else trainer, factor, 1e-3)
+
+
+def test_trained_weights_on_new_tapes_take_no_longer_steps():
+    model, trainer = start()
+    check_step(model, trainer, with_extra_gain, 1e-3)
+    st.SpiralSession("cpu").prepare_module(model)
+    check_step(model, trainer, lambda w, g: default_factor(w, g, 1), 1e-3)
+
+
+def test_a_run_with_small_gradients_resumes_exactly(tmp_path):
+    def small(output, target):
+        return MSE(output, target) * 1e-3
+
+    model, trainer = start()
+    trainer.train_epoch(model, small, BATCHES * 20)
+    trainer.checkpoint(tmp_path / "run")
+    trainer.train_epoch(model, small, BATCHES * 5)
+    other, second = start()
+    second.resume(tmp_path / "run", other)
+    second.train_epoch(other, small, BATCHES * 5)
+    assert values_of(other) == values_of(model)
+
+
+@pytest.mark.parametrize(("make", "factor"), [(network, default), (with_frozen_body, plain)])
+def test_a_checkpoint_without_largest_gradients_keeps_the_steps_of_its_release(
+    make, factor, tmp_path
+):
+    model, trainer = start(make)
+    trainer.checkpoint(tmp_path / "run", model)
+    remove_fact(tmp_path / "run", "largest_gradients")
+    for _ in range(2):  # a new checkpoint of that run keeps them too
+        trainer.resume(tmp_path / "run", model)
+        trainer.checkpoint(tmp_path / "run", model)
+    check_step(model, trainer, factor, 1e-3)
+
+
+def test_a_network_of_sigmoids_learns_from_a_squared_error():
+    """A constant has an accuracy of 0.1, and steps without the extra gain reach 0.22."""
+    x, y = pytest.importorskip("sklearn.datasets").load_digits(return_X_y=True)
+    layers = [(64, 30), (30, 10)]
+    model, trainer = start(
+        lambda: nn.Sequential([m for n in layers for m in (nn.Linear(*n), nn.Sigmoid())])
+    )
+    batches = st.dataset.from_tensors(x[:1400] / 16, np.eye(10)[y[:1400]]).shuffle(0).batched(32)
+    trainer.fit(model, MSE, batches, 20, progress=False)
+    assert np.mean(model(x[1400:] / 16).numpy().argmax(1) == y[1400:]) > 0.35
+
+
+@pytest.mark.parametrize("between", ["nothing", "trainer", "checkpoint", "file"])
+def test_a_run_keeps_its_step_when_all_but_its_last_layer_is_frozen(between, tmp_path):
+    model, trainer = start()
+    check_step(model, trainer, default)
+    count, recent = 1, 1
+    if between == "trainer":
+        trainer, recent = st.ModuleTrainer(), 0
+    elif between == "checkpoint":
+        trainer.checkpoint(tmp_path / "run")
+        model, trainer = start()
+        trainer.resume(tmp_path / "run", model)
+    elif between == "file":
+        model.save(tmp_path / "model")
+        model, trainer = start(lambda: nn.open(tmp_path / "model"))
+        count, recent = 600, 0
+    model[0].requires_grad_(False)
+    check_step(model, trainer, at_least_plain(count, recent))
+
+
+def test_a_new_head_on_a_trained_and_frozen_body_keeps_its_plain_steps():
+    body, trainer = start()
+    check_step(body, trainer, default)
+    model, trainer = start(lambda: nn.Sequential(body.requires_grad_(False), one_layer()))
+    for _ in range(3):
+        check_step(model, trainer, plain)
 
 
 def test_a_schedule_belongs_to_its_trainer():
@@ -290,3 +421,31 @@ def test_data_that_make_plain_steps_diverge_are_learnt_or_reported(
     with pytest.warns(st.ModelWarning, match=message) if message else contextlib.nullcontext():
         history = trainer.fit(model, MSE, [(inputs, targets)], epochs, progress=False)
     assert message or history[-1][0].mean_loss < targets.var(0).mean().item()
+
+
+HEIGHTS = st.Tensor(15, 1, [float(inches) for inches in range(58, 73)])
+
+
+@pytest.mark.parametrize("holder", ["loader", "new loaders", "tensors", "arrays"])
+def test_a_loss_that_grows_over_epochs_of_one_batch_is_reported(holder):
+    """A plain step multiplies the error by about 1 - 2 * 0.05 * 65 ** 2."""
+    model, trainer = start(lambda: nn.Linear(1, 1))
+    samples = st.dataset.from_tensors(HEIGHTS, HEIGHTS * 2)
+    loader = samples.batched(16)
+    make = {
+        "loader": lambda: loader,
+        "new loaders": lambda: samples.batched(16),
+        "tensors": lambda: [(HEIGHTS, HEIGHTS * 2)],
+        "arrays": lambda: [(HEIGHTS.numpy(), HEIGHTS.numpy() * 2.0)],
+    }[holder]
+    trainer.train_epoch(model, nn.MeanSquaredError(), make())
+    with pytest.warns(st.ModelWarning, match="training diverges"):
+        trainer.train_epoch(model, nn.MeanSquaredError(), make())
+
+
+@pytest.mark.parametrize("hold", [lambda x, y: [(x, y)], st.dataset.from_tensors])
+@pytest.mark.filterwarnings("error")
+def test_a_larger_loss_on_other_data_is_no_divergence(hold):
+    model, trainer = start(one_layer)
+    first = trainer.train_epoch(model, MSE, hold(X, X))
+    assert trainer.train_epoch(model, MSE, hold(X, X * 1e3)).mean_loss > 1e3 * first.mean_loss

@@ -136,7 +136,7 @@ TEST_CASE("pointwise: a step defers the checks of losses, ids and samples") {
   const auto check_deferred = [](Errc code, const auto& call) {
     detail::DeferredChecks checks;
     CHECK_NOTHROW((void)call());
-    check_error(code, [&] { checks.report(); });
+    check_error(code, [&] { checks.finish(); });
   };
   check_deferred(Errc::invalid_value, [&] { return nn::CrossEntropy({}, 0.1).forward(x, bad); });
   check_deferred(Errc::invalid_value, [&] { return nn::BinaryCrossEntropy().forward(x, x); });
