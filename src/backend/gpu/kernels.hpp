@@ -14,6 +14,7 @@ void register_optim(KernelTable& table);
 void register_lists(KernelTable& table);
 void register_attention(KernelTable& table);
 void register_loss(KernelTable& table);
+void register_pointwise(KernelTable& table);
 void register_norm(KernelTable& table);
 void register_reduce(KernelTable& table);
 void register_search(KernelTable& table);
