@@ -155,6 +155,9 @@ jobs:
           path: wheels
       - run: python -m pip install --no-index --find-links wheels spiraltorch-cpp
       - run: python -m spiraltorch devices
+      - if: matrix.system.target == 'macos-arm64'
+        name: The kernels give right results with Metal
+        run: python -m spiraltorch devices --check
       - run: for program in examples/session/*.py; do python "$program"; done
         env:
           PYTHONUTF8: "1"

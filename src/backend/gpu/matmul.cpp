@@ -31,9 +31,10 @@ const Shader kDotSubgroup{
     "matmul", {wgsl::matmul_params, wgsl::matmul_c_words, wgsl::total_subgroup, wgsl::matmul_dot}};
 const Shader kJoinPieces{"matmul", {wgsl::matmul_params, wgsl::matmul_c_words, wgsl::matmul_join}};
 
-// Selects the tiled shader. It loads an operand as vec4 if the operand's number of columns allows
-// it.
-const Shader& tiled_shader(const KernelArgs& args, std::int64_t first_col, std::int64_t tile_cols) {
+// Selects the tiled shader. It loads an operand as vec4 if the operand's rows run across the inner
+// dimension, and its number of columns allows it.
+const Shader& tiled_shader(const KernelArgs& args, const MatmulCall& call, std::int64_t first_col,
+                           std::int64_t tile_cols) {
   static const std::array<Shader, 24> shaders = [] {
     const std::array tiles{wgsl::matmul_16, wgsl::matmul_64, wgsl::matmul_128};
     std::array<Shader, 24> all;
@@ -47,9 +48,10 @@ const Shader& tiled_shader(const KernelArgs& args, std::int64_t first_col, std::
     return all;
   }();
   const auto fours = [](const KernelOperand& x) { return x.cols % 4 == 0 ? 1U : 0U; };
-  const unsigned b_fours = first_col % 4 == 0 ? fours(args.in[1]) : 0U;
+  const unsigned a_fours = call.trans_a ? fours(args.in[0]) : 0U;
+  const unsigned b_fours = !call.trans_b && first_col % 4 == 0 ? fours(args.in[1]) : 0U;
   const auto tile = static_cast<unsigned>(tile_cols / 64);
-  return shaders[fours(args.in[0]) + 2 * b_fours + 4 * fours(args.out[0]) + 8 * tile];
+  return shaders[a_fours + 2 * b_fours + 4 * fours(args.out[0]) + 8 * tile];
 }
 
 class TiledProduct {
@@ -117,7 +119,7 @@ class TiledProduct {
     const Constant rows{"TILE_ROWS", side_}, cols{"TILE_COLS", tile_cols()};
     const Shader& dot = device_.limits().subgroups ? kDotSubgroup : kDot;
     Task task = side_ == 1 ? Task(device_, dot, {{"WG", kDotThreads}, split, adds, bias, relu})
-                           : Task(device_, tiled_shader(args_, first_col_, tile_cols()),
+                           : Task(device_, tiled_shader(args_, call_, first_col_, tile_cols()),
                                   {rows, cols, trans_a, trans_b, split, adds, bias, relu});
     task.bind(args_.in[0]).bind(args_.in[1]).bind(to);
     dispatch(task, end, pieces_ * tiles(side_));

@@ -126,8 +126,7 @@ fn run(group: u32, lid: u32) {
     bounds = vec4<u32>(offsets[2u * u], offsets[2u * u + 2u], 0u, 0u);
     if (p.known == 1u) {
       let second = 2u * (p.nodes + 1u + u);
-      bounds.z = offsets[second];
-      bounds.w = offsets[second + 2u];
+      bounds = vec4<u32>(bounds.x, bounds.y, offsets[second], offsets[second + 2u]);
     }
   }
   let both = workgroupUniformLoad(&bounds);

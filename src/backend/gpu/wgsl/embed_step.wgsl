@@ -46,7 +46,7 @@ fn team_top(lid: u32, value: f32) -> f32 {
   shared_sums[lid] = vec2<f32>(value, 0.0);
   workgroupBarrier();
   for (var w = LANES / 2u; w > 0u; w /= 2u) {
-    if (lid % LANES < w) { shared_sums[lid].x = max(shared_sums[lid].x, shared_sums[lid + w].x); }
+    if (lid % LANES < w) { shared_sums[lid] = max(shared_sums[lid], shared_sums[lid + w]); }
     workgroupBarrier();
   }
   let top = shared_sums[lid - lid % LANES].x;

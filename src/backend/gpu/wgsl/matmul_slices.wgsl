@@ -18,19 +18,26 @@ fn place_b(k: u32, quad: u32) -> u32 {
   return k * QB + (quad ^ select(k / 4u * 2u % QB, 0u, TRANS_B == 0u));
 }
 
+// A write to one component of a vector in workgroup memory may write the whole vector, so a thread
+// stages whole vectors. For an operand that is transposed on its way, it loads four rows at one
+// inner index. These functions give that index and the rows. Thirty-two adjacent threads read all
+// 16 inner indices of eight rows, and eight adjacent threads store to different banks.
+fn inner_of(at: u32) -> u32 { return at % 4u * 4u + at / 8u % 4u; }
+fn quad_of(at: u32) -> u32 { return at / 32u * 2u + at / 4u % 2u; }
+
 // The loads have no branches, so that they overlap with the arithmetic. What they return beyond the
 // inner dimension is replaced by zeros when it is staged.
 fn fetch_a(at: u32, row0: u32, k0: u32) -> vec4<f32> {
   if (TRANS_A == 1u) {
     return load_a(k0 + at / QA, row0 + at % QA * 4u);
   }
-  return load_a(row0 + at / 4u, k0 + at % 4u * 4u);
+  return load_column_a(row0 + quad_of(at) * 4u, k0 + inner_of(at));
 }
 fn fetch_b(at: u32, col0: u32, k0: u32) -> vec4<f32> {
   if (TRANS_B == 0u) {
     return load_b(k0 + at / QB, p.first_col + col0 + at % QB * 4u);
   }
-  return load_b(col0 + at / 4u, k0 + at % 4u * 4u);
+  return load_column_b(col0 + quad_of(at) * 4u, k0 + inner_of(at));
 }
 
 fn stage_a(at: u32, k0: u32, x: vec4<f32>) {
@@ -38,26 +45,14 @@ fn stage_a(at: u32, k0: u32, x: vec4<f32>) {
     slice_a[at] = select(vec4<f32>(), x, k0 + at / QA < p.k);
     return;
   }
-  let row = at / 4u;
-  let k = at % 4u * 4u;
-  let first = place_a(k, row / 4u);
-  slice_a[first][row % 4u] = select(0.0, x.x, k0 + k < p.k);
-  slice_a[first + QA][row % 4u] = select(0.0, x.y, k0 + k + 1u < p.k);
-  slice_a[first + 2u * QA][row % 4u] = select(0.0, x.z, k0 + k + 2u < p.k);
-  slice_a[first + 3u * QA][row % 4u] = select(0.0, x.w, k0 + k + 3u < p.k);
+  slice_a[place_a(inner_of(at), quad_of(at))] = select(vec4<f32>(), x, k0 + inner_of(at) < p.k);
 }
 fn stage_b(at: u32, k0: u32, x: vec4<f32>) {
   if (TRANS_B == 0u) {
     slice_b[at] = select(vec4<f32>(), x, k0 + at / QB < p.k);
     return;
   }
-  let col = at / 4u;
-  let k = at % 4u * 4u;
-  let first = place_b(k, col / 4u);
-  slice_b[first][col % 4u] = select(0.0, x.x, k0 + k < p.k);
-  slice_b[first + QB][col % 4u] = select(0.0, x.y, k0 + k + 1u < p.k);
-  slice_b[first + 2u * QB][col % 4u] = select(0.0, x.z, k0 + k + 2u < p.k);
-  slice_b[first + 3u * QB][col % 4u] = select(0.0, x.w, k0 + k + 3u < p.k);
+  slice_b[place_b(inner_of(at), quad_of(at))] = select(vec4<f32>(), x, k0 + inner_of(at) < p.k);
 }
 
 // Unrolled by hand, because WGSL cannot ask for it and NVIDIA's driver keeps the loop.
