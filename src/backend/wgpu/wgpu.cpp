@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <string>
 
 #include "backend/gpu/kernels.hpp"
@@ -26,6 +27,10 @@ DeviceCaps describe(int index) {
   caps.available = caps.queried = true;
   caps.lane_width = device.limits().subgroup_min;
   caps.max_workgroup = device.limits().max_workgroup;
+  if (adapter.backend == WGPUBackendType_Metal) {
+    // Metal grants its largest workgroups only to shaders that need few registers.
+    caps.max_workgroup = std::min<std::int64_t>(caps.max_workgroup, 256);
+  }
   caps.subgroup = device.limits().subgroups;
   caps.shared_bytes = device.limits().shared_bytes;
   caps.binding_bytes = static_cast<std::int64_t>(device.limits().binding_bytes);
