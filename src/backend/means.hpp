@@ -8,10 +8,9 @@
 #include <vector>
 
 #include "runtime/calls/ball.hpp"
-#include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/text.hpp"
+#include "runtime/calls/ball_sums.hpp"
 
-// What every back end does on the host, in double, with sums over weighted points of the ball.
+// What the CPU does, in double, with sums over weighted points of the ball.
 namespace spiraltorch::means {
 
 using Vector = std::vector<double>;
@@ -42,25 +41,6 @@ inline void clamp(Vector& x, const BallSpace& ball) {
   for (double& v : sums) v *= half;
   clamp(sums, ball);
   return sums;
-}
-
-/// h⁻¹g by Cholesky's factorisation of the lower triangle.
-[[nodiscard]] inline Vector solve(Vector h, Vector g) {
-  const std::size_t n = g.size();
-  for (std::size_t j = 0; j < n; ++j) {
-    for (std::size_t k = 0; k <= j; ++k) {
-      double sum = h[j * n + k];
-      for (std::size_t l = 0; l < k; ++l) sum -= h[j * n + l] * h[k * n + l];
-      h[j * n + k] = j == k ? std::sqrt(sum) : sum / h[k * n + k];
-    }
-    for (std::size_t k = 0; k < j; ++k) g[j] -= h[j * n + k] * g[k];
-    g[j] /= h[j * n + j];
-  }
-  for (std::size_t j = n; j-- > 0;) {
-    for (std::size_t k = j + 1; k < n; ++k) g[j] -= h[k * n + j] * g[k];
-    g[j] /= h[j * n + j];
-  }
-  return g;
 }
 
 /// Length of v at m, up to a factor of 2/√κ.
@@ -99,9 +79,7 @@ template <class FlowAt, class Exponential>
     m = std::move(next);
     flow = std::move(after);
   }
-  fail(Errc::not_converged, "frechet_mean",
-       text("scaled gradient norm after ", d.max_iterations, " iterations: got ", norm,
-            ", expected at most ", d.tolerance));
+  refuse_unconverged_mean(norm, d.tolerance, d.max_iterations);
 }
 
 }  // namespace spiraltorch::means

@@ -1,8 +1,10 @@
 // Gradients of the operations of the ball in which rows meet: distances of all pairs, the
 // gyromidpoint and the Fréchet mean.
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <numeric>
+#include <utility>
 #include <vector>
 
 #include "backend/cpu/ball_mean.hpp"
@@ -15,7 +17,6 @@ namespace spiraltorch::cpu {
 namespace {
 
 using means::riemannian_norm;
-using means::solve;
 using means::Vector;
 
 void dist_matrix_grad(const KernelArgs& args) {
@@ -121,36 +122,122 @@ class LogAt {
   double factor_ = 1.0;
 };
 
-// Σ w log_m(x), and its negative derivative H = Σ w [uuᵀ + ρ coth ρ (I − uuᵀ)], u along log_m(x)
-// and ρ = √κ d(m, x); weights of sum 1. The lower triangle, row-major.
-struct Flow {
-  Vector hessian, value;
-};
-Flow flow_at(const WeightedRows& p, const Vector& m, double total) {
-  const auto n = static_cast<std::int64_t>(m.size());
-  const double kappa = p.ball.kappa;
-  const double scale = 2.0 * std::sqrt(kappa) / (1.0 - kappa * dot(m.data(), m.data(), n));
-  const auto add_row = [&](std::int64_t i, double* sums) {
-    LogAt log(p, m);
-    const double* v = log.evaluate(i).data();
-    const double squares = dot(v, v, n);
-    const double rho = scale * std::sqrt(squares);
-    const double w = p.w[i] / total;
-    const double across = rho < 1e-8 ? 1.0 : rho / std::tanh(rho);
-    const double along = squares == 0.0 ? 0.0 : w * (1.0 - across) / squares;
-    for (std::int64_t j = 0; j < n; ++j) {
-      for (std::int64_t k = 0; k <= j; ++k) sums[j * n + k] += along * v[j] * v[k];
-      sums[j * n + j] += w * across;
-      sums[n * n + j] += w * v[j];
-    }
-  };
-  // At most 16 partial matrices.
-  const std::int64_t block = std::max<std::int64_t>(256, (p.rows + 15) / 16);
-  Vector sums = sum_rows(p.rows, n * n + n, add_row, block);
-  Vector value(sums.end() - n, sums.end());
-  sums.resize(static_cast<std::size_t>(n * n));
-  return {std::move(sums), std::move(value)};
+// Returns Σ term(j) over the columns. Several partial sums let the compiler vectorise the loop.
+template <class Term>
+double sum_over_columns(std::int64_t cols, const Term& term) {
+  std::array<double, 4> sums{};
+  std::int64_t j = 0;
+  for (; j + 4 <= cols; j += 4) {
+    for (std::int64_t k = 0; k < 4; ++k) sums.data()[k] += term(j + k);
+  }
+  for (; j < cols; ++j) sums[0] += term(j);
+  return (sums[0] + sums[1]) + (sums[2] + sums[3]);
 }
+
+// The flow Σ w log_m(x) for weights of sum 1, and its negative derivative
+// H = Σ w [ρ coth ρ·I − (ρ coth ρ − 1)·uuᵀ], where u is the unit vector along log_m(x) and
+// ρ = √κ d(m, x). H is never formed: a product with it takes one pass over the points.
+class MeanFlow {
+ public:
+  MeanFlow(const WeightedRows& points, Vector mean, double total)
+      : p_(points), m_(std::move(mean)), logs_(static_cast<std::size_t>(points.rows)) {
+    const double gap = 1.0 - p_.ball.kappa * dot(m_.data(), m_.data(), p_.cols);
+    value_ = sum_rows(p_.rows, p_.cols + 1, [&](std::int64_t i, double* sums) {
+      const double w = p_.w[i] / total;
+      sums[p_.cols] += w * measure(i, w, gap);
+      add_log(i, w, sums);
+    });
+    bound_ = value_.back();
+    value_.pop_back();
+  }
+
+  [[nodiscard]] const Vector& mean() const { return m_; }
+  [[nodiscard]] const Vector& value() const { return value_; }
+  [[nodiscard]] double norm() const { return riemannian_norm(m_, value_, p_.ball.kappa); }
+
+  // Returns H⁻¹g by conjugate gradients (Hestenes & Stiefel 1952), to a relative residual. H is a
+  // multiple of I minus a matrix of smaller trace, so few eigenvalues stand apart, and the method
+  // needs far fewer products than the limit.
+  [[nodiscard]] Vector solve(Vector residual, double tolerance) const {
+    constexpr int kMostProducts = 64;
+    double squares = means::inner(residual, residual);
+    Vector solution(residual.size(), std::isfinite(squares + bound_) ? 0.0 : std::nan(""));
+    Vector direction = residual;
+    const double goal = tolerance * tolerance * squares;
+    for (int i = 0; i < kMostProducts && squares > goal; ++i) {
+      const Vector product = times(direction);
+      const double rate = squares / means::inner(direction, product);
+      for (std::size_t j = 0; j < solution.size(); ++j) {
+        solution[j] += rate * direction[j];
+        residual[j] -= rate * product[j];
+      }
+      const double before = std::exchange(squares, means::inner(residual, residual));
+      const double carried = squares / before;
+      for (std::size_t j = 0; j < solution.size(); ++j) {
+        direction[j] = residual[j] + carried * direction[j];
+      }
+    }
+    return solution;
+  }
+
+ private:
+  // log_m(x) = on_s·s + on_m·m, for s = clip·x − m. H has the term −bend·log·logᵀ.
+  struct Log {
+    double clip, on_s, on_m, bend;
+  };
+
+  // Computes the coefficients of row i, and returns its ρ coth ρ.
+  double measure(std::int64_t i, double w, double gap) {
+    const double kappa = p_.ball.kappa;
+    const float* x = p_.x + i * p_.cols;
+    const double* m = m_.data();
+    const double xx =
+        kappa * sum_over_columns(p_.cols, [x](auto j) { return double{x[j]} * x[j]; });
+    const double clip = ball_clamp_factor(std::sqrt(xx), p_.ball.rim);
+    const double ss = kappa * sum_over_columns(p_.cols, [=](auto j) {
+                        return (clip * x[j] - m[j]) * (clip * x[j] - m[j]);
+                      });
+
+    const double own_gap = 1.0 - clip * clip * xx;
+    const double square = ss / (gap * own_gap);  // sinh²(ρ/2)
+    const double half_sinh = std::sqrt(square), half_cosh = std::sqrt(1.0 + square);
+    const double half = std::log1p(half_sinh + square / (1.0 + half_cosh));
+    const double shrunk = square == 0.0 ? 1.0 : half / (half_sinh * half_cosh);
+    const double across = shrunk * (1.0 + 2.0 * square);
+    const double height = shrunk / own_gap;
+    const double bend = half < 1e-8 ? 0.0 : w * kappa * (across - 1.0) / (half * gap * half * gap);
+    logs_.data()[i] = {clip, height * gap, -height * ss, bend};
+    return across;
+  }
+
+  void add_log(std::int64_t i, double multiple, double* sums) const {
+    const Log log = logs_.data()[i];
+    const float* x = p_.x + i * p_.cols;
+    const double* m = m_.data();
+    const double on_s = multiple * log.on_s, on_m = multiple * log.on_m;
+    for (std::int64_t j = 0; j < p_.cols; ++j) {
+      sums[j] += on_s * (log.clip * x[j] - m[j]) + on_m * m[j];
+    }
+  }
+
+  [[nodiscard]] Vector times(const Vector& v) const {
+    const double mv = means::inner(m_, v);
+    Vector product = sum_rows(p_.rows, p_.cols, [&](std::int64_t i, double* sums) {
+      const Log log = logs_.data()[i];
+      const float* x = p_.x + i * p_.cols;
+      const double sv = sum_over_columns(
+          p_.cols, [&](auto j) { return (log.clip * x[j] - m_.data()[j]) * v.data()[j]; });
+      add_log(i, -log.bend * (log.on_s * sv + log.on_m * mv), sums);
+    });
+    for (std::size_t j = 0; j < v.size(); ++j) product[j] += bound_ * v[j];
+    return product;
+  }
+
+  WeightedRows p_;
+  Vector m_, value_;
+  std::vector<Log> logs_;
+  double bound_ = 0.0;  // Σ w ρ coth ρ
+};
 
 // exp_m(v).
 Vector exponential(const Vector& m, const Vector& v, const BallSpace& ball) {
@@ -173,21 +260,15 @@ void frechet_mean_grad(const KernelArgs& args) {
   const float* g = data<const float>(args.in[3]);
   const double total = std::accumulate(p.w, p.w + p.rows, 0.0);
   // The mean arrives rounded to float32, which near the rim is far: Newton's steps regain it.
-  Vector m(mean, mean + p.cols);
-  Flow flow = flow_at(p, m, total);
+  MeanFlow flow(p, Vector(mean, mean + p.cols), total);
   for (int step = 0; step < 2; ++step) {
-    const Vector next = exponential(m, solve(flow.hessian, flow.value), p.ball);
-    Flow after = flow_at(p, next, total);
-    if (!(riemannian_norm(next, after.value, p.ball.kappa) <
-          riemannian_norm(m, flow.value, p.ball.kappa))) {
-      break;
-    }
-    m = next;
+    MeanFlow after(p, exponential(flow.mean(), flow.solve(flow.value(), 1e-5), p.ball), total);
+    if (!(after.norm() < flow.norm())) break;
     flow = std::move(after);
   }
-  const Vector a = solve(std::move(flow.hessian), Vector(g, g + p.cols));
+  const Vector a = flow.solve(Vector(g, g + p.cols), 1e-12);
   parallel_for(p.rows, row_grain(p.cols, 32), [&](std::int64_t begin, std::int64_t end) {
-    LogAt log(p, m);
+    LogAt log(p, flow.mean());
     Vector gradient(a.size());
     for (std::int64_t i = begin; i < end; ++i) {
       const double by_weight = dot(a.data(), log.evaluate(i).data(), p.cols) / total;
