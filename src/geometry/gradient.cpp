@@ -3,10 +3,12 @@
 #include <array>
 
 #include "ops/launch.hpp"
+#include "runtime/calls/ball_sums.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "tensor/deferred_checks.hpp"
 
 namespace spiraltorch::geometry {
 namespace {
@@ -30,6 +32,10 @@ KernelOperand repeated(const Tensor& x, std::int64_t rows) {
   return out;
 }
 
+KernelOperand transposed(const Tensor& x) {
+  return {x.buffer().get(), x.cols(), x.rows(), 1, x.cols()};
+}
+
 Tensor record_rows(Tensor result, const RowCall& call, const std::vector<Tensor>& operands) {
   return record(std::move(result), call.name, operands, operands, [call](const BackwardContext& c) {
     return row_gradients(c.saved, c.gradient, c.needed, OpId::ball_grad,
@@ -45,9 +51,7 @@ Tensor record_dist_matrix(Tensor result, const Tensor& x, const Tensor& y, bool 
                   const Tensor& a = c.saved[0];
                   const Tensor& b = c.saved[same ? 0 : 1];
                   const KernelOperand g = operand_of(c.gradient);
-                  KernelOperand turned = g;
-                  std::swap(turned.rows, turned.cols);
-                  std::swap(turned.row_stride, turned.col_stride);
+                  const KernelOperand turned = transposed(c.gradient);
                   const auto by_x = [&] { return dist_matrix_gradient(a, b, g, ball); };
                   const auto by_y = [&] { return dist_matrix_gradient(b, a, turned, ball); };
                   if (same) return Gradients{ops::add(by_x(), by_y())};
@@ -58,11 +62,26 @@ Tensor record_dist_matrix(Tensor result, const Tensor& x, const Tensor& y, bool 
                 });
 }
 
+Tensor frechet_means(std::span<const KernelOperand> in, std::int64_t count,
+                     const BallFrechetMeanCall& call) {
+  Tensor means = Tensor::empty(count, in[0].cols, in[0].buffer->device());
+  if (means.size() == 0 || !detail::DeferredChecks::defers(means)) {
+    launch(OpId::ball_frechet_mean, in, std::array{operand_of(means)}, call);
+    return means;
+  }
+  const Tensor statuses = Tensor::empty(count, 2, means.device());
+  launch(OpId::ball_frechet_mean, in, std::array{operand_of(means), operand_of(statuses)}, call);
+  detail::check_if_non_finite(statuses, [statuses, call] {
+    check_mean_statuses(statuses.data(), call.tol, call.max_iter);
+  });
+  return means;
+}
+
 Tensor record_mean(Tensor result, const MeanCall& call) {
   std::vector<Tensor> inputs{call.x};
   if (call.weights != nullptr) inputs.push_back(*call.weights);
   const std::vector<Tensor> saved{call.x, call.column, result};
-  const auto backward = [op = call.gradient, scale = call.scale,
+  const auto backward = [op = call.gradient, scale = call.scale, divisor = call.divisor,
                          ball = call.ball](const BackwardContext& c) {
     const Tensor& points = c.saved[0];
     Tensor by_x = Tensor::empty(points.rows(), points.cols(), points.device());
@@ -73,7 +92,9 @@ Tensor record_mean(Tensor result, const MeanCall& call) {
     launch(op, in, out, ball);
     Gradients gradients(c.needed.size());
     gradients[0] = by_x;
-    if (c.needed.size() > 1) gradients[1] = ops::scale(by_w, scale);
+    if (c.needed.size() > 1) {
+      gradients[1] = divisor ? ops::div(by_w, *divisor) : ops::scale(by_w, scale);
+    }
     return gradients;
   };
   return record(std::move(result), call.name, inputs, saved, backward);

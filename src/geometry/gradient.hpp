@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -37,6 +38,9 @@ struct RowCall {
 /// `x` repeated to `rows` rows.
 [[nodiscard]] KernelOperand repeated(const Tensor& x, std::int64_t rows);
 
+/// The transpose of `x`, in the same memory.
+[[nodiscard]] KernelOperand transposed(const Tensor& x);
+
 /// The needed gradients of a row-wise operation, by one launch. Sets `call.wanted`.
 template <class Call>
 std::vector<std::optional<Tensor>> row_gradients(const std::vector<Tensor>& operands,
@@ -69,6 +73,11 @@ std::vector<std::optional<Tensor>> row_gradients(const std::vector<Tensor>& oper
 [[nodiscard]] Tensor record_dist_matrix(Tensor result, const Tensor& x, const Tensor& y, bool same,
                                         const BallSpace& ball);
 
+/// Launches `ball_frechet_mean` for `count` means. Inside a training step, a GPU's check of
+/// convergence is deferred.
+[[nodiscard]] Tensor frechet_means(std::span<const KernelOperand> in, std::int64_t count,
+                                   const BallFrechetMeanCall& call);
+
 /// A mean of x under weights (r,1), which are `scale` times the tensor `weights`, if any.
 struct MeanCall {
   OpId gradient;  ///< the kernel
@@ -78,6 +87,7 @@ struct MeanCall {
   const Tensor* weights;
   double scale;
   BallSpace ball;
+  std::optional<Tensor> divisor{};  ///< (1,1) on a GPU: `scale` is divided by it
 };
 [[nodiscard]] Tensor record_mean(Tensor result, const MeanCall& call);
 

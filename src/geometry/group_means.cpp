@@ -11,6 +11,7 @@
 #include "geometry/operands.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
@@ -85,8 +86,7 @@ Tensor gathered(const Tensor& x, const Groups& groups) {
 }
 
 // Restores the row order that `gathered` changed, and multiplies each row by its factor.
-Tensor scattered(const Tensor& x, const Groups& groups, const std::vector<double>& factors,
-                 DeviceId device) {
+Tensor scattered(const Tensor& x, const Groups& groups, const std::vector<double>& factors) {
   Tensor out = Tensor::empty(x.rows(), x.cols());
   const float* from = floats(x);
   for (std::size_t at = 0; at < groups.rows.size(); ++at) {
@@ -95,7 +95,7 @@ Tensor scattered(const Tensor& x, const Groups& groups, const std::vector<double
                    [factor](float v) { return static_cast<float>(factor * v); });
     from += x.cols();
   }
-  return out.to(device);
+  return out;
 }
 
 // Weights ordered by group, and their scale factors. Each group's largest weight is scaled to 1, so
@@ -141,6 +141,57 @@ void each_group(const Groups& groups, F&& body) {
   });
 }
 
+std::vector<Tensor> inputs_of_means(const Tensor& x, const Weights& weights) {
+  std::vector<Tensor> inputs{x};
+  if (const auto* given = std::get_if<Tensor>(&weights)) inputs.push_back(*given);
+  return inputs;
+}
+
+// On a GPU, one launch iterates for all groups. The host handles only their numbers and weights.
+Tensor means_on_gpu(const Tensor& x, const Groups& groups, const PoincareBall& ball,
+                    const GroupMeansOptions& options) {
+  const DeviceId device = x.device();
+  const auto [column, factors] = group_weights(options.weights, groups);
+  const Tensor weights =
+      factors.empty() ? Tensor::ones(x.rows(), 1, {.device = device}) : column.to(device);
+  const Tensor points = ops::index_select(x.detach(), IndexTensor(groups.rows).to(device));
+  const std::vector<std::int32_t> firsts(groups.first.begin(), groups.first.end());
+  const auto memory = Buffer::allocate(device, firsts.size() * sizeof(std::int32_t));
+  upload(*memory, 0, firsts.data(), memory->bytes());
+  const KernelOperand offsets = operand(*memory, {1, std::ssize(firsts)}, ElementType::i32);
+  const BallFrechetMeanCall call{
+      .ball = space_of(ball), .tol = options.tol, .max_iter = options.max_iter};
+  const std::array in{detail::operand_of(points), detail::operand_of(weights), offsets};
+  const Tensor means = frechet_means(in, groups.count(), call);
+
+  const auto backward = [rows = groups.rows, scales = factors, memory, offsets,
+                         space = call.ball](const BackwardContext& c) {
+    using detail::operand_of;
+    const DeviceId home = c.gradient.device();
+    const Tensor by_x = Tensor::empty(c.saved[0].rows(), c.saved[0].cols(), home);
+    const Tensor by_w = Tensor::empty(by_x.rows(), 1, home);
+    const std::array operands{operand_of(c.saved[0]), operand_of(c.saved[1]),
+                              operand_of(c.saved[2]), operand_of(c.gradient), offsets};
+    launch(OpId::ball_frechet_mean_grad, operands, std::array{operand_of(by_x), operand_of(by_w)},
+           space);
+
+    // Restore the order of the rows.
+    std::vector<std::size_t> places(rows.size());
+    for (std::size_t at = 0; at < rows.size(); ++at)
+      places[static_cast<std::size_t>(rows[at])] = at;
+    const IndexTensor back = IndexTensor(places).to(home);
+    std::vector<std::optional<Tensor>> gradients(c.needed.size());
+    if (c.needed[0]) gradients[0] = ops::index_select(by_x, back);
+    if (c.needed.size() > 1 && c.needed[1]) {
+      const Tensor scale(by_w.rows(), 1, std::span<const double>(scales), {.device = home});
+      gradients[1] = ops::index_select(by_w * scale, back);
+    }
+    return gradients;
+  };
+  return record(points_of(ball, means), kGroupMeans, inputs_of_means(x, options.weights),
+                {points, weights, means}, backward);
+}
+
 }  // namespace
 
 Tensor group_means(const Tensor& x, const IndexTensor& groups, const PoincareBall& ball,
@@ -153,6 +204,7 @@ Tensor group_means(const Tensor& x, const IndexTensor& groups, const PoincareBal
   }
   if (x.rows() == 0) return Tensor::empty(0, x.cols(), x.device());
   const auto order = std::make_shared<const Groups>(sorted(groups.data()));
+  if (!x.device().is_cpu()) return means_on_gpu(x, *order, ball, options);
   const Tensor points = gathered(x, *order);
   auto [column, factors] = group_weights(options.weights, *order);
   const BallFrechetMeanCall call{
@@ -165,12 +217,10 @@ Tensor group_means(const Tensor& x, const IndexTensor& groups, const PoincareBal
     launch(OpId::ball_frechet_mean, operands, {&out.get(), 1}, call);
   });
 
-  std::vector<Tensor> inputs{x};
-  if (const auto* given = std::get_if<Tensor>(&options.weights)) inputs.push_back(*given);
   const auto backward = [order, factors = std::move(factors),
                          space = call.ball](const BackwardContext& c) {
     const Tensor& saved_points = c.saved[0];
-    const Tensor g = c.gradient.to(DeviceId{});
+    const Tensor& g = c.gradient;
     const Tensor by_x = Tensor::empty(saved_points.rows(), saved_points.cols());
     const Tensor by_w = Tensor::empty(saved_points.rows(), 1);
     each_group(*order, [&](std::int64_t k, std::int64_t first, std::int64_t rows) {
@@ -182,13 +232,12 @@ Tensor group_means(const Tensor& x, const IndexTensor& groups, const PoincareBal
       launch(OpId::ball_frechet_mean_grad, operands, results, space);
     });
     std::vector<std::optional<Tensor>> gradients(c.needed.size());
-    const DeviceId device = c.gradient.device();
-    if (c.needed[0]) gradients[0] = scattered(by_x, *order, {}, device);
-    if (c.needed.size() > 1 && c.needed[1]) gradients[1] = scattered(by_w, *order, factors, device);
+    if (c.needed[0]) gradients[0] = scattered(by_x, *order, {});
+    if (c.needed.size() > 1 && c.needed[1]) gradients[1] = scattered(by_w, *order, factors);
     return gradients;
   };
-  return record(points_of(ball, means.to(x.device())), kGroupMeans, inputs, {points, column, means},
-                backward);
+  return record(points_of(ball, means), kGroupMeans, inputs_of_means(x, options.weights),
+                {points, column, means}, backward);
 }
 
 }  // namespace spiraltorch::geometry

@@ -8,6 +8,7 @@
 #include "geometry/operands.hpp"
 #include "ops/launch.hpp"
 #include "ops/temporary.hpp"
+#include "runtime/calls/ball_sums.hpp"
 #include "runtime/calls/lorentz.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -65,8 +66,8 @@ Tensor run(LorentzOp op, double kappa, Operands operands) {
   return run_rows(op, kappa, rows, geometry::common_rows(name, operands).rows);
 }
 
-// By y, of the distances of all pairs. The CPU's kernel sums over the rows of x. A GPU's gives the
-// terms of that sum, for a block of rows at a time.
+// By y, of the distances of all pairs. The CPU's kernel sums over the rows of x. For small sets, a
+// GPU's gives the terms of that sum, for a block of rows at a time.
 Tensor gradient_by_second(const Tensor& x, const Tensor& y, const Tensor& g, double kappa) {
   const auto run_kernel = [&](const Tensor& rows, const Tensor& arriving, Shape shape) {
     return ops::run_new(OpId::lorentz_dist_matrix, shape, y.device(),
@@ -95,6 +96,14 @@ Tensor gradient_by_second(const Tensor& x, const Tensor& y, const Tensor& g, dou
 // By x (r,c) and y (s,c) of the distances of all pairs.
 Gradients dist_matrix_gradients(const Tensor& x, const Tensor& y, const Tensor& g, double kappa,
                                 bool by_x, bool by_y) {
+  if (!x.device().is_cpu() && multiplies_pairs(operand_of(x), operand_of(y))) {
+    const auto by_second = [kappa](const Tensor& a, const Tensor& b, const KernelOperand& pairs) {
+      return std::optional(ops::run_new(OpId::lorentz_dist_matrix, b.shape(), b.device(),
+                                        {operand_of(a), operand_of(b), pairs}, {kappa}));
+    };
+    return {by_x ? by_second(y, x, geometry::transposed(g)) : std::nullopt,
+            by_y ? by_second(x, y, operand_of(g)) : std::nullopt};
+  }
   return {by_x ? std::optional(gradient_by_second(y, x, ops::transpose(g), kappa)) : std::nullopt,
           by_y ? std::optional(gradient_by_second(x, y, g, kappa)) : std::nullopt};
 }

@@ -1,6 +1,7 @@
 #include "spiraltorch/geometry/poincare_ball.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 
 #include "base/checks.hpp"
@@ -16,6 +17,7 @@
 #include "spiraltorch/runtime/kernel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "tensor/deferred_checks.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -59,17 +61,37 @@ Tensor run(const geometry::RowCall& call, Operands operands, std::int64_t out_co
 struct WeightColumn {
   Tensor column;
   double scale = 1.0;
+  std::optional<Tensor> divisor{};  // in place of the scale, if the host has not read the weights
 };
+
+// Returns the weights divided by the largest one, and that weight's reciprocal.
+std::pair<std::vector<double>, double> scaled_weights(std::string_view op, const Weights& weights,
+                                                      std::int64_t rows) {
+  auto values = geometry::checked_weights(op, weights, rows);
+  const double largest = values.empty() ? 0.0 : *std::ranges::max_element(values);
+  require(largest > 0, Errc::invalid_value, op, "weights: got all 0, expected a positive sum");
+  for (double& w : values) w /= largest;
+  return {std::move(values), 1.0 / largest};
+}
 
 // Valid weights that are on the GPU of `x` stay there. Nothing for others, whose error the host
 // finds.
-std::optional<WeightColumn> device_weight_column(const Weights& weights, const Tensor& x) {
+std::optional<WeightColumn> device_weight_column(std::string_view op, const Weights& weights,
+                                                 const Tensor& x) {
   const auto* given = std::get_if<Tensor>(&weights);
   if (given == nullptr || x.device().is_cpu() || given->device() != x.device() || x.size() == 0 ||
       given->shape() != Shape{x.rows(), 1}) {
     return {};
   }
   const Tensor column = given->detach(), largest = column.max();
+  if (detail::DeferredChecks::defers(column)) {
+    const Tensor scaled = column.div(largest);
+    const Tensor copy = column.clone();
+    // The root is NaN if a weight is negative or not finite, or if all are 0.
+    const Tensor probe = column.div(largest.abs()).sqrt();
+    detail::check_if_non_finite(probe, [op, copy] { (void)scaled_weights(op, copy, copy.rows()); });
+    return WeightColumn{scaled, 1.0, largest};
+  }
   const auto range = Tensor::cat_rows({column.min(), largest}).data();  // NaN if a weight is
   // A GPU may flush subnormal numbers, and divide through a reciprocal.
   if (!(range[0] >= 0 && range[1] > 0x1p-60F && range[1] < 0x1p60F)) return {};
@@ -80,19 +102,11 @@ WeightColumn weight_column(std::string_view op, const Weights& weights, const Te
   if (std::holds_alternative<std::monostate>(weights)) {
     return {Tensor::ones(x.rows(), 1, {.requires_grad = false, .device = x.device()})};
   }
-  if (auto column = device_weight_column(weights, x)) return std::move(*column);
-  auto values = geometry::checked_weights(op, weights, x.rows());
-  const double largest = values.empty() ? 0.0 : *std::ranges::max_element(values);
-  require(largest > 0, Errc::invalid_value, op, "weights: got all 0, expected a positive sum");
-  for (double& w : values) w /= largest;
+  if (auto column = device_weight_column(op, weights, x)) return std::move(*column);
+  const auto [values, scale] = scaled_weights(op, weights, x.rows());
   return {Tensor(x.rows(), 1, std::span<const double>(values),
                  {.requires_grad = false, .device = x.device()}),
-          1.0 / largest};
-}
-
-template <class Call>
-Tensor run_mean(OpId op, const Tensor& x, const Tensor& w, const Call& call) {
-  return ops::run_new(op, {1, x.cols()}, x.device(), {operand_of(x), operand_of(w)}, call);
+          scale};
 }
 
 double product_distance(std::string_view op, const Tensor& x, const Tensor& y,
@@ -215,10 +229,11 @@ Tensor PoincareBall::dist_matrix(const Tensor& x, const std::optional<Tensor>& y
 Tensor PoincareBall::gyromidpoint(const Tensor& x, const Weights& weights) const {
   const WeightColumn w = weight_column("gyromidpoint", weights, x);
   const auto ball = space_of(*this);
-  return geometry::record_mean(
-      points_of(*this, run_mean(OpId::ball_gyromidpoint, x, w.column, ball)),
-      {OpId::ball_gyromidpoint_grad, "gyromidpoint", x, w.column, std::get_if<Tensor>(&weights),
-       w.scale, ball});
+  Tensor mean = ops::run_new(OpId::ball_gyromidpoint, {1, x.cols()}, x.device(),
+                             {operand_of(x), operand_of(w.column)}, ball);
+  return geometry::record_mean(points_of(*this, std::move(mean)),
+                               {OpId::ball_gyromidpoint_grad, "gyromidpoint", x, w.column,
+                                std::get_if<Tensor>(&weights), w.scale, ball, w.divisor});
 }
 
 Tensor PoincareBall::frechet_mean(const Tensor& x, const Weights& weights, double tol,
@@ -226,10 +241,10 @@ Tensor PoincareBall::frechet_mean(const Tensor& x, const Weights& weights, doubl
   geometry::check_mean_options("frechet_mean", tol, max_iter);
   const WeightColumn w = weight_column("frechet_mean", weights, x);
   const BallFrechetMeanCall call{.ball = space_of(*this), .tol = tol, .max_iter = max_iter};
-  return geometry::record_mean(
-      points_of(*this, run_mean(OpId::ball_frechet_mean, x, w.column, call)),
-      {OpId::ball_frechet_mean_grad, "frechet_mean", x, w.column, std::get_if<Tensor>(&weights),
-       w.scale, call.ball});
+  const std::array in{operand_of(x), operand_of(w.column)};
+  return geometry::record_mean(points_of(*this, geometry::frechet_means(in, 1, call)),
+                               {OpId::ball_frechet_mean_grad, "frechet_mean", x, w.column,
+                                std::get_if<Tensor>(&weights), w.scale, call.ball, w.divisor});
 }
 
 Tensor Tensor::project_to_poincare(double curvature) const {

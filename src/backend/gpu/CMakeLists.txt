@@ -5,7 +5,7 @@ target_sources(spiraltorch PRIVATE
   ball.cpp
   ball_grad.cpp
   ball_grad_sums.cpp
-  ball_sums.cpp
+  ball_means.cpp
   bands.cpp
   data.cpp
   device.cpp
@@ -20,6 +20,7 @@ target_sources(spiraltorch PRIVATE
   norm.cpp
   optim.cpp
   parts.cpp
+  point_sets.cpp
   pool.cpp
   rank.cpp
   rank_radix.cpp

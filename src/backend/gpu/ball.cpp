@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "backend/gpu/kernels.hpp"
+#include "backend/gpu/point_sets.hpp"
 #include "backend/gpu/wgsl.hpp"
 
 namespace spiraltorch::gpu {
@@ -121,8 +122,10 @@ void dist(const KernelArgs& args) {
 }
 
 void dist_matrix(const KernelArgs& args) {
+  const auto ball = read_call<BallSpace>(args);
+  if (distances_by_product(args, {ball.kappa, ball.rim})) return;
   const BallRows operands{.a = &args.in[0], .b = &args.in[1]};
-  BallParams params(BallOp::dist, operands, read_call<BallSpace>(args));
+  BallParams params(BallOp::dist, operands, ball);
   params.rows = args.out[0].size();
   params.a_divisor = params.b_modulus = args.out[0].cols;
   params.a_stride = params.b_stride = params.cols;
@@ -187,7 +190,6 @@ void BallParams::add_to(Task& task) const {
   task.pair(kappa);
   task.pair(rate);
   task.pair(number);
-  task.pair(g_number);
   task.u(blocks).u(block_rows).u(first).u(0);
   task.pair(rim);
   task.pair(ball_edge(rim));

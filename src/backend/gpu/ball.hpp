@@ -28,8 +28,7 @@ enum class BallOp : std::uint8_t {
   geodesic,
   to_lorentz,
   sgd_step,
-  weighted,
-  lorentz,  ///< the first of LorentzOp
+  lorentz = 18,  ///< the first of LorentzOp
 };
 
 /// Operand rows by role; null where an operation has none. Transports turn about their target: y
@@ -64,7 +63,6 @@ struct BallParams {
   double rim = kBallMax;
   double rate = 1.0;
   double number = 1.0;
-  double g_number = 0.0;
   std::int64_t blocks = 1;  ///< of wgsl/ball_sum.wgsl
   std::int64_t block_rows = 0;
   std::int64_t first = 0;  ///< row of a that the first sum belongs to

@@ -6,8 +6,10 @@
 
 #include "backend/gpu/ball.hpp"
 #include "backend/gpu/kernels.hpp"
+#include "backend/gpu/point_sets.hpp"
 #include "backend/gpu/task.hpp"
 #include "backend/gpu/wgsl.hpp"
+#include "runtime/calls/ball_sums.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 
 namespace spiraltorch::gpu {
@@ -92,12 +94,18 @@ void run_lorentz_plane_gradient(const LorentzInfo& info, const KernelArgs& args,
   dispatch(task, p, read_call<LorentzRowsCall>(args).kappa);
 }
 
-// Computes the distances of all pairs or, given the gradients of the distances, each pair's
-// gradient with respect to its second point.
+// Computes the distances of all pairs or, given the gradients of the distances, the gradient with
+// respect to the second set. For small sets it writes each pair's term of that gradient.
 void run_lorentz_dist_matrix(const KernelArgs& args) {
-  const LorentzInfo& info = lorentz_info(LorentzOp::dist);
   const KernelOperand& x = args.in[0];
   const KernelOperand& y = args.in[1];
+  const PointSpace space{read_call<LorentzRowsCall>(args).kappa};
+  if (args.in.size() == 2 && distances_by_product(args, space)) return;
+  if (args.in.size() > 2 && args.out[0].cols == y.cols && multiplies_pairs(x, y)) {
+    return distance_gradient_by_product(y, x, transposed_view(args.in[2]), args.out[0], space);
+  }
+
+  const LorentzInfo& info = lorentz_info(LorentzOp::dist);
   Params p = params_of(info, args, x.rows * y.rows);
   p.x_divisor = p.other_modulus = y.rows;
   p.strides = {x.cols, y.cols};

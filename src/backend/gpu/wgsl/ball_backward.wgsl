@@ -8,15 +8,12 @@
 @group(0) @binding(7) var<storage, read_write> out_b: array<u32>;  // b's, or t's where there is no b
 @group(0) @binding(8) var<storage, read_write> out_v: array<u32>;  // v's, or t's where there is b
 
-const HAS_NUMBER: bool = ONLY_NUMBER || TIMED_OUT || OP == OP_WEIGHTED;
-// Of the Fréchet mean, at which rows a stand: results count by their weights, and t is the weight.
-const OF_MEAN: bool = WIDE != 0u && OP == OP_LOGMAP;
+const HAS_NUMBER: bool = ONLY_NUMBER || TIMED_OUT;
 
 // Gradient of row entry j, and of the number.
 fn bits_of_g(j: u32) -> u32 { return rows_g[base_g + j + select(0u, 1u, TIMED_OUT)]; }
 fn raw_g_number() -> f32 {
   if (!HAS_NUMBER) { return 0.0; }
-  if (OP == OP_WEIGHTED) { return p.g_number; }
   return bitcast<f32>(rows_g[base_g]);
 }
 
@@ -174,7 +171,6 @@ fn through_values(r: Combination, far: bool, g_number: Pair) -> Weights {
   var on = Weights(ZERO, ZERO, ZERO, g_number);
   if (ONLY_NUMBER) { return on; }
   let result = Mix(r.a.v, r.s.v, r.v.v, ZERO);
-  if (OF_MEAN) { by_t = dot_g(result); }
   var incoming = Mix(ZERO, ZERO, ZERO, ONE);
   if (ADDS) {
     incoming = through_sum(result, dot_rows(result, result));
@@ -248,8 +244,7 @@ struct Finished {
 
 fn store_t(row: u32) {
   let kappa = Pair(p.kappa, p.kappa_low);
-  var value = p_div(by_t, kappa).x;
-  if (OF_MEAN) { value = value * p.rate; }
+  let value = p_div(by_t, kappa).x;
   var bits = bitcast<u32>(scale_by_power(value, power_g - p.shift));
   if (!is_finite_row) { bits = 0x7fc00000u; }
   if (HAS_B) { out_v[row] = bits; } else { out_b[row] = bits; }
@@ -270,9 +265,6 @@ fn finish_products(sum: Sums, row: u32) -> Finished {
   if (HAS_NUMBER) {
     let unit = p_mul(kappa, Pair(p.number, p.number_low));
     g_number = p_mul_f(unit, scale_g * raw_g_number());
-    if (OP == OP_WEIGHTED) {
-      g_number = p_mul(unit, scale_g * Pair(p.g_number, p.g_number_low));
-    }
   }
   let far = OP == OP_IMPORT && is_far(gram.aa);
   differentiate(far, g_number);
@@ -281,7 +273,7 @@ fn finish_products(sum: Sums, row: u32) -> Finished {
     let on_b = p_sub(dot_s(by_b), dot_a(by_b));
     by_b = turn(by_b, gram.factor_b, p_div(on_b, gram.bb), true);
   }
-  if ((HAS_T || OF_MEAN) && (p.wanted & WANTED_T) != 0u) { store_t(row); }
+  if (HAS_T && (p.wanted & WANTED_T) != 0u) { store_t(row); }
   if (TIMED_IN) { store_times(row); }
   return Finished(by_a, by_b, by_v, gram.factor_a, gram.factor_b, select(0u, 1u, is_finite_row));
 }
@@ -316,8 +308,7 @@ fn result_of(done: Finished, c: Column) -> Column {
   var power = power_g;
   if (ONLY_NUMBER) { power = power + p.shift + p.number_shift; }
   let beside_v = power + select(0, power_v, LINEAR);
-  var of_b = mixed(done.by_b, a, s, v, g);
-  if (OF_MEAN) { of_b = of_b * (bitcast<f32>(values_t[index_t]) * p.rate); }
+  let of_b = mixed(done.by_b, a, s, v, g);
   return Column(finished(mixed(done.by_a, a, s, v, g), beside_v - power_a), 0u,
                 finished(select(of_b, -of_b, NEGATES_B), beside_v - power_b),
                 finished(mixed(done.by_v, a, s, v, g), power - select(power_v, 0, LINEAR)), 0u);

@@ -19,7 +19,6 @@ const OP_EGRAD2RGRAD: u32 = 13u;
 const OP_GEODESIC: u32 = 14u;
 const OP_TO_LORENTZ: u32 = 15u;
 const OP_SGD_STEP: u32 = 16u;
-const OP_WEIGHTED: u32 = 17u;
 
 struct Products {
   aa: Num,
@@ -136,11 +135,6 @@ fn stage(p: Products, far: bool) -> Combination {
       let c = gap(p.aa);
       let two = n_div(n_of(2.0), c);
       return Combination(two, n_of(0.0), n_of(0.0), n_div(n_add(n_of(1.0), p.aa), c));
-    }
-    case OP_WEIGHTED: {  // tλ·a and t(λ − 1)
-      let by = n_div(p.t, gap(p.aa));
-      let row = n_times(by, 2.0);
-      return Combination(row, n_of(0.0), n_of(0.0), n_mul(by, n_add(n_of(1.0), p.aa)));
     }
     default: {
       if (IS_LORENTZ) { return lorentz_stage(p); }

@@ -1,4 +1,4 @@
-// Gradients by rows x from the sums of ball_sum.wgsl's OP_DIST. Constant WG. Needs pair.wgsl.
+// Gradients by rows x from the sums of ball_sum.wgsl. Constant WG. Needs pair.wgsl.
 
 struct Params {
   rows: u32,
@@ -34,10 +34,10 @@ fn run(group: u32, tid: u32) {
   pair_zero = p.zero;
   let i = p.first + at / p.cols;
   let j = at % p.cols;
-  let first = (at / p.cols) * (p.cols + 4u);
+  let first = (at / p.cols) * (p.cols + 3u);
   let on_a = sums[first + p.cols];
   let factor = sums[first + p.cols + 1u];
-  if (sums[first + p.cols + 3u].x != 0.0) {
+  if (sums[first + p.cols + 2u].x != 0.0) {
     out[i * p.cols + j] = 0x7fc00000u;
     return;
   }

@@ -27,8 +27,6 @@ struct Params {
   rate_low: f32,
   number: f32,
   number_low: f32,
-  g_number: f32,    // OP_WEIGHTED: gradient with respect to the scalar result
-  g_number_low: f32,
   blocks: u32,  // ball_sum.wgsl: the number of row blocks summed for one row of a
   block_rows: u32,
   first: u32,       // row of a that the first sum belongs to
@@ -54,7 +52,7 @@ const HAS_B: bool = OP == OP_MOBIUS_ADD || OP == OP_LOGMAP || OP == OP_GYRATION 
                     OP == OP_GEODESIC;
 const HAS_V: bool = OP == OP_EXPMAP || OP == OP_GYRATION || OP == OP_TRANSPORT ||
                     OP == OP_EGRAD2RGRAD || OP == OP_SGD_STEP || OP == OP_L_FROM_TANGENT;
-const HAS_T: bool = OP == OP_MOBIUS_SCALAR || OP == OP_GEODESIC || OP == OP_WEIGHTED;
+const HAS_T: bool = OP == OP_MOBIUS_SCALAR || OP == OP_GEODESIC;
 const HAS_G: bool = GRADIENT != 0u;
 const NEGATES_B: bool = HAS_B && OP != OP_MOBIUS_ADD && OP != OP_GYRATION;
 const IMPORTS: bool = OP == OP_IMPORT || OP == OP_SGD_STEP;
@@ -301,7 +299,6 @@ fn load_t() -> Pair {
   let bits = values_t[index_t];
   let t = bitcast<f32>(bits);
   if ((bits & 0x7fffffffu) > 0x7f800000u) { is_finite_row = false; }
-  if (OP == OP_WEIGHTED) { return p_of(t); }
   return p_of(clamp(t, -3.6028797e16, 3.6028797e16));
 }
 
