@@ -1,6 +1,7 @@
 #include "train/class_metrics.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <limits>
 #include <numeric>
@@ -10,6 +11,8 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/tensor/detail.hpp"
+#include "tensor/deferred_checks.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -18,29 +21,10 @@ constexpr double kNone = std::numeric_limits<double>::quiet_NaN();
 
 double ratio(double part, double whole) { return whole > 0 ? part / whole : 0.0; }
 
-// Returns log(eᵃ + eᵇ) without overflow.
-double log_of_sum(double a, double b) {
-  const double top = std::max(a, b);
-  return std::isinf(top) ? top : top + std::log1p(std::exp(std::min(a, b) - top));
-}
-
 // Rounds log odds, so that rows whose scores are permutations of each other tie exactly.
 double without_noise(double log_odds) {
   constexpr int kBits = 36;
   return std::ldexp(std::round(std::ldexp(log_odds, kBits)), -kBits);
-}
-
-// Converts probabilities to logits. 0 and 1 are taken as their nearest float32 neighbours.
-std::shared_ptr<const float> logits_of(const Tensor& shares) {
-  constexpr double kLeast = std::numeric_limits<float>::min();
-  constexpr double kMost = 1.0 - 0x1p-25;
-  const auto numbers = shares.host();
-  const auto out = std::make_shared<std::vector<float>>(static_cast<std::size_t>(shares.size()));
-  for (std::size_t i = 0; i < out->size(); ++i) {
-    const double share = std::clamp(double{numbers.get()[i]}, kLeast, kMost);
-    (*out)[i] = static_cast<float>(std::log(shares.cols() == 1 ? share / (1.0 - share) : share));
-  }
-  return {out, out->data()};
 }
 
 // The weighted counts of one class.
@@ -64,12 +48,12 @@ class Counted final : public ClassMetric {
   }
 
  protected:
-  void take(const ClassRows& rows) override {
+  void take(std::span<const ScoredRow> rows) override {
     tallies_.resize(at(classes()));
-    for (std::int64_t i = 0; i < rows.count; ++i) {
-      Tally& truth = tallies_[at(rows.truth[at(i)])];
-      Tally& said = tallies_[at(rows.said(i))];
-      const double weight = rows.weight(i);
+    for (const ScoredRow& row : rows) {
+      Tally& truth = tallies_[at(row.truth)];
+      Tally& said = tallies_[at(row.said)];
+      const double weight = row.weight;
       truth.truth += weight;
       said.said += weight;
       truth.occurs = said.occurs = true;
@@ -141,11 +125,11 @@ class LogLoss final : public ClassMetric {
   [[nodiscard]] double score() const override { return weight_ > 0 ? loss_ / weight_ : kNone; }
 
  protected:
-  void take(const ClassRows& rows) override {
-    for (std::int64_t i = 0; i < rows.count; ++i) {
-      const double weight = rows.weight(i);
+  void take(std::span<const ScoredRow> rows) override {
+    for (const ScoredRow& row : rows) {
+      const double weight = row.weight;
       weight_ += weight;
-      if (weight > 0) loss_ += weight * loss_of(rows, i);
+      if (weight > 0) loss_ += weight * row.loss;
     }
   }
   void take_over(const ClassMetric& other) override {
@@ -155,22 +139,6 @@ class LogLoss final : public ClassMetric {
   }
 
  private:
-  // Returns -Σ t·log softmax(z). A single column z represents the logits (0, z).
-  static double loss_of(const ClassRows& rows, std::int64_t i) {
-    const float* z = rows.scores.get() + i * rows.cols;
-    const std::int64_t truth = rows.truth[at(i)];
-    if (rows.cols == 1) return log_of_sum(0.0, truth == 1 ? -double{*z} : double{*z});
-    double sum = -std::numeric_limits<double>::infinity();
-    for (std::int64_t j = 0; j < rows.cols; ++j) sum = log_of_sum(sum, z[j]);
-    if (rows.shares == nullptr) return sum - z[truth];
-    double loss = 0.0;
-    for (std::int64_t j = 0; j < rows.cols; ++j) {
-      const double share = rows.shares.get()[i * rows.cols + j];
-      if (share > 0) loss += share * (sum - z[j]);  // avoids 0·∞ for a masked class
-    }
-    return loss;
-  }
-
   double loss_ = 0.0;
   double weight_ = 0.0;
 };
@@ -202,10 +170,21 @@ class Auc final : public ClassMetric {
   }
 
  protected:
-  void take(const ClassRows& rows) override {
-    append(rows.truth, rows.weights);
-    for (std::int64_t i = 0; i < rows.count; ++i)
-      add_scores(rows.scores.get() + i * rows.cols, rows.cols);
+  void take(std::span<const ScoredRow> rows) override {
+    std::vector<std::int32_t> truth;
+    std::vector<float> weights;
+    for (const ScoredRow& row : rows) {
+      truth.push_back(row.truth);
+      weights.push_back(row.weight);
+    }
+    if (std::ranges::all_of(weights, [](float w) { return w == 1.0F; })) weights.clear();
+    append(truth, weights);
+  }
+  [[nodiscard]] bool needs_scores() const override { return true; }
+  void take_scores(std::span<const float> logits, std::int64_t cols) override {
+    for (std::size_t first = 0; first < logits.size(); first += at(cols)) {
+      add_scores(&logits[first], cols);
+    }
   }
   void take_over(const ClassMetric& other) override {
     const auto& theirs = static_cast<const Auc&>(other);
@@ -214,8 +193,7 @@ class Auc final : public ClassMetric {
   }
 
  private:
-  template <class Class>
-  void append(const std::vector<Class>& truth, const std::vector<float>& weights) {
+  void append(const std::vector<std::int32_t>& truth, const std::vector<float>& weights) {
     if (!weights.empty()) weights_.resize(truth_.size(), 1.0F);
     weights_.insert(weights_.end(), weights.begin(), weights.end());
     truth_.insert(truth_.end(), truth.begin(), truth.end());
@@ -271,25 +249,41 @@ class Auc final : public ClassMetric {
   std::vector<float> weights_;  // empty while all are 1
 };
 
-// Log-probabilities of several classes are logits already.
-std::shared_ptr<const float> as_logits(const Tensor& outputs) {
-  const Scores scores = marked_scores(outputs);
-  if (scores == Scores::log_probabilities && outputs.cols() == 1) {
-    return logits_of(outputs.detach().exp());
+// Throws the error of an invalid batch, which the host finds.
+void check_class_batch(const std::string& name, std::int64_t number, const MetricOperands& given,
+                       Scores scores) {
+  const std::string where = text("batch ", number, ", ");
+  const Tensor& prediction = given.prediction;
+  check_class_scores(name, where + "prediction, ", prediction, scores);
+  (void)classes_in(name, where + "target, ", given.batch.target,
+                   std::max<std::int64_t>(prediction.cols(), 2));
+  (void)weights_in(name, where + "weight, ", given.batch, prediction.rows());
+}
+
+// Returns the words of each row's `ScoredRow`. Inside a training step, a GPU's check is deferred.
+Tensor scored_rows(const std::string& name, std::int64_t number, const Tensor& prediction,
+                   const Batch& batch) {
+  const MetricOperands given(prediction, batch);
+  const Scores scores = marked_scores(prediction);
+  const auto explain = [=] { check_class_batch(name, number, given, scores); };
+  const std::int64_t rows = prediction.rows(), cols = batch.target.cols();
+  if ((cols != 1 && cols != std::max<std::int64_t>(prediction.cols(), 2)) ||
+      (batch.weight && batch.weight->shape() != Shape{rows, 1})) {
+    explain();
   }
-  return scores == Scores::probabilities ? logits_of(outputs) : outputs.host();
+
+  Tensor records = Tensor::empty(rows, sizeof(ScoredRow) / sizeof(float), prediction.device());
+  const Tensor probe = Tensor::empty(rows, 1, prediction.device());
+  launch(OpId::class_counts, given.list(),
+         std::array{detail::operand_of(records), detail::operand_of(probe)},
+         ScoredRowsCall{.are_probabilities = scores == Scores::probabilities,
+                        .are_log_probabilities = scores == Scores::log_probabilities,
+                        .wants_loss = name == "log_loss"});
+  detail::check_if_non_finite(probe, explain);
+  return records;
 }
 
 }  // namespace
-
-double ClassRows::weight(std::int64_t row) const {
-  return weights.empty() ? 1.0 : double{weights[at(row)]};
-}
-
-std::int64_t ClassRows::said(std::int64_t row) const {
-  const float* z = scores.get() + row * cols;
-  return cols == 1 ? static_cast<std::int64_t>(*z >= 0) : largest(z, cols);
-}
 
 void check_merge(const Metric& into, const Metric& from, bool same) {
   require(&into != &from, Errc::invalid_value, "merge", "metric: got itself, expected another one");
@@ -299,34 +293,47 @@ void check_merge(const Metric& into, const Metric& from, bool same) {
 }
 
 void ClassMetric::update(const Tensor& prediction, const Batch& batch) {
-  const std::string where = text("batch ", batches_, ", ");
   const std::int64_t classes = std::max<std::int64_t>(prediction.cols(), 2);
   if (classes_ != 0 && (classes != classes_ || prediction.cols() != cols_)) {
     fail(Errc::shape_mismatch, name_,
-         text(where, "prediction: got ", prediction.cols(), " columns, expected ", cols_,
-              " as before"));
+         text("batch ", batches_, ", prediction: got ", prediction.cols(), " columns, expected ",
+              cols_, " as before"));
   }
   if (batch.target.rows() != prediction.rows()) {
     fail(Errc::shape_mismatch, name_,
-         text(where, "target: got ", batch.target.rows(), " rows, expected ", prediction.rows()));
+         text("batch ", batches_, ", target: got ", batch.target.rows(), " rows, expected ",
+              prediction.rows()));
   }
-  check_class_scores(name_, where + "prediction, ", prediction, marked_scores(prediction));
-  ClassRows rows;
-  rows.count = prediction.rows();
-  rows.cols = prediction.cols();
-  rows.truth = classes_in(name_, where + "target, ", batch.target, classes);
-  rows.weights = weights_in(name_, where + "weight, ", batch, rows.count);
-  rows.scores = as_logits(prediction);
-  // Mistaking probabilities for logits changes neither the argmax nor the AUC of two classes.
-  const bool needs_logits = name_ == "auc" ? rows.cols > 2 : rows.cols == 1 || name_ == "log_loss";
-  if (needs_logits && !has_known_scores(prediction)) {
-    seen_.add(rows.scores.get(), rows.count, rows.cols);
-  }
-  if (batch.target.cols() > 1) rows.shares = batch.target.host();
+  const Tensor records = scored_rows(name_, batches_, prediction, batch);
   classes_ = classes;
   cols_ = prediction.cols();
   ++batches_;
-  take(rows);
+
+  // Mistaking probabilities for logits changes neither the argmax nor the AUC of two classes.
+  const bool needs_logits = name_ == "auc" ? cols_ > 2 : cols_ == 1 || name_ == "log_loss";
+  const bool is_doubtful = needs_logits && !has_known_scores(prediction);
+  unread_.add(records, [this, is_doubtful](std::span<const std::byte> bytes) {
+    const auto rows = records_in<ScoredRow>(bytes);
+    if (is_doubtful) seen_.add(rows);
+    take(rows);
+  });
+  if (needs_scores()) add_scores_of(prediction);
+}
+
+// Log-probabilities of several classes are logits already.
+void ClassMetric::add_scores_of(const Tensor& prediction) {
+  const Scores scores = marked_scores(prediction);
+  const bool is_one_log = scores == Scores::log_probabilities && cols_ == 1;
+  const bool converts = is_one_log || scores == Scores::probabilities;
+  Tensor own = prediction.detach();
+  if (is_one_log || !own.device().is_cpu()) own = is_one_log ? own.exp() : own.clone();
+  unread_.add(own, [this, converts](std::span<const std::byte> bytes) {
+    auto logits = records_in<float>(bytes);
+    if (converts) {
+      for (float& x : logits) x = logit_of_probability(x, cols_);
+    }
+    take_scores(logits, cols_);
+  });
 }
 
 void ClassMetric::merge(const Metric& other) {
@@ -337,6 +344,8 @@ void ClassMetric::merge(const Metric& other) {
     fail(Errc::shape_mismatch, "merge",
          text("the other metric has ", same->cols_, " columns, expected ", cols_));
   }
+  unread_.read();
+  same->unread_.read();
   classes_ = same->classes_;
   cols_ = same->cols_;
   batches_ += same->batches_;

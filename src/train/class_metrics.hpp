@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -11,23 +12,12 @@
 #include "spiraltorch/tensor/tensor.hpp"
 #include "spiraltorch/train/metric.hpp"
 #include "train/class_rows.hpp"
+#include "train/unread_batches.hpp"
 
 namespace spiraltorch::train {
 
-/// A validated batch on the host, as classification metrics take it.
-struct ClassRows {
-  std::int64_t count = 0;
-  std::int64_t cols = 0;  ///< columns of the scores; a single one is the positive class's logit
-  std::shared_ptr<const float> scores{};
-  std::shared_ptr<const float> shares{};  ///< the targets if they are probabilities, else null
-  std::vector<std::int64_t> truth{};
-  std::vector<float> weights{};  ///< empty if all are 1
-
-  [[nodiscard]] double weight(std::int64_t row) const;
-  [[nodiscard]] std::int64_t said(std::int64_t row) const;
-};
-
-/// Validates each batch before it updates any count.
+/// Validates each batch before it updates any count. A kernel reduces each row to a record, and a
+/// GPU's records are read when the value is needed.
 class ClassMetric : public Metric {
  public:
   explicit ClassMetric(std::string name) : name_(std::move(name)) {}
@@ -36,19 +26,26 @@ class ClassMetric : public Metric {
   void update(const Tensor& prediction, const Batch& batch) final;
   void merge(const Metric& other) final;
   [[nodiscard]] double value() const final {
+    unread_.read();
     seen_.report();
     return score();
   }
   [[nodiscard]] virtual double score() const = 0;
 
  protected:
-  virtual void take(const ClassRows& rows) = 0;
+  virtual void take(std::span<const ScoredRow> rows) = 0;
+  /// Gets each batch's scores after `take`, as logits, if `needs_scores` says so.
+  virtual void take_scores(std::span<const float> /*logits*/, std::int64_t /*cols*/) {}
+  [[nodiscard]] virtual bool needs_scores() const { return false; }
   /// Merges `other`, which has the same type and name.
   virtual void take_over(const ClassMetric& other) = 0;
   [[nodiscard]] std::int64_t classes() const noexcept { return classes_; }
 
  private:
+  void add_scores_of(const Tensor& prediction);
+
   std::string name_;
+  UnreadBatches unread_;
   LogitsSeen seen_;
   std::int64_t classes_ = 0;  // 0 before the first batch
   std::int64_t cols_ = 0;

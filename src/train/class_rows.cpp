@@ -73,6 +73,14 @@ void LogitsSeen::add(const float* scores, std::int64_t rows, std::int64_t cols) 
   rows_ += rows;
 }
 
+void LogitsSeen::add(std::span<const ScoredRow> rows) {
+  for (const ScoredRow& row : rows) {
+    like_probabilities_ = like_probabilities_ && row.is_like_probabilities != 0;
+    is_distinct_ = is_distinct_ || row.is_distinct != 0;
+  }
+  rows_ += std::ssize(rows);
+}
+
 void LogitsSeen::merge(const LogitsSeen& other) {
   like_probabilities_ = like_probabilities_ && other.like_probabilities_;
   is_distinct_ = is_distinct_ || other.is_distinct_;

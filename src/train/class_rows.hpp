@@ -3,9 +3,11 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
+#include "runtime/calls/metrics.hpp"
 #include "spiraltorch/data/sample.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
@@ -51,6 +53,7 @@ void check_class_scores(std::string_view op, std::string_view where, const Tenso
 class LogitsSeen {
  public:
   void add(const float* scores, std::int64_t rows, std::int64_t cols);
+  void add(std::span<const ScoredRow> rows);
   void merge(const LogitsSeen& other);
   /// Warns if there were a hundred rows or more, and all of them can be probabilities.
   void report() const;

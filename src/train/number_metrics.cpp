@@ -1,4 +1,6 @@
 // Regression metrics: MAE, RMSE and R².
+#include <algorithm>
+#include <array>
 #include <cmath>
 #include <limits>
 #include <memory>
@@ -10,43 +12,53 @@
 #include "base/type.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/tensor/detail.hpp"
+#include "tensor/deferred_checks.hpp"
 #include "train/class_metrics.hpp"
 #include "train/class_rows.hpp"
 
 namespace spiraltorch::train {
 namespace {
 
-// The sufficient statistics of one target column.
-struct Moments {
-  double weight = 0.0;
-  double absolute = 0.0;  // Σw·|p - t|
-  double squares = 0.0;   // Σw·(p - t)²
-  double mean = 0.0;      // the mean of the targets
-  double spread = 0.0;    // Σw·(t - mean)²
+using Moments = ColumnMoments;
 
-  void add(double prediction, double target, double w) {
-    if (w <= 0) return;
-    absolute += w * std::abs(prediction - target);
-    squares += w * (prediction - target) * (prediction - target);
-    add_spread({.weight = w, .mean = target});
-  }
-  void add(const Moments& o) {
-    if (o.weight <= 0) return;
-    absolute += o.absolute;
-    squares += o.squares;
-    add_spread(o);
-  }
+// Merges the sums of two parts (Chan, Golub & LeVeque 1979).
+void add_moments(Moments& sum, const Moments& part) {
+  if (part.weight <= 0) return;
+  const double share = part.weight / (sum.weight + part.weight);
+  const double step = part.mean - sum.mean;
+  sum.absolute += part.absolute;
+  sum.squares += part.squares;
+  sum.spread += part.spread + step * step * sum.weight * share;
+  sum.mean += step * share;
+  sum.weight += part.weight;
+}
 
- private:
-  // Merges the sums of squares of two parts (Chan, Golub & LeVeque 1979).
-  void add_spread(const Moments& o) {
-    const double both = weight + o.weight;
-    const double step = o.mean - mean;
-    spread += o.spread + step * step * weight * o.weight / both;
-    mean += step * o.weight / both;
-    weight = both;
-  }
-};
+// Returns the words of the `Moments` of each chunk of rows and each column. Inside a training step,
+// a GPU's check is deferred.
+Tensor moments_of_chunks(const std::string& name, std::int64_t number, const Tensor& prediction,
+                         const Batch& batch) {
+  const MetricOperands given(prediction, batch);
+  const auto explain = [=] {
+    const std::string where = text("batch ", number, ", ");
+    check_numbers(name, where + "prediction, ", given.prediction);
+    check_numbers(name, where + "target, ", given.batch.target);
+    (void)weights_in(name, where + "weight, ", given.batch, given.prediction.rows());
+  };
+  const auto [rows, cols] = prediction.shape();
+  if (cols == 0 || (batch.weight && batch.weight->shape() != Shape{rows, 1})) explain();
+
+  const std::int64_t length = std::max<std::int64_t>(512, 8192 / std::max<std::int64_t>(cols, 1));
+  const std::int64_t chunks = (rows + length - 1) / length;
+  Tensor records =
+      Tensor::empty(chunks * cols, sizeof(Moments) / sizeof(float), prediction.device());
+  const Tensor probe = Tensor::empty(chunks, cols, prediction.device());
+  launch(OpId::spare_b0, given.list(),
+         std::array{detail::operand_of(records), detail::operand_of(probe)},
+         ColumnMomentsCall{.wants_spread = name == "r2"});
+  detail::check_if_non_finite(probe, explain);
+  return records;
+}
 
 double absolute_error(const Moments& m) { return m.absolute / m.weight; }
 double root_squared_error(const Moments& m) { return std::sqrt(m.squares / m.weight); }
@@ -69,26 +81,23 @@ class NumberMetric final : public Metric {
   }
 
   void update(const Tensor& prediction, const Batch& batch) override {
-    const std::string where = text("batch ", batches_, ", ");
     const Tensor& target = batch.target;
     if (prediction.shape() != target.shape() ||
         (!columns_.empty() && columns_.size() != static_cast<std::size_t>(prediction.cols()))) {
       fail(Errc::shape_mismatch, name_,
-           text(where, "prediction: got ", to_text(prediction.shape()), " for targets ",
-                to_text(target.shape()), ", expected equal ones, as numbers are compared; for ",
+           text("batch ", batches_, ", prediction: got ", to_text(prediction.shape()),
+                " for targets ", to_text(target.shape()),
+                ", expected equal ones, as numbers are compared; for ",
                 "classes there are accuracy, f1 and others"));
     }
-    check_numbers(name_, where + "prediction, ", prediction);
-    check_numbers(name_, where + "target, ", target);
-    const std::vector<float> weights = weights_in(name_, where + "weight, ", batch, target.rows());
-    const auto said = prediction.host();
-    const auto truth = target.host();
-    const auto cols = static_cast<std::size_t>(target.cols());
-    columns_.resize(cols);
-    for (std::size_t k = 0; k < static_cast<std::size_t>(target.size()); ++k) {
-      const double weight = weights.empty() ? 1.0 : double{weights[k / cols]};
-      columns_[k % cols].add(double{said.get()[k]}, double{truth.get()[k]}, weight);
-    }
+    const Tensor records = moments_of_chunks(name_, batches_, prediction, batch);
+    columns_.resize(static_cast<std::size_t>(target.cols()));
+    unread_.add(records, [this](std::span<const std::byte> bytes) {
+      const auto parts = records_in<Moments>(bytes);
+      for (std::size_t k = 0; k < parts.size(); ++k) {
+        add_moments(columns_[k % columns_.size()], parts[k]);
+      }
+    });
     rows_ += target.rows();
     ++batches_;
   }
@@ -102,13 +111,16 @@ class NumberMetric final : public Metric {
            text("the other metric has ", same->columns_.size(), " columns, expected ",
                 columns_.size()));
     }
+    unread_.read();
+    same->unread_.read();
     columns_.resize(same->columns_.size());
-    for (std::size_t j = 0; j < columns_.size(); ++j) columns_[j].add(same->columns_[j]);
+    for (std::size_t j = 0; j < columns_.size(); ++j) add_moments(columns_[j], same->columns_[j]);
     rows_ += same->rows_;
     batches_ += same->batches_;
   }
 
   [[nodiscard]] double value() const override {
+    unread_.read();
     if (columns_.empty() || columns_[0].weight <= 0) {
       return std::numeric_limits<double>::quiet_NaN();
     }
@@ -123,6 +135,7 @@ class NumberMetric final : public Metric {
   std::string name_;
   double (*of_column_)(const Moments&);
   std::vector<Moments> columns_;
+  UnreadBatches unread_;
   std::int64_t rows_ = 0;
   std::int64_t batches_ = 0;
 };

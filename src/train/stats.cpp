@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "base/type.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -19,6 +20,10 @@ std::string shown(const MetricValues& metrics) {
   std::string out;
   for (const auto& [name, value] : metrics) out += text(", ", name, "=", value);
   return out;
+}
+
+bool is_built_in_metric(const Metric& metric) {
+  return find_type<const train::ClassMetric>(&metric) != nullptr || train::is_number_metric(metric);
 }
 
 }  // namespace
@@ -78,13 +83,29 @@ train::Gathered::Gathered(const std::vector<std::shared_ptr<const Metric>>& metr
   for (const auto& metric : metrics) metrics_.push_back(metric->fresh());
 }
 
-void train::Gathered::add(const Tensor& output, const Batch& batch) {
+bool train::Gathered::ignores(const Batch& batch) const {
   const auto* entropy = find_type<const nn::CrossEntropy>(&loss_);
-  if (entropy != nullptr && entropy->ignore_index() && mass_of(loss_, batch) == 0) return;
+  return entropy != nullptr && entropy->ignore_index() && mass_of(loss_, batch) == 0;
+}
+
+void train::Gathered::add_built_in(const Tensor& output, const Batch& batch) {
+  if (ignores(batch)) return;
+  update(output, batch, true, false);
+  has_added_built_in_ = true;
+}
+
+void train::Gathered::add(const Tensor& output, const Batch& batch) {
+  const bool lacks_built_in = !std::exchange(has_added_built_in_, false);
+  if (lacks_built_in && ignores(batch)) return;
   any_ = true;
   if (direction_ != nullptr) direction_->add(output, batch);
+  update(output, batch, lacks_built_in, true);
+}
+
+void train::Gathered::update(const Tensor& output, const Batch& batch, bool built_in, bool others) {
   std::optional<Tensor> logits;  // computed for the first metric of classes
   for (const auto& metric : metrics_) {
+    if (!(is_built_in_metric(*metric) ? built_in : others)) continue;
     const bool takes_logits = find_type<ClassMetric>(metric.get()) != nullptr;
     if (takes_logits && !logits) logits = detail::LossLogits::of(loss_, output);
     metric->update(takes_logits && logits ? *logits : output, batch);
@@ -92,9 +113,8 @@ void train::Gathered::add(const Tensor& output, const Batch& batch) {
 }
 
 bool train::Gathered::may_read_inputs() const {
-  return std::any_of(metrics_.begin(), metrics_.end(), [](const auto& metric) {
-    return find_type<ClassMetric>(metric.get()) == nullptr && !is_number_metric(*metric);
-  });
+  return std::any_of(metrics_.begin(), metrics_.end(),
+                     [](const auto& metric) { return !is_built_in_metric(*metric); });
 }
 
 MetricValues train::Gathered::values() const {

@@ -71,15 +71,22 @@ class Gathered {
   Gathered(const std::vector<std::shared_ptr<const Metric>>& metrics, const nn::Loss& loss,
            Direction* direction = nullptr);
   void add(const Tensor& output, const Batch& batch);
+  /// Does the built-in metrics' part of the next `add` now, so that a step can defer their checks.
+  /// If the step fails, this object must be discarded.
+  void add_built_in(const Tensor& output, const Batch& batch);
   /// The library's own metrics do not.
   [[nodiscard]] bool may_read_inputs() const;
   /// None without a batch.
   [[nodiscard]] MetricValues values() const;
 
  private:
+  [[nodiscard]] bool ignores(const Batch& batch) const;
+  void update(const Tensor& output, const Batch& batch, bool built_in, bool others);
+
   const nn::Loss& loss_;
   Direction* direction_;
   bool any_ = false;
+  bool has_added_built_in_ = false;
   std::vector<std::unique_ptr<Metric>> metrics_;
 };
 

@@ -20,6 +20,7 @@ target_sources(spiraltorch PRIVATE
   lorentz.cpp
   loss.cpp
   matmul.cpp
+  metrics.cpp
   mlr.cpp
   norm.cpp
   optim.cpp
@@ -36,7 +37,7 @@ target_sources(spiraltorch PRIVATE
   simd/machine_level.cpp)
 spiraltorch_apart(ball.cpp ball_mean.cpp linear.cpp mlr.cpp optim.cpp pair_distances.cpp
   reduce.cpp)
-spiraltorch_apart(data.cpp elementwise.cpp gather.cpp)  # their loops are vectorised from -O3 on
+spiraltorch_apart(data.cpp elementwise.cpp gather.cpp metrics.cpp)  # their loops are vectorised from -O3 on
 # Two files whose private names collide stand in different units.
 spiraltorch_kernels(points simd/ball.cpp)
 spiraltorch_kernels(steps simd/gemm.cpp simd/optim.cpp simd/embed.cpp)

@@ -16,6 +16,7 @@ target_sources(spiraltorch PRIVATE
   lorentz.cpp
   loss.cpp
   matmul.cpp
+  metrics.cpp
   mlr.cpp
   norm.cpp
   optim.cpp

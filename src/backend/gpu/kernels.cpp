@@ -23,6 +23,7 @@ const KernelTable& kernels() {
     register_ball_grad_sums(all);
     register_lorentz(all);
     register_affine(all);
+    register_metrics(all);
     register_mlr(all);
     register_rank(all);
     register_rank_range(all);

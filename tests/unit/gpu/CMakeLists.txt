@@ -16,7 +16,7 @@ if(SPIRALTORCH_TEST_WGPU_LIBRARY)
     "ball_mean.cpp rank_golden.cpp rank_range.cpp row_gradient.cpp softmax.cpp"
     "data.cpp detour.cpp lorentz.cpp search.cpp table.cpp"
     "embed_distances.cpp embed_pools.cpp parts.cpp sampling.cpp survive.cpp"
-    "loss.cpp optim.cpp"
+    "loss.cpp metrics.cpp optim.cpp"
     matmul.cpp
     norm.cpp
     rank.cpp)
