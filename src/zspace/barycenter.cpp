@@ -11,6 +11,7 @@
 #include "spiraltorch/runtime/parallel.hpp"
 #include "zspace/checks.hpp"
 #include "zspace/density_sums.hpp"
+#include "zspace/gpu_barycenter.hpp"
 #include "zspace/soft_sums.hpp"
 #include "zspace/transport.hpp"
 
@@ -270,16 +271,13 @@ Tensor as_tensor(const Numbers& p, Shape shape, DeviceId device) {
   return {shape.rows, shape.cols, std::span<const double>(p), {.device = device}};
 }
 
-struct Stage {
-  Numbers density;
-  double energy, entropy;
-};
+using Stage = zspace::BarycenterStage;
 
 // Straight from the weighted mean to the minimiser. A stage's energy Σ W_u·KL(p‖q_u) depends on the
 // densities only through their mean logarithm.
 std::vector<Stage> geometric_stages(const std::vector<Density>& densities, const Numbers& weights,
-                                    double total, double effective,
-                                    std::span<const double> alphas) {
+                                    double total, double effective, std::span<const double> alphas,
+                                    const Tensor& like) {
   Pooled sums = pooled(densities, weights, total);
   if (std::ranges::max(sums.means) == 0.0) {
     warn_model(
@@ -295,9 +293,40 @@ std::vector<Stage> geometric_stages(const std::vector<Density>& densities, const
     for (std::size_t i = 0; i < p.size(); ++i) p[i] = (1.0 - alpha) * start[i] + alpha * best[i];
     const double entropy = cross_entropy_of(p, zspace::logarithms(p));
     const double divergence = std::max(cross_entropy_of(p, sums.logs) - entropy, 0.0);
-    out.push_back({std::move(p), total * divergence, entropy});
+    out.push_back({as_tensor(p, like.shape(), like.device()), total * divergence, entropy});
   }
   return out;
+}
+
+// Returns whether the densities share a GPU, and no option needs them on the host.
+bool pools_on_gpu(std::span<const Tensor> densities, const BarycenterOptions& options) {
+  const DeviceId device = densities[0].device();
+  return !device.is_cpu() && densities[0].size() > 0 && !options.coupling && !options.reweight &&
+         !options.positions && options.mode == BarycenterMode::geometric &&
+         std::ranges::all_of(densities, [&](const Tensor& x) { return x.device() == device; });
+}
+
+ZSpaceBarycenter result_of(const std::vector<Stage>& solved, const Numbers& weights,
+                           double effective, double coupling, const BarycenterOptions& options) {
+  const auto alphas = std::span(kAlphas).last(solved.size());
+  const bool lacks_energies = options.mode == BarycenterMode::transport && !options.energies;
+  std::vector<BarycenterIntermediate> stages;
+  for (std::size_t k = 0; k < solved.size(); ++k) {
+    const auto& [density, energy, entropy] = solved[k];
+    const double objective = energy - options.entropy_weight * entropy + coupling;
+    const bool is_left_out = lacks_energies && std::isnan(energy);
+    zspace::check_finite(kName, "objective", is_left_out ? coupling : objective);
+    stages.push_back({alphas[k], density, energy, entropy, objective});
+  }
+
+  // Objectives do not increase, by convexity. Where they seem to, it is rounding to digits or
+  // cells.
+  for (std::size_t k = stages.size() - 1; k > 0; --k) {
+    stages[k - 1].objective = std::max(stages[k - 1].objective, stages[k].objective);
+  }
+  const BarycenterIntermediate& last = stages.back();
+  return {last.density.clone(), last.kl_energy, last.entropy, coupling,
+          last.objective,       effective,      stages,       weights};
 }
 
 }  // namespace
@@ -331,10 +360,18 @@ ZSpaceBarycenter z_space_barycenter(List<Tensor> densities, const std::optional<
   for (std::size_t u = 1; u < densities.size(); ++u) {
     check_same_shape(kName, text("density ", u), densities[u].shape(), shape);
   }
+  const auto alphas = std::span(kAlphas).last(options.intermediates ? kAlphas.size() : 1);
+  const double total = std::accumulate(weights.begin(), weights.end(), 0.0);
+  const double effective = total + options.entropy_weight;
+  if (pools_on_gpu(densities, options)) {
+    const auto stages =
+        zspace::geometric_stages_on_gpu(densities, weights, total / effective, alphas);
+    if (!stages.empty()) return result_of(stages, weights, effective, 0.0, options);
+  }
+
   const std::vector<Density> on_host = checked_densities(densities);
   check_coupling(options, densities.size());
   check_positions(options, shape.size());
-  const auto alphas = std::span(kAlphas).last(options.intermediates ? kAlphas.size() : 1);
   const Pairs pairs = coupled_pairs(options, densities.size());
   const LongCall call(kName, zspace::Transport::kUnits * (std::ssize(pairs) + std::ssize(alphas)));
   std::vector<Numbers> shares;
@@ -350,8 +387,6 @@ ZSpaceBarycenter z_space_barycenter(List<Tensor> densities, const std::optional<
   Numbers differences = disagreements(densities.size(), pairs, distances, options);
   const double coupling =
       0.5 * options.beta_j * std::accumulate(differences.begin(), differences.end(), 0.0);
-  const double total = std::accumulate(weights.begin(), weights.end(), 0.0);
-  const double effective = total + options.entropy_weight;
   if (options.reweight && transport) {
     const double most = most_distance(distances, options.beta_j);
     differences = disagreements(densities.size(), pairs, distances, options, most);
@@ -361,30 +396,14 @@ ZSpaceBarycenter z_space_barycenter(List<Tensor> densities, const std::optional<
   std::vector<Stage> solved;
   if (transport) {
     for (const double alpha : alphas) {
-      auto [p, energy] = transport->stage(weights, alpha, options.energies);
+      const auto [p, energy] = transport->stage(weights, alpha, options.energies);
       const double entropy = cross_entropy_of(p, zspace::logarithms(p));
-      solved.push_back({std::move(p), energy, entropy});
+      solved.push_back({as_tensor(p, shape, densities[0].device()), energy, entropy});
     }
   } else {
-    solved = geometric_stages(on_host, weights, total, effective, alphas);
+    solved = geometric_stages(on_host, weights, total, effective, alphas, densities[0]);
   }
-  std::vector<BarycenterIntermediate> stages;
-  for (std::size_t k = 0; k < solved.size(); ++k) {
-    const auto& [p, energy, entropy] = solved[k];
-    const double objective = energy - options.entropy_weight * entropy + coupling;
-    const bool is_left_out = transport && !options.energies && std::isnan(energy);
-    zspace::check_finite(kName, "objective", is_left_out ? coupling : objective);
-    stages.push_back(
-        {alphas[k], as_tensor(p, shape, densities[0].device()), energy, entropy, objective});
-  }
-  // Objectives do not increase, by convexity. Where they seem to, it is rounding to digits or
-  // cells.
-  for (std::size_t k = stages.size() - 1; k > 0; --k) {
-    stages[k - 1].objective = std::max(stages[k - 1].objective, stages[k].objective);
-  }
-  const BarycenterIntermediate& last = stages.back();
-  return {last.density.clone(), last.kl_energy, last.entropy, coupling,
-          last.objective,       effective,      stages,       weights};
+  return result_of(solved, weights, effective, coupling, options);
 }
 
 }  // namespace spiraltorch

@@ -10,9 +10,11 @@
 
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "zspace/piece_sums.hpp"
+#include "zspace/quadrature.hpp"
 
 namespace spiraltorch::zspace {
 namespace {
@@ -33,71 +35,34 @@ std::int64_t column_for(std::string_view op, std::span<const double> row,
   fail(Errc::out_of_range, op, text("output: got ", *output, ", expected 0 to ", cols - 1));
 }
 
-// The target error of the attributions, half of the documented tolerance of 0.001. If the output
-// changes by less than 1, the tolerance is relative to that change, down to kSmallestChange.
-constexpr double kAim = 5e-4;
-constexpr double kSmallestChange = 0.1;
-constexpr std::size_t kFurtherCalls = 2000;
-constexpr int kRounds = 16;
-// Three-point Gauss-Legendre quadrature on [-1, 1].
-constexpr std::array<double, 3> kNodes{-0.7745966692414834, 0.0, 0.7745966692414834};
-constexpr std::array<double, 3> kWeights{5.0 / 9.0, 8.0 / 9.0, 5.0 / 9.0};
-constexpr std::size_t kCallsToSplit = 1 + 2 * kNodes.size();
-
-// A segment of the line between two points. `from` and `to` are fractions of that line.
-struct Piece {
-  std::size_t line;
-  double from, to;
-  double before, after;            // the sum of the explained outputs at both ends
-  std::array<double, 3> slopes{};  // the sum's derivative at the quadrature nodes
-  std::vector<float> shares{};     // each input's attribution
-  std::vector<float> errors{};     // squared errors, relative to the tolerance
-  double gap = 0.0;                // |Σ shares − change|, relative to the tolerance
+struct Piece : Segment {
+  std::vector<float> shares{};  // each input's attribution
+  std::vector<float> errors{};  // squared errors, relative to the tolerance
   [[nodiscard]] double worst() const { return std::max<double>(gap, std::ranges::max(errors)); }
 };
-
-struct Spot {
-  std::size_t line = 0;
-  double position = 0.5;
-};
-
-// Returns where to split a piece. If its slope jumps between two constant values, as in piecewise
-// linear networks, the total change locates the jump. Otherwise it is split in the middle.
-double split_of(const Piece& p) {
-  const auto [first, middle, last] = p.slopes;
-  const double jump = last - first;
-  double share = 0.5;
-  if (std::min(std::abs(middle - first), std::abs(last - middle)) < 0.05 * std::abs(jump)) {
-    const double found = (last - (p.after - p.before) / (p.to - p.from)) / jump;
-    if (found > 0.001 && found < 0.999) share = found;
-  }
-  return p.from + share * (p.to - p.from);
-}
 
 // A group of inputs whose attributions explain one sum of outputs: a row, or all rows if the model
 // mixes rows. Attribution errors have either sign, so they are added in quadrature. The pieces'
 // `gap` values are added linearly.
-struct Group {
+struct Group : Tolerances {
   std::size_t begin, size;
-  double rounding, allowed_gap, allowed_error = 0.0;
   std::vector<Piece> pieces{};
   Numbers shares{}, errors{};  // totals over the accepted pieces
   double gap = 0.0;
   Numbers limits{};  // for the errors of one piece in this round
   double gap_limit = 0.0;
 
-  void measure(Piece& p, std::span<const HostFloats, 3> gradients, const Line& line) const {
+  // The group's gradients begin at `offset`.
+  void measure(Piece& p, std::span<const HostFloats, 3> gradients, std::size_t offset,
+               const Line& line) const {
     p.shares.resize(size);
     p.errors.resize(size);
     Quadrature job{line, {}, {}, allowed_error, p.shares.data(), p.errors.data()};
     for (std::size_t k = 0; k < gradients.size(); ++k) {
-      job.gradients[k] = gradients[k].get() + begin;
-      job.weights[k] = 0.5 * (p.to - p.from) * kWeights[k];
+      job.gradients[k] = gradients[k].get() + offset;
+      job.weights[k] = p.weight(k);
     }
-    p.slopes = piece_sums().integrate(job);
-    const double sum =
-        std::inner_product(p.slopes.begin(), p.slopes.end(), job.weights.begin(), 0.0);
-    p.gap = std::max(0.0, std::abs(sum - (p.after - p.before)) - rounding) / allowed_gap;
+    p.set_slopes(piece_sums().integrate(job), *this);
   }
 
   // Makes the tolerance relative to the largest attribution, if that exceeds the output's change.
@@ -121,8 +86,10 @@ struct Group {
 
   // Gives each piece of a new round an equal part of half the tolerance that is left.
   void set_limits() {
-    const double part = 0.5 / static_cast<double>(std::max<std::size_t>(pieces.size(), 1));
-    const auto limit = [part](double settled) { return part * std::max(1.0 - settled, 0.1); };
+    const double part = kPartOfRound / static_cast<double>(std::max<std::size_t>(pieces.size(), 1));
+    const auto limit = [part](double settled) {
+      return part * std::max(1.0 - settled, kLeastLeft);
+    };
     gap_limit = limit(gap);
     limits.resize(size);
     std::ranges::transform(errors, limits.begin(), limit);
@@ -161,18 +128,71 @@ struct Group {
   }
 };
 
+// Returns the explained outputs at each point of a path.
+std::vector<Numbers> answers_along(const ExplainedOutputs& outputs, const PathPoints& points) {
+  std::vector<Numbers> out;
+  if (!outputs.takes_batches()) {
+    for (std::int64_t k = 0; k < points.count; ++k) out.push_back(outputs.at(points.at(k)));
+    return out;
+  }
+  const std::int64_t count = std::ssize(outputs.columns());
+  std::vector<std::int64_t> rows(static_cast<std::size_t>(points.stacked.rows()));
+  for (std::int64_t i = 0; i < std::ssize(rows); ++i) rows.data()[i] = i % count;
+  const Numbers all = outputs.at_rows(points.stacked, rows);
+  for (auto first = all.begin(); first != all.end(); first += count) {
+    out.emplace_back(first, first + count);
+  }
+  return out;
+}
+
+// Compares the attributions with the changes that they explain, in groups of equal size.
+Contributions summarised(const std::vector<Numbers>& answers, Numbers shares, std::size_t rows,
+                         std::size_t groups) {
+  Contributions out{.answers = {}, .shares = std::move(shares), .mixes_rows = groups != rows};
+  for (const Numbers& answer : answers) {
+    out.answers.insert(out.answers.end(), answer.begin(), answer.end());
+  }
+  const auto largest_gap = [&](std::size_t parts) {
+    double largest = 0.0;
+    for (std::size_t k = 0; k < parts; ++k) {
+      const auto sum = [&](std::span<const double> all) {
+        const auto part = all.subspan(k * (all.size() / parts), all.size() / parts);
+        return std::accumulate(part.begin(), part.end(), 0.0);
+      };
+      const double change = sum(answers.back()) - sum(answers.front());
+      largest = std::max(largest, std::abs(sum(out.shares) - change));
+    }
+    return largest;
+  };
+  out.unexplained = largest_gap(groups);
+  if (rows == answers.front().size()) out.row_gap = largest_gap(rows);
+  return out;
+}
+
+// Calls visit(part of x, part of rows) for consecutive batches of at most `most` rows.
+template <class Visit>
+void each_batch_of_rows(const Tensor& x, std::span<const std::int64_t> rows, std::int64_t most,
+                        const Visit& visit) {
+  if (x.rows() <= most) return visit(x.detach(), rows);
+  for (std::int64_t first = 0; first < x.rows(); first += most) {
+    const std::int64_t count = std::min(most, x.rows() - first);
+    visit(x.slice({first, first + count}, {}).detach(),
+          rows.subspan(static_cast<std::size_t>(first), static_cast<std::size_t>(count)));
+  }
+}
+
 class Integral {
  public:
-  Integral(const ExplainedOutputs& outputs, const PathPoints& points)
+  Integral(const ExplainedOutputs& outputs, const PathPoints& points, std::vector<Numbers> answers)
       : outputs_(outputs),
         first_(points.at(0)),
         stacked_(points.stacked.host()),
-        ones_(outputs.columns().size(), 1.0) {
+        ones_(outputs.columns().size(), 1.0),
+        answers_(std::move(answers)) {
     for (std::int64_t k = 0; k < points.count; ++k) {
       points_.push_back(stacked_.get() + k * first_.size());
-      answers_.push_back(outputs.at(points.at(k)));
     }
-    const std::size_t count = rows_are_apart() ? ones_.size() : 1;
+    const std::size_t count = outputs.takes_batches() || rows_are_apart() ? ones_.size() : 1;
     const auto size = static_cast<std::size_t>(first_.size());
     for (std::size_t g = 0; g < count; ++g) add_group(g, size / count, count);
   }
@@ -183,40 +203,34 @@ class Integral {
     for (Group& g : groups_) g.widen_tolerance();
     std::size_t calls = 0;
     for (int round = 0; round <= kRounds; ++round) {
-      const std::size_t most = round < kRounds ? (kFurtherCalls - calls) / kCallsToSplit : 0;
-      for (Group& g : groups_) g.select(most);
+      for (Group& g : groups_) g.select(most_splits(round, calls));
       if (most_pieces() == 0) break;
       calls += kCallsToSplit * most_pieces();
       split();
       measure(true);
     }
-    return result();
+
+    Numbers shares;
+    for (const Group& g : groups_) shares.insert(shares.end(), g.shares.begin(), g.shares.end());
+    return summarised(answers_, std::move(shares), static_cast<std::size_t>(first_.rows()),
+                      groups_.size());
   }
 
  private:
   void add_group(std::size_t index, std::size_t size, std::size_t count) {
-    Group g{index * size, size, 0.0, 0.0};
     Numbers sums;
     for (const Numbers& answer : answers_) {
       sums.push_back(count > 1 ? answer[index]
                                : std::accumulate(answer.begin(), answer.end(), 0.0));
     }
-    double change = 0.0, largest = 0.0;
-    for (std::size_t k = 0; k < sums.size(); ++k) {
-      if (k > 0) change += std::abs(sums[k] - sums[k - 1]);
-      largest = std::max(largest, std::abs(sums[k]));
-    }
-    g.rounding = kModelRounding * largest;
-    g.allowed_gap = kAim * std::clamp(change, kSmallestChange, 1.0);
-    g.allowed_error = kAim * std::max(change, kSmallestChange);
+    Group g{Tolerances(sums), index * size, size};
     g.shares.resize(size);
     g.errors.resize(size);
     for (std::size_t k = 0; k + 1 < points_.size(); ++k) {
       const Line line = line_of(g, k);
       if (std::equal(line.from, line.from + size, line.to)) continue;
-      g.pieces.push_back({k, 0.0, 1.0, sums[k], sums[k + 1]});
+      g.pieces.push_back({{k, 0.0, 1.0, sums[k], sums[k + 1]}});
     }
-    changes_.push_back(sums.back() - sums.front());
     groups_.push_back(std::move(g));
   }
 
@@ -224,19 +238,53 @@ class Integral {
     return {points_[number] + g.begin, points_[number + 1] + g.begin, g.size};
   }
 
-  // Returns a model input in which each group lies on its piece `number`, at the position that
-  // `place` gives. An element that is equal at both ends of a line stays bit-identical along it.
-  template <class F>
-  [[nodiscard]] Tensor spread(std::size_t number, F&& place) const {
-    Tensor x = Tensor::empty(first_.rows(), first_.cols(), DeviceId());
-    float* const out = x.writable_span().data();
-    for (const Group& g : groups_) {
-      Spot at;  // arbitrary for a group with fewer pieces
-      if (!g.pieces.empty()) {
-        const Piece& p = g.pieces[std::min(number, g.pieces.size() - 1)];
-        at = {p.line, place(p)};
+  // The parts of one input of the model: for each, a group and the number of its piece. A group
+  // that lacks this piece only fills its place.
+  struct Call {
+    std::vector<std::int64_t> groups;
+    std::vector<std::size_t> pieces;
+  };
+
+  // Visits calls that have each piece once. Unless the model takes batches, each has all groups.
+  template <class Visit>
+  void each_call(const Visit& visit) {
+    Call call;
+    if (!outputs_.takes_batches()) {
+      call.groups.resize(groups_.size());
+      std::iota(call.groups.begin(), call.groups.end(), 0);
+      for (std::size_t n = 0; n < most_pieces(); ++n) {
+        call.pieces.assign(groups_.size(), n);
+        visit(call);
       }
-      piece_sums().interpolate(line_of(g, at.line), at.position, out + g.begin);
+      return;
+    }
+    for (std::size_t g = 0; g < groups_.size(); ++g) {
+      for (std::size_t n = 0; n < groups_[g].pieces.size(); ++n) {
+        call.groups.push_back(static_cast<std::int64_t>(g));
+        call.pieces.push_back(n);
+        if (std::ssize(call.groups) == outputs_.batch_rows()) visit(std::exchange(call, {}));
+      }
+    }
+    if (!call.groups.empty()) visit(call);
+  }
+
+  // Returns a model input in which each part lies on its piece, at the position that `place` gives.
+  // An element that is equal at both ends of a line stays bit-identical along it.
+  template <class F>
+  [[nodiscard]] Tensor spread(const Call& call, F&& place) const {
+    const std::int64_t rows = outputs_.takes_batches() ? std::ssize(call.groups) : first_.rows();
+    Tensor x = Tensor::empty(rows, first_.cols(), DeviceId());
+    float* const out = x.writable_span().data();
+    for (std::size_t i = 0; i < call.groups.size(); ++i) {
+      const Group& g = groups_.data()[call.groups[i]];
+      std::size_t line = 0;
+      double position = 0.5;  // arbitrary for a group without pieces
+      if (!g.pieces.empty()) {
+        const Piece& p = g.pieces[std::min(call.pieces[i], g.pieces.size() - 1)];
+        line = p.line;
+        position = place(p);
+      }
+      piece_sums().interpolate(line_of(g, line), position, out + i * g.size);
     }
     return x.to(first_.device());
   }
@@ -250,37 +298,39 @@ class Integral {
   // Once the tolerance is known, accurate pieces are settled at once, which saves their memory.
   void measure(bool knows_tolerance) {
     for (Group& g : groups_) g.set_limits();
-    for (std::size_t n = 0; n < most_pieces(); ++n) {
+    each_call([&](const Call& call) {
       std::array<HostFloats, 3> slopes;
       for (std::size_t k = 0; k < slopes.size(); ++k) {
-        const auto node = [k](const Piece& p) {
-          return p.from + 0.5 * (p.to - p.from) * (1.0 + kNodes[k]);
-        };
-        slopes[k] = outputs_.gradient(spread(n, node), ones_).host();
+        const Tensor x = spread(call, [k](const Piece& p) { return p.node(k); });
+        slopes[k] = outputs_.takes_batches() ? outputs_.gradient_of_rows(x, call.groups).host()
+                                             : outputs_.gradient(x, ones_).host();
       }
-      for (Group& g : groups_) {
-        if (n >= g.pieces.size()) continue;
-        Piece& p = g.pieces[n];
-        g.measure(p, slopes, line_of(g, p.line));
+      for (std::size_t i = 0; i < call.groups.size(); ++i) {
+        Group& g = groups_.data()[call.groups[i]];
+        if (call.pieces[i] >= g.pieces.size()) continue;
+        Piece& p = g.pieces[call.pieces[i]];
+        g.measure(p, slopes, i * g.size, line_of(g, p.line));
         if (knows_tolerance && !g.exceeds_limits(p)) g.settle(p);
       }
-    }
+    });
   }
 
   void split() {
     std::vector<std::vector<Piece>> parts(groups_.size());
-    for (std::size_t n = 0; n < most_pieces(); ++n) {
-      const Numbers answer = outputs_.at(spread(n, split_of));
-      for (std::size_t g = 0; g < groups_.size(); ++g) {
-        if (n >= groups_[g].pieces.size()) continue;
-        const Piece& p = groups_[g].pieces[n];
+    each_call([&](const Call& call) {
+      const Tensor x = spread(call, [](const Piece& p) { return p.split_position(); });
+      const Numbers answer =
+          outputs_.takes_batches() ? outputs_.at_rows(x, call.groups) : outputs_.at(x);
+      for (std::size_t i = 0; i < call.groups.size(); ++i) {
+        const auto g = static_cast<std::size_t>(call.groups[i]);
+        if (call.pieces[i] >= groups_[g].pieces.size()) continue;
         const double here =
-            groups_.size() > 1 ? answer[g] : std::accumulate(answer.begin(), answer.end(), 0.0);
-        const double middle = split_of(p);
-        parts[g].push_back({p.line, p.from, middle, p.before, here});
-        parts[g].push_back({p.line, middle, p.to, here, p.after});
+            call.groups.size() > 1 ? answer[i] : std::accumulate(answer.begin(), answer.end(), 0.0);
+        for (const Segment& part : groups_[g].pieces[call.pieces[i]].parts(here)) {
+          parts[g].push_back({part});
+        }
       }
-    }
+    });
     for (std::size_t g = 0; g < groups_.size(); ++g) groups_[g].pieces = std::move(parts[g]);
   }
 
@@ -321,43 +371,20 @@ class Integral {
             "argument by recorded operations");
   }
 
-  [[nodiscard]] Contributions result() const {
-    Contributions out;
-    for (const Numbers& answer : answers_) {
-      out.answers.insert(out.answers.end(), answer.begin(), answer.end());
-    }
-    for (std::size_t g = 0; g < groups_.size(); ++g) {
-      const Numbers& shares = groups_[g].shares;
-      out.shares.insert(out.shares.end(), shares.begin(), shares.end());
-      const double sum = std::accumulate(shares.begin(), shares.end(), 0.0);
-      out.unexplained = std::max(out.unexplained, std::abs(sum - changes_[g]));
-    }
-    const auto rows = static_cast<std::size_t>(first_.rows());
-    out.mixes_rows = groups_.size() != rows;
-    for (std::size_t row = 0; rows == ones_.size() && row < rows; ++row) {
-      const std::size_t cols = out.shares.size() / rows;
-      const auto shares = std::span(out.shares).subspan(row * cols, cols);
-      const double sum = std::accumulate(shares.begin(), shares.end(), 0.0);
-      const double change = answers_.back()[row] - answers_.front()[row];
-      out.row_gap = std::max(out.row_gap, std::abs(sum - change));
-    }
-    return out;
-  }
-
   const ExplainedOutputs& outputs_;
   Tensor first_;
   HostFloats stacked_;
   Numbers ones_;
-  std::vector<const float*> points_;
   std::vector<Numbers> answers_;
+  std::vector<const float*> points_;
   std::vector<Group> groups_;
-  Numbers changes_;  // the change of each group's sum along the whole path
 };
 
 }  // namespace
 
 ExplainedOutputs::ExplainedOutputs(TensorFunction model, const Tensor& seed,
-                                   std::optional<std::int64_t> output, std::string_view op)
+                                   std::optional<std::int64_t> output, std::string_view op,
+                                   std::int64_t row_wise_width)
     : model_(std::move(model)), op_(op) {
   const Tensor answer = model_(seed.clone());
   require(answer.size() > 0, Errc::empty_input, op_,
@@ -368,6 +395,17 @@ ExplainedOutputs::ExplainedOutputs(TensorFunction model, const Tensor& seed,
   for (std::size_t i = 0; i < all.size(); i += cols) {
     columns_.push_back(column_for(op_, std::span(all).subspan(i, cols), output));
   }
+  if (row_wise_width == 0) return;
+
+  // A batch stays in the CPU's caches, but is large enough for matrix products. It fills a GPU.
+  const bool on_cpu = seed.device().is_cpu();
+  batch_rows_ = std::max<std::int64_t>(256, (on_cpu ? 1 << 16 : 1 << 24) / row_wise_width);
+  Numbers ones(all.size());
+  for (std::size_t i = 0; i < columns_.size(); ++i) {
+    ones[i * cols + static_cast<std::size_t>(columns_[i])] = 1.0;
+  }
+  selection_ = Tensor(shape_.rows, shape_.cols, std::span<const double>(ones),
+                      {.requires_grad = false, .device = answer.device()});
 }
 
 Tensor ExplainedOutputs::checked(Tensor answer) const {
@@ -385,15 +423,47 @@ Numbers ExplainedOutputs::unchecked(const Tensor& x) const {
   return out;
 }
 
+void ExplainedOutputs::check_output(double value, std::int64_t row) const {
+  if (std::isfinite(value)) return;
+  fail(Errc::non_finite, op_,
+       text("model's output: got ", value, " at (", row, ", ", columns_.data()[row],
+            "), expected finite numbers along the path"));
+}
+
 Numbers ExplainedOutputs::at(const Tensor& x) const {
   Numbers out = unchecked(x);
-  for (std::size_t i = 0; i < out.size(); ++i) {
-    if (std::isfinite(out[i])) continue;
-    fail(Errc::non_finite, op_,
-         text("model's output: got ", out[i], " at (", i, ", ", columns_[i],
-              "), expected finite numbers along the path"));
-  }
+  for (std::int64_t i = 0; i < std::ssize(out); ++i) check_output(out.data()[i], i);
   return out;
+}
+
+Numbers ExplainedOutputs::at_rows(const Tensor& x, std::span<const std::int64_t> rows) const {
+  Numbers out;
+  each_batch_of_rows(x, rows, batch_rows_, [&](const Tensor& batch, auto own) {
+    const Tensor answer = model_(batch);
+    std::vector<std::int64_t> places;
+    places.reserve(own.size());
+    for (const std::int64_t row : own) {
+      places.push_back(std::ssize(places) * shape_.cols + columns_.data()[row]);
+    }
+    const auto host =
+        ops::index_select(answer.reshape(-1, 1), IndexTensor(places).to(answer.device())).host();
+    out.insert(out.end(), host.get(), host.get() + own.size());
+  });
+  for (std::size_t i = 0; i < out.size(); ++i) check_output(out[i], rows[i]);
+  return out;
+}
+
+Tensor ExplainedOutputs::gradient_of_rows(const Tensor& x,
+                                          std::span<const std::int64_t> rows) const {
+  std::vector<Tensor> parts;
+  each_batch_of_rows(x, rows, batch_rows_, [&](Tensor leaf, auto own) {
+    const IndexTensor listed(std::vector<std::int64_t>(own.begin(), own.end()));
+    const Tensor weights = ops::index_select(selection_, listed.to(selection_.device()));
+    const Recording recording;
+    leaf.requires_grad_();
+    parts.push_back(checked_gradient(leaf, model_(leaf), weights));
+  });
+  return parts.size() == 1 ? parts[0] : Tensor::cat_rows(parts);
 }
 
 Tensor ExplainedOutputs::gradient(const Tensor& x, std::span<const double> weights) const {
@@ -408,15 +478,21 @@ Tensor ExplainedOutputs::gradient(const Tensor& x, std::span<const double> weigh
   }
   const Tensor weighted(shape_.rows, shape_.cols, std::span<const double>(picked),
                         {.requires_grad = false, .device = answer.device()});
-  const auto found = gradient_by(leaf, answer, weighted);
-  if (!found) return {x.rows(), x.cols(), {.requires_grad = false, .device = x.device()}};
+  // A custom backward function may reuse its result.
+  return checked_gradient(leaf, answer, weighted).clone();
+}
+
+Tensor ExplainedOutputs::checked_gradient(const Tensor& leaf, const Tensor& answer,
+                                          const Tensor& weights) const {
+  const auto found = gradient_by(leaf, answer, weights);
+  if (!found) return {leaf.rows(), leaf.cols(), {.requires_grad = false, .device = leaf.device()}};
   has_gradient_ = true;
   if (const std::int64_t at = ops::first_non_finite(*found); at >= 0) {
     fail(Errc::non_finite, op_,
-         text("model's gradient: got ", found->at(at / x.cols(), at % x.cols()),
+         text("model's gradient: got ", found->at(at / leaf.cols(), at % leaf.cols()),
               ", expected finite numbers along the path"));
   }
-  return found->detach().clone();  // a custom backward function may reuse its result
+  return found->detach();
 }
 
 Numbers ExplainedOutputs::along(const Tensor& x, const Tensor& direction) const {
@@ -432,7 +508,11 @@ Numbers ExplainedOutputs::along(const Tensor& x, const Tensor& direction) const 
 }
 
 Contributions contributions(const ExplainedOutputs& outputs, const PathPoints& points) {
-  return Integral(outputs, points).run();
+  std::vector<Numbers> answers = answers_along(outputs, points);
+  if (!integrates_on_gpu(outputs, points))
+    return Integral(outputs, points, std::move(answers)).run();
+  const std::size_t rows = outputs.columns().size();
+  return summarised(answers, shares_on_gpu(outputs, points, answers), rows, rows);
 }
 
 }  // namespace spiraltorch::zspace

@@ -1,4 +1,4 @@
-// Integrated gradients (Sundararajan et al. 2017) along a path, on the host in double.
+// Integrated gradients (Sundararajan et al. 2017) along a path.
 #pragma once
 
 #include <cstdint>
@@ -19,9 +19,10 @@ using TensorFunction = std::function<Tensor(const Tensor&)>;
 class ExplainedOutputs {
  public:
   /// Selects the column `output`, or else each row's largest output at the seed. Errors name
-  /// `op`.
+  /// `op`. A positive `row_wise_width` says that the model treats each row alone, and is the length
+  /// of its widest row.
   ExplainedOutputs(TensorFunction model, const Tensor& seed, std::optional<std::int64_t> output,
-                   std::string_view op = "resonate");
+                   std::string_view op = "resonate", std::int64_t row_wise_width = 0);
 
   [[nodiscard]] const std::vector<std::int64_t>& columns() const noexcept { return columns_; }
   /// The selected output of each row.
@@ -35,12 +36,26 @@ class ExplainedOutputs {
   /// Whether any backward pass so far has reached x.
   [[nodiscard]] bool has_gradient() const noexcept { return has_gradient_; }
 
+  /// Whether the model treats each row alone, so that it may get any rows together.
+  [[nodiscard]] bool takes_batches() const noexcept { return batch_rows_ > 0; }
+  /// The number of rows that such a model gets in one call.
+  [[nodiscard]] std::int64_t batch_rows() const noexcept { return batch_rows_; }
+  /// `at` and `gradient` for such a model. Row i of x lies on the path of the seed's row rows[i].
+  [[nodiscard]] std::vector<double> at_rows(const Tensor& x,
+                                            std::span<const std::int64_t> rows) const;
+  [[nodiscard]] Tensor gradient_of_rows(const Tensor& x, std::span<const std::int64_t> rows) const;
+
  private:
+  void check_output(double value, std::int64_t row) const;
+  [[nodiscard]] Tensor checked_gradient(const Tensor& leaf, const Tensor& answer,
+                                        const Tensor& weights) const;
   [[nodiscard]] Tensor checked(Tensor answer) const;
   TensorFunction model_;
   std::string_view op_;
   Shape shape_;
   std::vector<std::int64_t> columns_;
+  std::int64_t batch_rows_ = 0;
+  Tensor selection_;  // for batches: 1 at each row's selected output, and 0 elsewhere
   mutable bool has_gradient_ = false;
 };
 
@@ -72,5 +87,14 @@ struct Contributions {
 /// gradient is not smooth. Independent rows are split separately.
 [[nodiscard]] Contributions contributions(const ExplainedOutputs& outputs,
                                           const PathPoints& points);
+
+/// Returns whether `shares_on_gpu` can integrate along this path.
+[[nodiscard]] bool integrates_on_gpu(const ExplainedOutputs& outputs, const PathPoints& points);
+
+/// Returns each input's attribution. `answers` has the explained outputs at each point. The
+/// gradients stay on the GPU, and the host reads five numbers of each piece.
+[[nodiscard]] std::vector<double> shares_on_gpu(const ExplainedOutputs& outputs,
+                                                const PathPoints& points,
+                                                std::span<const std::vector<double>> answers);
 
 }  // namespace spiraltorch::zspace

@@ -28,6 +28,13 @@ Tensor checked_result(std::string_view label, const Tensor& x,
   return x.clone();
 }
 
+// A module among the functions of a model. `width` is its `detail::row_wise_width`.
+struct TracedLayers {
+  std::function<Tensor(const Tensor&)> forward;
+  std::function<std::int64_t()> width;
+  Tensor operator()(const Tensor& x) const { return forward(x); }
+};
+
 thread_local int running_traces = 0;
 
 struct Tracing : NonCopyable {
@@ -105,6 +112,27 @@ SpiralDifferentialTrace& SpiralDifferentialTrace::via_function(Function model,
   model_.emplace_back(std::move(model));
   if (output) output_ = output;
   return *this;
+}
+
+void SpiralDifferentialTrace::via_layers(Function model, std::function<std::int64_t()> width,
+                                         std::optional<std::int64_t> output) {
+  via_function(TracedLayers{std::move(model), std::move(width)}, output);
+}
+
+// Returns the length of the model's widest row, or 0 unless it is known to treat each row alone.
+std::int64_t SpiralDifferentialTrace::row_wise_width() const {
+  std::int64_t widest = seed_.cols();
+  for (const auto& part : model_) {
+    std::int64_t width = 0;
+    if (const auto* kernel = std::get_if<Tensor>(&part)) {
+      width = kernel->cols();
+    } else if (const auto* layers = std::get<Function>(part).target<TracedLayers>()) {
+      width = layers->width();
+    }
+    if (width == 0) return 0;
+    widest = std::max(widest, width);
+  }
+  return widest;
 }
 
 SpiralDifferentialTrace& SpiralDifferentialTrace::compared_with(const Tensor& reference) {

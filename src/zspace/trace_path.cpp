@@ -151,7 +151,7 @@ void SpiralDifferentialTrace::add_path(DifferentialResonance& out) const {
   if (tower) put("path_tower_distances", *tower);
   if (model_.empty()) return;
   const zspace::ExplainedOutputs outputs([this](const Tensor& x) { return answer(x); }, seed_,
-                                         output_);
+                                         output_, "resonate", row_wise_width());
   const zspace::Contributions found = zspace::contributions(outputs, way.points);
   put("path_answers", matrix(found.answers, count, seed_.device()));
   put("contributions", matrix(found.shares, seed_.rows(), seed_.device()));

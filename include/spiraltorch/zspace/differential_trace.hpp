@@ -24,6 +24,16 @@ namespace spiraltorch {
 
 class SoT3DPlan;
 
+namespace nn {
+class Module;
+}
+
+namespace detail {
+/// Returns the length of a module's widest row, if it has only built-in layers that treat each row
+/// alone in their present mode. Otherwise it returns 0.
+[[nodiscard]] SPIRALTORCH_API std::int64_t row_wise_width(const nn::Module& module);
+}  // namespace detail
+
 /// What a trace takes from its session.
 struct TraceSettings {
   double curvature = -1.0;
@@ -97,7 +107,12 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
       }
       return module->forward(x);
     };
-    via_function(forward, output);
+    if constexpr (std::is_convertible_v<M*, const nn::Module*>) {
+      via_layers(
+          forward, [module] { return detail::row_wise_width(*module); }, output);
+    } else {
+      via_function(forward, output);
+    }
     if constexpr (requires { Buffers(module->named_buffers()); }) {
       buffers_.emplace_back([module] { return module->named_buffers(); });
     }
@@ -168,6 +183,9 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   [[nodiscard]] Tensor flow_end(const Tensor& seed) const;
   [[nodiscard]] Tensor output_gradient(const Tensor& at, double weight) const;
   SpiralDifferentialTrace& via_function(Function model, std::optional<std::int64_t> output);
+  void via_layers(Function model, std::function<std::int64_t()> width,
+                  std::optional<std::int64_t> output);
+  [[nodiscard]] std::int64_t row_wise_width() const;
   [[nodiscard]] Tensor checked_copy(std::string_view op, std::string_view what,
                                     const Tensor& tensor) const;
   [[nodiscard]] Tensor step(const Tensor& from, const Deformation& by) const;

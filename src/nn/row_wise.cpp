@@ -1,0 +1,51 @@
+// Which modules compute each row of their output from the same row of their input alone.
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+#include "base/type.hpp"
+#include "nn/layer_types.hpp"
+#include "spiraltorch/nn/manifold_map.hpp"
+#include "spiraltorch/zspace/differential_trace.hpp"
+
+namespace spiraltorch {
+namespace {
+
+constexpr auto kRowWiseLayers = std::to_array<std::string_view>(
+    {"GatedFeedForward", "Gelu",        "LayerNorm",     "LearnableBall", "LearnableLorentz",
+     "Linear",           "LogSoftmax",  "LorentzLinear", "LorentzMLR",    "PoincareFC",
+     "PoincareLinear",   "PoincareMLR", "RMSNorm",       "Relu",          "Residual",
+     "Sequential",       "SiLU",        "Sigmoid",       "Softmax",       "Tanh"});
+constexpr auto kRowWiseInEvaluation =
+    std::to_array<std::string_view>({"Dropout", "PoincareBatchNorm"});
+constexpr auto kRowWiseMaps = std::to_array<std::string_view>(
+    {"conformal_factor", "drop", "expmap0", "from_poincare", "from_unit", "lift", "logmap0",
+     "project", "to_lorentz", "to_poincare", "to_unit"});
+
+bool treats_rows_alone(const nn::Module& module) {
+  const nn::LayerType* type = nn::layer_type_of(module);
+  if (type == nullptr) return false;
+  const auto has = [](const auto& names, std::string_view name) {
+    return std::ranges::find(names, name) != names.end();
+  };
+  const auto* map = find_type<const nn::ManifoldMap>(&module);
+  const bool is_alone = has(kRowWiseLayers, type->name) ||
+                        (!module.training() && has(kRowWiseInEvaluation, type->name)) ||
+                        (map != nullptr && has(kRowWiseMaps, map->method()));
+  return is_alone && std::ranges::all_of(module.children(), [](const nn::ModulePtr& child) {
+           return treats_rows_alone(*child);
+         });
+}
+
+}  // namespace
+
+std::int64_t detail::row_wise_width(const nn::Module& module) {
+  if (!treats_rows_alone(module)) return 0;
+  std::int64_t width = 1;
+  for (const nn::Parameter& parameter : module.parameters()) {
+    width = std::max({width, parameter.rows(), parameter.cols()});
+  }
+  return width;
+}
+
+}  // namespace spiraltorch
