@@ -50,11 +50,17 @@ def trace(ours: bool, scale: int) -> Run:
     PyTorch takes the midpoint rule with the 1,024 steps that keep each row's sum within 0.001, as a
     trace does.
     """
-    model, x, baseline = (
-        mlp(ours, 784, 128, 10).eval(),
-        normal(0, 16 * scale, 784),
-        normal(1, 1, 784),
-    )
+    return integrated_gradients(ours, 16 * scale, 784, 128, 10)
+
+
+def table_trace(ours: bool, scale: int) -> Run:
+    """The same for 200 rows of a table through 20-64-32-3."""
+    return integrated_gradients(ours, 200 * scale, 20, 64, 32, 3)
+
+
+def integrated_gradients(ours: bool, rows: int, *widths: int) -> Run:
+    model = mlp(ours, *widths).eval()
+    x, baseline = normal(0, rows, widths[0]), normal(1, 1, widths[0])
     x, baseline, steps = tensor(ours, x), tensor(ours, 0.3 * baseline), 1024
     if ours:
         traced = st.SpiralSession(device="cpu").trace(x).compared_with(baseline).via(model)
@@ -70,6 +76,41 @@ def trace(ours: bool, scale: int) -> Run:
         return float((total * (x - baseline) / steps).abs().mean())
 
     return explain
+
+
+def frechet_mean(ours: bool, scale: int) -> Run:
+    """The Fréchet mean of 1,024 points of 1,024 dimensions with its gradient.
+
+    geoopt differentiates through five steps of Karcher's flow, which reach three digits.
+    """
+    x = tensor(ours, normal(0, 1024 * scale, 1024, 0.01) + np.float32(0.004)).requires_grad_()
+
+    def peer() -> Any:
+        import geoopt  # noqa: PLC0415
+
+        ball, mean = geoopt.PoincareBall(), x.mean(0)
+        for _ in range(5):
+            mean = ball.expmap(mean, ball.logmap(mean, x).mean(0))
+        return mean
+
+    def average() -> float:
+        total = (st.PoincareBall().frechet_mean(x) if ours else peer()).sum()
+        total.backward()
+        return float(total.item())
+
+    return average
+
+
+def absolute_error(ours: bool, scale: int) -> Run:
+    """The metric mean_absolute_error of 8,192 × 1,024 numbers."""
+    said, truth = (tensor(ours, normal(seed, 8192 * scale, 1024)) for seed in (0, 1))
+
+    def native() -> float:
+        metric = st.metric_named("mean_absolute_error")
+        metric.update(said, truth)
+        return metric.value()
+
+    return native if ours else lambda: float(torch.nn.functional.l1_loss(said, truth))
 
 
 def biome(ours: bool, scale: int) -> Run:
@@ -131,4 +172,14 @@ def table(ours: bool, scale: int) -> Run:
     return native if ours else peer
 
 
-JOBS = [one_row, k_means, trace, biome, geometric_barycenter, table]
+JOBS = [
+    one_row,
+    k_means,
+    trace,
+    table_trace,
+    frechet_mean,
+    absolute_error,
+    biome,
+    geometric_barycenter,
+    table,
+]
