@@ -4,11 +4,18 @@
 
 #include "base/type.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "zspace/tape_step.hpp"
 
 namespace spiraltorch::train {
 namespace {
 
 constexpr double kLargeValue = 10;  // standardised data hardly reach it
+
+bool has_largest_gradient(const nn::Parameter& parameter) {
+  const auto& tape = parameter.tape();
+  const double largest = tape != nullptr ? detail::use_of(*tape).largest_gradient : 0.0;
+  return largest > 0 && largest != detail::kUnknownGradient;
+}
 
 }  // namespace
 
@@ -19,16 +26,27 @@ bool has_default_rates(const TrainerOptions& options, const nn::NamedParameters&
   });
 }
 
-bool are_several_layers(std::span<const nn::Parameter> parameters) {
-  const auto is_matrix = [](const nn::Parameter& p) { return p.rows() > 1; };
-  const auto matrices = std::ranges::count_if(parameters, is_matrix);
-  return matrices > 1 || (matrices == 1 && parameters.size() > 2);
+bool are_several_layers(std::span<const nn::Parameter> trained, const nn::NamedParameters& all) {
+  std::size_t count = 0, matrices = 0;
+  const auto add = [&](const nn::Parameter& parameter) {
+    ++count;
+    matrices += parameter.rows() > 1 ? 1 : 0;
+  };
+  std::ranges::for_each(trained, add);
+  if (trained.size() < all.size() && std::ranges::any_of(trained, has_largest_gradient)) {
+    for (const auto& [name, parameter] : all) {
+      if (!parameter.requires_grad()) add(parameter);
+    }
+  }
+  return matrices > 1 || (matrices == 1 && count > 2);
 }
 
 void forget_recent_steps(const nn::Module& module) {
   for (const nn::Parameter& parameter : module.parameters()) {
     if (const auto& tape = parameter.tape()) {
-      detail::set_use(*tape, {.has_default_rate = detail::use_of(*tape).has_default_rate});
+      detail::TapeUse use = detail::use_of(*tape);
+      use.recent_steps = 0;
+      detail::set_use(*tape, use);
     }
   }
 }
@@ -61,7 +79,7 @@ std::string advice_on_targets(double constant_loss, double final_loss) {
   constexpr double kMargin = 2;  // for the noise of both estimates
   if (!(constant_loss > 0 && final_loss > kMargin * constant_loss)) return {};
   return "[fit] the last loss is above that of predicting the targets' mean, because the default "
-         "step needs many steps to reach large targets. Train for more epochs, or scale the "
+         "step reaches large targets slowly, and cannot settle on them. Scale the "
          "targets to a mean of 0 and a standard deviation of 1";
 }
 

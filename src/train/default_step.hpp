@@ -21,13 +21,26 @@ template <class Options>
          options.fallback_learning_rate != usual.fallback_learning_rate;
 }
 
+/// Returns the end of a session's or a trainer's repr, with the options that select the step.
+template <class Options>
+[[nodiscard]] std::string step_options_in_repr(const Options& options) {
+  std::string out = has_chosen_rate(options) ? ", rate_given=True" : "";
+  if (options.default_step) {
+    out += *options.default_step ? ", default_step=True" : ", default_step=False";
+  }
+  return out;
+}
+
 /// Returns whether nobody chose a learning rate for the trainer or the tapes of these parameters.
 [[nodiscard]] bool has_default_rates(const TrainerOptions& options,
                                      const nn::NamedParameters& parameters);
 
 /// Returns whether the parameters are more than a weight and a bias, or a formula's coefficients.
-/// Plain SGD is the faster rule for those, whose loss is usually convex.
-[[nodiscard]] bool are_several_layers(std::span<const nn::Parameter> parameters);
+/// Plain SGD is the faster rule for those, whose loss is usually convex. The frozen ones among `all`
+/// count once a `trained` one has taken a default step, or has loaded values. So a run keeps its
+/// step when layers are frozen, and a new head on a frozen body takes plain steps.
+[[nodiscard]] bool are_several_layers(std::span<const nn::Parameter> trained,
+                                      const nn::NamedParameters& all);
 
 /// Makes the module's tapes count as new, so that trained weights can learn a new task.
 void forget_recent_steps(const nn::Module& module);

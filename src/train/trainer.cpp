@@ -135,7 +135,8 @@ const std::function<void()>& ModuleTrainer::interrupt_check() const noexcept {
 
 std::string ModuleTrainer::repr() const {
   return text("ModuleTrainer(curvature=", curvature(), ", hyper_lr=", hyper_learning_rate(),
-              ", fallback_lr=", fallback_learning_rate(), ")");
+              ", fallback_lr=", fallback_learning_rate(),
+              train::step_options_in_repr(state_->options), ")");
 }
 
 void ModuleTrainer::State::advise_on_rate(std::string_view op) {
@@ -320,7 +321,10 @@ train::StepResult ModuleTrainer::State::take_steps(train::Step& work,
       LongCall::step();
       last = result;
       was_bounded = result.is_bounded;
-      if (!first_loss) first_loss = result.loss;
+      if (!first_loss) {
+        first_loss = result.loss;
+        if (fit == nullptr) first_target = batches.front().target;
+      }
       if (hooks.classes != nullptr) hooks.classes->add(batches.front().target);
       batches = batches.subspan(1);
     }
@@ -522,6 +526,10 @@ EpochStats ModuleTrainer::train_epoch(const nn::ModulePtr& module, const nn::Any
   });
   state_->end_epoch();
   ++state_->single_epochs;
+  const Tensor target = std::exchange(state_->first_target, {});
+  if (auto& first = state_->first_loss) {
+    first = std::min(*first, state_->repeated.add(module, *loss, batches, *first, target));
+  }
   state_->advise_on_loss();
   return *state_->last_stats;
 }

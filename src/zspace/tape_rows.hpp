@@ -37,6 +37,10 @@ struct TapeRows {
   /// Returns the saturated sum. The caller has checked `differential`.
   [[nodiscard]] static TapeGradient sum(const Hypergrad& tape, const TapeGradient& gradient,
                                         const Tensor& differential);
+  /// Checks `differential`, and returns the saturated sum. Inside `DeferredChecks`, a GPU's gradient
+  /// is checked and saturated later.
+  [[nodiscard]] static TapeGradient guarded_sum(const Hypergrad& tape, const TapeGradient& gradient,
+                                                const Tensor& differential);
   /// Returns the saturated sum with a sparse gradient, which this overload checks itself.
   [[nodiscard]] static TapeGradient sum(const Hypergrad& tape, const TapeGradient& gradient,
                                         std::span<const RowGradient> parts);
@@ -45,8 +49,9 @@ struct TapeRows {
   /// These two implement `use_of` and `set_use`.
   [[nodiscard]] static TapeUse use(const Hypergrad& tape);
   static void set_use(Hypergrad& tape, TapeUse use);
-  /// Counts a step, stores `emptied`, and drops the targets.
-  static void end_step(Hypergrad& tape, TapeGradient emptied);
+  /// Counts a step, stores `emptied`, and drops the targets. A default step gives its gradient's
+  /// relative length.
+  static void end_step(Hypergrad& tape, TapeGradient emptied, double relative_gradient = 0.0);
 };
 
 }  // namespace spiraltorch::detail

@@ -58,6 +58,8 @@ class Device final : public gpu::Device {
   void dispatch(const gpu::Shader& shader, std::span<const gpu::Constant> constants,
                 std::span<const gpu::Binding> bindings, std::span<const std::byte> params,
                 std::uint64_t workgroups) override;
+  void dispatch_all(const gpu::Shader& shader, std::span<const gpu::Constant> constants,
+                    std::span<const gpu::Dispatch> dispatches) override;
   /// Launches a cooperative kernel, whose workgroups run at once and may wait for each other.
   /// Returns false if the GPU, or this process's partition of it, cannot run one.
   [[nodiscard]] bool dispatch_together(const gpu::Shader& shader,
@@ -100,6 +102,7 @@ class Device final : public gpu::Device {
   static std::unique_ptr<Device> open(DeviceId id, std::string_view op);
   Device(DeviceId id, const Platform& platform, const Compiler& compiler, std::string_view op);
   const Kernel& kernel(const gpu::Shader& shader, std::span<const gpu::Constant> constants);
+  void launch(std::string_view name, const Kernel& kernel, void* arguments, std::uint64_t workgroups);
   Kernel make_kernel(const gpu::Shader& shader, std::span<const gpu::Constant> constants);
   [[nodiscard]] std::string code_of(std::string_view name, const std::string& text);
   void* obtain(std::uint64_t bytes, std::string& reason);
@@ -110,7 +113,9 @@ class Device final : public gpu::Device {
   void return_finished();
   /// Waits for all streams, then reuses the exported blocks. The device's lock must be held.
   void reclaim_exported();
-  void wait(std::string_view op) { check(op, "wait", platform_.calls().wait(stream())); }
+  void wait(std::string_view op);
+  /// Returns a copy that stays valid until an upload from it has ended, or null without room for it.
+  [[nodiscard]] const void* staged(const void* from, std::uint64_t bytes);
   void shed(std::uint64_t most);
   /// Throws if a driver call returned an error. If the stream has failed too, the device is marked
   /// as lost.
@@ -135,6 +140,8 @@ class Device final : public gpu::Device {
   std::uint64_t exported_bytes_ = 0;
   std::optional<std::unique_ptr<Blas>> blas_;  ///< set after the first search for the library
   std::vector<std::byte> staging_;
+  std::optional<std::byte*> pinned_;  ///< set at the first large upload; null if the driver has none
+  std::uint64_t pinned_used_ = 0;     ///< by the uploads since the last wait for the default stream
   std::optional<DriverFailure> lost_;  ///< why the GPU can no longer be used
   std::unordered_map<gpu::KernelKey, Kernel, gpu::KernelKeyHash> kernels_;
 };
