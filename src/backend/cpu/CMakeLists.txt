@@ -22,6 +22,7 @@ target_sources(spiraltorch PRIVATE
   lorentz.cpp
   loss.cpp
   matmul.cpp
+  metrics.cpp
   mlr.cpp
   norm.cpp
   optim.cpp
@@ -40,7 +41,7 @@ target_sources(spiraltorch PRIVATE
 spiraltorch_apart(ball.cpp ball_mean.cpp linear.cpp mlr.cpp optim.cpp pair_distances.cpp
   reduce.cpp)
 # Their loops are vectorised from -O3 on.
-spiraltorch_apart(data.cpp elementwise.cpp entry_loss.cpp gather.cpp indices.cpp pointwise.cpp)
+spiraltorch_apart(data.cpp elementwise.cpp entry_loss.cpp gather.cpp indices.cpp metrics.cpp pointwise.cpp)
 # Two files whose private names collide stand in different units.
 spiraltorch_kernels(points simd/ball.cpp)
 spiraltorch_kernels(steps simd/gemm.cpp simd/optim.cpp simd/embed.cpp)

@@ -5,7 +5,7 @@ target_sources(spiraltorch PRIVATE
   ball.cpp
   ball_grad.cpp
   ball_grad_sums.cpp
-  ball_sums.cpp
+  ball_means.cpp
   bands.cpp
   data.cpp
   device.cpp
@@ -17,10 +17,12 @@ target_sources(spiraltorch PRIVATE
   lorentz.cpp
   loss.cpp
   matmul.cpp
+  metrics.cpp
   mlr.cpp
   norm.cpp
   optim.cpp
   parts.cpp
+  point_sets.cpp
   pointwise.cpp
   pool.cpp
   rank.cpp
