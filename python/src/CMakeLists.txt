@@ -18,7 +18,7 @@ spiraltorch_sources(_core
   "nn_ball.cpp nn_graph.cpp nn_lorentz.cpp autograd.cpp integer_arrays.cpp sparse.cpp"
   "dist.cpp dist_cost.cpp dist_shards.cpp"
   "classify.cpp classify_inputs.cpp classify_results.cpp"
-  barycenter.cpp result_copies.cpp sampled.cpp torch_kernels.cpp torch_layers.cpp)
+  barycenter.cpp result_copies.cpp sampled.cpp torch_kernels.cpp torch_launcher.cpp torch_layers.cpp)
 target_precompile_headers(_core PRIVATE precompiled.hpp)
 
 # The file says why it has no exceptions.

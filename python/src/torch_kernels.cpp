@@ -13,6 +13,7 @@
 
 #include "arrays.hpp"
 #include "bind.hpp"
+#include "torch_launcher.hpp"
 #include "torch_layers.hpp"
 
 namespace {
@@ -150,5 +151,6 @@ void bind_torch_kernels(nb::module_& m) {
   m.def("_torch_step", torch_step, "gpu"_a.none(), "rim"_a, "curvature"_a, "gradient"_a,
         "changed"_a, "lr"_a, "decay"_a, "beta1"_a, "nesterov"_a = false, "beta2"_a = 0.0,
         "eps"_a = 0.0, "count"_a = 0.0, "decoupled"_a = false);
+  bind_torch_launcher(m);
   bind_torch_layers(m);
 }

@@ -7,9 +7,10 @@ configure_file(builtin_backends.inc.in builtin_backends.inc @ONLY)
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/runtime)
 target_sources(spiraltorch
   PRIVATE buffer.cpp cpu_fallback.cpp empty_operands.cpp hip_runtime.cpp library.cpp parallel.cpp precision.cpp
-          probe.cpp registry.cpp stream.cpp
+          probe.cpp registry.cpp source_kernels.cpp stream.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/backend.hpp ${inc}/buffer.hpp ${inc}/kernel.hpp ${inc}/library.hpp
                ${inc}/layer_detail.hpp ${inc}/lorentz_op.hpp ${inc}/op_id.hpp ${inc}/parallel.hpp
-               ${inc}/placeholder.hpp ${inc}/precision.hpp ${inc}/probe.hpp ${inc}/stream.hpp)
+               ${inc}/placeholder.hpp ${inc}/precision.hpp ${inc}/probe.hpp
+               ${inc}/source_kernel_detail.hpp ${inc}/stream.hpp)
 target_include_directories(spiraltorch PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

@@ -4,6 +4,7 @@
 #include "backend/rtc/compiler.hpp"
 #include "backend/rtc/device.hpp"
 #include "backend/rtc/own_kernels.hpp"
+#include "backend/rtc/source_kernels.hpp"
 #include "rank/native_layout.hpp"
 #include "runtime/device_fit.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -108,6 +109,7 @@ BackendInfo backend(std::string_view name) {
   rtc::offer_distance_epoch(kType);
   rtc::offer_sharing(kType);
   rtc::offer_side_stream(kType);
+  rtc::offer_source_kernels(kType);
   offer_of<DeviceObstacle>(kType) = obstacle;
   return {kType, name, &kernels(), &kDriver<kType>};
 }
