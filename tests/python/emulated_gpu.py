@@ -25,7 +25,10 @@ def environment(root, device, folder):
 
 
 def run(gpu, program, **env):
-    """What a program prints as JSON; `device` is the GPU's."""
+    """What a program prints as JSON. `device` is the GPU's, and `counted` is that of gpu_counts."""
     device, own = gpu
-    source = f"import json, spiraltorch as st\ndevice = {device!r}\n{program}"
+    source = (
+        f"import json, sys, spiraltorch as st\nsys.path.append({os.path.dirname(__file__)!r})\n"
+        f"from gpu_counts import counted\ndevice = {device!r}\n{program}"
+    )
     return json.loads(run_program(source, os.environ | own | env).stdout)

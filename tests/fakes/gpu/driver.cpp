@@ -19,6 +19,7 @@ namespace fake {
 // A forked child cannot use a driver that its parent has initialised.
 static pid_t owner = 0;
 static std::map<std::string, int> calls;
+static std::map<std::string, long long> copied;  // bytes, by the function that copied them
 static std::mutex calls_mutex;
 
 bool is_dry() { return std::getenv("FAKE_GPU_DRY") != nullptr; }
@@ -107,6 +108,11 @@ void check_range(const void* at, std::size_t bytes, const char* what) {
   if (found == memory.begin() || (--found)->first + found->second < first + bytes) forbidden(what);
 }
 
+void count_bytes(const char* call, std::size_t bytes) {
+  const std::lock_guard lock(fake::calls_mutex);
+  fake::copied[call] += static_cast<long long>(bytes);
+}
+
 }  // namespace
 
 void fake::need_device() {
@@ -121,6 +127,12 @@ void fake::check_use(void* stream, const void* at, std::size_t bytes) {
 CALL fakeCalls(const char* call) {
   const std::lock_guard lock(fake::calls_mutex);
   return fake::calls[call];
+}
+
+CALL fakeBytes(const char* call, long long* bytes) {
+  const std::lock_guard lock(fake::calls_mutex);
+  *bytes = fake::copied[call];
+  return 0;
 }
 
 CALL NAMED(cuInit, hipInit)(unsigned) {
@@ -223,6 +235,7 @@ CALL NAMED(cuMemFree_v2, hipFree)(void* at) {
 CALL NAMED(cuMemcpyHtoDAsync_v2, hipMemcpyHtoDAsync)(void* to, const void* from, std::size_t bytes,
                                                      void* stream) {
   check_range(to, bytes, "a copy to memory that is not the device's");
+  count_bytes(__func__, bytes);
   fake::enqueue(stream, [to, staged = std::string(static_cast<const char*>(from), bytes)] {
     std::memcpy(to, staged.data(), staged.size());
   });
@@ -241,6 +254,7 @@ CALL NAMED(cuMemcpyDtoHAsync_v2, hipMemcpyDtoHAsync)(void* to, const void* from,
                                                      void* stream) {
   fake::wait(stream);
   check_range(from, bytes, "a copy from memory that is not the device's");
+  count_bytes(__func__, bytes);
   std::memcpy(to, from, bytes);
   return failure(__func__);
 }
