@@ -5,7 +5,7 @@ target_sources(spiraltorch
           modes.cpp parameter.cpp regularise.cpp curvatures.cpp
           sequence.cpp sequential.cpp state_file.cpp transformer.cpp zspace_projector.cpp
           entailment_cones.cpp graph.cpp graph_hyperbolic.cpp hyperplanes.cpp learnable_lorentz.cpp lorentz.cpp
-          description.cpp layer_types.cpp open.cpp other_settings.cpp preprocessing.cpp
+          description.cpp layer_types.cpp open.cpp other_settings.cpp preprocessing.cpp row_wise.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/activation.hpp ${inc}/detail.hpp ${inc}/embedding.hpp ${inc}/hyperbolic.hpp
                ${inc}/hyperbolic_loss.hpp ${inc}/learnable_ball.hpp ${inc}/linear.hpp
@@ -14,5 +14,4 @@ target_sources(spiraltorch
                ${inc}/sequence.hpp ${inc}/sequential.hpp ${inc}/skip_init.hpp ${inc}/state_file.hpp
                ${inc}/open.hpp ${inc}/transformer.hpp ${inc}/zspace_projector.hpp
                ${inc}/entailment_cones.hpp ${inc}/graph.hpp ${inc}/learnable_lorentz.hpp ${inc}/lorentz.hpp)
-spiraltorch_apart(entry_loss.cpp)  # it computes, and the folder's unit is barely optimised
 add_subdirectory(recorded)

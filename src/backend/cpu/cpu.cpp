@@ -25,12 +25,16 @@ KernelTable make_table() {
   cpu::register_linear(table);
   cpu::register_attention(table);
   cpu::register_loss(table);
+  cpu::register_entry_loss(table);
+  cpu::register_pointwise(table);
+  cpu::register_indices(table);
   cpu::register_norm(table);
   cpu::register_ball(table);
   cpu::register_ball_grad(table);
   cpu::register_ball_grad_sums(table);
   cpu::register_lorentz(table);
   cpu::register_affine(table);
+  cpu::register_metrics(table);
   cpu::register_mlr(table);
   cpu::register_embed(table);
   cpu::register_optim(table);

@@ -14,6 +14,7 @@ const KernelTable& kernels() {
     register_lists(all);
     register_attention(all);
     register_loss(all);
+    register_pointwise(all);
     register_norm(all);
     register_reduce(all);
     register_search(all);
@@ -24,6 +25,7 @@ const KernelTable& kernels() {
     register_ball_grad_sums(all);
     register_lorentz(all);
     register_affine(all);
+    register_metrics(all);
     register_mlr(all);
     register_rank(all);
     register_rank_range(all);
