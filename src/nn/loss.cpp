@@ -220,10 +220,13 @@ TokenRows token_rows(const CrossEntropy& loss, TokenRows given) {
   const std::vector<float> classes = readable.data();
   const float ignored = ignored_class(loss);
   check_classes(classes, prediction.cols(), ignored);
-  std::vector<std::int64_t> rows;
-  for (std::size_t i = 0; i < classes.size(); ++i) {
-    if (classes[i] != ignored) rows.push_back(static_cast<std::int64_t>(i));
+  std::vector<std::int64_t> rows(classes.size());
+  std::size_t count = 0;
+  for (std::size_t i = 0; i < classes.size(); ++i) {  // a branch would be mispredicted
+    rows[count] = static_cast<std::int64_t>(i);
+    count += classes[i] != ignored ? 1U : 0U;
   }
+  rows.resize(count);
   if (rows.size() == classes.size()) return given;
 
   // Select them. The loss will not see the other rows' weights, so check all of them here.

@@ -84,20 +84,22 @@ void complex_div(const KernelArgs& args) {
 
 // Computes ln(sinh(z)/z) and its derivative coth(z) − 1/z for z >= 0, by series where they cancel.
 void log_sinhc(const KernelArgs& args) {
-  const ElementView<float> x(args.in[0]);
+  const auto* x = data<const float>(args.in[0]);
+  auto* values = data<float>(args.out[0]);
+  auto* slopes = data<float>(args.out[1]);
   const double t = args.scalars[0];
-  const auto value = [=](std::int64_t i, std::int64_t j) {
-    const double z = t * x(i, j);
-    return static_cast<float>(z < 0.01 ? z * z * (1.0 / 6.0 - z * z / 180.0)
-                                       : z + std::log1p(-std::exp(-2.0 * z)) - std::log(2.0 * z));
-  };
-  const auto slope = [=](std::int64_t i, std::int64_t j) {
-    const double z = t * x(i, j);
-    return static_cast<float>(
-        t * (z < 0.01 ? z * (1.0 / 3.0 - z * z / 45.0) : 1.0 / std::tanh(z) - 1.0 / z));
-  };
-  fill_elements<float>(args.out[0], value, kParallelGrain / 8);
-  fill_elements<float>(args.out[1], slope, kParallelGrain / 8);
+  parallel_for(args.in[0].size(), kParallelGrain / 8, [=](std::int64_t begin, std::int64_t end) {
+    for (std::int64_t i = begin; i < end; ++i) {
+      const double z = t * x[i];
+      if (z < 0.01) {
+        values[i] = static_cast<float>(z * z * (1.0 / 6.0 - z * z / 180.0));
+        slopes[i] = static_cast<float>(t * (z * (1.0 / 3.0 - z * z / 45.0)));
+      } else {
+        values[i] = static_cast<float>(z + std::log1p(-std::exp(-2.0 * z)) - std::log(2.0 * z));
+        slopes[i] = static_cast<float>(t * (1.0 / std::tanh(z) - 1.0 / z));
+      }
+    }
+  });
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <limits>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -161,27 +162,30 @@ void cross_entropy(const RowJob& job) {
   });
 }
 
-// Returns 0 for each row whose targets are probabilities, and NaN for the others.
-HWY_INLINE Doubles target_fault(const RowGroup& g) {
-  const Doubles mass = sum_of(g, [g](std::int64_t i) HWY_ATTR {
-    const Doubles t = load(g.other + i);
-    return where_at_most(0.0, t, t, kNan);
-  });
-  return where_at_most(larger(mass - 1.0, 1.0 - mass), 1e-4, 0.0 * mass, kNan);
+// Returns a target, or NaN if it is negative.
+HWY_INLINE Doubles checked_target(const RowGroup& g, std::int64_t i) {
+  const Doubles t = load(g.other + i);
+  return where_at_most(0.0, t, t, kNan);
+}
+
+// Returns 0 for each row whose checked targets have the sum 1, and NaN for the others.
+HWY_INLINE Doubles target_fault(Doubles sum) {
+  return where_at_most(larger(sum - 1.0, 1.0 - sum), 1e-4, 0.0 * sum, kNan);
 }
 
 void weighted_entropy(const RowJob& job) {
   static_assert(kLanes <= RowJob::kFactorPadding);
   RowWalk walk(job, -kInfinity);
-  std::vector<double> memory(static_cast<std::size_t>(walk.size()));
+  const auto memory =
+      std::make_unique_for_overwrite<double[]>(static_cast<std::size_t>(walk.size()));
   const double* next_factors = job.row_factors;
-  walk.each([&next_factors, powers = memory.data(), weights = job.column_factors,
+  walk.each([&next_factors, powers = memory.get(), weights = job.column_factors,
              own = 1.0 - job.number,
              spread = job.number / static_cast<double>(job.cols)](const RowGroup g) HWY_ATTR {
     const double* factors = std::exchange(next_factors, next_factors + (g.across ? kLanes : 1));
-    const Doubles fault = target_fault(g);
     if (!g.across && *factors == 0.0) {
-      store(fault, g.results);
+      const auto term = [g](std::int64_t i) HWY_ATTR { return checked_target(g, i); };
+      store(target_fault(sum_of(g, term)), g.results);
       std::fill_n(g.out, g.size, 0.0F);
       return;
     }
@@ -197,17 +201,19 @@ void weighted_entropy(const RowJob& job) {
       const Doubles weight = g.across ? Doubles(weights[i / kLanes]) : load(weights + i);
       return weight * fused(load(g.other + i), own, spread);
     };
+    Doubles given = 0.0;
     Doubles mass = 0.0;
     Doubles loss = 0.0;
     for (std::int64_t i = 0; i < g.size; i += kLanes) {
       const Doubles t = target_at(i);
+      given = given + checked_target(g, i);
       mass = mass + t;
       loss = loss + where_at_most(t, 0.0, 0.0, t * (top - load(g.x + i)));
     }
     mass = g.total(mass);
     const Doubles factor = g.across ? load(factors) : Doubles(*factors);
     loss = factor * fused(mass, log_of(sum), g.total(loss));
-    store(where_at_most(factor, 0.0, 0.0, loss) + fault, g.results);
+    store(where_at_most(factor, 0.0, 0.0, loss) + target_fault(g.total(given)), g.results);
 
     const Doubles share = mass / sum;
     for (std::int64_t i = 0; i < g.size; i += kLanes) {
