@@ -104,7 +104,8 @@ void Step::checked_first(const Work& work, StepResult& result) {
   check_norm(work, result.norm);
 }
 
-void Step::checked_last(Work& work, detail::DeferredChecks& checks, StepResult& result) {
+void Step::checked_last(Work& work, detail::DeferredChecks& checks, Gathered* metrics,
+                        StepResult& result) {
   // Enqueue the rest of the step's work, and what has to be known of it.
   detail::Readout readout;
   const std::size_t value = readout.add_sums(work.at.value);
@@ -118,6 +119,8 @@ void Step::checked_last(Work& work, detail::DeferredChecks& checks, StepResult& 
   backward(work, bands ? bands->gradient() : work.at.gradient);
   work.has_gradients = true;
   update_.request(readout);
+  const std::size_t before_metrics = checks.size();
+  if (metrics != nullptr) metrics->add_built_in(work.output.detach(), work.batch);
   checks.measure(readout);
   readout.read();
 
@@ -125,7 +128,7 @@ void Step::checked_last(Work& work, detail::DeferredChecks& checks, StepResult& 
   checks.run(readout, 0, before_backward);
   bool have_changed = false;  // a tape may saturate its gradient
   try {
-    have_changed = checks.run(readout, before_backward, checks.size());
+    have_changed = checks.run(readout, before_backward, before_metrics);
   } catch (const Error& error) {
     if (error.code() != Errc::non_finite) throw;
     refuse("gradient", std::nan(""), work, first_bad(work));
@@ -135,6 +138,7 @@ void Step::checked_last(Work& work, detail::DeferredChecks& checks, StepResult& 
   if (bands) result.energy = bands->energy(readout);
   result.norm = have_changed ? update_.norm() : update_.receive(readout);
   check_norm(work, result.norm);
+  checks.run(readout, before_metrics, checks.size());
 }
 
 std::optional<DenseSteps> Step::dense(const Gathered* metrics) const {
@@ -192,7 +196,7 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
   if (checks && detail::DeferredChecks::defers(work.at.value) &&
       detail::DeferredChecks::defers(work.at.gradient) &&
       (schedule_ == nullptr || PendingBands::serves(*schedule_))) {
-    checked_last(work, *checks, result);
+    checked_last(work, *checks, metrics, result);
   } else {
     if (checks) checks->finish();
     checked_first(work, result);

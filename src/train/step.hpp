@@ -66,7 +66,8 @@ class Step {
   /// Loss, gradients and their norm, each checked before the next is made.
   void checked_first(const Work& work, StepResult& result);
   /// Computes the same on a GPU, and checks it last, so that the host waits once.
-  void checked_last(Work& work, detail::DeferredChecks& checks, StepResult& result);
+  void checked_last(Work& work, detail::DeferredChecks& checks, Gathered* metrics,
+                    StepResult& result);
   void backward(const Work& work, const Tensor& gradient);
   void check_norm(const Work& work, double norm) const;
 

@@ -174,14 +174,49 @@ def test_means_of_rows_outside_equal_the_cpus(adapter: str, name: str, shape: An
         np.testing.assert_allclose(ours, theirs, rtol=1e-5, atol=1e-7 * max(1, abs(theirs).max()))
 
 
+# Distant points near one geodesic need many iterations.
+NEARLY_COLLINEAR = np.array([[0.9999, 0.0], [-0.999, 0.01], [0.9, 0.0]], np.float32)
+
+
 def test_a_slow_mean_converges_or_raises_as_on_the_cpu(adapter: str) -> None:
-    """Two distant points, nearly on a line, need about a hundred iterations."""
-    x = np.float32([[0.9999, 0.0], [-0.999, 0.01], [0.9, 0.0]])
-    ball = st.PoincareBall()
+    x, ball = NEARLY_COLLINEAR, st.PoincareBall()
     found, expected = (ball.frechet_mean(st.Tensor(x, device=on)) for on in (adapter, "cpu"))
     np.testing.assert_allclose(found.numpy(), expected.numpy(), rtol=1e-6)
     with pytest.raises(st.Error, match="scaled gradient norm after 20 iterations: got"):
         ball.frechet_mean(st.Tensor(x, device=adapter), max_iter=20)
+
+
+def mean_in_a_step(device: str, x: Any, weights: Any, **options: Any) -> Any:
+    """Returns the mean of a training step's forward pass, in which checks are deferred."""
+    means = []
+
+    class Centre(nn.Module):
+        def __init__(self) -> None:
+            super().__init__()
+            self.shift = nn.Parameter(st.zeros(1, 2))
+
+        def forward(self, rows: st.Tensor) -> st.Tensor:
+            given = st.Tensor(weights, device=device)
+            means.append(st.PoincareBall().frechet_mean(rows + self.shift, given, **options))
+            return rows - means[-1]
+
+    session, batch = st.SpiralSession(device=device), (st.Tensor(x), st.Tensor(0 * x))
+    model = session.prepare_module(Centre())
+    session.trainer().fit(model, nn.MeanSquaredError(), [batch], 1, progress=False)
+    return means[0].detach().numpy()
+
+
+@pytest.mark.parametrize("copies", [1, 700])
+def test_a_slow_mean_in_a_step_converges_or_raises(adapter: str, copies: int) -> None:
+    x, weights = np.tile(NEARLY_COLLINEAR, (copies, 1)), np.tile([[2.0], [2], [1]], (copies, 1))
+    found, expected = (mean_in_a_step(on, x, weights) for on in (adapter, "cpu"))
+    np.testing.assert_allclose(found, expected, rtol=1e-6)
+    with pytest.raises(st.Error, match="scaled gradient norm after 20 iterations: got"):
+        mean_in_a_step(adapter, x, weights, max_iter=20)
+    with pytest.raises(ValueError, match="weight 0: got -2, expected >= 0"):
+        mean_in_a_step(adapter, x, -weights)
+    with pytest.raises(ValueError, match="weights: got all 0"):
+        mean_in_a_step(adapter, x, 0 * weights)
 
 
 def test_group_means_equal_the_cpus(adapter: str) -> None:
@@ -290,6 +325,19 @@ print(json.dumps([passes(call, x) for call in calls]))"""
     assert groups["bytes_down"] == 8 * 256
     assert groups["bytes_up"] <= 16 * 4096
     assert groups["launches"] <= 16
+
+
+@emulated
+def test_batch_normalisation_adds_no_wait_to_a_step(gpu: Any) -> None:
+    program = """
+def fit(*layers):
+    session = st.SpiralSession(device=device)
+    model, trainer = session.prepare_module(nn.Sequential(*layers)), session.trainer()
+    batches = st.dataset.from_tensors(np.zeros((512, 32)), np.zeros((512, 32))).batched(128)
+    return counted(lambda: trainer.fit(model, nn.MeanSquaredError(), batches, 1, progress=False))
+print(json.dumps([fit(nn.PoincareLinear(32, 32)), fit(nn.PoincareBatchNorm(32))]))"""
+    linear, norm = counts_of(gpu, program)
+    assert (norm["waits"], norm["uploads"]) == (linear["waits"], linear["uploads"])
 
 
 @emulated

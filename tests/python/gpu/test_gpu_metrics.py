@@ -161,3 +161,42 @@ print(json.dumps([counted(lambda: measure(*case)) for case in cases]))"""
     for counts in run(gpu, program):
         assert (counts["waits"], counts["uploads"]) == (4, 0)
         assert counts["bytes_down"] < 4 * 64 * 300
+
+
+@pytest.mark.parametrize(
+    ("bad_input", "bad_target", "message"),
+    [(0.0, 0.5, r"\[accuracy\] batch 1, target, row 2"), (np.nan, 1.0, "batch 1, loss: got")],
+)
+def test_a_step_raises_the_first_error_and_changes_nothing(
+    adapter: str, bad_input: float, bad_target: float, message: str
+) -> None:
+    x, y = np.ones((8, 3), np.float32), np.zeros((8, 1), np.float32)
+    x[6, 0], y[6, 0] = bad_input, bad_target
+    session, weights = st.SpiralSession(device=adapter), []
+    model = session.prepare_module(st.nn.Linear(3, 1))
+
+    def batches() -> Any:
+        for rows in (slice(4), slice(4, 8)):
+            weights.append(model.weight.tolist())
+            yield st.Tensor(x[rows]), st.Tensor(y[rows])
+
+    with pytest.raises(ValueError, match=message):
+        session.trainer().fit(
+            model, st.nn.MeanSquaredError(), batches(), 1, metrics=["accuracy"], progress=False
+        )
+    assert model.weight.tolist() == weights[1] != weights[0]
+
+
+@pytest.mark.parametrize("gpu", ["cuda"], indirect=True)
+def test_metrics_add_one_wait_to_an_epoch(gpu: Any) -> None:
+    program = """
+import numpy as np
+session = st.SpiralSession(device=device)
+model, trainer = session.prepare_module(st.nn.Linear(3, 1)), session.trainer()
+batches = st.dataset.from_tensors(np.eye(24, 3), np.eye(24, 1)).batched(4)
+def fit(names):
+    trainer.fit(model, st.nn.MeanSquaredError(), batches, 1, metrics=names, progress=False)
+print(json.dumps([counted(lambda: fit(names)) for names in ([], ["f1"], ["auc"], ["r2"])]))"""
+    without, *others = run(gpu, program)
+    for counts in others:
+        assert (counts["waits"], counts["uploads"]) == (without["waits"] + 1, without["uploads"])
