@@ -12,7 +12,6 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/detail.hpp"
-#include "tensor/deferred_checks.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -57,7 +56,7 @@ class Counted final : public ClassMetric {
       truth.truth += weight;
       said.said += weight;
       truth.occurs = said.occurs = true;
-      if (&truth == &said) truth.right += weight;
+      truth.right += weight * static_cast<double>(row.truth == row.said);
     }
   }
   void take_over(const ClassMetric& other) override {
@@ -171,13 +170,13 @@ class Auc final : public ClassMetric {
 
  protected:
   void take(std::span<const ScoredRow> rows) override {
-    std::vector<std::int32_t> truth;
+    std::vector<std::int32_t> truth(rows.size());
+    std::ranges::transform(rows, truth.begin(), &ScoredRow::truth);
     std::vector<float> weights;
-    for (const ScoredRow& row : rows) {
-      truth.push_back(row.truth);
-      weights.push_back(row.weight);
+    if (std::ranges::any_of(rows, [](const ScoredRow& row) { return row.weight != 1.0F; })) {
+      weights.resize(rows.size());
+      std::ranges::transform(rows, weights.begin(), &ScoredRow::weight);
     }
-    if (std::ranges::all_of(weights, [](float w) { return w == 1.0F; })) weights.clear();
     append(truth, weights);
   }
   [[nodiscard]] bool needs_scores() const override { return true; }
@@ -262,7 +261,7 @@ void check_class_batch(const std::string& name, std::int64_t number, const Metri
 
 // Returns the words of each row's `ScoredRow`. Inside a training step, a GPU's check is deferred.
 Tensor scored_rows(const std::string& name, std::int64_t number, const Tensor& prediction,
-                   const Batch& batch) {
+                   const Batch& batch, bool is_doubtful) {
   const MetricOperands given(prediction, batch);
   const Scores scores = marked_scores(prediction);
   const auto explain = [=] { check_class_batch(name, number, given, scores); };
@@ -278,8 +277,9 @@ Tensor scored_rows(const std::string& name, std::int64_t number, const Tensor& p
          std::array{detail::operand_of(records), detail::operand_of(probe)},
          ScoredRowsCall{.are_probabilities = scores == Scores::probabilities,
                         .are_log_probabilities = scores == Scores::log_probabilities,
-                        .wants_loss = name == "log_loss"});
-  detail::check_if_non_finite(probe, explain);
+                        .wants_loss = name == "log_loss",
+                        .wants_likeness = is_doubtful});
+  check_probe(probe, explain);
   return records;
 }
 
@@ -304,14 +304,16 @@ void ClassMetric::update(const Tensor& prediction, const Batch& batch) {
          text("batch ", batches_, ", target: got ", batch.target.rows(), " rows, expected ",
               prediction.rows()));
   }
-  const Tensor records = scored_rows(name_, batches_, prediction, batch);
-  classes_ = classes;
-  cols_ = prediction.cols();
-  ++batches_;
 
   // Mistaking probabilities for logits changes neither the argmax nor the AUC of two classes.
-  const bool needs_logits = name_ == "auc" ? cols_ > 2 : cols_ == 1 || name_ == "log_loss";
+  const std::int64_t cols = prediction.cols();
+  const bool needs_logits = name_ == "auc" ? cols > 2 : cols == 1 || name_ == "log_loss";
   const bool is_doubtful = needs_logits && !has_known_scores(prediction);
+  const Tensor records = scored_rows(name_, batches_, prediction, batch, is_doubtful);
+  classes_ = classes;
+  cols_ = cols;
+  ++batches_;
+
   unread_.add(records, [this, is_doubtful](std::span<const std::byte> bytes) {
     const auto rows = records_in<ScoredRow>(bytes);
     if (is_doubtful) seen_.add(rows);
@@ -328,10 +330,11 @@ void ClassMetric::add_scores_of(const Tensor& prediction) {
   Tensor own = prediction.detach();
   if (is_one_log || !own.device().is_cpu()) own = is_one_log ? own.exp() : own.clone();
   unread_.add(own, [this, converts](std::span<const std::byte> bytes) {
-    auto logits = records_in<float>(bytes);
-    if (converts) {
-      for (float& x : logits) x = logit_of_probability(x, cols_);
-    }
+    const auto given = records_in<float>(bytes);
+    if (!converts) return take_scores(given, cols_);
+    std::vector<float> logits(given.size());
+    std::ranges::transform(given, logits.begin(),
+                           [this](float x) { return logit_of_probability(x, cols_); });
     take_scores(logits, cols_);
   });
 }

@@ -75,7 +75,8 @@ void LogitsSeen::add(const float* scores, std::int64_t rows, std::int64_t cols) 
 
 void LogitsSeen::add(std::span<const ScoredRow> rows) {
   for (const ScoredRow& row : rows) {
-    like_probabilities_ = like_probabilities_ && row.is_like_probabilities != 0;
+    if (!like_probabilities_) break;
+    like_probabilities_ = row.is_like_probabilities != 0;
     is_distinct_ = is_distinct_ || row.is_distinct != 0;
   }
   rows_ += std::ssize(rows);

@@ -13,7 +13,6 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/detail.hpp"
-#include "tensor/deferred_checks.hpp"
 #include "train/class_metrics.hpp"
 #include "train/class_rows.hpp"
 
@@ -56,7 +55,7 @@ Tensor moments_of_chunks(const std::string& name, std::int64_t number, const Ten
   launch(OpId::spare_b0, given.list(),
          std::array{detail::operand_of(records), detail::operand_of(probe)},
          ColumnMomentsCall{.wants_spread = name == "r2"});
-  detail::check_if_non_finite(probe, explain);
+  check_probe(probe, explain);
   return records;
 }
 

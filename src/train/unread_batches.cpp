@@ -29,16 +29,19 @@ void UnreadBatches::read() const {
   const auto bytes_of = [](const Entry& entry) {
     return static_cast<std::size_t>(entry.words.size()) * sizeof(float);
   };
+  const auto room_of = [&](const Entry& entry) { return (bytes_of(entry) + 7) / 8 * 8; };
 
   // Join the results on their device, and download them together.
-  std::vector<std::byte> bytes(static_cast<std::size_t>(words_) * sizeof(float));
+  std::size_t total = 0;
+  for (const Entry& entry : entries_) total += room_of(entry);
+  std::vector<std::byte> bytes(total);
   if (!bytes.empty()) {
     const auto joined = Buffer::allocate(entries_.front().words.device(), bytes.size());
     std::size_t offset = 0;
     for (const Entry& entry : entries_) {
       if (bytes_of(entry) > 0)
         copy_bytes(*entry.words.buffer(), 0, *joined, offset, bytes_of(entry));
-      offset += bytes_of(entry);
+      offset += room_of(entry);
     }
     download(*joined, 0, bytes.data(), bytes.size());
   }
@@ -47,7 +50,7 @@ void UnreadBatches::read() const {
   std::span<const std::byte> rest = bytes;
   for (const Entry& entry : std::exchange(entries_, {})) {
     entry.take(rest.first(bytes_of(entry)));
-    rest = rest.subspan(bytes_of(entry));
+    rest = rest.subspan(room_of(entry));
   }
 }
 

@@ -1,9 +1,10 @@
 // The results of a metric's kernels that the host has not read yet.
 #pragma once
 
+#include <algorithm>
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
 #include <functional>
 #include <mutex>
 #include <span>
@@ -12,6 +13,7 @@
 #include "spiraltorch/data/sample.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
+#include "tensor/deferred_checks.hpp"
 
 namespace spiraltorch::train {
 
@@ -36,12 +38,21 @@ class UnreadBatches {
   mutable std::int64_t words_ = 0;
 };
 
-/// Copies records out of bytes that need not be aligned for them.
+/// Returns the records in the bytes that `UnreadBatches` hands out, which are aligned for doubles.
 template <class Record>
-[[nodiscard]] std::vector<Record> records_in(std::span<const std::byte> bytes) {
-  std::vector<Record> out(bytes.size() / sizeof(Record));
-  if (!out.empty()) std::memcpy(static_cast<void*>(out.data()), bytes.data(), bytes.size());
-  return out;
+[[nodiscard]] std::span<const Record> records_in(std::span<const std::byte> bytes) {
+  return {static_cast<const Record*>(static_cast<const void*>(bytes.data())),
+          bytes.size() / sizeof(Record)};
+}
+
+/// Calls `explain` if a kernel's probe has a NaN. Inside a training step, a GPU's check is
+/// deferred.
+template <class Explain>
+void check_probe(const Tensor& probe, const Explain& explain) {
+  if (!probe.device().is_cpu()) return detail::check_if_non_finite(probe, explain);
+  const auto numbers = probe.host();
+  const auto is_nan = [](float x) { return std::isnan(x); };
+  if (std::any_of(numbers.get(), numbers.get() + probe.size(), is_nan)) explain();
 }
 
 /// The operands of a metric's kernel, on the prediction's device and detached from the graph.

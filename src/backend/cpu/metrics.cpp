@@ -6,7 +6,6 @@
 #include <cmath>
 #include <limits>
 #include <numeric>
-#include <optional>
 #include <span>
 #include <vector>
 
@@ -29,8 +28,16 @@ float weight_of(const KernelArgs& args, std::int64_t i) {
 
 bool is_weight(float w) { return w >= 0 && std::isfinite(w); }
 
+// The loop has no branch that depends on the numbers.
 std::int32_t first_largest(Row row) {
-  return static_cast<std::int32_t>(std::ranges::max_element(row) - row.begin());
+  float top = row[0];
+  std::int32_t place = 0;
+  for (std::int32_t j = 1; j < std::ssize(row); ++j) {
+    const float x = row.data()[j];
+    place += static_cast<std::int32_t>(x > top) * (j - place);
+    top = std::max(top, x);
+  }
+  return place;
 }
 
 bool are_probabilities(Row row) {
@@ -39,24 +46,25 @@ bool are_probabilities(Row row) {
 }
 
 // −∞ masks a class, if another one remains.
-bool are_scores(Row row, const ScoredRowsCall& call) {
-  const auto is_finite = [](float x) { return std::isfinite(x); };
-  if (std::ranges::all_of(row, is_finite)) return true;
-  const bool has_other =
-      std::ranges::any_of(row, is_finite) || (row.size() == 1 && call.are_log_probabilities);
+bool are_masked_scores(Row row, const ScoredRowsCall& call) {
+  const bool has_other = std::ranges::any_of(row, [](float x) { return std::isfinite(x); }) ||
+                         (row.size() == 1 && call.are_log_probabilities);
   return !call.are_probabilities && has_other &&
          std::ranges::all_of(row, [](float x) { return std::isfinite(x) || x < 0; });
 }
 
-std::optional<std::int32_t> class_of(Row target, std::size_t classes) {
-  if (target.size() > 1) {
-    return are_probabilities(target) ? std::optional(first_largest(target)) : std::nullopt;
-  }
-  const float number = target[0];
-  if (!(number >= 0 && number < static_cast<float>(classes) && number == std::floor(number))) {
-    return {};
-  }
-  return static_cast<std::int32_t>(number);
+bool are_finite(Row numbers) {
+  int count = 0;
+  for (const float x : numbers) count |= static_cast<int>(!std::isfinite(x));
+  return count == 0;
+}
+
+// Returns the class, or -1 if the target is invalid.
+std::int32_t class_of(Row target, float classes) {
+  if (target.size() > 1) return are_probabilities(target) ? first_largest(target) : -1;
+  if (!(target[0] >= 0 && target[0] < classes)) return -1;
+  const auto whole = static_cast<std::int32_t>(target[0]);
+  return static_cast<float>(whole) == target[0] ? whole : -1;
 }
 
 // Log-probabilities of several classes are logits already.
@@ -83,30 +91,47 @@ double loss_of(Row z, Row target, std::int32_t truth) {
   return loss;
 }
 
-void scored_rows(const KernelArgs& args) {
+void score_rows(const KernelArgs& args, std::int64_t begin, std::int64_t end) {
   constexpr float kNear = 0.05F;  // a trained model's probabilities get this close to 0 or 1
   const auto call = read_call<ScoredRowsCall>(args);
-  const KernelOperand& x = args.in[0];
-  parallel_for(x.rows, 4 * row_grain(x.cols), [&](std::int64_t begin, std::int64_t end) {
-    std::vector<float> room;
-    for (std::int64_t i = begin; i < end; ++i) {
-      const Row scores = row_of(x, i), target = row_of(args.in[1], i);
-      const auto truth = class_of(target, std::max<std::size_t>(scores.size(), 2));
-      const bool is_valid = truth && is_weight(weight_of(args, i)) && are_scores(scores, call);
-      data<float>(args.out[1])[i] = is_valid ? 0.0F : kInvalid;
-      ScoredRow& out = data<ScoredRow>(args.out[0])[i] = {};
-      if (!truth || !is_valid) continue;
+  const auto cols = static_cast<std::size_t>(args.in[0].cols);
+  const auto target_cols = static_cast<std::size_t>(args.in[1].cols);
+  const auto classes = static_cast<float>(std::max<std::size_t>(cols, 2));
+  const float* next_scores = row_of(args.in[0], begin).data();
+  const float* next_target = row_of(args.in[1], begin).data();
+  const float* weights = args.in.size() > 2 ? data<const float>(args.in[2]) : nullptr;
+  auto* records = data<ScoredRow>(args.out[0]);
+  auto* probe = data<float>(args.out[1]);
+  const bool has_finite_scores =
+      are_finite({next_scores, static_cast<std::size_t>(end - begin) * cols});
 
-      const Row z = as_logits(scores, call, room);
-      const bool is_binary = z.size() == 1;
-      out.loss = call.wants_loss ? loss_of(z, target, *truth) : 0.0;
-      out.weight = weight_of(args, i);
-      out.truth = *truth;
-      out.said = is_binary ? static_cast<std::int32_t>(z[0] >= 0) : first_largest(z);
-      out.is_like_probabilities = is_binary ? z[0] >= 0 && z[0] <= 1 : are_probabilities(z);
-      out.is_distinct = !is_binary || z[0] <= kNear || z[0] >= 1.0F - kNear;
-    }
-  });
+  std::vector<float> room;
+  for (std::int64_t i = begin; i < end; ++i, next_scores += cols, next_target += target_cols) {
+    const Row scores(next_scores, cols), target(next_target, target_cols);
+    const float weight = weights == nullptr ? 1.0F : weights[i];
+    const std::int32_t truth = class_of(target, classes);
+    const bool is_valid =
+        truth >= 0 && is_weight(weight) &&
+        (has_finite_scores || are_finite(scores) || are_masked_scores(scores, call));
+    probe[i] = is_valid ? 0.0F : kInvalid;
+    ScoredRow& out = records[i] = {};
+    if (!is_valid) continue;
+
+    const Row z = as_logits(scores, call, room);
+    out.weight = weight;
+    out.truth = truth;
+    out.said = cols == 1 ? static_cast<std::int32_t>(z[0] >= 0) : first_largest(z);
+    if (call.wants_loss) out.loss = loss_of(z, target, truth);
+    if (!call.wants_likeness) continue;
+    out.is_like_probabilities =
+        cols == 1 ? std::clamp(z[0], 0.0F, 1.0F) == z[0] : are_probabilities(z);
+    out.is_distinct = cols > 1 || std::min(z[0] - kNear, (1.0F - kNear) - z[0]) <= 0;
+  }
+}
+
+void scored_rows(const KernelArgs& args) {
+  parallel_for(args.in[0].rows, 4 * row_grain(args.in[0].cols),
+               [&](std::int64_t begin, std::int64_t end) { score_rows(args, begin, end); });
 }
 
 // The sums of some rows, with an array for each so that loops over the columns are vectorised.

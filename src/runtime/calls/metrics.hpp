@@ -16,8 +16,11 @@ struct ScoredRowsCall {
   bool are_probabilities = false;
   bool are_log_probabilities = false;
   bool wants_loss = false;
+  bool wants_likeness = false;  ///< whether `is_like_probabilities` is needed
 
-  auto fields() { return std::tie(are_probabilities, are_log_probabilities, wants_loss); }
+  auto fields() {
+    return std::tie(are_probabilities, are_log_probabilities, wants_loss, wants_likeness);
+  }
 };
 
 /// `spare_b0`
