@@ -53,14 +53,16 @@ PooledOnGpu pooled_on_gpu(std::span<const Tensor> densities, std::span<const dou
                           bool wants_means) {
   std::vector<std::size_t> order(densities.size());
   std::iota(order.begin(), order.end(), std::size_t{0});
-  const auto unused = std::ranges::stable_partition(order, [&](auto u) { return shares[u] > 0; });
+  const auto has_weight = [&](std::size_t u) { return shares[u] > 0; };
+  const auto used = static_cast<std::size_t>(
+      std::stable_partition(order.begin(), order.end(), has_weight) - order.begin());
   const std::int64_t room =
       std::min<std::int64_t>(ops::most_temporary_numbers(densities[0].device()), 1 << 26);
   const auto most = static_cast<std::size_t>(std::max<std::int64_t>(1, room / densities[0].size()));
 
   PooledOnGpu out;
   const std::span<const std::size_t> all = order;
-  for (const auto part : {all.first(all.size() - unused.size()), all.last(unused.size())}) {
+  for (const auto part : {all.first(used), all.subspan(used)}) {
     for (std::size_t first = 0; first < part.size(); first += most) {
       out.add(densities, part.subspan(first, std::min(most, part.size() - first)), shares,
               wants_means);
