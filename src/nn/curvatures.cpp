@@ -11,6 +11,7 @@
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/nn/sequence.hpp"
 #include "spiraltorch/nn/sequential.hpp"
+#include "tensor/deferred_checks.hpp"
 #include "tensor/gradient_marks.hpp"
 
 namespace spiraltorch::nn {
@@ -25,14 +26,11 @@ std::optional<LayerSpace> input_space(const Module& layer) {
   return spaces.takes_features ? std::nullopt : spaces.input;
 }
 
-// Counts clipped points. On the hyperboloid, a point is clipped if it lies at the maximum radius,
+// Counts clipped points by their lengths. On the hyperboloid, a point is clipped if it lies at the maximum radius,
 // or at the radius that corresponds to a ball's clipping radius.
-std::int64_t count_clipped(const Tensor& points, const LayerSpace& space) {
+std::int64_t count_clipped(std::span<const float> lengths, const LayerSpace& space, double rim) {
   const double root = std::sqrt(-space.curvature);
-  const double rim = std::min(space.rim, detail::mark_of(points).space.rim);
-  const Tensor rows = points.detach();
-  const Tensor lengths = (space.is_lorentz ? rows.slice({}, {1}) : rows).norm(Axis::cols);
-  return std::ranges::count_if(lengths.data(), [&](float length) {
+  return std::ranges::count_if(lengths, [&](float length) {
     if (!space.is_lorentz) return root * length >= rim / kBallSlack;
     const double radius = std::asinh(root * length);
     return radius > kLorentzMax - 0.05 || std::abs(radius - 2.0 * std::atanh(rim)) < 0.05;
@@ -115,10 +113,20 @@ template <class Owner>
 void RimCounts::add(const Owner& owner, std::uint64_t number, const Tensor& points,
                     const LayerSpace& space) {
   if (space.curvature == 0.0) return;
-  const std::int64_t clipped = count_clipped(points, space);
-  Count& count = counts_[number];
-  count.excess += 2 * clipped - points.rows();
-  if (clipped > 0 && count.layer.empty()) count.layer = class_name_of(owner);
+  const double rim = std::min(space.rim, detail::mark_of(points).space.rim);
+  const Tensor rows = points.detach();
+  const Tensor lengths = (space.is_lorentz ? rows.slice({}, {1}) : rows).norm(Axis::cols);
+
+  // On a GPU the lengths arrive with the step's other checks, when the layer may be gone.
+  const bool is_later = detail::DeferredChecks::defers(lengths);
+  const auto add_lengths = [this, number, space, rim, is_later, &owner,
+                            name = is_later ? class_name_of(owner) : ""](std::span<const float> all) {
+    const std::int64_t clipped = count_clipped(all, space, rim);
+    Count& count = counts_[number];
+    count.excess += 2 * clipped - std::ssize(all);
+    if (clipped > 0 && count.layer.empty()) count.layer = is_later ? name : class_name_of(owner);
+  };
+  detail::DeferredChecks::read(lengths, add_lengths);
 }
 
 void RimCounts::report(std::string_view op) const {

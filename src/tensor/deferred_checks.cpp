@@ -1,5 +1,6 @@
 #include "tensor/deferred_checks.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 #include <cstdint>
@@ -45,14 +46,30 @@ void DeferredChecks::add(const Tensor& probe, double limit, std::function<void()
   collecting_checks->checks_.push_back({probe.detach(), limit, std::move(check)});
 }
 
+void DeferredChecks::read(const Tensor& x, std::function<void(std::span<const float>)> reader) {
+  if (!defers(x)) return reader(x.data());
+  collecting_checks->checks_.push_back({x.detach(), 0.0, {}, std::move(reader)});
+}
+
 void DeferredChecks::measure(Readout& readout) {
   close();
-  for (Check& check : checks_) check.number = readout.add_sums(check.probe);
+  for (Check& check : checks_) {
+    const auto bytes = static_cast<std::size_t>(check.probe.size()) * sizeof(float);
+    check.number =
+        check.read ? readout.add_copy(check.probe.buffer(), bytes) : readout.add_sums(check.probe);
+  }
 }
 
 bool DeferredChecks::run(const Readout& readout, std::size_t first, std::size_t end) {
   bool has_run = false;
   for (const Check& check : std::span(checks_).subspan(first, end - first)) {
+    if (check.read) {
+      std::vector<float> values(static_cast<std::size_t>(check.probe.size()));
+      std::ranges::copy(readout.copy(check.number), std::as_writable_bytes(std::span(values)).begin());
+      check.read(values);
+      continue;
+    }
+
     // The norm bounds every element. The margin covers the rounding of the squares.
     const TensorSums& sums = readout.sums(check.number);
     if (sums.is_ordinary && std::sqrt(sums.squares) + kLeastSummed < 0.999 * check.limit) continue;

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <span>
 #include <vector>
 
 #include "base/non_copyable.hpp"
@@ -23,6 +24,9 @@ class DeferredChecks : NonCopyable {
   /// Defers `check`, which runs only if an element of `probe` may not be finite, or may exceed
   /// `limit` in size. `defers(probe)` must hold.
   static void add(const Tensor& probe, double limit, std::function<void()> check);
+  /// Gives `reader` the elements of x: at once, or where the check of x would be deferred, at its
+  /// place among the checks.
+  static void read(const Tensor& x, std::function<void(std::span<const float>)> reader);
 
   [[nodiscard]] std::size_t size() const noexcept { return checks_.size(); }
   /// Stops collecting, so that later checks run at once, and adds the probes to `readout`.
@@ -38,6 +42,7 @@ class DeferredChecks : NonCopyable {
     Tensor probe;
     double limit;
     std::function<void()> run;
+    std::function<void(std::span<const float>)> read{};  // in place of `run`
     std::size_t number = 0;  // in the readout
   };
   void close() noexcept;

@@ -7,6 +7,15 @@
 #include "train/table_loss.hpp"
 
 namespace spiraltorch::train {
+namespace {
+
+std::optional<float> ignored_class_of(const nn::Loss& loss, const Batch& batch) {
+  const auto* entropy = find_type<const nn::CrossEntropy>(&loss);
+  if (entropy == nullptr || !entropy->ignore_index() || batch.target.cols() != 1) return {};
+  return static_cast<float>(*entropy->ignore_index());
+}
+
+}  // namespace
 
 Tensor brought_to(const Tensor& x, DeviceId device) {
   return x.device() == device ? x.detach() : x.detach().to(device);
@@ -24,10 +33,11 @@ std::optional<DeviceId> device_of(const nn::Module& module) {
   return named.front().second.device();
 }
 
-void select_tokens(const nn::Loss& loss, Tensor& output, Batch& batch) {
+void select_tokens(const nn::Loss& loss, Tensor& output, Batch& batch, bool keeps_ignored) {
   const auto* entropy = find_type<const nn::CrossEntropy>(&loss);
   if (entropy == nullptr) return;
-  const nn::TokenRows rows = nn::token_rows(*entropy, {output, batch.target, batch.weight});
+  const nn::TokenRows all{output, batch.target, batch.weight};
+  const nn::TokenRows rows = keeps_ignored ? nn::flat_tokens(all) : nn::token_rows(*entropy, all);
   output = rows.prediction;
   batch.target = rows.target;
   batch.weight = rows.weight;
@@ -65,7 +75,9 @@ RequestedDivisor::RequestedDivisor(const nn::Loss& loss, const Batch& batch,
   const auto request = [&](const Tensor& x) {
     return readout.add_copy(x.buffer(), static_cast<std::size_t>(x.size()) * sizeof(float));
   };
-  if (!class_weights_of(loss, batch).empty()) target_ = request(batch.target);
+  if (!class_weights_of(loss, batch).empty() || ignored_class_of(loss, batch)) {
+    target_ = request(batch.target);
+  }
   if (batch.weight) weight_ = request(*batch.weight);
 }
 
@@ -79,6 +91,16 @@ double RequestedDivisor::result(const detail::Readout& readout) const {
   Batch batch = batch_;
   if (target_) batch.target = on_host(*target_, batch_.target);
   if (weight_) batch.weight = on_host(*weight_, *batch_.weight);
+  if (const auto ignored = ignored_class_of(loss_, batch)) {
+    std::vector<float> classes = batch.target.data();
+    auto weights = batch.weight ? batch.weight->data() : std::vector(classes.size(), 1.0F);
+    for (std::size_t i = 0; i < classes.size(); ++i) {
+      if (classes[i] == *ignored) classes[i] = weights[i] = 0.0F;
+    }
+    const TensorOptions on_cpu{.device = DeviceId{}};
+    batch.target = Tensor(std::ssize(classes), 1, std::span<const float>(classes), on_cpu);
+    batch.weight = Tensor(std::ssize(classes), 1, std::span<const float>(weights), on_cpu);
+  }
   return divisor_of(loss_, batch);
 }
 

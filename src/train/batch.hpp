@@ -45,8 +45,8 @@ void each_output_on(std::optional<DeviceId> device, nn::Module& module, const Ep
 /// The number of batches in an epoch, for progress reports; 0 if it is unknown.
 [[nodiscard]] std::int64_t known_batches(const EpochSource& batches);
 /// For a cross entropy, reduces output and batch to one row per token that is not ignored, so that
-/// metrics and ranks count the same rows as the loss.
-void select_tokens(const nn::Loss& loss, Tensor& output, Batch& batch);
+/// metrics and ranks count the same rows as the loss. With `keeps_ignored`, all tokens stay.
+void select_tokens(const nn::Loss& loss, Tensor& output, Batch& batch, bool keeps_ignored = false);
 /// Returns the number of rows that the loss averages over, or the sum of their weights.
 [[nodiscard]] double mass_of(const nn::Loss& loss, const Batch& batch);
 /// The class weights, if they enter the denominator of a batch's mean loss.
@@ -58,7 +58,7 @@ void select_tokens(const nn::Loss& loss, Tensor& output, Batch& batch);
 class RequestedDivisor {
  public:
   RequestedDivisor(const nn::Loss& loss, const Batch& batch, detail::Readout& readout);
-  /// Returns `divisor_of`. The loss must have checked the targets.
+  /// Returns `divisor_of`, for which ignored tokens weigh nothing. The loss must have checked the targets.
   [[nodiscard]] double result(const detail::Readout& readout) const;
 
  private:

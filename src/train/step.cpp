@@ -11,6 +11,7 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/gradient_marks.hpp"
+#include "tensor/host_copy.hpp"
 #include "tensor/recent_passes.hpp"
 #include "train/pending_bands.hpp"
 #include "train/ranks/replica.hpp"
@@ -187,9 +188,15 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
   std::optional<detail::DeferredChecks> checks;
   if (update_.is_on_gpu()) checks.emplace();
   const Tensor input = brought_to(batch.input, device_);
+  const detail::HostCopy known_input(input, batch.input);
   Tensor output = module_(input);
   Batch here = beside(output, input, batch);
-  select_tokens(loss_, output, here);
+  const detail::HostCopy known_target(here.target, batch.target);
+
+  // The loss skips ignored tokens by itself, which spares a GPU the list of the others.
+  const bool only_loss = metrics == nullptr && schedule_ == nullptr;
+  const bool keeps_ignored = checks && only_loss && !output.device().is_cpu();
+  select_tokens(loss_, output, here, keeps_ignored);
   Work work = with_loss(here, index, output);
   StepResult result;
   result.rows = batch.input.rows();

@@ -4,6 +4,7 @@
 #include <numeric>
 
 #include "spiraltorch/base/error.hpp"
+#include "tensor/host_copy.hpp"
 
 namespace spiraltorch::train {
 
@@ -42,7 +43,7 @@ nn::LossResult TableLoss::rescaled(nn::LossResult result, const Tensor& target,
                                    const Tensor* weight) const {
   double factor = unit_;
   if (weight != nullptr || !class_weights_.empty()) {
-    const std::vector<float> targets = target.data();
+    const std::vector<float> targets = detail::HostCopy::or_same(target).data();
     const auto weights = weight != nullptr ? weight->data() : std::vector(targets.size(), 1.0F);
     double sum = 0.0;
     for (std::size_t i = 0; i < targets.size(); ++i) {

@@ -19,6 +19,7 @@ for name in JOBS:
     result = job.result(3)
     short, long = (counted(lambda: job.fit(steps)) for steps in (1, 3))
     counts = {kind: (long[kind] - short[kind]) / 2 for kind in long}
+    counts["first waits"] = short["waits"]
     found[name] = {"result": result, "batch": sum(x.nbytes for x in job.batch), **counts}
 print(json.dumps(found))
 """
@@ -35,6 +36,7 @@ def emulated_steps(gpu):
 def test_a_step_waits_once_and_uploads_only_its_batch(emulated_steps, name):
     step = emulated_steps[name]
     assert (step["waits"], step["bytes_up"]) == (1, step["batch"])
+    assert step["first waits"] == 1 + (name == "metrics")  # they are read at the epoch's end
     assert step["bytes_down"] < 2048
     np.testing.assert_allclose(step["result"], Job(name, "cpu").result(3), 2e-3, 2e-5)
 
