@@ -41,7 +41,9 @@ def our_epoch(session: Any, model: Any, loader: Any, optimizer: Any = None) -> R
     trainer = session.trainer(optimizer)
 
     def run() -> float:
-        history = trainer.fit(model, nn.CrossEntropy(), loader, 1, metrics="accuracy", progress=False)
+        history = trainer.fit(
+            model, nn.CrossEntropy(), loader, 1, metrics="accuracy", progress=False
+        )
         return float(history[0][0].metrics["accuracy"])
 
     return run

@@ -26,8 +26,8 @@ std::optional<LayerSpace> input_space(const Module& layer) {
   return spaces.takes_features ? std::nullopt : spaces.input;
 }
 
-// Counts clipped points by their lengths. On the hyperboloid, a point is clipped if it lies at the maximum radius,
-// or at the radius that corresponds to a ball's clipping radius.
+// Counts clipped points by their lengths. On the hyperboloid, a point is clipped if it lies at the
+// maximum radius, or at the radius that corresponds to a ball's clipping radius.
 std::int64_t count_clipped(std::span<const float> lengths, const LayerSpace& space, double rim) {
   const double root = std::sqrt(-space.curvature);
   return std::ranges::count_if(lengths, [&](float length) {
@@ -120,7 +120,8 @@ void RimCounts::add(const Owner& owner, std::uint64_t number, const Tensor& poin
   // On a GPU the lengths arrive with the step's other checks, when the layer may be gone.
   const bool is_later = detail::DeferredChecks::defers(lengths);
   const auto add_lengths = [this, number, space, rim, is_later, &owner,
-                            name = is_later ? class_name_of(owner) : ""](std::span<const float> all) {
+                            name =
+                                is_later ? class_name_of(owner) : ""](std::span<const float> all) {
     const std::int64_t clipped = count_clipped(all, space, rim);
     Count& count = counts_[number];
     count.excess += 2 * clipped - std::ssize(all);

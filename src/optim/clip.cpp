@@ -86,7 +86,8 @@ void scale_in_place(const std::map<std::uintptr_t, nn::Parameter*>& parameters, 
   const detail::GradientLock lock;
   std::map<std::pair<DeviceType, int>, std::vector<KernelOperand>> by_device;
   const auto add = [&](const Tensor& x) {
-    if (x.size() > 0) by_device[{x.device().type, x.device().index}].push_back(detail::operand_of(x));
+    if (x.size() > 0)
+      by_device[{x.device().type, x.device().index}].push_back(detail::operand_of(x));
   };
   for (const auto& [identity, p] : parameters) {
     if (const auto rows = detail::row_gradient(*p)) {

@@ -18,7 +18,8 @@ namespace spiraltorch::optim {
 class GradientNorms {
  public:
   /// With `for_tapes`, the sums of a parameter with a tape are complete, as its step needs them.
-  GradientNorms(detail::Readout& readout, std::span<const nn::Parameter> parameters, bool for_tapes);
+  GradientNorms(detail::Readout& readout, std::span<const nn::Parameter> parameters,
+                bool for_tapes);
 
   /// Returns `gradient_norm`, or nothing if that is beyond the range of the sums.
   [[nodiscard]] std::optional<double> norm(const detail::Readout& readout) const;

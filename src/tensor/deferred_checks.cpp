@@ -65,7 +65,8 @@ bool DeferredChecks::run(const Readout& readout, std::size_t first, std::size_t 
   for (const Check& check : std::span(checks_).subspan(first, end - first)) {
     if (check.read) {
       std::vector<float> values(static_cast<std::size_t>(check.probe.size()));
-      std::ranges::copy(readout.copy(check.number), std::as_writable_bytes(std::span(values)).begin());
+      std::ranges::copy(readout.copy(check.number),
+                        std::as_writable_bytes(std::span(values)).begin());
       check.read(values);
       continue;
     }

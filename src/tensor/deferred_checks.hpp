@@ -43,7 +43,7 @@ class DeferredChecks : NonCopyable {
     double limit;
     std::function<void()> run;
     std::function<void(std::span<const float>)> read{};  // in place of `run`
-    std::size_t number = 0;  // in the readout
+    std::size_t number = 0;                              // in the readout
   };
   void close() noexcept;
 

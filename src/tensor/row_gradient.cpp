@@ -35,7 +35,8 @@ IndexTensor joined_rows(std::span<const RowGradient> parts, std::int64_t count, 
     const KernelOperand low_words{rows.buffer().get(), n, 1, step, 1};
     const KernelOperand column = operand(*out.buffer(), {count, 1});
     launch(OpId::slice_assign, {&low_words, 1}, {&column, 1},
-           SliceAssignCall{.row0 = first, .row_step = 1, .rows = n, .col0 = 0, .col_step = 1, .cols = 1});
+           SliceAssignCall{
+               .row0 = first, .row_step = 1, .rows = n, .col0 = 0, .col_step = 1, .cols = 1});
     first += n;
   }
   return out;
@@ -101,12 +102,14 @@ Tensor dense_gradient(std::span<const RowGradient> parts, Shape shape, DeviceId 
 
 Tensor listed_rows(const Tensor& table, const IndexTensor& rows) {
   Tensor out = Tensor::empty(rows.size(), table.cols(), table.device());
-  launch(OpId::gather_rows, std::array{operand_of(table), as_row(rows)}, std::array{operand_of(out)});
+  launch(OpId::gather_rows, std::array{operand_of(table), as_row(rows)},
+         std::array{operand_of(out)});
   return out;
 }
 
 void put_rows(const IndexTensor& rows, const Tensor& values, Tensor& table) {
-  launch(OpId::spare_m0, std::array{operand_of(values), as_row(rows)}, std::array{operand_of(table)});
+  launch(OpId::spare_m0, std::array{operand_of(values), as_row(rows)},
+         std::array{operand_of(table)});
 }
 
 std::shared_ptr<const RowGradient> row_gradient(const Tensor& leaf) {

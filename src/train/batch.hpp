@@ -58,7 +58,8 @@ void select_tokens(const nn::Loss& loss, Tensor& output, Batch& batch, bool keep
 class RequestedDivisor {
  public:
   RequestedDivisor(const nn::Loss& loss, const Batch& batch, detail::Readout& readout);
-  /// Returns `divisor_of`, for which ignored tokens weigh nothing. The loss must have checked the targets.
+  /// Returns `divisor_of`, for which ignored tokens weigh nothing. The loss must have checked the
+  /// targets.
   [[nodiscard]] double result(const detail::Readout& readout) const;
 
  private:

@@ -14,7 +14,8 @@ class PendingBands {
   /// Returns whether the schedule's weights are fixed. A function needs the energies first.
   [[nodiscard]] static bool serves(const RoundtableSchedule& schedule);
   /// Splits and weights the gradient, and adds its energies to `readout`. Its checks are deferred.
-  PendingBands(const RoundtableSchedule& schedule, const Tensor& gradient, detail::Readout& readout);
+  PendingBands(const RoundtableSchedule& schedule, const Tensor& gradient,
+               detail::Readout& readout);
 
   /// The weighted gradient. An entry that was not finite stays so, whatever its weight.
   [[nodiscard]] const Tensor& gradient() const noexcept { return gradient_; }

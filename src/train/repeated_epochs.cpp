@@ -14,8 +14,7 @@ bool RepeatedEpochs::has_same_data(const EpochSource& source, const Tensor& firs
           first_target.data() == first_target_.data());
 }
 
-double RepeatedEpochs::add(const nn::Loss& loss,
-                           const EpochSource& source, double first_loss,
+double RepeatedEpochs::add(const nn::Loss& loss, const EpochSource& source, double first_loss,
                            const Tensor& first_target) {
   std::string name = loss.repr();
   name = name.substr(0, name.find(" at 0x"));  // a program may create its loss for each epoch

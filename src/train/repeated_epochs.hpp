@@ -9,11 +9,12 @@
 
 namespace spiraltorch::train {
 
-/// Follows consecutive epochs of one module with one loss and data set. A loss that grows from epoch to
-/// epoch shows only beside the first one's, above all if an epoch has a single batch.
+/// Follows consecutive epochs of one module with one loss and data set. A loss that grows from
+/// epoch to epoch shows only beside the first one's, above all if an epoch has a single batch.
 class RepeatedEpochs {
  public:
-  /// Adds an epoch whose first batch had this loss and target. Returns the first loss of its series.
+  /// Adds an epoch whose first batch had this loss and target. Returns the first loss of its
+  /// series.
   [[nodiscard]] double add(const nn::Loss& loss, const EpochSource& source, double first_loss,
                            const Tensor& first_target);
 

@@ -136,7 +136,8 @@ train::PendingBands::PendingBands(const RoundtableSchedule& schedule, const Tens
                                   detail::Readout& readout)
     : gradient_(gradient.detach()) {
   const RoundtableOptions& options = schedule.options();
-  const Tensor sizes = options.by == BandBy::row ? ops::sum(ops::abs(gradient_), Axis::cols) : gradient_;
+  const Tensor sizes =
+      options.by == BandBy::row ? ops::sum(ops::abs(gradient_), Axis::cols) : gradient_;
   detail::check_if_non_finite(sizes, [&schedule, g = gradient_] { (void)schedule.band_energy(g); });
 
   const BandMap map{IndexTensor::empty(1, sizes.size(), ElementType::i32, sizes.device())};

@@ -17,8 +17,8 @@
 #include "train/batch.hpp"
 #include "train/lost_parameters.hpp"
 #include "train/model_encoding.hpp"
-#include "train/repeated_epochs.hpp"
 #include "train/ranks/distribution.hpp"
+#include "train/repeated_epochs.hpp"
 
 namespace spiraltorch {
 namespace train {

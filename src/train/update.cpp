@@ -109,7 +109,7 @@ bool Update::is_of_hyperbolic_model() const {
 }
 
 bool Update::is_network_with_defaults() const {
-  return !options_.default_step && !options_.clip_norm && 
+  return !options_.default_step && !options_.clip_norm &&
          (are_several_layers(on_tape_) || is_rest_of_network(on_tape_, named_)) &&
          has_default_rates(options_, named_);
 }
@@ -229,7 +229,8 @@ void Update::step_tapes(detail::StepRule rule) {
   check_own_tapes();
 
   // The one layer that is left after freezing begins anew, as it does in a new `fit`.
-  const bool is_rest = rule == detail::StepRule::default_of_network && !are_several_layers(on_tape_);
+  const bool is_rest =
+      rule == detail::StepRule::default_of_network && !are_several_layers(on_tape_);
   detail::TapeStepOptions step_options{
       .rule = rule, .earlier_steps = is_rest ? recent_steps_of_frozen(named_) : 0};
 

@@ -37,8 +37,8 @@ struct TapeRows {
   /// Returns the saturated sum. The caller has checked `differential`.
   [[nodiscard]] static TapeGradient sum(const Hypergrad& tape, const TapeGradient& gradient,
                                         const Tensor& differential);
-  /// Checks `differential`, and returns the saturated sum. Inside `DeferredChecks`, a GPU's gradient
-  /// is checked and saturated later.
+  /// Checks `differential`, and returns the saturated sum. Inside `DeferredChecks`, a GPU's
+  /// gradient is checked and saturated later.
   [[nodiscard]] static TapeGradient guarded_sum(const Hypergrad& tape, const TapeGradient& gradient,
                                                 const Tensor& differential);
   /// Returns the saturated sum with a sparse gradient, which this overload checks itself.

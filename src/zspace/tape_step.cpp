@@ -153,7 +153,8 @@ TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions
   }
   check_same_device("apply", {&weights, &gradient});
   check_inplace("apply", weights);
-  if (options.sums && values.ways.empty() && plan_from_sums(tape, values, gradient, options)) return;
+  if (options.sums && values.ways.empty() && plan_from_sums(tape, values, gradient, options))
+    return;
   const Tensor before = rows_ ? listed_rows(weights, *rows_) : weights;
 
   // A Euclidean step keeps bad weights in its result, so they need no pass of their own.
@@ -163,7 +164,8 @@ TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions
   }
 
   if (options.rule != StepRule::plain) {
-    const auto measure = options.rule == StepRule::default_of_hyperbolic ? row_sums : quick_row_sums;
+    const auto measure =
+        options.rule == StepRule::default_of_hyperbolic ? row_sums : quick_row_sums;
     relative_gradient_ = relative_length(measure(tape, before, gradient));
   }
   const double factor = step_factor(options.rule, values, relative_gradient_);

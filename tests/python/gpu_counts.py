@@ -16,7 +16,8 @@ def totals():
     """The counts since the process began. Every download is followed by one wait."""
     driver = ctypes.CDLL(os.environ["SPIRALTORCH_LIB_CUDA"])
     counts = {
-        name: sum(driver.fakeCalls(call.encode()) for call in calls) for name, calls in CALLS.items()
+        name: sum(driver.fakeCalls(call.encode()) for call in calls)
+        for name, calls in CALLS.items()
     }
     for name, call in BYTES.items():
         copied = ctypes.c_longlong()

@@ -77,7 +77,10 @@ JOBS = {
     "roundtable of rows": (network, {"roundtable": with_weights(0, 1, 1, by="row")}),
     "dropout": (lambda: network(nn.Dropout(0.25)), {}),
     "metrics": (network, {"metrics": ["accuracy", "f1"]}),
-    "weights": (network, {"loss": lambda: nn.CrossEntropy(class_weights=[1, 2, 3]), "weights": True}),
+    "weights": (
+        network,
+        {"loss": lambda: nn.CrossEntropy(class_weights=[1, 2, 3]), "weights": True},
+    ),
     "ignored class": (network, {"loss": lambda: nn.CrossEntropy(ignore_index=1)}),
 }
 
@@ -116,4 +119,10 @@ class Job:
         stats = self.fit(steps)
         energy = stats.band_energy
         energies = [] if energy is None else [energy.above, energy.here, energy.beneath]
-        return [stats.mean_loss, stats.grad_norm, *energies, *stats.metrics.values(), *self.values()]
+        return [
+            stats.mean_loss,
+            stats.grad_norm,
+            *energies,
+            *stats.metrics.values(),
+            *self.values(),
+        ]

@@ -134,8 +134,8 @@ class SPIRALTORCH_API Hypergrad {
   void set_gradient_path(GradientPath path) noexcept;
   /// The number of steps that this tape has taken. The bound of the default step falls with it.
   [[nodiscard]] std::int64_t step_count() const noexcept;
-  /// Replaces that number, and forgets the sizes of earlier gradients. Throws `invalid_value` unless
-  /// it is between 0 and 2⁶².
+  /// Replaces that number, and forgets the sizes of earlier gradients. Throws `invalid_value`
+  /// unless it is between 0 and 2⁶².
   void set_step_count(std::int64_t count);
   /// The paths and texts to approach, each as its stages.
   [[nodiscard]] const std::vector<std::vector<Tensor>>& targets() const noexcept {

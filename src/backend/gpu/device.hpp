@@ -107,8 +107,8 @@ class Device : NonCopyable {
   virtual void dispatch(const Shader& shader, std::span<const Constant> constants,
                         std::span<const Binding> bindings, std::span<const std::byte> params,
                         std::uint64_t workgroups) = 0;
-  /// Enqueues independent dispatches of a kernel that defines `run(workgroup, thread)`. CUDA and HIP
-  /// join them into few launches.
+  /// Enqueues independent dispatches of a kernel that defines `run(workgroup, thread)`. CUDA and
+  /// HIP join them into few launches.
   virtual void dispatch_all(const Shader& shader, std::span<const Constant> constants,
                             std::span<const Dispatch> dispatches);
 

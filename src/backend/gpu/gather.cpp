@@ -121,8 +121,8 @@ void add_sorted(Device& device, const Scratch& pairs, const KernelOperand& sourc
   sums.bind(out).bind(pairs).bind(parts).bind(source);
   run(sums, 1, ceil_div(pieces * cols, kThreads));
   if (pieces == 1) return;
-  const auto across = std::min(
-      kAcross, static_cast<std::int64_t>(std::bit_ceil(static_cast<std::uint64_t>(cols))));
+  const auto across =
+      std::min(kAcross, static_cast<std::int64_t>(std::bit_ceil(static_cast<std::uint64_t>(cols))));
   const std::int64_t tiles = ceil_div(cols, across);
   Task join(device, kJoin, {{"WG", kThreads}, {"TX", across}, {"KIND", 0}});
   join.bind(out).bind(pairs).bind(parts);

@@ -46,7 +46,8 @@ std::vector<SummedTensor> summed_tensors(const KernelArgs& args) {
     const KernelOperand& x = *one.values;
     one.groups = std::min(ceil_div(x.size(), kListThreads * kSummedByThread), kMostSumGroups);
     if (one.weights != nullptr) {
-      const auto width = static_cast<std::int64_t>(std::bit_ceil(static_cast<std::uint64_t>(x.cols)));
+      const auto width =
+          static_cast<std::int64_t>(std::bit_ceil(static_cast<std::uint64_t>(x.cols)));
       one.lanes = std::clamp<std::int64_t>(width / 4, 1, kListThreads);
       one.groups = std::min(one.groups, ceil_div(x.rows, kListThreads / one.lanes));
     }
@@ -61,8 +62,9 @@ std::vector<SummedTensor> summed_tensors(const KernelArgs& args) {
 void list_sums(const KernelArgs& args) {
   Device& device = device_of(args);
   const std::vector<SummedTensor> all = summed_tensors(args);
-  const Scratch parts(device, static_cast<std::uint64_t>(all.back().first_part + all.back().groups) *
-                                  sizeof(ListedSums));
+  const Scratch parts(
+      device,
+      static_cast<std::uint64_t>(all.back().first_part + all.back().groups) * sizeof(ListedSums));
   TaskList first_stage, second_stage;
   for (std::size_t i = 0; i < all.size(); ++i) {
     const auto& [x, weights, lanes, groups, first_part] = all[i];

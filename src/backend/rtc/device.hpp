@@ -102,7 +102,8 @@ class Device final : public gpu::Device {
   static std::unique_ptr<Device> open(DeviceId id, std::string_view op);
   Device(DeviceId id, const Platform& platform, const Compiler& compiler, std::string_view op);
   const Kernel& kernel(const gpu::Shader& shader, std::span<const gpu::Constant> constants);
-  void launch(std::string_view name, const Kernel& kernel, void* arguments, std::uint64_t workgroups);
+  void launch(std::string_view name, const Kernel& kernel, void* arguments,
+              std::uint64_t workgroups);
   Kernel make_kernel(const gpu::Shader& shader, std::span<const gpu::Constant> constants);
   [[nodiscard]] std::string code_of(std::string_view name, const std::string& text);
   void* obtain(std::uint64_t bytes, std::string& reason);
@@ -114,7 +115,8 @@ class Device final : public gpu::Device {
   /// Waits for all streams, then reuses the exported blocks. The device's lock must be held.
   void reclaim_exported();
   void wait(std::string_view op);
-  /// Returns a copy that stays valid until an upload from it has ended, or null without room for it.
+  /// Returns a copy that stays valid until an upload from it has ended, or null without room for
+  /// it.
   [[nodiscard]] const void* staged(const void* from, std::uint64_t bytes);
   void shed(std::uint64_t most);
   /// Throws if a driver call returned an error. If the stream has failed too, the device is marked
@@ -140,8 +142,9 @@ class Device final : public gpu::Device {
   std::uint64_t exported_bytes_ = 0;
   std::optional<std::unique_ptr<Blas>> blas_;  ///< set after the first search for the library
   std::vector<std::byte> staging_;
-  std::optional<std::byte*> pinned_;  ///< set at the first large upload; null if the driver has none
-  std::uint64_t pinned_used_ = 0;     ///< by the uploads since the last wait for the default stream
+  std::optional<std::byte*>
+      pinned_;                     ///< set at the first large upload; null if the driver has none
+  std::uint64_t pinned_used_ = 0;  ///< by the uploads since the last wait for the default stream
   std::optional<DriverFailure> lost_;  ///< why the GPU can no longer be used
   std::unordered_map<gpu::KernelKey, Kernel, gpu::KernelKeyHash> kernels_;
 };

@@ -77,12 +77,12 @@ class Translator {
           "  const ListedArguments& arguments = list.all[listed_dispatch(list)];\n";
       call = "kernel.run(workgroup() - arguments.first, threadIdx.x)";
     }
-    return {text(native_.pairs, "namespace {\n", head_, shared_, made.free, "struct Kernel {\n",
-                 bound_, members_, made.members, "};\n", native_.main,
-                 "}\nextern \"C\" __global__ void __launch_bounds__(", threads_, ") ", kEntry,
-                 "(const GRID_CONSTANT ", head, "  Kernel kernel{", started_, "};\n  ", call,
-                 ";\n}\n"),
-            count_of_threads()};
+    return {
+        text(native_.pairs, "namespace {\n", head_, shared_, made.free, "struct Kernel {\n", bound_,
+             members_, made.members, "};\n", native_.main,
+             "}\nextern \"C\" __global__ void __launch_bounds__(", threads_, ") ", kEntry,
+             "(const GRID_CONSTANT ", head, "  Kernel kernel{", started_, "};\n  ", call, ";\n}\n"),
+        count_of_threads()};
   }
 
  private:

@@ -312,10 +312,11 @@ CALL NAMED(cuModuleGetFunction, hipModuleGetFunction)(void** function, void* mod
     return 0;
   }
   if (dlsym(module, name) == nullptr) return kNotFound;
-  auto* found = new fake::Kernel{reinterpret_cast<void (*)(const void*)>(dlsym(module, "call_kernel")),
-                                 *static_cast<const std::size_t*>(dlsym(module, "argument_bytes")),
-                                 static_cast<fake::Machine**>(dlsym(module, "machine")),
-                                 static_cast<char* const*>(dlsym(module, "shared_memory"))};
+  auto* found =
+      new fake::Kernel{reinterpret_cast<void (*)(const void*)>(dlsym(module, "call_kernel")),
+                       *static_cast<const std::size_t*>(dlsym(module, "argument_bytes")),
+                       static_cast<fake::Machine**>(dlsym(module, "machine")),
+                       static_cast<char* const*>(dlsym(module, "shared_memory"))};
   *function = found;
   return found->run == nullptr || found->machine == nullptr ? kNotFound : 0;
 }

@@ -71,6 +71,7 @@ struct Kernel {
 /// Runs all workgroups, one behind the other, on memory full of ones. The threads of each take
 /// turns at barriers, forwards and backwards, so that a missing barrier shows. Workgroups that run
 /// `together` may wait for each other.
-void run(const Kernel& kernel, const void* arguments, Three groups, unsigned threads, bool together);
+void run(const Kernel& kernel, const void* arguments, Three groups, unsigned threads,
+         bool together);
 
 }  // namespace fake

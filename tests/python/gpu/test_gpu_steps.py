@@ -160,7 +160,9 @@ def test_a_step_that_overflows_changes_nothing(wgpu):
     model = session.prepare_module(nn.Sequential(network()))
     before = [p.data() for p in model.parameters()]
     with pytest.raises(ValueError, match="updated weights"):
-        session.trainer().train_epoch(model, nn.MeanSquaredError(), [(FEATURES, FEATURES[:, :3] * 1e3)])
+        session.trainer().train_epoch(
+            model, nn.MeanSquaredError(), [(FEATURES, FEATURES[:, :3] * 1e3)]
+        )
     assert [p.data() for p in model.parameters()] == before
 
 

@@ -1,8 +1,9 @@
+#include "runtime/calls/optim.hpp"
+
 #include <cmath>
 #include <cstring>
 
 #include "ball.hpp"
-#include "runtime/calls/optim.hpp"
 #include "spiraltorch/base/limits.hpp"
 
 using namespace ball_test;
@@ -243,7 +244,8 @@ TEST_CASE("optim: sums of a list of tensors") {
       double squares = 0, weight_squares = 0;
       for (std::size_t i = 0; i < values.size(); ++i) {
         squares += std::pow(double{values[i]}, 2);
-        weight_squares += values[i] != 0 && has_weights[k] != 0 ? std::pow(double{weights[i]}, 2) : 0;
+        weight_squares +=
+            values[i] != 0 && has_weights[k] != 0 ? std::pow(double{weights[i]}, 2) : 0;
       }
       const std::int64_t rows = x.rows - (x.rows + 2) / 3;
       CHECK(got.rows == rows * (has_weights[k] != 0 ? 1 : x.cols));

@@ -12,8 +12,9 @@ spiraltorch::EvalStats fit_irises(spiraltorch::DeviceId device) {
   const auto table = st::dataset::from_table(source_file("examples/iris.csv"), "species");
   const auto [train, held_out] = table.holdout(0.3);
   const st::SpiralSession session({.device = st::to_text(device)});
-  const auto model = session.prepare_module(st::nn::sequential(
-      {st::nn::Linear(4, 16), st::nn::Tanh(), st::nn::Dropout(0.1), st::nn::Linear(16, 3, "head")}));
+  const auto model = session.prepare_module(
+      st::nn::sequential({st::nn::Linear(4, 16), st::nn::Tanh(), st::nn::Dropout(0.1),
+                          st::nn::Linear(16, 3, "head")}));
   const auto trainer = session.trainer();
   (void)trainer->fit(model, st::nn::CrossEntropy(), train.shuffle(0).batched(16), 15, {},
                      {.progress = {}, .metrics = {"accuracy"}});

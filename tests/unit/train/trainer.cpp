@@ -279,7 +279,8 @@ TEST_CASE("evaluation: modes come back, nothing is drawn or changed") {
 
 TEST_CASE("rates, facts and errors of a trainer") {
   ModuleTrainer trainer({.device = "cpu", .fallback_learning_rate = 0.02});
-  CHECK(trainer.repr() == "ModuleTrainer(curvature=-1, hyper_lr=0.05, fallback_lr=0.02, rate_given=True)");
+  CHECK(trainer.repr() ==
+        "ModuleTrainer(curvature=-1, hyper_lr=0.05, fallback_lr=0.02, rate_given=True)");
   const auto layer = std::make_shared<nn::Linear>(2, 2);
   const DataLoader one = dataset::from_tensors(Tensor(1, 2), Tensor(1, 2));
   CHECK(trainer.train_epoch(layer, nn::MeanSquaredError(), one).learning_rate == 0.02);
