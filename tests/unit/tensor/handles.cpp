@@ -199,3 +199,16 @@ TEST_CASE("within a DeviceScope nothing that names its device changes") {
   CHECK_THROWS_AS(Tensor(1, 1), Error);
   CHECK(Tensor(1, 1, kOnHost).device().is_cpu());
 }
+
+TEST_CASE("empty braces stand for a whole axis beside anything that converts to an integer") {
+  enum Column { age, price };
+  Tensor x(2, 2, {1, 2, 3, 4});
+  x.set({}, price, 0.0);
+  CHECK(x.data() == std::vector<float>{1, 0, 3, 0});
+  x.set(Tensor(1, 1, {1}).item(), {}, 5.0);
+  CHECK(x.data() == std::vector<float>{1, 0, 5, 5});
+
+  Tensor y = Tensor::ones(3, 3);
+  y.set({1}, {1}, 0.0);
+  CHECK(y.data() == std::vector<float>{1, 1, 1, 1, 0, 0, 1, 0, 0});
+}
