@@ -129,7 +129,8 @@ def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) ->
     (padding) are accepted. A learnable curvature may have changed since points were stored, so they
     then need only lie within the light cone, or within twice the ball's radius."""
     check_curvature_is_loaded(name, points, manifold)
-    curvature, x = manifold._curvature(), points.detach()
+    with torch.no_grad():  # a checkpoint may recompute a call without this check
+        curvature, x = manifold._curvature(), points.detach()
     radius = (-(curvature.item() if isinstance(curvature, Tensor) else curvature)) ** -0.5
 
     if isinstance(manifold, PoincareBall):
