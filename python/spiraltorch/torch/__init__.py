@@ -11,7 +11,8 @@ Stored pickles name them, so they keep their names.
     - `_compiled` wraps those as custom operations for `torch.compile`;
     - `_formulas` has the geometry in PyTorch's own operations, for float64 and portable calls, with
       the functions of `_elementary`;
-    - `_pairs` computes `dist_matrix` as a matrix product.
+    - `_pairs` computes `dist_matrix` as a matrix product, on a GPU through `_pair_kernels`.
+- `_gpu` launches the GPU kernels of the layers and of `dist_matrix`, which are in `kernels`.
 - `_recomputation` gives second derivatives to kernels and to backward passes written by hand.
 - `_curvature` handles curvatures that are tensors, and `_curvature_gradient` their gradients.
 - `_stored_curvature` saves and loads a manifold's curvature.

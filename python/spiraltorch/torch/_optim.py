@@ -13,6 +13,7 @@ from .._core import InvalidArgument, Unsupported, _torch_step  # type: ignore[at
 from .._flags import check_flags
 from .._warnings import ModelWarning, warn
 from ._curvature import CurvatureParameter, constant
+from ._gpu import fits_a_launch, has_gpu_kernel, is_beside, kappa_from
 from ._manifolds import PoincareBall
 from ._native import dense, gpu_of
 from ._operands import checked
@@ -219,17 +220,24 @@ def _fit_a_kernel(x: Any, state: list[torch.Tensor]) -> bool:
 def _adam_on_hyperboloid(
     x: Any, gradient: torch.Tensor, moments: list[torch.Tensor], *rule: float | torch.Tensor
 ) -> bool:
-    """Takes the whole step with the CPU kernel, if the kernel supports x."""
+    """Takes the whole step with one kernel, if the kernel supports x."""
     manifold = x.manifold
     if not steps_by_kernels(manifold.__class__) or manifold._step_rim() is not None:
         return False
-    if not (x.ndim and x.shape[-1] > 1 and has_kernel(gradient) and _fit_a_kernel(x, moments)):
+    if not (x.ndim and x.shape[-1] > 1 and _fit_a_kernel(x, moments)):
         return False
-    curvature, *numbers = map(constant, (manifold._curvature(), *rule))
-    if curvature is None or None in numbers or not curvature < 0:
+    is_on_gpu = has_gpu_kernel(gradient) and fits_a_launch(x)
+    if not (is_on_gpu or has_kernel(gradient)):
         return False
+
+    source: Any = manifold._curvature()
+    curvature, *numbers = map(constant, (source, *rule))
+    is_on_device = curvature is None and is_on_gpu and is_beside(source, x)
+    if None in numbers or not (is_on_device or (curvature is not None and curvature < 0)):
+        return False
+    kappa = kappa_from(source, sign=-1.0) if curvature is None else -float(curvature)
     largest = moments[2] if len(moments) > 2 else None
-    run("adam_step", (x, gradient, *moments[:2], largest, -curvature, *numbers))
+    run("adam_step", (x, gradient, *moments[:2], largest, kappa, *numbers), on=x)
     torch.autograd.graph.increment_version(x)
     return True
 

@@ -12,11 +12,12 @@ from torch import Tensor
 from ._curvature import rescaled
 from ._formulas import Ball, Hyperboloid
 from ._operands import can_wait_for
+from ._pair_kernels import distances_on_gpu
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-_LEAST_WORK = 2**22  # pairs × coordinates; for less work, the GPU wait outweighs the gain
+_LEAST_WORK = 2**22  # pairs × coordinates; for less work, the direct computation is faster
 _LEAST_WIDTH = 16
 _RESOLUTION = 1e-12  # the smallest resolved squared chord, given float64 coordinates in the ball
 
@@ -45,13 +46,17 @@ def _at_unit_curvature(space: Ball | Hyperboloid, loss: float, x: Tensor, y: Ten
 def distances_by_product(
     rim: float | None, curvature: float | Tensor, operands: Sequence[Tensor], dtype: torch.dtype
 ) -> Tensor | None:
-    """Returns the result of `dist_matrix`, or None where the direct computation is better. It waits
-    for a GPU once."""
+    """Returns the result of `dist_matrix`, or None where the direct computation is better. Without
+    the GPU's kernels, it waits for a GPU once."""
     x, y = operands
-    if x.shape[1] < _LEAST_WIDTH or x.numel() * len(y) < _LEAST_WORK or not can_wait_for(x):
+    if x.shape[1] < _LEAST_WIDTH or x.numel() * len(y) < _LEAST_WORK:
         return None
     if not isinstance(curvature, Tensor) and not curvature < 0:
         return None  # the direct computation raises the error
+    distances = distances_on_gpu(rim, curvature, x, y)
+    if distances is not None or not can_wait_for(x):
+        return distances
+
     space = Hyperboloid() if rim is None else Ball(rim)
     loss = 1e-2 if dtype is torch.float64 else 1e-7
     try:

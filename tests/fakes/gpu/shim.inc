@@ -45,6 +45,15 @@ ONE_WIDE(log1p, __builtin_log1p)
 ONE_WIDE(tanh, __builtin_tanh)
 ONE_WIDE(ceil, __builtin_ceil)
 ONE_WIDE(abs, __builtin_fabs)
+ONE_WIDE(sinh, __builtin_sinh)
+ONE_WIDE(cosh, __builtin_cosh)
+ONE_WIDE(asinh, __builtin_asinh)
+ONE_WIDE(atan, __builtin_atan)
+ONE_WIDE(fabs, __builtin_fabs)
+ONE(sinhf, __builtin_sinhf)
+ONE(asinhf, __builtin_asinhf)
+ONE(fabsf, __builtin_fabsf)
+ONE(__logf, __builtin_logf)
 ONE(sqrt, __builtin_sqrtf)
 ONE(exp, __builtin_expf)
 ONE(log1p, __builtin_log1pf)
@@ -68,6 +77,7 @@ inline float fma(float a, float b, float c) { return __builtin_fmaf(a, b, c); }
 inline double fma(double a, double b, double c) { return __builtin_fma(a, b, c); }
 inline float __fdividef(float a, float b) { return a / b; }
 inline float rsqrtf(float x) { return 1 / __builtin_sqrtf(x); }
+inline double rsqrt(double x) { return 1 / __builtin_sqrt(x); }
 inline double pow(double a, double b) { return __builtin_pow(a, b); }
 inline double max(double a, double b) { return __builtin_fmax(a, b); }
 inline double min(double a, double b) { return __builtin_fmin(a, b); }

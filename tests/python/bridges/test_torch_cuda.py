@@ -1,5 +1,6 @@
 """PyTorch, CuPy and JAX on a real NVIDIA GPU. test_gpu_exchange.py emulates one."""
 
+import copy
 import gc
 import random
 import shutil
@@ -13,9 +14,12 @@ torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 if not torch.cuda.is_available():
     pytest.skip("PyTorch has no CUDA device", allow_module_level=True)
 
+import torch_gpu_checks as checks  # noqa: E402
 from torch_cases import CASES, outcome  # noqa: E402
 
 import spiraltorch.torch as hyperbolic  # noqa: E402
+
+GPU = checks.Gpu("cuda")
 
 
 def delay(cycles=2_000_000):
@@ -222,3 +226,127 @@ def test_autocast_and_results_that_are_changed_in_place():
     assert layer.weight.grad.any()
     with pytest.raises(st.DeviceError, match="got tensors on cuda:0 and cpu"):
         ball.dist(y, y.cpu())
+
+
+# The layers' kernels
+
+
+@pytest.mark.parametrize("name", checks.LAYERS)
+@pytest.mark.parametrize("learnable", [False, True])
+def test_a_layer_equals_its_formula(name, learnable):
+    with torch.backends.cudnn.flags(enabled=True, allow_tf32=False):
+        checks.check_layer(GPU, name, learnable)
+
+
+@pytest.mark.parametrize("name", checks.AUTOCAST)
+@pytest.mark.parametrize("dtype", [torch.bfloat16, torch.float16])
+def test_a_layer_follows_autocast(name, dtype):
+    checks.check_autocast(GPU, name, checks.AUTOCAST[name], dtype)
+
+
+@pytest.mark.parametrize("name", checks.IN_HALF)
+def test_a_layer_takes_weights_in_half_precision(name):
+    checks.check_weights_in_half_precision(GPU, name)
+
+
+@pytest.mark.parametrize(
+    ("name", "is_half"),
+    [(name, False) for name in checks.RECOMPUTED]
+    + [(name, True) for name in checks.RECOMPUTED_IN_HALF],
+)
+def test_second_derivatives_and_checkpoints(name, is_half):
+    with torch.backends.cudnn.flags(enabled=True, allow_tf32=False):
+        checks.check_second_derivatives_and_checkpoints(GPU, name, is_half)
+
+
+@pytest.mark.parametrize("name", checks.RADII)
+@pytest.mark.filterwarnings("ignore:.*far from the origin")
+def test_the_table_of_accuracy_holds(name):
+    checks.check_radii(GPU, name)
+
+
+@pytest.mark.parametrize("name", checks.RADII)
+@pytest.mark.parametrize("size", [(300, 770), (40, 3100), (70_000, 38)], ids=str)
+def test_wide_rows_and_many_rows(name, size):
+    has_pairs = name in ("attention", "multihead", "encoder", "contrastive")
+    checks.check_size(GPU, name, min(size[0], 500) if has_pairs else size[0], size[1])
+
+
+@pytest.mark.parametrize("is_half", [False, True])
+def test_a_convolutional_network(is_half):
+    checks.check_convolutions(GPU, 45, 70, is_half)
+
+
+@pytest.mark.parametrize("classes", [1000, 5003])
+def test_a_head_of_many_classes(classes):
+    checks.check_logits_of_many_classes(GPU, 1500, 200, classes)
+
+
+def test_heads_near_the_origin():
+    checks.check_heads_near_the_origin(GPU)
+
+
+@pytest.mark.parametrize("check", checks.ATTENTION_CHECKS)
+def test_attention_in_float16(check):
+    check(GPU, 300, 128)
+
+
+@pytest.mark.parametrize("kind", checks.MANIFOLDS)
+@pytest.mark.parametrize("learnable", [False, True])
+def test_dist_matrix_of_clusters(kind, learnable):
+    checks.check_dist_matrix(GPU, kind, learnable)
+
+
+@pytest.mark.parametrize("learnable", [False, True])
+def test_adam_on_the_hyperboloid(learnable):
+    checks.check_adam(GPU, learnable, 5000, 600)
+
+
+def test_a_step_may_change_the_curvature_before_the_backward_pass():
+    checks.check_a_step_may_change_the_curvature_before_the_backward_pass(GPU)
+
+
+def network_of_layers():
+    """Returns a model with most of the kernels, and its input."""
+    torch.manual_seed(0)
+    nn, space = hyperbolic.nn, hyperbolic.Lorentz(learnable=True)
+    model = torch.nn.Sequential(
+        nn.LorentzConv1d(8, 64, 3, manifold=space),
+        nn.LorentzBatchNorm(64, manifold=space),
+        nn.LorentzAvgPool1d(2, manifold=space),
+        nn.LorentzTransformerEncoderLayer(64, 2, 96, 0.0, "gelu", norm_first=True, manifold=space),
+        nn.LorentzMLR(64, 30, manifold=space),
+    )
+    return model.cuda(), nn.add_time(torch.randn(4, 34, 8, device="cuda"))
+
+
+def gradients_of(model, x, is_half, call=None):
+    with torch.autocast("cuda", torch.bfloat16, enabled=is_half, cache_enabled=False):
+        loss = (call or model)(x).sin().sum()
+    return torch.autograd.grad(loss, list(model.parameters()))
+
+
+@pytest.mark.parametrize("is_half", [False, True])
+def test_layers_run_on_another_stream_and_in_a_cuda_graph(is_half):
+    model, x = network_of_layers()
+    expected = gradients_of(copy.deepcopy(model), x, is_half)
+    stream, graph, own = torch.cuda.Stream(), torch.cuda.CUDAGraph(), torch.zeros_like(x)
+    torch.cuda.synchronize()
+    with torch.cuda.stream(stream):
+        delay(200_000_000)
+        found = gradients_of(model, own.copy_(x), is_half)
+    with torch.cuda.graph(graph, stream=stream):
+        replayed = gradients_of(model, own, is_half)
+    graph.replay()
+    assert checks.relative_error(found, expected) < 1e-3
+    assert checks.relative_error(replayed, expected) < (0.05 if is_half else 1e-3)
+
+
+@pytest.mark.filterwarnings("ignore")  # of PyTorch about its own
+@pytest.mark.parametrize("is_half", [False, True])
+def test_compiled_layers_are_one_graph(is_half):
+    model, x = network_of_layers()
+    torch.compiler.reset()
+    compiled = torch.compile(model, backend="aot_eager", fullgraph=True)
+    found, expected = (gradients_of(model, x, is_half, call) for call in (compiled, model))
+    assert checks.relative_error(found, expected) < (0.05 if is_half else 5e-3)

@@ -6,6 +6,11 @@ from emulated_gpu import run
 
 pytest.importorskip("torch", reason="PyTorch is not installed")
 
+ON_BOTH = pytest.mark.parametrize(
+    "gpu", ["cuda", pytest.param("hip", marks=pytest.mark.tier("gpu"))], indirect=True
+)
+ON_CUDA = pytest.mark.parametrize("gpu", ["cuda"], indirect=True)
+
 PROGRAM = """
 import torch
 from emulated_arrays import DEVICE, IS_HIP, Stream, driver, fields
@@ -61,7 +66,7 @@ for kind, name in CASES:
 assert waits_of(hyperbolic.topk, torch.randn(3, 2001), 3) == 0
 wide = torch.rand(256, 64) / 20
 assert waits_of(hyperbolic.PoincareBall().dist_matrix, wide) == 0
-assert waits_of(with_gradients, hyperbolic.PoincareBall().dist_matrix, wide) > 0  # as documented
+assert waits_of(with_gradients, hyperbolic.PoincareBall().dist_matrix, wide) > 0  # the formula's
 
 # A fixed curvature is read once for each change, and a learnable one never.
 reads, item = [], torch.Tensor.item
@@ -99,10 +104,97 @@ print(len(found))
 """
 
 
-@pytest.mark.parametrize(
-    "gpu", ["cuda", pytest.param("hip", marks=pytest.mark.tier("gpu"))], indirect=True
-)
+@ON_BOTH
 def test_operations_gradients_and_topk(gpu):
     path = str(ROOT / "tests" / "python")
     program = f"import sys; sys.path.append({path!r}){PROGRAM}"
     assert run(gpu, program, FAKE_GPU_UNIFIED="1") > 30
+
+
+# The layers' kernels. Each kernel is compiled once for each shape of a team and each set of types,
+# which takes most of the time, so the quick tests have rows of four columns.
+
+CHECKS = """
+import warnings
+import torch
+from torch_emulation import as_gpu
+from torch_gpu_checks import *
+from spiraltorch.torch import _gpu
+
+gpu = Gpu("cpu", as_gpu)
+{}
+print(True)
+"""
+LAYERS = """
+from torch_gpu_counts import check_counts
+
+for name in LAYERS:
+    check_layer(gpu, name)
+for name, kernel in AUTOCAST.items():
+    check_autocast(gpu, name, kernel)
+for name in RECOMPUTED:
+    check_second_derivatives_and_checkpoints(gpu, name)
+for name in RECOMPUTED_IN_HALF:
+    check_second_derivatives_and_checkpoints(gpu, name, is_half=True)
+for check in ATTENTION_CHECKS:
+    check(gpu, 12, 8)
+for kind in MANIFOLDS:
+    check_dist_matrix(gpu, kind, learnable=True)
+check_heads_near_the_origin(gpu)
+check_adam(gpu, learnable=True)
+check_a_step_may_change_the_curvature_before_the_backward_pass(gpu)
+check_counts(gpu)
+"""
+TYPES = """
+for name in LAYERS:
+    check_layer(gpu, name, learnable=False)
+for name, kernel in AUTOCAST.items():
+    check_autocast(gpu, name, kernel, torch.float16)
+for name in IN_HALF:
+    check_weights_in_half_precision(gpu, name)
+for kind in MANIFOLDS:
+    check_dist_matrix(gpu, kind, learnable=False)
+check_adam(gpu, learnable=False)
+"""
+SIZES = """
+_gpu._MOST_GROUPS = _gpu._MOST_GROUPS_WITH_VECTORS = 2  # so that a team takes several rows
+warnings.filterwarnings("ignore", ".*far from the origin")
+for name in RADII:
+    check_size(gpu, name, 19, 770)
+    check_radii(gpu, name)
+for is_half in False, True:
+    check_convolutions(gpu, 9, 32, is_half)
+check_logits_of_many_classes(gpu, 70, 32, 601)
+"""
+
+
+@ON_BOTH
+def test_the_layers_equal_their_formulas_in_few_launches(gpu):
+    assert run(gpu, CHECKS.format(LAYERS), FAKE_GPU_UNIFIED="1")
+
+
+@ON_CUDA
+@pytest.mark.tier("gpu")
+@pytest.mark.parametrize("program", [TYPES, SIZES], ids=["types", "sizes"])
+def test_the_layers_take_other_types_and_sizes(gpu, program):
+    assert run(gpu, CHECKS.format(program), FAKE_GPU_UNIFIED="1")
+
+
+WITHOUT_KERNELS = """
+model, inputs = model_of(BLOCK)
+expected = results_of(model, inputs, dtype=torch.float64)
+with as_gpu():
+    assert not _gpu.has_gpu_kernel(inputs[0])
+    assert_each_is_close(results_of(model, inputs), expected, 3e-5)
+    assert relative_error(results_of(model, inputs, wrap=gpu.autocast), expected) < 0.03
+"""
+
+
+@ON_CUDA
+@pytest.mark.parametrize(
+    "setting",
+    [{"SPIRALTORCH_LIB_NVRTC": "/nonexistent/library.so"}, {"SPIRALTORCH_NATIVE_KERNELS": "0"}],
+    ids=["no compiler", "no native kernels"],
+)
+def test_without_kernels_the_layers_use_their_formulas(gpu, setting):
+    assert run(gpu, CHECKS.format(WITHOUT_KERNELS), FAKE_GPU_UNIFIED="1", **setting)

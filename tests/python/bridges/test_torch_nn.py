@@ -131,8 +131,10 @@ def test_autocast_keeps_float32_results(name: str) -> None:
 
     found, expected = outcome(case, in_half_precision), outcome(case)
     has_half_products = name in ("linear", "multihead", "encoder")
+    follows_autocast = DEVICE == "cuda" and name.endswith("mlr")
     assert found[0].dtype is torch.float32
-    assert relative_error(found, expected) < (0.1 if has_half_products else 1e-6)
+    bound = 0.1 if has_half_products else 0.01 if follows_autocast else 1e-6
+    assert relative_error(found, expected) < bound
 
 
 @pytest.mark.parametrize("name", LAYERS)

@@ -10,6 +10,7 @@ the work, on queries whose time is negated, and its sums are scaled back onto th
 from __future__ import annotations
 
 import contextlib
+import functools
 import math
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -22,6 +23,7 @@ from ..._core import DTypeError, InvalidArgument
 from ..._flags import check_flags
 from ..._warnings import ModelWarning, UsageWarning, warn
 from .._elementary import norm
+from .._gpu import fits_a_launch, has_gpu_kernel
 from .._manifolds import Lorentz
 from .._mix_ups import refuse_native
 from .._modes import (
@@ -36,7 +38,8 @@ from .._modes import (
 from .._operands import can_wait_for
 from .._recomputation import with_second_derivative
 from ._centroids import normalize
-from ._fused import Fused, Wanted, apply, empty_like, has_kernel, run
+from ._fused import Fused, Wanted, apply, empty_like, has_any_kernel, has_kernel, run, scalar_of
+from ._half_attention import HalfAttention, measured
 from ._layer import (
     Layer,
     checked_fraction,
@@ -44,18 +47,30 @@ from ._layer import (
     checked_points,
     checked_positive,
     checked_size,
+    has_global_hooks,
+    is_plain,
     last_sizes,
 )
 from ._lift import lift, lift_formula
 from ._linear import Projection, for_weight
-from ._powers import curvature_of
+from ._powers import curvature_of, scalar_like
 from ._precision import (
+    HALF_TYPES,
     can_branch,
     cast,
     checked_compute_dtype,
     in_branch,
     largest,
     widest_type,
+)
+from ._products import (
+    Linear,
+    as_operand,
+    autocast_type,
+    half_type,
+    operand_type,
+    product_type,
+    project,
 )
 
 if TYPE_CHECKING:
@@ -66,7 +81,13 @@ _FLOAT32_LIMIT = 2e3
 _PROJECTED_LIMIT = 3e8  # for float64, if a projection has rounded the operands to float32
 _FLOAT64_LIMIT = 2e13
 
+# Up to this amplification, float16 adds little to the error of projections in bfloat16. With
+# dropout the values cannot be centred, and half of it applies.
+_FLOAT16_LIMIT = 400.0
+_FLOAT16_NORMS = 2.0**-7, 2.0**13  # rows whose largest norm is in this range keep their digits
+
 _HAS_SAFE_SOFTMAX = torch.__version__ >= "2.5"
+_INPUT_PROJECTIONS = "q_proj", "k_proj", "v_proj"
 
 
 class _Options(NamedTuple):
@@ -94,6 +115,9 @@ def _amplification(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Any:
             options.gain.item(),
             curvature.value,
         ]
+    elif has_gpu_kernel(q, k, v, options.gain) and can_wait_for(q) and (own := curvature.on_gpu(q)):
+        found = measured(own.value, q.shape[2], *(x.flatten(2) for x in (q, k, v)), options.gain)
+        values = _with_norms(found.tolist())
     else:
         kappa = curvature.kappa
         with torch.no_grad():
@@ -107,6 +131,16 @@ def _amplification(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Any:
                 values = [*torch.stack(tensors).tolist(), kappa]
             else:
                 values = [x.detach() if isinstance(x, Tensor) else x for x in values]
+    return _amplification_of(values)
+
+
+def _with_norms(found: list[float]) -> list[float]:
+    """Replaces the squared norms in the result of `measured` by the norms."""
+    return [*map(math.sqrt, found[:3]), *found[3:]]
+
+
+def _amplification_of(values: list[Any]) -> Any:
+    """`values` are the largest norms of the queries, the keys and the values, the gain and κ."""
     kappa = values[4]
     of_q, of_k, of_v = ((x * x * kappa + 1) ** 0.5 for x in values[:3])
     gain = abs(values[3]) / kappa
@@ -134,9 +168,9 @@ def _rows_formula(
 
 
 def _rows_calls(kappa: float, q: Tensor, k: Tensor, v: Tensor, gain: Tensor) -> list[Any]:
-    factor, heads = gain.item(), q.shape[2]
+    factor, heads = scalar_of(gain), q.shape[2]
     return [
-        (q, kappa, -factor, factor, heads, q.shape[1], False),
+        (q, kappa, None if q.is_cuda else -factor, factor, heads, q.shape[1], False),
         (k, kappa, 1.0, 1.0, heads, k.shape[1], True),
         (v, kappa, 1.0, 1.0, heads, v.shape[1], False),
     ]
@@ -145,7 +179,7 @@ def _rows_calls(kappa: float, q: Tensor, k: Tensor, v: Tensor, gain: Tensor) -> 
 def _rows_forward(kappa: float, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, _: None) -> Any:
     results = tuple(x.new_empty((*x.shape[:-1], x.shape[-1] + 1)) for x in (q, k, v))
     for call, result in zip(_rows_calls(kappa, q, k, v, gain), results, strict=True):
-        run("attention_rows", call, result)
+        run("attention_rows", call, result, on=result)
     return results, ()
 
 
@@ -154,9 +188,10 @@ def _rows_backward(
 ) -> Any:
     calls, found = _rows_calls(kappa, *operands[:4]), [empty_like(x) for x in operands[:3]]
     parts = [
-        run("attention_rows_gradient", *each) for each in zip(calls, arriving, found, strict=True)
+        run("attention_rows_gradient", *each, on=found[0])
+        for each in zip(calls, arriving, found, strict=True)
     ]
-    by_gain = torch.full_like(operands[3], parts[0][1])
+    by_gain = scalar_like(operands[3], parts[0][1])
     return sum(part[0] for part in parts), *found, by_gain
 
 
@@ -195,14 +230,18 @@ def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor
     return (sums if sums.shape[-1] == width else sums[..., :width]).transpose(1, 2)
 
 
-def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
-    """Points (batch, queries, heads, 1 + n) from spatial coordinates (batch, tokens, heads, n)."""
+def _attend(
+    q: Tensor, k: Tensor, v: Tensor, options: _Options, amplification: Any = None
+) -> Tensor:
+    """Points (batch, queries, heads, 1 + n) from spatial coordinates (batch, tokens, heads, n). The
+    caller may know their amplification."""
     result_type = torch.float64 if torch.float64 in (q.dtype, k.dtype, v.dtype) else torch.float32
 
     fixed_type = options.compute_dtype
     if fixed_type is None and is_portable():
         fixed_type = torch.promote_types(result_type, widest_type(q))
-    amplification: Any = None if fixed_type else _amplification(q, k, v, options)
+    if fixed_type is None and amplification is None:
+        amplification = _amplification(q, k, v, options)
     is_finite = isinstance(amplification, float) and math.isfinite(amplification)
 
     def compute(
@@ -250,6 +289,58 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
 
         return torch.where(is_far, torch.cond(is_far, in_float64, zeros, ()).view_as(near), near)
     return compute(torch.float64 if amplification > _FLOAT32_LIMIT else torch.float32)
+
+
+def _by_heads(x: Tensor, heads: int) -> Tensor:
+    """Spatial coordinates (batch, tokens, heads, n) in at least float32."""
+    return (x.float() if x.dtype in HALF_TYPES else x).unflatten(2, (heads, -1))
+
+
+def _half_formula(options: _Options, heads: int, dtype: torch.dtype, *operands: Any) -> Tensor:
+    """The result of `_attend_in_half` in at least float32, for its second derivatives."""
+    *sequences, gain, source = operands
+    options = options._replace(gain=gain, curvature=options.curvature.with_source(source))
+    q, k, v = (_by_heads(x, heads) for x in sequences)
+    points = _attend(q, k, v, options).flatten(2)
+    return points if dtype is torch.float32 else as_operand(points, dtype, heads)
+
+
+def _may_attend_in_half(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> bool:
+    """Whether attention of these projections may use float16 if their values allow it."""
+    if not (has_gpu_kernel(q, k, v, options.gain) and fits_a_launch(q) and fits_a_launch(k)):
+        return False
+    if not (q.dtype is k.dtype is v.dtype is autocast_type(q) and can_wait_for(q)):
+        return False
+    if options.compute_dtype is not None or (
+        options.mask is not None and options.mask.requires_grad
+    ):
+        return False
+    # With dropout, users turn the fused kernels off to get second derivatives.
+    return options.dropout == 0 or bool(torch.backends.cuda.flash_sdp_enabled())
+
+
+def _attend_in_half(
+    sequences: list[Tensor], heads: int, options: _Options, dtype: torch.dtype
+) -> tuple[Tensor | None, float | None]:
+    """Attends to projections (batch, tokens, heads · n) in float16 if that is accurate.
+
+    Returns the heads' points or None, and the amplification if it was measured. With a
+    half-precision `dtype`, the points are an operand.
+    """
+    curvature = options.curvature.on_gpu(sequences[0])
+    if curvature is None:
+        return None, None
+    formula = functools.partial(_half_formula, options._replace(curvature=curvature), heads, dtype)
+    call = HalfAttention(curvature, heads, options.dropout, dtype, formula)
+    found, *rows = call.rows(*sequences, options.gain)
+    mask = None if options.mask is None else call.masked(options.mask, sequences[0])
+
+    values = _with_norms(found.tolist())
+    amplification, (least, most) = _amplification_of(values), _FLOAT16_NORMS
+    is_in_range = all(least <= x <= most for x in (values[0] * abs(values[3]), *values[1:3]))
+    if not (is_in_range and amplification <= _FLOAT16_LIMIT / (2 if options.dropout else 1)):
+        return None, amplification
+    return call.points(rows, mask, options.is_causal, *sequences, options.gain), amplification
 
 
 def _weights(q: Tensor, k: Tensor, options: _Options) -> Tensor:
@@ -400,7 +491,7 @@ def lorentz_attention(
         compute_dtype=checked_compute_dtype(name, compute_dtype),
     )
     q, k, v = (x[None, None, ..., 1:].flatten(0, -4).transpose(1, 2) for x in (query, key, value))
-    if torch.is_grad_enabled() and has_kernel(q, k, v):  # the caller may change its tensor in place
+    if torch.is_grad_enabled() and has_any_kernel(q, k, v):  # the caller may change its tensors
         q, k, v = (x.clone(memory_format=torch.contiguous_format) for x in (q, k, v))
     result = _attend(q, k, v, options)
     return result.transpose(1, 2).reshape(*query.shape[:-1], value.shape[-1])
@@ -414,8 +505,9 @@ class LorentzMultiheadAttention(Layer):
     their results. `temperature` is trained. A query without any key gives the origin in each
     head.
 
-    Under autocast only the projections have half precision; in bfloat16 gradients then have
-    an error of 1% at radius 2 and of 10% at radius 4.
+    Under autocast the projections have half precision; in bfloat16 gradients then have an
+    error of 1% at radius 2 and of 10% at radius 4. On a GPU, attention itself then uses
+    float16 where that adds little to this error, up to about radius 3 of the heads' points.
 
     Parameters
     ----------
@@ -434,7 +526,7 @@ class LorentzMultiheadAttention(Layer):
     compute_dtype : torch.dtype, default=None
         None attends in float64 where float32 would lose digits, from about radius 3.5 of the
         heads' points. That is accurate up to radius 7, and warns from about 7.5.
-        `torch.float32` is accurate up to radius 3.5.
+        `torch.float32` is accurate up to radius 3.5, and never attends in float16.
     device, dtype : default=None
         Those of the parameters.
     """
@@ -528,7 +620,8 @@ class LorentzMultiheadAttention(Layer):
         *,
         need_weights: bool = False,
     ) -> tuple[Tensor, Tensor | None]:
-        """The spatial coordinates of the result and each head's weights, for checked points."""
+        """The spatial coordinates of the result and each head's weights, for checked points or
+        for an operand of the type `_operand_type`."""
         query, key, value = sequences if self.batch_first else (x.movedim(0, -2) for x in sequences)
         if query.shape[:-2] != key.shape[:-2] or key.shape[:-1] != value.shape[:-1]:
             raise _unfitting_sequences(self._name, sequences, "equal batch axes")
@@ -542,8 +635,9 @@ class LorentzMultiheadAttention(Layer):
             )
         if is_causal and mask is not None:
             mask = mask + _future(query.shape[-2], key.shape[-2], query)
+        is_operand = query.dtype in HALF_TYPES
         options = _Options(
-            gain=2 / cast(self.temperature, query.dtype),
+            gain=2 / cast(self.temperature, torch.float32 if is_operand else query.dtype),
             curvature=curvature,
             mask=mask,
             dropout=specialized(self.dropout) if self.training else 0.0,
@@ -552,17 +646,77 @@ class LorentzMultiheadAttention(Layer):
             limit=_FLOAT64_LIMIT if query.dtype is torch.float64 else _PROJECTED_LIMIT,
         )
 
-        q, k = self._heads(self.q_proj, query), self._heads(self.k_proj, key)
-        heads = _attend(q, k, self._heads(self.v_proj, value), options)
-        # `flatten` would fix the batch size of an export whose example has one sequence.
-        heads = heads.reshape(q.shape[0], q.shape[1], self.num_heads * (self.head_dim + 1))
-        space = self.out_proj(for_weight(heads, self.out_proj.weight))
+        if is_operand or (has_gpu_kernel(query, key, value) and half_type(query, self.temperature)):
+            is_shared = sequences[0] is sequences[1] is sequences[2]
+            projected = self._projected((query,) if is_shared else (query, key, value))
+            space = self._attended_on_gpu(projected, options)
+            q, k = (_by_heads(x, self.num_heads) if need_weights else x for x in projected[:2])
+        else:
+            q, k = self._heads(self.q_proj, query), self._heads(self.k_proj, key)
+            heads = _attend(q, k, self._heads(self.v_proj, value), options)
+            # `flatten` would fix the batch size of an export whose example has one sequence.
+            heads = heads.reshape(q.shape[0], q.shape[1], self.num_heads * (self.head_dim + 1))
+            space = self.out_proj(for_weight(heads, self.out_proj.weight))
         space = space if query.ndim == 3 else space.reshape(*query.shape[:-1], self.embed_dim)
         space = space if self.batch_first else space.movedim(-2, 0)
         if not need_weights:
             return space, None
         weights = _weights(q, k, options)
         return space, weights.reshape(*query.shape[:-2], *weights.shape[1:])
+
+    def _plain_projections(self, *names: str) -> list[Linear]:
+        """Returns the parameters of these projections if their calls may be skipped, or else an
+        empty list."""
+        found: list[Any] = [self._modules[name] for name in names]
+        if has_global_hooks() or not all(is_plain(x, Projection) for x in found):
+            return []
+        return [(x.weight, x.bias) for x in found]
+
+    def _operand_type(self, x: Tensor) -> torch.dtype | None:
+        """The type of the operand that can stand for the points x in self-attention, if any."""
+        layers = self._plain_projections(*_INPUT_PROJECTIONS)
+        return operand_type(x, x.shape[-1], *layers) if layers else None
+
+    def _projected(self, inputs: tuple[Tensor, ...]) -> list[Tensor]:
+        """Returns the projections (batch, tokens, heads · head_dim) on a GPU, of three inputs or of
+        one that serves as all three."""
+        x, layers = inputs[0], self._plain_projections(*_INPUT_PROJECTIONS)
+        if len(inputs) == 1 and layers and (dtype := product_type(x, *layers)):
+            sizes = [weight.shape[0] for weight, _ in layers]
+            found = list(project(x, dtype, *layers).split_with_sizes(sizes, -1))
+        else:
+            pairs = zip(_INPUT_PROJECTIONS, inputs * (3 // len(inputs)), strict=True)
+            found = [self._projection(name, x) for name, x in pairs]
+
+        inner = self.num_heads * self.head_dim
+        return [
+            y if y.shape[2:] == (inner,) else y.reshape(math.prod(y.shape[:-2]), y.shape[-2], inner)
+            for y in found
+        ]
+
+    def _projection(self, name: str, x: Tensor, points: int = 1) -> Tensor:
+        """Applies a projection on a GPU, to rows of `points` points or to an operand."""
+        layers = self._plain_projections(name)
+        if layers and (dtype := product_type(x, *layers)):
+            return project(x, dtype, *layers, points=points)
+        layer = getattr(self, name)
+        space: Tensor = layer(for_weight(x, layer.weight))
+        return space
+
+    def _attended_on_gpu(self, projected: list[Tensor], options: _Options) -> Tensor:
+        """Returns the result's spatial coordinates (batch, queries, embed_dim)."""
+        (q, k, v), count = projected, self.num_heads
+        heads = amplification = None
+        if _may_attend_in_half(q, k, v, options):
+            readers = self._plain_projections("out_proj")
+            operand = operand_type(q, q.shape[2] + count, *readers) if readers else None
+            heads, amplification = _attend_in_half(
+                projected, count, options, operand or torch.float32
+            )
+        if heads is None:
+            q, k, v = (_by_heads(x, count) for x in projected)
+            heads = _attend(q, k, v, options, amplification).flatten(2)
+        return self._projection("out_proj", heads, count)
 
     def _sequences(self, query: Any, key: Any, value: Any) -> tuple[Tensor, Tensor, Tensor]:
         """The checked inputs."""

@@ -19,11 +19,12 @@ from torch import Tensor
 from torch.nn import functional
 
 from .._elementary import cosh, divisor, dot, norm, sinh
+from .._gpu import has_gpu_kernel
 from .._modes import is_eager, is_exporting, is_portable, without_autocast
 from .._recomputation import gradients_by_formula, needs_formula
 from . import _exported
-from ._fused import Fused, Wanted, core, empty_like, has_kernel, is_by_hand, matrix, run
-from ._powers import times
+from ._fused import Fused, Wanted, core, empty_like, has_kernel, is_by_hand, matrix, run, scalar_of
+from ._powers import scalar_like, times
 from ._precision import cast, widened, widest_type
 
 if TYPE_CHECKING:
@@ -335,17 +336,18 @@ def _formula(
 def _call(kappa: float, points: Tensor, weight: Tensor, bias: Tensor, *others: Any) -> Any:
     statistics, notes = others
     is_training = statistics.momentum is not None
-    return points, kappa, weight.item(), bias, statistics.eps, is_training, notes
+    return points, kappa, scalar_of(weight), bias, statistics.eps, is_training, notes
 
 
 def _forward(
     kappa: float, points: Tensor, weight: Tensor, bias: Tensor, statistics: Statistics
 ) -> Any:
     result, width = empty_like(points), points.shape[-1]
-    size = points.numel() // width * core._layer_batch_norm_notes + width + 1
-    notes = points.new_empty((size,), dtype=torch.float64)
+    of_points = 0 if points.is_cuda else points.numel() // width * core._layer_batch_norm_notes
+    notes = points.new_empty((of_points + width + 1,), dtype=torch.float64)
     running = statistics.mean, statistics.variance, statistics.momentum or 0.0
-    run("batch_norm", _call(kappa, points, weight, bias, statistics, notes), running, result)
+    call = _call(kappa, points, weight, bias, statistics, notes)
+    run("batch_norm", call, running, result, on=points)
     return result, (notes,)
 
 
@@ -360,14 +362,16 @@ def _backward(
 ) -> Any:
     by_points, by_bias = empty_like(points), empty_like(bias)
     call = _call(kappa, points, weight, bias, *others)
-    by_log_kappa, by_weight = run("batch_norm_gradient", call, arriving, by_points, by_bias)
-    return by_log_kappa, by_points, torch.full_like(weight, by_weight), by_bias
+    by_log_kappa, by_weight = run(
+        "batch_norm_gradient", call, arriving, by_points, by_bias, on=points
+    )
+    return by_log_kappa, by_points, scalar_like(weight, by_weight), by_bias
 
 
 def _fits(points: Tensor, weight: Tensor, bias: Tensor, statistics: Statistics) -> bool:
-    if statistics.over_processes is not None or not has_kernel(
-        statistics.mean, statistics.variance
-    ):
+    running = statistics.mean, statistics.variance
+    is_readable = has_gpu_kernel(points, *running) if points.is_cuda else has_kernel(*running)
+    if statistics.over_processes is not None or not is_readable:
         return False
     has_scalars = weight.numel() == statistics.variance.numel() == 1
     return bool(has_scalars and bias.shape == statistics.mean.shape == (points.shape[-1] - 1,))

@@ -14,7 +14,17 @@ from .._elementary import dot, hypot, norm
 from .._modes import is_exporting, without_autocast
 from .._recomputation import gradients_by_formula, needs_formula
 from . import _exported
-from ._fused import Fused, Wanted, apply, empty_like, has_kernel, is_by_hand, private, run
+from ._fused import (
+    Fused,
+    Wanted,
+    apply,
+    empty_like,
+    has_any_kernel,
+    has_kernel,
+    is_by_hand,
+    private,
+    run,
+)
 from ._lift import lift, lift_formula, time_and_space
 from ._powers import times
 from ._precision import cast, widened
@@ -77,7 +87,7 @@ def _normalize_formula(curvature: Curvature, total: Tensor, _: None = None) -> T
 
 def _normalize_forward(kappa: float, total: Tensor, _: None) -> Any:
     points = empty_like(total)
-    run("normalize", total, kappa, points)
+    run("normalize", total, kappa, points, on=total)
     return points, ()
 
 
@@ -85,7 +95,7 @@ def _normalize_backward(
     arriving: Tensor, wanted: Wanted, kappa: float, total: Tensor, _: None
 ) -> Any:
     by_total = empty_like(total)
-    return run("normalize_gradient", total, kappa, arriving, by_total), by_total
+    return run("normalize_gradient", total, kappa, arriving, by_total, on=total), by_total
 
 
 _NORMALIZE = Fused(_normalize_formula, _normalize_forward, _normalize_backward)
@@ -144,7 +154,7 @@ def _call(kappa: float, x: Tensor, windows: Windows | None) -> tuple[Any, ...]:
 def _forward(kappa: float, x: Tensor, weights: Tensor | None, windows: Windows | None) -> Any:
     leading = x.shape[:-2] if windows is None else (len(x), *windows.counts(x))
     result = x.new_empty((*leading, x.shape[-1]))
-    run("centroids", _call(kappa, x, windows), result, weights)
+    run("centroids", _call(kappa, x, windows), result, weights, on=x)
     return result, ()
 
 
@@ -157,7 +167,8 @@ def _backward(
     windows: Windows | None,
 ) -> Any:
     found = empty_like(x), empty_like(weights)
-    return run("centroids_gradient", _call(kappa, x, windows), arriving, (weights, *found)), *found
+    call = _call(kappa, x, windows)
+    return run("centroids_gradient", call, arriving, (weights, *found), on=x), *found
 
 
 _CENTROIDS = Fused(_formula, _forward, _backward)
@@ -168,7 +179,7 @@ def centroids(
 ) -> Tensor:
     """Returns the centroid of each window of checked points. Without windows, returns the centroid
     of each set (…, points, n + 1), with optional weights (…, points) or (points)."""
-    if has_kernel(x):
+    if has_any_kernel(x):
         x = private(x)
         if weights is not None:
             weights = (weights.float() if weights.dtype is torch.bool else weights).expand(

@@ -14,7 +14,7 @@ from .._cancellation import time_and_lag
 from .._elementary import dot, norm
 from .._formulas import LEAST_NORM
 from .._modes import is_exporting
-from ._fused import Fused, Wanted, apply, empty_like, has_kernel, private, run
+from ._fused import Fused, Wanted, apply, empty_like, has_any_kernel, private, run
 from ._lift import squared_norm
 from ._logit_operands import ball_factors
 from ._powers import times
@@ -87,7 +87,7 @@ def _call(kappa: float, parent: Tensor, child: Tensor, cones: Cones) -> tuple[An
 
 def _forward(kappa: float, parent: Tensor, child: Tensor, cones: Cones) -> Any:
     found = parent.new_empty(parent.shape[:-1])
-    run("cone", _call(kappa, parent, child, cones), found)
+    run("cone", _call(kappa, parent, child, cones), found, on=found)
     return found, ()
 
 
@@ -95,7 +95,8 @@ def _backward(
     arriving: Tensor, wanted: Wanted, kappa: float, parent: Tensor, child: Tensor, cones: Cones
 ) -> Any:
     found = empty_like(parent), empty_like(child)
-    return run("cone_gradient", _call(kappa, parent, child, cones), arriving, *found), *found
+    call = _call(kappa, parent, child, cones)
+    return run("cone_gradient", call, arriving, *found, on=parent), *found
 
 
 def _fits(parent: Tensor, child: Tensor, cones: Cones) -> bool:
@@ -107,7 +108,7 @@ _ENERGIES = Fused(_formula, _forward, _backward, _fits)
 
 def energies(parent: Tensor, child: Tensor, curvature: Curvature, cones: Cones) -> Tensor:
     """The angles by which checked children lie outside their parents' cones."""
-    if has_kernel(parent, child):  # like the formula, allow in-place changes and broadcasting
+    if has_any_kernel(parent, child):  # like the formula, allow in-place changes and broadcasting
         parent, child = private(parent), private(child)
         if parent.shape != child.shape:
             parent, child = torch.broadcast_tensors(parent, child)

@@ -13,6 +13,7 @@ from torch.nn import functional
 from ..._core import InvalidArgument
 from ..._flags import check_flags
 from .._elementary import dot, norm
+from .._gpu import WIDEST_ROW
 from .._manifolds import Lorentz
 from .._modes import is_eager, is_exporting, is_portable, without_autocast
 from .._recomputation import needs_formula
@@ -33,6 +34,7 @@ from ._layer import Layer, checked_size
 from ._lift import RECTIFY, lift_formula, time_and_space
 from ._linear import for_weight
 from ._precision import cast
+from ._products import half_type
 from ._windows import Windows
 
 if TYPE_CHECKING:
@@ -172,15 +174,21 @@ def _forward(kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
     shape, counts = points.shape, windows.counts(points)
     grids, time = (points, kappa, *windows.axes(points)), points.new_empty((shape[0], *counts))
 
-    # A preceding ReLU layer may already have saved the spatial coordinates needed here.
-    space, size = saved_space(points, RECTIFY), (*shape[:-1], shape[-1] - 1)
+    # A preceding ReLU layer may already have saved the spatial coordinates needed here. On a GPU,
+    # the host would have to wait for their comparison with the points.
+    space, size, dtype = None, (*shape[:-1], shape[-1] - 1), torch.float32
+    if points.is_cuda:
+        dtype = half_type(points, weight) or dtype
+    else:
+        space = saved_space(points, RECTIFY)
     if space is None or space.shape != size or not run("is_split", grids, space, time):
-        space = points.new_empty(size)
-        run("split", grids, space, time)
+        space = points.new_empty(size, dtype=dtype)
+        run("split", grids, space, time, on=points)
 
+    weight = cast(weight, dtype)
     products = _convolved(space.movedim(-1, 1), weight, None, windows).movedim(1, -1).contiguous()
     result = points.new_empty((shape[0], *counts, weight.shape[0] + 1))
-    run("lift", (products, kappa, False, bias, time, time_weight), result)
+    run("lift", (products, kappa, False, bias, time, time_weight), result, on=points)
     return result, (space, time, products)
 
 
@@ -190,9 +198,9 @@ def _convolution_gradients(
     """Returns the gradients with respect to the spatial coordinates (channels last, as in
     `arriving`) and the weight."""
     # With a learnable curvature, even the input image needs a gradient. For fewer than four
-    # channels, PyTorch's kernel takes up to five times as long as a matrix product.
+    # channels, PyTorch's CPU kernel takes up to five times as long as a matrix product.
     is_space_wanted, is_weight_wanted = wanted[:2]
-    is_image = is_space_wanted and weight.ndim == 4 and weight.shape[1] < 4
+    is_image = is_space_wanted and weight.ndim == 4 and weight.shape[1] < 4 and not space.is_cuda
     mask = [is_space_wanted and not is_image, is_weight_wanted, False]
     options = *windows[1:], False, [0] * len(windows.size), 1, mask
     by_space, by_weight, _ = torch.ops.aten.convolution_backward.default(
@@ -211,22 +219,23 @@ def _backward(
     bias, time_weight, windows, space, time, products = others
     out = memory_like(products), empty_like(bias), empty_like(time), empty_like(time_weight)
     call = products, kappa, False, bias, time, time_weight
-    by_log_kappa = run("lift_gradient", call, arriving, out)
+    by_log_kappa = run("lift_gradient", call, arriving, out, on=points)
     by_products, by_bias, by_time, by_time_weight = out
 
     by_space, by_weight = _convolution_gradients(
-        by_products, space.movedim(-1, 1), weight, windows, wanted
+        by_products, space.movedim(-1, 1), cast(weight, space.dtype), windows, wanted
     )
     by_points = None if by_space is None else empty_like(points)
     grids = space, kappa, *windows.axes(points)
-    by_log_kappa += run("split_gradient", grids, (time, by_time, by_space, by_points))
+    by_log_kappa += run("split_gradient", grids, (time, by_time, by_space, by_points), on=points)
     return by_log_kappa, by_points, by_weight, by_bias, by_time_weight
 
 
 def _fits(points: Tensor, weight: Tensor, bias: Any, time_weight: Tensor, windows: Windows) -> bool:
     shape = weight.shape
     has_vectors = time_weight.shape == shape[:1] and (bias is None or bias.shape == shape[:1])
-    return shape[2:] == windows.size and has_vectors and is_autocast_off()
+    is_supported = shape[0] <= WIDEST_ROW if points.is_cuda else is_autocast_off()
+    return shape[2:] == windows.size and has_vectors and is_supported
 
 
 _CONVOLUTION = Fused(_formula, _forward, _backward, _fits, saves_space=True)

@@ -1,8 +1,8 @@
 """Chooses between the formula of an operation and its kernels.
 
-Kernels handle eager float32 calls on the CPU. They are fused with PyTorch's matrix product or
-convolution into one autograd function. Every other call uses the formula, and so does a backward
-pass that has to be differentiable.
+Kernels handle eager calls in float32, and on a GPU also half precision. They are fused with
+PyTorch's matrix product or convolution into one autograd function. Every other call uses the
+formula, and so does a backward pass that has to be differentiable.
 """
 
 # mypy: disable-error-code="import-not-found, misc, no-untyped-call"
@@ -24,8 +24,10 @@ from torch.nn import Parameter
 from torch.nn.functional import pad
 
 from ... import _core
+from .._gpu import fits_a_launch, has_gpu_kernel
 from .._modes import is_eager, is_portable
 from .._recomputation import gradients_by_formula, needs_formula
+from . import _gpu_kernels
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -63,7 +65,7 @@ class Fused(NamedTuple):
     formula : callable
         Maps the `Curvature` and the operands to the result.
     forward : callable
-        Maps κ and the operands to the result, and tensors to save.
+        Maps κ and the operands to the result, and tensors to save. On a GPU, autocast stays on.
     backward : callable
         Maps the gradient with respect to the result, which operands need one, κ, the operands and
         the saved tensors to the gradients with respect to log κ and the operands that are tensors.
@@ -87,7 +89,9 @@ def apply(operation: Fused, curvature: Curvature, *operands: Any) -> Any:
     is_readable = curvature.value is not None and has_kernel(*operands[:-1])
     if is_grad_enabled() and (is_readable or is_eager()) and operands[0].is_inference():
         operands = operands[0].clone(), *operands[1:]  # autograd cannot save inference tensors
-    if not is_readable or not (fits is None or fits(*operands)):
+    if not is_readable:
+        return _apply_on_gpu(operation, curvature, operands)
+    if not (fits is None or fits(*operands)):
         return formula(curvature, *operands)
     if _is_any_autocast_enabled():
         with torch.autocast("cpu", enabled=False):
@@ -101,8 +105,31 @@ def apply(operation: Fused, curvature: Curvature, *operands: Any) -> Any:
     return found[0] if saves_space else found
 
 
+def _apply_on_gpu(operation: Fused, curvature: Curvature, operands: tuple[Any, ...]) -> Any:
+    """Like `apply`, for a call that the CPU's kernels do not support."""
+    formula, forward, _, fits, saves_space = operation
+    is_supported = has_gpu_kernel(*operands[:-1]) and fits_a_launch(operands[0])
+    own = (
+        curvature.on_gpu(operands[0])
+        if is_supported and (fits is None or fits(*operands))
+        else None
+    )
+    if own is None:
+        return formula(curvature, *operands)
+    if not is_grad_enabled():
+        return forward(own.value, *operands)[0]
+    found = _record(operation, own, own.source, *operands)
+    return found[0] if saves_space else found
+
+
+def has_any_kernel(*tensors: Any) -> bool:
+    """Whether the kernels of the CPU or those of a GPU can read the tensors."""
+    return has_kernel(*tensors) or has_gpu_kernel(*tensors)
+
+
 def has_kernel(*tensors: Any) -> bool:
-    """Whether the tensors are plain float32 memory, and nothing records what PyTorch computes."""
+    """Whether the tensors are plain float32 memory of the CPU, and nothing records what PyTorch
+    computes."""
     if not is_eager() or forward_ad._current_level >= 0 or _len_torch_dispatch_stack():
         return False
     try:
@@ -119,19 +146,27 @@ def has_kernel(*tensors: Any) -> bool:
 
 def is_autocast_off() -> bool:
     """Returns whether autocast is off. Under autocast, matrix products have half precision, which
-    the kernels lack."""
+    the CPU's kernels lack."""
     return not _is_any_autocast_enabled()
 
 
 def is_by_hand() -> bool:
     """Whether a formula may use steps with hand-written backward passes. They save calls and passes
-    over memory where no kernel applies, as on a GPU."""
+    over memory where no kernel applies, as in float64."""
     return not is_portable() and forward_ad._current_level < 0
 
 
-def run(name: str, *arguments: Any) -> Any:
-    """Calls a kernel, on as many threads as PyTorch uses."""
+def run(name: str, *arguments: Any, on: Tensor | None = None) -> Any:
+    """Calls a kernel on the GPU of `on` if it has one, or else on as many threads as PyTorch
+    uses."""
+    if on is not None and on.is_cuda:
+        return getattr(_gpu_kernels, name)(*arguments)
     return getattr(core, "_layer_" + name)(torch.get_num_threads(), *arguments)
+
+
+def scalar_of(x: Tensor) -> Any:
+    """Returns a scalar as a kernel reads it: a number, or on a GPU the tensor itself."""
+    return x if x.is_cuda else x.item()
 
 
 def empty_like(x: Tensor | None) -> Any:
@@ -183,7 +218,8 @@ def _gradients(ctx: Any, gradients: tuple[Tensor, ...]) -> tuple[Any, ...]:
     tensors, results, wanted = saved[:count], saved[count:], ctx.needs_input_grad
 
     # Saved-tensor hooks may return the tensors in another dtype.
-    is_readable = has_kernel(*gradients, *tensors) and [*map(_type_of, results)] == types
+    is_readable = has_kernel(*gradients, *tensors) or has_gpu_kernel(*gradients, *tensors)
+    is_readable = is_readable and [*map(_type_of, results)] == types
     if needs_formula(gradients[0]) or not is_readable:
         if operation.saves_space:
             zeros, space = tensors[0], results[0]
@@ -205,7 +241,7 @@ class _Apply(torch.autograd.Function):
             return result
 
         # Second derivatives reach the operand through a second result, which takes no memory.
-        zeros = result.new_zeros(()).expand_as(operands[0])
+        zeros = operands[0].new_zeros(()).expand_as(operands[0])
         ctx.save_for_backward(zeros, *operands[1:-1], *saved)
         ctx.set_materialize_grads(False)
         ctx.space = weakref.ref(saved[0])
@@ -213,9 +249,10 @@ class _Apply(torch.autograd.Function):
 
     @staticmethod
     def backward(ctx: Any, *gradients: Any) -> Any:
-        if _is_any_autocast_enabled() and torch.is_autocast_enabled("cpu"):
-            with torch.autocast("cpu", enabled=False):
-                return _Apply.backward(ctx, *gradients)
+        if _is_any_autocast_enabled():
+            for kind in filter(torch.is_autocast_enabled, ("cpu", "cuda")):
+                with torch.autocast(kind, enabled=False):
+                    return _Apply.backward(ctx, *gradients)
         if not ctx.call[0].saves_space:
             return None, None, *_gradients(ctx, gradients), None
 

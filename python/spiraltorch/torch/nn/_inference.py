@@ -14,7 +14,7 @@ from torch.nn import functional
 from ..._core import InvalidArgument
 from .._elementary import asinh, at_least, hypot, least_square, norm, sinh
 from .._modes import without_autocast
-from ._fused import has_kernel, run
+from ._fused import has_any_kernel, run, scalar_of
 from ._layer import checked_tensor
 
 
@@ -87,8 +87,8 @@ class InferenceHead(torch.nn.Module):
     def _by_kernel(self, products: Tensor, x: Tensor, shifts: Tensor, scales: Tensor) -> Tensor:
         """Replaces the products by the logits."""
         radius, products = self.largest_radius, products.contiguous()
-        clipping = (False, 0.0) if radius is None else (True, radius.item())
-        run("head", (x, shifts, scales, self.unit.item(), *clipping), products)
+        clipping = (False, 0.0) if radius is None else (True, scalar_of(radius))
+        run("head", (x, shifts, scales, scalar_of(self.unit), *clipping), products, on=x)
         return products
 
     def _by_formula(self, x: Tensor) -> Tensor:
@@ -112,6 +112,8 @@ def _has_kernel(x: Tensor, normals: Tensor, shifts: Tensor, scales: Tensor) -> b
     """Returns whether the kernel applies. It has no gradient, and needs a shift and a scale for
     each normal."""
     operands = x, normals, shifts, scales
-    if not has_kernel(*operands) or not shifts.shape == scales.shape == normals.shape[:-1]:
+    if x.is_cuda and (normals.dtype is not torch.float32 or scales.dtype is not torch.float32):
+        return False
+    if not has_any_kernel(*operands) or not shifts.shape == scales.shape == normals.shape[:-1]:
         return False
     return not (torch.is_grad_enabled() and any(y.requires_grad for y in operands))

@@ -236,6 +236,8 @@ class Layer(Loadable):
                 f"[{self._name}] {argument}: got shape {tuple(x.shape)}, expected "
                 f"{dim + has_time} coordinates{parts} along the last axis"
             )
+        if x.is_cuda and is_eager() and argument in self._checked_arguments and x.shape[-1] > 1:
+            return x
         points = checked_points(self._name, argument, x, manifold, axes)
         if not points.is_cpu and can_wait_for(points) and argument not in self._checked_arguments:
             points = on_manifold(self._name, argument, points, manifold)

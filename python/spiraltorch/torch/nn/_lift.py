@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
 from torch import Tensor
@@ -15,6 +15,7 @@ from .._recomputation import needs_formula
 from . import _exported
 from ._fused import Fused, Wanted, apply, empty_like, is_by_hand, private, run
 from ._precision import HALF_TYPES
+from ._products import as_operand, operand_width
 
 if TYPE_CHECKING:
     from ._powers import Curvature
@@ -97,37 +98,80 @@ def lift_formula(curvature: Curvature, space: Tensor, is_private: bool = False) 
     return point
 
 
-def _lift_forward(kappa: float, space: Tensor, _: bool) -> Any:
-    points = space.new_empty((*space.shape[:-1], space.shape[-1] + 1))
-    run("lift", (space, kappa, False, None, None, None), points)
+class _Options(NamedTuple):
+    is_private: bool
+    rectifies: bool = False
+    operand: torch.dtype | None = None  # if set, the result is an operand of this type
+
+
+_PUBLIC, _PRIVATE = _Options(False), _Options(True)
+
+
+def new_points(x: Tensor, width: int, operand: torch.dtype | None) -> Tensor:
+    """Returns memory for a point with `width` spatial coordinates for each row of x. With the type
+    `operand`, it has the columns of an operand (see `_products`)."""
+    if operand is None:
+        return x.new_empty((*x.shape[:-1], width + 1), dtype=torch.float32)
+    return x.new_empty((*x.shape[:-1], operand_width(width + 1)), dtype=operand)
+
+
+def _formula(curvature: Curvature, space: Tensor, options: _Options) -> Tensor:
+    points = lift_formula(
+        curvature, space.relu() if options.rectifies else space, options.is_private
+    )
+    return points if options.operand is None else as_operand(points, options.operand)
+
+
+def _lift_forward(kappa: Any, space: Tensor, options: _Options) -> Any:
+    points = new_points(space, space.shape[-1], options.operand)
+    run("lift", (space, kappa, options.rectifies, None, None, None), points, on=points)
     return points, ()
 
 
-def _lift_backward(arriving: Tensor, wanted: Wanted, kappa: float, space: Tensor, _: bool) -> Any:
-    by_space, call = empty_like(space), (space, kappa, False, None, None, None)
-    return run("lift_gradient", call, arriving, (by_space, None, None, None)), by_space
+def _lift_backward(
+    arriving: Tensor, wanted: Wanted, kappa: Any, space: Tensor, options: _Options
+) -> Any:
+    by_space, call = empty_like(space), (space, kappa, options.rectifies, None, None, None)
+    return run("lift_gradient", call, arriving, (by_space, None, None, None), on=space), by_space
 
 
-def _private_forward(kappa: float, space: Tensor, _: bool) -> Any:
+def _private_forward(kappa: Any, space: Tensor, options: _Options) -> Any:
     """Lifts and saves the result instead of the input, since the next operation saves it anyway."""
-    points = _lift_forward(kappa, space, True)[0]
-    return points, (points.detach()[..., 1:],)
+    points = _lift_forward(kappa, space, options)[0]
+    own = points.detach()
+    return points, (own[..., 1:] if options.operand is None else own[..., : space.shape[-1]],)
 
 
-def _private_backward(arriving: Tensor, wanted: Wanted, kappa: float, *operands: Any) -> Any:
-    return _lift_backward(arriving, wanted, kappa, operands[-1], True)
+def _private_backward(
+    arriving: Tensor, wanted: Wanted, kappa: Any, zeros: Tensor, options: _Options, space: Tensor
+) -> Any:
+    by_space, call = empty_like(zeros), (space, kappa, options.rectifies, None, None, None)
+    return run("lift_gradient", call, arriving, (by_space, None, None, None), on=space), by_space
 
 
-_LIFT = Fused(lift_formula, _lift_forward, _lift_backward)
-_PRIVATE_LIFT = Fused(lift_formula, _private_forward, _private_backward, saves_space=True)
+_LIFT = Fused(_formula, _lift_forward, _lift_backward)
+_PRIVATE_LIFT = Fused(_formula, _private_forward, _private_backward, saves_space=True)
 
 
-def lift(space: Tensor, curvature: Curvature, *, is_private: bool = False) -> Tensor:
-    """Returns the points with these spatial coordinates, in at least float32. With `is_private`,
-    they may take less memory and must not be changed in place."""
-    space = space.float() if space.dtype in HALF_TYPES else space
+def lift(
+    space: Tensor,
+    curvature: Curvature,
+    *,
+    is_private: bool = False,
+    rectifies: bool = False,
+    operand: torch.dtype | None = None,
+) -> Tensor:
+    """Returns the points with these spatial coordinates, or with their ReLU, in at least float32.
+
+    With `is_private`, they may take less memory and must not be changed in place. With the type
+    `operand`, the result is the operand of a matrix product.
+    """
+    space = space.float() if space.dtype in HALF_TYPES and not space.is_cuda else space
+    options = _PRIVATE if is_private else _PUBLIC
+    if rectifies or operand is not None:
+        options = _Options(is_private, rectifies, operand)
     operation = _PRIVATE_LIFT if is_private and torch.is_grad_enabled() else _LIFT
-    points: Tensor = apply(operation, curvature, space, is_private)
+    points: Tensor = apply(operation, curvature, space, options)
     return points
 
 
@@ -166,7 +210,7 @@ def _rectify_forward(kappa: float, x: Tensor, is_recorded: bool) -> Any:
     """The caller may change the input and the result in place, so a copy is saved."""
     points = empty_like(x)
     space = x.new_empty((*x.shape[:-1], x.shape[-1] - 1)) if is_recorded else None
-    run("lift", (x, kappa, True, None, None, None), points, space)
+    run("lift", (x, kappa, True, None, None, None), points, space, on=x)
     return points, (space,)
 
 
@@ -174,7 +218,7 @@ def _rectify_backward(
     arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, _: bool, space: Tensor
 ) -> Any:
     by_x, call = empty_like(x), (space, kappa, True, None, None, None)
-    return run("lift_gradient", call, arriving, (by_x, None, None, None)), by_x
+    return run("lift_gradient", call, arriving, (by_x, None, None, None), on=x), by_x
 
 
 RECTIFY = Fused(_rectify_formula, _rectify_forward, _rectify_backward, saves_space=True)

@@ -11,12 +11,14 @@ from torch import Tensor
 from torch.nn import functional
 
 from ..._flags import check_flags
+from .._gpu import WIDEST_ROW
 from .._loading import Loadable
 from .._manifolds import Lorentz
 from ._fused import Fused, Wanted, apply, empty_like, is_autocast_off, matrix, memory_like, run
 from ._layer import Layer, checked_size, has_global_hooks, is_plain
 from ._lift import lift, lift_formula
 from ._precision import HALF_TYPES
+from ._products import operand_type, product_type, project
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -49,7 +51,7 @@ def _forward(
 ) -> Any:
     products = torch.mm(matrix(x), weight.t())
     points = x.new_empty((*x.shape[:-1], weight.shape[0] + 1))
-    run("lift", (products, kappa, options[0], bias, None, None), points)
+    run("lift", (products, kappa, options[0], bias, None, None), points, on=x)
     # With `is_private`, save the points instead of the products, as the next operation does anyway.
     return points, (matrix(points.detach()) if options[1] else products,)
 
@@ -62,7 +64,7 @@ def _backward(
     if is_private and bias is not None:  # the saved points include the bias
         bias = torch.zeros_like(bias)
     call, out = (saved, kappa, rectifies, bias, None, None), (by_products, by_bias, None, None)
-    by_log_kappa = run("lift_gradient", call, arriving, out)
+    by_log_kappa = run("lift_gradient", call, arriving, out, on=x)
     if is_private:  # the next operation's recorded backward pass may have saved the points
         torch.autograd.graph.increment_version(by_products)
         by_products = by_products[:, 1:]
@@ -79,6 +81,8 @@ def _backward(
 def _fits(x: Tensor, weight: Tensor, bias: Tensor | None, _: Any) -> bool:
     has_bias = bias is None or bias.shape == weight.shape[:1]
     is_frozen = x.requires_grad and not weight.requires_grad  # then the formula does not save x
+    if x.is_cuda and (weight.dtype in HALF_TYPES or len(weight) > WIDEST_ROW):
+        return False
     return weight.ndim == 2 and has_bias and not is_frozen and is_autocast_off()
 
 
@@ -166,14 +170,35 @@ class LorentzLinear(Layer):
         activation = self.activation
         if activation is not None and not is_relu(activation):
             return lift(self._space(x), curvature)
-        options = activation is not None, False
-        points: Tensor = apply(LINEAR, curvature, x, self.weight, self.bias, options)
-        return points
+        return self._lifted(x, curvature, activation is not None)
+
+    def _lifted(
+        self, x: Tensor, curvature: Curvature, rectifies: bool, reader: Any = None
+    ) -> Tensor:
+        """The result with a ReLU or without an activation, for checked points or an operand. If
+        only the linear layer `reader` gets it, it is private (see `lift`) and may be an operand."""
+        is_private, own = reader is not None, (self.weight, self.bias)
+        dtype = product_type(x, own) if x.is_cuda else None
+        if dtype is None:
+            points: Tensor = apply(LINEAR, curvature, x, *own, (rectifies, is_private))
+            return points
+        space = project(x, dtype, own)
+        operand = reader._operand_type(space, space.shape[-1] + 1) if is_private else None
+        return lift(space, curvature, is_private=is_private, rectifies=rectifies, operand=operand)
 
     def _space(self, x: Tensor) -> Tensor:
-        """The spatial coordinates of the result, for checked points."""
-        space = functional.linear(for_weight(x, self.weight), self.weight, self.bias)
+        """The spatial coordinates of the result, for checked points or an operand."""
+        weight, bias = own = self.weight, self.bias
+        dtype = product_type(x, own) if x.is_cuda else None
+        if dtype is None:
+            space = functional.linear(for_weight(x, weight), weight, bias)
+        else:
+            space = project(x, dtype, own)
         return space if self.activation is None else self.activation(space)
+
+    def _operand_type(self, like: Tensor, coordinates: int) -> torch.dtype | None:
+        """The type of the operand that can stand for points of this many coordinates, if any."""
+        return operand_type(like, coordinates, (self.weight, self.bias)) if like.is_cuda else None
 
     def extra_repr(self) -> str:
         return f"{self.in_features}, {self.out_features}, bias={self.bias is not None}"

@@ -1,4 +1,4 @@
-"""The logits by the core's kernels and PyTorch's matrix products, for float32 on the CPU.
+"""The logits by kernels and PyTorch's matrix products. `_logit_gpu` has the part for a GPU.
 
 A variable `by_x` holds the gradient with respect to x. In `notes`, the forward kernel leaves a few
 numbers for each row and each hyperplane, which the backward kernel reads.
@@ -14,14 +14,16 @@ from typing import Any
 import torch
 from torch import Tensor
 
+from .._gpu import WIDEST_ROW
+from . import _logit_gpu as gpu
 from ._fused import Wanted, core, empty_like, memory_like, run
 from ._logit_operands import FLOAT32_LIMIT, Settings, rows_of
 
 
-def forward(
+def _logits(
     kappa: float, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
-) -> Any:
-    """Returns the layer's result, and the tensors that `backward` needs."""
+) -> tuple[Tensor, tuple[Tensor, ...]]:
+    """Returns the logits on the CPU, and the tensors that `_logits_gradient` needs."""
     rows, count = rows_of(x, settings), weight.shape[0]
     size = (rows.shape[0] + count) * core._layer_hyperplane_notes
     notes = x.new_empty((size,), dtype=torch.float64)
@@ -38,28 +40,14 @@ def forward(
         rows, weight = rows.double(), weight.double()
         distances = torch.mm(rows, weight.t())
         run("wide_logits", call, (rows, weight, distances), logits, math.inf)
-
-    # A fully connected layer of the ball turns the logits into a point.
-    if settings.rim is None:
-        return logits, (notes, distances)
-    points = empty_like(logits)
-    run("ball_point", (logits, kappa, settings.rim), points)
-    return points, (notes, distances, logits)
+    return logits, (notes, distances)
 
 
-def backward(
+def _logits_gradient(
     arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any
-) -> Any:
-    """Returns the gradients with respect to log κ, the input, the normals and the offsets."""
-    offset, settings, notes, distances, *sines = others
-    by_log_kappa = 0.0
-    if sines:
-        by_points, arriving = arriving, empty_like(arriving)
-        by_log_kappa = run(
-            "ball_point_gradient", (*sines, kappa, settings.rim), by_points, arriving
-        )
-
-    # The kernel writes one term of each gradient, and a matrix product adds the other.
+) -> tuple[Any, ...]:
+    """The kernel writes one term of each gradient, and a matrix product adds the other."""
+    offset, settings, notes, distances = others
     rows, normals, kernel = rows_of(x, settings), weight, "logits_gradient"
     if distances.dtype is torch.float64:
         rows, normals, kernel = rows.double(), weight.double(), "wide_logits_gradient"
@@ -67,7 +55,7 @@ def backward(
     by_weight = empty_like(normals) if wanted[1] else None
     weighted, by_offset = memory_like(distances), empty_like(offset)
     call, out = (kappa, *settings[:6], offset, notes), (weighted, by_x, by_weight, by_offset)
-    by_log_kappa += run(kernel, call, (rows, normals, distances), arriving, out)
+    by_log_kappa = run(kernel, call, (rows, normals, distances), arriving, out)
     if by_x is not None:
         rows_of(by_x, settings).addmm_(weighted, normals)
     if by_weight is not None:
@@ -75,8 +63,36 @@ def backward(
     return by_log_kappa, by_x, by_weight, by_offset
 
 
+def forward(
+    kappa: Any, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
+) -> Any:
+    """Returns the layer's result, and the tensors that `backward` needs."""
+    logits, saved = (gpu.logits if x.is_cuda else _logits)(kappa, x, weight, offset, settings)
+    if settings.rim is None:
+        return logits, saved
+
+    # A fully connected layer of the ball turns the logits into a point.
+    points = empty_like(logits)
+    run("ball_point", (logits, kappa, settings.rim), points, on=x)
+    return points, (*saved, logits)
+
+
+def backward(arriving: Tensor, wanted: Wanted, kappa: Any, x: Tensor, *others: Any) -> Any:
+    """Returns the gradients with respect to log κ, the input, the normals and the offsets."""
+    gradients, rim = gpu.logits_gradient if x.is_cuda else _logits_gradient, others[2].rim
+    if rim is None:
+        return gradients(arriving, wanted, kappa, x, *others)
+
+    by_logits = empty_like(arriving)
+    of_points = run("ball_point_gradient", (others[-1], kappa, rim), arriving, by_logits, on=x)
+    of_logits, *found = gradients(by_logits, wanted, kappa, x, *others[:-1])
+    return of_points + of_logits, *found
+
+
 def fits(x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings) -> bool:
     """Returns whether the shapes agree, which the kernels do not check."""
     shape = weight.shape
+    if settings.rim is not None and x.is_cuda and len(weight) > WIDEST_ROW:
+        return False
     has_offsets = offset is None or offset.shape == shape[:1]
     return len(shape) == 2 and shape[1] + settings.has_time == x.shape[-1] and has_offsets

@@ -10,7 +10,7 @@ This module chooses the precision and the implementation:
 - `_logit_operands` has the settings, and computes the points and the hyperplanes.
 - `_logit_formula` defines the logits in PyTorch's own operations.
 - `_logit_eager` computes them faster in eager calls, with a backward pass written by hand.
-- `_logit_kernels` computes them fastest, for float32 on the CPU.
+- `_logit_kernels` computes them fastest, for float32 operands on the CPU or a GPU.
 """
 
 # mypy: disable-error-code="import-not-found, misc, no-untyped-call"

@@ -16,8 +16,9 @@ from .._modes import is_transforming
 from ._batch_norm import BATCH_NORM, Statistics
 from ._fused import Fused, Wanted, apply, empty_like, private, run
 from ._layer import Layer, checked_fraction, checked_positive, checked_size
-from ._lift import lift_formula
+from ._lift import lift_formula, new_points
 from ._precision import cast
+from ._products import as_operand
 
 if TYPE_CHECKING:
     from ._powers import Curvature
@@ -27,6 +28,7 @@ class _Settings(NamedTuple):
     width: int  # the number of spatial coordinates; the input may also have a time coordinate
     eps: float
     is_private: bool = False
+    operand: torch.dtype | None = None  # if set, points give an operand of this type
 
 
 def _layer_norm(x: Tensor, weight: Any, bias: Any, settings: _Settings) -> Tensor:
@@ -39,12 +41,13 @@ def _layer_norm(x: Tensor, weight: Any, bias: Any, settings: _Settings) -> Tenso
 def _formula(
     curvature: Curvature, x: Tensor, weight: Any, bias: Any, settings: _Settings
 ) -> Tensor:
-    return lift_formula(curvature, _layer_norm(x, weight, bias, settings), settings.is_private)
+    points = lift_formula(curvature, _layer_norm(x, weight, bias, settings), settings.is_private)
+    return points if settings.operand is None else as_operand(points, settings.operand)
 
 
 def _forward(kappa: float, x: Tensor, weight: Any, bias: Any, settings: _Settings) -> Any:
-    points = x.new_empty((*x.shape[:-1], settings.width + 1))
-    run("layer_norm", (x, kappa, settings.eps, weight, bias), points)
+    points = new_points(x, settings.width, settings.operand)
+    run("layer_norm", (x, kappa, settings.eps, weight, bias), points, on=x)
     return points, ()
 
 
@@ -59,7 +62,7 @@ def _backward(
 ) -> Any:
     call = x, kappa, settings.eps, weight, bias
     found = empty_like(x), empty_like(weight), empty_like(bias)
-    return run("layer_norm_gradient", call, arriving, found), *found
+    return run("layer_norm_gradient", call, arriving, found, on=x), *found
 
 
 def _fits(_: Tensor, weight: Any, bias: Any, settings: _Settings) -> bool:
@@ -117,9 +120,16 @@ class LorentzLayerNorm(Layer):
     def forward(self, x: Tensor) -> Tensor:
         return self._lifted(*self._points_and_curvature("x", x, self.num_features))
 
-    def _lifted(self, x: Tensor, curvature: Curvature, is_private: bool = False) -> Tensor:
-        """Returns the normalised points, given checked points or their spatial coordinates."""
-        settings = _Settings(self.num_features, self.eps, is_private)
+    def _lifted(
+        self,
+        x: Tensor,
+        curvature: Curvature,
+        is_private: bool = False,
+        operand: torch.dtype | None = None,
+    ) -> Tensor:
+        """Returns the normalised points, given checked points or their spatial coordinates. `lift`
+        describes the options."""
+        settings = _Settings(self.num_features, self.eps, is_private, operand)
         points: Tensor = apply(_LAYER_NORM, curvature, x, self.weight, self.bias, settings)
         return points
 

@@ -206,7 +206,7 @@ def _expmap_call(kappa: float, x: Tensor, settings: tuple[Any, ...]) -> tuple[An
 
 def _expmap_forward(kappa: float, x: Tensor, settings: tuple[Any, ...]) -> Any:
     points = x.new_empty((*x.shape[:-1], x.shape[-1] + isinstance(settings[0], Lorentz)))
-    run("expmap", _expmap_call(kappa, x, settings), points)
+    run("expmap", _expmap_call(kappa, x, settings), points, on=x)
     return points, ()
 
 
@@ -214,7 +214,7 @@ def _expmap_backward(
     arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, settings: tuple[Any, ...]
 ) -> Any:
     by_x = empty_like(x)
-    return run("expmap_gradient", _expmap_call(kappa, x, settings), arriving, by_x), by_x
+    return run("expmap_gradient", _expmap_call(kappa, x, settings), arriving, by_x, on=x), by_x
 
 
 _CLIPPED_EXPMAP = Fused(

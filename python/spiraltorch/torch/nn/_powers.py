@@ -12,6 +12,7 @@ from torch import Tensor
 from torch.autograd import forward_ad
 
 from .._curvature import constant
+from .._gpu import is_beside, kappa_from
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._modes import is_eager, is_exporting, specialized
 from ._precision import HALF_TYPES
@@ -25,14 +26,15 @@ class Curvature:
 
     Attributes
     ----------
-    value : float or None
-        κ as kernels read it. None if it is not on the CPU, or if the call is not eager.
+    value : float, Tensor or None
+        κ as kernels read it. None if it is not on the CPU, or if the call is not eager. Only the
+        result of `on_gpu` may have a tensor.
     source : Tensor or None
         What PyTorch follows: κ, or its logarithm if `is_logarithm` is set.
     """
 
     def __init__(
-        self, value: float | None, source: Tensor | None = None, is_logarithm: bool = False
+        self, value: Any, source: Tensor | None = None, is_logarithm: bool = False
     ) -> None:
         self.value, self.source, self.is_logarithm = value, source, is_logarithm
         self._derived: dict[Any, Any] = {}
@@ -80,6 +82,19 @@ class Curvature:
         self._remember(x.dtype, converted)
         return converted
 
+    def on_gpu(self, x: Tensor) -> Curvature | None:
+        """Returns this curvature with a `value` for the kernels on the GPU of x, or None if its
+        source is on another device."""
+        if self.source is None:
+            return self
+        if not is_beside(self.source, x):
+            return None
+        if "gpu" not in self._derived:
+            kappa = kappa_from(self.source, is_logarithm=self.is_logarithm)
+            self._derived["gpu"] = Curvature(kappa, self.source, self.is_logarithm)
+        known: Curvature = self._derived["gpu"]
+        return known
+
     def _remember(self, key: Any, derived: Any) -> Any:
         if is_eager():  # compiled code needs no cache, and cannot update one in a branch
             self._derived[key] = derived
@@ -88,19 +103,30 @@ class Curvature:
     def with_source(self, source: Tensor | None) -> Curvature:
         """Returns this curvature, derived from an alias of the source. It keeps the old value if an
         optimiser step has changed the source since."""
-        value: Any = self.value
+        value = self.value
+        if source is not None and isinstance(value, Tensor):
+            old = value.log() if self.is_logarithm else value
+            return Curvature(
+                None, source - source.detach() + old.to(source.dtype), self.is_logarithm
+            )
         if source is not None and self.is_logarithm and _exponential(source) != value:
             source = source - source.detach() + math.log(value)
         return Curvature(self.value, source, self.is_logarithm)
 
-    def gradient(self, by_log_kappa: float) -> Tensor:
+    def gradient(self, by_log_kappa: Any) -> Tensor:
         """Converts a kernel's gradient with respect to log κ to one with respect to the source."""
-        value: Any = self.value
         source: Any = self.source
-        return torch.full_like(source, by_log_kappa if self.is_logarithm else by_log_kappa / value)
+        return scalar_like(source, by_log_kappa if self.is_logarithm else by_log_kappa / self.value)
 
 
 UNIT_CURVATURE = Curvature(1.0)
+
+
+def scalar_like(x: Tensor, value: float | Tensor) -> Tensor:
+    """Returns a kernel's scalar result as the gradient of x. On a GPU it is a tensor already."""
+    if isinstance(value, float):
+        return torch.full_like(x, value)
+    return value.view(x.shape) if x.ndim else value
 
 
 def curvature_of(manifold: Manifold) -> Curvature:
@@ -124,7 +150,7 @@ def curvature_of(manifold: Manifold) -> Curvature:
     if known is not None:
         if torch.compiler.is_compiling():  # `UNIT_CURVATURE` could become symbolic too
             return Curvature(-specialized(known))
-        return UNIT_CURVATURE if known == -1 else Curvature(-known)
+        return UNIT_CURVATURE if known == -1 else Curvature(-float(known))
     kappa = -torch.as_tensor(curvature).reshape(())
     kappa = kappa.float() if kappa.dtype in HALF_TYPES else kappa
     return Curvature(kappa.item() if _is_readable(kappa) else None, kappa)

@@ -18,10 +18,20 @@ from .._manifolds import Lorentz
 from .._modes import is_eager, is_exporting
 from .._recomputation import gradients_by_formula, needs_formula
 from . import _exported
-from ._fused import Fused, Wanted, apply, empty_like, has_kernel, is_by_hand, private, run
+from ._fused import (
+    Fused,
+    Wanted,
+    apply,
+    empty_like,
+    has_any_kernel,
+    is_by_hand,
+    private,
+    run,
+    scalar_of,
+)
 from ._layer import Layer, check_broadcast, checked_positive
-from ._lift import lift_formula, time_of
-from ._powers import times
+from ._lift import lift, lift_formula, time_of
+from ._powers import scalar_like, times
 from ._precision import cast, widened
 
 if TYPE_CHECKING:
@@ -95,7 +105,7 @@ def _formula(
         space = weighted_sum(first, _exported.space_of(y, axis)[0], weight, scale)
         return _exported.points_of(space, axis, curvature)
 
-    x, y = x[..., 1:], y[..., 1:]
+    x, y = x[..., 1:], y[..., 1:] if y.shape[-1] == x.shape[-1] else y
     if not is_centroid:
         space = weighted_sum(x, y, weight, scale)
     elif is_by_hand():
@@ -108,13 +118,14 @@ def _formula(
     return lift_formula(curvature, space)
 
 
-def _call(kappa: float, x: Tensor, y: Tensor, weight: float, settings: tuple[float, bool]) -> Any:
-    return x, y, kappa, abs(weight) if settings[1] else weight, *settings
+def _call(kappa: float, x: Tensor, y: Tensor, weight: Any, settings: tuple[float, bool]) -> Any:
+    """On a GPU the weight is a tensor, whose sign the kernels handle."""
+    return x, y, kappa, abs(weight) if settings[1] and type(weight) is float else weight, *settings
 
 
 def _forward(kappa: float, x: Tensor, y: Tensor, weight: Tensor, settings: Any) -> Any:
     points = empty_like(x)
-    run("residual", _call(kappa, x, y, weight.item(), settings), points)
+    run("residual", _call(kappa, x, y, scalar_of(weight), settings), points, on=x)
     return points, ()
 
 
@@ -127,15 +138,16 @@ def _backward(
     weight: Tensor,
     settings: Any,
 ) -> Any:
-    by_x, by_y, value = empty_like(x), empty_like(y), weight.item()
+    by_x, by_y, value = empty_like(x), empty_like(y), scalar_of(weight)
     call = _call(kappa, x, y, value, settings)
-    by_log_kappa, by_weight = run("residual_gradient", call, arriving, by_x, by_y)
-    by_weight = -by_weight if settings[1] and value < 0 else by_weight
-    return by_log_kappa, by_x, by_y, torch.full_like(weight, by_weight)
+    by_log_kappa, by_weight = run("residual_gradient", call, arriving, by_x, by_y, on=x)
+    by_weight = -by_weight if settings[1] and type(value) is float and value < 0 else by_weight
+    return by_log_kappa, by_x, by_y, scalar_like(weight, by_weight)
 
 
 _RESIDUAL = Fused(_formula, _forward, _backward, lambda x, y, weight, _: weight.ndim == 0)
-"""The operands are two tensors of points of one shape, the weight, and (scale, is_centroid)."""
+"""The operands are two tensors of points of one shape, the weight, and (scale, is_centroid). On a
+GPU, the second tensor of a sum may lack its time."""
 
 
 class LorentzResidual(Layer):
@@ -192,7 +204,7 @@ class LorentzResidual(Layer):
             check_broadcast(self._name, x, y)
             if not (is_exporting() and x.ndim == y.ndim):  # the exported form broadcasts by itself
                 x, y = torch.broadcast_tensors(x, y)
-        if self.mode == "sum" and has_kernel(x):  # the formula does not save x
+        if self.mode == "sum" and has_any_kernel(x):  # the formula does not save x
             x = private(x)
         operands = x, y, self.weight, (self.scale, self.mode != "sum")
         points: Tensor = apply(_RESIDUAL, curvature, *operands)
@@ -201,6 +213,13 @@ class LorentzResidual(Layer):
     def _sum(self, x: Tensor, y: Tensor) -> Tensor:
         """The result's spatial coordinates in the mode "sum", from those of the operands."""
         return weighted_sum(x, y, self.weight, self.scale)
+
+    def _added_on_gpu(self, x: Tensor, y: Tensor, curvature: Curvature) -> Tensor:
+        """The result in the mode "sum", from checked points x and spatial coordinates y."""
+        if y.shape != (*x.shape[:-1], x.shape[-1] - 1):
+            return lift(self._sum(x[..., 1:], y), curvature)
+        points: Tensor = apply(_RESIDUAL, curvature, x, y, self.weight, (self.scale, False))
+        return points
 
     def extra_repr(self) -> str:
         return f"scale={self.scale:g}, mode={self.mode!r}"

@@ -10,12 +10,12 @@ import torch
 from torch import Tensor
 
 from ..._flags import check_flags
+from .._gpu import has_gpu_kernel
 from .._manifolds import Lorentz
 from ._attention import LorentzMultiheadAttention
-from ._fused import apply
 from ._layer import Layer, has_global_hooks, is_plain
 from ._lift import lift
-from ._linear import LINEAR, LorentzLinear, is_relu
+from ._linear import LorentzLinear, is_relu
 from ._normalization import LorentzLayerNorm
 from ._pointwise import checked_activation
 from ._powers import curvature_of
@@ -142,7 +142,8 @@ class LorentzTransformerEncoderLayer(Layer):
         x, curvature = self._points_and_curvature("src", src, self.self_attn.embed_dim, 2)
         masks: dict[str, Any] = {"attn_mask": src_mask, "key_padding_mask": src_key_padding_mask}
         if self._has_plain_parts():
-            return self._in_spatial_coordinates(x, curvature, is_causal=is_causal, **masks)
+            compute = self._on_gpu if has_gpu_kernel(x) else self._in_spatial_coordinates
+            return compute(x, curvature, is_causal=is_causal, **masks)
 
         attended, _ = self.self_attn(
             self.norm1(x) if self.norm_first else x, is_causal=is_causal, **masks
@@ -192,14 +193,33 @@ class LorentzTransformerEncoderLayer(Layer):
         space = self.residual2._sum(space, self.dropout(fed))
         return lift(space, curvature) if self.norm_first else self.norm2._lifted(space, curvature)
 
+    def _on_gpu(self, x: Tensor, curvature: Curvature, **masks: Any) -> Tensor:
+        """Like `_in_spatial_coordinates`, but with one kernel for each residual connection. Points
+        that only a product in half precision reads are written as its operand."""
+        attention, linear1, dropout, normed = self.self_attn, self.linear1, self.dropout, x
+        if self.norm_first:
+            normed = self.norm1._lifted(x, curvature, True, attention._operand_type(x))
+        attended, _ = attention._space((normed, normed, normed), curvature, **masks)
+        x = self.residual1._added_on_gpu(x, dropout(attended), curvature)
+
+        if self.norm_first:
+            operand = linear1._operand_type(x, x.shape[-1])
+            normed = self.norm2._lifted(x, curvature, True, operand)
+        else:
+            normed = x = self.norm1._lifted(x, curvature, True)
+        fed = self.linear2._space(self._hidden(normed, curvature))
+        x = self.residual2._added_on_gpu(x, dropout(fed), curvature)
+        return x if self.norm_first else self.norm2._lifted(x, curvature)
+
     def _hidden(self, x: Tensor, curvature: Curvature) -> Tensor:
-        """Returns `linear1(x)` as private points (see `lift`). Without dropout, the kernel also
-        applies the ReLU."""
-        layer = self.linear1
+        """Returns `linear1(x)` as private points or as an operand (see `lift`). Without dropout,
+        the kernel also applies the ReLU."""
+        layer, reader = self.linear1, self.linear2
         activation: Any = layer.activation
         if is_plain(activation, _Activation) and is_relu(activation.function):
             dropout = activation.dropout
             if is_plain(dropout, torch.nn.Dropout) and not (dropout.training and dropout.p > 0):
-                points: Tensor = apply(LINEAR, curvature, x, layer.weight, layer.bias, (True, True))
-                return points
-        return lift(layer._space(x), curvature, is_private=True)
+                return layer._lifted(x, curvature, True, reader)
+        space = layer._space(x)
+        operand = reader._operand_type(space, space.shape[-1] + 1)
+        return lift(space, curvature, is_private=True, operand=operand)

@@ -1,0 +1,389 @@
+"""The GPU's kernels, with the names and the arguments of the CPU's (torch_layers.cpp).
+
+A scalar that lies on the GPU stays there. So a learnable κ, a scalar weight and their gradients are
+tensors here. Operands may have half precision, and a result in half precision is the operand of a
+matrix product (see `_products`).
+"""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+import functools
+from typing import Any
+
+import torch
+from torch import Tensor
+
+from ..._core import InvalidArgument
+from .._gpu import Grid, Kappa, add_up, grid_of, launch, partial_sums, tiles_of
+
+Call = tuple[Any, ...]
+Axis = tuple[int, ...]  # length, size, stride, padding and dilation
+
+_BATCH_NORM_SUMS = 6  # `kSums` in batch_norm.cuh
+_BATCH_NORM_ITEMS = 8  # columns per thread; fewer threads repeat a point's arithmetic in double
+_POINTS_PER_TEAM = 16  # a larger set of points is summed in parts
+
+
+def rows_in(x: Tensor) -> int:
+    """The product of all sizes but the last."""
+    return int(x.numel() // x.shape[-1])
+
+
+def _over_points(points: Tensor) -> Grid:
+    return grid_of(rows_in(points), points.shape[-1] - 1)
+
+
+def _scalar(like: Tensor) -> Tensor:
+    return like.new_empty((), dtype=torch.float32)
+
+
+# Layers that process each point independently
+
+
+def _width_of(space: Tensor, points: Tensor) -> int:
+    """The number of spatial coordinates. `space` may have a time if `points` are float32."""
+    return int(points.shape[-1] - 1 if points.dtype is torch.float32 else space.shape[-1])
+
+
+def lift(call: Call, points: Tensor, copy: Tensor | None = None) -> None:
+    space, kappa, relu, bias, column, row = call
+    grid = grid_of(rows_in(points), _width_of(space, points), points.dtype is not torch.float32)
+    launch(
+        "lifts.lift", points, grid,
+        space=space, kappa=kappa, relu=relu, bias=bias, column=column, row=row,
+        points=points, copy=copy,
+    )  # fmt: skip
+
+
+def lift_gradient(call: Call, arriving: Tensor, out: Call) -> float | Tensor:
+    space, kappa, relu, bias, column, row = call
+    by_space, by_bias, by_column, by_row = out
+    has_vectors = bias is not None or row is not None
+    is_packed = by_space.shape[-1] % 4 == 0
+    grid = grid_of(rows_in(arriving), _width_of(space, arriving), is_packed, has_vectors)
+    sums = partial_sums(arriving, grid, kappa, 2 * has_vectors)
+    launch(
+        "lifts.lift_gradient", arriving, grid,
+        space=space, kappa=kappa, relu=relu, bias=bias, column=column, row=row,
+        arriving=arriving, by_space=by_space, by_column=by_column, sums=sums,
+    )  # fmt: skip
+    return add_up(sums, kappa, by_bias, by_row)
+
+
+def layer_norm(call: Call, points: Tensor) -> None:
+    """An operand in half precision is made only of points that have their time."""
+    space, kappa, eps, weight, bias = call
+    is_operand = points.dtype is not torch.float32
+    grid = grid_of(rows_in(points), (space if is_operand else points).shape[-1] - 1, is_operand)
+    launch(
+        "lifts.layer_norm", points, grid,
+        space=space, kappa=kappa, eps=float(eps), weight=weight, bias=bias, points=points,
+    )  # fmt: skip
+
+
+def layer_norm_gradient(call: Call, arriving: Tensor, out: Call) -> float | Tensor:
+    space, kappa, eps, weight, bias = call
+    by_space, by_weight, by_bias = out
+    has_vectors = weight is not None or bias is not None
+    width = (arriving if arriving.dtype is torch.float32 else space).shape[-1] - 1
+    grid = grid_of(rows_in(arriving), width, False, has_vectors)
+    sums = partial_sums(arriving, grid, kappa, 2 * has_vectors)
+    launch(
+        "lifts.layer_norm_gradient", arriving, grid,
+        space=space, kappa=kappa, eps=float(eps), weight=weight, bias=bias,
+        arriving=arriving, by_space=by_space, sums=sums,
+    )  # fmt: skip
+    return add_up(sums, kappa, by_weight, by_bias)
+
+
+def expmap(call: Call, points: Tensor) -> None:
+    features, kappa, max_norm, rim = call
+    launch(
+        "lifts.expmap", points, grid_of(rows_in(features), features.shape[-1]),
+        features=features, kappa=kappa, max_norm=float(max_norm), rim=float(rim), points=points,
+    )  # fmt: skip
+
+
+def expmap_gradient(call: Call, arriving: Tensor, by_features: Tensor) -> float | Tensor:
+    features, kappa, max_norm, rim = call
+    grid = grid_of(rows_in(features), features.shape[-1])
+    sums = partial_sums(arriving, grid, kappa)
+    launch(
+        "lifts.expmap_gradient", arriving, grid,
+        features=features, kappa=kappa, max_norm=float(max_norm), rim=float(rim),
+        arriving=arriving, by_features=by_features, sums=sums,
+    )  # fmt: skip
+    return add_up(sums, kappa)
+
+
+def attention_rows(call: Call, result: Tensor) -> None:
+    """For queries, the factor of the spatial coordinates is the gain, and implies the time's."""
+    space, kappa, _, factor, heads, tokens, subtracts_first = call
+    launch(
+        "attention.attention_rows", result, _over_points(result),
+        space=space, kappa=kappa, gain=None if type(factor) is float else factor,
+        heads=heads, tokens=tokens, subtracts_first=subtracts_first, result=result,
+    )  # fmt: skip
+
+
+def attention_rows_gradient(call: Call, arriving: Tensor, by_space: Tensor) -> Call:
+    space, kappa, _, factor, heads, tokens, subtracts_first = call
+    gain, by_gain = (None, None) if type(factor) is float else (factor, _scalar(arriving))
+    grid = _over_points(arriving)
+    sums = partial_sums(arriving, grid, kappa, has_weight=gain is not None)
+    launch(
+        "attention.attention_rows_gradient", arriving, grid,
+        space=space, kappa=kappa, gain=gain, heads=heads, tokens=tokens, arriving=arriving,
+        totals=arriving[:, 1:].sum(1) if subtracts_first else None, by_space=by_space, sums=sums,
+    )  # fmt: skip
+    return add_up(sums, kappa, by_weight=by_gain), by_gain
+
+
+# Layers of hyperplanes. `_logit_gpu` has the logits.
+
+
+def ball_point(call: Call, points: Tensor) -> None:
+    distances, kappa, rim = call
+    grid = grid_of(rows_in(points), points.shape[-1])
+    launch(
+        "hyperplanes.ball_point", points, grid,
+        distances=distances, kappa=kappa, rim=rim, points=points,
+    )  # fmt: skip
+
+
+def ball_point_gradient(call: Call, arriving: Tensor, by_distances: Tensor) -> float | Tensor:
+    distances, kappa, rim = call
+    grid = grid_of(rows_in(arriving), arriving.shape[-1])
+    sums = partial_sums(arriving, grid, kappa)
+    launch(
+        "hyperplanes.ball_point_gradient", arriving, grid,
+        distances=distances, kappa=kappa, rim=rim,
+        arriving=arriving, by_distances=by_distances, sums=sums,
+    )  # fmt: skip
+    return add_up(sums, kappa)
+
+
+def head(call: Call, products: Tensor) -> None:
+    features, shift, scale, unit, is_clipped, largest_radius = call
+    grid = tiles_of(rows_in(products), products.shape[-1], False)
+    launch(
+        "hyperplanes.head", products, grid,
+        features=features, shift=shift, scale=scale, unit=unit,
+        largest_radius=largest_radius if is_clipped else None, products=products, bands=grid.bands,
+    )  # fmt: skip
+
+
+# Windows
+
+
+@functools.lru_cache(maxsize=1024)
+def _windows(down: Axis, across: Axis) -> dict[str, int]:
+    """Returns the members of `Grids` in windows.cuh. It checks the sizes again, because a user may
+    have assigned them after construction."""
+    found = {}
+    for name, (length, size, stride, padding, dilation) in (("y", down), ("x", across)):
+        if min(size, stride, dilation) < 1 or padding < 0:
+            raise InvalidArgument(
+                "[spiraltorch.torch] windows need a positive kernel_size, stride and dilation, and "
+                "a padding of at least 0"
+            )
+        count = (length + 2 * padding - dilation * (size - 1) - 1) // stride + 1
+        sizes = length, size, stride, padding, dilation, count
+        keys = "length", "size", "stride", "padding", "dilation", "count"
+        found |= {f"{name}_{key}": int(n) for key, n in zip(keys, sizes, strict=True)}
+    return found
+
+
+def _window_sums(call: Call, weights: Tensor | None, count: int) -> Tensor:
+    """Returns the weighted sums of `count` windows in float64."""
+    points, kappa, down, across = call
+    windows, parts = _windows(down, across), 1
+
+    # Several teams share a window that is a whole set of points.
+    length = across[0]
+    if down == (1, 1, 1, 0, 1) and across[1:4] == (length, 1, 0) and length > _POINTS_PER_TEAM:
+        parts = -(-length // _POINTS_PER_TEAM)
+        sizes = {"x_size": _POINTS_PER_TEAM, "x_stride": _POINTS_PER_TEAM, "x_count": parts}
+        windows = windows | sizes
+
+    totals = points.new_empty((count, parts, points.shape[-1]), dtype=torch.float64)
+    launch(
+        "windows.window_sums", points, _over_points(totals),
+        points=points, kappa=kappa, weights=weights, totals=totals, **windows,
+    )  # fmt: skip
+    return totals if parts == 1 else totals.sum(1)
+
+
+def centroids(call: Call, result: Tensor, weights: Tensor | None) -> None:
+    weights = None if weights is None else weights.contiguous()
+    normalize(_window_sums(call, weights, rows_in(result)), call[1], result)
+
+
+def centroids_gradient(call: Call, arriving: Tensor, others: Call) -> float | Tensor:
+    points, kappa, down, across = call
+    weights, by_points, by_weights = others
+    weights = None if weights is None else weights.contiguous()
+    totals = _window_sums(call, weights, rows_in(arriving))
+    by_totals = torch.empty_like(totals)
+    by_log_kappa = normalize_gradient(totals, kappa, arriving, by_totals)
+
+    grid = _over_points(points)
+    sums = partial_sums(points, grid, kappa)
+    launch(
+        "windows.window_sums_gradient", points, grid,
+        points=points, kappa=kappa, weights=weights, by_totals=by_totals,
+        by_points=by_points, by_weights=by_weights, sums=sums, **_windows(down, across),
+    )  # fmt: skip
+    return by_log_kappa + add_up(sums, kappa)
+
+
+def split(call: Call, space: Tensor, times: Tensor) -> None:
+    points, kappa, down, across = call
+    windows, grid = _windows(down, across), grid_of(rows_in(space), space.shape[-1], True)
+    squares = times.new_empty((grid.rows,))
+    launch("windows.split", points, grid, points=points, space=space, squares=squares)
+    launch(
+        "windows.window_times", points, grid_of(times.numel(), 1),
+        squares=squares, kappa=kappa, times=times, **windows,
+    )  # fmt: skip
+
+
+def split_gradient(call: Call, others: Call) -> float | Tensor:
+    space, kappa, down, across = call
+    times, by_times, by_space, by_points = others
+    grid = grid_of(rows_in(space), space.shape[-1])
+    sums = partial_sums(space, grid, kappa)
+    if by_points is not None or sums is not None:
+        launch(
+            "windows.split_gradient", space, grid,
+            space=space, kappa=kappa, times=times.contiguous(), by_times=by_times,
+            by_space=by_space, by_points=by_points, sums=sums, windows=times.numel(),
+            **_windows(down, across),
+        )  # fmt: skip
+    return add_up(sums, kappa)
+
+
+# Batch normalisation
+
+
+def _batch_of(call: Call) -> tuple[Grid, dict[str, Any]]:
+    """Returns the launch and the arguments that the kernels of a batch norm share."""
+    points, kappa, weight, bias, eps, is_training, notes = call
+    grid = grid_of(rows_in(points), points.shape[-1] - 1, False, True, _BATCH_NORM_ITEMS)
+    arguments = {"points": points, "kappa": kappa, "weight": weight, "bias": bias, "notes": notes}
+    return grid, arguments | {"eps": float(eps), "is_training": is_training}
+
+
+def batch_norm(call: Call, running: Call, result: Tensor) -> None:
+    (grid, batch), squares = _batch_of(call), None
+    notes = batch["notes"]
+    if batch["is_training"]:
+        sums, squares = notes.new_empty((grid.groups, len(notes))), notes.new_empty((grid.groups,))
+        launch("batch_norm.batch_sums", result, grid, points=call[0], kappa=call[1], sums=sums)
+        add_up(sums, 1.0, whole=notes)
+        launch("batch_norm.batch_squares", result, grid, squares=squares, **batch)
+    launch(
+        "batch_norm.batch_norm", result, grid,
+        running_mean=running[0], running_variance=running[1], momentum=float(running[2]),
+        squares=squares, result=result, **batch,
+    )  # fmt: skip
+
+
+def batch_norm_gradient(call: Call, arriving: Tensor, by_points: Tensor, by_bias: Tensor) -> Call:
+    (grid, batch), by_weight = _batch_of(call), _scalar(arriving)
+    notes, kappa, columns = batch["notes"], batch["kappa"], _BATCH_NORM_SUMS + 3 * grid.width
+    parts, totals = notes.new_empty((grid.groups, columns)), notes.new_empty((columns,))
+    launch("batch_norm.batch_slopes", arriving, grid, arriving=arriving, sums=parts, **batch)
+    add_up(parts, 1.0, whole=totals)
+
+    sums = partial_sums(arriving, grid, kappa)
+    launch(
+        "batch_norm.batch_norm_gradient", arriving, grid,
+        arriving=arriving, totals=totals, by_points=by_points, by_bias=by_bias,
+        by_weight=by_weight, sums=sums, **batch,
+    )  # fmt: skip
+    return add_up(sums, kappa), by_weight
+
+
+# Sums of points
+
+
+def residual(call: Call, points: Tensor) -> None:
+    """A centroid takes the weight's magnitude, and its gradient has the weight's sign."""
+    x, y, kappa, weight, scale, is_centroid = call
+    name = "sums.residual_centroid" if is_centroid else "sums.residual_sum"
+    launch(
+        name, points, _over_points(points),
+        x=x, y=y, kappa=kappa, weight=weight, scale=float(scale), points=points,
+    )  # fmt: skip
+
+
+def residual_gradient(call: Call, arriving: Tensor, by_x: Tensor, by_y: Tensor) -> Call:
+    x, y, kappa, weight, scale, is_centroid = call
+    name = "sums.residual_centroid_gradient" if is_centroid else "sums.residual_sum_gradient"
+    grid, by_weight = _over_points(arriving), _scalar(arriving)
+    sums = partial_sums(arriving, grid, kappa, has_weight=True)
+    launch(
+        name, arriving, grid,
+        x=x, y=y, kappa=kappa, weight=weight, scale=float(scale),
+        arriving=arriving, by_x=by_x, by_y=by_y, sums=sums,
+    )  # fmt: skip
+    return add_up(sums, kappa, by_weight=by_weight), by_weight
+
+
+def normalize(totals: Tensor, kappa: Kappa, points: Tensor) -> None:
+    launch(
+        "sums.normalize", points, _over_points(points), totals=totals, kappa=kappa, points=points
+    )
+
+
+def normalize_gradient(
+    totals: Tensor, kappa: Kappa, arriving: Tensor, by_totals: Tensor
+) -> float | Tensor:
+    grid = _over_points(arriving)
+    sums = partial_sums(arriving, grid, kappa)
+    launch(
+        "sums.normalize_gradient", arriving, grid,
+        totals=totals, kappa=kappa, arriving=arriving, by_totals=by_totals, sums=sums,
+    )  # fmt: skip
+    return add_up(sums, kappa)
+
+
+# Training tables of points
+
+
+def _cones_of(call: Call) -> tuple[Grid, dict[str, Any]]:
+    parents, children, kappa, aperture, rim = call
+    grid = grid_of(rows_in(parents), parents.shape[-1] - (rim == 0))
+    arguments = {"parents": parents, "children": children, "kappa": kappa}
+    return grid, arguments | {"aperture": float(aperture), "rim": rim}
+
+
+def cone(call: Call, energies: Tensor) -> None:
+    grid, cones = _cones_of(call)
+    launch("embeddings.cone", energies, grid, energies=energies, **cones)
+
+
+def cone_gradient(
+    call: Call, arriving: Tensor, by_parents: Tensor, by_children: Tensor
+) -> float | Tensor:
+    grid, cones = _cones_of(call)
+    sums = partial_sums(arriving, grid, cones["kappa"])
+    launch(
+        "embeddings.cone_gradient", arriving, grid,
+        arriving=arriving.contiguous(), by_parents=by_parents, by_children=by_children, sums=sums,
+        **cones,
+    )  # fmt: skip
+    return add_up(sums, cones["kappa"])
+
+
+def adam_step(call: Call) -> None:
+    points, gradient, mean, squares, largest, kappa, *numbers = call
+    rate, eps, beta1, beta2, weight_decay = map(float, numbers)
+    launch(
+        "embeddings.adam_step", points, _over_points(points),
+        points=points, gradient=gradient, mean=mean, squares=squares, largest=largest, kappa=kappa,
+        rate=rate, eps=eps, beta1=beta1, beta2=beta2, weight_decay=weight_decay,
+    )  # fmt: skip

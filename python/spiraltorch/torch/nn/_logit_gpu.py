@@ -1,0 +1,143 @@
+"""The logits by the GPU's kernels and PyTorch's matrix products.
+
+The type of a product must be chosen before it is computed. So one kernel first describes the points
+and the hyperplanes, and the host waits for the largest t·cosh a (see `FLOAT32_LIMIT`).
+"""
+
+# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
+
+from __future__ import annotations
+
+from typing import Any
+
+import torch
+from torch import Tensor
+
+from .._gpu import Grid, Kappa, add_up, grid_of, launch, partial_sums, tiles_of
+from .._operands import can_wait_for
+from ._fused import Wanted, empty_like, memory_like
+from ._gpu_kernels import rows_in
+from ._logit_operands import FLOAT32_LIMIT, Settings, rows_of
+from ._products import SPLIT_COLUMNS, aligned, autocast_type
+
+_NOTES = 5  # numbers for each point and each hyperplane, as in hyperplanes.cuh
+_TERMS = 3
+
+
+def _suits_half_precision(time: float, cosh: float, width: int) -> bool:
+    """Whether products in bfloat16 keep gradients within 1%, given the largest t and cosh a.
+
+    The rounding errors of the coordinates average out, so the limit is radius 3.8 for 32 of them
+    and 5.4 for 768, and much lower for fewer than 16. The gradients near a hyperplane also cancel,
+    by about its cosh a.
+    """
+    return bool(time * cosh <= min(4 * width**0.5, width) and cosh <= 3)
+
+
+def _described(
+    kappa: Kappa, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
+) -> tuple[Tensor, torch.dtype, tuple[Tensor, ...]]:
+    """Returns the notes, the type of the product, and its operands if they have half precision."""
+    points, (planes, width) = rows_in(x), weight.shape
+    is_chosen = settings.compute_dtype is None and can_wait_for(x)
+    largest = x.new_zeros((2,)) if is_chosen else None
+    notes = x.new_empty((_NOTES, planes + points + 1), dtype=torch.float64)
+
+    # The kernel reads all operands anyway, so it also rounds them in case that will do. The results
+    # of a fully connected layer grow exponentially with the distances, so it keeps float32.
+    half = autocast_type(x) if is_chosen and settings.rim is None else None
+    half_x = half_weight = None
+    padded_planes = planes
+    if half is not None:
+        padded_planes, columns = aligned(planes), aligned(width + SPLIT_COLUMNS)
+        half_x = x.new_empty((points, columns), dtype=half)
+        half_weight = x.new_empty((padded_planes, columns), dtype=half)
+    launch(
+        "hyperplanes.describe", x, grid_of(max(points, padded_planes), width, half is not None),
+        x=x, weight=weight, offset=offset, kappa=kappa, notes=notes, largest=largest,
+        half_x=half_x, half_weight=half_weight, points=points, planes=planes,
+        padded_planes=padded_planes, map=settings.map, unit=settings.unit,
+        limit=float(settings.limit), offset_unit=settings.offset_unit, gain=settings.gain,
+        gain_power=settings.gain_power,
+    )  # fmt: skip
+
+    if largest is None:
+        return notes, settings.compute_dtype or torch.float64, ()
+    time, cosh = largest.tolist()
+    if half_x is not None and half_weight is not None and _suits_half_precision(time, cosh, width):
+        return notes, half_x.dtype, (half_x, half_weight)
+    return notes, torch.float64 if time * cosh > FLOAT32_LIMIT else torch.float32, ()
+
+
+def _operands(
+    x: Tensor, weight: Tensor, settings: Settings, dtype: torch.dtype
+) -> tuple[Tensor, Tensor]:
+    rows = rows_of(x, settings)
+    return (rows.double(), weight.double()) if dtype is torch.float64 else (rows, weight)
+
+
+def logits(
+    kappa: Kappa, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
+) -> tuple[Tensor, tuple[Tensor, ...]]:
+    """Returns the logits, and the tensors that `logits_gradient` needs."""
+    count = weight.shape[0]
+    found = x.new_empty((*x.shape[:-1], count))
+    grid = tiles_of(rows_in(x), count, count % 4 == 0)
+    notes, dtype, halves = _described(kappa, x, weight, offset, settings)
+
+    # Autocast leaves a product with `out` in its type.
+    rows, normals = halves or _operands(x, weight, settings, dtype)
+    products = torch.mm(rows, normals.t(), out=rows.new_empty((grid.rows, normals.shape[0])))
+    launch(
+        "hyperplanes.logits",
+        x,
+        grid,
+        notes=notes,
+        products=products,
+        logits=found,
+        bands=grid.bands,
+    )
+    return found, (notes, products, *halves)
+
+
+def _weighted(grid: Grid, arriving: Tensor, notes: Tensor, products: Tensor) -> tuple[Tensor, ...]:
+    """Returns the gradient with respect to the products, and the partial sums of the tiles for the
+    points and for the hyperplanes."""
+    dtype = torch.float64 if products.dtype is torch.float64 else torch.float32
+    of_points = notes.new_empty((grid.rows, _TERMS * grid.strips), dtype=dtype)
+    of_planes = notes.new_empty((grid.width, _TERMS * grid.bands), dtype=dtype)
+    weighted = memory_like(products)
+    launch(
+        "hyperplanes.logits_gradient", arriving, grid,
+        notes=notes, products=products, arriving=arriving, weighted=weighted,
+        of_points=of_points, of_planes=of_planes, bands=grid.bands,
+    )  # fmt: skip
+    return weighted, of_points, of_planes
+
+
+def logits_gradient(
+    arriving: Tensor, wanted: Wanted, kappa: Kappa, x: Tensor, weight: Tensor, *others: Any
+) -> tuple[Any, ...]:
+    """Returns the gradients with respect to log κ, the input, the normals and the offsets."""
+    offset, settings, notes, products, *halves = others
+    points, (planes, width) = rows_in(x), weight.shape
+    tiles = tiles_of(points, planes, products.shape[1] % 4 == 0)
+    weighted, of_points, of_planes = _weighted(tiles, arriving, notes, products)
+
+    # A matrix product gives one term of each gradient, and a kernel adds the other.
+    halves = [each[:, : aligned(width)] for each in halves]
+    rows, normals = halves or _operands(x, weight, settings, products.dtype)
+    with_normals = torch.mm(weighted, normals) if wanted[0] else None
+    with_points = torch.mm(weighted.t(), rows) if wanted[1] else None
+    by_x = x.new_empty(x.shape) if wanted[0] else None
+    by_weight, by_offset = empty_like(weight) if wanted[1] else None, empty_like(offset)
+    grid = grid_of(max(points, planes), width, width % 4 == 0)
+    sums = partial_sums(x, grid, kappa)
+    launch(
+        "hyperplanes.finish_gradient", x, grid,
+        x=x, weight=weight, notes=notes, of_points=of_points, of_planes=of_planes,
+        with_normals=with_normals, with_points=with_points, by_x=by_x, by_weight=by_weight,
+        by_offset=by_offset, sums=sums, points=points, planes=planes, map=settings.map,
+        limit=float(settings.limit),
+    )  # fmt: skip
+    return add_up(sums, kappa), by_x, by_weight, by_offset

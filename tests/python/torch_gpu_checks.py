@@ -1,0 +1,405 @@
+"""Checks of the layers' GPU kernels against their formulas in float64 on the CPU.
+
+test_torch_cuda.py runs them on a real GPU, and test_torch_emulated.py on an emulated one.
+"""
+
+import contextlib
+import copy
+import math
+from collections.abc import Callable
+from typing import NamedTuple
+from unittest import mock
+
+import torch
+from torch.testing import assert_close
+from torch.utils.checkpoint import checkpoint
+from torch_deployment_rows import Model, loss_of
+from torch_layers import ATTENTION, BLOCK, WIDTH, Row, layer
+from torch_layers import LAYERS as ALL_LAYERS
+from torch_nn_cases import KINDS, Case, case_of, gradient_error, outcome, point_sets, relative_error
+
+from spiraltorch.torch import Lorentz, ManifoldParameter, PoincareBall, RiemannianAdam, _gpu, nn
+
+PRE_NORM = f"{BLOCK} with the norms first"
+LAYERS = {
+    name: row for name, row in ALL_LAYERS.items() if name not in ("topk", "HyperbolicEmbedding")
+}
+LAYERS[PRE_NORM] = layer(BLOCK, "point:bl", WIDTH, 2, 6, 0.0, "gelu", norm_first=True)
+
+# The radii up to which the README promises gradients within 1%, in float32 and under autocast.
+RADII = dict.fromkeys(("linear", "layer_norm", "lorentz_mlr", "poincare_mlr"), (12, 12))
+RADII |= dict.fromkeys(("poincare_fc", "contrastive", "cones"), (12, 12))
+RADII |= {"attention": (10, 10), "residual": (10, 10), "batch_norm": (10, 10)}
+RADII |= {"multihead": (7, 2), "encoder": (7, 0)}
+
+
+class Gpu(NamedTuple):
+    """A device for PyTorch, and the context in which its tensors count as a GPU's."""
+
+    device: str
+    context: Callable = contextlib.nullcontext
+
+    @contextlib.contextmanager
+    def kernels(self):
+        """Enters the context, and gives a list that receives the names of the launched kernels."""
+        names = []
+
+        def recording(launcher):
+            return lambda name, *others: (names.append(name), launcher(name, *others))
+
+        with self.context():
+            assert _gpu.has_gpu_kernel(torch.ones(1, device=self.device))
+            with mock.patch.dict(
+                _gpu._launchers, {i: recording(f) for i, f in _gpu._launchers.items()}
+            ):
+                yield names
+
+    def autocast(self, function, dtype=torch.bfloat16):
+        def call(*inputs):
+            with torch.autocast(self.device, dtype):
+                return function(*inputs)
+
+        return call
+
+    def moved(self, case):
+        layer = copy.deepcopy(case.layer).to(self.device)
+        return Case(case.name, layer, [x.to(self.device) for x in case.inputs])
+
+
+def on_cpu(tensors):
+    return [x.detach().cpu().double() for x in tensors]
+
+
+def results_of(model, inputs, device="cpu", dtype=torch.float32, wrap=lambda model: model):
+    """Returns the results, all gradients, and the running statistics."""
+    model = copy.deepcopy(model).to(device, dtype)
+    inputs = [x.to(device) for x in inputs]
+    inputs = [x.to(dtype).detach().requires_grad_() if x.is_floating_point() else x for x in inputs]
+    results = wrap(model)(inputs)
+    leaves = [x for x in (*inputs, *model.parameters()) if x.requires_grad]
+    gradients = torch.autograd.grad(loss_of(results), leaves, materialize_grads=True)
+    statistics = [x for name, x in model.named_buffers() if "running" in name]
+    return on_cpu([*results, *gradients, *statistics])
+
+
+def assert_each_is_close(found, expected, tolerance):
+    for ours, theirs in zip(found, expected, strict=True):
+        size = 1 + theirs.abs().max().item()
+        assert_close(ours, theirs, rtol=10 * tolerance, atol=tolerance * size)
+
+
+def model_of(name, learnable=True):
+    """Returns a row of the table of layers as a model, and inputs for it."""
+    torch.manual_seed(0)
+    model = Model(LAYERS[name], learnable)
+    for module in model.modules():
+        if isinstance(module, torch.nn.Dropout):  # the devices draw different masks
+            module.eval()
+    return model, LAYERS[name].inputs_of(3, 19)
+
+
+def check_layer(gpu, name, learnable=True):
+    """The results and all gradients, and the results without gradients."""
+    model, inputs = model_of(name, learnable)
+    expected = results_of(model, inputs, dtype=torch.float64)
+    with gpu.kernels():
+        assert_each_is_close(results_of(model, inputs, gpu.device), expected, 3e-5)
+        with torch.no_grad():
+            results = copy.deepcopy(model).to(gpu.device)([x.to(gpu.device) for x in inputs])
+    assert_each_is_close(on_cpu(results), expected[: len(results)], 3e-5)
+
+
+def with_penalty(model):
+    """Wraps a model so that its result is the gradient with respect to its first input."""
+
+    def call(inputs):
+        return torch.autograd.grad(loss_of(model(inputs)), inputs[0], create_graph=True)
+
+    return call
+
+
+def checkpointed(model):
+    return lambda inputs: checkpoint(model, inputs, use_reentrant=False)
+
+
+def check_second_derivatives_and_checkpoints(gpu, name, is_half=False):
+    model, inputs = model_of(name)
+    for wrap in with_penalty, checkpointed:
+        expected = results_of(model, inputs, dtype=torch.float64, wrap=wrap)
+        own = (lambda model, wrap=wrap: wrap(gpu.autocast(model))) if is_half else wrap
+        with gpu.kernels() as kernels:
+            found = results_of(model, inputs, gpu.device, wrap=own)
+        assert kernels
+        assert relative_error(found, expected) < (0.05 if is_half else 1e-4), wrap
+
+
+def check_autocast(gpu, name, kernel, dtype=torch.bfloat16):
+    """Half precision has its own rounding error, and `kernel` is launched."""
+    model, inputs = model_of(name)
+    expected = results_of(model, inputs, dtype=torch.float64)
+    with gpu.kernels() as kernels:
+        found = results_of(model, inputs, gpu.device, wrap=lambda own: gpu.autocast(own, dtype))
+    assert kernel in kernels
+    assert 1e-5 < relative_error(found, expected) < 4 * torch.finfo(dtype).eps
+
+
+def check_size(gpu, name, rows, dim):
+    """Rows that need several warps, and more rows than a launch has teams."""
+    case = case_of(name, "diffuse", 1.5, (rows, dim), device="cpu", learnable=True)
+    expected = outcome(case.double())
+    with gpu.kernels() as kernels:
+        own = gpu.moved(case)
+        found, again = outcome(own), outcome(gpu.moved(case))
+    assert kernels
+    assert_each_is_close(on_cpu(found), expected, 1e-4)
+    if name not in ("attention", "multihead", "encoder"):  # PyTorch's attention adds in any order
+        assert_close(found, again, rtol=0, atol=0)
+
+
+def check_radii(gpu, name, size=(32, 32)):
+    """The README's table of accuracy holds, and results are finite up to radius 15."""
+    for seed, kind in enumerate(KINDS):
+        for radius in (1, 2, 3, 4, 7, 10, 12, 15):
+            case = case_of(name, kind, radius, size, seed=seed, device="cpu", learnable=True)
+            expected = outcome(case.double())
+            with gpu.kernels():
+                single, half = gpu.moved(case), gpu.moved(case)
+                results = outcome(single), outcome(half, gpu.autocast(half))
+            for found, limit in zip(results, RADII[name], strict=True):
+                assert all(x.isfinite().all() for x in found), (kind, radius)
+                if radius <= limit:
+                    assert gradient_error(case, found, expected) < 0.01, (kind, radius, limit)
+
+
+def check_logits_of_many_classes(gpu, rows, dim, classes):
+    """A head follows autocast, unless `compute_dtype` is set. The classes span several tiles."""
+    torch.manual_seed(0)
+    row = LAYERS["HyperbolicHead"]._replace(
+        make=lambda space: nn.HyperbolicHead(dim, classes, manifold=space)
+    )
+    model, inputs = Model(row, learnable=True), [torch.randn(rows, dim)]
+    model.part.reset_parameters()
+    model.part.offset.detach().normal_()
+    expected = results_of(model, inputs, dtype=torch.float64)
+    with gpu.kernels():
+        single = results_of(model, inputs, gpu.device)
+        half = results_of(model, inputs, gpu.device, wrap=gpu.autocast)
+        model.part.compute_dtype = torch.float32
+        assert_close(results_of(model, inputs, gpu.device, wrap=gpu.autocast), single)
+    assert_each_is_close(single, expected, 3e-5)
+    for found, exact in zip(half[:2] + half[3:], expected[:2] + expected[3:], strict=True):
+        assert 1e-5 < relative_error([found], [exact]) < 0.01
+
+
+def check_heads_near_the_origin(gpu):
+    """The gradient of each short row is accurate, although the offsets dominate its logits."""
+    for name in "HyperbolicHead", "HyperbolicHead unclipped":
+        model = model_of(name)[0]
+        inputs = [torch.randn(7, WIDTH) * torch.logspace(-7, -1, 7)[:, None]]
+        expected = results_of(model, inputs, dtype=torch.float64)[1]
+        for wrap, bound in (lambda own: own, 1e-5), (gpu.autocast, 0.01):
+            with gpu.kernels():
+                found = results_of(model, inputs, gpu.device, wrap=wrap)[1]
+            assert ((found - expected).norm(dim=1) < bound * expected.norm(dim=1)).all(), name
+
+
+def attention_of(tokens, dim, **options):
+    torch.manual_seed(0)
+    layer = nn.LorentzMultiheadAttention(dim, 2, manifold=Lorentz(learnable=True), **options)
+    return layer, nn.add_time(torch.randn(2, tokens, dim))
+
+
+def attention_gradients(layer, x, arriving, wrap=lambda call: call, **options):
+    x = x.detach().to(arriving).requires_grad_()
+    layer = copy.deepcopy(layer).to(arriving)
+    result = wrap(lambda: layer(x, **options)[0])()
+    return on_cpu(torch.autograd.grad(result, [x, *layer.parameters()], arriving))
+
+
+def check_attention_scales_its_gradients(gpu, tokens, dim):
+    """Float16 alone would lose the small gradients, and overflow with the large ones."""
+    layer, x = attention_of(tokens, dim)
+    for sizes in (1.0, 1.0), (1e-20, 1e-8), (1e20, 1e-6):
+        arriving = torch.randn_like(x) * torch.tensor(sizes)[:, None, None]
+        expected = attention_gradients(layer, x, arriving.double(), is_causal=True)
+        with gpu.kernels() as kernels:
+            found = attention_gradients(
+                layer, x, arriving.to(gpu.device), gpu.autocast, is_causal=True
+            )
+        assert "attention.half_heads_gradient" in kernels
+        for sequence in 0, 1:
+            assert relative_error([found[0][sequence]], [expected[0][sequence]]) < 0.015
+        assert relative_error(found[1:], expected[1:]) < 0.015
+
+
+def check_attention_chooses_its_type(gpu, tokens, dim):
+    def is_half(layer, x):
+        with gpu.kernels() as kernels, torch.no_grad():
+            result = gpu.autocast(layer.to(gpu.device))(x.to(gpu.device))[0]
+        assert result.isnan().any() == x.isnan().any()
+        return "attention.half_heads" in kernels
+
+    layer, x = attention_of(tokens, dim)
+    assert is_half(layer, x)
+    assert not is_half(layer, nn.add_time(10 * x[..., 1:]))
+    assert not is_half(layer, nn.add_time(1e-6 * x[..., 1:]))
+    assert not is_half(layer, x.index_fill(1, torch.tensor([1]), math.nan))
+    assert not is_half(*attention_of(tokens, dim, compute_dtype=torch.float32))
+
+
+def check_attention_with_masks_and_hooks(gpu, tokens, dim):
+    """The second sequence has no key at all. A hook makes the layer call its projections."""
+    layer, x = attention_of(tokens, dim)
+    padding = torch.arange(tokens) >= torch.tensor([[tokens // 2], [0]])
+    masks, arriving = (
+        {"key_padding_mask": padding, "attn_mask": torch.randn(tokens, tokens)},
+        torch.randn_like(x),
+    )
+    expected = attention_gradients(layer, x, arriving.double(), **masks)
+    masks, seen = {key: mask.to(gpu.device) for key, mask in masks.items()}, []
+    for has_hooks in False, True:
+        for projection in (layer.k_proj, layer.out_proj) if has_hooks else ():
+            projection.register_forward_hook(lambda _, given, __: seen.append(given[0].shape[-1]))
+        with gpu.kernels() as kernels:
+            found = attention_gradients(layer, x, arriving.to(gpu.device), gpu.autocast, **masks)
+        assert "attention.half_heads" in kernels
+        assert relative_error(found, expected) < 0.015
+    assert seen == [dim + 1, dim + 2]
+
+
+def check_attention_with_dropout(gpu, tokens, dim):
+    """A centroid ignores the weights' scale, so equal values give the same result with any mask."""
+    layer, x = attention_of(tokens, dim, dropout=0.1)
+    values = x[:, :1].expand_as(x)
+    expected = copy.deepcopy(layer).eval().double()(x.double(), x.double(), values.double())[0]
+    with gpu.kernels() as kernels:
+        x, values = x.to(gpu.device).requires_grad_(), values.to(gpu.device)
+        found = gpu.autocast(layer.to(gpu.device))(x, x, values)[0]
+        found.sum().backward()
+    assert "attention.half_rows_gradient" in kernels
+    assert relative_error([found.detach()], [expected.detach()]) < 0.015
+    assert all(p.grad.isfinite().all() for p in layer.parameters())
+
+
+def check_dist_matrix(gpu, kind, learnable, rows=260, dim=64):
+    """Two tight clusters far apart, with equal points and with neighbours a rounding apart."""
+    torch.manual_seed(0)
+    space = kind(-0.7, learnable=learnable)
+    x = torch.cat([point_sets("clustered", radius, rows // 2, dim)[0] for radius in (2, 10)])
+    x = (
+        x / 0.7**0.5
+        if kind is Lorentz
+        else x / (1 + (1 + x.square().sum(1, True)).sqrt()) / 0.7**0.5
+    )
+    x = nn.add_time(x.float(), space).detach() if kind is Lorentz else x.float()
+    y = torch.cat((x[::2], x[1::2] * (1 - 1e-6 * torch.rand(rows // 2, x.shape[1]))))
+    arriving = torch.randn(rows, rows)
+
+    def results(distances, device, dtype):
+        own, points = (
+            copy.deepcopy(space).to(device, dtype),
+            [p.to(device, dtype).requires_grad_() for p in (x.clone(), y.clone())],
+        )
+        found = distances(own, *points)
+        return on_cpu(
+            [found, *torch.autograd.grad(found, [*points, *own.parameters()], arriving.to(found))]
+        )
+
+    expected = results(lambda own, a, b: own.dist(a[:, None], b), "cpu", torch.float64)
+    with gpu.kernels() as kernels:
+        found = results(kind.dist_matrix, gpu.device, torch.float32)
+    assert "pairs.finish_gradient" in kernels
+    assert_close(found[0], expected[0], rtol=2e-3 if learnable else 1e-5, atol=1e-7)
+    for ours, theirs in zip(found[1:], expected[1:], strict=True):
+        assert relative_error([ours], [theirs]) < (2e-3 if learnable else 1e-5)
+
+
+def check_adam(gpu, learnable, rows=70, dim=9):
+    def trained(device, dtype):
+        torch.manual_seed(0)
+        space = Lorentz(-0.7, learnable=learnable)
+        points = nn.add_time(torch.randn(rows, dim), space).detach().to(device, dtype)
+        table = ManifoldParameter(points, space.to(device))
+        optimizer = RiemannianAdam([table], 0.1, weight_decay=0.01, amsgrad=True)
+        for _ in range(3):
+            table.grad = torch.randn(table.shape).to(table)
+            optimizer.step()
+        return on_cpu([table, *optimizer.state[table].values()])
+
+    expected = trained("cpu", torch.float64)
+    with gpu.kernels() as kernels:
+        assert_each_is_close(trained(gpu.device, torch.float32), expected, 1e-5)
+    assert kernels.count("embeddings.adam_step") == 3
+
+
+def check_convolutions(gpu, side, channels, is_half=False):
+    """A network of all layers for images, whose last pooling has more points than a team sums."""
+    torch.manual_seed(0)
+
+    def network(space):
+        return torch.nn.Sequential(
+            nn.LorentzConv2d(WIDTH, channels, 3, padding=1, manifold=space),
+            nn.LorentzBatchNorm(channels, manifold=space),
+            nn.LorentzActivation(torch.tanh, manifold=space),
+            nn.LorentzAvgPool2d(3, 2, 1, manifold=space),
+            nn.LorentzConv2d(channels, channels + 1, 2, dilation=2, padding=1, manifold=space),
+            nn.LorentzGlobalAvgPool2d(manifold=space),
+        )
+
+    model = Model(Row(network, "point:bll", is_training=True), learnable=True)
+    inputs = [torch.randn(3, side, side, WIDTH)]
+    expected = results_of(model, inputs, dtype=torch.float64)
+    with gpu.kernels(), torch.backends.cudnn.flags(enabled=True, allow_tf32=False):
+        wrap = gpu.autocast if is_half else lambda own: own
+        found = results_of(model, inputs, gpu.device, wrap=wrap)
+    assert relative_error(found, expected) < (0.05 if is_half else 1e-4)
+
+
+def check_weights_in_half_precision(gpu, name):
+    def in_bfloat16(own):
+        own.part.bfloat16()
+        return own
+
+    model, inputs = model_of(name, learnable=False)
+    expected = results_of(in_bfloat16(model), inputs, dtype=torch.float64)
+    with gpu.kernels() as kernels:
+        found = results_of(model, inputs, gpu.device, wrap=in_bfloat16)
+    assert kernels
+    assert relative_error(found, expected) < 0.03
+
+
+def check_a_step_may_change_the_curvature_before_the_backward_pass(gpu):
+    model, inputs = model_of("LorentzMLR")
+
+    def stepped(own):
+        def call(inputs):
+            results = own(inputs)
+            own.space.log_curvature.detach().add_(1)
+            return results
+
+        return call
+
+    expected = results_of(model, inputs, dtype=torch.float64)
+    with gpu.kernels():
+        assert_each_is_close(results_of(model, inputs, gpu.device, wrap=stepped), expected, 3e-5)
+
+
+AUTOCAST = {  # a layer, and a kernel that it launches under autocast
+    "LorentzLinear": "operands.unpad",
+    "LorentzConv2d": "windows.split",
+    "HyperbolicHead": "hyperplanes.logits",
+    "PoincareMLR": "hyperplanes.logits",
+    ATTENTION: "attention.half_heads",
+    BLOCK: "attention.half_heads",
+    PRE_NORM: "attention.half_heads",
+}
+RECOMPUTED = ["LorentzActivation", "LorentzBatchNorm", "LorentzConv2d", "LorentzMLR", BLOCK]
+RECOMPUTED_IN_HALF = ["LorentzConv2d", "HyperbolicHead", BLOCK, PRE_NORM]
+IN_HALF = ["LorentzBatchNorm in training", "LorentzConv2d", "LorentzLinear", "LorentzMLR", PRE_NORM]
+ATTENTION_CHECKS = [
+    check_attention_scales_its_gradients,
+    check_attention_chooses_its_type,
+    check_attention_with_masks_and_hooks,
+    check_attention_with_dropout,
+]
+MANIFOLDS = Lorentz, PoincareBall

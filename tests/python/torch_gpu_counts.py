@@ -1,0 +1,81 @@
+"""How many kernels a layer launches on a GPU in both passes, and how often it waits for the GPU."""
+
+from unittest import mock
+
+import torch
+from torch_deployment_rows import Model
+from torch_layers import LAYERS
+
+# Operations of PyTorch that only allocate memory or make a view.
+FREE = "alias as_strided chunk detach empty empty_like expand expand_as flatten movedim narrow"
+FREE += " new_empty permute reshape select slice split_with_sizes squeeze t transpose unflatten"
+FREE += " unsqueeze view view_as _unsafe_view"
+WAITING = "item", "tolist", "nonzero", "__bool__", "__float__"
+
+# The most launches in float32 and under autocast, and the waits. The curvature is learnable, which
+# adds two launches or more.
+BOUNDS = {
+    "ChangeCurvature": (15, 15, 0),
+    "ClippedExpmap0": (4, 4, 0),
+    "EntailmentConeLoss": (9, 9, 0),
+    "HyperbolicContrastiveLoss": (50, 50, 0),
+    "HyperbolicHead": (13, 13, 1),
+    "LorentzActivation": (5, 5, 0),
+    "LorentzAvgPool1d": (10, 10, 0),
+    "LorentzAvgPool2d": (10, 10, 0),
+    "LorentzBatchNorm": (15, 15, 0),
+    "LorentzConv1d": (15, 19, 0),
+    "LorentzConv2d": (13, 17, 0),
+    "LorentzDropout": (8, 8, 0),
+    "LorentzEmbedding": (7, 7, 0),
+    "LorentzGlobalAvgPool2d": (13, 13, 0),
+    "LorentzLayerNorm": (4, 4, 0),
+    "LorentzLinear": (8, 10, 0),
+    "LorentzMLR": (13, 13, 1),
+    "LorentzMultiheadAttention": (64, 40, 1),
+    "LorentzResidual": (4, 4, 0),
+    "LorentzTransformerEncoderLayer": (95, 73, 1),
+    "PoincareFC": (17, 17, 1),
+    "PoincareMLR": (13, 13, 1),
+}
+
+
+def counts_of(gpu, name, is_half):
+    """Returns the launches, with one for each operation of PyTorch that computes, and the waits.
+    They are counted in a second call, because the first one checks its points."""
+    torch.manual_seed(0)
+    row = LAYERS[name]
+    row = row.calls.counted_on or row
+    model = Model(row, learnable=True).train()
+    operands = model.operands_of(row.inputs_of(3, 6))
+    operands = [x.detach().requires_grad_(x.is_floating_point()) for x in operands]
+    leaves = [x for x in (*operands, *model.parameters()) if x.requires_grad]
+
+    def result():
+        found = (gpu.autocast(model.part) if is_half else model.part)(*operands)
+        return found[0] if isinstance(found, tuple) else found
+
+    waits = []
+
+    def counting(method):
+        return lambda *given, **options: waits.append(method) or method(*given, **options)
+
+    methods = {key: counting(getattr(torch.Tensor, key)) for key in WAITING}
+    with gpu.kernels() as kernels:
+        arriving = torch.ones_like(result())
+        kernels.clear()
+        with mock.patch.multiple(torch.Tensor, **methods), torch.autograd.profiler.profile() as log:
+            torch.autograd.grad(result(), leaves, arriving, allow_unused=True)
+
+    events = [event for event in log.function_events if event.name.startswith("aten::")]
+    outer = [e for e in events if not (e.cpu_parent and e.cpu_parent.name.startswith("aten::"))]
+    computing = sum(event.name.removeprefix("aten::") not in FREE.split() for event in outer)
+    return len(kernels) + computing, len(waits)
+
+
+def check_counts(gpu):
+    for name, (*most_launches, expected_waits) in BOUNDS.items():
+        for is_half in False, True:
+            launches, waits = counts_of(gpu, name, is_half)
+            assert 0 < launches <= most_launches[is_half], (name, is_half, launches)
+            assert waits == expected_waits, (name, is_half, waits)
