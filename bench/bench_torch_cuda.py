@@ -2,8 +2,9 @@
 
 Parts: topk (beside torch.topk), geoopt (one model with either library's imports), encoder (beside
 sentence-transformers in float32), transformer (a training step beside eager PyTorch), lorentz (both
-passes of a Lorentz transformer layer beside its Euclidean twin) and matmul (WebGPU beside PyTorch
-in float32). Times are wall times and include the calls' overhead.
+passes of a Lorentz transformer layer beside its Euclidean twin), models (training steps of whole
+hyperbolic models beside their twins) and matmul (WebGPU beside PyTorch in float32). Times are wall
+times and include the calls' overhead.
 """
 
 # mypy: disable-error-code="import-not-found, import-untyped, misc"
@@ -20,6 +21,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
+import bench_torch_models
 import bench_transformer
 import torch
 from timing import least_times
@@ -246,6 +248,47 @@ def lorentz(options: argparse.Namespace) -> None:
         row(f"{sequences} × {tokens:,}, {dropout:g}{', bfloat16' * is_half}", *cells)
 
 
+def kernels_and_bytes(step: Callable[[], Any]) -> tuple[int, int]:
+    """Returns the kernels that a step launches, and its peak memory. Both are 1 without a GPU."""
+    if not torch.cuda.is_available():
+        return 1, 1
+    torch.cuda.reset_peak_memory_stats()
+    with torch.profiler.profile(activities=[torch.profiler.ProfilerActivity.CUDA]) as profile:
+        step()
+        torch.cuda.synchronize()
+    names = [event.name for event in profile.events() if event.device_type.name == "CUDA"]
+    kernels = sum(not name.startswith(("Memcpy", "Memset", "Optimizer.")) for name in names)
+    return kernels, torch.cuda.max_memory_allocated()
+
+
+def models(options: argparse.Namespace) -> None:
+    """All steps are timed before any is profiled, because a profiler slows later launches."""
+    cases = list(itertools.product(bench_torch_models.MODELS, (False, True)))
+
+    def measured(
+        measure: Callable[[Callable[[], Any]], Any], name: str, is_half: bool
+    ) -> list[Any]:
+        found = []
+        for is_hyperbolic in (False, True):
+            step = bench_torch_models.step_of(name, is_hyperbolic, is_half, options.device)
+            step()
+            found.append(measure(step))
+            del step
+        return found
+
+    def duration(step: Callable[[], Any]) -> float:
+        return milliseconds(step, repeats=3)
+
+    times = [measured((lambda _: 1.0) if options.rehearse else duration, *case) for case in cases]
+    header(
+        "model", "twin, ms", "hyperbolic", "ratio", "kernels: twin", "hyperbolic", "memory ratio"
+    )
+    for (name, is_half), (twin, ours) in zip(cases, times, strict=True):
+        kernels, sizes = zip(*measured(kernels_and_bytes, name, is_half), strict=True)
+        cells = f"{twin:.2f}", f"{ours:.2f}", f"{ours / twin:.2f}", *map(str, kernels)
+        row(f"{name}, {'bfloat16' if is_half else 'float32'}", *cells, f"{sizes[1] / sizes[0]:.2f}")
+
+
 def matmul(options: argparse.Namespace) -> None:
     torch.backends.cuda.matmul.allow_tf32 = False
     header("m × k × n", "PyTorch, ms", "WebGPU, ms", "×")
@@ -262,7 +305,7 @@ def matmul(options: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    functions = topk, geoopt, encoder, transformer, lorentz, matmul
+    functions = topk, geoopt, encoder, transformer, lorentz, models, matmul
     parts = {function.__name__: function for function in functions}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("parts", nargs="*", default=list(parts))

@@ -32,6 +32,7 @@ GRACE = 3  # seconds in which an interrupted part may print its results
 BENCHMARKS = {  # the program with its arguments, and what it needs beside PyTorch on a GPU
     "topk": ("bench_torch_cuda.py topk", ()),
     "layers for PyTorch": ("bench_torch_nn.py block distances --device cuda", ()),
+    "models for PyTorch beside their twins": ("bench_torch_cuda.py models", ("cuda",)),
     "graph network": ("bench_graph.py speed --device cuda", ("scipy", "cuda")),
     "matmul": ("bench_torch_cuda.py matmul", ("wgpu",)),
     "transformer": ("bench_torch_cuda.py transformer", ("cuda",)),
