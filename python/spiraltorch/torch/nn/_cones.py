@@ -15,7 +15,6 @@ from .._elementary import dot, norm
 from .._formulas import LEAST_NORM
 from .._modes import is_exporting
 from ._fused import Fused, Wanted, apply, empty_like, has_any_kernel, private, run
-from ._lift import squared_norm
 from ._logit_operands import ball_factors
 from ._powers import times
 from ._precision import widened
@@ -49,7 +48,7 @@ def _at_unit_curvature(
     x = widened(points[..., 1:] if rim is None else points)
     own = curvature.like(x)
     x = times(x, own.root if rim is None else ball_factors(x, own, rim))
-    return x, (squared_norm(x) + 1).sqrt()
+    return x, (dot(x, x) + 1).sqrt()
 
 
 def _formula(curvature: Curvature, parent: Tensor, child: Tensor, cones: Cones) -> Tensor:

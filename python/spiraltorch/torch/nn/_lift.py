@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import torch
 from torch import Tensor
 
-from .._elementary import dot, hypot, norm
+from .._elementary import hypot, norm
 from .._modes import is_eager, is_exporting
 from .._recomputation import needs_formula
 from . import _exported
@@ -30,23 +30,6 @@ def time_and_space(x: Tensor) -> tuple[Tensor, Tensor]:
 def time_of(length: Tensor, radius: float | Tensor = 1.0) -> Tensor:
     """The times of points whose spatial coordinates have these norms."""
     return length.hypot(radius if isinstance(radius, Tensor) else length.new_full((), radius))
-
-
-class _SquaredNorm(torch.autograd.Function):
-    @staticmethod
-    def forward(ctx: Any, x: Tensor) -> Tensor:
-        ctx.save_for_backward(x)
-        return norm(x).square()
-
-    @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
-        return ctx.saved_tensors[0] * (2 * arriving)
-
-
-def squared_norm(x: Tensor) -> Tensor:
-    """‖x‖², with the last axis kept. The backward pass is one product."""
-    result: Tensor = _SquaredNorm.apply(x) if is_eager() and is_by_hand() else dot(x, x)
-    return result
 
 
 def _by_radius(ctx: Any, rate: Tensor, radius: Tensor) -> Tensor | None:

@@ -15,7 +15,6 @@ from torch import Tensor
 
 from .._elementary import asinh, cosh, dot, hypot, sinh
 from .._modes import is_eager, is_exporting, is_portable, without_autocast
-from ._lift import squared_norm
 from ._logit_operands import FARTHEST
 from ._powers import times
 from ._precision import cast
@@ -88,7 +87,7 @@ def ball_point(distances: Tensor, rim: float) -> Tensor:
     space = sinh(distances - values.clamp(-excess, excess))
 
     # At time t the norm in the ball is √((t − 1)/(t + 1)). `clipping` is 1 inside the rim.
-    time = hypot(space, 1.0) if is_exporting() else (squared_norm(space) + 1).sqrt()
+    time = hypot(space, 1.0) if is_exporting() else (dot(space, space) + 1).sqrt()
     beyond = (time - 1).clamp_min(2 * rim**2 / (1 - rim**2))
     clipping = (2 * rim**2 / beyond + rim**2).sqrt()
     point: Tensor = space * (clipping / (time + 1))

@@ -10,10 +10,9 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import torch
 from torch import Tensor
 
-from .._elementary import asinh, at_least, at_most, divisor, norm, sinh
+from .._elementary import asinh, at_least, at_most, divisor, dot, norm, sinh
 from .._modes import is_eager, is_exporting
 from ._fused import matrix
-from ._lift import squared_norm
 from ._powers import times
 from ._precision import cast
 
@@ -73,14 +72,14 @@ def row_factors(x: Tensor, curvature: Curvature, settings: Settings) -> tuple[An
 
     # An exported graph may run in float16, where squares could overflow. In both cases the
     # length has a lower bound, so that a row of zeros has a finite derivative.
-    lengths = norm(x).clamp_min(2.0**-12) if is_exporting() else divisor(squared_norm(x))
+    lengths = norm(x).clamp_min(2.0**-12) if is_exporting() else divisor(dot(x, x))
     gains = at_least(lengths * x.shape[-1] ** -0.5, 1)
     return sinh(_radii(lengths, curvature.root, settings)) / lengths, gains
 
 
 def ball_factors(x: Tensor, curvature: Curvature, rim: float) -> Tensor:
     """Returns the factors that turn points of the ball into spatial coordinates at curvature −1."""
-    square, most = times(squared_norm(x), curvature.kappa), rim**2
+    square, most = times(dot(x, x), curvature.kappa), rim**2
     clipping = square.clamp_min(most).rsqrt() * _product(curvature.root, 2 * rim)
     factors: Tensor = clipping / (1 - square.clamp_max(most))
     return factors

@@ -12,7 +12,7 @@ from torch.nn import functional
 
 from ..._core import InvalidArgument
 from ..._flags import check_flags
-from .._elementary import at_least, norm
+from .._elementary import at_least, dot, norm
 from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._mix_ups import refuse_native
@@ -28,7 +28,7 @@ from ._layer import (
     checked_size,
     checked_tensor,
 )
-from ._lift import RECTIFY, lift, squared_norm
+from ._lift import RECTIFY, lift
 from ._linear import is_relu
 from ._powers import curvature_of, times
 
@@ -184,7 +184,7 @@ def _expmap_formula(curvature: Curvature, x: Tensor, settings: tuple[Any, ...]) 
     if is_exporting():  # in float16 squares could overflow
         x = x * (max_norm / at_least(norm(x), max_norm))
     else:
-        x = x * times(at_least(squared_norm(x), max_norm**2).rsqrt(), max_norm)
+        x = x * times(at_least(dot(x, x), max_norm**2).rsqrt(), max_norm)
     if isinstance(manifold, Lorentz):
         x = functional.pad(x, (1, 0))
     if not _has_own_expmap(manifold):
