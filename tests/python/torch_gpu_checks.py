@@ -300,7 +300,10 @@ def check_dist_matrix(gpu, kind, learnable, rows=260, dim=64):
             copy.deepcopy(space).to(device, dtype),
             [p.to(device, dtype).requires_grad_() for p in (x.clone(), y.clone())],
         )
-        found = distances(own, *points)
+        operands = [p.clone() for p in points]
+        found = distances(own, *operands)
+        if dtype is torch.float32:  # the operands may change before the backward pass
+            operands[1].detach().zero_()
         return on_cpu(
             [found, *torch.autograd.grad(found, [*points, *own.parameters()], arriving.to(found))]
         )

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import functools
 import pathlib
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeAlias
 
 import torch
 from torch import Tensor
@@ -24,7 +24,7 @@ from ._modes import is_eager
 from ._native import _dlpack_device
 
 # κ, the negated curvature: a number, or a float64 tensor on the GPU if it is learnable.
-Kappa = float | Tensor
+Kappa: TypeAlias = float | Tensor
 
 WIDEST_ROW = 16_384  # columns; a wider row would not fit into the registers of a workgroup
 MOST_ELEMENTS = 2**31 - 1  # kernels count rows with 32 bits
@@ -58,7 +58,8 @@ def has_gpu_kernel(first: Any, *others: Any) -> bool:
         for x in (first, *others):
             if x is None:
                 continue
-            if not (type(x) is Tensor or _is_plain_parameter(type(x))):
+            kind = type(x)
+            if not (kind is Tensor or kind is Parameter or _is_plain_parameter(kind)):
                 return False
             if x.dtype not in _OPERAND_TYPES or x.get_device() != index:
                 return False
@@ -67,8 +68,8 @@ def has_gpu_kernel(first: Any, *others: Any) -> bool:
     except RuntimeError:  # sparse and batched tensors have no address
         return False
     if index not in _launchers:
-        kind, number = _dlpack_device(first.device)
-        _launchers[index] = _torch_launcher(kind, number, torch.float32, _source_of)
+        device = _dlpack_device(first.device)
+        _launchers[index] = _torch_launcher(*device, torch.float32, _source_of)
     return _launchers[index] is not None
 
 
@@ -77,7 +78,6 @@ def fits_a_launch(x: Tensor) -> bool:
     return bool(x.shape[-1] <= WIDEST_ROW and x.numel() <= MOST_ELEMENTS)
 
 
-@functools.cache
 def _is_plain_parameter(kind: Any) -> bool:
     """Whether this is `Parameter`, or a subclass that overrides no operations."""
     return issubclass(kind, Parameter) and kind.__torch_function__ is Parameter.__torch_function__

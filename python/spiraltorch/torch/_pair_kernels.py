@@ -96,7 +96,7 @@ def _recomputed(rim: float, kappa: Kappa, curvature: Any, x: Tensor, y: Tensor) 
 class _Distances(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, rim: float, kappa: Kappa, curvature: Any, x: Tensor, y: Tensor) -> Any:
-        distances, *saved = _distances(rim, kappa, x, y, any(ctx.needs_input_grad))
+        distances, *saved = _distances(rim, kappa, x, y, True)
         ctx.call = rim, kappa, curvature
         ctx.save_for_backward(x, y, *saved)
         return distances
@@ -128,9 +128,9 @@ def distances_on_gpu(
     if isinstance(curvature, Tensor) and not (curvature.numel() == 1 and is_beside(curvature, x)):
         return None
     kappa = kappa_from(curvature, sign=-1.0) if isinstance(curvature, Tensor) else -float(curvature)
-    if torch.is_grad_enabled():  # autograd cannot save inference tensors
-        x, y = (each.clone() if each.is_inference() else each for each in (x, y))
-        distances: Tensor = _Distances.apply(rim or 0.0, kappa, curvature, x, y)
+    is_recorded = any(getattr(each, "requires_grad", False) for each in (curvature, x, y))
+    if is_recorded and torch.is_grad_enabled():  # the caller may change its points, such as a queue
+        distances: Tensor = _Distances.apply(rim or 0.0, kappa, curvature, x.clone(), y.clone())
     else:
         distances = _distances(rim or 0.0, kappa, x, y, False)[0]
     return distances

@@ -122,8 +122,9 @@ from torch_gpu_checks import *
 from spiraltorch.torch import _gpu
 
 gpu = Gpu("cpu", as_gpu)
+torch.use_deterministic_algorithms(True)  # fills new memory with NaN
 {}
-print(True)
+print("true")
 """
 LAYERS = """
 from torch_gpu_counts import check_counts

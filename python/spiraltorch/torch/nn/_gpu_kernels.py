@@ -182,7 +182,7 @@ def head(call: Call, products: Tensor) -> None:
 def _windows(down: Axis, across: Axis) -> dict[str, int]:
     """Returns the members of `Grids` in windows.cuh. It checks the sizes again, because a user may
     have assigned them after construction."""
-    found = {}
+    found: dict[str, int] = {}
     for name, (length, size, stride, padding, dilation) in (("y", down), ("x", across)):
         if min(size, stride, dilation) < 1 or padding < 0:
             raise InvalidArgument(

@@ -81,44 +81,46 @@ def lift_formula(curvature: Curvature, space: Tensor, is_private: bool = False) 
     return point
 
 
-class _Options(NamedTuple):
+class Lifting(NamedTuple):
+    """The options of a lift."""
+
     is_private: bool
-    rectifies: bool = False
+    rectifies: bool = False  # whether a ReLU is applied first
     operand: torch.dtype | None = None  # if set, the result is an operand of this type
 
 
-_PUBLIC, _PRIVATE = _Options(False), _Options(True)
+_PUBLIC, _PRIVATE = Lifting(False), Lifting(True)
 
 
 def new_points(x: Tensor, width: int, operand: torch.dtype | None) -> Tensor:
     """Returns memory for a point with `width` spatial coordinates for each row of x. With the type
     `operand`, it has the columns of an operand (see `_products`)."""
-    if operand is None:
-        return x.new_empty((*x.shape[:-1], width + 1), dtype=torch.float32)
-    return x.new_empty((*x.shape[:-1], operand_width(width + 1)), dtype=operand)
+    shape = [*x.shape]
+    shape[-1] = width + 1 if operand is None else operand_width(width + 1)
+    return x.new_empty(shape, dtype=operand or torch.float32)
 
 
-def _formula(curvature: Curvature, space: Tensor, options: _Options) -> Tensor:
+def _formula(curvature: Curvature, space: Tensor, options: Lifting) -> Tensor:
     points = lift_formula(
         curvature, space.relu() if options.rectifies else space, options.is_private
     )
     return points if options.operand is None else as_operand(points, options.operand)
 
 
-def _lift_forward(kappa: Any, space: Tensor, options: _Options) -> Any:
+def _lift_forward(kappa: Any, space: Tensor, options: Lifting) -> Any:
     points = new_points(space, space.shape[-1], options.operand)
     run("lift", (space, kappa, options.rectifies, None, None, None), points, on=points)
     return points, ()
 
 
 def _lift_backward(
-    arriving: Tensor, wanted: Wanted, kappa: Any, space: Tensor, options: _Options
+    arriving: Tensor, wanted: Wanted, kappa: Any, space: Tensor, options: Lifting
 ) -> Any:
     by_space, call = empty_like(space), (space, kappa, options.rectifies, None, None, None)
     return run("lift_gradient", call, arriving, (by_space, None, None, None), on=space), by_space
 
 
-def _private_forward(kappa: Any, space: Tensor, options: _Options) -> Any:
+def _private_forward(kappa: Any, space: Tensor, options: Lifting) -> Any:
     """Lifts and saves the result instead of the input, since the next operation saves it anyway."""
     points = _lift_forward(kappa, space, options)[0]
     own = points.detach()
@@ -126,7 +128,7 @@ def _private_forward(kappa: Any, space: Tensor, options: _Options) -> Any:
 
 
 def _private_backward(
-    arriving: Tensor, wanted: Wanted, kappa: Any, zeros: Tensor, options: _Options, space: Tensor
+    arriving: Tensor, wanted: Wanted, kappa: Any, zeros: Tensor, options: Lifting, space: Tensor
 ) -> Any:
     by_space, call = empty_like(zeros), (space, kappa, options.rectifies, None, None, None)
     return run("lift_gradient", call, arriving, (by_space, None, None, None), on=space), by_space
@@ -136,24 +138,18 @@ _LIFT = Fused(_formula, _lift_forward, _lift_backward)
 _PRIVATE_LIFT = Fused(_formula, _private_forward, _private_backward, saves_space=True)
 
 
-def lift(
-    space: Tensor,
-    curvature: Curvature,
-    *,
-    is_private: bool = False,
-    rectifies: bool = False,
-    operand: torch.dtype | None = None,
-) -> Tensor:
-    """Returns the points with these spatial coordinates, or with their ReLU, in at least float32.
-
-    With `is_private`, they may take less memory and must not be changed in place. With the type
-    `operand`, the result is the operand of a matrix product.
-    """
+def lift(space: Tensor, curvature: Curvature, *, is_private: bool = False) -> Tensor:
+    """Returns the points with these spatial coordinates, in at least float32. With `is_private`,
+    they may take less memory and must not be changed in place."""
     space = space.float() if space.dtype in HALF_TYPES and not space.is_cuda else space
-    options = _PRIVATE if is_private else _PUBLIC
-    if rectifies or operand is not None:
-        options = _Options(is_private, rectifies, operand)
     operation = _PRIVATE_LIFT if is_private and torch.is_grad_enabled() else _LIFT
+    points: Tensor = apply(operation, curvature, space, _PRIVATE if is_private else _PUBLIC)
+    return points
+
+
+def lift_with(space: Tensor, curvature: Curvature, options: Lifting) -> Tensor:
+    """Like `lift`, with all options of a GPU's kernel."""
+    operation = _PRIVATE_LIFT if options.is_private and torch.is_grad_enabled() else _LIFT
     points: Tensor = apply(operation, curvature, space, options)
     return points
 

@@ -16,7 +16,7 @@ from .._loading import Loadable
 from .._manifolds import Lorentz
 from ._fused import Fused, Wanted, apply, empty_like, is_autocast_off, matrix, memory_like, run
 from ._layer import Layer, checked_size, has_global_hooks, is_plain
-from ._lift import lift, lift_formula
+from ._lift import Lifting, lift, lift_formula, lift_with
 from ._precision import HALF_TYPES
 from ._products import operand_type, product_type, project
 
@@ -50,7 +50,8 @@ def _forward(
     kappa: float, x: Tensor, weight: Tensor, bias: Tensor | None, options: tuple[bool, bool]
 ) -> Any:
     products = torch.mm(matrix(x), weight.t())
-    points = x.new_empty((*x.shape[:-1], weight.shape[0] + 1))
+    *leading, _ = x.shape  # faster than a slice
+    points = x.new_empty((*leading, weight.shape[0] + 1))
     run("lift", (products, kappa, options[0], bias, None, None), points, on=x)
     # With `is_private`, save the points instead of the products, as the next operation does anyway.
     return points, (matrix(points.detach()) if options[1] else products,)
@@ -170,7 +171,11 @@ class LorentzLinear(Layer):
         activation = self.activation
         if activation is not None and not is_relu(activation):
             return lift(self._space(x), curvature)
-        return self._lifted(x, curvature, activation is not None)
+        if x.is_cuda:
+            return self._lifted(x, curvature, activation is not None)
+        options = activation is not None, False
+        points: Tensor = apply(LINEAR, curvature, x, self.weight, self.bias, options)
+        return points
 
     def _lifted(
         self, x: Tensor, curvature: Curvature, rectifies: bool, reader: Any = None
@@ -184,7 +189,7 @@ class LorentzLinear(Layer):
             return points
         space = project(x, dtype, own)
         operand = reader._operand_type(space, space.shape[-1] + 1) if is_private else None
-        return lift(space, curvature, is_private=is_private, rectifies=rectifies, operand=operand)
+        return lift_with(space, curvature, Lifting(is_private, rectifies, operand))
 
     def _space(self, x: Tensor) -> Tensor:
         """The spatial coordinates of the result, for checked points or an operand."""

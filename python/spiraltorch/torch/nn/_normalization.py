@@ -127,8 +127,8 @@ class LorentzLayerNorm(Layer):
         is_private: bool = False,
         operand: torch.dtype | None = None,
     ) -> Tensor:
-        """Returns the normalised points, given checked points or their spatial coordinates. `lift`
-        describes the options."""
+        """Returns the normalised points, given checked points or their spatial coordinates.
+        `Lifting` describes the options."""
         settings = _Settings(self.num_features, self.eps, is_private, operand)
         points: Tensor = apply(_LAYER_NORM, curvature, x, self.weight, self.bias, settings)
         return points

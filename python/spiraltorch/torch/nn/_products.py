@@ -15,9 +15,11 @@ from typing import Any, NamedTuple
 
 import torch
 from torch import Tensor
+from torch._C import _is_any_autocast_enabled
 from torch.nn import functional
 
 from .._gpu import MOST_ELEMENTS, grid_of, has_gpu_kernel, launch
+from .._modes import is_eager
 from ._gpu_kernels import rows_in
 from ._precision import HALF_TYPES
 
@@ -41,6 +43,8 @@ def operand_width(coordinates: int) -> int:
 
 def autocast_type(x: Tensor) -> torch.dtype | None:
     """Returns the half-precision type of autocast on the device of x, or None if that is off."""
+    if not _is_any_autocast_enabled():
+        return None
     kind = x.device.type
     dtype = torch.get_autocast_dtype(kind) if torch.is_autocast_enabled(kind) else None
     return dtype if dtype in HALF_TYPES else None
@@ -54,14 +58,15 @@ def half_type(x: Tensor, weight: Tensor) -> torch.dtype | None:
 def operand_type(x: Tensor, coordinates: int, *layers: Linear) -> torch.dtype | None:
     """Returns the type in which `project` computes these linear layers for inputs like x, or None
     if it does not apply."""
-    if not has_gpu_kernel(x, *(p for layer in layers for p in layer)):
+    dtype = half_type(x, layers[0][0]) if is_eager() else None
+    if dtype is None or not has_gpu_kernel(x, *sum(layers, ())):
         return None
     for weight, bias in layers:
         if weight.shape[1:] != (coordinates,) or not (
             bias is None or bias.shape == weight.shape[:1]
         ):
             return None
-    return half_type(x, layers[0][0]) if x.numel() <= MOST_ELEMENTS else None
+    return dtype if x.numel() <= MOST_ELEMENTS else None
 
 
 def product_type(x: Tensor, *layers: Linear) -> torch.dtype | None:
@@ -172,7 +177,7 @@ def project(x: Tensor, dtype: torch.dtype, *layers: Linear, points: int = 1) -> 
     x is an operand, or has `points` points in a row. `dtype` comes from `product_type`.
     """
     parameters = [p for layer in layers for p in layer]
-    layout = _Layout(dtype, points, parameters[0].shape[1] // points - 1)
+    layout = _Layout(dtype, points, layers[0][0].shape[1] // points - 1)
     is_operand = x.dtype in HALF_TYPES
     pad = _record if torch.is_grad_enabled() else _padded
     operand, matrix = pad(layout, None if is_operand else x, *parameters)

@@ -197,7 +197,7 @@ class LorentzResidual(Layer):
 
     def forward(self, x: Tensor, y: Tensor) -> Tensor:
         x, curvature = self._points_and_curvature("x", x)
-        y = self._points("y", y, x.shape[-1] - 1)
+        y = self._points_and_curvature("y", y, x.shape[-1] - 1)[0]
         if x.dtype is not y.dtype:
             x, y = x.double(), y.double()
         if not (is_eager() and x.shape == y.shape):

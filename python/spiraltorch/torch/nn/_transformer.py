@@ -14,7 +14,7 @@ from .._gpu import has_gpu_kernel
 from .._manifolds import Lorentz
 from ._attention import LorentzMultiheadAttention
 from ._layer import Layer, has_global_hooks, is_plain
-from ._lift import lift
+from ._lift import Lifting, lift, lift_with
 from ._linear import LorentzLinear, is_relu
 from ._normalization import LorentzLayerNorm
 from ._pointwise import checked_activation
@@ -222,4 +222,6 @@ class LorentzTransformerEncoderLayer(Layer):
                 return layer._lifted(x, curvature, True, reader)
         space = layer._space(x)
         operand = reader._operand_type(space, space.shape[-1] + 1)
-        return lift(space, curvature, is_private=True, operand=operand)
+        if operand is None:
+            return lift(space, curvature, is_private=True)
+        return lift_with(space, curvature, Lifting(True, operand=operand))
