@@ -8,8 +8,9 @@ models     whole models of three sizes, on each manifold that has their layers, 
 published  the same for three models with the shapes of papers
 time       both passes of single layers at large sizes; a whole model also takes a step of Adam
 work       kernels, MiB read and written, and MiB saved, counted on the meta device. It takes the
-           path of a GPU, but always in float64 where a layer would look at its operands. It counts
-           single layers, and the small models without their optimiser
+           formulas, as a GPU without a run-time compiler does, but always in float64 where a layer
+           would look at its operands. It counts single layers, and the small models without their
+           optimiser
 compiled   the time of both sides under torch.compile. With conda-forge's PyTorch, Inductor emits
            vector code only if LD_PRELOAD names that environment's libsleef.so
 

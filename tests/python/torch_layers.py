@@ -42,7 +42,7 @@ class Calls(NamedTuple):
     """
 
     kernels: tuple[int, int]  # in float32 on the CPU
-    formulas: tuple[int, int]  # without the core's kernels, as on a GPU
+    formulas: tuple[int, int]  # without kernels, as in float64
     is_fused: bool = False  # whether autograd records the whole layer as one function
     counted_on: "Row | None" = None  # a simpler use of the layer, on which the calls are counted
 

@@ -26,7 +26,7 @@ ROWS, DIM = 6, 4
 
 
 class Formulas(TorchDispatchMode):
-    """Under any mode the layers use PyTorch's operations, as they do on a GPU."""
+    """Under any mode the layers use PyTorch's operations, as they do without kernels."""
 
     def __torch_dispatch__(
         self, function: Any, _: Any, arguments: Any = (), options: Any = None

@@ -54,7 +54,7 @@ def test_every_layer_has_bounds():
 @pytest.mark.parametrize("learnable", [False, True])
 @pytest.mark.parametrize("path", ["kernels", "formulas"])
 def test_the_calls_are_bounded(name, learnable, path, monkeypatch):
-    if path == "formulas":  # as on a GPU, where only the first call checks its points
+    if path == "formulas":  # as on a GPU without kernels, where only the first call checks points
         monkeypatch.setattr(_fused, "_len_torch_dispatch_stack", lambda: 1)
         monkeypatch.setattr(_layer, "on_manifold", lambda name, argument, points, manifold: points)
     count = calls_of(*layer_and_inputs(name, learnable))
