@@ -79,3 +79,9 @@ def check_counts(gpu):
             launches, waits = counts_of(gpu, name, is_half)
             assert 0 < launches <= most_launches[is_half], (name, is_half, launches)
             assert waits == expected_waits, (name, is_half, waits)
+
+    # While a CUDA graph is captured, the layers that would wait use float64 instead.
+    capture = {"is_initialized": lambda: True, "is_current_stream_capturing": lambda: True}
+    with mock.patch.multiple(torch.cuda, **capture):
+        for name in "LorentzMLR", "LorentzTransformerEncoderLayer":
+            assert counts_of(gpu, name, is_half=True)[1] == 0, name

@@ -133,7 +133,8 @@ class LorentzMLR(_MLR):
         part of the `state_dict`.
     compute_dtype : torch.dtype, default=None
         None computes in float64 where float32 would lose digits, also under autocast, and is
-        accurate up to radius 12. `torch.float32` is accurate while the radius and the largest
+        accurate up to radius 12. On a GPU it also follows autocast while gradients stay within
+        1%, up to about radius 4. `torch.float32` is accurate while the radius and the largest
         offset sum to at most 10.
     device, dtype : default=None
         Those of the parameters.
@@ -167,7 +168,7 @@ class PoincareFC(_Hyperplanes):
     manifold : PoincareBall, default=None
         None means curvature −1. Results are clipped at its `rim`.
     gain, compute_dtype, device, dtype
-        As in `LorentzMLR`, whose accuracy it has.
+        As in `LorentzMLR`, whose accuracy it has. It never follows autocast.
     """
 
     _kinds = (PoincareBall,)
