@@ -129,7 +129,8 @@ def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) ->
     (padding) are accepted. A learnable curvature may have changed since points were stored, so they
     then need only lie within the light cone, or within twice the ball's radius."""
     check_curvature_is_loaded(name, points, manifold)
-    curvature, x = manifold._curvature(), points.detach()
+    with torch.no_grad():  # a checkpoint may recompute a call without this check
+        curvature, x = manifold._curvature(), points.detach()
     radius = (-(curvature.item() if isinstance(curvature, Tensor) else curvature)) ** -0.5
 
     if isinstance(manifold, PoincareBall):
@@ -235,6 +236,8 @@ class Layer(Loadable):
                 f"[{self._name}] {argument}: got shape {tuple(x.shape)}, expected "
                 f"{dim + has_time} coordinates{parts} along the last axis"
             )
+        if x.is_cuda and is_eager() and argument in self._checked_arguments and x.shape[-1] > 1:
+            return x
         points = checked_points(self._name, argument, x, manifold, axes)
         if not points.is_cpu and can_wait_for(points) and argument not in self._checked_arguments:
             points = on_manifold(self._name, argument, points, manifold)

@@ -4,17 +4,18 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
 from torch import Tensor
 
-from .._elementary import dot, hypot, norm
+from .._elementary import hypot, norm
 from .._modes import is_eager, is_exporting
 from .._recomputation import needs_formula
 from . import _exported
 from ._fused import Fused, Wanted, apply, empty_like, is_by_hand, private, run
 from ._precision import HALF_TYPES
+from ._products import as_operand, operand_width
 
 if TYPE_CHECKING:
     from ._powers import Curvature
@@ -29,23 +30,6 @@ def time_and_space(x: Tensor) -> tuple[Tensor, Tensor]:
 def time_of(length: Tensor, radius: float | Tensor = 1.0) -> Tensor:
     """The times of points whose spatial coordinates have these norms."""
     return length.hypot(radius if isinstance(radius, Tensor) else length.new_full((), radius))
-
-
-class _SquaredNorm(torch.autograd.Function):
-    @staticmethod
-    def forward(ctx: Any, x: Tensor) -> Tensor:
-        ctx.save_for_backward(x)
-        return norm(x).square()
-
-    @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
-        return ctx.saved_tensors[0] * (2 * arriving)
-
-
-def squared_norm(x: Tensor) -> Tensor:
-    """‖x‖², with the last axis kept. The backward pass is one product."""
-    result: Tensor = _SquaredNorm.apply(x) if is_eager() and is_by_hand() else dot(x, x)
-    return result
 
 
 def _by_radius(ctx: Any, rate: Tensor, radius: Tensor) -> Tensor | None:
@@ -97,37 +81,76 @@ def lift_formula(curvature: Curvature, space: Tensor, is_private: bool = False) 
     return point
 
 
-def _lift_forward(kappa: float, space: Tensor, _: bool) -> Any:
-    points = space.new_empty((*space.shape[:-1], space.shape[-1] + 1))
-    run("lift", (space, kappa, False, None, None, None), points)
+class Lifting(NamedTuple):
+    """The options of a lift."""
+
+    is_private: bool
+    rectifies: bool = False  # whether a ReLU is applied first
+    operand: torch.dtype | None = None  # if set, the result is an operand of this type
+
+
+_PUBLIC, _PRIVATE = Lifting(False), Lifting(True)
+
+
+def new_points(x: Tensor, width: int, operand: torch.dtype | None) -> Tensor:
+    """Returns memory for a point with `width` spatial coordinates for each row of x. With the type
+    `operand`, it has the columns of an operand (see `_products`)."""
+    shape = [*x.shape]
+    shape[-1] = width + 1 if operand is None else operand_width(width + 1)
+    return x.new_empty(shape, dtype=operand or torch.float32)
+
+
+def _formula(curvature: Curvature, space: Tensor, options: Lifting) -> Tensor:
+    points = lift_formula(
+        curvature, space.relu() if options.rectifies else space, options.is_private
+    )
+    return points if options.operand is None else as_operand(points, options.operand)
+
+
+def _lift_forward(kappa: Any, space: Tensor, options: Lifting) -> Any:
+    points = new_points(space, space.shape[-1], options.operand)
+    run("lift", (space, kappa, options.rectifies, None, None, None), points, on=points)
     return points, ()
 
 
-def _lift_backward(arriving: Tensor, wanted: Wanted, kappa: float, space: Tensor, _: bool) -> Any:
-    by_space, call = empty_like(space), (space, kappa, False, None, None, None)
-    return run("lift_gradient", call, arriving, (by_space, None, None, None)), by_space
+def _lift_backward(
+    arriving: Tensor, wanted: Wanted, kappa: Any, space: Tensor, options: Lifting
+) -> Any:
+    by_space, call = empty_like(space), (space, kappa, options.rectifies, None, None, None)
+    return run("lift_gradient", call, arriving, (by_space, None, None, None), on=space), by_space
 
 
-def _private_forward(kappa: float, space: Tensor, _: bool) -> Any:
+def _private_forward(kappa: Any, space: Tensor, options: Lifting) -> Any:
     """Lifts and saves the result instead of the input, since the next operation saves it anyway."""
-    points = _lift_forward(kappa, space, True)[0]
-    return points, (points.detach()[..., 1:],)
+    points = _lift_forward(kappa, space, options)[0]
+    own = points.detach()
+    return points, (own[..., 1:] if options.operand is None else own[..., : space.shape[-1]],)
 
 
-def _private_backward(arriving: Tensor, wanted: Wanted, kappa: float, *operands: Any) -> Any:
-    return _lift_backward(arriving, wanted, kappa, operands[-1], True)
+def _private_backward(
+    arriving: Tensor, wanted: Wanted, kappa: Any, zeros: Tensor, options: Lifting, space: Tensor
+) -> Any:
+    by_space, call = empty_like(zeros), (space, kappa, options.rectifies, None, None, None)
+    return run("lift_gradient", call, arriving, (by_space, None, None, None), on=space), by_space
 
 
-_LIFT = Fused(lift_formula, _lift_forward, _lift_backward)
-_PRIVATE_LIFT = Fused(lift_formula, _private_forward, _private_backward, saves_space=True)
+_LIFT = Fused(_formula, _lift_forward, _lift_backward)
+_PRIVATE_LIFT = Fused(_formula, _private_forward, _private_backward, saves_space=True)
 
 
 def lift(space: Tensor, curvature: Curvature, *, is_private: bool = False) -> Tensor:
     """Returns the points with these spatial coordinates, in at least float32. With `is_private`,
     they may take less memory and must not be changed in place."""
-    space = space.float() if space.dtype in HALF_TYPES else space
+    space = space.float() if space.dtype in HALF_TYPES and not space.is_cuda else space
     operation = _PRIVATE_LIFT if is_private and torch.is_grad_enabled() else _LIFT
-    points: Tensor = apply(operation, curvature, space, is_private)
+    points: Tensor = apply(operation, curvature, space, _PRIVATE if is_private else _PUBLIC)
+    return points
+
+
+def lift_with(space: Tensor, curvature: Curvature, options: Lifting) -> Tensor:
+    """Like `lift`, with all options of a GPU's kernel."""
+    operation = _PRIVATE_LIFT if options.is_private and torch.is_grad_enabled() else _LIFT
+    points: Tensor = apply(operation, curvature, space, options)
     return points
 
 
@@ -166,7 +189,7 @@ def _rectify_forward(kappa: float, x: Tensor, is_recorded: bool) -> Any:
     """The caller may change the input and the result in place, so a copy is saved."""
     points = empty_like(x)
     space = x.new_empty((*x.shape[:-1], x.shape[-1] - 1)) if is_recorded else None
-    run("lift", (x, kappa, True, None, None, None), points, space)
+    run("lift", (x, kappa, True, None, None, None), points, space, on=x)
     return points, (space,)
 
 
@@ -174,7 +197,7 @@ def _rectify_backward(
     arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, _: bool, space: Tensor
 ) -> Any:
     by_x, call = empty_like(x), (space, kappa, True, None, None, None)
-    return run("lift_gradient", call, arriving, (by_x, None, None, None)), by_x
+    return run("lift_gradient", call, arriving, (by_x, None, None, None), on=x), by_x
 
 
 RECTIFY = Fused(_rectify_formula, _rectify_forward, _rectify_backward, saves_space=True)
