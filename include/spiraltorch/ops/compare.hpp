@@ -60,8 +60,8 @@ namespace detail {
 template <class T>
 concept ComparedTensor = std::derived_from<T, Tensor>;
 
-/// The same constraint for an operator whose other operand is a `double`. Clang 14 checks a concept
-/// too late, and would refuse to declare that operator for two numbers.
+/// Requires a tensor type in an operator whose other operand is a `double`. Clang 14 checks a
+/// concept too late, and would refuse to declare that operator for two numbers.
 template <class T>
 using IfTensor = std::enable_if_t<ComparedTensor<T>, int>;
 
