@@ -22,6 +22,11 @@ stranger() {
 stranger installed -DCMAKE_PREFIX_PATH="$prefix"
 stranger built -Dspiraltorch_DIR="$build"
 
+say "the example project"
+{ cmake -S "$here/../../examples/cpp/hyperbolic_classifier" -B "$work/example" -G Ninja -DCMAKE_CXX_COMPILER="$compiler" \
+  -DCMAKE_PREFIX_PATH="$prefix" && ninja -C "$work/example"; } >"$work/log" || { cat "$work/log" && exit 1; }
+[ "$("$work/example/hyperbolic_classifier")" = "classes: 1 0" ] || fail "the example project predicts other classes"
+
 say "pkg-config"
 PKG_CONFIG_PATH=$(dirname "$(find "$prefix" -name spiraltorch.pc)")
 export PKG_CONFIG_PATH

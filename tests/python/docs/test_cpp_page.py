@@ -39,7 +39,7 @@ def test_a_block_is_found_by_whole_lines():
 
 
 def test_every_block_of_the_page_is_in_a_program_that_runs(root):
-    sources = {path.stem: path for path in (root / "examples" / "cpp").glob("*.cpp")}
+    sources = {path.stem: path for path in (root / "examples" / "cpp").rglob("*.cpp")}
     programs = {name: path.read_text(encoding="utf-8") for name, path in sources.items()}
     found = blocks(root)
     assert len(found) >= 15
