@@ -45,13 +45,13 @@ nav:
       - session.md
       - tensors.md
       - nn.md
+      - training.md
+      - data-loading.md
       - generation.md
       - optimisers.md
       - saving.md
       - graphs.md
       - embedding-tables.md
-      - training.md
-      - data-loading.md
       - fine-tuning.md
       - top-k.md
       - zspace.md

@@ -58,6 +58,12 @@ def lines(ways: list[st.Tensor], left: float, scale: float) -> str:
     return f'<path d="{"".join(text)}" fill="none" stroke="#2f6db3" stroke-width="1.2"/>'
 
 
+def title(text: str, left: float) -> str:
+    """Returns the SVG of a caption below the panel that starts at `left`."""
+    style = 'font-family="sans-serif" font-size="15" text-anchor="middle"'
+    return f'<text x="{left + SIZE / 2}" y="{SIZE + 22}" {style}>{text}</text>'
+
+
 def main(path: str | None = None) -> None:
     nodes, parents = tree(st.Tensor.add, 1.0)
     print(f"flat plane: {len(nodes) + 1} nodes, {places(nodes)} places")
@@ -65,9 +71,12 @@ def main(path: str | None = None) -> None:
     print(f"hyperbolic plane: {len(far) + 1} nodes, {places(far)} places")
     if path:
         ways = [BALL.geodesic(above, far, part / 4) for part in range(5)]
+        width, height = 2 * SIZE + 40, SIZE + 30
         parts = [
-            f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {2 * SIZE + 40} {SIZE}">',
-            f'<rect width="{2 * SIZE + 40}" height="{SIZE}" fill="#fff"/>',
+            f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {height}">',
+            f'<rect width="{width}" height="{height}" fill="#fff"/>',
+            title("Euclidean plane: the branches overlap", 0),
+            title("Hyperbolic plane: they stay apart", SIZE + 40),
             lines([parents, nodes], 0, 0.47 * SIZE / STEPS),
             f'<circle cx="{1.5 * SIZE + 40}" cy="{SIZE / 2}" r="{0.49 * SIZE}" fill="none" '
             'stroke="#999"/>',

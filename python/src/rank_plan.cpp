@@ -277,8 +277,8 @@ void bind_rank_plan(nb::module_& m) {
     return make_plan(kind, rows, cols, k, device.value_or("auto"));
   };
   m.def("plan", planned, "kind"_a, "rows"_a, "cols"_a, "k"_a, "device"_a = nb::none(),
-        "Plans a selection: kind topk, midk or bottomk; sizes 0 to 2**32-1. An absent device is "
-        "planned from its template, simulated.");
+        "Plans a selection: kind topk, midk or bottomk; sizes 0 to 2**32-1. For a device that you "
+        "lack, it returns a simulated plan, which cannot run.");
   m.def(
       "plan_topk",
       [planned](GivenInteger rows, GivenInteger cols, GivenInteger k,
