@@ -57,7 +57,10 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "retain_grad register_hook": (
             "only leaves get a gradient, so cut the graph by `h = x.detach().requires_grad_()`"
         ),
-        "round floor ceil sign prod median unique nonzero isnan scatter scatter_": _BY_NUMPY,
+        "round floor ceil sign prod median mode unique nonzero isnan scatter scatter_": _BY_NUMPY,
+        "diag diagonal": "write `(layer.weight * st.eye(3)).sum(0)` for a square matrix",
+        "logsumexp": "write `x.amax(1) - x.log_softmax(1).amax(1)` for each row",
+        "outer": "write `x[0].T @ x[1]` for two vectors",
         "__rpow__": "for a positive base, write `(x * math.log(2)).exp()`",
         "__mod__ __floordiv__": _BY_NUMPY,
         "__invert__": "a Tensor holds numbers, so write `x == 0` for a mask, or `1 - x`",
@@ -102,7 +105,13 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "rand_like": "write `st.rand(x.shape)`",
         "normal": "write `0.5 + 2 * st.randn(2, 3)`",
         "arange linspace randint randperm": "take NumPy's, as in `st.tensor(np.arange(4))`",
-        "stack vstack hstack concat": "write `st.cat([x, x])`, or `st.cat([x, x], dim=1)`",
+        "vstack hstack concat": "write `st.cat([x, x])`, or `st.cat([x, x], dim=1)`",
+        "stack": (
+            "a vector is a row, so join single numbers by `st.cat([loss, loss], dim=1)`, and "
+            "vectors by `st.cat([x[0], x[1]])`"
+        ),
+        "logsumexp": "write `x.amax(1) - x.log_softmax(1).amax(1)` for each row",
+        "outer": "write `x[0].T @ x[1]` for two vectors",
         "max min": _EXTREMA,
         "argmin norm std var pow maximum minimum": "call the method, as in `x.argmin(1)`",
         "sort argsort": "write `values, indices = st.bottomk(x, x.cols)`, which sorts each row",
@@ -111,7 +120,7 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "add sub mul div eq": "write the operator, as in `x * x` or `x == 0`",
         "equal all any": "write `(x == x).all()`",
         "reshape flatten transpose squeeze unsqueeze": _TWO_DIMENSIONS,
-        "round floor sign isnan unique nonzero tril triu diag einsum bincount": _BY_NUMPY,
+        "round floor sign isnan unique nonzero tril triu diag einsum bincount mode": _BY_NUMPY,
         "bmm": "it needs the three dimensions of PyTorch; for attention, see `st.attention`",
         "cdist": "write `nn.Euclidean.dist_matrix(x, x)`",
         "is_tensor": "write `isinstance(x, st.Tensor)`",
@@ -140,7 +149,10 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "dropout": "make the layer `nn.Dropout(0.5)` in __init__, and call it",
         "gelu silu": "write `nn.GELU()(x)` or `nn.SiLU()(x)`",
         "softplus": "write `x.softplus()`",
-        "linear": "write `x @ layer.weight + layer.bias`",
+        "linear": (
+            "write `x @ weight.T + bias`. A Linear layer's own weight is already transposed, so "
+            "it needs `x @ layer.weight + layer.bias`"
+        ),
         "normalize": "write `x / x.norm(dim=1)`",
         "one_hot": "write `st.eye(3)[indices]`",
         "nll_loss": "write `nn.functional.cross_entropy(x.log_softmax(1), y)`",

@@ -221,7 +221,7 @@ std::vector<std::int64_t> true_ones(const char* op, const Mask& mask, const char
     st::fail(st::Errc::shape_mismatch, op,
              st::text(axis, ": got a mask of shape ", st::to_text(mask.shape()), " for an axis of ",
                       length, ", expected as many truth values",
-                      length == 1 ? ". A vector is a row, so write `x.T[mask]`" : ""));
+                      length == 1 ? ". A vector is a row, so write `x[:, mask]`" : ""));
   }
   return mask.positions().data();
 }
@@ -276,7 +276,7 @@ std::vector<std::int64_t> positions_in(nb::handle key, const char* axis, std::in
     if (i < -length || i >= length) {
       st::fail(st::Errc::out_of_range, "index",
                st::text(axis, ": got ", i, ", expected one of an axis of ", length,
-                        length == 1 ? ". A vector is a row, so write `x.T[rows]`" : ""));
+                        length == 1 ? ". A vector is a row, so write `x[:, rows]`" : ""));
     }
     if (i < 0) i += length;
   }

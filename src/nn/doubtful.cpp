@@ -45,7 +45,8 @@ std::string doubtful(const Module& module, const Loss& loss) {
 std::string advice_on_sequences(const Module& module) {
   if (!lacks_lengths(module)) return {};
   return "The module's sequence layers treat a whole batch as one sequence. Wrap the module in "
-         "Packed to keep the samples apart";
+         "Packed to keep the samples apart. If a sample has T rows, one for each token, write "
+         "Packed(module, seq_len=T)";
 }
 
 }  // namespace spiraltorch::nn

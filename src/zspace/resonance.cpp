@@ -13,7 +13,7 @@ constexpr std::string_view kNoModel = "the trace has no kernel or module: call v
 constexpr std::string_view kNoPath = "the trace has no path: call via or compared_with";
 
 // Explains which part of a trace is missing if the value `name` is unavailable.
-std::string_view lacking(std::string_view name, bool has_path) {
+std::string_view lacking(std::string_view name, bool has_path, bool has_model) {
   if (name == "homotopy_flow" || name == "commutator") return kNoDeformation;
   if (name == "functor_value") return kNoModel;
   if (name == "functor_linearisation") {
@@ -25,7 +25,7 @@ std::string_view lacking(std::string_view name, bool has_path) {
   if (name.starts_with("infinity_")) {
     return "the trace has neither levels nor a barycenter: call with_infinity";
   }
-  if (!has_path) return kNoPath;
+  if (!has_path) return has_model ? "the trace has no path: call compared_with" : kNoPath;
   if (name == "path_barycenter_distances") {
     return "the trace has no barycenter of the seed's shape: call with_barycenter";
   }
@@ -46,7 +46,8 @@ const Tensor* DifferentialResonance::find(std::string_view name) const {
 Tensor DifferentialResonance::value(std::string_view name) const {
   const Tensor* found = find(name);
   if (found == nullptr) {
-    fail(Errc::empty_input, name, lacking(name, find("path_points") != nullptr));
+    fail(Errc::empty_input, name,
+         lacking(name, find("path_points") != nullptr, find("functor_value") != nullptr));
   }
   return found->clone();
 }

@@ -29,6 +29,7 @@ def variables(folder):
     batches = st.dataset.from_tensors(x, y).batched(4)
     history = st.ModuleTrainer().fit(model, nn.CrossEntropy(), batches, 2, progress=False)
     own = {"indices": x.argmax(1), "mask": x > 5, "array": np.ones((4, 2, 2))[:, 0]}
+    own |= {"weight": st.Tensor(np.arange(9.0).reshape(3, 3)), "bias": st.Tensor([1.0, 2, 3])}
     own |= {"optimizer": st.optim.SGD([w]), "path": folder / "file", "loss": (w * w).sum()}
     return {**locals(), **own, "st": st, "nn": nn, "np": np, "math": math}
 
@@ -65,6 +66,36 @@ def test_each_piece_of_advice_runs(advice, tmp_path):
     scope = variables(tmp_path)
     for code in pieces:
         exec(code, scope)
+
+
+@pytest.mark.parametrize(
+    ("owner", "name", "piece", "formula"),
+    [
+        ("spiraltorch.nn.functional", "linear", 0, "np.einsum('ni,oi->no', x, weight) + bias"),
+        ("spiraltorch", "stack", 0, "[[650, 650]]"),
+        ("spiraltorch", "stack", 1, "np.stack([x[0], x[1]])"),
+        ("spiraltorch", "logsumexp", 0, "np.log(np.exp(x).sum(1, keepdims=True))"),
+        ("spiraltorch", "outer", 0, "np.outer(x[0], x[1])"),
+        (st.Tensor, "diag", 0, "[np.diag(layer.weight.detach().numpy())]"),
+    ],
+)
+def test_the_advised_line_has_the_result_of_the_missing_name(owner, name, piece, formula, scope):
+    (advice,) = (text for *key, text in NAMES if key == [owner, name])
+    found = eval(re.findall("`(.+?)`", advice)[piece], dict(scope))
+    arrays = {key: scope[key].numpy().astype(float) for key in ("x", "weight", "bias")}
+    expected = np.array(eval(formula, scope | arrays))
+    assert found.shape == expected.shape
+    np.testing.assert_allclose(found.tolist(), expected, rtol=1e-6)
+
+
+@pytest.mark.parametrize("key", [st.IndexTensor([2]), st.Tensor([0.0, 0, 1, 0]) > 0])
+def test_the_advice_for_a_vectors_elements_also_assigns(key):
+    counts = st.zeros(1, 4)
+    with pytest.raises(st.Error) as refusal:
+        counts[key.T] += 1
+    advised = re.search("`(.+?)`", str(refusal.value))[1]
+    exec(f"{advised} += 1", {"x": counts, "rows": key, "mask": key})
+    assert counts.tolist() == [[0, 0, 1, 0]]
 
 
 def test_no_advice_hides_a_member_of_the_core():
@@ -126,7 +157,7 @@ def test_arithmetic_with_an_array_or_a_tensor_needs_no_advice(sign, scope):
         ("x ** x", "x.log()"),
         ("x[indices.T > 0]", "x[mask.T]"),
         ("indices.T[[2, 0]]", "x.T[rows]"),
-        ("x[0][[2, 0]]", "x.T[rows]"),
+        ("x[0][[2, 0]]", "x[:, rows]"),
         ("from spiraltorch import utils", "from_tensors"),
         ("x[st.tensor([0, 1])]", "rows.long()"),
         ("st.ComplexTensor(2, 2)[st.ComplexTensor(2, 2) == 0]", "x.numpy()"),
