@@ -110,14 +110,21 @@ Sample sample_of(const char* op, nb::handle object) {
   const bool sequence = PyTuple_Check(object.ptr()) != 0 || PyList_Check(object.ptr()) != 0;
   const std::size_t size = sequence ? nb::len(object) : 0;
   bool fits = size == 2 || size == 3;
-  for (std::size_t i = 0; fits && i < size; ++i) fits = is_array_like(object[i]);
+  const auto is_number = [](nb::handle x) { return PyNumber_Check(x.ptr()) != 0; };
+  for (std::size_t i = 0; fits && i < size; ++i) {
+    fits = is_array_like(object[i]) || is_number(object[i]);
+  }
   if (!fits) {
     raise_type_error("[", op, "] sample: got ", nb::type_name(object.type()).c_str(),
                      ", expected a pair (input, target) of tensors, or with a weight "
                      "as third");
   }
-  Sample out{*try_tensor_like(object[0]), *try_tensor_like(object[1])};
-  if (size == 3) out.weight = try_tensor_like(object[2]);
+  const auto part = [op](nb::handle x) {
+    return is_array_like(x) ? *try_tensor_like(x)
+                            : st::Tensor::full(1, 1, number(op, x), st::kOnHost);
+  };
+  Sample out{part(object[0]), part(object[1])};
+  if (size == 3) out.weight = part(object[2]);
   return out;
 }
 

@@ -3,7 +3,9 @@
 #include <memory>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/session/spiral_session.hpp>
+#include <spiraltorch/sot/plan.hpp>
 #include <tuple>
+#include <variant>
 #include <vector>
 
 #include "arrays.hpp"
@@ -61,9 +63,15 @@ void construct(SpiralSession* self, std::optional<std::string> device, double cu
 }
 
 st::SpiralDifferentialTrace trace(const SpiralSession& s, const Tensor& seed,
-                                  const std::optional<AnyDict>& sot) {
+                                  const std::optional<std::variant<AnyDict, st::SoT3DPlan>>& sot) {
   if (!sot) return s.trace(seed);
-  return s.trace(seed, trace_plan_options(*sot));
+  if (const auto* options = std::get_if<AnyDict>(&*sot)) {
+    return s.trace(seed, trace_plan_options(*options));
+  }
+  st::SpiralDifferentialTrace out = s.trace(seed);
+  const auto& plan = std::get<st::SoT3DPlan>(*sot);
+  if (plan.total_steps() > 0) out.attach_sot_plan(std::make_shared<const st::SoT3DPlan>(plan));
+  return out;
 }
 
 LazyBarycenter session_barycenter(const SpiralSession& s, GivenTensors densities,
@@ -285,7 +293,8 @@ void bind_session(nb::module_& m) {
       "`z_space_barycenter`.");
   c.def("trace", trace, "seed"_a, "sot"_a = nb::none(),
         "Starts a trace that explains a model's output for the input `seed`. `sot` spaces the "
-        "path's steps by a spiral: a dict of generate_plan's options, with 'steps' (by default the "
+        "path's steps by a spiral: a plan, or a dict of generate_plan's options, with 'steps' (by "
+        "default the "
         "size of `seed`, at most 64) for total_steps.");
   bind_training(c);
   c.def("__repr__", &SpiralSession::repr);

@@ -24,6 +24,11 @@ using st::Tensor;
 
 namespace {
 
+bool is_list_of_lists(nb::handle data) {
+  const auto is_list = [](nb::handle x) { return PyList_CheckExact(x.ptr()) != 0; };
+  return is_list(data) && nb::len(data) > 0 && is_list(data[0]);
+}
+
 void construct(NewTensor self, std::int64_t rows, std::int64_t cols, GivenNumbers data,
                bool requires_grad, const std::optional<std::string>& device) {
   const auto options = tensor_options(requires_grad, device);
@@ -34,6 +39,13 @@ void construct(NewTensor self, std::int64_t rows, std::int64_t cols, GivenNumber
   st::check_shape("Tensor", rows, cols);
   if (auto array = try_tensor("Tensor", data, {rows, cols}, options)) {
     new (self.place) Tensor(*std::move(array));
+    return;
+  }
+  if (is_list_of_lists(data)) {
+    const Tensor matrix = import_array(data, st::CopyPolicy::always);
+    st::check_same_shape("Tensor", "data", matrix.shape(), {rows, cols});
+    const std::vector<float> values = matrix.data();
+    new (self.place) Tensor(rows, cols, std::span<const float>(values), options);
     return;
   }
   const auto values = numbers("Tensor", data, rows * cols);

@@ -189,3 +189,23 @@ def test_an_update_that_a_frozen_parameter_would_lose_warns():
     with pytest.warns(st.UsageWarning, match="make a new tensor"):
         frozen *= 0.99
     trained += X  # as in `h = self.bias; h += y`
+
+
+def test_a_shape_may_stand_before_a_list_of_rows():
+    assert st.Tensor(2, 3, ROWS).tolist() == ROWS
+    with pytest.raises(st.ShapeError, match=r"got \(2, 3\), expected \(3, 2\)"):
+        st.Tensor(3, 2, ROWS)
+
+
+@pytest.mark.parametrize("targets", [[2, 3], [2.0, 3.0], np.array([2, 3]), np.float32([2, 3])])
+def test_a_samples_target_may_be_a_number(targets):
+    loader = st.dataset.from_vec(zip(ROWS, targets, strict=True)).batched(2)
+    assert [part.tolist() for part in next(iter(loader))] == [ROWS, [[2], [3]]]
+
+
+def test_a_trace_takes_a_plan_in_the_place_of_its_options():
+    session, seed = st.SpiralSession("cpu"), st.Tensor([0.4, 0.6])
+    spirals = st.sot.generate_plan(16, radial_growth=0.08), {"steps": 16, "radial_growth": 0.08}
+    traces = [session.trace(seed, sot=sot).via(st.Tensor.tanh).resonate() for sot in spirals]
+    assert traces[0].path_positions.tolist() == traces[1].path_positions.tolist()
+    assert traces[0].path_positions.size == 16
