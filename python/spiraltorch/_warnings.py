@@ -9,8 +9,9 @@ import warnings
 _LIBRARIES = frozenset({"spiraltorch", "torch", "sklearn", "joblib", "contextlib", "copy"})
 
 # Python forgets which warnings it has shown whenever a library calls `catch_warnings`, as pandas
-# and scikit-learn do. This has each such warning, with the settings under which it was shown.
-_shown: dict[tuple[object, ...], tuple[object, ...]] = {}
+# and scikit-learn do. This has each such warning, with the settings under which it was shown and
+# the module's registry. IPython replaces that registry before each cell, which then warns again.
+_shown: dict[tuple[object, ...], tuple[tuple[object, ...], object]] = {}
 _MOST_SHOWN = 1000
 
 
@@ -52,11 +53,13 @@ def warn(message: str, category: type[SpiralTorchWarning]) -> None:
         frame, level = frame.f_back, level + 1
     entry = message, category, frame.f_lineno
     key, settings = (*entry, frame.f_code.co_filename), _settings()
-    if _shown.get(key) == settings:
+    known = _shown.get(key)
+    if known and known[0] == settings and known[1] is frame.f_globals.get("__warningregistry__"):
         return
 
     warnings.warn(message, category, stacklevel=level)
-    if entry in frame.f_globals.get("__warningregistry__", ()):  # so it is not to be repeated
+    registry = frame.f_globals.get("__warningregistry__", ())
+    if entry in registry:  # so it is not to be repeated
         if len(_shown) >= _MOST_SHOWN:
             _shown.clear()
-        _shown[key] = settings
+        _shown[key] = settings, registry

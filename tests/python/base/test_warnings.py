@@ -108,3 +108,14 @@ def test_a_library_that_catches_warnings_does_not_make_a_loop_repeat_them(action
                 with warnings.catch_warnings():
                     warnings.simplefilter("ignore")
         assert len(caught) == count
+
+
+def test_a_notebooks_cell_warns_once_in_each_run():
+    mistake = "st.nn.CrossEntropy()(st.Tensor(1, 2).softmax(), st.Tensor(1, 1))"
+    cell, scope = compile(f"for _ in range(3): {mistake}", "<cell>", "exec"), {"st": st}
+    with warnings.catch_warnings(record=True) as shown:
+        warnings.simplefilter("default")
+        for runs in (1, 2, 3):
+            scope.pop("__warningregistry__", None)  # as IPython does
+            exec(cell, scope)
+            assert len(shown) == runs
