@@ -39,6 +39,7 @@ struct Library {
 Library open_library() {
   const std::string path = system::variable("SPIRALTORCH_BLAS").value_or("");
   if (path.empty()) return {};
+  const CallbackScope outside;  // the library's threads inherit this thread's subnormal mode
   std::string error;
   void* handle = system::open_library(path, error);
   if (handle == nullptr) return {nullptr, error};
@@ -578,6 +579,7 @@ void PackedMatrix::multiply(const float* a, std::int64_t m, const float* bias, f
 void multiply(const Product& p) {
   if (const Sgemm sgemm = external_sgemm()) {
     constexpr std::int64_t kMost = std::numeric_limits<int>::max();
+    const CallbackScope outside;  // a BLAS library may start its threads in any call
     if (std::max({p.m, p.n, p.k}) <= kMost) return multiply_external(sgemm, p);
   }
   const SubnormalScope flush(subnormal_mode_of_products());
