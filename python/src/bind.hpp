@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "interpreter_lock.hpp"
+#include "parameter_objects.hpp"
 #include "signatures.hpp"
 #include "tensor_argument.hpp"
 

@@ -88,6 +88,13 @@ bool is_mutable(const Comparable& x) {
   return std::holds_alternative<st::Tensor>(x) || std::holds_alternative<st::ComplexTensor>(x);
 }
 
+// Whether x is a parameter or another tracked leaf, which programs look for in lists.
+bool is_trainable(const Comparable& x) {
+  const auto* tensor = std::get_if<st::Tensor>(&x);
+  if (tensor == nullptr) return false;
+  return (tensor->is_leaf() && tensor->requires_grad()) || st::nn::Parameter::of(*tensor);
+}
+
 nb::object compare(nb::handle self, nb::handle other, bool is_equal) {
   const std::optional<Comparable> a = matrix_in(self);
   std::optional<Comparable> b = matrix_in(other);
@@ -110,13 +117,14 @@ nb::object compare(nb::handle self, nb::handle other, bool is_equal) {
   Comparison out{mask_or_error(shape, compute), self.is(other) == is_equal};
 
   // The truth value is that of a single element, as in `if loss == 0`. Otherwise it is the
-  // identity, also for two (1, 1) tensors, which may be different parameters in one list.
+  // identity, also for a trainable (1, 1) tensor, which may equal another one in the same list.
   const bool are_single = is_single(*a) && is_single(*b);
   const bool are_objects = !is_number && is_mutable(*a) && is_mutable(*b);
+  const bool is_searched = are_objects && (is_trainable(*a) || is_trainable(*b));
   if (first != nullptr && (is_number || comparison_in(other) != nullptr)) {
     const nb::object second = is_number ? nb::borrow(other) : nb::bool_(other);
     out.truth = nb::bool_(first->truth).equal(second) == is_equal;
-  } else if (are_single && !are_objects && PyList_Check(other.ptr()) == 0) {
+  } else if (are_single && !is_searched && PyList_Check(other.ptr()) == 0) {
     out.truth = out.all();
   }
   out.counts_objects = are_objects && (!are_single || nb::isinstance<st::nn::Parameter>(self));

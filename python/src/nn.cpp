@@ -272,6 +272,12 @@ void delete_attribute(nb::handle self, GivenText name) {
   if (nb::inst_ready(self)) nb::inst_ptr<Module>(self)->unregister(nb::cast<std::string>(name));
 }
 
+void construct_parameter(nb::pointer_and_handle<Parameter> self, const Tensor& tensor,
+                         const st::Manifold& manifold, bool requires_grad) {
+  new (self.p) Parameter(tensor, manifold, requires_grad);
+  register_parameter_object(*self.p, self.h);
+}
+
 void bind_parameter(nb::module_& m) {
   nb::class_<st::Euclidean>(m, "Euclidean", "Euclidean space, as a parameter's manifold.")
       .def(nb::init<>())
@@ -290,7 +296,7 @@ void bind_parameter(nb::module_& m) {
       .def("__hash__", [](const st::Euclidean&) { return 0; });
   nb::class_<Parameter, Tensor>(m, "Parameter", nb::is_final(), nb::is_weak_referenceable(),
                                 "A leaf tensor that knows its manifold and may have a tape.")
-      .def(nb::init<const Tensor&, const st::Manifold&, bool>(), "tensor"_a,
+      .def("__init__", construct_parameter, "tensor"_a,
            "manifold"_a = st::Manifold(st::Euclidean()), "requires_grad"_a = true)
       .def_prop_ro("manifold", &Parameter::manifold, "Euclidean(), a PoincareBall or a Lorentz.")
       .def_prop_ro("tape", &Parameter::tape, nb::sig("def tape(self) -> Hypergrad | None"),
@@ -299,7 +305,11 @@ void bind_parameter(nb::module_& m) {
            "Gradients go to the tape from now on; drops gradient and former tape.")
       .def("detach_tape", &Parameter::detach_tape, "Gradients go into grad again.")
       .def("__getstate__", parameter_state)
-      .def("__setstate__", set_parameter_state)
+      .def("__setstate__",
+           [](nb::pointer_and_handle<Parameter> self, const AnyTuple& state) {
+             set_parameter_state(*self.p, state);
+             register_parameter_object(*self.p, self.h);
+           })
       .def("__copy__", [](const Parameter& p) { return p; })
       .def(
           "__deepcopy__",

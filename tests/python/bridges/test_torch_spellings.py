@@ -28,7 +28,7 @@ COVERED = {
     "x[0][0] = 7": r"x\[0\]\[0\] =",
     "z = x; z += 1": r"z = x",
     "m - m.sum(1)": r"m [-*] m",
-    "bool(one == one.clone())": r"bool\(one",
+    "bool(one.requires_grad_() == one.clone())": r"bool\(one\.requires",
     "table(rows)": r"table\(rows",
     "tensor([1, 2]).dtype": r"tensor\(\[1",
     'f"{one.sum()}"': r'f"',

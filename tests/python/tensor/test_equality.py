@@ -240,3 +240,37 @@ def test_a_mask_is_reduced_along_an_axis(name, axis):
 
 def test_equal_band_energies_have_equal_hashes():
     assert len({st.BandEnergy(1, 2, 3), st.BandEnergy(1, 2, 3), st.BandEnergy(3, 2, 1)}) == 2
+
+
+@pytest.mark.parametrize("a", [1.0, -2.0, float("nan")])
+@pytest.mark.parametrize("b", [1.0, float("nan")])
+def test_two_single_elements_compare_as_numbers_do(a, b, device):
+    x = st.Tensor([[a]], device=device)
+    result = st.Tensor([[b]], device=device, requires_grad=True) * 1
+    assert (bool(x == result), bool(result != x)) == (a == b, b != a)
+    assert bool(x != x) == (a != a)
+
+
+def test_equal_trainable_elements_are_told_apart():
+    one = st.Tensor([[1.0]])
+    leaves = [st.nn.Parameter(one), st.nn.Parameter(one, requires_grad=False)]
+    leaves += [one.clone().requires_grad_(), one]
+    assert [leaves.index(x) for x in leaves] == [0, 1, 2, 3]
+
+
+def test_a_parameter_is_one_object_however_it_is_reached():
+    class Own(st.nn.Module):
+        def __init__(self):
+            super().__init__()
+            self.layer, self.scale = st.nn.Linear(1, 1), st.nn.Parameter(st.ones(1, 1))
+
+    own = Own()
+    for model in own, pickle.loads(pickle.dumps(own.layer)), copy.deepcopy(own):
+        weight = getattr(model, "layer", model).weight
+        optimizer = st.optim.SGD(model.parameters())
+        named = [value for _, value in model.named_parameters()]
+        for found in model.parameters(), named, optimizer.param_groups[0]["params"]:
+            assert weight in found and weight in set(found)
+            assert sum(weight is other for other in found) == 1
+        assert weight not in Own().parameters()
+    assert any(own.scale is other for other in own.parameters())
