@@ -36,6 +36,10 @@ struct Storage {
   std::atomic<bool> is_of_parameter{false};   ///< whether changes in place keep the mark
   std::shared_ptr<const StateOrigin> origin;  ///< of a tensor of a module's state
 
+  /// Receives a copy of the elements before an outside writer gets them, for comparisons that have
+  /// not read them yet. `lending` guards it.
+  std::weak_ptr<std::optional<Tensor>> before_export;
+
   // Copy on write: see `reshaped`.
   std::mutex lending;               ///< guards changes of these members
   std::atomic<bool> lent{false};    ///< another storage may have the same buffer

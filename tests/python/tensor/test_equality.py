@@ -274,3 +274,14 @@ def test_a_parameter_is_one_object_however_it_is_reached():
             assert sum(weight is other for other in found) == 1
         assert weight not in Own().parameters()
     assert any(own.scale is other for other in own.parameters())
+
+
+@pytest.mark.parametrize("export", [st.Tensor.numpy, np.asarray, np.from_dlpack, memoryview])
+def test_a_mask_does_not_show_a_later_write_through_an_array(export):
+    weight = st.nn.Parameter(st.ones(2, 2))
+    same, differs = weight == st.ones(2, 2), weight != st.ones(2, 2)
+    array = np.asarray(export(weight.data))
+    if not array.flags.writeable:
+        pytest.skip("this NumPy imports DLPack as read-only")
+    array[0, 0] = 5
+    assert weight[0, 0] == 5 and same.all() and not differs.any()
