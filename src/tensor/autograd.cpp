@@ -83,6 +83,7 @@ struct GraphNode : NonCopyable {
   std::vector<GraphEdge> edges;  // one an input
   std::vector<bool> needed;
   std::vector<Tensor> saved;
+  std::uint64_t changes_at_save = 0;  // the result of `change_count(saved)` when they were saved
   BackwardFunction backward;
   std::vector<std::optional<GradientPlace>> places;  // see `record_parts`; empty for `record`
   // An operation with several results has a node for each, whose only edge leads to a joint node.
@@ -146,6 +147,22 @@ using Leaf = std::shared_ptr<detail::TensorImpl>;
   fail(Errc::graph, "backward",
        text("graph at '", op,
             "': got a freed graph, expected a live one (retain_graph keeps it for a second pass)"));
+}
+
+std::uint64_t change_count(const std::vector<Tensor>& tensors) {
+  std::uint64_t count = 0;
+  for (const Tensor& x : tensors)
+    count += x.impl()->storage->changes.load(std::memory_order_relaxed);
+  return count;
+}
+
+// Of the saved tensors, only parameters can be changed: see `check_change`.
+void check_saved_unchanged(const GraphNode& node) {
+  if (change_count(node.saved) == node.changes_at_save) return;
+  fail(Errc::graph, "backward",
+       text("graph at '", node.op,
+            "': a parameter was changed in place after the forward pass, as by an optimiser's "
+            "step. Call backward before the step, or run the forward pass again"));
 }
 
 // A user's backward function may return anything, and kernels trust the shapes of gradients.
@@ -275,6 +292,7 @@ class Pass : NonCopyable {
   void visit(GraphNode& node, const std::vector<bool>& needed) {
     GradientSum& found = at_node_[numbers_.of(&node)];
     if (found.empty()) return;
+    check_saved_unchanged(node);
     pass_path_on(node, needed);
     const GraphEdge& first = node.edges.front();
     if (node.position) {
@@ -449,6 +467,7 @@ void save(GraphNode& node, const std::vector<Tensor>& saved) {
     kept.impl()->storage->kept.fetch_add(1);
     node.saved.push_back(std::move(kept));
   }
+  node.changes_at_save = change_count(node.saved);
 }
 
 // For `check_unwritten`.
@@ -597,7 +616,10 @@ void check_change(std::string_view op, const Tensor& target, Extent extent) {
   const auto refuse = [op](std::string_view what, std::string_view remedy = {}) {
     fail(Errc::graph, op, text("in-place change: got ", what, ", expected a free tensor", remedy));
   };
-  if (target.is_kept_by_graph() || (is_shared(target) && detail::overlaps_saved_memory(target))) {
+  // A model is trained on while its results exist, such as a validation loss. Their backward pass
+  // is refused instead.
+  const bool is_needed = target.is_kept_by_graph() && !target.impl()->storage->is_of_parameter;
+  if (is_needed || (is_shared(target) && detail::overlaps_saved_memory(target))) {
     refuse("a tensor saved by a live graph",
            ". A result that was computed from it still exists, and needs it for backward. Compute "
            "results that you keep under no_grad (C++: NoGrad), or keep their detach() instead");

@@ -45,8 +45,8 @@ class SPIRALTORCH_API Parameter : public Tensor {
   void attach_tape(std::shared_ptr<Hypergrad> tape);
   /// Without a tape: nothing.
   void detach_tape();
-  /// Elements and gradient go to a device, every handle with them. `graph` where a live graph keeps
-  /// the elements. A tape follows with its next gradient after `reset` or `apply`.
+  /// Elements and gradient go to a device, every handle with them. A tape follows with its next
+  /// gradient after `reset` or `apply`.
   void move_to(DeviceId device);
   [[nodiscard]] std::string repr() const;
 

@@ -218,10 +218,16 @@ def test_a_new_parameter_does_not_inherit_the_optimizer_of_a_deleted_one():
         assert len(warnings_of(lambda: train("fit", st.ModuleTrainer(), net, loss))) == 1  # noqa: B023
 
 
-def test_an_output_that_is_kept_stops_fit_with_its_remedy():
-    net = nn.Sequential(nn.Linear(4, 2), nn.Linear(2, 1))
-    kept = net(X)
-    with pytest.raises(st.InvalidArgument, match=r"saved by a live graph.*no_grad.*NoGrad.*detach"):
-        train("fit", st.ModuleTrainer(), net, MSE)
-    kept = kept.detach()
-    train("fit", st.ModuleTrainer(), net, MSE)
+@pytest.mark.parametrize("has_optimizer", [False, True])
+def test_an_output_that_is_kept_does_not_stop_training_but_cannot_go_backward(has_optimizer):
+    results = []
+    for keeps in (False, True):
+        st.manual_seed(0)
+        net = nn.Sequential(nn.Linear(4, 2), nn.Linear(2, 1))
+        kept = net(X).sum() if keeps else None
+        optimizer = optim.Adam(net.parameters()) if has_optimizer else None
+        train("fit", st.ModuleTrainer(optimizer=optimizer), net, MSE)
+        results.append(net(X).tolist())
+    assert results[0] == results[1]
+    with pytest.raises(st.InvalidArgument, match="parameter was changed in place after the forward"):
+        kept.backward()

@@ -126,12 +126,6 @@ TEST_CASE("loading checks everything before it writes") {
   bad = state;
   bad.push_back(state.front());
   refused(Errc::invalid_value, bad);
-  {
-    Tensor input(1, 2, {1, 1});
-    input.requires_grad_();
-    const Tensor live = net.forward(input);  // its graph reads the weights
-    refused(Errc::graph, state);
-  }
   net.load_state_dict({state.front(), {"other", Tensor(1, 1)}}, false);
   CHECK(net.parameters()[0].data() == state[0].second.data());
   CHECK(net.parameters()[1].data() == saved[1].second.data());

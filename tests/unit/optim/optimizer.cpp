@@ -55,14 +55,18 @@ TEST_CASE("a step with a gradient that is not finite changes nothing") {
   CHECK(optimizer.state().slots[0].empty());
 }
 
-TEST_CASE("a parameter that a live graph keeps is not changed, nor any other") {
+TEST_CASE(
+    "a step changes a parameter that a live graph has saved, whose backward pass then fails") {
   nn::Parameter first = parameter(1);
   nn::Parameter second = parameter(3);
-  const Tensor a = first.clone();
-  optim::SGD optimizer({first, second});
-  const Tensor kept = second.hadamard(second);
-  check_error(Errc::graph, [&] { optimizer.step(); });
-  CHECK(same_bits(first, a));
+  const Tensor expected = second.detach() - *second.grad() * 0.1;
+  const Tensor gradient = first.grad()->clone();
+  optim::SGD optimizer({first, second}, {.lr = 0.1});
+  const Tensor kept = second.hadamard(second).sum() + first.sum();
+  optimizer.step();
+  CHECK(second.allclose(expected));
+  check_error(Errc::graph, [&] { kept.backward(); });
+  CHECK(same_bits(*first.grad(), gradient));
 }
 
 TEST_CASE("groups have settings of their own; without a gradient nothing happens") {
