@@ -179,14 +179,14 @@ else:
     matmul, allclose = map(_function, ("matmul", "allclose"))
 
 
-def cross_entropy(input: TensorLike, target: TensorLike) -> Tensor:
-    """Returns `nn.CrossEntropy()(input, target)`. That class has the options."""
-    return CrossEntropy()(input, target)
+def cross_entropy(input: TensorLike, target: TensorLike, **options: Any) -> Tensor:
+    """Returns `nn.CrossEntropy(**options)(input, target)`."""
+    return CrossEntropy(**options)(input, target)
 
 
-def mse_loss(input: TensorLike, target: TensorLike) -> Tensor:
-    """Returns `nn.MeanSquaredError()(input, target)`."""
-    return MeanSquaredError()(input, target)
+def mse_loss(input: TensorLike, target: TensorLike, *, reduction: str = "mean") -> Tensor:
+    """Returns `nn.MeanSquaredError(reduction=reduction)(input, target)`."""
+    return MeanSquaredError(reduction=reduction)(input, target)
 
 
 # Members of the core's classes. python/stubs.txt declares them for type checkers.

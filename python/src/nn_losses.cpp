@@ -1,6 +1,7 @@
 #include <optional>
 #include <spiraltorch/nn/hyperbolic_loss.hpp>
 #include <spiraltorch/nn/loss.hpp>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -21,11 +22,32 @@ st::Tensor of_samples(const Loss& loss, GivenTensor prediction, GivenTensor targ
   return (loss.*function)(x, y);
 }
 
+st::nn::LossReduction reduction_named(const std::string& name) {
+  if (name == "mean") return st::nn::LossReduction::mean;
+  if (name == "sum") return st::nn::LossReduction::sum;
+  if (name == "none") return st::nn::LossReduction::none;
+  st::fail(st::Errc::invalid_value, "Loss",
+           st::text("reduction: got '", name, "', expected 'mean', 'sum' or 'none'"));
+}
+
+// Binds a loss whose only option is its reduction.
+template <class Kind>
+void bind_reduced_loss(nb::module_& m, const char* name, const char* doc) {
+  nb::class_<Kind, Loss>(m, name, nb::is_final(), doc)
+      .def(
+          "__init__",
+          [](Kind* self, const std::string& reduction) {
+            new (self) Kind(reduction_named(reduction));
+          },
+          nb::kw_only(), "reduction"_a = "mean");
+}
+
 }  // namespace
 
 void bind_nn_losses(nb::module_& m) {
   nb::class_<Loss>(m, "Loss", "A differentiable number that is to be made small.")
-      .def("forward", of_samples<&Loss::forward>, "prediction"_a, "target"_a, "The (1, 1) loss.")
+      .def("forward", of_samples<&Loss::forward>, "prediction"_a, "target"_a,
+           "The loss, which is (1, 1) unless the reduction is 'none'.")
       .def("__call__", of_samples<&Loss::forward>, "prediction"_a, "target"_a)
       .def("backward", of_samples<&Loss::backward>, "prediction"_a, "target"_a,
            "The derivative by the prediction.")
@@ -44,9 +66,8 @@ void bind_nn_losses(nb::module_& m) {
       .def("__repr__", &Loss::repr);
   m.def("doubtful", st::nn::doubtful, "module"_a, "loss"_a,
         "A reason why a module and a loss will hardly train together; empty if there is none.");
-  nb::class_<st::nn::MeanSquaredError, Loss>(m, "MeanSquaredError", nb::is_final(),
-                                             "Mean of (prediction - target)².")
-      .def(nb::init<>());
+  bind_reduced_loss<st::nn::MeanSquaredError>(m, "MeanSquaredError",
+                                              "Mean of (prediction - target)².");
   nb::class_<st::nn::CrossEntropy, Loss>(
       m, "CrossEntropy", nb::is_final(),
       "Of softmax(prediction) and a column of class numbers, or rows of probabilities. Rows of the "
@@ -57,23 +78,24 @@ void bind_nn_losses(nb::module_& m) {
       .def(
           "__init__",
           [](st::nn::CrossEntropy* self, const std::optional<ByLabel<double>>& given,
-             double label_smoothing, std::optional<std::int64_t> ignore_index) {
+             double label_smoothing, std::optional<std::int64_t> ignore_index,
+             const std::string& reduction) {
             auto weights =
                 given ? given->values("CrossEntropy", "class_weights", Labels::numbers_or_ascending)
                       : std::vector<double>();
-            new (self) st::nn::CrossEntropy(std::move(weights), label_smoothing, ignore_index);
+            new (self) st::nn::CrossEntropy(std::move(weights), label_smoothing, ignore_index,
+                                            reduction_named(reduction));
           },
-          "class_weights"_a = nb::none(), "label_smoothing"_a = 0.0, "ignore_index"_a = nb::none());
-  nb::class_<st::nn::MeanAbsoluteError, Loss>(m, "MeanAbsoluteError", nb::is_final(),
-                                              "Mean of |prediction - target|.")
-      .def(nb::init<>());
+          "class_weights"_a = nb::none(), "label_smoothing"_a = 0.0, "ignore_index"_a = nb::none(),
+          nb::kw_only(), "reduction"_a = "mean");
+  bind_reduced_loss<st::nn::MeanAbsoluteError>(m, "MeanAbsoluteError",
+                                               "Mean of |prediction - target|.");
   nb::class_<st::nn::Huber, Loss>(m, "Huber", nb::is_final(),
                                   "Half the square up to delta, then a line: outliers pull less.")
       .def(nb::init<double>(), "delta"_a = 1.0);
-  nb::class_<st::nn::BinaryCrossEntropy, Loss>(
-      m, "BinaryCrossEntropy", nb::is_final(),
-      "Of sigmoid(prediction) and labels in [0, 1]: the prediction is a logit.")
-      .def(nb::init<>());
+  bind_reduced_loss<st::nn::BinaryCrossEntropy>(
+      m, "BinaryCrossEntropy",
+      "Of sigmoid(prediction) and labels in [0, 1]: the prediction is a logit.");
   nb::class_<st::nn::HyperbolicCrossEntropy, Loss>(
       m, "HyperbolicCrossEntropy", nb::is_final(),
       "Logistic cross-entropy of signed hyperbolic lengths and labels in [0, 1].")

@@ -2,6 +2,7 @@
 #include <string>
 
 #include "nn/loss_parts.hpp"
+#include "nn/loss_reduction.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/loss.hpp"
@@ -32,15 +33,24 @@ void check_binary(const Tensor& prediction, const Tensor& target) {
 
 Tensor MeanAbsoluteError::forward(const Tensor& prediction, const Tensor& target) const {
   check_target("MeanAbsoluteError", prediction, target, false);
+  if (!is_mean(*this)) {
+    check_same_shape("MeanAbsoluteError", "target", target.shape(), prediction.shape());
+    return summed_or_all(*this, (prediction - target).abs());
+  }
   return recorded("absolute_error", absolute(prediction, target, nullptr), prediction);
 }
 LossResult MeanAbsoluteError::value_and_gradient(const Tensor& prediction,
                                                  const Tensor& target) const {
+  if (!is_mean(*this)) return Loss::value_and_gradient(prediction, target);
   return absolute(prediction, target, nullptr);
 }
 LossResult MeanAbsoluteError::weighted(const Tensor& prediction, const Tensor& target,
                                        const Tensor& weight) const {
+  require_mean("weighted", *this);
   return absolute(prediction, target, &weight);
+}
+std::string MeanAbsoluteError::repr() const {
+  return text("MeanAbsoluteError(", reduction_argument(*this), ")");
 }
 
 Huber::Huber(double delta) : delta_(delta) {
@@ -63,20 +73,29 @@ std::string Huber::repr() const { return text("Huber(", delta_, ")"); }
 Tensor BinaryCrossEntropy::forward(const Tensor& prediction, const Tensor& target) const {
   check_target("BinaryCrossEntropy", prediction, target, false);
   check_binary(prediction, target);
+  if (!is_mean(*this)) {  // softplus(p) - t·p, in a form that does not cancel
+    return summed_or_all(
+        *this, target * (-prediction).softplus() + (1.0 - target) * prediction.softplus());
+  }
   return recorded("logistic_loss",
                   ops::logistic_loss(prediction, target, {}, is_recorded({&prediction})),
                   {prediction});
 }
 LossResult BinaryCrossEntropy::value_and_gradient(const Tensor& prediction,
                                                   const Tensor& target) const {
+  if (!is_mean(*this)) return Loss::value_and_gradient(prediction, target);
   check_same_device("BinaryCrossEntropy", {&prediction, &target});
   check_binary(prediction, target);
   return result_of(ops::logistic_loss(prediction, target, {}, true));
 }
 LossResult BinaryCrossEntropy::weighted(const Tensor& prediction, const Tensor& target,
                                         const Tensor& weight) const {
+  require_mean("weighted", *this);
   check_binary(prediction, target);
   return weighted_logistic("BinaryCrossEntropy", prediction, target, weight, {});
+}
+std::string BinaryCrossEntropy::repr() const {
+  return text("BinaryCrossEntropy(", reduction_argument(*this), ")");
 }
 
 }  // namespace spiraltorch::nn

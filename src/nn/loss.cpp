@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "nn/loss_parts.hpp"
+#include "nn/loss_reduction.hpp"
 #include "nn/token_rows.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -111,6 +112,7 @@ Tensor checked(Tensor value) {
 }  // namespace
 
 LossResult Loss::value_and_gradient(const Tensor& prediction, const Tensor& target) const {
+  if (reduction_ == LossReduction::none) require_mean("backward", *this);
   const Recording recording;
   Tensor leaf = prediction.detach();
   leaf.requires_grad_();
@@ -161,24 +163,40 @@ LossResult result_of(ops::LossParts parts) {
 }
 
 Tensor MeanSquaredError::forward(const Tensor& prediction, const Tensor& target) const {
+  if (!is_mean(*this)) {
+    check_same_shape("MeanSquaredError", "target", target.shape(), prediction.shape());
+    const Tensor error = prediction - target;
+    return summed_or_all(*this, error * error);
+  }
   const bool tracked = is_recorded({&prediction, &target});
   return recorded("squared_error", squares(prediction, target, tracked), {prediction, target});
 }
 
 LossResult MeanSquaredError::value_and_gradient(const Tensor& prediction,
                                                 const Tensor& target) const {
+  if (!is_mean(*this)) return Loss::value_and_gradient(prediction, target);
   return result_of(squares(prediction, target, true));
 }
 
 LossResult MeanSquaredError::weighted(const Tensor& prediction, const Tensor& target,
                                       const Tensor& weight) const {
+  require_mean("weighted", *this);
   return mean_of_entries("MeanSquaredError", prediction, target, &weight,
                          {.kind = EntryLoss::squared});
 }
 
+std::string MeanSquaredError::repr() const {
+  return text("MeanSquaredError(", reduction_argument(*this), ")");
+}
+
 CrossEntropy::CrossEntropy(std::vector<double> class_weights, double label_smoothing,
                            std::optional<std::int64_t> ignore_index)
-    : class_weights_(std::move(class_weights)),
+    : CrossEntropy(std::move(class_weights), label_smoothing, ignore_index, LossReduction::mean) {}
+
+CrossEntropy::CrossEntropy(std::vector<double> class_weights, double label_smoothing,
+                           std::optional<std::int64_t> ignore_index, LossReduction reduction)
+    : Loss(reduction),
+      class_weights_(std::move(class_weights)),
       smoothing_(label_smoothing),
       ignore_index_(ignore_index) {
   double sum = 0.0;
@@ -250,6 +268,7 @@ TokenRows token_rows(const CrossEntropy& loss, TokenRows given) {
 Tensor CrossEntropy::forward(const Tensor& prediction, const Tensor& target) const {
   check_target("CrossEntropy", prediction, target, false);
   check_logits("CrossEntropy", prediction, AppliedFunction::softmax);
+  if (!is_mean(*this)) return summed_or_all(*this, row_losses(prediction, target));
   if (!plain() || target.rows() != prediction.rows()) {
     return recorded("cross_entropy", evaluate(prediction, target, nullptr), prediction);
   }
@@ -258,11 +277,13 @@ Tensor CrossEntropy::forward(const Tensor& prediction, const Tensor& target) con
 }
 
 LossResult CrossEntropy::value_and_gradient(const Tensor& prediction, const Tensor& target) const {
+  if (!is_mean(*this)) return Loss::value_and_gradient(prediction, target);
   return evaluate(prediction, target, nullptr);
 }
 
 LossResult CrossEntropy::weighted(const Tensor& prediction, const Tensor& target,
                                   const Tensor& weight) const {
+  require_mean("weighted", *this);
   return evaluate(prediction, target, &weight);
 }
 
@@ -310,11 +331,12 @@ LossResult CrossEntropy::by_rows(const Tensor& prediction, const Tensor& target,
 }
 
 std::string CrossEntropy::repr() const {
-  if (plain()) return "CrossEntropy()";
+  if (plain()) return text("CrossEntropy(", reduction_argument(*this), ")");
   std::string weights;
   for (const double w : class_weights_) weights += text(weights.empty() ? "" : ", ", w);
   return text("CrossEntropy([", weights, "], ", smoothing_,
-              ignore_index_ ? text(", ignore_index=", *ignore_index_) : "", ")");
+              ignore_index_ ? text(", ignore_index=", *ignore_index_) : "",
+              is_mean(*this) ? "" : ", ", reduction_argument(*this), ")");
 }
 
 FunctionLoss::FunctionLoss(Function function, Weighted weighted, std::string name)

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "base/long_call.hpp"
+#include "nn/loss_reduction.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -86,6 +87,7 @@ EvalStats ModuleTrainer::evaluate(const nn::ModulePtr& module, const nn::AnyLoss
   const auto alone = hold("evaluate");
   require(module != nullptr, Errc::invalid_value, "evaluate", "module is required");
   train::check_metrics("evaluate", metrics);
+  nn::require_mean("evaluate", *loss);
   const EpochSource source = train::to_evaluate("evaluate", *module, batches);
   return state_->evaluate(module, *loss, source, metrics, {});
 }

@@ -9,6 +9,7 @@
 #include "base/checks.hpp"
 #include "base/long_call.hpp"
 #include "base/type.hpp"
+#include "nn/loss_reduction.hpp"
 #include "nn/preprocessing.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -479,6 +480,7 @@ History ModuleTrainer::fit(const nn::ModulePtr& module, const nn::AnyLoss& loss,
   const auto alone = hold("fit");
   require(module != nullptr, Errc::invalid_value, "fit", "module is required");
   check_count("fit", "epochs", epochs, 0);
+  nn::require_mean("fit", *loss);
   train::check_metrics("fit", options.metrics);
   if (options.early_stopping) check_early(*options.early_stopping, options.metrics);
   for (const auto& callback : options.callbacks) {

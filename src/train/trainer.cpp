@@ -10,6 +10,7 @@
 #include "data/batch_sharding.hpp"
 #include "nn/curvatures.hpp"
 #include "nn/doubtful.hpp"
+#include "nn/loss_reduction.hpp"
 #include "nn/modes.hpp"
 #include "nn/preprocessing.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -517,6 +518,7 @@ EpochStats ModuleTrainer::train_epoch(const nn::ModulePtr& module, const nn::Any
                                       const RoundtableSchedule* schedule) {
   const auto alone = hold("train_epoch");
   check_module("train_epoch", module);
+  nn::require_mean("train_epoch", *loss);
   const train::Flag running = state_->begin("train_epoch");
   state_->fit.reset();
   state_->first_loss.reset();

@@ -24,6 +24,9 @@ struct LossResult {
   Tensor gradient;  ///< of the prediction's shape
 };
 
+/// How a loss combines the losses of its elements, or for `CrossEntropy` those of its rows.
+enum class LossReduction : std::uint8_t { mean, sum, none };
+
 /// A number to be made small: `forward(prediction, target)` is (1,1) and differentiable by the
 /// prediction; a tracked target is `unsupported` unless its class says otherwise.
 ///
@@ -51,9 +54,15 @@ class SPIRALTORCH_API Loss {
   [[nodiscard]] virtual LossResult weighted(const Tensor& prediction, const Tensor& target,
                                             const Tensor& weight) const;
   [[nodiscard]] virtual std::string repr() const = 0;
+  /// Trainers and `weighted` need the mean. With `none`, the result of `forward` is not (1,1).
+  [[nodiscard]] LossReduction reduction() const noexcept { return reduction_; }
 
  protected:
+  explicit Loss(LossReduction reduction) noexcept : reduction_(reduction) {}
   Loss(Loss&&) = default;
+
+ private:
+  LossReduction reduction_ = LossReduction::mean;
 };
 
 template <int = 0>
@@ -148,23 +157,27 @@ class AnyLoss {
 /// Σ(p - t)²/N; differentiable by the target too.
 class SPIRALTORCH_API MeanSquaredError final : public Loss {
  public:
+  MeanSquaredError() = default;
+  explicit MeanSquaredError(LossReduction reduction) noexcept : Loss(reduction) {}
   [[nodiscard]] Tensor forward(const Tensor& prediction, const Tensor& target) const override;
   [[nodiscard]] LossResult value_and_gradient(const Tensor& prediction,
                                               const Tensor& target) const override;
   [[nodiscard]] LossResult weighted(const Tensor& prediction, const Tensor& target,
                                     const Tensor& weight) const override;
-  [[nodiscard]] std::string repr() const override { return "MeanSquaredError()"; }
+  [[nodiscard]] std::string repr() const override;
 };
 
 /// Σ|p - t|/N, with derivative 0 where they are equal.
 class SPIRALTORCH_API MeanAbsoluteError final : public Loss {
  public:
+  MeanAbsoluteError() = default;
+  explicit MeanAbsoluteError(LossReduction reduction) noexcept : Loss(reduction) {}
   [[nodiscard]] Tensor forward(const Tensor& prediction, const Tensor& target) const override;
   [[nodiscard]] LossResult value_and_gradient(const Tensor& prediction,
                                               const Tensor& target) const override;
   [[nodiscard]] LossResult weighted(const Tensor& prediction, const Tensor& target,
                                     const Tensor& weight) const override;
-  [[nodiscard]] std::string repr() const override { return "MeanAbsoluteError()"; }
+  [[nodiscard]] std::string repr() const override;
 };
 
 /// Mean of ½d² for |d| = |p - t| <= delta, else delta·(|d| - delta/2) (Huber 1964): far outliers
@@ -187,12 +200,14 @@ class SPIRALTORCH_API Huber final : public Loss {
 /// mean[softplus(p) - t·p]: of logits p, whose sigmoid is the probability, and labels t in [0, 1].
 class SPIRALTORCH_API BinaryCrossEntropy final : public Loss {
  public:
+  BinaryCrossEntropy() = default;
+  explicit BinaryCrossEntropy(LossReduction reduction) noexcept : Loss(reduction) {}
   [[nodiscard]] Tensor forward(const Tensor& prediction, const Tensor& target) const override;
   [[nodiscard]] LossResult value_and_gradient(const Tensor& prediction,
                                               const Tensor& target) const override;
   [[nodiscard]] LossResult weighted(const Tensor& prediction, const Tensor& target,
                                     const Tensor& weight) const override;
-  [[nodiscard]] std::string repr() const override { return "BinaryCrossEntropy()"; }
+  [[nodiscard]] std::string repr() const override;
 };
 
 /// -(1/B)ΣΣ t·log softmax(p). The prediction has at least two columns; the target is a column of
@@ -208,6 +223,9 @@ class SPIRALTORCH_API CrossEntropy final : public Loss {
   /// number is `ignore_index` are left out of the mean; the loss is 0 if that leaves none.
   explicit CrossEntropy(std::vector<double> class_weights, double label_smoothing = 0.0,
                         std::optional<std::int64_t> ignore_index = {});
+  /// Without the mean, a row's loss is multiplied by its class' weight, and is 0 if it is ignored.
+  CrossEntropy(std::vector<double> class_weights, double label_smoothing,
+               std::optional<std::int64_t> ignore_index, LossReduction reduction);
   [[nodiscard]] Tensor forward(const Tensor& prediction, const Tensor& target) const override;
   [[nodiscard]] LossResult value_and_gradient(const Tensor& prediction,
                                               const Tensor& target) const override;
@@ -227,6 +245,7 @@ class SPIRALTORCH_API CrossEntropy final : public Loss {
  private:
   [[nodiscard]] LossResult evaluate(const Tensor& prediction, const Tensor& target,
                                     const Tensor* weight) const;
+  [[nodiscard]] Tensor row_losses(const Tensor& prediction, const Tensor& target) const;
   [[nodiscard]] LossResult by_rows(const Tensor& prediction, const Tensor& target,
                                    const Tensor* weight) const;
   std::vector<double> class_weights_{};

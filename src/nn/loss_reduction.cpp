@@ -1,0 +1,52 @@
+#include "nn/loss_reduction.hpp"
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "nn/token_rows.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/compare.hpp"
+#include "spiraltorch/tensor/autograd.hpp"
+
+namespace spiraltorch::nn {
+
+void require_mean(std::string_view op, const Loss& loss) {
+  if (is_mean(loss)) return;
+  fail(Errc::unsupported, op,
+       text("loss: got ", loss.repr(),
+            ", expected one that gives the mean. Leave the reduction out, or call the loss in a "
+            "loop of your own"));
+}
+
+std::string reduction_argument(const Loss& loss) {
+  if (is_mean(loss)) return {};
+  return loss.reduction() == LossReduction::sum ? "reduction='sum'" : "reduction='none'";
+}
+
+Tensor CrossEntropy::row_losses(const Tensor& prediction, const Tensor& target) const {
+  // The mean checks the operands. It reports a bad target when its value is read.
+  (void)evaluate(prediction.detach(), target, nullptr).value.item();
+
+  // Turn class numbers into probabilities. Those of an ignored row are all 0.
+  const TensorOptions there{.device = prediction.device()};
+  const std::int64_t count = prediction.cols();
+  Tensor shares = flat_tokens({prediction, target.to(prediction.device())}).target;
+  Tensor counts = Tensor::ones(prediction.rows(), 1, there);
+  if (shares.cols() == 1) {
+    const Tensor classes = Tensor::from_fn(1, count, [](auto, auto j) { return j; });
+    if (ignore_index_) counts = ops::where(shares != *ignore_index_, counts, counts * 0.0);
+    shares = ops::where(ops::equal(shares, classes.to(prediction.device())), counts, counts * 0.0);
+  }
+
+  // Smooth and weight them. A class without a share adds nothing, even if its logit is -∞.
+  shares = shares * (1 - smoothing_) + counts * (smoothing_ / static_cast<double>(count));
+  if (!class_weights_.empty()) {
+    shares = shares * Tensor(1, count, std::span<const double>(class_weights_), there);
+  }
+  const Tensor logs = ops::where(shares > 0.0, prediction.log_softmax(), Tensor(1, 1, there));
+  return (shares * -logs).sum(Axis::cols);
+}
+
+}  // namespace spiraltorch::nn

@@ -1,0 +1,81 @@
+"""The losses with `reduction="sum"` and `"none"`, beside PyTorch's formulas in float64."""
+
+import pickle
+
+import numpy as np
+import pytest
+
+import spiraltorch as st
+from spiraltorch import nn
+
+rng = np.random.default_rng(0)
+LOGITS = rng.normal(size=(6, 3)).astype("f4").astype(float) * 4
+LABELS = rng.random((6, 3)).astype("f4").astype(float)
+CLASSES = np.array([[0], [2], [1], [2], [0], [1]])
+
+
+def entropy(p, t, class_weights=(1, 1, 1), label_smoothing=0.0, ignore_index=None):
+    shares = np.eye(3)[t[:, 0]] if t.shape[1] == 1 else t
+    shares = (shares * (1 - label_smoothing) + label_smoothing / 3) * class_weights
+    losses = -(shares * (p - np.log(np.exp(p).sum(1, keepdims=True)))).sum(1, keepdims=True)
+    return losses * (t != ignore_index) if t.shape[1] == 1 else losses
+
+
+WEIGHTED = {"class_weights": [1, 0.5, 3], "label_smoothing": 0.1}
+CASES = [
+    (nn.MSELoss, {}, LABELS, lambda p, t: (p - t) ** 2),
+    (nn.L1Loss, {}, LABELS, lambda p, t: abs(p - t)),
+    (nn.BCEWithLogitsLoss, {}, LABELS, lambda p, t: np.logaddexp(0, p) - t * p),
+    (nn.CrossEntropyLoss, {}, CLASSES, entropy),
+    (nn.CrossEntropyLoss, WEIGHTED, CLASSES, entropy),
+    (nn.CrossEntropyLoss, {**WEIGHTED, "ignore_index": 2}, CLASSES, entropy),
+    (nn.CrossEntropyLoss, WEIGHTED, LABELS / LABELS.sum(1, keepdims=True), entropy),
+]
+
+
+@pytest.mark.parametrize("reduction", ["sum", "none"])
+@pytest.mark.parametrize(("kind", "options", "target", "formula"), CASES)
+def test_values_and_gradients(kind, options, target, formula, reduction, device):
+    loss = pickle.loads(pickle.dumps(kind(**options, reduction=reduction)))
+    logits = st.Tensor(LOGITS, device=device, requires_grad=True)
+    value = loss(logits, st.Tensor(target, device=device))
+    expected = formula(LOGITS, target, **options)
+    expected = expected if reduction == "none" else expected.sum(keepdims=True)
+    assert value.shape == expected.shape
+    np.testing.assert_allclose(value.tolist(), expected, rtol=1e-5, atol=1e-6)
+
+    value.sum().backward()
+    steps = 1e-6 * np.eye(18).reshape(18, 6, 3)
+    sums = [[formula(LOGITS + s * d, target, **options).sum() for d in steps] for s in (1, -1)]
+    slopes = np.subtract(*sums).reshape(6, 3) / 2e-6
+    np.testing.assert_allclose(logits.grad.tolist(), slopes, rtol=1e-5, atol=1e-5)
+
+
+def test_the_functions_pass_their_options_on():
+    found = nn.functional.cross_entropy(LOGITS, CLASSES, reduction="sum", **WEIGHTED).item()
+    assert found == pytest.approx(entropy(LOGITS, CLASSES, **WEIGHTED).sum(), rel=1e-5)
+    found = nn.functional.mse_loss(LOGITS, LABELS, reduction="sum").item()
+    assert found == pytest.approx(((LOGITS - LABELS) ** 2).sum(), rel=1e-5)
+
+
+def test_a_masked_logit_and_padded_sequences():
+    logits = st.Tensor([[0, 0, -np.inf], [0, 0, 0], [0, 0, 0], [0, 0, 0]])
+    losses = nn.CrossEntropy(ignore_index=-100, reduction="none")(logits, [[0, 1], [2, -100]])
+    np.testing.assert_allclose(losses.data(), np.log([2, 3, 3, 1]), rtol=1e-6)
+
+
+def test_bad_arguments_are_refused():
+    with pytest.raises(st.InvalidArgument, match="expected 'mean', 'sum' or 'none'"):
+        nn.MSELoss(reduction="batchmean")
+    with pytest.raises(st.InvalidArgument, match="expected a class"):
+        nn.CrossEntropy(reduction="none")(LOGITS, CLASSES + 1)
+    with pytest.raises(st.ShapeError):
+        nn.MSELoss(reduction="none")(LOGITS, CLASSES)
+
+
+@pytest.mark.parametrize("method", ["fit", "train_epoch", "evaluate"])
+def test_a_trainer_refuses_what_is_no_mean(method):
+    epochs = [1] if method == "fit" else []
+    arguments = nn.Linear(3, 3), nn.MSELoss(reduction="sum"), [(LOGITS, LABELS)], *epochs
+    with pytest.raises(st.Error, match=r"reduction='sum'.*expected one that gives the mean"):
+        getattr(st.ModuleTrainer(), method)(*arguments)
