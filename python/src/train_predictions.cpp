@@ -183,6 +183,10 @@ std::optional<Tensor> encoded_input(const st::nn::Module& module, nb::handle row
 
 template <class Predict>
 Prediction predicted(const st::nn::ModulePtr& module, nb::handle rows, Predict&& predict) {
+  // The rows are encoded for the same model that predicts. A load may need the interpreter.
+  using st::detail::ModelLock;
+  std::optional<ModelLock> lock;
+  unlocked([&] { lock.emplace(*module, ModelLock::Purpose::predict); });
   const auto encoded = encoded_input(*module, rows);
   const auto source = encoded ? *encoded : rows_to_predict(rows);
   const Unlock unlock;

@@ -28,6 +28,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/geometry/manifold.hpp"
+#include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
@@ -428,6 +429,7 @@ StateDict Module::state_dict() const {
 }
 
 LoadReport Module::load_state_dict(const StateDict& state, bool strict, std::string_view prefix) {
+  const detail::ModelLock lock(*this, detail::ModelLock::Purpose::load);
   return load_state(*this, state, strict, prefix, Source::shared);
 }
 
@@ -645,6 +647,8 @@ LoadReport load_stored_state(std::string_view op, const std::string& path,
   MetadataByPlace texts =
       json_in<MetadataByPlace>(op, path, raw.metadata, kModules, "texts by module and key");
   for (auto& [place, kept] : texts) kept.erase(kFollowedVariance);  // only `resume` restores it
+  // The file has been read by now, so predictions wait only while the values are copied.
+  const detail::ModelLock lock(module, detail::ModelLock::Purpose::load);
   if (options.compares_settings) {
     warn_of_other_settings(op, path, raw.metadata, module, named, options.prefix);
   }

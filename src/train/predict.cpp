@@ -16,6 +16,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/nn/activation.hpp"
+#include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/sequence.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/train/prediction.hpp"
@@ -65,7 +66,6 @@ std::int64_t rows_at_once(const nn::ModulePtr& module, const Tensor& rows) {
     return std::max<std::int64_t>(1, kRowsAtOnce / std::max<std::int64_t>(1, length)) *
            o.seq_len.value_or(1);
   }
-  if (module == nullptr) return kRowsAtOnce;
   auto parts = module->descendants();
   parts.push_back(module);
   const bool mixes_rows = std::any_of(parts.begin(), parts.end(), [](const nn::ModulePtr& part) {
@@ -88,7 +88,7 @@ void warn_of_raw_numbers(const nn::Module& module, const Tensor& rows) {
 }
 
 EpochSource batches_to_predict(const nn::ModulePtr& module, const Tensor& rows) {
-  if (module != nullptr) warn_of_raw_numbers(*module, rows);
+  warn_of_raw_numbers(*module, rows);
   return EpochSource([rows, most = rows_at_once(module, rows)]() -> NextBatch {
     return [rows, most, begin = std::int64_t{0}]() mutable -> std::optional<Batch> {
       if (begin >= rows.rows()) return {};
@@ -104,6 +104,7 @@ EpochSource batches_to_predict(const nn::ModulePtr& module, const Tensor& rows) 
 
 Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
+  const detail::ModelLock lock(*module, detail::ModelLock::Purpose::predict);
   std::vector<std::string> names = class_names_of(*module);
   const EpochSource source = train::to_predict("predict", *module, batches);
   std::vector<Tensor> outputs;
@@ -121,11 +122,14 @@ Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
 }
 
 Prediction predict(const nn::ModulePtr& module, const Tensor& rows) {
+  require(module != nullptr, Errc::invalid_value, "predict", "module is required");
+  const detail::ModelLock lock(*module, detail::ModelLock::Purpose::predict);
   return predict(module, batches_to_predict(module, rows));
 }
 
 Prediction ModuleTrainer::predict(const nn::ModulePtr& module, const Tensor& rows) {
-  return predict(module, batches_to_predict(module, rows));
+  const auto alone = hold("predict");
+  return spiraltorch::predict(module, rows);
 }
 
 Prediction ModuleTrainer::predict(const nn::ModulePtr& module, const EpochSource& batches) {

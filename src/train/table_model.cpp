@@ -13,6 +13,7 @@
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/activation.hpp"
+#include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/embedding.hpp"
 #include "spiraltorch/nn/linear.hpp"
 #include "spiraltorch/nn/regularise.hpp"
@@ -246,10 +247,12 @@ TableEncoding table_encoding_of(const nn::Module& module) {
 
 Prediction predict(const nn::ModulePtr& module, const std::string& path) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
+  const detail::ModelLock lock(*module, detail::ModelLock::Purpose::predict);
   return predict(module, table_encoding_of(*module).encode(path));
 }
 Prediction predict(const nn::ModulePtr& module, const dataset::ColumnBatch& rows) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
+  const detail::ModelLock lock(*module, detail::ModelLock::Purpose::predict);
   return predict(module, table_encoding_of(*module).encode(rows));
 }
 

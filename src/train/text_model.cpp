@@ -3,6 +3,7 @@
 #include "data/text_encoding.hpp"
 #include "nn/preprocessing.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/nn/detail.hpp"
 
 namespace spiraltorch {
 
@@ -15,6 +16,7 @@ Tensor encode_texts(const nn::Module& module, List<std::string> texts) {
 
 Prediction predict_texts(const nn::ModulePtr& module, List<std::string> texts) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
+  const detail::ModelLock lock(*module, detail::ModelLock::Purpose::predict);
   return predict(module, encode_texts(*module, texts));
 }
 

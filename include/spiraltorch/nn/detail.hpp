@@ -41,6 +41,17 @@ SPIRALTORCH_API void set_steps_taken(const nn::Parameter& parameter, std::int64_
 /// call that uses it ends, on any thread.
 SPIRALTORCH_API void in_evaluation(nn::Module& model, const std::function<void()>& work);
 
+/// Makes loading and predicting wait for each other, if their models share a module. Any number of
+/// threads may predict at once, and a thread never waits for itself. The wait can be interrupted.
+class SPIRALTORCH_API ModelLock {
+ public:
+  enum class Purpose : std::uint8_t { predict, load };
+  [[nodiscard]] ModelLock(const nn::Module& model, Purpose purpose);
+  ~ModelLock();
+  ModelLock(const ModelLock&) = delete;
+  ModelLock& operator=(const ModelLock&) = delete;
+};
+
 /// Gives a slice the mode of its model, and the model's encodings if it `takes_input`.
 SPIRALTORCH_API void describe_slice(nn::Module& slice, const nn::Module& model, bool takes_input);
 
