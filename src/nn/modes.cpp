@@ -1,10 +1,12 @@
 #include "nn/modes.hpp"
 
+#include <algorithm>
 #include <exception>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
 
+#include "base/non_copyable.hpp"
 #include "base/type.hpp"
 #include "spiraltorch/base/one_thread.hpp"
 #include "spiraltorch/nn/poincare_batch_norm.hpp"
@@ -36,6 +38,23 @@ Evaluations& evaluations() {
 
 thread_local bool is_restoring_modes = false;
 
+// While it lives, `Module::train` skips these modules on this thread.
+class SkippedModules : NonCopyable {
+ public:
+  explicit SkippedModules(std::unordered_set<const Module*> modules)
+      : modules_(std::move(modules)), outer_(std::exchange(current, this)) {}
+  ~SkippedModules() { current = outer_; }
+
+  [[nodiscard]] static bool has(const Module& module) {
+    return current != nullptr && current->modules_.contains(&module);
+  }
+
+ private:
+  static inline thread_local const SkippedModules* current = nullptr;
+  std::unordered_set<const Module*> modules_;
+  const SkippedModules* outer_;
+};
+
 // Restores the modes of the modules that no other call uses. Returns the first exception of an
 // overridden `train`, or null.
 std::exception_ptr end_evaluation(const std::vector<SavedMode>& modes) {
@@ -64,7 +83,8 @@ std::exception_ptr end_evaluation(const std::vector<SavedMode>& modes) {
 }  // namespace
 
 bool stays_in_evaluation(const Module& module) {
-  return is_restoring_modes && evaluations().uses.contains(&module);
+  return SkippedModules::has(module) ||
+         (is_restoring_modes && evaluations().uses.contains(&module));
 }
 
 void SavedMode::restore() const {
@@ -97,12 +117,24 @@ std::vector<ModulePtr> parts_in_evaluation(const Module& model) {
 }
 
 void train_all_but(Module& model, const std::vector<ModulePtr>& parts) {
-  model.train();
-  if (parts.empty()) return;
+  if (parts.empty()) return model.train();
 
-  // Parents go first, because each module's `train` also sets its submodules.
+  // A part that is wholly in evaluation mode never leaves it, because other threads may use it.
   std::unordered_set<const Module*> evaluated;
   for (const ModulePtr& part : parts) evaluated.insert(part.get());
+  const auto is_evaluated = [&](const ModulePtr& part) {
+    return evaluated.contains(part.get()) && !part->training();
+  };
+  std::unordered_set<const Module*> untouched;
+  for (const ModulePtr& part : parts) {
+    if (is_evaluated(part) && std::ranges::all_of(part->descendants(), is_evaluated)) {
+      untouched.insert(part.get());
+    }
+  }
+  const SkippedModules skipped(std::move(untouched));
+  model.train();
+
+  // The others return to it. Parents go first, because each module's `train` sets its submodules.
   const std::vector<SavedMode> modes = modes_of(model);
   for (auto mode = modes.rbegin(); mode != modes.rend(); ++mode) {
     const bool is_trained = mode->is_training && !evaluated.contains(mode->module);

@@ -31,7 +31,7 @@ struct SavedMode {
 void evaluate_by_default(Module& model);
 
 /// Returns whether `Module::train` must skip a module, because this thread is ending a call of
-/// `in_evaluation` while another call still uses the module.
+/// `in_evaluation` while another call still uses the module, or is inside `train_all_but`.
 [[nodiscard]] bool stays_in_evaluation(const Module& module);
 
 /// Returns the submodules in evaluation mode, except those set by `evaluate_by_default`, and batch

@@ -90,3 +90,23 @@ def test_a_load_does_not_wait_for_another_models_prediction():
 
     source, other = nn.Linear(2, 2), nn.Linear(2, 2)
     assert st.predict(Waiting(), X).outputs.tolist() == source(X).tolist()
+
+
+def test_fit_never_switches_a_served_body_to_training():
+    body = nn.Sequential(nn.Linear(2, 8), nn.Dropout(0.5)).requires_grad_(False).eval()
+    modes = []
+
+    class Head(nn.Module):
+        def __init__(self):
+            super().__init__()
+            self.layer = nn.Linear(8, 2)
+
+        def forward(self, x):
+            return self.layer(x)
+
+        def train(self, mode=True):
+            modes.append(body[1].training)  # the body precedes this module
+            return super().train(mode)
+
+    st.ModuleTrainer().fit(nn.Sequential(body, Head()), nn.MSELoss(), [(X, X)], 3, progress=False)
+    assert modes and not any(modes)
