@@ -46,6 +46,11 @@ class SPIRALTORCH_API Embedding final : public Module {
   requires(N == 2) Tensor forward(const I (&rows)[N]) {
     return forward(IndexTensor{rows[0], rows[1]});
   }
+  /// The two may also differ in type, or be enumerators.
+  template <std::size_t N>
+  requires(N == 2) Tensor forward(const std::int64_t (&rows)[N]) {
+    return forward(IndexTensor{rows[0], rows[1]});
+  }
   using Module::operator();
   template <detail::DeducedIndices Rows = IndexTensor>
   Tensor operator()(const Rows& input) {
@@ -53,6 +58,8 @@ class SPIRALTORCH_API Embedding final : public Module {
   }
   template <std::integral I, std::size_t N>
   requires(N == 2) Tensor operator()(const I (&rows)[N]) { return forward(rows); }
+  template <std::size_t N>
+  requires(N == 2) Tensor operator()(const std::int64_t (&rows)[N]) { return forward(rows); }
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
   [[nodiscard]] std::string repr() const override;
 
@@ -113,6 +120,11 @@ class SPIRALTORCH_API PoincareEmbedding final : public Module {
   requires(N == 2) Tensor forward(const I (&rows)[N]) {
     return forward(IndexTensor{rows[0], rows[1]});
   }
+  /// The two may also differ in type, or be enumerators.
+  template <std::size_t N>
+  requires(N == 2) Tensor forward(const std::int64_t (&rows)[N]) {
+    return forward(IndexTensor{rows[0], rows[1]});
+  }
   using Module::operator();
   template <detail::DeducedIndices Rows = IndexTensor>
   Tensor operator()(const Rows& input) {
@@ -120,6 +132,8 @@ class SPIRALTORCH_API PoincareEmbedding final : public Module {
   }
   template <std::integral I, std::size_t N>
   requires(N == 2) Tensor operator()(const I (&rows)[N]) { return forward(rows); }
+  template <std::size_t N>
+  requires(N == 2) Tensor operator()(const std::int64_t (&rows)[N]) { return forward(rows); }
   /// Between the points i and j.
   [[nodiscard]] double distance(std::int64_t i, std::int64_t j) const;
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }

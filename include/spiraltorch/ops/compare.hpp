@@ -76,8 +76,8 @@ template <class T>
 concept ComparedMatrix = ComparedTensor<T> || std::same_as<T, IndexTensor> ||
     std::same_as<T, ComplexTensor> || std::derived_from<T, Mask>;
 template <class T>
-concept ComparedNumber = std::is_arithmetic_v<T> || std::same_as<T, std::complex<float>> ||
-    std::same_as<T, std::complex<double>>;
+concept ComparedNumber = std::is_arithmetic_v<T> || std::same_as<T, TensorElement> ||
+    std::same_as<T, std::complex<float>> || std::same_as<T, std::complex<double>>;
 template <class A, class B>
 concept ComparedPair = (ComparedMatrix<A> && (ComparedMatrix<B> || ComparedNumber<B>)) ||
                        (ComparedNumber<A> && ComparedMatrix<B>);
@@ -92,7 +92,7 @@ template <class T>
     return x;
   } else if constexpr (std::integral<T>) {
     return comparable_number(static_cast<std::int64_t>(x));
-  } else if constexpr (std::floating_point<T>) {
+  } else if constexpr (std::floating_point<T> || std::same_as<T, TensorElement>) {
     return comparable_number(static_cast<double>(x));
   } else {
     return comparable_number(std::complex<double>(x));
@@ -163,6 +163,11 @@ template <class B, detail::IfTensor<B> = 0>
 template <detail::ComparedTensor A, std::same_as<Mask> B>
 [[nodiscard]] Tensor operator*(const A& x, const B& mask) {
   return x * mask.to_tensor(x.device());
+}
+template <detail::ComparedTensor A, std::same_as<Mask> B>
+A& operator*=(A& x, const B& mask) {
+  x *= mask.to_tensor(x.device());
+  return x;
 }
 template <std::same_as<Mask> A, detail::ComparedTensor B>
 [[nodiscard]] Tensor operator*(const A& mask, const B& x) {

@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <thread>
 
+#include "base/subnormals.hpp"
 #include "check_error.hpp"
 #include "kernel_test.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -176,6 +177,14 @@ TEST_CASE("an optional BLAS library computes when SPIRALTORCH_BLAS names one") {
                                {2, 2}, {}, {0, 0, 0});
   CHECK(calls() == before + 1);
   CHECK(got == std::vector<float>{7, 10, 15, 22});
+
+  // The library does not inherit a flushing mode, so 2⁻⁷⁰ · 2⁻⁷⁰ keeps its subnormal value.
+  const Tensor tiny = Tensor::eye(2) * 0x1p-70;
+  const Tensor square = [&] {
+    const SubnormalScope flush(SubnormalMode::flush);
+    return tiny.matmul(tiny);
+  }();
+  CHECK(square.at(0, 0) == 0x1p-140);
 }
 
 TEST_CASE("an unusable BLAS library is an error at each product") {

@@ -21,6 +21,7 @@
 #include "spiraltorch/nn/poincare_fc.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/nn/transformer.hpp"
+#include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/kv_cache.hpp"
 #include "spiraltorch/ops/sampling.hpp"
 
@@ -233,4 +234,20 @@ TEST_CASE("a layer with a mode refuses forward after a move, since eval no longe
   };
   check(Dropout(0.5));
   check(PoincareBatchNorm(4, -1.0));
+}
+
+TEST_CASE("two rows in braces may differ in type, and elements and masks are operands") {
+  enum Row : std::uint8_t { kChild = 3, kParent = 7 };
+  const std::int64_t child = 3;
+  Embedding table(9, 4);
+  const std::vector<float> expected = table.forward(IndexTensor{3, 7}).data();
+  CHECK(table.forward({child, 7}).data() == expected);
+  CHECK(table({kChild, kParent}).data() == expected);
+  CHECK(table({child, child + 4}).data() == expected);
+  CHECK(PoincareEmbedding(9, 4)({child, 7}).shape() == Shape{2, 4});
+
+  Tensor x(1, 3, {2, -1, 2});
+  CHECK((x == x(0, 2)).to_tensor().data() == std::vector<float>{1, 0, 1});
+  x *= x > 0;
+  CHECK(x.data() == std::vector<float>{2, 0, 2});
 }
