@@ -3,7 +3,7 @@ spiraltorch_sources(_core
   "complex_tensor.cpp geometry.cpp optim.cpp rank.cpp rank_plan.cpp
   train_fit.cpp"
   "array_values.cpp arrays.cpp numbers.cpp operands.cpp embed.cpp errors.cpp index_tensor.cpp lorentz.cpp tensor_index.cpp"
-  "comparisons.cpp data_attribute.cpp masks.cpp paired_results.cpp sampling.cpp tensor_files.cpp tensor_reduce.cpp"
+  "comparisons.cpp data_attribute.cpp masks.cpp paired_results.cpp parameter_objects.cpp sampling.cpp tensor_files.cpp tensor_reduce.cpp"
   "dataset_files.cpp nn.cpp nn_layers.cpp tensor.cpp zspace.cpp"
   "device.cpp embed_queries.cpp embed_view.cpp nn_losses.cpp session.cpp tensor_exchange.cpp dlpack.cpp"
   "columnar.cpp command.cpp dataset.cpp nn_collections.cpp progress.cpp runtime.cpp sot.cpp train.cpp"
