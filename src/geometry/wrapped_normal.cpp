@@ -61,7 +61,7 @@ Tensor log_sinhc(const Tensor& x, double t) {
   const Tensor slope = Tensor::empty(x.rows(), x.cols(), x.device());
   const std::array in{detail::operand_of(x)};
   const std::array out{detail::operand_of(value), detail::operand_of(slope)};
-  launch(OpId::spare_a4, {.in = in, .out = out, .scalars = {&t, 1}, .ints = {}});
+  launch(OpId::log_sinhc, {.in = in, .out = out, .scalars = {&t, 1}, .ints = {}});
   return record(std::move(value), "log_sinhc", {x}, {slope}, [](const BackwardContext& c) {
     return std::vector<std::optional<Tensor>>{ops::mul(c.gradient, c.saved[0])};
   });

@@ -35,8 +35,8 @@ ComplexTensor quotients(std::initializer_list<KernelOperand> in, const ComplexDi
   const KernelOperand& first = *in.begin();
   check_shape("ComplexTensor", first.rows, first.cols);
   const Tensor out = Tensor::empty(first.rows, 2 * first.cols, first.buffer->device());
-  ops::run(OpId::spare_a3, in, operand(*out.buffer(), {first.rows, first.cols}, ElementType::f64),
-           call);
+  ops::run(OpId::complex_div, in,
+           operand(*out.buffer(), {first.rows, first.cols}, ElementType::f64), call);
   return ComplexTensor::adopt(out);
 }
 

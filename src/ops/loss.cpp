@@ -81,7 +81,7 @@ LossParts weighted_entropy(const Tensor& p, const Tensor& t,
                       call);
 }
 
-Tensor row_shares(const Tensor& row_weights) { return run_like(OpId::spare_a1, row_weights); }
+Tensor row_shares(const Tensor& row_weights) { return run_like(OpId::row_shares, row_weights); }
 
 LossParts squared_error(const Tensor& p, const Tensor& t, bool gradient) {
   return evaluate(OpId::squared_error, p, t, gradient);

@@ -99,7 +99,7 @@ void scale_in_place(const std::map<std::uintptr_t, nn::Parameter*>& parameters, 
     }
   }
   for (const auto& [device, gradients] : by_device) {
-    launch(OpId::list_copy, {.in = {}, .out = gradients, .scalars = {&factor, 1}, .ints = {}});
+    launch(OpId::list_scale, {.in = {}, .out = gradients, .scalars = {&factor, 1}, .ints = {}});
   }
 }
 

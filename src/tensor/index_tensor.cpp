@@ -43,7 +43,7 @@ std::pair<std::int64_t, std::int64_t> bounds_on_gpu(const IndexTensor& x) {
     const IndexTensor found = IndexTensor::empty(1, 2, ElementType::i32, x.device());
     const KernelOperand in = x.operand();
     const KernelOperand out = found.operand();
-    launch(OpId::spare_a0, {.in = {&in, 1}, .out = {&out, 1}, .scalars = {}, .ints = {}});
+    launch(OpId::index_bounds, {.in = {&in, 1}, .out = {&out, 1}, .scalars = {}, .ints = {}});
     const std::vector<std::int64_t> ends = found.data();
     const bool is_inside = ends[0] > std::numeric_limits<std::int32_t>::min() &&
                            ends[1] < std::numeric_limits<std::int32_t>::max();

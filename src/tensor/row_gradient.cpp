@@ -108,7 +108,7 @@ Tensor listed_rows(const Tensor& table, const IndexTensor& rows) {
 }
 
 void put_rows(const IndexTensor& rows, const Tensor& values, Tensor& table) {
-  launch(OpId::spare_m0, std::array{operand_of(values), as_row(rows)},
+  launch(OpId::put_rows, std::array{operand_of(values), as_row(rows)},
          std::array{operand_of(table)});
 }
 

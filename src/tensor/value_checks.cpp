@@ -15,7 +15,7 @@ void check_if_outside(const Tensor& x, float low, float high, std::function<void
   const KernelOperand in = operand_of(x);
   const KernelOperand out = operand_of(probes);
   const std::array<double, 2> range{low, high};
-  launch(OpId::spare_a2, {.in = {&in, 1}, .out = {&out, 1}, .scalars = range, .ints = {}});
+  launch(OpId::range_probe, {.in = {&in, 1}, .out = {&out, 1}, .scalars = range, .ints = {}});
   check_if_non_finite(probes, std::move(explain));
 }
 

@@ -273,7 +273,7 @@ Tensor scored_rows(const std::string& name, std::int64_t number, const Tensor& p
 
   Tensor records = Tensor::empty(rows, sizeof(ScoredRow) / sizeof(float), prediction.device());
   const Tensor probe = Tensor::empty(rows, 1, prediction.device());
-  launch(OpId::class_counts, given.list(),
+  launch(OpId::scored_rows, given.list(),
          std::array{detail::operand_of(records), detail::operand_of(probe)},
          ScoredRowsCall{.are_probabilities = scores == Scores::probabilities,
                         .are_log_probabilities = scores == Scores::log_probabilities,

@@ -52,7 +52,7 @@ Tensor moments_of_chunks(const std::string& name, std::int64_t number, const Ten
   Tensor records =
       Tensor::empty(chunks * cols, sizeof(Moments) / sizeof(float), prediction.device());
   const Tensor probe = Tensor::empty(chunks, cols, prediction.device());
-  launch(OpId::spare_b0, given.list(),
+  launch(OpId::column_moments, given.list(),
          std::array{detail::operand_of(records), detail::operand_of(probe)},
          ColumnMomentsCall{.wants_spread = name == "r2"});
   check_probe(probe, explain);

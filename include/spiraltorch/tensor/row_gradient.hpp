@@ -23,15 +23,13 @@ struct RowGradient {
 inline constexpr std::int64_t kRowGradientShare = 4;
 
 /// The sum: distinct rows, ascending, i32; those of one row are added in order, in double, and
-/// rounded once.
+/// rounded once. A GPU does not wait for their number: it repeats the last row, with zeros.
 [[nodiscard]] RowGradient merged(std::span<const RowGradient> parts);
 /// Adds the rows to a table of the gradient's full shape, in place.
 void add_rows(const RowGradient& part, Tensor& to);
 /// The sum as such a table.
 [[nodiscard]] Tensor dense_gradient(std::span<const RowGradient> parts, Shape shape,
                                     DeviceId device);
-/// Writes `after` into distinct rows of a table, which hold the finite values `before`.
-void replace_rows(const IndexTensor& rows, const Tensor& before, const Tensor& after, Tensor& in);
 
 /// A leaf's gradient as rows (as `merged` gives them); null where it is dense or absent.
 [[nodiscard]] SPIRALTORCH_API std::shared_ptr<const RowGradient> row_gradient(const Tensor& leaf);

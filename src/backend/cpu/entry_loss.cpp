@@ -119,7 +119,7 @@ void entry_loss(const KernelArgs& args) {
 
 void register_entry_loss(KernelTable& table) {
   set_kernel(table, OpId::entry_loss, entry_loss);
-  set_kernel(table, OpId::spare_a1, row_shares);
+  set_kernel(table, OpId::row_shares, row_shares);
 }
 
 }  // namespace spiraltorch::cpu

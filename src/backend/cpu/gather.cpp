@@ -139,7 +139,7 @@ void register_gather(KernelTable& table) {
   set_kernel(table, OpId::gather_rows, gather_rows);
   set_kernel(table, OpId::scatter_add_rows, scatter_add_rows);
   set_kernel(table, OpId::group_rows, group_rows);
-  set_kernel(table, OpId::spare_m0, put_rows);
+  set_kernel(table, OpId::put_rows, put_rows);
   offer_of<SampledKernelsOf>(DeviceType::cpu) = [] { return row_sums_table().sampled; };
 }
 

@@ -105,7 +105,7 @@ void extremum_index(const KernelArgs& args) {
 void register_indices(KernelTable& table) {
   set_kernel(table, OpId::convert, convert);
   set_kernel(table, OpId::flat_positions, flat_positions);
-  set_kernel(table, OpId::spare_a0, index_bounds);
+  set_kernel(table, OpId::index_bounds, index_bounds);
   set_kernel(table, OpId::extremum_index, extremum_index);
 }
 

@@ -210,7 +210,7 @@ void register_optim(KernelTable& table) {
   set_kernel(table, OpId::ball_optim_step, step<true>);
   set_kernel(table, OpId::optim_squares, squares);
   set_kernel(table, OpId::list_sums, list_sums);
-  set_kernel(table, OpId::list_copy, list_scale);
+  set_kernel(table, OpId::list_scale, list_scale);
 }
 
 }  // namespace spiraltorch::cpu

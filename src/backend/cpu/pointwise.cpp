@@ -107,9 +107,9 @@ void log_sinhc(const KernelArgs& args) {
 void register_pointwise(KernelTable& table) {
   set_kernel(table, OpId::compare, compare);
   set_kernel(table, OpId::where, where);
-  set_kernel(table, OpId::spare_a2, range_probe);
-  set_kernel(table, OpId::spare_a3, complex_div);
-  set_kernel(table, OpId::spare_a4, log_sinhc);
+  set_kernel(table, OpId::range_probe, range_probe);
+  set_kernel(table, OpId::complex_div, complex_div);
+  set_kernel(table, OpId::log_sinhc, log_sinhc);
 }
 
 }  // namespace spiraltorch::cpu

@@ -109,7 +109,7 @@ void list_scale(const KernelArgs& args) {
 
 void register_lists(KernelTable& table) {
   set_kernel(table, OpId::list_sums, list_sums);
-  set_kernel(table, OpId::list_copy, list_scale);
+  set_kernel(table, OpId::list_scale, list_scale);
 }
 
 }  // namespace spiraltorch::gpu

@@ -209,7 +209,7 @@ void register_loss(KernelTable& table) {
   set_kernel(table, OpId::cross_entropy, cross_entropy);
   set_kernel(table, OpId::logistic_loss, logistic_loss);
   set_kernel(table, OpId::entry_loss, entry_loss);
-  set_kernel(table, OpId::spare_a1, row_shares);
+  set_kernel(table, OpId::row_shares, row_shares);
 }
 
 }  // namespace spiraltorch::gpu

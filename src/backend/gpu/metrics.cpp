@@ -53,8 +53,8 @@ void column_moments(const KernelArgs& args) {
 }  // namespace
 
 void register_metrics(KernelTable& table) {
-  set_kernel(table, OpId::class_counts, scored_rows);
-  set_kernel(table, OpId::spare_b0, column_moments);
+  set_kernel(table, OpId::scored_rows, scored_rows);
+  set_kernel(table, OpId::column_moments, column_moments);
 }
 
 }  // namespace spiraltorch::gpu

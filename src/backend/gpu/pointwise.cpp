@@ -107,8 +107,8 @@ void register_pointwise(KernelTable& table) {
   set_kernel(table, OpId::where, where_kernel);
   set_kernel(table, OpId::convert, convert_kernel);
   set_kernel(table, OpId::flat_positions, flat_positions_kernel);
-  set_kernel(table, OpId::spare_a3, complex_div_kernel);
-  set_kernel(table, OpId::spare_a4, log_sinhc_kernel);
+  set_kernel(table, OpId::complex_div, complex_div_kernel);
+  set_kernel(table, OpId::log_sinhc, log_sinhc_kernel);
 }
 
 }  // namespace spiraltorch::gpu

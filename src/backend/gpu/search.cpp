@@ -155,8 +155,8 @@ void first_non_finite(const KernelArgs& args) {
 void register_search(KernelTable& table) {
   set_kernel(table, OpId::extremum_grad, extremum_grad);
   set_kernel(table, OpId::extremum_index, extremum_index);
-  set_kernel(table, OpId::spare_a2, range_probe);
-  set_kernel(table, OpId::spare_a0, index_bounds);
+  set_kernel(table, OpId::range_probe, range_probe);
+  set_kernel(table, OpId::index_bounds, index_bounds);
   set_kernel(table, OpId::all_close, all_close);
   set_kernel(table, OpId::first_non_finite, first_non_finite);
 }

@@ -11,7 +11,7 @@
 
 namespace spiraltorch {
 
-/// `class_counts`
+/// `scored_rows`
 struct ScoredRowsCall {
   bool are_probabilities = false;
   bool are_log_probabilities = false;
@@ -23,7 +23,7 @@ struct ScoredRowsCall {
   }
 };
 
-/// `spare_b0`
+/// `column_moments`
 struct ColumnMomentsCall {
   bool wants_spread = false;
 

@@ -24,7 +24,7 @@ TEST_CASE("metrics: rows of class scores") {
     const std::vector<In> in{normal(5, cols, 1, 4.0F), floats(5, 1, {0, 1, 1, 0.5F, 0}),
                              floats(5, 1, {1, 0, 2.5F, 1, -1})};
     const auto on = [&](spiraltorch::DeviceId device) {
-      return run(device, spiraltorch::OpId::class_counts, in, {{{5, 6}}, {{5, 1}}}, {}, {0, 0, 1});
+      return run(device, spiraltorch::OpId::scored_rows, in, {{{5, 6}}, {{5, 1}}}, {}, {0, 0, 1});
     };
     const auto got = on(kGpu), expected = on(kCpu);
     CHECK(got[1] == expected[1]);
@@ -46,7 +46,8 @@ TEST_CASE("metrics: moments of columns") {
     const std::vector<In> in{normal(301, cols, 1), normal(301, cols, 2, 1.0F, 50.0F)};
     const auto on = [&](spiraltorch::DeviceId device) {
       const std::vector<Out> out{{{2 * cols, 10}}, {{2, cols}}};
-      return records_of<double>(run(device, spiraltorch::OpId::spare_b0, in, out, {}, {1})[0]);
+      return records_of<double>(
+          run(device, spiraltorch::OpId::column_moments, in, out, {}, {1})[0]);
     };
     const auto got = on(kGpu), expected = on(kCpu);
     for (std::size_t i = 0; i < got.size(); ++i) {

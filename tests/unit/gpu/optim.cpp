@@ -264,7 +264,7 @@ TEST_CASE("optim: a list of tensors is scaled in place") {
     out.push_back({{3, cols}, ElementType::f32, normal(3, cols, k).words});
   }
   for (const auto device : {kCpu, kGpu}) {
-    const auto got = run(device, OpId::list_copy, {}, out, {0.3});
+    const auto got = run(device, OpId::list_scale, {}, out, {0.3});
     for (std::size_t k = 0; k < out.size(); ++k) {
       std::vector<float> expected = as_floats(out[k].start);
       for (float& value : expected) value *= 0.3F;

@@ -74,17 +74,17 @@ TEST_CASE("pointwise: bounds of indices saturate, and probes find elements out o
   if (!adapter_here()) return;
   const std::vector<Out> bounds{{{1, 2}, ElementType::i32}};
   In wide = small_integers(ElementType::i64);
-  CHECK(run(kGpu, OpId::spare_a0, {small_integers(ElementType::i32)}, bounds)[0] ==
+  CHECK(run(kGpu, OpId::index_bounds, {small_integers(ElementType::i32)}, bounds)[0] ==
         Words{std::bit_cast<std::uint32_t>(-50), 50});
   wide.words.back() = 1;
-  CHECK(run(kGpu, OpId::spare_a0, {wide}, bounds)[0] ==
+  CHECK(run(kGpu, OpId::index_bounds, {wide}, bounds)[0] ==
         Words{std::bit_cast<std::uint32_t>(-50), 0x7FFFFFFFU});
-  check_same_bits(OpId::spare_a0, {wide}, bounds);
+  check_same_bits(OpId::index_bounds, {wide}, bounds);
 
   const float nan = std::numeric_limits<float>::quiet_NaN();
   const In x = floats(1, 7, {-0.0F, 1.0F, -1e-45F, nan, 0.5F, 1.0000001F, 0.0F});
   for (const DeviceId device : {kCpu, kGpu}) {
-    const auto probes = as_floats(run(device, OpId::spare_a2, {x}, {{{1, 4}}}, {0.0, 1.0})[0]);
+    const auto probes = as_floats(run(device, OpId::range_probe, {x}, {{{1, 4}}}, {0.0, 1.0})[0]);
     check_close(probes, {0.0F, nan, nan, nan}, 0.0, 1e-30);
   }
 }
@@ -121,7 +121,7 @@ TEST_CASE("pointwise: ln(sinh(z)/z) and its derivative are accurate on both side
   }
   for (const DeviceId device : {kCpu, kGpu}) {
     const auto got =
-        run(device, OpId::spare_a4, {floats(7, 1, halves)}, {{{7, 1}}, {{7, 1}}}, {2.0});
+        run(device, OpId::log_sinhc, {floats(7, 1, halves)}, {{{7, 1}}, {{7, 1}}}, {2.0});
     check_close(as_floats(got[0]), values, 2e-6, 1e-30);
     check_close(as_floats(got[1]), slopes, 2e-6, 1e-30);
   }

@@ -158,7 +158,7 @@ TEST_CASE("rows are grouped, and written back without their padding") {
       CHECK(as_floats(got[0]) == grouped);
       CHECK(got[1] == distinct);
       const In listed{1, count, distinct, count, 1, ElementType::i32};
-      CHECK(as_floats(run(device, OpId::spare_m0, {floats(count, 1, grouped), listed},
+      CHECK(as_floats(run(device, OpId::put_rows, {floats(count, 1, grouped), listed},
                           {{{count, 1}}})[0]) == table);
     }
   }
