@@ -80,6 +80,7 @@ Direction::Direction(const FitOptions& options, const nn::Loss& loss) : loss_(lo
   } else {
     kind_ = Kind::unknown;
     name_ = early->monitor;
+    monitored_ = &metric;
     perfect_ = metric.fresh();
   }
 }
@@ -95,6 +96,13 @@ void Direction::add(const Tensor& output, const Batch& batch) {
 }
 
 std::string Direction::decide(double value) {
+  // An error at its best and a score at its worst are both 0, and cost nothing in any direction.
+  if (value == 0) {
+    perfect_ = monitored_->fresh();
+    doubt_.clear();
+    return {};
+  }
+
   const std::unique_ptr<Metric> metric = std::move(perfect_);
   double best = std::numeric_limits<double>::quiet_NaN();
   if (metric != nullptr) succeeds([&] { best = metric->value(); });

@@ -21,7 +21,8 @@ class Direction {
   /// Gives the metric a perfect prediction for a batch, shaped like the model's `output`.
   void add(const Tensor& output, const Batch& batch);
   /// Decides by the batches added, for which the model has reached `value`. Returns the text of a
-  /// warning if the direction is doubtful, and otherwise an empty text.
+  /// warning if the direction is doubtful, and otherwise an empty text. The value 0 decides
+  /// nothing, so the batches of the next epoch are examined.
   [[nodiscard]] std::string decide(double value);
 
   /// While the direction is unknown, the value counts as a score.
@@ -34,6 +35,7 @@ class Direction {
 
   const nn::Loss& loss_;
   Kind kind_ = Kind::min;
+  const Metric* monitored_ = nullptr;
   std::unique_ptr<Metric> perfect_;  // null once a perfect prediction has proved impossible
   std::string name_;
   std::string doubt_;  // why the metric may be an error, although it is maximised

@@ -142,6 +142,24 @@ def test_the_mode_wins_over_the_attribute_and_that_over_one_more_call(mode, stat
     assert epoch == best(values) and len(seen) == calls
 
 
+class Epochs:
+    done = 0
+
+    def on_epoch_end(self, state):
+        self.done += 1
+
+
+def test_a_score_that_ignores_its_arguments_and_begins_at_zero_is_maximised():
+    scores, epochs = [0, 0, 0.2, 0.5, 0.9, 0.7, 0.6, 0.6], Epochs()
+    assert fit(lambda p, t: scores[epochs.done], "<lambda>", callbacks=[epochs]) == (scores, 4)
+
+
+def test_an_error_that_begins_at_zero_keeps_that_epoch():
+    epochs = Epochs()
+    values, epoch = fit(lambda p, t: epochs.done * mape(p, t), "<lambda>", callbacks=[epochs])
+    assert epoch == 0 and min(values[1:]) > 0
+
+
 def test_a_doubtful_direction_is_kept_with_a_warning():
     with pytest.warns(st.ModelWarning, match="Give EarlyStopping the mode"):
         values, epoch = fit(lambda p, t: 1 + mape(p, t), "<lambda>")
