@@ -78,11 +78,6 @@ KEEPS_INPUT = (
     "uses a result of an earlier call's inputs, which the model keeps as its state or in a cache. "
     "Compute it in each call, or make it an input"
 )
-KEEPS_WEIGHT = (
-    "uses a tensor that was computed from weights before this call, and would not follow them in "
-    "the file. Compute it in forward, and if forward caches it, empty that cache before saving. To "
-    "store it as a constant, keep its detach()"
-)
 HAS_NO_OPERATION = "is not among the operations that a file can store. Call it outside the model"
 
 _REFUSED_NAMES = {

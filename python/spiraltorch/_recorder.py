@@ -514,8 +514,6 @@ class Recorder:
         return self._constant(tensor.T if is_column else tensor)
 
     def _constant(self, x: Any) -> dict[str, str]:
-        if isinstance(x, Tensor) and not x.is_leaf:
-            self._refuse(calls.KEEPS_WEIGHT)
         stored = _native._constant_json(x)
         return {"constant": self._constants.setdefault(stored, stored)}  # one copy for all uses
 

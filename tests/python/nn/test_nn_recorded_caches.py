@@ -59,13 +59,14 @@ def test_a_cached_weight_is_trained_and_loaded(weight, in_container, tmp_path):
     assert bits(opened(features(5))) == bits(uncached(features(5)))
 
 
-def test_a_weight_that_was_cached_with_its_graph_is_refused(tmp_path):
-    model = model_of(in_attribute, False)
-    model(features(2))
-    with pytest.raises(st.Unsupported, match="computed from weights before.*empty that cache"):
-        model.save(tmp_path / "model", example=features(2))
-    model.kept = None
-    model.save(tmp_path / "model", example=features(2))
+@pytest.mark.parametrize("compute", [rounded, lambda m: Linear(6, 4).weight[:4]])
+def test_a_tensor_that_was_computed_before_saving_is_a_constant(compute, tmp_path):
+    model = model_of(lambda m: m.table, False)
+    model.table = compute(model)
+    assert not model.table.is_leaf
+    opened = shipped(model, tmp_path / "model", features(2))
+    opened.load_state_dict({name: -x for name, x in model.state_dict().items()})
+    assert bits(opened(features(5))) == bits(features(5) @ model.table)
 
 
 @pytest.mark.parametrize("is_declared", [False, True])
