@@ -79,12 +79,23 @@ template <class A, class B>
 Mask compare_broadcast(const A* whole, Shape shape, const B* part, Shape part_shape,
                        bool is_equal) {
   const std::int64_t row_stride = part_shape.rows == 1 ? 0 : part_shape.cols;
-  const std::int64_t col_stride = part_shape.cols == 1 ? 0 : 1;
   std::vector<std::uint8_t> out(static_cast<std::size_t>(shape.size()));
   std::uint8_t* to = out.data();
-  for (std::int64_t i = 0; i < shape.rows; ++i) {
-    for (std::int64_t j = 0; j < shape.cols; ++j) {
-      *to++ = are_equal(*whole++, part[i * row_stride + j * col_stride]) == is_equal ? 1 : 0;
+
+  // The inner loops have no stride, so that they are vectorised. Equal shapes are one long row.
+  const Shape loops = shape == part_shape ? Shape{1, shape.size()} : shape;
+  const std::uint8_t negation = is_equal ? 0 : 1;
+  for (std::int64_t i = 0; i < loops.rows; ++i, whole += loops.cols, to += loops.cols) {
+    const B* row = part + i * row_stride;
+    if (part_shape.cols == shape.cols) {
+      for (std::int64_t j = 0; j < loops.cols; ++j) {
+        to[j] = static_cast<std::uint8_t>(are_equal(whole[j], row[j])) ^ negation;
+      }
+    } else {
+      const B single = *row;
+      for (std::int64_t j = 0; j < loops.cols; ++j) {
+        to[j] = static_cast<std::uint8_t>(are_equal(whole[j], single)) ^ negation;
+      }
     }
   }
   return {shape.rows, shape.cols, std::move(out)};
