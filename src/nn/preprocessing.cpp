@@ -1,6 +1,8 @@
 #include "nn/preprocessing.hpp"
 
 #include <algorithm>
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -34,11 +36,35 @@ Module& owner_of_encodings(Module& module) {
   return chain != nullptr && chain->size() > 0 ? owner_of_encodings<Module>(*(*chain)[0]) : module;
 }
 
-// Returns the parameter's entry in `converted_weights`.
-std::string checksum_entry(const nn::Parameter& parameter) {
+std::uint64_t checksum_of_values(const nn::Parameter& parameter) {
   const auto values = parameter.detach().host();
   const std::span all(values.get(), static_cast<std::size_t>(parameter.size()));
-  return text('[', checksum_of(std::as_bytes(all), 0), ']');
+  return checksum_of(std::as_bytes(all), 0);
+}
+
+// Returns the checksum, and computes it only if the values may have changed since the last call.
+std::uint64_t cached_checksum(const nn::Parameter& parameter) {
+  struct Cached {
+    std::uint64_t changes = 0, checksum = 0;
+  };
+  thread_local std::map<std::weak_ptr<detail::Storage>, Cached, std::owner_less<>> cache;
+
+  // Writes through an exported address are not counted, even after the array has been released.
+  const std::shared_ptr<detail::Storage>& storage = parameter.impl()->storage;
+  if (storage->pinned || storage->writers > 0) return checksum_of_values(parameter);
+
+  const std::uint64_t changes = storage->changes;
+  const auto found = cache.find(storage);
+  if (found != cache.end() && found->second.changes == changes) return found->second.checksum;
+  if (found == cache.end()) std::erase_if(cache, [](auto& one) { return one.first.expired(); });
+  const std::uint64_t checksum = checksum_of_values(parameter);
+  cache.insert_or_assign(storage, Cached{changes, checksum});
+  return checksum;
+}
+
+// Returns the parameter's entry in `converted_weights`.
+std::string checksum_entry(const nn::Parameter& parameter) {
+  return text('[', cached_checksum(parameter), ']');
 }
 
 // The last parameters are compared first, because they are small and nearly always trained.

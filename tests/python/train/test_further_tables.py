@@ -468,6 +468,33 @@ def test_training_outside_a_fit_on_a_table_ends_the_conversion(train, change, tm
     assert_same_outputs(model(x), model(in_own_encoding))
 
 
+def write_through_an_array(weight):
+    np.from_dlpack(weight.detach())[0, 0] += 1
+
+
+def write_in_place(weight):
+    with st.no_grad():
+        weight.copy_(weight + 1)
+
+
+def step_with(optimizer):
+    def step(weight):
+        weight.sum().backward()
+        optimizer([weight], lr=0.1).step()
+
+    return step
+
+
+@pytest.mark.parametrize(
+    "write", [write_through_an_array, write_in_place, step_with(optim.SGD), step_with(optim.Adam)]
+)
+def test_a_change_of_one_weight_between_two_calls_ends_the_conversion(write):
+    model, [(x, _)], in_own_encoding = fitted_twice(two_layers)
+    assert_same_outputs(model(x), model(in_own_encoding))
+    write(model[0].weight)
+    assert_takes_rows_as_they_are(model, x)
+
+
 def test_a_slice_or_another_head_takes_the_rows_as_they_are():
     model, [(x, _)], _ = fitted_twice(two_layers)
     assert_takes_rows_as_they_are(model[:2], x)
