@@ -205,6 +205,7 @@ const Table& table_of(nb::handle rows, nb::handle target, const nb::kwargs& colu
        {"scale_texts", "repeated_texts", "ignore_rounding", "periods_as_dates"}) {
     if (choices.get(name, nb::none()).is_none()) choices[name] = true;
   }
+  const st::detail::ReadingForFit reading;
   retained = nb::module_::import_("spiraltorch._core").attr("from_table")(rows, target, **choices);
   return nb::cast<const Table&>(retained);
 }

@@ -241,7 +241,11 @@ TableFit fit_table(const std::string& path, const dataset::Column& target,
        {&own.scale_texts, &own.repeated_texts, &own.ignore_rounding, &own.periods_as_dates}) {
     *choice = choice->value_or(true);
   }
-  return fit_table(dataset::from_table(path, target, own), options);
+  const Table table = [&] {
+    const detail::ReadingForFit reading;
+    return dataset::from_table(path, target, own);
+  }();
+  return fit_table(table, options);
 }
 
 double TableReport::metric(const std::string& name) const {

@@ -131,3 +131,19 @@ class SPIRALTORCH_API Table {
                                                const TableChoices& choices = {});
 
 }  // namespace spiraltorch::dataset
+
+namespace spiraltorch::detail {
+
+/// While it lives, `from_table` on this thread reads rows for a model that `fit_table` makes. The
+/// rules that apply then change the number of inputs, which a caller's own network depends on.
+class SPIRALTORCH_API ReadingForFit {
+ public:
+  ReadingForFit() noexcept;
+  ~ReadingForFit();
+  ReadingForFit(const ReadingForFit&) = delete;
+  ReadingForFit& operator=(const ReadingForFit&) = delete;
+
+  [[nodiscard]] static bool is_active() noexcept;
+};
+
+}  // namespace spiraltorch::detail

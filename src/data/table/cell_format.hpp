@@ -33,6 +33,7 @@ struct CellFormat {
   bool by_value = false;  ///< names that are equal as doubles are merged, as in format version 1
   bool signs = false;     ///< "-" and "." are ordinary values like "+", not missing values
   bool literal = false;   ///< "NA" and the other standard missing-value markers are ordinary values
+  bool has_indicators = false;  ///< a text is a category too, whose indicators follow its n-grams
   std::vector<std::string> missing_values{};  ///< further markers of missing values
   double smallest = 0.0;                      ///< the range of magnitudes in the training table
   double largest = 0.0;

@@ -305,6 +305,8 @@ void Finder::find_out_text(FoundColumn& column) const {
   if (choices_.repeated_texts.value_or(false) && different >= kFewest && look.long_texts()) {
     column.why = text(different, " different texts of five words or more");
     column.has_repeated_texts = true;
+    // N-grams alone cannot separate names that share their words.
+    column.format.has_indicators = detail::ReadingForFit::is_active();
     return settle(column, ColumnKind::text);
   }
   column.why = text(different, different == 1 ? " text" : " different texts");

@@ -42,7 +42,7 @@ void warn_of_other_zones(const LearntColumn& column, const Field& field) {
 }
 
 // Earlier releases gave a model nanoseconds for NumPy's times, and ordinals for a frame's years.
-// The functions below find the unit that a column was trained on.
+// The functions below infer the unit that a column was trained on, unless it is stored.
 
 constexpr double kLeastYear = 1000;  // and more than any ordinal
 
@@ -63,6 +63,7 @@ bool holds_nanoseconds(const LearntColumn& column, double seconds) {
 }
 
 double in_trained_unit(const LearntColumn& column, const TimeType& type, double value) {
+  if (column.unit == TimeUnit::seconds) return value;
   if (type.is_duration && holds_nanoseconds(column, value)) return std::round(value * kNanoseconds);
   const bool is_other_form = (value < kLeastYear) != (column.format.largest < kLeastYear);
   return type.months == 12 && is_other_form ? other_form_of_year(value) : value;
@@ -150,15 +151,19 @@ std::int64_t LearntColumn::width() const {
     case ColumnKind::date:
       return marks + (deviation > 0.0 ? 1 : 0) + (years ? 2 : 0) + (weeks ? 2 : 0) + (days ? 2 : 0);
     case ColumnKind::category:
-      return indices ? 1 : marks + std::ssize(categories) + (others ? 1 : 0);
+      return indices ? 1 : indicators();
     case ColumnKind::text:
-      return kTextWidth;
+      return kTextWidth + (format.has_indicators ? indicators() : 0);
     case ColumnKind::points:
       return points->points.cols();
     case ColumnKind::skip:
       break;
   }
   return 0;
+}
+
+std::int64_t LearntColumn::indicators() const {
+  return std::ssize(categories) + (others ? 1 : 0) + (missing_values ? 1 : 0);
 }
 
 const Places& LearntColumn::places() const {
@@ -189,7 +194,7 @@ void encode_number(const LearntColumn& column, double value, float* to) {
 }
 
 void encode_name(const LearntColumn& column, std::int32_t position, float* to) {
-  const std::int64_t width = column.width();
+  const std::int64_t width = column.format.has_indicators ? column.indicators() : column.width();
   std::fill_n(to, width, 0.0F);
   if (column.points) {
     if (position >= 0) {
@@ -216,9 +221,11 @@ Encoder::Encoder(std::shared_ptr<const dataset::TableEncoding::State> encoding,
     : encoding_(std::move(encoding)) {
   for (const LearntColumn& column : encoding_->learnt) {
     const auto field = std::ranges::find(fields, column.name, &Field::name);
-    Step& step = steps_.emplace_back(Step{&column, field->offset, field->time});
-    if (!column.format.has_names()) continue;
-    const bool may_be_time = column.format.numeric || step.time.is_period();
+    Step& step =
+        steps_.emplace_back(Step{&column, field->offset, field->name_offset(), field->time});
+    if (!column.format.has_names() && !column.format.has_indicators) continue;
+    const bool may_be_time =
+        column.unit != TimeUnit::seconds && (column.format.numeric || step.time.is_period());
     for (const std::string& name : field->names.texts()) {
       std::int32_t& place = step.places.emplace_back(column.places().find(name));
       if (place < 0 && may_be_time) {
@@ -234,7 +241,7 @@ double Encoder::Step::number(const char* record) const {
 }
 
 std::int32_t Encoder::Step::position(const char* record) const {
-  const auto name = load<std::int32_t>(record + offset);
+  const auto name = load<std::int32_t>(record + name_offset);
   if (name == -1) return kMissingName;
   return name < 0 ? -1 : places[static_cast<std::size_t>(name)];
 }
@@ -300,8 +307,11 @@ void Encoder::encode(const char* record, float* row) const {
     if (step.column->format.has_names()) {
       encode_name(*step.column, step.position(record), to);
     } else if (step.column->format.kind == ColumnKind::text) {
-      std::memcpy(to, record + step.offset, kTextWidth * sizeof(float));
+      std::memcpy(to, record + step.offset, kTextBytes);
       encode_text(*step.column, to, kPackedTextNorm, to);
+      if (step.column->format.has_indicators) {
+        encode_name(*step.column, step.position(record), to + kTextWidth);
+      }
     } else {
       encode_number(*step.column, step.number(record), to);
     }

@@ -57,6 +57,8 @@ struct LearntColumn {
   /// Whether the training dates had time zones. It is unset if only some did, and in encodings from
   /// before version 0.9.0.
   std::optional<bool> zones{};
+  /// It is unknown if the training had plain numbers, and in encodings from before version 0.11.0.
+  TimeUnit unit = TimeUnit::unknown;
   std::vector<std::string> categories{};
   bool others = false;       ///< an input column flags values outside the categories
   bool indices = false;      ///< a single input column holds the category's index, counted from 1
@@ -67,6 +69,8 @@ struct LearntColumn {
   std::shared_ptr<Lazy<Spellings>> lazy_spellings = std::make_shared<Lazy<Spellings>>();
 
   [[nodiscard]] std::int64_t width() const;
+  /// Returns the number of indicators: of the categories, of other values and of missing ones.
+  [[nodiscard]] std::int64_t indicators() const;
   /// Returns the look-up of the categories or points.
   [[nodiscard]] const Places& places() const;
   [[nodiscard]] bool is_scaled_text() const noexcept { return scaled_norm > 0.0; }
@@ -127,6 +131,7 @@ class Encoder {
   struct Step {
     const LearntColumn* column;
     std::size_t offset;
+    std::size_t name_offset;
     TimeType time;
     std::vector<std::int32_t> places{};  // the category or point index of each of the field's names
 

@@ -14,9 +14,16 @@ namespace table {
 namespace {
 
 using dataset::NamedPoints;
-// Version 3 adds the norms of texts, which earlier readers would scale wrongly. Encodings without
-// them are written as version 2.
-constexpr int kVersion = 3;
+// Version 3 adds the norms of texts, and version 4 their indicators. Earlier readers would misread
+// these, so an encoding is written in the earliest version that has what it needs.
+constexpr int kVersion = 4;
+
+int version_of(const dataset::TableEncoding::State& encoding) {
+  const auto has_indicators = [](const LearntColumn& c) { return c.format.has_indicators; };
+  if (std::ranges::any_of(encoding.learnt, has_indicators)) return 4;
+  if (std::ranges::any_of(encoding.learnt, &LearntColumn::is_scaled_text)) return 3;
+  return encoding.first_version ? 1 : 2;
+}
 
 static_assert(std::endian::native == std::endian::little,
               "points are stored as they lie in memory");
@@ -77,6 +84,7 @@ void each_member(Column& column, F&& f) {
   f("smallest", column.format.smallest);
   f("largest", column.format.largest);
   f("text norm", column.scaled_norm);
+  f("indicators", column.format.has_indicators);
 }
 
 Json written(const LearntColumn& column) {
@@ -85,6 +93,7 @@ Json written(const LearntColumn& column) {
            {"month first", column.format.order != DateOrder::day_first}};
   if (column.format.order == DateOrder::month_always) out.set("month always", true);
   if (column.zones) out.set("zones", *column.zones);
+  if (column.unit == TimeUnit::seconds) out.set("unit", "seconds");
   // Values that are false, 0 or empty are omitted.
   each_member(column, [&out](const char* name, const auto& value) {
     Json json(value);
@@ -103,6 +112,11 @@ void estimate_range(LearntColumn& column) {
   column.format.set_range(column.raw(-kDeviations), column.raw(kDeviations));
 }
 
+TimeUnit unit_named(const std::string& name) {
+  if (name == "seconds") return TimeUnit::seconds;
+  throw JsonError("an unknown unit");
+}
+
 LearntColumn column_of(const Json& json, bool first_version) {
   LearntColumn out;
   out.format.by_value = first_version;
@@ -113,11 +127,15 @@ LearntColumn column_of(const Json& json, bool first_version) {
   if (json.at("month first").get<bool>()) out.format.order = DateOrder::month_first;
   if (json.find("month always") != nullptr) out.format.order = DateOrder::month_always;
   if (const Json* zones = json.find("zones")) out.zones = zones->get<bool>();
+  if (const Json* unit = json.find("unit")) out.unit = unit_named(unit->string());
   each_member(out, [&json](const char* name, auto& value) {
     if (const Json* found = json.find(name)) found->get_to(value);
   });
   if (out.scaled_norm != 0.0 && !(out.scaled_norm >= 1.0 && out.scaled_norm <= kPackedTextNorm)) {
     throw JsonError("a norm of texts outside the range from 1 to 16");
+  }
+  if (out.format.has_indicators && (out.format.kind != ColumnKind::text || out.indices)) {
+    throw JsonError("indicators for a column that is no text");
   }
   if (out.format.kind == ColumnKind::points) out.points = points_of(json.at("points"));
   if (first_version) estimate_range(out);
@@ -132,10 +150,7 @@ std::string dataset::TableEncoding::to_json() const {
   for (const table::LearntColumn& column : state_->learnt)
     columns.push_back(table::written(column));
   const EncodedTarget& target = state_->target;
-  const bool has_scaled_texts =
-      std::ranges::any_of(state_->learnt, &table::LearntColumn::is_scaled_text);
-  const int earlier_version = state_->first_version ? 1 : 2;
-  Json out{{"version", has_scaled_texts ? table::kVersion : earlier_version},
+  Json out{{"version", table::version_of(*state_)},
            {"target", Json{{"name", target.name},
                            {"classes", target.classes},
                            {"mean", target.mean},

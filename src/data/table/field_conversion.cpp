@@ -40,6 +40,7 @@ std::optional<FieldConversion> FieldConversion::find(const Field& from, const Ce
                                format.kind == ColumnKind::number &&
                                format.largest >= kLeastNanosecondDate;
   if (from.format.kind != format.kind && !names_numbers && !has_nanoseconds) return {};
+  if (format.has_indicators && !from.format.has_indicators) return {};
   if (from.format.kind == ColumnKind::number) out.index_numbers(known);
   return out;
 }
@@ -87,12 +88,14 @@ std::int32_t FieldConversion::name_of(double number) {
 void FieldConversion::convert_name(std::int32_t name, char* to) const {
   const auto index = static_cast<std::size_t>(name);
   const double value = name < 0 ? kMissingNumber : values_[index];
+  const std::int32_t converted = name >= 0 && std::isnan(value) ? -1 : name;
+  if (to_.format.has_indicators) put_value(to + kTextBytes, converted);
   if (to_.format.has_names()) {
-    put_value(to, name >= 0 && std::isnan(value) ? std::int32_t{-1} : name);
+    put_value(to, converted);
   } else if (to_.format.kind != ColumnKind::text) {
     put_value(to, value);
   } else if (std::isnan(value)) {
-    std::memset(to, 0, to_.bytes());
+    std::memset(to, 0, kTextBytes);
   } else {
     pack_text(texts_, from_->names.texts()[index], to);
   }

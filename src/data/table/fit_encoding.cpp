@@ -89,8 +89,8 @@ struct ColumnStatistics {
 };
 
 void accumulate(const Field& field, const char* record, bool sampled, ColumnStatistics& out) {
-  if (field.format.kind == ColumnKind::category) {
-    const auto name = load<std::int32_t>(record + field.offset);
+  if (field.format.kind == ColumnKind::category || field.format.has_indicators) {
+    const auto name = load<std::int32_t>(record + field.name_offset());
     if (name >= 0) ++out.counts[static_cast<std::size_t>(name)];
     if (name == -1) ++out.missing_values;
   } else if (field.format.kind == ColumnKind::number || field.format.kind == ColumnKind::date) {
@@ -227,6 +227,7 @@ std::vector<LearntColumn> fit_encoding(const RecordStore& records, std::span<con
     if ((fields[f].with_zone > 0) != (fields[f].without_zone > 0)) {
       column.zones = fields[f].with_zone > 0;
     }
+    if (fields[f].time.is_duration) column.unit = TimeUnit::seconds;
     switch (column.format.kind) {
       case ColumnKind::number:
       case ColumnKind::date:
@@ -238,6 +239,9 @@ std::vector<LearntColumn> fit_encoding(const RecordStore& records, std::span<con
         break;
       case ColumnKind::text:
         if (choices.scale_texts == true) column.scaled_norm = scaled_norm_of(fields[f], classes);
+        if (column.format.has_indicators) {
+          fit_categories(fields[f], statistics[f], training.size(), column);
+        }
         break;
       case ColumnKind::points:
         column.points =

@@ -90,7 +90,7 @@ std::size_t Field::bytes() const noexcept {
     case ColumnKind::points:
       return sizeof(std::int32_t);
     case ColumnKind::text:
-      return kTextWidth * sizeof(float);
+      return kTextBytes + (format.has_indicators ? sizeof(std::int32_t) : 0);
     case ColumnKind::skip:
       break;
   }
@@ -194,8 +194,11 @@ void Packer::pack(Field& field, char* to) {
     case ColumnKind::date:
       return store(to, missing ? std::numeric_limits<double>::quiet_NaN() : value_of(field, text));
     case ColumnKind::text:
+      if (field.format.has_indicators) {
+        store(to + kTextBytes, missing ? std::int32_t{-1} : name_of(field, text));
+      }
       if (!missing) return pack_text(texts_, text, to);
-      std::memset(to, 0, field.bytes());
+      std::memset(to, 0, kTextBytes);
       return;
     case ColumnKind::category:
     case ColumnKind::points:

@@ -52,7 +52,8 @@ struct DecimalNotes {
 using Spellings = std::unordered_map<std::string, std::string>;
 
 /// A column within the packed records. A number or date is a double, NaN if missing. A name is the
-/// index of its text, −1 if missing. A text is a scaled `NgramEncoder` vector.
+/// index of its text, −1 if missing. A text is a scaled `NgramEncoder` vector, followed by its
+/// name if it has indicators.
 struct Field {
   std::string name{};
   std::size_t place = 0;  ///< the column's index in the table
@@ -78,6 +79,10 @@ struct Field {
   const Spellings* spellings = nullptr;  ///< for cells that are stored as numbers
 
   [[nodiscard]] std::size_t bytes() const noexcept;
+  /// Returns the offset of the index of a name, or of a text with indicators.
+  [[nodiscard]] std::size_t name_offset() const noexcept {
+    return offset + bytes() - sizeof(std::int32_t);
+  }
   [[nodiscard]] bool has_too_many_names() const noexcept {
     return most_names > 0 && names.texts().size() > most_names;
   }
@@ -87,6 +92,7 @@ struct Field {
 
 /// The number of input columns for a text column.
 inline constexpr std::int64_t kTextWidth = 256;
+inline constexpr std::size_t kTextBytes = kTextWidth * sizeof(float);
 /// The norm of a packed text. It gives the entries the variance of standardised numbers.
 inline constexpr float kPackedTextNorm = 16.0F;
 

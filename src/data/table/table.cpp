@@ -30,6 +30,8 @@ using dataset::TableColumn;
 using dataset::TableEncoding;
 constexpr const char* kName = "from_table";
 
+thread_local int readings_for_fit = 0;
+
 void check_choices(const TableChoices& choices) {
   if (choices.task) check_word(kName, "task", *choices.task, {"classes", "number"});
   check_word(kName, "categories", choices.categories, {"indicators", "indices"});
@@ -178,6 +180,7 @@ bool needs_spellings(const FoundColumn& found, const TableChoices& choices, cons
                          std::ranges::count(choices.skip, found.name) > 0;
   const ColumnKind kind = found.format.kind;
   if (!is_chosen && rows.declared(found.place).time.has_dates()) return true;
+  if (found.has_repeated_texts) return true;
   if (is_chosen || !rows.complete())
     return !is_chosen && kind == ColumnKind::skip && found.provisional;
   if (kind != ColumnKind::number) return true;
@@ -306,6 +309,10 @@ Table read_table(std::unique_ptr<io::Table> opened, const std::string& path,
 }
 
 }  // namespace table
+
+detail::ReadingForFit::ReadingForFit() noexcept { ++table::readings_for_fit; }
+detail::ReadingForFit::~ReadingForFit() { --table::readings_for_fit; }
+bool detail::ReadingForFit::is_active() noexcept { return table::readings_for_fit > 0; }
 
 namespace dataset {
 

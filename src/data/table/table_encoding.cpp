@@ -207,13 +207,16 @@ void add_names(const LearntColumn& column, std::vector<std::string>& out) {
   const std::string& name = column.name;
   const auto add = [&](const auto&... parts) { out.push_back(text(name, parts...)); };
   switch (column.format.kind) {
+    case ColumnKind::text:
+      for (std::int64_t i = 0; i < kTextWidth; ++i) add("[", i, "]");
+      if (!column.format.has_indicators) return;
+      [[fallthrough]];
     case ColumnKind::category:
       if (column.indices) return add();
       for (const std::string& category : column.categories) add("=", category);
       if (column.others) add(" is another");
       if (column.missing_values) add(" is a gap");
       return;
-    case ColumnKind::text:
     case ColumnKind::points:
       for (std::int64_t i = 0; i < column.width(); ++i) add("[", i, "]");
       return;

@@ -1,6 +1,7 @@
 // Durations and pandas' periods, whose cells alone do not show that they are times.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string_view>
 
@@ -12,6 +13,9 @@ inline constexpr int kEpochYear = 1970;
 inline constexpr double kNanoseconds = 1e9;  // in a second
 /// A column with such large numbers takes dates as nanoseconds, in which this is the year 1973.
 inline constexpr double kLeastNanosecondDate = 1e17;
+
+/// What the numbers of a column of times count.
+enum class TimeUnit : std::uint8_t { unknown, seconds };
 
 /// The type of a column that arrives as times. A duration's cell has its seconds. A period's cell
 /// has its printed form or, in Arrow, its ordinal, which counts from 1970.

@@ -372,6 +372,17 @@ def test_durations_keep_their_nanoseconds(tmp_path):
         np.testing.assert_allclose(rows_of(rows), expected, atol=1e-5)
 
 
+def test_a_column_of_durations_stores_its_unit():
+    seconds = np.arange(100) * 25_000
+    frame = pd.DataFrame({"t": pd.to_timedelta(seconds, unit="s"), "y": np.arange(100) / 3})
+    later = np.array([0.001, 0.02, 90])
+    for rows in frame, dict(frame):
+        stored = from_table(rows, "y").loader().encoding.to_json()
+        encoding = st.dataset.TableEncoding.from_json(stored)
+        found = encoding.encode({"t": pd.Series(pd.to_timedelta(later, unit="s"))}).data()
+        np.testing.assert_allclose(found, (later - seconds.mean()) / seconds.std(), atol=1e-6)
+
+
 def test_a_frame_names_the_columns_of_from_arrow():
     frame = pd.DataFrame({"a": [1.0, 2.0], "y": [0.0, 1.0], "b": [3.0, 4.0]})
     [(x, _)] = st.dataset.from_arrow(frame, frame.drop(columns="y"), "y").batched(2)

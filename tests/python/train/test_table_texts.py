@@ -113,6 +113,42 @@ def test_long_names_of_categories_are_learnt_as_well_as_categories():
     assert st.fit_table(rows, "y").report.metrics["r2"] > as_categories - 0.05
 
 
+def survey(count=600):
+    """The questions share all their words, and each has an effect of its own."""
+    draw = np.random.default_rng(0)
+    questions = [
+        f"On {day} I {how} feel {mood} at work"
+        for day in ("Mondays", "Fridays", "most days")
+        for how in ("often", "never", "do not")
+        for mood in ("tired", "happy", "calm", "tense")
+    ]
+    effects, chosen = draw.normal(size=36), draw.integers(36, size=count)
+    y = effects[chosen] + draw.normal(0, 0.2, count)
+    return {"item": [questions[i] for i in chosen], "y": y}, 1 - 0.2**2 / y.var()
+
+
+def test_long_names_that_share_their_words_are_told_apart():
+    rows, best = survey()
+    assert st.fit_table(rows, "y", epochs=60).report.metrics["r2"] > best - 0.1
+
+
+def test_repeated_texts_have_ngrams_and_indicators_only_if_fit_table_reads_them():
+    rows, _ = survey()
+    rows["item"][0] = None
+    model = st.fit_table(rows, "y", epochs=1, holdout=0).model
+    encoding = TableEncoding.from_json(model.encoding.to_json())
+    parts = [from_table(rows, "y", repeated_texts=it).loader().encoding for it in (True, False)]
+    assert parts[0].width == 256 and encoding.names() == parts[0].names() + parts[1].names()
+
+    later = {"item": [*rows["item"][:200], "On Sundays I feel calm at home"], "y": rows["y"][:201]}
+    expected = np.hstack([part.encode(later).numpy() for part in parts])
+    np.testing.assert_array_equal(encoding.encode(later).numpy(), expected)
+    for is_text in True, False:
+        loader = from_table(later, "y", repeated_texts=is_text).loader()
+        [(x, _)] = loader.encoded_as(encoding).batched(201)
+        np.testing.assert_array_equal(x.numpy(), expected)
+
+
 def test_rounding_noise_is_no_feature_but_tiny_units_and_timestamps_are():
     parts = np.random.default_rng(0).random((100, 3))
     a, b, c = (parts / parts.sum(1, keepdims=True)).T
