@@ -46,7 +46,13 @@ bool is_given_missing(std::string_view text, std::span<const std::string> missin
 
 bool CellFormat::is_missing(std::string_view text) const {
   return (literal ? text.empty() : is_usual_missing(text, signs)) ||
-         is_given_missing(text, missing_values, by_value || !has_names());
+         is_given_missing(text, missing_values, by_value || !has_names()) ||
+         (has_impossible_dates && is_impossible_date(text));
+}
+
+std::optional<Moment> CellFormat::moment_of(std::string_view text) const {
+  const auto moment = read_date(text, order);
+  return moment || !has_rare_dates ? moment : read_date(in_usual_form(text), order);
 }
 
 std::string CellFormat::name_of(std::string_view text, bool typed) const {

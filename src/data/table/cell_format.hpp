@@ -1,6 +1,7 @@
 // The rules for parsing the cells of a column, and for recognising missing values.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -34,6 +35,8 @@ struct CellFormat {
   bool signs = false;     ///< "-" and "." are ordinary values like "+", not missing values
   bool literal = false;   ///< "NA" and the other standard missing-value markers are ordinary values
   bool has_indicators = false;  ///< a text is a category too, whose indicators follow its n-grams
+  bool has_rare_dates = false;  ///< the forms of `in_usual_form` are dates too
+  bool has_impossible_dates = false;          ///< dates such as "0000-00-00" are missing values
   std::vector<std::string> missing_values{};  ///< further markers of missing values
   double smallest = 0.0;                      ///< the range of magnitudes in the training table
   double largest = 0.0;
@@ -43,6 +46,8 @@ struct CellFormat {
   }
   [[nodiscard]] char other_decimal() const noexcept { return decimal == '.' ? ',' : '.'; }
   [[nodiscard]] bool is_missing(std::string_view text) const;
+  /// Parses a date or a time.
+  [[nodiscard]] std::optional<Moment> moment_of(std::string_view text) const;
   /// Returns the name of the category or point in a cell. `typed` means that the file format stores
   /// the cell as a number.
   [[nodiscard]] std::string name_of(std::string_view text, bool typed) const;

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/shown.hpp"
 #include "data/table/cell_format.hpp"
 #include "data/table/value_counts.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::table {
@@ -115,17 +117,25 @@ ColumnProfile::ColumnProfile(const NamedRows& rows, std::size_t column,
 void ColumnProfile::profile_dates(DateOrder month_first) {
   std::size_t dated = 0;  // number of rows with a date
   std::size_t words = 0;  // number of distinct other words
+  std::vector<std::string_view> impossible;
   for (const auto& [value, count] : values_) {
     if (read_date(value, DateOrder::day_first) || read_date(value, month_first)) {
       dated += count;
-    } else if (value.find_first_of("0123456789") != std::string_view::npos) {
-      return;
-    } else {
+    } else if (value.find_first_of("0123456789") == std::string_view::npos) {
       ++words;
+    } else if (detail::ReadingForFit::is_active() && is_impossible_date(value)) {
+      impossible.push_back(value);
+      if (20 * impossible.size() > values_.size()) return;
+    } else {
+      return;
     }
   }
+
+  // Codes that resemble dates stay apart, since 95% of the values and of the rows must be dates.
+  if (!impossible.empty() && 100 * dated < 95 * filled_) return;
   dates_ = dated > 0 && words <= kMostWords && 10 * dated >= 8 * filled_;
   if (!dates_) return;
+  if (!impossible.empty()) impossible_date_ = impossible.front();
   for (const auto& [value, count] : values_) order_.add(value, count);
 }
 
@@ -193,6 +203,20 @@ bool ColumnProfile::long_texts() const {
   constexpr std::size_t kFewestWords = 5;
   const auto is_long = [](const auto& value) { return count_words(value.first) >= kFewestWords; };
   return 2 * std::ranges::count_if(values_, is_long) > std::ssize(values_);
+}
+
+std::string ColumnProfile::describe_misfit() const {
+  const bool of_numbers = 2 * numbers_ > filled_;
+  const char decimal = decimal_.likely() == ',' ? ',' : '.';
+  std::string_view first;
+  std::size_t misfits = 0;
+  for (const auto& [value, count] : values_) {
+    if (of_numbers ? number(value, decimal).has_value() : is_date(value)) continue;
+    if (misfits == 0) first = value;
+    misfits += count;
+    if (2 * misfits >= filled_) return {};
+  }
+  return misfits == 0 ? "" : text("; '", shown(first), "' is no ", of_numbers ? "number" : "date");
 }
 
 std::size_t ColumnProfile::record_of(std::string_view value) const {

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <unordered_set>
 #include <utility>
@@ -33,6 +34,9 @@ class ColumnProfile {
 
   /// Whether all values but a few words are dates.
   [[nodiscard]] bool dates() const noexcept { return dates_; }
+  /// The first value among the dates that names no day, such as "0000-00-00"; empty if there is
+  /// none. Such values are accepted only in rows that `fit_table` reads.
+  [[nodiscard]] std::string_view impossible_date() const noexcept { return impossible_date_; }
   [[nodiscard]] const DateEvidence& order() const noexcept { return order_; }
 
   [[nodiscard]] bool numbers() const noexcept { return filled_ > 0 && numbers_ == filled_; }
@@ -59,6 +63,8 @@ class ColumnProfile {
   [[nodiscard]] bool several_words() const noexcept { return 2 * multi_word_ > filled_; }
   /// Whether most distinct values have five words or more.
   [[nodiscard]] bool long_texts() const;
+  /// Returns a remark on the first other value, if most rows have numbers or most have dates.
+  [[nodiscard]] std::string describe_misfit() const;
   /// Returns the index of the first record that contains `value`.
   [[nodiscard]] std::size_t record_of(std::string_view value) const;
 
@@ -88,6 +94,7 @@ class ColumnProfile {
   std::unordered_set<std::string_view> typed_values_;
   DecimalEvidence decimal_;
   DateEvidence order_;
+  std::string_view impossible_date_;
 };
 
 }  // namespace spiraltorch::table

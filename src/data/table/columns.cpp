@@ -51,10 +51,13 @@ class Finder {
   [[nodiscard]] std::optional<ColumnKind> given(const std::string& name) const;
   void find_out(FoundColumn& column) const;
   void prefer_dates_for_periods(FoundColumn& column) const;
+  void print_periods(FoundColumn& column) const;
   void find_out_text(FoundColumn& column) const;
   void settle(FoundColumn& column, ColumnKind kind) const;
   void settle_number(FoundColumn& column) const;
   void settle_date(FoundColumn& column) const;
+  [[nodiscard]] DateEvidence admit_rare_dates(FoundColumn& column) const;
+  [[noreturn]] void refuse_order(const FoundColumn& column, std::string_view cell) const;
   template <class F>
   void take_words_as_missing(FoundColumn& column, const char* what, F&& is_value) const;
   [[nodiscard]] char decimal_of(const FoundColumn& column) const;
@@ -101,6 +104,7 @@ FoundColumn Finder::input(std::size_t place) const {
     out.why = *kind == ColumnKind::skip ? "skipped as requested" : "as asked";
     settle(out, *kind);
   }
+  print_periods(out);
   return out;
 }
 
@@ -145,7 +149,7 @@ void Finder::take_words_as_missing(FoundColumn& column, const char* what, F&& is
     }
     if (value.find_first_of("0123456789") != std::string_view::npos) {
       refuse(value, text(": gaps=[\"", shown(value), "\"] treats it as missing, kinds={\"",
-                         shown(column.name), "\": \"category\"} the column for names"));
+                         shown(column.name), "\": \"category\"} reads the column as names"));
     }
     if (words.empty()) first = value;
     column.format.missing_values.emplace_back(value);
@@ -172,9 +176,37 @@ void Finder::settle_number(FoundColumn& column) const {
   });
 }
 
+void Finder::refuse_order(const FoundColumn& column, std::string_view cell) const {
+  rows_.refuse(text("column '", shown(column.name), "': got '", shown(cell),
+                    "', whose first number is a day or a month, expected dates=\"dmy\" or "
+                    "dates=\"mdy\" with it"));
+}
+
+// Lets a column that `kinds` declares as dates have the forms that are not detected, if it needs
+// them. Returns what its cells say about the order of day and month.
+DateEvidence Finder::admit_rare_dates(FoundColumn& column) const {
+  const ColumnProfile& look = looks_[column.place];
+  if (look.dates()) return look.order();
+  DateEvidence out;
+  for (const auto& [value, count] : look.values()) {
+    const std::string usual = in_usual_form(value);
+    out.add(usual, count);
+    if (is_date(value) || !is_date(usual)) continue;
+    if (!choices_.dates && has_short_year_and_hyphens(value)) refuse_order(column, value);
+    column.format.has_rare_dates = true;
+  }
+  return column.format.has_rare_dates ? out : look.order();
+}
+
 void Finder::settle_date(FoundColumn& column) const {
   if (rows_.declared(column.place).time.has_dates()) return;
-  const DateEvidence& evidence = looks_[column.place].order();
+  if (const std::string_view cell = looks_[column.place].impossible_date(); !cell.empty()) {
+    column.format.has_impossible_dates = true;
+    column.why += text(", impossible ones such as '", shown(cell), "' as gaps");
+  }
+
+  // Find the order of day and month.
+  const DateEvidence evidence = admit_rare_dates(column);
   const std::string_view doubtful = evidence.doubtful();
   if (choices_.dates == "dmy") {
     column.format.order = DateOrder::day_first;
@@ -192,12 +224,11 @@ void Finder::settle_date(FoundColumn& column) const {
   } else if (days_ != months_) {
     column.format.order = days_ ? DateOrder::day_first : DateOrder::month_first;
   } else if (!doubtful.empty()) {
-    rows_.refuse(text("column '", shown(column.name), "': got '", shown(doubtful),
-                      "', whose first number is a day or a month, expected dates=\"dmy\" or "
-                      "dates=\"mdy\" with it"));
+    refuse_order(column, doubtful);
   }
   take_words_as_missing(column, "a date", [&column](std::string_view value) {
-    return read_date(value, column.format.order).has_value();
+    const CellFormat& format = column.format;
+    return format.moment_of(value) || (format.has_impossible_dates && is_impossible_date(value));
   });
 }
 
@@ -237,6 +268,9 @@ bool names_rows(std::string_view name) {
   const auto ends = [&](std::string_view end) {
     return small.size() > end.size() && small.ends_with(end);
   };
+  if (detail::ReadingForFit::is_active() && (small == "row.names" || small == "row_names")) {
+    return true;
+  }
   return std::find(kNames.begin(), kNames.end(), small) != kNames.end() || names_ids(name) ||
          name.ends_with("Id") || name.ends_with("ID") || small.starts_with("column ") ||
          std::any_of(kEnds.begin(), kEnds.end(), ends);
@@ -263,7 +297,11 @@ void Finder::find_out(FoundColumn& column) const {
     column.why = "dates";
     return settle(column, ColumnKind::date);
   }
-  if (!look.mostly_numbers()) return find_out_text(column);
+  if (!look.mostly_numbers()) {
+    find_out_text(column);
+    column.why += look.describe_misfit();
+    return;
+  }
   if (is_index(column, look)) {
     column.why = "the numbers of the rows";
     return;
@@ -320,6 +358,19 @@ void Finder::prefer_dates_for_periods(FoundColumn& column) const {
   column = begin(column.place);
   column.why = "dates";
   settle(column, ColumnKind::date);
+}
+
+// An ordinal means nothing in a file or a dict, so years get their numbers and categories their
+// printed form.
+void Finder::print_periods(FoundColumn& column) const {
+  const TimeType time = rows_.declared(column.place).time;
+  if (choices_.periods_as_dates != true || !time.has_ordinals) return;
+  const ColumnKind kind = column.format.kind;
+  column.prints_periods =
+      kind == ColumnKind::category || (kind == ColumnKind::number && !time.has_dates());
+  if (!column.prints_periods) return;
+  if (time.has_dates()) column.format.numeric = column.format.integers = false;
+  for (std::string& example : column.examples) example = time.printed(example);
 }
 
 // Returns whether the numbers in the target column are class labels.

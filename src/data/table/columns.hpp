@@ -27,6 +27,7 @@ struct FoundColumn {
   /// the kind was inferred from the few distinct values in the first rows
   bool provisional = false;
   bool has_repeated_texts = false;
+  bool prints_periods = false;  ///< the ordinals of periods are read as pandas prints them
 };
 
 struct FoundTable {

@@ -213,7 +213,74 @@ std::optional<double> elapsed_time(std::string_view written) {
   return text.done() ? std::optional(sign * seconds) : std::nullopt;
 }
 
+// Returns whether a text begins with a pattern, in which '9' is any digit and no further digit
+// follows.
+bool begins_like(std::string_view text, std::string_view pattern) {
+  const auto fits = [](char wanted, char c) {
+    return wanted == '9' ? io::is_digit(c) : c == wanted;
+  };
+  return std::ranges::equal(pattern, text.substr(0, pattern.size()), fits) &&
+         (text.size() == pattern.size() || !io::is_digit(text[pattern.size()]));
+}
+
+// Removes a leading "Sunday, " or "Sun ".
+std::string_view without_weekday(std::string_view written) {
+  constexpr std::array<std::string_view, 7> kDays{"monday", "tuesday",  "wednesday", "thursday",
+                                                  "friday", "saturday", "sunday"};
+  const std::string word = Cursor(written).word();
+  const auto is_it = [&word](std::string_view day) { return day.starts_with(word); };
+  if (word.size() < 3 || std::ranges::none_of(kDays, is_it)) return written;
+  return written.substr(std::min(written.find_first_not_of(",. ", word.size()), written.size()));
+}
+
 }  // namespace
+
+bool is_date(std::string_view text) {
+  return read_date(text, DateOrder::day_first) || read_date(text, DateOrder::month_always);
+}
+
+bool is_impossible_date(std::string_view text) {
+  if (is_date(text)) return false;
+
+  // Replace each number by one of the same length that is valid in any place of a date.
+  constexpr std::string_view kDigits = "0123456789";
+  std::string valid(text);
+  for (std::size_t at = text.find_first_of(kDigits); at != std::string_view::npos;) {
+    const std::size_t count = std::min(text.find_first_not_of(kDigits, at), text.size()) - at;
+    valid.replace(at, count, count == 8 ? "20011111" : std::string(count, '1'));
+    at = text.find_first_of(kDigits, at + count);
+  }
+  return is_date(valid);
+}
+
+bool has_short_year_and_hyphens(std::string_view text) {
+  constexpr std::array<std::string_view, 4> kForms{"99-99-99", "9-99-99", "99-9-99", "9-9-99"};
+  text = without_weekday(io::trimmed(text));
+  return std::ranges::any_of(kForms, [text](auto form) { return begins_like(text, form); });
+}
+
+std::string in_usual_form(std::string_view text) {
+  std::string out(without_weekday(io::trimmed(text)));
+  if (has_short_year_and_hyphens(out)) {
+    out[out.find('-')] = '/';
+    out[out.find('-')] = '/';
+  } else if (begins_like(out, "99999999T999999")) {
+    out.insert(13, 1, ':').insert(11, 1, ':');
+  } else if (begins_like(out, "99999999T9999")) {
+    out.insert(11, 1, ':');
+  }
+
+  // A month and a year get the year first, or four digits for it.
+  const std::size_t mark = out.find_first_of("-/");
+  if (mark == std::string::npos) return out;
+  const std::string month = out.substr(0, mark), year = out.substr(mark + 1);
+  const bool is_number = begins_like(month, std::string(mark, '9')) && mark <= 2;
+  if (is_number && year.size() == 4 && begins_like(year, "9999")) return year + '-' + month;
+  if (month_of(small_letters(month)) != 0 && year.size() == 2 && begins_like(year, "99")) {
+    return month + ' ' + std::to_string(full_year(Cursor(year).digits()));
+  }
+  return out;
+}
 
 double as_sheet_date(double elapsed) noexcept {
   constexpr double kDayZero = -25568 * kDay;  // 31 December 1899

@@ -29,6 +29,19 @@ struct Moment {
 /// for nonexistent dates.
 [[nodiscard]] std::optional<Moment> read_date(std::string_view text, DateOrder order);
 
+/// Returns whether a text is a date or a time in any order of day and month.
+[[nodiscard]] bool is_date(std::string_view text);
+
+/// Returns whether a text has the form of a date but names none, as "0000-00-00" and "2019-02-30".
+[[nodiscard]] bool is_impossible_date(std::string_view text);
+
+/// Returns whether a text begins like "12-01-06", in which the year may be first or last.
+[[nodiscard]] bool has_short_year_and_hyphens(std::string_view text);
+
+/// Rewrites forms that are dates only if a caller says so, for `read_date`: "Jan-03", "01/1970",
+/// "12-01-06", "20141013T000000" and a leading weekday. Other texts stay.
+[[nodiscard]] std::string in_usual_form(std::string_view text);
+
 /// Converts an elapsed time to the date with the same spreadsheet serial number. Models of format
 /// version 1 read elapsed times of a day or more as such dates.
 [[nodiscard]] double as_sheet_date(double elapsed) noexcept;

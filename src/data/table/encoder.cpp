@@ -63,7 +63,10 @@ bool holds_nanoseconds(const LearntColumn& column, double seconds) {
 }
 
 double in_trained_unit(const LearntColumn& column, const TimeType& type, double value) {
-  if (column.unit == TimeUnit::seconds) return value;
+  if (column.unit == TimeUnit::years && type.has_ordinals && type.months == 12) {
+    return value + kEpochYear;
+  }
+  if (column.unit != TimeUnit::unknown) return value;
   if (type.is_duration && holds_nanoseconds(column, value)) return std::round(value * kNanoseconds);
   const bool is_other_form = (value < kLeastYear) != (column.format.largest < kLeastYear);
   return type.months == 12 && is_other_form ? other_form_of_year(value) : value;
@@ -77,10 +80,7 @@ std::string other_name_of_time(const TimeType& type, const std::string& name) {
     return date && date->day ? text(std::llround(date->seconds * 1e6), "000") : name;
   }
   if (type.months == 12) return to_text(other_form_of_year(*number));
-  if (type.months == 3) {
-    const double years = std::floor(*number / 4);
-    return text(kEpochYear + years, 'Q', *number - 4 * years + 1);
-  }
+  if (type.is_period()) return type.printed(name);
   const bool has_nanoseconds = type.is_duration && std::abs(*number) * kNanoseconds < 0x1p63;
   return has_nanoseconds ? text(std::llround(*number * kNanoseconds)) : name;
 }

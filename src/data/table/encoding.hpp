@@ -102,13 +102,17 @@ void encode_text(const LearntColumn& column, const float* from, float norm, floa
 /// Returns whether the numbers in [least, most] differ only by the rounding of a few operations.
 [[nodiscard]] bool is_rounding_noise(double least, double most);
 
-/// Finds a column by name, ignoring surrounding spaces, which a data frame's names may have.
+/// Returns whether two names are equal, apart from what a data frame changes in a file's names:
+/// surrounding spaces, and the name of a column without a title.
+[[nodiscard]] bool is_like(const std::string& a, const std::string& b);
+
+/// Finds a column by its name, or else by a name that is like it.
 template <class Column>
 const Column* column_named(const std::vector<Column>& columns, const std::string& name) {
   auto found = std::ranges::find(columns, name, &Column::name);
   if (found == columns.end()) {
-    found = std::ranges::find_if(
-        columns, [&](const Column& one) { return io::trimmed(one.name) == io::trimmed(name); });
+    found =
+        std::ranges::find_if(columns, [&](const Column& one) { return is_like(one.name, name); });
   }
   return found != columns.end() ? &*found : nullptr;
 }

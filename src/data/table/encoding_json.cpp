@@ -85,6 +85,8 @@ void each_member(Column& column, F&& f) {
   f("largest", column.format.largest);
   f("text norm", column.scaled_norm);
   f("indicators", column.format.has_indicators);
+  f("rare dates", column.format.has_rare_dates);
+  f("impossible dates", column.format.has_impossible_dates);
 }
 
 Json written(const LearntColumn& column) {
@@ -94,6 +96,7 @@ Json written(const LearntColumn& column) {
   if (column.format.order == DateOrder::month_always) out.set("month always", true);
   if (column.zones) out.set("zones", *column.zones);
   if (column.unit == TimeUnit::seconds) out.set("unit", "seconds");
+  if (column.unit == TimeUnit::years) out.set("unit", "years");
   // Values that are false, 0 or empty are omitted.
   each_member(column, [&out](const char* name, const auto& value) {
     Json json(value);
@@ -114,6 +117,7 @@ void estimate_range(LearntColumn& column) {
 
 TimeUnit unit_named(const std::string& name) {
   if (name == "seconds") return TimeUnit::seconds;
+  if (name == "years") return TimeUnit::years;
   throw JsonError("an unknown unit");
 }
 

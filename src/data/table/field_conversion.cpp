@@ -55,7 +55,7 @@ bool FieldConversion::read_names() {
     } else if (format.kind == ColumnKind::number) {
       value = number_in(name, format);
     } else if (format.kind == ColumnKind::date) {
-      auto moment = read_date(name, format.order);
+      auto moment = format.moment_of(name);
       if (!moment) moment = read_period(name);
       if (!moment && from_->time.has_dates()) moment = from_->time.start_of(name);
       value = moment ? std::optional(moment->seconds) : std::nullopt;

@@ -228,6 +228,7 @@ std::vector<LearntColumn> fit_encoding(const RecordStore& records, std::span<con
       column.zones = fields[f].with_zone > 0;
     }
     if (fields[f].time.is_duration) column.unit = TimeUnit::seconds;
+    if (fields[f].time.months == 12 && !fields[f].time.has_ordinals) column.unit = TimeUnit::years;
     switch (column.format.kind) {
       case ColumnKind::number:
       case ColumnKind::date:

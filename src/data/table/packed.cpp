@@ -108,6 +108,7 @@ Packer::Packer(NamedRows& rows, std::vector<Field>& fields, std::ptrdiff_t targe
     : rows_(rows), fields_(fields), target_(target) {
   for (Field& field : fields_) {
     field.time = rows.declared(field.place).time;
+    if (field.prints_periods) field.time.has_ordinals = false;
     field.offset = record_;
     record_ += field.bytes();
   }
@@ -135,6 +136,7 @@ std::string_view Packer::next() {
 }
 
 std::optional<double> Packer::number_of(Field& field, std::string_view text) const {
+  if (field.prints_periods) return read_number(field.time.printed(text), '.');
   if (rows_.is_number(field.place)) return read_number(text, '.');
   field.written = true;
   const auto out = target_ < 0 ? new_number(field, text) : read_number(text, field.format.decimal);
@@ -143,7 +145,7 @@ std::optional<double> Packer::number_of(Field& field, std::string_view text) con
 
 std::optional<Moment> Packer::moment_of(const Field& field, std::string_view text) const {
   if (field.time.has_dates() && rows_.is_number(field.place)) return field.time.start_of(text);
-  const auto moment = read_date(text, field.format.order);
+  const auto moment = field.format.moment_of(text);
   return moment ? moment : read_period(text);
 }
 
@@ -175,6 +177,7 @@ double Packer::value_of(Field& field, std::string_view text) const {
 }
 
 std::int32_t Packer::name_of(Field& field, std::string_view text) const {
+  if (field.prints_periods) return field.names.number_of(field.time.printed(text));
   const bool typed = rows_.is_number(field.place);
   if (!typed && !field.format.numeric) return field.names.number_of(text);
   const std::string name = field.format.name_of(text, typed);

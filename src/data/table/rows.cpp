@@ -1,5 +1,6 @@
 #include "data/table/rows.hpp"
 
+#include <charconv>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
@@ -136,7 +137,9 @@ TimeType time_type_of(const ArrowSchema& field, std::string_view format) try {
   if (format.starts_with("tD")) return {.is_duration = true};
   if (io::field_metadata(field, "ARROW:extension:name") != "pandas.period") return {};
   const Json period = Json::parse(io::field_metadata(field, "ARROW:extension:metadata"));
-  return TimeType::named(period.at("freq").string());
+  TimeType out = TimeType::named(period.at("freq").string());
+  out.has_ordinals = out.is_period();
+  return out;
 } catch (const JsonError&) {
   return {};  // the column is read as its integers
 }
@@ -153,12 +156,12 @@ std::vector<DeclaredType> declared_types(const io::Table& source, const io::Titl
   }
   for (std::size_t i = 0; arrow != nullptr && i < source.names().size(); ++i) {
     const ArrowSchema& field = arrow->field(i);
-    const char* written = (field.dictionary != nullptr ? *field.dictionary : field).format;
-    const std::string_view format = written != nullptr ? written : "";
+    const ArrowSchema& values = field.dictionary != nullptr ? *field.dictionary : field;
+    const std::string_view format = values.format != nullptr ? values.format : "";
     const bool is_ordered = (field.flags & ARROW_FLAG_DICTIONARY_ORDERED) != 0;
     by_name[source.names()[i]] = {.is_categorical = field.dictionary != nullptr && !is_ordered,
                                   .has_zone = format.starts_with("ts") && !format.ends_with(':'),
-                                  .time = time_type_of(field, format)};
+                                  .time = time_type_of(values, format)};
   }
   if (by_name.empty()) return {};
   std::vector<DeclaredType> out;
@@ -193,6 +196,14 @@ bool NamedRows::is_blank(std::size_t record) const noexcept {
 }
 
 std::string name_of_column(std::size_t column) { return text("column ", column + 1); }
+
+std::string name_as_in_file(const std::string& name) {
+  constexpr std::string_view kUnnamed = "Unnamed: ";
+  if (!name.starts_with(kUnnamed)) return name;
+  std::size_t column = 0;
+  std::from_chars(name.data() + kUnnamed.size(), name.data() + name.size(), column);
+  return name == text(kUnnamed, column) ? name_of_column(column) : name;
+}
 
 void NamedRows::take_names(std::size_t record) {
   first_ = record + 1;

@@ -31,6 +31,8 @@ void select_columns(io::Table& table, F&& wanted) {
 
 /// The generated name of a column whose header is blank.
 [[nodiscard]] std::string name_of_column(std::size_t column);
+/// Converts pandas' name for such a column, as "Unnamed: 0", to that name. Other names stay.
+[[nodiscard]] std::string name_as_in_file(const std::string& name);
 
 /// Type information that a data frame declares for a column, and that the cells' texts do not show.
 struct DeclaredType {

@@ -125,7 +125,8 @@ Field field_of(const FoundColumn& found) {
   return {.name = found.name,
           .place = found.place,
           .format = found.format,
-          .has_repeated_texts = found.has_repeated_texts};
+          .has_repeated_texts = found.has_repeated_texts,
+          .prints_periods = found.prints_periods};
 }
 
 // Returns a field that tests a column's provisional kind on all rows. It parses a categorical
@@ -134,7 +135,8 @@ Field trial_of(const FoundColumn& found) {
   Field out = field_of(found);
   out.lenient = true;
   if (out.format.kind == ColumnKind::category) {
-    out.format = {.kind = ColumnKind::number,
+    const bool has_dates = found.prints_periods && !found.format.numeric;
+    out.format = {.kind = has_dates ? ColumnKind::date : ColumnKind::number,
                   .decimal = found.format.decimal,
                   .missing_values = found.format.missing_values};
   }
@@ -157,7 +159,7 @@ void revise(FoundColumn& found, Field& field, Field trial) {
                    "' is a category by its first rows, but has ", found.why,
                    ": name its kind in kinds"));
   } else {
-    found.why = "numbers";
+    found.why = trial.format.kind == ColumnKind::date ? "dates" : "numbers";
     found.format = trial.format;
     field = std::move(trial);
   }

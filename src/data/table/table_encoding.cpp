@@ -102,8 +102,6 @@ io::Layout layout_of_new_rows(const TableEncoding::State& encoding, std::string_
                              : by_header(encoding, lines, found);
 }
 
-bool is_like(std::string_view a, std::string_view b) { return io::trimmed(a) == io::trimmed(b); }
-
 // Returns whether the file's delimiter suggests the other decimal mark. Comma delimiters imply
 // decimal points, and semicolons imply decimal commas.
 bool is_foreign(const NamedRows& rows, const TableEncoding::State& encoding, char decimal) {
@@ -145,7 +143,7 @@ void warn_of_decimals(const std::vector<Field>& fields) {
   }
 }
 
-// Finds a column by name, ignoring surrounding spaces, which a data frame's names may have.
+// Finds a column by its name, or else by a name that is like it.
 std::optional<std::size_t> index_of_learnt(const NamedRows& rows, const std::string& name) {
   const auto& names = rows.names();
   auto found = std::find(names.begin(), names.end(), name);
@@ -177,7 +175,7 @@ std::vector<Field> find_fields(NamedRows& rows, const TableEncoding::State& enco
                    .format = column.format,
                    .foreign = is_foreign(rows, encoding, column.format.decimal),
                    .spellings = &column.lazy_spellings->get([&] { return spellings_of(column); })});
-    wanted.emplace_back(io::trimmed(column.name));
+    wanted.emplace_back(io::trimmed(name_as_in_file(column.name)));
   }
   const bool by_place = encoding.positional && !rows.has_names();
   (void)find_titles(rows, wanted, by_place ? std::optional(false) : std::nullopt);
@@ -245,6 +243,12 @@ std::uint64_t hash_of(const LearntColumn& c, std::uint64_t seed) {
 }
 
 }  // namespace
+
+bool is_like(const std::string& a, const std::string& b) {
+  if (io::trimmed(a) == io::trimmed(b)) return true;
+  return (a.starts_with("Unnamed") || b.starts_with("Unnamed")) &&
+         name_as_in_file(a) == name_as_in_file(b);
+}
 
 Tensor encode_rows(const std::shared_ptr<const TableEncoding::State>& encoding,
                    std::unique_ptr<io::Table> opened, const std::string& path) {

@@ -8,6 +8,21 @@
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::table {
+namespace {
+
+// Returns a time in the form "2023-01-15 08:30:00".
+std::string printed_time(double seconds) {
+  using namespace std::chrono;
+  const sys_seconds time{std::chrono::seconds(std::llround(seconds))};
+  const year_month_day date(floor<days>(time));
+  const hh_mm_ss clock(time - floor<days>(time));
+  const auto two = [](std::int64_t number) { return text(number < 10 ? "0" : "", number); };
+  return text(int{date.year()}, '-', two(unsigned{date.month()}), '-', two(unsigned{date.day()}),
+              ' ', two(clock.hours().count()), ':', two(clock.minutes().count()), ':',
+              two(clock.seconds().count()));
+}
+
+}  // namespace
 
 TimeType TimeType::named(std::string_view name) {
   if (name == "duration") return {.is_duration = true};
@@ -35,6 +50,27 @@ std::optional<Moment> TimeType::start_of(std::string_view cell) const {
                      std::chrono::months(static_cast<int>(*ordinal) * months);
   const auto days = std::chrono::sys_days(start).time_since_epoch().count();
   return Moment{.seconds = static_cast<double>(days) * kDay, .day = true};
+}
+
+std::string TimeType::printed(std::string_view cell) const {
+  constexpr double kMostSeconds = 8000 * 366 * kDay;
+  const auto start = start_of(cell);
+  if (!start || !(std::abs(start->seconds) < kMostSeconds)) return std::string(cell);
+
+  const std::string whole = printed_time(start->seconds);
+  const auto without = [](const std::string& time, std::string_view end) {
+    return time.substr(0, time.size() - end.size());
+  };
+  if (months == 1) return without(whole, "-dd hh:mm:ss");
+  if (months > 1) {
+    const std::string year = without(whole, "-mm-dd hh:mm:ss");
+    const int month = std::stoi(whole.substr(year.size() + 1, 2));
+    return months == 12 ? year : text(year, 'Q', (month + 2) / 3);
+  }
+  if (seconds < kDay) return without(whole, seconds == 1 ? "" : ":ss");
+  const std::string day = without(whole, " hh:mm:ss");
+  if (seconds == kDay) return day;
+  return text(day, '/', without(printed_time(start->seconds + seconds - kDay), " hh:mm:ss"));
 }
 
 std::optional<Moment> read_period(std::string_view text) {

@@ -39,6 +39,14 @@ if __name__ == "__main__":
     if sys.argv[1:] == ["--make"]:
         make("seconds", WAITS)
         make("indicators", NOTES)
+        make("months", [f"{i % 12 + 1}/{2001 + i // 12}" for i in STEPS], kinds={"x": "date"})
+        make("impossible", [f"{1950 + i}-01-01" for i in STEPS[1:]] + ["0000-00-00"])
+        import pandas  # type: ignore[import-untyped, unused-ignore]
+
+        make("years", list(pandas.period_range("1950", periods=60, freq="Y")))
     assert is_step(encoded("seconds", datetime.timedelta(milliseconds=1))[0], 0)
     assert encoded("indicators", NOTES[3])[256:] == [i == 3 for i in range(20)]
+    assert encoded("months", "3/2002") == encoded("months", "2002-03-01")
+    assert encoded("impossible", "2019-02-30") == encoded("impossible", None)
+    assert is_step(encoded("years", 1957)[0], 7)
     print("encodings of tables: 0 failures")

@@ -361,6 +361,39 @@ def test_a_model_that_was_trained_on_printed_periods_takes_a_frame(unit):
     assert from_table(printed, "y").loader().encoding.encode(frame).tolist() == rows_of(printed)
 
 
+@pytest.mark.parametrize("is_categorical", [False, True])
+@pytest.mark.parametrize(
+    ("unit", "distinct"), [("Y", 30), *((unit, 6) for unit in ["Y", "Q", "M", "W", "D", "h", "s"])]
+)
+def test_years_and_few_periods_mean_the_same_in_every_holder(
+    unit, distinct, is_categorical, tmp_path
+):
+    periods = pd.period_range("1969-12-30", periods=distinct, freq=unit)[np.arange(120) % distinct]
+    frame = pd.DataFrame({"t": periods, "y": np.arange(120) / 3})
+    frame = frame.astype({"t": "category"}) if is_categorical else frame
+    frame.to_csv(tmp_path / "rows.csv", index=False)
+    holders = frame, dict(frame), frame.to_dict("records"), tmp_path / "rows.csv"
+    for first in holders[:2]:
+        encoding = from_table(first, "y", periods_as_dates=True).loader().encoding
+        assert set(encoding.columns[0].categories) <= set(periods.astype(str))
+        expected = rows_of(first, periods_as_dates=True)
+        for later in holders:
+            np.testing.assert_allclose(encoding.encode(later).tolist(), expected, atol=1e-5)
+            [(x, _)] = from_table(later, "y").loader().encoded_as(encoding).batched(120)
+            np.testing.assert_allclose(x.tolist(), expected, atol=1e-5)
+
+
+def test_a_column_without_a_title_is_found_in_a_file_and_in_its_frame(tmp_path):
+    path = tmp_path / "rows.csv"
+    path.write_text(",x,y\n" + "".join(f"old oak {i},{i % 7}.5,{i}.5\n" for i in range(30)))
+    holders = path, pd.read_csv(path)
+    for first, later in holders, holders[::-1]:
+        encoding = from_table(first, "y").loader().encoding
+        [(x, _)] = from_table(later, "y").loader().encoded_as(encoding).batched(30)
+        assert encoding.width == 257
+        assert encoding.encode(later).tolist() == x.tolist() == rows_of(first)
+
+
 def test_durations_keep_their_nanoseconds(tmp_path):
     ticks = np.arange(50, 950, 9)
     frame = pd.DataFrame({"t": ticks.astype("m8[ns]"), "y": np.arange(100) / 3})

@@ -276,3 +276,80 @@ def test_the_last_cell_of_a_column_of_plain_numbers_counts_too(cell, value):
 def test_a_typo_after_plain_numbers_is_refused(cell):
     with pytest.raises(ValueError, match="expected a number"):
         from_table({"x": [*(f"{i}.5" for i in range(29)), cell], "y": [*"ab" * 15]}, "y")
+
+
+DAYS = pd.date_range("1999-01-05 08:30", periods=60, freq="53D")
+
+
+def stored_again(encoding):
+    return st.dataset.TableEncoding.from_json(encoding.to_json())
+
+
+@pytest.mark.parametrize(
+    ("form", "dates"),
+    [
+        ("%b-%y", None),
+        ("%m/%Y", None),
+        ("%Y%m%dT%H%M%S", None),
+        ("%Y%m%dT%H%MZ", None),
+        ("%A, %B %d, %Y %H:%M:%S UTC", None),
+        ("%a %m/%d/%Y", None),
+        ("%d-%m-%y", "dmy"),
+        ("%m-%d-%y %H:%M", "mdy"),
+    ],
+)
+def test_rare_forms_of_dates_are_read_if_they_are_declared(form, dates):
+    rows = {"day": list(DAYS.strftime(form)), "y": [*"ab"] * 30}
+    times = pd.to_datetime(rows["day"], format=form)
+    expected = scaled((times - times[0]).total_seconds())
+    assert from_table(rows, "y").columns[0].kind != "date"
+    table = from_table(rows, "y", kinds={"day": "date"}, dates=dates)
+    for x in inputs_of(table), stored_again(table.loader().encoding).encode(rows).numpy():
+        np.testing.assert_allclose(x[:, 0], expected, atol=1e-5)
+
+
+def test_three_short_numbers_with_hyphens_need_their_order():
+    rows = {"day": list(DAYS.strftime("%y-%m-%d")), "y": [*"ab"] * 30}
+    with pytest.raises(st.FormatError):
+        from_table(rows, "y", kinds={"day": "date"})
+    with pytest.raises(st.FormatError, match='dates="dmy"'):
+        from_table({"day": ["23-01-15", "24-02-16"], "y": [*"ab"]}, "y", kinds={"day": "date"})
+
+
+def fitted_encoding(cells, name="x"):
+    rows = {name: cells, "z": np.arange(len(cells)) / 7, "y": [*"ab"] * (len(cells) // 2)}
+    return stored_again(st.fit_table(rows, "y", epochs=1, holdout=0).model.encoding)
+
+
+@pytest.mark.parametrize(
+    ("form", "cell"),
+    [("%Y-%m-%d", "0000-00-00"), ("%d-%m-%Y", "31-06-2005"), ("%F %T", "0000-00-00 00:00:00")],
+)
+def test_fit_table_takes_an_impossible_date_as_missing(form, cell):
+    days = list(DAYS.strftime(form))[1:]
+    found, expected = fitted_encoding([*days, cell]), fitted_encoding([*days, None])
+    assert found.columns[0].kind == "date"
+    later = found.encode({"x": [days[0], cell, "2019-02-30"], "z": [1] * 3})
+    assert later.tolist() == expected.encode({"x": [days[0], None, None], "z": [1] * 3}).tolist()
+    assert from_table({"x": [*days, cell], "y": [*"ab"] * 30}, "y").columns[0].kind != "date"
+
+
+def test_codes_that_resemble_dates_stay_categories():
+    seasons = ["2009-10", "2010-11", "2011-12"] * 33 + ["2012-13"]
+    assert fitted_encoding(seasons).columns[0].kind == "category"
+
+
+@pytest.mark.parametrize("name", ["row.names", "row_names"])
+def test_fit_table_skips_the_numbers_of_rows(name):
+    assert fitted_encoding(list(range(60)), name).names() == ["z"]
+
+
+@pytest.mark.parametrize(
+    ("cells", "remark"),
+    [
+        ([f"{i}.5" for i in range(50)] + ["<1.2"] * 10, "'<1.2' is no number"),
+        ([*DAYS.strftime("%F")[1:], "Q3 2019"], "'Q3 2019' is no date"),
+    ],
+)
+def test_the_reason_for_a_text_names_the_first_cell_that_does_not_fit(cells, remark):
+    assert remark in from_table({"x": cells, "y": [*"ab"] * 30}, "y").columns[0].why
