@@ -7776,7 +7776,7 @@ class EarlyStopping:
         the largest.
     """
 
-    def __init__(self, patience: int = 5, min_delta: float = 0.0, restore_best: bool = True, *, monitor: str = '', mode: str = 'auto') -> None: ...
+    def __init__(self, patience: int = 5, min_delta: float = 0.0, restore_best: bool = True, *, monitor: str | None = '', mode: str = 'auto') -> None: ...
 
     @property
     def mode(self) -> str:

@@ -242,12 +242,12 @@ void bind_train_fit(nb::module_& m) {
       .def(
           "__init__",
           [](st::EarlyStopping* self, std::int64_t patience, double min_delta, bool restore_best,
-             std::string monitor, const std::string& mode) {
-            new (self) st::EarlyStopping{patience, min_delta, restore_best, std::move(monitor),
+             const std::optional<std::string>& monitor, const std::string& mode) {
+            new (self) st::EarlyStopping{patience, min_delta, restore_best, monitor.value_or(""),
                                          monitor_mode_of(mode)};
           },
           "patience"_a = 5, "min_delta"_a = 0.0, "restore_best"_a = true, nb::kw_only(),
-          "monitor"_a = "", "mode"_a = "auto")
+          "monitor"_a.none() = "", "mode"_a = "auto")
       .def_prop_ro(
           "mode", [](const st::EarlyStopping& e) { return std::string(st::to_text(e.mode)); },
           "'auto', 'min' or 'max'.")

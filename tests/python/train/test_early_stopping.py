@@ -193,3 +193,7 @@ def test_the_mode_is_checked_and_pickled():
     assert pickle.loads(pickle.dumps(st.EarlyStopping(mode="max"))).mode == "max"
     with pytest.raises(ValueError, match="'auto', 'min' or 'max'"):
         st.EarlyStopping(mode="least")
+
+
+def test_no_monitor_means_the_loss():
+    assert st.EarlyStopping(monitor=None).monitor == st.EarlyStopping().monitor == ""
