@@ -42,7 +42,8 @@ enum Reader : std::uint8_t {
 };
 constexpr std::uint8_t kReaders = 8;
 constexpr std::string_view kDamaged = "damaged data";
-constexpr char kBetween = '\f';  // stands between data.noun and index.noun
+constexpr char kBetween = '\f';            // stands between data.noun and index.noun
+constexpr const char* kNextFile = "\f\f";  // stands between two tables of one hierarchy
 
 void demand(bool ok, const char* what) {
   if (ok) return;
@@ -57,6 +58,16 @@ std::unique_ptr<io::Table> table(const std::string& bytes, std::size_t piece,
 
 io::LineReader lines(const std::string& bytes, std::size_t piece) {
   return {"fuzz", "", io::unpacked("fuzz", "", pieces(bytes, piece))};
+}
+
+// Reads the bytes before and after the `kNextFile` at `between` as two files of one hierarchy.
+Hierarchy read_pair(const std::string& bytes, std::size_t between, std::size_t piece) {
+  const auto file = [piece](const char* name, const std::string& part) {
+    return read::TableFile{
+        name, name, [=](const io::TableOptions& options) { return table(part, piece, options); }};
+  };
+  return read::read_several(
+      {file("first", bytes.substr(0, between)), file("second", bytes.substr(between + 2))}, {});
 }
 
 Hierarchy read_by(std::uint8_t choice, const std::string& bytes) {
@@ -83,6 +94,9 @@ Hierarchy read_by(std::uint8_t choice, const std::string& bytes) {
       return several != nullptr ? read::read_archived(*several, {}) : read_table(origin, *any);
     }
     default:
+      if (const std::size_t between = bytes.find(kNextFile); between != std::string::npos) {
+        return read_pair(bytes, between, piece);
+      }
       return read_table(origin, *table(bytes, piece));
   }
 }
@@ -276,6 +290,10 @@ std::vector<std::string> good_inputs() {
       "id,skos:prefLabel@en,skos:narrower,conceptScheme,exactMatch\n"
       "urn:a,Tools,Saws|urn:c,urn:s,urn:x\nurn:b,Saws,,,\nurn:c,Drills,,urn:s|urn:t,\n");
   add(any_table, "ancestor,descendant,depth\na,a,0\na,b,1\nb,c,1\na,c,2\n");
+  for (const char* second : {"", "[]", "{}", "name,parent\n", "child,parent\nanimal,life\n",
+                             "id,name\ndog,Dog\nmammal,Mammal\n"}) {
+    add(any_table, edges + kNextFile + second);
+  }
   add(json_keys, objects);
   for (const std::string& good : training_tables()) add(training, good);
   for (const std::string& good : model_descriptions()) add(model, good);
@@ -307,6 +325,7 @@ std::vector<std::string> tokens() {
           "\xEF\xBB\xBF",
           "\xC3\xA9",
           "\f",
+          kNextFile,
           " n ",
           "@",
           "@i",

@@ -222,6 +222,7 @@ Evidence::Evidence(io::TableHead& head, const ReadOptions& given, const TableVie
       options(given),
       view(seen) {
   const Evidence& e = *this;
+  if (head.columns() == 0) head.fail_file("the table is empty, but needs a column of children");
   for (const std::size_t c : view.hidden) {
     if (c < titles.size()) titles[c].clear();
     words[c] = {};

@@ -7,6 +7,7 @@
 #include "hierarchy/readers.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 
@@ -61,6 +62,15 @@ TableLayout given_triples(const Evidence& e, const Columns& c) {
   return out;
 }
 
+// Finds triples by their titles, if these have another order than child, relation and parent.
+Match find_triples(const Evidence& e) try {
+  const Match out = e.usable.size() > 2 ? match_parent_columns(e) : Match();
+  if (!out || !out->relation) return {};
+  return out->relation != e.usable[1] || e.states(e.usable[0], Role::parent) ? out : Match();
+} catch (const FormatError&) {
+  return {};  // the titles do not decide, so the order does
+}
+
 TableLayout given_depths(const Evidence&, const Columns& c) {
   return {.kind = LayoutKind::depth, .child = c[1], .label = optional_column(c, 2), .depth = c[0]};
 }
@@ -94,7 +104,7 @@ constexpr auto kNamedLayouts = std::to_array<NamedLayout>({
      match_indented_cells},
     {"stairs", "one for each level, then the label", 3, kAnyNumber, given_stairs, match_stairs},
     {"children", "the parent's", 1, 1, given_nodes<LayoutKind::children>},
-    {"triples", "child, relation, parent and optionally weight", 3, 4, given_triples},
+    {"triples", "child, relation, parent and optionally weight", 3, 4, given_triples, find_triples},
     {"parent_rows", "node and the row number of its parent", 2, 2, given_parent_rows},
     {"closure", "descendant, ancestor and optionally distance", 2, 3, given_closure, match_closure},
     {"prefixed_paths", "one for each level above the paths, then the paths", 2, kAnyNumber,

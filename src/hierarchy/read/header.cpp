@@ -85,15 +85,17 @@ bool has_header_words(const io::TableHead& sample, std::size_t row) {
   constexpr std::ptrdiff_t kLevels = 3;
   if (std::ranges::count(words, Role::level, &ColumnTitle::role) >= kLevels) return true;
 
-  // Weaker titles count only if the records below do not repeat them.
-  if (row + 1 >= sample.rows()) return false;
-  // A title may recur as a value: "store, department, sales" above a department called sales.
+  // Weaker titles count only if a lone line has no other cell, or if the records below do not
+  // repeat them.
   std::vector<bool> known(words.size());
   std::transform(words.begin(), words.end(), known.begin(), std::mem_fn(&ColumnTitle::known));
+  const auto count = std::count(known.begin(), known.end(), true);
+  const auto filled = std::ssize(sample.values(row)) - std::ranges::count(sample.values(row), "");
+  if (row + 1 >= sample.rows()) return row == 0 && count == filled;
+  // A title may recur as a value: "store, department, sales" above a department called sales.
   const auto general = std::ranges::count_if(
       words, [](const ColumnTitle& w) { return w.is_generic || (w.is_thing && !w.known); });
   if (general > 1 && words.size() > 2 && has_unique_values(sample, row)) return true;
-  const auto count = std::count(known.begin(), known.end(), true);
   return count > 0 && has_unique_values(sample, row, count > 1 ? known : std::vector<bool>{});
 }
 
@@ -317,6 +319,12 @@ std::string Header::columns_option(const std::vector<std::size_t>& columns) cons
 
 bool resembles_header(const io::TableHead& sample) {
   return std::ranges::all_of(sample.values(0), has_letter) && has_unique_values(sample, 0);
+}
+
+bool has_no_records(const io::TableHead& sample, const ReadOptions& options) {
+  const Header header = find_titles(sample, options);
+  return sample.is_complete() && header.skip >= sample.rows() &&
+         (sample.rows() == 0 || std::ranges::none_of(header.titles, is_whole));
 }
 
 Header detect_header(const io::TableHead& sample, const ReadOptions& options) {

@@ -32,6 +32,9 @@ struct Header {
 
 [[nodiscard]] Header detect_header(const io::TableHead& sample, const ReadOptions& options);
 
+/// Whether a table is empty, or has only a header.
+[[nodiscard]] bool has_no_records(const io::TableHead& sample, const ReadOptions& options);
+
 /// Whether the first record has only words, each of which occurs in no other record.
 [[nodiscard]] bool resembles_header(const io::TableHead& sample);
 

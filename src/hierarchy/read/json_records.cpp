@@ -69,7 +69,7 @@ bool parents_match_index(const Json& records, const Names& rows) {
 // "parent": "a"}}.
 std::optional<Json> add_index_column(const Json& records, const Names& rows) {
   if (!parents_match_index(records, rows)) {
-    return records.empty() || records.at(0).size() < 2 ? std::nullopt : std::optional(records);
+    return !records.empty() && records.at(0).size() < 2 ? std::nullopt : std::optional(records);
   }
   Json out = Json::array();
   for (std::size_t r = 0; r < rows.size(); ++r) {
@@ -116,7 +116,7 @@ std::optional<Json> unpack_split(const Json& columns, const Json* index, const J
     if (!name.is_string()) return {};
     names.push_back(name.string());
   }
-  if (!names_a_parent(names)) return {};
+  if (!rows.empty() && !names_a_parent(names)) return {};
   Json out = Json::array();
   for (const Json& row : rows) {
     if (!row.is_array() || row.size() != names.size()) return {};

@@ -9,6 +9,8 @@
 #include "base/shown.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/read/cell_name.hpp"
+#include "hierarchy/read/header.hpp"
+#include "hierarchy/read/json_records.hpp"
 #include "hierarchy/read/node_labels.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/readers.hpp"
@@ -228,6 +230,12 @@ void refuse_graph_file(const TableFile& file, io::TableOptions options) {
   }
 }
 
+// Whether a file has nothing to read, like an empty part of an export.
+bool is_empty_part(const io::TableHead& head, const ReadOptions& options) {
+  if (const auto records = open_json_records({kReadOp, head.path()}, head)) return !records->next();
+  return has_no_records(head, options) || (head.columns() == 0 && head.is_complete());
+}
+
 bool has_parts(const std::string& path) {
   constexpr std::size_t kHead = std::size_t{1} << 16;
   if (!io::is_regular(path)) return true;
@@ -287,6 +295,7 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
     bool alone = false;
     try {
       io::TableHead head = sample(file);
+      if (is_empty_part(head, options)) continue;
       alone = holds_only_labels(head, options);
     } catch (const FormatError&) {
       refuse_graph_file(file, table);
@@ -310,6 +319,8 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
     joined.add(tree, file->path);
     read_as += text(read_as.empty() ? "" : ", ", tree.report().read_as, " of ", shown(file->name));
   }
+  joined.builder().add_skipped("empty tables",
+                               std::ssize(files) - std::ssize(trees) - std::ssize(labels));
   joined.builder().report().read_as = read_as;
   joined.builder().report().options = options;
   add_all_labels(labels, sample, table, joined.builder());

@@ -168,15 +168,18 @@ TableLayout given_parent_paths(const Evidence& e, const Columns& given) {
 }
 
 Match match_parent_paths(const Evidence& e) {
+  Match by_title;  // suffices if the layout is given, since the parents need no records then
   for (const std::size_t p : e.compared()) {
     const bool is_only_parent = std::ranges::all_of(e.parents, [p](auto c) { return c == p; });
     if (!io::names_paths(e.title(p)) || !is_only_parent || e.options.reverse) continue;
     for (const std::size_t c : e.compared()) {
       if (c == p || e[c].filled < e.rows()) continue;
-      if (TableLayout out = given_parent_paths(e, {p, c}); leads_to_parents(e, out)) return out;
+      TableLayout out = given_parent_paths(e, {p, c});
+      if (leads_to_parents(e, out)) return out;
+      if (!by_title && e.options.layout) by_title = std::move(out);
     }
   }
-  return {};
+  return by_title;
 }
 
 Match match_node_table(const Evidence& e) {

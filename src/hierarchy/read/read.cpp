@@ -272,7 +272,7 @@ void report_options(const read::Evidence& e, TableLayout layout, HierarchyBuilde
 
 Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Table& table,
                         const ReadOptions& options) {
-  if (sample.rows() == 0) fail_empty(origin);
+  if (read::has_no_records(sample, options)) fail_empty(origin);
   const read::Evidence evidence(sample, options);
   TableLayout layout =
       options.reverse ? read::detect_reversed_layout(evidence) : read::detect_layout(evidence);

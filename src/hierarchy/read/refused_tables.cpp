@@ -57,7 +57,6 @@ bool offer_shared_parts(ReadingSearch& search) {
 // Suggests reading a pedigree, whose records name other records in several columns.
 bool offer_several_parents(ReadingSearch& search) {
   const Evidence& e = search.e;
-  if (e.sample.columns() == 0) return false;
   Columns children = e.compared();
   children.push_back(0);  // column 0 may be ids from 1 to n that resemble a row index
   return std::ranges::any_of(children, [&](std::size_t child) {

@@ -1,6 +1,7 @@
 """Given columns mean what they say, and options can spell every detected reading."""
 
 import ast
+import itertools
 import json
 import re
 import shlex
@@ -234,3 +235,24 @@ def test_zero_marks_founders_in_repeated_records(write):
     rows, edges = herd(["tag", "mum", "dad"], str, "0")
     again = [[*row[:3], 2020] for row in rows[1:]]
     assert set(Hierarchy.read(write(rows + again), parents=["mum", "dad"]).edges_by_name()) == edges
+
+
+@pytest.mark.parametrize(
+    ("layout", "rows", "expected"),
+    [
+        (
+            "parent_paths",
+            [("name", "path"), ("Saws", "Shop > Tools"), ("Rakes", "Shop > Garden")],
+            {("Saws", "Tools"), ("Rakes", "Garden"), ("Tools", "Shop"), ("Garden", "Shop")},
+        ),
+        (
+            "triples",
+            [("child", "parent", "relation"), ("Saws", "Tools", "is a"), ("Jig", "Saws", "is a")],
+            {("Saws", "Tools"), ("Jig", "Saws")},
+        ),
+    ],
+)
+def test_a_layout_alone_takes_its_columns_by_their_titles(layout, rows, expected, write):
+    for order in itertools.permutations(range(len(rows[0]))):
+        h = Hierarchy.read(write([[row[c] for c in order] for row in rows]), layout=layout)
+        assert {(h.labels[c], h.labels[p]) for c, p, _ in h.edges} == expected, order

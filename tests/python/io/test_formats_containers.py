@@ -277,6 +277,41 @@ def test_parents_in_several_files(tmp_path):
     assert edges(Hierarchy.read(files)) == sorted(CHAIN)
 
 
+@pytest.mark.parametrize(
+    ("suffix", "content"),
+    [
+        (".jsonl", ""),
+        (".jsonl", "\n\n"),
+        (".json", "[]"),
+        (".json", "{}"),
+        (".json", '{"columns":["name","parent"],"index":[],"data":[]}'),
+        (".json", '{"name":{},"parent":{}}'),
+        (".yaml", "# nothing yet\n"),
+        (".csv", ""),
+        (".csv", "child,parent\n"),
+        (".csv", "category,subcategory\n"),
+        (".csv", "employee,manager\n"),
+        (".csv", ",id,name\n"),
+    ],
+)
+def test_a_table_without_records_is_refused_alone_and_skipped_among_others(
+    suffix, content, tmp_path
+):
+    [whole] = write(tmp_path, b="child,parent\ndog,mammal\nmammal,animal\n")
+    empty = tmp_path / f"a{suffix}"
+    empty.write_text(content)
+    assert "delimiter" not in refused(empty) + refused([empty, empty])
+    for source in tmp_path, [whole, empty]:
+        h = Hierarchy.read(source)
+        assert edges(h) == sorted(CHAIN) and h.report()["skipped"] == {"empty tables": 1}
+
+
+def test_a_lone_line_is_an_edge_unless_all_its_cells_are_titles(tmp_path):
+    one, other = write(tmp_path, a="dog,category\n", b="category,subcategory\n")
+    assert edges(Hierarchy.read(one)) == [("dog", "category")]
+    assert edges(Hierarchy.read(other, header=False)) == [("category", "subcategory")]
+
+
 def test_files_without_a_common_node_are_reported(tmp_path):
     files = write(tmp_path, a="child,parent\ndog,mammal\n", b="child,parent\noak,tree\n")
     with pytest.warns(RuntimeWarning, match="2 of 2 files .* share no node"):
