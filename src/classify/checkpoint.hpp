@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "base/non_copyable.hpp"
 #include "classify/model.hpp"
 
 namespace spiraltorch::classify {
@@ -28,6 +29,15 @@ class Checkpoint {
   const PathFitOptions& options_;
   std::uint64_t identity_;
   std::chrono::steady_clock::time_point saved_ = std::chrono::steady_clock::now();
+};
+
+/// While it lives, a training on this thread leaves its checkpoint when it ends, so that the caller
+/// can remove it after saving the classifier.
+struct CheckpointHold : NonCopyable {
+  CheckpointHold() noexcept { ++count; }
+  ~CheckpointHold() { --count; }
+
+  static inline thread_local int count = 0;
 };
 
 }  // namespace spiraltorch::classify

@@ -327,7 +327,7 @@ Trained train(const Task& task) {
   report.weighted_training = intake.is_weighted;
   if (!model.encoder) count_single_texts(corpus, report);
   if (trains_twice) train_on_all(task, corpus, std::move(first), model);
-  checkpoint.remove();
+  if (CheckpointHold::count == 0) checkpoint.remove();
   return {made, std::move(report)};
 }
 

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "base/shown.hpp"
+#include "classify/checkpoint.hpp"
 #include "command/commands.hpp"
 #include "command/encoder.hpp"
 #include "command/files.hpp"
@@ -126,14 +127,16 @@ int learn_table(LearnArguments& a) {
   const GracefulInterrupt graceful;
   const PathReport report = [&] {
     const ProgressScope scope(shown_calls());
+    const classify::CheckpointHold hold;
     if (!a.table.empty()) return classifier.fit_file(a.table, a.columns, a.fit);
     a.fit.column_names.text = a.columns.text;
     return classifier.fit({}, {}, a.fit);
   }();
   if (replaces_by_default) check_replacement(classifier, a.out, former);
   {
-    const NoInterrupt whole;  // the checkpoint is already deleted
+    const NoInterrupt whole;
     classifier.save(a.out);
+    classify::Checkpoint("train", a.fit, 0).remove();
   }
   for (const std::string& path : a.reports) report.save(path);
   print(a.json ? report.json() : report.text());

@@ -4,10 +4,11 @@
 #include <filesystem>
 #include <system_error>
 
-#include "base/small_letters.hpp"
 #include "command/files.hpp"
 #include "command/outcome.hpp"
 #include "command/values.hpp"
+#include "io/formats.hpp"
+#include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "system/file.hpp"
@@ -43,7 +44,7 @@ bool is_same_output(const std::string& one, const std::string& other) {
 
 // HTML pages and embeddings in a folder of tables are not read as part of that folder.
 bool may_be_table(const std::string& path) {
-  return !extension_of(path).empty() && !has_extension(path, ".html .htm") && !is_embedding(path);
+  return !io::suffix_of(path).empty() && !has_extension(path, ".html .htm") && !is_embedding(path);
 }
 
 // Whether reading `input` reads `file`. For a folder, `part` is read if given, else all its tables.
@@ -63,19 +64,14 @@ bool reads_file(const std::string& input, const CLI::Option* part, const std::st
 
 }  // namespace
 
-std::string extension_of(const std::string& path) {
-  return small_letters(system::text_of(system::path_of(path).extension()));
-}
-
 bool has_extension(const std::string& path, std::string_view extensions) {
-  const std::string extension = extension_of(path);
-  return !extension.empty() && text(extensions, ' ').find(extension + ' ') != std::string::npos;
+  return io::is_listed(extensions, io::suffix_of(path));
 }
 
 void check_extension(std::string_view argument, const std::string& path,
                      std::string_view extensions) {
   if (has_extension(path, extensions) || !has_extension(path, kKnownExtensions)) return;
-  throw Failure(text(argument, ": got '", path, "', but ", extension_of(path),
+  throw Failure(text(argument, ": got '", path, "', but ", io::suffix_of(path),
                      " is not a format that is written here, expected a name that ends in ",
                      extensions.find(' ') == std::string_view::npos ? "" : "one of ", extensions));
 }

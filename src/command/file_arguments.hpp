@@ -64,8 +64,6 @@ class FileArguments {
   std::map<const CLI::Option*, Role> roles_;
 };
 
-/// Returns the last extension of a path in lower case, such as ".csv", or "" if it has none.
-[[nodiscard]] std::string extension_of(const std::string& path);
 /// Whether the path has one of the space-separated extensions, such as ".html .htm".
 [[nodiscard]] bool has_extension(const std::string& path, std::string_view extensions);
 /// Throws Failure if the path has a known format's extension that is not among `extensions`.

@@ -6,6 +6,7 @@
 #include "command/interrupt.hpp"
 #include "command/outcome.hpp"
 #include "embed/state.hpp"
+#include "io/bytes.hpp"
 #include "search/tree_file.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -14,12 +15,7 @@
 namespace spiraltorch::command {
 namespace {
 
-// An inaccessible path is neither a file nor a folder. The later read or write reports the error.
-bool is_file(const std::string& path) {
-  std::error_code unknown;
-  return std::filesystem::is_regular_file(system::path_of(path), unknown);
-}
-
+// An inaccessible path is no folder. The later read or write reports the error.
 bool is_folder(const std::string& path) {
   std::error_code unknown;
   return std::filesystem::is_directory(system::path_of(path), unknown);
@@ -50,7 +46,7 @@ namespace {
 
 HierarchyEmbedding load_by(HierarchyEmbedding (*read)(const std::string&),
                            const std::string& path) {
-  if (is_file(path) && !is_embedding(path)) {
+  if (io::is_regular(path) && !is_embedding(path)) {
     throw Failure(text("'", path, "' is not an embedding; if it is a hierarchy, embed it first: ",
                        "spiraltorch embed ", path_word(path), " -o FILE"));
   }
@@ -69,22 +65,23 @@ HierarchyEmbedding load_silently(const std::string& path) {
 
 EmbeddingSaveOptions updated_parts(const std::string& path, const HierarchyEmbedding& loaded,
                                    std::optional<bool> hierarchy) {
-  return {.index =
-              is_file(path) && search::tree_in(map_safetensors("load", path), path).tree != nullptr,
+  return {.index = io::is_regular(path) &&
+                   search::tree_in(map_safetensors("load", path), path).tree != nullptr,
           .hierarchy = hierarchy.value_or(loaded.hierarchy() != nullptr)};
 }
 
 void check_out(const std::string& path) {
-  const std::filesystem::path parent = system::path_of(path).parent_path();
-  const std::string folder = parent.empty() ? "." : system::text_of(parent);
-  if (is_folder(path) || !is_folder(folder) || !system::is_writable(folder)) {
+  const std::string folder = system::text_of(system::path_of(path).parent_path() / ".");
+  const bool is_writable = system::own_file(path) >= 0 || system::is_writable(path);
+  if (is_folder(path) || !(is_writable || (is_folder(folder) && system::is_writable(folder)))) {
     throw Failure(text("--out: got '", path, "', expected a file in a folder that can be written"));
   }
 }
 
 bool is_same_file(const std::string& a, const std::string& b) {
   std::error_code unknown;
-  return is_file(a) && std::filesystem::equivalent(system::path_of(a), system::path_of(b), unknown);
+  return std::filesystem::is_regular_file(system::path_of(a), unknown) &&
+         std::filesystem::equivalent(system::path_of(a), system::path_of(b), unknown);
 }
 
 std::string absolute(const std::string& path) {

@@ -7,6 +7,9 @@ import csv
 import itertools
 import json
 import os
+import subprocess
+import sys
+import tempfile
 from pathlib import Path
 
 import numpy as np
@@ -25,6 +28,7 @@ from cli_walk import (
     words_of,
 )
 
+import spiraltorch as st
 from spiraltorch.embed import Hierarchy, HierarchyEmbedding
 from spiraltorch.search import Index
 
@@ -268,3 +272,51 @@ def test_wordnet_writes_the_format_of_the_extension():
     assert run("wordnet", "--database", ".", "--out", "w.dot").code == 0
     assert Path("w.dot").read_text().startswith("digraph")
     assert sorted(Hierarchy.read("w.dot").nodes) == ["dog.n.01", "thing.n.01"]
+
+
+TRAIN = ["train", "shop.csv", "--text", "name", "--label", "type"]
+# Root may write anything, so it gives up its rights after the imports.
+AS_USER = """
+import os, sys
+from spiraltorch._cli import main
+if os.getuid() == 0:
+    os.setgid(65534)
+    os.setuid(65534)
+os._exit(main(sys.argv[1:]) or 0)
+"""
+
+
+@pytest.mark.skipif(not os.path.exists("/dev/full"), reason="needs a device that is always full")
+def test_a_checkpoint_stays_until_the_classifier_is_saved():
+    words = [*TRAIN, "--checkpoint", "c.safetensors", "--out"]
+    assert run(*words, "/dev/full").code == 1 and Path("c.safetensors").exists()
+    assert run(*words, "o.safetensors").code == 0 and not Path("c.safetensors").exists()
+
+
+@pytest.mark.skipif(os.name != "posix", reason="needs users and /dev")
+def test_a_user_writes_to_devices_and_to_a_writable_file_in_a_read_only_folder():
+    with tempfile.TemporaryDirectory() as name:
+        folder = Path(name)
+        for file, content in ("tree.csv", "child,parent\nsaw,tool\n"), ("page.html", ""):
+            (folder / file).write_text(content)
+            (folder / file).chmod(0o666)
+        folder.chmod(0o555)
+        done = {
+            out: subprocess.run(
+                [sys.executable, "-c", AS_USER, "view", "tree.csv", "-q", "--out", out],
+                cwd=folder, capture_output=True, check=False, timeout=60,
+            )
+            for out in ("/dev/stdout", "/dev/null", "page.html", "new.html")
+        }  # fmt: skip
+        assert [one.returncode for one in done.values()] == [0, 0, 0, 1]
+        for page in done["/dev/stdout"].stdout, (folder / "page.html").read_bytes():
+            assert page.startswith(b"<!DOCTYPE html")
+
+
+@pytest.mark.parametrize("name", ["a.png", "a.PDF", "a.html.gz"])
+def test_pages_and_reports_are_not_written_under_the_name_of_a_binary_format(name):
+    report = st.PathClassifier().fit_file("shop.csv", "name", "type")
+    for write in Hierarchy.from_edges([("saw", "tool")]).view, report.save:
+        with pytest.raises(st.InvalidArgument, match="expected a name such as"):
+            write(name)
+        assert not Path(name).exists()
