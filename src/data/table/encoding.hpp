@@ -57,6 +57,8 @@ struct LearntColumn {
   /// Whether the training dates had time zones. It is unset if only some did, and in encodings from
   /// before version 0.9.0.
   std::optional<bool> zones{};
+  /// It is unknown if the training had plain numbers, and in encodings from before version 0.11.0.
+  TimeUnit unit = TimeUnit::unknown;
   std::vector<std::string> categories{};
   bool others = false;       ///< an input column flags values outside the categories
   bool indices = false;      ///< a single input column holds the category's index, counted from 1
@@ -67,6 +69,8 @@ struct LearntColumn {
   std::shared_ptr<Lazy<Spellings>> lazy_spellings = std::make_shared<Lazy<Spellings>>();
 
   [[nodiscard]] std::int64_t width() const;
+  /// Returns the number of indicators: of the categories, of other values and of missing ones.
+  [[nodiscard]] std::int64_t indicators() const;
   /// Returns the look-up of the categories or points.
   [[nodiscard]] const Places& places() const;
   [[nodiscard]] bool is_scaled_text() const noexcept { return scaled_norm > 0.0; }
@@ -98,13 +102,17 @@ void encode_text(const LearntColumn& column, const float* from, float norm, floa
 /// Returns whether the numbers in [least, most] differ only by the rounding of a few operations.
 [[nodiscard]] bool is_rounding_noise(double least, double most);
 
-/// Finds a column by name, ignoring surrounding spaces, which a data frame's names may have.
+/// Returns whether two names are equal, apart from what a data frame changes in a file's names:
+/// surrounding spaces, and the name of a column without a title.
+[[nodiscard]] bool is_like(const std::string& a, const std::string& b);
+
+/// Finds a column by its name, or else by a name that is like it.
 template <class Column>
 const Column* column_named(const std::vector<Column>& columns, const std::string& name) {
   auto found = std::ranges::find(columns, name, &Column::name);
   if (found == columns.end()) {
-    found = std::ranges::find_if(
-        columns, [&](const Column& one) { return io::trimmed(one.name) == io::trimmed(name); });
+    found =
+        std::ranges::find_if(columns, [&](const Column& one) { return is_like(one.name, name); });
   }
   return found != columns.end() ? &*found : nullptr;
 }
@@ -127,6 +135,7 @@ class Encoder {
   struct Step {
     const LearntColumn* column;
     std::size_t offset;
+    std::size_t name_offset;
     TimeType time;
     std::vector<std::int32_t> places{};  // the category or point index of each of the field's names
 

@@ -90,7 +90,7 @@ std::size_t Field::bytes() const noexcept {
     case ColumnKind::points:
       return sizeof(std::int32_t);
     case ColumnKind::text:
-      return kTextWidth * sizeof(float);
+      return kTextBytes + (format.has_indicators ? sizeof(std::int32_t) : 0);
     case ColumnKind::skip:
       break;
   }
@@ -108,6 +108,7 @@ Packer::Packer(NamedRows& rows, std::vector<Field>& fields, std::ptrdiff_t targe
     : rows_(rows), fields_(fields), target_(target) {
   for (Field& field : fields_) {
     field.time = rows.declared(field.place).time;
+    if (field.prints_periods) field.time.has_ordinals = false;
     field.offset = record_;
     record_ += field.bytes();
   }
@@ -135,6 +136,7 @@ std::string_view Packer::next() {
 }
 
 std::optional<double> Packer::number_of(Field& field, std::string_view text) const {
+  if (field.prints_periods) return read_number(field.time.printed(text), '.');
   if (rows_.is_number(field.place)) return read_number(text, '.');
   field.written = true;
   const auto out = target_ < 0 ? new_number(field, text) : read_number(text, field.format.decimal);
@@ -143,7 +145,7 @@ std::optional<double> Packer::number_of(Field& field, std::string_view text) con
 
 std::optional<Moment> Packer::moment_of(const Field& field, std::string_view text) const {
   if (field.time.has_dates() && rows_.is_number(field.place)) return field.time.start_of(text);
-  const auto moment = read_date(text, field.format.order);
+  const auto moment = field.format.moment_of(text);
   return moment ? moment : read_period(text);
 }
 
@@ -175,6 +177,7 @@ double Packer::value_of(Field& field, std::string_view text) const {
 }
 
 std::int32_t Packer::name_of(Field& field, std::string_view text) const {
+  if (field.prints_periods) return field.names.number_of(field.time.printed(text));
   const bool typed = rows_.is_number(field.place);
   if (!typed && !field.format.numeric) return field.names.number_of(text);
   const std::string name = field.format.name_of(text, typed);
@@ -194,8 +197,11 @@ void Packer::pack(Field& field, char* to) {
     case ColumnKind::date:
       return store(to, missing ? std::numeric_limits<double>::quiet_NaN() : value_of(field, text));
     case ColumnKind::text:
+      if (field.format.has_indicators) {
+        store(to + kTextBytes, missing ? std::int32_t{-1} : name_of(field, text));
+      }
       if (!missing) return pack_text(texts_, text, to);
-      std::memset(to, 0, field.bytes());
+      std::memset(to, 0, kTextBytes);
       return;
     case ColumnKind::category:
     case ColumnKind::points:

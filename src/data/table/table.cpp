@@ -30,6 +30,8 @@ using dataset::TableColumn;
 using dataset::TableEncoding;
 constexpr const char* kName = "from_table";
 
+thread_local int readings_for_fit = 0;
+
 void check_choices(const TableChoices& choices) {
   if (choices.task) check_word(kName, "task", *choices.task, {"classes", "number"});
   check_word(kName, "categories", choices.categories, {"indicators", "indices"});
@@ -123,7 +125,8 @@ Field field_of(const FoundColumn& found) {
   return {.name = found.name,
           .place = found.place,
           .format = found.format,
-          .has_repeated_texts = found.has_repeated_texts};
+          .has_repeated_texts = found.has_repeated_texts,
+          .prints_periods = found.prints_periods};
 }
 
 // Returns a field that tests a column's provisional kind on all rows. It parses a categorical
@@ -132,7 +135,8 @@ Field trial_of(const FoundColumn& found) {
   Field out = field_of(found);
   out.lenient = true;
   if (out.format.kind == ColumnKind::category) {
-    out.format = {.kind = ColumnKind::number,
+    const bool has_dates = found.prints_periods && !found.format.numeric;
+    out.format = {.kind = has_dates ? ColumnKind::date : ColumnKind::number,
                   .decimal = found.format.decimal,
                   .missing_values = found.format.missing_values};
   }
@@ -155,7 +159,7 @@ void revise(FoundColumn& found, Field& field, Field trial) {
                    "' is a category by its first rows, but has ", found.why,
                    ": name its kind in kinds"));
   } else {
-    found.why = "numbers";
+    found.why = trial.format.kind == ColumnKind::date ? "dates" : "numbers";
     found.format = trial.format;
     field = std::move(trial);
   }
@@ -178,6 +182,7 @@ bool needs_spellings(const FoundColumn& found, const TableChoices& choices, cons
                          std::ranges::count(choices.skip, found.name) > 0;
   const ColumnKind kind = found.format.kind;
   if (!is_chosen && rows.declared(found.place).time.has_dates()) return true;
+  if (found.has_repeated_texts) return true;
   if (is_chosen || !rows.complete())
     return !is_chosen && kind == ColumnKind::skip && found.provisional;
   if (kind != ColumnKind::number) return true;
@@ -306,6 +311,10 @@ Table read_table(std::unique_ptr<io::Table> opened, const std::string& path,
 }
 
 }  // namespace table
+
+detail::ReadingForFit::ReadingForFit() noexcept { ++table::readings_for_fit; }
+detail::ReadingForFit::~ReadingForFit() { --table::readings_for_fit; }
+bool detail::ReadingForFit::is_active() noexcept { return table::readings_for_fit > 0; }
 
 namespace dataset {
 
