@@ -91,7 +91,9 @@ void bind_runtime(nb::module_& m) {
       },
       "state"_a, "Brings the random numbers where rng_state() was.");
   m.def("set_strict", st::set_strict, "strict"_a,
-        "Whether an absent device or kernel is an error instead of the CPU with a warning.");
+        "Whether an absent device or kernel is an error instead of the CPU with a warning.\n\n"
+        "Strict mode also refuses to copy an operand between the CPU and a GPU, and to copy a\n"
+        "tensor from a GPU for a NumPy function.");
   m.def("is_strict", st::is_strict, "Whether an absent device or kernel is an error.");
   m.def("allow_tf32", st::allow_tf32, "allowed"_a,
         "Whether large matrix products on NVIDIA GPUs may round their factors to TF32.\n\n"

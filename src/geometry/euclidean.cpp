@@ -14,12 +14,13 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/deferred_checks.hpp"
 #include "tensor/device_mask.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch {
 namespace {
 
 void check_flat_points(std::string_view op, const Tensor& x, const Tensor& y) {
-  check_same_device(op, {&x, &y});
+  detail::check_devices(op, {&x, &y});
   check_same_shape(op, "y", y.shape(), {y.rows(), x.cols()});
 }
 
@@ -99,6 +100,9 @@ Tensor Euclidean::dist(const Tensor& x, const Tensor& y, bool squared) {
 // close points, on every device.
 Tensor Euclidean::dist_matrix(const Tensor& x, const std::optional<Tensor>& y) {
   check_flat_points("dist_matrix", x, y.value_or(x));
+  if (const auto gpu = detail::gpu_to_follow("dist_matrix", {&x, y ? &*y : nullptr})) {
+    return dist_matrix(x.to(*gpu), y.value_or(x).to(*gpu));
+  }
   const bool is_on_gpu = !x.device().is_cpu() && x.size() > 0 && (!y || y->size() > 0);
   return is_on_gpu ? scaled_distances(x, y, scale_on_gpu(x, y))
                    : scaled_distances(x, y, scale_on_host(x, y));

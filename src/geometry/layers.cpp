@@ -8,6 +8,7 @@
 #include "spiraltorch/runtime/kernel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::geometry {
 namespace {
@@ -39,7 +40,9 @@ Gradients layer_gradients(OpId op, const BackwardContext& c, const BallSpace& ba
 
 Tensor hyperplane_logits(const PoincareBall& ball, const Tensor& x, const Tensor& normals,
                          const Tensor& offsets) {
-  check_same_device("hyperplane_logits", {&x, &normals, &offsets});
+  if (const auto gpu = detail::gpu_to_follow("hyperplane_logits", {&x, &normals, &offsets})) {
+    return hyperplane_logits(ball, x.to(*gpu), normals.to(*gpu), offsets.to(*gpu));
+  }
   check_row_count("hyperplane_logits", "normals", normals.shape(), x.cols());
   check_same_shape("hyperplane_logits", "offsets", offsets.shape(), {1, normals.cols()});
   const BallSpace space = space_of(ball);
@@ -53,17 +56,12 @@ Tensor hyperplane_logits(const PoincareBall& ball, const Tensor& x, const Tensor
 }
 
 Tensor mobius_affine(const PoincareBall& ball, const Tensor& x, const Tensor& m, const Tensor* b) {
-  check_same_device("mobius_affine", {&x, &m});
+  const std::vector<Tensor> operands = detail::on_one_device("mobius_affine", {&x, &m, b});
   check_row_count("mobius_affine", "matrix", m.shape(), x.cols());
-  std::vector<Tensor> operands{x, m};
-  if (b != nullptr) {
-    check_same_device("mobius_affine", {&x, b});
-    check_same_shape("mobius_affine", "bias", b->shape(), {1, m.cols()});
-    operands.push_back(*b);
-  }
+  if (b != nullptr) check_same_shape("mobius_affine", "bias", b->shape(), {1, m.cols()});
   const BallSpace space = space_of(ball);
-  Tensor result = Tensor::empty(x.rows(), m.cols(), x.device());
-  const Tensor product = Tensor::empty(x.rows(), m.cols(), x.device());
+  Tensor result = Tensor::empty(x.rows(), m.cols(), operands[0].device());
+  const Tensor product = Tensor::empty(x.rows(), m.cols(), result.device());
   std::vector<KernelOperand> in;
   for (const Tensor& operand : operands) in.push_back(operand_of(operand));
   const std::array out{operand_of(result), operand_of(product)};

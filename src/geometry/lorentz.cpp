@@ -19,6 +19,7 @@
 #include "spiraltorch/runtime/lorentz_op.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -60,9 +61,7 @@ Tensor run_rows(LorentzOp op, double kappa, const std::vector<Tensor>& operands,
 
 Tensor run(LorentzOp op, double kappa, Operands operands) {
   const std::string_view name = lorentz_info(op).name;
-  check_same_device(name, operands);
-  std::vector<Tensor> rows;
-  for (const Tensor* x : operands) rows.push_back(*x);
+  const std::vector<Tensor> rows = detail::on_one_device(name, operands);
   return run_rows(op, kappa, rows, geometry::common_rows(name, operands).rows);
 }
 
@@ -179,13 +178,15 @@ Tensor Lorentz::drop(const Tensor& t) const {
 Tensor Lorentz::geodesic(const Tensor& x, const Tensor& y, const Scalars& t) const {
   std::int64_t rows = geometry::common_rows("geodesic", {&x, &y}).rows;
   const Tensor column = geometry::as_column("geodesic", t, rows, x.device());
-  check_same_device("geodesic", {&x, &y, &column});
-  return run_rows(LorentzOp::geodesic, -curvature_, {x, y, column}, rows);
+  const std::vector<Tensor> operands = detail::on_one_device("geodesic", {&x, &y, &column});
+  return run_rows(LorentzOp::geodesic, -curvature_, operands, rows);
 }
 
 Tensor Lorentz::dist_matrix(const Tensor& x, const std::optional<Tensor>& y) const {
   const Tensor& other = y ? *y : x;
-  check_same_device("dist_matrix", {&x, &other});
+  if (const auto gpu = detail::gpu_to_follow("dist_matrix", {&x, &other})) {
+    return dist_matrix(x.to(*gpu), other.to(*gpu));
+  }
   if (other.cols() != x.cols() || x.cols() < 2) {
     fail(Errc::shape_mismatch, "dist_matrix",
          text("columns: got ", x.cols(), " and ", other.cols(),

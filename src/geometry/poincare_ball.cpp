@@ -18,6 +18,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "tensor/deferred_checks.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -49,11 +50,9 @@ Tensor run_rows(const geometry::RowCall& call, const std::vector<Tensor>& operan
 }
 
 Tensor run(const geometry::RowCall& call, Operands operands, std::int64_t out_cols = 0) {
-  check_same_device(call.name, operands);
+  const std::vector<Tensor> rows = detail::on_one_device(call.name, operands);
   Shape shape = common_rows(call.name, operands);
   if (out_cols != 0) shape.cols = out_cols;
-  std::vector<Tensor> rows;
-  for (const Tensor* x : operands) rows.push_back(*x);
   return run_rows(call, rows, shape);
 }
 
@@ -112,7 +111,9 @@ WeightColumn weight_column(std::string_view op, const Weights& weights, const Te
 double product_distance(std::string_view op, const Tensor& x, const Tensor& y,
                         const PoincareBall& ball) {
   refuse_tracked(op, {&x, &y});
-  check_same_device(op, {&x, &y});
+  if (const auto gpu = detail::gpu_to_follow(op, {&x, &y})) {
+    return product_distance(op, x.to(*gpu), y.to(*gpu), ball);
+  }
   check_same_shape(op, "other", y.shape(), x.shape());
   const auto count = static_cast<std::size_t>(x.rows());
   const auto buffer = Buffer::allocate(x.device(), count * sizeof(double));
@@ -199,22 +200,24 @@ Tensor PoincareBall::mobius_matvec(const Tensor& m, const Tensor& x) const {
 Tensor PoincareBall::mobius_scalar(const Scalars& t, const Tensor& x) const {
   Shape shape = x.shape();
   const Tensor column = as_column("mobius_scalar", t, shape.rows, x.device());
-  check_same_device("mobius_scalar", {&x, &column});
+  const std::vector<Tensor> operands = detail::on_one_device("mobius_scalar", {&column, &x});
   return points_of(*this, run_rows({OpId::ball_mobius_scalar, "mobius_scalar", space_of(*this)},
-                                   {column, x}, shape));
+                                   operands, shape));
 }
 
 Tensor PoincareBall::geodesic(const Tensor& x, const Tensor& y, const Scalars& t) const {
   Shape shape = common_rows("geodesic", {&x, &y});
   const Tensor column = as_column("geodesic", t, shape.rows, x.device());
-  check_same_device("geodesic", {&x, &y, &column});
-  return points_of(
-      *this, run_rows({OpId::ball_geodesic, "geodesic", space_of(*this)}, {x, y, column}, shape));
+  const std::vector<Tensor> operands = detail::on_one_device("geodesic", {&x, &y, &column});
+  return points_of(*this,
+                   run_rows({OpId::ball_geodesic, "geodesic", space_of(*this)}, operands, shape));
 }
 
 Tensor PoincareBall::dist_matrix(const Tensor& x, const std::optional<Tensor>& y) const {
   const Tensor& other = y ? *y : x;
-  check_same_device("dist_matrix", {&x, &other});
+  if (const auto gpu = detail::gpu_to_follow("dist_matrix", {&x, &other})) {
+    return dist_matrix(x.to(*gpu), other.to(*gpu));
+  }
   if (other.cols() != x.cols()) {
     fail(Errc::shape_mismatch, "dist_matrix",
          text("columns: got ", x.cols(), " and ", other.cols(), ", expected equal numbers"));

@@ -14,6 +14,7 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "tensor/operand_devices.hpp"
 #include "tensor/value_checks.hpp"
 
 namespace spiraltorch {
@@ -29,7 +30,7 @@ Tensor scale_tensor(const Scalars& scale, const Tensor& mean) {
 }
 
 void check_scale(const Tensor& scale, const Tensor& mean) {
-  check_same_device(kWrapped, {&mean, &scale});
+  detail::check_devices(kWrapped, {&mean, &scale});
   const bool rows_fit = scale.rows() == 1 || mean.rows() == 1 || scale.rows() == mean.rows();
   if (!rows_fit || (scale.cols() != 1 && scale.cols() != mean.cols())) {
     fail(Errc::shape_mismatch, kWrapped,

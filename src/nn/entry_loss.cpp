@@ -6,6 +6,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/loss.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/operand_devices.hpp"
 
 // Losses that are a mean over entries.
 namespace spiraltorch::nn {
@@ -69,7 +70,7 @@ Tensor BinaryCrossEntropy::forward(const Tensor& prediction, const Tensor& targe
 }
 LossResult BinaryCrossEntropy::value_and_gradient(const Tensor& prediction,
                                                   const Tensor& target) const {
-  check_same_device("BinaryCrossEntropy", {&prediction, &target});
+  detail::check_devices("BinaryCrossEntropy", {&prediction, &target});
   check_binary(prediction, target);
   return result_of(ops::logistic_loss(prediction, target, {}, true));
 }

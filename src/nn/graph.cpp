@@ -13,6 +13,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/regularise.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -36,15 +37,20 @@ GraphLayer::GraphLayer(const char* type, Shape weight, std::string name, bool bi
 
 Tensor GraphLayer::forward(const Tensor& input, const SparseMatrix& adjacency) {
   check_columns(type_, input, weight_.rows());
-  check_same_device(type_, {&input, &weight_});
+  detail::check_devices(type_, {&input, &weight_});
   check_graph(input.shape(), input.device(), adjacency);
-  return propagate(input, adjacency);
+  const auto gpu =
+      detail::gpu_to_follow(type_, {input.device(), adjacency.device(), weight_.device()});
+  return gpu ? propagate(input.to(*gpu), adjacency.to(*gpu)) : propagate(input, adjacency);
 }
 
 Tensor GraphLayer::forward_sparse(const SparseMatrix& input, const SparseMatrix& adjacency) {
   check_same_shape(type_, "sparse input", input.shape(), {input.rows(), weight_.rows()});
   check_graph(input.shape(), input.device(), adjacency);
-  return propagate_sparse(input, adjacency);
+  const auto gpu =
+      detail::gpu_to_follow(type_, {input.device(), adjacency.device(), weight_.device()});
+  return gpu ? propagate_sparse(input.to(*gpu), adjacency.to(*gpu))
+             : propagate_sparse(input, adjacency);
 }
 
 Tensor GraphLayer::propagate_sparse(const SparseMatrix& /*input*/,
@@ -62,11 +68,7 @@ void GraphLayer::check_graph(Shape input, DeviceId device, const SparseMatrix& a
                          : "adjacency matrix, with a column per input row",
                      adjacency.shape(), {std::min(adjacency.rows(), input.rows), input.rows});
   }
-  if (adjacency.device() != device) {
-    fail(Errc::device, type_,
-         text("the adjacency matrix is on '", to_text(adjacency.device()), "' and the input on '",
-              to_text(device), "': move the matrix with to()"));
-  }
+  (void)detail::gpu_to_follow(type_, {device, adjacency.device()});
 }
 
 Tensor GraphLayer::forward(const Tensor& /*input*/) {

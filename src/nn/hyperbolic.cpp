@@ -18,6 +18,7 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -68,7 +69,7 @@ PoincareLinear::PoincareLinear(std::int64_t input_dim, std::int64_t output_dim, 
 
 Tensor PoincareLinear::forward(const Tensor& input) {
   check_columns("PoincareLinear", input, weight_.rows());
-  check_same_device("PoincareLinear", {&input, &weight_});
+  detail::check_devices("PoincareLinear", {&input, &weight_});
   return hyperbolic_output(
       *this, input, geometry::mobius_affine(ball_, input, weight_, bias_ ? &*bias_ : nullptr));
 }
@@ -101,7 +102,7 @@ PoincareMLR::PoincareMLR(std::int64_t dim, std::int64_t classes, double curvatur
 
 Tensor PoincareMLR::forward(const Tensor& input) {
   check_columns("PoincareMLR", input, weight_.rows());
-  check_same_device("PoincareMLR", {&input, &weight_});
+  detail::check_devices("PoincareMLR", {&input, &weight_});
   const Tensor logits = geometry::hyperplane_logits(ball_, input, weight_, offset_);
   return hyperbolic_output(*this, input,
                            options_.logit_scale == 1.0 ? logits : logits * options_.logit_scale);
@@ -130,11 +131,12 @@ PoincareFC::PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double c
 
 Tensor PoincareFC::forward(const Tensor& input) {
   check_columns("PoincareFC", input, weight_.rows());
-  check_same_device("PoincareFC", {&input, &weight_});
+  detail::check_devices("PoincareFC", {&input, &weight_});
   const double radius = ball_.radius();
   const Tensor planes = offset_ * (2.0 / radius);
   // A GPU would have to wait for this test, and its kernel is quick.
-  if (!input.device().is_cpu() || !(planes.detach().abs().max().item() <= kNearPlanes)) {
+  const bool is_on_gpu = !input.device().is_cpu() || !weight_.device().is_cpu();
+  if (is_on_gpu || !(planes.detach().abs().max().item() <= kNearPlanes)) {
     return hyperbolic_output(
         *this, input,
         point_at(geometry::hyperplane_logits(ball_, input, weight_, offset_) / radius, ball_));
@@ -196,7 +198,7 @@ bool PoincareBatchNorm::has_fixed_statistics() const {
 
 Tensor PoincareBatchNorm::forward(const Tensor& input) {
   check_columns(kBatchNorm, input, bias_.cols());
-  check_same_device(kBatchNorm, {&input, &bias_});
+  detail::check_devices(kBatchNorm, {&input, &bias_});
   const bool is_frozen = !weight_.requires_grad() && !bias_.requires_grad();
   const bool uses_batch =
       training() && (!is_frozen || (input.rows() > 1 && !has_fixed_statistics()));

@@ -15,6 +15,7 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "tensor/operand_devices.hpp"
 #include "tensor/value_checks.hpp"
 
 namespace spiraltorch::nn {
@@ -59,7 +60,7 @@ HyperbolicCrossEntropy::HyperbolicCrossEntropy(double curvature, double epsilon)
 ops::LossParts HyperbolicCrossEntropy::evaluate(const Tensor& prediction, const Tensor& target,
                                                 bool gradient) const {
   check_same_shape("HyperbolicCrossEntropy", "target", target.shape(), prediction.shape());
-  check_same_device("HyperbolicCrossEntropy", {&prediction, &target});
+  detail::check_devices("HyperbolicCrossEntropy", {&prediction, &target});
   check_logits("HyperbolicCrossEntropy", prediction, AppliedFunction::sigmoid);
   check_space(*this, prediction, {curvature_});
   const ops::LogisticOptions options{
@@ -122,7 +123,7 @@ FermiDiracLoss::FermiDiracLoss(double radius, double temperature)
 ops::LossParts FermiDiracLoss::evaluate(const Tensor& prediction, const Tensor& target,
                                         bool gradient) const {
   check_same_shape("FermiDiracLoss", "target", target.shape(), prediction.shape());
-  check_same_device("FermiDiracLoss", {&prediction, &target});
+  detail::check_devices("FermiDiracLoss", {&prediction, &target});
   const ops::LogisticOptions options{
       .slope = -1.0 / temperature_, .shift = radius_ / temperature_, .checked = true};
   ops::LossParts parts = ops::logistic_loss(prediction, target, options, gradient);

@@ -10,13 +10,14 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/linear.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::nn {
 namespace {
 
 void check_points(std::string_view op, const Tensor& input, const Tensor& weight,
                   std::int64_t dim) {
-  check_same_device(op, {&input, &weight});
+  detail::check_devices(op, {&input, &weight});
   if (input.cols() == dim + 1) return;
   fail(Errc::shape_mismatch, op,
        text("input: got ", to_text(input.shape()), ", expected points with time and ", dim,

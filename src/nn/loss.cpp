@@ -18,6 +18,7 @@
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/deferred_checks.hpp"
 #include "tensor/host_copy.hpp"
+#include "tensor/operand_devices.hpp"
 #include "tensor/value_checks.hpp"
 
 namespace spiraltorch::nn {
@@ -64,7 +65,7 @@ void check_probabilities(const Tensor& target) {
 
 // Whether the target is a column of classes.
 bool check_shapes(const Tensor& prediction, const Tensor& target) {
-  check_same_device("CrossEntropy", {&prediction, &target});
+  detail::check_devices("CrossEntropy", {&prediction, &target});
   if (prediction.cols() < 2) {
     fail(Errc::shape_mismatch, "CrossEntropy",
          text("prediction: got ", to_text(prediction.shape()), ", expected at least 2 columns"));
@@ -99,7 +100,7 @@ bool is_worth_selecting(const CrossEntropy& loss, const Tensor& prediction, cons
 
 ops::LossParts squares(const Tensor& prediction, const Tensor& target, bool gradient) {
   check_same_shape("MeanSquaredError", "target", target.shape(), prediction.shape());
-  check_same_device("MeanSquaredError", {&prediction, &target});
+  detail::check_devices("MeanSquaredError", {&prediction, &target});
   return ops::squared_error(prediction, target, gradient);
 }
 
@@ -133,7 +134,7 @@ LossResult Loss::weighted(const Tensor&, const Tensor&, const Tensor&) const {
 
 void check_target(std::string_view op, const Tensor& prediction, const Tensor& target,
                   bool may_be_tracked) {
-  check_same_device(op, {&prediction, &target});
+  detail::check_devices(op, {&prediction, &target});
   require(may_be_tracked || !is_recorded({&target}), Errc::unsupported, op,
           "target: got a tracked tensor, expected a constant (detach)");
 }
@@ -268,8 +269,12 @@ LossResult CrossEntropy::weighted(const Tensor& prediction, const Tensor& target
 
 LossResult CrossEntropy::evaluate(const Tensor& prediction, const Tensor& target,
                                   const Tensor* weight) const {
-  check_logits("CrossEntropy", prediction, AppliedFunction::softmax);
   const NoGrad guard;
+  if (const auto gpu =
+          detail::gpu_to_follow("CrossEntropy", {prediction.device(), target.device()})) {
+    return evaluate(prediction.to(*gpu), target.to(*gpu), weight);
+  }
+  check_logits("CrossEntropy", prediction, AppliedFunction::softmax);
   TokenRows rows{prediction, target, weight != nullptr ? std::optional(*weight) : std::nullopt};
   rows = is_worth_selecting(*this, prediction, target) ? token_rows(*this, std::move(rows))
                                                        : flat_tokens(std::move(rows));

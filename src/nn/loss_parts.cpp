@@ -9,6 +9,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/deferred_checks.hpp"
+#include "tensor/operand_devices.hpp"
 #include "tensor/value_checks.hpp"
 
 namespace spiraltorch::nn {
@@ -31,7 +32,9 @@ void check_weight_values(std::string_view op, const Tensor& weight) {
 LossResult mean_of_entries(std::string_view op, const Tensor& prediction, const Tensor& target,
                            const Tensor* weight, const EntryLossCall& loss) {
   check_same_shape(op, "target", target.shape(), prediction.shape());
-  check_same_device(op, {&prediction, &target});
+  if (const auto gpu = detail::gpu_to_follow(op, {&prediction, &target})) {
+    return mean_of_entries(op, prediction.to(*gpu), target.to(*gpu), weight, loss);
+  }
   std::optional<Tensor> weights;
   if (weight != nullptr) weights = weight_beside(op, prediction, *weight);
   check_shape(op, prediction.rows(), prediction.cols());

@@ -12,7 +12,7 @@
 
 namespace spiraltorch::nn {
 
-/// `device` for operands on two devices; `unsupported` for a target whose gradient is asked for and
+/// `device` for operands on two GPUs; `unsupported` for a target whose gradient is asked for and
 /// not available.
 void check_target(std::string_view op, const Tensor& prediction, const Tensor& target,
                   bool may_be_tracked);

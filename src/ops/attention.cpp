@@ -14,6 +14,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -152,7 +153,9 @@ std::int64_t detail::checked_kv_heads(std::string_view op, std::int64_t dim, std
 
 Tensor ops::attention(const Tensor& q, const Tensor& k, const Tensor& v,
                       const AttentionOptions& options) {
-  check_same_device("attention", {&q, &k, &v});
+  if (const auto gpu = detail::gpu_to_follow("attention", {&q, &k, &v})) {
+    return attention(q.to(*gpu), k.to(*gpu), v.to(*gpu), options);
+  }
   std::int64_t key_dim = q.cols();
   if (options.kv_heads) {
     const auto kv_heads =
@@ -169,6 +172,10 @@ Tensor ops::attention(const Tensor& q, const Tensor& k, const Tensor& v,
 
 Tensor detail::attention_to(const Tensor& q, const Tensor& kv,
                             const ops::AttentionOptions& options) {
+  if (const auto gpu = gpu_to_follow("attention", {q.device(), kv.device()})) {
+    return attention_to(q.to(*gpu), kv.to(*gpu), options);
+  }
+
   // Cross-attention keys are not appended to the cache, so they must not depend on earlier tokens.
   KVCacheState* cache = KVCacheState::current();
   require(cache == nullptr || (options.key_lengths && !options.causal), Errc::invalid_value,

@@ -14,6 +14,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/device_mask.hpp"
 #include "tensor/index_ranges.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -24,7 +25,9 @@ bool may_explain_nan(const Tensor& x) { return x.impl()->storage->explain != nul
 template <class Holds>
 Mask compared(std::string_view op, const Tensor& a, const Tensor& b, Relation relation,
               Holds holds) {
-  check_same_device(op, {&a, &b});
+  if (const auto gpu = detail::gpu_to_follow(op, {&a, &b})) {
+    return compared(op, a.to(*gpu), b.to(*gpu), relation, holds);
+  }
   const Shape shape = broadcast_shape(op, a.shape(), b.shape());
   if (!a.device().is_cpu() && shape.size() > 0 && !may_explain_nan(a) && !may_explain_nan(b)) {
     return detail::compare_on_gpu(a, b, shape, relation);
@@ -108,7 +111,9 @@ Mask any_along(const Mask& mask, Axis axis) {
 Mask all_along(const Mask& mask, Axis axis) { return ~any_along(~mask, axis); }
 
 Tensor where(const Mask& mask, const Tensor& a, const Tensor& b) {
-  check_same_device("where", {&a, &b});
+  if (const auto gpu = detail::gpu_to_follow("where", {&a, &b})) {
+    return where(mask, a.to(*gpu), b.to(*gpu));
+  }
   const Shape shape =
       broadcast_shape("where", mask.shape(), broadcast_shape("where", a.shape(), b.shape()));
   const Tensor yes = detail::flags_on(mask, a.device());
@@ -146,7 +151,9 @@ Tensor masked_select(const Tensor& x, const Mask& mask) {
 }
 
 void masked_assign(Tensor& x, const Mask& mask, const Tensor& value) {
-  check_same_device("masked_assign", {&x, &value});
+  if (detail::gpu_to_follow("masked_assign", {&x, &value})) {
+    return masked_assign(x, mask, value.to(x.device()));
+  }
   check_same_shape("masked_assign", "mask", mask.shape(), x.shape());
   const std::int64_t count = mask.count();
   if (value.size() != 1 && (value.size() != count || (value.rows() != 1 && value.cols() != 1))) {

@@ -7,6 +7,7 @@
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/complex_tensor.hpp"
+#include "tensor/operand_devices.hpp"
 
 // Complex arithmetic on real planes: every kernel stays real, whatever the device.
 namespace spiraltorch {
@@ -45,6 +46,9 @@ ComplexTensor quotients(std::initializer_list<KernelOperand> in, const ComplexDi
 ComplexTensor ComplexTensor::from_parts(const Tensor& re, const Tensor& im) {
   check_same_shape("ComplexTensor", "imaginary part", im.shape(), re.shape());
   check_constant({&re, &im});
+  if (const auto gpu = detail::gpu_to_follow("ComplexTensor", {re.device(), im.device()})) {
+    return from_parts(re.to(*gpu), im.to(*gpu));
+  }
   return adopt(ops::run_new(OpId::complex_join, {re.rows(), 2 * re.cols()}, re.device(),
                             {detail::operand_of(re), detail::operand_of(im)}));
 }
@@ -90,7 +94,9 @@ ComplexTensor ComplexTensor::mul(const ComplexTensor& o) const {
 }
 
 ComplexTensor ComplexTensor::div(const ComplexTensor& o) const {
-  check_same_device("div", {&values_, &o.values_});
+  if (const auto gpu = detail::gpu_to_follow("div", {&values_, &o.values_})) {
+    return to(*gpu).div(o.to(*gpu));
+  }
   const Shape shape = broadcast_shape("div", this->shape(), o.shape());
   return quotients({complex_operand(*this, shape), complex_operand(o, shape)}, {});
 }

@@ -13,6 +13,7 @@
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/joint_backward.hpp"
 #include "spiraltorch/tensor/recording.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::autograd {
 namespace {
@@ -38,12 +39,10 @@ Gradients checked_gradients(const std::string& name, Gradients gradients,
     if (!gradient || !needed[i]) continue;
     const std::string what = text("gradient that backward returned for tensor input ", i);
     check_same_shape(name, what, gradient->shape(), inputs[i].shape);
-    if (gradient->device() != inputs[i].device) {
-      fail(Errc::device, name,
-           text(what, ": got device ", to_text(gradient->device()), ", expected ",
-                to_text(inputs[i].device)));
-    }
     gradient = gradient->detach();
+    if (gradient->device() != inputs[i].device) {
+      gradient = spiraltorch::detail::brought_to(name, inputs[i].device, *gradient);
+    }
   }
   return gradients;
 }

@@ -10,14 +10,14 @@
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::ops {
 namespace {
 
+// The operands are defined, and on one device.
 Tensor run_binary(OpId op, const Tensor& a, const Tensor& b) {
-  const std::string_view name = op_info(op).name;
-  check_same_device(name, {&a, &b});
-  const Shape shape = broadcast_shape(name, a.shape(), b.shape());
+  const Shape shape = broadcast_shape(op_info(op).name, a.shape(), b.shape());
   return run_new(op, shape, a.device(), {operand_of(a, shape), operand_of(b, shape)});
 }
 
@@ -47,6 +47,9 @@ Tensor by_kernel(const BackwardContext& c) {
 
 // The maximum or the minimum. An operand that was not chosen gets 0, even of an infinite gradient.
 Tensor extremum(OpId op, const Tensor& a, const Tensor& b) {
+  if (const auto gpu = detail::gpu_to_follow(op_info(op).name, {&a, &b})) {
+    return extremum(op, a.to(*gpu), b.to(*gpu));
+  }
   return record(run_binary(op, a, b), op_info(op).name, {a, b}, {a, b},
                 [op](const BackwardContext& c) {
                   Gradients out(2);
@@ -74,6 +77,9 @@ Tensor sum_to_shape(const Tensor& gradient, Shape shape) {
 }
 
 Tensor add(const Tensor& a, const Tensor& b) {
+  if (const auto gpu = detail::gpu_to_follow("add", {&a, &b})) {
+    return add(a.to(*gpu), b.to(*gpu));
+  }
   const Shape sa = a.shape();
   const Shape sb = b.shape();
   return record(run_binary(OpId::add, a, b), "add", {a, b}, {}, [sa, sb](const BackwardContext& c) {
@@ -85,6 +91,9 @@ Tensor add(const Tensor& a, const Tensor& b) {
 }
 
 Tensor sub(const Tensor& a, const Tensor& b) {
+  if (const auto gpu = detail::gpu_to_follow("sub", {&a, &b})) {
+    return sub(a.to(*gpu), b.to(*gpu));
+  }
   const Shape sa = a.shape();
   const Shape sb = b.shape();
   return record(run_binary(OpId::sub, a, b), "sub", {a, b}, {}, [sa, sb](const BackwardContext& c) {
@@ -97,6 +106,9 @@ Tensor sub(const Tensor& a, const Tensor& b) {
 
 // Each factor is needed for the other's gradient alone.
 Tensor mul(const Tensor& a, const Tensor& b) {
+  if (const auto gpu = detail::gpu_to_follow("mul", {&a, &b})) {
+    return mul(a.to(*gpu), b.to(*gpu));
+  }
   Tensor result = run_binary(OpId::mul, a, b);
   if (!is_recorded({&a, &b})) return result;
   std::vector<Tensor> saved;
@@ -112,6 +124,9 @@ Tensor mul(const Tensor& a, const Tensor& b) {
 }
 
 Tensor div(const Tensor& a, const Tensor& b) {
+  if (const auto gpu = detail::gpu_to_follow("div", {&a, &b})) {
+    return div(a.to(*gpu), b.to(*gpu));
+  }
   return record(run_binary(OpId::div, a, b), "div", {a, b}, {a, b}, [](const BackwardContext& c) {
     const Tensor& x = c.saved[0];
     const Tensor& y = c.saved[1];
@@ -124,6 +139,7 @@ Tensor div(const Tensor& a, const Tensor& b) {
 }
 
 Tensor scale(const Tensor& x, double value) {
+  detail::check_devices("mul", {&x});
   const Tensor factor = Tensor::full(1, 1, value, {.requires_grad = false, .device = x.device()});
   return record(run_binary(OpId::mul, x, factor), "scale", {x}, {},
                 [value](const BackwardContext& c) { return Gradients{scale(c.gradient, value)}; });
@@ -229,10 +245,16 @@ Tensor clamp(const Tensor& x, std::optional<double> min, std::optional<double> m
 Tensor hypot(const Tensor& a, const Tensor& b) {
   require(!is_recorded({&a, &b}), Errc::unsupported, "hypot",
           "operands: got a tracked tensor, expected constants: not differentiable");
+  if (const auto gpu = detail::gpu_to_follow("hypot", {&a, &b})) {
+    return hypot(a.to(*gpu), b.to(*gpu));
+  }
   return run_binary(OpId::hypot, a, b);
 }
 
 Tensor atan2(const Tensor& a, const Tensor& b) {
+  if (const auto gpu = detail::gpu_to_follow("atan2", {&a, &b})) {
+    return atan2(a.to(*gpu), b.to(*gpu));
+  }
   return record(run_binary(OpId::atan2, a, b), "atan2", {a, b}, {a, b},
                 [](const BackwardContext& c) {
                   const auto by = [&c](const Tensor& own, const Tensor& other) {

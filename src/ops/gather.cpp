@@ -10,6 +10,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 #include "tensor/gradient_parts.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -20,14 +21,10 @@ KernelOperand checked(std::string_view op, const IndexTensor& rows, std::int64_t
   return operand(*rows.buffer(), {1, rows.size()}, rows.type());
 }
 
-void check_rows(std::string_view op, const Tensor& x, const IndexTensor& rows) {
+void check_rows(std::string_view op, const IndexTensor& rows) {
   if (rows.rows() != 1 && rows.cols() != 1) {
     fail(Errc::shape_mismatch, op,
          text("rows: got shape ", to_text(rows.shape()), ", expected (1, m) or (m, 1)"));
-  }
-  if (rows.device() != x.device()) {
-    fail(Errc::device, op,
-         text("rows: got device ", to_text(rows.device()), ", expected ", to_text(x.device())));
   }
 }
 
@@ -39,7 +36,10 @@ Tensor gathered(const Tensor& x, const IndexTensor& rows) {
 }  // namespace
 
 Tensor index_select(const Tensor& x, const IndexTensor& rows) {
-  check_rows("index_select", x, rows);
+  check_rows("index_select", rows);
+  if (const auto gpu = detail::gpu_to_follow("index_select", {x.device(), rows.device()})) {
+    return index_select(x.to(*gpu), rows.to(*gpu));
+  }
   Tensor out = detail::marked(gathered(x, rows), detail::mark_of(x));
   if (!is_recorded({&x})) return out;
   auto backward = [rows, length = x.rows()](const BackwardContext& c) {
@@ -51,8 +51,12 @@ Tensor index_select(const Tensor& x, const IndexTensor& rows) {
 }
 
 Tensor index_add(const Tensor& x, const IndexTensor& rows, const Tensor& source) {
-  check_same_device("index_add", {&x, &source});
-  check_rows("index_add", x, rows);
+  detail::check_devices("index_add", {&x, &source});
+  check_rows("index_add", rows);
+  if (const auto gpu =
+          detail::gpu_to_follow("index_add", {x.device(), rows.device(), source.device()})) {
+    return index_add(x.to(*gpu), rows.to(*gpu), source.to(*gpu));
+  }
   check_same_shape("index_add", "source", source.shape(), {rows.size(), x.cols()});
   if (rows.size() == 0) return clone(x);
   const KernelOperand numbers = checked("index_add", rows, x.rows());

@@ -11,6 +11,7 @@
 #include "spiraltorch/runtime/placeholder.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/leaf_gradients.hpp"
+#include "tensor/operand_devices.hpp"
 
 // The members of Tensor that change it. Each checks the rules of the gradient graph first, is
 // not interrupted from then on, and is recorded as an operation whose first input is the tensor as
@@ -79,8 +80,10 @@ void ops::check_loaded(std::string_view op, std::string_view name, const Tensor&
 }
 
 void Tensor::add_scaled_inplace(const Tensor& o, double scale) {
+  if (detail::gpu_to_follow("add_scaled_inplace", {this, &o})) {
+    return add_scaled_inplace(o.to(device()), scale);
+  }
   check_change("add_scaled_inplace", *this, Extent::part);
-  check_same_device("add_scaled_inplace", {this, &o});
   check_same_shape("add_scaled_inplace", "other", o.shape(), shape());
   const bool same = buffer()->native() == o.buffer()->native();  // element by element, then
   const Tensor source = same ? o : apart_from(*this, o);
@@ -97,8 +100,10 @@ void Tensor::add_scaled_inplace(const Tensor& o, double scale) {
 }
 
 void Tensor::add_row_inplace(const Tensor& bias) {
+  if (detail::gpu_to_follow("add_row_inplace", {this, &bias})) {
+    return add_row_inplace(bias.to(device()));
+  }
   check_change("add_row_inplace", *this, Extent::part);
-  check_same_device("add_row_inplace", {this, &bias});
   check_same_shape("add_row_inplace", "bias", bias.shape(), {1, cols()});
   const Tensor row = apart_from(*this, bias);
   const KernelOperand self = operand_of(*this);
@@ -122,8 +127,10 @@ void Tensor::add_row_inplace(std::span<const double> bias) {
 }
 
 void Tensor::copy_(const Tensor& o) {
+  if (detail::gpu_to_follow("copy_", {this, &o})) {
+    return copy_(o.to(device()));
+  }
   check_change("copy_", *this, Extent::whole);
-  check_same_device("copy_", {this, &o});
   check_same_shape("copy_", "other", o.shape(), shape());
   detail::check_has_values("copy_", *o.buffer());
   const Tensor source = apart_from(*this, o);
@@ -163,11 +170,13 @@ void Tensor::set(Slice rows, Slice cols, std::initializer_list<detail::Number> r
 }
 
 void Tensor::assign(Slice rows, Slice cols, const Tensor& value) {
+  if (detail::gpu_to_follow("assign", {this, &value})) {
+    return assign(rows, cols, value.to(device()));
+  }
   const ops::Range r = ops::resolve("assign", rows, this->rows());
   const ops::Range k = ops::resolve("assign", cols, this->cols());
   const bool whole = r.length == this->rows() && k.length == this->cols();
   check_change("assign", *this, whole ? Extent::whole : Extent::part);
-  check_same_device("assign", {this, &value});
   check_repeats_to("assign", value.shape(), {r.length, k.length});
   if (r.length == 0 || k.length == 0) return;
   detail::check_has_values("assign", *value.buffer());

@@ -8,15 +8,14 @@
 #include "runtime/calls/matmul.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/gradient_parts.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::ops {
 namespace {
 
 void check(const Tensor& x, const Tensor& w, const Tensor* b) {
-  check_same_device("linear", {&x, &w});
   check_row_count("linear", "weight", w.shape(), x.cols());
   if (b == nullptr) return;
-  check_same_device("linear", {&x, b});
   check_same_shape("linear", "bias", b->shape(), {1, w.cols()});
 }
 
@@ -62,6 +61,10 @@ std::vector<Tensor> inputs_of(const Tensor& x, const Tensor& w, const Tensor* b)
 }  // namespace
 
 Tensor linear(const Tensor& x, const Tensor& w, const Tensor* b, bool relu) {
+  if (detail::gpu_to_follow("linear", {&x, &w, b})) {
+    const std::vector<Tensor> moved = detail::on_one_device("linear", {&x, &w, b});
+    return linear(moved[0], moved[1], b == nullptr ? nullptr : &moved[2], relu);
+  }
   Tensor out = product_of(x, w, b, w.cols(), {.relu = relu});
   std::vector<Tensor> saved{x, w};
   if (relu) saved.push_back(out);
@@ -74,6 +77,10 @@ Tensor linear(const Tensor& x, const Tensor& w, const Tensor* b, bool relu) {
 spiraltorch::Tensor spiraltorch::detail::linear_columns(const Tensor& x, const Tensor& w,
                                                         const Tensor* b, std::int64_t first,
                                                         std::int64_t count) {
+  if (gpu_to_follow("linear", {&x, &w, b})) {
+    const std::vector<Tensor> moved = on_one_device("linear", {&x, &w, b});
+    return linear_columns(moved[0], moved[1], b == nullptr ? nullptr : &moved[2], first, count);
+  }
   const auto backward = [columns = Slice{first, first + count}](const BackwardContext& c) {
     const std::vector saved{c.saved[0], c.saved[1].slice({}, columns)};
     return ops::gradients({c.gradient, saved, c.needed}, false);

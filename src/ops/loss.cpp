@@ -11,13 +11,16 @@
 #include "runtime/calls/loss.hpp"
 #include "spiraltorch/base/shape.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::ops {
 namespace {
 
 template <class... Call>
 LossParts evaluate(OpId op, const Tensor& p, const Tensor& t, bool gradient, const Call&... call) {
-  check_same_device(op_info(op).name, {&p, &t});
+  if (const auto gpu = detail::gpu_to_follow(op_info(op).name, {&p, &t})) {
+    return evaluate(op, p.to(*gpu), t.to(*gpu), gradient, call...);
+  }
   if (op != OpId::cross_entropy || t.shape() != Shape{p.rows(), 1}) {
     check_same_shape(op_info(op).name, "target", t.shape(), p.shape());
   }

@@ -10,6 +10,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 #include "tensor/gradient_parts.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -30,6 +31,13 @@ SliceAssignCall block_of(const Range& rows, const Range& cols) {
 }
 
 Range whole(std::int64_t length) { return {0, 1, length}; }
+
+std::vector<Tensor> parts_on(std::string_view op, DeviceId gpu, List<Tensor> parts) {
+  std::vector<Tensor> out;
+  out.reserve(parts.size());
+  for (const Tensor& part : parts) out.push_back(detail::brought_to(op, gpu, part));
+  return out;
+}
 
 // A sharp softmax has many subnormal weights, which are slow and negligible beside its others.
 Tensor forward_product(const Tensor& a, const Tensor& b, bool transpose_a, bool transpose_b) {
@@ -77,7 +85,9 @@ Slice index_slice(std::string_view op, std::string_view axis, std::int64_t i, st
 }
 
 Tensor matmul(const Tensor& a, const Tensor& b, bool transpose_a, bool transpose_b) {
-  check_same_device("matmul", {&a, &b});
+  if (const auto gpu = detail::gpu_to_follow("matmul", {&a, &b})) {
+    return matmul(a.to(*gpu), b.to(*gpu), transpose_a, transpose_b);
+  }
   const std::int64_t inner_a = transpose_a ? a.rows() : a.cols();
   const std::int64_t inner_b = transpose_b ? b.cols() : b.rows();
   if (inner_a != inner_b) {
@@ -164,7 +174,9 @@ Tensor cat(List<Tensor> parts, Axis axis) {
   std::vector<Range> ranges{whole(down ? shape.rows : shape.cols)};
   for (std::size_t i = 1; i < parts.size(); ++i) {
     const Shape part = parts[i].shape();
-    check_same_device(name, {&parts[0], &parts[i]});
+    if (const auto gpu = detail::gpu_to_follow(name, {&parts[0], &parts[i]})) {
+      return cat(parts_on(name, *gpu, parts), axis);
+    }
     if (down ? part.cols != shape.cols : part.rows != shape.rows) {
       fail(Errc::shape_mismatch, name,
            text("tensor ", i, ": got ", to_text(part), ", expected ",

@@ -5,6 +5,7 @@
 #include "ops/launch.hpp"
 #include "runtime/calls/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -32,13 +33,17 @@ Gradients gradients(const BackwardContext& c, double eps) {
 }  // namespace
 
 Tensor layer_norm(const Tensor& x, const Tensor* w, const Tensor* b, double eps) {
+  if (w != nullptr && detail::gpu_to_follow("layer_norm", {&x, w, b})) {
+    const std::vector<Tensor> moved = detail::on_one_device("layer_norm", {&x, w, b});
+    return layer_norm(moved[0], &moved[1], b == nullptr ? nullptr : &moved[2], eps);
+  }
+
   std::vector<Tensor> inputs{x};
   std::vector<Tensor> saved{x};
   std::vector<KernelOperand> in{operand_of(x)};
   if (w != nullptr) {
     for (const Tensor* row : {w, b}) {
       if (row == nullptr) continue;
-      check_same_device("layer_norm", {&x, row});
       check_same_shape("layer_norm", row == w ? "weight" : "bias", row->shape(), {1, x.cols()});
       inputs.push_back(*row);
       in.push_back(operand_of(*row));

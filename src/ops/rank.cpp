@@ -39,6 +39,13 @@ void check_shape_of(std::string_view op, const RankPlanFields& p, const Tensor& 
   fail_plan(op, "shape", to_text(planned), text(to_text(x.shape()), ", the tensor's"));
 }
 
+// Returns whether a tensor is to be copied from the CPU to its plan's GPU. In strict mode,
+// `check_device` refuses it with the plan's own error class.
+bool follows_plan(const RankPlanFields& p, const Tensor& x) {
+  return x.device().is_cpu() && !p.device.is_cpu() && !p.simulated && !is_strict() &&
+         device_status(p.device).available;
+}
+
 // A plan serves only the device and the capabilities it was made for.
 void check_device(std::string_view op, const RankPlanFields& p, const Tensor& x,
                   const DeviceCaps& caps) {
@@ -50,7 +57,9 @@ void check_device(std::string_view op, const RankPlanFields& p, const Tensor& x,
     refuse(text("a simulated one for ", to_text(p.device)), "one for a device that is present");
   }
   if (p.device != x.device()) {
-    refuse(text("one for ", to_text(p.device)), text("one for the tensor's ", to_text(x.device())));
+    refuse(text("one for ", to_text(p.device)), text("one for the tensor's ", to_text(x.device()),
+                                                     ". Plan for that device, move the tensor with "
+                                                     "`to`, or create it inside `with session:`"));
   }
   if (p.fingerprint != fingerprint(caps)) {
     refuse(text("one made for capabilities ", p.fingerprint),
@@ -106,6 +115,9 @@ RankResult execute(std::string_view op, SharedPlan plan, const Tensor& x, bool s
 RankResult select(std::string_view op, RankKind kind, const Tensor& tensor, std::int64_t k,
                   const RankOptions& options) {
   check_k(op, tensor, k);
+  if (options.plan != nullptr && !options.device && follows_plan(**options.plan, tensor)) {
+    return select(op, kind, tensor.to((*options.plan)->device), k, options);
+  }
   const Tensor x = options.device ? tensor.to(resolve_device(op, *options.device)) : tensor;
   const DeviceCaps caps = ranking::caps_of(x.device());
   if (options.plan == nullptr) {
@@ -145,6 +157,7 @@ RankResult bottomk(const Tensor& x, std::int64_t k, const RankOptions& options) 
 RankResult rank(const SharedPlan& plan, const Tensor& x, bool sorted, NanPolicy nan) {
   require(plan != nullptr, Errc::invalid_value, "rank", "plan must be a plan, not null");
   const RankPlanFields& p = **plan;
+  if (follows_plan(p, x)) return rank(plan, x.to(p.device), sorted, nan);
   check_device("rank", p, x, ranking::caps_of(x.device()));
   check_shape_of("rank", p, x);
   check_k("rank", x, p.problem.k);

@@ -5,6 +5,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -136,7 +137,9 @@ double squared_norm(const Tensor& x) {
 }
 
 bool allclose(const Tensor& a, const Tensor& b, double rtol, double atol, bool equal_nan) {
-  check_same_device("allclose", {&a, &b});
+  if (const auto gpu = detail::gpu_to_follow("allclose", {&a, &b})) {
+    return allclose(a.to(*gpu), b.to(*gpu), rtol, atol, equal_nan);
+  }
   check_same_shape("allclose", "other", b.shape(), a.shape());
   return read_scalar<std::int32_t>(OpId::all_close, {operand_of(a), operand_of(b)},
                                    ElementType::i32, a.device(), {rtol, atol},

@@ -13,6 +13,7 @@
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -97,7 +98,10 @@ SampledPairs::SampledPairs(std::string_view op, const Tensor& queries, const Ten
       shape_(rows.shape()),
       first_col_(first_col),
       given_rows_(rows) {
-  check_same_device(op, {&queries, &table});
+  if (const auto gpu = detail::gpu_to_follow(op, {&queries, &table})) {
+    queries_ = queries.to(*gpu);
+    table_ = table.to(*gpu);
+  }
   check_same_shape(op, "queries", queries.shape(), {queries.rows(), table.cols()});
   if (rows.rows() != queries.rows()) {
     fail(Errc::shape_mismatch, op,
@@ -105,7 +109,7 @@ SampledPairs::SampledPairs(std::string_view op, const Tensor& queries, const Ten
               ", k), with k row numbers for each query"));
   }
 
-  if (!table.device().is_cpu() && detail::lies_within(rows, {0, table.rows() - 1})) return;
+  if (!table_.device().is_cpu() && detail::lies_within(rows, {0, table.rows() - 1})) return;
   rows_ = std::make_shared<const std::vector<std::int64_t>>(rows.data());
   const auto is_outside = [n = table.rows()](std::int64_t row) { return row < 0 || row >= n; };
   const auto bad = std::ranges::find_if(*rows_, is_outside);

@@ -15,6 +15,7 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/ops/sparse.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -229,7 +230,9 @@ std::string SparseMatrix::repr() const {
 
 SparseMatrix SparseMatrix::with_values(const Tensor& values) const {
   check_same_shape("with_values", "values", values.shape(), values_.shape());
-  check_same_device("with_values", {&values_, &values});
+  if (const auto gpu = detail::gpu_to_follow("with_values", {&values_, &values})) {
+    return to(*gpu).with_values(values.to(*gpu));
+  }
   return {pattern_, values};
 }
 

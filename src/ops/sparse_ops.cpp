@@ -10,6 +10,7 @@
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/sparse.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -42,12 +43,10 @@ Tensor sampled_product(const SparsePattern& a, const Tensor& x, const Tensor& gr
 }  // namespace
 
 Tensor SparseMatrix::matmul(const Tensor& x) const {
-  if (x.defined() && x.device() != device()) {
-    fail(Errc::device, "matmul",
-         text("the sparse matrix is on '", to_text(device()), "' and the tensor on '",
-              to_text(x.device()), "': move the matrix with to()"));
-  }
   check_row_count("matmul", "tensor", x.shape(), cols());
+  if (const auto gpu = detail::gpu_to_follow("matmul", {device(), x.device()})) {
+    return to(*gpu).matmul(x.to(*gpu));
+  }
   if (!device().is_cpu() || nnz() == 0) {
     return detail::product_by_heads(*this, values_, x);
   }

@@ -11,6 +11,7 @@
 #include "base/subnormals.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/joint_backward.hpp"
 #include "spiraltorch/tensor/recording.hpp"
@@ -18,6 +19,7 @@
 #include "tensor/gradient_marks.hpp"
 #include "tensor/gradient_parts.hpp"
 #include "tensor/leaf_gradients.hpp"
+#include "tensor/operand_devices.hpp"
 #include "tensor/recent_passes.hpp"
 #include "tensor/saved_foreign_memory.hpp"
 
@@ -114,6 +116,24 @@ void check_defined(std::string_view op, const Tensor& x) {
           "the tensor has no shape: it was made by Tensor(), or moved from");
 }
 
+[[noreturn]] void refuse_devices(std::string_view op, DeviceId a, DeviceId b,
+                                 std::string_view remedy = {}) {
+  fail(Errc::device, op,
+       text("operands: got devices ", to_text(a), " and ", to_text(b), ", expected one device",
+            remedy));
+}
+
+// Returns the GPU among two different devices, or throws if no copy between them is allowed.
+DeviceId gpu_of_two(std::string_view op, DeviceId a, DeviceId b) {
+  if (!a.is_cpu() && !b.is_cpu()) refuse_devices(op, a, b, ": move one of them with `to`");
+  if (is_strict()) {
+    refuse_devices(op, a, b,
+                   ". Strict mode copies no operand: move it with `to`, or create it inside `with "
+                   "session:` (C++: session.enter())");
+  }
+  return a.is_cpu() ? b : a;
+}
+
 bool is_tracked(const Tensor& x) { return x.impl()->requires_grad || x.impl()->node != nullptr; }
 
 // Numbers objects by first appearance. Graphs of a training step are small: a walk through a short
@@ -148,22 +168,22 @@ using Leaf = std::shared_ptr<detail::TensorImpl>;
             "': got a freed graph, expected a live one (retain_graph keeps it for a second pass)"));
 }
 
-// A user's backward function may return anything, and kernels trust the shapes of gradients.
-void check_gradient(const GraphNode& node, const std::vector<std::optional<Tensor>>& parts,
-                    std::size_t i) {
+// Checks a gradient, and brings it to its input's device. A user's backward function may return
+// anything, and kernels trust the shapes of gradients.
+void accept_gradient(const GraphNode& node, std::vector<std::optional<Tensor>>& parts,
+                     std::size_t i) {
   if (i >= parts.size()) {
     fail(Errc::length_mismatch, node.op,
          text("backward returned ", parts.size(), " gradients for ", node.edges.size(),
               " inputs: return one for each"));
   }
   const GraphEdge& edge = node.edges[i];
-  const std::optional<Tensor>& part = parts[i];
+  std::optional<Tensor>& part = parts[i];
   const bool has_place = !node.places.empty() && node.places[i];  // only the library's own do
   if (!part || has_place || (part->shape() == edge.shape && part->device() == edge.device)) return;
   const std::string what = text("gradient that backward returned for tensor input ", i);
   check_same_shape(node.op, what, part->shape(), edge.shape);
-  fail(Errc::device, node.op,
-       text(what, ": got device ", to_text(part->device()), ", expected ", to_text(edge.device)));
+  part = detail::brought_to(node.op, edge.device, *part);
 }
 
 // Gradients found by one backward pass, added to the leaves only when all of it succeeded.
@@ -297,7 +317,7 @@ class Pass : NonCopyable {
 
     if (rows) add_part(first, std::move(rows->values), detail::ListedRows{rows->rows});
     for (std::size_t i = 0; i < node.edges.size(); ++i) {
-      if (needed[i]) check_gradient(node, parts, i);
+      if (needed[i]) accept_gradient(node, parts, i);
       if (!needed[i] || !parts[i]) continue;
       Tensor part = *std::exchange(parts[i], std::nullopt);
       const GraphEdge& edge = node.edges[i];
@@ -617,11 +637,51 @@ void check_same_device(std::string_view op, std::initializer_list<const Tensor*>
   const DeviceId first = (*tensors.begin())->device();
   for (const Tensor* x : tensors) {
     check_defined(op, *x);
-    if (x->device() == first) continue;
-    fail(Errc::device, op,
-         text("operands: got devices ", to_text(first), " and ", to_text(x->device()),
-              ", expected one device"));
+    if (x->device() != first) refuse_devices(op, first, x->device());
   }
+}
+
+std::optional<DeviceId> detail::gpu_to_follow(std::string_view op,
+                                              std::initializer_list<DeviceId> devices) {
+  std::optional<DeviceId> gpu;
+  for (const DeviceId device : devices) {
+    const DeviceId so_far = gpu.value_or(*devices.begin());
+    if (device != so_far) gpu = gpu_of_two(op, so_far, device);
+  }
+  return gpu;
+}
+
+std::optional<DeviceId> detail::gpu_to_follow(std::string_view op,
+                                              std::initializer_list<const Tensor*> tensors) {
+  DeviceId so_far = (*tensors.begin())->device();
+  bool is_mixed = false;
+  for (const Tensor* x : tensors) {
+    if (x == nullptr) continue;
+    check_defined(op, *x);
+    if (x->device() == so_far) continue;
+    so_far = gpu_of_two(op, so_far, x->device());
+    is_mixed = true;
+  }
+  if (!is_mixed) return {};
+  return so_far;
+}
+
+std::vector<Tensor> detail::on_one_device(std::string_view op,
+                                          std::initializer_list<const Tensor*> tensors) {
+  const std::optional<DeviceId> gpu = gpu_to_follow(op, tensors);
+  std::vector<Tensor> out;
+  out.reserve(tensors.size());
+  for (const Tensor* x : tensors) {
+    if (x != nullptr) out.push_back(gpu ? x->to(*gpu) : *x);
+  }
+  return out;
+}
+
+Tensor detail::brought_to(std::string_view op, DeviceId device, const Tensor& x) {
+  check_defined(op, x);
+  if (x.device() == device) return x;
+  (void)gpu_of_two(op, device, x.device());
+  return x.to(device);
 }
 
 bool Tensor::requires_grad() const noexcept { return is_tracked(*this); }
@@ -646,8 +706,7 @@ std::optional<Tensor> Tensor::grad() const {
 void Tensor::set_grad(std::optional<Tensor> grad) {
   if (grad) {
     check_same_shape("grad", "gradient", grad->shape(), shape());
-    check_same_device("grad", {this, &*grad});
-    grad = grad->detach();
+    grad = detail::brought_to("grad", device(), grad->detach());
   }
   if (detail::has_sink(*impl())) return detail::assign_to_sink(*impl(), grad);
   detail::store_gradient(own(), {std::move(grad), nullptr});
@@ -670,7 +729,6 @@ void Tensor::backward(const std::optional<Tensor>& gradient, bool retain_graph) 
   }
   if (gradient) {
     check_same_shape("backward", "gradient", gradient->shape(), shape());
-    check_same_device("backward", {this, &*gradient});
     if (gradient->requires_grad() && recording) {
       fail(Errc::unsupported, "backward",
            "gradient: got a tracked tensor, expected a constant: derivatives of derivatives are "
@@ -678,8 +736,8 @@ void Tensor::backward(const std::optional<Tensor>& gradient, bool retain_graph) 
     }
   }
   const NoGrad guard;
-  const Tensor start =
-      gradient ? gradient->detach() : Tensor::full(1, 1, 1.0, {.device = device()});
+  const Tensor start = gradient ? detail::brought_to("backward", device(), gradient->detach())
+                                : Tensor::full(1, 1, 1.0, {.device = device()});
   if (impl()->node == nullptr) {
     const detail::FoundGradient found{impl(), start, {}};
     return detail::add_to_leaves({&found, 1});
@@ -692,7 +750,9 @@ void Tensor::backward(const std::optional<Tensor>& gradient, bool retain_graph) 
 void detail::backward_by_leaf(const Tensor& result, const Tensor& gradient,
                               const GradientTaker& taker) {
   check_same_shape("backward", "gradient", gradient.shape(), result.shape());
-  check_same_device("backward", {&result, &gradient});
+  if (gpu_to_follow("backward", {&result, &gradient})) {
+    return backward_by_leaf(result, gradient.detach().to(result.device()), taker);
+  }
   check_unwritten("backward", result);
   const NoGrad guard;
   if (result.is_leaf()) {
@@ -705,7 +765,9 @@ void detail::backward_by_leaf(const Tensor& result, const Tensor& gradient,
 
 std::optional<Tensor> gradient_by(const Tensor& leaf, const Tensor& result, const Tensor& weights) {
   check_same_shape("gradient_by", "weights", weights.shape(), result.shape());
-  check_same_device("gradient_by", {&result, &weights});
+  if (detail::gpu_to_follow("gradient_by", {&result, &weights})) {
+    return gradient_by(leaf, result, weights.detach().to(result.device()));
+  }
   check_unwritten("gradient_by", result);
   const NoGrad guard;
   if (result.is_same(leaf)) return weights.clone();

@@ -9,6 +9,7 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/operand_devices.hpp"
 #include "zspace/checks.hpp"
 
 namespace spiraltorch {
@@ -68,9 +69,8 @@ std::string SpiralDifferentialTrace::repr() const {
 Tensor SpiralDifferentialTrace::checked_copy(std::string_view op, std::string_view what,
                                              const Tensor& tensor) const {
   check_same_shape(op, what, tensor.shape(), seed_.shape());
-  check_same_device(op, {&seed_, &tensor});
   zspace::check_finite(op, what, tensor);
-  return tensor.detach().clone();
+  return detail::brought_to(op, seed_.device(), tensor.detach()).clone();
 }
 
 SpiralDifferentialTrace& SpiralDifferentialTrace::deform(const Tensor& generator,
@@ -90,7 +90,9 @@ SpiralDifferentialTrace& SpiralDifferentialTrace::via(const Tensor& kernel,
     const std::int64_t inner = before != nullptr ? before->cols() : seed_.cols();
     check_row_count("via", "kernel", kernel.shape(), inner);
   }
-  check_same_device("via", {&seed_, &kernel});
+  if (detail::gpu_to_follow("via", {&seed_, &kernel})) {
+    return via(kernel.to(seed_.device()), source, output);
+  }
   zspace::check_finite("via", "kernel", kernel);
   check_output(output);
   std::optional<Tensor> new_source = source_;
@@ -138,7 +140,9 @@ std::int64_t SpiralDifferentialTrace::row_wise_width() const {
 SpiralDifferentialTrace& SpiralDifferentialTrace::compared_with(const Tensor& reference) {
   const bool is_row = reference.rows() == 1 && reference.cols() == seed_.cols();
   if (!is_row) check_same_shape("compared_with", "reference", reference.shape(), seed_.shape());
-  check_same_device("compared_with", {&seed_, &reference});
+  if (detail::gpu_to_follow("compared_with", {&seed_, &reference})) {
+    return compared_with(reference.detach().to(seed_.device()));
+  }
   zspace::check_finite("compared_with", "reference", reference);
   const NoGrad guard;
   reference_ = seed_.scale(0.0).add(reference.detach());

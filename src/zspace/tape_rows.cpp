@@ -10,6 +10,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/deferred_checks.hpp"
 #include "tensor/leaf_gradients.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::detail {
 namespace {
@@ -32,7 +33,8 @@ TapeValues independent_copy(const TapeValues& source) {
 Tensor plain_sum(const Hypergrad& tape, const TapeGradient& gradient, const Tensor& differential) {
   if (gradient.is_blank) return differential.detach();
   const Tensor before = TapeRows::whole(tape, gradient);
-  return (gradient.has_home ? before : before.to(differential.device())).add(differential.detach());
+  if (!gradient.has_home) return before.to(differential.device()).add(differential.detach());
+  return before.add(brought_to("add", before.device(), differential.detach()));
 }
 
 TapeGradient dense_tape_gradient(const Tensor& values, GradientPath path) {

@@ -12,6 +12,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "tensor/listed_rows.hpp"
+#include "tensor/operand_devices.hpp"
 #include "zspace/checks.hpp"
 #include "zspace/tape_rows.hpp"
 
@@ -151,7 +152,10 @@ TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions
   } else {
     gradient = TapeRows::whole(tape, held).to(held.has_home ? held.device : weights.device());
   }
-  check_same_device("apply", {&weights, &gradient});
+  if (gpu_to_follow("apply", {&weights, &gradient})) {
+    gradient = gradient.to(weights.device());
+    if (rows_) rows_ = rows_->to(weights.device());
+  }
   check_inplace("apply", weights);
   if (options.sums && values.ways.empty() && plan_from_sums(tape, values, gradient, options))
     return;

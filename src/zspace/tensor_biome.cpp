@@ -10,6 +10,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/recorded_space.hpp"
+#include "tensor/operand_devices.hpp"
 #include "zspace/checks.hpp"
 #include "zspace/scatter.hpp"
 
@@ -55,7 +56,9 @@ void TensorBiome::absorb_weighted(std::string_view label, const Tensor& tensor, 
   if (!shoots_.empty()) {
     check_same_shape("absorb_weighted", text("'", label, "'"), tensor.shape(),
                      shoots_.front().shape());
-    check_same_device("absorb_weighted", {&shoots_.front(), &tensor});
+    if (detail::gpu_to_follow("absorb_weighted", {&shoots_.front(), &tensor})) {
+      return absorb_weighted(label, tensor.to(shoots_.front().device()), weight);
+    }
   }
   Tensor shoot = detail::in_space(topos_.rewrite(label, tensor), detail::space_of(tensor));
   if (points_) check_inside("absorb_weighted", label, shoot, topos_.curvature());

@@ -235,6 +235,15 @@ def wgpu(monkeypatch):
     return "wgpu"
 
 
+@pytest.fixture
+def strict():
+    """Strict mode, which copies no operand between devices."""
+    before = st.is_strict()
+    st.set_strict(True)
+    yield
+    st.set_strict(before)
+
+
 @pytest.fixture(params=["cpu", "wgpu"])
 def device(request):
     return request.getfixturevalue("wgpu") if request.param == "wgpu" else "cpu"

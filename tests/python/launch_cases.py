@@ -40,7 +40,7 @@ def tensor(rows, cols=DIM):
 
 
 def indices(rows, count=3):
-    return st.IndexTensor([row % count for row in range(rows)]).to("cuda")
+    return st.IndexTensor([row % count for row in range(rows)])
 
 
 def ring(nodes):

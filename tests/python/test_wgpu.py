@@ -106,7 +106,7 @@ def test_software_adapters_count_only_on_demand(wgpu, monkeypatch):
     assert st.describe_device("auto")["device"] == "cpu"
 
 
-def test_tensors_move_only_on_demand(wgpu):
+def test_in_strict_mode_tensors_move_only_on_demand(wgpu, strict):
     x = st.Tensor(2, 3, [1, 2, 3, 4, 5, 6])
     y = x.to(wgpu)
     assert y.device == wgpu and y.to(wgpu) is not None and y.to("cpu").device == "cpu"
@@ -224,7 +224,7 @@ def test_a_session_on_the_device(wgpu):
     close(results[wgpu][2], results["cpu"][2], 1e-6)
 
 
-def test_a_tape_stays_where_its_gradient_is(wgpu):
+def test_a_tape_stays_where_its_gradient_is(wgpu, strict):
     tape = st.Hypergrad(-1.0, 0.1, 1, 2)
     tape.accumulate_wave(st.Tensor(1, 2, [0.1, 0.2], device=wgpu))
     before = tape.gradient()

@@ -18,7 +18,7 @@ namespace spiraltorch {
 /// densities are differentiable in both. Samples are clipped at the ball's boundary, so keep the
 /// mean's radius plus a few deviations below 12.2/√κ. Throws `InvalidArgument` if the shapes do not
 /// fit or a scale is not finite and positive, and `DeviceError` if the tensors are on different
-/// devices.
+/// GPUs.
 ///
 /// @code
 ///   const WrappedNormal normal(Tensor(1, 2, {0.3F, -0.1F}), 0.5);

@@ -23,8 +23,8 @@ namespace spiraltorch::nn {
 class SPIRALTORCH_API GraphLayer : public Module {
  public:
   /// Returns one row per node. Throws `InvalidArgument` (`shape_mismatch`) if the input does not
-  /// fit the layer or the matrix, and `DeviceError` if the input, the matrix and the layer are not
-  /// on one device.
+  /// fit the layer or the matrix, and `DeviceError` if the input, the matrix and the layer are on
+  /// different GPUs.
   Tensor forward(const Tensor& input, const SparseMatrix& adjacency);
   Tensor operator()(const Tensor& input, const SparseMatrix& adjacency) {
     return forward(input, adjacency);

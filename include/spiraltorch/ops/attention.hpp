@@ -77,7 +77,7 @@ struct AttentionOptions {
 /// Computes softmax(q·kᵀ/√d)·v within each sequence and head (Vaswani et al. 2017), where q and the
 /// result are (queries, D), k and v are (keys, kv_heads·d), and d = D/heads. Scores are never
 /// stored, so memory is linear in the length (Dao et al. 2022). Throws `InvalidArgument` if the
-/// shapes or options do not fit, and `DeviceError` if the tensors are on different devices. During
+/// shapes or options do not fit, and `DeviceError` if the tensors are on different GPUs. During
 /// a step of a `KVCache`, causal self-attention uses the cache. The only other attention allowed
 /// then is non-causal cross-attention with `key_lengths`.
 ///

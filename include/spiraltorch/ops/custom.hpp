@@ -37,7 +37,7 @@ struct SPIRALTORCH_API Function {
   BackwardFunction backward;
 
   /// Runs `forward` and records the operation. The backward pass throws `InvalidArgument`
-  /// or `DeviceError` if `backward` returns gradients that do not fit the inputs.
+  /// if `backward` returns gradients that do not fit the inputs.
   [[nodiscard]] Tensor operator()(const std::vector<Tensor>& inputs) const;
 };
 

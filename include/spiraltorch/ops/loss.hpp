@@ -7,7 +7,7 @@
 
 /// Losses as one operation: value and gradient from one pass over prediction p and target t.
 /// Nothing is recorded. Evaluated in double (on devices without: float32), rounded once. They throw
-/// `InvalidArgument` if the shapes do not fit, and `DeviceError` if the devices differ. An element
+/// `InvalidArgument` if the shapes do not fit, and `DeviceError` for two GPUs. An element
 /// outside its range makes the value NaN.
 namespace spiraltorch::ops {
 

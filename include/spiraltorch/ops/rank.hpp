@@ -19,6 +19,7 @@
 namespace spiraltorch {
 
 /// A plan that is simulated, made for other capabilities, or for a device where the tensor is not.
+/// A tensor on the CPU is copied to its plan's GPU instead, except in strict mode.
 class SPIRALTORCH_API PlanDeviceMismatch : public DeviceError {
  public:
   using DeviceError::DeviceError;

@@ -24,7 +24,7 @@ struct SampledProducts {
 /// gathered.
 ///
 /// Throws `OutOfRange` if an index is outside the table, `InvalidArgument` (`shape_mismatch`) if
-/// the shapes do not fit, and `DeviceError` if the queries and the table are on different devices.
+/// the shapes do not fit, and `DeviceError` if the queries and the table are on different GPUs.
 ///
 /// @code
 ///   const auto rows = IndexTensor::from_values(1, 2, {2, 0});

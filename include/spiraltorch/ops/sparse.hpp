@@ -141,7 +141,7 @@ class SPIRALTORCH_API SparseMatrix {
 
   /// Returns a matrix with the same positions and other values, such as attention scores, in
   /// constant time. Throws `InvalidArgument` (`shape_mismatch`) if they are not (nnz,1), and
-  /// `DeviceError` if they are on another device.
+  /// `DeviceError` if they are on another GPU.
   [[nodiscard]] SparseMatrix with_values(const Tensor& values) const;
   /// Returns the matrix with a 1 at each place of the diagonal that has no entry. Throws
   /// `InvalidArgument` (`shape_mismatch`) if it is not square.
@@ -162,7 +162,7 @@ class SPIRALTORCH_API SparseMatrix {
   /// Returns the product with a dense (cols,c) tensor, in O(nnz·c). It is differentiable with
   /// respect to x and the values. The CPU sums in double; a GPU needs memory for nnz·c numbers.
   /// Throws `InvalidArgument` (`shape_mismatch`) if x has another number of rows, and `DeviceError`
-  /// if it is on another device.
+  /// if it is on another GPU.
   [[nodiscard]] Tensor matmul(const Tensor& x) const;
 
   /// Draws `count` positions without an entry, uniformly and with replacement, as a (count,2)

@@ -576,7 +576,9 @@ Examples
 (4.5, 3.0)
 """
 
-_core.DeviceError.__doc__ = """A device is absent or lost, or operands are on different devices.
+_core.DeviceError.__doc__ = """A device is absent or lost, or operands are on different GPUs.
+
+In strict mode, an operand on the CPU beside one on a GPU also raises it.
 
 If a driver's function failed, the attributes describe that call. Unknown values are None.
 

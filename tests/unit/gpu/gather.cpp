@@ -2,6 +2,7 @@
 
 #include "check_error.hpp"
 #include "conformance.hpp"
+#include "spiraltorch/runtime/backend.hpp"
 
 using namespace conformance;
 using spiraltorch::ElementType;
@@ -175,9 +176,14 @@ TEST_CASE("index_select and index_add: results, gradients and errors of the CPU"
   const Tensor here = Tensor::ones(3, 2);
   const Tensor there = here.to(kGpu);
   const IndexTensor rows = IndexTensor::from_values(1, 3, {0, 2, 1}, ElementType::i32, kGpu);
+  CHECK(spiraltorch::ops::index_select(here, rows).device() == kGpu);
+  CHECK(spiraltorch::ops::index_select(there, rows.to(kCpu)).device() == kGpu);
+  CHECK(spiraltorch::ops::index_add(there, rows, here).data() == std::vector<float>(6, 2.0F));
+  spiraltorch::set_strict(true);
   check_error(Errc::device, [&] { (void)spiraltorch::ops::index_select(here, rows); });
   check_error(Errc::device, [&] { (void)spiraltorch::ops::index_select(there, rows.to(kCpu)); });
   check_error(Errc::device, [&] { (void)spiraltorch::ops::index_add(there, rows, here); });
+  spiraltorch::set_strict(false);
   const Tensor two = Tensor::ones(2, 2, {.requires_grad = false, .device = kGpu});
   check_error(Errc::out_of_range, [&] { (void)spiraltorch::ops::index_select(two, rows); });
   const IndexTensor found = IndexTensor::empty(1, 2, ElementType::i32, kGpu);
