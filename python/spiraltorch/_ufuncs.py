@@ -92,6 +92,13 @@ def apply(ufunc: Any, method: str, inputs: tuple[Any, ...], options: dict[str, A
         if name not in STEPS:
             _refuse(name, "operand")
 
+    if method == "at" and isinstance(inputs[0], Tensor) and inputs[0].device != "cpu":
+        # NumPy would write to the copy, although that is read-only.
+        raise Unsupported(
+            f"[numpy.{name}.at] NumPy cannot change a tensor on {inputs[0].device} in place: use "
+            "`index_add`, or assign to its elements"
+        )
+
     def plain(x: Any) -> Any:
         return np.asarray(x) if isinstance(x, _MATRICES) else x
 

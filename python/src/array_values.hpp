@@ -27,6 +27,12 @@ template <class Owner>
           }};
 }
 
+/// Whether the CPU can read the array's memory, which may be pinned for a GPU.
+template <class Array>
+[[nodiscard]] bool is_in_host_memory(const Array& array) {
+  return st::device_of_dlpack(array.device_type(), 0) == st::DeviceId{};
+}
+
 /// The argument `copy`: None shares if possible, True copies, and False shares or raises `no_copy`.
 using st::CopyPolicy;
 [[nodiscard]] CopyPolicy copy_policy(nb::handle copy);

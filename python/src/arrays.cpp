@@ -15,6 +15,7 @@
 
 #include "dlpack.hpp"
 #include "objects.hpp"
+#include "observer.hpp"
 
 using st::ArrayView;
 using st::CopyPolicy;
@@ -25,7 +26,7 @@ using Array = nb::ndarray<>;
 using ReadOnly = nb::ndarray<nb::ro>;
 
 ArrayView view_of(const char* op, const ReadOnly& array) {
-  if (array.device_type() != nb::device::cpu::value) {
+  if (!is_in_host_memory(array)) {
     st::fail(st::Errc::device, op,
              st::text("the array is on DLPack device type ", array.device_type(),
                       ": copy it to the CPU first"));
@@ -145,9 +146,32 @@ void check_no_time(const char* op, nb::handle object) {
   }
 }
 
+// Returns a copy on the CPU of a Tensor or IndexTensor that is on a GPU, and else null.
+nb::object host_copy_of(nb::handle object) {
+  const auto copy_of = [object](const auto& x) {
+    if (x.device().is_cpu()) return nb::object();
+    observe_export(object.ptr());
+    const st::NoGrad guard;
+    return nb::cast(unlocked([&] { return x.to(st::DeviceId{}); }));
+  };
+  if (!nb::inst_check(object)) return {};
+  if (const st::Tensor* tensor = tensor_in(object)) return copy_of(*tensor);
+  if (!nb::isinstance<st::IndexTensor>(object)) return {};
+  return copy_of(nb::cast<const st::IndexTensor&>(object));
+}
+
+// WebGPU's tensors export no memory. Like the others, they are shared unless they are read-only.
+st::Tensor from_webgpu(nb::handle object, const st::Tensor& x, CopyPolicy copy) {
+  observe_export(object.ptr());
+  const bool is_read_only = x.requires_grad() || x.is_kept_by_graph();
+  if (is_read_only && copy == CopyPolicy::never) fail_no_copy("a read-only tensor");
+  return is_read_only || copy == CopyPolicy::always ? x.detach().clone() : x.detach();
+}
+
 // An array whose elements are read; nothing for lists and other objects.
 std::optional<ReadOnly> try_read(const char* op, nb::handle object) {
   if (PyList_Check(object.ptr()) || PyTuple_Check(object.ptr())) return {};
+  if (const nb::object copy = host_copy_of(object)) return try_read(op, copy);
   const bool foreign = tensor_in(object) == nullptr;
   if (foreign) {
     check_no_time(op, object);
@@ -159,9 +183,6 @@ std::optional<ReadOnly> try_read(const char* op, nb::handle object) {
     return {};
   }
   if (foreign) check_untracked(op, object);
-  const bool is_own_on_gpu =
-      nb::inst_check(object) && array.device_type() != nb::device::cpu::value;
-  if (is_own_on_gpu) return {};  // read as a sequence
   return array;
 }
 
@@ -223,6 +244,9 @@ st::Tensor import_array(nb::handle object, CopyPolicy copy, bool only_dlpack, bo
   if (own != nullptr && st::is_recorded({own})) {
     if (copy == CopyPolicy::never) fail_no_copy("a tracked tensor");
     return own->clone();  // with its gradient
+  }
+  if (own != nullptr && own->device().type == st::DeviceType::wgpu) {
+    return from_webgpu(object, *own, copy);
   }
   if (own == nullptr) {
     check_no_time("from_array", object);

@@ -91,9 +91,13 @@ inline void* host_memory(const st::Buffer& buffer) {
   return data;
 }
 
-/// NumPy's `__array_interface__` of a C-contiguous matrix in host memory.
+/// NumPy's `__array_interface__` of a C-contiguous matrix. One on a GPU lacks the attribute, so
+/// that NumPy calls `__array__`.
 inline AnyDict interface_of(const st::Buffer& buffer, st::Shape shape, const char* type,
                             bool read_only) {
+  if (!buffer.device().is_cpu()) {
+    throw nb::attribute_error("a tensor on a GPU has no __array_interface__: call numpy()");
+  }
   nb::dict d;
   d["shape"] = nb::make_tuple(shape.rows, shape.cols);
   d["typestr"] = type;

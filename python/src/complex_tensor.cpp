@@ -128,13 +128,14 @@ void set_state(ComplexTensor& self, const State& state) {
 // Aligned, C-contiguous, writable complex64 is shared; all else goes through its elements.
 ComplexTensor from_array(Given<"complex | spiraltorch.typing.ComplexNumbers"> given,
                          Given<"bool"> copy) {
-  using Array = nb::ndarray<Complex, nb::c_contig, nb::device::cpu>;
+  using Array = nb::ndarray<Complex, nb::c_contig>;
   const CopyPolicy policy = copy_policy(copy);
   refuse_dual("from_array", given);
   nb::object object = written_out(given, policy);
   if (!object.is_valid()) object = nb::borrow(given);
   Array shared;
-  if (policy != CopyPolicy::always && nb::try_cast(object, shared, false) && shared.ndim() <= 2) {
+  if (policy != CopyPolicy::always && nb::try_cast(object, shared, false) &&
+      is_in_host_memory(shared) && shared.ndim() <= 2) {
     const std::size_t cols = shared.ndim() >= 1 ? shared.shape(shared.ndim() - 1) : 1;
     const std::size_t rows = shared.ndim() == 2 ? shared.shape(0) : 1;
     st::check_shape("from_array", static_cast<std::int64_t>(rows), static_cast<std::int64_t>(cols));

@@ -59,7 +59,7 @@ std::optional<st::IndexTensor> try_integer_array(const char* op, nb::handle obje
   const auto code = static_cast<nb::dlpack::dtype_code>(array.dtype().code);
   const bool is_integer =
       code == nb::dlpack::dtype_code::Int || code == nb::dlpack::dtype_code::UInt;
-  if (!is_integer || array.ndim() == 0 || array.device_type() != nb::device::cpu::value) return {};
+  if (!is_integer || array.ndim() == 0 || !is_in_host_memory(array)) return {};
   const st::ArrayView view = layout_of(op, array);
   return unlocked([&view] { return st::ops::to_indices(view, {}); });
 }

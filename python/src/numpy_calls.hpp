@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/runtime/backend.hpp>
 #include <spiraltorch/tensor/autograd.hpp>
 #include <spiraltorch/tensor/index_tensor.hpp>
 #include <spiraltorch/tensor/mask.hpp>
@@ -20,6 +21,37 @@
     if (!error.matches(PyExc_ImportError)) throw;
     return nb::str(name);
   }
+}
+
+/// Throws unless NumPy may copy a tensor from this GPU. `copy` is the argument of `__array__`.
+inline void check_copy_for_numpy(st::DeviceId gpu, nb::handle copy) {
+  if (copy_policy(copy) == st::CopyPolicy::never) {
+    st::fail(
+        st::Errc::no_copy, "__array__",
+        st::text("copy=False: got a tensor on ", st::to_text(gpu), ", expected one on the CPU"));
+  }
+  if (st::is_strict()) {
+    st::fail(
+        st::Errc::device, "__array__",
+        st::text("the tensor is on ", st::to_text(gpu),
+                 ", and strict mode does not copy it for NumPy: call numpy(), or make the array "
+                 "a Tensor and move it with `to`, or create that inside `with session:`"));
+  }
+}
+
+/// Returns a memoryview of the elements. For a matrix on a GPU it shows a copy, which is read-only
+/// because a write to it would be lost.
+template <class Class>
+[[nodiscard]] nb::object memory_for_numpy(nb::handle self, nb::handle copy) {
+  if constexpr (requires(const Class& x) { x.device(); }) {
+    if (Class* x = nullptr; nb::try_cast(self, x, false) && x != nullptr && !x->device().is_cpu()) {
+      check_copy_for_numpy(x->device(), copy);
+      const st::NoGrad guard;
+      const nb::object on_host = nb::cast(unlocked([x] { return x->to(st::DeviceId{}); }));
+      return owned(PyMemoryView_FromObject(on_host.ptr())).attr("toreadonly")();
+    }
+  }
+  return owned(PyMemoryView_FromObject(self.ptr()));
 }
 
 /// Binds the shape, `numpy()` and `__array__` of a matrix with a buffer. Without `__array__`,
@@ -51,7 +83,7 @@ void def_array(nb::class_<Class>& c, const char* array, const char* doc) {
   c.def(
       "__array__",
       [](nb::handle self, nb::handle type, nb::handle copy) {
-        const nb::object memory = owned(PyMemoryView_FromObject(self.ptr()));
+        const nb::object memory = memory_for_numpy<Class>(self, copy);
         const nb::module_ numpy = nb::module_::import_("numpy");
         if (copy.is_none()) return numpy.attr("asarray")(memory, type);  // NumPy 1 takes no None
         return numpy.attr("array")(memory, type, nb::arg("copy") = copy);

@@ -136,9 +136,9 @@ std::vector<double> wide_scores(nb::handle given) {
     }
     return out;
   }
-  nb::ndarray<nb::ro, nb::device::cpu> array;
+  nb::ndarray<nb::ro> array;
   const bool is_wide = tensor_in(given) == nullptr && nb::try_cast(unframed(given), array, false) &&
-                       array.dtype().bits == 64;
+                       is_in_host_memory(array) && array.dtype().bits == 64;
   PyErr_Clear();
   return is_wide ? numbers(kFilteredRanks, given) : out;
 }

@@ -15,7 +15,13 @@ struct DLPackVersion {
   std::uint32_t minor;
 };
 
-enum DLDeviceType : std::int32_t { kDLCPU = 1, kDLCUDA = 2, kDLROCM = 10 };
+enum DLDeviceType : std::int32_t {
+  kDLCPU = 1,
+  kDLCUDA = 2,
+  kDLCUDAHost = 3,
+  kDLROCM = 10,
+  kDLROCMHost = 11,
+};
 
 struct DLDevice {
   DLDeviceType device_type;

@@ -153,7 +153,7 @@ std::pair<int, int> dlpack_device(DeviceId device) {
 }
 
 std::optional<DeviceId> device_of_dlpack(int type, int index) noexcept {
-  if (type == kDLCPU) return DeviceId{};
+  if (type == kDLCPU || type == kDLCUDAHost || type == kDLROCMHost) return DeviceId{};
   if (index < 0 || (type != kDLCUDA && type != kDLROCM)) return {};
   return DeviceId{type == kDLCUDA ? DeviceType::cuda : DeviceType::hip, index};
 }

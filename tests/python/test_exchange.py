@@ -137,6 +137,35 @@ def test_array_interface():
     assert Tensor.from_array(Interface(np.arange(4)[::2])).data() == [0, 2]
 
 
+class Pinned:
+    """Offers an array by DLPack alone, as host memory that is pinned for a GPU."""
+
+    def __init__(self, source, device_type):
+        self.source, self.device_type = source, device_type
+
+    def __dlpack_device__(self):
+        return self.device_type, 0
+
+    def __dlpack__(self, **options):
+        capsule = self.source.__dlpack__()
+        pointer_in = ctypes.PYFUNCTYPE(ctypes.c_void_p, ctypes.py_object, ctypes.c_char_p)
+        start = pointer_in(("PyCapsule_GetPointer", ctypes.pythonapi))(capsule, b"dltensor")
+        ctypes.c_int32.from_address(start + 8).value = self.device_type  # after the address
+        return capsule
+
+
+@pytest.mark.parametrize("device_type", [3, 11], ids=["CUDA", "ROCm"])
+def test_pinned_host_memory(device_type):
+    def pinned(values, dtype):
+        return Pinned(np.array(values, dtype), device_type)
+
+    x = Tensor.from_dlpack(pinned([[1, 2]], np.float32))
+    assert (x.device, x.tolist()) == ("cpu", [[1, 2]])
+    assert Tensor(2, 1, pinned([1, 2], np.float64)).tolist() == [[1], [2]]
+    assert st.IndexTensor(pinned([2**40 + 1], np.int64)).tolist() == [[2**40 + 1]]
+    assert st.ComplexTensor.from_array(pinned([1j], np.complex64)).tolist() == [[1j]]
+
+
 class Image:
     """As Pillow's: the elements lie in another object's buffer."""
 

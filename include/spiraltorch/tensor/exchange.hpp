@@ -127,7 +127,7 @@ SPIRALTORCH_API void copy_array(const ArrayView& array, std::span<double> to);
 /// Returns DLPack's type and index of a device. Throws `DeviceError` for WebGPU.
 [[nodiscard]] SPIRALTORCH_API std::pair<int, int> dlpack_device(DeviceId device);
 /// Returns the device for a DLPack type and index; nullopt for a type other than the CPU, CUDA and
-/// ROCm.
+/// ROCm. Pinned host memory belongs to the CPU.
 [[nodiscard]] SPIRALTORCH_API std::optional<DeviceId> device_of_dlpack(int type,
                                                                        int index) noexcept;
 

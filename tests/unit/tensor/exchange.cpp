@@ -167,6 +167,16 @@ TEST_CASE("foreign memory that is no matrix is refused") {
   }
 }
 
+TEST_CASE("DLPack's pinned host memory belongs to the CPU") {
+  for (const int type : {3, 11}) {  // kDLCUDAHost and kDLROCMHost
+    Producer<DLManagedTensorVersioned> p;
+    p.managed.dl_tensor.device.device_type = static_cast<DLDeviceType>(type);
+    const Tensor x = from_dlpack(&p.managed);
+    CHECK(x.device().is_cpu());
+    CHECK(x.data() == std::vector<float>{1, 3, 5, 2, 4, 6});
+  }
+}
+
 TEST_CASE_TEMPLATE("a DLPack producer's matrix is taken over", Managed, DLManagedTensor,
                    DLManagedTensorVersioned) {
   Producer<Managed> p;
