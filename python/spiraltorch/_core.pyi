@@ -51,7 +51,9 @@ class Unsupported(Error, NotImplementedError):
 
 class DeviceError(Error, RuntimeError):
     """
-    A device is absent or lost, or operands are on different devices.
+    A device is absent or lost, or operands are on different GPUs.
+
+    In strict mode, an operand on the CPU beside one on a GPU also raises it.
 
     If a driver's function failed, the attributes describe that call. Unknown values are None.
 
@@ -101,6 +103,9 @@ def set_rng_state(state: tuple[int, int]) -> None:
 def set_strict(strict: bool) -> None:
     """
     Whether an absent device or kernel is an error instead of the CPU with a warning.
+
+    Strict mode also refuses to copy an operand between the CPU and a GPU, and to copy a
+    tensor from a GPU for a NumPy function.
     """
 
 def is_strict() -> bool:

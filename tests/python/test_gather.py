@@ -72,7 +72,7 @@ def test_errors(device):
             x.index_select(bad)
 
 
-def test_devices_must_agree(wgpu):
+def test_in_strict_mode_devices_must_agree(wgpu, strict):
     x = Tensor(3, 2, device=wgpu)
     for call in (
         lambda: x.index_select(index_tensor([0, 1])),
