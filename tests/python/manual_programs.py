@@ -1,6 +1,7 @@
 """Finds the programs of the manual's pages."""
 
 import re
+import shutil
 from dataclasses import dataclass
 
 from conftest import ROOT
@@ -8,6 +9,12 @@ from conftest import ROOT
 DOCS = ROOT / "docs"
 PAGES = [ROOT / "README.md", ROOT / "python" / "README.md", *sorted(DOCS.rglob("*.md"))]
 BEGINS = {"python": r"import |from ", "cpp": r"#include "}
+FILES = {  # that pages read
+    "taxonomy.csv": "name,parent\ndog,mammal\ncat,mammal\nmammal,animal\n",
+    "points.csv": "x,y,label\n0,1,0\n1,0,1\n0.5,2,0\n",
+}
+# Libraries that may be missing.
+OTHERS = r"^(?:import|from) (?:spiraltorch\.)?(duckdb|jax|pandas|pyarrow|sklearn|torch)\b"
 
 
 @dataclass
@@ -47,3 +54,21 @@ def programs(language, pages=PAGES):
                 found.append([piece])
             goes_on = True
     return found
+
+
+def makers(program):
+    """The page's earlier programs that save a file which this one names."""
+    text = "".join(piece.text for piece in program)
+    for earlier in programs("python", [p for p in PAGES if p.name == program[0].page]):
+        saved = re.findall(r'save\(("[^"]+")[,)]', "".join(piece.text for piece in earlier))
+        if earlier[0].line < program[0].line and any(name in text for name in saved):
+            yield earlier
+
+
+def add_files(folder):
+    """Puts the files that pages read into a folder."""
+    for name in ("data", "examples"):
+        (folder / name).symlink_to(ROOT / name)
+    shutil.copy(ROOT / "examples" / "pets.csv", folder / "new.csv")
+    for name, text in FILES.items():
+        (folder / name).write_text(text, encoding="utf-8")

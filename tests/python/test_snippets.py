@@ -16,42 +16,21 @@ import warnings
 import pytest
 import serve_client
 from conftest import ROOT, load_cases
-from manual_programs import DOCS, PAGES, pieces, programs
+from manual_programs import DOCS, OTHERS, PAGES, add_files, makers, pieces, programs
 
 import spiraltorch as st
 
 GOLDEN = {c["fn"]: c for c in load_cases() if c["fn"].startswith("README.")}
-FILES = {  # that pages read
-    "taxonomy.csv": "name,parent\ndog,mammal\ncat,mammal\nmammal,animal\n",
-    "points.csv": "x,y,label\n0,1,0\n1,0,1\n0.5,2,0\n",
-}
 QUESTIONS = "fox 6\n"  # to programs in C++, on the standard input
 LIBRARIES = ["-lz", "-lzstd", "-llzma", "-lexpat", "-lyaml", "-ldl", "-pthread"]
 
 
-def makers(program):
-    """The page's earlier programs that save a file which this one names."""
-    text = "".join(piece.text for piece in program)
-    for earlier in programs("python", [p for p in PAGES if p.name == program[0].page]):
-        saved = re.findall(r'save\(("[^"]+")[,)]', "".join(piece.text for piece in earlier))
-        if earlier[0].line < program[0].line and any(name in text for name in saved):
-            yield earlier
-
-
 @pytest.fixture
-def folder(root, tmp_path, monkeypatch):
+def folder(tmp_path, monkeypatch):
     """To work in, with the files that pages read."""
-    for name in ("data", "examples"):
-        (tmp_path / name).symlink_to(root / name)
-    shutil.copy(root / "examples" / "pets.csv", tmp_path / "new.csv")
-    for name, text in FILES.items():
-        (tmp_path / name).write_text(text, encoding="utf-8")
+    add_files(tmp_path)
     monkeypatch.chdir(tmp_path)
     return tmp_path
-
-
-# Libraries that may be missing.
-OTHERS = r"^(?:import|from) (?:spiraltorch\.)?(duckdb|jax|pandas|pyarrow|sklearn|torch)\b"
 
 
 def with_tier(program):
