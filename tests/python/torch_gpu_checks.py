@@ -7,10 +7,12 @@ import contextlib
 import copy
 import math
 from collections.abc import Callable
+from functools import partial
 from typing import NamedTuple
-from unittest import mock
+from unittest import TestCase, mock
 
 import torch
+from torch.nn.attention import SDPBackend, sdpa_kernel
 from torch.testing import assert_close
 from torch.utils.checkpoint import checkpoint
 from torch_deployment_rows import Model, loss_of
@@ -281,6 +283,35 @@ def check_attention_with_dropout(gpu, tokens, dim):
     assert all(p.grad.isfinite().all() for p in layer.parameters())
 
 
+def check_recorded_and_batched_gradients_with_dropout(gpu, tokens, dim):
+    """They equal the ordinary gradients of the same call. The second sequence has no key."""
+    layer, x = attention_of(tokens, dim, dropout=0.3)
+    layer, x = layer.to(gpu.device), x.to(gpu.device).requires_grad_()
+    padding = (torch.arange(tokens) >= torch.tensor([[tokens - 1], [0]])).to(gpu.device)
+    arriving = torch.stack((torch.randn_like(x), 1e-12 * torch.randn_like(x)))
+    with gpu.kernels() as kernels:
+        result = gpu.autocast(layer)(x, x, x, padding)[0]
+        gradients = partial(torch.autograd.grad, result, [x, *layer.parameters()])
+        batched = gradients(arriving, retain_graph=True, is_grads_batched=True)
+        for i, each in enumerate(arriving):
+            expected = on_cpu(gradients(each, retain_graph=True))
+            recorded = gradients(each, create_graph=True)
+            for found in recorded, [gradient[i] for gradient in batched]:
+                assert relative_error(on_cpu(found[:1]), expected[:1]) < 0.015
+                assert relative_error(on_cpu(found[1:]), expected[1:]) < 0.015
+
+        # Like PyTorch's fused kernels, it refuses second derivatives instead of omitting terms.
+        for leaf in layer.q_proj.weight, layer.out_proj.weight:
+            with TestCase().assertRaisesRegex(RuntimeError, "sdpa_kernel"):
+                torch.autograd.grad(recorded[0].sum(), leaf, retain_graph=True)
+    assert "attention.half_heads" in kernels
+
+    with gpu.kernels(), sdpa_kernel([SDPBackend.FLASH_ATTENTION, SDPBackend.MATH]):
+        result = gpu.autocast(layer)(x)[0]
+        slope = torch.autograd.grad(result, x, arriving[0], create_graph=True)[0]
+        assert torch.autograd.grad(slope.square().sum(), layer.q_proj.weight)[0].any()
+
+
 def check_dist_matrix(gpu, kind, learnable, rows=260, dim=64):
     """Two tight clusters far apart, with equal points and with neighbours a rounding apart."""
     torch.manual_seed(0)
@@ -404,5 +435,6 @@ ATTENTION_CHECKS = [
     check_attention_chooses_its_type,
     check_attention_with_masks_and_hooks,
     check_attention_with_dropout,
+    check_recorded_and_batched_gradients_with_dropout,
 ]
 MANIFOLDS = Lorentz, PoincareBall

@@ -315,8 +315,8 @@ def _may_attend_in_half(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> b
         options.mask is not None and options.mask.requires_grad
     ):
         return False
-    # With dropout, users turn the fused kernels off to get second derivatives.
-    return options.dropout == 0 or bool(torch.backends.cuda.flash_sdp_enabled())
+    # With dropout, users turn off the only fused kernel for float32 to get second derivatives.
+    return options.dropout == 0 or bool(torch.backends.cuda.mem_efficient_sdp_enabled())
 
 
 def _attend_in_half(

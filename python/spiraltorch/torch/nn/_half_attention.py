@@ -22,7 +22,9 @@ from ..._core import Unsupported
 from .._gpu import Grid, Kappa, add_up, grid_of, has_gpu_kernel, launch, partial_sums
 from .._modes import without_autocast
 from .._recomputation import gradients_by_formula, needs_formula
-from ._products import SPLIT_COLUMNS, aligned, operand_width
+from ._centroids import normalize
+from ._lift import lift_formula
+from ._products import SPLIT_COLUMNS, aligned, as_operand, operand_width
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -126,6 +128,8 @@ class _Rows(torch.autograd.Function):
         largest, call.largest_gradients = call.largest_gradients, None
         if largest is None:  # the formula has given all gradients
             return (None,) * 6
+        if needs_formula(arriving[0]):
+            return None, *_by_operands(ctx, largest, arriving)
 
         q, k, v, gain = ctx.saved_tensors
         queries, keys, values = (x.transpose(1, 2) for x in arriving)
@@ -172,10 +176,8 @@ class _Points(torch.autograd.Function):
         call, (sums, *operands) = ctx.call, ctx.saved_tensors
         if needs_formula(arriving):
             if call.dropout > 0:
-                raise Unsupported(
-                    "[LorentzMultiheadAttention] with dropout, create_graph=True and batched "
-                    "gradients need sdpa_kernel(SDPBackend.MATH) around the forward pass"
-                )
+                by_sums, by_source = _by_sums(ctx, sums, operands[0], arriving)
+                return None, by_sums, None, None, None, None, by_source
             inputs, wanted = (*operands, call.curvature.source), ctx.needs_input_grad[2:]
             return None, None, *gradients_by_formula(call.formula, inputs, wanted, arriving)
 
@@ -196,6 +198,77 @@ class _Points(torch.autograd.Function):
         call.largest_gradients = largest
         by_source = call.gradient(add_up(partial, kappa))
         return None, by_weighted.transpose(1, 2), None, None, None, None, by_source
+
+
+# The formula of a whole call would draw another dropout mask. So with dropout, a recorded or
+# batched backward pass uses a formula for each step, and PyTorch's backward pass between them.
+
+
+def _scales(largest: Tensor) -> Tensor:
+    """Returns factors (batch, heads, 1, 1) that bring each head's largest gradient to 8."""
+    return 8 / largest.clamp_min(1e-30)[:, :, None, None]
+
+
+def _by_sums(ctx: Any, sums: Tensor, q: Tensor, arriving: Tensor) -> list[Tensor | None]:
+    """Returns the scaled gradient with respect to the sums, and that of the curvature's source."""
+    call = ctx.call
+    width = q.shape[2] // call.heads
+
+    def formula(sums: Tensor, source: Tensor | None) -> Tensor:
+        total = sums[..., : width + 1].roll(1, -1).transpose(1, 2)
+        total = total if call.is_blind is None else total * (1 - call.is_blind)
+        points = normalize(total, call.curvature.with_source(source)).flatten(2)
+        return points if call.dtype is torch.float32 else as_operand(points, call.dtype, call.heads)
+
+    with torch.no_grad():
+        inputs, wanted = (sums.float(), call.curvature.source), (True, ctx.needs_input_grad[-1])
+        found: Any = gradients_by_formula(formula, inputs, wanted, arriving)
+        call.largest_gradients = found[0].abs().amax((2, 3))
+        by_sums = (found[0] * _scales(call.largest_gradients)).half()
+    return _undifferentiable((by_sums, found[1]), arriving, sums)
+
+
+def _by_operands(ctx: Any, largest: Tensor, arriving: tuple[Tensor, ...]) -> list[Tensor | None]:
+    """Returns the gradients with respect to q, k, v, the gain and the curvature's source."""
+    call, columns = ctx.call, arriving[0].shape[-1]
+
+    def rows(x: Tensor, curvature: Curvature, *factors_of_time: float) -> Tensor:
+        space = x.float().unflatten(2, (call.heads, -1)).transpose(1, 2)
+        times = lift_formula(curvature, space)[..., :1] * space.new_tensor(factors_of_time)
+        found = torch.cat((space, times), -1)
+        return functional.pad(found, (0, columns - found.shape[-1]))
+
+    # The gradient reaches a time through the columns that hold its high part.
+    def formula(q: Tensor, k: Tensor, v: Tensor, gain: Tensor, source: Any) -> tuple[Tensor, ...]:
+        own = call.curvature.with_source(source)
+        return rows(q, own, -1, -1) * gain, rows(k, own, 1, 0, 1), rows(v, own, 1)
+
+    inputs = *ctx.saved_tensors, call.curvature.source
+    with torch.no_grad():
+        unscaled = [x / _scales(largest) for x in arriving]
+        found = gradients_by_formula(formula, inputs, ctx.needs_input_grad[1:], unscaled)
+    return _undifferentiable(found, *arriving, *inputs)
+
+
+class _Undifferentiable(torch.autograd.Function):
+    @staticmethod
+    def forward(ctx: Any, gradient: Tensor, *_: Tensor | None) -> Tensor:
+        return gradient.clone()
+
+    @staticmethod
+    def backward(ctx: Any, _: Tensor) -> Any:
+        raise Unsupported(
+            "[LorentzMultiheadAttention] with dropout, second derivatives need "
+            "sdpa_kernel(SDPBackend.MATH) around the forward pass"
+        )
+
+
+def _undifferentiable(gradients: tuple[Tensor | None, ...], *sources: Any) -> list[Tensor | None]:
+    """Makes it an error to differentiate gradients that depend on the sources, as it is with
+    PyTorch's fused attention."""
+    if not torch.is_grad_enabled():
+        return list(gradients)
+    return [None if x is None else _Undifferentiable.apply(x, *sources) for x in gradients]
 
 
 # These skip the `torch.func` wrapper of `apply`, as `_fused` does.
