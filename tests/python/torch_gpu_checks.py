@@ -418,6 +418,32 @@ def check_a_step_may_change_the_curvature_before_the_backward_pass(gpu):
         assert_each_is_close(results_of(model, inputs, gpu.device, wrap=stepped), expected, 3e-5)
 
 
+def check_tensors_may_change_before_the_backward_pass(gpu):
+    """The formulas do not save these tensors, so the kernels must not depend on them either."""
+
+    def gradients(name, chosen, is_changed):
+        model, inputs = model_of(name)
+        model.to(gpu.device).part.requires_grad_(name != "LorentzResidual sum")
+        inputs = [x.to(gpu.device).requires_grad_() for x in inputs]
+        operands = [x.clone() for x in model.operands_of(inputs)]
+        loss = loss_of([gpu.autocast(model.part)(*operands)])
+        for x in chosen(model.part, operands) if is_changed else ():
+            x.detach().add_(1)
+        return on_cpu(torch.autograd.grad(loss, inputs))
+
+    for name, chosen in {
+        BLOCK: lambda part, operands: operands,
+        "LorentzMLR": lambda part, operands: operands,
+        "LorentzMLR float64": lambda part, operands: (*operands, part.weight, part.offset),
+        "LorentzBatchNorm in training": lambda part, operands: (part.weight, part.bias),
+        "LorentzResidual": lambda part, operands: (part.weight,),
+        "LorentzResidual sum": lambda part, operands: operands,
+    }.items():
+        with gpu.kernels():
+            found, expected = (gradients(name, chosen, each) for each in (True, False))
+        assert relative_error(found, expected) < 1e-3, name
+
+
 AUTOCAST = {  # a layer, and a kernel that it launches under autocast
     "LorentzLinear": "operands.unpad",
     "LorentzConv2d": "windows.split",

@@ -306,6 +306,10 @@ def test_a_step_may_change_the_curvature_before_the_backward_pass():
     checks.check_a_step_may_change_the_curvature_before_the_backward_pass(GPU)
 
 
+def test_tensors_may_change_before_the_backward_pass():
+    checks.check_tensors_may_change_before_the_backward_pass(GPU)
+
+
 def network_of_layers():
     """Returns a model with most of the kernels, and its input."""
     torch.manual_seed(0)

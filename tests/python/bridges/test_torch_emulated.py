@@ -144,6 +144,7 @@ for kind in MANIFOLDS:
 check_heads_near_the_origin(gpu)
 check_adam(gpu, learnable=True)
 check_a_step_may_change_the_curvature_before_the_backward_pass(gpu)
+check_tensors_may_change_before_the_backward_pass(gpu)
 check_counts(gpu)
 """
 TYPES = """

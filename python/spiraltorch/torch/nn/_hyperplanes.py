@@ -12,9 +12,10 @@ from typing import TYPE_CHECKING, Any
 import torch
 from torch import Tensor
 
+from .._gpu import has_gpu_kernel
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._operations import rim_for
-from ._fused import apply
+from ._fused import apply, private
 from ._layer import Layer, checked_positive, checked_size
 from ._logit_operands import BALL, LINEAR, Settings
 from ._logits import HYPERPLANES
@@ -28,6 +29,14 @@ def rim_of(ball: Manifold, dtype: torch.dtype) -> float:
     """The norm at curvature −1 to which this ball clips its points."""
     rim: Any = rim_for(ball._step_rim(), dtype is torch.float64)
     return float(rim)
+
+
+def _copied(settings: Settings, x: Tensor, *parameters: Any) -> tuple[Any, ...]:
+    """Copies the operands that the kernels save although the formula does not, so that the caller
+    can change them in place before the backward pass."""
+    if settings.compute_dtype is torch.float64:
+        return tuple(None if y is None else private(y) for y in (x, *parameters))
+    return private(x) if settings.map == LINEAR else x, *parameters
 
 
 class _Hyperplanes(Layer):
@@ -77,8 +86,10 @@ class _Hyperplanes(Layer):
         weight, offset = self.weight, self.offset
         if weight.dtype in HALF_TYPES:  # the kernels read float32
             weight, offset = weight.float(), offset if offset is None else offset.float()
-        operands = x, weight, offset, self._settings(self._manifold(), x.dtype)
-        result: Tensor = apply(HYPERPLANES, curvature, *operands)
+        operands, settings = (x, weight, offset), self._settings(self._manifold(), x.dtype)
+        if x.is_cuda and has_gpu_kernel(*operands):
+            operands = _copied(settings, *operands)
+        result: Tensor = apply(HYPERPLANES, curvature, *operands, settings)
         return result
 
     def extra_repr(self) -> str:

@@ -11,6 +11,7 @@ from torch import Tensor, distributed
 
 from ..._core import InvalidArgument, Unsupported
 from ..._flags import check_flags
+from .._gpu import has_gpu_kernel
 from .._manifolds import Lorentz
 from .._modes import is_transforming
 from ._batch_norm import BATCH_NORM, Statistics
@@ -272,7 +273,10 @@ class LorentzBatchNorm(Layer):
         momentum = self._next_momentum() if is_training else None
         statistics = Statistics(self.eps, copies[0], copies[1], momentum, over_processes)
 
-        operands = private(x), self.weight, self.bias, statistics
+        weight, bias = self.weight, self.bias
+        if x.is_cuda and has_gpu_kernel(x):  # like the formula, allow a step before backward
+            weight, bias = private(weight), private(bias)
+        operands = private(x), weight, bias, statistics
         result: Tensor = apply(BATCH_NORM, curvature, *operands)
         if is_training:
             with torch.no_grad():

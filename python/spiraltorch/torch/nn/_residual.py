@@ -14,6 +14,7 @@ from torch.optim.swa_utils import AveragedModel
 from ..._core import InvalidArgument
 from ..._warnings import ModelWarning, warn
 from .._elementary import dot, hypot, norm
+from .._gpu import has_gpu_kernel
 from .._manifolds import Lorentz
 from .._modes import is_eager, is_exporting
 from .._recomputation import gradients_by_formula, needs_formula
@@ -206,7 +207,11 @@ class LorentzResidual(Layer):
                 x, y = torch.broadcast_tensors(x, y)
         if self.mode == "sum" and has_any_kernel(x):  # the formula does not save x
             x = private(x)
-        operands = x, y, self.weight, (self.scale, self.mode != "sum")
+        weight = self.weight
+        if x.is_cuda and has_gpu_kernel(x):  # the formula does not save these either
+            weight = weight if self.mode == "sum" else private(weight)
+            y = y if weight.requires_grad or self.mode != "sum" else private(y)
+        operands = x, y, weight, (self.scale, self.mode != "sum")
         points: Tensor = apply(_RESIDUAL, curvature, *operands)
         return points
 

@@ -13,6 +13,7 @@ from ..._flags import check_flags
 from .._gpu import has_gpu_kernel
 from .._manifolds import Lorentz
 from ._attention import LorentzMultiheadAttention
+from ._fused import private
 from ._layer import Layer, has_global_hooks, is_plain
 from ._lift import Lifting, lift, lift_with
 from ._linear import LorentzLinear, is_relu
@@ -196,9 +197,11 @@ class LorentzTransformerEncoderLayer(Layer):
     def _on_gpu(self, x: Tensor, curvature: Curvature, **masks: Any) -> Tensor:
         """Like `_in_spatial_coordinates`, but with one kernel for each residual connection. Points
         that only a product in half precision reads are written as its operand."""
-        attention, linear1, dropout, normed = self.self_attn, self.linear1, self.dropout, x
+        attention, linear1, dropout = self.self_attn, self.linear1, self.dropout
         if self.norm_first:
             normed = self.norm1._lifted(x, curvature, True, attention._operand_type(x))
+        else:  # the residual connection saves x, which the caller may change in place
+            normed = x = private(x)
         attended, _ = attention._space((normed, normed, normed), curvature, **masks)
         x = self.residual1._added_on_gpu(x, dropout(attended), curvature)
 
