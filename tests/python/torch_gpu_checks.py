@@ -12,6 +12,7 @@ from typing import NamedTuple
 from unittest import TestCase, mock
 
 import torch
+from torch.nn import functional
 from torch.nn.attention import SDPBackend, sdpa_kernel
 from torch.testing import assert_close
 from torch.utils.checkpoint import checkpoint
@@ -312,6 +313,27 @@ def check_recorded_and_batched_gradients_with_dropout(gpu, tokens, dim):
         assert torch.autograd.grad(slope.square().sum(), layer.q_proj.weight)[0].any()
 
 
+def check_attention_gets_a_gradient_in_a_recorded_pass(gpu, tokens, dim):
+    """Unlike PyTorch's other kernels, cuDNN's attention cannot take an undefined gradient."""
+    (layer, x), attend, seen = (
+        attention_of(tokens, dim),
+        functional.scaled_dot_product_attention,
+        [],
+    )
+
+    def observed(*operands, **options):
+        sums = attend(*operands, **options)
+        sums.grad_fn.register_prehook(lambda gradients: seen.append(gradients[0]))
+        return sums
+
+    x = x.to(gpu.device).requires_grad_()
+    with gpu.kernels():
+        with mock.patch.object(functional, "scaled_dot_product_attention", observed):
+            result = gpu.autocast(layer.to(gpu.device))(x)[0]
+        torch.autograd.grad(result.sum(), x, create_graph=True)
+    assert [gradient.dtype for gradient in seen] == [torch.float16]
+
+
 def check_dist_matrix(gpu, kind, learnable, rows=260, dim=64):
     """Two tight clusters far apart, with equal points and with neighbours a rounding apart."""
     torch.manual_seed(0)
@@ -461,6 +483,7 @@ ATTENTION_CHECKS = [
     check_attention_chooses_its_type,
     check_attention_with_masks_and_hooks,
     check_attention_with_dropout,
+    check_attention_gets_a_gradient_in_a_recorded_pass,
     check_recorded_and_batched_gradients_with_dropout,
 ]
 MANIFOLDS = Lorentz, PoincareBall

@@ -179,7 +179,8 @@ class _Points(torch.autograd.Function):
                 by_sums, by_source = _by_sums(ctx, sums, operands[0], arriving)
                 return None, by_sums, None, None, None, None, by_source
             inputs, wanted = (*operands, call.curvature.source), ctx.needs_input_grad[2:]
-            return None, None, *gradients_by_formula(call.formula, inputs, wanted, arriving)
+            found = gradients_by_formula(call.formula, inputs, wanted, arriving)
+            return None, torch.zeros_like(sums), *found  # cuDNN's backward pass fails with None
 
         # The first launch finds each head's largest gradient, and the second one writes them.
         q, kappa, weighted = operands[0], call.curvature.value, sums.transpose(1, 2)
