@@ -270,6 +270,21 @@ def check_attention_with_masks_and_hooks(gpu, tokens, dim):
     assert seen == [dim + 1, dim + 2]
 
 
+def check_attention_with_a_large_bias(gpu, tokens, dim):
+    """ALiBi's bias grows with the key's position, here beyond the resolution of float16."""
+    layer, x = attention_of(tokens, dim)
+    bias, arriving = (
+        (0.7 * torch.arange(6000, 6000 + tokens)).expand(tokens, -1),
+        torch.randn_like(x),
+    )
+    expected = attention_gradients(layer, x, arriving.double(), attn_mask=bias, is_causal=True)
+    masks = {"attn_mask": bias.to(gpu.device), "is_causal": True}
+    with gpu.kernels() as kernels:
+        found = attention_gradients(layer, x, arriving.to(gpu.device), gpu.autocast, **masks)
+    assert "attention.half_heads" in kernels
+    assert relative_error(found, expected) < 0.015
+
+
 def check_attention_with_dropout(gpu, tokens, dim):
     """A centroid ignores the weights' scale, so equal values give the same result with any mask."""
     layer, x = attention_of(tokens, dim, dropout=0.1)
@@ -482,6 +497,7 @@ ATTENTION_CHECKS = [
     check_attention_scales_its_gradients,
     check_attention_chooses_its_type,
     check_attention_with_masks_and_hooks,
+    check_attention_with_a_large_bias,
     check_attention_with_dropout,
     check_attention_gets_a_gradient_in_a_recorded_pass,
     check_recorded_and_batched_gradients_with_dropout,

@@ -11,7 +11,6 @@ first kernel divides by it again.
 from __future__ import annotations
 
 import dataclasses
-import math
 from typing import TYPE_CHECKING, Any
 
 import torch
@@ -30,8 +29,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from ._powers import Curvature
-
-_LARGEST_BIAS = 3e4  # a finite entry of a mask stays finite in float16
 
 
 def measured(
@@ -81,13 +78,16 @@ class HalfAttention:
 
     def masked(self, mask: Tensor, q: Tensor) -> Tensor:
         """Returns an additive mask in float16, and notes which queries see no key. Those see all
-        keys in the returned mask, because some of PyTorch's kernels would give them NaN."""
-        is_hidden = mask.isneginf()
-        is_blind = is_hidden.all(-1, keepdim=True)
+        keys in the returned mask, because some of PyTorch's kernels would give them NaN.
+
+        Each query's largest entry is subtracted, which the softmax ignores. The entries of the keys
+        that get any weight are then small, and keep their digits.
+        """
+        largest = mask.amax(-1, keepdim=True).float()
+        is_blind = largest.isneginf()
         self.is_blind = q.new_empty((*q.shape[:2], self.heads, 1), dtype=torch.float32)
         self.is_blind.copy_(is_blind.transpose(1, 2))
-        finite = mask.clamp(-_LARGEST_BIAS, _LARGEST_BIAS).half()
-        return finite.masked_fill_(is_hidden, -math.inf).masked_fill_(is_blind, 0)
+        return (mask - largest).half().masked_fill_(is_blind, 0)
 
     def points(self, rows: list[Tensor], mask: Any, is_causal: bool, *operands: Tensor) -> Tensor:
         """Returns the heads' points (batch, queries, columns). The mask is from `masked`."""
