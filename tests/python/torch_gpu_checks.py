@@ -206,6 +206,18 @@ def check_heads_near_the_origin(gpu):
             assert ((found - expected).norm(dim=1) < bound * expected.norm(dim=1)).all(), name
 
 
+def check_a_head_of_features_beyond_float16(gpu):
+    """The head clips its features, so their size does not make it choose float32 for accuracy."""
+    model, inputs = model_of("HyperbolicHead")
+    inputs = [1e6 * inputs[0]]
+    expected = results_of(model, inputs, dtype=torch.float64)
+    with gpu.kernels():
+        in_float16 = partial(gpu.autocast, dtype=torch.float16)
+        assert (
+            relative_error(results_of(model, inputs, gpu.device, wrap=in_float16), expected) < 1e-4
+        )
+
+
 def attention_of(tokens, dim, **options):
     torch.manual_seed(0)
     layer = nn.LorentzMultiheadAttention(dim, 2, manifold=Lorentz(learnable=True), **options)

@@ -286,6 +286,10 @@ def test_heads_near_the_origin():
     checks.check_heads_near_the_origin(GPU)
 
 
+def test_a_head_of_features_beyond_float16():
+    checks.check_a_head_of_features_beyond_float16(GPU)
+
+
 @pytest.mark.parametrize("check", checks.ATTENTION_CHECKS)
 def test_attention_in_float16(check):
     check(GPU, 300, 128)

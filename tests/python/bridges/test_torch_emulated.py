@@ -152,6 +152,7 @@ for name in LAYERS:
     check_layer(gpu, name, learnable=False)
 for name, kernel in AUTOCAST.items():
     check_autocast(gpu, name, kernel, torch.float16)
+check_a_head_of_features_beyond_float16(gpu)
 for name in IN_HALF:
     check_weights_in_half_precision(gpu, name)
 for kind in MANIFOLDS:

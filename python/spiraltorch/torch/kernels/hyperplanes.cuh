@@ -63,21 +63,23 @@ DEVICE void store_operand(Matrix<T> to, i32 i, i32 width, const Row<double>& row
        [&](i32 j) { return split_factor<T>(shift, is_point, j); });
 }
 
-// Writes the notes, the largest time and the largest cosh a, and half-precision operands if the
-// call has them. The hyperplanes' operand is padded with rows of zeros.
+// Writes the notes, and half-precision operands if the call has them. The hyperplanes' operand is
+// padded with rows of zeros. `largest` receives the largest time, the largest cosh a, and bounds of
+// at least 1 on the norms of both operands' rows.
 template <class Call>
 DEVICE void describe(const Call& c) {
   const double kappa = value_of(c.kappa), root = sqrt(kappa);
   const i32 width = c.weight.cols;
   if (once() == 0) describe_layer(c, kappa);
 
-  double largest_time = 1;
+  double largest_time = 1, largest_shift = 1;
   each_row(c.points, [&](i32 i) {
     const Row<double> x = load<double>(c.x.last(i, width));
     const double norm = sqrt(dot(x, x));
     if (i == kIdle) return;
     const Point point = point_of(c, root * c.unit, norm);
-    store_operand(c.half_x, i, width, x, point.time / point.factor, true);
+    const double shift = point.time / point.factor;  // exceeds the norm
+    store_operand(c.half_x, i, width, x, shift, true);
     const double mean = norm * (1 / sqrt(static_cast<double>(width)));
     c.notes.set(kNorm, c.planes + i, norm);
     c.notes.set(kFactor, c.planes + i, point.factor);
@@ -85,9 +87,10 @@ DEVICE void describe(const Call& c) {
     c.notes.set(kElasticity, c.planes + i, point.elasticity);
     c.notes.set(kSize, c.planes + i, c.map == kClipped && mean >= 1 ? mean : 1);
     largest_time = max(largest_time, point.time);
+    largest_shift = max(largest_shift, shift);
   });
 
-  double largest_cosh = 1;
+  double largest_cosh = 1, largest_length = 1;
   each_row(c.padded_planes, [&](i32 padded) {
     const i32 j = padded < c.planes ? padded : kIdle;
     const Row<double> z = load<double>(c.weight.row(j));
@@ -102,9 +105,12 @@ DEVICE void describe(const Call& c) {
     c.notes.set(kCosh, j, cosine);
     c.notes.set(kSlope, j, length == 0 ? 0 : cosine / length);
     largest_cosh = max(largest_cosh, cosine);
+    largest_length = max(largest_length, length);
   });
   store_largest(c.largest, 0, bits_of(largest_time));
   store_largest(c.largest, 1, bits_of(largest_cosh));
+  store_largest(c.largest, 2, bits_of(largest_shift));
+  store_largest(c.largest, 3, bits_of(largest_length));
 }
 
 // A distance d = asinh u, and 1/cosh d. `Product` is the type from which u was computed.

@@ -40,7 +40,7 @@ def _described(
     """Returns the notes, the type of the product, and its operands if they have half precision."""
     points, (planes, width) = rows_in(x), weight.shape
     is_chosen = settings.compute_dtype is None and can_wait_for(x)
-    largest = x.new_zeros((2,)) if is_chosen else None
+    largest = x.new_zeros((4,)) if is_chosen else None
     notes = x.new_empty((_NOTES, planes + points + 1), dtype=torch.float64)
 
     # The kernel reads all operands anyway, so it also rounds them in case that will do. The results
@@ -63,9 +63,11 @@ def _described(
 
     if largest is None:
         return notes, settings.compute_dtype or torch.float64, ()
-    time, cosh = largest.tolist()
-    if half_x is not None and half_weight is not None and _suits_half_precision(time, cosh, width):
-        return notes, half_x.dtype, (half_x, half_weight)
+    time, cosh, of_points, of_planes = largest.tolist()
+    if half_x is not None and half_weight is not None:
+        is_in_range = 4 * of_points * of_planes < torch.finfo(half_x.dtype).max
+        if is_in_range and _suits_half_precision(time, cosh, width):
+            return notes, half_x.dtype, (half_x, half_weight)
     return notes, torch.float64 if time * cosh > FLOAT32_LIMIT else torch.float32, ()
 
 
