@@ -1,10 +1,13 @@
 """How many kernels a layer launches on a GPU in both passes, and how often it waits for the GPU."""
 
+import itertools
 from unittest import mock
 
 import torch
 from torch_deployment_rows import Model
 from torch_layers import LAYERS
+
+from spiraltorch.torch import _gpu
 
 # Operations of PyTorch that only allocate memory or make a view.
 FREE = "alias as_strided chunk detach empty empty_like expand expand_as flatten movedim narrow"
@@ -80,8 +83,29 @@ def check_counts(gpu):
             assert 0 < launches <= most_launches[is_half], (name, is_half, launches)
             assert waits == expected_waits, (name, is_half, waits)
 
-    # While a CUDA graph is captured, the layers that would wait use float64 instead.
+
+def check_captures(gpu):
+    """While a CUDA graph is captured, no layer waits, or needs a kernel that is not loaded yet."""
     capture = {"is_initialized": lambda: True, "is_current_stream_capturing": lambda: True}
-    with mock.patch.multiple(torch.cuda, **capture):
-        for name in "LorentzMLR", "LorentzTransformerEncoderLayer":
-            assert counts_of(gpu, name, is_half=True)[1] == 0, name
+    waiting = [name for name, (*_, waits) in BOUNDS.items() if waits]
+    for name, is_half in itertools.product(waiting, (False, True)):
+        warmed_up = sources_of(gpu, name, is_half)[0]
+        with mock.patch.multiple(torch.cuda, **capture):
+            captured, waits = sources_of(gpu, name, is_half)
+        assert waits == 0, (name, is_half)
+        assert captured <= warmed_up, (name, is_half)
+
+
+def sources_of(gpu, name, is_half):
+    """Returns the sources of the kernels that a layer launches, and its waits."""
+    sources = set()
+
+    def recording(launcher):
+        def launch(kernel, constants, groups, stream, arguments):
+            sources.add(_gpu._source_of(kernel, constants, arguments))
+            launcher(kernel, constants, groups, stream, arguments)
+
+        return launch
+
+    with mock.patch.dict(_gpu._launchers, {i: recording(f) for i, f in _gpu._launchers.items()}):
+        return sources, counts_of(gpu, name, is_half)[1]

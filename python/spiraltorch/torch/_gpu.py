@@ -3,6 +3,9 @@
 A kernel is a function template of one struct, whose members are the keyword arguments of `launch`.
 It is compiled at its first launch for each combination of their types, and then cached on disk.
 `rows.cuh` describes how threads share a row.
+
+Drivers before CUDA 12.3 cannot load a kernel while a graph is captured. So a captured call may
+launch only kernels that the same call also launches outside a capture.
 """
 
 # mypy: disable-error-code="import-not-found, misc"

@@ -716,6 +716,10 @@ class LorentzMultiheadAttention(Layer):
         if heads is None:
             q, k, v = (_by_heads(x, count) for x in projected)
             heads = _attend(q, k, v, options, amplification).flatten(2)
+            if options.compute_dtype is None and not can_wait_for(q):
+                # A capture's warm-up may have used float16, and so not loaded the padding kernel.
+                space: Tensor = self.out_proj(for_weight(heads, self.out_proj.weight))
+                return space
         return self._projection("out_proj", heads, count)
 
     def _sequences(self, query: Any, key: Any, value: Any) -> tuple[Tensor, Tensor, Tensor]:

@@ -14,7 +14,6 @@ import torch
 from torch import Tensor
 
 from .._gpu import Grid, Kappa, add_up, grid_of, launch, partial_sums, tiles_of
-from .._operands import can_wait_for
 from ._fused import Wanted, empty_like, memory_like
 from ._gpu_kernels import rows_in
 from ._logit_operands import FLOAT32_LIMIT, Settings, rows_of
@@ -39,8 +38,8 @@ def _described(
 ) -> tuple[Tensor, torch.dtype, tuple[Tensor, ...]]:
     """Returns the notes, the type of the product, and its operands if they have half precision."""
     points, (planes, width) = rows_in(x), weight.shape
-    is_chosen = settings.compute_dtype is None and can_wait_for(x)
-    largest = x.new_zeros((4,)) if is_chosen else None
+    is_chosen = settings.compute_dtype is None
+    largest: Any = x.new_zeros((4,)) if is_chosen else None
     notes = x.new_empty((_NOTES, planes + points + 1), dtype=torch.float64)
 
     # The kernel reads all operands anyway, so it also rounds them in case that will do. The results
@@ -61,8 +60,8 @@ def _described(
         gain_power=settings.gain_power,
     )  # fmt: skip
 
-    if largest is None:
-        return notes, settings.compute_dtype or torch.float64, ()
+    if settings.compute_dtype is not None:
+        return notes, settings.compute_dtype, ()
     time, cosh, of_points, of_planes = largest.tolist()
     if half_x is not None and half_weight is not None:
         is_in_range = 4 * of_points * of_planes < torch.finfo(half_x.dtype).max

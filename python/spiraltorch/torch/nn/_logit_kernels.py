@@ -15,6 +15,7 @@ import torch
 from torch import Tensor
 
 from .._gpu import WIDEST_ROW
+from .._operands import can_wait_for
 from . import _logit_gpu as gpu
 from ._fused import Wanted, core, empty_like, memory_like, run
 from ._logit_operands import FLOAT32_LIMIT, Settings, rows_of
@@ -90,9 +91,11 @@ def backward(arriving: Tensor, wanted: Wanted, kappa: Any, x: Tensor, *others: A
 
 
 def fits(x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings) -> bool:
-    """Returns whether the shapes agree, which the kernels do not check."""
+    """Returns whether the kernels take this call. They do not check that the shapes agree."""
     shape = weight.shape
     if settings.rim is not None and x.is_cuda and len(weight) > WIDEST_ROW:
         return False
+    if x.is_cuda and settings.compute_dtype is None and not can_wait_for(x):
+        return False  # a capture would need kernels in float64 that its warm-up has not loaded
     has_offsets = offset is None or offset.shape == shape[:1]
     return len(shape) == 2 and shape[1] + settings.has_time == x.shape[-1] and has_offsets
