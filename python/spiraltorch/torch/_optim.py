@@ -224,10 +224,10 @@ def _adam_on_hyperboloid(
     manifold = x.manifold
     if not steps_by_kernels(manifold.__class__) or manifold._step_rim() is not None:
         return False
-    if not (x.ndim and x.shape[-1] > 1 and _fit_a_kernel(x, moments)):
+    if not (x.ndim and x.shape[-1] > 1):
         return False
     is_on_gpu = has_gpu_kernel(gradient) and fits_a_launch(x)
-    if not (is_on_gpu or has_kernel(gradient)):
+    if not ((is_on_gpu or has_kernel(gradient)) and _fit_a_kernel(x, moments)):
         return False
 
     source: Any = manifold._curvature()
