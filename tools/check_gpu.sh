@@ -3,7 +3,7 @@
 #   tools/check_gpu.sh [OPTION...]  tests and benchmarks on this machine's GPUs, as one report; --help lists the options
 #   tools/check_gpu.sh --rehearse   the same on the emulated GPUs of ./test.sh's build
 #   tools/check_gpu.sh --emulated   every operation on an emulated AMD GPU, and every kernel through hipRTC and NVRTC.
-#     Needs the build of ./test.sh; installs Debian's HIP runtime, conda-forge's (by micromamba) and NVRTC 11, 12 and 13
+#     Needs the build and the wheel of ./test.sh; installs two HIP runtimes, PyTorch (by micromamba) and NVRTC 11, 12 and 13
 set -euo pipefail
 [ "${1:-}" = --emulated ] || exec "${PYTHON:-python3}" "$(dirname "$0")/gpu_report.py" "$@"
 
@@ -25,6 +25,13 @@ FAKE_GPU_TEXTS=$texts SPIRALTORCH_CACHE_DIR= SPIRALTORCH_TEST_CARD=hip SPIRALTOR
   SPIRALTORCH_LIB_AMDHIP64=$fake SPIRALTORCH_LIB_HIPRTC=$fake SPIRALTORCH_LIB_ROCBLAS=$fake \
   build/dev/tests/unit/gpu/unit_gpu
 FAKE_GPU_TEXTS=$texts FAKE_GPU_VENDOR=hip build/dev/tests/unit/rtc/unit_rtc -ns -tc='*of another library'
+
+# The layers for PyTorch have one source for both vendors. Other kernels of these tests may suit only one.
+of_layers=$PWD/build/cuda13/texts_of_layers
+rm -rf "$of_layers" && mkdir -p "$of_layers"
+FAKE_GPU_TEXTS=$of_layers tools/check_libraries.sh --tier gpu
+cp "$of_layers"/torch_*.cu "$texts"
+
 nvrtc_of() { find "$1" -name 'libnvrtc.so.*' | head -n 1; }
 check=(build/cuda13/bin/python tools/check_kernels.py "$texts")
 "${check[@]}" --hiprtc build/rocm/lib/libhiprtc.so.6 --nvrtc "$(nvrtc_of build/cuda13)" ${SINCE:+--since "$SINCE"}

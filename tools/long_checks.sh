@@ -32,7 +32,7 @@ browser    ^src/(view|serve)/|^tests/python/(view/|view_|test_view)|^tools/(webd
 sanitizers ^(src|include|tests/unit)/.*pp$
 threads    ^src/(runtime|data|dist|serve)/[^/]*$|^src/base/(per_|interrupt)|^src/embed/train/|^src/backend/wgpu/|^src/zspace/(hypergrad|tape_)|^src/tensor/leaf_gradients
 fuzz       ^src/(io|data|hierarchy|embed/files)/|^src/base/(json|safetensors)|^src/nn/(open|description|layer_types|other_settings)|^tests/fuzz/
-gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(gpu|kernels)|^tools/sample_gpu
+gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(gpu|kernels)|^tools/sample_gpu|^python/spiraltorch/torch/(kernels/|_gpu)
 ranks      ^src/(dist|train/ranks|sharded)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks
 lengths    ^src/(system|backend/cpu|embed|train|data|classify|semantic|serve)/|^src/base/atomic_file|^examples/
 ontologies ^src/(io/graph|hierarchy|semantic|embed/files)/
@@ -237,10 +237,9 @@ check_gpu() {
   if [ -n "${SINCE:-}" ]; then "$python" tools/sample_gpu_tests.py build/dev "$SINCE"; else cpp_tier gpu; fi
   cpp_tier ci
   python_tier gpu
-  tools/check_gpu.sh --emulated
-  # With PyTorch, so that the rehearsal skips none of the parts that can use the CPU.
   install_wheel
-  tools/check_libraries.sh --tier gpu
+  tools/check_gpu.sh --emulated # also installs PyTorch, and runs its tests of this tier
+  # With PyTorch, so that the rehearsal skips none of the parts that can use the CPU.
   PYTHON=build/torchenv/bin/python tools/check_gpu.sh --rehearse --report build/gpu-report.md
 }
 

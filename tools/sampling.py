@@ -56,4 +56,6 @@ def changed_kernels(root: Path, base: str, cases: Sequence[Case]) -> set[str]:
     """Returns the subjects, such as `ball_grad`, whose first word begins a changed file's name."""
     paths = changed_paths(root, base, "src/backend/gpu", "src/backend/rtc")
     families = {Path(path).stem.split("_")[0] for path in paths}
+    if changed_paths(root, base, "python/spiraltorch/torch/kernels"):
+        families.add("torch")  # the names of the layers' kernels begin with this word
     return {case.subject for case in cases if case.subject.split("_")[0] in families}
