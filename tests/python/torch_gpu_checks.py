@@ -260,6 +260,8 @@ def check_attention_chooses_its_type(gpu, tokens, dim):
     assert not is_half(layer, nn.add_time(1e-6 * x[..., 1:]))
     assert not is_half(layer, x.index_fill(1, torch.tensor([1]), math.nan))
     assert not is_half(*attention_of(tokens, dim, compute_dtype=torch.float32))
+    with mock.patch.object(nn._attention, "_MOST_FLOAT16_SEQUENCES", len(x) - 1):
+        assert not is_half(layer, x)
 
 
 def check_attention_with_masks_and_hooks(gpu, tokens, dim):

@@ -85,6 +85,7 @@ _FLOAT64_LIMIT = 2e13
 # dropout the values cannot be centred, and half of it applies.
 _FLOAT16_LIMIT = 400.0
 _FLOAT16_NORMS = 2.0**-7, 2.0**13  # rows whose largest norm is in this range keep their digits
+_MOST_FLOAT16_SEQUENCES = 65_535  # flash attention puts them on an axis of its grid with this limit
 
 _HAS_SAFE_SOFTMAX = torch.__version__ >= "2.5"
 _INPUT_PROJECTIONS = "q_proj", "k_proj", "v_proj"
@@ -310,6 +311,8 @@ def _may_attend_in_half(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> b
     if not (has_gpu_kernel(q, k, v, options.gain) and fits_a_launch(q) and fits_a_launch(k)):
         return False
     if not (q.dtype is k.dtype is v.dtype is autocast_type(q) and can_wait_for(q)):
+        return False
+    if len(q) > _MOST_FLOAT16_SEQUENCES:
         return False
     if options.compute_dtype is not None or (
         options.mask is not None and options.mask.requires_grad
