@@ -46,7 +46,9 @@ _TYPE_NAMES = {
 }
 _OPERAND_TYPES = frozenset((torch.float32, torch.bfloat16, torch.float16))
 
-_launchers: dict[int, Any] = {}  # by the GPU's index; None if it has no run-time compiler
+_SOURCES = pathlib.Path(__file__).with_name("kernels")  # a frozen program may lack this folder
+
+_launchers: dict[int, Any] = {}  # by the GPU's index; None if its kernels cannot be compiled
 
 
 def has_gpu_kernel(first: Any, *others: Any) -> bool:
@@ -72,7 +74,8 @@ def has_gpu_kernel(first: Any, *others: Any) -> bool:
         return False
     if index not in _launchers:
         device = _dlpack_device(first.device)
-        _launchers[index] = _torch_launcher(*device, torch.float32, _source_of)
+        launcher = _torch_launcher(*device, torch.float32, _source_of)
+        _launchers[index] = launcher if _SOURCES.is_dir() else None
     return _launchers[index] is not None
 
 
@@ -147,7 +150,7 @@ def launch(name: str, like: Tensor, grid: Grid, **arguments: Any) -> None:
 
 @functools.cache
 def _text_of(file: str) -> str:
-    return (pathlib.Path(__file__).with_name("kernels") / f"{file}.cuh").read_text("utf-8")
+    return (_SOURCES / f"{file}.cuh").read_text("utf-8")
 
 
 def _type_of(argument: Any) -> str:

@@ -202,3 +202,9 @@ with as_gpu():
 )
 def test_without_kernels_the_layers_use_their_formulas(gpu, setting):
     assert run(gpu, CHECKS.format(WITHOUT_KERNELS), FAKE_GPU_UNIFIED="1", **setting)
+
+
+@ON_CUDA
+def test_a_frozen_program_without_the_sources_uses_the_formulas(gpu):
+    program = f"_gpu._SOURCES /= 'missing'{WITHOUT_KERNELS}"
+    assert run(gpu, CHECKS.format(program), FAKE_GPU_UNIFIED="1")
