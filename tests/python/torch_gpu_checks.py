@@ -7,10 +7,13 @@ import contextlib
 import copy
 import math
 from collections.abc import Callable
+from functools import partial
 from typing import NamedTuple
-from unittest import mock
+from unittest import TestCase, mock
 
 import torch
+from torch.nn import functional
+from torch.nn.attention import SDPBackend, sdpa_kernel
 from torch.testing import assert_close
 from torch.utils.checkpoint import checkpoint
 from torch_deployment_rows import Model, loss_of
@@ -203,6 +206,18 @@ def check_heads_near_the_origin(gpu):
             assert ((found - expected).norm(dim=1) < bound * expected.norm(dim=1)).all(), name
 
 
+def check_a_head_of_features_beyond_float16(gpu):
+    """The head clips its features, so their size does not make it choose float32 for accuracy."""
+    model, inputs = model_of("HyperbolicHead")
+    inputs = [1e6 * inputs[0]]
+    expected = results_of(model, inputs, dtype=torch.float64)
+    with gpu.kernels():
+        in_float16 = partial(gpu.autocast, dtype=torch.float16)
+        assert (
+            relative_error(results_of(model, inputs, gpu.device, wrap=in_float16), expected) < 1e-4
+        )
+
+
 def attention_of(tokens, dim, **options):
     torch.manual_seed(0)
     layer = nn.LorentzMultiheadAttention(dim, 2, manifold=Lorentz(learnable=True), **options)
@@ -245,6 +260,8 @@ def check_attention_chooses_its_type(gpu, tokens, dim):
     assert not is_half(layer, nn.add_time(1e-6 * x[..., 1:]))
     assert not is_half(layer, x.index_fill(1, torch.tensor([1]), math.nan))
     assert not is_half(*attention_of(tokens, dim, compute_dtype=torch.float32))
+    with mock.patch.object(nn._attention, "_MOST_FLOAT16_SEQUENCES", len(x) - 1):
+        assert not is_half(layer, x)
 
 
 def check_attention_with_masks_and_hooks(gpu, tokens, dim):
@@ -267,6 +284,21 @@ def check_attention_with_masks_and_hooks(gpu, tokens, dim):
     assert seen == [dim + 1, dim + 2]
 
 
+def check_attention_with_a_large_bias(gpu, tokens, dim):
+    """ALiBi's bias grows with the key's position, here beyond the resolution of float16."""
+    layer, x = attention_of(tokens, dim)
+    bias, arriving = (
+        (0.7 * torch.arange(6000, 6000 + tokens)).expand(tokens, -1),
+        torch.randn_like(x),
+    )
+    expected = attention_gradients(layer, x, arriving.double(), attn_mask=bias, is_causal=True)
+    masks = {"attn_mask": bias.to(gpu.device), "is_causal": True}
+    with gpu.kernels() as kernels:
+        found = attention_gradients(layer, x, arriving.to(gpu.device), gpu.autocast, **masks)
+    assert "attention.half_heads" in kernels
+    assert relative_error(found, expected) < 0.015
+
+
 def check_attention_with_dropout(gpu, tokens, dim):
     """A centroid ignores the weights' scale, so equal values give the same result with any mask."""
     layer, x = attention_of(tokens, dim, dropout=0.1)
@@ -279,6 +311,56 @@ def check_attention_with_dropout(gpu, tokens, dim):
     assert "attention.half_rows_gradient" in kernels
     assert relative_error([found.detach()], [expected.detach()]) < 0.015
     assert all(p.grad.isfinite().all() for p in layer.parameters())
+
+
+def check_recorded_and_batched_gradients_with_dropout(gpu, tokens, dim):
+    """They equal the ordinary gradients of the same call. The second sequence has no key."""
+    layer, x = attention_of(tokens, dim, dropout=0.3)
+    layer, x = layer.to(gpu.device), x.to(gpu.device).requires_grad_()
+    padding = (torch.arange(tokens) >= torch.tensor([[tokens - 1], [0]])).to(gpu.device)
+    arriving = torch.stack((torch.randn_like(x), 1e-12 * torch.randn_like(x)))
+    with gpu.kernels() as kernels:
+        result = gpu.autocast(layer)(x, x, x, padding)[0]
+        gradients = partial(torch.autograd.grad, result, [x, *layer.parameters()])
+        batched = gradients(arriving, retain_graph=True, is_grads_batched=True)
+        for i, each in enumerate(arriving):
+            expected = on_cpu(gradients(each, retain_graph=True))
+            recorded = gradients(each, create_graph=True)
+            for found in recorded, [gradient[i] for gradient in batched]:
+                assert relative_error(on_cpu(found[:1]), expected[:1]) < 0.015
+                assert relative_error(on_cpu(found[1:]), expected[1:]) < 0.015
+
+        # Like PyTorch's fused kernels, it refuses second derivatives instead of omitting terms.
+        for leaf in layer.q_proj.weight, layer.out_proj.weight:
+            with TestCase().assertRaisesRegex(RuntimeError, "sdpa_kernel"):
+                torch.autograd.grad(recorded[0].sum(), leaf, retain_graph=True)
+    assert "attention.half_heads" in kernels
+
+    with gpu.kernels(), sdpa_kernel([SDPBackend.FLASH_ATTENTION, SDPBackend.MATH]):
+        result = gpu.autocast(layer)(x)[0]
+        slope = torch.autograd.grad(result, x, arriving[0], create_graph=True)[0]
+        assert torch.autograd.grad(slope.square().sum(), layer.q_proj.weight)[0].any()
+
+
+def check_attention_gets_a_gradient_in_a_recorded_pass(gpu, tokens, dim):
+    """Unlike PyTorch's other kernels, cuDNN's attention cannot take an undefined gradient."""
+    (layer, x), attend, seen = (
+        attention_of(tokens, dim),
+        functional.scaled_dot_product_attention,
+        [],
+    )
+
+    def observed(*operands, **options):
+        sums = attend(*operands, **options)
+        sums.grad_fn.register_prehook(lambda gradients: seen.append(gradients[0]))
+        return sums
+
+    x = x.to(gpu.device).requires_grad_()
+    with gpu.kernels():
+        with mock.patch.object(functional, "scaled_dot_product_attention", observed):
+            result = gpu.autocast(layer.to(gpu.device))(x)[0]
+        torch.autograd.grad(result.sum(), x, create_graph=True)
+    assert [gradient.dtype for gradient in seen] == [torch.float16]
 
 
 def check_dist_matrix(gpu, kind, learnable, rows=260, dim=64):
@@ -387,6 +469,32 @@ def check_a_step_may_change_the_curvature_before_the_backward_pass(gpu):
         assert_each_is_close(results_of(model, inputs, gpu.device, wrap=stepped), expected, 3e-5)
 
 
+def check_tensors_may_change_before_the_backward_pass(gpu):
+    """The formulas do not save these tensors, so the kernels must not depend on them either."""
+
+    def gradients(name, chosen, is_changed):
+        model, inputs = model_of(name)
+        model.to(gpu.device).part.requires_grad_(name != "LorentzResidual sum")
+        inputs = [x.to(gpu.device).requires_grad_() for x in inputs]
+        operands = [x.clone() for x in model.operands_of(inputs)]
+        loss = loss_of([gpu.autocast(model.part)(*operands)])
+        for x in chosen(model.part, operands) if is_changed else ():
+            x.detach().add_(1)
+        return on_cpu(torch.autograd.grad(loss, inputs))
+
+    for name, chosen in {
+        BLOCK: lambda part, operands: operands,
+        "LorentzMLR": lambda part, operands: operands,
+        "LorentzMLR float64": lambda part, operands: (*operands, part.weight, part.offset),
+        "LorentzBatchNorm in training": lambda part, operands: (part.weight, part.bias),
+        "LorentzResidual": lambda part, operands: (part.weight,),
+        "LorentzResidual sum": lambda part, operands: operands,
+    }.items():
+        with gpu.kernels():
+            found, expected = (gradients(name, chosen, each) for each in (True, False))
+        assert relative_error(found, expected) < 1e-3, name
+
+
 AUTOCAST = {  # a layer, and a kernel that it launches under autocast
     "LorentzLinear": "operands.unpad",
     "LorentzConv2d": "windows.split",
@@ -403,6 +511,9 @@ ATTENTION_CHECKS = [
     check_attention_scales_its_gradients,
     check_attention_chooses_its_type,
     check_attention_with_masks_and_hooks,
+    check_attention_with_a_large_bias,
     check_attention_with_dropout,
+    check_attention_gets_a_gradient_in_a_recorded_pass,
+    check_recorded_and_batched_gradients_with_dropout,
 ]
 MANIFOLDS = Lorentz, PoincareBall

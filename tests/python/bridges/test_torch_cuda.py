@@ -286,6 +286,10 @@ def test_heads_near_the_origin():
     checks.check_heads_near_the_origin(GPU)
 
 
+def test_a_head_of_features_beyond_float16():
+    checks.check_a_head_of_features_beyond_float16(GPU)
+
+
 @pytest.mark.parametrize("check", checks.ATTENTION_CHECKS)
 def test_attention_in_float16(check):
     check(GPU, 300, 128)
@@ -304,6 +308,10 @@ def test_adam_on_the_hyperboloid(learnable):
 
 def test_a_step_may_change_the_curvature_before_the_backward_pass():
     checks.check_a_step_may_change_the_curvature_before_the_backward_pass(GPU)
+
+
+def test_tensors_may_change_before_the_backward_pass():
+    checks.check_tensors_may_change_before_the_backward_pass(GPU)
 
 
 def network_of_layers():

@@ -127,7 +127,7 @@ torch.use_deterministic_algorithms(True)  # fills new memory with NaN
 print("true")
 """
 LAYERS = """
-from torch_gpu_counts import check_counts
+from torch_gpu_counts import check_captures, check_counts
 
 for name in LAYERS:
     check_layer(gpu, name)
@@ -144,13 +144,16 @@ for kind in MANIFOLDS:
 check_heads_near_the_origin(gpu)
 check_adam(gpu, learnable=True)
 check_a_step_may_change_the_curvature_before_the_backward_pass(gpu)
+check_tensors_may_change_before_the_backward_pass(gpu)
 check_counts(gpu)
+check_captures(gpu)
 """
 TYPES = """
 for name in LAYERS:
     check_layer(gpu, name, learnable=False)
 for name, kernel in AUTOCAST.items():
     check_autocast(gpu, name, kernel, torch.float16)
+check_a_head_of_features_beyond_float16(gpu)
 for name in IN_HALF:
     check_weights_in_half_precision(gpu, name)
 for kind in MANIFOLDS:
@@ -199,3 +202,9 @@ with as_gpu():
 )
 def test_without_kernels_the_layers_use_their_formulas(gpu, setting):
     assert run(gpu, CHECKS.format(WITHOUT_KERNELS), FAKE_GPU_UNIFIED="1", **setting)
+
+
+@ON_CUDA
+def test_a_frozen_program_without_the_sources_uses_the_formulas(gpu):
+    program = f"_gpu._SOURCES /= 'missing'{WITHOUT_KERNELS}"
+    assert run(gpu, CHECKS.format(program), FAKE_GPU_UNIFIED="1")

@@ -85,6 +85,7 @@ _FLOAT64_LIMIT = 2e13
 # dropout the values cannot be centred, and half of it applies.
 _FLOAT16_LIMIT = 400.0
 _FLOAT16_NORMS = 2.0**-7, 2.0**13  # rows whose largest norm is in this range keep their digits
+_MOST_FLOAT16_SEQUENCES = 65_535  # flash attention puts them on an axis of its grid with this limit
 
 _HAS_SAFE_SOFTMAX = torch.__version__ >= "2.5"
 _INPUT_PROJECTIONS = "q_proj", "k_proj", "v_proj"
@@ -311,12 +312,14 @@ def _may_attend_in_half(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> b
         return False
     if not (q.dtype is k.dtype is v.dtype is autocast_type(q) and can_wait_for(q)):
         return False
+    if len(q) > _MOST_FLOAT16_SEQUENCES:
+        return False
     if options.compute_dtype is not None or (
         options.mask is not None and options.mask.requires_grad
     ):
         return False
-    # With dropout, users turn the fused kernels off to get second derivatives.
-    return options.dropout == 0 or bool(torch.backends.cuda.flash_sdp_enabled())
+    # With dropout, users turn off the only fused kernel for float32 to get second derivatives.
+    return options.dropout == 0 or bool(torch.backends.cuda.mem_efficient_sdp_enabled())
 
 
 def _attend_in_half(
@@ -716,6 +719,10 @@ class LorentzMultiheadAttention(Layer):
         if heads is None:
             q, k, v = (_by_heads(x, count) for x in projected)
             heads = _attend(q, k, v, options, amplification).flatten(2)
+            if options.compute_dtype is None and not can_wait_for(q):
+                # A capture's warm-up may have used float16, and so not loaded the padding kernel.
+                space: Tensor = self.out_proj(for_weight(heads, self.out_proj.weight))
+                return space
         return self._projection("out_proj", heads, count)
 
     def _sequences(self, query: Any, key: Any, value: Any) -> tuple[Tensor, Tensor, Tensor]:
