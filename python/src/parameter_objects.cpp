@@ -4,7 +4,8 @@
 #include <cstddef>
 #include <unordered_map>
 
-#include "bind.hpp"
+namespace nb = nanobind;
+namespace st = spiraltorch;
 
 namespace {
 

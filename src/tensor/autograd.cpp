@@ -19,6 +19,7 @@
 #include "tensor/gradient_marks.hpp"
 #include "tensor/gradient_parts.hpp"
 #include "tensor/leaf_gradients.hpp"
+#include "tensor/object_numbers.hpp"
 #include "tensor/operand_devices.hpp"
 #include "tensor/recent_passes.hpp"
 #include "tensor/saved_foreign_memory.hpp"
@@ -136,30 +137,6 @@ DeviceId gpu_of_two(std::string_view op, DeviceId a, DeviceId b) {
 }
 
 bool is_tracked(const Tensor& x) { return x.impl()->requires_grad || x.impl()->node != nullptr; }
-
-// Numbers objects by first appearance. Graphs of a training step are small: a walk through a short
-// list is quicker than a hash.
-class Numbers {
- public:
-  /// The object's number; a new one is the count so far.
-  std::size_t of(const void* object) {
-    if (map_.empty()) {
-      const auto found = std::find(objects_.begin(), objects_.end(), object);
-      if (found != objects_.end()) return static_cast<std::size_t>(found - objects_.begin());
-      objects_.push_back(object);
-      if (objects_.size() > kShort) {
-        for (std::size_t i = 0; i < objects_.size(); ++i) map_.emplace(objects_[i], i);
-      }
-      return objects_.size() - 1;
-    }
-    return map_.try_emplace(object, map_.size()).first->second;
-  }
-
- private:
-  static constexpr std::size_t kShort = 32;
-  std::vector<const void*> objects_;
-  std::unordered_map<const void*, std::size_t> map_;
-};
 
 using Leaf = std::shared_ptr<detail::TensorImpl>;
 
@@ -429,11 +406,11 @@ class Pass : NonCopyable {
   std::vector<GraphNode*> entered_;
   std::vector<GraphNode*> order_;
   bool frees_ = false;
-  Numbers numbers_;
+  detail::ObjectNumbers numbers_;
   std::vector<GradientSum> at_node_;
   std::vector<Sides> sides_;  // empty without a hyperbolic layer
   std::map<const GraphNode*, std::vector<std::optional<Tensor>>> at_results_;  // by joint node
-  Numbers leaf_numbers_;
+  detail::ObjectNumbers leaf_numbers_;
   std::vector<ReachedLeaf> leaves_;
 };
 
