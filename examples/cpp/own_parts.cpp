@@ -6,15 +6,16 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
+#include <span>
 #include <spiraltorch/spiraltorch.hpp>
 
 namespace st = spiraltorch;
 namespace nn = spiraltorch::nn;
 
 st::Tensor each(const st::Tensor& x, float (*f)(float)) {
-  st::Tensor out(x.rows(), x.cols());
-  std::ranges::transform(x.span(), out.writable_span().begin(), f);
-  return out;
+  std::vector<float> values = x.to_vector();  // a copy, so x may be on a GPU
+  std::ranges::transform(values, values.begin(), f);
+  return {x.rows(), x.cols(), std::span<const float>(values), {.device = x.device()}};
 }
 
 // An operation: the result, its inputs, the saved tensors and the backward function.
