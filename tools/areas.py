@@ -71,7 +71,7 @@ AREAS = {
     ),
     "command": Area("command", modules="cli", needs=f"{VULKAN} pyarrow"),
     "dist": Area("dist", needs=f"{MPI} pyarrow"),
-    "gpu": Area("gpu rtc wgpu", modules="wgpu wgpu_errors", needs=VULKAN),
+    "gpu": Area("gpu rtc wgpu", modules="wgpu wgpu_errors", needs=f"{VULKAN} scikit-learn"),
     "bridges": Area("", needs=f"{VULKAN} {TABLES} hiclass safetensors scikit-learn"),
     "random": Area("", others="tests/fuzz", needs=f"{TABLES} networkx"),
     "docs": Area(
