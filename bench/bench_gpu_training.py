@@ -123,7 +123,7 @@ def transformer(device: str, is_tiny: bool) -> Run:
     tokens = integers(0, words, 8 * batch * length + 1)
     options: Any = {"dropout": 0.1, "activation": "gelu", "norm_first": True}
     if device != PEER:
-        with st.SpiralSession(device) as session:
+        with st.SpiralSession(device):
             blocks = [nn.TransformerBlock(width, 4, causal=True, **options) for _ in range(depth)]
             start = [nn.Embedding(words, width, std=0.02), nn.LearnedPositions(length, width)]
             layers = [*start, *blocks, nn.LayerNorm(width), nn.Linear(width, words)]

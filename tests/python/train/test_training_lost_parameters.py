@@ -229,5 +229,7 @@ def test_an_output_that_is_kept_does_not_stop_training_but_cannot_go_backward(ha
         train("fit", st.ModuleTrainer(optimizer=optimizer), net, MSE)
         results.append(net(X).tolist())
     assert results[0] == results[1]
-    with pytest.raises(st.InvalidArgument, match="parameter was changed in place after the forward"):
+    with pytest.raises(
+        st.InvalidArgument, match="parameter was changed in place after the forward"
+    ):
         kept.backward()
