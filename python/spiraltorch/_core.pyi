@@ -2593,7 +2593,10 @@ class Hypergrad:
         Takes a Riemannian gradient step of the weights in place, then one step towards all targets, whose order does not matter: n targets together cover 1 - (1 - rate)**n of the way to their mean. Empties the buffer and drops the targets. This is the plain step: to train a model in your own loop, call `ModuleTrainer.apply_step`.
         """
 
-    def __getstate__(self) -> tuple[float, float, float, float, OpenTopos, Tensor, tuple[bool, bool, bool], list[list[Tensor]], int, bool, int]: ...
+    def __getstate__(self) -> tuple[float, float, float, float, OpenTopos, Tensor, tuple[bool, bool, bool], list[list[Tensor]], int, bool, int, float]: ...
+
+    @overload
+    def __setstate__(self, arg: tuple[float, float, float, float, OpenTopos, spiraltorch.typing.TensorLike, tuple[bool, bool, bool], Sequence[Sequence[spiraltorch.typing.TensorLike]], int, bool, int, float], /) -> None: ...
 
     @overload
     def __setstate__(self, arg: tuple[float, float, float, float, OpenTopos, spiraltorch.typing.TensorLike, tuple[bool, bool, bool], Sequence[Sequence[spiraltorch.typing.TensorLike]], int, bool, int], /) -> None: ...
@@ -3108,7 +3111,7 @@ class RankPlan:
 
 def plan(kind: str, rows: int, cols: int, k: int, device: str | None = None) -> RankPlan:
     """
-    Plans a selection: kind topk, midk or bottomk; sizes 0 to 2**32-1. An absent device is planned from its template, simulated.
+    Plans a selection: kind topk, midk or bottomk; sizes 0 to 2**32-1. For a device that you lack, it returns a simulated plan, which cannot run.
     """
 
 def plan_topk(rows: int, cols: int, k: int, device: str | None = None) -> RankPlan:
@@ -5298,7 +5301,7 @@ class Loss:
     """A differentiable number that is to be made small."""
 
     def forward(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike) -> Tensor:
-        """The (1, 1) loss."""
+        """The loss, which is (1, 1) unless the reduction is 'none'."""
 
     def __call__(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -5332,7 +5335,7 @@ class MeanSquaredError(Loss):
     4.5
     """
 
-    def __init__(self) -> None: ...
+    def __init__(self, *, reduction: str = 'mean') -> None: ...
 
 class CrossEntropy(Loss):
     """
@@ -5343,12 +5346,12 @@ class CrossEntropy(Loss):
     otherwise by position.
     """
 
-    def __init__(self, class_weights: Sequence[float] | None = None, label_smoothing: float = 0.0, ignore_index: int | None = None) -> None: ...
+    def __init__(self, class_weights: Sequence[float] | None = None, label_smoothing: float = 0.0, ignore_index: int | None = None, *, reduction: str = 'mean') -> None: ...
 
 class MeanAbsoluteError(Loss):
     """Mean of |prediction - target|."""
 
-    def __init__(self) -> None: ...
+    def __init__(self, *, reduction: str = 'mean') -> None: ...
 
 class Huber(Loss):
     """Half the square up to delta, then a line: outliers pull less."""
@@ -5360,7 +5363,7 @@ class BinaryCrossEntropy(Loss):
     Of sigmoid(prediction) and labels in [0, 1]: the prediction is a logit.
     """
 
-    def __init__(self) -> None: ...
+    def __init__(self, *, reduction: str = 'mean') -> None: ...
 
 class HyperbolicCrossEntropy(Loss):
     """
@@ -7959,7 +7962,8 @@ class ModuleTrainer:
     default_step : bool, optional
         Whether tapes take the default step, which adapts its length, or else plain SGD steps. By
         default a model with a hyperbolic layer takes it, and so does a network of more than one layer
-        if you gave no learning rate. With a `clip_norm`, the default is plain steps.
+        if you gave no learning rate. Writing a rate's default value counts as giving it, and so selects
+        plain SGD; the repr then shows `rate_given=True`. With a `clip_norm`, steps are plain.
 
     Attributes
     ----------
@@ -8582,7 +8586,9 @@ class SpiralSession:
         The negative curvature of the Poincare ball, whose radius is 1 / sqrt(-curvature). Layers do
         not take it from the session, so give them the same one.
     hyper_learning_rate : float, default 0.05
-        The learning rate of tapes.
+        The learning rate of tapes. Giving this rate or the next one selects plain SGD for a network
+        without a hyperbolic layer, even if you write the default value. The repr then shows
+        `rate_given=True`. To keep the default step, also pass `default_step=True`.
     fallback_learning_rate : float, default 0.01
         The learning rate of parameters that have neither a tape nor an optimiser.
     entropy_weight : float, default 0.1
@@ -8733,9 +8739,9 @@ class SpiralSession:
         Makes the tape's apply move towards a barycenter: along its stages if the weights are on that path, and otherwise straight. It takes the result of `barycenter` or of `z_space_barycenter`.
         """
 
-    def trace(self, seed: spiraltorch.typing.TensorLike, sot: dict[str, Any] | None = None) -> SpiralDifferentialTrace:
+    def trace(self, seed: spiraltorch.typing.TensorLike, sot: dict[str, Any] | SoT3DPlan | None = None) -> SpiralDifferentialTrace:
         """
-        Starts a trace that explains a model's output for the input `seed`. `sot` spaces the path's steps by a spiral: a dict of generate_plan's options, with 'steps' (by default the size of `seed`, at most 64) for total_steps.
+        Starts a trace that explains a model's output for the input `seed`. `sot` spaces the path's steps by a spiral: a plan, or a dict of generate_plan's options, with 'steps' (by default the size of `seed`, at most 64) for total_steps.
         """
 
     def trainer(self, optimizer: Optimizer | None = None, scheduler: Scheduler | None = None, clip_norm: float | None = None) -> ModuleTrainer:

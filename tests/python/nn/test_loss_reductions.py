@@ -69,7 +69,7 @@ def test_bad_arguments_are_refused():
         nn.MSELoss(reduction="batchmean")
     with pytest.raises(st.InvalidArgument, match="expected a class"):
         nn.CrossEntropy(reduction="none")(LOGITS, CLASSES + 1)
-    with pytest.raises(st.ShapeError):
+    with pytest.raises(st.InvalidArgument):
         nn.MSELoss(reduction="none")(LOGITS, CLASSES)
 
 

@@ -193,7 +193,7 @@ def test_an_update_that_a_frozen_parameter_would_lose_warns():
 
 def test_a_shape_may_stand_before_a_list_of_rows():
     assert st.Tensor(2, 3, ROWS).tolist() == ROWS
-    with pytest.raises(st.ShapeError, match=r"got \(2, 3\), expected \(3, 2\)"):
+    with pytest.raises(st.InvalidArgument, match=r"got \(2, 3\), expected \(3, 2\)"):
         st.Tensor(3, 2, ROWS)
 
 
@@ -207,5 +207,5 @@ def test_a_trace_takes_a_plan_in_the_place_of_its_options():
     session, seed = st.SpiralSession("cpu"), st.Tensor([0.4, 0.6])
     spirals = st.sot.generate_plan(16, radial_growth=0.08), {"steps": 16, "radial_growth": 0.08}
     traces = [session.trace(seed, sot=sot).via(st.Tensor.tanh).resonate() for sot in spirals]
-    assert traces[0].path_positions.tolist() == traces[1].path_positions.tolist()
-    assert traces[0].path_positions.size == 16
+    assert traces[0].path_positions().tolist() == traces[1].path_positions().tolist()
+    assert traces[0].path_positions().size == 16
