@@ -208,4 +208,4 @@ def test_a_trace_takes_a_plan_in_the_place_of_its_options():
     spirals = st.sot.generate_plan(16, radial_growth=0.08), {"steps": 16, "radial_growth": 0.08}
     traces = [session.trace(seed, sot=sot).via(st.Tensor.tanh).resonate() for sot in spirals]
     assert traces[0].path_positions().tolist() == traces[1].path_positions().tolist()
-    assert traces[0].path_positions().size == 16
+    assert traces[0].path_positions().size == 1 + 16  # the start, and each step
