@@ -95,13 +95,11 @@ class MetricAccumulator {
                           complete_[i] / texts_});
       if (by_threshold_[i].texts > 0) out.sure.back().right = by_threshold_[i].share();
     }
-    std::vector<std::pair<std::int64_t, std::pair<Node, Node>>> pairs;
-    pairs.reserve(confusions_.size());
-    for (const auto& [pair, texts] : confusions_) pairs.emplace_back(-texts, pair);
-    std::sort(pairs.begin(), pairs.end());
-    pairs.resize(std::min(pairs.size(), kMostConfusions));
-    for (const auto& [texts, pair] : pairs) {
-      out.confusions.push_back({tree_.path(pair.first), tree_.path(pair.second), -texts});
+    std::multimap<std::int64_t, std::pair<Node, Node>, std::greater<>> by_texts;
+    for (const auto& [pair, texts] : confusions_) by_texts.emplace(texts, pair);
+    for (const auto& [texts, pair] : by_texts) {
+      if (out.confusions.size() == kMostConfusions) break;
+      out.confusions.push_back({tree_.path(pair.first), tree_.path(pair.second), texts});
     }
   }
 
@@ -123,8 +121,7 @@ class MetricAccumulator {
       levels[tree_.depths[node]].right += right;
     }
     for (const auto& level : levels) out.levels.push_back(level.second.share());
-    std::sort(out.nodes.begin(), out.nodes.end(),
-              [](const auto& a, const auto& b) { return a.path < b.path; });
+    std::ranges::sort(out.nodes, {}, &PathReport::Node::path);
   }
 
   const LabelTree& tree_;
@@ -200,36 +197,26 @@ constexpr int kOddsRounds = 300;
 
 using Ranking = std::vector<NodeScore> (Scorer::*)(std::size_t, std::size_t);
 
-// Calls f(true labels, most likely classes) for each held-out text. The records of one text are
-// consecutive.
+// Calls f(true labels, most likely classes) for each held-out text.
 template <class F>
 void each_held_text(const Model& model, const Corpus& corpus, Ranking ranking, F&& f) {
   const LongCall call("evaluate", static_cast<std::int64_t>(corpus.held()));
-  std::vector<Node> truth;
-  std::vector<NodeScore> shares;
-  std::int64_t row = -1;
   corpus.each(Corpus::Part::held, [&](std::span<const Record> records) {
-    std::vector<std::size_t> firsts;
-    for (std::size_t i = 0; i < records.size(); ++i) {
-      if (records[i].facts.row != (i == 0 ? row : records[i - 1].facts.row)) firsts.push_back(i);
+    std::vector<Record> texts;
+    for (std::size_t i = 0; i < records.size(); i += records[i].labels.size()) {
+      texts.push_back(records[i]);
     }
-    std::vector<std::vector<NodeScore>> all(firsts.size());
+    std::vector<std::vector<NodeScore>> all(texts.size());
     score_all(
-        model, firsts.size(), [&](std::size_t i, Item& item) { records[firsts[i]].unpack(item); },
+        model, texts.size(), [&](std::size_t i, Item& item) { texts[i].unpack(item); },
         [&](std::size_t i, Scorer& scorer, std::size_t position) {
           all[i] = (scorer.*ranking)(position, kMostLabels);
         });
-    auto next = all.begin();
-    for (const Record& record : records) {
-      if (std::exchange(row, record.facts.row) != record.facts.row) {
-        if (!shares.empty()) f(std::exchange(truth, {}), shares);
-        shares = std::move(*next++);
-      }
-      if (record.facts.label != kTop) truth.push_back(record.facts.label);
+    for (std::size_t i = 0; i < texts.size(); ++i) {
+      f(texts[i].facts.label == kTop ? std::span<const Node>() : texts[i].labels, all[i]);
     }
     LongCall::step(std::ssize(records));
   });
-  if (!shares.empty()) f(truth, shares);
 }
 
 struct Candidate {
@@ -251,7 +238,7 @@ void fit_odds(const std::vector<Candidate>& candidates, LabelOdds& odds) {
     }
     odds.weights[k] -= static_cast<float>(std::clamp(slope / curvature, -0.5, 0.5));
   }
-  // Keep this weight positive, so that confidence increases with the softmax probability.
+  // Keep this weight positive, so that confidence increases with the output.
   odds.weights[0] = std::max(odds.weights[0], 0.1F);
 }
 
@@ -303,13 +290,10 @@ PathReport evaluate_model(const Model& model, const LabelTree& tree, const Corpu
                         examine(record, v);
                       });
   if (suspects > 0) for_each_prediction(model, corpus, Corpus::Part::learnt, examine);
-  PathReport out{
-      .learnt = static_cast<std::int64_t>(corpus.size() - corpus.held() - corpus.names()),
-      .tested = static_cast<std::int64_t>(corpus.held()),
-      .classes = static_cast<std::int64_t>(model.tree.classes()),
-      .untested_classes = std::count(is_untested.begin(), is_untested.end(), 1),
-      .from_names = corpus.classes_without_texts(),
-      .unknown_labels = unknown};
+  PathReport out{.tested = static_cast<std::int64_t>(corpus.held()),
+                 .classes = static_cast<std::int64_t>(model.tree.classes()),
+                 .untested_classes = std::count(is_untested.begin(), is_untested.end(), 1),
+                 .unknown_labels = unknown};
   out.labels = tree.labels;
   metrics.report(out);
   for (auto& one : worst) out.suspects.push_back(std::move(one.second));
@@ -319,20 +303,19 @@ PathReport evaluate_model(const Model& model, const LabelTree& tree, const Corpu
 bool calibrate_labels(const Corpus& corpus, Model& model) {
   std::vector<Candidate> candidates;
   std::size_t texts = 0, labels = 0;
-  each_held_text(
-      model, corpus, &Scorer::shares,
-      [&](const std::vector<Node>& truth, const std::vector<NodeScore>& shares) {
-        ++texts;
-        labels += truth.size();
-        for (const NodeScore& prediction : shares) {
-          if (prediction.node == kTop) continue;
-          candidates.push_back({LabelOdds::inputs(prediction.confidence, shares[0].confidence),
-                                std::ranges::count(truth, prediction.node) > 0});
-        }
-      });
+  const auto collect = [&](std::span<const Node> truth, const std::vector<NodeScore>& shares) {
+    ++texts;
+    labels += truth.size();
+    for (const NodeScore& prediction : shares) {
+      if (prediction.node == kTop) continue;
+      candidates.push_back({LabelOdds::inputs(prediction.confidence, shares[0].confidence),
+                            std::ranges::count(truth, prediction.node) > 0});
+    }
+  };
+  each_held_text(model, corpus, &Scorer::shares, collect);
   if (labels == 0 || !may_calibrate(corpus, texts, model)) return false;
   model.calibrated_by = texts;
-  model.odds = {};
+  model.odds = model.has_sigmoids ? kSigmoidOdds : LabelOdds();
   fit_odds(candidates, model.odds);
   std::vector<std::pair<float, bool>> ranked;
   ranked.reserve(candidates.size());
@@ -372,24 +355,15 @@ float least_evidence(const Model& model, const Corpus& corpus) {
 }
 
 void warn_of_comma_lists(const char* op, const LabelTree& tree) {
-  const auto parts_of = [](std::string_view name) {
-    std::vector<std::string_view> out;
-    for (std::size_t begin = 0, end = 0; begin <= name.size(); begin = end + 1) {
-      end = std::min(name.find(',', begin), name.size());
-      out.push_back(io::trimmed(name.substr(begin, end - begin)));
-    }
-    return out;
-  };
   std::unordered_map<std::string_view, int> uses;
   for (const std::string_view name :
        std::set<std::string_view>(tree.names.begin() + 1, tree.names.end())) {
-    for (const std::string_view part : parts_of(name)) ++uses[part];
+    for (const std::string_view part : split(name, ",")) ++uses[io::trimmed(part)];
   }
+  const auto is_unique = [&](std::string_view part) { return uses[io::trimmed(part)] < 2; };
   for (const std::string& name : tree.names) {
-    const std::vector<std::string_view> parts = parts_of(name);
-    if (parts.size() < 2 || std::ranges::any_of(parts, [&](auto part) { return uses[part] < 2; })) {
-      continue;
-    }
+    const std::vector<std::string_view> parts = split(name, ",");
+    if (parts.size() < 2 || std::ranges::any_of(parts, is_unique)) continue;
     warn_data(text(op, ": '", shown(name),
                    "' is read as one label; if commas separate labels, pass label_separator=',' "
                    "(--label-separator)"));
@@ -403,7 +377,7 @@ PathReport evaluate_labels(const Model& model, const LabelTree& tree, const Corp
   std::set<Node> tested_classes;
   MetricAccumulator metrics(tree);
   double predicted = 0, right = 0, all = 0, labelled = 0;
-  const auto count = [&](const std::vector<Node>& truth, const std::vector<NodeScore>& shares) {
+  const auto count = [&](std::span<const Node> truth, const std::vector<NodeScore>& shares) {
     const auto is_true = [&](const NodeScore& prediction) {
       return std::ranges::count(truth, prediction.node) > 0;
     };

@@ -23,10 +23,11 @@ void calibrate(const Corpus& corpus, Model& model);
 [[nodiscard]] PathReport evaluate_model(const Model& model, const LabelTree& tree,
                                         const Corpus& corpus, std::size_t suspects);
 
-// Multi-label classification. Training treats each pair of text and label as a separate example
-// ("pick all labels", Menon et al. 2019), so the softmax outputs are proportional to the labels'
-// probabilities. A logistic model converts the outputs to probabilities. Texts without labels are
-// examples of the hidden class kTop.
+// Multi-label classification. The flat head on n-grams has a sigmoid for each label. The tree head,
+// models with an encoder and models of 0.10.0 or earlier treat each pair of text and label as a
+// separate example of a softmax ("pick all labels", Menon et al. 2019). In both cases a logistic
+// model converts the outputs to probabilities. Texts without labels are examples of the hidden
+// class kTop.
 
 /// Fits the model's `odds` (Platt 1999), and the threshold with the best micro-averaged F1, on the
 /// held-out texts. Returns whether they sufficed.

@@ -1,21 +1,23 @@
 #include "classify/checkpoint.hpp"
 
-#include <charconv>
 #include <filesystem>
 #include <system_error>
 
 #include "base/checksum.hpp"
 #include "base/stored_arrays.hpp"
+#include "io/number.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
 
 namespace spiraltorch::classify {
-namespace {
 
-constexpr const char* kCheckpointFormat = "spiraltorch.filing-checkpoint/1";
-
-}  // namespace
+bool Checkpoint::is_of_softmax(const char* op, const PathFitOptions& options) {
+  std::error_code unknown;
+  if (!options.checkpoint) return false;
+  return std::filesystem::exists(system::path_of(*options.checkpoint), unknown) &&
+         map_safetensors(op, *options.checkpoint).metadata["format"] == kOfSoftmax;
+}
 
 std::size_t Checkpoint::resume(Layers& layers) {
   if (!options_.checkpoint) return 0;
@@ -32,18 +34,15 @@ std::size_t Checkpoint::resume(Layers& layers) {
   const StoredArrays stored{op_, path,
                             "a checkpoint of these texts and options: remove it, or name another",
                             map_safetensors(op_, path)};
-  stored.need(stored.note("format") == kCheckpointFormat, "another kind of file");
+  stored.need(stored.note("format") == format_, "another kind of file");
   stored.need(stored.note("identity") == hex_digits(identity_), "another training");
   stored.copy("inputs", layers.inputs.rows.size(), layers.inputs.rows);
   stored.copy("input_squares", layers.inputs.squares.size(), layers.inputs.squares);
   stored.copy("outputs", layers.outputs.rows.size(), layers.outputs.rows);
   stored.copy("output_squares", layers.outputs.squares.size(), layers.outputs.squares);
-  const std::string digits = stored.note("looks");
-  std::size_t looks = 0;
-  stored.need(
-      std::from_chars(digits.data(), digits.data() + digits.size(), looks).ec == std::errc(),
-      "no progress");
-  return looks;
+  const double looks = io::number_of(stored.note("looks")).value_or(-1.0);
+  stored.need(looks >= 0.0 && looks < 0x1p63, "no progress");
+  return static_cast<std::size_t>(looks);
 }
 
 void Checkpoint::save(const Layers& layers, std::size_t looks) {
@@ -54,7 +53,7 @@ void Checkpoint::save(const Layers& layers, std::size_t looks) {
       {entry_of("inputs", layers.inputs.rows), entry_of("input_squares", layers.inputs.squares),
        entry_of("outputs", layers.outputs.rows),
        entry_of("output_squares", layers.outputs.squares)},
-      {{"format", kCheckpointFormat},
+      {{"format", format_},
        {"identity", hex_digits(identity_)},
        {"looks", text(looks)},
        {kSafetensorsChecksum, ""}});

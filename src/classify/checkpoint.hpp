@@ -14,8 +14,16 @@ namespace spiraltorch::classify {
 /// state can be recomputed from the texts and options, whose hash is `identity`.
 class Checkpoint {
  public:
-  Checkpoint(const char* op, const PathFitOptions& options, std::uint64_t identity)
-      : op_(op), options_(options), identity_(identity) {}
+  static constexpr const char* kOfSoftmax = "spiraltorch.filing-checkpoint/1";
+  static constexpr const char* kOfSigmoids = "spiraltorch.filing-checkpoint/2";
+
+  Checkpoint(const char* op, const PathFitOptions& options, std::uint64_t identity,
+             const char* format = kOfSoftmax)
+      : op_(op), options_(options), identity_(identity), format_(format) {}
+
+  /// Whether the options name an existing checkpoint of a softmax. Up to 0.10.0 all multi-label
+  /// trainings had one, and they resume with it.
+  [[nodiscard]] static bool is_of_softmax(const char* op, const PathFitOptions& options);
 
   /// Loads the layers from the file, or starts a new file. Returns the number of texts that were
   /// already processed.
@@ -28,6 +36,7 @@ class Checkpoint {
   const char* op_;
   const PathFitOptions& options_;
   std::uint64_t identity_;
+  const char* format_;
   std::chrono::steady_clock::time_point saved_ = std::chrono::steady_clock::now();
 };
 

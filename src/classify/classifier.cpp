@@ -19,18 +19,12 @@ namespace spiraltorch::classify {
 
 namespace {
 
-void check_length(const char* op, const char* name, std::size_t got, std::size_t texts) {
-  if (got == texts) return;
-  fail(Errc::length_mismatch, op,
-       text(name, ": got ", got, ", expected ", texts, ", one for each text"));
-}
-
 // The rows of an optional tensor of features.
 class FeatureRows {
  public:
   FeatureRows(const char* op, const std::optional<Tensor>& features, std::size_t texts) {
     if (!features) return;
-    check_length(op, "rows of features", static_cast<std::size_t>(features->rows()), texts);
+    check_length(op, "rows of features", static_cast<std::size_t>(features->rows()), texts, "text");
     numbers_ = features->host();
     width_ = static_cast<std::size_t>(features->cols());
   }
@@ -45,8 +39,8 @@ class FeatureRows {
 
 std::function<bool(Example&)> examples_of(const char* op, const TextRows& texts,
                                           const TextRows& labels, const PathFitOptions& fit) {
-  check_length(op, "labels", labels.size(), texts.size());
-  if (fit.weights) check_length(op, "weights", fit.weights->size(), texts.size());
+  check_length(op, "labels", labels.size(), texts.size(), "text");
+  if (fit.weights) check_length(op, "weights", fit.weights->size(), texts.size(), "text");
   const FeatureRows features(op, fit.features, texts.size());
   return [&, features, row = std::size_t{0}](Example& out) mutable {
     if (row == texts.size()) return false;
@@ -64,13 +58,10 @@ void check_names(const char* op, const TextRows& texts, const PathFitOptions& fi
   std::vector<std::string_view> cells;
   if (texts.size() > 0) texts.cells(0, cells);
   const auto check_size = [&](const char* what, std::size_t got, std::size_t columns) {
-    if (got == 0 || got == columns || texts.size() == 0) return;
-    fail(Errc::length_mismatch, op,
-         text("column_names.", what, ": got ", got, ", expected ", columns,
-              ", one for each column"));
+    if (got > 0 && texts.size() > 0) check_length(op, what, got, columns, "column");
   };
-  check_size("text", names.text.size(), cells.size());
-  check_size("features", names.features.size(),
+  check_size("column_names.text", names.text.size(), cells.size());
+  check_size("column_names.features", names.features.size(),
              fit.features ? static_cast<std::size_t>(fit.features->cols()) : 0);
   for (const auto* list : {&names.text, &names.label, &names.features}) {
     for (const std::string& name : *list) {
@@ -149,10 +140,7 @@ void check_options(const char* op, const PathClassifierOptions& o) {
   check_range(op, "lr", o.lr, 1e-6, 10.0);
   check_range(op, "dropout", o.dropout, 0.0, 0.95);
   check_range(op, "soft", o.soft, 0.0, 0.5);
-  if (o.head != "auto" && o.head != "flat" && o.head != "tree") {
-    fail(Errc::invalid_value, op,
-         text("head: got '", shown(o.head), "', expected 'auto', 'flat' or 'tree'"));
-  }
+  check_word(op, "head", o.head, {"auto", "flat", "tree"});
   check_range(op, "hold", o.hold.value_or(0.0), 0.0, 0.5);
   check_count(op, "ngrams", o.ngrams, 1, classify::kMostCount);
   for (const double weight : o.column_weights) check_range(op, "column_weights", weight, 1e-3, 1e3);
@@ -223,10 +211,9 @@ PathReport PathClassifier::fit(const TextRows& texts, const TextRows& labels,
                                const PathFitOptions& options) {
   constexpr const char* kOp = "fit";
   classify::check_names(kOp, texts, options);
-  auto trained = classify::train({kOp, options_, options, options.update ? &model(kOp) : nullptr,
-                                  classify::examples_of(kOp, texts, labels, options),
-                                  options.column_names.label});
-  classify::store_names(options.column_names, *trained.model);
+  auto trained =
+      classify::train({kOp, options_, options, options.update ? &model(kOp) : nullptr,
+                       classify::examples_of(kOp, texts, labels, options), options.column_names});
   model_ = trained.model;
   return std::move(trained.report);
 }
@@ -259,14 +246,13 @@ PathAnswers PathClassifier::predict_many(const TextRows& texts,
   classify::Answers all = classify::Answers::of(m, options_);
   all.predictions.resize(texts.size());
   all.label_sets.resize(m.multilabel ? texts.size() : 0);
-  classify::score_texts(kOp, m, texts, question.features,
-                        [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {
-                          all.predictions[row] = scorer.best(position);
-                          all.predictions[row].stop_at(m.tree, least);
-                          if (m.multilabel)
-                            all.label_sets[row] = classify::label_set(
-                                m, scorer, position, question.threshold, question.sure);
-                        });
+  const auto answer = [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {
+    all.predictions[row] = scorer.best(position);
+    all.predictions[row].stop_at(m.tree, least);
+    if (!m.multilabel) return;
+    all.label_sets[row] = label_set(m, scorer, position, question.threshold, question.sure);
+  };
+  classify::score_texts(kOp, m, texts, question.features, answer);
   for (const auto& best : all.predictions) all.add_path(m.tree, best.node, options_.separator);
   for (const auto& nodes : all.label_sets) {
     for (const classify::Node node : nodes) all.add_path(m.tree, node, options_.separator);
@@ -285,13 +271,12 @@ std::vector<std::vector<PathAnswer>> PathClassifier::predict_labels(
   const double least = question.threshold.value_or(question.sure > 0 ? question.sure : m.threshold);
   check_range(kOp, "threshold", least, 0.0, 1.0);
   std::vector<std::vector<PathAnswer>> out(texts.size());
-  classify::score_texts(kOp, m, texts, question.features,
-                        [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {
-                          for (const classify::NodeScore& prediction : classify::chosen_labels(
-                                   m, scorer.top(position, classify::kMostLabels), least)) {
-                            out[row].push_back(classify::answer_of(m, prediction));
-                          }
-                        });
+  const auto choose = [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {
+    for (const auto& label : chosen_labels(m, scorer.top(position, classify::kMostLabels), least)) {
+      out[row].push_back(classify::answer_of(m, label));
+    }
+  };
+  classify::score_texts(kOp, m, texts, question.features, choose);
   return out;
 }
 

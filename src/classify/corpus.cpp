@@ -33,6 +33,20 @@ void shuffle_by(std::vector<T>& all, std::uint64_t seed) {
 
 bool is_within(Lot lot, double share) { return lot < share * 0x1p32; }
 
+// Gives each record the labels of its text, whose records are consecutive. Returns their storage.
+std::vector<Node> link_labels(std::span<Record> records) {
+  std::vector<Node> labels(records.size());
+  for (std::size_t begin = 0, end = 1; begin < records.size(); begin = end++) {
+    const std::int64_t row = records[begin].facts.row;
+    while (row >= 0 && end < records.size() && records[end].facts.row == row) ++end;
+    for (std::size_t i = begin; i < end; ++i) {
+      labels[i] = records[i].facts.label;
+      records[i].labels = {&labels[begin], end - begin};
+    }
+  }
+  return labels;
+}
+
 }  // namespace
 
 void Record::unpack(Item& item) const {
@@ -57,6 +71,10 @@ class Corpus::Packer final : public io::ByteSource {
       check_interrupt();
       Facts facts;
       has_more_ = source_(item_, facts);
+      const bool ends_text = facts.row < 0 || std::exchange(row_, facts.row) != facts.row;
+      if (!has_more_ || (ends_text && end_ - corpus_.text_runs_.back() >= kRunBytes)) {
+        corpus_.text_runs_.push_back(end_);
+      }
       if (has_more_) add(facts);
       if (!has_more_ || end_ - corpus_.runs_.back() >= kRunBytes) corpus_.runs_.push_back(end_);
     }
@@ -110,6 +128,7 @@ class Corpus::Packer final : public io::ByteSource {
   Words words_;
   std::string record_, given_;
   std::uint64_t end_ = 0;
+  std::int64_t row_ = -1;
   bool has_more_ = true;
 };
 
@@ -122,15 +141,10 @@ void Corpus::hold_out(double share, std::vector<Lot> spared) {
   share_ = share;
   spared_lots_ = std::move(spared);
   for (const auto& [label, own] : classes_) spared_lots_.push_back(own.highest);
+  if (share >= 1.0) spared_lots_.clear();
   std::sort(spared_lots_.begin(), spared_lots_.end());
   held_ = 0;
   each(Part::held, [this](std::span<const Record> records) { held_ += records.size(); });
-}
-
-void Corpus::hold_out_all() {
-  share_ = 1.0;
-  spared_lots_.clear();
-  held_ = size_;
 }
 
 std::vector<Lot> Corpus::learnt_lots(double share) const {
@@ -152,19 +166,20 @@ Corpus::Part Corpus::part_of(const Facts& facts) const {
   return is_held ? Part::held : Part::learnt;
 }
 
-void Corpus::append_run(std::size_t run, std::string& out) const {
-  const std::size_t bytes = runs_[run + 1] - runs_[run], before = out.size();
+void Corpus::append_run(std::uint64_t begin, std::uint64_t end, std::string& out) const {
+  const std::size_t bytes = end - begin, before = out.size();
   if (file_ == nullptr) {
-    out.append(memory_, runs_[run], bytes);
+    out.append(memory_, begin, bytes);
     return;
   }
   out.resize(before + bytes);
-  require(file_->read(runs_[run], out.data() + before, bytes) == bytes, Errc::io, file_->op(),
+  require(file_->read(begin, out.data() + before, bytes) == bytes, Errc::io, file_->op(),
           "temporary file: got its end, expected what was written");
 }
 
 void Corpus::each(Part part, const Visit& visit, std::optional<std::uint64_t> seed) const {
-  std::vector<std::size_t> order(runs_.size() - 1);
+  const std::vector<std::uint64_t>& runs = seed ? runs_ : text_runs_;
+  std::vector<std::size_t> order(runs.size() - 1);
   std::iota(order.begin(), order.end(), std::size_t{0});
   if (seed) shuffle_by(order, *seed);
   // Use shuffle windows of equal size, since a small last window would contain few classes.
@@ -175,12 +190,15 @@ void Corpus::each(Part part, const Visit& visit, std::optional<std::uint64_t> se
     check_interrupt();
     window.clear();
     records.clear();
-    while (next < order.size() && window.size() < bytes) append_run(order[next++], window);
+    for (; next < order.size() && window.size() < bytes; ++next) {
+      append_run(runs[order[next]], runs[order[next] + 1], window);
+    }
     for (const char* at = window.data(); at < window.data() + window.size();) {
       const auto facts = unpacked<Facts>(at);
       if (part_of(facts) == part) records.push_back({facts, at});
       at += facts.bytes;
     }
+    const std::vector<Node> labels = link_labels(records);
     if (seed) shuffle_by(records, hashed(*seed, next));
     visit(records);
   }

@@ -31,6 +31,8 @@ struct Facts {
 struct Record {
   Facts facts;
   const char* packed;
+  /// The labels of all records of this text. After a shuffle they need `Corpus::keep_texts_whole`.
+  std::span<const Node> labels{};
   void unpack(Item& item) const;
 };
 
@@ -52,9 +54,10 @@ class Corpus {
   Corpus(const char* op, const Next& next, std::size_t in_memory = std::size_t{1} << 26);
 
   /// Holds out about this fraction of the texts, but none whose hash is in `spared`, and never a
-  /// whole class.
+  /// whole class, unless the fraction is 1.
   void hold_out(double share, std::vector<Lot> spared);
-  void hold_out_all();
+  /// Makes shuffles read the records of a multi-label text together. This changes their order.
+  void keep_texts_whole() { runs_ = text_runs_; }
   /// Returns the hashes that fall within the held-out fraction, but whose texts are trained on.
   [[nodiscard]] std::vector<Lot> learnt_lots(double share) const;
   /// Iterates over a part of the corpus, some megabytes at a time. With a seed it shuffles short
@@ -66,9 +69,6 @@ class Corpus {
   [[nodiscard]] const std::unordered_map<Node, ClassTexts>& classes() const { return classes_; }
   /// The number of items that are a class's name.
   [[nodiscard]] std::size_t names() const { return names_; }
-  [[nodiscard]] std::int64_t classes_without_texts() const {
-    return std::ranges::count_if(classes_, [](const auto& one) { return one.second.texts == 0; });
-  }
   [[nodiscard]] double mean_weight() const { return weight_ / static_cast<double>(size_); }
   [[nodiscard]] double mean_words() const {
     return static_cast<double>(words_) / static_cast<double>(size_);
@@ -78,11 +78,12 @@ class Corpus {
  private:
   class Packer;
   [[nodiscard]] Part part_of(const Facts& facts) const;
-  void append_run(std::size_t run, std::string& out) const;
+  void append_run(std::uint64_t begin, std::uint64_t end, std::string& out) const;
 
   std::string memory_;
   std::unique_ptr<io::File> file_;
   std::vector<std::uint64_t> runs_{0};  // the byte offsets of the runs, and the end of the last
+  std::vector<std::uint64_t> text_runs_{0};  // likewise, for runs that never split a text
   std::unordered_map<Node, ClassTexts> classes_;
   std::vector<Lot> spared_lots_;  // sorted
   std::size_t size_ = 0, held_ = 0, names_ = 0, words_ = 0;

@@ -17,7 +17,6 @@ namespace {
 // Constants tuned on the data sets of bench/bench_classify.py. Stored models depend on them.
 constexpr float kTermsLength = 2.0F;
 constexpr float kLargestMeanSquare = 16.0F;
-constexpr float kBiasInput = 0.5F;
 constexpr double kMostDeviations = 8.0;
 
 // When unknown words are left out of a text, together they weigh as much as this many unknown
@@ -56,9 +55,8 @@ class KeyCounts {
   }
 
   [[nodiscard]] std::size_t size() const { return counts_.size(); }
-  [[nodiscard]] bool has(Key key) const { return index_.find(key) != KeyIndex::kAbsent; }
   [[nodiscard]] std::uint32_t texts(Key key) const {
-    return has(key) ? counts_[index_.find(key)].texts : 0;
+    return index_.has(key) ? counts_[index_.find(key)].texts : 0;
   }
 
   // Returns (count, key) pairs, the most frequent first.
@@ -113,8 +111,8 @@ KeyCounts count_ngrams(const Corpus& corpus, std::size_t room, Vocabulary& vocab
       words.add_pairs(keys);
       for (std::size_t i = 0; i < words.size(); ++i) {
         words.add_parts(i, keys);
-        if (list.size() < kMostWordBytes && listed.find(words.sum_key(i)) == KeyIndex::kAbsent &&
-            counts.has(words.key(i))) {
+        if (list.size() < kMostWordBytes && !listed.has(words.sum_key(i)) &&
+            counts.texts(words.key(i)) > 0) {
           const std::string word = words.spelling(i);
           if (word.size() > kLongestSummedWord) continue;
           listed.add(words.sum_key(i));
@@ -138,7 +136,7 @@ class Candidates {
   }
 
   [[nodiscard]] std::size_t size() const { return all_.size(); }
-  [[nodiscard]] bool has(Key key) const { return index_.find(key) != KeyIndex::kAbsent; }
+  [[nodiscard]] bool has(Key key) const { return index_.has(key); }
 
   // A known n-gram keeps its weight.
   void add(Key key, std::uint32_t texts, bool is_preferred) {
@@ -179,8 +177,7 @@ class Candidates {
 };
 
 std::int64_t count_absent(const Vocabulary& v, std::span<const Key> keys) {
-  return std::ranges::count_if(keys,
-                               [&](Key key) { return v.index.find(key) == KeyIndex::kAbsent; });
+  return std::ranges::count_if(keys, [&](Key key) { return !v.index.has(key); });
 }
 
 Numbers word_sums(const Numbers& rows, std::size_t dim, Vocabulary& vocabulary) {
@@ -188,12 +185,10 @@ Numbers word_sums(const Numbers& rows, std::size_t dim, Vocabulary& vocabulary) 
   Numbers out;
   Words word;
   for (std::size_t column = 0; column < vocabulary.columns(); ++column) {
-    for (std::string_view rest = vocabulary.words[column]; !rest.empty();) {
+    for (const std::string_view spelling : split(vocabulary.words[column], " ")) {
       check_interrupt();
-      const std::size_t bytes = std::min(rest.find(' '), rest.size() - 1) + 1;
-      word.read(rest.substr(0, bytes), column);
-      rest.remove_prefix(bytes);
-      if (word.size() != 1 || vocabulary.index.find(word.sum_key(0)) != KeyIndex::kAbsent) continue;
+      word.read(spelling, column);
+      if (word.size() != 1 || vocabulary.index.has(word.sum_key(0))) continue;
       Keys keys;
       std::vector<Term> terms;
       word.add_parts(0, keys);
@@ -352,8 +347,7 @@ void add_ngrams(const char* op, const Corpus& corpus, std::size_t most, Model& m
   Vocabulary& v = model.vocabulary;
   KeyIndex of_names;
   const KeyCounts counts = count_ngrams(corpus, std::max(kLeastCounted, 2 * most), v, of_names);
-  const Keys old(v.index.keys().begin(),
-                 v.index.keys().begin() + static_cast<std::ptrdiff_t>(v.ngrams));
+  const Keys old(v.index.keys().data(), v.index.keys().data() + v.ngrams);
   Candidates candidates(model);
   const bool keeps_single = counts.size() <= kFewNgrams;
   for (const auto& [texts, key] : counts.frequent(keeps_single ? 1 : 2)) {

@@ -9,6 +9,9 @@
 
 namespace spiraltorch::classify {
 
+/// The constant first coordinate of an item's vector. Stored models depend on it.
+inline constexpr float kBiasInput = 0.5F;
+
 /// N-gram dropout: which n-grams of a text one training pass leaves out.
 struct Dropout {
   std::uint32_t below = 0;  ///< the dropped fraction, times 2³²

@@ -142,7 +142,7 @@ class IndicatorReader {
 
   // Unnamed columns take their names from the earlier training, or else their numbers.
   void name_columns(std::size_t count) {
-    std::vector<std::string> names = task_.label_columns;
+    std::vector<std::string> names = task_.names.label;
     const Model* before = task_.before;
     std::set<std::string_view> nodes;
     if (before != nullptr) nodes.insert(before->tree.names.begin(), before->tree.names.end());
@@ -204,7 +204,7 @@ class ExampleReader {
     features = task.before->vocabulary.features();
   }
 
-  Corpus read(const Model& model) {
+  Intake read(const Model& model) {
     const Corpus::Next next = [this](Item& item, Facts& facts) {
       if (has_rows_ && !next_row(item, facts)) end_rows();
       if (!has_rows_ && !next_leaf(item, facts)) return false;
@@ -224,7 +224,7 @@ class ExampleReader {
       warn_data(text(task_.op, ": left out rows without a label: ", unlabelled_,
                      " (the first is row ", first_unlabelled_, ", counted from 0)"));
     }
-    return out;
+    return {std::move(out), columns, features, texts(), skipped, is_weighted};
   }
 
   std::size_t columns = 1, features = 0;
@@ -340,10 +340,13 @@ class ExampleReader {
 }  // namespace
 
 Intake take_in(const Task& task, const Model& model, LabelTree& tree, bool is_training) {
-  ExampleReader reader(task, tree, is_training);
-  Corpus corpus = reader.read(model);
-  return {std::move(corpus), reader.columns, reader.features,
-          reader.texts(),    reader.skipped, reader.is_weighted};
+  return ExampleReader(task, tree, is_training).read(model);
+}
+
+void check_length(const char* op, const char* name, std::size_t got, std::size_t expected,
+                  const char* each) {
+  require(got == expected, Errc::length_mismatch, op,
+          text(name, ": got ", got, ", expected ", expected, ", one for each ", each));
 }
 
 void check_item(const char* op, const Item& item, std::int64_t row, std::size_t columns,

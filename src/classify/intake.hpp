@@ -21,6 +21,10 @@ struct Intake {
 [[nodiscard]] Intake take_in(const Task& task, const Model& model, LabelTree& tree,
                              bool is_training);
 
+/// Rejects an argument that does not have one entry for `each` of the expected things.
+void check_length(const char* op, const char* name, std::size_t got, std::size_t expected,
+                  const char* each);
+
 /// Rejects an item with the wrong number of columns or features, or with non-finite features.
 void check_item(const char* op, const Item& item, std::int64_t row, std::size_t columns,
                 std::size_t features);

@@ -64,10 +64,7 @@ class Labeller {
   }
 
   std::int64_t run(const std::string& path, const std::function<void(std::string_view)>& put) {
-    PathColumns columns = options_.columns;
-    columns.label.clear();
-    columns.weight.reset();
-    TableReader reader(kLabelFile, path, std::move(columns), &model_, TableReader::Labels::none);
+    TableReader reader(kLabelFile, path, options_.columns, &model_, TableReader::Labels::none);
     rows_ = 0;
     bool has_more = read_chunk(reader);
     width_ = reader.names().size();

@@ -8,6 +8,7 @@
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
+#include "classify/words.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "io/graph/paths_dialect.hpp"
@@ -27,8 +28,7 @@ namespace {
 // Whether the '>' is part of a substitution's name, as in "C>T" and "c.76A>T".
 bool joins_letters(std::string_view label, std::size_t sign) {
   const auto is_letter = [label](std::size_t i) {
-    return i < label.size() &&
-           ((label[i] & 0x80) != 0 || ((label[i] | ' ') >= 'a' && (label[i] | ' ') <= 'z'));
+    return i < label.size() && ((label[i] & 0x80) != 0 || io::is_letter(label[i]));
   };
   return is_letter(sign - 1) && is_letter(sign + 1) && !is_letter(sign - 2) && !is_letter(sign + 2);
 }
@@ -39,8 +39,7 @@ std::size_t find_level_sign(std::string_view label) {
   if (label.find('<') != std::string_view::npos) return std::string_view::npos;
   for (std::size_t i = 1; i + 1 < label.size(); ++i) {
     const char before = label[i - 1], after = label[i + 1];
-    const bool compares =
-        after == '=' || (after >= '0' && after <= '9' && (before < '0' || before > '9'));
+    const bool compares = after == '=' || (io::is_digit(after) && !io::is_digit(before));
     const bool is_arrow = before == '-' || before == '=' || before == '>' || after == '>';
     if (label[i] == '>' && !compares && !is_arrow && !joins_letters(label, i)) return i;
   }
@@ -116,12 +115,10 @@ LabelList listed_labels(std::string_view cell, std::string_view between,
   if (between.empty() && io::trimmed(separator) == "|") between = ";";
   if (between.empty() && io::trimmed(separator) == ";") between = "|";
   LabelList out;
-  while (!cell.empty()) {
-    const auto label =
-        cell.substr(0, between.empty() ? cell.find_first_of(";|") : cell.find(between));
-    out.push_back({std::string(label)});
-    cell.remove_prefix(
-        std::min(cell.size(), label.size() + std::max<std::size_t>(between.size(), 1)));
+  for (const std::string_view part : split(cell, between.empty() ? ";" : between)) {
+    for (const std::string_view label : split(part, between.empty() ? "|" : between)) {
+      out.push_back({std::string(label)});
+    }
   }
   return out;
 }
@@ -487,13 +484,9 @@ void LabelReader::warn_of_labels() const {
 
 Node LabelReader::node_of(std::span<const std::string_view> cells, std::int64_t row) {
   levels_.clear();
-  for (std::string_view rest : cells) {
-    while (!rest.empty()) {
-      const std::string_view level =
-          cells.size() == 1 ? rest.substr(0, rest.find(separator_)) : rest;
-      if (!io::trimmed(level).empty()) levels_.push_back(io::trimmed(level));
-      rest.remove_prefix(std::min(rest.size(), level.size() + separator_.size()));
-    }
+  const auto path = split(cells.size() == 1 ? cells[0] : "", separator_);
+  for (const std::string_view level : cells.size() == 1 ? std::span(path) : cells) {
+    if (!io::trimmed(level).empty()) levels_.push_back(io::trimmed(level));
   }
   if (tree_.by_name && !levels_.empty())
     return named(cells.size() == 1 ? io::trimmed(cells[0]) : "", row);

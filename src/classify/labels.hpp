@@ -121,9 +121,11 @@ struct Head {
   std::size_t widest = 0;  ///< the largest range in `below`
 };
 
-/// Calls `f(range, row)` for each softmax of the tree head on the path to a class, deepest first.
+/// Calls `f(range, row)` for each softmax on the path to a class, deepest first. The flat head has
+/// only one.
 template <class F>
 void each_fork(const LabelTree& tree, const Head& head, Node node, F&& f) {
+  if (head.flat) return f(head.below[kTop], head.stay_rows[node]);
   if (head.below[node].size > 1) f(head.below[node], head.stay_rows[node]);
   for (; node != kTop; node = tree.parents[node]) {
     const Head::Range range = head.below[tree.parents[node]];

@@ -69,7 +69,8 @@ struct StoredLayer {
   std::shared_ptr<const void> owner{};
 };
 
-/// A logistic model of a label's probability, from its softmax value and the largest softmax value.
+/// A logistic model of a label's probability, from its output and the text's largest output. The
+/// outputs are those of `Scorer::shares`.
 struct LabelOdds {
   std::array<float, 3> weights{2.0F, 0.0F, 2.0F};
 
@@ -80,6 +81,13 @@ struct LabelOdds {
     return 1 / (1 + std::exp(-(weights[0] * x[0] + weights[1] * x[1] + weights[2] * x[2])));
   }
 };
+
+/// The label odds of sigmoids before calibration. Sigmoids that were trained on few texts
+/// underestimate the odds of new texts, so the odds are multiplied by e.
+inline constexpr LabelOdds kSigmoidOdds{{1.0F, 1.0F, 1.0F}};
+
+/// The odds of a logit. They are bounded, so that neither they nor their squares are subnormal.
+[[nodiscard]] inline float odds_of(float x) { return std::exp(std::clamp(x, -30.0F, 30.0F)); }
 
 /// A trained classifier, which is immutable once published. An item's vector is a weighted sum of
 /// rows of `inputs`, and a score is its dot product with a row of `outputs`.
@@ -102,6 +110,7 @@ struct Model {
   std::optional<semantic::CentredEncoder> encoder{};  ///< replaces `inputs`
   std::int64_t sentence_dim = 0;
   bool multilabel = false;
+  bool has_sigmoids = false;  ///< the flat head has a sigmoid for each label instead of a softmax
   LabelOdds odds{};
   float threshold = 0.5F;
   float least_evidence = 0.0F;  ///< below it, a text is off-topic; see Scorer::evidence

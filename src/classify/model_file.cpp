@@ -18,6 +18,8 @@ constexpr const char* kSecondFormat = "spiraltorch.filing/2";
 constexpr const char* kThirdFormat = "spiraltorch.filing/3";
 // The format tag of models of long documents, which weight repeated words sublinearly.
 constexpr const char* kFourthFormat = "spiraltorch.filing/4";
+// The format tag of multi-label models with a sigmoid for each label.
+constexpr const char* kFifthFormat = "spiraltorch.filing/5";
 constexpr const char* kAModel = "what PathClassifier.save or `spiraltorch train` wrote";
 
 template <class Options, class F>
@@ -70,6 +72,10 @@ SafetensorsMetadata metadata_of(const PathClassifierOptions& options, const Mode
     facts.set("odds", model->odds.weights);
     facts.set("threshold", model->threshold);
     facts.set("least_evidence", model->least_evidence);
+  }
+  if (model->has_sigmoids) {
+    out["format"] = kFifthFormat;
+    facts.set("sublinear", model->vocabulary.is_sublinear);
   }
   out["model"] = facts.dump();
   return out;
@@ -139,6 +145,7 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
     m.tree.labels = facts.value("labels", m.tree.labels);
     for (const Node node : facts.value("from_names", std::vector<Node>()))
       m.from_names.insert(node);
+    m.vocabulary.is_sublinear = facts.value("sublinear", stored.note("format") == kFourthFormat);
     m.odds.weights = facts.value("odds", m.odds.weights);
     m.threshold = facts.value("threshold", m.threshold);
     m.least_evidence = facts.value("least_evidence", m.least_evidence);
@@ -163,9 +170,10 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
   stored.copy("learnt_lots", stored.finite_view<Lot>("learnt_lots").size(), m.learnt_lots);
   read_tree(stored, m.multilabel, m.tree);
   m.head = {m.tree, m.head.flat};
+  m.has_sigmoids = stored.note("format") == kFifthFormat;
+  stored.need(!m.has_sigmoids || m.multilabel, "sigmoids for a single label");
   Vocabulary& v = m.vocabulary;
   v.feature_weight = static_cast<float>(options.feature_weight);
-  v.is_sublinear = stored.note("format") == kFourthFormat;
   read_vocabulary(stored, v);
   stored.need(!m.encoder || v.features() == 0, "features beside an encoder");
   const auto owner = stored.owner();
@@ -188,10 +196,9 @@ PathClassifier with_stored_options(const StoredArrays& stored,
   const std::string format = stored.note("format");
   stored.need(format.starts_with("spiraltorch.filing/"), "another kind of file");
   stored.need(format == kModelFormat || format == kSecondFormat || format == kThirdFormat ||
-                  format == kFourthFormat,
+                  format == kFourthFormat || format == kFifthFormat,
               "a classifier that needs a later release");
   encoder = semantic::recorded_encoder(stored.path, stored.file.metadata, std::move(encoder));
-  PathClassifier out;
   try {
     const Json all = Json::parse(stored.note("options"));
     PathClassifierOptions options;
@@ -202,13 +209,12 @@ PathClassifier with_stored_options(const StoredArrays& stored,
     options.label_separator = all.value<std::string>("label_separator", "");
     options.reject_off_topic = all.value("reject_off_topic", true);
     options.encoder = std::move(encoder);
-    out = PathClassifier(options);
+    return PathClassifier(options);
   } catch (const JsonError& e) {
     stored.refuse(e.what());
   } catch (const InvalidArgument&) {
     stored.refuse("options out of range");
   }
-  return out;
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 #include <span>
 
 #include "base/columns.hpp"
-#include "base/json.hpp"
+#include "base/json_fields.hpp"
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
@@ -89,8 +89,6 @@ std::string summary_of(const PathReport& r) {
   return out + '\n' + scope_of(r);
 }
 
-Json number_or_null(std::optional<double> value) { return value ? Json(*value) : Json(); }
-
 template <class T, class F>
 Json listed(const std::vector<T>& all, F&& as_object) {
   Json out = Json::array();
@@ -170,12 +168,12 @@ std::string PathReport::text() const {
 }
 
 std::string PathReport::json() const {
-  using classify::listed, classify::number_or_null;
+  using classify::listed;
   const auto of_sure = [](const Sure& s) {
     return Json{{"sure", s.sure},
                 {"answered", s.answered},
                 {"complete", s.complete},
-                {"right", number_or_null(s.right)}};
+                {"right", FieldWriter<>::json_of(s.right)}};
   };
   const auto of_confusion = [](const Confusion& c) {
     return Json{{"first", c.first}, {"second", c.second}, {"texts", c.texts}};
@@ -202,9 +200,9 @@ std::string PathReport::json() const {
            {"from_names", from_names},
            {"unknown_labels", unknown_labels},
            {"weighted_training", weighted_training},
-           {"accuracy", number_or_null(accuracy)},
-           {"distance", number_or_null(distance)},
-           {"calibration_error", number_or_null(calibration_error)},
+           {"accuracy", FieldWriter<>::json_of(accuracy)},
+           {"distance", FieldWriter<>::json_of(distance)},
+           {"calibration_error", FieldWriter<>::json_of(calibration_error)},
            {"levels", levels},
            {"sure", listed(sure, of_sure)},
            {"confusions", listed(confusions, of_confusion)},

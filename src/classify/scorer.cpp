@@ -71,6 +71,10 @@ void Scorer::take(std::span<const Item> items) {
   const std::size_t classes = model_.head.choices.size();
   for (std::size_t i = 0; i < items.size(); ++i) {
     float* scores = &shares_[i * stride];
+    if (model_.has_sigmoids) {
+      std::transform(scores, scores + classes, scores, odds_of);
+      continue;
+    }
     if (model_.damping > 0.0F) kernels_.damp(scores, classes, model_.damping * model_.temperature);
     best_rows_[i] = kernels_.softmax(scores, classes, 1.0F);
   }
@@ -89,17 +93,19 @@ float Scorer::evidence_of(const Item& item, std::span<float> vector) {
 
 // Scales the vector up to compensate for empty columns, and returns the evidence: the original norm
 // times the fourth root of the scale factor. The full factor would give any text with an empty
-// column enough evidence. If unknown words mask the known ones, the vector is replaced by that of
-// the known words alone.
+// column enough evidence. Models with sigmoids take the root's cube: their vectors seldom reach the
+// bound of the norm, so an empty column shortens them more. If unknown words mask the known ones,
+// the vector is replaced by that of the known words alone.
 float Scorer::ngram_evidence(const Item& item, std::span<float> vector) {
   const std::vector<float>& weights = model_.vocabulary.column_weights;
   const float all = std::accumulate(weights.begin(), weights.end(), 0.0F);
-  const auto complete = [all](std::span<float> x, float filled) {
+  const auto complete = [&](std::span<float> x, float filled) {
     const float length = std::sqrt(std::inner_product(x.begin() + 1, x.end(), x.begin() + 1, 0.0F));
     if (filled <= 0.0F || filled >= all) return length;
     for (float& number : x) number *= all / filled;
     finish_vector(x);
-    return length * std::sqrt(std::sqrt(all / filled));
+    const float root = std::sqrt(std::sqrt(all / filled));
+    return length * (model_.has_sigmoids ? root * root * root : root);
   };
 
   float filled = 0.0F;
@@ -130,7 +136,7 @@ NodeScore Scorer::flat_prediction(std::size_t item, std::size_t row) const {
     const Head::Range range = model_.head.below[node];
     while (begin > range.begin) sum += row_shares[--begin];
     while (end < range.begin + range.size) sum += row_shares[end++];
-    out.levels[tree.depths[node] - 1] = std::min(sum, 1.0F);
+    out.levels[tree.depths[node] - 1] = model_.has_sigmoids ? sum : std::min(sum, 1.0F);
   }
   return out;
 }
@@ -218,7 +224,10 @@ std::vector<NodeScore> Scorer::shares(std::size_t item, std::size_t k) {
 float Scorer::confidence(std::size_t item, Node node) {
   const Head& head = model_.head;
   if (!model_.tree.has_class(node)) return 0.0F;
-  if (head.flat) return shares_[item * model_.panels.stride() + head.stay_rows[node]];
+  if (head.flat) {
+    const float share = shares_[item * model_.panels.stride() + head.stay_rows[node]];
+    return model_.has_sigmoids ? share / (1 + share) : share;
+  }
   float out = 1.0F;
   each_fork(model_.tree, head, node, [&](Head::Range range, std::uint32_t row) {
     fork(item, range, out);

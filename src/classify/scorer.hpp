@@ -39,8 +39,8 @@ class Scorer {
   void take(std::span<const Item> items);
   [[nodiscard]] NodeScore best(std::size_t item);
   [[nodiscard]] std::vector<NodeScore> top(std::size_t item, std::size_t k);
-  /// Like `top`, but returns raw softmax outputs. In a multi-label model these are not yet
-  /// probabilities, and may include kTop.
+  /// Like `top`, but returns raw outputs: those of the softmax, or the odds of the sigmoids. In a
+  /// multi-label model these are not yet probabilities, and may include kTop.
   [[nodiscard]] std::vector<NodeScore> shares(std::size_t item, std::size_t k);
   /// Measures how much of an item a multi-label model recognises; 0 for an empty text. The softmax
   /// cannot show this, because its outputs sum to 1 for any text.

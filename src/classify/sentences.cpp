@@ -57,11 +57,7 @@ Tensor sums_by_row(const Model& model, const Corpus& corpus, std::int64_t width)
         semantic::add_scaled(rows[row], item.features,
                              static_cast<float>(record.facts.weight / corpus.mean_weight()));
       };
-      if (model.head.flat) {
-        add({}, model.head.stay_rows[record.facts.label]);
-      } else {
-        each_fork(model.tree, model.head, record.facts.label, add);
-      }
+      each_fork(model.tree, model.head, record.facts.label, add);
     }
   });
   return sums;

@@ -12,7 +12,7 @@ namespace spiraltorch::classify {
 namespace {
 
 // Chosen on the sets of bench/bench_classify.py.
-constexpr float kOutputRate = 0.25F;    // relative to the input layer's rate
+constexpr float kOutputRate = 0.25F;    // relative to `lr`; with sigmoids, that of both layers
 constexpr float kSentenceRate = 0.75F;  // the relative rate with an encoder
 constexpr float kSoftFall = 3.0F;       // the soft target's decay from one level to the next
 constexpr std::uint32_t kMostRelatives = 400;
@@ -53,9 +53,7 @@ Stepper::Stepper(const Model& model, const Model* before, const PathClassifierOp
   }
   const auto add_row = [this](Head::Range, std::uint32_t row) { new_rows_.insert(row); };
   for (Node node = 0; before != nullptr && node < model.tree.size(); ++node) {
-    if (!model.is_new(node, *before)) continue;
-    model.head.flat ? add_row({}, model.head.stay_rows[node])
-                    : each_fork(model.tree, model.head, node, add_row);
+    if (model.is_new(node, *before)) each_fork(model.tree, model.head, node, add_row);
   }
   if (!model.head.flat) return;
   panels_ = {layers.outputs.rows, dim_};
@@ -113,29 +111,42 @@ void Stepper::look(std::size_t begin, std::size_t end, std::uint64_t seed) {
   for (std::size_t text = begin; text < end; ++text) vector_gradients_[text * dim_] = 0.0F;
 }
 
-// Cross entropy with a target that is spread over the classes below each of the label's
-// ancestors.
-void Stepper::flat_gradients(std::size_t begin, std::size_t end) {
+// A label's target is spread over the classes below each of its ancestors.
+void Stepper::subtract_target(Node label, float weight, float* gradient) const {
   const Head& head = model_.head;
   const std::vector<Node>& parents = model_.tree.parents;
+  float share = model_.encoder ? 0 : weight * static_cast<float>(options_.soft);
+  for (Node node = head.below[label].size > 1 ? label : parents[label];; node = parents[node]) {
+    const Head::Range range = head.below[node];
+    if (range.size > kMostRelatives || range.size == head.choices.size()) break;
+    const float each = share / static_cast<float>(range.size);
+    for (float& number : std::span(gradient + range.begin, range.size)) number -= each;
+    weight -= share;
+    share /= kSoftFall;
+  }
+  gradient[head.stay_rows[label]] -= weight;
+}
+
+// The gradient of the cross entropy is the probabilities minus the targets. A multi-label text has
+// one record for each label. With sigmoids each record has all labels, and part of the weight.
+void Stepper::flat_gradients(std::size_t begin, std::size_t end) {
+  const Head& head = model_.head;
   const std::size_t stride = panels_.stride(), classes = head.choices.size();
   panels_.score(&vectors_[begin * dim_], end - begin, &score_gradients_[begin * stride]);
   for (std::size_t text = begin; text < end; ++text) {
     float* gradient = &score_gradients_[text * stride];
     const Node label = batch_[text].facts.label;
-    float own = weight_of(text),
-          share = model_.encoder ? 0 : own * static_cast<float>(options_.soft);
-    kernels_.softmax(gradient, classes, own);
-    const float factor = share_of(text, head.below[kTop], gradient, head.stay_rows[label]);
-    for (Node node = head.below[label].size > 1 ? label : parents[label];; node = parents[node]) {
-      const Head::Range range = head.below[node];
-      if (range.size > kMostRelatives || range.size == classes) break;
-      const float each = share / static_cast<float>(range.size);
-      for (float& number : std::span(gradient + range.begin, range.size)) number -= each;
-      own -= share;
-      share /= kSoftFall;
+    const float weight = weight_of(text);
+    if (model_.has_sigmoids) {
+      for (float& number : std::span(gradient, classes)) number = weight / (1 + odds_of(-number));
+    } else {
+      kernels_.softmax(gradient, classes, weight);
     }
-    gradient[head.stay_rows[label]] -= own;
+
+    const auto labels = model_.has_sigmoids ? batch_[text].labels : std::span(&label, 1);
+    const float share = share_of(text, head.below[kTop], gradient, head.stay_rows[label]);
+    for (const Node node : labels) subtract_target(node, weight, gradient);
+    const float factor = share / static_cast<float>(labels.size());
     if (factor == 1.0F) continue;
     for (float& number : std::span(gradient, classes)) number *= factor;
   }
@@ -176,7 +187,8 @@ void Stepper::move_classes(std::size_t begin, const Descent& descent, Desk& desk
 
 void Stepper::move_rows(std::size_t owner, std::size_t owners, float rate) {
   Desk& desk = desks_[owner];
-  const Descent inputs{layers_.inputs.rows.data(), layers_.inputs.squares.data(), dim_, rate};
+  const Descent inputs{layers_.inputs.rows.data(), layers_.inputs.squares.data(), dim_,
+                       rate * (model_.has_sigmoids ? kOutputRate : 1.0F)};
   const Descent outputs{layers_.outputs.rows.data(), layers_.outputs.squares.data(), dim_,
                         rate * (model_.encoder ? kSentenceRate : kOutputRate)};
   const auto owned = [&](std::span<const Term> terms) -> std::span<const Term> {

@@ -49,6 +49,7 @@ class Stepper {
   [[nodiscard]] float share_of(std::size_t text, Head::Range range, const float* scores,
                                std::uint32_t right) const;
   void look(std::size_t begin, std::size_t end, std::uint64_t seed);
+  void subtract_target(Node label, float weight, float* gradient) const;
   void flat_gradients(std::size_t begin, std::size_t end);
   void tree_gradient(std::size_t text, Desk& desk);
   void move_classes(std::size_t begin, const Descent& descent, Desk& desk);

@@ -26,10 +26,6 @@ namespace {
 
 using ColumnList = std::vector<std::string>;
 
-bool has_column(const ColumnList& names, const std::string& name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
-}
-
 ColumnList expanded(const ColumnList& patterns, const ColumnList& header,
                     const ColumnList& excluded) {
   ColumnList out;
@@ -37,7 +33,7 @@ ColumnList expanded(const ColumnList& patterns, const ColumnList& header,
     const std::size_t before = out.size();
     for (const std::string& name : header) {
       if (pattern.ends_with('*') && name.starts_with(pattern.substr(0, pattern.size() - 1)) &&
-          !has_column(excluded, name)) {
+          std::ranges::count(excluded, name) == 0) {
         out.push_back(name);
       }
     }
@@ -69,11 +65,11 @@ void match_inputs(const ColumnList& trained, ColumnList& given) {
 // more or fewer levels than before.
 void match_levels(const ColumnList& trained, ColumnList& given) {
   ColumnList known = given;
-  std::erase_if(known, [&](const std::string& name) { return !has_column(trained, name); });
+  std::erase_if(known, [&](auto& name) { return std::ranges::count(trained, name) == 0; });
   std::ranges::stable_sort(known, {}, [&](auto& name) { return std::ranges::find(trained, name); });
   auto next = known.begin();
   for (std::string& name : given) {
-    if (has_column(trained, name)) name = *next++;
+    if (std::ranges::count(trained, name) > 0) name = *next++;
   }
 }
 
@@ -201,6 +197,10 @@ TableReader::TableReader(const char* op, const std::string& path, PathColumns co
       columns_(with_unnamed_columns(std::move(columns))),
       labels_wanted_(labels),
       call_("read", io::size_to_read(path), LongCall::Counts::bytes) {
+  if (is_predicting()) {
+    columns_.label.clear();
+    columns_.weight.reset();
+  }
   const PathColumns given = columns_;
   if (model != nullptr) {
     match_inputs(model->text_columns, columns_.text);
@@ -420,14 +420,10 @@ void TableReader::read_record(Example& out) const {
 namespace spiraltorch {
 
 TextRows PathClassifier::read_texts(const std::string& path, const PathColumns& columns) {
-  classify::TableReader reader("read_texts", path,
-                               {.text = columns.text,
-                                .delimiter = columns.delimiter,
-                                .encoding = columns.encoding,
-                                .part = columns.part,
-                                .lines = columns.lines,
-                                .header = columns.header},
-                               nullptr, classify::TableReader::Labels::none);
+  PathColumns texts = columns;
+  texts.features.clear();
+  classify::TableReader reader("read_texts", path, texts, nullptr,
+                               classify::TableReader::Labels::none);
   TextRows out;
   for (classify::Example example; reader.next(example);) {
     out.add_row();
@@ -443,7 +439,7 @@ PathReport PathClassifier::evaluate_file(const std::string& path, const PathColu
   const PathFitOptions given{.suspects = suspects};
   return classify::evaluate({kOp, options_, given, &model(kOp),
                              [&](classify::Example& out) { return reader.next(out); },
-                             reader.columns().label});
+                             reader.column_names()});
 }
 
 PathReport PathClassifier::fit_file(const std::string& path, const PathColumns& columns,
@@ -459,9 +455,7 @@ PathReport PathClassifier::fit_file(const std::string& path, const PathColumns& 
   classify::TableReader reader(kOp, path, columns, before, classify::labels_of(options_));
   auto trained = classify::train({kOp, options_, options, before,
                                   [&](classify::Example& out) { return reader.next(out); },
-                                  reader.columns().label});
-  const PathColumns& read = reader.columns();
-  classify::store_names({read.text, read.label, read.features}, *trained.model);
+                                  reader.column_names()});
   model_ = trained.model;
   return std::move(trained.report);
 }

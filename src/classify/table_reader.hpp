@@ -31,7 +31,9 @@ class TableReader {
   /// The column names so far; later JSON objects may add keys.
   [[nodiscard]] const std::vector<std::string>& names() const;
   /// The columns, with patterns expanded.
-  [[nodiscard]] const PathColumns& columns() const { return columns_; }
+  [[nodiscard]] PathColumnNames column_names() const {
+    return {columns_.text, columns_.label, columns_.features};
+  }
 
  private:
   [[nodiscard]] std::vector<std::size_t> places_of(const char* what,

@@ -22,9 +22,9 @@ struct Task {
   const char* op;
   const PathClassifierOptions& options;
   const PathFitOptions& fit;
-  const Model* before;                       ///< the model that is updated or evaluated
-  std::function<bool(Example&)> next;        ///< false at the end
-  std::vector<std::string> label_columns{};  ///< the column names, if there are any
+  const Model* before;                 ///< the model that is updated or evaluated
+  std::function<bool(Example&)> next;  ///< false at the end
+  PathColumnNames names{};             ///< the column names, if there are any
 };
 
 /// The upper bound of options that count something.

@@ -37,9 +37,9 @@ constexpr double kDocumentWords = 40, kMostDropout = 0.9;
 // Lower bounds on the epochs and the gradient weight that an update gives to classes the model
 // already has. Tuned on the data sets of bench/bench_update.py.
 constexpr double kLeastKnownEpochs = 3, kLeastKnownWeight = 0.1;
-// The weight of the largest softmax value in uncalibrated label odds. With 0, the best labels of
-// all texts would be equally confident.
-constexpr float kUncalibratedSlope = 0.25F;
+// The label odds of a softmax that has too few texts to calibrate. Without a weight for the largest
+// output, the best labels of all texts would be equally confident.
+constexpr LabelOdds kUncalibratedSoftmax{{2.0F, 0.25F, 2.0F}};
 
 // An update never holds out a text that the model was already trained on.
 void hold_out(const Task& task, Corpus& corpus, Model& model) {
@@ -55,11 +55,7 @@ void hold_out(const Task& task, Corpus& corpus, Model& model) {
 Vocabulary first_vocabulary(const Task& task, const Intake& intake, const Corpus& corpus) {
   std::vector<double> weights = task.options.column_weights;
   if (weights.empty()) weights.assign(intake.columns, 1.0);
-  if (weights.size() != intake.columns) {
-    fail(Errc::length_mismatch, task.op,
-         text("column_weights: got ", weights.size(), ", expected ", intake.columns,
-              ", one for each column of text"));
-  }
+  check_length(task.op, "column_weights", weights.size(), intake.columns, "column of text");
   double length = 0.0;
   for (const double weight : weights) length = std::hypot(length, weight);
   Vocabulary out{.feature_weight = static_cast<float>(task.options.feature_weight)};
@@ -81,6 +77,22 @@ Layer random_layer(std::size_t rows, std::size_t dim, std::uint64_t seed) {
   return out;
 }
 
+// A new model's n sigmoids start at the odds 1 / (e n), since most labels are absent. In an update,
+// a new class starts as the mean of the known ones, which have learnt to reject most texts.
+void start_sigmoids(const Model* before, std::size_t dim, Layer& outputs) {
+  Numbers first(dim);
+  if (before == nullptr) {
+    first[0] = -(1 + std::log(static_cast<float>(outputs.squares.size()))) / kBiasInput;
+  } else {
+    std::vector<Term> mean(before->outputs.squares.size());
+    for (std::uint32_t row = 0; row < mean.size(); ++row) {
+      mean[row] = {row, 1 / static_cast<float>(mean.size())};
+    }
+    kernels().halves.sum(before->outputs.rows.data(), dim, mean, first.data());
+  }
+  for (std::size_t i = 0; i < outputs.rows.size(); ++i) outputs.rows[i] = first[i % dim];
+}
+
 Layers first_layers(const Task& task, const Model& model) {
   const std::size_t dim = model.dim, inputs = model.vocabulary.learnt();
   const std::size_t outputs = model.head.choices.size();
@@ -92,6 +104,7 @@ Layers first_layers(const Task& task, const Model& model) {
   }
   Layers out{random_layer(inputs, dim, task.options.seed),
              {Numbers(outputs * dim), std::vector<float>(outputs)}};
+  if (model.has_sigmoids) start_sigmoids(task.before, dim, out.outputs);
   if (task.before == nullptr) return out;
   const Model& before = *task.before;
   const auto keep = [dim](const StoredLayer& from, std::size_t row, Layer& to,
@@ -248,7 +261,6 @@ PathReport report_on(const Model& model, const LabelTree& tree, const Corpus& co
 void calibrate_multilabel(const Task& task, const Corpus& corpus, Model& model) {
   const bool is_recalibrated = calibrate_labels(corpus, model);
   model.least_evidence = least_evidence(model, corpus);
-  if (task.before == nullptr && !is_recalibrated) model.odds.weights[1] = kUncalibratedSlope;
   if (task.before == nullptr) return;
   model.least_evidence = std::min(model.least_evidence, task.before->least_evidence);
   if (!is_recalibrated && model.calibrated_by > 0 &&
@@ -260,6 +272,13 @@ void calibrate_multilabel(const Task& task, const Corpus& corpus, Model& model) 
   }
 }
 
+// Stores the column names in the model. An update without names keeps the previous ones.
+void store_names(const PathColumnNames& names, Model& model) {
+  if (!names.text.empty()) model.text_columns = names.text;
+  if (!names.features.empty()) model.feature_columns = names.features;
+  if (!io::has_titles(model.label_columns, names.label)) model.label_columns = names.label;
+}
+
 // Trains again with the held-out texts, from the vocabulary as it was before the first training.
 void train_on_all(const Task& task, Corpus& corpus, Vocabulary vocabulary, Model& model) {
   // N-gram models train for as many epochs as before, so that the calibration stays valid.
@@ -267,8 +286,7 @@ void train_on_all(const Task& task, Corpus& corpus, Vocabulary vocabulary, Model
   model.texts += static_cast<std::int64_t>(corpus.held());
   corpus.hold_out(0.0, model.learnt_lots);
   model.vocabulary = std::move(vocabulary);
-  if (!model.encoder)
-    add_ngrams(task.op, corpus, static_cast<std::size_t>(task.options.ngrams), model);
+  if (!model.encoder) add_ngrams(task.op, corpus, at(task.options.ngrams), model);
   const PathFitOptions without_file;
   Checkpoint none(task.op, without_file, 0);
   store_layers(descend({"refit", options, task.fit, task.before, {}}, model, corpus, none), model);
@@ -297,10 +315,14 @@ Trained train(const Task& task) {
   if (task.before == nullptr) {
     const bool are_few = model.encoder || model.tree.classes() <= kMostFlatClasses;
     model.head.flat = options.head == "auto" ? are_few : options.head == "flat";
+    model.has_sigmoids = model.multilabel && model.head.flat && !model.encoder &&
+                         !Checkpoint::is_of_softmax(task.op, task.fit);
+    model.odds = model.has_sigmoids ? kSigmoidOdds : kUncalibratedSoftmax;
     if (model.encoder && intake.texts == 0) model.temperature = kZeroShotTemperature;
     model.vocabulary = first_vocabulary(task, intake, corpus);
   }
   model.head = {model.tree, model.head.flat};
+  if (model.has_sigmoids) corpus.keep_texts_whole();
   warn_of_idle_options(task, model);
   // With an encoder, only the output layer is trained, so a second training is cheap.
   const bool trains_twice = corpus.held() > 0 && (model.encoder || corpus.size() < kFewTexts);
@@ -310,23 +332,22 @@ Trained train(const Task& task) {
                model);
 
   const std::string settings = options_text(options);
-  Checkpoint checkpoint(
-      task.op, task.fit,
-      checksum_of(std::as_bytes(std::span(settings)),
-                  checksum_of(std::as_bytes(std::span(model.tree.parents)), corpus.checksum())));
+  const auto data = checksum_of(std::as_bytes(std::span(model.tree.parents)), corpus.checksum());
+  Checkpoint checkpoint(task.op, task.fit, checksum_of(std::as_bytes(std::span(settings)), data),
+                        model.has_sigmoids ? Checkpoint::kOfSigmoids : Checkpoint::kOfSoftmax);
   store_layers(descend(task, model, corpus, checkpoint), model);
   model.multilabel ? calibrate_multilabel(task, corpus, model) : calibrate(corpus, model);
   PathReport report = report_on(model, model.tree, corpus, task);
   report.learnt = intake.texts - report.tested;
-  report.from_names = corpus.classes_without_texts();
+  for (const auto& one : corpus.classes()) report.from_names += one.second.texts == 0 ? 1 : 0;
   if (task.before != nullptr) {
-    const std::size_t added = model.tree.classes() - task.before->tree.classes();
-    report.added_classes = static_cast<std::int64_t>(added);
+    report.added_classes = report.classes - static_cast<std::int64_t>(task.before->tree.classes());
   }
   report.skipped = intake.skipped;
   report.weighted_training = intake.is_weighted;
   if (!model.encoder) count_single_texts(corpus, report);
   if (trains_twice) train_on_all(task, corpus, std::move(first), model);
+  store_names(task.names, model);
   if (CheckpointHold::count == 0) checkpoint.remove();
   return {made, std::move(report)};
 }
@@ -334,17 +355,10 @@ Trained train(const Task& task) {
 PathReport evaluate(const Task& task) {
   LabelTree tree = task.before->tree;
   Intake intake = take_in(task, *task.before, tree, false);
-  Corpus& corpus = intake.corpus;
-  corpus.hold_out_all();
-  PathReport out = report_on(*task.before, tree, corpus, task);
+  intake.corpus.hold_out(1.0, {});
+  PathReport out = report_on(*task.before, tree, intake.corpus, task);
   out.skipped = intake.skipped;
   return out;
-}
-
-void store_names(const PathColumnNames& names, Model& model) {
-  if (!names.text.empty()) model.text_columns = names.text;
-  if (!names.features.empty()) model.feature_columns = names.features;
-  if (!io::has_titles(model.label_columns, names.label)) model.label_columns = names.label;
 }
 
 }  // namespace spiraltorch::classify

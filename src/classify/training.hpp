@@ -19,7 +19,4 @@ struct Trained {
 /// Evaluates `task.before` on all examples.
 [[nodiscard]] PathReport evaluate(const Task& task);
 
-/// Stores the column names in the model. An update without names keeps the previous ones.
-void store_names(const PathColumnNames& names, Model& model);
-
 }  // namespace spiraltorch::classify

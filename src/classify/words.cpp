@@ -20,7 +20,7 @@ constexpr std::array<std::uint32_t, 2> kAlone[]{
     {0x6D4, 0x6D4},   {0x964, 0x965},   {0x1360, 0x1368}, {0x2000, 0x2BFF},  {0x2E00, 0x9FFF},
     {0xF900, 0xFAFF}, {0xFF00, 0xFF9F}, {0xFFE0, 0xFFFF}, {0x1F000, 0x3FFFF}};
 
-// Characters with variant spellings, and their replacements.
+// Characters with variant spellings, and their replacements, in ascending order.
 struct Respelling {
   std::uint32_t first, last;
   std::string_view plain;
@@ -71,8 +71,7 @@ std::string respelt(std::string_view text) {
   std::string out;
   while (!text.empty()) {
     const std::uint32_t code = take_code(text);
-    const auto* row = std::find_if(std::begin(kRespellings), std::end(kRespellings),
-                                   [code](const Respelling& r) { return code <= r.last; });
+    const auto* row = std::ranges::lower_bound(kRespellings, code, {}, &Respelling::last);
     if (row != std::end(kRespellings) && code >= row->first) {
       out += row->plain;
     } else {
@@ -96,6 +95,14 @@ std::uint64_t longer(std::uint64_t hash, std::uint32_t code) {
 }
 
 }  // namespace
+
+std::vector<std::string_view> split(std::string_view text, std::string_view at) {
+  std::vector<std::string_view> out;
+  for (std::size_t begin = 0; begin <= text.size(); begin += out.back().size() + at.size()) {
+    out.push_back(text.substr(begin, text.find(at, begin) - begin));
+  }
+  return out;
+}
 
 void Words::read(std::string_view text, std::size_t column) {
   text = text.substr(0, kLongestText);

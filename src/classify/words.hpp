@@ -23,6 +23,9 @@ using Keys = std::vector<Key>;
   return zspace::mixed(zspace::mixed(a + zspace::kBasis) + b);
 }
 
+/// Splits a text at a separator, which must not be empty. Empty parts are included.
+[[nodiscard]] std::vector<std::string_view> split(std::string_view text, std::string_view at);
+
 /// The lowercased words of one text. A punctuation mark or an ideograph is a word by itself.
 class Words {
  public:
@@ -58,6 +61,7 @@ class KeyIndex {
   static constexpr std::uint32_t kAbsent = 0xFFFFFFFFU;
 
   [[nodiscard]] std::uint32_t find(Key key) const { return slots_[place(key)].number; }
+  [[nodiscard]] bool has(Key key) const { return find(key) != kAbsent; }
   /// Returns the key's number, inserting it if it is new.
   std::uint32_t add(Key key);
   [[nodiscard]] const Keys& keys() const { return keys_; }

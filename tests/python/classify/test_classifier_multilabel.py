@@ -10,8 +10,12 @@ import pandas as pd
 import pyarrow as pa
 import pytest
 from scipy.sparse import csr_array
+from sklearn.feature_extraction.text import TfidfVectorizer
 from sklearn.metrics import f1_score, roc_auc_score
+from sklearn.multiclass import OneVsRestClassifier
+from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import MultiLabelBinarizer
+from sklearn.svm import LinearSVC
 
 from spiraltorch.classify import PathClassifier
 from spiraltorch.hierarchy import Hierarchy
@@ -65,6 +69,34 @@ def test_texts_without_labels_are_negative_examples(head, tags):
     negative = texts[labels.index([])]
     assert classifier.predict(negative).path[0] in tags and classifier.why(negative)
     assert len(classifier.top(negative, 10)) == len(tags)
+
+
+def test_many_labels_of_a_text_are_found_as_well_as_by_a_linear_svm():
+    tags = [f"t{i}" for i in range(30)]
+    (texts, labels), (new, truth) = tagged(1200, tags, 1, 6), tagged(300, tags, 1, 6, seed=1)
+    binarizer = MultiLabelBinarizer(classes=tags)
+    svm = make_pipeline(TfidfVectorizer(), OneVsRestClassifier(LinearSVC()))
+    svm.fit(texts, binarizer.fit_transform(labels))
+    expected = f1_score(binarizer.transform(truth), svm.predict(new), average="micro")
+    assert fitted(texts, labels).evaluate(new, truth).f1 > expected - 0.01
+
+
+def test_each_sigmoid_learns_the_weighted_frequency_of_its_label():
+    """Without calibration, the odds are multiplied by e."""
+    rows = [["a", "b", "c"], ["a", "b"], ["a"], []]
+    classifier = PathClassifier(multilabel=True, hold=0, dropout=0, reject_off_topic=False)
+    classifier.fit(["one text"] * 400, rows * 100, weights=[1, 2, 3, 4] * 100)
+    odds = np.e * np.array([6 / 4, 3 / 7, 1 / 9])
+    found = classifier.predict_proba(["one text"]).numpy()[0]
+    np.testing.assert_allclose(found, odds / (1 + odds), atol=0.02)
+
+
+def test_a_stored_classifier_of_long_documents_keeps_its_results():
+    texts, labels = tagged(40, TAGS, 1, 2)
+    documents = [" ".join([text] * 10 + text.split()[:1] * 20) for text in texts]
+    classifier = fitted(documents, labels)
+    stored = pickle.loads(pickle.dumps(classifier))
+    assert stored.predict_proba(documents).tolist() == classifier.predict_proba(documents).tolist()
 
 
 def test_evaluation_counts_labels_on_texts_that_have_none():

@@ -35,6 +35,7 @@ from conftest import skip_without
         ("0.10.0/recordings.py",),
         ("0.10.0/training.py",),
         ("0.11.0/tables.py",),
+        ("0.11.0/taggers.py",),
         ("0.11.0/tapes.py",),
         ("check_api.py", "--all", "--include", "include"),
     ],
