@@ -2,7 +2,8 @@
 
     bench_few_shot.py shots clinc150.tsv.gz       columns text, domain, intent and split
     bench_few_shot.py products
-    bench_few_shot.py multilabel FOLDER           GoEmotions' {train,test}.tsv, Debian's Packages
+    bench_few_shot.py multilabel FOLDER           GoEmotions' {train,test}.tsv, Debian's Packages,
+                                                  and the folder nlupp of NLU++
     bench_few_shot.py hiclass clinc150.tsv.gz
 
 Needs scikit-learn, and fasttext-wheel and hiclass for their parts.
@@ -14,6 +15,7 @@ Times are CPU seconds on one thread.
 import csv
 import gzip
 import itertools
+import json
 import random
 import re
 import sys
@@ -25,7 +27,11 @@ from pathlib import Path
 import numpy as np
 from sklearn.feature_extraction.text import TfidfVectorizer
 from sklearn.linear_model import LogisticRegression
+from sklearn.metrics import f1_score
+from sklearn.multiclass import OneVsRestClassifier
 from sklearn.pipeline import make_pipeline
+from sklearn.preprocessing import MultiLabelBinarizer
+from sklearn.svm import LinearSVC
 
 import spiraltorch as st
 from spiraltorch.classify import PathClassifier
@@ -69,12 +75,29 @@ def nearest_accuracy(examples: Examples, paths: list[tuple[str, ...]], test: Exa
 
 
 def frequent_labels(train: Examples, test: Examples) -> str:
-    """The baseline for several labels: the most frequent ones."""
+    """The baseline for several labels: the most frequent ones. F1 is that of their best number."""
     counts = Counter(label for _, labels in train for label in labels)
-    best = [label for label, _ in counts.most_common(5)]
-    precision = np.mean([best[0] in labels for _, labels in test])
-    found = sum(label in best for _, labels in test for label in labels)
-    return f"P@1 {precision:.3f}, R@5 {found / sum(len(labels) for _, labels in test):.3f}"
+    truth = Counter(label for _, labels in test for label in labels)
+    found = np.cumsum([truth[label] for label, _ in counts.most_common()])
+    f1 = 2 * found / (np.arange(1, len(found) + 1) * len(test) + truth.total())
+    precision = found[0] / sum(bool(labels) for _, labels in test)
+    return f"P@1 {precision:.3f}, R@5 {found[4] / truth.total():.3f}, micro-F1 {f1.max():.3f}"
+
+
+def linear_svm(train: Examples, test: Examples) -> str:
+    """A default linear SVM for each label, on TF-IDF of words."""
+    start = time.process_time()
+    binarizer = MultiLabelBinarizer().fit(labels for _, labels in train + test)
+    known, truth = (binarizer.transform(labels for _, labels in side) for side in (train, test))
+    model = make_pipeline(TfidfVectorizer(), OneVsRestClassifier(LinearSVC(random_state=0)))
+    model.fit([text for text, _ in train], known)
+    seconds, texts = time.process_time() - start, [text for text, _ in test]
+
+    ranks = np.argsort(-model.decision_function(texts), axis=1)
+    hits = np.take_along_axis(truth, ranks[:, :5], axis=1)
+    precision, recall = hits[:, 0].sum() / truth.any(axis=1).sum(), hits.sum() / truth.sum()
+    f1 = f1_score(truth, model.predict(texts), average="micro")
+    return f"P@1 {precision:.3f}, R@5 {recall:.3f}, micro-F1 {f1:.3f}, {seconds:.1f} s"
 
 
 def few_shot(train: Examples, test: Examples, foreign: list[str]) -> None:
@@ -148,26 +171,39 @@ def debtags(path: Path) -> tuple[Examples, Examples]:
     return sides
 
 
+def intents(folder: Path) -> tuple[Examples, Examples]:
+    """One domain of NLU++. The last four of its 20 folds are the test texts."""
+    sides: tuple[Examples, Examples] = ([], [])
+    for fold in range(20):
+        for row in json.loads((folder / f"fold{fold}.json").read_text(encoding="utf-8")):
+            sides[fold >= 16].append((row["text"], tuple(row.get("intents", ()))))
+    return sides
+
+
 def multilabel(folder: str) -> None:
-    """fastText's one-vs-all in three settings, of which the first is that of its tutorial."""
+    """Beside a linear SVM, and fastText's one-vs-all in three settings, first its tutorial's."""
     import fasttext
 
     sets = {
         "GoEmotions": (emotions(Path(folder, "train.tsv")), emotions(Path(folder, "test.tsv"))),
         "Debian tags": debtags(Path(folder, "Packages")),
+        "NLU++, banking": intents(Path(folder, "nlupp/data/banking")),
+        "NLU++, hotels": intents(Path(folder, "nlupp/data/hotels")),
     }
     for name, sides in sets.items():
         with tempfile.TemporaryDirectory() as temporary:
             train, test = (str(Path(temporary, side)) for side in ("train.txt", "test.txt"))
             for file, examples in zip((train, test), sides, strict=True):
+                # The format is recognised by its first line, so texts without labels come last.
                 lines = (
                     "".join(f"__label__{label} " for label in labels)
                     + " ".join(re.findall(r"\w+|[^\w\s]", text.lower()))
-                    for text, labels in examples
+                    for text, labels in sorted(examples, key=lambda one: not one[1])
                 )
                 Path(file).write_text("\n".join(lines) + "\n", encoding="utf-8")
             print(f"{name}: {len(sides[0])} training and {len(sides[1])} test texts")
             print(f"  the most frequent labels: {frequent_labels(*sides)}")
+            print(f"  linear SVM: {linear_svm(*sides)}")
             for epochs, rate in ((25, 0.5), (5, 0.5), (10, 0.1)):
                 start = time.process_time()
                 model = fasttext.train_supervised(
