@@ -208,7 +208,11 @@ Tensor PoincareBatchNorm::forward(const Tensor& input) {
               ", expected at least 2 rows in training: leave out a smaller last batch (drop_last), "
               "or call eval()"));
   }
-  const Tensor mean = uses_batch ? ball_.frechet_mean(input) : running_mean();
+  // A graph saves a copy of the running mean, so that training can go on while a result exists.
+  const auto stored_mean = [&] {
+    return grad_enabled() && !is_tracing() ? running_mean().clone() : running_mean();
+  };
+  const Tensor mean = uses_batch ? ball_.frechet_mean(input) : stored_mean();
   const Tensor variance =
       uses_batch ? ops::mean(ball_.dist(mean, input, true)) : running_variance();
   const Tensor eps = Tensor::full(1, 1, options_.eps, {.device = input.device()});

@@ -76,7 +76,6 @@ Tensor checked_value(const std::string& name, const Parameter& parameter, const 
     fail(Errc::non_finite, "load_state_dict",
          text(name, ": got a non-finite entry, expected finite ones"));
   }
-  check_inplace("load_state_dict", parameter);
   detail::warn_of_other_manifold("load_state_dict", value, parameter.manifold());
   Tensor here = value.detach().to(parameter.device());
   if (const auto* hyperboloid = std::get_if<Lorentz>(&parameter.manifold())) {
@@ -270,8 +269,12 @@ LoadReport load_state(Module& module, const StateDict& state, bool strict, std::
     const auto found = given.find(name);
     if (found == given.end()) continue;
     check_same_shape(kName, name, found->second->shape(), buffer.shape());
-    check_inplace(kName, buffer);
     changes.push_back({buffer, found->second->detach().to(buffer.device())});
+  }
+
+  // This check outdates the graphs that have saved a parameter, so the parameters come last.
+  for (auto change = changes.rbegin(); change != changes.rend(); ++change) {
+    check_inplace(kName, change->own);
   }
 
   const NoInterrupt whole;

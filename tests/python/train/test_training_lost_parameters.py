@@ -233,3 +233,25 @@ def test_an_output_that_is_kept_does_not_stop_training_but_cannot_go_backward(ha
         st.InvalidArgument, match="parameter was changed in place after the forward"
     ):
         kept.backward()
+
+
+def test_a_validation_loss_does_not_stop_batch_norm_or_a_load():
+    net = nn.Sequential(nn.Linear(4, 3), st.PoincareBall().expmap0, nn.PoincareBatchNorm(3))
+    optimizer, start = optim.RiemannianAdam(net.parameters()), net.state_dict()
+    losses = []
+    for _ in range(2):
+        net.train()(X).sum().backward()
+        optimizer.step()
+        losses.append(net.eval()(X).sum())
+    net.load_state_dict(start)
+    assert losses[0].item() != losses[1].item()
+    assert all(value.allclose(start[name]) for name, value in net.state_dict().items())
+
+
+def test_a_refused_state_leaves_a_graph_usable():
+    layer, x = nn.Linear(4, 2), X.clone().requires_grad_()
+    total = layer(x).sum()
+    with pytest.raises(st.InvalidArgument, match="bias"):
+        layer.load_state_dict({**layer.state_dict(), "linear::bias": st.zeros(1, 3)})
+    total.backward()
+    assert x.grad[0].allclose(layer.weight.detach().sum(1).T)
