@@ -45,8 +45,14 @@ Tensor CrossEntropy::row_losses(const Tensor& prediction, const Tensor& target) 
   if (!class_weights_.empty()) {
     shares = shares * Tensor(1, count, std::span<const double>(class_weights_), there);
   }
-  const Tensor logs = ops::where(shares > 0.0, prediction.log_softmax(), Tensor(1, 1, there));
-  return (shares * -logs).sum(Axis::cols);
+  // The logits of an ignored row may even be NaN.
+  const Tensor zero(1, 1, there);
+  const Tensor logits = ops::where(counts > 0.0, prediction, zero);
+  const Tensor losses =
+      (shares * -ops::where(shares > 0.0, logits.log_softmax(), zero)).sum(Axis::cols);
+
+  // Class numbers give the losses their shape, so that a mask of the targets fits them.
+  return target.size() == losses.rows() ? losses.reshape(target.rows(), target.cols()) : losses;
 }
 
 }  // namespace spiraltorch::nn

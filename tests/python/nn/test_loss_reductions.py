@@ -61,7 +61,19 @@ def test_the_functions_pass_their_options_on():
 def test_a_masked_logit_and_padded_sequences():
     logits = st.Tensor([[0, 0, -np.inf], [0, 0, 0], [0, 0, 0], [0, 0, 0]])
     losses = nn.CrossEntropy(ignore_index=-100, reduction="none")(logits, [[0, 1], [2, -100]])
-    np.testing.assert_allclose(losses.data(), np.log([2, 3, 3, 1]), rtol=1e-6)
+    np.testing.assert_allclose(losses.tolist(), np.log([[2, 3], [3, 1]]), rtol=1e-6)
+
+
+def test_the_losses_of_a_row_of_classes_are_a_row():
+    classes = st.tensor(CLASSES[:, 0])
+    found = nn.CrossEntropy(reduction="none")(LOGITS, classes) * (classes != 0).float()
+    np.testing.assert_allclose(found.tolist(), entropy(LOGITS, CLASSES, ignore_index=0).T, 1e-5)
+
+
+def test_an_ignored_row_has_no_gradient_whatever_its_logits():
+    logits = st.Tensor([[0, 0], [-np.inf, -np.inf]], requires_grad=True)
+    nn.CrossEntropy(ignore_index=-1, reduction="sum")(logits, [[0], [-1]]).backward()
+    np.testing.assert_allclose(logits.grad.tolist(), [[-0.5, 0.5], [0, 0]], rtol=1e-6)
 
 
 def test_bad_arguments_are_refused():
