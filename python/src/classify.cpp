@@ -70,7 +70,7 @@ constexpr const char* kClassifierDoc =
     "    less over more distant classes.\n"
     "head : {'auto', 'flat', 'tree'}, default 'auto'\n"
     "    'flat' is one softmax, 'tree' one for each parent, and 'auto' is flat up to\n"
-    "    5,000 classes.\n"
+    "    5,000 classes. With `multilabel` and no encoder, 'flat' has a sigmoid for each label.\n"
     "hold : float, optional\n"
     "    The fraction of the texts held out for calibration and the report. By default\n"
     "    it is 5%, but at least 1,000 texts or 15%, whichever is less, at most 10,000\n"

@@ -23,7 +23,7 @@ struct PathClassifierOptions {
   double dropout = 0.5;
   double soft = 0.1;  ///< label smoothing towards siblings, with the flat head
   /// The output layer: "flat" is one softmax, "tree" is a softmax for each parent, and "auto" is
-  /// flat for up to 5,000 classes.
+  /// flat for up to 5,000 classes. With `multilabel` and no encoder, "flat" has sigmoids instead.
   std::string head = "auto";
   /// The fraction of the texts that is held out for calibration and for the report. The default is
   /// 5 %, raised to 1,000 texts if that is at most 15 %, and capped at 10,000 texts. With fewer
