@@ -112,7 +112,7 @@ Sample sample_of(const char* op, nb::handle object) {
   bool fits = size == 2 || size == 3;
   const auto is_number = [](nb::handle x) { return PyNumber_Check(x.ptr()) != 0; };
   for (std::size_t i = 0; fits && i < size; ++i) {
-    fits = is_array_like(object[i]) || is_number(object[i]);
+    fits = is_array_like(object[i]) || (i > 0 && is_number(object[i]));
   }
   if (!fits) {
     raise_type_error("[", op, "] sample: got ", nb::type_name(object.type()).c_str(),

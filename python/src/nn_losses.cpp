@@ -39,7 +39,8 @@ void bind_reduced_loss(nb::module_& m, const char* name, const char* doc) {
           [](Kind* self, const std::string& reduction) {
             new (self) Kind(reduction_named(reduction));
           },
-          nb::kw_only(), "reduction"_a = "mean");
+          nb::kw_only(), "reduction"_a = "mean",
+          "The `reduction` 'sum' adds the elements' losses, and 'none' returns them all.");
 }
 
 }  // namespace
@@ -74,7 +75,8 @@ void bind_nn_losses(nb::module_& m) {
       "class ignore_index are left out.\n\n"
       "`class_weights` has a weight for each class. A pandas Series, such as\n"
       "`1 / y.value_counts()`, is read by label if its labels are the class numbers, and\n"
-      "otherwise by position.")
+      "otherwise by position.\n\n"
+      "The `reduction` 'sum' adds the rows' losses, and 'none' returns one for each row.")
       .def(
           "__init__",
           [](st::nn::CrossEntropy* self, const std::optional<ByLabel<double>>& given,

@@ -188,7 +188,7 @@ def test_simulated_plans_are_for_reading():
         if st.describe_device(device)["available"]:
             continue
         plan = st.plan("topk", 64, 65536, 128, device)
-        if device == "wgpu" and not plan.simulated:
+        if device in ("wgpu", "mps") and not plan.simulated:
             continue  # another test of this process has opened the software adapter
         assert plan.simulated and plan.requested_device == device
         assert plan.lower() and plan.algorithm in plan.explain()

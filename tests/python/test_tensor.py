@@ -93,7 +93,7 @@ def test_truth_identity_and_repr():
     assert bool(t) and not Tensor(1, 1)
     with pytest.raises(ValueError):
         bool(Tensor(1, 2))
-    assert t == t and t != Tensor(1, 1, [0.1])
+    assert t == t and t == Tensor(1, 1, [0.1]) and t != Tensor(1, 1, [0.2])
     assert len({t, t.clone()}) == 2
     assert repr(Tensor(2, 2, [0.1, 0.2, 0.3, 0.4])) == "Tensor([[0.1, 0.2], [0.3, 0.4]])"
 

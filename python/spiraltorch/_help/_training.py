@@ -219,6 +219,11 @@ This is the usual loss for regression, and `nn.MSELoss` is another name for it. 
 prediction and a target of one shape, or pass it to a trainer. The result has the shape (1, 1). If
 some targets are outliers, use `nn.Huber`.
 
+Parameters
+----------
+reduction : {'mean', 'sum', 'none'}, default 'mean'
+    'sum' adds the elements' losses, and 'none' returns them all. A trainer needs the mean.
+
 Examples
 --------
 >>> import spiraltorch as st

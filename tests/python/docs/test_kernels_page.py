@@ -46,7 +46,8 @@ def call_rows(root: pathlib.Path) -> dict[str, Row]:
         rows.update(
             {operation: fields(bodies[name]) for operation in re.findall(r"\w+", operations)}
         )
-    assert len(rows) >= len(bodies) - 1  # BallSpace is a part of others
+    calls = [body for body in bodies.values() if "fields()" in body]  # the others are results
+    assert len(rows) >= len(calls) - 1  # BallSpace is a part of others
     return rows
 
 

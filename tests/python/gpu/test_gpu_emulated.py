@@ -87,7 +87,8 @@ print(json.dumps([fit(device, rule), fit(device, rule, at_once=1), fit("cpu", ru
         FAKE_GPU_FAIL="cuLaunchCooperativeKernel:1@17",  # two epochs of 2, and two of 6
     )
     kernels = set(compiled.read_text(encoding="utf-8").split())
-    assert kernels - {"copy", "fill"} == {"dense_steps"}  # those two make parameters and moments
+    initial = {"copy", "fill", "philox_uniform"}  # these make the parameters and the moments
+    assert kernels - initial == {"dense_steps"}
     assert several["told"] == [4, 6]
     assert single["told"] == cpu["told"] == [1, 2, 3, 4, 5, 6]
     assert several["weights"] == single["weights"] == pytest.approx(cpu["weights"], abs=1e-5)

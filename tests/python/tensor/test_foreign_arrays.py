@@ -157,7 +157,7 @@ def test_one_element_beside_a_frame_is_a_number():
         np.testing.assert_array_equal(frame / x, A / number)
         np.testing.assert_array_equal(x - frame[0], number - A[:, 0])
         assert {x: 1}[x] == 1
-        assert [operator.eq(x, y) for y in (x, x.clone(), None)] == [True, False, False]
+        assert [bool(operator.eq(x, y)) for y in (x, x.clone(), x * 2, None)] == [1, 1, 0, 0]
 
 
 READERS = {

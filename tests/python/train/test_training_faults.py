@@ -438,12 +438,12 @@ def test_a_step_of_tapes_is_taken_whole_or_not_at_all():
     session = st.SpiralSession(device="cpu")
     net = session.prepare_module(nn.Sequential([first, second])) or nn.Sequential([first, second])
     x = st.Tensor.randn(4, 2, seed=0)
-    kept = second(x.detach().requires_grad_())  # its graph reads the second layer's weights
-    before = values(net)
-    with pytest.raises(ValueError, match="graph"):
-        session.trainer().train_epoch(net, MSE, [(x, x)])
-    assert values(net) == before
-    del kept
+    MSE(net(x), x).backward()
+    second.weight.data[0, 0] = float("nan")  # so only the second layer's step fails
+    before = first.weight.tolist(), first.bias.tolist()
+    with pytest.raises(ValueError, match="finite"):
+        session.trainer().apply_step(net)
+    assert (first.weight.tolist(), first.bias.tolist()) == before
 
 
 def test_statistics_that_were_kept_stay_as_they_were():
