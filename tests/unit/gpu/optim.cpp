@@ -234,7 +234,7 @@ TEST_CASE("optim: sums of a list of tensors") {
     for (std::size_t k = 0; k < has_weights.size(); ++k) {
       CAPTURE(k);
       ListedSums got{};
-      std::memcpy(&got, words.data() + 8 * k, sizeof got);
+      std::memcpy(static_cast<void*>(&got), words.data() + 8 * k, sizeof got);
       const In& x = *next++;
       const std::vector<float> values = as_floats(x.words);
       const std::vector<float> weights = as_floats(has_weights[k] != 0 ? (next++)->words : x.words);

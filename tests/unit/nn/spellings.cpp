@@ -237,7 +237,7 @@ TEST_CASE("a layer with a mode refuses forward after a move, since eval no longe
 }
 
 TEST_CASE("two rows in braces may differ in type, and elements and masks are operands") {
-  enum Row : std::uint8_t { kChild = 3, kParent = 7 };
+  enum Relative : std::uint8_t { kChild = 3, kParent = 7 };
   const std::int64_t child = 3;
   Embedding table(9, 4);
   const std::vector<float> expected = table.forward(IndexTensor{3, 7}).data();
