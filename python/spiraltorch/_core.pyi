@@ -5328,6 +5328,11 @@ class MeanSquaredError(Loss):
     prediction and a target of one shape, or pass it to a trainer. The result has the shape (1, 1). If
     some targets are outliers, use `nn.Huber`.
 
+    Parameters
+    ----------
+    reduction : {'mean', 'sum', 'none'}, default 'mean'
+        'sum' adds the elements' losses, and 'none' returns them all. A trainer needs the mean.
+
     Examples
     --------
     >>> import spiraltorch as st
@@ -5335,7 +5340,10 @@ class MeanSquaredError(Loss):
     4.5
     """
 
-    def __init__(self, *, reduction: str = 'mean') -> None: ...
+    def __init__(self, *, reduction: str = 'mean') -> None:
+        """
+        The `reduction` 'sum' adds the elements' losses, and 'none' returns them all.
+        """
 
 class CrossEntropy(Loss):
     """
@@ -5344,6 +5352,8 @@ class CrossEntropy(Loss):
     `class_weights` has a weight for each class. A pandas Series, such as
     `1 / y.value_counts()`, is read by label if its labels are the class numbers, and
     otherwise by position.
+
+    The `reduction` 'sum' adds the rows' losses, and 'none' returns one for each row.
     """
 
     def __init__(self, class_weights: Sequence[float] | None = None, label_smoothing: float = 0.0, ignore_index: int | None = None, *, reduction: str = 'mean') -> None: ...
@@ -5351,7 +5361,10 @@ class CrossEntropy(Loss):
 class MeanAbsoluteError(Loss):
     """Mean of |prediction - target|."""
 
-    def __init__(self, *, reduction: str = 'mean') -> None: ...
+    def __init__(self, *, reduction: str = 'mean') -> None:
+        """
+        The `reduction` 'sum' adds the elements' losses, and 'none' returns them all.
+        """
 
 class Huber(Loss):
     """Half the square up to delta, then a line: outliers pull less."""
@@ -5363,7 +5376,10 @@ class BinaryCrossEntropy(Loss):
     Of sigmoid(prediction) and labels in [0, 1]: the prediction is a logit.
     """
 
-    def __init__(self, *, reduction: str = 'mean') -> None: ...
+    def __init__(self, *, reduction: str = 'mean') -> None:
+        """
+        The `reduction` 'sum' adds the elements' losses, and 'none' returns them all.
+        """
 
 class HyperbolicCrossEntropy(Loss):
     """
@@ -11670,7 +11686,7 @@ class PathClassifier:
             less over more distant classes.
         head : {'auto', 'flat', 'tree'}, default 'auto'
             'flat' is one softmax, 'tree' one for each parent, and 'auto' is flat up to
-            5,000 classes.
+            5,000 classes. With `multilabel` and no encoder, 'flat' has a sigmoid for each label.
         hold : float, optional
             The fraction of the texts held out for calibration and the report. By default
             it is 5%, but at least 1,000 texts or 15%, whichever is less, at most 10,000
