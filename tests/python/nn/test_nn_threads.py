@@ -16,7 +16,9 @@ def table_model(seed):
     """Returns a model whose weights, scales and names of classes all depend on the seed."""
     a = np.random.default_rng(seed).normal(seed, 1, (40, 2))
     labels = [f"{'ab'[int(x > seed)]}{seed}" for x in a[:, 0]]
-    rows = st.dataset.from_table({"u": a[:, 0], "v": a[:, 1], "y": labels}, "y").loader().batched(20)
+    rows = (
+        st.dataset.from_table({"u": a[:, 0], "v": a[:, 1], "y": labels}, "y").loader().batched(20)
+    )
     session = st.SpiralSession("cpu", seed=seed)
     model = session.prepare_module(nn.Sequential(nn.Linear(2, 64), nn.ReLU(), nn.Linear(64, 2)))
     session.trainer().fit(model, nn.CrossEntropy(), rows, 2, progress=False)
