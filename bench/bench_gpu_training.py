@@ -259,7 +259,7 @@ def barycenter(device: str, is_tiny: bool) -> Run:
         p = torch.from_numpy(images).to(TORCH_DEVICE).flatten(1)
         return lambda: float((p / p.sum(1, keepdim=True)).log().mean(0).softmax(0)[0])
     densities = [st.Tensor(image).to(device) for image in images]
-    return lambda: float(st.z_space_barycenter(densities, progress=False).density[0, 0])
+    return lambda: float(st.z_space_barycenter(densities, progress=False)["density"][0, 0])
 
 
 JOBS = {

@@ -244,7 +244,7 @@ TEST_CASE("two rows in braces may differ in type, and elements and masks are ope
   CHECK(table.forward({child, 7}).data() == expected);
   CHECK(table({kChild, kParent}).data() == expected);
   CHECK(table({child, child + 4}).data() == expected);
-  CHECK(PoincareEmbedding(9, 4)({child, 7}).shape() == Shape{2, 4});
+  CHECK(PoincareEmbedding(9, 4)({child, 7}).shape() == Shape{1, 8});
 
   Tensor x(1, 3, {2, -1, 2});
   CHECK((x == x(0, 2)).to_tensor().data() == std::vector<float>{1, 0, 1});

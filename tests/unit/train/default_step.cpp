@@ -116,17 +116,18 @@ TEST_CASE("the tape of a table gives its whole gradient, and steps in the rows t
 }
 
 TEST_CASE("a network takes the default step unless its session says otherwise") {
-  // With a small loss every step is short, so the default step is ten plain ones.
+  // With a tiny loss every step is short, so the default step is ten plain ones. If nothing was
+  // chosen, such small gradients lengthen it by the largest factor, 100.
   const auto plain_steps = [](const SpiralSession& session) {
     const auto last = std::make_shared<nn::Linear>(2, 1, "last");
     const auto model = session.prepare_module(std::make_shared<nn::Sequential>(
         std::vector<nn::ModulePtr>{std::make_shared<nn::Linear>(2, 2), last}));
     const double before = last->bias()->item();
-    (model->forward(Tensor::zeros(1, 2)).sum() * 1e-3).backward();
+    (model->forward(Tensor::zeros(1, 2)).sum() * 1e-5).backward();
     session.trainer()->apply_step(model);
-    return std::round((before - last->bias()->item()) / (0.05 * 1e-3));
+    return std::round((before - last->bias()->item()) / (0.05 * 1e-5));
   };
-  CHECK(plain_steps(SpiralSession({.device = "cpu"})) == 10);
+  CHECK(plain_steps(SpiralSession({.device = "cpu"})) == 1000);
   CHECK(plain_steps(SpiralSession({.device = "cpu", .default_step = false})) == 1);
   CHECK(plain_steps(SpiralSession({.device = "cpu", .hyper_learning_rate = 0.1})) == 2);
   auto builder = SpiralSessionBuilder("cpu").hyper_learning_rate(0.05);
