@@ -61,12 +61,16 @@ void check_choices(std::string_view op, const Tensor& x) {
   }
 }
 
+// The literals of the error for a row that cannot be sampled from.
+struct BadRowError {
+  std::string_view op, problem;
+};
+
 // Samples a column of `weights` for each uniform number, and maps it through `names` if given. The
-// results lie in [0, count), but −1 reveals a row whose sum is not positive and finite. `problem`
-// is a literal that describes such a row in the error.
-IndexTensor draw_columns(std::string_view op, const Tensor& weights, const Tensor& uniforms,
-                         double top_p, const std::optional<IndexTensor>& names, std::int64_t count,
-                         std::string_view problem) {
+// results lie in [0, count), but −1 reveals a row whose sum is not positive and finite.
+IndexTensor draw_columns(const Tensor& weights, const Tensor& uniforms, double top_p,
+                         const std::optional<IndexTensor>& names, std::int64_t count,
+                         BadRowError error) {
   const Tensor sums = running_sums(weights, false);
   IndexTensor out =
       IndexTensor::empty(uniforms.rows(), uniforms.cols(), ElementType::i32, weights.device());
@@ -77,10 +81,10 @@ IndexTensor draw_columns(std::string_view op, const Tensor& weights, const Tenso
     run(OpId::inverse_cdf, {operand_of(sums), operand_of(uniforms)}, out.operand(), {top_p});
   }
 
-  const auto explain = [op, out, problem] {
+  const auto explain = [out, error] {
     const std::vector<std::int64_t> drawn = out.data();
     const std::int64_t row = (std::ranges::find(drawn, -1) - drawn.begin()) / out.cols();
-    fail(Errc::non_finite, op, text("row ", row, ' ', problem));
+    fail(Errc::non_finite, error.op, text("row ", row, ' ', error.problem));
   };
   if (detail::DeferredChecks::defers(weights)) {
     return detail::checked_row_numbers(out.operand(), count, explain);
@@ -131,8 +135,8 @@ IndexTensor multinomial(const Tensor& weights, std::int64_t num_samples, bool re
   const TensorOptions beside{.requires_grad = false, .device = weights.device()};
   if (replacement || num_samples == 1) {
     const Tensor uniforms = Tensor::rand(weights.rows(), num_samples, seed, beside);
-    return draw_columns(kOp, weights / weights.max(Axis::cols), uniforms, 1.0, {}, weights.cols(),
-                        "has no positive weight");
+    return draw_columns(weights / weights.max(Axis::cols), uniforms, 1.0, {}, weights.cols(),
+                        {kOp, "has no positive weight"});
   }
 
   // Top-k of the log-weights plus Gumbel noise samples without replacement (Kool et al. 2019).
@@ -179,8 +183,8 @@ IndexTensor sample_logits(const Tensor& logits, const SamplingOptions& options) 
                               ? zeros({logits.rows(), 1}, logits.device())
                               : Tensor::rand(logits.rows(), 1, options.seed,
                                              {.requires_grad = false, .device = logits.device()});
-  return draw_columns(kOp, weights, uniforms, options.top_p, tokens, logits.cols(),
-                      "of the logits has NaN, +inf, or no finite number");
+  return draw_columns(weights, uniforms, options.top_p, tokens, logits.cols(),
+                      {kOp, "of the logits has NaN, +inf, or no finite number"});
 }
 
 }  // namespace spiraltorch::ops

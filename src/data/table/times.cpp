@@ -68,7 +68,7 @@ std::string TimeType::printed(std::string_view cell) const {
     return months == 12 ? year : text(year, 'Q', (month + 2) / 3);
   }
   if (seconds < kDay) return without(whole, seconds == 1 ? "" : ":ss");
-  const std::string day = without(whole, " hh:mm:ss");
+  std::string day = without(whole, " hh:mm:ss");
   if (seconds == kDay) return day;
   return text(day, '/', without(printed_time(start->seconds + seconds - kDay), " hh:mm:ss"));
 }
