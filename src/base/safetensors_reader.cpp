@@ -49,8 +49,7 @@ bool SafetensorsReader::read_header() {
                        !system::is_device(path_);  // a pipe must not be opened twice
   if (!is_file) return false;
   file_.number = system::open_without_writers(path_);
-  if (file_.number < 0 && errno == EBUSY) refuse_changed_file(op_, path_);
-  if (file_.number < 0) return false;
+  if (file_.number < 0) return false;  // also on Windows, if the file is still open for writing
   stamp_ = system::stamp_of(file_.number);
   const auto facts = system::facts_of(file_.number);
   if (!facts || !facts->is_regular) return false;
