@@ -154,7 +154,8 @@ detail::ModuleInput::ModuleInput(nn::Module& module, const Tensor& rows)
     warn_data(
         "[forward] input: the rows were encoded with other scales or categories than the module's "
         "own encoding, metadata()[\"table\"]. Convert their loader with encoded_as. To use their "
-        "encoding instead, fit with new_encoding=True, or store its to_json() with set_metadata");
+        "encoding instead, fit with new_encoding=True (C++: FitOptions::new_encoding), or store "
+        "its to_json() with set_metadata");
   }
   checked_input = this;
 }

@@ -42,7 +42,7 @@ void check_shapes(Shape a, Shape b, bool is_equal) {
        text("shapes: got ", to_text(a), " and ", to_text(b),
             ", expected one that broadcasts to the other",
             is_crossed ? text(". To pair a column with a row, write `a ", sign,
-                              " b.T`. For all pairs of two Tensors, write `a.",
+                              " b.T` (C++: b.transpose()). For all pairs of two Tensors, write `a.",
                               is_equal ? "eq" : "ne", "(b)`")
                        : std::string()));
 }

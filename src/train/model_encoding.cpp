@@ -95,7 +95,8 @@ void warn_of_reencoding(std::string_view op, const table::Reencoding& rows) {
       rows.loader
           ? text("[", op, "] most values of ", shown_names(rows.out_of_range),
                  " lie outside the range or the categories of the module's encoding, so it may not "
-                 "learn from them. To take the loader's encoding, fit with new_encoding=True")
+                 "learn from them. To take the loader's encoding, fit with new_encoding=True (C++: "
+                 "FitOptions::new_encoding)")
           : text("[", op,
                  "] the module is trained in the loader's encoding, not in its own, "
                  "because the loader has ",
