@@ -208,7 +208,7 @@ Tensor PoincareBatchNorm::forward(const Tensor& input) {
               ", expected at least 2 rows in training: leave out a smaller last batch (drop_last), "
               "or call eval()"));
   }
-  // A graph saves a copy of the running mean, so that training can go on while a result exists.
+  // A graph saves a copy of the running mean, so that training continues while a result exists.
   const auto stored_mean = [&] {
     return grad_enabled() && !is_tracing() ? running_mean().clone() : running_mean();
   };

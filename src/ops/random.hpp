@@ -1,4 +1,4 @@
-// Operations that begin at a given position of a random stream. They have the same bits on every
+// Operations that begin at a given position of a random stream. They are bit-identical on every
 // device.
 #pragma once
 

@@ -145,7 +145,7 @@ Tensor Tensor::randn(std::int64_t rows, std::int64_t cols, std::optional<std::ui
   const PhiloxState state =
       seed ? PhiloxState{*seed, 0} : reserve_random_words(static_cast<std::uint64_t>(n + n % 2));
 
-  // A device without doubles cannot compute the same bits, so the host draws its numbers.
+  // A device without doubles cannot match the CPU exactly, so the host draws its numbers.
   const BackendInfo* backend = find_backend(o.device.type);
   const bool draws_there = backend != nullptr && supports(*backend, OpId::philox_normal);
   Tensor out = allocate("randn", {rows, cols}, {.device = draws_there ? o.device : DeviceId()});

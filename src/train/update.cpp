@@ -228,7 +228,7 @@ void Update::step_optimizer(optim::Optimizer& optimizer) {
 void Update::step_tapes(detail::StepRule rule) {
   check_own_tapes();
 
-  // The one layer that is left after freezing begins anew, as it does in a new `fit`.
+  // The one layer that is left after freezing starts again, as it does in a new `fit`.
   const bool is_rest =
       rule == detail::StepRule::default_of_network && !are_several_layers(on_tape_);
   detail::TapeStepOptions step_options{

@@ -11,7 +11,7 @@ from spiraltorch import nn
 
 ROWS, COLS = 96, 12
 
-# These give the same bits on every device.
+# These are bit-identical on every device.
 EXACT = {
     "nn.Dropout(0.3)(x)": (6, 0),
     "x.argmax(1)": (3, 0),

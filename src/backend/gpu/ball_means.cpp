@@ -139,7 +139,7 @@ class MeanIteration {
     return std::max<std::int64_t>(1, 40000 / (600 + work_ / 64));
   }
 
-  // Without a wait, the last launch must go on for as long as the iteration needs.
+  // Without a wait, the last launch must iterate until the mean has converged.
   void iterate_blindly() const {
     constexpr int kShortLaunches = 7;
     bool begins = blocks_ == 1;

@@ -24,7 +24,7 @@ from ._gpu_kernels import rows_in
 from ._precision import HALF_TYPES
 
 # The weight and the bias of a linear layer. Callers read them once, since a parametrisation may
-# compute them anew for each access.
+# compute them again for each access.
 Linear = tuple[Tensor, Tensor | None]
 
 SPLIT_COLUMNS = 3  # for a factor that needs more digits; see `split_factor` in rows.cuh
