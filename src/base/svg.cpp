@@ -4,6 +4,7 @@
 
 #include "base/checksum.hpp"
 #include "base/shown.hpp"
+#include "base/text_name.hpp"
 #include "spiraltorch/base/escape_xml.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -101,6 +102,7 @@ void Svg::label(Point at, std::string_view text, std::string_view style) {
 }
 
 void Svg::write(std::string_view op, const std::string& path) const {
+  check_text_name(op, path, "*.svg");
   const std::string whole = text();
   const std::array parts{std::as_bytes(std::span(whole))};
   write_file(op, path, parts);

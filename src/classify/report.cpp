@@ -10,9 +10,9 @@
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "base/svg.hpp"
+#include "base/text_name.hpp"
 #include "classify/calibration.hpp"
 #include "classify/labels.hpp"
-#include "io/text_name.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -220,7 +220,7 @@ std::string PathReport::json() const {
 std::string PathReport::svg() const { return classify::picture_of(*this).text(); }
 
 void PathReport::save(const std::string& path) const {
-  io::check_text_name("save", path, "*.txt, *.json or *.svg");
+  check_text_name("save", path, "*.txt, *.json or *.svg");
   const std::string name = small_letters(path);
   const std::string content = name.ends_with(".json")  ? json()
                               : name.ends_with(".svg") ? svg()

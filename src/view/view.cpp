@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/text_name.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
-#include "io/text_name.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/escape_xml.hpp"
 #include "spiraltorch/base/safetensors.hpp"
@@ -124,7 +124,7 @@ std::optional<std::string> title_of(const std::string& path) {
 }
 
 void write(const Page& page, const std::string& path) {
-  io::check_text_name("view", path, "*.html");
+  check_text_name("view", path, "*.html");
   std::vector<std::span<const std::byte>> parts;
   for (const std::string_view part : page.parts()) parts.push_back(std::as_bytes(std::span(part)));
   write_file("view", path, parts);

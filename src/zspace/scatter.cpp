@@ -7,6 +7,7 @@
 
 #include "base/number_text.hpp"
 #include "base/svg.hpp"
+#include "base/text_name.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -97,6 +98,7 @@ std::string scatter_svg(const std::vector<Scatter>& plots) {
 }
 
 void write_svg(const std::string& path, const std::string& svg) {
+  check_text_name("view", path, "*.svg");
   write_file("view", path, std::array{std::as_bytes(std::span(svg))});
 }
 

@@ -3,6 +3,7 @@
 import copy
 import pickle
 import xml.etree.ElementTree as ET
+from functools import partial
 
 import numpy as np
 import pytest
@@ -63,6 +64,17 @@ def test_a_collapsed_canvas_still_shows_the_spiral(tmp_path):
     for thing in (plan, canvas, plan.grow_biome(TOPOS)):
         thing.view(tmp_path / "image.svg")
         assert (tmp_path / "image.svg").read_text("utf-8") == thing._repr_svg_() == thing.svg()
+
+
+@pytest.mark.parametrize("name", ["a.png", "a.PDF", "a.svg.gz"])
+def test_a_drawing_is_not_written_under_the_name_of_a_binary_format(name, tmp_path):
+    plan = generate_plan(4)
+    canvas = nn.ZSpaceProjector(TOPOS, ENCODER).project_spiral(plan)
+    biome = plan.grow_biome(TOPOS)
+    for view in plan.view, canvas.view, biome.view, partial(st.PoincareBall().view, canvas):
+        with pytest.raises(st.InvalidArgument, match=r"expected a name such as \*.svg"):
+            view(tmp_path / name)
+    assert not list(tmp_path.iterdir())
 
 
 def test_a_biome_shows_its_tensors_and_their_mean():
