@@ -184,7 +184,9 @@ void bind_exchange(nb::class_<ComplexTensor>& c) {
   c.def(
       "__dlpack__",
       [](const ComplexTensor& z, nb::kwargs options) {
-        return export_array(z).attr("__dlpack__")(**options);
+        const nb::object copy = options.attr("pop")("copy", nb::none());
+        const bool copies = copy_policy(copy) == CopyPolicy::always;
+        return export_array(copies ? z.clone() : z).attr("__dlpack__")(**options);
       },
       nb::sig(kToDLPack));
   c.def("__dlpack_device__", [](const ComplexTensor&) { return std::pair(1, 0); });

@@ -54,12 +54,29 @@ void order_consumer(st::DeviceId device, nb::handle stream) {
   st::make_stream_wait(device, as_pointer(handle));
 }
 
-template <class Matrix, class... Policy>
-nb::object exported(Matrix x, const nb::kwargs& options, Policy... copy) {
+nb::object capsule_of(const st::Tensor& x, bool is_versioned, CopyPolicy copy) {
+  return is_versioned ? capsule_of(st::to_dlpack(x, copy), "dltensor_versioned")
+                      : capsule_of(st::to_dlpack_unversioned(x, copy), "dltensor");
+}
+
+// Indices are shared only on demand, because some consumers ignore the read-only flag.
+nb::object capsule_of(const st::IndexTensor& x, bool is_versioned, CopyPolicy copy) {
+  const bool shares = copy == CopyPolicy::never;
+  if (is_versioned) {
+    return capsule_of(shares ? st::detail::shared_dlpack(x) : st::to_dlpack(x),
+                      "dltensor_versioned");
+  }
+  if (!shares) return capsule_of(st::to_dlpack_unversioned(x), "dltensor");
+  throw nb::buffer_error(
+      "[__dlpack__] indices are read-only, so copy=False needs max_version=(1, 0) or later");
+}
+
+template <class Matrix>
+nb::object exported(Matrix x, const nb::kwargs& options) {
+  const CopyPolicy copy = copy_policy(option(options, "copy"));
   const nb::object wanted = option(options, "dl_device");
   const auto is_wanted = [&](st::DeviceId id) { return wanted.equal(nb::cast(dlpack_device(id))); };
-  if (!wanted.is_none() && !x.device().is_cpu() && is_wanted({}) &&
-      copy_policy(option(options, "copy")) != CopyPolicy::never) {
+  if (!wanted.is_none() && !x.device().is_cpu() && is_wanted({}) && copy != CopyPolicy::never) {
     x = x.to(st::DeviceId{});
   }
   if (!wanted.is_none() && !is_wanted(x.device())) {
@@ -68,9 +85,8 @@ nb::object exported(Matrix x, const nb::kwargs& options, Policy... copy) {
         "tensor's own device");
   }
   const nb::object version = option(options, "max_version");
-  nb::object out = !version.is_none() && nb::cast<std::pair<int, int>>(version).first >= 1
-                       ? capsule_of(st::to_dlpack(x, copy...), "dltensor_versioned")
-                       : capsule_of(st::to_dlpack_unversioned(x, copy...), "dltensor");
+  const bool is_versioned = !version.is_none() && nb::cast<std::pair<int, int>>(version).first >= 1;
+  nb::object out = capsule_of(x, is_versioned, copy);
   order_consumer(x.device(), option(options, "stream"));
   return out;
 }
@@ -216,7 +232,7 @@ std::optional<st::Tensor> try_gpu_array(nb::handle object, CopyPolicy copy, bool
 }
 
 nb::object dlpack_capsule(const st::Tensor& x, const nb::kwargs& options) {
-  return exported(x, options, copy_policy(option(options, "copy")));
+  return exported(x, options);
 }
 
 nb::object dlpack_capsule(const st::IndexTensor& x, const nb::kwargs& options) {

@@ -106,11 +106,14 @@ Managed* exported(const Tensor& x, bool read_only) {
 }
 
 template <class Managed>
-Managed* exported(const IndexTensor& x) {
-  const auto copy = Buffer::allocate(x.device(), x.buffer()->bytes());
-  copy_bytes(*x.buffer(), 0, *copy, 0, copy->bytes());
+Managed* exported(const IndexTensor& x, bool copies) {
+  std::shared_ptr<Buffer> buffer = x.buffer();
+  if (copies) {
+    buffer = Buffer::allocate(x.device(), x.buffer()->bytes());
+    copy_bytes(*x.buffer(), 0, *buffer, 0, buffer->bytes());
+  }
   const auto bits = static_cast<std::uint8_t>(8 * size_of(x.type()));
-  return &exported<Managed>(copy, x.shape(), {kDLInt, bits, 1})->managed;
+  return &exported<Managed>(buffer, x.shape(), {kDLInt, bits, 1})->managed;
 }
 
 // Tracked tensors, and storage that a live graph will read, are shared read-only.
@@ -224,14 +227,21 @@ DLManagedTensor* to_dlpack_unversioned(const Tensor& x, CopyPolicy copy) {
 }
 
 DLManagedTensorVersioned* to_dlpack(const IndexTensor& x) {
-  auto* out = exported<DLManagedTensorVersioned>(x);
+  auto* out = exported<DLManagedTensorVersioned>(x, true);
   out->version = {1, 0};
   out->flags = DLPACK_FLAG_BITMASK_IS_COPIED;
   return out;
 }
 
 DLManagedTensor* to_dlpack_unversioned(const IndexTensor& x) {
-  return exported<DLManagedTensor>(x);
+  return exported<DLManagedTensor>(x, true);
+}
+
+DLManagedTensorVersioned* detail::shared_dlpack(const IndexTensor& x) {
+  auto* out = exported<DLManagedTensorVersioned>(x, false);
+  out->version = {1, 0};
+  out->flags = DLPACK_FLAG_BITMASK_READ_ONLY;
+  return out;
 }
 
 void release_dlpack(DLManagedTensorVersioned* array) noexcept { release(array); }

@@ -235,6 +235,23 @@ def test_dlpack_keywords():
         t.__dlpack__(dl_device=(2, 0))
 
 
+@pytest.mark.parametrize(
+    "x", [Tensor(1, 2, [1, 2]), ComplexTensor(1, 2, [1, 2]), st.IndexTensor([1, 2])]
+)
+@pytest.mark.parametrize("copy", [False, True])
+def test_dlpack_copies_exactly_if_it_is_told_to(x, copy):
+    exported = np.from_dlpack(x, copy=copy)
+    assert exported.tolist() == [[1, 2]]
+    assert np.shares_memory(exported, np.asarray(x)) != copy
+
+
+def test_shared_indices_are_read_only():
+    indices = st.IndexTensor([1, 2])
+    assert not np.from_dlpack(indices, copy=False).flags.writeable
+    with pytest.raises(BufferError, match="max_version"):
+        indices.__dlpack__(copy=False)
+
+
 def test_a_capsule_that_nobody_takes_gives_its_tensor_back():
     a = np.ones((1, 2), np.float32)
     before = sys.getrefcount(a)

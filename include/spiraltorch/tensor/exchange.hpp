@@ -160,6 +160,11 @@ SPIRALTORCH_API void copy_array(const ArrayView& array, std::span<double> to);
 /// Exports a copy of the indices for DLPack before 1.0.
 [[nodiscard]] SPIRALTORCH_API DLManagedTensor* to_dlpack_unversioned(const IndexTensor& x);
 
+namespace detail {
+/// Exports the indices read-only and without a copy, for a consumer that demands that.
+[[nodiscard]] SPIRALTORCH_API DLManagedTensorVersioned* shared_dlpack(const IndexTensor& x);
+}  // namespace detail
+
 /// Calls the deleter of an exported tensor that no consumer took.
 SPIRALTORCH_API void release_dlpack(DLManagedTensorVersioned* array) noexcept;
 SPIRALTORCH_API void release_dlpack(DLManagedTensor* array) noexcept;
