@@ -377,6 +377,9 @@ class SPIRALTORCH_API Tensor {
 class SPIRALTORCH_API TensorElement {
  public:
   TensorElement(const TensorElement&) = delete;
+  /// Holds the other's present number apart from its tensor, as a test framework's `CHECK` needs.
+  explicit TensorElement(TensorElement&& other)  // NOLINT(*-noexcept-move-*)
+      : TensorElement(Tensor::full(1, 1, other, kOnHost), 0, 0) {}
   ~TensorElement() = default;
   operator double() const { return of_.at(i_, j_); }  // NOLINT(google-explicit-constructor)
   TensorElement&& operator=(double value) && { return std::move(assign(value)); }

@@ -86,6 +86,15 @@ TEST_CASE("elements are read and written by their place") {
   CHECK(x.data() == std::vector<float>{7, 2, 0, 0});
 }
 
+TEST_CASE("an element that is moved into another object keeps its number") {
+  Tensor x(1, 2, {1, 2});
+  CHECK(x(0, 1) == 2.0);
+  CHECK(x(0, 0) < x(0, 1));
+  const auto pair = std::make_pair(x(0, 0), 7);
+  x(0, 0) = 5;
+  CHECK(pair.first == 1.0);
+}
+
 TEST_CASE("a tensor is changed in place, and what is added to none is kept") {
   Tensor x(2, 2, {1, 7, 0, 0});
   const Tensor same = x;
