@@ -71,7 +71,8 @@ struct DeviceStatus {
 [[nodiscard]] SPIRALTORCH_API std::uint64_t host_detours(DeviceId device);
 
 /// Strict mode: an absent device, or an operation without a kernel there, is an error instead of
-/// the CPU with a warning. Starts as SPIRALTORCH_STRICT=1 says.
+/// the CPU with a warning. So is an operand that would be copied between the CPU and a GPU. Starts
+/// as SPIRALTORCH_STRICT=1 says.
 SPIRALTORCH_API void set_strict(bool strict);
 [[nodiscard]] SPIRALTORCH_API bool is_strict();
 
