@@ -1,13 +1,17 @@
-"""How many kernels a layer launches on a GPU in both passes, and how often it waits for the GPU."""
+"""How many kernels layers and models launch on a GPU in both passes, and how often they wait."""
 
 import itertools
+import pathlib
+import sys
 from unittest import mock
 
 import torch
+from torch.utils._python_dispatch import TorchDispatchMode
 from torch_deployment_rows import Model
 from torch_layers import LAYERS
 
 from spiraltorch.torch import _gpu
+from spiraltorch.torch.nn import _fused
 
 # Operations of PyTorch that only allocate memory or make a view.
 FREE = "alias as_strided chunk detach empty empty_like expand expand_as flatten movedim narrow"
@@ -109,3 +113,49 @@ def sources_of(gpu, name, is_half):
 
     with mock.patch.dict(_gpu._launchers, {i: recording(f) for i, f in _gpu._launchers.items()}):
         return sources, counts_of(gpu, name, is_half)[1]
+
+
+class Operations(TorchDispatchMode):
+    """Adds the operations of PyTorch that compute to a list, also the casts of autocast."""
+
+    def __init__(self, names):
+        super().__init__()
+        self.names = names
+
+    def __torch_dispatch__(self, operation, types, args=(), kwargs=None):
+        name = operation.overloadpacket.__name__
+        if not (operation.is_view or name in FREE.split() or "empty" in name):
+            self.names.append(name)
+        return operation(*args, **(kwargs or {}))
+
+
+def launches_of_model(gpu, make, is_hyperbolic, is_half):
+    """Returns the launches of a benchmark model's second call, with its loss and backward pass."""
+    torch.manual_seed(0)
+    model, loss = make(is_hyperbolic, lambda size: min(size, 4))
+    loss = gpu.autocast(loss) if is_half else loss
+
+    # The layers would use their formulas if they noticed that a mode records them.
+    with (
+        gpu.kernels() as launches,
+        mock.patch.object(_gpu, "_len_torch_dispatch_stack", int),
+        mock.patch.object(_fused, "_len_torch_dispatch_stack", int),
+    ):
+        loss().backward()
+        model.zero_grad()
+        launches.clear()
+        with Operations(launches):
+            loss().backward()
+    return len(launches)
+
+
+def check_models(gpu):
+    """Each model launches at most twice as many kernels as its twin. The twin's count is a lower
+    bound, above all for convolutions, of which each is several kernels on a GPU."""
+    sys.path.append(str(pathlib.Path(__file__).parents[2] / "bench"))
+    from bench_torch_models import MODELS, convolutions
+
+    for (name, make), is_half in itertools.product(MODELS.items(), (False, True)):
+        twin, ours = (launches_of_model(gpu, make, kind, is_half) for kind in (False, True))
+        most = 3.2 if make is convolutions else 2
+        assert 0 < ours <= most * twin, (name, is_half, ours, twin)

@@ -178,6 +178,12 @@ def test_the_layers_equal_their_formulas_in_few_launches(gpu):
 
 
 @ON_CUDA
+def test_whole_models_launch_few_kernels_beside_their_twins(gpu):
+    program = "from torch_gpu_counts import check_models\ncheck_models(gpu)"
+    assert run(gpu, CHECKS.format(program), FAKE_GPU_UNIFIED="1")
+
+
+@ON_CUDA
 @pytest.mark.tier("gpu")
 @pytest.mark.parametrize("program", [TYPES, SIZES], ids=["types", "sizes"])
 def test_the_layers_take_other_types_and_sizes(gpu, program):
