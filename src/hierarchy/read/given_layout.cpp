@@ -64,7 +64,7 @@ TableLayout given_triples(const Evidence& e, const Columns& c) {
 
 // Finds triples by their titles, if these have another order than child, relation and parent.
 Match find_triples(const Evidence& e) try {
-  const Match out = e.usable.size() > 2 ? match_parent_columns(e) : Match();
+  const Match out = e.usable.size() > 2 && !e.options.reverse ? match_parent_columns(e) : Match();
   if (!out || !out->relation) return {};
   return out->relation != e.usable[1] || e.states(e.usable[0], Role::parent) ? out : Match();
 } catch (const FormatError&) {

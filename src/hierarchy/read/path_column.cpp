@@ -133,6 +133,13 @@ Match find_paths(const Evidence& e, const Columns& given, bool stated) {
   return {};
 }
 
+// Whether the first column holds the paths, although another one has such a title.
+bool has_paths_first(const Evidence& e, std::size_t titled) {
+  const auto first = io::declared_path_dialect(column_as_lines(e, e.usable[0]));
+  return first && (io::joins_paths_alone(first->separator) ||
+                   !io::declared_path_dialect(column_as_lines(e, titled)));
+}
+
 }  // namespace
 
 TableLayout given_paths(const Evidence& e, const Columns& given) {
@@ -176,7 +183,7 @@ Match match_parent_paths(const Evidence& e) {
       if (c == p || e[c].filled < e.rows()) continue;
       TableLayout out = given_parent_paths(e, {p, c});
       if (leads_to_parents(e, out)) return out;
-      if (!by_title && e.options.layout) by_title = std::move(out);
+      if (!by_title && e.options.layout && !has_paths_first(e, p)) by_title = std::move(out);
     }
   }
   return by_title;

@@ -190,7 +190,8 @@ class JsonNameFinder {
   // Returns whether an object is a data frame stored by column, such as {"child": ["dog", "cat"],
   // "parent": ["mammal", "mammal"]}, or one without rows in pandas' orientation "split".
   static bool is_frame(const Json& value) {
-    if (value.contains("columns") && value.contains("data") && value["data"].empty()) return true;
+    const auto has_list = [&](auto key) { return value.contains(key) && value[key].is_array(); };
+    if (has_list("columns") && has_list("data") && value["data"].empty()) return true;
     const std::vector<JsonMember>& columns = value.items();
     return columns.size() > 1 && std::all_of(columns.begin(), columns.end(), [&](const auto& c) {
              return c.value.is_array() && c.value.size() == columns[0].value.size();

@@ -256,3 +256,16 @@ def test_a_layout_alone_takes_its_columns_by_their_titles(layout, rows, expected
     for order in itertools.permutations(range(len(rows[0]))):
         h = Hierarchy.read(write([[row[c] for c in order] for row in rows]), layout=layout)
         assert {(h.labels[c], h.labels[p]) for c, p, _ in h.edges} == expected, order
+
+
+@pytest.mark.parametrize("name", ["a.pdf", "files/a.pdf"])
+def test_paths_in_the_first_column_outweigh_the_title_of_another(name, write):
+    path = write([("category", "file_path"), ("Docs > Manuals", name)])
+    h = Hierarchy.read(path, layout="parent_paths")
+    assert set(h.edges_by_name()) == {("Manuals", "Docs"), (name, "Manuals")}
+
+
+def test_reversed_triples_are_read_in_their_order(write):
+    path = write([("parent", "relation", "child"), ("animal", "is_a", "dog")])
+    h = Hierarchy.read(path, layout="triples", reverse=True)
+    assert h.edges_by_name() == [("dog", "animal")]

@@ -277,6 +277,12 @@ def test_parents_in_several_files(tmp_path):
     assert edges(Hierarchy.read(files)) == sorted(CHAIN)
 
 
+def test_a_tree_may_have_the_keys_of_an_empty_frame(tmp_path):
+    (tmp_path / "tree.json").write_text('{"columns": {"ionic": {}, "doric": {}}, "data": {}}')
+    expected = [("doric", "columns"), ("ionic", "columns")]
+    assert sorted(Hierarchy.read(tmp_path / "tree.json").edges_by_name()) == expected
+
+
 @pytest.mark.parametrize(
     ("suffix", "content"),
     [
