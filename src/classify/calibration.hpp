@@ -24,10 +24,10 @@ void calibrate(const Corpus& corpus, Model& model);
                                         const Corpus& corpus, std::size_t suspects);
 
 // Multi-label classification. The flat head on n-grams has a sigmoid for each label. The tree head,
-// models with an encoder and models of 0.10.0 or earlier treat each pair of text and label as a
-// separate example of a softmax ("pick all labels", Menon et al. 2019). In both cases a logistic
-// model converts the outputs to probabilities. Texts without labels are examples of the hidden
-// class kTop.
+// models with an encoder or of few texts, and models of 0.10.0 or earlier treat each pair of text
+// and label as a separate example of a softmax ("pick all labels", Menon et al. 2019). In both
+// cases a logistic model converts the outputs to probabilities. Texts without labels are examples
+// of the hidden class kTop.
 
 /// Fits the model's `odds` (Platt 1999), and the threshold with the best micro-averaged F1, on the
 /// held-out texts. Returns whether they sufficed.

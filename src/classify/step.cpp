@@ -19,6 +19,9 @@ constexpr std::uint32_t kMostRelatives = 400;
 // The tree head skips gradients below this fraction of the uniform probability.
 constexpr float kLeastGradient = 0.05F;
 constexpr float kLeastError = 1e-6F;  // smaller errors are rounding
+// In an update, a new class's texts count this much as negative examples of the known sigmoids,
+// whose own texts may be absent. Tuned on Banking77.
+constexpr float kKnownNegativeWeight = 0.03F;
 
 constexpr std::size_t kClassesTogether = 3 * kStride;
 
@@ -146,6 +149,12 @@ void Stepper::flat_gradients(std::size_t begin, std::size_t end) {
     const auto labels = model_.has_sigmoids ? batch_[text].labels : std::span(&label, 1);
     const float share = share_of(text, head.below[kTop], gradient, head.stay_rows[label]);
     for (const Node node : labels) subtract_target(node, weight, gradient);
+    if (model_.has_sigmoids && before_ != nullptr && label != kTop &&
+        model_.is_new(label, *before_)) {
+      for (std::uint32_t row = 0; row < classes; ++row) {
+        if (gradient[row] > 0 && !new_rows_.contains(row)) gradient[row] *= kKnownNegativeWeight;
+      }
+    }
     const float factor = share / static_cast<float>(labels.size());
     if (factor == 1.0F) continue;
     for (float& number : std::span(gradient, classes)) number *= factor;

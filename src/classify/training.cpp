@@ -37,6 +37,12 @@ constexpr double kDocumentWords = 40, kMostDropout = 0.9;
 // Lower bounds on the epochs and the gradient weight that an update gives to classes the model
 // already has. Tuned on the data sets of bench/bench_update.py.
 constexpr double kLeastKnownEpochs = 3, kLeastKnownWeight = 0.1;
+// Sigmoids need their threshold calibrated. With fewer held-out labels, a softmax does as well, and
+// seldom leaves a text without a label.
+constexpr std::size_t kLeastHeldForSigmoids = 100;
+// An update lacks the earlier texts, which are negative examples of its new classes. So their
+// sigmoids' logits are lowered by this number times the earlier texts' share. Tuned on Banking77.
+constexpr float kNewClassPenalty = 2.0F;
 // The label odds of a softmax that has too few texts to calibrate. Without a weight for the largest
 // output, the best labels of all texts would be equally confident.
 constexpr LabelOdds kUncalibratedSoftmax{{2.0F, 0.25F, 2.0F}};
@@ -201,6 +207,13 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
     throw;
   }
   checkpoint.save(layers, looks);
+
+  if (task.before == nullptr || !model.has_sigmoids) return layers;
+  const float penalty = kNewClassPenalty * static_cast<float>(1 - share) / kBiasInput;
+  for (const auto& one : corpus.classes()) {
+    if (one.first == kTop || !is_new(one)) continue;
+    layers.outputs.rows[model.head.stay_rows[one.first] * model.dim] -= penalty;
+  }
   return layers;
 }
 
@@ -316,6 +329,7 @@ Trained train(const Task& task) {
     const bool are_few = model.encoder || model.tree.classes() <= kMostFlatClasses;
     model.head.flat = options.head == "auto" ? are_few : options.head == "flat";
     model.has_sigmoids = model.multilabel && model.head.flat && !model.encoder &&
+                         corpus.held() >= kLeastHeldForSigmoids &&
                          !Checkpoint::is_of_softmax(task.op, task.fit);
     model.odds = model.has_sigmoids ? kSigmoidOdds : kUncalibratedSoftmax;
     if (model.encoder && intake.texts == 0) model.temperature = kZeroShotTemperature;

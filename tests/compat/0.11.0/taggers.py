@@ -1,6 +1,6 @@
 """Opens and updates multi-label classifiers, and resumes their checkpoints.
 
-Those with a softmax are from 0.10.0, and those with sigmoids from the version after it.
+Those with a softmax are from 0.10.0, and those with sigmoids from 0.11.0.
 Exit 0 only if all hold. `--make softmax` and `--make sigmoids` wrote the files, once.
 """
 
@@ -22,9 +22,15 @@ TEXTS = ["red hat", "red scarf", "blue hat", "blue scarf", "a hat", "no idea"]
 LABELS = [["red", "hat"], ["red"], ["blue", "hat"], ["blue"], ["hat"], []]
 
 
-def trained(checkpoint: pathlib.Path | None = None, seconds: float = 30) -> PathClassifier:
-    classifier = PathClassifier(multilabel=True, dim=32, epochs=2000, lr=0.02)
-    classifier.fit(TEXTS, LABELS, checkpoint=checkpoint, checkpoint_seconds=seconds)
+def trained(
+    head: str, checkpoint: pathlib.Path | None = None, seconds: float = 30
+) -> PathClassifier:
+    texts, labels, epochs = TEXTS, LABELS, 2000
+    if head == "sigmoids":  # they need enough texts to calibrate
+        texts = [f"{text} {i // 11} {i % 11}" for i in range(120) for text in TEXTS]
+        labels, epochs = LABELS * 120, 100
+    classifier = PathClassifier(multilabel=True, dim=32, epochs=epochs, lr=0.02)
+    classifier.fit(texts, labels, checkpoint=checkpoint, checkpoint_seconds=seconds)
     return classifier
 
 
@@ -34,17 +40,17 @@ def outputs(head: str) -> list[list[list[float]]]:
     updated.fit(["green hat", "red hat"], [["green", "hat"], ["red", "hat"]], update=True)
     with tempfile.TemporaryDirectory() as folder:
         copy = shutil.copy(FILES / f"{head}-checkpoint.safetensors", folder)
-        resumed = trained(pathlib.Path(copy))
+        resumed = trained(head, pathlib.Path(copy))
     questions = [*TEXTS, "red", "green scarf"]
     return [model.predict_proba(questions).tolist() for model in (stored, updated, resumed)]
 
 
 def make(head: str) -> None:
-    trained().save(FILES / f"{head}.safetensors")
+    trained(head).save(FILES / f"{head}.safetensors")
     signal.signal(signal.SIGALRM, signal.default_int_handler)
     signal.setitimer(signal.ITIMER_REAL, 0.1)
     with contextlib.suppress(KeyboardInterrupt):
-        trained(FILES / f"{head}-checkpoint.safetensors", seconds=0)
+        trained(head, FILES / f"{head}-checkpoint.safetensors", seconds=0)
     (FILES / f"{head}-outputs.json").write_text(json.dumps(outputs(head)))
 
 

@@ -81,14 +81,36 @@ def test_many_labels_of_a_text_are_found_as_well_as_by_a_linear_svm():
     assert fitted(texts, labels).evaluate(new, truth).f1 > expected - 0.01
 
 
-def test_each_sigmoid_learns_the_weighted_frequency_of_its_label():
-    """Without calibration, the odds are multiplied by e."""
-    rows = [["a", "b", "c"], ["a", "b"], ["a"], []]
-    classifier = PathClassifier(multilabel=True, hold=0, dropout=0, reject_off_topic=False)
-    classifier.fit(["one text"] * 400, rows * 100, weights=[1, 2, 3, 4] * 100)
-    odds = np.e * np.array([6 / 4, 3 / 7, 1 / 9])
-    found = classifier.predict_proba(["one text"]).numpy()[0]
-    np.testing.assert_allclose(found, odds / (1 + odds), atol=0.02)
+def test_sigmoids_rank_labels_by_their_weighted_frequency():
+    texts = [f"one text {word(i)}" for i in range(1200)]
+    rows = [["a"], ["a"], ["a"], ["b"], ["b"], ["c"]] * 200
+    for weights, expected in ([1] * 6, [2, 1, 0]), ([1, 1, 1, 3, 3, 12], [0, 1, 2]):
+        classifier = PathClassifier(multilabel=True, epochs=2, reject_off_topic=False)
+        classifier.fit(texts, rows, weights=weights * 200)
+        assert classifier.predict_proba(["one text"]).numpy()[0].argsort().tolist() == expected
+
+
+def test_a_model_of_few_texts_seldom_gives_no_label():
+    tags = [f"t{i}" for i in range(20)]
+    classifier = fitted(*tagged(50, tags, 1, 2), reject_off_topic=False)
+    answers = predicted(classifier, tagged(200, tags, 1, 2, seed=1)[0])
+    assert answers.count(set()) < 10
+
+
+@pytest.mark.parametrize("new_tags", [["new"], ["new", "newer", "newest"]])
+def test_classes_that_an_update_adds_are_seldom_given_to_other_texts(new_tags):
+    """All texts begin with the same words, which the update sees only with the new classes."""
+
+    def questions(*arguments):
+        texts, labels = tagged(*arguments)
+        return [f"please tell me how to {text}" for text in texts], labels
+
+    tags = [f"t{i}" for i in range(30)]
+    classifier = fitted(*questions(800, tags, 1, 2))
+    classifier.fit(*questions(300, new_tags, 1, 1), update=True)
+    of_old = predicted(classifier, questions(200, tags, 1, 2, 1)[0])
+    assert sum(not labels.isdisjoint(new_tags) for labels in of_old) < 20
+    assert classifier.evaluate(*questions(100, new_tags, 1, 1, 1)).f1 > 0.9
 
 
 def test_a_stored_classifier_of_long_documents_keeps_its_results():
