@@ -44,15 +44,6 @@ bool is_rest_of_network(std::span<const nn::Parameter> trained, const nn::NamedP
   return are_several_layers(layers);
 }
 
-std::int64_t recent_steps_of_frozen(const nn::NamedParameters& all) {
-  std::int64_t most = 0;
-  for (const auto& [name, parameter] : all) {
-    if (parameter.requires_grad() || parameter.tape() == nullptr) continue;
-    most = std::max(most, detail::use_of(*parameter.tape()).recent_steps);
-  }
-  return most;
-}
-
 void forget_recent_steps(const nn::Module& module) {
   for (const nn::Parameter& parameter : module.parameters()) {
     if (const auto& tape = parameter.tape()) {

@@ -43,8 +43,6 @@ template <class Options>
 /// taken default steps, or had been loaded. It keeps its step, while a new head takes plain steps.
 [[nodiscard]] bool is_rest_of_network(std::span<const nn::Parameter> trained,
                                       const nn::NamedParameters& all);
-/// Returns the most recent steps that a frozen parameter took before it was frozen.
-[[nodiscard]] std::int64_t recent_steps_of_frozen(const nn::NamedParameters& all);
 
 /// Makes the module's tapes count as new, so that trained weights can learn a new task.
 void forget_recent_steps(const nn::Module& module);

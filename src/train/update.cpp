@@ -228,11 +228,10 @@ void Update::step_optimizer(optim::Optimizer& optimizer) {
 void Update::step_tapes(detail::StepRule rule) {
   check_own_tapes();
 
-  // The one layer that is left after freezing starts again, as it does in a new `fit`.
+  // The one layer that is left after freezing must follow changing data as plain steps would.
   const bool is_rest =
       rule == detail::StepRule::default_of_network && !are_several_layers(on_tape_);
-  detail::TapeStepOptions step_options{
-      .rule = rule, .earlier_steps = is_rest ? recent_steps_of_frozen(named_) : 0};
+  detail::TapeStepOptions step_options{.rule = rule, .counts_as_new = is_rest};
 
   std::vector<std::pair<Hypergrad*, detail::TapeStep>> steps;
   steps.reserve(on_tape_.size());

@@ -138,7 +138,7 @@ TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions
   // Rows without a gradient stay as they are, if they are known to lie on the manifold.
   const bool is_parameter = weights.impl()->sink != nullptr;
   TapeValues values = TapeRows::values(tape);
-  values.use.recent_steps -= std::min(values.use.recent_steps, options.earlier_steps);
+  if (options.counts_as_new) values.use.recent_steps = 0;
   const TapeGradient& held = values.gradient;
   const bool takes_rows = options.may_take_rows && is_parameter && values.ways.empty();
   if (takes_rows && held.is_blank) {

@@ -30,8 +30,8 @@ enum class StepRule : std::uint8_t {
 
 struct TapeStepOptions {
   StepRule rule = StepRule::plain;
-  bool may_take_rows = true;       ///< whether a sparse gradient updates only its rows
-  std::int64_t earlier_steps = 0;  ///< those of the tape's recent steps that do not count as recent
+  bool may_take_rows = true;   ///< whether a sparse gradient updates only its rows
+  bool counts_as_new = false;  ///< whether the tape's recent steps are taken to be none
   /// The sums of the tape's gradient, if a GPU has measured them. The step then needs no wait, and
   /// `next` may be undefined.
   std::optional<RowSums> sums{};

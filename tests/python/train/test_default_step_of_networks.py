@@ -362,7 +362,7 @@ def test_a_run_keeps_its_step_when_all_but_its_last_layer_is_frozen(between, tmp
         count = 600
     model[0].requires_grad_(False)
     check_step(model, trainer, at_least_plain(count, 0))
-    check_step(model, trainer, at_least_plain(count + 1, 1))
+    check_step(model, trainer, at_least_plain(count + 1, 0))
 
 
 def test_a_new_head_on_a_trained_and_frozen_body_keeps_its_plain_steps():
