@@ -9,13 +9,12 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
+#include "system/file_kinds.hpp"
 
 namespace spiraltorch::classify {
 
 bool Checkpoint::is_of_softmax(const char* op, const PathFitOptions& options) {
-  std::error_code unknown;
-  if (!options.checkpoint) return false;
-  return std::filesystem::exists(system::path_of(*options.checkpoint), unknown) &&
+  return options.checkpoint && system::exists(*options.checkpoint) &&
          map_safetensors(op, *options.checkpoint).metadata["format"] == kOfSoftmax;
 }
 
@@ -26,8 +25,7 @@ std::size_t Checkpoint::resume(Layers& layers) {
   for (const Layer* first : {&layers.inputs, &layers.outputs}) {
     identity_ = checksum_of(std::as_bytes(std::span(first->squares)), identity_);
   }
-  std::error_code unknown;
-  if (!std::filesystem::exists(system::path_of(path), unknown)) {
+  if (!system::exists(path)) {
     save(layers, 0);  // so that an unwritable path fails before the training
     return 0;
   }

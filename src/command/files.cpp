@@ -11,17 +11,9 @@
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
+#include "system/file_kinds.hpp"
 
 namespace spiraltorch::command {
-namespace {
-
-// An inaccessible path is no folder. The later read or write reports the error.
-bool is_folder(const std::string& path) {
-  std::error_code unknown;
-  return std::filesystem::is_directory(system::path_of(path), unknown);
-}
-
-}  // namespace
 
 bool is_embedding(const std::string& path) { return io::is_safetensors(path); }
 
@@ -33,10 +25,7 @@ std::string default_out(const std::string& input, std::string_view extension,
   name = name.stem();
   std::string out =
       text(input == "-" || name.empty() ? "hierarchy" : system::text_of(name), extension);
-  std::error_code unknown;
-  const auto type = std::filesystem::status(system::path_of(out), unknown).type();
-  if (type == std::filesystem::file_type::not_found ||
-      first_bytes(out).find(mark) != std::string::npos) {
+  if (!system::exists(out) || first_bytes(out).find(mark) != std::string::npos) {
     return out;
   }
   throw Failure(text("'", out, "' exists and was not written by this command: give --out"));
@@ -73,7 +62,8 @@ EmbeddingSaveOptions updated_parts(const std::string& path, const HierarchyEmbed
 void check_out(const std::string& path) {
   const std::string folder = system::text_of(system::path_of(path).parent_path() / ".");
   const bool is_writable = system::own_file(path) >= 0 || system::is_writable(path);
-  if (is_folder(path) || !(is_writable || (is_folder(folder) && system::is_writable(folder)))) {
+  if (system::is_folder(path) ||
+      !(is_writable || (system::is_folder(folder) && system::is_writable(folder)))) {
     throw Failure(text("--out: got '", path, "', expected a file in a folder that can be written"));
   }
 }

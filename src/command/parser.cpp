@@ -14,6 +14,7 @@
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/semantic/sentence_encoder.hpp"
 #include "system/file.hpp"
+#include "system/file_kinds.hpp"
 
 namespace spiraltorch::command {
 namespace {
@@ -30,9 +31,7 @@ bool is_option(const std::string& word) {
 // that is not a file.
 bool names_a_model(const std::string& word) {
   if (word == "multilingual") return true;
-  std::error_code error;
-  const auto status = std::filesystem::status(system::path_of(word), error);
-  if (std::filesystem::exists(status)) return std::filesystem::is_directory(status);
+  if (system::exists(word)) return system::is_folder(word);
   return word.find('/') != word.npos && word.find(' ') == word.npos && word[0] != '-';
 }
 

@@ -6,6 +6,7 @@
 #include "runtime/device_fit.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
+#include "system/file_kinds.hpp"
 #include "system/process.hpp"
 #include "system/shared_library.hpp"
 
@@ -80,9 +81,7 @@ Library try_open(std::string_view name, const std::string& file) {
 }
 
 bool is_absent_file(const std::string& candidate) {
-  std::error_code ignored;
-  return candidate.find('/') != std::string::npos &&
-         !fs::exists(system::path_of(candidate), ignored);
+  return candidate.find('/') != std::string::npos && !system::exists(candidate);
 }
 
 }  // namespace

@@ -14,6 +14,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/semantic/sentence_encoder.hpp"
 #include "system/file.hpp"
+#include "system/file_kinds.hpp"
 #include "system/process.hpp"
 
 namespace spiraltorch {
@@ -69,9 +70,8 @@ bool names_e5(std::string_view name) {
 
 ModelFolder::ModelFolder(const std::string& name_or_folder,
                          const std::optional<std::string>& revision) {
-  std::error_code error;
   const std::filesystem::path given = system::path_of(name_or_folder);
-  if (std::filesystem::is_directory(given, error)) {
+  if (system::is_folder(name_or_folder)) {
     require(!revision, Errc::invalid_value, kEncoderOp, "a folder has no revision: leave it out");
     name_ = path_ = system::text_of(std::filesystem::absolute(given).lexically_normal());
     if (!has("config.json")) (void)read("config.json");  // throws

@@ -19,6 +19,7 @@
 #include "spiraltorch/view/view.hpp"
 #include "system/file.hpp"
 #include "system/file_identity.hpp"
+#include "system/file_kinds.hpp"
 #include "view/page.hpp"
 
 namespace spiraltorch::serve {
@@ -29,9 +30,8 @@ namespace fs = std::filesystem;
 // Makes a path absolute, so that reloads do not depend on the working directory. "-" and missing
 // files are returned unchanged.
 std::string absolute_path(const std::string& path) {
-  std::error_code unknown;
-  const fs::path given = system::path_of(path);
-  return path != "-" && fs::exists(given, unknown) ? system::text_of(fs::absolute(given)) : path;
+  if (path == "-" || !system::exists(path)) return path;
+  return system::text_of(fs::absolute(system::path_of(path)));
 }
 
 // Returns the files' identities, sizes and modification times. A folder contributes its files.

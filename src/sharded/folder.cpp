@@ -10,6 +10,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "system/file.hpp"
+#include "system/file_kinds.hpp"
 
 namespace spiraltorch::distributed {
 namespace {
@@ -87,9 +88,7 @@ bool is_saved_shard(std::string_view name) {
 std::vector<std::string> files_in(const std::vector<std::string>& paths) {
   std::vector<std::string> out;
   for (const std::string& path : paths) {
-    std::error_code ignored;
-    std::filesystem::is_directory(system::path_of(path), ignored) ? add_folder(path, out)
-                                                                  : out.push_back(path);
+    system::is_folder(path) ? add_folder(path, out) : out.push_back(path);
   }
   require(!out.empty(), Errc::empty_input, "read", "files must not be empty");
   return out;

@@ -12,6 +12,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
+#include "system/file_kinds.hpp"
 
 // The public readers of `Hierarchy`: `read`, `read_text`, `from_csv`, `from_jsonl` and
 // `from_arrow`. Each checks its options, opens the source as a table and passes it to read.cpp.
@@ -76,9 +77,7 @@ io::TableOptions read::table_options(const char* op, const ReadOptions& options)
 Hierarchy Hierarchy::read(const std::string& path) { return read(path, ReadOptions{}); }
 
 Hierarchy Hierarchy::read(const std::string& path, const ReadOptions& options) {
-  std::error_code unknown;
-  if (StreamPath::input(path) == nullptr &&
-      std::filesystem::is_directory(system::path_of(path), unknown))
+  if (StreamPath::input(path) == nullptr && system::is_folder(path))
     return read::read_folder(path, options);
   const LongCall progress("read", io::size_to_read(path), LongCall::Counts::bytes);
   read::check_part({&path, 1}, options);
