@@ -81,7 +81,7 @@ void check_against_session(const Module& layer, std::string_view path, double of
                     path.empty() ? "" : text(" '", path.substr(0, path.size() - 1), "'"),
                     " has the curvature ", space->curvature, ", but the session has ", of_session,
                     ". A layer does not take the session's: set its argument `", space->argument,
-                    "`"));
+                    "`, or the session's, so that they are equal"));
   }
 }
 
