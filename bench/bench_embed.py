@@ -2,10 +2,10 @@
 
 Positive pairs a second with 200 negatives, on one thread and two; with gensim's 10, on one thread;
 closure, exact evaluation, peak memory; and gensim's PoincareModel (pip install gensim), with its 10
-negatives and with 50. Every turn is a process of its own: instruction sets take turns, within each
-the cases do, and each stretch begins with an epoch that does not count. Given are the fastest
-stretch of a turn (others may use the cores), then the median of the turns, and pairs a CPU second;
-ratios are those of one turn.
+negatives and with 50, also beside our training with its sampling. Every turn is a process of its
+own: instruction sets take turns, within each the cases do, and each stretch begins with an epoch
+that does not count. Given are the fastest stretch of a turn (others may use the cores), then the
+median of the turns, and pairs a CPU second; ratios are those of one turn.
 """
 
 import argparse
@@ -67,6 +67,15 @@ def time_training(_):
         for name, embedding in embeddings.items():
             rates[name].append(epochs_timed(embedding, nouns, FORMS[CASES[name][0]][0], pairs))
     return {name: [max(column) for column in zip(*r, strict=True)] for name, r in rates.items()}
+
+
+def time_pairwise(_):
+    """Pairs a CPU second if each pair draws 10 negatives of its own, as in gensim."""
+    from spiraltorch.embed import HierarchyEmbedding
+
+    nouns = hierarchy_of("nouns")
+    embedding = HierarchyEmbedding(dim=10, threads=1, negatives=10, mode="batch", grouped=False)
+    return epochs_timed(embedding, nouns, 1, len(nouns.closure().edges))[1]
 
 
 def peak_mb():
@@ -134,7 +143,12 @@ def time_gensim(budget):
     return out
 
 
-TIMED = {"training": time_training, "evaluation": time_evaluation, "gensim": time_gensim}
+TIMED = {
+    "training": time_training,
+    "pairwise": time_pairwise,
+    "evaluation": time_evaluation,
+    "gensim": time_gensim,
+}
 
 
 def child(case, argument="", **environment):
@@ -178,6 +192,7 @@ def main():
         print(f"{name:26} {value:9.3f}")
     if args.gensim:
         ours = {form: ours[f"{form}, 1"] for form in FORMS}
+        ours["gensim's sampling"] = child("pairwise")
         for name, (count, spent) in child("gensim", args.gensim).items():
             if count < 1000:  # its rejection of whole draws hardly finds an end: no rate to compare
                 print(f"{name}: {count} pairs in {spent:.0f} CPU seconds")
