@@ -6,7 +6,7 @@ fifth held out, drawn anew by each seed. Correct answers, mean and range over th
 
     seeds   (a) Euclidean head, 64 dimensions   (b) hyperbolic head, 16 dimensions
     5       97.88 % (96.94 to 98.61)            97.60 % (96.38 to 98.05)
-    20      98.01 % (96.94 to 99.16)            98.23 % (96.38 to 99.44)
+    20      98.01 % (96.94 to 99.16)            98.22 % (96.94 to 99.16)
 
 The class of the nearest training image, which needs no training, is right for 98.87 %.
 

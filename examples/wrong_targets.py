@@ -15,7 +15,7 @@ five seeds:
     digits                    plain  schedule  smoothed   trimmed
      0 % wrong, 10 % left out 0.973     0.954     0.982     0.955
     20 % wrong, 20 % left out 0.959     0.965     0.966     0.966
-    40 % wrong, 40 % left out 0.934     0.955     0.938     0.954
+    40 % wrong, 40 % left out 0.934     0.956     0.937     0.954
 
     pip install scikit-learn
     python examples/wrong_targets.py
