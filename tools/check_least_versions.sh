@@ -21,7 +21,7 @@ ensure_venv "$environment" $least jaxlib==0.4.35 scipy==1.13.1 pytest==8.4.2 pyt
   openpyxl==3.1.5 safetensors==0.8.0 pyyaml==6.0.5 rdflib==7.6.0 hiclass==5.0.8 huggingface_hub==2.8.0
 "$python" -m pip install -q --disable-pip-version-check --force-reinstall --no-deps build/dist/*-linux_*.whl
 
-# Two tests use the DLPack arguments of NumPy 2.1, and scikit-learn 1.6.0's check of positive inputs fails in its own code.
+# Some tests use the DLPack arguments of NumPy 2.1, and scikit-learn 1.6.0's check of positive inputs fails in its own code.
 # pandas 2 has None for a missing text of Arrow, where its CSV reader has NaN.
 OMP_NUM_THREADS=1 "$python" -m pytest -q -rs -n "${JOBS:-$(nproc)}" --dist loadgroup --tier=test "$@" \
   -k "not (test_tracked_tensors_export_read_only or test_dlpack_keywords or check_positive_only_tag_during_fit)" \

@@ -239,13 +239,13 @@ def test_dlpack_keywords():
     "x", [Tensor(1, 2, [1, 2]), ComplexTensor(1, 2, [1, 2]), st.IndexTensor([1, 2])]
 )
 @pytest.mark.parametrize("copy", [False, True])
-def test_dlpack_copies_exactly_if_it_is_told_to(x, copy):
+def test_dlpack_keywords_decide_on_a_copy(x, copy):
     exported = np.from_dlpack(x, copy=copy)
     assert exported.tolist() == [[1, 2]]
     assert np.shares_memory(exported, np.asarray(x)) != copy
 
 
-def test_shared_indices_are_read_only():
+def test_dlpack_keywords_share_indices_read_only():
     indices = st.IndexTensor([1, 2])
     assert not np.from_dlpack(indices, copy=False).flags.writeable
     with pytest.raises(BufferError, match="max_version"):
