@@ -45,10 +45,10 @@ old_tests() {
 }
 mkdir build/plugin && cp "$here/tools/last_release_failures.py" build/plugin
 export PYTHONPATH=$old/build/plugin
+export SPIRALTORCH_TEST_FAKES=$here/build/dev/tests/fakes # the release's emulator may lack what new kernels use
 
 say "Its tests of ./test.sh, but for those that build its own sources"
-SPIRALTORCH_TEST_FAKES=$here/build/dev/tests/fakes SPIRALTORCH_TEST_WGPU=1 \
-  old_tests "$python" --tier test tests/python --ignore tests/python/package/test_headers.py "$@"
+SPIRALTORCH_TEST_WGPU=1 old_tests "$python" --tier test tests/python --ignore tests/python/package/test_headers.py "$@"
 
 say "Its tests of the bridges to PyTorch and JAX"
 export OMP_NUM_THREADS=1

@@ -13,72 +13,44 @@ import pytest
 Errors = tuple[type[BaseException], ...]
 FAILED_ASSERTIONS: Errors = AssertionError, pytest.fail.Exception  # `pytest.raises` throws the last
 
-# New warnings that are ignored in these tests. The patterns match the beginning of a message.
-NEW_WARNINGS = {"test_nn_recording.py::test_an_overridden_*": r".save. \w+ overrides `train`"}
-
 NEW_NAMES = "inventory of names: its table lacks the new ones"
-OUT_OF_RANGE = "new warning: most values of a column lie outside the model's encoding"
-OTHER_ERRORS: dict[str, Errors] = {
-    NEW_NAMES: (KeyError, AttributeError),
-    OUT_OF_RANGE: (RuntimeWarning,),
-}
+NEW_ADVICE = "corrected advice: the former one led to wrong programs"
+OTHER_ERRORS: dict[str, Errors] = {NEW_NAMES: (KeyError, AttributeError), NEW_ADVICE: (NameError,)}
 
 # The tests that fail, by their reason. Each must fail in an assertion, or with another error that
 # is listed for its reason.
 FAILURES = {
     NEW_NAMES: (
-        "test_boolean_parameters.py::test_a_flag_takes_nothing_else_silently?Mask.*-keepdim?",
-        "test_classifier_rules.py::test_an_option_for_files_has_an_effect_or_warns*",
         "test_docstrings.py::test_native_functions_name_their_arguments",
-        "test_gpu_launches.py::test_every_operation_and_layer_has_a_case*",
-        "test_names_in_results.py::test_each_iterable_result_is_known",
-        "test_nn_operations.py::test_every_public_operation_is_in_the_table_*",
-        "test_nn_operations.py::test_the_cases_use_every_operation",
+        "test_gpu_emulated.py::test_whole_steps_take_one_kernel?cuda-*",
+        "test_kernels_page.py::test_every_operation_has_one_row",
         "test_package.py::test_stubs_are_current",
         "test_package.py::test_the_wheel_declares_no_dependency_and_its_version",
-        "test_random_programs.py::test_no_random_program_finds_a_fault?calls-*",
-        "test_round_trips.py::test_every_class_that_is_stored_has_an_example",
-        "test_table_rules.py::test_an_option_without_effect_warns?*_texts?",
-        "test_table_rules.py::test_an_option_without_effect_warns?ignore_rounding?",
-        "test_table_rules.py::test_an_option_without_effect_warns?periods_as_dates?",
-        "test_tensor_marks.py::test_no_other_method_keeps_a_mark",
-        "test_torch_spellings.py::test_each_*?native?",
     ),
-    OUT_OF_RANGE: ("test_further_tables.py::test_every_entrance_*?an unknown name-*",),
-    "corrected result: these spellings no longer differ from PyTorch's": (
-        "test_torch_spellings.py::test_each_row_is_true?x == y?",
-        "test_torch_spellings.py::test_each_row_is_true?x.data?",
+    NEW_ADVICE: (
+        "test_advice.py::test_each_piece_of_advice_runs?advice75?",
+        "test_advice.py::test_the_errors_of_a_first_program_*?x?0???2, 0??-*",
     ),
-    "no longer refused: a recording follows sizes and comparisons, and has the version 2": (
-        "test_nn_operations.py::test_a_size_that_is_equal_only_in_the_examples_is_refused*",
-        "test_nn_recording.py::test_a_damaged_or_absurd_program_*needs a later release?",
-        "test_nn_recording.py::test_a_forward_that_treats_arrays_otherwise_*eq or ne?",
-        "test_nn_recording.py::test_a_second_example_is_asked_for_if_none_can_be_derived",
-        "test_nn_recording.py::test_what_cannot_be_recorded_*-Tensor.ones?",
-        "test_nn_recording.py::test_what_cannot_be_recorded_*-x / x.rows?",
-        "test_nn_recording.py::test_what_cannot_be_recorded_*-x.rows < 1000?",
+    "corrected result: two single elements compare by value": (
+        "test_foreign_arrays.py::test_one_element_beside_a_frame_is_a_number",
+        "test_tensor.py::test_truth_identity_and_repr",
+        "test_torch_idioms.py::test_an_idiom_*?bool(x.sum() == x.clone().sum())?",
+        "test_torch_spellings.py::test_each_row_is_true?bool(one == one.clone())?",
     ),
-    "no longer refused: a frame stands for the names of its columns, as in 0.8.0": (
-        "test_holders.py::test_every_holder_gives_*?dataset.from_arrow-targets?",
-        "test_holders.py::test_every_holder_gives_*?dataset.from_csv-inputs?",
+    "no longer refused: losses take a reduction": (
+        "test_torch_idioms.py::test_an_idiom_*?nn.MSELoss(reduction=*",
     ),
-    "corrected result: the call warned, and is now right": (
-        "test_further_tables.py::test_a_model_of_nanoseconds_is_not_trained_on_seconds_*",
-        "test_further_tables.py::test_rows_in_a_later_tables_own_encoding_cause_a_warning?[!f]*",
-        "test_further_training.py::test_a_batch_norm_that_never_gets_statistics_causes_*",
-        "test_further_training.py::test_a_frozen_batch_norm_without_statistics_also_warns_*",
-        "test_stored_preprocessing.py::test_another_text_encoder_and_wrong_texts_are_reported",
-        "test_tensor_sampling.py::test_comparing_a_drawn_token_with_a_number_warns*",
+    "no longer refused: an operand on the CPU follows one on a GPU": (
+        "test_gather.py::test_devices_must_agree",
+        "test_wgpu.py::test_a_tape_stays_where_its_gradient_is",
+        "test_wgpu.py::test_tensors_move_only_on_demand",
     ),
-    "corrected result: a frozen batch norm without statistics normalises": (
-        "test_training_default_step.py::test_layers_behind_a_frozen_*?PoincareBatchNorm-*",
+    "no longer refused: a step may change the parameters of a live result": (
+        "test_training_faults.py::test_a_step_of_tapes_is_taken_whole_or_not_at_all",
+        "test_training_lost_parameters.py::test_an_output_that_is_kept_stops_fit_with_its_remedy",
     ),
-    "default step: a Euclidean network takes it, and new tapes begin with longer steps": (
-        "test_model_life.py::test_checkpoints_and_copies_at_any_point_change_no_later_bit?67?",
-        "test_training_default_step.py::test_a_euclidean_twin_in_the_same_loop_keeps_*",
-    ),
-    "further entry: a file has the counts of steps, which opening it raises": (
-        "test_nn_open.py::test_cpp_opens_every_layer_with_equal_output",
+    "no longer refused: a precomputed tensor is saved as a constant, as in 0.9.0": (
+        "test_nn_recorded_caches.py::test_a_weight_that_was_cached_with_its_graph_is_refused",
     ),
 }
 
@@ -86,28 +58,10 @@ FAILURES = {
 def pytest_collection_modifyitems(items: Sequence[pytest.Item]) -> None:
     for item in items:
         name = f"{item.path.name}::{item.name}"
-        for tests, message in NEW_WARNINGS.items():
-            if fnmatchcase(name, tests):
-                item.add_marker(pytest.mark.filterwarnings(f"ignore:{message}"))
         for reason, patterns in FAILURES.items():
             if any(fnmatchcase(name, tests) for tests in patterns):
                 raises = FAILED_ASSERTIONS + OTHER_ERRORS.get(reason, ())
                 item.add_marker(pytest.mark.xfail(reason=reason, raises=raises, strict=True))
-
-
-@pytest.fixture(autouse=True)
-def without_new_metadata(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Hides a new entry from the tests that expect a second fit to leave all metadata unchanged."""
-    if request.path.name != "test_further_tables.py":
-        return
-    module_class = request.module.nn.Module
-    metadata = module_class.metadata
-
-    def former_metadata(module: object) -> dict[str, str]:
-        new_keys = "converted_rows", "converted_weights"
-        return {key: text for key, text in metadata(module).items() if key not in new_keys}
-
-    monkeypatch.setattr(module_class, "metadata", former_metadata)
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
