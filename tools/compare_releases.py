@@ -138,11 +138,14 @@ def link_programs(checkout: pathlib.Path, folder: pathlib.Path) -> None:
 
 
 def readme_programs(checkout: pathlib.Path, folder: pathlib.Path) -> Iterator[Program]:
-    """Writes the README's programs in Python into the folder."""
+    """Writes the README's programs in Python into the folder. A block that does not begin with an
+    import continues the one before it."""
     text = (checkout / "README.md").read_text(encoding="utf-8")
-    for i, source in enumerate(
-        re.findall(r"^```python\n(.*?)^```", text, re.DOTALL | re.MULTILINE)
-    ):
+    sources: list[str] = []
+    for block in re.findall(r"^```python\n(.*?)^```", text, re.DOTALL | re.MULTILINE):
+        continues = sources and not block.startswith(("import ", "from "))
+        sources.append(sources.pop() + block if continues else block)
+    for i, source in enumerate(sources):
         (folder / f"readme_{i + 1}.py").write_text(source, encoding="utf-8")
         yield Program(f"readme_{i + 1}.py")
 
