@@ -121,6 +121,7 @@ from torch_emulation import as_gpu
 from torch_gpu_checks import *
 from spiraltorch.torch import _gpu
 
+warnings.filterwarnings("ignore", "`torch.cpu.amp.autocast")  # by PyTorch 2.4's own checkpoint
 gpu = Gpu("cpu", as_gpu)
 torch.use_deterministic_algorithms(True)  # fills new memory with NaN
 {}
