@@ -137,7 +137,9 @@ def test_a_rank_is_killed_at_a_random_moment(fail, tmp_path, launcher, count, ca
 @pytest.mark.parametrize("mpi", MPIS)
 def test_a_default_launcher_ends_the_job(tmp_path, mpi):
     done = run(mpi, 2, [sys.executable, FAILING, str(tmp_path), "training", "1"])
-    assert done.returncode != 0 and "Killed" in done.stdout
+    # UCX may first abort a rank that reads the memory of the killed one.
+    assert done.returncode != 0
+    assert "Killed" in done.stdout or "process_vm_readv" in done.stdout
     assert time.time() < float((tmp_path / "moment").read_text()) + 10
     check_checkpoint(tmp_path)
 
