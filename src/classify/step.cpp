@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <numeric>
 
+#include "base/index.hpp"
 #include "classify/sentences.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
@@ -19,9 +21,9 @@ constexpr std::uint32_t kMostRelatives = 400;
 // The tree head skips gradients below this fraction of the uniform probability.
 constexpr float kLeastGradient = 0.05F;
 constexpr float kLeastError = 1e-6F;  // smaller errors are rounding
-// In an update, a new class's texts count this much as negative examples of the known sigmoids,
-// whose own texts may be absent. Tuned on Banking77.
-constexpr float kKnownNegativeWeight = 0.03F;
+// In an update, new classes' texts are negative examples of known sigmoids whose own texts may be
+// absent. So together they count as about this many texts, or have this weight. Tuned on Banking77.
+constexpr float kKnownNegatives = 10.0F, kLeastNegativeWeight = 0.03F;
 
 constexpr std::size_t kClassesTogether = 3 * kStride;
 
@@ -37,6 +39,15 @@ bool has_soft_targets(const Head& head) {
            return range.size > 1 && range.size <= kMostRelatives &&
                   range.size < head.choices.size();
          });
+}
+
+Numbers mean_output(const Model& model) {
+  const std::size_t rows = model.outputs.squares.size();
+  std::vector<Term> terms(rows);
+  for (std::uint32_t row = 0; row < rows; ++row) terms[row] = {row, 1 / static_cast<float>(rows)};
+  Numbers mean(model.dim);
+  kernels().halves.sum(model.outputs.rows.data(), model.dim, terms, mean.data());
+  return mean;
 }
 
 Stepper::Stepper(const Model& model, const Model* before, const PathClassifierOptions& options,
@@ -61,6 +72,15 @@ Stepper::Stepper(const Model& model, const Model* before, const PathClassifierOp
   if (!model.head.flat) return;
   panels_ = {layers.outputs.rows, dim_};
   score_gradients_.resize(batch_size() * panels_.stride());
+  if (!model.has_sigmoids || new_rows_.empty()) return;
+
+  // Along the mean row, a logit changes for all texts, also for the former ones that an update
+  // lacks. So steps in that direction lose a fraction that grows with the share of those texts.
+  damped_ = mean_output(*before);
+  damped_[0] = 0.0F;  // the bias, which would dominate the direction
+  damping_ = std::pow(static_cast<float>(before->texts) / static_cast<float>(model.texts), 2.0F);
+  const float weight = kKnownNegatives / (kKnownNegatives + static_cast<float>(corpus.size()));
+  negative_weight_ = std::max(weight, kLeastNegativeWeight);
 }
 
 void Stepper::step(std::span<const Record> batch, double left, double known, std::uint64_t seed) {
@@ -68,16 +88,11 @@ void Stepper::step(std::span<const Record> batch, double left, double known, std
   batch_ = batch;
   known_ = static_cast<float>(std::min(known, 1.0));
   parallel_blocks(std::ssize(batch), kTogether,
-                  [&](std::int64_t, std::int64_t begin, std::int64_t end) {
-                    look(static_cast<std::size_t>(begin), static_cast<std::size_t>(end), seed);
-                  });
-  const std::size_t owners =
-      std::bit_floor(std::min(desks_.size(), static_cast<std::size_t>(thread_count())));
+                  [&](auto, auto begin, auto end) { look(at(begin), at(end), seed); });
+  const std::size_t owners = std::bit_floor(std::min(desks_.size(), at(thread_count())));
   const auto rate = static_cast<float>(options_.lr * left);
   parallel_blocks(static_cast<std::int64_t>(owners), 1,
-                  [&](std::int64_t owner, std::int64_t, std::int64_t) {
-                    move_rows(static_cast<std::size_t>(owner), owners, rate);
-                  });
+                  [&](auto owner, auto, auto) { move_rows(at(owner), owners, rate); });
 }
 
 // In an update, texts of known classes are also the negative examples of the new classes. So such a
@@ -149,14 +164,12 @@ void Stepper::flat_gradients(std::size_t begin, std::size_t end) {
     const auto labels = model_.has_sigmoids ? batch_[text].labels : std::span(&label, 1);
     const float share = share_of(text, head.below[kTop], gradient, head.stay_rows[label]);
     for (const Node node : labels) subtract_target(node, weight, gradient);
-    if (model_.has_sigmoids && before_ != nullptr && label != kTop &&
-        model_.is_new(label, *before_)) {
+    if (model_.has_sigmoids && label != kTop && new_rows_.contains(head.stay_rows[label])) {
       for (std::uint32_t row = 0; row < classes; ++row) {
-        if (gradient[row] > 0 && !new_rows_.contains(row)) gradient[row] *= kKnownNegativeWeight;
+        if (gradient[row] > 0 && !new_rows_.contains(row)) gradient[row] *= negative_weight_;
       }
     }
     const float factor = share / static_cast<float>(labels.size());
-    if (factor == 1.0F) continue;
     for (float& number : std::span(gradient, classes)) number *= factor;
   }
   multiply({&score_gradients_[begin * stride], end - begin, classes, stride, 1},
@@ -187,9 +200,13 @@ void Stepper::move_classes(std::size_t begin, const Descent& descent, Desk& desk
   const std::size_t count = std::min(kClassesTogether, model_.head.choices.size() - begin);
   multiply({&score_gradients_[begin], count, batch_.size(), 1, panels_.stride()}, vectors_.data(),
            dim_, desk.numbers.data());
+  const float square = std::inner_product(damped_.begin(), damped_.end(), damped_.begin(), 1e-12F);
   for (std::size_t i = 0; i < count; ++i) {
     const Term term{static_cast<std::uint32_t>(begin + i), 1.0F};
-    kernels_.descend(descent, {&term, 1}, &desk.numbers[i * dim_]);
+    float* gradient = &desk.numbers[i * dim_];
+    const float along = std::inner_product(damped_.begin(), damped_.end(), gradient, 0.0F) / square;
+    for (std::size_t j = 0; j < damped_.size(); ++j) gradient[j] -= damping_ * along * damped_[j];
+    kernels_.descend(descent, {&term, 1}, gradient);
   }
   panels_.refresh(descent.rows, begin, begin + count);
 }

@@ -16,6 +16,9 @@ namespace spiraltorch::classify {
 /// Whether `soft` spreads any class's target over other classes.
 [[nodiscard]] bool has_soft_targets(const Head& head);
 
+/// The mean of the output rows. With sigmoids, it gives most texts a low logit.
+[[nodiscard]] Numbers mean_output(const Model& model);
+
 /// Trains on batches in two phases. First the threads split the texts, and only read the layers.
 /// Then they split the rows, and update each row in batch order, so the result is deterministic for
 /// any number of threads.
@@ -58,7 +61,8 @@ class Stepper {
   const Model& model_;
   const Model* before_;
   std::set<std::uint32_t> new_rows_;  // the output rows that lead to classes which `before_` lacks
-  float known_ = 1.0F;
+  float known_ = 1.0F, negative_weight_ = 1.0F, damping_ = 0.0F;
+  Numbers damped_;  // the direction in which `damping_` shortens the output rows' steps, or empty
   const PathClassifierOptions& options_;
   const Kernels& kernels_ = kernels();
   Layers& layers_;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
-#include <optional>
 #include <utility>
 
 #include "base/checksum.hpp"
@@ -40,9 +39,6 @@ constexpr double kLeastKnownEpochs = 3, kLeastKnownWeight = 0.1;
 // Sigmoids need their threshold calibrated. With fewer held-out labels, a softmax does as well, and
 // seldom leaves a text without a label.
 constexpr std::size_t kLeastHeldForSigmoids = 100;
-// An update lacks the earlier texts, which are negative examples of its new classes. So their
-// sigmoids' logits are lowered by this number times the earlier texts' share. Tuned on Banking77.
-constexpr float kNewClassPenalty = 2.0F;
 // The label odds of a softmax that has too few texts to calibrate. Without a weight for the largest
 // output, the best labels of all texts would be equally confident.
 constexpr LabelOdds kUncalibratedSoftmax{{2.0F, 0.25F, 2.0F}};
@@ -86,16 +82,9 @@ Layer random_layer(std::size_t rows, std::size_t dim, std::uint64_t seed) {
 // A new model's n sigmoids start at the odds 1 / (e n), since most labels are absent. In an update,
 // a new class starts as the mean of the known ones, which have learnt to reject most texts.
 void start_sigmoids(const Model* before, std::size_t dim, Layer& outputs) {
-  Numbers first(dim);
-  if (before == nullptr) {
-    first[0] = -(1 + std::log(static_cast<float>(outputs.squares.size()))) / kBiasInput;
-  } else {
-    std::vector<Term> mean(before->outputs.squares.size());
-    for (std::uint32_t row = 0; row < mean.size(); ++row) {
-      mean[row] = {row, 1 / static_cast<float>(mean.size())};
-    }
-    kernels().halves.sum(before->outputs.rows.data(), dim, mean, first.data());
-  }
+  Numbers first = before != nullptr ? mean_output(*before) : Numbers(dim);
+  const auto count = static_cast<float>(outputs.squares.size());
+  if (before == nullptr) first[0] = -(1 + std::log(count)) / kBiasInput;
   for (std::size_t i = 0; i < outputs.rows.size(); ++i) outputs.rows[i] = first[i % dim];
 }
 
@@ -207,13 +196,6 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
     throw;
   }
   checkpoint.save(layers, looks);
-
-  if (task.before == nullptr || !model.has_sigmoids) return layers;
-  const float penalty = kNewClassPenalty * static_cast<float>(1 - share) / kBiasInput;
-  for (const auto& one : corpus.classes()) {
-    if (one.first == kTop || !is_new(one)) continue;
-    layers.outputs.rows[model.head.stay_rows[one.first] * model.dim] -= penalty;
-  }
   return layers;
 }
 
@@ -266,9 +248,8 @@ void count_single_texts(const Corpus& corpus, PathReport& report) {
 
 PathReport report_on(const Model& model, const LabelTree& tree, const Corpus& corpus,
                      const Task& task) {
-  return model.multilabel
-             ? evaluate_labels(model, tree, corpus)
-             : evaluate_model(model, tree, corpus, static_cast<std::size_t>(task.fit.suspects));
+  return model.multilabel ? evaluate_labels(model, tree, corpus)
+                          : evaluate_model(model, tree, corpus, at(task.fit.suspects));
 }
 
 void calibrate_multilabel(const Task& task, const Corpus& corpus, Model& model) {
@@ -342,8 +323,7 @@ Trained train(const Task& task) {
   const bool trains_twice = corpus.held() > 0 && (model.encoder || corpus.size() < kFewTexts);
   Vocabulary first = trains_twice ? model.vocabulary : Vocabulary();
   if (!model.encoder)
-    add_ngrams(trains_twice ? nullptr : task.op, corpus, static_cast<std::size_t>(options.ngrams),
-               model);
+    add_ngrams(trains_twice ? nullptr : task.op, corpus, at(options.ngrams), model);
 
   const std::string settings = options_text(options);
   const auto data = checksum_of(std::as_bytes(std::span(model.tree.parents)), corpus.checksum());

@@ -113,6 +113,16 @@ def test_classes_that_an_update_adds_are_seldom_given_to_other_texts(new_tags):
     assert classifier.evaluate(*questions(100, new_tags, 1, 1, 1)).f1 > 0.9
 
 
+@pytest.mark.parametrize("count", [5, 10, 30])
+def test_an_update_learns_a_class_from_few_texts(count):
+    tags = [f"t{i}" for i in range(30)]
+    classifier = fitted(*tagged(1500, tags, 1, 2))
+    before = classifier.evaluate(*tagged(300, tags, 1, 2, 1)).f1
+    classifier.fit(*tagged(count, ["new"], 1, 1), update=True)
+    assert classifier.evaluate(*tagged(100, ["new"], 1, 1, 1)).f1 > 0.9
+    assert classifier.evaluate(*tagged(300, tags, 1, 2, 1)).f1 > before - 0.03
+
+
 def test_a_stored_classifier_of_long_documents_keeps_its_results():
     texts, labels = tagged(40, TAGS, 1, 2)
     documents = [" ".join([text] * 10 + text.split()[:1] * 20) for text in texts]
