@@ -133,11 +133,11 @@ Match find_paths(const Evidence& e, const Columns& given, bool stated) {
   return {};
 }
 
-// Whether the first column holds the paths, although another one has such a title.
-bool has_paths_first(const Evidence& e, std::size_t titled) {
-  const auto first = io::declared_path_dialect(column_as_lines(e, e.usable[0]));
-  return first && (io::joins_paths_alone(first->separator) ||
-                   !io::declared_path_dialect(column_as_lines(e, titled)));
+// Whether a title such as "name", "id" or "product" says that its column has nodes, and no paths.
+bool names_nodes(const Evidence& e, std::size_t column) {
+  const ColumnTitle& title = e.words[column];
+  const bool is_bare_name = title.kind != NameKind::plain && title.stem.empty();
+  return (is_bare_name && !title.has("path")) || title.is_leaf || e.states(column, Role::child);
 }
 
 }  // namespace
@@ -181,10 +181,10 @@ Match match_parent_paths(const Evidence& e) {
     if (!io::names_paths(e.title(p)) || !is_only_parent || e.options.reverse) continue;
     for (const std::size_t c : e.compared()) {
       if (c == p || e[c].filled < e.rows()) continue;
-      TableLayout out = given_parent_paths(e, {p, c});
-      if (leads_to_parents(e, out)) return out;
-      if (!by_title && e.options.layout && !has_paths_first(e, p)) by_title = std::move(out);
+      if (TableLayout out = given_parent_paths(e, {p, c}); leads_to_parents(e, out)) return out;
     }
+    const bool is_swapped = e.options.layout && p != e.usable[0] && names_nodes(e, e.usable[0]);
+    if (is_swapped && !by_title) by_title = given_parent_paths(e, {p, e.usable[0]});
   }
   return by_title;
 }

@@ -258,11 +258,27 @@ def test_a_layout_alone_takes_its_columns_by_their_titles(layout, rows, expected
         assert {(h.labels[c], h.labels[p]) for c, p, _ in h.edges} == expected, order
 
 
+@pytest.mark.parametrize("titles", [("category", "file_path"), ("folder", "path")], ids=str)
+@pytest.mark.parametrize("parents", ["Docs > Manuals", "Docs/Manuals", "Docs|Manuals", "Manuals"])
 @pytest.mark.parametrize("name", ["a.pdf", "files/a.pdf"])
-def test_paths_in_the_first_column_outweigh_the_title_of_another(name, write):
-    path = write([("category", "file_path"), ("Docs > Manuals", name)])
-    h = Hierarchy.read(path, layout="parent_paths")
-    assert set(h.edges_by_name()) == {("Manuals", "Docs"), (name, "Manuals")}
+def test_paths_are_in_the_first_column_unless_its_title_names_nodes(titles, parents, name, write):
+    h = Hierarchy.read(write([titles, (parents, name)]), layout="parent_paths")
+    above = set() if parents == "Manuals" else {("Manuals", "Docs")}
+    assert {(h.labels[c], h.labels[p]) for c, p, _ in h.edges} == {(name, "Manuals"), *above}
+
+
+@pytest.mark.parametrize("title", ["name", "Label", "id", "child", "product", "product_name"])
+def test_a_title_of_nodes_moves_the_paths_to_another_column(title, write):
+    h = Hierarchy.read(write([(title, "path"), ("AC/DC", "Rock")]), layout="parent_paths")
+    assert h.edges_by_name() == [("AC/DC", "Rock")]
+
+
+@pytest.mark.parametrize("order", [(0, 1, 2, 3), (1, 0, 2, 3)])
+def test_a_missing_name_does_not_make_another_column_the_nodes(order, write):
+    rows = [("path", "name", "price", "image_path"), ("Shop > Tools", "Saw", 9.5, "img/saw.png")]
+    rows += [("Shop > Tools", "", 12, "img/tools.png")]
+    h = Hierarchy.read(write([[row[c] for c in order] for row in rows]), layout="parent_paths")
+    assert set(h.edges_by_name()) == {("Saw", "Tools"), ("Tools", "Shop")}
 
 
 def test_reversed_triples_are_read_in_their_order(write):
