@@ -191,8 +191,9 @@ class JsonNameFinder {
   // "parent": ["mammal", "mammal"]}, or one without rows in pandas' orientation "split".
   static bool is_frame(const Json& value) {
     const auto has_list = [&](auto key) { return value.contains(key) && value[key].is_array(); };
-    if (has_list("columns") && has_list("data") && value["data"].empty()) return true;
     const std::vector<JsonMember>& columns = value.items();
+    const bool is_split = columns.size() == (has_list("index") ? 3U : 2U) && has_list("columns");
+    if (is_split && has_list("data") && value["data"].empty()) return true;
     return columns.size() > 1 && std::all_of(columns.begin(), columns.end(), [&](const auto& c) {
              return c.value.is_array() && c.value.size() == columns[0].value.size();
            });

@@ -281,6 +281,8 @@ def test_a_tree_may_have_the_keys_of_an_empty_frame(tmp_path):
     (tmp_path / "tree.json").write_text('{"columns": {"ionic": {}, "doric": {}}, "data": {}}')
     expected = [("doric", "columns"), ("ionic", "columns")]
     assert sorted(Hierarchy.read(tmp_path / "tree.json").edges_by_name()) == expected
+    (tmp_path / "tree.json").write_text('{"columns": ["ionic"], "data": [], "rows": ["a", "b"]}')
+    assert len(Hierarchy.read(tmp_path / "tree.json").edges) == 3
 
 
 @pytest.mark.parametrize(
