@@ -1,11 +1,9 @@
 // Rules for tables with one column per level. Known schemes of titles ("country, city") give the
 // levels' order.
 #include <algorithm>
-#include <unordered_set>
 #include <utility>
 
 #include "hierarchy/read/layout_rules.hpp"
-#include "hierarchy/read/normalize_nodes.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {

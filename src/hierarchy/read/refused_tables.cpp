@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "base/json.hpp"
-#include "base/strings.hpp"
 #include "hierarchy/read/reading_search.hpp"
 #include "spiraltorch/base/text.hpp"
 

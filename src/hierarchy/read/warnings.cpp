@@ -6,7 +6,6 @@
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
-#include "hierarchy/read/header.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/statements.hpp"
 #include "io/mojibake.hpp"

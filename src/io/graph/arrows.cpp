@@ -16,7 +16,6 @@
 #include "io/graph/paths_dialect.hpp"
 #include "io/lines.hpp"
 #include "io/number.hpp"
-#include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::io {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "io/lines.hpp"
 #include "io/number.hpp"
 #include "io/word_list.hpp"
 

@@ -1,7 +1,5 @@
 #include "io/graph/rdf_graph.hpp"
 
-#include <algorithm>
-
 #include "base/small_letters.hpp"
 
 namespace spiraltorch::io {
