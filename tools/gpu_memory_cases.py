@@ -1,17 +1,22 @@
-"""Kernels on PyTorch's memory, for compute-sanitizer: gpu_memory_cases.py CASE [DEVICE]
+"""Short runs of GPU kernels, for compute-sanitizer: gpu_memory_cases.py CASE [DEVICE]
 
 Sizes are odd, so that a kernel that reads or writes whole vectors leaves its operands. Each case
-also compares its results with PyTorch's.
+also compares its results with PyTorch's or the CPU's.
 """
 
 # mypy: disable-error-code="import-not-found"
 
+import pathlib
 import sys
 
 import torch
 
 import spiraltorch as st
 import spiraltorch.torch as hyperbolic
+
+sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "tests/python"))
+import gpu_steps
+import torch_gpu_checks as checks
 
 
 def topk(device: str) -> None:
@@ -63,8 +68,58 @@ def ball(device: str) -> None:
         torch.testing.assert_close(*results, rtol=1e-3, atol=1e-4)
 
 
+def layers(device: str) -> None:
+    gpu = checks.Gpu(device)
+    for name in checks.LAYERS:
+        checks.check_layer(gpu, name)
+
+
+def autocast(device: str) -> None:
+    gpu = checks.Gpu(device)
+    for name, kernel in checks.AUTOCAST.items():
+        checks.check_autocast(gpu, name, kernel)
+    checks.check_attention_with_masks_and_hooks(gpu, 67, 128)
+    checks.check_convolutions(gpu, 19, 35, is_half=True)
+
+
+def wide_layers(device: str) -> None:
+    """Rows that need several warps, and sums over several blocks."""
+    gpu = checks.Gpu(device)
+    for name in checks.RADII:
+        checks.check_size(gpu, name, 67, 770)
+    checks.check_logits_of_many_classes(gpu, 131, 201, 1_001)
+    checks.check_adam(gpu, learnable=True, rows=67, dim=601)
+    for kind in checks.MANIFOLDS:
+        checks.check_dist_matrix(gpu, kind, learnable=True)
+
+
+def steps(device: str) -> None:
+    """The native training steps: tapes, optimisers, clipping, dropout, losses and metrics."""
+    for name in gpu_steps.JOBS:
+        found, expected = (gpu_steps.Job(name, on).result(2) for on in (device, "cpu"))
+        torch.testing.assert_close(found, expected, rtol=2e-3, atol=2e-5)
+
+
+def point_sets(device: str) -> None:
+    """The native distances of all pairs, and means."""
+    ball, hyperboloid = st.PoincareBall(), st.Lorentz()
+    for rows, cols in ((37, 5), (259, 131)):
+        vectors = torch.randn(rows, cols) / cols**0.5
+        results = []
+        for on in (device, "cpu"):
+            leaf = st.Tensor(vectors).to(on).requires_grad_()
+            for space, v in ((ball, leaf), (hyperboloid, hyperboloid.lift(leaf))):
+                x = space.expmap0(v)
+                (space.dist_matrix(x, x[1:]).mean() + space.frechet_mean(x).sum()).backward()
+            assert leaf.grad is not None
+            results.append(leaf.grad.tolist())
+        torch.testing.assert_close(*results, rtol=1e-3, atol=1e-5)
+
+
 if __name__ == "__main__":
-    st.set_strict(True)
     torch.manual_seed(0)
-    cases = {case.__name__: case for case in (topk, dlpack, attention, ball)}
-    cases[sys.argv[1]](sys.argv[2] if len(sys.argv) > 2 else "cuda")
+    torch.backends.cudnn.allow_tf32 = False
+    functions = topk, dlpack, attention, ball, layers, autocast, wide_layers, steps, point_sets
+    case = {function.__name__: function for function in functions}[sys.argv[1]]
+    st.set_strict(case is not steps)  # a step uploads its batch
+    case(sys.argv[2] if len(sys.argv) > 2 else "cuda")

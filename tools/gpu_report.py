@@ -42,12 +42,20 @@ BENCHMARKS = {  # the program with its arguments, and what it needs beside PyTor
     "geoopt": ("bench_torch_cuda.py geoopt", ("geoopt",)),
     "encoder": ("bench_torch_cuda.py encoder", ("sentence_transformers", "cuda")),
 }
+DEVICE_TESTS = ("test_gpu_graphs.py", "test_gpu_geometry.py", "test_gpu_metrics.py")
 # Each shard compiles its own kernels, which takes most of the time.
 UNIT_SHARDS = {
     "the ball": ["-tc=ball:*"],
     "the hyperboloid": ["-tc=lorentz:*"],
     "top-k": ["-tc=*rank:*"],
     "other operations": ["-tce=ball:*,lorentz:*,*rank:*"],
+}
+# The cases of gpu_memory_cases.py. Only kernels that use shared memory are checked for races.
+BOTH_CHECKS = ("memcheck", "racecheck")
+LAYER_CASES = ("layers", "autocast", "wide_layers")
+SANITIZER_CASES = {
+    **dict.fromkeys((*LAYER_CASES, "steps", "point_sets", "topk", "attention"), BOTH_CHECKS),
+    **dict.fromkeys(("dlpack", "ball"), ("memcheck",)),
 }
 PASSED_TEST = re.compile(r"::.* (PASSED|SKIPPED)\b")
 PROBE = """
@@ -174,12 +182,13 @@ class Machine:
         ]
         yield Part("a convolutional network for PyTorch", command, ["pytest", *self.torch, "cuda"])
 
-        graphs = [*pytest, "tests/python/gpu/test_gpu_graphs.py"]
-        graphs += ["--tier", "test"] if self.is_rehearsal else []
+        tier = ["--tier", "test"] if self.is_rehearsal else []
         shards = {"softmax": ["-tc=softmax: rows sum*"]} if self.is_rehearsal else UNIT_SHARDS
         for device in ("cuda", "hip", "wgpu"):
             variables = {"SPIRALTORCH_TEST_CARD": device, "SPIRALTORCH_TEST_WGPU": "1"}
-            yield Part(f"`test_gpu_graphs.py` on {device}", graphs, [device, "pytest"], variables)
+            for file in DEVICE_TESTS[:1] if self.is_rehearsal else DEVICE_TESTS:
+                command = [*pytest, f"tests/python/gpu/{file}", *tier]
+                yield Part(f"`{file}` on {device}", command, [device, "pytest"], variables)
             for name, filters in shards.items() if device in self.gpus else [("all", [])]:
                 command = [self.unit_gpu, *filters]
                 yield Part(
@@ -190,14 +199,15 @@ class Machine:
         tool = ["compute-sanitizer", "--error-exitcode", "1", "--report-api-errors", "no"]
         tool += ["--kernel-name", "kns=spiraltorch_kernel", "--launch-timeout", "0"]
         exact_blocks = {"PYTORCH_NO_CUDA_MEMORY_CACHING": "1"}  # PyTorch's cache hides overruns
-        for case in ("topk", "dlpack", "attention", "ball"):
+        for case, checks in SANITIZER_CASES.items():
             command = [sys.executable, "tools/gpu_memory_cases.py", case]
             if self.is_rehearsal:
-                yield Part(f"{case} on the CPU, without the tool", [*command, "cpu"], self.torch)
+                if case not in LAYER_CASES:  # the tests run their checks on the emulator
+                    name = f"{case} on the CPU, without the tool"
+                    yield Part(name, [*command, "cpu"], self.torch)
                 continue
             needs = [*self.torch, "cuda", "compute-sanitizer"]
-            shares_memory = case in ("topk", "attention")
-            for check in ("memcheck", "racecheck") if shares_memory else ("memcheck",):
+            for check in checks:
                 checked = [*tool, "--tool", check, *command]
                 yield Part(f"compute-sanitizer, {check}: {case}", checked, needs, exact_blocks)
 
