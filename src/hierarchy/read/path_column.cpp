@@ -133,11 +133,14 @@ Match find_paths(const Evidence& e, const Columns& given, bool stated) {
   return {};
 }
 
-// Whether a title such as "name", "id" or "product" says that its column has nodes, and no paths.
-bool names_nodes(const Evidence& e, std::size_t column) {
+bool is_joined(std::string_view path) { return path.find(" > ") != path.npos; }
+
+// Whether a column has a title such as "name", "id" or "product", and no sign of paths.
+bool has_nodes(const Evidence& e, std::size_t column) {
+  if (io::names_paths(e.title(column)) || e.any_value(column, is_joined)) return false;
   const ColumnTitle& title = e.words[column];
   const bool is_bare_name = title.kind != NameKind::plain && title.stem.empty();
-  return (is_bare_name && !title.has("path")) || title.is_leaf || e.states(column, Role::child);
+  return is_bare_name || title.is_leaf || e.states(column, Role::child);
 }
 
 }  // namespace
@@ -175,7 +178,7 @@ TableLayout given_parent_paths(const Evidence& e, const Columns& given) {
 }
 
 Match match_parent_paths(const Evidence& e) {
-  Match by_title;  // suffices if the layout is given, since the parents need no records then
+  Match swapped;  // titles suffice if the layout is given, since the parents need no records then
   for (const std::size_t p : e.compared()) {
     const bool is_only_parent = std::ranges::all_of(e.parents, [p](auto c) { return c == p; });
     if (!io::names_paths(e.title(p)) || !is_only_parent || e.options.reverse) continue;
@@ -183,10 +186,12 @@ Match match_parent_paths(const Evidence& e) {
       if (c == p || e[c].filled < e.rows()) continue;
       if (TableLayout out = given_parent_paths(e, {p, c}); leads_to_parents(e, out)) return out;
     }
-    const bool is_swapped = e.options.layout && p != e.usable[0] && names_nodes(e, e.usable[0]);
-    if (is_swapped && !by_title) by_title = given_parent_paths(e, {p, e.usable[0]});
+
+    // A qualified title, such as "image_path", may mean other paths than those of the hierarchy.
+    if (!io::names_paths(e.words[p].word) && !e.any_value(p, is_joined)) continue;
+    if (!swapped && has_nodes(e, e.usable[0])) swapped = given_parent_paths(e, {p, e.usable[0]});
   }
-  return by_title;
+  return e.options.layout ? swapped : Match();
 }
 
 Match match_node_table(const Evidence& e) {
@@ -201,10 +206,8 @@ Match match_node_table(const Evidence& e) {
   out.kind = TableLayout::Kind::paths;
   out.child = c - 1;
   out.dialect = {" > "};
-  const auto is_joined = [](std::string_view path) { return path.find(" > ") != path.npos; };
-  const bool lists_nodes =
-      e.any_value(out.child, is_joined) && has_record_per_node(e, out.child, out.dialect);
-  return lists_nodes ? out : Match();
+  if (!e.any_value(out.child, is_joined)) return {};
+  return has_record_per_node(e, out.child, out.dialect) ? out : Match();
 }
 
 Match match_paths(const Evidence& e) {

@@ -258,19 +258,43 @@ def test_a_layout_alone_takes_its_columns_by_their_titles(layout, rows, expected
         assert {(h.labels[c], h.labels[p]) for c, p, _ in h.edges} == expected, order
 
 
-@pytest.mark.parametrize("titles", [("category", "file_path"), ("folder", "path")], ids=str)
+@pytest.mark.parametrize(
+    "titles",
+    [
+        ("category", "file_path"),
+        ("folder", "path"),
+        ("label", "image_path"),
+        ("item_path", "file_path"),
+        ("product_path", "path"),
+    ],
+    ids=str,
+)
 @pytest.mark.parametrize("parents", ["Docs > Manuals", "Docs/Manuals", "Docs|Manuals", "Manuals"])
 @pytest.mark.parametrize("name", ["a.pdf", "files/a.pdf"])
 def test_paths_are_in_the_first_column_unless_its_title_names_nodes(titles, parents, name, write):
     h = Hierarchy.read(write([titles, (parents, name)]), layout="parent_paths")
     above = set() if parents == "Manuals" else {("Manuals", "Docs")}
-    assert {(h.labels[c], h.labels[p]) for c, p, _ in h.edges} == {(name, "Manuals"), *above}
+    assert set(h.edges_by_name()) == {(name, "Manuals"), *above}
 
 
 @pytest.mark.parametrize("title", ["name", "Label", "id", "child", "product", "product_name"])
 def test_a_title_of_nodes_moves_the_paths_to_another_column(title, write):
     h = Hierarchy.read(write([(title, "path"), ("AC/DC", "Rock")]), layout="parent_paths")
     assert h.edges_by_name() == [("AC/DC", "Rock")]
+
+
+@pytest.mark.parametrize(
+    "rows",
+    [
+        [("label", "path"), ("Shop > Tools", "Saw")],
+        [("product_path", "name", "image_path"), ("Shop > Tools", "Saw", "img/saw.png")],
+        [("name", "image_path", "category_path"), ("Saw", "img/saw.png", "Shop > Tools")],
+    ],
+    ids=lambda rows: ",".join(rows[0]),
+)
+def test_a_title_does_not_outweigh_the_paths_in_another_column(rows, write):
+    h = Hierarchy.read(write(rows), layout="parent_paths")
+    assert set(h.edges_by_name()) == {("Saw", "Tools"), ("Tools", "Shop")}
 
 
 @pytest.mark.parametrize("order", [(0, 1, 2, 3), (1, 0, 2, 3)])
