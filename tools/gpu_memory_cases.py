@@ -2,12 +2,16 @@
 
 Sizes are odd, so that a kernel that reads or writes whole vectors leaves its operands. Each case
 also compares its results with PyTorch's or the CPU's.
+
+Native tensors below 1 MiB share allocations of 8 MiB, so memcheck sees only those of their overruns
+that leave such an allocation. Each of PyTorch's tensors has an allocation of its own.
 """
 
 # mypy: disable-error-code="import-not-found"
 
 import pathlib
 import sys
+import warnings
 
 import torch
 
@@ -103,7 +107,7 @@ def steps(device: str) -> None:
 def point_sets(device: str) -> None:
     """The native distances of all pairs, and means."""
     ball, hyperboloid = st.PoincareBall(), st.Lorentz()
-    for rows, cols in ((37, 5), (259, 131)):
+    for rows, cols in ((37, 5), (521, 131)):
         vectors = torch.randn(rows, cols) / cols**0.5
         results = []
         for on in (device, "cpu"):
@@ -122,4 +126,5 @@ if __name__ == "__main__":
     functions = topk, dlpack, attention, ball, layers, autocast, wide_layers, steps, point_sets
     case = {function.__name__: function for function in functions}[sys.argv[1]]
     st.set_strict(case is not steps)  # a step uploads its batch
+    warnings.simplefilter("error", st.DeviceWarning)  # a fallback to the CPU would check nothing
     case(sys.argv[2] if len(sys.argv) > 2 else "cuda")
