@@ -104,7 +104,7 @@ class StoredCurvature(Loadable):
     @property
     def curvature(self) -> float | torch.Tensor:
         """The curvature: a negative number, or a tensor if it has a gradient."""
-        if "log_curvature" in self._parameters or self._is_parametrized():
+        if "log_curvature" in self._parameters or self._is_substituted():
             return -self.log_curvature.exp()
         buffer = self._buffers.get(FIXED_CURVATURE)
         if buffer is not None and buffer is not self._own_buffer:
@@ -129,11 +129,14 @@ class StoredCurvature(Loadable):
         return self.curvature
 
     def _is_fixed(self) -> bool:
-        given, is_learnable = self.given_curvature, self._parameters or self._is_parametrized()
+        given, is_learnable = self.given_curvature, self._parameters or self._is_substituted()
         return not is_learnable and (given is None or not given.requires_grad)
 
-    def _is_parametrized(self) -> bool:
-        """Whether `torch.nn.utils.parametrize` has turned the parameter into a property."""
+    def _is_substituted(self) -> bool:
+        """Whether the parameter has become another kind of attribute: a plain tensor in a replica
+        of `DataParallel`, or a property by `torch.nn.utils.parametrize`."""
+        if "log_curvature" in self.__dict__:
+            return True
         return "parametrizations" in self._modules and hasattr(type(self), "log_curvature")
 
     def _save_to_state_dict(self, destination: Any, prefix: str, keep_vars: bool) -> None:

@@ -4,6 +4,8 @@ The expected values are those of one plain call in float64, which other tests co
 """
 
 import copy
+import importlib
+from unittest import mock
 
 import pytest
 
@@ -104,8 +106,20 @@ def in_a_checkpoint_that_keeps_products(model, inputs):
     return gradients_of(loss_of(results), leaves_of(model, inputs))
 
 
+def as_a_replica(model, inputs):
+    """As `DataParallel` runs a model on a second GPU. A copy stands in for the transfer."""
+    module = importlib.import_module("torch.nn.parallel.replicate")
+
+    def copies(tensors, devices, detach=False):
+        return [[(x.detach() if detach else x).clone() for x in tensors] for _ in devices]
+
+    with mock.patch.object(module, "_broadcast_coalesced_reshape", copies):
+        replica = module.replicate(model, [0, 1])[1]
+    return gradients_of(loss_of(replica(inputs)), leaves_of(model, inputs))
+
+
 USES = [detached_afterwards, detached_and_recorded, detached_on_the_path_of_a_gpu, batched]
-USES += [called_twice, with_hooks, recorded_and_then_plain]
+USES += [called_twice, with_hooks, recorded_and_then_plain, as_a_replica]
 USES += [in_a_reentrant_checkpoint, in_a_checkpoint_that_keeps_products]
 
 # PyTorch's own elementwise operations save these rows' inputs, and refuse a detached one.
