@@ -306,6 +306,14 @@ class Lorentz(Manifold):
 
     name: ClassVar[str] = "Lorentz"
 
+    def expmap0(self, v: torch.Tensor) -> torch.Tensor:
+        """The exponential map of the tangent vectors v (…, n + 1) at the origin.
+
+        The first coordinate of such a vector is 0, and is not read. To map n Euclidean features,
+        pass `torch.nn.functional.pad(features, (1, 0))`, or use `nn.ClippedExpmap0`.
+        """
+        return self._rows("expmap0", v)
+
     def from_poincare(self, p: torch.Tensor) -> torch.Tensor:
         """Converts the (…, n) points p of the ball to points of the hyperboloid."""
         return self._rows("from_poincare", p)

@@ -5,10 +5,11 @@
 from __future__ import annotations
 
 import numbers
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import torch
 from torch import Tensor
+from torch.nn import functional
 
 from ..._core import DTypeError, InvalidArgument
 from .._curvature import CurvatureParameter
@@ -20,6 +21,9 @@ from .._operands import can_wait_for
 from ._fused import has_kernel, run
 from ._powers import Curvature, curvature_of
 from ._precision import HALF_TYPES
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
 
 _TOLERANCE = 0.02  # the allowed distance from the manifold: a few bfloat16 rounding errors
 
@@ -49,6 +53,19 @@ def checked_fraction(name: str, argument: str, value: Any) -> float:
     if not isinstance(value, numbers.Real) or not 0 <= float(value) <= 1:
         raise InvalidArgument(f"[{name}] {argument}: got {value!r}, expected a number in [0, 1]")
     return float(value)
+
+
+def checked_activation(name: str, activation: Any) -> Callable[[Tensor], Tensor]:
+    """Returns a function, which may be given by its name."""
+    is_name = activation in ("relu", "gelu")
+    function: Callable[[Tensor], Tensor] = (
+        getattr(functional, activation) if is_name else activation
+    )
+    if not callable(function) or isinstance(function, type):
+        raise InvalidArgument(
+            f"[{name}] activation: got {activation!r}, expected 'relu', 'gelu' or a function"
+        )
+    return function
 
 
 def checked_manifold(name: str, manifold: Any, *kinds: type[Manifold]) -> Manifold:
@@ -103,6 +120,8 @@ def _is_learnable(manifold: Manifold) -> bool:
     """Whether the curvature is trained, or was before it was frozen."""
     if any(p.requires_grad or type(p) is not CurvatureParameter for p in manifold.parameters()):
         return True
+    if manifold._is_substituted():
+        return True
     return getattr(manifold._curvature(), "requires_grad", False)
 
 
@@ -156,17 +175,21 @@ def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) ->
         raise InvalidArgument(
             f"[{name}] {argument}: got a point with time {time[is_off][0]:.4g}, expected "
             f"{expected[is_off][0]:.4g} on the hyperboloid: make points with add_time or "
-            "manifold.expmap0, repair averaged points with manifold.project, and give all layers "
+            "ClippedExpmap0, repair averaged points with manifold.project, and give all layers "
             "the same manifold"
         )
     # Layers that read only spatial coordinates would lose a NaN in the time.
     return points + 0 * x[..., :1] if time.isnan().any() else points
 
 
-def checked_points(name: str, argument: str, x: Any, manifold: Manifold, axes: int = 1) -> Tensor:
-    """Checks a function's points. Values are checked only if that does not wait for a GPU."""
+def checked_points(
+    name: str, argument: str, x: Any, manifold: Manifold, axes: int = 1, *, may_copy: bool = True
+) -> Tensor:
+    """Checks a function's points. Values are checked only if that does not wait for a GPU. With
+    `may_copy`, the fast kernel also takes points that it cannot read in place."""
     points = checked_tensor(name, argument, x, axes)
-    kappa = curvature_of(manifold).value if has_kernel(points) else None
+    is_readable = has_kernel(points) and (may_copy or points.is_contiguous())
+    kappa = curvature_of(manifold).value if is_readable else None
     if kappa is not None and _passes_kernel(points, isinstance(manifold, Lorentz), kappa):
         return points
     if points.shape[-1] < 1 + isinstance(manifold, Lorentz):

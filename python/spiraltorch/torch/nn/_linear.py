@@ -15,7 +15,7 @@ from .._gpu import WIDEST_ROW
 from .._loading import Loadable
 from .._manifolds import Lorentz
 from ._fused import Fused, Wanted, apply, empty_like, is_autocast_off, matrix, memory_like, run
-from ._layer import Layer, checked_size, has_global_hooks, is_plain
+from ._layer import Layer, checked_activation, checked_size, has_global_hooks, is_plain
 from ._lift import Lifting, lift, lift_formula, lift_with
 from ._precision import HALF_TYPES
 from ._products import operand_type, product_type, project
@@ -30,6 +30,15 @@ def for_weight(x: Tensor, weight: Tensor) -> Tensor:
     """Casts x to the dtype of a half-precision weight. Between layers, points are at least
     float32."""
     return x.to(weight.dtype) if weight.dtype in HALF_TYPES else x
+
+
+def for_activation(x: Tensor, activation: Any) -> Tensor:
+    """Like `for_weight`, for an activation that may be a module with weights."""
+    if not isinstance(activation, torch.nn.Module):
+        return x
+    has_weights = activation._parameters or activation._modules  # faster than `parameters()`
+    weight = next(activation.parameters(), None) if has_weights else None
+    return x if weight is None else for_weight(x, weight)
 
 
 def is_relu(activation: Any) -> bool:
@@ -132,7 +141,7 @@ class LorentzLinear(Layer):
         Whether to add a trained bias.
     manifold : Lorentz, default=None
         None means curvature −1.
-    activation : callable, default=None
+    activation : {"relu", "gelu"} or callable, default=None
         A function of the spatial coordinates.
     device, dtype : default=None
         Those of the parameters.
@@ -145,7 +154,7 @@ class LorentzLinear(Layer):
         bias: bool = True,
         *,
         manifold: Lorentz | None = None,
-        activation: Callable[[Tensor], Tensor] | None = None,
+        activation: str | Callable[[Tensor], Tensor] | None = None,
         device: Any = None,
         dtype: Any = None,
     ) -> None:
@@ -153,7 +162,7 @@ class LorentzLinear(Layer):
         check_flags(type(self), bias=bias)
         self.in_features = checked_size(self._name, "in_features", in_features)
         self.out_features = checked_size(self._name, "out_features", out_features)
-        self.activation = activation
+        self.activation = None if activation is None else checked_activation(self._name, activation)
         weight = torch.empty(out_features, in_features + 1, device=device, dtype=dtype)
         self.weight = torch.nn.Parameter(weight)
         self.bias = torch.nn.Parameter(weight.new_empty(out_features)) if bias else None

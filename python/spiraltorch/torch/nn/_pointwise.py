@@ -10,7 +10,6 @@ import torch
 from torch import Tensor
 from torch.nn import functional
 
-from ..._core import InvalidArgument
 from ..._flags import check_flags
 from .._elementary import at_least, dot, norm
 from .._loading import Loadable
@@ -22,6 +21,7 @@ from . import _exported
 from ._fused import Fused, Wanted, apply, empty_like, run
 from ._layer import (
     Layer,
+    checked_activation,
     checked_fraction,
     checked_manifold,
     checked_positive,
@@ -29,26 +29,13 @@ from ._layer import (
     checked_tensor,
 )
 from ._lift import RECTIFY, lift
-from ._linear import is_relu
+from ._linear import for_activation, is_relu
 from ._powers import curvature_of, times
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from ._powers import Curvature
-
-
-def checked_activation(name: str, activation: Any) -> Callable[[Tensor], Tensor]:
-    """A function, which may be given by its name."""
-    is_name = activation in ("relu", "gelu")
-    function: Callable[[Tensor], Tensor] = (
-        getattr(functional, activation) if is_name else activation
-    )
-    if not callable(function) or isinstance(function, type):
-        raise InvalidArgument(
-            f"[{name}] activation: got {activation!r}, expected 'relu', 'gelu' or a function"
-        )
-    return function
 
 
 class LorentzActivation(Layer):
@@ -91,7 +78,7 @@ class LorentzActivation(Layer):
             return _exported.points_of(
                 space.relu() if rectifies else function(space), axis, curvature
             )
-        space = x[..., 1:]
+        space = for_activation(x[..., 1:], function)
         if getattr(function, "inplace", False):  # in place, x would get a wrong time coordinate
             space = space.clone()
         return lift(function(space), curvature)
