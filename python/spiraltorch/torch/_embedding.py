@@ -39,8 +39,10 @@ class HyperbolicEmbedding(torch.nn.Embedding):
         check_flags(type(self), scale_grad_by_freq=self.scale_grad_by_freq, sparse=self.sparse)
 
     def forward(self, input: torch.Tensor) -> torch.Tensor:
-        """The points in the rows `input`."""
+        """The points in the rows `input`, which may be on the CPU for a layer on any device."""
         refuse_native("HyperbolicEmbedding", input)
+        if isinstance(input, torch.Tensor) and input.is_cpu and not self.weight.is_cpu:
+            input = input.to(self.weight.device)
         points: torch.Tensor = super().forward(input)
         return points
 
