@@ -14,11 +14,10 @@ from .._gpu import has_gpu_kernel
 from .._manifolds import Lorentz
 from ._attention import LorentzMultiheadAttention
 from ._fused import private
-from ._layer import Layer, has_global_hooks, is_plain
+from ._layer import Layer, checked_activation, has_global_hooks, is_plain
 from ._lift import Lifting, lift, lift_with
 from ._linear import LorentzLinear, is_relu
 from ._normalization import LorentzLayerNorm
-from ._pointwise import checked_activation
 from ._powers import curvature_of
 from ._residual import BlockResidual, LorentzResidual
 
@@ -27,8 +26,9 @@ if TYPE_CHECKING:
 
     from ._powers import Curvature
 
-# The initial weight of a residual branch. With 1, deep post-norm stacks lose their input. This is
-# about the value of DeepNorm (Wang et al. 2022) for 32 blocks.
+# The initial weight of the feed-forward branch. With 1, deep post-norm stacks lose their input.
+# This is about the value of DeepNorm (Wang et al. 2022) for 32 blocks. Attention's branch starts at
+# 1, because the centroid already shrinks its result.
 _POST_NORM_WEIGHT = 0.35
 
 _KINDS = {"norm": LorentzLayerNorm, "linear": LorentzLinear, "residual": BlockResidual}
@@ -119,10 +119,10 @@ class LorentzTransformerEncoderLayer(Layer):
         self.norm1 = LorentzLayerNorm(d_model, layer_norm_eps, bias=bias, **shared)
         self.norm2 = LorentzLayerNorm(d_model, layer_norm_eps, bias=bias, **shared)
         self.residual1, self.residual2 = (
-            BlockResidual(1.0 if norm_first else _POST_NORM_WEIGHT, **shared)
+            BlockResidual(weight, **shared)
             if residual_scale == 1
             else LorentzResidual(scale=residual_scale, **shared)
-            for _ in range(2)
+            for weight in (1.0, 1.0 if norm_first else _POST_NORM_WEIGHT)
         )
         self.dropout = torch.nn.Dropout(dropout)
         self.norm_first = norm_first
