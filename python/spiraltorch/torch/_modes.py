@@ -86,6 +86,14 @@ def specialized(number: float) -> float:
     return float(torch.fx.experimental.symbolic_shapes.guard_scalar(number))
 
 
+def function_output(x: torch.Tensor) -> torch.Tensor:
+    """Returns a tensor that was changed in place, as the output of an autograd function.
+
+    The compiler of PyTorch 2.11 would silently give such an output a gradient of 0.
+    """
+    return x.clone() if is_compiling() else x
+
+
 def without_autocast(x: torch.Tensor) -> Any:
     """A context in which products keep the type of their operands."""
     is_off = not (is_compiling() or x.is_mps or torch._C._is_any_autocast_enabled())

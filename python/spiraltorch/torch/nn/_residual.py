@@ -16,7 +16,7 @@ from ..._warnings import ModelWarning, warn
 from .._elementary import dot, hypot, norm
 from .._gpu import has_gpu_kernel
 from .._manifolds import Lorentz
-from .._modes import is_eager, is_exporting
+from .._modes import function_output, is_eager, is_exporting
 from .._recomputation import gradients_by_formula, needs_formula
 from . import _exported
 from ._fused import (
@@ -66,7 +66,7 @@ class _Midpoint(torch.autograd.Function):
         factor = times((slope * w + 1).rsqrt(), scale)
         ctx.scale = scale
         ctx.save_for_backward(x, y, w, radius, ratio, angular, slope, factor)
-        return torch.addcmul(x, y, w).mul_(factor)
+        return function_output(torch.addcmul(x, y, w).mul_(factor))
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
