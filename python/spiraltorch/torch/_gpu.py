@@ -4,8 +4,8 @@ A kernel is a function template of one struct, whose members are the keyword arg
 It is compiled at its first launch for each combination of their types, and then cached on disk.
 `rows.cuh` describes how threads share a row.
 
-Drivers before CUDA 12.3 cannot load a kernel while a graph is captured. So a captured call may
-launch only kernels that the same call also launches outside a capture.
+Drivers before CUDA 12.3 cannot load a kernel while a graph is captured. So a captured call asks
+`can_load_kernels` before it launches a kernel that the same call may not launch outside a capture.
 """
 
 # mypy: disable-error-code="import-not-found, misc"
@@ -14,6 +14,7 @@ from __future__ import annotations
 
 import functools
 import pathlib
+import re
 from typing import Any, NamedTuple, TypeAlias
 
 import torch
@@ -22,9 +23,10 @@ from torch._C import _len_torch_dispatch_stack
 from torch.autograd import forward_ad
 from torch.nn import Parameter
 
-from .._core import _torch_launcher  # type: ignore[attr-defined]
+from .._core import _torch_launcher, describe_device  # type: ignore[attr-defined]
 from ._modes import is_eager
 from ._native import _dlpack_device
+from ._operands import can_wait_for
 
 # κ, the negated curvature: a number, or a float64 tensor on the GPU if it is learnable.
 Kappa: TypeAlias = float | Tensor
@@ -77,6 +79,18 @@ def has_gpu_kernel(first: Any, *others: Any) -> bool:
         launcher = _torch_launcher(*device, torch.float32, _source_of)
         _launchers[index] = launcher if _SOURCES.is_dir() else None
     return _launchers[index] is not None
+
+
+def can_load_kernels(x: Tensor) -> bool:
+    """Whether a call on x may launch a kernel for the first time."""
+    return not (x.is_cuda and is_eager()) or can_wait_for(x) or _loads_during_capture()
+
+
+@functools.cache
+def _loads_during_capture() -> bool:
+    driver = "" if torch.version.hip else describe_device("cuda").get("driver") or ""
+    version = re.fullmatch(r"CUDA (\d+)\.(\d+)", driver)
+    return version is not None and (int(version[1]), int(version[2])) >= (12, 3)
 
 
 def fits_a_launch(x: Tensor) -> bool:

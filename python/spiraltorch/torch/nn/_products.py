@@ -11,15 +11,18 @@ apart from operands.
 
 from __future__ import annotations
 
+import weakref
 from typing import Any, NamedTuple
 
 import torch
 from torch import Tensor
 from torch._C import _is_any_autocast_enabled
-from torch.nn import functional
+from torch.compiler import is_compiling
+from torch.nn import Parameter, functional
 
 from .._gpu import MOST_ELEMENTS, grid_of, has_gpu_kernel, launch
-from .._modes import is_eager
+from .._modes import is_eager, without_autocast
+from .._operands import can_wait_for
 from ._gpu_kernels import rows_in
 from ._precision import HALF_TYPES
 
@@ -41,9 +44,30 @@ def operand_width(coordinates: int) -> int:
     return aligned(coordinates + 1)
 
 
+def padded_row(*columns: Tensor) -> Tensor:
+    """Concatenates columns, and zeros up to a multiple of 8."""
+    count = sum(x.shape[-1] for x in columns)
+    zeros = columns[0].new_zeros((*columns[0].shape[:-1], aligned(count) - count))
+    return torch.cat((*columns, zeros), -1)
+
+
+def split_factor(x: Tensor, dtype: torch.dtype, *, is_left: bool) -> tuple[Tensor, ...]:
+    """Splits a float32 column as `split_factor` in rows.cuh does. The gradient reaches x through
+    the columns that hold its high part.
+
+    A compiler would skip a cast to `dtype` and back. Adding and subtracting a large multiple rounds
+    to the same digits (Veltkamp's splitting).
+    """
+    value = x.detach()
+    multiple = value * (torch.finfo(dtype).eps / torch.finfo(torch.float32).eps)
+    low = value - ((value + multiple) - multiple)
+    high = x - low
+    return (high, high, low) if is_left else (high, low, high)
+
+
 def autocast_type(x: Tensor) -> torch.dtype | None:
     """Returns the half-precision type of autocast on the device of x, or None if that is off."""
-    if not _is_any_autocast_enabled():
+    if not (is_compiling() or _is_any_autocast_enabled()) or x.is_meta:
         return None
     kind = x.device.type
     dtype = torch.get_autocast_dtype(kind) if torch.is_autocast_enabled(kind) else None
@@ -110,12 +134,38 @@ def _copy(name: str, layout: _Layout, x: Any, operand: Any, matrix: Any, paramet
     )  # fmt: skip
 
 
+# The rounded copies of weights that some graph has saved, by what they were made from.
+_copies: weakref.WeakValueDictionary[Any, torch.UntypedStorage] = weakref.WeakValueDictionary()
+
+
+def shared_copy(shape: tuple[int, int], dtype: torch.dtype, *parameters: Any) -> Tensor:
+    """Returns memory for a rounded copy of the parameters, which the caller must write.
+
+    If a graph has saved such a copy and the parameters have not changed since, this is the same
+    memory. A recurrent layer thus keeps one copy, as `Linear` does under autocast.
+    """
+    first = parameters[0]
+    given = [p for p in parameters if p is not None]
+    if any(type(p) is not Parameter or p.is_inference() for p in given) or not can_wait_for(first):
+        return first.new_empty(shape, dtype=dtype)  # a capture has memory of its own
+
+    # The key holds each parameter, so that no other one can get its id.
+    stream = torch._C._cuda_getCurrentRawStream(first.get_device())
+    key = shape, dtype, stream, *[(id(p), p._version, p.data_ptr(), p) for p in given]
+    storage = _copies.get(key)
+    if storage is not None:
+        return first.new_empty((0,), dtype=dtype).set_(storage, 0, shape)
+    copy: Tensor = first.new_empty(shape, dtype=dtype)
+    _copies[key] = copy.untyped_storage()
+    return copy
+
+
 def _padded(layout: _Layout, x: Tensor | None, *parameters: Any) -> tuple[Any, Tensor]:
     """Returns the operand of the points x, and that of the weights and biases, which alternate."""
     layers = [(w, b, w.shape[0]) for w, b in zip(parameters[::2], parameters[1::2], strict=True)]
     columns, outputs = operand_width(parameters[0].shape[1]), sum(layer[2] for layer in layers)
     operand = None if x is None else x.new_empty((*x.shape[:-1], columns), dtype=layout.dtype)
-    matrix = parameters[0].new_empty((outputs, columns), dtype=layout.dtype)
+    matrix = shared_copy((outputs, columns), layout.dtype, *parameters)
     _copy("operands.pad", layout, x, operand, matrix, layers)
     return operand, matrix
 
@@ -171,6 +221,32 @@ def _gradients_by_slices(
 _record = super(torch.autograd.Function, _Padded).apply  # type: ignore[attr-defined,unused-ignore]
 
 
+class _Product(torch.autograd.Function):
+    """The product for weights in half precision. It saves them instead of their padded copy, so
+    that a model does not hold its weights twice, and FSDP can free them."""
+
+    @staticmethod
+    def forward(
+        ctx: Any, layout: _Layout, operand: Tensor, matrix: Tensor, *parameters: Any
+    ) -> Any:
+        ctx.layout = layout
+        ctx.save_for_backward(operand if ctx.needs_input_grad[2] else None, *parameters)
+        return functional.linear(operand, matrix)
+
+    @staticmethod
+    def backward(ctx: Any, grad_output: Tensor) -> Any:
+        operand, *parameters = ctx.saved_tensors
+        grad_operand = grad_matrix = None
+        with without_autocast(grad_output):
+            if ctx.needs_input_grad[1]:
+                pad = _record if torch.is_grad_enabled() else _padded
+                grad_operand = grad_output @ pad(ctx.layout, None, *parameters)[1]
+            if ctx.needs_input_grad[2]:
+                rows, grad_rows = (x.reshape(-1, x.shape[-1]) for x in (operand, grad_output))
+                grad_matrix = grad_rows.T @ rows
+        return None, grad_operand, grad_matrix, *(None for _ in parameters)
+
+
 def project(x: Tensor, dtype: torch.dtype, *layers: Linear, points: int = 1) -> Tensor:
     """Applies up to three linear layers in one product, and returns their results side by side.
 
@@ -181,4 +257,8 @@ def project(x: Tensor, dtype: torch.dtype, *layers: Linear, points: int = 1) -> 
     is_operand = x.dtype in HALF_TYPES
     pad = _record if torch.is_grad_enabled() else _padded
     operand, matrix = pad(layout, None if is_operand else x, *parameters)
-    return functional.linear(x if is_operand else operand, matrix)
+    operand = x if is_operand else operand
+    if parameters[0].dtype is dtype and torch.is_grad_enabled():
+        product: Tensor = _Product.apply(layout, operand, matrix, *parameters)
+        return product
+    return functional.linear(operand, matrix)
