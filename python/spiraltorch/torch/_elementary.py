@@ -17,7 +17,7 @@ from torch import Tensor
 from torch.autograd import forward_ad
 from torch.compiler import is_compiling
 
-from ._modes import is_eager, is_exporting, is_transforming, without_autocast
+from ._modes import is_eager, is_exporting, is_portable, is_transforming, without_autocast
 
 # Exported graphs multiply coordinates by this factor before squaring them. A squared time
 # coordinate is then a normal float16 number from the origin to radius 9.7.
@@ -69,6 +69,32 @@ def norm(x: Tensor) -> Tensor:
         return recorded
     result: Tensor = torch.linalg.vector_norm(x, dim=-1, keepdim=True)
     return result
+
+
+class _UnroundedProduct(torch.autograd.Function):
+    """`torch.compile` traces a backward pass under the autocast of its caller, also for a part of
+    the forward pass that has turned autocast off."""
+
+    @staticmethod
+    def forward(ctx: Any, a: Tensor, b: Tensor) -> Tensor:
+        ctx.save_for_backward(a, b)
+        with without_autocast(a):
+            return a @ b
+
+    @staticmethod
+    def backward(ctx: Any, grad_output: Tensor) -> Any:
+        a, b = ctx.saved_tensors
+        with without_autocast(a):
+            return grad_output @ b.mT, a.mT @ grad_output
+
+
+def unrounded_product(a: Tensor, b: Tensor) -> Tensor:
+    """Returns a @ b for equal leading axes. Both passes keep the operands' type under autocast."""
+    if is_compiling() and not is_portable():
+        product: Tensor = _UnroundedProduct.apply(a, b)
+        return product
+    with without_autocast(a):
+        return a @ b
 
 
 def mixed(x: Tensor, matrix: Tensor, axis: int = -1) -> Tensor:

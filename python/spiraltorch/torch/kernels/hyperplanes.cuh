@@ -58,9 +58,9 @@ DEVICE void describe_layer(const Call& c, double kappa) {
 template <class T>
 DEVICE void store_operand(Matrix<T> to, i32 i, i32 width, const Row<double>& row, float shift,
                           bool is_point) {
-  store(to.part(i, 0, width), row);
+  store(to.part(i, 0, width), row_of<float>([&](i32 k) { return saturated<T>(row[k]); }));
   fill(to.part(i, width, to.cols - width),
-       [&](i32 j) { return split_factor<T>(shift, is_point, j); });
+       [&](i32 j) { return split_factor<T>(saturated<T>(shift), is_point, j); });
 }
 
 // Writes the notes, and half-precision operands if the call has them. The hyperplanes' operand is
@@ -161,8 +161,11 @@ struct PointOfTile {
   // The sinh of the distance from the tile's k-th hyperplane.
   template <class Product>
   DEVICE T sine(Matrix<Product>, const Planes<T>& planes, const Row<T>& products, i32 k) const {
-    const T along = products[k] * factor * planes.slope[k];
-    return sizeof(Product) == 2 ? along : fma(-planes.sinh[k], time, along);
+    if constexpr (sizeof(Product) == 2) {
+      return saturated<Product>(products[k]) * factor * planes.slope[k];
+    } else {
+      return fma(-planes.sinh[k], time, products[k] * factor * planes.slope[k]);
+    }
   }
 };
 

@@ -68,6 +68,16 @@ DEVICE void round_into(float16& to, float x) {
 template <class T>
 using Real = decltype(widened(T{}));
 
+// Returns x within the range of T. Only that of float16 is narrower than float's.
+template <class T>
+DEVICE float saturated(float x) {
+  return x;
+}
+template <>
+DEVICE float saturated<float16>(float x) {
+  return at_least(at_most(x, 65504.0F), -65504.0F);
+}
+
 // Returns column j of a factor that is split into a high and a low part of type T. Three columns of
 // a left and a right factor multiply high·high, high·low and low·high, and any further ones are 0.
 template <class T>

@@ -18,12 +18,12 @@ from ._inference import InferenceHead, checked_features
 from ._layer import check_curvature_is_loaded, checked_positive, checked_size, is_plain
 from ._logit_operands import (
     CLIPPED,
-    FLOAT32_LIMIT,
     LINEAR,
     Settings,
     largest_radius,
     offsets_and_gain,
 )
+from ._logit_precision import FLOAT32_LIMIT
 from ._powers import Curvature, curvature_of
 from ._precision import largest, widened
 
@@ -178,8 +178,8 @@ class HyperbolicHead(_Hyperplanes):
         Returns
         -------
         torch.nn.Module
-            Maps features to this head's logits. With `max_norm=None` it does not switch to float64
-            for huge features, unless `compute_dtype` asks for that.
+            Maps features to this head's logits, in at least float32. With `max_norm=None` it does
+            not switch to float64 for huge features, unless `compute_dtype` asks for that.
 
         Raises
         ------
@@ -210,6 +210,7 @@ class HyperbolicHead(_Hyperplanes):
         size = largest(offsets.abs()).cosh() * (1 if radius is None else radius.cosh())
         is_far = not size.is_meta and bool(size > FLOAT32_LIMIT)
         dtype = self.compute_dtype or (wide.dtype if is_far else result_type)
+        dtype = torch.promote_types(dtype, torch.float32)
 
         lengths = norm(wide)[:, 0]
         slopes = (offsets.cosh() / lengths).masked_fill(lengths == 0, 0)

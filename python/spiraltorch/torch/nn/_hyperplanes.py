@@ -43,6 +43,7 @@ class _Hyperplanes(Layer):
     """A hyperplane for each output: a row of `weight` is its normal, `offset` its position."""
 
     _kinds: tuple[type[Manifold], ...]
+    _half_types: tuple[torch.dtype, ...] = HALF_TYPES  # those that `compute_dtype` may be
     _initial_gain = 1.0
     # The default, also for old pickles. It is private, because subclasses use CLIP's `logit_scale`.
     _logit_scale = 1.0
@@ -55,7 +56,8 @@ class _Hyperplanes(Layer):
         self.gain = checked_positive(self._name, "gain", gain)
         scale = options.pop("logit_scale", 1.0)
         self._logit_scale = checked_positive(self._name, "logit_scale", scale)
-        self.compute_dtype = checked_compute_dtype(self._name, options.pop("compute_dtype"))
+        dtype = options.pop("compute_dtype")
+        self.compute_dtype = checked_compute_dtype(self._name, dtype, *self._half_types)
         self.weight = torch.nn.Parameter(torch.empty(outputs, in_features, **options))
         self.offset = torch.nn.Parameter(torch.empty(outputs, **options))
         self.reset_parameters()
@@ -145,8 +147,10 @@ class LorentzMLR(_MLR):
     compute_dtype : torch.dtype, default=None
         None computes in float64 where float32 would lose digits, also under autocast, and is
         accurate up to radius 12. On a GPU it also follows autocast while gradients stay within
-        1%, up to about radius 4. `torch.float32` is accurate while the radius and the largest
-        offset sum to at most 10.
+        1%, up to about radius 4. A given type is used without a look at the points, so the call
+        never waits for a GPU. `torch.float32` is accurate while the radius and the largest offset
+        sum to at most 10. `torch.bfloat16` and `torch.float16` are the fastest on a GPU, and the
+        second needs a `GradScaler` as `Linear` does.
     device, dtype : default=None
         Those of the parameters.
     """
@@ -179,10 +183,11 @@ class PoincareFC(_Hyperplanes):
     manifold : PoincareBall, default=None
         None means curvature −1. Results are clipped at its `rim`.
     gain, compute_dtype, device, dtype
-        As in `LorentzMLR`, whose accuracy it has. It never follows autocast.
+        As in `LorentzMLR`, whose accuracy it has. It never uses half precision.
     """
 
     _kinds = (PoincareBall,)
+    _half_types = ()
     _initial_gain = 0.5  # near the origin the layer is x ↦ 2·weight·x
 
     def __init__(

@@ -12,12 +12,14 @@ from typing import Any
 
 import torch
 from torch import Tensor
+from torch.nn import functional
 
-from .._elementary import asinh, cosh, dot, hypot, sinh
-from .._modes import is_eager, is_exporting, is_portable, without_autocast
+from .._elementary import asinh, cosh, dot, hypot, sinh, unrounded_product
+from .._modes import function_output, is_eager, is_exporting, is_portable
 from ._logit_operands import FARTHEST
 from ._powers import times
 from ._precision import cast
+from ._products import aligned, padded_row, split_factor
 
 
 def _lengths_or_1(z: Tensor) -> Tensor:
@@ -30,8 +32,27 @@ def sinh_of_distances(s: Tensor, z: Tensor, a: Tensor) -> Tensor:
     """Returns the sinh of the signed distances. Only this step suffers from cancellation."""
     shifts = (-sinh(a)).masked_fill(dot(z, z)[:, 0] == 0, 0)
     planes = torch.cat((z * (cosh(a) / _lengths_or_1(z))[:, None], shifts[:, None]), -1)
-    with without_autocast(s):
-        return torch.cat((s, hypot(s, 1.0)), -1) @ planes.T
+    return unrounded_product(torch.cat((s, hypot(s, 1.0)), -1), planes.T)
+
+
+def _sinh_in_half(s: Tensor, z: Tensor, a: Tensor, dtype: torch.dtype) -> Tensor:
+    """Like `sinh_of_distances` in float32, with the product in half precision.
+
+    The operands are padded for tensor cores. Their last columns subtract the term t·sinh a within
+    the product, since a rounded product would lose the digits of that difference.
+    """
+    most = min(torch.finfo(dtype).max, 1e18)  # products and their squares stay finite
+    shifts = (-sinh(a)).masked_fill(dot(z, z)[:, 0] == 0, 0)[:, None]
+    normals = z * (cosh(a) / _lengths_or_1(z))[:, None]
+
+    def operand(space: Tensor, factor: Tensor, is_left: bool) -> Tensor:
+        columns = split_factor(factor.clamp(-most / 2, most / 2), dtype, is_left=is_left)
+        return padded_row(space.clamp(-most, most), *columns).to(dtype)
+
+    count = z.shape[0]
+    planes = functional.pad(operand(normals, shifts, False), (0, 0, 0, aligned(count) - count))
+    products = unrounded_product(operand(s, hypot(s, 1.0), True), planes.T)
+    return products[:, :count].float().clamp(-most, most)
 
 
 def fast_asinh(u: Tensor) -> Tensor:
@@ -50,7 +71,7 @@ class _Asinh(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, u: Tensor) -> Tensor:
         ctx.save_for_backward(u)
-        return fast_asinh(u)
+        return function_output(fast_asinh(u))
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
@@ -73,6 +94,12 @@ def plain_logits(*operands: Any) -> Tensor:
     """Returns the logits in `dtype`, by operations that autograd differentiates."""
     s, z, a, gain, gains, dtype = operands
     return cast(logits_of(sinh_of_distances(s, z, a), z, gain, gains), dtype)
+
+
+def half_logits(*operands: Any) -> Tensor:
+    """Returns the logits in float32, from a product in the half-precision `dtype`."""
+    s, z, a, gain, gains, dtype = operands
+    return logits_of(_sinh_in_half(s, z, a, dtype), z, gain, gains)
 
 
 def ball_point(distances: Tensor, rim: float) -> Tensor:

@@ -16,21 +16,18 @@ from torch import Tensor
 from .._gpu import Grid, Kappa, add_up, grid_of, launch, partial_sums, tiles_of
 from ._fused import Wanted, empty_like, memory_like
 from ._gpu_kernels import rows_in
-from ._logit_operands import FLOAT32_LIMIT, Settings, rows_of
-from ._products import SPLIT_COLUMNS, aligned, autocast_type
+from ._logit_operands import Settings, rows_of
+from ._logit_precision import (
+    FLOAT32_LIMIT,
+    offered_half_type,
+    suits_half_precision,
+    type_without_choice,
+)
+from ._precision import HALF_TYPES
+from ._products import SPLIT_COLUMNS, aligned, shared_copy
 
 _NOTES = 5  # numbers for each point and each hyperplane, as in hyperplanes.cuh
 _TERMS = 3
-
-
-def _suits_half_precision(time: float, cosh: float, width: int) -> bool:
-    """Whether products in bfloat16 keep gradients within 1%, given the largest t and cosh a.
-
-    The rounding errors of the coordinates average out, so the limit is radius 3.8 for 32 of them
-    and 5.4 for 768, and much lower for fewer than 16. The gradients near a hyperplane also cancel,
-    by about its cosh a.
-    """
-    return bool(time * cosh <= min(4 * width**0.5, width) and cosh <= 3)
 
 
 def _described(
@@ -38,19 +35,19 @@ def _described(
 ) -> tuple[Tensor, torch.dtype, tuple[Tensor, ...]]:
     """Returns the notes, the type of the product, and its operands if they have half precision."""
     points, (planes, width) = rows_in(x), weight.shape
-    is_chosen = settings.compute_dtype is None
-    largest: Any = x.new_zeros((4,)) if is_chosen else None
+    dtype = type_without_choice(x, kappa, settings)
+    largest: Any = x.new_zeros((4,)) if dtype is None else None
     notes = x.new_empty((_NOTES, planes + points + 1), dtype=torch.float64)
 
-    # The kernel reads all operands anyway, so it also rounds them in case that will do. The results
-    # of a fully connected layer grow exponentially with the distances, so it keeps float32.
-    half = autocast_type(x) if is_chosen and settings.rim is None else None
+    # The kernel reads all operands anyway, so it also rounds them in case that will do.
+    half = offered_half_type(x, settings) if dtype is None else None
+    half = dtype if dtype in HALF_TYPES else half
     half_x = half_weight = None
     padded_planes = planes
     if half is not None:
         padded_planes, columns = aligned(planes), aligned(width + SPLIT_COLUMNS)
         half_x = x.new_empty((points, columns), dtype=half)
-        half_weight = x.new_empty((padded_planes, columns), dtype=half)
+        half_weight = shared_copy((padded_planes, columns), half, weight)
     launch(
         "hyperplanes.describe", x, grid_of(max(points, padded_planes), width, half is not None),
         x=x, weight=weight, offset=offset, kappa=kappa, notes=notes, largest=largest,
@@ -60,12 +57,12 @@ def _described(
         gain_power=settings.gain_power,
     )  # fmt: skip
 
-    if settings.compute_dtype is not None:
-        return notes, settings.compute_dtype, ()
+    if dtype is not None:
+        return notes, dtype, () if half_x is None or half_weight is None else (half_x, half_weight)
     time, cosh, of_points, of_planes = largest.tolist()
     if half_x is not None and half_weight is not None:
         is_in_range = 4 * of_points * of_planes < torch.finfo(half_x.dtype).max
-        if is_in_range and _suits_half_precision(time, cosh, width):
+        if is_in_range and suits_half_precision(time, cosh, width):
             return notes, half_x.dtype, (half_x, half_weight)
     return notes, torch.float64 if time * cosh > FLOAT32_LIMIT else torch.float32, ()
 

@@ -14,11 +14,12 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from .._gpu import WIDEST_ROW
-from .._operands import can_wait_for
+from .._gpu import WIDEST_ROW, can_load_kernels
 from . import _logit_gpu as gpu
 from ._fused import Wanted, core, empty_like, memory_like, run
-from ._logit_operands import FLOAT32_LIMIT, Settings, rows_of
+from ._logit_operands import Settings, rows_of
+from ._logit_precision import FLOAT32_LIMIT
+from ._precision import HALF_TYPES
 
 
 def _logits(
@@ -93,9 +94,12 @@ def backward(arriving: Tensor, wanted: Wanted, kappa: Any, x: Tensor, *others: A
 def fits(x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings) -> bool:
     """Returns whether the kernels take this call. They do not check that the shapes agree."""
     shape = weight.shape
-    if settings.rim is not None and x.is_cuda and len(weight) > WIDEST_ROW:
+    if not x.is_cuda:
+        if settings.compute_dtype in HALF_TYPES:
+            return False
+    elif settings.rim is not None and len(weight) > WIDEST_ROW:
         return False
-    if x.is_cuda and settings.compute_dtype is None and not can_wait_for(x):
-        return False  # a capture would need kernels in float64 that its warm-up has not loaded
+    elif settings.compute_dtype is None and not can_load_kernels(x):
+        return False  # the warm-up of a capture may have loaded the kernels of another type
     has_offsets = offset is None or offset.shape == shape[:1]
     return len(shape) == 2 and shape[1] + settings.has_time == x.shape[-1] and has_offsets

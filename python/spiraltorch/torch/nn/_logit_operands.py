@@ -19,10 +19,6 @@ from ._precision import cast
 if TYPE_CHECKING:
     from ._powers import Curvature
 
-# Both terms of the asinh's argument can be as large as t·cosh a, where t is a point's time
-# coordinate and a a hyperplane's offset. While that product is below this limit, their difference
-# has an error of at most 3e-5 in float32.
-FLOAT32_LIMIT = 500.0
 FARTHEST = 35.0  # a distance beyond any rim, at which sinh² is still finite in float32
 
 # The maps from a row of the input to a point. `RowMap` in layer_detail.hpp describes each.

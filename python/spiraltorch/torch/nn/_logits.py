@@ -5,8 +5,9 @@ At curvature −1 the point (t, s) of the hyperboloid has the distance asinh(⟨
 from the hyperplane with the normal z that is a from the origin. Its logit is that distance times
 ‖z‖, a common `gain`, and the point's own factor in `gains`.
 
-This module chooses the precision and the implementation:
+This module chooses the implementation:
 
+- `_logit_precision` chooses the type of the product.
 - `_logit_operands` has the settings, and computes the points and the hyperplanes.
 - `_logit_formula` defines the logits in PyTorch's own operations.
 - `_logit_eager` computes them faster in eager calls, with a backward pass written by hand.
@@ -25,23 +26,22 @@ from torch import Tensor
 
 from .._elementary import norm
 from .._modes import is_eager
-from .._operands import can_wait_for
 from . import _logit_kernels as kernels
 from ._fused import Fused, is_by_hand
 from ._lift import time_of
 from ._logit_eager import EagerLogits
-from ._logit_formula import ball_point, logits_of, plain_logits, sinh_of_distances
+from ._logit_formula import ball_point, half_logits, logits_of, plain_logits, sinh_of_distances
 from ._logit_operands import (
     BALL,
     FARTHEST,
-    FLOAT32_LIMIT,
     Settings,
     offsets_and_gain,
     row_factors,
     rows_of,
 )
+from ._logit_precision import FLOAT32_LIMIT, type_without_choice
 from ._powers import times
-from ._precision import can_branch, cast, largest, widened, widest_type
+from ._precision import HALF_TYPES, cast, in_branch, largest, widened, widest_type
 
 if TYPE_CHECKING:
     from ._powers import Curvature
@@ -65,26 +65,34 @@ def _compiled_logits(
 ) -> Tensor:
     """Returns the logits in float32, with a branch that computes the distances in float64.
 
-    The branch captures only tensors, because the compiler may make any number symbolic. It is also
-    small, because its backward pass repeats it. The rows' factors can stay outside the branch:
-    rounding one only moves a point along its ray. In the ball, computing the factor suffers from
-    cancellation, so there it is always computed in float64.
+    The backward pass of a branch repeats it, and does so under the caller's autocast. So float32
+    runs outside, and gives zeros for far points. The branch captures only tensors, because the
+    compiler may make any number symbolic. The rows' factors can stay outside it: rounding one only
+    moves a point along its ray. In the ball, computing the factor suffers from cancellation, so
+    there it is always computed in float64.
     """
     exact = widened(rows) if settings.map == BALL else rows
     factors, gains = row_factors(exact, curvature, settings)
     a, gain = offsets_and_gain(z, offset, curvature, settings)
     if not isinstance(factors, Tensor):
         factors = None if factors == 1 else rows.new_full((), factors)
+    rows, z = rows.contiguous(), z.contiguous()
 
-    def space(dtype: torch.dtype) -> Tensor:
-        return cast(rows, dtype) if factors is None else cast(rows, dtype) * cast(factors, dtype)
+    def space(x: Tensor, dtype: torch.dtype) -> Tensor:
+        return cast(x, dtype) if factors is None else cast(x, dtype) * cast(factors, dtype)
 
-    def sines(dtype: torch.dtype) -> Tensor:
-        return sinh_of_distances(space(dtype), cast(z, dtype), cast(a, dtype)).float()
+    def in_float64() -> Tensor:
+        wide = widest_type(rows)
+        s, normals = space(in_branch(rows), wide), cast(in_branch(z), wide)
+        return sinh_of_distances(s, normals, cast(a, wide)).float()
 
-    is_far, wide = _is_ill_conditioned(space(torch.float32), a), widest_type(rows)
-    u = torch.cond(is_far, lambda: sines(wide), lambda: sines(torch.float32), ())
-    return logits_of(u, z, gain, gains)
+    def zeros() -> Tensor:
+        return rows.new_zeros((rows.shape[0], z.shape[0]), dtype=torch.float32)
+
+    s = space(rows, torch.float32)
+    is_far = _is_ill_conditioned(s, a)
+    near = sinh_of_distances(s.masked_fill(is_far, 0), z, a.masked_fill(is_far, 0))
+    return logits_of(near + torch.cond(is_far, in_float64, zeros, ()), z, gain, gains)
 
 
 def _formula(
@@ -104,17 +112,22 @@ def _formula(
         found: Tensor = logits(*given, result_type if settings.rim is None else given[0].dtype)
         return found
 
-    # Use the requested dtype. Else choose by the operands, or the widest if they are unreadable.
-    if settings.compute_dtype is not None or result_type is torch.float64:
-        result = compute(operands(settings.compute_dtype or result_type))
-    elif can_branch():
+    # Choose the type by the operands, unless it is known without them.
+    dtype: torch.dtype | None = result_type
+    if settings.compute_dtype is not None or result_type is not torch.float64:
+        dtype = type_without_choice(
+            x, curvature.value if curvature.source is None else None, settings
+        )
+    if dtype in HALF_TYPES:
+        result = half_logits(*operands(torch.float32), dtype)
+    elif dtype is not None:
+        result = compute(operands(dtype))
+    elif not is_eager():
         result = _compiled_logits(curvature, rows, weight, offset, settings)
-    elif can_wait_for(x):
+    else:
         narrow = operands(torch.float32)
         is_far = _is_ill_conditioned(narrow[0], narrow[2])
         result = compute(operands(widest_type(x)) if is_far else narrow)
-    else:
-        result = compute(operands(widest_type(x)))
 
     if settings.rim is not None:
         result = times(ball_point(result, settings.rim), curvature.like(result).radius)

@@ -32,12 +32,17 @@ def widened(x: Tensor) -> Tensor:
     return cast(x, widest_type(x))
 
 
-def checked_compute_dtype(name: str, dtype: Any) -> torch.dtype | None:
-    """The value of an option `compute_dtype`."""
-    if dtype not in (None, torch.float32, torch.float64):
+def at_least_float32(x: Tensor) -> Tensor:
+    """Returns x in float32 if it has half precision, and else as it is."""
+    return x.float() if x.dtype in HALF_TYPES else x
+
+
+def checked_compute_dtype(name: str, dtype: Any, *half_types: torch.dtype) -> torch.dtype | None:
+    """The value of an option `compute_dtype`, for a layer that also takes these half types."""
+    if dtype not in (None, *half_types, torch.float32, torch.float64):
         raise InvalidArgument(
             f"[{name}] compute_dtype: got {dtype!r}, expected None (chosen from the operands), "
-            "torch.float32 or torch.float64"
+            f"{''.join(f'{half}, ' for half in half_types)}torch.float32 or torch.float64"
         )
     checked: torch.dtype | None = dtype
     return checked
