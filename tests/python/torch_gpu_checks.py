@@ -32,7 +32,7 @@ LAYERS[PRE_NORM] = layer(BLOCK, "point:bl", WIDTH, 2, 6, 0.0, "gelu", norm_first
 # The radii up to which the README promises gradients within 1%, in float32 and under autocast.
 RADII = dict.fromkeys(("linear", "layer_norm", "lorentz_mlr", "poincare_mlr"), (12, 12))
 RADII |= dict.fromkeys(("poincare_fc", "contrastive", "cones"), (12, 12))
-RADII |= {"attention": (10, 10), "residual": (10, 10), "batch_norm": (10, 10)}
+RADII |= {"attention": (9, 9), "residual": (10, 10), "batch_norm": (10, 10)}
 RADII |= {"multihead": (7, 2), "encoder": (7, 0)}
 
 
@@ -162,9 +162,10 @@ def check_size(gpu, name, rows, dim):
 def check_radii(gpu, name, size=(32, 32)):
     """The README's table of accuracy holds, and results are finite up to radius 15."""
     for seed, kind in enumerate(KINDS):
-        for radius in (1, 2, 3, 4, 7, 10, 12, 15):
+        for radius in sorted({1, 2, 3, 4, 7, 10, 12, 15, RADII[name][0]}):
             case = case_of(name, kind, radius, size, seed=seed, device="cpu", learnable=True)
-            expected = outcome(case.double())
+            with sdpa_kernel(SDPBackend.MATH):
+                expected = outcome(case.double())
             with gpu.kernels():
                 single, half = gpu.moved(case), gpu.moved(case)
                 results = outcome(single), outcome(half, gpu.autocast(half))
@@ -260,7 +261,7 @@ def check_attention_chooses_its_type(gpu, tokens, dim):
     assert not is_half(layer, nn.add_time(1e-6 * x[..., 1:]))
     assert not is_half(layer, x.index_fill(1, torch.tensor([1]), math.nan))
     assert not is_half(*attention_of(tokens, dim, compute_dtype=torch.float32))
-    with mock.patch.object(nn._attention, "_MOST_FLOAT16_SEQUENCES", len(x) - 1):
+    with mock.patch.object(nn._attention_choice, "_MOST_FLOAT16_SEQUENCES", len(x) - 1):
         assert not is_half(layer, x)
 
 

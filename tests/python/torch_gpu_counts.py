@@ -88,8 +88,9 @@ def check_counts(gpu):
             assert waits == expected_waits, (name, is_half, waits)
 
 
-def check_captures(gpu):
-    """While a CUDA graph is captured, no layer waits, or needs a kernel that is not loaded yet."""
+def check_captures(gpu, may_load):
+    """While a CUDA graph is captured, no layer waits. Unless the driver can load kernels then, none
+    needs a kernel that is not loaded yet."""
     capture = {"is_initialized": lambda: True, "is_current_stream_capturing": lambda: True}
     waiting = [name for name, (*_, waits) in BOUNDS.items() if waits]
     for name, is_half in itertools.product(waiting, (False, True)):
@@ -97,7 +98,7 @@ def check_captures(gpu):
         with mock.patch.multiple(torch.cuda, **capture):
             captured, waits = sources_of(gpu, name, is_half)
         assert waits == 0, (name, is_half)
-        assert captured <= warmed_up, (name, is_half)
+        assert may_load or captured <= warmed_up, (name, is_half)
 
 
 def sources_of(gpu, name, is_half):

@@ -58,6 +58,30 @@ def gradients_by_formula(
     return tuple(next(found) if wanted else None for wanted in is_wanted)
 
 
+class _Recomputed(torch.autograd.Function):
+    @staticmethod
+    def forward(ctx: Any, formula: Any, *inputs: Any) -> Any:
+        ctx.formula = formula
+        ctx.others = [None if isinstance(x, Tensor) else x for x in inputs]
+        ctx.save_for_backward(*(x if isinstance(x, Tensor) else None for x in inputs))
+        return formula(*inputs)
+
+    @staticmethod
+    def backward(ctx: Any, grad_output: Tensor) -> Any:
+        pairs = zip(ctx.saved_tensors, ctx.others, strict=True)
+        inputs = [other if saved is None else saved for saved, other in pairs]
+        return None, *gradients_by_formula(
+            ctx.formula, inputs, ctx.needs_input_grad[1:], grad_output
+        )
+
+
+def recomputed(formula: Callable[..., Tensor], *inputs: Any) -> Tensor:
+    """Returns `formula(*inputs)` in an eager call, and saves only the inputs for the backward
+    pass."""
+    result: Tensor = _Recomputed.apply(formula, *inputs)
+    return result
+
+
 class _SecondDerivative(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, result: Tensor, formula: Any, *inputs: Tensor | None) -> Tensor:

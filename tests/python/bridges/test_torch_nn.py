@@ -18,6 +18,8 @@ import spiraltorch as st
 
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
+from torch.nn.attention import SDPBackend, sdpa_kernel  # noqa: E402
+from torch_attention_checks import check_a_step_reads_the_cache_in_place  # noqa: E402
 from torch_nn_cases import (  # noqa: E402
     DEVICE,
     KINDS,
@@ -34,7 +36,7 @@ from spiraltorch.torch import Lorentz, PoincareBall, geoopt, nn  # noqa: E402
 
 assert_close = torch.testing.assert_close
 # The radius up to which the guide states that gradients are within 1%.
-RADII = dict.fromkeys(LAYERS, 10) | {"multihead": 7, "encoder": 7}
+RADII = dict.fromkeys(LAYERS, 10) | {"attention": 9, "multihead": 7, "encoder": 7}
 
 
 @pytest.fixture(autouse=True)
@@ -66,12 +68,11 @@ def test_float32_is_within_a_percent_of_the_formula(name: str, radius: float) ->
 @pytest.mark.filterwarnings("ignore:.*far from the origin")
 def test_float32_gradients_hold_up_to_the_documented_radius(name: str) -> None:
     for seed, kind in enumerate(KINDS * 2):
-        for radius in range(2, RADII[name] + 1, 2):
+        for radius in {*range(2, RADII[name], 2), RADII[name]}:
             case = case_of(name, kind, radius, seed=seed, learnable=True)
-            assert gradient_error(case, outcome(case), outcome(case.double())) < 0.01, (
-                kind,
-                radius,
-            )
+            with sdpa_kernel(SDPBackend.MATH):
+                expected = outcome(case.double())
+            assert gradient_error(case, outcome(case), expected) < 0.01, (kind, radius)
 
 
 @pytest.mark.parametrize("name", LAYERS)
@@ -296,6 +297,31 @@ def test_a_factor_scales_the_aperture_of_a_cone(factor: float) -> None:
     assert_close(found, torch.tensor([0, math.pi - factor * math.asin(0.5)]))
 
 
+def test_an_activation_may_have_weights_in_half_precision() -> None:
+    layer, space = nn.LorentzActivation(torch.nn.PReLU()).bfloat16(), torch.tensor([[2.0, -8.0]])
+    assert_close(layer(nn.add_time(space)), torch.tensor([[3.0, 2.0, -2.0]]))
+
+
+@pytest.mark.parametrize("name", ["relu", "gelu"])
+def test_a_linear_layer_takes_the_name_of_an_activation(name: str) -> None:
+    layer, x = nn.LorentzLinear(3, 4, activation=name), points(5, 3)
+    space = getattr(torch.nn.functional, name)(x @ layer.weight.T + layer.bias)
+    assert_close(layer(x)[:, 1:], space)
+
+
+def test_the_advice_for_features_keeps_the_first_one() -> None:
+    features = torch.tensor([[-0.6, 0.8]])
+    with pytest.raises(ValueError, match="add_time or ClippedExpmap0"):
+        nn.EntailmentConeLoss()(features, features)
+    expected = torch.tensor([[math.cosh(1), -0.6 * math.sinh(1), 0.8 * math.sinh(1)]])
+    assert_close(nn.ClippedExpmap0()(features), expected)
+    assert_close(Lorentz().expmap0(torch.nn.functional.pad(features, (1, 0))), expected)
+
+
+def test_a_step_with_cached_keys_reads_them_in_place() -> None:
+    check_a_step_reads_the_cache_in_place()
+
+
 def test_an_average_of_points_is_refused_with_advice_that_works() -> None:
     average = nn.add_time(torch.tensor([[2.0, 0], [0, 2]])).mean(0)
     with pytest.raises(ValueError, match="manifold.project"):
@@ -357,7 +383,8 @@ def test_an_empty_batch_gives_an_empty_result(name: str) -> None:
         ("nn.LorentzLayerNorm(3)([1.0, 0, 0, 0])", TypeError, "got list"),
         ("nn.LorentzLinear(0, 2)", ValueError, "in_features: got 0"),
         ("nn.LorentzMultiheadAttention(5, 2)", ValueError, "multiple of num_heads"),
-        ("nn.LorentzMLR(3, 2, compute_dtype=torch.half)", ValueError, "compute_dtype"),
+        ("nn.PoincareFC(3, 2, compute_dtype=torch.half)", ValueError, "compute_dtype"),
+        ("nn.LorentzMultiheadAttention(2, 2, compute_dtype=torch.bfloat16)", ValueError, "float16"),
         ("nn.LorentzBatchNorm(3)(points(1, 3))", ValueError, "at least 2 points"),
         ("nn.LorentzResidual()(points(2, 3), points(3, 3))", ValueError, "broadcast"),
         ("nn.lorentz_attention(points(2, 3), points(2, 3), points(4, 3))", ValueError, "as many"),

@@ -9,37 +9,24 @@ the work, on queries whose time is negated, and its sums are scaled back onto th
 
 from __future__ import annotations
 
-import contextlib
-import functools
 import math
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any
 
 import torch
 from torch import Tensor
-from torch.nn import functional
-from torch.nn.attention import SDPBackend, sdpa_kernel
 
-from ..._core import DTypeError, InvalidArgument
+from ..._core import InvalidArgument
 from ..._flags import check_flags
-from ..._warnings import ModelWarning, UsageWarning, warn
-from .._elementary import norm
-from .._gpu import fits_a_launch, has_gpu_kernel
+from ..._warnings import UsageWarning, warn
+from .._gpu import can_load_kernels, has_gpu_kernel
 from .._manifolds import Lorentz
-from .._mix_ups import refuse_native
-from .._modes import (
-    is_eager,
-    is_exporting,
-    is_exporting_to_onnx,
-    is_portable,
-    is_transforming,
-    specialized,
-    without_autocast,
-)
-from .._operands import can_wait_for
-from .._recomputation import with_second_derivative
-from ._centroids import normalize
-from ._fused import Fused, Wanted, apply, empty_like, has_any_kernel, has_kernel, run, scalar_of
-from ._half_attention import HalfAttention, measured
+from .._modes import is_eager, specialized
+from . import _attention_cache
+from ._attention_choice import attend
+from ._attention_fused import weights_of
+from ._attention_masks import additive, future, per_head
+from ._attention_options import Options, limits_of_projections
+from ._fused import has_any_kernel
 from ._layer import (
     Layer,
     checked_fraction,
@@ -47,334 +34,22 @@ from ._layer import (
     checked_points,
     checked_positive,
     checked_size,
+    checked_tensor,
     has_global_hooks,
     is_plain,
-    last_sizes,
 )
-from ._lift import lift, lift_formula
+from ._lift import lift
 from ._linear import Projection, for_weight
-from ._powers import curvature_of, scalar_like
-from ._precision import (
-    HALF_TYPES,
-    can_branch,
-    cast,
-    checked_compute_dtype,
-    in_branch,
-    largest,
-    widest_type,
-)
-from ._products import (
-    Linear,
-    as_operand,
-    autocast_type,
-    half_type,
-    operand_type,
-    product_type,
-    project,
-)
+from ._powers import curvature_of
+from ._precision import HALF_TYPES, at_least_float32, cast, checked_compute_dtype
+from ._products import Linear, autocast_type, half_type, operand_type, product_type, project
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from ._powers import Curvature
 
-# Bounds on `_amplification`, up to which gradients have an error of less than about 0.1%.
-_FLOAT32_LIMIT = 2e3
-_PROJECTED_LIMIT = 3e8  # for float64, if a projection has rounded the operands to float32
-_FLOAT64_LIMIT = 2e13
-
-# Up to this amplification, float16 adds little to the error of projections in bfloat16. With
-# dropout the values cannot be centred, and half of it applies.
-_FLOAT16_LIMIT = 400.0
-_FLOAT16_NORMS = 2.0**-7, 2.0**13  # rows whose largest norm is in this range keep their digits
-_MOST_FLOAT16_SEQUENCES = 65_535  # flash attention puts them on an axis of its grid with this limit
-
-_HAS_SAFE_SOFTMAX = torch.__version__ >= "2.5"
 _INPUT_PROJECTIONS = "q_proj", "k_proj", "v_proj"
-
-
-class _Options(NamedTuple):
-    gain: Tensor  # 2/temperature
-    curvature: Curvature
-    mask: Tensor | None  # added to the scores
-    dropout: float
-    is_causal: bool
-    compute_dtype: torch.dtype | None
-    limit: float = _FLOAT64_LIMIT  # a larger amplification causes a warning
-
-
-def _amplification(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Any:
-    """Returns the factor by which the gradients can magnify rounding errors. A score is a
-    difference of terms as large as a product of two time coordinates. In the gradient with respect
-    to a weight, the terms are products of three.
-
-    The result is a number if the host may wait for it, and NaN if an operand has one.
-    """
-    curvature = options.curvature
-    values: Any
-    if curvature.value is not None and has_kernel(q, k, v):
-        values = [
-            *(run("largest_norm", x) for x in (q, k, v)),
-            options.gain.item(),
-            curvature.value,
-        ]
-    elif has_gpu_kernel(q, k, v, options.gain) and can_wait_for(q) and (own := curvature.on_gpu(q)):
-        found = measured(own.value, q.shape[2], *(x.flatten(2) for x in (q, k, v)), options.gain)
-        values = _with_norms(found.tolist())
-    else:
-        kappa = curvature.kappa
-        with torch.no_grad():
-            values = [*(largest(norm(x)) for x in (q, k, v)), options.gain, kappa]
-            if can_wait_for(q):  # one transfer from a GPU, and no further operations
-                tensors = [
-                    x if x.device == q.device else x.to(q.device)
-                    for x in values
-                    if isinstance(x, Tensor)
-                ]
-                values = [*torch.stack(tensors).tolist(), kappa]
-            else:
-                values = [x.detach() if isinstance(x, Tensor) else x for x in values]
-    return _amplification_of(values)
-
-
-def _with_norms(found: list[float]) -> list[float]:
-    """Replaces the squared norms in the result of `measured` by the norms."""
-    return [*map(math.sqrt, found[:3]), *found[3:]]
-
-
-def _amplification_of(values: list[Any]) -> Any:
-    """`values` are the largest norms of the queries, the keys and the values, the gain and κ."""
-    kappa = values[4]
-    of_q, of_k, of_v = ((x * x * kappa + 1) ** 0.5 for x in values[:3])
-    gain = abs(values[3]) / kappa
-    scores, weights = gain * of_q * of_k, of_v * of_v * (1 + gain * of_v)
-    return (scores + weights + abs(scores - weights)) / 2  # their maximum
-
-
-def _query_and_key_rows(
-    curvature: Curvature, q: Tensor, k: Tensor, gain: Tensor
-) -> tuple[Tensor, Tensor]:
-    """Rows whose Euclidean products are the scores, up to a constant for each query.
-
-    The first key is subtracted from all. The softmax ignores that, and what the keys have in common
-    no longer magnifies its rounding errors.
-    """
-    signs = functional.pad(q.new_ones(q.shape[-1]), (1, 0), value=-1.0)
-    queries, keys = (lift_formula(curvature, x, is_private=True) for x in (q, k))
-    return queries * (signs * cast(gain, q.dtype)), keys - keys[:, :1]
-
-
-def _rows_formula(
-    curvature: Curvature, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, _: None
-) -> tuple[Tensor, Tensor, Tensor]:
-    return *_query_and_key_rows(curvature, q, k, gain), lift_formula(curvature, v, is_private=True)
-
-
-def _rows_calls(kappa: float, q: Tensor, k: Tensor, v: Tensor, gain: Tensor) -> list[Any]:
-    factor, heads = scalar_of(gain), q.shape[2]
-    return [
-        (q, kappa, None if q.is_cuda else -factor, factor, heads, q.shape[1], False),
-        (k, kappa, 1.0, 1.0, heads, k.shape[1], True),
-        (v, kappa, 1.0, 1.0, heads, v.shape[1], False),
-    ]
-
-
-def _rows_forward(kappa: float, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, _: None) -> Any:
-    results = tuple(x.new_empty((*x.shape[:-1], x.shape[-1] + 1)) for x in (q, k, v))
-    for call, result in zip(_rows_calls(kappa, q, k, v, gain), results, strict=True):
-        run("attention_rows", call, result, on=result)
-    return results, ()
-
-
-def _rows_backward(
-    arriving: tuple[Tensor, ...], wanted: Wanted, kappa: float, *operands: Any
-) -> Any:
-    calls, found = _rows_calls(kappa, *operands[:4]), [empty_like(x) for x in operands[:3]]
-    parts = [
-        run("attention_rows_gradient", *each, on=found[0])
-        for each in zip(calls, arriving, found, strict=True)
-    ]
-    by_gain = scalar_like(operands[3], parts[0][1])
-    return sum(part[0] for part in parts), *found, by_gain
-
-
-_ROWS = Fused(_rows_formula, _rows_forward, _rows_backward)
-"""The queries, keys and values for PyTorch's attention, from spatial coordinates and the gain."""
-
-
-def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
-    """Returns the attention-weighted sums of the points v (batch, tokens, heads, coordinates)."""
-    width = v.shape[-1]
-    if q.is_cuda:  # CUDA's fused kernels need rows that are a multiple of 16 bytes
-        q, k, v = (functional.pad(x, (0, -x.shape[-1] % 4)) for x in (q, k, v))
-
-    # ONNX and older versions of PyTorch give NaN to a query that sees no key.
-    mask, is_blind = options.mask, None
-    if mask is not None and (is_exporting() or not _HAS_SAFE_SOFTMAX):
-        is_blind = mask.isneginf().all(-1, keepdim=True)
-        mask = mask.masked_fill(is_blind, 0)
-
-    def attend(q: Tensor, k: Tensor, v: Tensor, mask: Any, is_fused: bool = False) -> Tensor:
-        kernels = contextlib.nullcontext() if is_fused else sdpa_kernel(SDPBackend.MATH)
-        with kernels, without_autocast(q):
-            return functional.scaled_dot_product_attention(
-                q, k, v, mask, dropout, is_causal=is_causal, scale=1.0
-            )
-
-    # The fused kernels support neither vmap, jvp nor second derivatives. With dropout, a
-    # recomputation would draw a different mask.
-    dropout, is_causal = options.dropout, options.is_causal
-    q, k, v = (x.transpose(1, 2) for x in (q, k, v))
-    mask = None if mask is None else cast(mask, q.dtype)
-    sums = attend(q, k, v, mask, is_fused=not is_transforming())
-    if dropout == 0:
-        sums = with_second_derivative(sums, attend, q, k, v, mask)
-    sums = sums if is_blind is None else sums.masked_fill(is_blind, 0)
-    return (sums if sums.shape[-1] == width else sums[..., :width]).transpose(1, 2)
-
-
-def _attend(
-    q: Tensor, k: Tensor, v: Tensor, options: _Options, amplification: Any = None
-) -> Tensor:
-    """Points (batch, queries, heads, 1 + n) from spatial coordinates (batch, tokens, heads, n). The
-    caller may know their amplification."""
-    result_type = torch.float64 if torch.float64 in (q.dtype, k.dtype, v.dtype) else torch.float32
-
-    fixed_type = options.compute_dtype
-    if fixed_type is None and is_portable():
-        fixed_type = torch.promote_types(result_type, widest_type(q))
-    if fixed_type is None and amplification is None:
-        amplification = _amplification(q, k, v, options)
-    is_finite = isinstance(amplification, float) and math.isfinite(amplification)
-
-    def compute(
-        dtype: torch.dtype, q: Tensor = q, k: Tensor = k, v: Tensor = v, mask: Any = options.mask
-    ) -> Tensor:
-        operands = cast(q, dtype), cast(k, dtype), cast(v, dtype), options.gain, None
-        queries, keys, values = apply(_ROWS, options.curvature, *operands)
-        sums = _weighted_sums(queries, keys, values, options._replace(mask=mask))
-        # PyTorch's kernel treats a row of NaN scores as masked, so add the NaN back. ONNX's softmax
-        # keeps NaN, and OpenVINO crashes if this addition directly follows fixed-size attention.
-        if not is_finite and not (mask is None and is_exporting_to_onnx()):
-            of_query, of_first_key = queries[..., :1], keys[:, :1, :, :1].sum(1, keepdim=True)
-            sums = sums + 0 * (of_query + of_first_key).detach()
-        return cast(normalize(sums, options.curvature), result_type).contiguous()
-
-    if fixed_type is not None:
-        return compute(fixed_type)
-    if isinstance(amplification, float) and amplification > options.limit:
-        warn(
-            "[lorentz_attention] points are so far from the origin that gradients may be wrong: "
-            "normalise the inputs, for example with LorentzLayerNorm",
-            ModelWarning,
-        )
-    if result_type is torch.float64 or q.is_mps:
-        return compute(result_type)
-    if isinstance(amplification, Tensor):
-        if options.dropout > 0 or not can_branch():
-            return compute(widest_type(q))  # `torch.cond` would redraw dropout in backward
-
-        # The backward pass of `torch.cond` reruns its branch, so the usual float32 case runs
-        # outside, with far points zeroed. The operands of `torch.cond` must not share memory.
-        is_far = amplification > _FLOAT32_LIMIT
-        near = compute(torch.float32, *(x.masked_fill(is_far, 0) for x in (q, k, v)))
-        trained = [] if options.mask is None or not options.mask.requires_grad else [options.mask]
-        own = [x.clone(memory_format=torch.contiguous_format) for x in (q, k, v, *trained)]
-
-        # Both branches return flat tensors, since strides must agree even on axes of size 1.
-        def in_float64() -> Tensor:
-            return compute(torch.float64, *map(in_branch, own)).flatten()
-
-        def zeros() -> Tensor:
-            # A branch cannot capture symbolic sizes, so it reads them from its tensors.
-            shape = *own[0].shape[:-1], own[2].shape[-1] + 1
-            return own[0].new_zeros(shape, dtype=result_type).flatten()
-
-        return torch.where(is_far, torch.cond(is_far, in_float64, zeros, ()).view_as(near), near)
-    return compute(torch.float64 if amplification > _FLOAT32_LIMIT else torch.float32)
-
-
-def _by_heads(x: Tensor, heads: int) -> Tensor:
-    """Spatial coordinates (batch, tokens, heads, n) in at least float32."""
-    return (x.float() if x.dtype in HALF_TYPES else x).unflatten(2, (heads, -1))
-
-
-def _half_formula(options: _Options, heads: int, dtype: torch.dtype, *operands: Any) -> Tensor:
-    """The result of `_attend_in_half` in at least float32, for its second derivatives."""
-    *sequences, gain, source = operands
-    options = options._replace(gain=gain, curvature=options.curvature.with_source(source))
-    q, k, v = (_by_heads(x, heads) for x in sequences)
-    points = _attend(q, k, v, options).flatten(2)
-    return points if dtype is torch.float32 else as_operand(points, dtype, heads)
-
-
-def _may_attend_in_half(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> bool:
-    """Whether attention of these projections may use float16 if their values allow it."""
-    if not (has_gpu_kernel(q, k, v, options.gain) and fits_a_launch(q) and fits_a_launch(k)):
-        return False
-    if not (q.dtype is k.dtype is v.dtype is autocast_type(q) and can_wait_for(q)):
-        return False
-    if len(q) > _MOST_FLOAT16_SEQUENCES:
-        return False
-    if options.compute_dtype is not None or (
-        options.mask is not None and options.mask.requires_grad
-    ):
-        return False
-    # With dropout, users turn off the only fused kernel for float32 to get second derivatives.
-    return options.dropout == 0 or bool(torch.backends.cuda.mem_efficient_sdp_enabled())
-
-
-def _attend_in_half(
-    sequences: list[Tensor], heads: int, options: _Options, dtype: torch.dtype
-) -> tuple[Tensor | None, float | None]:
-    """Attends to projections (batch, tokens, heads · n) in float16 if that is accurate.
-
-    Returns the heads' points or None, and the amplification if it was measured. With a
-    half-precision `dtype`, the points are an operand.
-    """
-    curvature = options.curvature.on_gpu(sequences[0])
-    if curvature is None:
-        return None, None
-    formula = functools.partial(_half_formula, options._replace(curvature=curvature), heads, dtype)
-    call = HalfAttention(curvature, heads, options.dropout, dtype, formula)
-    found, *rows = call.rows(*sequences, options.gain)
-    mask = None if options.mask is None else call.masked(options.mask, sequences[0])
-
-    values = _with_norms(found.tolist())
-    amplification, (least, most) = _amplification_of(values), _FLOAT16_NORMS
-    is_in_range = all(least <= x <= most for x in (values[0] * abs(values[3]), *values[1:3]))
-    if not (is_in_range and amplification <= _FLOAT16_LIMIT / (2 if options.dropout else 1)):
-        return None, amplification
-    return call.points(rows, mask, options.is_causal, *sequences, options.gain), amplification
-
-
-def _weights(q: Tensor, k: Tensor, options: _Options) -> Tensor:
-    """Returns the attention weights (batch, heads, queries, keys) before dropout. A query whose
-    keys are all masked gets zeros."""
-    wide = widest_type(q)
-    queries, keys = _query_and_key_rows(options.curvature, q.to(wide), k.to(wide), options.gain)
-    scores = torch.einsum("bqhc,bkhc->bhqk", queries, keys)
-    scores = scores + (_future(q.shape[1], k.shape[1], q) if options.is_causal else 0)
-    scores = scores if options.mask is None else scores + options.mask
-    is_blind = scores.isneginf().all(-1, keepdim=True)
-    return scores.masked_fill(is_blind, 0).softmax(-1).masked_fill(is_blind, 0).to(q.dtype)
-
-
-def _future(queries: int, keys: int, like: Tensor, offset: int = 0) -> Tensor:
-    """The additive causal mask, in which query i sees the keys up to i + offset."""
-    return like.new_full((queries, keys), -math.inf).triu(1 + offset)
-
-
-def _additive(name: str, argument: str, mask: Any, like: Tensor, hides: bool = True) -> Tensor:
-    """A mask as numbers to add to the scores; `hides` is the boolean value that excludes a key."""
-    if type(mask).__name__ == "CausalBias":  # importing its module takes seconds
-        queries, keys = mask.seq_len_q, mask.seq_len_kv
-        return _future(queries, keys, like, (keys - queries) * (mask.variant.name == "LOWER_RIGHT"))
-    if not isinstance(mask, Tensor) or not (mask.dtype is torch.bool or mask.is_floating_point()):
-        refuse_native(name, mask)
-        found = mask.dtype if isinstance(mask, Tensor) else type(mask).__name__
-        raise DTypeError(f"[{name}] {argument}: got {found}, expected booleans or floats")
-    if mask.dtype is not torch.bool:
-        return mask
-    return like.new_zeros(mask.shape).masked_fill(mask if hides else ~mask, -math.inf)
 
 
 def _unfitting_sequences(name: str, sequences: Any, expected: str) -> InvalidArgument:
@@ -383,19 +58,20 @@ def _unfitting_sequences(name: str, sequences: Any, expected: str) -> InvalidArg
     return InvalidArgument(f"{found}, expected as many keys as values, and {expected}")
 
 
-def _broadcast(name: str, sequences: list[Tensor], has_groups: bool) -> list[Tensor]:
-    """Broadcasts query, key and value to equal leading axes. A group of query heads shares a key
-    head."""
-    query, key, value = given = sequences
-    if has_groups and min(x.ndim for x in given) > 2:
+def _leading_axes(name: str, sequences: list[Tensor], has_groups: bool) -> tuple[int, ...]:
+    """Returns the broadcast leading axes of query, key and value. With `has_groups`, a group of
+    query heads shares a key head."""
+    query, key, value = (x[..., :0, :0] for x in sequences)
+    if has_groups:
         key, value = (_for_each_head(x, query.shape[-3]) for x in (key, value))
     try:
-        corners = torch.broadcast_tensors(*(x[..., :0, :0] for x in (query, key, value)))
+        corners = torch.broadcast_tensors(query, key, value)
     except RuntimeError:
         corners = ()
-    if corners and key.shape[-2] == value.shape[-2]:
-        return [x.expand(*corners[0].shape[:-2], -1, -1) for x in (query, key, value)]
-    raise _unfitting_sequences(name, given, "batch axes that can be broadcast, or enable_gqa=True")
+    if corners and sequences[1].shape[-2] == sequences[2].shape[-2]:
+        return tuple(corners[0].shape[:-2])
+    expected = "batch axes that can be broadcast, or enable_gqa=True"
+    raise _unfitting_sequences(name, sequences, expected)
 
 
 def _for_each_head(x: Tensor, heads: int) -> Tensor:
@@ -418,18 +94,6 @@ def _gain(name: str, temperature: Any, scale: float | None, query: Tensor) -> Te
     return 2 / temperature.reshape(())
 
 
-def _per_head(name: str, mask: Tensor, shape: tuple[int, ...]) -> Tensor:
-    """A mask for scores (…, heads, queries, keys), with one batch axis."""
-    sizes = last_sizes(mask.shape, shape)
-    if mask.ndim > len(shape) or not all(size == full or size == 1 for size, full in sizes):
-        raise InvalidArgument(
-            f"[{name}] attn_mask: got shape {tuple(mask.shape)}, expected one that can be "
-            f"broadcast to {tuple(shape)}"
-        )
-    mask = mask[(None,) * (max(4, len(shape)) - mask.ndim)]
-    return mask if mask.ndim == 4 else mask.expand(*shape[:-3], -1, -1, -1).flatten(0, -4)
-
-
 def lorentz_attention(
     query: Tensor,
     key: Tensor,
@@ -446,7 +110,7 @@ def lorentz_attention(
 ) -> Tensor:
     """Attention between points, without projections.
 
-    It is accurate up to radius 10, also under autocast, and warns beyond 11.
+    It is accurate up to radius 9, also under autocast, and warns beyond 11.
 
     Parameters
     ----------
@@ -473,30 +137,46 @@ def lorentz_attention(
     check_flags(lorentz_attention, is_causal=is_causal, enable_gqa=enable_gqa)
     space = checked_manifold(name, manifold, Lorentz)
     named = (("query", query), ("key", key), ("value", value))
-    sequences = [checked_points(name, argument, x, space, 2) for argument, x in named]
-    query, key, value = _broadcast(name, sequences, enable_gqa)
+    query, key, value = (checked_tensor(name, argument, x, 2) for argument, x in named)
+    is_step = is_eager() and query.shape[-2] <= _attention_cache.MOST_QUERIES < key.shape[-2]
+    query = checked_points(name, "query", query, space, 2)
+    key = checked_points(name, "key", key, space, 2, may_copy=not is_step)
+    value = checked_points(name, "value", value, space, 2, may_copy=not is_step)
+    has_groups = enable_gqa and min(x.ndim for x in (query, key, value)) > 2
+    leading = _leading_axes(name, [query, key, value], has_groups)
+    query = query.expand(*leading, -1, -1)
     if query.shape[-1] != key.shape[-1]:
         raise InvalidArgument(
             f"[{name}] key: got {key.shape[-1]} coordinates, expected the query's {query.shape[-1]}"
         )
 
     if attn_mask is not None:
-        mask = _additive(name, "attn_mask", attn_mask, query, hides=False)
-        attn_mask = _per_head(name, mask, (*query.shape[:-1], key.shape[-2]))
+        mask = additive(name, "attn_mask", attn_mask, query, hides=False)
+        attn_mask = per_head(name, mask, (*query.shape[:-1], key.shape[-2]))
         if is_causal:
-            attn_mask = attn_mask + _future(query.shape[-2], key.shape[-2], query)
-    options = _Options(
+            attn_mask = attn_mask + future(query.shape[-2], key.shape[-2], query)
+    options = Options(
         gain=_gain(name, temperature, scale, query),
         curvature=curvature_of(space),
         mask=attn_mask,
         dropout=specialized(checked_fraction(name, "dropout_p", dropout_p)),
         is_causal=is_causal and attn_mask is None,
-        compute_dtype=checked_compute_dtype(name, compute_dtype),
+        compute_dtype=checked_compute_dtype(name, compute_dtype, torch.float16),
     )
+
+    # A step of generation reads the cached keys and values in place.
+    if is_step and _attention_cache.suits(query, key, value, options):
+        points = _attention_cache.attend(query, key, value, options)
+        if points is not None:
+            return points
+
+    if has_groups:
+        key, value = (_for_each_head(x, leading[-1]) for x in (key, value))
+    key, value = (x.expand(*leading, -1, -1) for x in (key, value))
     q, k, v = (x[None, None, ..., 1:].flatten(0, -4).transpose(1, 2) for x in (query, key, value))
     if torch.is_grad_enabled() and has_any_kernel(q, k, v):  # the caller may change its tensors
         q, k, v = (x.clone(memory_format=torch.contiguous_format) for x in (q, k, v))
-    result = _attend(q, k, v, options)
+    result = attend(q, k, v, options).reshape(*q.shape[:3], value.shape[-1])
     return result.transpose(1, 2).reshape(*query.shape[:-1], value.shape[-1])
 
 
@@ -510,7 +190,8 @@ class LorentzMultiheadAttention(Layer):
 
     Under autocast the projections have half precision; in bfloat16 gradients then have an
     error of 1% at radius 2 and of 10% at radius 4. On a GPU, attention itself then uses
-    float16 where that adds little to this error, up to about radius 3 of the heads' points.
+    float16 where that adds little to this error, up to about radius 3 of the heads' points,
+    or 4 for heads of at least 64 coordinates under bfloat16.
 
     Parameters
     ----------
@@ -529,7 +210,9 @@ class LorentzMultiheadAttention(Layer):
     compute_dtype : torch.dtype, default=None
         None attends in float64 where float32 would lose digits, from about radius 3.5 of the
         heads' points. That is accurate up to radius 7, and warns from about 7.5.
-        `torch.float32` is accurate up to radius 3.5, and never attends in float16.
+        A given type is used without a look at the points, so the call never waits for a GPU.
+        `torch.float32` is accurate up to radius 3.5. `torch.float16` is the fastest on a GPU,
+        and is about as accurate as bfloat16 autocast up to radius 3 or 4.
     device, dtype : default=None
         Those of the parameters.
     """
@@ -566,7 +249,7 @@ class LorentzMultiheadAttention(Layer):
         self.head_dim = checked_size(name, "head_dim", head_dim)
         self.dropout = checked_fraction(name, "dropout", dropout)
         self.batch_first = batch_first
-        self.compute_dtype = checked_compute_dtype(name, compute_dtype)
+        self.compute_dtype = checked_compute_dtype(name, compute_dtype, torch.float16)
 
         inner, placement = num_heads * head_dim, {"device": device, "dtype": dtype}
         self.q_proj = Projection(1, embed_dim, inner, bias, **placement)
@@ -637,34 +320,39 @@ class LorentzMultiheadAttention(Layer):
                 UsageWarning,
             )
         if is_causal and mask is not None:
-            mask = mask + _future(query.shape[-2], key.shape[-2], query)
+            mask = mask + future(query.shape[-2], key.shape[-2], query)
+
+        # Project the points, attend in each head, and project the heads' points.
         is_operand = query.dtype in HALF_TYPES
-        options = _Options(
+        is_padded = is_operand or bool(
+            has_gpu_kernel(query, key, value) and half_type(query, self.temperature)
+        )
+        if is_padded:
+            is_shared = sequences[0] is sequences[1] is sequences[2]
+            q, k, v = self._projected((query,) if is_shared else (query, key, value))
+        else:
+            q, k = self._heads(self.q_proj, query), self._heads(self.k_proj, key)
+            v = self._heads(self.v_proj, value)
+        dropout = specialized(self.dropout) if self.training else 0.0
+        options = Options(
             gain=2 / cast(self.temperature, torch.float32 if is_operand else query.dtype),
             curvature=curvature,
             mask=mask,
-            dropout=specialized(self.dropout) if self.training else 0.0,
+            dropout=dropout,
             is_causal=is_causal and mask is None,
             compute_dtype=self.compute_dtype,
-            limit=_FLOAT64_LIMIT if query.dtype is torch.float64 else _PROJECTED_LIMIT,
+            limits=limits_of_projections(q, autocast_type(q), dropout),
         )
-
-        if is_operand or (has_gpu_kernel(query, key, value) and half_type(query, self.temperature)):
-            is_shared = sequences[0] is sequences[1] is sequences[2]
-            projected = self._projected((query,) if is_shared else (query, key, value))
-            space = self._attended_on_gpu(projected, options)
-            q, k = (_by_heads(x, self.num_heads) if need_weights else x for x in projected[:2])
+        if is_padded:
+            space = self._attended_on_gpu(q, k, v, options)
         else:
-            q, k = self._heads(self.q_proj, query), self._heads(self.k_proj, key)
-            heads = _attend(q, k, self._heads(self.v_proj, value), options)
-            # `flatten` would fix the batch size of an export whose example has one sequence.
-            heads = heads.reshape(q.shape[0], q.shape[1], self.num_heads * (self.head_dim + 1))
-            space = self.out_proj(for_weight(heads, self.out_proj.weight))
+            space = self.out_proj(for_weight(attend(q, k, v, options), self.out_proj.weight))
+
         space = space if query.ndim == 3 else space.reshape(*query.shape[:-1], self.embed_dim)
         space = space if self.batch_first else space.movedim(-2, 0)
         if not need_weights:
             return space, None
-        weights = _weights(q, k, options)
+        weights = weights_of(at_least_float32(q), at_least_float32(k), options)
         return space, weights.reshape(*query.shape[:-2], *weights.shape[1:])
 
     def _plain_projections(self, *names: str) -> list[Linear]:
@@ -680,22 +368,19 @@ class LorentzMultiheadAttention(Layer):
         layers = self._plain_projections(*_INPUT_PROJECTIONS)
         return operand_type(x, x.shape[-1], *layers) if layers else None
 
-    def _projected(self, inputs: tuple[Tensor, ...]) -> list[Tensor]:
-        """Returns the projections (batch, tokens, heads · head_dim) on a GPU, of three inputs or of
+    def _projected(self, inputs: tuple[Tensor, ...]) -> Sequence[Tensor]:
+        """Returns the projections (batch, tokens, heads, head_dim) on a GPU, of three inputs or of
         one that serves as all three."""
         x, layers = inputs[0], self._plain_projections(*_INPUT_PROJECTIONS)
-        if len(inputs) == 1 and layers and (dtype := product_type(x, *layers)):
-            sizes = [weight.shape[0] for weight, _ in layers]
-            found = list(project(x, dtype, *layers).split_with_sizes(sizes, -1))
-        else:
-            pairs = zip(_INPUT_PROJECTIONS, inputs * (3 // len(inputs)), strict=True)
-            found = [self._projection(name, x) for name, x in pairs]
+        is_one_product = len(inputs) == 1 and layers and len({len(w) for w, _ in layers}) == 1
+        if is_one_product and (dtype := product_type(x, *layers)):
+            packed = self._by_heads(project(x, dtype, *layers), 3 * self.num_heads)
+            return packed.split_with_sizes([self.num_heads] * 3, 2)
+        pairs = zip(_INPUT_PROJECTIONS, inputs * (3 // len(inputs)), strict=True)
+        return [self._by_heads(self._projection(name, x), self.num_heads) for name, x in pairs]
 
-        inner = self.num_heads * self.head_dim
-        return [
-            y if y.shape[2:] == (inner,) else y.reshape(math.prod(y.shape[:-2]), y.shape[-2], inner)
-            for y in found
-        ]
+    def _by_heads(self, space: Tensor, heads: int) -> Tensor:
+        return space.reshape(math.prod(space.shape[:-2]), space.shape[-2], heads, self.head_dim)
 
     def _projection(self, name: str, x: Tensor, points: int = 1) -> Tensor:
         """Applies a projection on a GPU, to rows of `points` points or to an operand."""
@@ -706,23 +391,19 @@ class LorentzMultiheadAttention(Layer):
         space: Tensor = layer(for_weight(x, layer.weight))
         return space
 
-    def _attended_on_gpu(self, projected: list[Tensor], options: _Options) -> Tensor:
+    def _attended_on_gpu(self, q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
         """Returns the result's spatial coordinates (batch, queries, embed_dim)."""
-        (q, k, v), count = projected, self.num_heads
-        heads = amplification = None
-        if _may_attend_in_half(q, k, v, options):
-            readers = self._plain_projections("out_proj")
-            operand = operand_type(q, q.shape[2] + count, *readers) if readers else None
-            heads, amplification = _attend_in_half(
-                projected, count, options, operand or torch.float32
-            )
-        if heads is None:
-            q, k, v = (_by_heads(x, count) for x in projected)
-            heads = _attend(q, k, v, options, amplification).flatten(2)
-            if options.compute_dtype is None and not can_wait_for(q):
-                # A capture's warm-up may have used float16, and so not loaded the padding kernel.
-                space: Tensor = self.out_proj(for_weight(heads, self.out_proj.weight))
-                return space
+        count, readers = self.num_heads, self._plain_projections("out_proj")
+        operand = operand_type(q, count * (self.head_dim + 1), *readers) if readers else None
+        heads = attend(q, k, v, options, operand)
+        if (
+            heads.dtype not in HALF_TYPES
+            and options.compute_dtype is None
+            and not can_load_kernels(q)
+        ):
+            # A capture's warm-up may have used float16, and so not loaded the padding kernel.
+            space: Tensor = self.out_proj(for_weight(heads, self.out_proj.weight))
+            return space
         return self._projection("out_proj", heads, count)
 
     def _sequences(self, query: Any, key: Any, value: Any) -> tuple[Tensor, Tensor, Tensor]:
@@ -739,13 +420,13 @@ class LorentzMultiheadAttention(Layer):
     def _heads(self, projection: torch.nn.Linear, x: Tensor) -> Tensor:
         """Spatial coordinates (batch, tokens, heads, head_dim)."""
         space = cast(projection(for_weight(x, projection.weight)), x.dtype)
-        return space.reshape(math.prod(x.shape[:-2]), x.shape[-2], self.num_heads, self.head_dim)
+        return self._by_heads(space, self.num_heads)
 
     def _mask(self, query: Tensor, key: Tensor, padding: Any, attn_mask: Any) -> Tensor | None:
         """Both masks as one, to add to scores (batch, heads, queries, keys)."""
         batch, mask = query.shape[:-2], None
         if attn_mask is not None:
-            mask = _additive(self._name, "attn_mask", attn_mask, query)
+            mask = additive(self._name, "attn_mask", attn_mask, query)
             if mask.ndim == 3:
                 if mask.shape[0] != math.prod(batch) * self.num_heads:
                     raise InvalidArgument(
@@ -754,11 +435,11 @@ class LorentzMultiheadAttention(Layer):
                     )
                 mask = mask.unflatten(0, (*batch, self.num_heads))
             shape = (*batch, self.num_heads, query.shape[-2], key.shape[-2])
-            mask = _per_head(self._name, mask, shape)
+            mask = per_head(self._name, mask, shape)
         if padding is None:
             return mask
 
-        padding = _additive(self._name, "key_padding_mask", padding, query)
+        padding = additive(self._name, "key_padding_mask", padding, query)
         if padding.shape != key.shape[:-1]:
             raise InvalidArgument(
                 f"[{self._name}] key_padding_mask: got shape {tuple(padding.shape)}, expected "

@@ -98,12 +98,12 @@ def _normalize_backward(
     return run("normalize_gradient", total, kappa, arriving, by_total, on=total), by_total
 
 
-_NORMALIZE = Fused(_normalize_formula, _normalize_forward, _normalize_backward)
+NORMALIZE = Fused(_normalize_formula, _normalize_forward, _normalize_backward)
 
 
 def normalize(total: Tensor, curvature: Curvature) -> Tensor:
     """Scales weighted sums of points onto the hyperboloid. An empty sum gives the origin."""
-    points: Tensor = apply(_NORMALIZE, curvature, total, None)
+    points: Tensor = apply(NORMALIZE, curvature, total, None)
     return points
 
 
