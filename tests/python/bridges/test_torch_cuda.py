@@ -14,12 +14,17 @@ torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 if not torch.cuda.is_available():
     pytest.skip("PyTorch has no CUDA device", allow_module_level=True)
 
+import torch_attention_checks  # noqa: E402
 import torch_gpu_checks as checks  # noqa: E402
+import torch_mode_table as table  # noqa: E402
 from torch_cases import CASES, outcome  # noqa: E402
 
 import spiraltorch.torch as hyperbolic  # noqa: E402
 
 GPU = checks.Gpu("cuda")
+
+# PyTorch warns of this if a product is its first kernel on the thread of backward passes.
+pytestmark = pytest.mark.filterwarnings("ignore:Attempting to run cuBLAS")
 
 
 def delay(cycles=2_000_000):
@@ -293,6 +298,29 @@ def test_a_head_of_features_beyond_float16():
 @pytest.mark.parametrize("check", checks.ATTENTION_CHECKS)
 def test_attention_in_float16(check):
     check(GPU, 300, 128)
+
+
+@pytest.mark.parametrize("check", torch_attention_checks.CHECKS)
+def test_other_paths_of_attention_and_heads(check):
+    check(GPU)
+
+
+def test_attention_in_float64_of_a_language_model_keeps_no_scores():
+    torch_attention_checks.check_float64_keeps_no_scores(GPU, (16, 12, 1024, 64))
+
+
+@pytest.mark.filterwarnings("ignore")  # of PyTorch about its own
+@pytest.mark.parametrize(("name", "mode"), table.CELLS, ids=str)
+def test_a_layer_in_a_pair_of_modes_equals_float64(name, mode):
+    with torch.backends.cudnn.flags(enabled=True, allow_tf32=False):
+        table.check_cell(name, mode, GPU)
+
+
+def test_an_embedding_takes_the_indices_of_its_rows():
+    hierarchy = st.Hierarchy.from_edges([("dog", "mammal"), ("cat", "mammal")])
+    layer = hierarchy.embed(dim=2).to_torch()
+    expected = layer(layer.rows(["cat", "dog"]))
+    assert torch.equal(layer.cuda()(layer.rows(["cat", "dog"])).cpu(), expected)
 
 
 @pytest.mark.parametrize("kind", checks.MANIFOLDS)

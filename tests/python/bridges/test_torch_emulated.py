@@ -147,7 +147,7 @@ check_adam(gpu, learnable=True)
 check_a_step_may_change_the_curvature_before_the_backward_pass(gpu)
 check_tensors_may_change_before_the_backward_pass(gpu)
 check_counts(gpu)
-check_captures(gpu)
+check_captures(gpu, may_load=True)
 """
 TYPES = """
 for name in LAYERS:
@@ -176,6 +176,46 @@ check_logits_of_many_classes(gpu, 70, 32, 601)
 @ON_BOTH
 def test_the_layers_equal_their_formulas_in_few_launches(gpu):
     assert run(gpu, CHECKS.format(LAYERS), FAKE_GPU_UNIFIED="1")
+
+
+OTHER_PATHS = """
+import torch_attention_checks
+
+for check in torch_attention_checks.CHECKS:
+    check(gpu)
+"""
+MODES = """
+import torch_mode_table as table
+
+cells = table.cells_of("eager", "captured")
+for name, mode in table.sample_of(cells, {}):
+    table.check_cell(name, mode, gpu)
+"""
+OLD_DRIVER = """
+import torch_mode_table as table
+from torch_gpu_counts import check_captures
+
+assert not _gpu._loads_during_capture()
+check_captures(gpu, may_load=False)
+for name in "HyperbolicHead", f"{BLOCK} in all modes":
+    table.check_cell(name, table.Mode("captured", autocast=torch.bfloat16), gpu)
+"""
+
+
+@ON_CUDA
+def test_other_paths_of_attention_and_heads(gpu):
+    assert run(gpu, CHECKS.format(OTHER_PATHS), FAKE_GPU_UNIFIED="1")
+
+
+@ON_CUDA
+@pytest.mark.parametrize("count", ["20", pytest.param("len(cells)", marks=pytest.mark.tier("gpu"))])
+def test_layers_in_pairs_of_modes_equal_float64(gpu, count):
+    assert run(gpu, CHECKS.format(MODES.format(count)), FAKE_GPU_UNIFIED="1")
+
+
+@ON_CUDA
+def test_with_an_old_driver_a_capture_loads_no_kernel(gpu):
+    assert run(gpu, CHECKS.format(OLD_DRIVER), FAKE_GPU_UNIFIED="1", FAKE_GPU_DRIVER="12020")
 
 
 @ON_CUDA

@@ -1,0 +1,116 @@
+"""The table of `torch_mode_table.py` on the CPU. test_torch_emulated.py and test_torch_cuda.py run
+it on GPUs. CI runs a seeded sample, and the long check `deployment` all cells."""
+
+import itertools
+from unittest import mock
+
+import pytest
+
+torch = pytest.importorskip("torch", reason="PyTorch is not installed")
+
+import torch_mode_table as table  # noqa: E402
+from torch._inductor import config  # noqa: E402
+from torch_layers import ATTENTION, layer_classes  # noqa: E402
+from torch_mode_table import Mode  # noqa: E402
+from torch_nn_cases import relative_error  # noqa: E402
+from torch_versions import needs_compiler  # noqa: E402
+
+from spiraltorch.torch import nn  # noqa: E402
+
+pytestmark = pytest.mark.filterwarnings("ignore::DeprecationWarning", "ignore::FutureWarning")
+
+LONG = pytest.mark.tier("deployment")
+UNDER_AUTOCAST = Mode("compiled", autocast=torch.bfloat16)
+
+
+def cells(run, count, *always):
+    quick = [*always, *table.sample_of(table.cells_of(run), count)]
+    found = []
+    for name, mode in dict.fromkeys((*quick, *table.cells_of(run))):
+        marks = [] if (name, mode) in quick else [LONG, pytest.mark.subject(name.split()[0])]
+        found.append(pytest.param(name, mode, marks=marks, id=f"{name}-{mode}"))
+    return pytest.mark.parametrize(("name", "mode"), found)
+
+
+def test_the_table_has_every_class_in_every_pair_of_modes():
+    covered = {name.split()[0] for name, _ in table.CELLS}
+    assert covered >= set(layer_classes()) - {"HyperbolicEmbedding"}
+    modes = [mode for name, mode in table.CELLS if name == f"{ATTENTION} in all modes"]
+    for (i, first), (j, second) in itertools.combinations(enumerate(table.CHOICES), 2):
+        missing = set(itertools.product(first, second)) - {(mode[i], mode[j]) for mode in modes}
+        assert missing == ({("compiled", True)} if (i, j) == (0, 2) else set())
+
+
+@cells("eager", 60)
+def test_an_eager_layer_equals_float64(name, mode):
+    table.check_cell(name, mode)
+
+
+@needs_compiler
+@cells("compiled", 3, ("LorentzMLR", UNDER_AUTOCAST), ("HyperbolicHead", UNDER_AUTOCAST))
+def test_a_compiled_layer_equals_float64(name, mode):
+    table.check_cell(name, mode)
+
+
+@needs_compiler
+@LONG
+@pytest.mark.parametrize(
+    "name", ["LorentzMLR", "LorentzMLR in bfloat16", f"{ATTENTION} in float16"]
+)
+def test_inductor_compiles_under_autocast(name):
+    with config.patch({"cpp.simdlen": 1, "compile_threads": 1}):  # vector code may lack SLEEF
+        table.check_cell(name, UNDER_AUTOCAST, backend="inductor")
+
+
+def gradients_of(call, x, leaves):
+    torch.manual_seed(1)
+    result = call(x)
+    return [result.detach(), *torch.autograd.grad(result, leaves, torch.randn_like(result))]
+
+
+@needs_compiler
+@pytest.mark.parametrize("size", [1.0, pytest.param(30.0, marks=LONG)], ids=["near", "far"])
+def test_compiled_attention_on_a_gpu_branches_between_float16_and_float32(size):
+    """The CPU stands in for a GPU, by getting its limit. Float16 is useless for the far points."""
+    torch.manual_seed(0)
+    layer = nn.LorentzMultiheadAttention(64, 1)
+    x = nn.add_time(size * torch.randn(2, 9, 64)).requires_grad_()
+
+    def call(x):
+        with torch.autocast("cpu", torch.bfloat16):
+            return layer(x, is_causal=True)[0]
+
+    layer.compute_dtype = torch.float32
+    expected = gradients_of(call, x, [x])
+    layer.compute_dtype, limits = None, nn._attention_options.Limits(2e3, 1e5, 3e8, True)
+    torch.compiler.reset()
+    with mock.patch.object(nn._attention, "limits_of_projections", lambda *_: limits):
+        found = gradients_of(torch.compile(call, backend="aot_eager", fullgraph=True), x, [x])
+    error = relative_error(found, expected)
+    assert 1e-5 < error < 0.01 if size == 1 else error < 1e-5
+
+
+@needs_compiler
+@pytest.mark.parametrize("size", [pytest.param(0.5, marks=LONG), 30.0], ids=["near", "far"])
+def test_compiled_dropout_has_one_mask_in_both_passes(size):
+    """With equal keys, the weights depend only on the mask. The gradient of a value then follows
+    from the centroid of the values that remain, which the result itself shows."""
+    torch.manual_seed(0)
+    keys, values = nn.add_time(torch.zeros(6, 6)), (size * torch.eye(6)).requires_grad_()
+
+    def call(values):
+        return nn.lorentz_attention(keys, keys, nn.add_time(values), dropout_p=0.4)
+
+    torch.compiler.reset()
+    found = gradients_of(torch.compile(call, backend="aot_eager", fullgraph=True), values, [values])
+    kept = (found[0][:, 1:] != 0).double()
+    assert 0 < kept.sum() < kept.numel()
+
+    def centroids(values):
+        sums = kept @ nn.add_time(values.double()) + 1e-30 * torch.eye(7)[0]
+        square = sums[:, :1].square() - sums[:, 1:].square().sum(1, keepdim=True)
+        return (sums / square.sqrt()).float()
+
+    with mock.patch.object(torch, "randn_like", lambda y: torch.arange(42.0).sin().view_as(y)):
+        found = gradients_of(torch.compile(call, backend="aot_eager"), values, [values])
+        assert relative_error(found, gradients_of(centroids, values, [values])) < 1e-4
