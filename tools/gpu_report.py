@@ -4,7 +4,7 @@ The whole output of each failed part goes into a file beside it, whose name ends
 
 It needs the Python package, installed or as --wheel, and uses no network. Parts are skipped if they
 need a GPU, a test program or a package (pytest, torch, scipy, geoopt, sentence-transformers) that
-is missing. A failing part does not stop the others, and all end within eleven minutes. The exit
+is missing. A failing part does not stop the others, and all end within fifteen minutes. The exit
 status is 1 if a part failed or ran out of time, or if there is no GPU.
 """
 
@@ -27,13 +27,15 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-STAGES = {"devices": 35, "tests": 170, "sanitizer": 150, "benchmarks": 260}  # limits in seconds
+STAGES = {"devices": 35, "tests": 170, "sanitizer": 150, "benchmarks": 500}  # limits in seconds
 GRACE = 3  # seconds in which an interrupted part may print its results
 BENCHMARKS = {  # the program with its arguments, and what it needs beside PyTorch on a GPU
     "whole jobs": ("bench_gpu_training.py", ()),
     "topk": ("bench_torch_cuda.py topk", ()),
     "layers for PyTorch": ("bench_torch_nn.py block distances --device cuda", ()),
     "models for PyTorch beside their twins": ("bench_torch_cuda.py models", ("cuda",)),
+    "compiled and captured models": ("bench_torch_modes.py steps", ("cuda",)),
+    "a trained language model": ("bench_torch_modes.py text --steps 400", ("cuda",)),
     "graph network": ("bench_graph.py speed --device cuda", ("scipy", "cuda")),
     "matmul": ("bench_torch_cuda.py matmul", ("wgpu",)),
     "transformer": ("bench_torch_cuda.py transformer", ("cuda",)),
