@@ -121,7 +121,7 @@ def large_language_model(is_hyperbolic: bool, size: Callable[[int], int]) -> Any
 
 def steps(options: argparse.Namespace) -> None:
     small_head = functools.partial(bench_torch_models.head, shape=(256, 768, 1000))
-    models = {"GPT-2's size": large_language_model, "`HyperbolicHead`": small_head}
+    models: dict[str, Any] = {"GPT-2's size": large_language_model, "`HyperbolicHead`": small_head}
     header("new model, mode", "twin, ms", "default ÷ twin", "half precision ÷ twin")
     for name, make in models.items():
         for mode in options.modes:

@@ -45,8 +45,6 @@ from ._precision import HALF_TYPES, at_least_float32, cast, checked_compute_dtyp
 from ._products import Linear, autocast_type, half_type, operand_type, product_type, project
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
-
     from ._powers import Curvature
 
 _INPUT_PROJECTIONS = "q_proj", "k_proj", "v_proj"
@@ -368,14 +366,14 @@ class LorentzMultiheadAttention(Layer):
         layers = self._plain_projections(*_INPUT_PROJECTIONS)
         return operand_type(x, x.shape[-1], *layers) if layers else None
 
-    def _projected(self, inputs: tuple[Tensor, ...]) -> Sequence[Tensor]:
+    def _projected(self, inputs: tuple[Tensor, ...]) -> list[Tensor]:
         """Returns the projections (batch, tokens, heads, head_dim) on a GPU, of three inputs or of
         one that serves as all three."""
         x, layers = inputs[0], self._plain_projections(*_INPUT_PROJECTIONS)
         is_one_product = len(inputs) == 1 and layers and len({len(w) for w, _ in layers}) == 1
         if is_one_product and (dtype := product_type(x, *layers)):
             packed = self._by_heads(project(x, dtype, *layers), 3 * self.num_heads)
-            return packed.split_with_sizes([self.num_heads] * 3, 2)
+            return list(packed.split_with_sizes([self.num_heads] * 3, 2))
         pairs = zip(_INPUT_PROJECTIONS, inputs * (3 // len(inputs)), strict=True)
         return [self._by_heads(self._projection(name, x), self.num_heads) for name, x in pairs]
 

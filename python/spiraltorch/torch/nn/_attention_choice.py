@@ -204,10 +204,13 @@ def _by_branch(narrow: torch.dtype, q: Tensor, k: Tensor, v: Tensor, options: Op
     sizes = _sizes(q, k, v, options, may_wait=False)
     if narrow is torch.float16:
         is_far = ~sizes.suit_float16(options.limits.float16)
-        near = _in_float16(*(x.masked_fill(is_far, 0) for x in (q, k, v)), options, None)
     else:
         is_far = sizes.amplification() > options.limits.float32
-        near = _in_type(narrow, *(x.masked_fill(is_far, 0) for x in (q, k, v)), options)
+    near_q, near_k, near_v = (x.masked_fill(is_far, 0) for x in (q, k, v))
+    if narrow is torch.float16:
+        near = _in_float16(near_q, near_k, near_v, options, None)
+    else:
+        near = _in_type(narrow, near_q, near_k, near_v, options)
 
     # The operands of `torch.cond` must not share memory.
     trained = [] if options.mask is None or not options.mask.requires_grad else [options.mask]

@@ -258,7 +258,7 @@ def project(x: Tensor, dtype: torch.dtype, *layers: Linear, points: int = 1) -> 
     pad = _record if torch.is_grad_enabled() else _padded
     operand, matrix = pad(layout, None if is_operand else x, *parameters)
     operand = x if is_operand else operand
-    if parameters[0].dtype is dtype and torch.is_grad_enabled():
+    if layers[0][0].dtype is dtype and torch.is_grad_enabled():
         product: Tensor = _Product.apply(layout, operand, matrix, *parameters)
         return product
     return functional.linear(operand, matrix)
