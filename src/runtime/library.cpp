@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <utility>
 
 #include "runtime/device_fit.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -68,6 +69,30 @@ std::vector<Names> places() {
   return out;
 }
 
+// Returns the path of a copy of the library that the process has already loaded, or else nothing.
+Names loaded_copy(std::string_view name) {
+  for (const std::string& file : system::library_files(name)) {
+    if (std::string path = system::path_if_loaded(file); !path.empty()) return {std::move(path)};
+  }
+  return {};
+}
+
+// Returns the files that belong to a HIP runtime that is already loaded, such as the one in
+// PyTorch's wheel. A second runtime would know neither its streams nor the order of its work.
+Names of_loaded_hip(std::string_view name) {
+  const bool is_of_rocm =
+      name == "libamdhip64" || name == "libhiprtc" || name == "librocblas" || name == "librccl";
+  const Names runtime = is_of_rocm ? loaded_copy("libamdhip64") : Names{};
+  if (runtime.empty()) return {};
+
+  Names out = loaded_copy(name);
+  const std::string folder = system::text_of(system::path_of(runtime.front()).parent_path());
+  for (const std::string& file : system::library_files(name)) {
+    out.push_back(text(folder, '/', file));
+  }
+  return out;
+}
+
 Library try_open(std::string_view name, const std::string& file) {
   std::string error;
   void* handle = system::open_library(file, error);
@@ -93,7 +118,7 @@ void* Library::find(const char* symbol) const noexcept {
 std::vector<std::string> library_candidates(std::string_view name) {
   if (const std::string file = variable(variable_name(name)); !file.empty()) return {file};
   const Names files = system::library_files(name);
-  Names out;
+  Names out = of_loaded_hip(name);
   for (const Names& folders : places()) {
     for (const std::string& file : files) {
       for (const std::string& folder : folders) out.push_back(text(folder, '/', file));

@@ -9,6 +9,8 @@ namespace spiraltorch::system {
 
 /// Opens a library. On failure it returns null and puts the reason into `error`.
 [[nodiscard]] void* open_library(const std::string& path, std::string& error);
+/// The path of a library with this file name that the process has already loaded, or else empty.
+[[nodiscard]] std::string path_if_loaded(const std::string& name);
 void close_library(void* library) noexcept;
 /// The address of a function or variable, or null.
 [[nodiscard]] void* find_symbol(void* library, const char* name) noexcept;

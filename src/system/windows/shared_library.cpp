@@ -89,6 +89,11 @@ void* open_library(const std::string& path, std::string& error) {
   return module;
 }
 
+std::string path_if_loaded(const std::string& name) {
+  const HMODULE module = ::GetModuleHandleW(wide(name).c_str());
+  return module == nullptr ? std::string() : path_of_module(module);
+}
+
 void close_library(void* library) noexcept { (void)::FreeLibrary(static_cast<HMODULE>(library)); }
 
 void* find_symbol(void* library, const char* name) noexcept {

@@ -3,6 +3,8 @@
 import json
 import math
 import os
+import re
+import shutil
 import subprocess
 import sys
 
@@ -207,6 +209,56 @@ print(json.dumps({one["device"]: one["libraries"]["libnvrtc"]
     both = {"SPIRALTORCH_LIB_NVRTC": "", "CUDA_HOME": str(tmp_path)}
     assert run(cuda, program, **two, **both) == {"cuda": "12.0", "cuda:1": "13.0"}
     assert run(cuda, program, FAKE_GPU_DRIVER="12080", **both) == {"cuda": "12.0"}
+
+
+# Like NVRTC 13.0 from PyPI, this compiler opens its builtins by name, and has no run path to them.
+NVRTC = """
+#include <dlfcn.h>
+extern "C" int nvrtcCompileProgram(void* program, int count, const char* const* options) {
+  if (dlopen("libnvrtc-builtins.so.13.99", RTLD_NOW) == nullptr) return 7;
+  void* compile = dlsym(dlopen(EMULATOR, RTLD_NOW), "nvrtcCompileProgram");
+  return reinterpret_cast<decltype(&nvrtcCompileProgram)>(compile)(program, count, options);
+}
+"""
+
+
+def small_library(path, source="", *options):
+    """Builds a library whose soname is its file's name."""
+    if shutil.which("c++") is None:
+        pytest.skip("no C++ compiler")
+    path.parent.mkdir(parents=True, exist_ok=True)
+    command = ["c++", "-shared", "-fPIC", f"-Wl,-soname,{path.name},--no-as-needed", *options]
+    subprocess.run([*command, "-o", path, "-xc++", "-"], input=source, text=True, check=True)
+    return str(path)
+
+
+def test_nvrtc_finds_the_builtins_beside_it(cuda, tmp_path):
+    emulator = cuda[1]["SPIRALTORCH_LIB_NVRTC"]
+    small_library(tmp_path / "libnvrtc-builtins.so.13.99")
+    nvrtc = small_library(tmp_path / "libnvrtc.so.13", NVRTC, f'-DEMULATOR="{emulator}"', emulator)
+    program = "print(st.Tensor.ones(2, 3, device=device).tolist())"
+    found = run(cuda, program, SPIRALTORCH_LIB_NVRTC=nvrtc, SPIRALTORCH_CACHE_DIR="")
+    assert found == [[1, 1, 1]] * 2
+
+
+def test_a_loaded_hip_runtime_and_its_compiler_come_before_those_of_rocm(gpu, tmp_path):
+    """PyTorch's wheel has loaded its own copy."""
+    if gpu[0] != "hip":
+        pytest.skip("CUDA has only one driver")
+    emulator, wheel, rocm = gpu[1]["SPIRALTORCH_LIB_AMDHIP64"], tmp_path / "torch", tmp_path / "lib"
+    runtime = small_library(wheel / "libamdhip64.so.6", "", emulator)
+    compiler = small_library(wheel / "libhiprtc.so", "", emulator)
+    for name in "libamdhip64.so.7", "libhiprtc.so.7":
+        small_library(rocm / name, "", emulator)
+    program = f"""
+import ctypes, pathlib
+ctypes.CDLL({runtime!r})
+st.Tensor.ones(2, 3, device=device)
+maps = pathlib.Path("/proc/self/maps").read_text(encoding="utf-8").split()
+print(json.dumps(sorted({{word for word in maps if word.startswith({str(tmp_path)!r})}})))
+"""
+    unnamed = {f"SPIRALTORCH_LIB_{name}": "" for name in ("AMDHIP64", "HIPRTC")}
+    assert run(gpu, program, ROCM_PATH=str(tmp_path), **unnamed) == [runtime, compiler]
 
 
 def test_rocblas_is_not_called_without_kernels_for_the_gpu(gpu, tmp_path):
