@@ -37,8 +37,8 @@ class SPIRALTORCH_API SourceKernel {
                       std::uint64_t workgroups) const = 0;
 };
 
-/// Returns whether this device can run such kernels. It cannot without a run-time compiler, or with
-/// SPIRALTORCH_NATIVE_KERNELS=0.
+/// Returns whether this device can run such kernels. It cannot without a run-time compiler that
+/// works, or with SPIRALTORCH_NATIVE_KERNELS=0.
 [[nodiscard]] SPIRALTORCH_API bool runs_source_kernels(DeviceId device);
 
 /// Returns a new kernel, which lives until the process ends.

@@ -358,6 +358,11 @@ const Device::Kernel& Device::kernel(const gpu::Shader& shader,
   return kernels_.emplace(key, make_kernel(shader, constants)).first->second;
 }
 
+void Device::prepare(const gpu::Shader& shader, std::span<const gpu::Constant> constants) {
+  const Turn turn(*this, shader.name);
+  (void)kernel(shader, constants);
+}
+
 void Device::launch(std::string_view name, const Kernel& kernel, void* arguments,
                     std::uint64_t workgroups) {
   const auto groups = gpu::spread(workgroups, limits_.max_groups);

@@ -60,6 +60,8 @@ class Device final : public gpu::Device {
                 std::uint64_t workgroups) override;
   void dispatch_all(const gpu::Shader& shader, std::span<const gpu::Constant> constants,
                     std::span<const gpu::Dispatch> dispatches) override;
+  /// Compiles and loads a kernel without launching it. Throws a `device` error if that fails.
+  void prepare(const gpu::Shader& shader, std::span<const gpu::Constant> constants);
   /// Launches a cooperative kernel, whose workgroups run at once and may wait for each other.
   /// Returns false if the GPU, or this process's partition of it, cannot run one.
   [[nodiscard]] bool dispatch_together(const gpu::Shader& shader,

@@ -35,10 +35,17 @@ class KernelOfBinding final : public detail::SourceKernel {
   gpu::Shader shader_;
 };
 
-bool compiles_sources(DeviceId device) {
+// Shows whether a compiler that loads also compiles, and whether the driver accepts its code.
+const gpu::Shader kEmptyKernel{
+    "empty", {R"(extern "C" __global__ void spiraltorch_kernel(const Arguments) {})"}, true};
+
+bool compiles_sources(DeviceId id) {
+  if (!allows_native()) return false;
   try {
-    return allows_native() && Device::get(device, "spiraltorch.torch").uses_native();
-  } catch (const Error&) {  // the driver or the compiler is missing
+    Device& device = Device::get(id, "spiraltorch.torch");
+    if (device.uses_native()) device.prepare(kEmptyKernel, {});
+    return device.uses_native();
+  } catch (const Error&) {  // the driver or the compiler is missing, or does not work
     return false;
   }
 }

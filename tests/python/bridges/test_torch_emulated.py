@@ -244,8 +244,13 @@ with as_gpu():
 @ON_CUDA
 @pytest.mark.parametrize(
     "setting",
-    [{"SPIRALTORCH_LIB_NVRTC": "/nonexistent/library.so"}, {"SPIRALTORCH_NATIVE_KERNELS": "0"}],
-    ids=["no compiler", "no native kernels"],
+    [
+        {"SPIRALTORCH_LIB_NVRTC": "/nonexistent/library.so"},
+        {"SPIRALTORCH_NATIVE_KERNELS": "0"},
+        {"FAKE_GPU_FAIL": "nvrtcCompileProgram:7", "SPIRALTORCH_CACHE_DIR": ""},
+        {"FAKE_GPU_FAIL": "cuModuleLoadData:209"},
+    ],
+    ids=["no compiler", "no native kernels", "nothing compiles", "nothing loads"],
 )
 def test_without_kernels_the_layers_use_their_formulas(gpu, setting):
     assert run(gpu, CHECKS.format(WITHOUT_KERNELS), FAKE_GPU_UNIFIED="1", **setting)
