@@ -17,7 +17,7 @@ inline constexpr std::size_t kSourceKernelBytes = 240;
 
 /// The source of a kernel, which is compiled after src/backend/rtc/prelude.cuh. It defines the
 /// function `spiraltorch_kernel`, whose one parameter is a struct. The struct's first 64 bytes are
-/// reserved, and the arguments follow them.
+/// reserved, and the arguments follow them. A profiler shows it as `spiraltorch_kernel_NAME`.
 struct KernelSource {
   std::string name;
   std::string text;

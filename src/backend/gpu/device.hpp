@@ -32,7 +32,8 @@ struct Limits {
 struct Shader {
   std::string_view name;
   std::vector<std::string_view> parts;
-  bool is_native = false;  ///< written in CUDA C++, so only for CUDA and HIP
+  bool is_native = false;    ///< written in CUDA C++, so only for CUDA and HIP
+  std::string_view stage{};  ///< tells the kernels of one operation apart in a profiler
 };
 
 /// A compile-time constant, prepended to the source as `const NAME: u32 = 5u;`. Part of the

@@ -26,10 +26,16 @@ constexpr std::int64_t kNarrowCols = 16;  // of matmul_16.wgsl
 constexpr std::int64_t kInnerSlice = 16;  // BK of matmul_slices.wgsl
 
 const Shader kDot{"matmul",
-                  {wgsl::matmul_params, wgsl::matmul_c_words, wgsl::total_plain, wgsl::matmul_dot}};
+                  {wgsl::matmul_params, wgsl::matmul_c_words, wgsl::total_plain, wgsl::matmul_dot},
+                  false,
+                  "dot"};
 const Shader kDotSubgroup{
-    "matmul", {wgsl::matmul_params, wgsl::matmul_c_words, wgsl::total_subgroup, wgsl::matmul_dot}};
-const Shader kJoinPieces{"matmul", {wgsl::matmul_params, wgsl::matmul_c_words, wgsl::matmul_join}};
+    "matmul",
+    {wgsl::matmul_params, wgsl::matmul_c_words, wgsl::total_subgroup, wgsl::matmul_dot},
+    false,
+    "dot"};
+const Shader kJoinPieces{
+    "matmul", {wgsl::matmul_params, wgsl::matmul_c_words, wgsl::matmul_join}, false, "join"};
 
 // Selects the tiled shader. It loads an operand as vec4 if the operand's rows run across the inner
 // dimension, and its number of columns allows it.

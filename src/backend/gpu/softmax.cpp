@@ -22,6 +22,8 @@ Shader shader_of(Step step, bool grad, bool vector, bool subgroups) {
   Shader out{"softmax",
              {wgsl::bits, wgsl::math, wgsl::softmax_params, wgsl::sums, wgsl::order_key,
               subgroups ? wgsl::team_subgroup : wgsl::team_plain}};
+  constexpr std::array<std::string_view, 4> kStages{"rows", "pieces", "combine", "apply"};
+  out.stage = kStages[static_cast<std::size_t>(step)];
   auto& parts = out.parts;
   if (step == Step::combine) {
     parts.push_back(wgsl::softmax_combine);

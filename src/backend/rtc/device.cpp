@@ -90,6 +90,16 @@ Translation native_text(const gpu::Shader& shader, std::span<const gpu::Constant
   return out;
 }
 
+// Returns the name by which a driver and a profiler know a kernel.
+std::string entry_of(const gpu::Shader& shader) {
+  std::string entry = text(kEntry, '_', shader.name, shader.stage.empty() ? "" : "_", shader.stage);
+  const auto is_other = [](char c) {
+    return (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') && (c < '0' || c > '9');
+  };
+  std::ranges::replace_if(entry, is_other, '_');
+  return entry;
+}
+
 template <class Result = Arguments>
 Result arguments_of(std::span<const gpu::Binding> bindings, std::span<const std::byte> params) {
   Result arguments;
@@ -334,11 +344,13 @@ Device::Kernel Device::make_kernel(const gpu::Shader& shader,
                                ? native_text(shader, constants)
                                : translate(shader.name, gpu::shader_text(shader.parts, constants),
                                            native_parts(constants));
-  const std::string code = code_of(shader.name, text(kPrelude, made.text));
+  const std::string entry = entry_of(shader);
+  const std::string code =
+      code_of(shader.name, text(kPrelude, "#define ", kEntry, ' ', entry, '\n', made.text));
   Kernel out{.threads = made.threads};
   void* module = nullptr;  // never unloaded, since it owns the function
   check(shader.name, "load", platform_.calls().load(&module, code.data()));
-  check(shader.name, "function", platform_.calls().function(&out.function, module, kEntry));
+  check(shader.name, "function", platform_.calls().function(&out.function, module, entry.c_str()));
   for (const gpu::Constant& c : constants) {
     if (!shader.is_native || c.name != "SHARED" || c.value <= kSharedBytes) continue;
     constexpr int kMostDynamicShared = 8;  // a value of CUfunction_attribute

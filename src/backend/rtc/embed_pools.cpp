@@ -18,17 +18,19 @@ namespace {
 
 using gpu::Shader;
 
-const Shader kPlaces{"embed_pools", {native::pool_rows, native::pool_positions}, true};
-const Shader kWeights{"embed_pools", {native::pool_rows, native::pool_weights}, true};
-const Shader kBegin{"embed_pools", {native::pool_rows, native::pool_begin}, true};
+const Shader kPlaces{"embed_pools", {native::pool_rows, native::pool_positions}, true, "positions"};
+const Shader kWeights{"embed_pools", {native::pool_rows, native::pool_weights}, true, "weights"};
+const Shader kBegin{"embed_pools", {native::pool_rows, native::pool_begin}, true, "begin"};
 const Shader kStep{"embed_pools",
                    {native::pool_rows, native::pool_item, native::pool_layers, native::pool_step},
-                   true};
+                   true,
+                   "step"};
 const Shader kWeightedStep{
     "embed_pools",
     {native::pool_rows, native::pool_item, native::pool_weighted, native::pool_step},
-    true};
-const Shader kApply{"embed_pools", {native::pool_rows, native::pool_apply}, true};
+    true,
+    "weighted_step"};
+const Shader kApply{"embed_pools", {native::pool_rows, native::pool_apply}, true, "apply"};
 
 constexpr std::int64_t kThreads = 128;     // one per row
 constexpr std::int64_t kItemThreads = 64;  // threads per item

@@ -12,10 +12,10 @@
 namespace spiraltorch::rtc {
 namespace {
 
-const gpu::Shader kPoints{"embed_ranks", {native::ranks, native::ranks_points}, true};
-const gpu::Shader kHits{"embed_ranks", {native::ranks, native::ranks_hits}, true};
-const gpu::Shader kScreen{"embed_ranks", {native::ranks, native::ranks_screen}, true};
-const gpu::Shader kFinish{"embed_ranks", {native::ranks, native::ranks_finish}, true};
+const gpu::Shader kPoints{"embed_ranks", {native::ranks, native::ranks_points}, true, "points"};
+const gpu::Shader kHits{"embed_ranks", {native::ranks, native::ranks_hits}, true, "hits"};
+const gpu::Shader kScreen{"embed_ranks", {native::ranks, native::ranks_screen}, true, "screen"};
+const gpu::Shader kFinish{"embed_ranks", {native::ranks, native::ranks_finish}, true, "finish"};
 const gpu::Shader kNearest{"embed_nearest", {native::ranks, native::ranks_nearest}, true};
 
 constexpr std::int64_t kQueryThreads = 64;

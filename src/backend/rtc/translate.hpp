@@ -26,7 +26,7 @@ struct NativeParts {
   bool takes_list = false;
 };
 
-/// The name of every translated kernel.
+/// The name of every kernel in its source. A macro appends the kernel's own name to it.
 inline constexpr const char* kEntry = "spiraltorch_kernel";
 
 /// Translates a kernel's WGSL into C++. Private variables become members of one object, and

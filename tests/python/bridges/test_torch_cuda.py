@@ -329,6 +329,16 @@ def test_dist_matrix_of_clusters(kind, learnable):
     checks.check_dist_matrix(GPU, kind, learnable)
 
 
+def test_a_profiler_tells_the_kernels_apart():
+    layer, x = hyperbolic.nn.LorentzBatchNorm(8).cuda(), torch.randn(50, 8, device="cuda")
+    with torch.profiler.profile(activities=[torch.profiler.ProfilerActivity.CUDA]) as profile:
+        layer(hyperbolic.nn.add_time(x))
+        torch.cuda.synchronize()
+    names = {event.key for event in profile.key_averages()}
+    for kernel in "lifts_lift", "batch_norm_batch_sums", "batch_norm_in_training":
+        assert f"spiraltorch_kernel_torch_{kernel}" in names
+
+
 @pytest.mark.parametrize("learnable", [False, True])
 def test_adam_on_the_hyperboloid(learnable):
     checks.check_adam(GPU, learnable, 5000, 600)

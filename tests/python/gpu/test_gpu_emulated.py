@@ -261,6 +261,16 @@ print(json.dumps(sorted({{word for word in maps if word.startswith({str(tmp_path
     assert run(gpu, program, ROCM_PATH=str(tmp_path), **unnamed) == [runtime, compiler]
 
 
+def test_each_kernel_has_a_name_of_its_own(gpu, tmp_path):
+    """The emulated driver finds a function only by the name that its compiled code exports."""
+    program = "print(st.Tensor.ones(1, 2, device=device).exp().tolist())"
+    found = run(gpu, program, SPIRALTORCH_CACHE_DIR=str(tmp_path))
+    assert found == [pytest.approx([math.e] * 2)]
+    code = b"".join(path.read_bytes() for path in (tmp_path / "kernels").iterdir())
+    names = set(re.findall(rb"\0(spiraltorch_kernel\w*)\0", code))
+    assert names == {b"spiraltorch_kernel_fill", b"spiraltorch_kernel_exp"}
+
+
 def test_rocblas_is_not_called_without_kernels_for_the_gpu(gpu, tmp_path):
     if gpu[0] != "hip":
         pytest.skip("rocBLAS is HIP's")
