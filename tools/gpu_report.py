@@ -199,7 +199,9 @@ class Machine:
 
     def sanitizer(self) -> Iterator[Part]:
         tool = ["compute-sanitizer", "--error-exitcode", "1", "--report-api-errors", "no"]
-        tool += ["--kernel-name", "kns=spiraltorch_kernel", "--launch-timeout", "0"]
+        tool += ["--launch-timeout", "0"]
+        # With a filter by name, racecheck itself fails in PyTorch's products of bfloat16.
+        filters = {"memcheck": ["--kernel-name", "kns=spiraltorch_kernel"], "racecheck": []}
         exact_blocks = {"PYTORCH_NO_CUDA_MEMORY_CACHING": "1"}  # PyTorch's cache hides overruns
         for case, checks in SANITIZER_CASES.items():
             command = [sys.executable, "tools/gpu_memory_cases.py", case]
@@ -210,7 +212,7 @@ class Machine:
                 continue
             needs = [*self.torch, "cuda", "compute-sanitizer"]
             for check in checks:
-                checked = [*tool, "--tool", check, *command]
+                checked = [*tool, *filters[check], "--tool", check, *command]
                 yield Part(f"compute-sanitizer, {check}: {case}", checked, needs, exact_blocks)
 
     def benchmarks(self) -> Iterator[Part]:
