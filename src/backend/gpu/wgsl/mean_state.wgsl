@@ -111,9 +111,22 @@ struct Rows {
   end: u32,
 }
 
+// A barrier must be in provably uniform control flow, but WGSL proves nothing about private and
+// writable variables. This returns a value that all threads share as one that counts as uniform.
+// All threads must call it.
+var<workgroup> announced: u32;
+fn uniform_value(value: u32) -> u32 {
+  if (thread == 0u) { announced = value; }
+  return workgroupUniformLoad(&announced);
+}
+fn holds(condition: bool) -> bool { return uniform_value(select(0u, 1u, condition)) != 0u; }
+
+// All threads must call it.
 fn rows_of_block(block: u32) -> Rows {
   var whole = Rows(0u, p.count);
-  if (p.is_grouped != 0u) { whole = Rows(offsets[member], offsets[member + 1u]); }
+  if (p.is_grouped != 0u) {
+    whole = Rows(uniform_value(offsets[member]), uniform_value(offsets[member + 1u]));
+  }
   let size = (whole.end - whole.begin + p.blocks - 1u) / p.blocks;
   let begin = whole.begin + block * size;
   return Rows(begin, min(begin + size, whole.end));

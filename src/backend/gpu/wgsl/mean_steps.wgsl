@@ -123,7 +123,7 @@ fn norm_of_flow() -> Pair { return p_div(2.0 * p_sqrt(inner_product(SUMS, SUMS))
 // rises. Returns whether a step follows.
 fn descend() -> bool {
   let objective = p_div(number(SECOND), now[TOTAL]);
-  if (iteration > 0u && p_less(now[CEILING], objective) && now[RATE].x > 1.0e-12) {
+  if (holds(iteration > 0u && p_less(now[CEILING], objective) && now[RATE].x > 1.0e-12)) {
     now[RATE] = 0.5 * now[RATE];
     return true;
   }
@@ -147,7 +147,7 @@ fn descend() -> bool {
 // it. The last system to solve is the Hessian's with the mean's gradient.
 fn begin_solve() {
   let norm = norm_of_flow();
-  if (iteration > 0u && !p_less(norm, now[NORM])) {
+  if (holds(iteration > 0u && !p_less(norm, now[NORM]))) {
     assign(MEAN, ONE, BASE);
     settle_mean();
     iteration = NEWTON_STEPS;
@@ -194,7 +194,8 @@ fn continue_solve() -> bool {
   return true;
 }
 
-fn advance() {
+// `swept` is the phase of the last sweep, as a uniform value.
+fn advance(swept: u32) {
   // Add up the blocks' sums.
   for (var j = thread; j < p.cols + NUMBERS; j += WG) {
     var sum = ZERO;
@@ -206,9 +207,9 @@ fn advance() {
   storageBarrier();
   now[TOTAL] = number(WEIGHT);
 
-  if (!is_finite(now[TOTAL].x)) {
+  if (holds(!is_finite(now[TOTAL].x))) {
     phase = NOT_FINITE;
-  } else if (!IS_FRECHET || (!IS_GRADIENT && phase == MIDPOINT)) {
+  } else if (!IS_FRECHET || (!IS_GRADIENT && swept == MIDPOINT)) {
     after_midpoint();
   } else {
     let share = p_div(ONE, now[TOTAL]);
@@ -216,12 +217,12 @@ fn advance() {
     var steps = false;
     if (!IS_GRADIENT) {
       steps = descend();
-    } else if (phase == FLOW) {
+    } else if (swept == FLOW) {
       begin_solve();
     } else {
       steps = continue_solve();
     }
-    if (steps) { take_step(); }
+    if (holds(steps)) { take_step(); }
     if (IS_GRADIENT) { now[AT_MEAN] = inner_product(DIRECTION, MEAN); }
   }
   storageBarrier();
@@ -264,12 +265,14 @@ fn run(group: u32, tid: u32) {
     begin_iteration();
   } else {
     load_scalars();
-    if (phase >= DONE) { return; }
+    if (holds(phase >= DONE)) { return; }
   }
 
-  for (var n = 0u; n < p.rounds && phase < DONE; n += 1u) {
+  for (var n = 0u; n < p.rounds; n += 1u) {
+    let current = uniform_value(phase);
+    if (current >= DONE) { break; }
     if ((p.stages & SWEEPS) != 0u) { sweep(group % sharing); }
-    if (advances) { advance(); }
+    if (advances) { advance(current); }
   }
 
   if (!advances) { return; }

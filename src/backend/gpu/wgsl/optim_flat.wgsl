@@ -38,7 +38,7 @@ fn run(group: u32, tid: u32) {
   if (LAZY == 0u) {
     for (var k = 0u; k < EACH; k++) {
       let i = (group * EACH + k) * WG + tid;
-      if (i >= p.rows * p.cols) { return; }
+      if (i >= p.rows * p.cols) { break; }
       var at = i;
       if (LISTED != 0u) { at = list[i / p.cols] * p.cols + i % p.cols; }
       step_entry(i, at);

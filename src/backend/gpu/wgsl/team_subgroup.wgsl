@@ -22,9 +22,10 @@ fn team_max(key: u32, lid: u32) -> u32 {
   workgroupBarrier();  // reconverges a subgroup's lanes, which drivers may leave diverged
   var k = key;
   for (var s = near / 2u; s > 0u; s /= 2u) { k = max(k, subgroupShuffleXor(k, s)); }
-  if (TEAM <= 4u || near == TEAM) { return k; }
-  if (lid % near == 0u) { exchange_keys[lid / near] = k; }
-  workgroupBarrier();
+  if (TEAM <= 4u) { return k; }
+  if (near < TEAM && lid % near == 0u) { exchange_keys[lid / near] = k; }
+  workgroupBarrier();  // may not depend on `near`, which is not provably uniform
+  if (near == TEAM) { return k; }
   let far = TEAM / near;
   let first = lid / TEAM * far;
   for (var i = 0u; i < far; i++) { k = max(k, exchange_keys[first + i]); }
@@ -35,9 +36,10 @@ fn team_sum(sum: vec2<f32>, lid: u32) -> vec2<f32> {
   workgroupBarrier();
   var v = sum;
   for (var s = near / 2u; s > 0u; s /= 2u) { v = sum_join(v, subgroupShuffleXor(v, s)); }
-  if (TEAM <= 4u || near == TEAM) { return v; }
-  if (lid % near == 0u) { exchange_sums[lid / near] = v; }
+  if (TEAM <= 4u) { return v; }
+  if (near < TEAM && lid % near == 0u) { exchange_sums[lid / near] = v; }
   workgroupBarrier();
+  if (near == TEAM) { return v; }
   let far = TEAM / near;
   let first = lid / TEAM * far;
   v = exchange_sums[first];
