@@ -234,9 +234,18 @@ check_gpu() {
   say "Every operation on emulated NVIDIA and AMD GPUs, and every kernel through their compilers"
   current_package
   build tests/unit/gpu/all tests/unit/rtc/all tests/fakes/all
+  local shaders=$PWD/build/tint/shaders complete=--complete
+  [ -z "${SINCE:-}" ] || complete=''
+  ensure_venv build/tint dawn-python==0.3.0
+  rm -rf "$shaders" && mkdir -p "$shaders"
+  export SPIRALTORCH_WGPU_SOURCES=$shaders
   if [ -n "${SINCE:-}" ]; then "$python" tools/sample_gpu_tests.py build/dev "$SINCE"; else cpp_tier gpu; fi
   cpp_tier ci
   python_tier gpu
+  # Only these tests reach the remaining shaders.
+  [ -n "${SINCE:-}" ] || python_tests tests/python/gpu/test_gpu_{geometry,transfers}.py
+  unset SPIRALTORCH_WGPU_SOURCES
+  build/tint/bin/python tools/check_shaders.py "$shaders" $complete
   install_wheel
   tools/check_gpu.sh --emulated # also installs PyTorch, and runs its tests of this tier
   # With PyTorch, so that the rehearsal skips none of the parts that can use the CPU.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <exception>
+#include <functional>
 #include <utility>
 
 #include "backend/gpu/shader_text.hpp"
@@ -10,6 +11,7 @@
 #include "base/per_process.hpp"
 #include "spiraltorch/base/device.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/process.hpp"
 
@@ -19,6 +21,16 @@ namespace {
 constexpr WGPUBufferUsage kStorage =
     WGPUBufferUsage_Storage | WGPUBufferUsage_CopySrc | WGPUBufferUsage_CopyDst;
 const Shader kSubgroupSize{"subgroup_size", {gpu::wgsl::subgroup_size}};
+
+// Writes a shader's source into the folder that SPIRALTORCH_WGPU_SOURCES names, for other
+// compilers.
+void keep_source(std::string_view name, const std::string& code) {
+  const std::string folder = system::variable("SPIRALTORCH_WGPU_SOURCES").value_or("");
+  if (folder.empty()) return;
+  const std::size_t hash = std::hash<std::string>()(code);
+  write_file("SPIRALTORCH_WGPU_SOURCES", text(folder, '/', name, '-', hash, ".wgsl"),
+             [&code](const PutBytes& put) { put(std::as_bytes(std::span(code))); });
+}
 
 std::string named(int index) { return to_text(DeviceId{DeviceType::wgpu, index}); }
 
@@ -194,6 +206,7 @@ WGPUComputePipeline Device::pipeline(const Shader& shader, std::span<const Const
 WGPUComputePipeline Device::compile(const Shader& shader, std::span<const Constant> constants,
                                     std::size_t bindings) {
   const std::string code = gpu::shader_text(shader.parts, constants);
+  keep_source(shader.name, code);
   WGPUShaderSourceWGSL source = WGPU_SHADER_SOURCE_WGSL_INIT;
   source.code = view(code);
   WGPUShaderModuleDescriptor module = WGPU_SHADER_MODULE_DESCRIPTOR_INIT;
