@@ -1,10 +1,19 @@
 // Batch normalisation, in double. batch_norm-inl.hpp has the same formulas for the CPU, and
-// explains them. Each kernel recomputes the terms of a point, which is cheaper than storing them.
+// explains them.
 //
 // `notes` holds the time of the batch's sum, the variance, and the sum's spatial coordinates at
 // curvature −1. In evaluation the running mean takes the place of the sum.
+//
+// A team only multiplies and combines rows: the point x, the batch's sum and the bias. These are
+// multiples of s, m and b, and their factors go into the scalars, which one thread computes.
 
 enum Note : i32 { kTotalTime, kVariance, kTotalSpace };
+
+// The rows of `products`, which has a column for each point: s·s, s·m and s·b.
+enum Product : i32 { kSquare, kWithMean, kWithTarget };
+
+// The rows of `slopes`, which has a column for each point. `Slopes` describes them.
+enum Slope : i32 { kByTime, kByMean, kByTarget, kFactor, kPull };
 
 // Sums over the points: the gradients with respect to the stretch, m₀, b₀ and m·b; Σ pull·t; and
 // Σ (output gradient)·output. The gradients with respect to m and b and Σ pull·s follow them.
@@ -14,35 +23,23 @@ constexpr double kFarthest = 30.0;      // bounds ρ, so that squared norms stay
 constexpr double kLeastExcess = 1e-30;  // lower bound on cosh r − 1
 constexpr double kPrecision = 1.1102230246251565e-16;
 
-// The centroid (m₀, m) and the target (b₀, b).
+using Triple = array<double, 3>;
+
+// The scalars of the centroid (m₀, m) and the target (b₀, b).
 struct Batch {
-  Row<double> mean, target;
-  double root, inverse_total;
+  double root, unit;                         // √κ and its inverse
+  double of_total, of_bias;                  // m = of_total·total, and b = of_bias·bias
   double mean_time, mean_excess, mean_lean;  // m₀, m₀ − 1 and 1/(1 + m₀)
-  double shift, ratio, target_time,
-      target_lean;  // the target's radius r, sinh(r)/r, b₀, 1/(1 + b₀)
-  double overlap;   // m·b
+  double shift, ratio;                       // the target's radius r, and sinh(r)/r
+  double target_time, target_lean;           // b₀ and 1/(1 + b₀)
+  double overlap;                            // m·b
+  double variance, stretch;
+};
+__shared__ Batch batch;
 
-  template <class Call>
-  DEVICE Batch(const Call& c, const Row<double>& total) : root(sqrt(value_of(c.kappa))) {
-    const double square = dot(total, total);
-    inverse_total = 1;
-    if (c.is_training)
-      inverse_total = normalizing_factor(c.notes.at(kTotalTime), square, kPrecision);
-    mean = total * inverse_total;
-    const double mean_square = dot(mean, mean);
-    mean_time = sqrt(1 + mean_square);
-    mean_lean = 1 / (1 + mean_time);
-    mean_excess = mean_square * mean_lean;
-
-    const Row<double> bias = load<double>(c.bias.row());
-    shift = root * sqrt(dot(bias, bias));
-    ratio = shift > 0 ? sinh(shift) / shift : 1;
-    target = bias * (root * ratio);
-    target_time = cosh(shift);
-    target_lean = 1 / (1 + target_time);
-    overlap = dot(mean, target);
-  }
+// The rows that all points share.
+struct Vectors {
+  Row<double> total, bias;
 };
 
 template <class Call>
@@ -50,14 +47,59 @@ DEVICE Row<double> total_of(const Call& c) {
   return load<double>(c.notes.part(0, kTotalSpace, c.width));
 }
 
+// Fills `batch`, and returns its rows. `variance()` may sum over the team.
+template <class Call, class Variance>
+DEVICE Vectors describe_batch(const Call& c, const Row<double>& total, Variance variance) {
+  const Row<double> bias = load<double>(c.bias.row());
+  once_per_workgroup([&] {
+    const double square = dot(total, total), bias_square = dot(bias, bias);
+    const double both = dot(total, bias), spread = variance();
+    if (threadIdx.x != 0) return;
+
+    Batch b;
+    b.root = sqrt(value_of(c.kappa));
+    b.unit = 1 / b.root;
+    b.of_total = c.is_training ? normalizing_factor(c.notes.at(kTotalTime), square, kPrecision) : 1;
+    const double mean_square = square * b.of_total * b.of_total;
+    b.mean_time = sqrt(1 + mean_square);
+    b.mean_lean = 1 / (1 + b.mean_time);
+    b.mean_excess = mean_square * b.mean_lean;
+
+    b.shift = b.root * sqrt(bias_square);
+    b.ratio = b.shift > 0 ? sinh(b.shift) / b.shift : 1;
+    b.of_bias = b.root * b.ratio;
+    b.target_time = cosh(b.shift);
+    b.target_lean = 1 / (1 + b.target_time);
+    b.overlap = both * b.of_total * b.of_bias;
+
+    b.variance = spread;
+    b.stretch = c.weight.at(0) / sqrt(spread + c.eps);
+    batch = b;
+  });
+  return {total, bias};
+}
+
+// Returns the inner products of a point's row with itself and with both vectors.
+DEVICE Triple raw_products(const Row<double>& x, const Vectors& vectors) {
+  return {dot(x, x), dot(x, vectors.total), dot(x, vectors.bias)};
+}
+
+template <class Call>
+DEVICE void store_products(const Call& c, i32 i, const Triple& raw) {
+  c.products.put(kSquare, i, raw[kSquare] * value_of(c.kappa));
+  c.products.put(kWithMean, i, raw[kWithMean] * (batch.root * batch.of_total));
+  c.products.put(kWithTarget, i, raw[kWithTarget] * (batch.root * batch.of_bias));
+}
+
 // A point relative to the centroid: t, s·m, α, sinh r, cosh r and r.
 struct Centred {
   double time, with_mean, alpha, sinh, cosh, radius;
 
-  DEVICE Centred(const Batch& batch, const Row<double>& s) {
-    const double square = dot(s, s);
+  template <class Call>
+  DEVICE Centred(const Call& c, i32 i) {
+    const double square = c.products.get(kSquare, i);
     time = sqrt(1 + square);
-    with_mean = dot(s, batch.mean);
+    with_mean = c.products.get(kWithMean, i);
     alpha = time - with_mean * batch.mean_lean;
 
     // Compute cosh r − 1 from t − 1 and m₀ − 1, to stay accurate for points near the origin.
@@ -74,108 +116,127 @@ struct Centred {
 struct Moved {
   double sinh, cosh, inverse, f, with_target, beta, time;
 
-  DEVICE Moved(const Batch& batch, const Row<double>& s, const Centred& point, double stretch) {
-    const double grown = expm1(at_most(fabs(point.radius * stretch), kFarthest));
+  template <class Call>
+  DEVICE Moved(const Call& c, i32 i, const Centred& point) {
+    const double grown = expm1(at_most(fabs(point.radius * batch.stretch), kFarthest));
     const double both = 1 / ((2 * grown + 2) * point.sinh);  // shares one division
     const double half = grown * point.sinh * both;
     inverse = (2 * grown + 2) * both;
-    sinh = half * (grown + 2) * (stretch < 0 ? -1 : 1);
+    sinh = half * (grown + 2) * (batch.stretch < 0 ? -1 : 1);
     cosh = half * grown + 1;
     f = sinh * inverse;
-    with_target = dot(s, batch.target) - point.alpha * batch.overlap;
+    with_target = c.products.get(kWithTarget, i) - point.alpha * batch.overlap;
     beta = f * with_target * batch.target_lean + cosh;
     time = cosh * batch.target_time + f * with_target;
   }
 };
 
+// The forward pass
+
 template <class Call>
 DEVICE void batch_sums(const Call& c) {
-  const double root = sqrt(value_of(c.kappa));
+  const double kappa = value_of(c.kappa);
   Row<double> total{};
   double time = 0;
   each_row(c.rows, [&](i32 i) {
-    const Row<double> s = load<double>(c.points.last(i, c.width)) * root;
-    const double square = dot(s, s);
-    total = total + s;
-    if (i != kIdle) time += sqrt(1 + square);
+    const Row<double> x = load<double>(c.points.last(i, c.width));
+    total = total + x;
+    time += once_per_row(i, c.rows, array_of(dot(x, x)), [&](i32, const array<double, 1>& square) {
+      return array_of(sqrt(fma(square[0], kappa, 1.0)));
+    })[0];
   });
   store_sum(c.sums, kTotalTime, time);
   store_sum(c.sums, kVariance, 0);
-  store_sums(c.sums, kTotalSpace, c.width, total);
+  store_sums(c.sums, kTotalSpace, c.width, total * sqrt(kappa));
 }
 
-// Writes each workgroup's sum of squared distances from the centroid.
+// Writes the products, and each workgroup's sum of squared distances from the centroid.
 template <class Call>
 DEVICE void batch_squares(const Call& c) {
-  const Batch batch(c, total_of(c));
+  const Vectors vectors = describe_batch(c, total_of(c), [] { return 1.0; });
   double sum = 0;
   each_row(c.rows, [&](i32 i) {
-    const Centred point(batch, load<double>(c.points.last(i, c.width)) * batch.root);
-    if (i != kIdle) sum += point.radius * point.radius;
+    const Row<double> x = load<double>(c.points.last(i, c.width));
+    sum += once_per_row(i, c.rows, raw_products(x, vectors), [&](i32 row, const Triple& raw) {
+      store_products(c, row, raw);
+      const double radius = Centred(c, row).radius;
+      return array_of(radius * radius);
+    })[0];
   });
   sum = sum_of_teams(sum);
   if (team() == 0) c.squares.set_at(blockIdx.x, sum);
 }
 
+// Writes the results. In evaluation no earlier kernel has written the products.
+template <bool kIsTraining, class Call>
+DEVICE void move_points(const Call& c, const Vectors& vectors) {
+  each_row(c.rows, [&](i32 i) {
+    const Row<double> x = load<double>(c.points.last(i, c.width));
+    const Triple given = kIsTraining ? Triple{} : raw_products(x, vectors);
+    const Triple factors = once_per_row(i, c.rows, given, [&](i32 row, const Triple& raw) {
+      if (!kIsTraining) store_products(c, row, raw);
+      const Centred point(c, row);
+      const Moved moved(c, row, point);
+      c.result.put(row, 0, moved.time * batch.unit);
+      return Triple{-point.alpha * batch.of_total * batch.unit, moved.f, moved.beta * batch.ratio};
+    });
+    const Row<double> centred = fused(vectors.total, factors[0], x);
+    store(c.result.last(i, c.width), fused(centred, factors[1], vectors.bias * factors[2]));
+  });
+  c.notes.set(once(), kVariance, batch.variance);
+}
+
 // Moves the running mean to the weighted centroid of itself and the batch's mean.
 template <class Call>
-DEVICE void update_statistics(const Call& c, const Batch& batch, double variance) {
+DEVICE void update_statistics(const Call& c, const Row<double>& mean) {
   const double share = c.momentum, old_variance = c.running_variance.at(once());
   const Row<double> old = load<double>(c.running_mean.row(once())) * batch.root;
   const double time = (1 - share) * sqrt(1 + dot(old, old)) + share * batch.mean_time;
-  const Row<double> total = fused(old, 1 - share, batch.mean * share);
+  const Row<double> total = fused(old, 1 - share, mean * share);
   const double factor = normalizing_factor(time, dot(total, total), kPrecision);
   store(c.running_mean.row(once()), total * (factor / batch.root));
-  c.running_variance.set_at(once(), (1 - share) * old_variance + share * variance);
+  c.running_variance.set_at(once(), (1 - share) * old_variance + share * batch.variance);
 }
 
 template <class Call>
-DEVICE void batch_norm(const Call& c) {
-  const double kappa = value_of(c.kappa);
-  const Batch batch(c,
-                    c.is_training ? total_of(c) : load<double>(c.running_mean.row()) * sqrt(kappa));
-  const double variance =
-      c.is_training ? sum_of(c.squares.row()) / (c.rows * kappa) : c.running_variance.at(0);
-  const double stretch = c.weight.at(0) / sqrt(variance + c.eps), unit = 1 / batch.root;
-
-  each_row(c.rows, [&](i32 i) {
-    const Row<double> s = load<double>(c.points.last(i, c.width)) * batch.root;
-    const Centred point(batch, s);
-    const Moved moved(batch, s, point, stretch);
-    const Row<double> centred = fused(batch.mean, -point.alpha, s);
-    store(c.result.last(i, c.width),
-          fused(centred, moved.f * unit, batch.target * (moved.beta * unit)));
-    c.result.set(i, 0, moved.time * unit);
-  });
-
-  if (blockIdx.x != 0) return;
-  c.notes.set(once(), kVariance, variance);
-  if (c.is_training) {
-    update_statistics(c, batch, variance);
-  } else {
-    store(c.notes.part(once(), kTotalSpace, c.width), batch.mean);
-  }
+DEVICE void in_training(const Call& c) {
+  const Vectors vectors = describe_batch(
+      c, total_of(c), [&] { return sum_of(c.squares.row()) / (c.rows * value_of(c.kappa)); });
+  move_points<true>(c, vectors);
+  if (blockIdx.x == 0) update_statistics(c, vectors.total * batch.of_total);
 }
+
+template <class Call>
+DEVICE void in_evaluation(const Call& c) {
+  const Row<double> mean = load<double>(c.running_mean.row()) * sqrt(value_of(c.kappa));
+  move_points<false>(c, describe_batch(c, mean, [&] { return c.running_variance.at(0); }));
+  store(c.notes.part(once(), kTotalSpace, c.width), mean);
+}
+
+// The backward pass
 
 // Backpropagates through the translation, the scaling and the centring of one point.
 struct Slopes {
   double by_time, by_mean, by_target;  // for t, s·m and s·b, without the path through the variance
-  double f, pull, of_mean, beta, time;  // `pull` is ∂r²/∂cosh r, and `of_mean` is −fα
+  double f, pull, of_mean, beta;       // `pull` is ∂r²/∂cosh r, and `of_mean` is −fα
   double terms[kSums];
 
-  // `g` and `g_time` are the gradient with respect to the result at curvature −1.
-  DEVICE Slopes(const Batch& batch, const Row<double>& s, const Row<double>& g, double g_time,
-                double stretch) {
-    const Centred point(batch, s);
-    const Moved r(batch, s, point, stretch);
-    const double g_mean = dot(g, batch.mean), g_target = dot(g, batch.target);
-    const double g_centred = dot(g, s) - point.alpha * g_mean;
+  // `raw` has the inner products of the output gradient with the point's row and both vectors.
+  template <class Call>
+  DEVICE Slopes(const Call& c, i32 i, const Triple& raw) {
+    const Centred point(c, i);
+    const Moved r(c, i, point);
+
+    // g is the gradient with respect to the result at curvature −1.
+    const double g_time = c.arriving.get(i, 0) * batch.unit;
+    const double g_mean = raw[1] * (batch.unit * batch.of_total), g_target = raw[2] * batch.ratio;
+    const double g_centred = raw[0] - point.alpha * g_mean;
 
     const double by_along = g_target * batch.target_lean + g_time;
     const double by_f = r.with_target * by_along + g_centred;
     double by_rho = (g_time * batch.target_time + g_target) * r.sinh + by_f * r.cosh * r.inverse;
-    if (fabs(point.radius * stretch) >= kFarthest) by_rho = 0;
-    double by_cosh = (by_rho * stretch - by_f * r.f * point.cosh * r.inverse) * r.inverse;
+    if (fabs(point.radius * batch.stretch) >= kFarthest) by_rho = 0;
+    double by_cosh = (by_rho * batch.stretch - by_f * r.f * point.cosh * r.inverse) * r.inverse;
     if (point.sinh * point.sinh <= 4 * kLeastExcess) by_cosh = 0;  // at the mean
     const double by_alpha = -r.f * (by_along * batch.overlap + g_mean);
 
@@ -186,46 +247,52 @@ struct Slopes {
     pull = 2 * point.radius * r.inverse;
     of_mean = -r.f * point.alpha;
     beta = r.beta;
-    time = point.time;
 
     const double lean = batch.mean_lean;
     terms[kStretch] = by_rho * point.radius;
-    terms[kMeanTime] = by_alpha * point.with_mean * lean * lean + by_cosh * time;
+    terms[kMeanTime] = by_alpha * point.with_mean * lean * lean + by_cosh * point.time;
     terms[kTargetTime] = g_time * r.cosh - g_target * (r.beta - r.cosh) * batch.target_lean;
     terms[kBoth] = of_mean * by_along;
-    terms[kPullTime] = pull * time;
+    terms[kPullTime] = pull * point.time;
     terms[kResult] = r.f * g_centred + r.beta * g_target + r.time * g_time;
   }
 };
 
-// Calls `body(i, s, g, slopes)` for each point.
-template <class Call, class Body>
-DEVICE void each_slope(const Call& c, const Batch& batch, Body body) {
-  const double stretch = c.weight.at(0) / sqrt(c.notes.at(kVariance) + c.eps),
-               unit = 1 / batch.root;
-  each_row(c.rows, [&](i32 i) {
-    const double g_time = c.arriving.get(i, 0) * unit;
-    const Row<double> s = load<double>(c.points.last(i, c.width)) * batch.root;
-    const Row<double> g = load<double>(c.arriving.last(i, c.width)) * unit;
-    const Slopes slopes(batch, s, g, g_time, stretch);
-    if (i != kIdle) body(i, s, g, slopes);
-  });
+template <class Call>
+DEVICE Vectors describe_saved_batch(const Call& c) {
+  return describe_batch(c, total_of(c), [&] { return c.notes.at(kVariance); });
 }
 
+// Writes the slopes, and each workgroup's sums.
 template <class Call>
 DEVICE void batch_slopes(const Call& c) {
-  const Batch batch(c, total_of(c));
+  const Vectors vectors = describe_saved_batch(c);
   Row<double> by_mean{}, by_target{}, pull{};
-  double sums[kSums] = {};
-  each_slope(c, batch, [&](i32, const Row<double>& s, const Row<double>& g, const Slopes& slopes) {
-    by_mean = fused(g, slopes.of_mean, fused(s, slopes.by_mean, by_mean));
-    by_target = fused(g, slopes.beta, fused(s, slopes.by_target, by_target));
-    pull = fused(s, slopes.pull, pull);
+  double sums[kSums] = {};  // over the points whose scalars this thread computes
+  each_row(c.rows, [&](i32 i) {
+    const Row<double> x = load<double>(c.points.last(i, c.width));
+    const Row<double> g = load<double>(c.arriving.last(i, c.width));
+    const Triple given{dot(g, x), dot(g, vectors.total), dot(g, vectors.bias)};
+    const auto factors = once_per_row(i, c.rows, given, [&](i32 row, const Triple& raw) {
+      const Slopes slopes(c, row, raw);
+      c.slopes.put(kByTime, row, slopes.by_time);
+      c.slopes.put(kByMean, row, slopes.by_mean);
+      c.slopes.put(kByTarget, row, slopes.by_target);
+      c.slopes.put(kFactor, row, slopes.f);
+      c.slopes.put(kPull, row, slopes.pull);
 #pragma unroll
-    for (i32 kind = 0; kind < kSums; ++kind) sums[kind] += slopes.terms[kind];
+      for (i32 kind = 0; kind < kSums; ++kind) sums[kind] += slopes.terms[kind];
+      return array_of(slopes.of_mean * batch.unit, slopes.by_mean * batch.root,
+                      slopes.beta * batch.unit, slopes.by_target * batch.root,
+                      slopes.pull * batch.root);
+    });
+    by_mean = fused(g, factors[0], fused(x, factors[1], by_mean));
+    by_target = fused(g, factors[2], fused(x, factors[3], by_target));
+    pull = fused(x, factors[4], pull);
   });
+
 #pragma unroll
-  for (i32 kind = 0; kind < kSums; ++kind) store_sum(c.sums, kind, sums[kind]);
+  for (i32 kind = 0; kind < kSums; ++kind) store_sum(c.sums, kind, team_sum(sums[kind]));
   store_sums(c.sums, kSums, c.width, by_mean);
   store_sums(c.sums, kSums + c.width, c.width, by_target);
   store_sums(c.sums, kSums + 2 * c.width, c.width, pull);
@@ -234,55 +301,86 @@ DEVICE void batch_slopes(const Call& c) {
 // Backpropagates through b = sinh(‖v‖) v/‖v‖ with v = √κ·bias. Returns the gradient with respect to
 // log √κ.
 template <class Call>
-DEVICE double bias_gradient(const Call& c, const Batch& batch) {
+DEVICE double bias_gradient(const Call& c, const Vectors& vectors) {
   Row<double> by_target = load<double>(c.totals.part(0, kSums + c.width, c.width));
-  by_target = fused(batch.mean, c.totals.at(kBoth), by_target);
-  by_target = fused(batch.target, c.totals.at(kTargetTime) / batch.target_time, by_target);
+  by_target = fused(vectors.total, c.totals.at(kBoth) * batch.of_total, by_target);
+  by_target =
+      fused(vectors.bias, c.totals.at(kTargetTime) / batch.target_time * batch.of_bias, by_target);
 
-  const Row<double> v = load<double>(c.bias.row()) * batch.root;
+  const Row<double> v = vectors.bias * batch.root;
   const double shift = batch.shift, along = dot(by_target, v);
   const double bend = shift > 1e-4 ? (batch.target_time - batch.ratio) / (shift * shift) : 1.0 / 3;
   store(c.by_bias.row(once()), fused(v, bend * along, by_target * batch.ratio) * batch.root);
   return along * batch.target_time;
 }
 
+// What reaches every point through the batch's statistics.
+struct Feedback {
+  double by_variance, by_square;  // `by_square` is for a point's squared distance
+  double of_total, of_bias;       // the multiples of both vectors in the gradient with respect to m
+  double along;                   // the inner product of that gradient with m
+};
+__shared__ Feedback feedback;
+
+// Fills `feedback`, and returns the gradient with respect to the centroid m.
 template <class Call>
-DEVICE void batch_norm_gradient(const Call& c) {
-  const Batch batch(c, total_of(c));
-  const double variance = c.notes.at(kVariance), spread = variance + c.eps;
-  c.by_weight.set_at(once(), c.totals.at(kStretch) / sqrt(spread));
+DEVICE Row<double> mean_gradient(const Call& c, const Vectors& vectors) {
+  const Row<double> direct = load<double>(c.totals.part(0, kSums, c.width));
+  const Row<double> pull = load<double>(c.totals.part(0, kSums + 2 * c.width, c.width));
+  const auto gradient_of = [&](const Feedback& f) {
+    const Row<double> of_points = fused(pull, -f.by_square, direct);
+    return fused(vectors.total, f.of_total, fused(vectors.bias, f.of_bias, of_points));
+  };
 
   // The stretch depends on the weight, and in training on the squared distances.
-  const double stretch = c.weight.at(0) / sqrt(spread);
-  const double by_variance = c.is_training ? -c.totals.at(kStretch) * stretch / (2 * spread) : 0;
-  const double by_square = by_variance / (c.rows * value_of(c.kappa));
-  const double by_mean_time = c.totals.at(kMeanTime) + by_square * c.totals.at(kPullTime);
-  Row<double> by_mean = load<double>(c.totals.part(0, kSums, c.width));
-  by_mean =
-      fused(load<double>(c.totals.part(0, kSums + 2 * c.width, c.width)), -by_square, by_mean);
-  by_mean = fused(batch.target, c.totals.at(kBoth), by_mean);
-  by_mean = fused(batch.mean, by_mean_time / batch.mean_time, by_mean);
+  once_per_workgroup([&] {
+    const double by_stretch = c.totals.at(kStretch), spread = batch.variance + c.eps;
+    c.by_weight.set_at(once(), by_stretch / sqrt(spread));
+    Feedback f;
+    f.by_variance = c.is_training ? -by_stretch * batch.stretch / (2 * spread) : 0;
+    f.by_square = f.by_variance / (c.rows * value_of(c.kappa));
+    const double by_mean_time = c.totals.at(kMeanTime) + f.by_square * c.totals.at(kPullTime);
+    f.of_total = by_mean_time / batch.mean_time * batch.of_total;
+    f.of_bias = c.totals.at(kBoth) * batch.of_bias;
+    f.along = dot(gradient_of(f), vectors.total) * batch.of_total;
+    if (threadIdx.x == 0) feedback = f;
+  });
+  return gradient_of(feedback);
+}
+
+template <class Call>
+DEVICE void batch_norm_gradient(const Call& c) {
+  const Vectors vectors = describe_saved_batch(c);
+  const Row<double> by_mean = mean_gradient(c, vectors);
 
   // Lengths scale with √κ, so the gradient with respect to log √κ is Σ length · ∂loss/∂length.
-  const double along = dot(by_mean, batch.mean);
-  const double of_batch = bias_gradient(c, batch) - c.totals.at(kResult) -
-                          2 * by_variance * variance + (c.is_training ? 0 : along);
+  double of_batch = 0, of_lane = 0;
+  if (blockIdx.x == 0) {
+    of_batch = bias_gradient(c, vectors) - c.totals.at(kResult) -
+               2 * feedback.by_variance * batch.variance + (c.is_training ? 0 : feedback.along);
+  }
 
   // The mean is a normalised sum, to which each point contributes.
-  const double inverse = c.is_training ? batch.inverse_total : 0;
-  const Row<double> by_total = fused(batch.mean, along, by_mean) * inverse;
-  const double by_total_time = -along * batch.mean_time * inverse;
+  const double inverse = c.is_training ? batch.of_total : 0;
+  const Row<double> by_total =
+      fused(vectors.total, feedback.along * batch.of_total, by_mean) * (inverse * batch.root);
+  const double by_total_time = -feedback.along * batch.mean_time * inverse;
 
-  double of_lane = 0;
-  each_slope(c, batch,
-             [&](i32 i, const Row<double>& s, const Row<double>& g, const Slopes& slopes) {
-               const double by_cosh = slopes.pull * by_square;
-               const double by_time = slopes.by_time + by_cosh * batch.mean_time + by_total_time;
-               Row<double> by_s = fused(s, by_time / slopes.time, fused(g, slopes.f, by_total));
-               by_s = fused(batch.target, slopes.by_target,
-                            fused(batch.mean, slopes.by_mean - by_cosh, by_s));
-               each_item([&](i32 k) { of_lane = fma(by_s[k], s[k], of_lane); });
-               store_gradient(c.by_points, i, c.width, by_s * batch.root);
-             });
+  each_row(c.rows, [&](i32 i) {
+    const Row<double> x = load<double>(c.points.last(i, c.width));
+    const Row<double> g = load<double>(c.arriving.last(i, c.width));
+    const auto factors = once_per_row(i, c.rows, array_of(0.0), [&](i32 row, array<double, 1>) {
+      const double by_cosh = c.slopes.get(kPull, row) * feedback.by_square;
+      const double by_time = c.slopes.get(kByTime, row) + by_cosh * batch.mean_time + by_total_time;
+      return array_of(by_time / sqrt(1 + c.products.get(kSquare, row)) * value_of(c.kappa),
+                      c.slopes.get(kFactor, row),
+                      (c.slopes.get(kByMean, row) - by_cosh) * batch.of_total * batch.root,
+                      c.slopes.get(kByTarget, row) * batch.of_bias * batch.root);
+    });
+    Row<double> grad_x = fused(x, factors[0], fused(g, factors[1], by_total));
+    grad_x = fused(vectors.bias, factors[3], fused(vectors.total, factors[2], grad_x));
+    each_item([&](i32 k) { of_lane = fma(grad_x[k], x[k], of_lane); });
+    store_gradient(c.by_points, i, c.width, grad_x);
+  });
   store_sum(c.sums, kByLogKappa, (team_sum(of_lane) + (once() == 0 ? of_batch : 0)) / 2);
 }

@@ -123,7 +123,11 @@ struct Matrix {
   DEVICE Number get(i32 i, i32 j) const { return has(i) ? widened(data[i64{i} * stride + j]) : 0; }
   // Only the team's first thread writes.
   DEVICE void set(i32 i, i32 j, Number value) const {
-    if (has(i) && lane() == 0) round_into(data[i64{i} * stride + j], value);
+    if (lane() == 0) put(i, j, value);
+  }
+  // The calling thread writes.
+  DEVICE void put(i32 i, i32 j, Number value) const {
+    if (has(i)) round_into(data[i64{i} * stride + j], value);
   }
 
   // The same for a contiguous tensor that has a number for each row.
@@ -338,6 +342,55 @@ DEVICE T across_teams(T x, Combine combine) {
 template <class T>
 DEVICE T sum_of_teams(T x) {
   return across_teams(x, [](T a, T b) { return a + b; });
+}
+
+// Scalars in double. Most GPUs compute doubles 64 times as slowly as floats, and a warp takes as
+// long for one row's roots and logarithms as for those of 32 rows.
+
+constexpr i32 kMostScalars = 5;
+__shared__ double scalars_in[kMostScalars][kTeams], scalars_out[kMostScalars][kTeams];
+
+// Returns `function(i, given)` to the team of row i, or zeros to an idle team. Both the argument
+// and the result are arrays. For doubles, the workgroup's first threads evaluate the function, each
+// for another team. All threads must call it, within `each_row`.
+template <class T, u32 N, class Function>
+DEVICE auto once_per_row(i32 i, i32 rows, const array<T, N>& given, Function function) {
+  using Result = decltype(function(i, given));
+  constexpr i32 kResults = sizeof(Result) / sizeof(T);
+  static_assert(N <= kMostScalars && kResults <= kMostScalars);
+  Result result{};
+  if constexpr (sizeof(T) < sizeof(double) || kLanes == 1) {
+    if (i != kIdle) result = function(i, given);
+  } else {
+#pragma unroll
+    for (i32 k = 0; k < N; ++k) {
+      if (lane() == 0) scalars_in[k][team()] = given[k];
+    }
+    __syncthreads();
+
+    const i32 other = threadIdx.x, first = i - team();
+    if (i != kIdle && other < kTeams && other < rows - first) {
+      array<T, N> of_other;
+#pragma unroll
+      for (i32 k = 0; k < N; ++k) of_other[k] = scalars_in[k][other];
+      const Result found = function(first + other, of_other);
+#pragma unroll
+      for (i32 k = 0; k < kResults; ++k) scalars_out[k][other] = found[k];
+    }
+    __syncthreads();
+
+#pragma unroll
+    for (i32 k = 0; k < kResults; ++k) result[k] = i == kIdle ? 0 : scalars_out[k][team()];
+  }
+  return result;
+}
+
+// Calls `body()` in as few warps as hold the first team, which may then sum over the team. It
+// returns when they are done. All threads must call it.
+template <class Body>
+DEVICE void once_per_workgroup(Body body) {
+  if (kLanes > 32 || threadIdx.x < 32) body();
+  __syncthreads();
 }
 
 // Each workgroup writes its partial sums to a row of `sums`, and the kernel `totals` adds the rows.

@@ -113,9 +113,13 @@ DEVICE void normalize(const Call& c) {
   each_row(c.rows, [&](i32 i) {
     const T total_time = c.totals.get(i, 0);
     const Row<T> space = load<T>(c.totals.last(i, c.width));
-    const T square = dot(space, space), factor = factor_of_sum(total_time, square);
-    store(c.points.last(i, c.width), space * (factor * unit));
-    c.points.set(i, 0, sqrt(1 + square * factor * factor) * unit);
+    const auto sums = array_of(total_time, dot(space, space));
+    const auto scale = once_per_row(i, c.rows, sums, [&](i32, const array<T, 2>& sum) {
+      const T factor = factor_of_sum(sum[0], sum[1]);
+      return array_of(factor * unit, sqrt(1 + sum[1] * factor * factor) * unit);
+    });
+    store(c.points.last(i, c.width), space * scale[0]);
+    c.points.set(i, 0, scale[1]);
   });
 }
 
@@ -128,7 +132,10 @@ DEVICE void normalize_gradient(const Call& c) {
     const T total_time = c.totals.get(i, 0), g_time = c.arriving.get(i, 0);
     const Row<T> space = load<T>(c.totals.last(i, c.width)),
                  g = load<T>(c.arriving.last(i, c.width));
-    const T factor = factor_of_sum(total_time, dot(space, space));
+    const auto sums = array_of(total_time, dot(space, space));
+    const T factor = once_per_row(i, c.rows, sums, [](i32, const array<T, 2>& sum) {
+      return array_of(factor_of_sum(sum[0], sum[1]));
+    })[0];
     const T time = factor == 0 ? 1 : total_time * factor;
     const T along = dot(space, g) * factor + g_time * time;
     by_log_kappa -= along * unit / 2;

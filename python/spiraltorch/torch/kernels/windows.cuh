@@ -58,21 +58,35 @@ struct Grids {
 
 // Pooling, in double
 
+// Each lane keeps the squared norm of another point, so that a team takes kLanes roots at once.
 template <class Call>
 DEVICE void window_sums(const Call& c) {
   const Grids grids(c);
   const double offset = 1 / value_of(c.kappa);
   each_row(c.rows, [&](i32 window) {
     Row<double> total{};
-    double time = 0;
+    double time = 0, own_square = 0, own_weight = 0;
+    i32 kept = 0;
+    const auto add_times = [&] {
+      if (lane() < kept) time = fma(own_weight, sqrt(offset + own_square), time);
+      kept = 0;
+    };
+
     grids.each_point_of(window, [&](i32 i) {
       const double weight = c.weights ? c.weights.at(i) : i != kIdle;
       const Row<double> x = load<double>(c.points.last(i, c.width));
+      const double square = dot(x, x);
       total = fused(x, weight, total);
-      time += weight * sqrt(offset + dot(x, x));
+      if (lane() == kept) {
+        own_square = square;
+        own_weight = weight;
+      }
+      if (++kept == kLanes) add_times();
     });
+    add_times();
+
     store(c.totals.last(window, c.width), total);
-    c.totals.set(window, 0, time);
+    c.totals.set(window, 0, team_sum(time));
   });
 }
 
@@ -90,8 +104,12 @@ DEVICE void window_sums_gradient(const Call& c) {
       g = g + load<double>(c.by_totals.last(window, c.width));
     });
 
-    const double weight = c.weights ? c.weights.at(i) : 1, time = sqrt(offset + dot(x, x));
-    const double rate = g_time / time;
+    const auto given = array_of(dot(x, x), g_time);
+    const auto found = once_per_row(i, c.rows, given, [&](i32, const array<double, 2>& point) {
+      const double time = sqrt(offset + point[0]);
+      return array_of(time, point[1] / time);
+    });
+    const double weight = c.weights ? c.weights.at(i) : 1, time = found[0], rate = found[1];
     store_gradient(c.by_points, i, c.width, fused(x, rate, g) * weight);
     if (c.by_weights) c.by_weights.set_at(i, dot(x, g) + g_time * time);
     rates += rate * weight;

@@ -34,6 +34,7 @@ if TYPE_CHECKING:
 
 _FARTHEST = 30.0  # a normalised point's largest distance from the bias; keeps squares finite
 _LEAST_EXCESS = 1e-30  # the lower bound of cosh r − 1
+_GPU_PRODUCTS = 3  # `Product` in batch_norm.cuh
 
 
 class Statistics(NamedTuple):
@@ -334,21 +335,30 @@ def _formula(
 
 
 def _call(kappa: float, points: Tensor, weight: Tensor, bias: Tensor, *others: Any) -> Any:
-    statistics, notes = others
+    statistics, *saved = others
     is_training = statistics.momentum is not None
-    return points, kappa, scalar_of(weight), bias, statistics.eps, is_training, notes
+    return points, kappa, scalar_of(weight), bias, statistics.eps, is_training, *saved
+
+
+def _new_notes(points: Tensor) -> tuple[Tensor, ...]:
+    """Returns memory for what the backward pass reads about the batch and each point."""
+    width = points.shape[-1]
+    rows = points.numel() // width
+    if points.is_cuda:
+        shapes = (width + 1,), (_GPU_PRODUCTS, rows)
+        return tuple(points.new_empty(shape, dtype=torch.float64) for shape in shapes)
+    count = rows * core._layer_batch_norm_notes + width + 1
+    return (points.new_empty((count,), dtype=torch.float64),)
 
 
 def _forward(
     kappa: float, points: Tensor, weight: Tensor, bias: Tensor, statistics: Statistics
 ) -> Any:
-    result, width = empty_like(points), points.shape[-1]
-    of_points = 0 if points.is_cuda else points.numel() // width * core._layer_batch_norm_notes
-    notes = points.new_empty((of_points + width + 1,), dtype=torch.float64)
+    result, saved = empty_like(points), _new_notes(points)
     running = statistics.mean, statistics.variance, statistics.momentum or 0.0
-    call = _call(kappa, points, weight, bias, statistics, notes)
+    call = _call(kappa, points, weight, bias, statistics, *saved)
     run("batch_norm", call, running, result, on=points)
-    return result, (notes,)
+    return result, saved
 
 
 def _backward(

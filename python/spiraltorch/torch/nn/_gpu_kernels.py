@@ -22,7 +22,9 @@ Call = tuple[Any, ...]
 Axis = tuple[int, ...]  # length, size, stride, padding and dilation
 
 _BATCH_NORM_SUMS = 6  # `kSums` in batch_norm.cuh
-_BATCH_NORM_ITEMS = 8  # columns per thread; fewer threads repeat a point's arithmetic in double
+_BATCH_NORM_SLOPES = 5  # `Slope` in batch_norm.cuh
+_BATCH_NORM_ROWS = 4  # the least rows per team, over which a workgroup's own work is spread
+_BATCH_NORM_ITEMS = 8  # columns per thread; a smaller team takes fewer additions to sum a row
 _POINTS_PER_TEAM = 16  # a larger set of points is summed in parts
 
 
@@ -270,22 +272,24 @@ def split_gradient(call: Call, others: Call) -> float | Tensor:
 
 def _batch_of(call: Call) -> tuple[Grid, dict[str, Any]]:
     """Returns the launch and the arguments that the kernels of a batch norm share."""
-    points, kappa, weight, bias, eps, is_training, notes = call
-    grid = grid_of(rows_in(points), points.shape[-1] - 1, False, True, _BATCH_NORM_ITEMS)
+    points, kappa, weight, bias, eps, is_training, notes, products = call
+    rows, width = rows_in(points), points.shape[-1] - 1
+    grid = grid_of(-(-rows // _BATCH_NORM_ROWS), width, False, True, _BATCH_NORM_ITEMS)
     arguments = {"points": points, "kappa": kappa, "weight": weight, "bias": bias, "notes": notes}
-    return grid, arguments | {"eps": float(eps), "is_training": is_training}
+    arguments |= {"products": products, "eps": float(eps), "is_training": is_training}
+    return Grid(rows, *grid[1:]), arguments
 
 
 def batch_norm(call: Call, running: Call, result: Tensor) -> None:
     (grid, batch), squares = _batch_of(call), None
-    notes = batch["notes"]
+    notes, name = batch["notes"], "in_training" if batch["is_training"] else "in_evaluation"
     if batch["is_training"]:
         sums, squares = notes.new_empty((grid.groups, len(notes))), notes.new_empty((grid.groups,))
         launch("batch_norm.batch_sums", result, grid, points=call[0], kappa=call[1], sums=sums)
         add_up(sums, 1.0, whole=notes)
         launch("batch_norm.batch_squares", result, grid, squares=squares, **batch)
     launch(
-        "batch_norm.batch_norm", result, grid,
+        f"batch_norm.{name}", result, grid,
         running_mean=running[0], running_variance=running[1], momentum=float(running[2]),
         squares=squares, result=result, **batch,
     )  # fmt: skip
@@ -295,6 +299,7 @@ def batch_norm_gradient(call: Call, arriving: Tensor, by_points: Tensor, by_bias
     (grid, batch), by_weight = _batch_of(call), _scalar(arriving)
     notes, kappa, columns = batch["notes"], batch["kappa"], _BATCH_NORM_SUMS + 3 * grid.width
     parts, totals = notes.new_empty((grid.groups, columns)), notes.new_empty((columns,))
+    batch["slopes"] = notes.new_empty((_BATCH_NORM_SLOPES, grid.rows))
     launch("batch_norm.batch_slopes", arriving, grid, arriving=arriving, sums=parts, **batch)
     add_up(parts, 1.0, whole=totals)
 
