@@ -400,6 +400,38 @@ def check_dist_matrix(gpu, kind, learnable, rows=260, dim=64):
         assert relative_error([ours], [theirs]) < (2e-3 if learnable else 1e-5)
 
 
+def check_centroids_by_a_matrix(gpu, rows=9, dim=WIDTH):
+    """A tight cluster at radius 10 needs float64. Dense and sparse weights are trained too."""
+    torch.manual_seed(0)
+    space, x = Lorentz(-0.7, learnable=True), point_sets("clustered", 10, rows, dim)[0].float()
+    weights, grad_output = torch.rand(5, rows) + 0.1, torch.randn(5, dim + 1)
+
+    def results(centroids, device, dtype):
+        own = copy.deepcopy(space).to(device)
+        leaves = [each.to(device, dtype).clone().requires_grad_() for each in (x, weights)]
+        found = centroids(nn.add_time(leaves[0], own), leaves[1], own)
+        return on_cpu([found, *torch.autograd.grad(found, leaves, grad_output.to(found))])
+
+    def formula(points, matrix, own):
+        time = (points[:, 1:].square().sum(1, True) + 1 / kappa).sqrt()
+        total = matrix @ torch.cat((time, points[:, 1:]), 1)
+        square = total[:, :1].square() - total[:, 1:].square().sum(1, True)
+        return total / (square * kappa).sqrt()
+
+    kappa = space.log_curvature.detach().double().exp()
+    expected = results(formula, "cpu", torch.float64)
+    for layout in torch.Tensor.clone, torch.Tensor.to_sparse:
+
+        def centroids(points, matrix, own, layout=layout):
+            return nn.lorentz_centroid(points, layout(matrix), own)
+
+        with gpu.kernels() as kernels:
+            found = results(gpu.autocast(centroids), gpu.device, torch.float32)
+        assert {"windows.window_sums_gradient", "sums.normalize_gradient"} <= set(kernels)
+        for ours, theirs in zip(found, expected, strict=True):
+            assert relative_error([ours], [theirs]) < 1e-5
+
+
 def check_adam(gpu, learnable, rows=70, dim=9):
     def trained(device, dtype):
         torch.manual_seed(0)

@@ -53,7 +53,7 @@ _SOURCES = pathlib.Path(__file__).with_name("kernels")  # a frozen program may l
 _launchers: dict[int, Any] = {}  # by the GPU's index; None if its kernels cannot be compiled
 
 
-def has_gpu_kernel(first: Any, *others: Any) -> bool:
+def has_gpu_kernel(first: Any, *others: Any, takes_float64: bool = False) -> bool:
     """Whether the tensors are plain memory of one GPU that can run the kernels, in float32 or half
     precision, and nothing records what PyTorch computes. `others` may include None."""
     if not (first.is_cuda and is_eager()):
@@ -68,7 +68,9 @@ def has_gpu_kernel(first: Any, *others: Any) -> bool:
             kind = type(x)
             if not (kind is Tensor or kind is Parameter or _is_plain_parameter(kind)):
                 return False
-            if x.dtype not in _OPERAND_TYPES or x.get_device() != index:
+            if x.dtype not in (_TYPE_NAMES if takes_float64 else _OPERAND_TYPES):
+                return False
+            if x.get_device() != index:
                 return False
             if not x.data_ptr() or x.is_neg():  # the address is 0 for empty tensors and lazy zeros
                 return False

@@ -329,6 +329,11 @@ def test_dist_matrix_of_clusters(kind, learnable):
     checks.check_dist_matrix(GPU, kind, learnable)
 
 
+@pytest.mark.parametrize("size", [(9, 4), (3000, 70)], ids=str)
+def test_centroids_by_a_matrix(size):
+    checks.check_centroids_by_a_matrix(GPU, *size)
+
+
 def test_a_profiler_tells_the_kernels_apart():
     layer, x = hyperbolic.nn.LorentzBatchNorm(8).cuda(), torch.randn(50, 8, device="cuda")
     with torch.profiler.profile(activities=[torch.profiler.ProfilerActivity.CUDA]) as profile:

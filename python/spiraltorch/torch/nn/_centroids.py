@@ -11,6 +11,7 @@ from torch import Tensor
 from torch.nn import functional
 
 from .._elementary import dot, hypot, norm
+from .._gpu import has_gpu_kernel
 from .._modes import is_exporting, without_autocast
 from .._recomputation import gradients_by_formula, needs_formula
 from . import _exported
@@ -107,22 +108,62 @@ def normalize(total: Tensor, curvature: Curvature) -> Tensor:
     return points
 
 
+# Matrices of weights. On a GPU their product is in float64, with one kernel on either side of it.
+
+
+def _widen_formula(curvature: Curvature, x: Tensor, _: None) -> Tensor:
+    return lift_formula(curvature, widened(x[..., 1:]), is_private=True)
+
+
+def _widen_forward(kappa: float, x: Tensor, _: None) -> Any:
+    return run("widen", x, kappa, on=x), ()
+
+
+def _widen_backward(grad_output: Tensor, wanted: Wanted, kappa: float, x: Tensor, _: None) -> Any:
+    grad_x = empty_like(x)
+    return run("widen_gradient", x, kappa, grad_output, grad_x, on=x), grad_x
+
+
+def _narrow_formula(curvature: Curvature, total: Tensor, _: None) -> Tensor:
+    return _normalize_formula(curvature, total).float()
+
+
+def _narrow_forward(kappa: float, total: Tensor, _: None) -> Any:
+    points = total.new_empty(total.shape, dtype=torch.float32)
+    run("normalize", total, kappa, points, on=total)
+    return points, ()
+
+
+_WIDEN = Fused(_widen_formula, _widen_forward, _widen_backward, takes_float64=True)
+_NORMALIZE_TO_FLOAT32 = Fused(
+    _narrow_formula, _narrow_forward, _normalize_backward, takes_float64=True
+)
+
 # The largest time at curvature −1 for which sums in float32 suffice. The squared norm of a sum
 # cancels by up to the square of this, which leaves a relative error of about 1e-4.
 _LARGEST_FLOAT32_TIME = 32.0
 
 
+def _weighted_sums(weights: Tensor, points: Tensor) -> Tensor:
+    weights = cast(weights, points.dtype)
+    with without_autocast(points):
+        is_dense = weights.layout is torch.strided
+        sums: Tensor = weights @ points if is_dense else torch.sparse.mm(weights, points)
+    return sums
+
+
 def matrix_centroids(x: Tensor, weights: Tensor, curvature: Curvature) -> Tensor:
     """Returns a centroid of checked points (…, points, n + 1) for each row of dense or sparse
     weights (…, rows, points)."""
+    if has_gpu_kernel(x):
+        sums = _weighted_sums(weights, apply(_WIDEN, curvature, private(x), None))
+        result: Tensor = apply(_NORMALIZE_TO_FLOAT32, curvature, sums, None)
+        return result
+
     kappa = curvature.value if has_kernel(x) else None
     is_near = kappa is not None and x.detach()[..., 0].max() * kappa**0.5 <= _LARGEST_FLOAT32_TIME
     points = lift(x[..., 1:] if is_near else widened(x[..., 1:]), curvature, is_private=True)
-    weights = cast(weights, points.dtype)
-    with without_autocast(x):
-        is_dense = weights.layout is torch.strided
-        sums = weights @ points if is_dense else torch.sparse.mm(weights, points)
-    return cast(normalize(sums, curvature), x.dtype)
+    return cast(normalize(_weighted_sums(weights, points), curvature), x.dtype)
 
 
 # Windows of grids, and whole sets

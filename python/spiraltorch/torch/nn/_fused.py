@@ -74,6 +74,8 @@ class Fused(NamedTuple):
     saves_space : bool
         Whether the first tensor to save has spatial coordinates that serve in place of those of the
         first operand. That operand is then not saved, and `backward` gets zeros of its shape.
+    takes_float64 : bool
+        Whether a GPU's kernels also take operands and gradients in float64.
     """
 
     formula: Callable[..., Any]
@@ -81,11 +83,12 @@ class Fused(NamedTuple):
     backward: Callable[..., tuple[Any, ...]]
     fits: Callable[..., bool] | None = None
     saves_space: bool = False
+    takes_float64: bool = False
 
 
 def apply(operation: Fused, curvature: Curvature, *operands: Any) -> Any:
     """Applies the operation with the kernels if they support the call, or else with the formula."""
-    formula, forward, _, fits, saves_space = operation
+    formula, forward, _, fits, saves_space, _ = operation
     is_readable = curvature.value is not None and has_kernel(*operands[:-1])
     if is_grad_enabled() and (is_readable or is_eager()) and operands[0].is_inference():
         operands = operands[0].clone(), *operands[1:]  # autograd cannot save inference tensors
@@ -107,8 +110,9 @@ def apply(operation: Fused, curvature: Curvature, *operands: Any) -> Any:
 
 def _apply_on_gpu(operation: Fused, curvature: Curvature, operands: tuple[Any, ...]) -> Any:
     """Like `apply`, for a call that the CPU's kernels do not support."""
-    formula, forward, _, fits, saves_space = operation
-    is_supported = has_gpu_kernel(*operands[:-1]) and fits_a_launch(operands[0])
+    formula, forward, _, fits, saves_space, takes_float64 = operation
+    is_readable = has_gpu_kernel(*operands[:-1], takes_float64=takes_float64)
+    is_supported = is_readable and fits_a_launch(operands[0])
     own = (
         curvature.on_gpu(operands[0])
         if is_supported and (fits is None or fits(*operands))
@@ -218,7 +222,9 @@ def _gradients(ctx: Any, gradients: tuple[Tensor, ...]) -> tuple[Any, ...]:
     tensors, results, wanted = saved[:count], saved[count:], ctx.needs_input_grad
 
     # Saved-tensor hooks may return the tensors in another dtype.
-    is_readable = has_kernel(*gradients, *tensors) or has_gpu_kernel(*gradients, *tensors)
+    is_readable = has_kernel(*gradients, *tensors) or has_gpu_kernel(
+        *gradients, *tensors, takes_float64=operation.takes_float64
+    )
     is_readable = is_readable and [*map(_type_of, results)] == types
     if needs_formula(gradients[0]) or not is_readable:
         if operation.saves_space:

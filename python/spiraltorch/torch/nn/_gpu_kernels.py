@@ -224,13 +224,22 @@ def centroids(call: Call, result: Tensor, weights: Tensor | None) -> None:
 
 
 def centroids_gradient(call: Call, arriving: Tensor, others: Call) -> float | Tensor:
-    points, kappa, down, across = call
     weights, by_points, by_weights = others
     weights = None if weights is None else weights.contiguous()
     totals = _window_sums(call, weights, rows_in(arriving))
     by_totals = torch.empty_like(totals)
-    by_log_kappa = normalize_gradient(totals, kappa, arriving, by_totals)
+    by_log_kappa = normalize_gradient(totals, call[1], arriving, by_totals)
+    return by_log_kappa + _window_sums_gradient(call, by_totals, weights, by_points, by_weights)
 
+
+def _window_sums_gradient(
+    call: Call,
+    by_totals: Tensor,
+    weights: Tensor | None,
+    by_points: Tensor,
+    by_weights: Tensor | None,
+) -> float | Tensor:
+    points, kappa, down, across = call
     grid = _over_points(points)
     sums = partial_sums(points, grid, kappa)
     launch(
@@ -238,7 +247,23 @@ def centroids_gradient(call: Call, arriving: Tensor, others: Call) -> float | Te
         points=points, kappa=kappa, weights=weights, by_totals=by_totals,
         by_points=by_points, by_weights=by_weights, sums=sums, **_windows(down, across),
     )  # fmt: skip
-    return by_log_kappa + add_up(sums, kappa)
+    return add_up(sums, kappa)
+
+
+def _alone(points: Tensor, kappa: Kappa) -> Call:
+    """Returns the call in which each point is a window of its own."""
+    return points, kappa, (1, 1, 1, 0, 1), (rows_in(points), 1, 1, 0, 1)
+
+
+def widen(points: Tensor, kappa: Kappa) -> Tensor:
+    """Returns the points in float64, with their times recomputed."""
+    return _window_sums(_alone(points, kappa), None, rows_in(points)).view(points.shape)
+
+
+def widen_gradient(
+    points: Tensor, kappa: Kappa, grad_output: Tensor, grad_points: Tensor
+) -> float | Tensor:
+    return _window_sums_gradient(_alone(points, kappa), grad_output, None, grad_points, None)
 
 
 def split(call: Call, space: Tensor, times: Tensor) -> None:

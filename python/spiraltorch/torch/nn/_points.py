@@ -100,8 +100,8 @@ def lorentz_centroid(
         Not negative; a boolean mask counts as 0 and 1. Where all are 0 the result is the
         origin. Weights with as many axes as x are matrices, which give a centroid for each row,
         and whose leading axes broadcast. For one set, the matrix may be sparse (COO or CSR),
-        which PyTorch neither compiles nor exports. On the CPU, the matrix product is in float32
-        if all points are within radius 4, and otherwise in float64.
+        which PyTorch neither compiles nor exports. The matrix product is in float64, except on
+        the CPU if all points are within radius 4.
     manifold : Lorentz, default=None
         None means curvature −1.
 
