@@ -95,6 +95,8 @@ def wide_layers(device: str) -> None:
     checks.check_adam(gpu, learnable=True, rows=67, dim=601)
     for kind in checks.MANIFOLDS:
         checks.check_dist_matrix(gpu, kind, learnable=True)
+        checks.check_gyromidpoint(gpu, kind, 67, 35)
+    checks.check_centroids_by_a_matrix(gpu, 67, 35)
 
 
 def steps(device: str) -> None:

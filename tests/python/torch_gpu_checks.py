@@ -400,6 +400,36 @@ def check_dist_matrix(gpu, kind, learnable, rows=260, dim=64):
         assert relative_error([ours], [theirs]) < (2e-3 if learnable else 1e-5)
 
 
+def check_gyromidpoint(gpu, kind, rows=70, dim=20):
+    """Scattered points, tight clusters, and points that are clipped, against Ungar's formula."""
+    for name, radius in ("diffuse", 2), ("clustered", 8), ("diffuse", 14):
+        torch.manual_seed(0)
+        space, x = kind(-0.7, learnable=True), point_sets(name, radius, rows, dim)[0]
+        time = (1 + x.square().sum(1, True)).sqrt()
+        x = (torch.cat((time, x), 1) if kind is Lorentz else x / (1 + time)).float() / 0.7**0.5
+        operands, grad_output = (x, torch.rand(rows)), torch.randn(x.shape[1])
+
+        def results(device, dtype, is_recorded, space=space, operands=operands, seed=grad_output):
+            own = copy.deepcopy(space).to(device)
+            leaves = [each.to(device, dtype).clone().requires_grad_() for each in operands]
+            given = [each.clone() for each in leaves]
+            found = own.gyromidpoint(*given)
+            if dtype is torch.float32:  # the operands may change before the backward pass
+                given[0].detach().zero_()
+            leaves += own.parameters()
+            gradients = torch.autograd.grad(found, leaves, seed.to(found), create_graph=is_recorded)
+            return on_cpu([found, *gradients])
+
+        expected = results("cpu", torch.float64, False)
+        for is_recorded in False, True:
+            with gpu.kernels() as kernels:
+                found = results(gpu.device, torch.float32, is_recorded)
+            assert "midpoints.midpoint" in kernels
+            assert ("midpoints.midpoint_sums_gradient" in kernels) != is_recorded
+            for ours, theirs in zip(found, expected, strict=True):
+                assert relative_error([ours], [theirs]) < 1e-5, (name, radius)
+
+
 def check_centroids_by_a_matrix(gpu, rows=9, dim=WIDTH):
     """A tight cluster at radius 10 needs float64. Dense and sparse weights are trained too."""
     torch.manual_seed(0)

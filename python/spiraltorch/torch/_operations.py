@@ -14,6 +14,7 @@ from .._core import DeviceError
 from ._curvature import constant, rescaled
 from ._formulas import by_formula
 from ._functions import HAS_CUSTOM_OPS, apply, is_compiling
+from ._midpoint_kernels import midpoint_on_gpu
 from ._modes import is_eager, is_portable, is_tracing
 from ._operands import (
     OF_MATRICES,
@@ -115,7 +116,12 @@ def _check_and_operate(
             return distances
     if is_double and layout and rim and not is_cuda and _has_float64_kernel(name):
         return apply(name, rim, curvature, layout, [x.double() for x in operands])
-    if is_double or (is_cuda and name == "gyromidpoint"):  # the core would read the weights
+    if is_cuda and name == "gyromidpoint":  # the core would read the weights
+        midpoint = midpoint_on_gpu(rim, curvature, *operands)
+        return (
+            by_formula(name, rim, curvature, operands).to(dtype) if midpoint is None else midpoint
+        )
+    if is_double:
         return by_formula(name, rim, curvature, operands).to(dtype)
     if (is_cuda or compiling) and isinstance(curvature, torch.Tensor):
         return rescaled(functools.partial(operate, name, rim, -1.0), name, curvature, operands)

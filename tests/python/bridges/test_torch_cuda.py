@@ -329,6 +329,12 @@ def test_dist_matrix_of_clusters(kind, learnable):
     checks.check_dist_matrix(GPU, kind, learnable)
 
 
+@pytest.mark.parametrize("kind", checks.MANIFOLDS)
+@pytest.mark.parametrize("size", [(70, 3), (70_000, 38), (300, 770)], ids=str)
+def test_the_gyromidpoint(kind, size):
+    checks.check_gyromidpoint(GPU, kind, *size)
+
+
 @pytest.mark.parametrize("size", [(9, 4), (3000, 70)], ids=str)
 def test_centroids_by_a_matrix(size):
     checks.check_centroids_by_a_matrix(GPU, *size)
