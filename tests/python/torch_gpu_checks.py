@@ -17,7 +17,7 @@ from torch.nn.attention import SDPBackend, sdpa_kernel
 from torch.testing import assert_close
 from torch.utils.checkpoint import checkpoint
 from torch_deployment_rows import Model, loss_of
-from torch_layers import ATTENTION, BLOCK, WIDTH, Row, layer
+from torch_layers import ATTENTION, BLOCK, WIDTH, Calling, Row, layer
 from torch_layers import LAYERS as ALL_LAYERS
 from torch_nn_cases import KINDS, Case, case_of, gradient_error, outcome, point_sets, relative_error
 
@@ -460,6 +460,28 @@ def check_centroids_by_a_matrix(gpu, rows=9, dim=WIDTH):
         assert {"windows.window_sums_gradient", "sums.normalize_gradient"} <= set(kernels)
         for ours, theirs in zip(found, expected, strict=True):
             assert relative_error([ours], [theirs]) < 1e-5
+
+
+def check_cones_of_all_pairs(gpu, rows=40, dim=32):
+    """Some children equal a parent. A kernel takes these pairs, and a product the others."""
+    row = Row(
+        lambda space: Calling(
+            nn.EntailmentConeLoss(manifold=space),
+            lambda loss, x, y: loss.energy(x[:, None], torch.cat((x[:3], y))),
+        ),
+        "point:b point:b",
+    )
+    torch.manual_seed(0)
+    model, inputs = Model(row, learnable=True), list(torch.randn(2, rows, dim))
+    with mock.patch.object(nn._cones, "_LEAST_WORK", math.inf):
+        expected = results_of(model, inputs, dtype=torch.float64)
+    with (
+        gpu.kernels() as kernels,
+        mock.patch.object(nn._cones, "_LEAST_WORK_ON_GPU", 0),
+        mock.patch.object(torch, "einsum", wraps=torch.einsum) as product,
+    ):
+        assert_each_is_close(results_of(model, inputs, gpu.device), expected, 3e-5)
+    assert product.called and "embeddings.cone_gradient" in kernels
 
 
 def check_adam(gpu, learnable, rows=70, dim=9):

@@ -340,6 +340,10 @@ def test_centroids_by_a_matrix(size):
     checks.check_centroids_by_a_matrix(GPU, *size)
 
 
+def test_cones_of_all_pairs():
+    checks.check_cones_of_all_pairs(GPU, 200, 70)
+
+
 def test_a_profiler_tells_the_kernels_apart():
     layer, x = hyperbolic.nn.LorentzBatchNorm(8).cuda(), torch.randn(50, 8, device="cuda")
     with torch.profiler.profile(activities=[torch.profiler.ProfilerActivity.CUDA]) as profile:

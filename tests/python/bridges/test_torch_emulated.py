@@ -142,6 +142,8 @@ for check in ATTENTION_CHECKS:
     check(gpu, 12, 8)
 for kind in MANIFOLDS:
     check_dist_matrix(gpu, kind, learnable=True)
+    check_gyromidpoint(gpu, kind)
+check_centroids_by_a_matrix(gpu)
 check_heads_near_the_origin(gpu)
 check_adam(gpu, learnable=True)
 check_a_step_may_change_the_curvature_before_the_backward_pass(gpu)
@@ -170,6 +172,10 @@ for name in RADII:
 for is_half in False, True:
     check_convolutions(gpu, 9, 32, is_half)
 check_logits_of_many_classes(gpu, 70, 32, 601)
+for kind in MANIFOLDS:
+    check_gyromidpoint(gpu, kind, 19, 770)
+check_centroids_by_a_matrix(gpu, 19, 770)
+check_cones_of_all_pairs(gpu)
 """
 
 

@@ -11,6 +11,7 @@ import re
 import runpy
 import warnings
 from typing import Any
+from unittest import mock
 
 import pytest
 
@@ -27,7 +28,9 @@ from torch_nn_cases import (  # noqa: E402
     case_of,
     gradient_error,
     outcome,
+    point_sets,
     relative_error,
+    seed_of,
 )
 from torch_nn_formulas import errors  # noqa: E402
 from torch_versions import needs_compiler  # noqa: E402
@@ -341,6 +344,48 @@ def test_losses_are_equal_in_both_models(loss: Any) -> None:
     x, y = points(5, 3), points(5, 3)
     in_ball = loss(manifold=PoincareBall())(*map(Lorentz().to_poincare, (x, y)))
     assert_close(in_ball, loss()(x, y))
+
+
+@pytest.mark.parametrize("dtype", [torch.float32, torch.float64])
+@pytest.mark.parametrize("space", [Lorentz, PoincareBall])
+@pytest.mark.parametrize(("kind", "radius"), [("diffuse", 1), ("peaked", 6), ("clustered", 11)])
+def test_cones_of_all_pairs_equal_those_of_each_pair(
+    monkeypatch: pytest.MonkeyPatch, kind: str, radius: float, space: Any, dtype: Any
+) -> None:
+    """Among the pairs are the origin, equal points, and points on one line through the origin."""
+    monkeypatch.setattr(nn._cones, "_LEAST_WORK", 0)
+    loss = nn.EntailmentConeLoss(aperture_factor=0.8, manifold=space(-0.7, learnable=True)).double()
+    x, y = point_sets(kind, radius, 40, 32)[:2]
+    y[:4] = x[:4] * torch.tensor([[1], [2], [0.5], [-1]])
+    x[4], y[5] = 0, 0
+    if space is PoincareBall:
+        x, y = (p / (1 + (1 + p.square().sum(1, True)).sqrt()) for p in (x, y))
+    x, y = ((p / 0.7**0.5).to(dtype).view(2, 20, 32).requires_grad_() for p in (x, y))
+
+    def results(arrange: Any) -> list[Any]:
+        a, b = (p if space is PoincareBall else nn.add_time(p, loss.manifold) for p in (x, y))
+        energy = loss.energy(*arrange(a[:, :, None], b[:, None]))
+        leaves = x, y, *loss.parameters()
+        weights = seed_of(energy)
+        weights[0].diagonal()[:4] = 0  # the derivatives at these kinks would outweigh all others
+        first = torch.autograd.grad(energy, leaves, weights, create_graph=True)
+        return [energy, *first, *torch.autograd.grad(first[0], leaves[:2], seed_of(x))]
+
+    expected = results(torch.broadcast_tensors)
+    with mock.patch.object(torch, "einsum", wraps=torch.einsum) as product:
+        found = results(lambda *points: points)
+    assert product.called
+    assert_close(found[0], expected[0], rtol=0, atol=1e-6 if dtype is torch.float32 else 1e-9)
+    for ours, theirs in zip(found[1:], expected[1:], strict=True):
+        assert relative_error([ours.detach()], [theirs.detach()]) < 1e-5
+
+
+def test_cones_of_all_pairs_keep_no_coordinates_of_pairs() -> None:
+    x, y = nn.add_time(torch.randn(2, 128, 512) / 20).requires_grad_()
+    saved = []
+    with torch.autograd.graph.saved_tensors_hooks(lambda t: saved.append(t) or t, lambda t: t):
+        nn.EntailmentConeLoss().energy(x[:, None], y)
+    assert max(t.numel() for t in saved) <= 128 * 513
 
 
 def test_the_cone_loss_pushes_negative_pairs_to_the_margin() -> None:

@@ -191,7 +191,11 @@ class EntailmentConeLoss(_Loss):
         self.aperture_factor = checked_positive(self._name, "aperture_factor", aperture_factor)
 
     def energy(self, parent: Tensor, child: Tensor) -> Tensor:
-        """The angle by which each child lies outside its parent's cone; 0 inside."""
+        """The angle by which each child lies outside its parent's cone; 0 inside.
+
+        For all pairs of two sets, call `energy(parents[:, None], children)`. Large sets then use a
+        matrix product, and wait for a GPU once. Compiled, exported and captured calls do not.
+        """
         parent, child = self._pair(("parent", "child"), parent, child, 1)
         check_broadcast(self._name, parent, child)
         manifold, rims = self._manifold(), None
