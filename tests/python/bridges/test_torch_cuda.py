@@ -344,6 +344,17 @@ def test_cones_of_all_pairs():
     checks.check_cones_of_all_pairs(GPU, 200, 70)
 
 
+@pytest.mark.parametrize("name", ["LorentzAvgPool1d", "LorentzAvgPool2d"])
+def test_the_formula_of_pooling_with_padding(name):
+    """Float64 has no kernel. PyTorch's own pooling has a wrong gradient for such an input."""
+    row = checks.layer(name, "point:bll", 3, 2, 1)
+    model, inputs = checks.Model(row, learnable=True), [torch.randn(4, 16, 16, 8)]
+    found, expected = (
+        checks.results_of(model, inputs, on, torch.float64) for on in ("cuda", "cpu")
+    )
+    torch.testing.assert_close(found, expected)
+
+
 def test_a_profiler_tells_the_kernels_apart():
     layer, x = hyperbolic.nn.LorentzBatchNorm(8).cuda(), torch.randn(50, 8, device="cuda")
     with torch.profiler.profile(activities=[torch.profiler.ProfilerActivity.CUDA]) as profile:

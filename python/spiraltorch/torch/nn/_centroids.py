@@ -169,6 +169,17 @@ def matrix_centroids(x: Tensor, weights: Tensor, curvature: Curvature) -> Tensor
 # Windows of grids, and whole sets
 
 
+def _window_means(points: Tensor, windows: Windows) -> Tensor:
+    """Averages each window, with zeros for its padding. The padding is explicit, because on CUDA
+    PyTorch's pooling has a wrong gradient for padded images whose channels are last."""
+    if any(windows.padding):
+        sides = [side for padding in windows.padding[::-1] for side in (padding, padding)]
+        points = functional.pad(points, (0, 0, *sides))
+    pool = functional.avg_pool1d if len(windows.size) == 1 else functional.avg_pool2d
+    means: Tensor = pool(points.movedim(-1, 1), windows.size, windows.stride).movedim(1, -1)
+    return means
+
+
 def _formula(
     curvature: Curvature, x: Tensor, weights: Tensor | None, windows: Windows | None
 ) -> Tensor:
@@ -181,8 +192,7 @@ def _formula(
     if windows is None:
         sums = (points if weights is None else points * weights[..., None]).sum(-2)
     else:
-        pool = functional.avg_pool1d if len(windows.size) == 1 else functional.avg_pool2d
-        sums = pool(points.movedim(-1, 1), *windows[:3]).movedim(1, -1)
+        sums = _window_means(points, windows)
     return cast(_normalize_formula(curvature, sums), x.dtype)
 
 
