@@ -253,6 +253,35 @@ def test_update_bn_averages_the_statistics_of_its_batches():
     assert_close(layer.running_var, torch.lerp(squares.mean(), squares[0].mean(), 0.1)[None])
 
 
+def variance_of(x):
+    return Lorentz().dist(x, nn.lorentz_centroid(x)).square().mean()[None]
+
+
+def test_a_batch_norm_without_momentum_averages_its_batches():
+    layer, batches = nn.LorentzBatchNorm(3), nn.add_time(torch.randn(3, 9, 3) * 3 + 2)
+    layer.momentum = None
+    for x in batches:
+        assert_close(
+            Lorentz().dist(layer(x), torch.eye(4)[0]).square().mean().item(), 1.0, rtol=1e-4, atol=0
+        )
+    assert_close(layer.running_var, sum(map(variance_of, batches)) / 3)
+    assert layer.momentum is None and "momentum=None" in layer.extra_repr()
+    with pytest.raises(ValueError, match="momentum: got -1"):
+        layer.momentum = -1
+
+
+@pytest.mark.parametrize("momentum", [0.0, 0.5])
+def test_a_loop_over_all_batch_norms_sets_the_momentum(momentum):
+    layer, x = nn.LorentzBatchNorm(3, momentum=0.3), nn.add_time(torch.randn(9, 3))
+    for part in layer.modules():
+        if isinstance(part, torch.nn.modules.batchnorm._BatchNorm):
+            assert part.momentum == 0.3
+            part.momentum = momentum
+    layer(x)
+    assert layer.momentum == momentum
+    assert_close(layer.running_var, 1 - momentum + momentum * variance_of(x))
+
+
 def test_sync_batch_norm_has_the_statistics_and_gradients_of_all_processes():
     from concurrent.futures import ThreadPoolExecutor
 

@@ -155,9 +155,9 @@ class _AllReduce(torch.autograd.Function):
 
 
 def _settings() -> torch.nn.Module:
-    """A batch norm without state that is never called. PyTorch's tools find it by its class:
-    `update_bn` sets its momentum to None, `convert_sync_batchnorm` replaces it, and loops that
-    freeze batch norms call its `eval`."""
+    """A batch norm that is never called, and holds only the layer's momentum and mode. PyTorch's
+    tools find it by its class: `update_bn` sets its momentum to None, `convert_sync_batchnorm`
+    replaces it, and loops that freeze batch norms call its `eval`."""
     batch_norm = torch.nn.modules.batchnorm._BatchNorm(1, affine=False, track_running_stats=False)
     return _with_unused_tensors(batch_norm)
 
@@ -193,7 +193,8 @@ class LorentzBatchNorm(Layer):
     eps : float, default=1e-5
         Added to the mean squared distance.
     momentum : float, default=0.1
-        The weight of a new batch in the running statistics.
+        The weight of a new batch in the running statistics. After `layer.momentum = None`, they are
+        the average of the batches that follow.
     manifold : Lorentz, default=None
         None means curvature −1.
     device, dtype : default=None
@@ -216,12 +217,24 @@ class LorentzBatchNorm(Layer):
         super().__init__(manifold, Lorentz)
         self.num_features = checked_size(self._name, "num_features", num_features)
         self.eps = checked_positive(self._name, "eps", eps)
-        self.momentum = checked_fraction(self._name, "momentum", momentum)
         self.weight = torch.nn.Parameter(torch.ones(1, device=device, dtype=dtype))
         self.bias = torch.nn.Parameter(torch.zeros(num_features, device=device, dtype=dtype))
         self.register_buffer("running_mean", torch.zeros_like(self.bias))
         self.register_buffer("running_var", torch.ones_like(self.weight))
         self.settings: Any = _settings()
+        self.momentum = checked_fraction(self._name, "momentum", momentum)
+
+    @property
+    def momentum(self) -> float | None:
+        """The weight of a new batch in the running statistics, or None for their plain average."""
+        stored: float | None = self.settings.momentum
+        return None if stored is None or stored < 0 else stored
+
+    @momentum.setter
+    def momentum(self, value: float | None) -> None:
+        if value is not None and value < 0:
+            checked_fraction(self._name, "momentum", value)
+        self.settings.momentum = value
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         super().__setstate__(state)
@@ -230,6 +243,11 @@ class LorentzBatchNorm(Layer):
             self.settings = _settings().train(self.training)
         elif settings.running_mean is None:
             _with_unused_tensors(settings)
+
+        # Old pickles have the momentum in the layer itself, and used it unless they averaged.
+        own = self.__dict__.pop("momentum", self.momentum)
+        if self.momentum is not None:
+            self.settings.momentum = own
 
     def __setattr__(self, name: str, value: Any) -> None:
         super().__setattr__(name, value)
@@ -290,11 +308,12 @@ class LorentzBatchNorm(Layer):
 
     def _next_momentum(self) -> float:
         settings = self.settings
-        if settings.momentum is not None and settings.momentum >= 0:
-            return self.momentum
-        # `update_bn` averages over batches. Until it restores the momentum, store −count there.
+        if (momentum := self.momentum) is not None:
+            return momentum
+        # Store −count in place of None, so that `update_bn` starts a new average by setting None.
         settings.momentum = (settings.momentum or 0) - 1
         return float(-1 / settings.momentum)
 
     def extra_repr(self) -> str:
-        return f"{self.num_features}, eps={self.eps:g}, momentum={self.momentum:g}"
+        momentum = "None" if self.momentum is None else f"{self.momentum:g}"
+        return f"{self.num_features}, eps={self.eps:g}, momentum={momentum}"
