@@ -95,7 +95,8 @@ def lorentz_centroid(
     Parameters
     ----------
     x : Tensor of shape (…, points, n + 1)
-        The sets.
+        The sets. A row of zeros counts as the origin, so `x * mask` does not leave out padding:
+        pass the mask as `weights`.
     weights : Tensor of shape (…, points) or (…, rows, points), default=None
         Not negative; a boolean mask counts as 0 and 1. Where all are 0 the result is the
         origin. Weights with as many axes as x are matrices, which give a centroid for each row,
