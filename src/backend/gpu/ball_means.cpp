@@ -18,12 +18,14 @@
 namespace spiraltorch::gpu {
 namespace {
 
-const Shader kMeanSteps{"ball_mean",
-                        {wgsl::bits, wgsl::pair, wgsl::pair_math, wgsl::pair_teams,
-                         wgsl::point_notes, wgsl::mean_state, wgsl::mean_sweep, wgsl::mean_steps}};
-const Shader kMeanGradient{"ball_mean_grad",
-                           {wgsl::bits, wgsl::pair, wgsl::pair_math, wgsl::pair_teams,
-                            wgsl::point_notes, wgsl::mean_state, wgsl::mean_gradient}};
+const Shader kMeanSteps{
+    "ball_mean",
+    {wgsl::bits, wgsl::pair, wgsl::pair_math, wgsl::pair_teams, wgsl::point_notes,
+     wgsl::uniform_value, wgsl::mean_state, wgsl::mean_sweep, wgsl::mean_steps}};
+const Shader kMeanGradient{
+    "ball_mean_grad",
+    {wgsl::bits, wgsl::pair, wgsl::pair_math, wgsl::pair_teams, wgsl::point_notes,
+     wgsl::uniform_value, wgsl::mean_state, wgsl::mean_gradient}};
 
 // Values of TASK in wgsl/mean_state.wgsl.
 enum class MeanTask : std::uint8_t { midpoint, frechet, midpoint_gradient, frechet_gradient };

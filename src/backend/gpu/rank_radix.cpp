@@ -11,7 +11,8 @@ namespace spiraltorch::gpu {
 
 using Reads = RankShaders::Reads;
 const RankShaders kRankClear{"clear", Reads::no, {wgsl::rank_clear}};
-const RankShaders kRankHistogram{"histogram", Reads::yes, {wgsl::rank_bins, wgsl::rank_histogram}};
+const RankShaders kRankHistogram{
+    "histogram", Reads::yes, {wgsl::uniform_value, wgsl::rank_bins, wgsl::rank_histogram}};
 const RankShaders kRankCollect{
     "collect", Reads::yes, {wgsl::rank_bins, wgsl::rank_list, wgsl::rank_collect}};
 const RankShaders kRankChoose{"choose", Reads::no, {wgsl::rank_choose}};
@@ -22,11 +23,13 @@ const RankShaders kRankScan{"scan", Reads::no, {wgsl::rank_scan}};
 namespace {
 
 const RankShaders kEmit{
-    "emit", Reads::yes, {wgsl::rank_class, wgsl::rank_bounds, wgsl::rank_put, wgsl::rank_emit}};
-const RankShaders kRow{
-    "select_row",
+    "emit",
     Reads::yes,
-    {wgsl::rank_class, wgsl::rank_list, wgsl::rank_put, wgsl::rank_walk, wgsl::rank_row}};
+    {wgsl::uniform_value, wgsl::rank_class, wgsl::rank_bounds, wgsl::rank_put, wgsl::rank_emit}};
+const RankShaders kRow{"select_row",
+                       Reads::yes,
+                       {wgsl::uniform_value, wgsl::rank_class, wgsl::rank_list, wgsl::rank_put,
+                        wgsl::rank_walk, wgsl::rank_row}};
 const RankShaders kSort{"sort_local", Reads::yes, {wgsl::rank_bitonic, wgsl::rank_sort}};
 const RankShaders kTiles{"sort_tiles", Reads::no, {wgsl::rank_bitonic, wgsl::rank_tiles}};
 const RankShaders kMerge{"sort_merge", Reads::yes, {wgsl::rank_merge}};

@@ -262,6 +262,8 @@ DEVICE T workgroupUniformLoad(T* from) {
   __syncthreads();
   return value;
 }
+// Replaces the function of uniform_value.wgsl, because these compilers ask for no proof.
+DEVICE u32 uniform_value(u32 value, u32) { return value; }
 DEVICE u32 atomicLoad(u32* at) { return *static_cast<volatile u32*>(at); }
 DEVICE void atomicStore(u32* at, u32 value) { *static_cast<volatile u32*>(at) = value; }
 DEVICE u32 atomicExchange(u32* at, u32 value) { return atomicExch(at, value); }

@@ -26,7 +26,7 @@ const std::set<std::string_view> kTaken{
 
 // Functions that the prelude replaces by shorter versions, which rely on strict floating-point
 // semantics.
-const std::set<std::string_view> kInPrelude{"hide", "two_prod"};
+const std::set<std::string_view> kInPrelude{"hide", "two_prod", "uniform_value"};
 
 // Functions with more tokens than this, counting their callees, are not inlined. With native double
 // pairs each token generates less code, so the limit is higher.

@@ -35,10 +35,14 @@ var<workgroup> exchange: array<vec4<f32>, SIDE * SIDE>;
 var<workgroup> found: vec4<u32>;
 var<workgroup> found_keys: vec4<u32>;
 
-// A thread's position: the first row and the count of its sequence's queries, and likewise of its
-// keys. `own` is the tile's first token.
+// The thread's coordinates. They are not part of `Place`, which must be uniform for the barriers.
+var<private> thread_x: u32;
+var<private> thread_y: u32;
+
+// A workgroup's position: the first row and the count of its sequence's queries, and likewise of
+// its keys. `own` is the tile's first token.
 struct Place {
-  start: u32, length: u32, key_start: u32, keys: u32, own: u32, head: u32, key_head: u32, x: u32, y: u32,
+  start: u32, length: u32, key_start: u32, keys: u32, own: u32, head: u32, key_head: u32,
 }
 // Four vectors. Vector i belongs to the other tile's token x + SIDE·i, or to column 4x + i, where x
 // is the thread's first coordinate.
@@ -78,16 +82,16 @@ fn four(at: Place, source: u32, token: u32, col: u32) -> vec4<f32> {
 
 // Loads this thread's part of the tile that begins at (token, col).
 fn fetch(at: Place, source: u32, token: u32, col: u32) -> Block {
-  let t = spaced(token + at.y);
-  let c = col + 4u * at.x;
+  let t = spaced(token + thread_y);
+  let c = col + 4u * thread_x;
   return Block(four(at, source, t.x, c), four(at, source, t.y, c), four(at, source, t.z, c),
                four(at, source, t.w, c));
 }
 
 // Stores two tiles in workgroup memory: l in the lines `line` + SIDE·i of `left`, r in `right`.
-fn share(at: Place, l: Block, line: u32, slot: u32, r: Block) {
+fn share(l: Block, line: u32, slot: u32, r: Block) {
   let i = spaced(line) * LINE + slot;
-  let j = spaced(at.y) * LINE + at.x;
+  let j = spaced(thread_y) * LINE + thread_x;
   workgroupBarrier();
   left[i.x] = l.a; left[i.y] = l.b; left[i.z] = l.c; left[i.w] = l.d;
   right[j.x] = r.a; right[j.y] = r.b; right[j.z] = r.c; right[j.w] = r.d;
@@ -107,10 +111,10 @@ fn dots_onto(sum: vec4<f32>, u: Block, v: vec4<f32>) -> vec4<f32> {
 fn products(at: Place, mine: u32, theirs: u32, other: u32) -> Block {
   var s = filled(vec4<f32>());
   for (var col = 0u; col < WIDTH; col += TILE) {
-    share(at, fetch(at, mine, at.own, col), at.y, at.x, fetch(at, theirs, other, col));
+    share(fetch(at, mine, at.own, col), thread_y, thread_x, fetch(at, theirs, other, col));
     for (var c = 0u; c < min(SIDE, (WIDTH + 3u) / 4u); c++) {
-      let i = spaced(at.y) * LINE + c;
-      let j = spaced(at.x) * LINE + c;
+      let i = spaced(thread_y) * LINE + c;
+      let j = spaced(thread_x) * LINE + c;
       let u = Block(left[i.x], left[i.y], left[i.z], left[i.w]);
       s = Block(dots_onto(s.a, u, right[j.x]), dots_onto(s.b, u, right[j.y]),
                 dots_onto(s.c, u, right[j.z]), dots_onto(s.d, u, right[j.w]));
@@ -121,24 +125,24 @@ fn products(at: Place, mine: u32, theirs: u32, other: u32) -> Block {
 
 // Returns sum + weights · (the other tokens' rows of `source`), for the columns from `col` on.
 fn weighted(at: Place, sum: Block, weights: Block, source: u32, other: u32, col: u32) -> Block {
-  share(at, weights, at.x, at.y, fetch(at, source, other, col));
+  share(weights, thread_x, thread_y, fetch(at, source, other, col));
   var s = sum;
   for (var j = 0u; j < min(TILE, count_of(at, source) - other); j++) {
-    let w = left[j * LINE + at.y];
-    let v = right[j * LINE + at.x];
+    let w = left[j * LINE + thread_y];
+    let v = right[j * LINE + thread_x];
     s = Block(fma(w, v.xxxx, s.a), fma(w, v.yyyy, s.b), fma(w, v.zzzz, s.c), fma(w, v.wwww, s.d));
   }
   return s;
 }
 
 // Returns the maximum or the sum of v over the threads that compute the same result tokens.
-fn across(at: Place, v: vec4<f32>, is_max: bool) -> vec4<f32> {
+fn across(v: vec4<f32>, is_max: bool) -> vec4<f32> {
   workgroupBarrier();
-  exchange[at.x * SIDE + at.y] = v;
+  exchange[thread_x * SIDE + thread_y] = v;
   workgroupBarrier();
-  var total = exchange[at.y];
+  var total = exchange[thread_y];
   for (var x = 1u; x < SIDE; x++) {
-    let next = exchange[x * SIDE + at.y];
+    let next = exchange[x * SIDE + thread_y];
     total = select(total + next, max(total, next), is_max);
   }
   return total;
@@ -148,14 +152,14 @@ fn across(at: Place, v: vec4<f32>, is_max: bool) -> vec4<f32> {
 fn masked(at: Place, s: vec4<f32>, token: u32, own_queries: bool) -> vec4<f32> {
   if (token >= select(at.length, at.keys, own_queries)) { return vec4<f32>(LOWEST); }
   if (p.causal == 0u) { return s * p.scale; }
-  let own = spaced(at.own + at.y);
+  let own = spaced(at.own + thread_y);
   let past = at.keys - at.length;
   let future = select(own > vec4<u32>(token + past), own + past < vec4<u32>(token), own_queries);
   return select(s * p.scale, vec4<f32>(LOWEST), future);
 }
 
 fn put(at: Place, part: u32, i: u32, col: u32, v: vec4<f32>) {
-  let token = at.own + at.y + SIDE * i;
+  let token = at.own + thread_y + SIDE * i;
   if (token >= count_of(at, part)) { return; }
   for (var c = 0u; c < 4u; c++) {
     if (col + c >= WIDTH) { break; }
@@ -164,7 +168,7 @@ fn put(at: Place, part: u32, i: u32, col: u32, v: vec4<f32>) {
   }
 }
 fn put_block(at: Place, part: u32, col: u32, s: Block) {
-  let c = col + 4u * at.x;
+  let c = col + 4u * thread_x;
   put(at, part, 0u, c, vec4<f32>(s.a.x, s.b.x, s.c.x, s.d.x));
   put(at, part, 1u, c, vec4<f32>(s.a.y, s.b.y, s.c.y, s.d.y));
   put(at, part, 2u, c, vec4<f32>(s.a.z, s.b.z, s.c.z, s.d.z));
@@ -176,7 +180,7 @@ fn slots(at: Place, tokens: vec4<u32>) -> vec4<u32> {
   return at.head * p.rows + at.start + min(tokens, vec4<u32>(at.length - 1u));
 }
 fn put_per_query(at: Place, v: vec4<f32>) {
-  let tokens = spaced(at.own + at.y);
+  let tokens = spaced(at.own + thread_y);
   let to = slots(at, tokens);
   for (var i = 0u; i < 4u; i++) {
     if (tokens[i] >= at.length) { break; }
@@ -184,7 +188,7 @@ fn put_per_query(at: Place, v: vec4<f32>) {
   }
 }
 fn per_query(at: Place, other: u32, own_queries: bool, of_means: bool) -> Block {
-  let i = slots(at, spaced(select(other + at.x, at.own + at.y, own_queries)));
+  let i = slots(at, spaced(select(other + thread_x, at.own + thread_y, own_queries)));
   var v = vec4<f32>(log_sums[i.x], log_sums[i.y], log_sums[i.z], log_sums[i.w]);
   if (of_means) { v = vec4<f32>(means[i.x], means[i.y], means[i.z], means[i.w]); }
   if (own_queries) { return filled(v); }
@@ -193,7 +197,7 @@ fn per_query(at: Place, other: u32, own_queries: bool, of_means: bool) -> Block 
 
 fn scores(at: Place, other: u32, own_queries: bool) -> Block {
   let s = products(at, select(K, Q, own_queries), select(Q, K, own_queries), other);
-  let t = spaced(other + at.x);
+  let t = spaced(other + thread_x);
   return Block(masked(at, s.a, t.x, own_queries), masked(at, s.b, t.y, own_queries),
                masked(at, s.c, t.z, own_queries), masked(at, s.d, t.w, own_queries));
 }
@@ -213,16 +217,16 @@ fn forward(at: Place, col: u32) {
   let end = seen_keys(at);
   for (var other = 0u; other < end; other += TILE) {
     let s = scores(at, other, true);
-    let higher = across(at, max(top, max(max(s.a, s.b), max(s.c, s.d))), true);
+    let higher = across(max(top, max(max(s.a, s.b), max(s.c, s.d))), true);
     let w = weights_of(s, filled(higher));
     let factor = exps(top - higher);
     sum = sum * factor + ((w.a + w.b) + (w.c + w.d));
     result = weighted(at, times(result, factor), w, V, other, col);
     top = higher;
   }
-  sum = across(at, sum, false);
+  sum = across(sum, false);
   put_block(at, OUT, col, times(result, 1.0 / sum));
-  if (col > 0u || at.x > 0u) { return; }
+  if (col > 0u || thread_x > 0u) { return; }
   put_per_query(at, top + vec4<f32>(st_log(sum.x), st_log(sum.y), st_log(sum.z), st_log(sum.w)));
 }
 
@@ -285,12 +289,14 @@ fn run(group: u32, lid: u32) {
   let keys = workgroupUniformLoad(&found_keys);
   let head = group % p.heads;
   let key_head = head / (p.heads / p.key_heads);
-  let at = Place(tile.x, tile.y, keys.x, keys.y, tile.z, head, key_head, lid % SIDE, lid / SIDE);
+  let at = Place(tile.x, tile.y, keys.x, keys.y, tile.z, head, key_head);
+  thread_x = lid % SIDE;
+  thread_y = lid / SIDE;
   if (at.own >= count_of(at, p.first_part)) { return; }
   if (PASS == 0u) { forward(at, job * TILE); }
   if (PASS == 2u) { backward(at, p.first_part + job / CHUNKS, job % CHUNKS * TILE); }
   if (PASS == 1u) {
     let s = products(at, G, OUT, at.own);
-    if (at.x == at.y) { put_per_query(at, vec4<f32>(s.a.x, s.b.y, s.c.z, s.d.w)); }
+    if (thread_x == thread_y) { put_per_query(at, vec4<f32>(s.a.x, s.b.y, s.c.z, s.d.w)); }
   }
 }

@@ -1,6 +1,6 @@
 // The state of an iteration over the weighted points of a group, in the unit ball. A sweep adds up
 // terms of all rows (mean_sweep.wgsl), and one workgroup then advances the state (mean_steps.wgsl).
-// Constant: TASK. Needs pair_teams.wgsl and point_notes.wgsl.
+// Constant: TASK. Needs pair_teams.wgsl, point_notes.wgsl and uniform_value.wgsl.
 struct Params {
   count: u32,  // rows of all groups
   cols: u32,
@@ -111,21 +111,12 @@ struct Rows {
   end: u32,
 }
 
-// A barrier must be in provably uniform control flow, but WGSL proves nothing about private and
-// writable variables. This returns a value that all threads share as one that counts as uniform.
-// All threads must call it.
-var<workgroup> announced: u32;
-fn uniform_value(value: u32) -> u32 {
-  if (thread == 0u) { announced = value; }
-  return workgroupUniformLoad(&announced);
-}
-fn holds(condition: bool) -> bool { return uniform_value(select(0u, 1u, condition)) != 0u; }
-
 // All threads must call it.
 fn rows_of_block(block: u32) -> Rows {
   var whole = Rows(0u, p.count);
   if (p.is_grouped != 0u) {
-    whole = Rows(uniform_value(offsets[member]), uniform_value(offsets[member + 1u]));
+    whole.begin = uniform_value(offsets[member], thread);
+    whole.end = uniform_value(offsets[member + 1u], thread);
   }
   let size = (whole.end - whole.begin + p.blocks - 1u) / p.blocks;
   let begin = whole.begin + block * size;

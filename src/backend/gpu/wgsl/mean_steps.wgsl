@@ -123,7 +123,8 @@ fn norm_of_flow() -> Pair { return p_div(2.0 * p_sqrt(inner_product(SUMS, SUMS))
 // rises. Returns whether a step follows.
 fn descend() -> bool {
   let objective = p_div(number(SECOND), now[TOTAL]);
-  if (holds(iteration > 0u && p_less(now[CEILING], objective) && now[RATE].x > 1.0e-12)) {
+  let has_risen = iteration > 0u && p_less(now[CEILING], objective);
+  if (holds(has_risen && now[RATE].x > 1.0e-12, thread)) {
     now[RATE] = 0.5 * now[RATE];
     return true;
   }
@@ -147,7 +148,7 @@ fn descend() -> bool {
 // it. The last system to solve is the Hessian's with the mean's gradient.
 fn begin_solve() {
   let norm = norm_of_flow();
-  if (holds(iteration > 0u && !p_less(norm, now[NORM]))) {
+  if (holds(iteration > 0u && !p_less(norm, now[NORM]), thread)) {
     assign(MEAN, ONE, BASE);
     settle_mean();
     iteration = NEWTON_STEPS;
@@ -207,7 +208,7 @@ fn advance(swept: u32) {
   storageBarrier();
   now[TOTAL] = number(WEIGHT);
 
-  if (holds(!is_finite(now[TOTAL].x))) {
+  if (holds(!is_finite(now[TOTAL].x), thread)) {
     phase = NOT_FINITE;
   } else if (!IS_FRECHET || (!IS_GRADIENT && swept == MIDPOINT)) {
     after_midpoint();
@@ -222,7 +223,7 @@ fn advance(swept: u32) {
     } else {
       steps = continue_solve();
     }
-    if (holds(steps)) { take_step(); }
+    if (holds(steps, thread)) { take_step(); }
     if (IS_GRADIENT) { now[AT_MEAN] = inner_product(DIRECTION, MEAN); }
   }
   storageBarrier();
@@ -265,11 +266,11 @@ fn run(group: u32, tid: u32) {
     begin_iteration();
   } else {
     load_scalars();
-    if (holds(phase >= DONE)) { return; }
+    if (holds(phase >= DONE, tid)) { return; }
   }
 
   for (var n = 0u; n < p.rounds; n += 1u) {
-    let current = uniform_value(phase);
+    let current = uniform_value(phase, tid);
     if (current >= DONE) { break; }
     if ((p.stages & SWEEPS) != 0u) { sweep(group % sharing); }
     if (advances) { advance(current); }

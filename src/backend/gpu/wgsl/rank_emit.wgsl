@@ -10,7 +10,7 @@ fn run(cell: u32) {
   put_missing(row, b.kept + (cell % p.pieces) * WG + tid, p.pieces * WG);
   let info = p.pieces_at + cell * 4u;
   let before = vec3(pieces[info], pieces[info + 1u], pieces[info + 2u]);
-  let listed = pieces[info + 3u];
+  let listed = uniform_value(pieces[info + 3u], tid);
   if (listed <= p.cap) {
     put_all(row, Source(listed, cell * p.cap, 0u, true), before, b);
   } else {

@@ -36,7 +36,7 @@ fn run(cell: u32) {
     let at = p.state + piece.x * STATE;
     want = vec2(state[at + 1u], state[at + 3u]);
     if (p.two == 0u || want.x == want.y) { want.y = NONE; }
-    let listed = pieces[p.pieces_at + cell * 4u + 3u];
+    let listed = uniform_value(pieces[p.pieces_at + cell * 4u + 3u], tid);
     if (listed <= p.cap) {
       count_list(cell, piece.x, listed, want);
       return;

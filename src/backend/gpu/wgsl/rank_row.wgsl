@@ -104,7 +104,7 @@ fn count_sample(s: Sample, head: u32, shift: u32) {
 }
 
 fn tally_digit(key: vec4<u32>, taken: vec4<bool>, head: u32, shift: u32) {
-  let inside = taken & ((key >> vec4(shift) >> vec4(11u)) == vec4(head));
+  let inside = taken & (((key >> vec4(shift)) >> vec4(11u)) == vec4(head));
   tally(select(vec4(NONE), (key >> vec4(shift)) & vec4(2047u), inside), 1u);
 }
 
@@ -219,10 +219,11 @@ fn run(row: u32) {
     workgroupBarrier();
     let sum = own_sum();
     let sums = prefix(vec2(sum, 0u));
-    var wanted = sample_ranks(sums.z);
+    let total = uniform_value(sums.z, tid);
+    var wanted = sample_ranks(total);
     if (attempt > 0u) {
-      kept = min(p.k, sums.z);
-      rank = select(0u, (sums.z - kept) / 2u, p.two != 0u);
+      kept = min(p.k, total);
+      rank = select(0u, (total - kept) / 2u, p.two != 0u);
       wanted = vec2(rank, rank + max(kept, 1u) - 1u);
       if (kept == 0u) { break; }
     }
@@ -230,26 +231,26 @@ fn run(row: u32) {
     high = choose_from(0u, 11u, wanted.y, sum, sums.x);
     if (p.two != 0u) { low = choose_from(0u, 11u, wanted.x, sum, sums.x); }
     if (attempt > 0u) {
-      let listed = list_candidates(row, low.head, high.head);
+      let listed = uniform_value(list_candidates(row, low.head, high.head), tid);
       if (listed <= p.cap) { s = Source(listed, row * p.cap, 0u, true); }
       break;
     }
-    let coarse = !is_crowded(wanted, low, high, sums.z);
+    let coarse = holds(!is_crowded(wanted, low, high, total), tid);
     for (var i = select(0u, 2u, coarse); i <= p.two; i++) {
       let bucket = refine(sample, Bucket(select(low.head, high.head, i == 0u),
                                          select(low.rank, high.rank, i == 0u), 0u));
       if (i == 0u) { high = bucket; } else { low = bucket; }
     }
-    if (!coarse && is_crowded(wanted, low, high, sums.z)) { continue; }
+    if (!coarse && holds(is_crowded(wanted, low, high, total), tid)) { continue; }
     let shift = select(10u, 21u, coarse);
     let found = gather(first, low.head << shift, ((high.head + 1u) << shift) - 1u);
     if (p.two != 0u) {
-      kept = min(p.k, found.z);
+      kept = min(p.k, uniform_value(found.z, tid));
       rank = (found.z - kept) / 2u;
     }
     let misses = rank < found.y || rank - found.y + kept > found.x;
-    if (found.x > SHORT || kept == 0u || misses) { continue; }
-    short = found.x;
+    short = uniform_value(select(found.x, 0u, found.x > SHORT || kept == 0u || misses), tid);
+    if (short == 0u) { continue; }
     rank -= found.y;
     break;
   }

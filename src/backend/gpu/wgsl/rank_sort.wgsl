@@ -5,7 +5,11 @@
 
 fn run(row: u32) {
   if (row >= p.count) { return; }
-  if (DONE != 0u && state[p.state + row] != 0u) { return; }  // written in order
+  if (DONE != 0u) {
+    // The composites may fill all workgroup memory, so one of them makes the state uniform.
+    if (tid == 0u) { major[0] = state[p.state + row]; }
+    if (workgroupUniformLoad(&major[0]) != 0u) { return; }  // written in order
+  }
   for (var i = tid; i < N; i += WG) {
     var column = NONE;
     if (i < p.k) { column = indices[p.indices + row * p.k + i]; }

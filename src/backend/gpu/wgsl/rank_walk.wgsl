@@ -14,7 +14,7 @@ fn count_digit(s: Source, head: u32, shift: u32, bits: u32) {
   for (var sweep = 0u; sweep < s.n; sweep += WG * 4u) {
     let at = sweep + tid * 4u;
     let key = keys_at(s, at);
-    let inside = present4(key, at, s.n) & ((key >> vec4(shift) >> vec4(bits)) == vec4(head));
+    let inside = present4(key, at, s.n) & (((key >> vec4(shift)) >> vec4(bits)) == vec4(head));
     tally(select(vec4(NONE), (key >> vec4(shift)) & vec4((1u << bits) - 1u), inside), 1u);
   }
   workgroupBarrier();
@@ -68,7 +68,9 @@ fn walk(s: Source, from_low: Bucket, from_high: Bucket) -> array<Bucket, 2> {
     let heads = vec2(low.head, high.head);
     for (var i = 0u; i <= p.two; i++) {  // the higher one, then the lower one
       let head = select(heads.x, heads.y, i == 0u);
-      if (i == 0u || heads.x != heads.y) { count_digit(s, head, 20u - 10u * digit, bits); }
+      if (i == 0u || holds(heads.x != heads.y, tid)) {
+        count_digit(s, head, 20u - 10u * digit, bits);
+      }
       let sum = own_sum();
       let before = prefix(vec2(sum, 0u)).x;
       let rank = select(low.rank, high.rank, i == 0u);
