@@ -22,8 +22,6 @@ Stored pickles name them, so they keep their names.
   `_functional_calls` wraps two methods of PyTorch when the first manifold is made.
 """
 
-# mypy: disable-error-code="import-not-found, misc"
-
 try:
     import torch as _torch
 except ImportError as error:

@@ -4,8 +4,6 @@ An exported graph may run in less precision than it was written in: converters m
 float16, and some runtimes compute float64 as float32.
 """
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import torch

@@ -1,7 +1,7 @@
 """The core's geometry as custom operations, which `torch.compile` keeps in one graph. Eager calls
 bypass them, because their dispatch costs more than a small operation."""
 
-# mypy: disable-error-code="import-not-found, misc, untyped-decorator"
+# mypy: disable-error-code="untyped-decorator"
 
 from __future__ import annotations
 

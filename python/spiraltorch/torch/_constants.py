@@ -4,8 +4,6 @@ Otherwise they would be broadcast in every forward pass, and a model without oth
 hang when one process evaluates it alone.
 """
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import torch

@@ -1,7 +1,5 @@
 """Curvatures that are tensors. Kernels take a number, and reading one would wait for the GPU."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any

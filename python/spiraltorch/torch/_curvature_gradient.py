@@ -4,8 +4,6 @@ A change of the curvature is a change of the unit of length. So by Euler's theor
 functions the gradient is a sum of inner products of each length with its own gradient.
 """
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 from typing import TYPE_CHECKING

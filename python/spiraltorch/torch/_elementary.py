@@ -5,8 +5,6 @@ others in float64 and is many times slower with them in float32. `torch.compile`
 and cosh, because Inductor would recompute PyTorch's for each element that reads their result.
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 import math

@@ -1,7 +1,5 @@
 """A trained hierarchy embedding as a layer."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import functools

@@ -3,8 +3,6 @@
 Sources: Ungar (2005); Ganea, Bécigneul, Hofmann (2018); Nickel, Kiela (2018).
 """
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import math

@@ -3,8 +3,6 @@
 PyTorch has no public way to do this. For other modules, the wrappers return PyTorch's result.
 """
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import contextlib

@@ -1,7 +1,5 @@
 """Operations of the core as functions of PyTorch, with the core's gradients."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import functools

@@ -8,8 +8,6 @@ Drivers before CUDA 12.3 cannot load a kernel while a graph is captured. So a ca
 `can_load_kernels` before it launches a kernel that the same call may not launch outside a capture.
 """
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import functools

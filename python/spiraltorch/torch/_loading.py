@@ -6,8 +6,6 @@ classes of modules that it knows. It marks the stored tensors, and afterwards ea
 attribute `_is_hf_initialized`.
 """
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 from typing import Any

@@ -1,6 +1,6 @@
 """The ball and the hyperboloid for tensors of PyTorch."""
 
-# mypy: disable-error-code="import-not-found, misc, untyped-decorator"
+# mypy: disable-error-code="untyped-decorator"
 
 from __future__ import annotations
 

@@ -3,8 +3,6 @@
 midpoints.cuh has the formulas.
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 import functools

@@ -6,8 +6,6 @@ gets custom operations and branches. Export, tracing and `torch.func` can use no
 share the *portable* path, which consists of plain PyTorch operations and reads no values.
 """
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import contextlib

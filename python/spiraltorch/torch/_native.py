@@ -1,8 +1,6 @@
 """Calls of the core on PyTorch's memory. On a GPU they run on PyTorch's current stream and take
 memory from its allocator."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import functools

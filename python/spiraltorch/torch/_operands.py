@@ -1,7 +1,5 @@
 """Types and shapes of operands. Points are along the last axis, and the others are broadcast."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import functools

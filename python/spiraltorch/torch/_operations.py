@@ -1,7 +1,5 @@
 """Chooses what computes an operation: a kernel, a custom operation or PyTorch's own operations."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import functools

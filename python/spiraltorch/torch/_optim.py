@@ -1,7 +1,5 @@
 """Optimisers that follow each parameter's manifold."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import functools

@@ -4,8 +4,6 @@ Unlike `_pairs`, it never waits for the GPU, because a kernel recomputes the clo
 pairs.cuh has the formulas.
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 import functools

@@ -1,7 +1,5 @@
 """Pairwise distances by a float64 matrix product, for cases that have no CPU kernel."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 from typing import TYPE_CHECKING

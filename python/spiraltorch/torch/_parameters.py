@@ -1,7 +1,5 @@
 """Parameters that lie on a manifold."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import copy

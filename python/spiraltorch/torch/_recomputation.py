@@ -5,8 +5,6 @@ constant. With `create_graph=True` such a pass therefore evaluates the formula a
 autograd differentiate that.
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any

@@ -3,8 +3,6 @@
 `_loading` describes how such loaders work.
 """
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 from typing import Any

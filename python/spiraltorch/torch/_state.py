@@ -1,7 +1,5 @@
 """Weights of this library's modules under PyTorch's names and in its layouts."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import math

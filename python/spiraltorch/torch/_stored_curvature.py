@@ -1,6 +1,6 @@
 """How a manifold keeps its curvature, and how that is saved, loaded, moved and replaced."""
 
-# mypy: disable-error-code="import-not-found, misc, untyped-decorator"
+# mypy: disable-error-code="untyped-decorator"
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """Top-k selection with the signature of `torch.topk`."""
 
-# mypy: disable-error-code="import-not-found, misc, untyped-decorator"
+# mypy: disable-error-code="untyped-decorator"
 
 from __future__ import annotations
 

@@ -1,7 +1,5 @@
 """A stand-in for `torch.jit.script`, which geoopt needs and PyTorch 2.16 no longer has."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import contextlib

@@ -1,8 +1,6 @@
 """Optimisers for points of any manifold. Weight decay and the initial momentum behave as in
 geoopt."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import sys

@@ -1,7 +1,5 @@
 """Tensors and parameters with their manifold."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 from typing import Any, ClassVar

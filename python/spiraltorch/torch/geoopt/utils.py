@@ -1,7 +1,5 @@
 """geoopt's helpers for shapes."""
 
-# mypy: disable-error-code="import-not-found"
-
 from __future__ import annotations
 
 from typing import Any

@@ -5,8 +5,6 @@ constant. The result is the values' centroid (Law et al. 2019). So PyTorch's fus
 the work, on queries whose time is negated, and its sums are scaled back onto the hyperboloid.
 """
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import math

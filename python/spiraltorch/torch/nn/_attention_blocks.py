@@ -4,8 +4,6 @@ It takes the queries in blocks, and computes each block again in the backward pa
 is a function of a few random numbers for each query and key, so both passes have the same one.
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 import functools

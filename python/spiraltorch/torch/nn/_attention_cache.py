@@ -4,8 +4,6 @@ The other implementations write new rows for all keys and values. This one multi
 tensors where they lie, and takes the heads that share a key as the rows of one product.
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 import itertools

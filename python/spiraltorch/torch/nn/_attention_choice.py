@@ -8,8 +8,6 @@ side by side (batch, queries, heads · (1 + n)). These modules compute them:
 - `_half_attention` in float16 with the GPU's kernels, and `_half_formula` without them.
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 import functools

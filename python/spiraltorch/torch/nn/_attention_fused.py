@@ -1,7 +1,5 @@
 """Attention in float32 or float64 by PyTorch's fused kernels, on queries with a negated time."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import contextlib

@@ -1,7 +1,5 @@
 """The masks of attention, as numbers that are added to the scores."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import math

@@ -1,7 +1,5 @@
 """The options of one call of attention, and the limits up to which each type is accurate."""
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 import math

@@ -8,8 +8,6 @@ They cancel far from the origin, and are therefore float64. An export with given
 another form, which does not cancel.
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, NamedTuple

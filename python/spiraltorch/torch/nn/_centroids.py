@@ -1,7 +1,5 @@
 """Centroids (Law et al. 2019), which are weighted sums of points scaled onto the hyperboloid."""
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """The energy of entailment cones (Ganea et al. 2018; Desai et al. 2023)."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import itertools

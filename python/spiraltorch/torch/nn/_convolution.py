@@ -1,7 +1,5 @@
 """Convolution and pooling on the hyperboloid (Bdeir et al. 2024), with channels last."""
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any

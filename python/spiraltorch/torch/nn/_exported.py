@@ -10,8 +10,6 @@ few and cheap:
 - Centroids are merged in Klein coordinates, as variances are (Chan et al. 1979). Nothing cancels.
 """
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import math

@@ -5,8 +5,6 @@ PyTorch's matrix product or convolution into one autograd function. Every other 
 formula, and so does a backward pass that has to be differentiable.
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 import ctypes

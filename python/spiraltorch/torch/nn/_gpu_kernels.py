@@ -5,8 +5,6 @@ tensors here. Operands may have half precision, and a result in half precision i
 matrix product (see `_products`).
 """
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import functools

@@ -4,8 +4,6 @@ One kernel writes the rows for PyTorch's attention, and another scales its sums 
 hyperboloid. `_half_formula` has the same steps in PyTorch's operations, and explains the token.
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, NamedTuple

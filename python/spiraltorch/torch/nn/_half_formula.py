@@ -6,8 +6,6 @@ That factor travels from one end of PyTorch's attention to the other as the grad
 a tensor whose values are never read.
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, NamedTuple

@@ -1,7 +1,5 @@
 """A classifier of Euclidean features that takes the place of `torch.nn.Linear`."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 from typing import Any

@@ -3,8 +3,6 @@
 Points of the ball are mapped to the hyperboloid first.
 """
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any

@@ -1,8 +1,6 @@
 """A trained head for inference, in which all terms that depend only on the weights are
 precomputed."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 from typing import Any

@@ -1,7 +1,5 @@
 """What all layers share: their manifold, and the checks of arguments and points."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import numbers

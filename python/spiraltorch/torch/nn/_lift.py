@@ -1,7 +1,5 @@
 """Points of the hyperboloid from their spatial coordinates."""
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, NamedTuple

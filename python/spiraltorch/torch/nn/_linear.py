@@ -1,7 +1,5 @@
 """The linear layer of the hyperboloid."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any

@@ -4,8 +4,6 @@ The operands have the same names as in `_logit_formula`. A variable `by_x` holds
 respect to x.
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 import math

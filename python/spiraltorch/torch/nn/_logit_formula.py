@@ -4,8 +4,6 @@
 distances from the origin. `gain` scales all logits, and `gains` scales the logits of each point.
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 from typing import Any

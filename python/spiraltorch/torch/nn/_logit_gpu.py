@@ -4,8 +4,6 @@ The type of a product must be chosen before it is computed. So one kernel first 
 and the hyperplanes, and the host waits for the largest t·cosh a (see `FLOAT32_LIMIT`).
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 from typing import Any

@@ -4,8 +4,6 @@ A variable `by_x` holds the gradient with respect to x. In `notes`, the forward 
 numbers for each row and each hyperplane, which the backward kernel reads.
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 import math

@@ -1,7 +1,5 @@
 """Turns the input and the parameters of a layer into points and hyperplanes at curvature −1."""
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 import math

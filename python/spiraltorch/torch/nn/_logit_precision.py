@@ -1,7 +1,5 @@
 """Chooses the type of the matrix product in a layer of hyperplanes."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import math

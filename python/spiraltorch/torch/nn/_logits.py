@@ -14,8 +14,6 @@ This module chooses the implementation:
 - `_logit_kernels` computes them fastest, for float32 operands on the CPU or a GPU.
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 import math

@@ -1,7 +1,5 @@
 """Losses on points of the hyperboloid or the ball."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import math

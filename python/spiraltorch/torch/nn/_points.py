@@ -1,7 +1,5 @@
 """Functions of points of the hyperboloid: making them, concatenation and centroids."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 from typing import TYPE_CHECKING

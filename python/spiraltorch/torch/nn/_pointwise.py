@@ -1,7 +1,5 @@
 """Layers that make or change one point at a time, without mixing its coordinates."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """The curvature of a manifold for one call of a layer, with the powers that formulas use."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import math

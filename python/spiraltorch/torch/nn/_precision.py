@@ -1,7 +1,5 @@
 """Chooses the floating-point type of a computation from its operands."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 from typing import Any

@@ -7,8 +7,6 @@ weight is the bias, and zeros. Checked points never have half precision, so thei
 apart from operands.
 """
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 import weakref

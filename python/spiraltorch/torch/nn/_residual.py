@@ -1,7 +1,5 @@
 """The residual connection of the hyperboloid."""
 
-# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
-
 from __future__ import annotations
 
 import functools

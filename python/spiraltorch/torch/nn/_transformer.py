@@ -1,7 +1,5 @@
 """A transformer's encoder layer on the hyperboloid."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any

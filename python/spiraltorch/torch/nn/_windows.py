@@ -1,7 +1,5 @@
 """The sliding windows of convolution and pooling."""
 
-# mypy: disable-error-code="import-not-found"
-
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple

@@ -4,8 +4,6 @@ Their operations need only `_curvature`, and call no public method. So they serv
 `math` too, and a subclass that overrides one of them changes no other.
 """
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import functools

@@ -1,7 +1,5 @@
 """The base class of manifolds, with the methods that derive from a subclass's own."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import abc

@@ -1,7 +1,5 @@
 """Euclidean space."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 from typing import Any

@@ -1,6 +1,6 @@
 """The hyperboloid with geoopt's methods."""
 
-# mypy: disable-error-code="import-not-found, misc, override"
+# mypy: disable-error-code="override"
 
 from __future__ import annotations
 

@@ -1,7 +1,5 @@
 """The hyperboloid's operations as functions of `k`, its squared radius."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 import functools

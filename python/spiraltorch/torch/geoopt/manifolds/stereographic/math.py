@@ -1,7 +1,5 @@
 """The ball's operations as functions of the curvature `k`. Their results are not projected."""
 
-# mypy: disable-error-code="import-not-found, misc"
-
 from __future__ import annotations
 
 from typing import Any
