@@ -42,7 +42,7 @@ def geometry(
 @torch.library.custom_op(
     "spiraltorch::geometry_backward",
     mutates_args=(),
-    schema=f"({_ARGUMENTS}, bool[] wanted, Tensor arriving) -> Tensor[]",
+    schema=f"({_ARGUMENTS}, bool[] wanted, Tensor grad_output) -> Tensor[]",
 )
 def _geometry_backward(
     name: str,
@@ -50,7 +50,7 @@ def _geometry_backward(
     curvature: float,
     operands: list[torch.Tensor],
     wanted: list[bool],
-    arriving: torch.Tensor,
+    grad_output: torch.Tensor,
 ) -> list[torch.Tensor]:
     """Returns the requested gradients with respect to the operands."""
 
@@ -59,9 +59,9 @@ def _geometry_backward(
         found = gradients(operation, given, wanted, own_arriving)
         return [gradient for gradient in found if gradient is not None]
 
-    if arriving.ndim < 3:
-        return of_matrices(arriving, *operands)
-    batch = [of_matrices(*own) for own in zip(arriving, *operands, strict=True)]
+    if grad_output.ndim < 3:
+        return of_matrices(grad_output, *operands)
+    batch = [of_matrices(*own) for own in zip(grad_output, *operands, strict=True)]
     return [torch.stack(parts) for parts in zip(*batch, strict=True)]
 
 
@@ -74,7 +74,7 @@ def _empty_result(name: str, rim: Any, curvature: Any, operands: Any) -> Any:
 
 @_geometry_backward.register_fake
 def _empty_gradients(
-    name: str, rim: Any, curvature: Any, operands: Any, wanted: Any, arriving: Any
+    name: str, rim: Any, curvature: Any, operands: Any, wanted: Any, grad_output: Any
 ) -> Any:
     return [
         x.new_empty(x.shape) for x, is_wanted in zip(operands, wanted, strict=True) if is_wanted
@@ -87,8 +87,8 @@ def _save(ctx: Any, inputs: Any, output: Any) -> None:
     ctx.save_for_backward(*operands)
 
 
-def _backward(ctx: Any, arriving: torch.Tensor) -> Any:
-    found = iter(_geometry_backward(*ctx.call, list(ctx.saved_tensors), ctx.wanted, arriving))
+def _backward(ctx: Any, grad_output: torch.Tensor) -> Any:
+    found = iter(_geometry_backward(*ctx.call, list(ctx.saved_tensors), ctx.wanted, grad_output))
     return None, None, None, [next(found) if is_wanted else None for is_wanted in ctx.wanted]
 
 

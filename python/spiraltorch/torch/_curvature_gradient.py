@@ -37,7 +37,7 @@ def curvature_gradient(
 
 
 def radial_parts(
-    x: torch.Tensor, arriving: torch.Tensor, are_points: bool
+    x: torch.Tensor, grad_output: torch.Tensor, are_points: bool
 ) -> tuple[torch.Tensor, torch.Tensor]:
     """The norms of the rows of x, and the gradient's components along them, in float64. Only points
     need exact norms, because they can be near the boundary."""
@@ -47,5 +47,5 @@ def radial_parts(
         norms.sqrt_()
     else:
         norms.copy_(torch.linalg.vector_norm(x, dim=-1, keepdim=True))
-    _torch_dot(dense(arriving), x, products)
+    _torch_dot(dense(grad_output), x, products)
     return norms, products.div_(norms).masked_fill_(norms == 0, 0)

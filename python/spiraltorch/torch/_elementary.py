@@ -52,9 +52,9 @@ class _Norm(torch.autograd.Function):
         return length
 
     @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
+    def backward(ctx: Any, grad_output: Tensor) -> Any:
         x, length = ctx.saved_tensors
-        return x * (arriving / length.masked_fill(length == 0, math.inf))
+        return x * (grad_output / length.masked_fill(length == 0, math.inf))
 
 
 def norm(x: Tensor) -> Tensor:

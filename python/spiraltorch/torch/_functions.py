@@ -81,26 +81,26 @@ def gradients(
     operation: Call,
     operands: Sequence[torch.Tensor],
     wanted: Sequence[bool],
-    arriving: torch.Tensor,
+    grad_output: torch.Tensor,
     result: torch.Tensor | None = None,
 ) -> list[torch.Tensor | None]:
     """Returns the gradients with respect to the operands, or None for those not wanted. They are
     not summed over broadcast axes."""
     name, rim, curvature, layout = operation
-    if layout is None or (name == "dist_matrix" and rim is None and arriving.is_cuda):
+    if layout is None or (name == "dist_matrix" and rim is None and grad_output.is_cuda):
         space = _bridge.space_of(rim, curvature)
 
         def run(own: list[Tensor]) -> list[Tensor | None]:
             return _bridge.gradients(space, name, own[:-1], own[-1], wanted)
 
-        return call(run, (*operands, arriving))
+        return call(run, (*operands, grad_output))
     found = [
-        arriving.new_empty(shape) if is_wanted else None
+        grad_output.new_empty(shape) if is_wanted else None
         for shape, is_wanted in zip(layout.gradients, wanted, strict=True)
     ]
     if result is not None and _is_faster_with_result(name, operands[0]):
         operands = (*operands, result)
-    _torch_backward(gpu_of(arriving), name, rim, curvature, operands, dense(arriving), found)
+    _torch_backward(gpu_of(grad_output), name, rim, curvature, operands, dense(grad_output), found)
     return found
 
 
@@ -108,23 +108,23 @@ def _with_curvature_gradient(
     operation: Call,
     operands: Sequence[torch.Tensor],
     wanted: Sequence[bool],
-    arriving: torch.Tensor,
+    grad_output: torch.Tensor,
     result: torch.Tensor | None,
 ) -> list[Any]:
     """Returns the gradient with respect to the curvature, then those of the wanted operands.
     Passing `result` saves a forward pass."""
     name, rim, curvature, layout = operation
     if name in _RADIAL and rim and layout and not wanted[0] and operands[0].shape[-1] > 1:
-        norms, along = radial_parts(operands[0], arriving, name != "expmap0")
+        norms, along = radial_parts(operands[0], grad_output, name != "expmap0")
         on_ray = name, rim, curvature, layout_of(name, False, norms.shape)
         return [_with_curvature_gradient(on_ray, [norms], wanted, along, None)[0], None]
 
     powers = _bridge.OPERATIONS[name]
     needed = [bool(n) or is_wanted for n, is_wanted in zip(powers.operands, wanted, strict=True)]
-    found = gradients(operation, operands, needed, arriving, result)
+    found = gradients(operation, operands, needed, grad_output, result)
     if result is None:
-        result = evaluate(operation, operands) if powers.result else arriving
-    slope = curvature_gradient(name, curvature, (*operands, result), (*found, arriving))
+        result = evaluate(operation, operands) if powers.result else grad_output
+    slope = curvature_gradient(name, curvature, (*operands, result), (*found, grad_output))
     return [
         slope,
         *(by if is_wanted else None for by, is_wanted in zip(found, wanted, strict=True)),
@@ -156,25 +156,27 @@ class _Apply(torch.autograd.Function):
         return result
 
     @staticmethod
-    def backward(ctx: Any, arriving: torch.Tensor) -> Any:
+    def backward(ctx: Any, grad_output: torch.Tensor) -> Any:
         operation, curvature = ctx.call
         saved, wanted = ctx.saved_tensors, ctx.needs_input_grad[2:]
         operands, given = saved[: len(wanted)], saved[-len(wanted) :]
         if forward_ad._current_level >= 0:
-            _refuse_tangents(operation[0], "gradient", arriving)
+            _refuse_tangents(operation[0], "gradient", grad_output)
 
         (result, version), ctx.result = ctx.result or (None, 0), None
-        if needs_formula(arriving):
-            formula = functools.partial(_recomputed, operation, arriving.dtype)
+        if needs_formula(grad_output):
+            formula = functools.partial(_recomputed, operation, grad_output.dtype)
             inputs = curvature, *operands
-            return None, *gradients_by_formula(formula, inputs, ctx.needs_input_grad[1:], arriving)
+            return None, *gradients_by_formula(
+                formula, inputs, ctx.needs_input_grad[1:], grad_output
+            )
 
         if operation[3] is not None:  # hooks may have changed the operands' strides
             given = [x.contiguous() for x in given]
         result = result if result is not None and result._version == version else None
         if not ctx.needs_input_grad[1]:
-            return None, None, *gradients(operation, given, wanted, arriving, result)
-        slope, *found = _with_curvature_gradient(operation, given, wanted, arriving, result)
+            return None, None, *gradients(operation, given, wanted, grad_output, result)
+        slope, *found = _with_curvature_gradient(operation, given, wanted, grad_output, result)
         return None, torch.full_like(curvature, slope), *found
 
 

@@ -230,14 +230,14 @@ def add_up(
     first: Tensor | None = None,
     second: Tensor | None = None,
     *,
-    by_weight: Tensor | None = None,
+    grad_weight: Tensor | None = None,
     whole: Tensor | None = None,
 ) -> float | Tensor:
     """Adds partial sums into two vectors and the gradient of a scalar weight, or into `whole`.
     Returns the gradient with respect to log κ, which is 0 for a fixed curvature."""
     if sums is None:
         return 0.0
-    by_log_kappa = None if type(kappa) is float else sums.new_empty((), dtype=torch.float32)
+    grad_log_kappa = None if type(kappa) is float else sums.new_empty((), dtype=torch.float32)
     grid = _grid_of_totals(*sums.shape)
     launch(
         "common.totals",
@@ -247,8 +247,8 @@ def add_up(
         length=(grid.width - _SCALAR_SUMS) // 2,
         first=first,
         second=second,
-        by_log_kappa=by_log_kappa,
-        by_weight=by_weight,
+        grad_log_kappa=grad_log_kappa,
+        grad_weight=grad_weight,
         whole=whole,
     )
-    return 0.0 if by_log_kappa is None else by_log_kappa
+    return 0.0 if grad_log_kappa is None else grad_log_kappa

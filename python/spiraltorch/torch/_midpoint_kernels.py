@@ -94,8 +94,8 @@ class _Midpoint(torch.autograd.Function):
         if needs_formula(grad_output) or not is_readable:
             formula, inputs = functools.partial(_recomputed, rim, kappa), (curvature, x, weights)
             return None, None, *gradients_by_formula(formula, inputs, wanted, grad_output)
-        by_log_kappa, grad_x, grad_weights = _gradients(rim, kappa, wanted, grad_output, *saved)
-        grad_curvature = (by_log_kappa / -kappa).view(curvature.shape) if wanted[0] else None
+        grad_log_kappa, grad_x, grad_weights = _gradients(rim, kappa, wanted, grad_output, *saved)
+        grad_curvature = (grad_log_kappa / -kappa).view(curvature.shape) if wanted[0] else None
         return None, None, grad_curvature, grad_x, grad_weights
 
 

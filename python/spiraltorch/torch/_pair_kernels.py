@@ -27,7 +27,7 @@ from ._gpu import (
 )
 from ._recomputation import gradients_by_formula, needs_formula
 
-_NOTES = 4  # numbers for each point, as in pairs.cuh
+_SAVED = 4  # numbers for each point, as in pairs.cuh
 _TERMS = 3
 
 
@@ -37,10 +37,10 @@ def _distances(
     """Returns the distances, and what their gradients need. `rim` is 0 for the hyperboloid."""
     rows, columns, dim = x.shape[0], y.shape[0], x.shape[1] - (rim == 0)
     coordinates = x.new_empty((columns + rows, dim), dtype=torch.float64)
-    notes = coordinates.new_empty((_NOTES, columns + rows))
+    saved = coordinates.new_empty((_SAVED, columns + rows))
     launch(
         "pairs.describe_points", x, grid_of(columns + rows, dim),
-        x=x, y=y, kappa=kappa, rim=rim, coordinates=coordinates, notes=notes, columns=columns,
+        x=x, y=y, kappa=kappa, rim=rim, coordinates=coordinates, saved=saved, columns=columns,
     )  # fmt: skip
 
     products = torch.mm(coordinates[columns:], coordinates[:columns].t())
@@ -48,40 +48,40 @@ def _distances(
     sines = torch.empty_like(distances) if is_recorded else None
     launch(
         "pairs.distances", x, tiles,
-        x=x, y=y, kappa=kappa, notes=notes, products=products, distances=distances, sines=sines,
+        x=x, y=y, kappa=kappa, saved=saved, products=products, distances=distances, sines=sines,
         dim=dim, bands=tiles.bands,
     )  # fmt: skip
-    return distances, coordinates, notes, sines
+    return distances, coordinates, saved, sines
 
 
 def _gradients(
-    rim: float, kappa: Kappa, wanted: Any, arriving: Tensor, *saved: Tensor
+    rim: float, kappa: Kappa, wanted: Any, grad_output: Tensor, *tensors: Tensor
 ) -> tuple[Any, ...]:
     """Returns the gradients with respect to log κ, x and y."""
-    x, y, coordinates, notes, sines = saved
+    x, y, coordinates, saved, sines = tensors
     (rows, columns), is_learnable = sines.shape, wanted[0]
-    tiles, weights = tiles_of(rows, columns, False), notes.new_empty(sines.shape)
-    of_x = notes.new_empty((rows, _TERMS * tiles.strips))
-    of_y = notes.new_empty((columns, _TERMS * tiles.bands))
+    tiles, weights = tiles_of(rows, columns, False), saved.new_empty(sines.shape)
+    of_x = saved.new_empty((rows, _TERMS * tiles.strips))
+    of_y = saved.new_empty((columns, _TERMS * tiles.bands))
     launch(
         "pairs.distances_gradient", x, tiles,
-        kappa=kappa, notes=notes, sines=sines, arriving=arriving, weights=weights,
+        kappa=kappa, saved=saved, sines=sines, grad_output=grad_output, weights=weights,
         of_x=of_x, of_y=of_y, is_learnable=is_learnable, bands=tiles.bands,
     )  # fmt: skip
 
     # The curvature's gradient is derived from those of both operands.
     with_y = torch.mm(weights, coordinates[:columns]) if is_learnable or wanted[1] else None
     with_x = torch.mm(weights.t(), coordinates[columns:]) if is_learnable or wanted[2] else None
-    by_x = x.new_empty(x.shape) if wanted[1] else None
-    by_y = y.new_empty(y.shape) if wanted[2] else None
+    grad_x = x.new_empty(x.shape) if wanted[1] else None
+    grad_y = y.new_empty(y.shape) if wanted[2] else None
     grid = grid_of(columns + rows, coordinates.shape[1])
     sums = partial_sums(x, grid, kappa)
     launch(
         "pairs.finish_gradient", x, grid,
         x=x, y=y, kappa=kappa, rim=rim, coordinates=coordinates, of_x=of_x, of_y=of_y,
-        with_y=with_y, with_x=with_x, by_x=by_x, by_y=by_y, sums=sums, columns=columns,
+        with_y=with_y, with_x=with_x, grad_x=grad_x, grad_y=grad_y, sums=sums, columns=columns,
     )  # fmt: skip
-    return add_up(sums, kappa), by_x, by_y
+    return add_up(sums, kappa), grad_x, grad_y
 
 
 def _recomputed(rim: float, kappa: Kappa, curvature: Any, x: Tensor, y: Tensor) -> Tensor:
@@ -100,20 +100,24 @@ class _Distances(torch.autograd.Function):
         return distances
 
     @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
+    def backward(ctx: Any, grad_output: Tensor) -> Any:
         (rim, kappa, curvature), wanted = ctx.call, ctx.needs_input_grad[2:]
         x, y, *results = saved = ctx.saved_tensors
 
         # Saved-tensor hooks may return the tensors in another dtype.
         has_types = [each.dtype.itemsize for each in saved] == [4, 4, 8, 8, 4]
-        if needs_formula(arriving) or not (
-            has_types and has_gpu_kernel(arriving, x, y, results[2])
+        if needs_formula(grad_output) or not (
+            has_types and has_gpu_kernel(grad_output, x, y, results[2])
         ):
             formula = functools.partial(_recomputed, rim, kappa)
-            return None, None, *gradients_by_formula(formula, (curvature, x, y), wanted, arriving)
-        by_log_kappa, by_x, by_y = _gradients(rim, kappa, wanted, arriving, *saved)
-        by_curvature = (by_log_kappa / -kappa).view(curvature.shape) if wanted[0] else None
-        return None, None, by_curvature, by_x, by_y
+            return (
+                None,
+                None,
+                *gradients_by_formula(formula, (curvature, x, y), wanted, grad_output),
+            )
+        grad_log_kappa, grad_x, grad_y = _gradients(rim, kappa, wanted, grad_output, *saved)
+        grad_curvature = (grad_log_kappa / -kappa).view(curvature.shape) if wanted[0] else None
+        return None, None, grad_curvature, grad_x, grad_y
 
 
 def distances_on_gpu(

@@ -19,12 +19,12 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
 
-def needs_formula(arriving: Tensor) -> bool:
+def needs_formula(grad_output: Tensor) -> bool:
     """Returns whether this backward pass is recorded or has batched gradients, as in a vectorised
     Jacobian. Batched gradients have no storage for a kernel and allow no in-place operations."""
     if torch.compiler.is_compiling():
         return False
-    return bool(torch.is_grad_enabled() or not torch._C._has_storage(arriving))
+    return bool(torch.is_grad_enabled() or not torch._C._has_storage(grad_output))
 
 
 def _alias(x: Tensor) -> Tensor:
@@ -34,7 +34,7 @@ def _alias(x: Tensor) -> Tensor:
 
 
 def gradients_by_formula(
-    formula: Callable[..., Any], inputs: Sequence[Any], is_wanted: Sequence[bool], arriving: Any
+    formula: Callable[..., Any], inputs: Sequence[Any], is_wanted: Sequence[bool], grad_output: Any
 ) -> tuple[Tensor | None, ...]:
     """The gradients of `formula(*inputs)` with respect to the wanted inputs, and None for others.
 
@@ -48,11 +48,11 @@ def gradients_by_formula(
 
     # If there are several results, some may be constants.
     if not isinstance(results, Tensor):
-        pairs = [(y, g) for y, g in zip(results, arriving, strict=True) if y.requires_grad]
-        results, arriving = zip(*pairs, strict=True)
+        pairs = [(y, g) for y, g in zip(results, grad_output, strict=True) if y.requires_grad]
+        results, grad_output = zip(*pairs, strict=True)
     leaves = [x for x, wanted in zip(views, is_wanted, strict=True) if wanted]
     options = {"create_graph": is_recorded, "allow_unused": True}
-    found = iter(torch.autograd.grad(results, leaves, arriving, **options))
+    found = iter(torch.autograd.grad(results, leaves, grad_output, **options))
     return tuple(next(found) if wanted else None for wanted in is_wanted)
 
 
@@ -88,11 +88,11 @@ class _SecondDerivative(torch.autograd.Function):
         return result.detach()
 
     @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
+    def backward(ctx: Any, grad_output: Tensor) -> Any:
         if torch.is_grad_enabled():  # PyTorch's own backward pass takes batched gradients
             inputs, wanted = ctx.saved_tensors, ctx.needs_input_grad[2:]
-            return None, None, *gradients_by_formula(ctx.formula, inputs, wanted, arriving)
-        return arriving, *(None for _ in ctx.needs_input_grad[1:])
+            return None, None, *gradients_by_formula(ctx.formula, inputs, wanted, grad_output)
+        return grad_output, *(None for _ in ctx.needs_input_grad[1:])
 
 
 def with_second_derivative(

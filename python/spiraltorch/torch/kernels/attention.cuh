@@ -34,27 +34,27 @@ DEVICE void attention_rows(const Call& c) {
   });
 }
 
-// For keys, `totals` has the sum of the arriving gradients over the tokens after the first.
+// For keys, `totals` has the sum of the gradients of the rows over the tokens after the first.
 template <class Call>
 DEVICE void attention_rows_gradient(const Call& c) {
   const float offset = 1 / value_of(c.kappa), factor = c.gain ? c.gain.at(0) : 1;
-  double rates = 0, by_gain = 0;
+  double rates = 0, grad_gain = 0;
   each_row(c.rows, [&](i32 i) {
     const HeadOfToken place(i, c.heads, c.tokens);
     const bool is_first = c.totals && place.token == place.first_token;
-    const Matrix<float> from = is_first ? c.totals : c.arriving;
+    const Matrix<float> from = is_first ? c.totals : c.grad_output;
     const i32 row = is_first ? place.group(c.heads) : i;
     const float sign = is_first ? -1 : 1, g_time = from.get(row, 0) * sign;
     const Row<float> g = load<float>(from.last(row, c.width)) * sign,
                      x = load<float>(c.space.row(i));
 
     const float time = sqrt(offset + dot(x, x)), rate = (c.gain ? -factor : 1) * g_time / time;
-    store(c.by_space.row(i), fused(x, rate, g * factor));
+    store(c.grad_space.row(i), fused(x, rate, g * factor));
     rates += rate;
-    by_gain += dot(g, x) - g_time * time;
+    grad_gain += dot(g, x) - g_time * time;
   });
-  store_sum(c.sums, kByLogKappa, rates * offset / -2);
-  store_sum(c.sums, kByWeight, by_gain);
+  store_sum(c.sums, kGradLogKappa, rates * offset / -2);
+  store_sum(c.sums, kGradWeight, grad_gain);
 }
 
 // Attention in float16. A row has the spatial coordinates, then columns for the time, then zeros.
@@ -175,8 +175,8 @@ DEVICE void half_rows_gradient(const Call& c) {
   write_row_gradients(c, kQuery, c.q, c.grad_queries, c.grad_q, c.query_tokens, sums);
   write_row_gradients(c, kKey, c.k, c.grad_keys, c.grad_k, c.key_tokens, sums);
   write_row_gradients(c, kValue, c.v, c.grad_values, c.grad_v, c.key_tokens, sums);
-  store_sum(c.sums, kByLogKappa, sums.rates / (-2 * value_of(c.kappa)));
-  store_sum(c.sums, kByWeight, sums.grad_gain);
+  store_sum(c.sums, kGradLogKappa, sums.rates / (-2 * value_of(c.kappa)));
+  store_sum(c.sums, kGradWeight, sums.grad_gain);
 }
 
 // A weighted sum of values, and the factor that scales it onto the hyperboloid of curvature −1. A
@@ -261,8 +261,9 @@ DEVICE void half_heads_gradient(const Call& c) {
     if (c.grad_weighted) {
       const float scale = scale_for(known, bound);
       store(c.grad_weighted.part(i, 0, c.width), grad_space * scale);
-      fill(c.grad_weighted.part(i, c.width, c.grad_weighted.cols - c.width),
-           [&](i32 j) { return j == 0 ? grad_time * scale : j == 1 ? grad_weight * scale : 0.0F; });
+      fill(c.grad_weighted.part(i, c.width, c.grad_weighted.cols - c.width), [&](i32 j) {
+        return j == 0 ? grad_time * scale : j == 1 ? grad_weight * scale : 0.0F;
+      });
       if (place.token == place.first_token) c.scales.set_at(place.group(c.heads), scale);
       return;
     }
@@ -273,5 +274,5 @@ DEVICE void half_heads_gradient(const Call& c) {
       atomicMax(reinterpret_cast<u32*>(c.largest.data) + place.group(c.heads), bits_of(largest));
     }
   });
-  store_sum(c.sums, kByLogKappa, grad_log_kappa);
+  store_sum(c.sums, kGradLogKappa, grad_log_kappa);
 }

@@ -1,19 +1,19 @@
 // Batch normalisation, in double. batch_norm-inl.hpp has the same formulas for the CPU, and
 // explains them.
 //
-// `notes` holds the time of the batch's sum, the variance, and the sum's spatial coordinates at
+// `saved` holds the time of the batch's sum, the variance, and the sum's spatial coordinates at
 // curvature −1. In evaluation the running mean takes the place of the sum.
 //
 // A team only multiplies and combines rows: the point x, the batch's sum and the bias. These are
 // multiples of s, m and b, and their factors go into the scalars, which one thread computes.
 
-enum Note : i32 { kTotalTime, kVariance, kTotalSpace };
+enum Saved : i32 { kTotalTime, kVariance, kTotalSpace };
 
 // The rows of `products`, which has a column for each point: s·s, s·m and s·b.
 enum Product : i32 { kSquare, kWithMean, kWithTarget };
 
 // The rows of `slopes`, which has a column for each point. `Slopes` describes them.
-enum Slope : i32 { kByTime, kByMean, kByTarget, kFactor, kPull };
+enum Slope : i32 { kGradTime, kGradMean, kGradTarget, kFactor, kPull };
 
 // Sums over the points: the gradients with respect to the stretch, m₀, b₀ and m·b; Σ pull·t; and
 // Σ (output gradient)·output. The gradients with respect to m and b and Σ pull·s follow them.
@@ -44,7 +44,7 @@ struct Vectors {
 
 template <class Call>
 DEVICE Row<double> total_of(const Call& c) {
-  return load<double>(c.notes.part(0, kTotalSpace, c.width));
+  return load<double>(c.saved.part(0, kTotalSpace, c.width));
 }
 
 // Fills `batch`, and returns its rows. `variance()` may sum over the team.
@@ -59,7 +59,7 @@ DEVICE Vectors describe_batch(const Call& c, const Row<double>& total, Variance 
     Batch b;
     b.root = sqrt(value_of(c.kappa));
     b.unit = 1 / b.root;
-    b.of_total = c.is_training ? normalizing_factor(c.notes.at(kTotalTime), square, kPrecision) : 1;
+    b.of_total = c.is_training ? normalizing_factor(c.saved.at(kTotalTime), square, kPrecision) : 1;
     const double mean_square = square * b.of_total * b.of_total;
     b.mean_time = sqrt(1 + mean_square);
     b.mean_lean = 1 / (1 + b.mean_time);
@@ -183,7 +183,7 @@ DEVICE void move_points(const Call& c, const Vectors& vectors) {
     const Row<double> centred = fused(vectors.total, factors[0], x);
     store(c.result.last(i, c.width), fused(centred, factors[1], vectors.bias * factors[2]));
   });
-  c.notes.set(once(), kVariance, batch.variance);
+  c.saved.set(once(), kVariance, batch.variance);
 }
 
 // Moves the running mean to the weighted centroid of itself and the batch's mean.
@@ -210,15 +210,16 @@ template <class Call>
 DEVICE void in_evaluation(const Call& c) {
   const Row<double> mean = load<double>(c.running_mean.row()) * sqrt(value_of(c.kappa));
   move_points<false>(c, describe_batch(c, mean, [&] { return c.running_variance.at(0); }));
-  store(c.notes.part(once(), kTotalSpace, c.width), mean);
+  store(c.saved.part(once(), kTotalSpace, c.width), mean);
 }
 
 // The backward pass
 
 // Backpropagates through the translation, the scaling and the centring of one point.
 struct Slopes {
-  double by_time, by_mean, by_target;  // for t, s·m and s·b, without the path through the variance
-  double f, pull, of_mean, beta;       // `pull` is ∂r²/∂cosh r, and `of_mean` is −fα
+  double grad_time, grad_mean,
+      grad_target;                // for t, s·m and s·b, without the path through the variance
+  double f, pull, of_mean, beta;  // `pull` is ∂r²/∂cosh r, and `of_mean` is −fα
   double terms[kSums];
 
   // `raw` has the inner products of the output gradient with the point's row and both vectors.
@@ -228,31 +229,33 @@ struct Slopes {
     const Moved r(c, i, point);
 
     // g is the gradient with respect to the result at curvature −1.
-    const double g_time = c.arriving.get(i, 0) * batch.unit;
+    const double g_time = c.grad_output.get(i, 0) * batch.unit;
     const double g_mean = raw[1] * (batch.unit * batch.of_total), g_target = raw[2] * batch.ratio;
     const double g_centred = raw[0] - point.alpha * g_mean;
 
-    const double by_along = g_target * batch.target_lean + g_time;
-    const double by_f = r.with_target * by_along + g_centred;
-    double by_rho = (g_time * batch.target_time + g_target) * r.sinh + by_f * r.cosh * r.inverse;
-    if (fabs(point.radius * batch.stretch) >= kFarthest) by_rho = 0;
-    double by_cosh = (by_rho * batch.stretch - by_f * r.f * point.cosh * r.inverse) * r.inverse;
-    if (point.sinh * point.sinh <= 4 * kLeastExcess) by_cosh = 0;  // at the mean
-    const double by_alpha = -r.f * (by_along * batch.overlap + g_mean);
+    const double grad_along = g_target * batch.target_lean + g_time;
+    const double grad_f = r.with_target * grad_along + g_centred;
+    double grad_rho =
+        (g_time * batch.target_time + g_target) * r.sinh + grad_f * r.cosh * r.inverse;
+    if (fabs(point.radius * batch.stretch) >= kFarthest) grad_rho = 0;
+    double grad_cosh =
+        (grad_rho * batch.stretch - grad_f * r.f * point.cosh * r.inverse) * r.inverse;
+    if (point.sinh * point.sinh <= 4 * kLeastExcess) grad_cosh = 0;  // at the mean
+    const double grad_alpha = -r.f * (grad_along * batch.overlap + g_mean);
 
-    by_time = by_cosh * batch.mean_time + by_alpha;
-    by_mean = -(by_alpha * batch.mean_lean + by_cosh);
-    by_target = r.f * by_along;
+    grad_time = grad_cosh * batch.mean_time + grad_alpha;
+    grad_mean = -(grad_alpha * batch.mean_lean + grad_cosh);
+    grad_target = r.f * grad_along;
     f = r.f;
     pull = 2 * point.radius * r.inverse;
     of_mean = -r.f * point.alpha;
     beta = r.beta;
 
     const double lean = batch.mean_lean;
-    terms[kStretch] = by_rho * point.radius;
-    terms[kMeanTime] = by_alpha * point.with_mean * lean * lean + by_cosh * point.time;
+    terms[kStretch] = grad_rho * point.radius;
+    terms[kMeanTime] = grad_alpha * point.with_mean * lean * lean + grad_cosh * point.time;
     terms[kTargetTime] = g_time * r.cosh - g_target * (r.beta - r.cosh) * batch.target_lean;
-    terms[kBoth] = of_mean * by_along;
+    terms[kBoth] = of_mean * grad_along;
     terms[kPullTime] = pull * point.time;
     terms[kResult] = r.f * g_centred + r.beta * g_target + r.time * g_time;
   }
@@ -260,41 +263,41 @@ struct Slopes {
 
 template <class Call>
 DEVICE Vectors describe_saved_batch(const Call& c) {
-  return describe_batch(c, total_of(c), [&] { return c.notes.at(kVariance); });
+  return describe_batch(c, total_of(c), [&] { return c.saved.at(kVariance); });
 }
 
 // Writes the slopes, and each workgroup's sums.
 template <class Call>
 DEVICE void batch_slopes(const Call& c) {
   const Vectors vectors = describe_saved_batch(c);
-  Row<double> by_mean{}, by_target{}, pull{};
+  Row<double> grad_mean{}, grad_target{}, pull{};
   double sums[kSums] = {};  // over the points whose scalars this thread computes
   each_row(c.rows, [&](i32 i) {
     const Row<double> x = load<double>(c.points.last(i, c.width));
-    const Row<double> g = load<double>(c.arriving.last(i, c.width));
+    const Row<double> g = load<double>(c.grad_output.last(i, c.width));
     const Triple given{dot(g, x), dot(g, vectors.total), dot(g, vectors.bias)};
     const auto factors = once_per_row(i, c.rows, given, [&](i32 row, const Triple& raw) {
       const Slopes slopes(c, row, raw);
-      c.slopes.put(kByTime, row, slopes.by_time);
-      c.slopes.put(kByMean, row, slopes.by_mean);
-      c.slopes.put(kByTarget, row, slopes.by_target);
+      c.slopes.put(kGradTime, row, slopes.grad_time);
+      c.slopes.put(kGradMean, row, slopes.grad_mean);
+      c.slopes.put(kGradTarget, row, slopes.grad_target);
       c.slopes.put(kFactor, row, slopes.f);
       c.slopes.put(kPull, row, slopes.pull);
 #pragma unroll
       for (i32 kind = 0; kind < kSums; ++kind) sums[kind] += slopes.terms[kind];
-      return array_of(slopes.of_mean * batch.unit, slopes.by_mean * batch.root,
-                      slopes.beta * batch.unit, slopes.by_target * batch.root,
+      return array_of(slopes.of_mean * batch.unit, slopes.grad_mean * batch.root,
+                      slopes.beta * batch.unit, slopes.grad_target * batch.root,
                       slopes.pull * batch.root);
     });
-    by_mean = fused(g, factors[0], fused(x, factors[1], by_mean));
-    by_target = fused(g, factors[2], fused(x, factors[3], by_target));
+    grad_mean = fused(g, factors[0], fused(x, factors[1], grad_mean));
+    grad_target = fused(g, factors[2], fused(x, factors[3], grad_target));
     pull = fused(x, factors[4], pull);
   });
 
 #pragma unroll
   for (i32 kind = 0; kind < kSums; ++kind) store_sum(c.sums, kind, team_sum(sums[kind]));
-  store_sums(c.sums, kSums, c.width, by_mean);
-  store_sums(c.sums, kSums + c.width, c.width, by_target);
+  store_sums(c.sums, kSums, c.width, grad_mean);
+  store_sums(c.sums, kSums + c.width, c.width, grad_target);
   store_sums(c.sums, kSums + 2 * c.width, c.width, pull);
 }
 
@@ -302,23 +305,23 @@ DEVICE void batch_slopes(const Call& c) {
 // log √κ.
 template <class Call>
 DEVICE double bias_gradient(const Call& c, const Vectors& vectors) {
-  Row<double> by_target = load<double>(c.totals.part(0, kSums + c.width, c.width));
-  by_target = fused(vectors.total, c.totals.at(kBoth) * batch.of_total, by_target);
-  by_target =
-      fused(vectors.bias, c.totals.at(kTargetTime) / batch.target_time * batch.of_bias, by_target);
+  Row<double> grad_target = load<double>(c.totals.part(0, kSums + c.width, c.width));
+  grad_target = fused(vectors.total, c.totals.at(kBoth) * batch.of_total, grad_target);
+  grad_target = fused(vectors.bias, c.totals.at(kTargetTime) / batch.target_time * batch.of_bias,
+                      grad_target);
 
   const Row<double> v = vectors.bias * batch.root;
-  const double shift = batch.shift, along = dot(by_target, v);
+  const double shift = batch.shift, along = dot(grad_target, v);
   const double bend = shift > 1e-4 ? (batch.target_time - batch.ratio) / (shift * shift) : 1.0 / 3;
-  store(c.by_bias.row(once()), fused(v, bend * along, by_target * batch.ratio) * batch.root);
+  store(c.grad_bias.row(once()), fused(v, bend * along, grad_target * batch.ratio) * batch.root);
   return along * batch.target_time;
 }
 
 // What reaches every point through the batch's statistics.
 struct Feedback {
-  double by_variance, by_square;  // `by_square` is for a point's squared distance
-  double of_total, of_bias;       // the multiples of both vectors in the gradient with respect to m
-  double along;                   // the inner product of that gradient with m
+  double grad_variance, grad_square;  // `grad_square` is for a point's squared distance
+  double of_total, of_bias;  // the multiples of both vectors in the gradient with respect to m
+  double along;              // the inner product of that gradient with m
 };
 __shared__ Feedback feedback;
 
@@ -328,19 +331,19 @@ DEVICE Row<double> mean_gradient(const Call& c, const Vectors& vectors) {
   const Row<double> direct = load<double>(c.totals.part(0, kSums, c.width));
   const Row<double> pull = load<double>(c.totals.part(0, kSums + 2 * c.width, c.width));
   const auto gradient_of = [&](const Feedback& f) {
-    const Row<double> of_points = fused(pull, -f.by_square, direct);
+    const Row<double> of_points = fused(pull, -f.grad_square, direct);
     return fused(vectors.total, f.of_total, fused(vectors.bias, f.of_bias, of_points));
   };
 
   // The stretch depends on the weight, and in training on the squared distances.
   once_per_workgroup([&] {
-    const double by_stretch = c.totals.at(kStretch), spread = batch.variance + c.eps;
-    c.by_weight.set_at(once(), by_stretch / sqrt(spread));
+    const double grad_stretch = c.totals.at(kStretch), spread = batch.variance + c.eps;
+    c.grad_weight.set_at(once(), grad_stretch / sqrt(spread));
     Feedback f;
-    f.by_variance = c.is_training ? -by_stretch * batch.stretch / (2 * spread) : 0;
-    f.by_square = f.by_variance / (c.rows * value_of(c.kappa));
-    const double by_mean_time = c.totals.at(kMeanTime) + f.by_square * c.totals.at(kPullTime);
-    f.of_total = by_mean_time / batch.mean_time * batch.of_total;
+    f.grad_variance = c.is_training ? -grad_stretch * batch.stretch / (2 * spread) : 0;
+    f.grad_square = f.grad_variance / (c.rows * value_of(c.kappa));
+    const double grad_mean_time = c.totals.at(kMeanTime) + f.grad_square * c.totals.at(kPullTime);
+    f.of_total = grad_mean_time / batch.mean_time * batch.of_total;
     f.of_bias = c.totals.at(kBoth) * batch.of_bias;
     f.along = dot(gradient_of(f), vectors.total) * batch.of_total;
     if (threadIdx.x == 0) feedback = f;
@@ -351,36 +354,37 @@ DEVICE Row<double> mean_gradient(const Call& c, const Vectors& vectors) {
 template <class Call>
 DEVICE void batch_norm_gradient(const Call& c) {
   const Vectors vectors = describe_saved_batch(c);
-  const Row<double> by_mean = mean_gradient(c, vectors);
+  const Row<double> grad_mean = mean_gradient(c, vectors);
 
   // Lengths scale with √κ, so the gradient with respect to log √κ is Σ length · ∂loss/∂length.
   double of_batch = 0, of_lane = 0;
   if (blockIdx.x == 0) {
     of_batch = bias_gradient(c, vectors) - c.totals.at(kResult) -
-               2 * feedback.by_variance * batch.variance + (c.is_training ? 0 : feedback.along);
+               2 * feedback.grad_variance * batch.variance + (c.is_training ? 0 : feedback.along);
   }
 
   // The mean is a normalised sum, to which each point contributes.
   const double inverse = c.is_training ? batch.of_total : 0;
-  const Row<double> by_total =
-      fused(vectors.total, feedback.along * batch.of_total, by_mean) * (inverse * batch.root);
-  const double by_total_time = -feedback.along * batch.mean_time * inverse;
+  const Row<double> grad_total =
+      fused(vectors.total, feedback.along * batch.of_total, grad_mean) * (inverse * batch.root);
+  const double grad_total_time = -feedback.along * batch.mean_time * inverse;
 
   each_row(c.rows, [&](i32 i) {
     const Row<double> x = load<double>(c.points.last(i, c.width));
-    const Row<double> g = load<double>(c.arriving.last(i, c.width));
+    const Row<double> g = load<double>(c.grad_output.last(i, c.width));
     const auto factors = once_per_row(i, c.rows, array_of(0.0), [&](i32 row, array<double, 1>) {
-      const double by_cosh = c.slopes.get(kPull, row) * feedback.by_square;
-      const double by_time = c.slopes.get(kByTime, row) + by_cosh * batch.mean_time + by_total_time;
-      return array_of(by_time / sqrt(1 + c.products.get(kSquare, row)) * value_of(c.kappa),
+      const double grad_cosh = c.slopes.get(kPull, row) * feedback.grad_square;
+      const double grad_time =
+          c.slopes.get(kGradTime, row) + grad_cosh * batch.mean_time + grad_total_time;
+      return array_of(grad_time / sqrt(1 + c.products.get(kSquare, row)) * value_of(c.kappa),
                       c.slopes.get(kFactor, row),
-                      (c.slopes.get(kByMean, row) - by_cosh) * batch.of_total * batch.root,
-                      c.slopes.get(kByTarget, row) * batch.of_bias * batch.root);
+                      (c.slopes.get(kGradMean, row) - grad_cosh) * batch.of_total * batch.root,
+                      c.slopes.get(kGradTarget, row) * batch.of_bias * batch.root);
     });
-    Row<double> grad_x = fused(x, factors[0], fused(g, factors[1], by_total));
+    Row<double> grad_x = fused(x, factors[0], fused(g, factors[1], grad_total));
     grad_x = fused(vectors.bias, factors[3], fused(vectors.total, factors[2], grad_x));
     each_item([&](i32 k) { of_lane = fma(grad_x[k], x[k], of_lane); });
-    store_gradient(c.by_points, i, c.width, grad_x);
+    store_gradient(c.grad_points, i, c.width, grad_x);
   });
-  store_sum(c.sums, kByLogKappa, (team_sum(of_lane) + (once() == 0 ? of_batch : 0)) / 2);
+  store_sum(c.sums, kGradLogKappa, (team_sum(of_lane) + (once() == 0 ? of_batch : 0)) / 2);
 }

@@ -14,8 +14,8 @@ DEVICE void totals(const Call& c) {
   const i32 column = blockIdx.x * kLanes + lane(), place = column - kVectors;
   const bool is_first = c.first && place >= 0 && place < c.length;
   const bool is_second = c.second && place >= c.length && place < 2 * c.length;
-  const bool is_kappa = c.by_log_kappa && column == kByLogKappa;
-  const bool is_weight = c.by_weight && column == kByWeight;
+  const bool is_kappa = c.grad_log_kappa && column == kGradLogKappa;
+  const bool is_weight = c.grad_weight && column == kGradWeight;
   const bool is_in_whole = c.whole && column < c.whole.cols;
 
   // Columns that nobody wants may be uninitialised.
@@ -29,7 +29,7 @@ DEVICE void totals(const Call& c) {
 
   if (is_first) round_into(c.first.data[place], sum);
   if (is_second) round_into(c.second.data[place - c.length], sum);
-  if (is_kappa) round_into(c.by_log_kappa.data[0], sum);
-  if (is_weight) round_into(c.by_weight.data[0], sum);
+  if (is_kappa) round_into(c.grad_log_kappa.data[0], sum);
+  if (is_weight) round_into(c.grad_weight.data[0], sum);
   if (is_in_whole) round_into(c.whole.data[column], sum);
 }

@@ -74,37 +74,37 @@ DEVICE void cone(const Call& c) {
 
 template <class Call>
 DEVICE void cone_gradient(const Call& c) {
-  double by_log_root = 0;
+  double grad_log_root = 0;
   each_row(c.rows, [&](i32 i) {
     const Cone k(c, i);
-    const double g = c.arriving.at(i);
+    const double g = c.grad_output.at(i);
     const auto outside = [&](double slope) { return k.excess <= 0 ? 0 : slope * g; };
 
     // The gradients with respect to `across`, `along` and `length`.
     const double rate = 1 / (k.across * k.across + k.outward * k.outward);
     const double lean = k.length / k.y_time;
-    const double by_across = fma(k.across * k.across, lean, k.outward) * rate;
-    const double by_along = (lean * k.along - k.x_time) * k.across * rate;
+    const double grad_across = fma(k.across * k.across, lean, k.outward) * rate;
+    const double grad_along = (lean * k.along - k.x_time) * k.across * rate;
     const double narrowing = k.length <= k.sine ? 0 : k.sine / (k.length * k.cosine);
-    const double by_length =
+    const double grad_length =
         (k.y_time - k.along * k.length / k.x_time) * k.across * rate + narrowing;
 
     // The gradients with respect to both log norms, and to the angle between the rows.
-    const double by_log_x = by_length * k.length * fma(k.of_x.bend, k.xx, 1.0);
-    const double by_log_y = by_along * k.along + by_across * k.across;
-    const double by_angle = by_across * k.along - by_along * k.across;
-    by_log_root += outside(by_log_y * fma(k.of_y.bend, k.yy, 1.0) + by_log_x);
+    const double grad_log_x = grad_length * k.length * fma(k.of_x.bend, k.xx, 1.0);
+    const double grad_log_y = grad_along * k.along + grad_across * k.across;
+    const double grad_angle = grad_across * k.along - grad_along * k.across;
+    grad_log_root += outside(grad_log_y * fma(k.of_y.bend, k.yy, 1.0) + grad_log_x);
 
     const double per_x = k.of_x.factor / k.length, per_w = k.of_y.factor * inverse_or_0(k.across);
-    const double radial = by_log_y * k.of_y.bend;
-    store_gradient(
-        c.by_parents, i, c.width,
-        fused(k.x, outside(by_log_x * per_x * per_x), k.w * outside(-by_angle * per_x * per_w)));
-    store_gradient(c.by_children, i, c.width,
-                   fused(k.x, outside(k.of_y.factor * by_along * per_x + radial * k.share),
-                         k.w * outside(k.of_y.factor * by_across * per_w + radial)));
+    const double radial = grad_log_y * k.of_y.bend;
+    store_gradient(c.grad_parents, i, c.width,
+                   fused(k.x, outside(grad_log_x * per_x * per_x),
+                         k.w * outside(-grad_angle * per_x * per_w)));
+    store_gradient(c.grad_children, i, c.width,
+                   fused(k.x, outside(k.of_y.factor * grad_along * per_x + radial * k.share),
+                         k.w * outside(k.of_y.factor * grad_across * per_w + radial)));
   });
-  store_sum(c.sums, kByLogKappa, by_log_root / 2);
+  store_sum(c.sums, kGradLogKappa, grad_log_root / 2);
 }
 
 // Adam's step. The new point and the transported moment are linear combinations of the point's

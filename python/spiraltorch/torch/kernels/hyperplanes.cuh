@@ -1,12 +1,12 @@
 // Layers whose results are signed distances from hyperplanes. hyperplane_layers.cpp has the same
 // formulas for the CPU, and explains them.
 //
-// `notes` has a column for each hyperplane, then one for each point, and a last one for the layer.
+// `saved` has a column for each hyperplane, then one for each point, and a last one for the layer.
 
 enum RowMap : i32 { kLinear, kBall, kClipped };
-enum PlaneNote : i32 { kLength, kOffset, kSinh, kCosh, kSlope };
-enum PointNote : i32 { kNorm, kFactor, kTime, kElasticity, kSize };
-enum LayerNote : i32 { kGain, kGainElasticity, kOffsetUnit };
+enum PlaneTerm : i32 { kLength, kOffset, kSinh, kCosh, kSlope };
+enum PointTerm : i32 { kNorm, kFactor, kTime, kElasticity, kSize };
+enum LayerTerm : i32 { kGain, kGainElasticity, kOffsetUnit };
 
 // The terms that are summed over the hyperplanes for each point, and over the points for each
 // hyperplane. With a logit's gradient g and its distance d they are g·d, g·tanh d and g/cosh d.
@@ -48,9 +48,9 @@ DEVICE void describe_layer(const Call& c, double kappa) {
     gain /= asinh(sine);
     elasticity -= clipped.elasticity * sine / (asinh(sine) * sqrt(1 + sine * sine));
   }
-  c.notes.set(kGain, c.notes.cols - 1, gain);
-  c.notes.set(kGainElasticity, c.notes.cols - 1, elasticity);
-  c.notes.set(kOffsetUnit, c.notes.cols - 1, sqrt(kappa) * c.offset_unit);
+  c.saved.set(kGain, c.saved.cols - 1, gain);
+  c.saved.set(kGainElasticity, c.saved.cols - 1, elasticity);
+  c.saved.set(kOffsetUnit, c.saved.cols - 1, sqrt(kappa) * c.offset_unit);
 }
 
 // Writes a row of an operand in half precision. Its last columns subtract the term t·sinh a within
@@ -63,7 +63,7 @@ DEVICE void store_operand(Matrix<T> to, i32 i, i32 width, const Row<double>& row
        [&](i32 j) { return split_factor<T>(saturated<T>(shift), is_point, j); });
 }
 
-// Writes the notes, and half-precision operands if the call has them. The hyperplanes' operand is
+// Writes `saved`, and half-precision operands if the call has them. The hyperplanes' operand is
 // padded with rows of zeros. `largest` receives the largest time, the largest cosh a, and bounds of
 // at least 1 on the norms of both operands' rows.
 template <class Call>
@@ -81,11 +81,11 @@ DEVICE void describe(const Call& c) {
     const double shift = point.time / point.factor;  // exceeds the norm
     store_operand(c.half_x, i, width, x, shift, true);
     const double mean = norm * (1 / sqrt(static_cast<double>(width)));
-    c.notes.set(kNorm, c.planes + i, norm);
-    c.notes.set(kFactor, c.planes + i, point.factor);
-    c.notes.set(kTime, c.planes + i, point.time);
-    c.notes.set(kElasticity, c.planes + i, point.elasticity);
-    c.notes.set(kSize, c.planes + i, c.map == kClipped && mean >= 1 ? mean : 1);
+    c.saved.set(kNorm, c.planes + i, norm);
+    c.saved.set(kFactor, c.planes + i, point.factor);
+    c.saved.set(kTime, c.planes + i, point.time);
+    c.saved.set(kElasticity, c.planes + i, point.elasticity);
+    c.saved.set(kSize, c.planes + i, c.map == kClipped && mean >= 1 ? mean : 1);
     largest_time = max(largest_time, point.time);
     largest_shift = max(largest_shift, shift);
   });
@@ -99,11 +99,11 @@ DEVICE void describe(const Call& c) {
     const double sine = sinh(offset), cosine = sqrt(1 + sine * sine);
     store_operand(c.half_weight, padded, width, z, -sine / cosine * length, false);
     if (j == kIdle) return;
-    c.notes.set(kLength, j, length);
-    c.notes.set(kOffset, j, offset);
-    c.notes.set(kSinh, j, sine);
-    c.notes.set(kCosh, j, cosine);
-    c.notes.set(kSlope, j, length == 0 ? 0 : cosine / length);
+    c.saved.set(kLength, j, length);
+    c.saved.set(kOffset, j, offset);
+    c.saved.set(kSinh, j, sine);
+    c.saved.set(kCosh, j, cosine);
+    c.saved.set(kSlope, j, length == 0 ? 0 : cosine / length);
     largest_cosh = max(largest_cosh, cosine);
     largest_length = max(largest_length, length);
   });
@@ -134,17 +134,17 @@ DEVICE Distance<float> distance_of(Matrix<Product>, float u) {
   return {size < 0.05F ? fma(u * u, u * (-1.0F / 6), u) : u < 0 ? -far : far, inverse};
 }
 
-// The notes of a tile's hyperplanes.
+// The saved terms of a tile's hyperplanes.
 template <class T>
 struct Planes {
   Row<T> slope, sinh, scale;
   T gain;
 
-  DEVICE Planes(Matrix<double> notes, const Tile& tile, i32 count)
-      : slope(load<T>(tile.of(notes, kSlope, count))),
-        sinh(load<T>(tile.of(notes, kSinh, count))),
-        gain(notes.get(kGain, notes.cols - 1)) {
-    scale = load<T>(tile.of(notes, kLength, count)) * gain;
+  DEVICE Planes(Matrix<double> saved, const Tile& tile, i32 count)
+      : slope(load<T>(tile.of(saved, kSlope, count))),
+        sinh(load<T>(tile.of(saved, kSinh, count))),
+        gain(saved.get(kGain, saved.cols - 1)) {
+    scale = load<T>(tile.of(saved, kLength, count)) * gain;
   }
 };
 
@@ -152,11 +152,11 @@ template <class T>
 struct PointOfTile {
   T factor = 0, time = 0, size = 0;
 
-  DEVICE PointOfTile(Matrix<double> notes, i32 planes, i32 i) {
+  DEVICE PointOfTile(Matrix<double> saved, i32 planes, i32 i) {
     if (i == kIdle) return;
-    factor = notes.get(kFactor, planes + i);
-    time = notes.get(kTime, planes + i);
-    size = notes.get(kSize, planes + i);
+    factor = saved.get(kFactor, planes + i);
+    time = saved.get(kTime, planes + i);
+    size = saved.get(kSize, planes + i);
   }
   // The sinh of the distance from the tile's k-th hyperplane.
   template <class Product>
@@ -174,9 +174,9 @@ DEVICE void logits(const Call& c) {
   using T = typename decltype(c.products)::Number;
   const Tile tile(c.width);
   if (tile.band >= c.bands) return;
-  const Planes<T> planes(c.notes, tile, c.width);
+  const Planes<T> planes(c.saved, tile, c.width);
   each_row(c.rows, tile.band, c.bands, [&](i32 i) {
-    const PointOfTile<T> point(c.notes, c.width, i);
+    const PointOfTile<T> point(c.saved, c.width, i);
     const Row<T> products = load<T>(tile.of(c.products, i));
     store(tile.of(c.logits, i), row_of<T>([&](i32 k) {
             const T distance =
@@ -192,27 +192,28 @@ DEVICE void logits_gradient(const Call& c) {
   using T = typename decltype(c.products)::Number;
   const Tile tile(c.width);
   if (tile.band >= c.bands) return;
-  const Planes<T> planes(c.notes, tile, c.width);
-  const Row<T> slope = load<T>(tile.of(c.notes, kCosh, c.width)) * planes.gain;
+  const Planes<T> planes(c.saved, tile, c.width);
+  const Row<T> slope = load<T>(tile.of(c.saved, kCosh, c.width)) * planes.gain;
 
   Row<T> with_distance{}, with_tanh{}, with_time{};
   each_row(c.rows, tile.band, c.bands, [&](i32 i) {
-    const Row<T> arriving = load<T>(tile.of(c.arriving, i));
-    const PointOfTile<T> point(c.notes, c.width, i);
+    const Row<T> grad_output = load<T>(tile.of(c.grad_output, i));
+    const PointOfTile<T> point(c.saved, c.width, i);
     const Row<T> products = load<T>(tile.of(c.products, i));
     T of_distance = 0, of_tanh = 0, of_time = 0;
-    store(tile.of(c.weighted, i), row_of<T>([&](i32 k) {
-            const T u = point.sine(c.products, planes, products, k), g = arriving[k] * point.size;
-            const Distance<T> d = distance_of(c.products, u);
-            const T by_sine = g * d.inverse_cosh, g_distance = g * d.value, g_tanh = by_sine * u;
-            of_distance = fma(g_distance, planes.scale[k], of_distance);
-            of_tanh = fma(g_tanh, planes.scale[k], of_tanh);
-            of_time = fma(by_sine * planes.sinh[k], -planes.scale[k], of_time);
-            with_distance[k] += g_distance;
-            with_tanh[k] += g_tanh;
-            with_time[k] = fma(by_sine, point.time, with_time[k]);
-            return by_sine * slope[k] * point.factor;
-          }));
+    store(
+        tile.of(c.weighted, i), row_of<T>([&](i32 k) {
+          const T u = point.sine(c.products, planes, products, k), g = grad_output[k] * point.size;
+          const Distance<T> d = distance_of(c.products, u);
+          const T grad_sine = g * d.inverse_cosh, g_distance = g * d.value, g_tanh = grad_sine * u;
+          of_distance = fma(g_distance, planes.scale[k], of_distance);
+          of_tanh = fma(g_tanh, planes.scale[k], of_tanh);
+          of_time = fma(grad_sine * planes.sinh[k], -planes.scale[k], of_time);
+          with_distance[k] += g_distance;
+          with_tanh[k] += g_tanh;
+          with_time[k] = fma(grad_sine, point.time, with_time[k]);
+          return grad_sine * slope[k] * point.factor;
+        }));
     tile.store_row_sum(c.of_points, i, kWithDistance, team_sum(of_distance));
     tile.store_row_sum(c.of_points, i, kWithTanh, team_sum(of_tanh));
     tile.store_row_sum(c.of_points, i, kWithTime, team_sum(of_time));
@@ -230,28 +231,28 @@ DEVICE double point_gradient(const Call& c, i32 i) {
   const Row<T> product = load<T>(c.with_normals.part(i, 0, c.width));
   const double with_distance = tile_total(c.of_points, i, kWithDistance);
   const double with_tanh = tile_total(c.of_points, i, kWithTanh);
-  const double by_time = tile_total(c.of_points, i, kWithTime), along = dot(product, x);
+  const double grad_time = tile_total(c.of_points, i, kWithTime), along = dot(product, x);
   if (i == kIdle) return 0;
 
   // The gradients with respect to the logarithms of the factor, of ‖s‖ and of ‖x‖.
-  const auto note = [&](PointNote kind) { return c.notes.get(kind, c.planes + i); };
-  const double norm = note(kNorm), time = note(kTime), sine = note(kFactor) * norm;
-  const double by_factor = with_tanh - time * by_time;
-  const double through_time = by_time * sine * (sine / time);
-  const double elasticity = c.map == kClipped && norm > c.limit ? 0 : note(kElasticity);
+  const auto term = [&](PointTerm kind) { return c.saved.get(kind, c.planes + i); };
+  const double norm = term(kNorm), time = term(kTime), sine = term(kFactor) * norm;
+  const double grad_factor = with_tanh - time * grad_time;
+  const double through_time = grad_time * sine * (sine / time);
+  const double elasticity = c.map == kClipped && norm > c.limit ? 0 : term(kElasticity);
   const bool follows_norm = c.map == kClipped && norm * (1 / sqrt(double(c.width))) >= 1;
 
-  // Near the origin `by_factor` cancels, and the product gives the same number accurately.
-  const double by_space = (sine < 1 ? along : by_factor) + through_time;
-  const double by_norm = elasticity * by_space + (follows_norm ? with_distance : 0);
-  store_gradient(c.by_x, i, c.width,
-                 fused(x, norm == 0 ? 0 : (by_norm - along) / (norm * norm), product));
-  return note(kElasticity) * (by_factor + through_time);
+  // Near the origin `grad_factor` cancels, and the product gives the same number accurately.
+  const double grad_space = (sine < 1 ? along : grad_factor) + through_time;
+  const double grad_norm = elasticity * grad_space + (follows_norm ? with_distance : 0);
+  store_gradient(c.grad_x, i, c.width,
+                 fused(x, norm == 0 ? 0 : (grad_norm - along) / (norm * norm), product));
+  return term(kElasticity) * (grad_factor + through_time);
 }
 
 template <class T, class Call>
 DEVICE double plane_gradient(const Call& c, i32 j) {
-  const auto of_layer = [&](LayerNote kind) { return c.notes.get(kind, c.notes.cols - 1); };
+  const auto of_layer = [&](LayerTerm kind) { return c.saved.get(kind, c.saved.cols - 1); };
   const Row<T> z = load<T>(c.weight.row(j));
   const Row<T> product = load<T>(c.with_points.part(j, 0, c.width));
   const double with_distance = of_layer(kGain) * tile_total(c.of_planes, j, kWithDistance);
@@ -260,21 +261,21 @@ DEVICE double plane_gradient(const Call& c, i32 j) {
   const double along = dot(product, z);
   if (j == kIdle) return 0;
 
-  const double length = c.notes.get(kLength, j), sine = c.notes.get(kSinh, j);
+  const double length = c.saved.get(kLength, j), sine = c.saved.get(kSinh, j);
   const double radial = length == 0 ? 0 : (with_distance - along / length) / length;
-  const double by_offset = length * (with_tanh * sine - with_time) / c.notes.get(kCosh, j);
-  store(c.by_weight.row(j), fused(z, radial, product));
-  c.by_offset.set_at(j, by_offset * of_layer(kOffsetUnit));
-  return by_offset * c.notes.get(kOffset, j) + of_layer(kGainElasticity) * with_distance * length;
+  const double grad_offset = length * (with_tanh * sine - with_time) / c.saved.get(kCosh, j);
+  store(c.grad_weight.row(j), fused(z, radial, product));
+  c.grad_offset.set_at(j, grad_offset * of_layer(kOffsetUnit));
+  return grad_offset * c.saved.get(kOffset, j) + of_layer(kGainElasticity) * with_distance * length;
 }
 
 template <class Call>
 DEVICE void finish_gradient(const Call& c) {
   using T = typename decltype(c.of_points)::Number;
-  double by_log_root = 0;
-  each_row(c.points, [&](i32 i) { by_log_root += point_gradient<T>(c, i); });
-  each_row(c.planes, [&](i32 j) { by_log_root += plane_gradient<T>(c, j); });
-  store_sum(c.sums, kByLogKappa, by_log_root / 2);
+  double grad_log_root = 0;
+  each_row(c.points, [&](i32 i) { grad_log_root += point_gradient<T>(c, i); });
+  each_row(c.planes, [&](i32 j) { grad_log_root += plane_gradient<T>(c, j); });
+  store_sum(c.sums, kGradLogKappa, grad_log_root / 2);
 }
 
 // Outputs in the ball. The vector y = sinh(distances) holds the spatial coordinates of the output
@@ -315,21 +316,21 @@ DEVICE void ball_point(const Call& c) {
 
 template <class Call>
 DEVICE void ball_point_gradient(const Call& c) {
-  double by_log_kappa = 0;
+  double grad_log_kappa = 0;
   each_row(c.rows, [&](i32 i) {
-    const Row<double> y = load<double>(c.distances.row(i)), g = load<double>(c.arriving.row(i));
+    const Row<double> y = load<double>(c.distances.row(i)), g = load<double>(c.grad_output.row(i));
     const Projection projection = projection_of(c, y);
     const double along = dot(g, y);
-    by_log_kappa -= along * projection.factor / 2;
+    grad_log_kappa -= along * projection.factor / 2;
 
     // Near the boundary the component along y cancels, so y's gradient is computed in double.
-    const Row<double> by_y = fused(y, -along * projection.bend, g) * projection.factor;
-    store(c.by_distances.row(i), row_of<float>([&](i32 k) {
+    const Row<double> grad_y = fused(y, -along * projection.bend, g) * projection.factor;
+    store(c.grad_distances.row(i), row_of<float>([&](i32 k) {
             const float sine = y[k];
-            return static_cast<float>(by_y[k]) * sqrt(fma(sine, sine, 1.0F));
+            return static_cast<float>(grad_y[k]) * sqrt(fma(sine, sine, 1.0F));
           }));
   });
-  store_sum(c.sums, kByLogKappa, by_log_kappa);
+  store_sum(c.sums, kGradLogKappa, grad_log_kappa);
 }
 
 // A head whose hyperplane terms are precomputed. It replaces the products by the logits.

@@ -24,27 +24,27 @@ template <class Call>
 DEVICE void lift_gradient(const Call& c) {
   const float offset = 1 / value_of(c.kappa);
   const Row<float> bias = load<float>(c.bias.row()), row = load<float>(c.row.row());
-  Row<float> by_bias{}, by_row{};
+  Row<float> grad_bias{}, grad_row{};
   double rates = 0;
   each_row(c.rows, [&](i32 i) {
     const PointInRow point{i, c.width};
-    const float g_time = point.time(c.arriving), column = c.column.at(i);
-    const Row<float> g = load<float>(point.space(c.arriving)), x = coordinates(c, i, bias, row);
+    const float g_time = point.time(c.grad_output), column = c.column.at(i);
+    const Row<float> g = load<float>(point.space(c.grad_output)), x = coordinates(c, i, bias, row);
     const float rate = g_time / sqrt(offset + dot(x, x));
-    const Row<float> by_x =
+    const Row<float> grad_x =
         row_of<float>([&](i32 k) { return c.relu && x[k] <= 0 ? 0 : fma(x[k], rate, g[k]); });
-    store_gradient(c.by_space, i, c.width, by_x);
+    store_gradient(c.grad_space, i, c.width, grad_x);
 
     rates += rate;
-    by_bias = by_bias + by_x;
+    grad_bias = grad_bias + grad_x;
     if (c.column) {
-      by_row = fused(by_x, column, by_row);
-      c.by_column.set_at(i, dot(only(by_x, c.width), row));
+      grad_row = fused(grad_x, column, grad_row);
+      c.grad_column.set_at(i, dot(only(grad_x, c.width), row));
     }
   });
-  store_sum(c.sums, kByLogKappa, rates * offset / -2);
-  if (c.bias) store_sums(c.sums, kVectors, c.width, by_bias);
-  if (c.row) store_sums(c.sums, kVectors + c.width, c.width, by_row);
+  store_sum(c.sums, kGradLogKappa, rates * offset / -2);
+  if (c.bias) store_sums(c.sums, kVectors, c.width, grad_bias);
+  if (c.row) store_sums(c.sums, kVectors + c.width, c.width, grad_row);
 }
 
 // Layer normalisation
@@ -87,42 +87,42 @@ template <class Call>
 DEVICE void layer_norm_gradient(const Call& c) {
   const float offset = 1 / value_of(c.kappa);
   const Row<float> weight = weights_of(c), bias = load<float>(c.bias.row());
-  Row<float> by_weight{}, by_bias{};
+  Row<float> grad_weight{}, grad_bias{};
   double rates = 0;
   each_row(c.rows, [&](i32 i) {
     const PointInRow point{i, c.width};
-    const float g_time = point.time(c.arriving);
-    const Row<float> g = load<float>(point.space(c.arriving));
+    const float g_time = point.time(c.grad_output);
+    const Row<float> g = load<float>(point.space(c.grad_output));
     const Standardized z = standardized(c, i);
 
     // The gradients with respect to the weight, the bias and the standardised row.
     const Row<float> y = z.row * weight + bias;
     const float rate = g_time / sqrt(offset + dot(y, y));
-    const Row<float> by_y = fused(y, rate, g), by_z = by_y * weight;
+    const Row<float> grad_y = fused(y, rate, g), grad_z = grad_y * weight;
     rates += rate;
-    by_weight = by_weight + by_y * z.row;
-    by_bias = by_bias + by_y;
+    grad_weight = grad_weight + grad_y * z.row;
+    grad_bias = grad_bias + grad_y;
 
     // Standardising projects out the gradient's components along (1, …, 1) and along the result.
-    const float mean = sum_of(by_z) / c.width, slope = -dot(by_z, z.row) / c.width;
-    store_gradient(c.by_space, i, c.width, row_of<float>([&](i32 k) {
-                     return fma(z.row[k], slope, by_z[k] - mean) * z.inverse_deviation;
+    const float mean = sum_of(grad_z) / c.width, slope = -dot(grad_z, z.row) / c.width;
+    store_gradient(c.grad_space, i, c.width, row_of<float>([&](i32 k) {
+                     return fma(z.row[k], slope, grad_z[k] - mean) * z.inverse_deviation;
                    }));
   });
-  store_sum(c.sums, kByLogKappa, rates * offset / -2);
-  if (c.weight) store_sums(c.sums, kVectors, c.width, by_weight);
-  if (c.bias) store_sums(c.sums, kVectors + c.width, c.width, by_bias);
+  store_sum(c.sums, kGradLogKappa, rates * offset / -2);
+  if (c.weight) store_sums(c.sums, kVectors, c.width, grad_weight);
+  if (c.bias) store_sums(c.sums, kVectors + c.width, c.width, grad_bias);
 }
 
 // The exponential map of clipped features. At curvature −1, a row maps to a point whose spatial
 // norm is h(r), where h is sinh or tanh.
 
 struct Ray {
-  double square;   // squared norm of the features
-  double factor;   // scales the features to the spatial coordinates
-  double time;     // time coordinate on the hyperboloid
-  double by_root;  // ∂log h/∂log √κ
-  double by_norm;  // ∂log h/∂log norm
+  double square;     // squared norm of the features
+  double factor;     // scales the features to the spatial coordinates
+  double time;       // time coordinate on the hyperboloid
+  double grad_root;  // ∂log h/∂log √κ
+  double grad_norm;  // ∂log h/∂log norm
 };
 
 template <class Call>
@@ -136,8 +136,8 @@ DEVICE Ray ray_of(const Call& c, const Row<double>& x) {
   const bool is_ball = c.rim > 0;
   const bool is_at_end = is_ball ? sine > c.rim * cosine : radius > kFarthest;
   const double factor = (is_ball ? at_most(sine / cosine, c.rim) : sine) / (unit * norm);
-  const double by_root = is_at_end ? 0 : radius / sine * (is_ball ? 1 / cosine : cosine);
-  return {square, factor, cosine / unit, by_root, norm >= c.max_norm ? 0 : by_root};
+  const double grad_root = is_at_end ? 0 : radius / sine * (is_ball ? 1 / cosine : cosine);
+  return {square, factor, cosine / unit, grad_root, norm >= c.max_norm ? 0 : grad_root};
 }
 
 template <class Call>
@@ -153,19 +153,20 @@ DEVICE void expmap(const Call& c) {
 template <class Call>
 DEVICE void expmap_gradient(const Call& c) {
   const double kappa = value_of(c.kappa);
-  double by_log_kappa = 0;
+  double grad_log_kappa = 0;
   each_row(c.rows, [&](i32 i) {
     const Row<double> x = load<double>(c.features.row(i));
-    const Row<double> g = load<double>(c.arriving.last(i, c.width));
+    const Row<double> g = load<double>(c.grad_output.last(i, c.width));
     const Ray ray = ray_of(c, x);
 
     // The gradient with respect to the logarithm of the spatial norm.
-    const double rate = c.arriving.cols > c.width ? c.arriving.get(i, 0) / ray.time : 0;
-    const double by_length = ray.factor * (dot(g, x) + rate * ray.factor * ray.square);
-    by_log_kappa += (by_length * (ray.by_root - 1) - rate / kappa) / 2;
+    const double rate = c.grad_output.cols > c.width ? c.grad_output.get(i, 0) / ray.time : 0;
+    const double grad_length = ray.factor * (dot(g, x) + rate * ray.factor * ray.square);
+    grad_log_kappa += (grad_length * (ray.grad_root - 1) - rate / kappa) / 2;
 
-    const double radial = ray.square == 0 ? 0 : by_length * (ray.by_norm - 1) / ray.square;
-    store(c.by_features.row(i), fused(x, radial + rate * ray.factor * ray.factor, g * ray.factor));
+    const double radial = ray.square == 0 ? 0 : grad_length * (ray.grad_norm - 1) / ray.square;
+    store(c.grad_features.row(i),
+          fused(x, radial + rate * ray.factor * ray.factor, g * ray.factor));
   });
-  store_sum(c.sums, kByLogKappa, by_log_kappa);
+  store_sum(c.sums, kGradLogKappa, grad_log_kappa);
 }

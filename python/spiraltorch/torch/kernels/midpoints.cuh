@@ -93,7 +93,7 @@ template <class Call>
 DEVICE void midpoint_sums_gradient(const Call& c) {
   const Row<double> g = load<double>(c.grad_total.last(0, c.width));
   const double g_time = c.grad_total.at(0);
-  double by_log_root = once() == 0 ? -c.of_result.at(0) : 0;
+  double grad_log_root = once() == 0 ? -c.of_result.at(0) : 0;
   each_row(c.rows, [&](i32 i) {
     const Row<double> x = load<double>(c.points.last(i, c.width));
     const auto given = array_of(dot(x, x), dot(g, x));
@@ -110,7 +110,7 @@ DEVICE void midpoint_sums_gradient(const Call& c) {
           return array_of(of_g, of_x, of_g * with_g + of_x * square);
         });
     store_gradient(c.grad_points, i, c.width, fused(x, factors[1], g * factors[0]));
-    by_log_root += factors[2];
+    grad_log_root += factors[2];
   });
-  store_sum(c.sums, kByLogKappa, by_log_root / 2);
+  store_sum(c.sums, kGradLogKappa, grad_log_root / 2);
 }

@@ -395,7 +395,7 @@ DEVICE void once_per_workgroup(Body body) {
 
 // Each workgroup writes its partial sums to a row of `sums`, and the kernel `totals` adds the rows.
 // The first two columns are for the gradients with respect to log κ and a scalar weight.
-enum SumColumn : i32 { kByLogKappa, kByWeight, kVectors };
+enum SumColumn : i32 { kGradLogKappa, kGradWeight, kVectors };
 
 template <class T>
 DEVICE void store_sum(Matrix<T> sums, i32 column, double of_team) {

@@ -20,21 +20,21 @@ DEVICE void residual_sum(const Call& c) {
 template <class Call>
 DEVICE void residual_sum_gradient(const Call& c) {
   const float offset = 1 / value_of(c.kappa), weight = c.weight.at(0);
-  double rates = 0, by_weight = 0;
+  double rates = 0, grad_weight = 0;
   each_row(c.rows, [&](i32 i) {
-    const float g_time = c.arriving.get(i, 0);
-    const Row<float> g = load<float>(c.arriving.last(i, c.width));
+    const float g_time = c.grad_output.get(i, 0);
+    const Row<float> g = load<float>(c.grad_output.last(i, c.width));
     const Row<float> x = load<float>(c.x.last(i, c.width)), y = load<float>(c.y.last(i, c.width));
     const Row<float> s = combined(c, x, y);
     const float rate = g_time / sqrt(offset + dot(s, s));
-    const Row<float> by_x = fused(s, rate, g) * static_cast<float>(c.scale);
-    store_gradient(c.by_x, i, c.width, by_x);
-    store_gradient(c.by_y, i, c.width, by_x * weight);
+    const Row<float> grad_x = fused(s, rate, g) * static_cast<float>(c.scale);
+    store_gradient(c.grad_x, i, c.width, grad_x);
+    store_gradient(c.grad_y, i, c.width, grad_x * weight);
     rates += rate;
-    by_weight += dot(by_x, y);
+    grad_weight += dot(grad_x, y);
   });
-  store_sum(c.sums, kByLogKappa, rates * offset / -2);
-  store_sum(c.sums, kByWeight, by_weight);
+  store_sum(c.sums, kGradLogKappa, rates * offset / -2);
+  store_sum(c.sums, kGradWeight, grad_weight);
 }
 
 // The residual connection that takes a centroid. The cosh of the distance cancels for close points,
@@ -71,32 +71,32 @@ DEVICE void residual_centroid(const Call& c) {
 template <class Call>
 DEVICE void residual_centroid_gradient(const Call& c) {
   const double kappa = value_of(c.kappa);
-  double by_log_kappa = 0, by_weight = 0;
+  double grad_log_kappa = 0, grad_weight = 0;
   each_row(c.rows, [&](i32 i) {
-    const Row<double> g = load<double>(c.arriving.last(i, c.width));
+    const Row<double> g = load<double>(c.grad_output.last(i, c.width));
     const Pair p(c, i);
-    const double w = p.w, rate = c.arriving.get(i, 0) / p.time;
+    const double w = p.w, rate = c.grad_output.get(i, 0) / p.time;
     const double with_x = rate * p.factor * (p.xy * w + p.xx) + dot(g, p.x);
     const double with_y = rate * p.factor * (p.yy * w + p.xy) + dot(g, p.y);
 
     // The gradient with respect to the radicand, and from it the gradient with respect to κ·C.
     const double cube = p.factor * p.factor * p.factor;
-    const double by_square = (with_y * w + with_x) * cube * -0.5 / (c.scale * c.scale);
-    const double pull = by_square * 2 * w * kappa, of_sum = rate * p.factor * p.factor;
+    const double grad_square = (with_y * w + with_x) * cube * -0.5 / (c.scale * c.scale);
+    const double pull = grad_square * 2 * w * kappa, of_sum = rate * p.factor * p.factor;
     const double y_over_x = p.y_time / p.x_time, x_over_y = p.x_time / p.y_time;
     const double mixed = of_sum * w - pull;
     const Row<double> direct = g * p.factor;
-    store_gradient(c.by_x, i, c.width,
+    store_gradient(c.grad_x, i, c.width,
                    fused(p.x, pull * y_over_x + of_sum, fused(p.y, mixed, direct)));
-    store_gradient(c.by_y, i, c.width,
+    store_gradient(c.grad_y, i, c.width,
                    fused(p.y, pull * x_over_y + of_sum * w * w, fused(p.x, mixed, direct * w)));
 
     const double growth = (p.xx * y_over_x + p.yy * x_over_y) / 2 - p.xy;
-    by_log_kappa += pull * growth - rate / (2 * kappa);
-    by_weight += p.factor * with_y + 2 * by_square * (p.cosh + w);
+    grad_log_kappa += pull * growth - rate / (2 * kappa);
+    grad_weight += p.factor * with_y + 2 * grad_square * (p.cosh + w);
   });
-  store_sum(c.sums, kByLogKappa, by_log_kappa);
-  store_sum(c.sums, kByWeight, c.weight.at(0) < 0 ? -by_weight : by_weight);
+  store_sum(c.sums, kGradLogKappa, grad_log_kappa);
+  store_sum(c.sums, kGradWeight, c.weight.at(0) < 0 ? -grad_weight : grad_weight);
 }
 
 // Weighted sums of points, in float32 or in double.
@@ -127,20 +127,20 @@ template <class Call>
 DEVICE void normalize_gradient(const Call& c) {
   using T = typename decltype(c.totals)::Number;
   const T unit = 1 / sqrt(value_of(c.kappa));
-  double by_log_kappa = 0;
+  double grad_log_kappa = 0;
   each_row(c.rows, [&](i32 i) {
-    const T total_time = c.totals.get(i, 0), g_time = c.arriving.get(i, 0);
+    const T total_time = c.totals.get(i, 0), g_time = c.grad_output.get(i, 0);
     const Row<T> space = load<T>(c.totals.last(i, c.width)),
-                 g = load<T>(c.arriving.last(i, c.width));
+                 g = load<T>(c.grad_output.last(i, c.width));
     const auto sums = array_of(total_time, dot(space, space));
     const T factor = once_per_row(i, c.rows, sums, [](i32, const array<T, 2>& sum) {
       return array_of(factor_of_sum(sum[0], sum[1]));
     })[0];
     const T time = factor == 0 ? 1 : total_time * factor;
     const T along = dot(space, g) * factor + g_time * time;
-    by_log_kappa -= along * unit / 2;
-    store(c.by_totals.last(i, c.width), fused(space, along * factor, g) * (factor * unit));
-    c.by_totals.set(i, 0, (g_time - along * time) * (factor * unit));
+    grad_log_kappa -= along * unit / 2;
+    store(c.grad_totals.last(i, c.width), fused(space, along * factor, g) * (factor * unit));
+    c.grad_totals.set(i, 0, (g_time - along * time) * (factor * unit));
   });
-  store_sum(c.sums, kByLogKappa, by_log_kappa);
+  store_sum(c.sums, kGradLogKappa, grad_log_kappa);
 }

@@ -100,8 +100,8 @@ DEVICE void window_sums_gradient(const Call& c) {
     Row<double> g{};
     double g_time = 0;
     grids.each_window_of(i, [&](i32 window) {
-      g_time += c.by_totals.get(window, 0);
-      g = g + load<double>(c.by_totals.last(window, c.width));
+      g_time += c.grad_totals.get(window, 0);
+      g = g + load<double>(c.grad_totals.last(window, c.width));
     });
 
     const auto given = array_of(dot(x, x), g_time);
@@ -110,11 +110,11 @@ DEVICE void window_sums_gradient(const Call& c) {
       return array_of(time, point[1] / time);
     });
     const double weight = c.weights ? c.weights.at(i) : 1, time = found[0], rate = found[1];
-    store_gradient(c.by_points, i, c.width, fused(x, rate, g) * weight);
-    if (c.by_weights) c.by_weights.set_at(i, dot(x, g) + g_time * time);
+    store_gradient(c.grad_points, i, c.width, fused(x, rate, g) * weight);
+    if (c.grad_weights) c.grad_weights.set_at(i, dot(x, g) + g_time * time);
     rates += rate * weight;
   });
-  store_sum(c.sums, kByLogKappa, rates * offset / -2);
+  store_sum(c.sums, kGradLogKappa, rates * offset / -2);
 }
 
 // Convolutions
@@ -144,19 +144,19 @@ DEVICE void window_times(const Call& c) {
 template <class Call>
 DEVICE void split_gradient(const Call& c) {
   const Grids grids(c);
-  each_row(c.by_points ? c.rows : 0, [&](i32 i) {
-    const Row<float> x = load<float>(c.space.row(i)), g = load<float>(c.by_space.row(i));
+  each_row(c.grad_points ? c.rows : 0, [&](i32 i) {
+    const Row<float> x = load<float>(c.space.row(i)), g = load<float>(c.grad_space.row(i));
     float rate = 0;
     grids.each_window_of(i,
-                         [&](i32 window) { rate += c.by_times.at(window) / c.times.at(window); });
-    store_gradient(c.by_points, i, c.width, fused(x, rate, g));
+                         [&](i32 window) { rate += c.grad_times.at(window) / c.times.at(window); });
+    store_gradient(c.grad_points, i, c.width, fused(x, rate, g));
   });
   if (!c.sums) return;
 
   double rates = 0;
   for (i64 window = i64{blockIdx.x} * WG + threadIdx.x; window < c.windows;
        window += gridDim.x * WG) {
-    rates += c.by_times.at(window) / c.times.at(window);
+    rates += c.grad_times.at(window) / c.times.at(window);
   }
-  store_sum(c.sums, kByLogKappa, team_sum(rates) / (-2 * value_of(c.kappa)));
+  store_sum(c.sums, kGradLogKappa, team_sum(rates) / (-2 * value_of(c.kappa)));
 }

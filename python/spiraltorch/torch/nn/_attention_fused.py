@@ -65,15 +65,15 @@ def _rows_forward(kappa: float, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, _
 
 
 def _rows_backward(
-    arriving: tuple[Tensor, ...], wanted: Wanted, kappa: float, *operands: Any
+    grad_output: tuple[Tensor, ...], wanted: Wanted, kappa: float, *operands: Any
 ) -> Any:
     calls, found = _rows_calls(kappa, *operands[:4]), [empty_like(x) for x in operands[:3]]
     parts = [
         run("attention_rows_gradient", *each, on=found[0])
-        for each in zip(calls, arriving, found, strict=True)
+        for each in zip(calls, grad_output, found, strict=True)
     ]
-    by_gain = scalar_like(operands[3], parts[0][1])
-    return sum(part[0] for part in parts), *found, by_gain
+    grad_gain = scalar_like(operands[3], parts[0][1])
+    return sum(part[0] for part in parts), *found, grad_gain
 
 
 _ROWS = Fused(_rows_formula, _rows_forward, _rows_backward)

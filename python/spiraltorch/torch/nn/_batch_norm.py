@@ -193,93 +193,101 @@ class _Normalized(torch.autograd.Function):
         return results, *found
 
     @staticmethod
-    def backward(ctx: Any, arriving: Tensor | None, *_: None) -> Any:
+    def backward(ctx: Any, grad_output: Tensor | None, *_: None) -> Any:
         values = [
             y if x is None else x for x, y in zip(ctx.saved_tensors, ctx.constants, strict=True)
         ]
         inputs, terms = values[:6], _Terms(*values[6:])
-        if arriving is None:
+        if grad_output is None:
             return (None,) * len(inputs)
         wanted = ctx.needs_input_grad
-        if needs_formula(arriving):
-            return gradients_by_formula(lambda *own: _normalized(*own)[0], inputs, wanted, arriving)
-        with without_autocast(arriving):
-            return _gradients(arriving, inputs, terms, wanted)
+        if needs_formula(grad_output):
+            return gradients_by_formula(
+                lambda *own: _normalized(*own)[0], inputs, wanted, grad_output
+            )
+        with without_autocast(grad_output):
+            return _gradients(grad_output, inputs, terms, wanted)
 
 
-def _gradients(arriving: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -> tuple[Any, ...]:
+def _gradients(grad_output: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -> tuple[Any, ...]:
     """Returns the input gradients of `_Normalized`. Intermediate gradients carry a factor √κ."""
     points, root, _, _, given_mean, statistics = inputs
     (mean, target), (mean_time, target_time) = n.vectors.unbind(), n.vector_times.unbind()
     mean_lean, target_lean = n.leans.unbind()
-    wide = widened(arriving)
+    wide = widened(grad_output)
     g_time, g_space = wide[:, 0], wide[:, 1:]
     g_mean, g_target = _products(g_space, n.vectors)
-    g_point = times(widened((arriving[:, 1:] * points[:, 1:]).sum(-1)), root)
+    g_point = times(widened((grad_output[:, 1:] * points[:, 1:]).sum(-1)), root)
 
     # Backpropagate through the translation and the scaling, whose stretch depends on the distances.
     g_centred = torch.addcmul(g_point, n.alpha, g_mean, value=-1)
-    by_along = torch.addcmul(g_time, g_target, target_lean)
-    by_factor = torch.addcmul(g_centred, n.centred_with_target, by_along)
+    grad_along = torch.addcmul(g_time, g_target, target_lean)
+    grad_factor = torch.addcmul(g_centred, n.centred_with_target, grad_along)
     through_cosine = torch.addcmul(g_target, g_time, target_time) * n.factor * n.sine
-    by_scaled = through_cosine.addcdiv_(by_factor * n.cosine, n.sine)
-    by_scaled.masked_fill_(n.radius > _FARTHEST / n.stretch.abs(), 0)
-    by_weight = by_scaled @ n.radius * n.inverse_deviation
-    by_radius, by_log_variance = by_scaled * n.stretch, None
+    grad_scaled = through_cosine.addcdiv_(grad_factor * n.cosine, n.sine)
+    grad_scaled.masked_fill_(n.radius > _FARTHEST / n.stretch.abs(), 0)
+    grad_weight = grad_scaled @ n.radius * n.inverse_deviation
+    grad_radius, grad_log_variance = grad_scaled * n.stretch, None
     if given_mean is None:
-        by_variance = by_weight * n.stretch * n.inverse_deviation  # omits a factor of −½
-        by_log_variance = by_variance * n.variance
-        by_radius.addcmul_(n.radius, _summed(by_variance, statistics) / (-n.count * root * root))
+        grad_variance = grad_weight * n.stretch * n.inverse_deviation  # omits a factor of −½
+        grad_log_variance = grad_variance * n.variance
+        grad_radius.addcmul_(
+            n.radius, _summed(grad_variance, statistics) / (-n.count * root * root)
+        )
 
     # Backpropagate through the centring, to the three inner products of each row.
-    by_excess = by_radius.addcdiv_(by_factor * n.factor * (n.excess + 1), n.sine, value=-1) / n.sine
-    by_excess.masked_fill_(n.excess <= _LEAST_EXCESS, 0)
-    against_alpha = torch.addcmul(g_mean, by_along, n.overlap) * n.factor
-    by_time = by_excess * mean_time - against_alpha
-    by_products = torch.stack((against_alpha * mean_lean - by_excess, by_along * n.factor))
-    by_with_mean, by_with_target = by_products.unbind()
+    grad_excess = (
+        grad_radius.addcdiv_(grad_factor * n.factor * (n.excess + 1), n.sine, value=-1) / n.sine
+    )
+    grad_excess.masked_fill_(n.excess <= _LEAST_EXCESS, 0)
+    against_alpha = torch.addcmul(g_mean, grad_along, n.overlap) * n.factor
+    grad_time = grad_excess * mean_time - against_alpha
+    grad_products = torch.stack((against_alpha * mean_lean - grad_excess, grad_along * n.factor))
+    grad_with_mean, grad_with_target = grad_products.unbind()
 
     # The gradients with respect to the centroid and the target, via their times and inner product.
-    by_mean, by_target = torch.addmm(n.weights.T @ g_space, by_products, n.space).unbind()
-    against_overlap = by_with_target @ n.alpha
-    by_mean_time = by_excess @ n.time - against_alpha @ n.with_mean * mean_lean.square()
-    by_target_time = g_time @ n.cosine - g_target @ n.along * target_lean.square()
-    by_mean.addcmul_(target, against_overlap, value=-1).addcmul_(mean, by_mean_time / mean_time)
-    by_target.addcmul_(mean, against_overlap, value=-1).addcmul_(
-        target, by_target_time / target_time
+    grad_mean, grad_target = torch.addmm(n.weights.T @ g_space, grad_products, n.space).unbind()
+    against_overlap = grad_with_target @ n.alpha
+    grad_mean_time = grad_excess @ n.time - against_alpha @ n.with_mean * mean_lean.square()
+    grad_target_time = g_time @ n.cosine - g_target @ n.along * target_lean.square()
+    grad_mean.addcmul_(target, against_overlap, value=-1).addcmul_(mean, grad_mean_time / mean_time)
+    grad_target.addcmul_(mean, against_overlap, value=-1).addcmul_(
+        target, grad_target_time / target_time
     )
-    by_total = torch.zeros_like(by_mean) if given_mean is not None else None
-    if by_total is None:
-        by_mean = _summed(by_mean, statistics) * n.inverse_total
-        along = by_mean @ mean
-        by_total, by_time = torch.addcmul(by_mean, mean, along), by_time - along * mean_time
-    rate = by_time / n.time
+    grad_total = torch.zeros_like(grad_mean) if given_mean is not None else None
+    if grad_total is None:
+        grad_mean = _summed(grad_mean, statistics) * n.inverse_total
+        along = grad_mean @ mean
+        grad_total, grad_time = torch.addcmul(grad_mean, mean, along), grad_time - along * mean_time
+    rate = grad_time / n.time
 
     # Lengths scale with √κ, so the gradient with respect to log √κ is Σ length · ∂loss/∂length.
-    by_root = None
+    grad_root = None
     if wanted[1]:
-        with_points = rate @ n.squares + by_with_mean @ n.with_mean + by_with_target @ n.with_target
+        with_points = (
+            rate @ n.squares + grad_with_mean @ n.with_mean + grad_with_target @ n.with_target
+        )
         with_results = g_target @ n.weights[:, 1] + g_time @ _new_times(n)
-        by_root = with_points + n.factor @ (g_point - g_centred) - with_results
-        if by_log_variance is not None:
-            by_root = by_root + by_total @ n.space.sum(0) + by_log_variance
-        by_root = by_root / (root * root)
+        grad_root = with_points + n.factor @ (g_point - g_centred) - with_results
+        if grad_log_variance is not None:
+            grad_root = grad_root + grad_total @ n.space.sum(0) + grad_log_variance
+        grad_root = grad_root / (root * root)
 
     # These terms are as large as the coordinates, so the points' dtype is precise enough.
-    by_points = None
+    grad_points = None
     if wanted[0]:
-        of_rows = torch.stack((by_with_mean, by_with_target, times(rate, root), n.factor))
+        of_rows = torch.stack((grad_with_mean, grad_with_target, times(rate, root), n.factor))
         of_mean, of_target, of_point, of_arriving = cast(of_rows, points.dtype)[..., None].unbind()
-        rows = functional.pad(torch.stack((by_total, mean, target)), (1, 0))
+        rows = functional.pad(torch.stack((grad_total, mean, target)), (1, 0))
         constant, mean_row, target_row = cast(rows, points.dtype).unbind()
-        by_points = torch.addcmul(constant, of_mean, mean_row).addcmul_(of_target, target_row)
-        by_points.addcmul_(points, of_point).addcmul_(arriving, of_arriving)[:, 0].zero_()
-    by_given = times(by_mean, 1 / root) if wanted[4] else None
+        grad_points = torch.addcmul(constant, of_mean, mean_row).addcmul_(of_target, target_row)
+        grad_points.addcmul_(points, of_point).addcmul_(grad_output, of_arriving)[:, 0].zero_()
+    by_given = times(grad_mean, 1 / root) if wanted[4] else None
     return (
-        by_points,
-        by_root,
-        times(by_weight, 1 / root),
-        times(by_target, 1 / root),
+        grad_points,
+        grad_root,
+        times(grad_weight, 1 / root),
+        times(grad_target, 1 / root),
         by_given,
         None,
     )
@@ -338,7 +346,7 @@ def _call(kappa: float, points: Tensor, weight: Tensor, bias: Tensor, *others: A
     return points, kappa, scalar_of(weight), bias, statistics.eps, is_training, *saved
 
 
-def _new_notes(points: Tensor) -> tuple[Tensor, ...]:
+def _new_saved(points: Tensor) -> tuple[Tensor, ...]:
     """Returns memory for what the backward pass reads about the batch and each point."""
     width = points.shape[-1]
     rows = points.numel() // width
@@ -352,7 +360,7 @@ def _new_notes(points: Tensor) -> tuple[Tensor, ...]:
 def _forward(
     kappa: float, points: Tensor, weight: Tensor, bias: Tensor, statistics: Statistics
 ) -> Any:
-    result, saved = empty_like(points), _new_notes(points)
+    result, saved = empty_like(points), _new_saved(points)
     running = statistics.mean, statistics.variance, statistics.momentum or 0.0
     call = _call(kappa, points, weight, bias, statistics, *saved)
     run("batch_norm", call, running, result, on=points)
@@ -360,7 +368,7 @@ def _forward(
 
 
 def _backward(
-    arriving: Tensor,
+    grad_output: Tensor,
     wanted: Wanted,
     kappa: float,
     points: Tensor,
@@ -368,12 +376,12 @@ def _backward(
     bias: Tensor,
     *others: Any,
 ) -> Any:
-    by_points, by_bias = empty_like(points), empty_like(bias)
+    grad_points, grad_bias = empty_like(points), empty_like(bias)
     call = _call(kappa, points, weight, bias, *others)
-    by_log_kappa, by_weight = run(
-        "batch_norm_gradient", call, arriving, by_points, by_bias, on=points
+    grad_log_kappa, grad_weight = run(
+        "batch_norm_gradient", call, grad_output, grad_points, grad_bias, on=points
     )
-    return by_log_kappa, by_points, scalar_like(weight, by_weight), by_bias
+    return grad_log_kappa, grad_points, scalar_like(weight, grad_weight), grad_bias
 
 
 def _fits(points: Tensor, weight: Tensor, bias: Tensor, statistics: Statistics) -> bool:

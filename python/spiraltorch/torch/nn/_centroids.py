@@ -69,14 +69,14 @@ class _Normalize(torch.autograd.Function):
         return point
 
     @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
+    def backward(ctx: Any, grad_output: Tensor) -> Any:
         total, inverse = ctx.saved_tensors
-        if needs_formula(arriving):
-            return gradients_by_formula(_normalized, (total,), ctx.needs_input_grad, arriving)
+        if needs_formula(grad_output):
+            return gradients_by_formula(_normalized, (total,), ctx.needs_input_grad, grad_output)
         point = total * inverse
-        along = dot(arriving, point)
+        along = dot(grad_output, point)
         point[..., :1].neg_()
-        return torch.addcmul(arriving, point, along).mul_(inverse)
+        return torch.addcmul(grad_output, point, along).mul_(inverse)
 
 
 def _normalize_formula(curvature: Curvature, total: Tensor, _: None = None) -> Tensor:
@@ -91,10 +91,10 @@ def _normalize_forward(kappa: float, total: Tensor, _: None) -> Any:
 
 
 def _normalize_backward(
-    arriving: Tensor, wanted: Wanted, kappa: float, total: Tensor, _: None
+    grad_output: Tensor, wanted: Wanted, kappa: float, total: Tensor, _: None
 ) -> Any:
-    by_total = empty_like(total)
-    return run("normalize_gradient", total, kappa, arriving, by_total, on=total), by_total
+    grad_total = empty_like(total)
+    return run("normalize_gradient", total, kappa, grad_output, grad_total, on=total), grad_total
 
 
 NORMALIZE = Fused(_normalize_formula, _normalize_forward, _normalize_backward)
@@ -208,7 +208,7 @@ def _forward(kappa: float, x: Tensor, weights: Tensor | None, windows: Windows |
 
 
 def _backward(
-    arriving: Tensor,
+    grad_output: Tensor,
     wanted: Wanted,
     kappa: float,
     x: Tensor,
@@ -217,7 +217,7 @@ def _backward(
 ) -> Any:
     found = empty_like(x), empty_like(weights)
     call = _call(kappa, x, windows)
-    return run("centroids_gradient", call, arriving, (weights, *found), on=x), *found
+    return run("centroids_gradient", call, grad_output, (weights, *found), on=x), *found
 
 
 _CENTROIDS = Fused(_formula, _forward, _backward)

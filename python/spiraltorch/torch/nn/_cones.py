@@ -104,11 +104,11 @@ def _forward(kappa: float, parent: Tensor, child: Tensor, cones: Cones) -> Any:
 
 
 def _backward(
-    arriving: Tensor, wanted: Wanted, kappa: float, parent: Tensor, child: Tensor, cones: Cones
+    grad_output: Tensor, wanted: Wanted, kappa: float, parent: Tensor, child: Tensor, cones: Cones
 ) -> Any:
     found = empty_like(parent), empty_like(child)
     call = _call(kappa, parent, child, cones)
-    return run("cone_gradient", call, arriving, *found, on=parent), *found
+    return run("cone_gradient", call, grad_output, *found, on=parent), *found
 
 
 def _fits(parent: Tensor, child: Tensor, cones: Cones) -> bool:

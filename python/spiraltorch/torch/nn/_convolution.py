@@ -109,15 +109,15 @@ class _Split(torch.autograd.Function):
         return space, norm(space).square()
 
     @staticmethod
-    def backward(ctx: Any, by_space: Tensor, by_squares: Tensor) -> Tensor:
+    def backward(ctx: Any, grad_space: Tensor, grad_squares: Tensor) -> Tensor:
         (points,) = ctx.saved_tensors
         space = points[..., 1:]
-        if needs_formula(by_space) or needs_formula(by_squares):  # `out=` is not allowed then
-            return functional.pad(torch.addcmul(by_space, space, by_squares, value=2), (1, 0))
-        found = by_space.new_empty(points.shape)
-        by_time, rest = time_and_space(found)
-        torch.addcmul(by_space, space, by_squares, value=2, out=rest)
-        by_time.zero_()
+        if needs_formula(grad_space) or needs_formula(grad_squares):  # `out=` is not allowed then
+            return functional.pad(torch.addcmul(grad_space, space, grad_squares, value=2), (1, 0))
+        found = grad_space.new_empty(points.shape)
+        grad_time, rest = time_and_space(found)
+        torch.addcmul(grad_space, space, grad_squares, value=2, out=rest)
+        grad_time.zero_()
         return found
 
 
@@ -130,13 +130,13 @@ class _AddOuter(torch.autograd.Function):
         return torch.addcmul(x, column, row)
 
     @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
-        column, row = (cast(x, arriving.dtype) for x in ctx.saved_tensors)
+    def backward(ctx: Any, grad_output: Tensor) -> Any:
+        column, row = (cast(x, grad_output.dtype) for x in ctx.saved_tensors)
         if torch.compiler.is_compiling():  # the compiler fuses these operations
-            return arriving, dot(arriving, row), (arriving * column).sum_to_size(row.shape)
-        with without_autocast(arriving):
-            by_row = column.reshape(-1) @ arriving.reshape(-1, len(row))
-            return arriving, arriving @ row[:, None], by_row
+            return grad_output, dot(grad_output, row), (grad_output * column).sum_to_size(row.shape)
+        with without_autocast(grad_output):
+            grad_row = column.reshape(-1) @ grad_output.reshape(-1, len(row))
+            return grad_output, grad_output @ row[:, None], grad_row
 
 
 def _convolved(space: Tensor, weight: Tensor, bias: Tensor | None, windows: Windows) -> Tensor:
@@ -191,42 +191,44 @@ def _forward(kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
 
 
 def _convolution_gradients(
-    arriving: Tensor, space: Tensor, weight: Tensor, windows: Windows, wanted: Wanted
+    grad_output: Tensor, space: Tensor, weight: Tensor, windows: Windows, wanted: Wanted
 ) -> tuple[Tensor | None, Tensor | None]:
     """Returns the gradients with respect to the spatial coordinates (channels last, as in
-    `arriving`) and the weight."""
+    `grad_output`) and the weight."""
     # With a learnable curvature, even the input image needs a gradient. For fewer than four
     # channels, PyTorch's CPU kernel takes up to five times as long as a matrix product.
     is_space_wanted, is_weight_wanted = wanted[:2]
     is_image = is_space_wanted and weight.ndim == 4 and weight.shape[1] < 4 and not space.is_cuda
     mask = [is_space_wanted and not is_image, is_weight_wanted, False]
     options = *windows[1:], False, [0] * len(windows.size), 1, mask
-    by_space, by_weight, _ = torch.ops.aten.convolution_backward.default(
-        arriving.movedim(-1, 1), space, weight, None, *options
+    grad_space, grad_weight, _ = torch.ops.aten.convolution_backward.default(
+        grad_output.movedim(-1, 1), space, weight, None, *options
     )
     if is_image:
         size, stride, padding, dilation = windows
-        patches = weight.flatten(1).t() @ arriving.flatten(1, 2).mT
-        by_space = functional.fold(patches, space.shape[2:], size, dilation, padding, stride)
-    return by_space.movedim(1, -1) if is_space_wanted else None, by_weight if mask[1] else None
+        patches = weight.flatten(1).t() @ grad_output.flatten(1, 2).mT
+        grad_space = functional.fold(patches, space.shape[2:], size, dilation, padding, stride)
+    return grad_space.movedim(1, -1) if is_space_wanted else None, grad_weight if mask[1] else None
 
 
 def _backward(
-    arriving: Tensor, wanted: Wanted, kappa: float, points: Tensor, weight: Tensor, *others: Any
+    grad_output: Tensor, wanted: Wanted, kappa: float, points: Tensor, weight: Tensor, *others: Any
 ) -> Any:
     bias, time_weight, windows, space, time, products = others
     out = memory_like(products), empty_like(bias), empty_like(time), empty_like(time_weight)
     call = products, kappa, False, bias, time, time_weight
-    by_log_kappa = run("lift_gradient", call, arriving, out, on=points)
-    by_products, by_bias, by_time, by_time_weight = out
+    grad_log_kappa = run("lift_gradient", call, grad_output, out, on=points)
+    grad_products, grad_bias, grad_time, grad_time_weight = out
 
-    by_space, by_weight = _convolution_gradients(
-        by_products, space.movedim(-1, 1), cast(weight, space.dtype), windows, wanted
+    grad_space, grad_weight = _convolution_gradients(
+        grad_products, space.movedim(-1, 1), cast(weight, space.dtype), windows, wanted
     )
-    by_points = None if by_space is None else empty_like(points)
+    grad_points = None if grad_space is None else empty_like(points)
     grids = space, kappa, *windows.axes(points)
-    by_log_kappa += run("split_gradient", grids, (time, by_time, by_space, by_points), on=points)
-    return by_log_kappa, by_points, by_weight, by_bias, by_time_weight
+    grad_log_kappa += run(
+        "split_gradient", grids, (time, grad_time, grad_space, grad_points), on=points
+    )
+    return grad_log_kappa, grad_points, grad_weight, grad_bias, grad_time_weight
 
 
 def _fits(points: Tensor, weight: Tensor, bias: Any, time_weight: Tensor, windows: Windows) -> bool:

@@ -216,7 +216,7 @@ def _recomputed(
 def _gradients(ctx: Any, gradients: tuple[Tensor, ...]) -> tuple[Any, ...]:
     """Returns the gradients with respect to the curvature's source and the tensor operands."""
     operation, curvature, settings, count, types = ctx.call
-    saved, arriving = ctx.saved_tensors, gradients[0] if len(gradients) == 1 else gradients
+    saved, grad_output = ctx.saved_tensors, gradients[0] if len(gradients) == 1 else gradients
     tensors, results, wanted = saved[:count], saved[count:], ctx.needs_input_grad
 
     # Saved-tensor hooks may return the tensors in another dtype.
@@ -229,9 +229,13 @@ def _gradients(ctx: Any, gradients: tuple[Tensor, ...]) -> tuple[Any, ...]:
             zeros, space = tensors[0], results[0]
             tensors = zeros + pad(space, (zeros.shape[-1] - space.shape[-1], 0)), *tensors[1:]
         formula = functools.partial(_recomputed, operation, curvature, settings)
-        return gradients_by_formula(formula, (curvature.source, *tensors), wanted[2:-1], arriving)
+        return gradients_by_formula(
+            formula, (curvature.source, *tensors), wanted[2:-1], grad_output
+        )
 
-    found = operation.backward(arriving, wanted[3:], curvature.value, *tensors, settings, *results)
+    found = operation.backward(
+        grad_output, wanted[3:], curvature.value, *tensors, settings, *results
+    )
     return None if curvature.source is None else curvature.gradient(found[0]), *found[1:]
 
 
@@ -260,12 +264,14 @@ class _Apply(torch.autograd.Function):
         if not ctx.call[0].saves_space:
             return None, None, *_gradients(ctx, gradients), None
 
-        arriving, by_zeros = gradients
-        found = (None,) * (1 + ctx.call[3]) if arriving is None else _gradients(ctx, (arriving,))
-        by_source, by_x, *others = found
-        if by_zeros is not None:
-            by_x = by_zeros if by_x is None else by_x + by_zeros
-        return None, None, by_source, by_x, *others, None
+        grad_output, grad_zeros = gradients
+        found = (
+            (None,) * (1 + ctx.call[3]) if grad_output is None else _gradients(ctx, (grad_output,))
+        )
+        grad_source, grad_x, *others = found
+        if grad_zeros is not None:
+            grad_x = grad_zeros if grad_x is None else grad_x + grad_zeros
+        return None, None, grad_source, grad_x, *others, None
 
 
 # Skips the `torch.func` wrapper of `apply`, which is never needed here and costs as much as a small

@@ -57,19 +57,19 @@ def lift(call: Call, points: Tensor, copy: Tensor | None = None) -> None:
     )  # fmt: skip
 
 
-def lift_gradient(call: Call, arriving: Tensor, out: Call) -> float | Tensor:
+def lift_gradient(call: Call, grad_output: Tensor, out: Call) -> float | Tensor:
     space, kappa, relu, bias, column, row = call
-    by_space, by_bias, by_column, by_row = out
+    grad_space, grad_bias, grad_column, grad_row = out
     has_vectors = bias is not None or row is not None
-    is_packed = by_space.shape[-1] % 4 == 0
-    grid = grid_of(rows_in(arriving), _width_of(space, arriving), is_packed, has_vectors)
-    sums = partial_sums(arriving, grid, kappa, 2 * has_vectors)
+    is_packed = grad_space.shape[-1] % 4 == 0
+    grid = grid_of(rows_in(grad_output), _width_of(space, grad_output), is_packed, has_vectors)
+    sums = partial_sums(grad_output, grid, kappa, 2 * has_vectors)
     launch(
-        "lifts.lift_gradient", arriving, grid,
+        "lifts.lift_gradient", grad_output, grid,
         space=space, kappa=kappa, relu=relu, bias=bias, column=column, row=row,
-        arriving=arriving, by_space=by_space, by_column=by_column, sums=sums,
+        grad_output=grad_output, grad_space=grad_space, grad_column=grad_column, sums=sums,
     )  # fmt: skip
-    return add_up(sums, kappa, by_bias, by_row)
+    return add_up(sums, kappa, grad_bias, grad_row)
 
 
 def layer_norm(call: Call, points: Tensor) -> None:
@@ -83,19 +83,19 @@ def layer_norm(call: Call, points: Tensor) -> None:
     )  # fmt: skip
 
 
-def layer_norm_gradient(call: Call, arriving: Tensor, out: Call) -> float | Tensor:
+def layer_norm_gradient(call: Call, grad_output: Tensor, out: Call) -> float | Tensor:
     space, kappa, eps, weight, bias = call
-    by_space, by_weight, by_bias = out
+    grad_space, grad_weight, grad_bias = out
     has_vectors = weight is not None or bias is not None
-    width = (arriving if arriving.dtype is torch.float32 else space).shape[-1] - 1
-    grid = grid_of(rows_in(arriving), width, False, has_vectors)
-    sums = partial_sums(arriving, grid, kappa, 2 * has_vectors)
+    width = (grad_output if grad_output.dtype is torch.float32 else space).shape[-1] - 1
+    grid = grid_of(rows_in(grad_output), width, False, has_vectors)
+    sums = partial_sums(grad_output, grid, kappa, 2 * has_vectors)
     launch(
-        "lifts.layer_norm_gradient", arriving, grid,
+        "lifts.layer_norm_gradient", grad_output, grid,
         space=space, kappa=kappa, eps=float(eps), weight=weight, bias=bias,
-        arriving=arriving, by_space=by_space, sums=sums,
+        grad_output=grad_output, grad_space=grad_space, sums=sums,
     )  # fmt: skip
-    return add_up(sums, kappa, by_weight, by_bias)
+    return add_up(sums, kappa, grad_weight, grad_bias)
 
 
 def expmap(call: Call, points: Tensor) -> None:
@@ -106,14 +106,14 @@ def expmap(call: Call, points: Tensor) -> None:
     )  # fmt: skip
 
 
-def expmap_gradient(call: Call, arriving: Tensor, by_features: Tensor) -> float | Tensor:
+def expmap_gradient(call: Call, grad_output: Tensor, grad_features: Tensor) -> float | Tensor:
     features, kappa, max_norm, rim = call
     grid = grid_of(rows_in(features), features.shape[-1])
-    sums = partial_sums(arriving, grid, kappa)
+    sums = partial_sums(grad_output, grid, kappa)
     launch(
-        "lifts.expmap_gradient", arriving, grid,
+        "lifts.expmap_gradient", grad_output, grid,
         features=features, kappa=kappa, max_norm=float(max_norm), rim=float(rim),
-        arriving=arriving, by_features=by_features, sums=sums,
+        grad_output=grad_output, grad_features=grad_features, sums=sums,
     )  # fmt: skip
     return add_up(sums, kappa)
 
@@ -128,17 +128,17 @@ def attention_rows(call: Call, result: Tensor) -> None:
     )  # fmt: skip
 
 
-def attention_rows_gradient(call: Call, arriving: Tensor, by_space: Tensor) -> Call:
+def attention_rows_gradient(call: Call, grad_output: Tensor, grad_space: Tensor) -> Call:
     space, kappa, _, factor, heads, tokens, subtracts_first = call
-    gain, by_gain = (None, None) if type(factor) is float else (factor, _scalar(arriving))
-    grid = _over_points(arriving)
-    sums = partial_sums(arriving, grid, kappa, has_weight=gain is not None)
+    gain, grad_gain = (None, None) if type(factor) is float else (factor, _scalar(grad_output))
+    grid = _over_points(grad_output)
+    sums = partial_sums(grad_output, grid, kappa, has_weight=gain is not None)
     launch(
-        "attention.attention_rows_gradient", arriving, grid,
-        space=space, kappa=kappa, gain=gain, heads=heads, tokens=tokens, arriving=arriving,
-        totals=arriving[:, 1:].sum(1) if subtracts_first else None, by_space=by_space, sums=sums,
+        "attention.attention_rows_gradient", grad_output, grid,
+        space=space, kappa=kappa, gain=gain, heads=heads, tokens=tokens, grad_output=grad_output,
+        totals=grad_output[:, 1:].sum(1) if subtracts_first else None, grad_space=grad_space, sums=sums,
     )  # fmt: skip
-    return add_up(sums, kappa, by_weight=by_gain), by_gain
+    return add_up(sums, kappa, grad_weight=grad_gain), grad_gain
 
 
 # Layers of hyperplanes. `_logit_gpu` has the logits.
@@ -153,14 +153,14 @@ def ball_point(call: Call, points: Tensor) -> None:
     )  # fmt: skip
 
 
-def ball_point_gradient(call: Call, arriving: Tensor, by_distances: Tensor) -> float | Tensor:
+def ball_point_gradient(call: Call, grad_output: Tensor, grad_distances: Tensor) -> float | Tensor:
     distances, kappa, rim = call
-    grid = grid_of(rows_in(arriving), arriving.shape[-1])
-    sums = partial_sums(arriving, grid, kappa)
+    grid = grid_of(rows_in(grad_output), grad_output.shape[-1])
+    sums = partial_sums(grad_output, grid, kappa)
     launch(
-        "hyperplanes.ball_point_gradient", arriving, grid,
+        "hyperplanes.ball_point_gradient", grad_output, grid,
         distances=distances, kappa=kappa, rim=rim,
-        arriving=arriving, by_distances=by_distances, sums=sums,
+        grad_output=grad_output, grad_distances=grad_distances, sums=sums,
     )  # fmt: skip
     return add_up(sums, kappa)
 
@@ -221,29 +221,31 @@ def centroids(call: Call, result: Tensor, weights: Tensor | None) -> None:
     normalize(_window_sums(call, weights, rows_in(result)), call[1], result)
 
 
-def centroids_gradient(call: Call, arriving: Tensor, others: Call) -> float | Tensor:
-    weights, by_points, by_weights = others
+def centroids_gradient(call: Call, grad_output: Tensor, others: Call) -> float | Tensor:
+    weights, grad_points, grad_weights = others
     weights = None if weights is None else weights.contiguous()
-    totals = _window_sums(call, weights, rows_in(arriving))
-    by_totals = torch.empty_like(totals)
-    by_log_kappa = normalize_gradient(totals, call[1], arriving, by_totals)
-    return by_log_kappa + _window_sums_gradient(call, by_totals, weights, by_points, by_weights)
+    totals = _window_sums(call, weights, rows_in(grad_output))
+    grad_totals = torch.empty_like(totals)
+    grad_log_kappa = normalize_gradient(totals, call[1], grad_output, grad_totals)
+    return grad_log_kappa + _window_sums_gradient(
+        call, grad_totals, weights, grad_points, grad_weights
+    )
 
 
 def _window_sums_gradient(
     call: Call,
-    by_totals: Tensor,
+    grad_totals: Tensor,
     weights: Tensor | None,
-    by_points: Tensor,
-    by_weights: Tensor | None,
+    grad_points: Tensor,
+    grad_weights: Tensor | None,
 ) -> float | Tensor:
     points, kappa, down, across = call
     grid = _over_points(points)
     sums = partial_sums(points, grid, kappa)
     launch(
         "windows.window_sums_gradient", points, grid,
-        points=points, kappa=kappa, weights=weights, by_totals=by_totals,
-        by_points=by_points, by_weights=by_weights, sums=sums, **_windows(down, across),
+        points=points, kappa=kappa, weights=weights, grad_totals=grad_totals,
+        grad_points=grad_points, grad_weights=grad_weights, sums=sums, **_windows(down, across),
     )  # fmt: skip
     return add_up(sums, kappa)
 
@@ -277,14 +279,14 @@ def split(call: Call, space: Tensor, times: Tensor) -> None:
 
 def split_gradient(call: Call, others: Call) -> float | Tensor:
     space, kappa, down, across = call
-    times, by_times, by_space, by_points = others
+    times, grad_times, grad_space, grad_points = others
     grid = grid_of(rows_in(space), space.shape[-1])
     sums = partial_sums(space, grid, kappa)
-    if by_points is not None or sums is not None:
+    if grad_points is not None or sums is not None:
         launch(
             "windows.split_gradient", space, grid,
-            space=space, kappa=kappa, times=times.contiguous(), by_times=by_times,
-            by_space=by_space, by_points=by_points, sums=sums, windows=times.numel(),
+            space=space, kappa=kappa, times=times.contiguous(), grad_times=grad_times,
+            grad_space=grad_space, grad_points=grad_points, sums=sums, windows=times.numel(),
             **_windows(down, across),
         )  # fmt: skip
     return add_up(sums, kappa)
@@ -295,21 +297,21 @@ def split_gradient(call: Call, others: Call) -> float | Tensor:
 
 def _batch_of(call: Call) -> tuple[Grid, dict[str, Any]]:
     """Returns the launch and the arguments that the kernels of a batch norm share."""
-    points, kappa, weight, bias, eps, is_training, notes, products = call
+    points, kappa, weight, bias, eps, is_training, saved, products = call
     rows, width = rows_in(points), points.shape[-1] - 1
     grid = grid_of(-(-rows // _BATCH_NORM_ROWS), width, False, True, _BATCH_NORM_ITEMS)
-    arguments = {"points": points, "kappa": kappa, "weight": weight, "bias": bias, "notes": notes}
+    arguments = {"points": points, "kappa": kappa, "weight": weight, "bias": bias, "saved": saved}
     arguments |= {"products": products, "eps": float(eps), "is_training": is_training}
     return Grid(rows, *grid[1:]), arguments
 
 
 def batch_norm(call: Call, running: Call, result: Tensor) -> None:
     (grid, batch), squares = _batch_of(call), None
-    notes, name = batch["notes"], "in_training" if batch["is_training"] else "in_evaluation"
+    saved, name = batch["saved"], "in_training" if batch["is_training"] else "in_evaluation"
     if batch["is_training"]:
-        sums, squares = notes.new_empty((grid.groups, len(notes))), notes.new_empty((grid.groups,))
+        sums, squares = saved.new_empty((grid.groups, len(saved))), saved.new_empty((grid.groups,))
         launch("batch_norm.batch_sums", result, grid, points=call[0], kappa=call[1], sums=sums)
-        add_up(sums, 1.0, whole=notes)
+        add_up(sums, 1.0, whole=saved)
         launch("batch_norm.batch_squares", result, grid, squares=squares, **batch)
     launch(
         f"batch_norm.{name}", result, grid,
@@ -318,21 +320,25 @@ def batch_norm(call: Call, running: Call, result: Tensor) -> None:
     )  # fmt: skip
 
 
-def batch_norm_gradient(call: Call, arriving: Tensor, by_points: Tensor, by_bias: Tensor) -> Call:
-    (grid, batch), by_weight = _batch_of(call), _scalar(arriving)
-    notes, kappa, columns = batch["notes"], batch["kappa"], _BATCH_NORM_SUMS + 3 * grid.width
-    parts, totals = notes.new_empty((grid.groups, columns)), notes.new_empty((columns,))
-    batch["slopes"] = notes.new_empty((_BATCH_NORM_SLOPES, grid.rows))
-    launch("batch_norm.batch_slopes", arriving, grid, arriving=arriving, sums=parts, **batch)
+def batch_norm_gradient(
+    call: Call, grad_output: Tensor, grad_points: Tensor, grad_bias: Tensor
+) -> Call:
+    (grid, batch), grad_weight = _batch_of(call), _scalar(grad_output)
+    saved, kappa, columns = batch["saved"], batch["kappa"], _BATCH_NORM_SUMS + 3 * grid.width
+    parts, totals = saved.new_empty((grid.groups, columns)), saved.new_empty((columns,))
+    batch["slopes"] = saved.new_empty((_BATCH_NORM_SLOPES, grid.rows))
+    launch(
+        "batch_norm.batch_slopes", grad_output, grid, grad_output=grad_output, sums=parts, **batch
+    )
     add_up(parts, 1.0, whole=totals)
 
-    sums = partial_sums(arriving, grid, kappa)
+    sums = partial_sums(grad_output, grid, kappa)
     launch(
-        "batch_norm.batch_norm_gradient", arriving, grid,
-        arriving=arriving, totals=totals, by_points=by_points, by_bias=by_bias,
-        by_weight=by_weight, sums=sums, **batch,
+        "batch_norm.batch_norm_gradient", grad_output, grid,
+        grad_output=grad_output, totals=totals, grad_points=grad_points, grad_bias=grad_bias,
+        grad_weight=grad_weight, sums=sums, **batch,
     )  # fmt: skip
-    return add_up(sums, kappa), by_weight
+    return add_up(sums, kappa), grad_weight
 
 
 # Sums of points
@@ -348,17 +354,17 @@ def residual(call: Call, points: Tensor) -> None:
     )  # fmt: skip
 
 
-def residual_gradient(call: Call, arriving: Tensor, by_x: Tensor, by_y: Tensor) -> Call:
+def residual_gradient(call: Call, grad_output: Tensor, grad_x: Tensor, grad_y: Tensor) -> Call:
     x, y, kappa, weight, scale, is_centroid = call
     name = "sums.residual_centroid_gradient" if is_centroid else "sums.residual_sum_gradient"
-    grid, by_weight = _over_points(arriving), _scalar(arriving)
-    sums = partial_sums(arriving, grid, kappa, has_weight=True)
+    grid, grad_weight = _over_points(grad_output), _scalar(grad_output)
+    sums = partial_sums(grad_output, grid, kappa, has_weight=True)
     launch(
-        name, arriving, grid,
+        name, grad_output, grid,
         x=x, y=y, kappa=kappa, weight=weight, scale=float(scale),
-        arriving=arriving, by_x=by_x, by_y=by_y, sums=sums,
+        grad_output=grad_output, grad_x=grad_x, grad_y=grad_y, sums=sums,
     )  # fmt: skip
-    return add_up(sums, kappa, by_weight=by_weight), by_weight
+    return add_up(sums, kappa, grad_weight=grad_weight), grad_weight
 
 
 def normalize(totals: Tensor, kappa: Kappa, points: Tensor) -> None:
@@ -368,13 +374,13 @@ def normalize(totals: Tensor, kappa: Kappa, points: Tensor) -> None:
 
 
 def normalize_gradient(
-    totals: Tensor, kappa: Kappa, arriving: Tensor, by_totals: Tensor
+    totals: Tensor, kappa: Kappa, grad_output: Tensor, grad_totals: Tensor
 ) -> float | Tensor:
-    grid = _over_points(arriving)
-    sums = partial_sums(arriving, grid, kappa)
+    grid = _over_points(grad_output)
+    sums = partial_sums(grad_output, grid, kappa)
     launch(
-        "sums.normalize_gradient", arriving, grid,
-        totals=totals, kappa=kappa, arriving=arriving, by_totals=by_totals, sums=sums,
+        "sums.normalize_gradient", grad_output, grid,
+        totals=totals, kappa=kappa, grad_output=grad_output, grad_totals=grad_totals, sums=sums,
     )  # fmt: skip
     return add_up(sums, kappa)
 
@@ -395,13 +401,13 @@ def cone(call: Call, energies: Tensor) -> None:
 
 
 def cone_gradient(
-    call: Call, arriving: Tensor, by_parents: Tensor, by_children: Tensor
+    call: Call, grad_output: Tensor, grad_parents: Tensor, grad_children: Tensor
 ) -> float | Tensor:
     grid, cones = _cones_of(call)
-    sums = partial_sums(arriving, grid, cones["kappa"])
+    sums = partial_sums(grad_output, grid, cones["kappa"])
     launch(
-        "embeddings.cone_gradient", arriving, grid,
-        arriving=arriving.contiguous(), by_parents=by_parents, by_children=by_children, sums=sums,
+        "embeddings.cone_gradient", grad_output, grid,
+        grad_output=grad_output.contiguous(), grad_parents=grad_parents, grad_children=grad_children, sums=sums,
         **cones,
     )  # fmt: skip
     return add_up(sums, cones["kappa"])

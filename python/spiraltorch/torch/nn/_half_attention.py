@@ -134,7 +134,7 @@ class _Rows(torch.autograd.Function):
             scales=scales, grad_q=grad_q, grad_k=grad_k, grad_v=grad_v, sums=sums,
             sequences=q.shape[0], query_tokens=q.shape[1], key_tokens=k.shape[1], heads=q.shape[2],
         )  # fmt: skip
-        grad_source = call.grad_source(add_up(sums, kappa, by_weight=grad_gain))
+        grad_source = call.grad_source(add_up(sums, kappa, grad_weight=grad_gain))
         return None, None, grad_q, grad_k, grad_v, grad_gain, grad_source
 
 

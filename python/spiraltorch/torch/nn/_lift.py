@@ -30,7 +30,7 @@ def time_of(length: Tensor, radius: float | Tensor = 1.0) -> Tensor:
     return length.hypot(radius if isinstance(radius, Tensor) else length.new_full((), radius))
 
 
-def _by_radius(ctx: Any, rate: Tensor, radius: Tensor) -> Tensor | None:
+def _grad_radius(ctx: Any, rate: Tensor, radius: Tensor) -> Tensor | None:
     """Returns the gradient with respect to the radius. `rate` is the gradient with respect to each
     time coordinate, divided by that coordinate."""
     return rate.sum() * radius if ctx.needs_input_grad[1] else None
@@ -54,14 +54,14 @@ class _Lift(torch.autograd.Function):
         return point
 
     @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
+    def backward(ctx: Any, grad_output: Tensor) -> Any:
         time, kept, radius = ctx.saved_tensors
         space = kept[..., 1:] if ctx.is_private else kept
-        if needs_formula(arriving):
+        if needs_formula(grad_output):
             time = hypot(space, ctx.radius or radius)
-        by_time, by_space = time_and_space(arriving)
-        rate = by_time / time
-        return torch.addcmul(by_space, space, rate), _by_radius(ctx, rate, radius), None
+        grad_time, grad_space = time_and_space(grad_output)
+        rate = grad_time / time
+        return torch.addcmul(grad_space, space, rate), _grad_radius(ctx, rate, radius), None
 
 
 def lift_formula(curvature: Curvature, space: Tensor, is_private: bool = False) -> Tensor:
@@ -112,10 +112,12 @@ def _lift_forward(kappa: Any, space: Tensor, options: Lifting) -> Any:
 
 
 def _lift_backward(
-    arriving: Tensor, wanted: Wanted, kappa: Any, space: Tensor, options: Lifting
+    grad_output: Tensor, wanted: Wanted, kappa: Any, space: Tensor, options: Lifting
 ) -> Any:
-    by_space, call = empty_like(space), (space, kappa, options.rectifies, None, None, None)
-    return run("lift_gradient", call, arriving, (by_space, None, None, None), on=space), by_space
+    grad_space, call = empty_like(space), (space, kappa, options.rectifies, None, None, None)
+    return run(
+        "lift_gradient", call, grad_output, (grad_space, None, None, None), on=space
+    ), grad_space
 
 
 def _private_forward(kappa: Any, space: Tensor, options: Lifting) -> Any:
@@ -126,10 +128,12 @@ def _private_forward(kappa: Any, space: Tensor, options: Lifting) -> Any:
 
 
 def _private_backward(
-    arriving: Tensor, wanted: Wanted, kappa: Any, zeros: Tensor, options: Lifting, space: Tensor
+    grad_output: Tensor, wanted: Wanted, kappa: Any, zeros: Tensor, options: Lifting, space: Tensor
 ) -> Any:
-    by_space, call = empty_like(zeros), (space, kappa, options.rectifies, None, None, None)
-    return run("lift_gradient", call, arriving, (by_space, None, None, None), on=space), by_space
+    grad_space, call = empty_like(zeros), (space, kappa, options.rectifies, None, None, None)
+    return run(
+        "lift_gradient", call, grad_output, (grad_space, None, None, None), on=space
+    ), grad_space
 
 
 _LIFT = Fused(_formula, _lift_forward, _lift_backward)
@@ -166,14 +170,14 @@ class _Rectify(torch.autograd.Function):
         return point
 
     @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
+    def backward(ctx: Any, grad_output: Tensor) -> Any:
         x, time, radius = ctx.saved_tensors
-        if needs_formula(arriving):
+        if needs_formula(grad_output):
             time = hypot(x[..., 1:].relu(), ctx.radius or radius)
-        rate = arriving[..., :1] / time
-        by_x = torch.ops.aten.threshold_backward(torch.addcmul(arriving, x, rate), x, 0)
-        by_x[..., 0].zero_()
-        return by_x, _by_radius(ctx, rate, radius)
+        rate = grad_output[..., :1] / time
+        grad_x = torch.ops.aten.threshold_backward(torch.addcmul(grad_output, x, rate), x, 0)
+        grad_x[..., 0].zero_()
+        return grad_x, _grad_radius(ctx, rate, radius)
 
 
 def _rectify_formula(curvature: Curvature, x: Tensor, _: bool) -> Tensor:
@@ -192,10 +196,10 @@ def _rectify_forward(kappa: float, x: Tensor, is_recorded: bool) -> Any:
 
 
 def _rectify_backward(
-    arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, _: bool, space: Tensor
+    grad_output: Tensor, wanted: Wanted, kappa: float, x: Tensor, _: bool, space: Tensor
 ) -> Any:
-    by_x, call = empty_like(x), (space, kappa, True, None, None, None)
-    return run("lift_gradient", call, arriving, (by_x, None, None, None), on=x), by_x
+    grad_x, call = empty_like(x), (space, kappa, True, None, None, None)
+    return run("lift_gradient", call, grad_output, (grad_x, None, None, None), on=x), grad_x
 
 
 RECTIFY = Fused(_rectify_formula, _rectify_forward, _rectify_backward, saves_space=True)

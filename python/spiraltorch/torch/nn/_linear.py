@@ -65,25 +65,25 @@ def _forward(
 
 
 def _backward(
-    arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any
+    grad_output: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any
 ) -> Any:
     bias, (rectifies, is_private), saved = others
-    by_products, by_bias = memory_like(saved), empty_like(bias)
+    grad_products, grad_bias = memory_like(saved), empty_like(bias)
     if is_private and bias is not None:  # the saved points include the bias
         bias = torch.zeros_like(bias)
-    call, out = (saved, kappa, rectifies, bias, None, None), (by_products, by_bias, None, None)
-    by_log_kappa = run("lift_gradient", call, arriving, out, on=x)
+    call, out = (saved, kappa, rectifies, bias, None, None), (grad_products, grad_bias, None, None)
+    grad_log_kappa = run("lift_gradient", call, grad_output, out, on=x)
     if is_private:  # the next operation's recorded backward pass may have saved the points
-        torch.autograd.graph.increment_version(by_products)
-        by_products = by_products[:, 1:]
+        torch.autograd.graph.increment_version(grad_products)
+        grad_products = grad_products[:, 1:]
 
-    by_x = by_weight = None
+    grad_x = grad_weight = None
     if wanted[0]:
-        by_x = torch.mm(by_products, weight)
-        by_x = by_x if x.ndim == 2 else by_x.view(x.shape)
+        grad_x = torch.mm(grad_products, weight)
+        grad_x = grad_x if x.ndim == 2 else grad_x.view(x.shape)
     if wanted[1]:
-        by_weight = torch.mm(by_products.t(), matrix(x))
-    return by_log_kappa, by_x, by_weight, by_bias
+        grad_weight = torch.mm(grad_products.t(), matrix(x))
+    return grad_log_kappa, grad_x, grad_weight, grad_bias
 
 
 def _fits(x: Tensor, weight: Tensor, bias: Tensor | None, _: Any) -> bool:

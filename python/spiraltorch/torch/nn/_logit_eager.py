@@ -1,7 +1,6 @@
 """The logits with a backward pass written by hand, for eager calls that the kernels do not serve.
 
-The operands have the same names as in `_logit_formula`. A variable `by_x` holds the gradient with
-respect to x.
+The operands have the same names as in `_logit_formula`.
 """
 
 from __future__ import annotations
@@ -49,36 +48,40 @@ class EagerLogits(torch.autograd.Function):
         return logits if gains is None else logits.mul_(gains)
 
     @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
+    def backward(ctx: Any, grad_output: Tensor) -> Any:
         s, z, a, gain, gains, time, distances, *of_planes = ctx.saved_tensors
         length, inverse, cosine, sine, scale = of_planes
         gain = ctx.gain or gain
-        if needs_formula(arriving):
-            inputs = s, z, a, gain, gains, arriving.dtype
-            return gradients_by_formula(plain_logits, inputs, ctx.needs_input_grad, arriving)
+        if needs_formula(grad_output):
+            inputs = s, z, a, gain, gains, grad_output.dtype
+            return gradients_by_formula(plain_logits, inputs, ctx.needs_input_grad, grad_output)
 
         # Sum over the hyperplanes for each point, and over the points for each hyperplane.
-        by_s = by_gains = None
+        grad_s = grad_gains = None
         slope, points = times(cosine, gain), torch.cat((time, s), -1)
-        arriving = cast(arriving, s.dtype) if arriving.dtype is torch.float64 else arriving
+        grad_output = (
+            cast(grad_output, s.dtype) if grad_output.dtype is torch.float64 else grad_output
+        )
         with without_autocast(s):
-            with_distances, by_u = arriving * distances, arriving / distances.cosh()
+            with_distances, grad_u = grad_output * distances, grad_output / distances.cosh()
             if ctx.needs_input_grad[4]:
-                by_gains = with_distances @ scale
+                grad_gains = with_distances @ scale
             if ctx.needs_input_grad[0]:
-                by_points = by_u @ torch.cat((sine * scale, z * slope), -1)
-                against_time, by_space = time_and_space(_scaled(by_points, gains))
-                by_s = torch.addcmul(by_space, s, against_time / time, value=-1)
-            by_scale = with_distances.sum(0)[:, None] if gains is None else with_distances.T @ gains
-            with_time, with_space = time_and_space(by_u.T @ _scaled(points, gains))
+                grad_points = grad_u @ torch.cat((sine * scale, z * slope), -1)
+                against_time, grad_space = time_and_space(_scaled(grad_points, gains))
+                grad_s = torch.addcmul(grad_space, s, against_time / time, value=-1)
+            grad_scale = (
+                with_distances.sum(0)[:, None] if gains is None else with_distances.T @ gains
+            )
+            with_time, with_space = time_and_space(grad_u.T @ _scaled(points, gains))
 
         # Turn the sums into the gradients with respect to the normals, the offsets and the gain.
         along = dot(with_space, z)
-        radial = torch.addcmul(times(by_scale, gain), along * inverse, slope, value=-1) * inverse
-        by_z = (with_space * slope).addcmul_(z, radial)
-        by_a = torch.addcmul(times(along, gain) * sine, with_time * cosine, scale, value=-1)
-        by_gain = (by_scale * length).sum() if ctx.needs_input_grad[3] else None
-        return by_s, by_z, by_a[:, 0], by_gain, by_gains, None
+        radial = torch.addcmul(times(grad_scale, gain), along * inverse, slope, value=-1) * inverse
+        grad_z = (with_space * slope).addcmul_(z, radial)
+        grad_a = torch.addcmul(times(along, gain) * sine, with_time * cosine, scale, value=-1)
+        grad_gain = (grad_scale * length).sum() if ctx.needs_input_grad[3] else None
+        return grad_s, grad_z, grad_a[:, 0], grad_gain, grad_gains, None
 
 
 def _scaled(x: Tensor, gains: Tensor | None) -> Tensor:

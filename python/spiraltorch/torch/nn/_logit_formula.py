@@ -72,9 +72,9 @@ class _Asinh(torch.autograd.Function):
         return function_output(fast_asinh(u))
 
     @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
+    def backward(ctx: Any, grad_output: Tensor) -> Any:
         (u,) = ctx.saved_tensors
-        return arriving * (u * u + 1).rsqrt()
+        return grad_output * (u * u + 1).rsqrt()
 
 
 def logits_of(u: Tensor, z: Tensor, gain: Any, gains: Tensor | None) -> Tensor:

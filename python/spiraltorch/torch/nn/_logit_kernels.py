@@ -1,7 +1,7 @@
 """The logits by kernels and PyTorch's matrix products. `_logit_gpu` has the part for a GPU.
 
-A variable `by_x` holds the gradient with respect to x. In `notes`, the forward kernel leaves a few
-numbers for each row and each hyperplane, which the backward kernel reads.
+In `saved`, the forward kernel leaves a few numbers for each row and each hyperplane, which the
+backward kernel reads.
 """
 
 from __future__ import annotations
@@ -26,8 +26,8 @@ def _logits(
     """Returns the logits on the CPU, and the tensors that `_logits_gradient` needs."""
     rows, count = rows_of(x, settings), weight.shape[0]
     size = (rows.shape[0] + count) * core._layer_hyperplane_notes
-    notes = x.new_empty((size,), dtype=torch.float64)
-    call, logits = (kappa, *settings[:6], offset, notes), x.new_empty((*x.shape[:-1], count))
+    saved = x.new_empty((size,), dtype=torch.float64)
+    call, logits = (kappa, *settings[:6], offset, saved), x.new_empty((*x.shape[:-1], count))
 
     # Try float32 first. The kernel returns False where that would lose too many digits.
     distances = None
@@ -40,27 +40,27 @@ def _logits(
         rows, weight = rows.double(), weight.double()
         distances = torch.mm(rows, weight.t())
         run("wide_logits", call, (rows, weight, distances), logits, math.inf)
-    return logits, (notes, distances)
+    return logits, (saved, distances)
 
 
 def _logits_gradient(
-    arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any
+    grad_output: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any
 ) -> tuple[Any, ...]:
     """The kernel writes one term of each gradient, and a matrix product adds the other."""
-    offset, settings, notes, distances = others
+    offset, settings, saved, distances = others
     rows, normals, kernel = rows_of(x, settings), weight, "logits_gradient"
     if distances.dtype is torch.float64:
         rows, normals, kernel = rows.double(), weight.double(), "wide_logits_gradient"
-    by_x = rows.new_empty(x.shape) if wanted[0] else None
-    by_weight = empty_like(normals) if wanted[1] else None
-    weighted, by_offset = memory_like(distances), empty_like(offset)
-    call, out = (kappa, *settings[:6], offset, notes), (weighted, by_x, by_weight, by_offset)
-    by_log_kappa = run(kernel, call, (rows, normals, distances), arriving, out)
-    if by_x is not None:
-        rows_of(by_x, settings).addmm_(weighted, normals)
-    if by_weight is not None:
-        by_weight.addmm_(weighted.t(), rows)
-    return by_log_kappa, by_x, by_weight, by_offset
+    grad_x = rows.new_empty(x.shape) if wanted[0] else None
+    grad_weight = empty_like(normals) if wanted[1] else None
+    weighted, grad_offset = memory_like(distances), empty_like(offset)
+    call, out = (kappa, *settings[:6], offset, saved), (weighted, grad_x, grad_weight, grad_offset)
+    grad_log_kappa = run(kernel, call, (rows, normals, distances), grad_output, out)
+    if grad_x is not None:
+        rows_of(grad_x, settings).addmm_(weighted, normals)
+    if grad_weight is not None:
+        grad_weight.addmm_(weighted.t(), rows)
+    return grad_log_kappa, grad_x, grad_weight, grad_offset
 
 
 def forward(
@@ -77,15 +77,15 @@ def forward(
     return points, (*saved, logits)
 
 
-def backward(arriving: Tensor, wanted: Wanted, kappa: Any, x: Tensor, *others: Any) -> Any:
+def backward(grad_output: Tensor, wanted: Wanted, kappa: Any, x: Tensor, *others: Any) -> Any:
     """Returns the gradients with respect to log κ, the input, the normals and the offsets."""
     gradients, rim = gpu.logits_gradient if x.is_cuda else _logits_gradient, others[2].rim
     if rim is None:
-        return gradients(arriving, wanted, kappa, x, *others)
+        return gradients(grad_output, wanted, kappa, x, *others)
 
-    by_logits = empty_like(arriving)
-    of_points = run("ball_point_gradient", (others[-1], kappa, rim), arriving, by_logits, on=x)
-    of_logits, *found = gradients(by_logits, wanted, kappa, x, *others[:-1])
+    grad_logits = empty_like(grad_output)
+    of_points = run("ball_point_gradient", (others[-1], kappa, rim), grad_output, grad_logits, on=x)
+    of_logits, *found = gradients(grad_logits, wanted, kappa, x, *others[:-1])
     return of_points + of_logits, *found
 
 

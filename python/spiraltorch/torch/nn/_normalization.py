@@ -51,7 +51,7 @@ def _forward(kappa: float, x: Tensor, weight: Any, bias: Any, settings: _Setting
 
 
 def _backward(
-    arriving: Tensor,
+    grad_output: Tensor,
     wanted: Wanted,
     kappa: float,
     x: Tensor,
@@ -61,7 +61,7 @@ def _backward(
 ) -> Any:
     call = x, kappa, settings.eps, weight, bias
     found = empty_like(x), empty_like(weight), empty_like(bias)
-    return run("layer_norm_gradient", call, arriving, found, on=x), *found
+    return run("layer_norm_gradient", call, grad_output, found, on=x), *found
 
 
 def _fits(_: Tensor, weight: Any, bias: Any, settings: _Settings) -> bool:
@@ -148,8 +148,8 @@ class _AllReduce(torch.autograd.Function):
         return total
 
     @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
-        return _AllReduce.apply(arriving, ctx.group), None
+    def backward(ctx: Any, grad_output: Tensor) -> Any:
+        return _AllReduce.apply(grad_output, ctx.group), None
 
 
 def _settings() -> torch.nn.Module:

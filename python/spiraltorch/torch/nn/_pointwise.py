@@ -196,10 +196,12 @@ def _expmap_forward(kappa: float, x: Tensor, settings: tuple[Any, ...]) -> Any:
 
 
 def _expmap_backward(
-    arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, settings: tuple[Any, ...]
+    grad_output: Tensor, wanted: Wanted, kappa: float, x: Tensor, settings: tuple[Any, ...]
 ) -> Any:
-    by_x = empty_like(x)
-    return run("expmap_gradient", _expmap_call(kappa, x, settings), arriving, by_x, on=x), by_x
+    grad_x = empty_like(x)
+    return run(
+        "expmap_gradient", _expmap_call(kappa, x, settings), grad_output, grad_x, on=x
+    ), grad_x
 
 
 _CLIPPED_EXPMAP = Fused(

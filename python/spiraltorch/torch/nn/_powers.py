@@ -111,10 +111,12 @@ class Curvature:
             source = source - source.detach() + math.log(value)
         return Curvature(self.value, source, self.is_logarithm)
 
-    def gradient(self, by_log_kappa: Any) -> Tensor:
+    def gradient(self, grad_log_kappa: Any) -> Tensor:
         """Converts a kernel's gradient with respect to log κ to one with respect to the source."""
         source: Any = self.source
-        return scalar_like(source, by_log_kappa if self.is_logarithm else by_log_kappa / self.value)
+        return scalar_like(
+            source, grad_log_kappa if self.is_logarithm else grad_log_kappa / self.value
+        )
 
 
 UNIT_CURVATURE = Curvature(1.0)

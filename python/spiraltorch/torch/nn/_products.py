@@ -183,33 +183,35 @@ class _Padded(torch.autograd.Function):
         return operand, matrix
 
     @staticmethod
-    def backward(ctx: Any, by_operand: Tensor | None, by_matrix: Tensor | None) -> Any:
-        layout, given = ctx.layout, [g for g in (by_operand, by_matrix) if g is not None]
-        wanted = [is_wanted and by_matrix is not None for is_wanted in ctx.needs_input_grad[2:]]
+    def backward(ctx: Any, grad_operand: Tensor | None, grad_matrix: Tensor | None) -> Any:
+        layout, given = ctx.layout, [g for g in (grad_operand, grad_matrix) if g is not None]
+        wanted = [is_wanted and grad_matrix is not None for is_wanted in ctx.needs_input_grad[2:]]
         if torch.is_grad_enabled() or not (given and has_gpu_kernel(*given)):
-            return None, *_gradients_by_slices(layout, ctx.outputs, wanted, by_operand, by_matrix)
+            return None, *_gradients_by_slices(
+                layout, ctx.outputs, wanted, grad_operand, grad_matrix
+            )
 
         def memory(is_wanted: bool, *shape: int) -> Tensor | None:
             return given[0].new_empty(shape, dtype=torch.float32) if is_wanted else None
 
         width = layout.points * (layout.dim + 1)
-        by_x = None if by_operand is None else memory(True, *by_operand.shape[:-1], width)
+        grad_x = None if grad_operand is None else memory(True, *grad_operand.shape[:-1], width)
         layers = [
             (memory(wanted[2 * i], rows, width), memory(wanted[2 * i + 1], rows), rows)
             for i, rows in enumerate(ctx.outputs)
         ]
-        _copy("operands.unpad", layout, by_x, by_operand, by_matrix, layers)
-        return None, by_x, *(gradient for layer in layers for gradient in layer[:2])
+        _copy("operands.unpad", layout, grad_x, grad_operand, grad_matrix, layers)
+        return None, grad_x, *(gradient for layer in layers for gradient in layer[:2])
 
 
 def _gradients_by_slices(
-    layout: _Layout, outputs: list[int], wanted: list[bool], by_operand: Any, by_matrix: Any
+    layout: _Layout, outputs: list[int], wanted: list[bool], grad_operand: Any, grad_matrix: Any
 ) -> list[Tensor | None]:
     """The backward pass of `_Padded` in PyTorch's operations, which can be differentiated."""
-    found = [None if by_operand is None else layout.coordinates_in(by_operand)]
+    found = [None if grad_operand is None else layout.coordinates_in(grad_operand)]
     for i, rows in enumerate(outputs):
         first = sum(outputs[:i])
-        part: Any = None if by_matrix is None else by_matrix[first : first + rows]
+        part: Any = None if grad_matrix is None else grad_matrix[first : first + rows]
         found.append(layout.coordinates_in(part) if wanted[2 * i] else None)
         found.append(part[:, layout.points * (layout.dim + 1)] if wanted[2 * i + 1] else None)
     return found

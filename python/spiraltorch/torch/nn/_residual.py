@@ -67,23 +67,23 @@ class _Midpoint(torch.autograd.Function):
         return function_output(torch.addcmul(x, y, w).mul_(factor))
 
     @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
+    def backward(ctx: Any, grad_output: Tensor) -> Any:
         x, y, w, radius, ratio, angular, slope, factor = ctx.saved_tensors
-        if needs_formula(arriving):
+        if needs_formula(grad_output):
             inputs = x, y, w, radius, ctx.scale
-            return gradients_by_formula(_midpoint, inputs, ctx.needs_input_grad, arriving)
+            return gradients_by_formula(_midpoint, inputs, ctx.needs_input_grad, grad_output)
 
         # `against` is −2 times the gradient with respect to the radicand.
-        direct = arriving * factor
+        direct = grad_output * factor
         with_y = dot(direct, y)
         against = torch.addcmul(dot(direct, x), with_y, w) * times(factor.square(), ctx.scale**-2)
-        by_w = torch.addcmul(with_y, against, slope + w, value=-0.5).sum()
+        grad_w = torch.addcmul(with_y, against, slope + w, value=-0.5).sum()
         pull = against * (w / radius)
-        by_radius = (pull * angular / ratio).sum() if ctx.needs_input_grad[3] else None
+        grad_radius = (pull * angular / ratio).sum() if ctx.needs_input_grad[3] else None
 
         pull, apart = pull / radius, torch.addcmul(y, x, ratio, value=-1)
-        by_y = (direct * w).addcmul_(apart, pull / ratio, value=-1)
-        return direct.addcmul_(apart, pull), by_y, by_w, by_radius, None
+        grad_y = (direct * w).addcmul_(apart, pull / ratio, value=-1)
+        return direct.addcmul_(apart, pull), grad_y, grad_w, grad_radius, None
 
 
 def weighted_sum(x: Tensor, y: Tensor, weight: Tensor, scale: float) -> Tensor:
@@ -129,7 +129,7 @@ def _forward(kappa: float, x: Tensor, y: Tensor, weight: Tensor, settings: Any) 
 
 
 def _backward(
-    arriving: Tensor,
+    grad_output: Tensor,
     wanted: Wanted,
     kappa: float,
     x: Tensor,
@@ -137,11 +137,13 @@ def _backward(
     weight: Tensor,
     settings: Any,
 ) -> Any:
-    by_x, by_y, value = empty_like(x), empty_like(y), scalar_of(weight)
+    grad_x, grad_y, value = empty_like(x), empty_like(y), scalar_of(weight)
     call = _call(kappa, x, y, value, settings)
-    by_log_kappa, by_weight = run("residual_gradient", call, arriving, by_x, by_y, on=x)
-    by_weight = -by_weight if settings[1] and type(value) is float and value < 0 else by_weight
-    return by_log_kappa, by_x, by_y, scalar_like(weight, by_weight)
+    grad_log_kappa, grad_weight = run("residual_gradient", call, grad_output, grad_x, grad_y, on=x)
+    grad_weight = (
+        -grad_weight if settings[1] and type(value) is float and value < 0 else grad_weight
+    )
+    return grad_log_kappa, grad_x, grad_y, scalar_like(weight, grad_weight)
 
 
 _RESIDUAL = Fused(_formula, _forward, _backward, lambda x, y, weight, _: weight.ndim == 0)
