@@ -111,3 +111,8 @@ def rows_of(operands: Sequence[torch.Tensor], leading: Sequence[int]) -> list[to
     """The operands as matrices with a row for each element of the leading axes."""
     count = math.prod(leading)
     return [x.expand(*leading, x.shape[-1]).reshape(count, x.shape[-1]) for x in operands]
+
+
+def last_sizes(a: tuple[int, ...], b: tuple[int, ...]) -> list[tuple[int, int]]:
+    """Pairs the trailing sizes as broadcasting does. PyTorch 2.9 compiles every `zip` as strict."""
+    return [(a[-i], b[-i]) for i in range(1, min(len(a), len(b)) + 1)]

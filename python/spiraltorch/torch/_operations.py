@@ -12,7 +12,7 @@ from .._core import DeviceError
 from ._curvature import constant, rescaled
 from ._formulas import by_formula
 from ._functions import HAS_CUSTOM_OPS, apply, is_compiling
-from ._midpoint_kernels import midpoint_on_gpu
+from ._fused.midpoints import midpoint_on_gpu
 from ._modes import is_eager, is_portable, is_tracing
 from ._operands import (
     OF_MATRICES,

@@ -11,13 +11,13 @@ from .._core import InvalidArgument, Unsupported, _torch_step  # type: ignore[at
 from .._flags import check_flags
 from .._warnings import ModelWarning, warn
 from ._curvature import CurvatureParameter, constant
-from ._gpu import fits_a_launch, has_gpu_kernel, is_beside, kappa_from
+from ._fused.operation import has_kernel, run
+from ._launch.gpu import fits_a_launch, has_gpu_kernel, is_beside, kappa_from
 from ._manifolds import PoincareBall
 from ._native import dense, gpu_of
 from ._operands import checked
 from ._operations import operate, rim_for
 from ._parameters import GEOOPT_ERROR, ManifoldParameter
-from .nn._fused import has_kernel, run
 
 Group = dict[str, Any]
 _FLAGS = ["nesterov", "amsgrad", "maximize", "decoupled_weight_decay"]

@@ -9,8 +9,8 @@ from torch import Tensor
 
 from ._curvature import rescaled
 from ._formulas import Ball, Hyperboloid
+from ._fused.pairs import distances_on_gpu
 from ._operands import can_wait_for
-from ._pair_kernels import distances_on_gpu
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

@@ -4,7 +4,7 @@ Points are along the last axis, on the hyperboloid with the time coordinate firs
 `in_features` count spatial coordinates. Layers that are given one `manifold` share its curvature.
 
 Each operation has a formula in PyTorch's own operations, and kernels for the CPU and for GPUs
-(`_gpu_kernels`). `_fused` chooses between them, and `_powers` gives both the curvature. In an
+(`gpu_calls`). `_fused` chooses between them, and `_powers` gives both the curvature. In an
 export, the formulas take the forms of `_exported`.
 """
 

@@ -8,7 +8,7 @@ the work, on queries whose time is negated, and its sums are scaled back onto th
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import torch
 from torch import Tensor
@@ -16,15 +16,20 @@ from torch import Tensor
 from ..._core import InvalidArgument
 from ..._flags import check_flags
 from ..._warnings import UsageWarning, warn
-from .._gpu import can_load_kernels, has_gpu_kernel
+from .._fused.attention import cache
+from .._fused.attention.choice import attend
+from .._fused.attention.masks import additive, future, per_head
+from .._fused.attention.options import Options, limits_of_projections
+from .._fused.attention.sdpa import weights_of
+from .._fused.curvature import Curvature, curvature_of
+from .._fused.lift import lift
+from .._fused.linear import for_weight
+from .._fused.operation import has_any_kernel
+from .._fused.precision import HALF_TYPES, at_least_float32, cast, checked_compute_dtype
+from .._fused.products import Linear, autocast_type, half_type, operand_type, product_type, project
+from .._launch.gpu import can_load_kernels, has_gpu_kernel
 from .._manifolds import Lorentz
 from .._modes import is_eager, specialized
-from . import _attention_cache
-from ._attention_choice import attend
-from ._attention_fused import weights_of
-from ._attention_masks import additive, future, per_head
-from ._attention_options import Options, limits_of_projections
-from ._fused import has_any_kernel
 from ._layer import (
     Layer,
     checked_fraction,
@@ -36,14 +41,7 @@ from ._layer import (
     has_global_hooks,
     is_plain,
 )
-from ._lift import lift
-from ._linear import Projection, for_weight
-from ._powers import curvature_of
-from ._precision import HALF_TYPES, at_least_float32, cast, checked_compute_dtype
-from ._products import Linear, autocast_type, half_type, operand_type, product_type, project
-
-if TYPE_CHECKING:
-    from ._powers import Curvature
+from ._linear import Projection
 
 _INPUT_PROJECTIONS = "q_proj", "k_proj", "v_proj"
 
@@ -134,7 +132,7 @@ def lorentz_attention(
     space = checked_manifold(name, manifold, Lorentz)
     named = (("query", query), ("key", key), ("value", value))
     query, key, value = (checked_tensor(name, argument, x, 2) for argument, x in named)
-    is_step = is_eager() and query.shape[-2] <= _attention_cache.MOST_QUERIES < key.shape[-2]
+    is_step = is_eager() and query.shape[-2] <= cache.MOST_QUERIES < key.shape[-2]
     query = checked_points(name, "query", query, space, 2)
     key = checked_points(name, "key", key, space, 2, may_copy=not is_step)
     value = checked_points(name, "value", value, space, 2, may_copy=not is_step)
@@ -161,8 +159,8 @@ def lorentz_attention(
     )
 
     # A step of generation reads the cached keys and values in place.
-    if is_step and _attention_cache.suits(query, key, value, options):
-        points = _attention_cache.attend(query, key, value, options)
+    if is_step and cache.suits(query, key, value, options):
+        points = cache.attend(query, key, value, options)
         if points is not None:
             return points
 

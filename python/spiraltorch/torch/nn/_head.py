@@ -10,20 +10,14 @@ from torch import Tensor
 from ..._core import InvalidArgument, Unsupported
 from ..._flags import check_flags
 from .._elementary import norm
+from .._fused.curvature import Curvature, curvature_of
+from .._fused.logits.operands import CLIPPED, LINEAR, Settings, largest_radius, offsets_and_gain
+from .._fused.logits.precision import FLOAT32_LIMIT
+from .._fused.precision import largest, widened
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from ._hyperplanes import _Hyperplanes
 from ._inference import InferenceHead, checked_features
 from ._layer import check_curvature_is_loaded, checked_positive, checked_size, is_plain
-from ._logit_operands import (
-    CLIPPED,
-    LINEAR,
-    Settings,
-    largest_radius,
-    offsets_and_gain,
-)
-from ._logit_precision import FLOAT32_LIMIT
-from ._powers import Curvature, curvature_of
-from ._precision import largest, widened
 
 _UNCLIPPED_WEIGHT = "unclipped_weight"
 

@@ -5,22 +5,20 @@ Points of the ball are mapped to the hyperboloid first.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import torch
 from torch import Tensor
 
-from .._gpu import has_gpu_kernel
+from .._fused.curvature import Curvature
+from .._fused.logits.operands import BALL, LINEAR, Settings
+from .._fused.logits.operation import HYPERPLANES
+from .._fused.operation import apply, private
+from .._fused.precision import HALF_TYPES, checked_compute_dtype
+from .._launch.gpu import has_gpu_kernel
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._operations import rim_for
-from ._fused import apply, private
 from ._layer import Layer, checked_positive, checked_size
-from ._logit_operands import BALL, LINEAR, Settings
-from ._logits import HYPERPLANES
-from ._precision import HALF_TYPES, checked_compute_dtype
-
-if TYPE_CHECKING:
-    from ._powers import Curvature
 
 
 def rim_of(ball: Manifold, dtype: torch.dtype) -> float:

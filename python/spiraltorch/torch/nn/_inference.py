@@ -11,8 +11,8 @@ from torch.nn import functional
 
 from ..._core import InvalidArgument
 from .._elementary import asinh, at_least, hypot, least_square, norm, sinh
+from .._fused.operation import has_any_kernel, run, scalar_of
 from .._modes import without_autocast
-from ._fused import has_any_kernel, run, scalar_of
 from ._layer import checked_tensor
 
 

@@ -11,14 +11,14 @@ from torch.nn import functional
 
 from ..._core import DTypeError, InvalidArgument
 from .._curvature import CurvatureParameter
+from .._fused.curvature import Curvature, curvature_of
+from .._fused.operation import has_kernel, run
+from .._fused.precision import HALF_TYPES
 from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._mix_ups import is_native_manifold, native_manifold_message, not_a_tensor
 from .._modes import is_eager
-from .._operands import can_wait_for
-from ._fused import has_kernel, run
-from ._powers import Curvature, curvature_of
-from ._precision import HALF_TYPES
+from .._operands import can_wait_for, last_sizes
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -97,11 +97,6 @@ def checked_tensor(name: str, argument: str, x: Any, axes: int = 1) -> Tensor:
             f"[{name}] {argument}: got shape {tuple(x.shape)}, expected at least {axes} axes"
         )
     return x.float() if x.dtype in HALF_TYPES else x
-
-
-def last_sizes(a: tuple[int, ...], b: tuple[int, ...]) -> list[tuple[int, int]]:
-    """Pairs the trailing sizes as broadcasting does. PyTorch 2.9 compiles every `zip` as strict."""
-    return [(a[-i], b[-i]) for i in range(1, min(len(a), len(b)) + 1)]
 
 
 def check_broadcast(name: str, x: Tensor, y: Tensor) -> None:

@@ -12,14 +12,14 @@ from torch.nn import functional
 from ..._core import InvalidArgument
 from ..._flags import check_flags
 from .._functions import is_compiling
+from .._fused.cones import Cones, energies
+from .._fused.curvature import curvature_of
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._mix_ups import refuse_native
 from .._modes import is_portable
 from .._operations import dist_matrices
-from ._cones import Cones, energies
 from ._hyperplanes import rim_of
 from ._layer import Layer, check_broadcast, checked_positive
-from ._powers import curvature_of
 
 _LOWEST_TEMPERATURE = 0.01  # the bound for a trained temperature, as in CLIP (Radford et al. 2021)
 

@@ -2,73 +2,21 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any
 
 import torch
 from torch import Tensor, distributed
 
 from ..._core import InvalidArgument, Unsupported
 from ..._flags import check_flags
-from .._gpu import has_gpu_kernel
+from .._fused.batch_norm import BATCH_NORM, Statistics
+from .._fused.curvature import Curvature
+from .._fused.layer_norm import LAYER_NORM, NormSettings, normalized_space
+from .._fused.operation import apply, private
+from .._launch.gpu import has_gpu_kernel
 from .._manifolds import Lorentz
 from .._modes import is_transforming
-from ._batch_norm import BATCH_NORM, Statistics
-from ._fused import Fused, Wanted, apply, empty_like, private, run
 from ._layer import Layer, checked_fraction, checked_positive, checked_size
-from ._lift import lift_formula, new_points
-from ._precision import cast
-from ._products import as_operand
-
-if TYPE_CHECKING:
-    from ._powers import Curvature
-
-
-class _Settings(NamedTuple):
-    width: int  # the number of spatial coordinates; the input may also have a time coordinate
-    eps: float
-    is_private: bool = False
-    operand: torch.dtype | None = None  # if set, points give an operand of this type
-
-
-def _layer_norm(x: Tensor, weight: Any, bias: Any, settings: _Settings) -> Tensor:
-    """The spatial coordinates of the result."""
-    space = x if x.shape[-1] == settings.width else x[..., 1:]
-    weight, bias = (p if p is None else cast(p, space.dtype) for p in (weight, bias))
-    return torch.nn.functional.layer_norm(space, (settings.width,), weight, bias, settings.eps)
-
-
-def _formula(
-    curvature: Curvature, x: Tensor, weight: Any, bias: Any, settings: _Settings
-) -> Tensor:
-    points = lift_formula(curvature, _layer_norm(x, weight, bias, settings), settings.is_private)
-    return points if settings.operand is None else as_operand(points, settings.operand)
-
-
-def _forward(kappa: float, x: Tensor, weight: Any, bias: Any, settings: _Settings) -> Any:
-    points = new_points(x, settings.width, settings.operand)
-    run("layer_norm", (x, kappa, settings.eps, weight, bias), points, on=x)
-    return points, ()
-
-
-def _backward(
-    grad_output: Tensor,
-    wanted: Wanted,
-    kappa: float,
-    x: Tensor,
-    weight: Any,
-    bias: Any,
-    settings: _Settings,
-) -> Any:
-    call = x, kappa, settings.eps, weight, bias
-    found = empty_like(x), empty_like(weight), empty_like(bias)
-    return run("layer_norm_gradient", call, grad_output, found, on=x), *found
-
-
-def _fits(_: Tensor, weight: Any, bias: Any, settings: _Settings) -> bool:
-    return all(p is None or p.shape == (settings.width,) for p in (weight, bias))
-
-
-_LAYER_NORM = Fused(_formula, _forward, _backward, _fits)
 
 
 class LorentzLayerNorm(Layer):
@@ -128,13 +76,15 @@ class LorentzLayerNorm(Layer):
     ) -> Tensor:
         """Returns the normalised points, given checked points or their spatial coordinates.
         `Lifting` describes the options."""
-        settings = _Settings(self.num_features, self.eps, is_private, operand)
-        points: Tensor = apply(_LAYER_NORM, curvature, x, self.weight, self.bias, settings)
+        settings = NormSettings(self.num_features, self.eps, is_private, operand)
+        points: Tensor = apply(LAYER_NORM, curvature, x, self.weight, self.bias, settings)
         return points
 
     def _space(self, space: Tensor) -> Tensor:
         """The spatial coordinates of the result."""
-        return _layer_norm(space, self.weight, self.bias, _Settings(self.num_features, self.eps))
+        return normalized_space(
+            space, self.weight, self.bias, NormSettings(self.num_features, self.eps)
+        )
 
     def extra_repr(self) -> str:
         return f"{self.num_features}, eps={self.eps:g}"

@@ -8,14 +8,14 @@ import torch
 from torch import Tensor
 
 from ..._core import InvalidArgument
+from .._fused.centroids import centroids, matrix_centroids
+from .._fused.curvature import UNIT_CURVATURE, curvature_of
+from .._fused.lift import lift
 from .._manifolds import Lorentz
 from .._mix_ups import refuse_native
 from .._modes import is_portable
-from .._operands import can_wait_for
-from ._centroids import centroids, matrix_centroids
-from ._layer import checked_manifold, checked_points, checked_tensor, last_sizes
-from ._lift import lift
-from ._powers import UNIT_CURVATURE, curvature_of
+from .._operands import can_wait_for, last_sizes
+from ._layer import checked_manifold, checked_points, checked_tensor
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

@@ -9,14 +9,15 @@ from torch import Tensor
 from torch.nn import functional
 
 from ..._flags import check_flags
-from .._elementary import at_least, dot, norm
+from .._fused import exported
+from .._fused.curvature import curvature_of
+from .._fused.expmap import CLIPPED_EXPMAP
+from .._fused.lift import RECTIFY, lift
+from .._fused.operation import apply
 from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._mix_ups import refuse_native
 from .._modes import is_exporting
-from .._operations import operate
-from . import _exported
-from ._fused import Fused, Wanted, apply, empty_like, run
 from ._layer import (
     Layer,
     checked_activation,
@@ -26,14 +27,10 @@ from ._layer import (
     checked_size,
     checked_tensor,
 )
-from ._lift import RECTIFY, lift
 from ._linear import for_activation, is_relu
-from ._powers import curvature_of, times
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-
-    from ._powers import Curvature
 
 
 class LorentzActivation(Layer):
@@ -72,8 +69,8 @@ class LorentzActivation(Layer):
             rectified: Tensor = apply(RECTIFY, curvature, x, torch.is_grad_enabled())
             return rectified
         if is_exporting() and (rectifies or function is functional.gelu):
-            space, axis = _exported.space_of(x)  # these functions work in any axis order
-            return _exported.points_of(
+            space, axis = exported.space_of(x)  # these functions work in any axis order
+            return exported.points_of(
                 space.relu() if rectifies else function(space), axis, curvature
             )
         space = for_activation(x[..., 1:], function)
@@ -164,54 +161,6 @@ class LorentzEmbedding(torch.nn.Embedding, Loadable):
         return lift(super().forward(indices), curvature_of(self.manifold))
 
 
-def _expmap_formula(curvature: Curvature, x: Tensor, settings: tuple[Any, ...]) -> Tensor:
-    manifold, max_norm = settings
-    if is_exporting():  # in float16 squares could overflow
-        x = x * (max_norm / at_least(norm(x), max_norm))
-    else:
-        x = x * times(at_least(dot(x, x), max_norm**2).rsqrt(), max_norm)
-    if isinstance(manifold, Lorentz):
-        x = functional.pad(x, (1, 0))
-    if not _has_own_expmap(manifold):
-        return operate("expmap0", manifold._rim, -curvature.kappa, x)
-    points: Tensor = manifold.expmap0(x)
-    return points
-
-
-def _has_own_expmap(manifold: Manifold) -> bool:
-    """Returns whether the manifold's `expmap0` may differ from the kernel's, as in the geoopt
-    API."""
-    return type(manifold) not in (Lorentz, PoincareBall) or "expmap0" in manifold.__dict__
-
-
-def _expmap_call(kappa: float, x: Tensor, settings: tuple[Any, ...]) -> tuple[Any, ...]:
-    manifold, max_norm = settings
-    return x, kappa, max_norm, manifold._rim or 0.0
-
-
-def _expmap_forward(kappa: float, x: Tensor, settings: tuple[Any, ...]) -> Any:
-    points = x.new_empty((*x.shape[:-1], x.shape[-1] + isinstance(settings[0], Lorentz)))
-    run("expmap", _expmap_call(kappa, x, settings), points, on=x)
-    return points, ()
-
-
-def _expmap_backward(
-    grad_output: Tensor, wanted: Wanted, kappa: float, x: Tensor, settings: tuple[Any, ...]
-) -> Any:
-    grad_x = empty_like(x)
-    return run(
-        "expmap_gradient", _expmap_call(kappa, x, settings), grad_output, grad_x, on=x
-    ), grad_x
-
-
-_CLIPPED_EXPMAP = Fused(
-    _expmap_formula,
-    _expmap_forward,
-    _expmap_backward,
-    lambda _, settings: not _has_own_expmap(settings[0]),
-)
-
-
 class ClippedExpmap0(Layer):
     """Clip the norm of Euclidean features, then map them by `expmap0` (Guo et al. 2022).
 
@@ -239,7 +188,7 @@ class ClippedExpmap0(Layer):
     def forward(self, features: Tensor) -> Tensor:
         x, manifold = checked_tensor(self._name, "features", features), self._manifold()
         settings = manifold, self.max_norm
-        points: Tensor = apply(_CLIPPED_EXPMAP, curvature_of(manifold), x, settings)
+        points: Tensor = apply(CLIPPED_EXPMAP, curvature_of(manifold), x, settings)
         return points
 
 

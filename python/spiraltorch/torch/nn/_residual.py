@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import functools
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import torch
 from torch import Tensor
@@ -11,144 +11,20 @@ from torch.optim.swa_utils import AveragedModel
 
 from ..._core import InvalidArgument
 from ..._warnings import ModelWarning, warn
-from .._elementary import dot, hypot, norm
-from .._gpu import has_gpu_kernel
+from .._fused.curvature import Curvature
+from .._fused.lift import lift
+from .._fused.operation import apply, has_any_kernel, private
+from .._fused.residual import RESIDUAL, weighted_sum
+from .._launch.gpu import has_gpu_kernel
 from .._manifolds import Lorentz
-from .._modes import function_output, is_eager, is_exporting
-from .._recomputation import gradients_by_formula, needs_formula
-from . import _exported
-from ._fused import (
-    Fused,
-    Wanted,
-    apply,
-    empty_like,
-    has_any_kernel,
-    is_by_hand,
-    private,
-    run,
-    scalar_of,
-)
+from .._modes import is_eager, is_exporting
 from ._layer import Layer, check_broadcast, checked_positive
-from ._lift import lift, lift_formula, time_of
-from ._powers import scalar_like, times
-from ._precision import cast, widened
-
-if TYPE_CHECKING:
-    from ._powers import Curvature
 
 _WEIGHT_NAMES = {"centroid": "weight", "sum": "sum_weight"}
 
 
 class _ChangedStateWarning(ModelWarning, UserWarning):
     """Filters that were written for `UserWarning` match this warning too."""
-
-
-def _midpoint(x: Tensor, y: Tensor, w: Tensor, radius: Any, scale: float) -> Tensor:
-    """scale·(x + wy)/√(1 + w² + 2w cosh d) of spatial coordinates, with d at curvature −1.
-
-    The Minkowski product would cancel for close points. But with the ratio ρ of the times,
-    2 cosh d = ρ + (1 + κ‖y − ρx‖²)/ρ, whose terms are positive.
-    """
-    ratio = hypot(y, radius) / hypot(x, radius)
-    apart = (y - ratio * x) / radius
-    twice_cosh = ratio + (1 + dot(apart, apart)) / ratio
-    return (x + w * y) * (scale * ((twice_cosh + w) * w + 1).rsqrt())
-
-
-class _Midpoint(torch.autograd.Function):
-    @staticmethod
-    def forward(ctx: Any, x: Tensor, y: Tensor, w: Tensor, radius: Tensor, scale: float) -> Tensor:
-        ratio = time_of(norm(y), radius) / time_of(norm(x), radius)
-        angular = (norm(torch.addcmul(y, x, ratio, value=-1)) / radius).square()
-        slope = torch.addcdiv(ratio, angular + 1, ratio) + w  # (the radicand's derivative in w) − w
-        factor = times((slope * w + 1).rsqrt(), scale)
-        ctx.scale = scale
-        ctx.save_for_backward(x, y, w, radius, ratio, angular, slope, factor)
-        return function_output(torch.addcmul(x, y, w).mul_(factor))
-
-    @staticmethod
-    def backward(ctx: Any, grad_output: Tensor) -> Any:
-        x, y, w, radius, ratio, angular, slope, factor = ctx.saved_tensors
-        if needs_formula(grad_output):
-            inputs = x, y, w, radius, ctx.scale
-            return gradients_by_formula(_midpoint, inputs, ctx.needs_input_grad, grad_output)
-
-        # `against` is −2 times the gradient with respect to the radicand.
-        direct = grad_output * factor
-        with_y = dot(direct, y)
-        against = torch.addcmul(dot(direct, x), with_y, w) * times(factor.square(), ctx.scale**-2)
-        grad_w = torch.addcmul(with_y, against, slope + w, value=-0.5).sum()
-        pull = against * (w / radius)
-        grad_radius = (pull * angular / ratio).sum() if ctx.needs_input_grad[3] else None
-
-        pull, apart = pull / radius, torch.addcmul(y, x, ratio, value=-1)
-        grad_y = (direct * w).addcmul_(apart, pull / ratio, value=-1)
-        return direct.addcmul_(apart, pull), grad_y, grad_w, grad_radius, None
-
-
-def weighted_sum(x: Tensor, y: Tensor, weight: Tensor, scale: float) -> Tensor:
-    """Returns scale·(x + weight·y) for spatial coordinates x and y."""
-    return times(torch.addcmul(x, y, cast(weight, x.dtype)), scale)
-
-
-def _formula(
-    curvature: Curvature, x: Tensor, y: Tensor, weight: Tensor, settings: tuple[float, bool]
-) -> Tensor:
-    scale, is_centroid = settings
-    if is_centroid:  # |weight|, with a gradient at 0
-        weight = (cast(weight, x.dtype) + torch.finfo(x.dtype).tiny).abs()
-    if is_exporting():
-        if is_centroid:
-            return _exported.midpoints(x, y, weight, scale, curvature)
-        first, axis = _exported.space_of(x)
-        space = weighted_sum(first, _exported.space_of(y, axis)[0], weight, scale)
-        return _exported.points_of(space, axis, curvature)
-
-    x, y = x[..., 1:], y[..., 1:] if y.shape[-1] == x.shape[-1] else y
-    if not is_centroid:
-        space = weighted_sum(x, y, weight, scale)
-    elif is_by_hand():
-        radius = curvature.like(x).radius
-        radius = radius if isinstance(radius, Tensor) else x.new_full((), radius)
-        space = _Midpoint.apply(x, y, weight, radius, scale)
-    else:
-        wide = widened(x), widened(y), widened(weight)
-        space = cast(_midpoint(*wide, curvature.like(wide[0]).radius, scale), x.dtype)
-    return lift_formula(curvature, space)
-
-
-def _call(kappa: float, x: Tensor, y: Tensor, weight: Any, settings: tuple[float, bool]) -> Any:
-    """On a GPU the weight is a tensor, whose sign the kernels handle."""
-    return x, y, kappa, abs(weight) if settings[1] and type(weight) is float else weight, *settings
-
-
-def _forward(kappa: float, x: Tensor, y: Tensor, weight: Tensor, settings: Any) -> Any:
-    points = empty_like(x)
-    run("residual", _call(kappa, x, y, scalar_of(weight), settings), points, on=x)
-    return points, ()
-
-
-def _backward(
-    grad_output: Tensor,
-    wanted: Wanted,
-    kappa: float,
-    x: Tensor,
-    y: Tensor,
-    weight: Tensor,
-    settings: Any,
-) -> Any:
-    grad_x, grad_y, value = empty_like(x), empty_like(y), scalar_of(weight)
-    call = _call(kappa, x, y, value, settings)
-    grad_log_kappa, grad_weight = run("residual_gradient", call, grad_output, grad_x, grad_y, on=x)
-    grad_weight = (
-        -grad_weight if settings[1] and type(value) is float and value < 0 else grad_weight
-    )
-    return grad_log_kappa, grad_x, grad_y, scalar_like(weight, grad_weight)
-
-
-_RESIDUAL = Fused(_formula, _forward, _backward, lambda x, y, weight, _: weight.ndim == 0)
-"""The operands are two tensors of points of one shape, the weight, and (scale, is_centroid). On a
-GPU, the second tensor of a sum may lack its time."""
 
 
 class LorentzResidual(Layer):
@@ -212,7 +88,7 @@ class LorentzResidual(Layer):
             weight = weight if self.mode == "sum" else private(weight)
             y = y if weight.requires_grad or self.mode != "sum" else private(y)
         operands = x, y, weight, (self.scale, self.mode != "sum")
-        points: Tensor = apply(_RESIDUAL, curvature, *operands)
+        points: Tensor = apply(RESIDUAL, curvature, *operands)
         return points
 
     def _sum(self, x: Tensor, y: Tensor) -> Tensor:
@@ -223,7 +99,7 @@ class LorentzResidual(Layer):
         """The result in the mode "sum", from checked points x and spatial coordinates y."""
         if y.shape != (*x.shape[:-1], x.shape[-1] - 1):
             return lift(self._sum(x[..., 1:], y), curvature)
-        points: Tensor = apply(_RESIDUAL, curvature, x, y, self.weight, (self.scale, False))
+        points: Tensor = apply(RESIDUAL, curvature, x, y, self.weight, (self.scale, False))
         return points
 
     def extra_repr(self) -> str:

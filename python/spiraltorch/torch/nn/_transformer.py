@@ -8,21 +8,20 @@ import torch
 from torch import Tensor
 
 from ..._flags import check_flags
-from .._gpu import has_gpu_kernel
+from .._fused.curvature import Curvature, curvature_of
+from .._fused.lift import Lifting, lift, lift_with
+from .._fused.operation import private
+from .._launch.gpu import has_gpu_kernel
 from .._manifolds import Lorentz
 from ._attention import LorentzMultiheadAttention
-from ._fused import private
 from ._layer import Layer, checked_activation, has_global_hooks, is_plain
-from ._lift import Lifting, lift, lift_with
 from ._linear import LorentzLinear, is_relu
 from ._normalization import LorentzLayerNorm
-from ._powers import curvature_of
 from ._residual import BlockResidual, LorentzResidual
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from ._powers import Curvature
 
 # The initial weight of the feed-forward branch. With 1, deep post-norm stacks lose their input.
 # This is about the value of DeepNorm (Wang et al. 2022) for 32 blocks. Attention's branch starts at

@@ -1,0 +1,1 @@
+"""Attention on the hyperboloid. `choice` chooses its precision and its implementation."""

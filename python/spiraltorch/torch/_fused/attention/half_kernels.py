@@ -1,0 +1,246 @@
+"""Multi-head attention in float16 on a GPU, where PyTorch's fastest kernels compute it.
+
+One kernel writes the rows for PyTorch's attention, and another scales its sums onto the
+hyperboloid. `half_formula` has the same steps in PyTorch's operations, and explains the token.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import torch
+from torch import Tensor
+
+from ..._launch.gpu import Grid, Kappa, add_up, grid_of, has_gpu_kernel, launch, partial_sums
+from ..._recomputation import gradients_by_formula, needs_formula
+from ..products import SPLIT_COLUMNS, aligned, as_operand, operand_width
+from . import half_formula
+from .half_formula import Mask
+from .options import LONGEST_FLOAT16_ROW, Options
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    pass
+
+
+def _grid(q: Tensor, tokens: int, is_packed: bool = True) -> Grid:
+    return grid_of(q.shape[0] * tokens * q.shape[2], q.shape[3], is_packed)
+
+
+def measured(kappa: Kappa, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, *rows: Any) -> Tensor:
+    """Returns the largest squared norms in q, k and v (batch, tokens, heads, n), the gain and κ.
+
+    `rows` may have memory for the rows in float16 and for the values' centres, and the index of
+    each head's reference key.
+    """
+    queries, keys, values, centres, reference = rows or (None,) * 5
+    found = q.new_zeros((5,), dtype=torch.float32)
+    grid = _grid(q if q.shape[3] >= v.shape[3] else v, max(q.shape[1], k.shape[1]))
+    launch(
+        "attention.half_rows", q, grid,
+        q=q.flatten(2), k=k.flatten(2), v=v.flatten(2), gain=gain, kappa=kappa, found=found,
+        queries=queries, keys=keys, values=values, centres=centres, reference=reference,
+        sequences=q.shape[0], query_tokens=q.shape[1], key_tokens=k.shape[1], heads=q.shape[2],
+    )  # fmt: skip
+    return found
+
+
+class Rows(NamedTuple):
+    """The result of the first kernel. The rows are (batch, heads, tokens, columns)."""
+
+    mask: Mask | None
+    measured: Tensor
+    centres: Tensor  # (batch, heads, 1 + n)
+    token: Tensor
+    queries: Tensor
+    keys: Tensor
+    values: Tensor
+
+
+class Call(NamedTuple):
+    """One call of attention, whose operands are spatial coordinates (batch, tokens, heads, n).
+
+    Attributes
+    ----------
+    options : Options
+        Their curvature is a result of `Curvature.on_gpu`.
+    dtype : torch.dtype
+        The type of the result: float32 for points, or half precision for an operand.
+    formula : callable
+        Maps q, k, v, the gain and the curvature's source to the result, without dropout.
+    """
+
+    options: Options
+    dtype: torch.dtype
+    formula: Callable[..., Tensor]
+
+    def rows(self, q: Tensor, k: Tensor, v: Tensor) -> Rows:
+        options, mask = self.options, half_formula.prepared(self.options.mask)
+        return Rows(
+            mask, *_record_rows(self, mask, q, k, v, options.gain, options.curvature.source)
+        )
+
+    def points(self, rows: Rows, q: Tensor, k: Tensor, v: Tensor) -> Tensor:
+        """Returns the heads' points (batch, queries, columns)."""
+        options = self.options
+        sums = half_formula.fused_sums((rows.queries, rows.keys, rows.values), rows.mask, options)
+        inputs = sums, rows.token, q, k, v, options.gain, options.curvature.source
+        points: Tensor = _record_points(self, rows, *inputs)
+        return points
+
+    def grad_source(self, grad_log_kappa: Any) -> Tensor | None:
+        curvature = self.options.curvature
+        return None if curvature.source is None else curvature.gradient(grad_log_kappa)
+
+
+class _Rows(torch.autograd.Function):
+    @staticmethod
+    def forward(ctx: Any, call: Call, mask: Mask | None, *inputs: Any) -> Any:
+        q, k, v, gain, _ = inputs
+        batch, _, heads, width = q.shape
+        columns = aligned(width + SPLIT_COLUMNS + (mask is not None))
+        rows = [x.new_empty((*x.shape[:3], columns), dtype=torch.float16) for x in (q, k, v)]
+        centres = q.new_empty((batch, heads, width + 1), dtype=torch.float32)
+        reference = None
+        if mask is not None:  # kernels take only floating-point tensors
+            reference = q.new_empty((batch, heads), dtype=torch.float64).copy_(mask.reference)
+        found = measured(call.options.curvature.value, q, k, v, gain, *rows, centres, reference)
+
+        ctx.call = call
+        ctx.save_for_backward(q, k, v, gain)
+        ctx.mark_non_differentiable(found, centres)
+        ctx.set_materialize_grads(False)
+        token = centres.new_empty((batch, heads))
+        return found, centres, token, *(x.transpose(1, 2) for x in rows)
+
+    @staticmethod
+    def backward(ctx: Any, _: None, __: None, scales: Tensor | None, *grad_outputs: Tensor) -> Any:
+        if scales is None:  # the formula has given all gradients
+            return (None,) * 7
+        grad_rows = [x.transpose(1, 2) for x in grad_outputs]
+        if needs_formula(grad_outputs[0]):
+            return None, None, *_rows_backward_by_formula(ctx, scales, grad_rows)
+
+        call, (q, k, v, gain) = ctx.call, ctx.saved_tensors
+        grad_q, grad_k, grad_v = (x.new_empty(x.shape) for x in (q, k, v))
+        kappa, grad_gain = call.options.curvature.value, gain.new_empty(())
+        grid = _grid(q, max(q.shape[1], k.shape[1]))
+        sums = partial_sums(q, grid, kappa, has_weight=True)
+        launch(
+            "attention.half_rows_gradient", q, grid,
+            q=q.flatten(2), k=k.flatten(2), v=v.flatten(2), gain=gain, kappa=kappa,
+            grad_queries=grad_rows[0], grad_keys=grad_rows[1], grad_values=grad_rows[2],
+            scales=scales, grad_q=grad_q, grad_k=grad_k, grad_v=grad_v, sums=sums,
+            sequences=q.shape[0], query_tokens=q.shape[1], key_tokens=k.shape[1], heads=q.shape[2],
+        )  # fmt: skip
+        grad_source = call.grad_source(add_up(sums, kappa, grad_weight=grad_gain))
+        return None, None, grad_q, grad_k, grad_v, grad_gain, grad_source
+
+
+class _Points(torch.autograd.Function):
+    """The inputs after the token are those of the formula, which gives second derivatives."""
+
+    @staticmethod
+    def forward(ctx: Any, call: Call, rows: Rows, sums: Tensor, _: Tensor, *inputs: Any) -> Tensor:
+        q, options, is_operand = inputs[0], call.options, call.dtype is not torch.float32
+        batch, tokens, heads, width = q.shape
+        coordinates = heads * (width + 1)
+        shape = batch, tokens, operand_width(coordinates) if is_operand else coordinates
+        points: Tensor = q.new_empty(shape, dtype=call.dtype)
+        is_blind = None
+        if rows.mask is not None:
+            is_blind = rows.centres.new_empty((batch, tokens, heads, 1)).copy_(rows.mask.is_blind)
+        launch(
+            "attention.half_heads", q, _grid(q, tokens, is_operand),
+            weighted=sums.transpose(1, 2), centres=rows.centres, is_blind=is_blind,
+            has_dropout=options.dropout > 0, kappa=options.curvature.value, points=points,
+            queries=rows.queries.transpose(1, 2), keys=rows.keys.transpose(1, 2),
+            heads=heads, tokens=tokens, key_tokens=rows.keys.shape[2],
+        )  # fmt: skip
+        ctx.call = call
+        ctx.save_for_backward(sums, rows.measured, rows.centres, is_blind, *inputs[:-1])
+        return points
+
+    @staticmethod
+    def backward(ctx: Any, grad_output: Tensor) -> Any:
+        call, (sums, found, centres, is_blind, *inputs) = ctx.call, ctx.saved_tensors
+        options = call.options
+        if needs_formula(grad_output):
+            if options.dropout > 0:
+                saved = sums, found, centres, is_blind
+                grad_sums, scales, grad_source = _points_backward_by_formula(
+                    ctx, grad_output, *saved
+                )
+                return None, None, grad_sums, scales, None, None, None, None, grad_source
+            inputs, wanted = [*inputs, options.curvature.source], ctx.needs_input_grad[4:]
+            gradients = gradients_by_formula(call.formula, inputs, wanted, grad_output)
+            return None, None, torch.zeros_like(sums), None, *gradients  # cuDNN fails with None
+
+        # The first launch finds each head's largest gradient, and the second one writes them.
+        q, kappa, weighted = inputs[0], options.curvature.value, sums.transpose(1, 2)
+        grid, largest = _grid(q, q.shape[1]), centres.new_zeros(sums.shape[:2])
+        grad_weighted, scales = weighted.new_empty(weighted.shape), torch.empty_like(largest)
+        partial = partial_sums(q, grid, kappa)
+        if not has_gpu_kernel(grad_output):  # a copy materialises lazy zeros and signs
+            grad_output = grad_output.clone()
+        for result in (None, grad_weighted):
+            launch(
+                "attention.half_heads_gradient", q, grid,
+                weighted=weighted, centres=centres, is_blind=is_blind,
+                has_dropout=options.dropout > 0, kappa=kappa, grad_output=grad_output, found=found,
+                largest=largest, grad_weighted=result, scales=scales, sums=partial,
+                heads=q.shape[2], tokens=q.shape[1],
+            )  # fmt: skip
+        grad_source = call.grad_source(add_up(partial, kappa))
+        return None, None, grad_weighted.transpose(1, 2), scales, *(None,) * 4, grad_source
+
+
+# The formula of a whole call would draw another dropout mask. So with dropout, a recorded or
+# batched backward pass uses a formula for each step, and PyTorch's backward pass between them.
+
+
+def _points_backward_by_formula(ctx: Any, grad_output: Tensor, *saved: Any) -> list[Tensor | None]:
+    """Returns the scaled gradient of the sums, its factors, and that of the curvature's source."""
+    (sums, found, centres, is_blind), call = saved, ctx.call
+    curvature, (_, heads, tokens, _) = call.options.curvature, sums.shape
+
+    def formula(weighted: Tensor, source: Tensor | None) -> Tensor:
+        of_formula = centres.roll(-1, -1)[:, None], None if is_blind is None else is_blind != 0
+        own = curvature.with_source(source)
+        points = half_formula.points_of(weighted, *of_formula, own, call.options.dropout)
+        points = points.flatten(2)
+        return points if call.dtype is torch.float32 else as_operand(points, call.dtype, heads)
+
+    with torch.no_grad():
+        inputs = sums.transpose(1, 2).float(), curvature.source
+        wanted = True, ctx.needs_input_grad[-1]
+        gradients: Any = gradients_by_formula(formula, inputs, wanted, grad_output)
+        of_q = found[3].abs() * (found[0] + 1 / found[4]).sqrt()
+        lengths = (x.clamp_max(LONGEST_FLOAT16_ROW) for x in (of_q, *found[1:3].sqrt()))
+        bound = half_formula.gradient_bound(tokens, *lengths)
+        grad_weighted, scales = half_formula.scaled(gradients[0], bound)
+    results = grad_weighted.transpose(1, 2), gradients[1]
+    grad_sums, grad_source = half_formula.undifferentiable(results, grad_output, sums)
+    return [grad_sums, scales, grad_source]
+
+
+def _rows_backward_by_formula(ctx: Any, scales: Tensor, grad_rows: list[Tensor]) -> list[Any]:
+    """Returns the gradients with respect to q, k, v, the gain and the curvature's source."""
+    curvature = ctx.call.options.curvature
+
+    # Neither the choice of the reference key nor the column for masks affects the gradients.
+    def formula(q: Tensor, k: Tensor, v: Tensor, gain: Tensor, source: Any) -> tuple[Tensor, ...]:
+        return half_formula.rows_of(q, k, v, gain, curvature.with_source(source), None)[:3]
+
+    inputs = *ctx.saved_tensors, curvature.source
+    columns = aligned(inputs[0].shape[3] + SPLIT_COLUMNS)
+    with torch.no_grad():
+        unscaled = [half_formula.unscaled(x.narrow(3, 0, columns), scales) for x in grad_rows]
+        gradients = gradients_by_formula(formula, inputs, ctx.needs_input_grad[2:], unscaled)
+    return half_formula.undifferentiable(gradients, *grad_rows, *inputs)
+
+
+# These skip the `torch.func` wrapper of `apply`, as `_fused` does.
+_record_rows = super(torch.autograd.Function, _Rows).apply  # type: ignore[attr-defined,unused-ignore]
+_record_points = super(torch.autograd.Function, _Points).apply  # type: ignore[attr-defined,unused-ignore]

@@ -1,0 +1,163 @@
+"""Attention in float32 or float64 by PyTorch's fused kernels, on queries with a negated time."""
+
+from __future__ import annotations
+
+import contextlib
+from typing import Any
+
+import torch
+from torch import Tensor
+from torch.nn import functional
+from torch.nn.attention import SDPBackend, sdpa_kernel
+
+from ..._elementary import unrounded_product
+from ..._modes import is_exporting, is_exporting_to_onnx, is_transforming, without_autocast
+from ..._recomputation import with_second_derivative
+from ..centroids import NORMALIZE
+from ..curvature import Curvature, scalar_like
+from ..lift import lift_formula
+from ..operation import Fused, Wanted, apply, empty_like, run, scalar_of
+from ..precision import can_branch, cast, widest_type
+from ..products import autocast_type
+from .blocks import dropout_seeds, weighted_sums
+from .masks import future
+from .options import Options
+
+_HAS_SAFE_SOFTMAX = torch.__version__ >= "2.5"
+
+
+def _query_and_key_rows(
+    curvature: Curvature, q: Tensor, k: Tensor, gain: Tensor
+) -> tuple[Tensor, Tensor]:
+    """Rows whose Euclidean products are the scores, up to a constant for each query.
+
+    The first key is subtracted from all. The softmax ignores that, and what the keys have in common
+    no longer magnifies its rounding errors.
+    """
+    signs = functional.pad(q.new_ones(q.shape[-1]), (1, 0), value=-1.0)
+    queries, keys = (lift_formula(curvature, x, is_private=True) for x in (q, k))
+    return queries * (signs * cast(gain, q.dtype)), keys - keys[:, :1]
+
+
+def _rows_formula(
+    curvature: Curvature, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, _: None
+) -> tuple[Tensor, Tensor, Tensor]:
+    return *_query_and_key_rows(curvature, q, k, gain), lift_formula(curvature, v, is_private=True)
+
+
+def _rows_calls(kappa: float, q: Tensor, k: Tensor, v: Tensor, gain: Tensor) -> list[Any]:
+    factor, heads = scalar_of(gain), q.shape[2]
+    return [
+        (q, kappa, None if q.is_cuda else -factor, factor, heads, q.shape[1], False),
+        (k, kappa, 1.0, 1.0, heads, k.shape[1], True),
+        (v, kappa, 1.0, 1.0, heads, v.shape[1], False),
+    ]
+
+
+def _rows_forward(kappa: float, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, _: None) -> Any:
+    results = tuple(x.new_empty((*x.shape[:-1], x.shape[-1] + 1)) for x in (q, k, v))
+    for call, result in zip(_rows_calls(kappa, q, k, v, gain), results, strict=True):
+        run("attention_rows", call, result, on=result)
+    return results, ()
+
+
+def _rows_backward(
+    grad_output: tuple[Tensor, ...], wanted: Wanted, kappa: float, *operands: Any
+) -> Any:
+    calls, found = _rows_calls(kappa, *operands[:4]), [empty_like(x) for x in operands[:3]]
+    parts = [
+        run("attention_rows_gradient", *each, on=found[0])
+        for each in zip(calls, grad_output, found, strict=True)
+    ]
+    grad_gain = scalar_like(operands[3], parts[0][1])
+    return sum(part[0] for part in parts), *found, grad_gain
+
+
+_ROWS = Fused(_rows_formula, _rows_forward, _rows_backward)
+"""The queries, keys and values for PyTorch's attention, from spatial coordinates and the gain."""
+
+
+def _unfused_sums(q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
+    """Like `_weighted_sums`, where PyTorch would use plain products, which autocast would round."""
+    seeds = dropout_seeds(q, k) if options.dropout > 0 else None
+    mask = future(q.shape[1], k.shape[1], q) if options.is_causal else options.mask
+    mask = None if mask is None else cast(mask, q.dtype)
+    scores = unrounded_product(q.transpose(1, 2), k.permute(0, 2, 3, 1))
+    return weighted_sums(scores, v.transpose(1, 2), mask, options.dropout, seeds).transpose(1, 2)
+
+
+def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
+    """Returns the attention-weighted sums of the points v (batch, tokens, heads, coordinates)."""
+    is_unfused = options.dropout > 0 or (options.mask is not None and options.mask.requires_grad)
+    if is_unfused and q.is_cpu and can_branch() and autocast_type(q) is not None:
+        return _unfused_sums(q, k, v, options)
+
+    width = v.shape[-1]
+    if q.is_cuda:  # CUDA's fused kernels need rows that are a multiple of 16 bytes
+        q, k, v = (functional.pad(x, (0, -x.shape[-1] % 4)) for x in (q, k, v))
+
+    # ONNX and older versions of PyTorch give NaN to a query that sees no key.
+    mask, is_blind = options.mask, None
+    if mask is not None and (is_exporting() or not _HAS_SAFE_SOFTMAX):
+        is_blind = mask.isneginf().all(-1, keepdim=True)
+        mask = mask.masked_fill(is_blind, 0)
+
+    def attend(q: Tensor, k: Tensor, v: Tensor, mask: Any, is_fused: bool = False) -> Tensor:
+        kernels = contextlib.nullcontext() if is_fused else sdpa_kernel(SDPBackend.MATH)
+        with kernels, without_autocast(q):
+            return functional.scaled_dot_product_attention(
+                q, k, v, mask, dropout, is_causal=is_causal, scale=1.0
+            )
+
+    # The fused kernels support neither vmap, jvp nor second derivatives. With dropout, a
+    # recomputation would draw a different mask.
+    dropout, is_causal = options.dropout, options.is_causal
+    q, k, v = (x.transpose(1, 2) for x in (q, k, v))
+    mask = None if mask is None else cast(mask, q.dtype)
+    if mask is not None and q.is_cuda and can_branch() and mask.stride(-1) != 1:
+        mask = mask.contiguous()  # without it, plain products would replace the fused kernel
+    sums = attend(q, k, v, mask, is_fused=not is_transforming())
+    if dropout == 0:
+        sums = with_second_derivative(sums, attend, q, k, v, mask)
+    sums = sums if is_blind is None else sums.masked_fill(is_blind, 0)
+    return (sums if sums.shape[-1] == width else sums[..., :width]).transpose(1, 2)
+
+
+def attend(
+    q: Tensor,
+    k: Tensor,
+    v: Tensor,
+    options: Options,
+    *,
+    is_finite: bool = False,
+    uses_kernels: bool = True,
+) -> Tensor:
+    """Maps spatial coordinates (batch, tokens, heads, n) to points (batch, queries, heads, 1 + n)
+    of the same type. `is_finite` says that the operands are known to have no NaN."""
+    curvature, step = options.curvature, apply if uses_kernels else _by_formula
+    queries, keys, values = step(_ROWS, curvature, q, k, v, options.gain, None)
+    sums = _weighted_sums(queries, keys, values, options)
+
+    # PyTorch's kernel treats a row of NaN scores as masked, so add the NaN back. ONNX's softmax
+    # keeps NaN, and OpenVINO crashes if this addition directly follows fixed-size attention.
+    if not is_finite and not (options.mask is None and is_exporting_to_onnx()):
+        of_query, of_first_key = queries[..., :1], keys[:, :1, :, :1].sum(1, keepdim=True)
+        sums = sums + 0 * (of_query + of_first_key).detach()
+    points: Tensor = step(NORMALIZE, curvature, sums, None)
+    return points
+
+
+def _by_formula(operation: Fused, curvature: Curvature, *operands: Any) -> Any:
+    return operation.formula(curvature, *operands)
+
+
+def weights_of(q: Tensor, k: Tensor, options: Options) -> Tensor:
+    """Returns the attention weights (batch, heads, queries, keys) before dropout. A query whose
+    keys are all masked gets zeros."""
+    wide = widest_type(q)
+    queries, keys = _query_and_key_rows(options.curvature, q.to(wide), k.to(wide), options.gain)
+    scores = torch.einsum("bqhc,bkhc->bhqk", queries, keys)
+    scores = scores + (future(q.shape[1], k.shape[1], q) if options.is_causal else 0)
+    scores = scores if options.mask is None else scores + options.mask
+    is_blind = scores.isneginf().all(-1, keepdim=True)
+    return scores.masked_fill(is_blind, 0).softmax(-1).masked_fill(is_blind, 0).to(q.dtype)

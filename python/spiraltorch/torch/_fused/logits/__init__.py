@@ -1,0 +1,1 @@
+"""Signed distances from hyperplanes. `operation` describes the modules."""

@@ -1,0 +1,103 @@
+"""The logits by kernels and PyTorch's matrix products. `gpu` has the part for a GPU.
+
+In `saved`, the forward kernel leaves a few numbers for each row and each hyperplane, which the
+backward kernel reads.
+"""
+
+from __future__ import annotations
+
+import math
+from typing import Any
+
+import torch
+from torch import Tensor
+
+from ..._launch.gpu import WIDEST_ROW, can_load_kernels
+from ..operation import Wanted, core, empty_like, memory_like, run
+from ..precision import HALF_TYPES
+from . import gpu
+from .operands import Settings, rows_of
+from .precision import FLOAT32_LIMIT
+
+
+def _logits(
+    kappa: float, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
+) -> tuple[Tensor, tuple[Tensor, ...]]:
+    """Returns the logits on the CPU, and the tensors that `_logits_gradient` needs."""
+    rows, count = rows_of(x, settings), weight.shape[0]
+    size = (rows.shape[0] + count) * core._layer_hyperplane_notes
+    saved = x.new_empty((size,), dtype=torch.float64)
+    call, logits = (kappa, *settings[:6], offset, saved), x.new_empty((*x.shape[:-1], count))
+
+    # Try float32 first. The kernel returns False where that would lose too many digits.
+    distances = None
+    if settings.compute_dtype is not torch.float64:
+        limit = FLOAT32_LIMIT if settings.compute_dtype is None else math.inf
+        distances = torch.mm(rows, weight.t())
+        if not run("logits", call, (rows, weight, distances), logits, limit):
+            distances = None
+    if distances is None:
+        rows, weight = rows.double(), weight.double()
+        distances = torch.mm(rows, weight.t())
+        run("wide_logits", call, (rows, weight, distances), logits, math.inf)
+    return logits, (saved, distances)
+
+
+def _logits_gradient(
+    grad_output: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any
+) -> tuple[Any, ...]:
+    """The kernel writes one term of each gradient, and a matrix product adds the other."""
+    offset, settings, saved, distances = others
+    rows, normals, kernel = rows_of(x, settings), weight, "logits_gradient"
+    if distances.dtype is torch.float64:
+        rows, normals, kernel = rows.double(), weight.double(), "wide_logits_gradient"
+    grad_x = rows.new_empty(x.shape) if wanted[0] else None
+    grad_weight = empty_like(normals) if wanted[1] else None
+    weighted, grad_offset = memory_like(distances), empty_like(offset)
+    call, out = (kappa, *settings[:6], offset, saved), (weighted, grad_x, grad_weight, grad_offset)
+    grad_log_kappa = run(kernel, call, (rows, normals, distances), grad_output, out)
+    if grad_x is not None:
+        rows_of(grad_x, settings).addmm_(weighted, normals)
+    if grad_weight is not None:
+        grad_weight.addmm_(weighted.t(), rows)
+    return grad_log_kappa, grad_x, grad_weight, grad_offset
+
+
+def forward(
+    kappa: Any, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
+) -> Any:
+    """Returns the layer's result, and the tensors that `backward` needs."""
+    logits, saved = (gpu.logits if x.is_cuda else _logits)(kappa, x, weight, offset, settings)
+    if settings.rim is None:
+        return logits, saved
+
+    # A fully connected layer of the ball turns the logits into a point.
+    points = empty_like(logits)
+    run("ball_point", (logits, kappa, settings.rim), points, on=x)
+    return points, (*saved, logits)
+
+
+def backward(grad_output: Tensor, wanted: Wanted, kappa: Any, x: Tensor, *others: Any) -> Any:
+    """Returns the gradients with respect to log κ, the input, the normals and the offsets."""
+    gradients, rim = gpu.logits_gradient if x.is_cuda else _logits_gradient, others[2].rim
+    if rim is None:
+        return gradients(grad_output, wanted, kappa, x, *others)
+
+    grad_logits = empty_like(grad_output)
+    of_points = run("ball_point_gradient", (others[-1], kappa, rim), grad_output, grad_logits, on=x)
+    of_logits, *found = gradients(grad_logits, wanted, kappa, x, *others[:-1])
+    return of_points + of_logits, *found
+
+
+def fits(x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings) -> bool:
+    """Returns whether the kernels take this call. They do not check that the shapes agree."""
+    shape = weight.shape
+    if not x.is_cuda:
+        if settings.compute_dtype in HALF_TYPES:
+            return False
+    elif settings.rim is not None and len(weight) > WIDEST_ROW:
+        return False
+    elif settings.compute_dtype is None and not can_load_kernels(x):
+        return False  # the warm-up of a capture may have loaded the kernels of another type
+    has_offsets = offset is None or offset.shape == shape[:1]
+    return len(shape) == 2 and shape[1] + settings.has_time == x.shape[-1] and has_offsets
