@@ -1,6 +1,7 @@
 #include "classify/checkpoint.hpp"
 
 #include <filesystem>
+#include <string_view>
 #include <system_error>
 
 #include "base/checksum.hpp"
@@ -32,8 +33,15 @@ std::size_t Checkpoint::resume(Layers& layers) {
   const StoredArrays stored{op_, path,
                             "a checkpoint of these texts and options: remove it, or name another",
                             map_safetensors(op_, path)};
-  stored.need(stored.note("format") == format_, "another kind of file");
+  const std::string format = stored.note("format");
+  const bool is_former_update =
+      std::string_view(format_) == kOfUpdate && (format == kOfSoftmax || format == kOfSigmoids);
+  stored.need(format == format_ || is_former_update, "another kind of file");
   stored.need(stored.note("identity") == hex_digits(identity_), "another training");
+
+  // Up to 0.11.0, an update trained on its batch alone. Those steps made the model forget, so they
+  // are taken again.
+  if (is_former_update) return 0;
   stored.copy("inputs", layers.inputs.rows.size(), layers.inputs.rows);
   stored.copy("input_squares", layers.inputs.squares.size(), layers.inputs.squares);
   stored.copy("outputs", layers.outputs.rows.size(), layers.outputs.rows);

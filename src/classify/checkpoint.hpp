@@ -16,6 +16,12 @@ class Checkpoint {
  public:
   static constexpr const char* kOfSoftmax = "spiraltorch.filing-checkpoint/1";
   static constexpr const char* kOfSigmoids = "spiraltorch.filing-checkpoint/2";
+  static constexpr const char* kOfUpdate = "spiraltorch.filing-checkpoint/3";
+
+  [[nodiscard]] static const char* format_of(const Model& model, bool is_update) {
+    if (is_update) return kOfUpdate;
+    return model.has_sigmoids ? kOfSigmoids : kOfSoftmax;
+  }
 
   Checkpoint(const char* op, const PathFitOptions& options, std::uint64_t identity,
              const char* format = kOfSoftmax)

@@ -34,6 +34,8 @@ struct Record {
   /// The labels of all records of this text. After a shuffle they need `Corpus::keep_texts_whole`.
   std::span<const Node> labels{};
   void unpack(Item& item) const;
+  /// Whether this is an input of a `Rehearsal`, which has no packed form. Its row is its number.
+  [[nodiscard]] bool is_synthetic() const { return packed == nullptr; }
 };
 
 /// Statistics of one class's items. The items with the class's highest hash are never held out.

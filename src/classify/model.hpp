@@ -128,11 +128,6 @@ struct Model {
   [[nodiscard]] std::size_t columns_for(const Item& item) const {
     return encoder ? item.cells.size() : vocabulary.columns();
   }
-  /// Whether an update of `before` adds this class, or brings its first texts.
-  [[nodiscard]] bool is_new(Node node, const Model& before) const {
-    if (!before.tree.has_class(node)) return tree.has_class(node);
-    return before.from_names.contains(node) && !from_names.contains(node);
-  }
   /// Packs `outputs` into `panels`.
   void lay_panels() {
     if (!head.flat) return;
@@ -141,6 +136,16 @@ struct Model {
     panels = {rows, dim};
   }
 };
+
+/// Turns the flat head's scores into probabilities times `weight`, as training computes them. The
+/// buffer needs room for `padded(scores.size())` numbers.
+inline void activate(const Model& model, std::span<float> scores, float weight) {
+  if (model.has_sigmoids) {
+    for (float& number : scores) number = weight / (1 + odds_of(-number));
+  } else {
+    kernels().softmax(scores.data(), scores.size(), weight);
+  }
+}
 
 /// Serialises the options as they are stored in a model file.
 [[nodiscard]] std::string options_text(const PathClassifierOptions& options);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
-#include <numeric>
 
 #include "base/index.hpp"
 #include "classify/sentences.hpp"
@@ -20,10 +19,6 @@ constexpr float kSoftFall = 3.0F;       // the soft target's decay from one leve
 constexpr std::uint32_t kMostRelatives = 400;
 // The tree head skips gradients below this fraction of the uniform probability.
 constexpr float kLeastGradient = 0.05F;
-constexpr float kLeastError = 1e-6F;  // smaller errors are rounding
-// In an update, new classes' texts are negative examples of known sigmoids whose own texts may be
-// absent. So together they count as about this many texts, or have this weight. Tuned on Banking77.
-constexpr float kKnownNegatives = 10.0F, kLeastNegativeWeight = 0.03F;
 
 constexpr std::size_t kClassesTogether = 3 * kStride;
 
@@ -41,52 +36,29 @@ bool has_soft_targets(const Head& head) {
          });
 }
 
-Numbers mean_output(const Model& model) {
-  const std::size_t rows = model.outputs.squares.size();
-  std::vector<Term> terms(rows);
-  for (std::uint32_t row = 0; row < rows; ++row) terms[row] = {row, 1 / static_cast<float>(rows)};
-  Numbers mean(model.dim);
-  kernels().halves.sum(model.outputs.rows.data(), model.dim, terms, mean.data());
-  return mean;
-}
-
-Stepper::Stepper(const Model& model, const Model* before, const PathClassifierOptions& options,
-                 const Corpus& corpus, Layers& layers)
+Stepper::Stepper(const Model& model, const PathClassifierOptions& options, std::size_t texts,
+                 double mean_weight, const Rehearsal* rehearsal, Layers& layers)
     : model_(model),
-      before_(before),
       options_(options),
       layers_(layers),
       dim_(model.dim),
-      mean_weight_(corpus.mean_weight()),
-      looks_(batch_size_for(corpus.size())),
+      mean_weight_(mean_weight),
+      looks_(batch_size_for(texts)),
       desks_(batch_size() / kTogether, Desk{Encoder(model.vocabulary)}),
       vectors_(batch_size() * dim_),
       vector_gradients_(vectors_.size()) {
   for (Desk& desk : desks_) {
     desk.numbers.resize(model.head.flat ? kClassesTogether * dim_ : padded(model.head.widest));
-  }
-  const auto add_row = [this](Head::Range, std::uint32_t row) { new_rows_.insert(row); };
-  for (Node node = 0; before != nullptr && node < model.tree.size(); ++node) {
-    if (model.is_new(node, *before)) each_fork(model.tree, model.head, node, add_row);
+    if (rehearsal != nullptr) desk.teacher.emplace(*rehearsal);
   }
   if (!model.head.flat) return;
   panels_ = {layers.outputs.rows, dim_};
   score_gradients_.resize(batch_size() * panels_.stride());
-  if (!model.has_sigmoids || new_rows_.empty()) return;
-
-  // Along the mean row, a logit changes for all texts, also for the former ones that an update
-  // lacks. So steps in that direction lose a fraction that grows with the share of those texts.
-  damped_ = mean_output(*before);
-  damped_[0] = 0.0F;  // the bias, which would dominate the direction
-  damping_ = std::pow(static_cast<float>(before->texts) / static_cast<float>(model.texts), 2.0F);
-  const float weight = kKnownNegatives / (kKnownNegatives + static_cast<float>(corpus.size()));
-  negative_weight_ = std::max(weight, kLeastNegativeWeight);
 }
 
-void Stepper::step(std::span<const Record> batch, double left, double known, std::uint64_t seed) {
+void Stepper::step(std::span<const Record> batch, double left, std::uint64_t seed) {
   const NoInterrupt whole;
   batch_ = batch;
-  known_ = static_cast<float>(std::min(known, 1.0));
   parallel_blocks(std::ssize(batch), kTogether,
                   [&](auto, auto begin, auto end) { look(at(begin), at(end), seed); });
   const std::size_t owners = std::bit_floor(std::min(desks_.size(), at(thread_count())));
@@ -95,30 +67,23 @@ void Stepper::step(std::span<const Record> batch, double left, double known, std
                   [&](auto owner, auto, auto) { move_rows(at(owner), owners, rate); });
 }
 
-// In an update, texts of known classes are also the negative examples of the new classes. So such a
-// text's gradient is scaled by at least the fraction of its error that the new classes cause.
-float Stepper::share_of(std::size_t text, Head::Range range, const float* scores,
-                        std::uint32_t right) const {
-  if (before_ == nullptr || model_.is_new(batch_[text].facts.label, *before_)) return 1.0F;
-  const float error = std::max(weight_of(text) - scores[right - range.begin], kLeastError);
-  float claimed = 0.0F;
-  for (auto row = new_rows_.lower_bound(range.begin);
-       row != new_rows_.end() && *row < range.begin + range.size; ++row) {
-    if (*row != right) claimed += scores[*row - range.begin];
-  }
-  return std::clamp(claimed / error, known_, 1.0F);
-}
-
 void Stepper::look(std::size_t begin, std::size_t end, std::uint64_t seed) {
   Desk& desk = desks_[begin / kTogether];
   for (std::size_t text = begin; text < end; ++text) {
     const std::span vector(&vectors_[text * dim_], dim_);
-    batch_[text].unpack(desk.item);
+    const bool is_synthetic = batch_[text].is_synthetic();
+    if (is_synthetic) {
+      desk.teacher->generate(batch_[text], text - begin, desk.item);
+    } else {
+      batch_[text].unpack(desk.item);
+    }
     if (model_.encoder) {
       put_sentence(desk.item.features, vector);
     } else {
+      // The targets of a synthetic input hold for all of its n-grams, so none is dropped.
+      const double dropout = is_synthetic ? 0.0 : options_.dropout;
       desk.encoder.encode(desk.item, looks_[text].inputs,
-                          {static_cast<std::uint32_t>(options_.dropout * 0x1p32),
+                          {static_cast<std::uint32_t>(dropout * 0x1p32),
                            static_cast<std::uint32_t>(hashed(seed, text))});
       kernels_.floats.sum(layers_.inputs.rows.data(), dim_, looks_[text].inputs, vector.data());
       finish_vector(vector);
@@ -151,25 +116,21 @@ void Stepper::flat_gradients(std::size_t begin, std::size_t end) {
   const Head& head = model_.head;
   const std::size_t stride = panels_.stride(), classes = head.choices.size();
   panels_.score(&vectors_[begin * dim_], end - begin, &score_gradients_[begin * stride]);
+  std::optional<Teacher>& teacher = desks_[begin / kTogether].teacher;
+  if (teacher) teacher->score(end - begin);
   for (std::size_t text = begin; text < end; ++text) {
     float* gradient = &score_gradients_[text * stride];
-    const Node label = batch_[text].facts.label;
     const float weight = weight_of(text);
-    if (model_.has_sigmoids) {
-      for (float& number : std::span(gradient, classes)) number = weight / (1 + odds_of(-number));
-    } else {
-      kernels_.softmax(gradient, classes, weight);
+    activate(model_, {gradient, classes}, weight);
+    if (batch_[text].is_synthetic()) {
+      teacher->subtract_targets(text - begin, weight, gradient);
+      continue;
     }
 
+    const Node label = batch_[text].facts.label;
     const auto labels = model_.has_sigmoids ? batch_[text].labels : std::span(&label, 1);
-    const float share = share_of(text, head.below[kTop], gradient, head.stay_rows[label]);
     for (const Node node : labels) subtract_target(node, weight, gradient);
-    if (model_.has_sigmoids && label != kTop && new_rows_.contains(head.stay_rows[label])) {
-      for (std::uint32_t row = 0; row < classes; ++row) {
-        if (gradient[row] > 0 && !new_rows_.contains(row)) gradient[row] *= negative_weight_;
-      }
-    }
-    const float factor = share / static_cast<float>(labels.size());
+    const float factor = 1.0F / static_cast<float>(labels.size());
     for (float& number : std::span(gradient, classes)) number *= factor;
   }
   multiply({&score_gradients_[begin * stride], end - begin, classes, stride, 1},
@@ -181,18 +142,25 @@ void Stepper::tree_gradient(std::size_t text, Desk& desk) {
   const float weight = weight_of(text);
   std::vector<Term>& terms = looks_[text].outputs;
   terms.clear();
-  const auto add_fork = [&](Head::Range range, std::uint32_t right) {
+  const auto add_fork = [&](Head::Range range, std::span<const Term> targets) {
     const std::span gradient(desk.numbers.data(), range.size);
     kernels_.floats.dots(rows + range.begin * dim_, dim_, &vectors_[text * dim_], gradient);
     kernels_.softmax(gradient.data(), range.size, weight);
-    const float factor = share_of(text, range, gradient.data(), right);
-    gradient[right - range.begin] -= weight;
+    for (const Term& target : targets) gradient[target.row - range.begin] -= weight * target.weight;
     const float least = kLeastGradient * weight / static_cast<float>(range.size);
     for (std::uint32_t i = 0; i < range.size; ++i) {
-      if (std::abs(gradient[i]) > least) terms.push_back({range.begin + i, factor * gradient[i]});
+      if (std::abs(gradient[i]) > least) terms.push_back({range.begin + i, gradient[i]});
     }
   };
-  each_fork(model_.tree, model_.head, batch_[text].facts.label, add_fork);
+  const auto add_labelled_fork = [&](Head::Range range, std::uint32_t row) {
+    const Term target{row, 1.0F};
+    add_fork(range, {&target, 1});
+  };
+  if (batch_[text].is_synthetic()) {
+    desk.teacher->each_fork(text % kTogether, add_fork);
+  } else {
+    each_fork(model_.tree, model_.head, batch_[text].facts.label, add_labelled_fork);
+  }
   kernels_.floats.sum(rows, dim_, terms, &vector_gradients_[text * dim_]);
 }
 
@@ -200,13 +168,9 @@ void Stepper::move_classes(std::size_t begin, const Descent& descent, Desk& desk
   const std::size_t count = std::min(kClassesTogether, model_.head.choices.size() - begin);
   multiply({&score_gradients_[begin], count, batch_.size(), 1, panels_.stride()}, vectors_.data(),
            dim_, desk.numbers.data());
-  const float square = std::inner_product(damped_.begin(), damped_.end(), damped_.begin(), 1e-12F);
   for (std::size_t i = 0; i < count; ++i) {
     const Term term{static_cast<std::uint32_t>(begin + i), 1.0F};
-    float* gradient = &desk.numbers[i * dim_];
-    const float along = std::inner_product(damped_.begin(), damped_.end(), gradient, 0.0F) / square;
-    for (std::size_t j = 0; j < damped_.size(); ++j) gradient[j] -= damping_ * along * damped_[j];
-    kernels_.descend(descent, {&term, 1}, gradient);
+    kernels_.descend(descent, {&term, 1}, &desk.numbers[i * dim_]);
   }
   panels_.refresh(descent.rows, begin, begin + count);
 }

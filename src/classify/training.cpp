@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
+#include <optional>
 #include <utility>
 
 #include "base/checksum.hpp"
@@ -14,6 +15,7 @@
 #include "classify/corpus.hpp"
 #include "classify/encoder.hpp"
 #include "classify/intake.hpp"
+#include "classify/rehearsal.hpp"
 #include "classify/sentences.hpp"
 #include "classify/step.hpp"
 #include "io/table_head.hpp"
@@ -28,14 +30,9 @@ namespace {
 
 constexpr std::size_t kMostFlatClasses = 5000;
 constexpr std::size_t kFewTexts = 20000;  // smaller corpora hold out more than 5%
-// An update of the tree head uses the smallest batches for this many texts.
-constexpr std::size_t kCarefulTexts = 20000;
 // Texts with more words than kDocumentWords are documents. Dropout leaves about half that many
 // words of a document in each pass. Tuned on Ohsumed.
 constexpr double kDocumentWords = 40, kMostDropout = 0.9;
-// Lower bounds on the epochs and the gradient weight that an update gives to classes the model
-// already has. Tuned on the data sets of bench/bench_update.py.
-constexpr double kLeastKnownEpochs = 3, kLeastKnownWeight = 0.1;
 // Sigmoids need their threshold calibrated. With fewer held-out labels, a softmax does as well, and
 // seldom leaves a text without a label.
 constexpr std::size_t kLeastHeldForSigmoids = 100;
@@ -79,13 +76,11 @@ Layer random_layer(std::size_t rows, std::size_t dim, std::uint64_t seed) {
   return out;
 }
 
-// A new model's n sigmoids start at the odds 1 / (e n), since most labels are absent. In an update,
-// a new class starts as the mean of the known ones, which have learnt to reject most texts.
-void start_sigmoids(const Model* before, std::size_t dim, Layer& outputs) {
-  Numbers first = before != nullptr ? mean_output(*before) : Numbers(dim);
-  const auto count = static_cast<float>(outputs.squares.size());
-  if (before == nullptr) first[0] = -(1 + std::log(count)) / kBiasInput;
-  for (std::size_t i = 0; i < outputs.rows.size(); ++i) outputs.rows[i] = first[i % dim];
+// Each of n new sigmoids starts at the odds 1 / (e n), since most labels are absent.
+void start_sigmoids(std::size_t dim, Layer& outputs) {
+  const std::size_t count = outputs.squares.size();
+  const float bias = -(1 + std::log(static_cast<float>(count))) / kBiasInput;
+  for (std::size_t row = 0; row < count; ++row) outputs.rows[row * dim] = bias;
 }
 
 Layers first_layers(const Task& task, const Model& model) {
@@ -99,7 +94,7 @@ Layers first_layers(const Task& task, const Model& model) {
   }
   Layers out{random_layer(inputs, dim, task.options.seed),
              {Numbers(outputs * dim), std::vector<float>(outputs)}};
-  if (model.has_sigmoids) start_sigmoids(task.before, dim, out.outputs);
+  if (model.has_sigmoids) start_sigmoids(dim, out.outputs);
   if (task.before == nullptr) return out;
   const Model& before = *task.before;
   const auto keep = [dim](const StoredLayer& from, std::size_t row, Layer& to,
@@ -129,10 +124,14 @@ std::size_t epochs_for(const Task& task, const Head& head, std::size_t texts) {
   return std::clamp<std::size_t>(30000 / texts, least, 50);
 }
 
+std::size_t records_per_epoch(const Task& task, const Corpus& corpus) {
+  return corpus.size() - corpus.held() + synthetic_count(task, corpus);
+}
+
 // Unless epochs or dropout are set, documents get more of both.
 PathClassifierOptions adapted_options(const Task& task, const Model& model, const Corpus& corpus) {
   PathClassifierOptions out = task.options;
-  auto epochs = static_cast<double>(epochs_for(task, model.head, corpus.size() - corpus.held()));
+  auto epochs = static_cast<double>(epochs_for(task, model.head, records_per_epoch(task, corpus)));
   const bool is_default = !out.epochs && out.dropout == PathClassifierOptions().dropout;
   if (is_default && !model.encoder && corpus.mean_words() > kDocumentWords) {
     out.dropout = std::min(1 - kDocumentWords / 2 / corpus.mean_words(), kMostDropout);
@@ -151,38 +150,28 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
   if (model.encoder) start_at_prototypes(model, corpus, task.fit.unlabelled, layers.outputs);
   if (model.encoder && corpus.names() == corpus.size()) return layers;
   const PathClassifierOptions options = adapted_options(task, model, corpus);
-  const std::size_t texts = corpus.size() - corpus.held();
-
-  // An update does not see the earlier texts, and a few new ones must not override them. So known
-  // classes get fewer epochs and less weight, in proportion to the update's fraction of all texts.
-  const auto epochs = static_cast<double>(options.epochs.value_or(1));
-  const double share = static_cast<double>(texts) / static_cast<double>(model.texts);
-  const double known_epochs = std::min(epochs, std::max(kLeastKnownEpochs, share * epochs));
-  const std::size_t known = texts * at(std::llround(known_epochs));
-  const auto is_new = [&](const auto& one) { return model.is_new(one.first, *task.before); };
-  const bool grows = !task.before || std::ranges::any_of(corpus.classes(), is_new);
-  const std::size_t all = grows ? texts * at(std::llround(epochs)) : known;
+  const std::size_t texts = records_per_epoch(task, corpus);
+  const std::size_t all = texts * at(options.epochs.value_or(1));
   const std::size_t resumed = checkpoint.resume(layers);
   LongCall call(task.op, static_cast<std::int64_t>(resumed), static_cast<std::int64_t>(all));
-  Stepper stepper(model, task.before, options, corpus, layers);
 
-  // The tree head takes one step per text, but computes all gradients before the batch. In a large
-  // batch, many equal steps towards a new class would displace a trained class. So an update starts
-  // with the smallest batches.
-  const std::size_t careful = task.before != nullptr && !model.head.flat ? kCarefulTexts : 0;
+  // An update also trains on synthetic inputs, which take the place of the former texts.
+  std::optional<Rehearsal> rehearsal;
+  if (task.before != nullptr) rehearsal.emplace(task, model, corpus);
+  Stepper stepper(model, options, texts + corpus.held(), corpus.mean_weight(),
+                  rehearsal ? &*rehearsal : nullptr, layers);
+
+  // Train on each batch, except those that the checkpoint has covered.
   std::size_t looks = resumed / texts * texts;
   bool is_whole = true;
   const auto learn = [&](std::span<const Record> records) {
     while (!records.empty()) {
-      const std::size_t size = looks < careful ? kTogether : stepper.batch_size();
-      const auto batch = records.first(std::min(records.size(), size));
+      const auto batch = records.first(std::min(records.size(), stepper.batch_size()));
       records = records.subspan(batch.size());
       const std::size_t before = std::exchange(looks, looks + batch.size());
       if (before < resumed) continue;
       is_whole = false;
-      const double left = fraction_left(before, all);
-      const double weight = std::max(kLeastKnownWeight, share) * fraction_left(before, known);
-      stepper.step(batch, left, weight / left, hashed(task.options.seed, looks));
+      stepper.step(batch, fraction_left(before, all), hashed(task.options.seed, looks));
       if (checkpoint.is_due()) checkpoint.save(layers, looks);
       is_whole = true;
       call.advance(std::ssize(batch));
@@ -190,7 +179,14 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
     }
   };
   try {
-    while (looks < all) corpus.each(Corpus::Part::learnt, learn, hashed(looks, task.options.seed));
+    while (looks < all) {
+      const std::uint64_t seed = hashed(looks, task.options.seed);
+      if (rehearsal) {
+        rehearsal->each(learn, stepper.batch_size(), seed);
+      } else {
+        corpus.each(Corpus::Part::learnt, learn, seed);
+      }
+    }
   } catch (...) {
     if (is_whole && looks > resumed) checkpoint.save(layers, looks);
     throw;
@@ -328,7 +324,7 @@ Trained train(const Task& task) {
   const std::string settings = options_text(options);
   const auto data = checksum_of(std::as_bytes(std::span(model.tree.parents)), corpus.checksum());
   Checkpoint checkpoint(task.op, task.fit, checksum_of(std::as_bytes(std::span(settings)), data),
-                        model.has_sigmoids ? Checkpoint::kOfSigmoids : Checkpoint::kOfSoftmax);
+                        Checkpoint::format_of(model, task.before != nullptr));
   store_layers(descend(task, model, corpus, checkpoint), model);
   model.multilabel ? calibrate_multilabel(task, corpus, model) : calibrate(corpus, model);
   PathReport report = report_on(model, model.tree, corpus, task);

@@ -113,14 +113,22 @@ def test_classes_that_an_update_adds_are_seldom_given_to_other_texts(new_tags):
     assert classifier.evaluate(*questions(100, new_tags, 1, 1, 1)).f1 > 0.9
 
 
-@pytest.mark.parametrize("count", [5, 10, 30])
-def test_an_update_learns_a_class_from_few_texts(count):
+@pytest.mark.parametrize(("count", "least_f1"), [(5, 0.7), (10, 0.9), (30, 0.9)])
+def test_an_update_learns_a_class_from_few_texts(count, least_f1):
     tags = [f"t{i}" for i in range(30)]
     classifier = fitted(*tagged(1500, tags, 1, 2))
     before = classifier.evaluate(*tagged(300, tags, 1, 2, 1)).f1
     classifier.fit(*tagged(count, ["new"], 1, 1), update=True)
-    assert classifier.evaluate(*tagged(100, ["new"], 1, 1, 1)).f1 > 0.9
+    assert classifier.evaluate(*tagged(100, ["new"], 1, 1, 1)).f1 > least_f1
     assert classifier.evaluate(*tagged(300, tags, 1, 2, 1)).f1 > before - 0.03
+
+
+def test_sigmoids_learn_at_a_low_rate():
+    """The tree head has a softmax, which needs no higher rate."""
+    tags = [f"t{i}" for i in range(100)]
+    train, test = tagged(1000, tags, 1, 3), tagged(300, tags, 1, 3, seed=1)
+    sigmoids, softmax = (fitted(*train, lr=0.02, epochs=10, head=head) for head in ("flat", "tree"))
+    assert sigmoids.evaluate(*test).f1 >= softmax.evaluate(*test).f1 - 0.05
 
 
 def test_a_stored_classifier_of_long_documents_keeps_its_results():

@@ -1,0 +1,126 @@
+#include "classify/rehearsal.hpp"
+
+#include <algorithm>
+
+#include "classify/sentences.hpp"
+
+namespace spiraltorch::classify {
+namespace {
+
+// The fewest synthetic inputs, and their number for each record of the batch. Chosen on Banking77
+// and on descriptions of films.
+constexpr double kFewestSynthetic = 2000, kSyntheticPerRecord = 20;
+
+}  // namespace
+
+std::size_t synthetic_count(const Task& task, const Corpus& batch) {
+  if (task.before == nullptr) return 0;
+  const auto records = static_cast<double>(batch.size());
+  const auto former = static_cast<double>(task.before->texts);
+  return static_cast<std::size_t>(
+      std::max(kFewestSynthetic, std::min(former, kSyntheticPerRecord * records)));
+}
+
+Rehearsal::Rehearsal(const Task& task, const Model& model, const Corpus& batch)
+    : former_(*task.before),
+      model_(model),
+      batch_(batch),
+      inputs_(former_, batch),
+      count_(synthetic_count(task, batch)),
+      weight_(batch.mean_weight()),
+      seed_(hashed(task.options.seed, static_cast<std::uint64_t>(former_.texts))) {
+  // Together, the synthetic inputs weigh no more than the texts that they stand for.
+  weight_ *= std::min(1.0, static_cast<double>(former_.texts) / static_cast<double>(count_));
+  for (const Head::Choice choice : former_.head.choices) rows_.push_back(model.head.row_of(choice));
+}
+
+// Each next record is real with the probability of the real records among those that remain. The
+// synthetic ones are independent, so they need no shuffle of their own.
+void Rehearsal::each(const Corpus::Visit& visit, std::size_t size, std::uint64_t seed) const {
+  std::size_t real = batch_.size() - batch_.held(), synthetic = count_;
+  Draws draws(~seed);
+  std::vector<Record> mixed;
+  const auto interleave = [&](std::span<const Record> records) {
+    const auto has_more = [&] { return real > 0 ? !records.empty() : synthetic > 0; };
+    while (has_more()) {
+      if (draws.bits() % (real + synthetic) < real) {
+        mixed.push_back(records.front());
+        records = records.subspan(1);
+        --real;
+      } else {
+        const auto number = static_cast<std::int64_t>(--synthetic);
+        mixed.push_back({.facts = {.row = number, .weight = weight_}, .packed = nullptr});
+      }
+      if (mixed.size() < size && has_more()) continue;
+      visit(mixed);
+      mixed.clear();
+    }
+  };
+  batch_.each(Corpus::Part::learnt, interleave, seed);
+}
+
+Teacher::Teacher(const Rehearsal& rehearsal)
+    : rehearsal_(rehearsal),
+      former_(rehearsal.former_),
+      encoder_(former_.vocabulary),
+      vectors_(kTogether * former_.dim),
+      scores_(former_.head.flat ? kTogether * former_.panels.stride()
+                                : padded(former_.head.widest)) {}
+
+void Teacher::generate(const Record& record, std::size_t slot, Item& item) {
+  draws_ = Draws(hashed(rehearsal_.seed_, static_cast<std::uint64_t>(record.facts.row)));
+  rehearsal_.inputs_.draw(draws_, texts_, item);
+
+  // Compute the former model's vector as in training, without its calibration.
+  const std::span vector(&vectors_[slot * former_.dim], former_.dim);
+  if (former_.encoder) {
+    put_sentence(item.features, vector);
+    return;
+  }
+  encoder_.encode(item, terms_);
+  kernels().halves.sum(former_.inputs.rows.data(), former_.dim, terms_, vector.data());
+  finish_vector(vector);
+}
+
+void Teacher::each_fork(std::size_t slot, const Fork& visit) {
+  const Head& grown = rehearsal_.model_.head;
+  const std::size_t dim = former_.dim;
+  Head::Choice choice{kTop, false};
+  while (!choice.stays && former_.head.below[choice.node].size > 0) {
+    // The targets of a fork are its former probabilities.
+    const auto [begin, size] = former_.head.below[choice.node];
+    kernels().halves.dots(&former_.outputs.rows[begin * dim], dim, &vectors_[slot * dim],
+                          {scores_.data(), size});
+    kernels().softmax(scores_.data(), size, 1.0F);
+    terms_.clear();
+    for (std::uint32_t i = 0; i < size; ++i) {
+      terms_.push_back({rehearsal_.rows_[begin + i], scores_[i]});
+    }
+    if (grown.below[choice.node].size > 1) visit(grown.below[choice.node], terms_);
+
+    // Draw the branch to follow.
+    std::uint32_t drawn = 0;
+    for (double rest = draws_.uniform(); drawn + 1 < size && rest >= scores_[drawn]; ++drawn) {
+      rest -= scores_[drawn];
+    }
+    choice = former_.head.choices[begin + drawn];
+  }
+
+  // A leaf that has got children keeps its inputs.
+  if (choice.stays || grown.below[choice.node].size < 2) return;
+  const Term own{grown.stay_rows[choice.node], 1.0F};
+  visit(grown.below[choice.node], {&own, 1});
+}
+
+void Teacher::score(std::size_t count) {
+  former_.panels.score(vectors_.data(), count, scores_.data());
+}
+
+void Teacher::subtract_targets(std::size_t slot, float weight, float* gradient) {
+  const std::vector<std::uint32_t>& rows = rehearsal_.rows_;
+  const std::span targets(&scores_[slot * former_.panels.stride()], rows.size());
+  activate(former_, targets, weight);
+  for (std::size_t i = 0; i < rows.size(); ++i) gradient[rows[i]] -= targets[i];
+}
+
+}  // namespace spiraltorch::classify

@@ -1,0 +1,74 @@
+// Pseudo-rehearsal (Robins 1995). A classifier does not store its texts, so an update mixes its
+// batch with synthetic inputs, whose targets are the former model's probabilities.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "classify/encoder.hpp"
+#include "classify/synthetic.hpp"
+#include "classify/task.hpp"
+
+namespace spiraltorch::classify {
+
+/// Returns the number of synthetic inputs in each epoch, which is 0 unless the task is an update.
+[[nodiscard]] std::size_t synthetic_count(const Task& task, const Corpus& batch);
+
+/// The synthetic inputs of one update. Each is generated from its number whenever it is needed, so
+/// they take no memory, and never enter the vocabulary, the calibration or the report.
+class Rehearsal {
+ public:
+  /// `model` is the grown model that the update trains.
+  Rehearsal(const Task& task, const Model& model, const Corpus& batch);
+
+  /// Iterates over one epoch: the shuffled training records, with the synthetic ones at random
+  /// places. `visit` gets at most `size` records at a time.
+  void each(const Corpus::Visit& visit, std::size_t size, std::uint64_t seed) const;
+
+ private:
+  friend class Teacher;
+
+  const Model& former_;
+  const Model& model_;
+  const Corpus& batch_;
+  SyntheticInputs inputs_;
+  std::size_t count_;
+  double weight_;  // of each synthetic record
+  std::uint64_t seed_;
+  std::vector<std::uint32_t> rows_;  // for each former output row, that of the grown model
+};
+
+/// Generates up to kTogether synthetic inputs at a time, and labels them with the former model.
+/// Rows that the former model lacks have the target 0. Use one for each thread.
+class Teacher {
+ public:
+  /// A callback for one softmax of the grown tree head, and the target probabilities of its rows.
+  using Fork = std::function<void(Head::Range, std::span<const Term>)>;
+
+  explicit Teacher(const Rehearsal& rehearsal);
+
+  /// Generates the item of a synthetic record, which is valid until the next call. The methods
+  /// below refer to it by `slot`.
+  void generate(const Record& record, std::size_t slot, Item& item);
+  /// With the tree head, draws a class for the latest item, and visits the forks on its path.
+  void each_fork(std::size_t slot, const Fork& visit);
+  /// With the flat head, scores the first `count` slots for `subtract_targets`.
+  void score(std::size_t count);
+  /// Subtracts the slot's targets, times `weight`, from the gradient of the grown model's scores.
+  void subtract_targets(std::size_t slot, float weight, float* gradient);
+
+ private:
+  const Rehearsal& rehearsal_;
+  const Model& former_;
+  Encoder encoder_;
+  Draws draws_;
+  std::vector<std::string> texts_;
+  std::vector<Term> terms_;
+  Numbers vectors_, scores_;
+};
+
+}  // namespace spiraltorch::classify
