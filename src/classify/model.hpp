@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -105,7 +106,9 @@ struct Model {
   std::vector<Lot> learnt_lots{};  ///< hashes of trained texts, which an update must not hold out
   std::int64_t texts = 0;          ///< the number of training texts so far
   std::vector<std::string> text_columns{}, feature_columns{}, label_columns{};
-  std::set<Node> from_names{};  ///< the classes that have had no text besides their names
+  std::string weight_column{};          ///< the latest column of weights; empty if there was none
+  std::optional<double> mean_weight{};  ///< of all texts so far; unknown in files up to 0.11.0
+  std::set<Node> from_names{};          ///< the classes that have had no text besides their names
 
   std::optional<semantic::CentredEncoder> encoder{};  ///< replaces `inputs`
   std::int64_t sentence_dim = 0;

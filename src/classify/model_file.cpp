@@ -64,6 +64,8 @@ SafetensorsMetadata metadata_of(const PathClassifierOptions& options, const Mode
   Json facts = Json::object();
   each_fact(*model, FieldWriter<>{facts});
   if (!model->label_columns.empty()) facts.set("label_columns", Json(model->label_columns));
+  if (!model->weight_column.empty()) facts.set("weight_column", model->weight_column);
+  if (model->mean_weight) facts.set("mean_weight", *model->mean_weight);
   if (!model->tree.labels.empty()) facts.set("labels", Json(model->tree.labels));
   const std::vector<Node> from_names(model->from_names.begin(), model->from_names.end());
   if (!from_names.empty()) facts.set("from_names", Json(from_names));
@@ -142,6 +144,8 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
     const Json facts = Json::parse(stored.note("model"));
     each_fact(m, FieldReader<>{facts});
     m.label_columns = facts.value("label_columns", m.label_columns);  // older files lack them
+    m.weight_column = facts.value("weight_column", m.weight_column);
+    if (facts.contains("mean_weight")) m.mean_weight = facts.at("mean_weight").get<double>();
     m.tree.labels = facts.value("labels", m.tree.labels);
     for (const Node node : facts.value("from_names", std::vector<Node>()))
       m.from_names.insert(node);
@@ -167,6 +171,8 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
   stored.need(all_within({m.odds.weights.begin(), m.odds.weights.end()}, -1e3F, 1e3F) &&
                   all_within({m.threshold}, 0.0F, 1.0F) && m.least_evidence >= 0.0F,
               "label odds or a threshold that no training gives");
+  stored.need(m.mean_weight.value_or(1.0) > 0.0 && m.mean_weight.value_or(1.0) <= 1e31,
+              "a mean weight that no training gives");
   stored.copy("learnt_lots", stored.finite_view<Lot>("learnt_lots").size(), m.learnt_lots);
   read_tree(stored, m.multilabel, m.tree);
   m.head = {m.tree, m.head.flat};

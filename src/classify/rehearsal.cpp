@@ -11,11 +11,32 @@ namespace {
 // and on descriptions of films.
 constexpr double kFewestSynthetic = 2000, kSyntheticPerRecord = 20;
 
+// The mean weight of the former texts, on the scale of the batch's weights.
+double former_weight(const Task& task, const Corpus& batch) {
+  return has_comparable_weights(task, batch) ? task.before->mean_weight.value_or(1.0)
+                                             : batch.mean_weight();
+}
+
 }  // namespace
+
+bool has_comparable_weights(const Task& task, const Corpus& batch) {
+  const bool are_given = (task.fit.weights || task.weight_column) && batch.names() < batch.size();
+  return are_given && task.before != nullptr && task.before->mean_weight;
+}
+
+double overall_mean_weight(const Task& task, const Corpus& batch) {
+  if (!has_comparable_weights(task, batch)) return batch.mean_weight();
+  const auto now = static_cast<double>(batch.size());
+  const auto former = static_cast<double>(task.before->texts);
+  return (former * former_weight(task, batch) + now * batch.mean_weight()) / (former + now);
+}
 
 std::size_t synthetic_count(const Task& task, const Corpus& batch) {
   if (task.before == nullptr) return 0;
-  const auto records = static_cast<double>(batch.size());
+
+  // A record that is heavier than the former ones counts as several.
+  const double heaviness = std::max(1.0, batch.mean_weight() / former_weight(task, batch));
+  const double records = heaviness * static_cast<double>(batch.size());
   const auto former = static_cast<double>(task.before->texts);
   return static_cast<std::size_t>(
       std::max(kFewestSynthetic, std::min(former, kSyntheticPerRecord * records)));
@@ -27,7 +48,7 @@ Rehearsal::Rehearsal(const Task& task, const Model& model, const Corpus& batch)
       batch_(batch),
       inputs_(former_, batch),
       count_(synthetic_count(task, batch)),
-      weight_(batch.mean_weight()),
+      weight_(former_weight(task, batch)),
       seed_(hashed(task.options.seed, static_cast<std::uint64_t>(former_.texts))) {
   // Together, the synthetic inputs weigh no more than the texts that they stand for.
   weight_ *= std::min(1.0, static_cast<double>(former_.texts) / static_cast<double>(count_));

@@ -15,6 +15,12 @@
 
 namespace spiraltorch::classify {
 
+/// Whether an update's weights can be compared with those of the former texts. If not, its texts
+/// weigh as much as the former ones on average.
+[[nodiscard]] bool has_comparable_weights(const Task& task, const Corpus& batch);
+/// Returns the mean weight of the batch and all former texts, on the scale of the batch's weights.
+[[nodiscard]] double overall_mean_weight(const Task& task, const Corpus& batch);
+
 /// Returns the number of synthetic inputs in each epoch, which is 0 unless the task is an update.
 [[nodiscard]] std::size_t synthetic_count(const Task& task, const Corpus& batch);
 

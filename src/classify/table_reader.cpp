@@ -232,6 +232,16 @@ TableReader::TableReader(const char* op, const std::string& path, PathColumns co
   warn_of_columns();
 }
 
+void TableReader::prefer_weights(const std::string& name) {
+  const std::optional<std::size_t> place = io::find_title(names(), name);
+  if (columns_.weight || name.empty() || !place) return;
+  for (const std::vector<std::size_t>* used : {&texts_, &labels_, &features_}) {
+    if (std::ranges::count(*used, *place) > 0) return;
+  }
+  columns_.weight = name;
+  weights_ = {*place};
+}
+
 // Takes the names from the header, or numbers the columns of the current record.
 void TableReader::name_columns() {
   if (!columns_.header) {
@@ -453,9 +463,10 @@ PathReport PathClassifier::fit_file(const std::string& path, const PathColumns& 
   }
   const classify::Model* before = options.update ? &model(kOp) : nullptr;
   classify::TableReader reader(kOp, path, columns, before, classify::labels_of(options_));
+  if (before != nullptr) reader.prefer_weights(before->weight_column);
   auto trained = classify::train({kOp, options_, options, before,
                                   [&](classify::Example& out) { return reader.next(out); },
-                                  reader.column_names()});
+                                  reader.column_names(), reader.weight_column()});
   model_ = trained.model;
   return std::move(trained.report);
 }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,11 @@ class TableReader {
   /// The columns default to those that `model` was trained on, in the same order.
   TableReader(const char* op, const std::string& path, PathColumns columns, const Model* model,
               Labels labels);
+
+  /// Reads the weights from this column, unless another is given, the table lacks it, or it has
+  /// another role.
+  void prefer_weights(const std::string& name);
+  [[nodiscard]] const std::optional<std::string>& weight_column() const { return columns_.weight; }
 
   /// Reads the next example; false at the end. Its texts are valid until the next call.
   bool next(Example& out);

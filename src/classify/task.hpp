@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,9 +23,10 @@ struct Task {
   const char* op;
   const PathClassifierOptions& options;
   const PathFitOptions& fit;
-  const Model* before;                 ///< the model that is updated or evaluated
-  std::function<bool(Example&)> next;  ///< false at the end
-  PathColumnNames names{};             ///< the column names, if there are any
+  const Model* before;                         ///< the model that is updated or evaluated
+  std::function<bool(Example&)> next;          ///< false at the end
+  PathColumnNames names{};                     ///< the column names, if there are any
+  std::optional<std::string> weight_column{};  ///< the table's column of weights, if one is read
 };
 
 /// The upper bound of options that count something.

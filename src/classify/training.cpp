@@ -158,7 +158,7 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
   // An update also trains on synthetic inputs, which take the place of the former texts.
   std::optional<Rehearsal> rehearsal;
   if (task.before != nullptr) rehearsal.emplace(task, model, corpus);
-  Stepper stepper(model, options, texts + corpus.held(), corpus.mean_weight(),
+  Stepper stepper(model, options, texts + corpus.held(), overall_mean_weight(task, corpus),
                   rehearsal ? &*rehearsal : nullptr, layers);
 
   // Train on each batch, except those that the checkpoint has covered.
@@ -263,7 +263,9 @@ void calibrate_multilabel(const Task& task, const Corpus& corpus, Model& model) 
 }
 
 // Stores the column names in the model. An update without names keeps the previous ones.
-void store_names(const PathColumnNames& names, Model& model) {
+void store_names(const Task& task, Model& model) {
+  const PathColumnNames& names = task.names;
+  if (task.weight_column) model.weight_column = *task.weight_column;
   if (!names.text.empty()) model.text_columns = names.text;
   if (!names.features.empty()) model.feature_columns = names.features;
   if (!io::has_titles(model.label_columns, names.label)) model.label_columns = names.label;
@@ -279,7 +281,8 @@ void train_on_all(const Task& task, Corpus& corpus, Vocabulary vocabulary, Model
   if (!model.encoder) add_ngrams(task.op, corpus, at(task.options.ngrams), model);
   const PathFitOptions without_file;
   Checkpoint none(task.op, without_file, 0);
-  store_layers(descend({"refit", options, task.fit, task.before, {}}, model, corpus, none), model);
+  const Task refit{"refit", options, task.fit, task.before, {}, {}, task.weight_column};
+  store_layers(descend(refit, model, corpus, none), model);
   model.learnt_lots = corpus.learnt_lots(model.held_share);
 }
 
@@ -302,6 +305,9 @@ Trained train(const Task& task) {
     if (own.texts > 0) model.from_names.erase(label);
   }
   model.texts += static_cast<std::int64_t>(corpus.size() - corpus.held());
+  if (task.before == nullptr || has_comparable_weights(task, corpus)) {
+    model.mean_weight = overall_mean_weight(task, corpus);
+  }
   if (task.before == nullptr) {
     const bool are_few = model.encoder || model.tree.classes() <= kMostFlatClasses;
     model.head.flat = options.head == "auto" ? are_few : options.head == "flat";
@@ -337,7 +343,7 @@ Trained train(const Task& task) {
   report.weighted_training = intake.is_weighted;
   if (!model.encoder) count_single_texts(corpus, report);
   if (trains_twice) train_on_all(task, corpus, std::move(first), model);
-  store_names(task.names, model);
+  store_names(task, model);
   if (CheckpointHold::count == 0) checkpoint.remove();
   return {made, std::move(report)};
 }

@@ -330,7 +330,8 @@ void add_learn(Parser& parser) {
                     "texts to adapt to: one on each line, or a table with the --text columns",
                     a->unlabelled))
       ->group(kEncoding);
-  option(c, "--weight", "COLUMN", "the column of sample weights", a->columns.weight);
+  option(c, "--weight", "COLUMN", "the column of sample weights (with --update: the former one)",
+         a->columns.weight);
   files.input(
       option(c, "--hierarchy", "FILE", "the taxonomy whose nodes the labels name", a->hierarchy));
   c.add_flag_callback(
