@@ -212,7 +212,7 @@ class ExampleReader {
       return true;
     };
     Corpus out(task_.op, model.encoder ? with_sentences(model, next) : next);
-    require(out.size() > 0 && tree_.classes() > 0, Errc::empty_input, task_.op,
+    require((out.size() > 0 || only_renames()) && tree_.classes() > 0, Errc::empty_input, task_.op,
             "no text has both a label and a weight above 0");
     labels_.warn_of_labels();
     if (task_.before == nullptr && out.classes().size() == out.classes().count(kTop))
@@ -233,6 +233,12 @@ class ExampleReader {
   bool is_weighted = false;
 
  private:
+  // Whether an update brings no rows, and a version of the hierarchy with the same classes.
+  [[nodiscard]] bool only_renames() const {
+    return task_.before != nullptr && task_.fit.hierarchy && rows_ == 0 &&
+           tree_.is_class == task_.before->tree.is_class;
+  }
+
   bool next_row(Item& item, Facts& facts) {
     if (!pending_.empty()) {
       item = example_.item;

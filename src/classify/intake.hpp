@@ -17,7 +17,7 @@ struct Intake {
 };
 
 /// Reads the examples and adds their labels to `tree`. The names of leaves without texts follow the
-/// rows in the corpus.
+/// rows in the corpus. It is empty only in an update whose hierarchy adds no class.
 [[nodiscard]] Intake take_in(const Task& task, const Model& model, LabelTree& tree,
                              bool is_training);
 

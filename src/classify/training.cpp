@@ -299,6 +299,11 @@ Trained train(const Task& task) {
   if (task.before == nullptr) model.configure(options);
   Intake intake = take_in(task, model, model.tree, true);
   Corpus& corpus = intake.corpus;
+  if (corpus.size() == 0) {  // the hierarchy only renames, so there is nothing to train
+    warn_of_idle_options(task, model);
+    store_names(task, model);
+    return {made, report_on(model, model.tree, corpus, task)};
+  }
   hold_out(task, corpus, model);
   for (const auto& [label, own] : corpus.classes()) {
     if (own.texts == 0) model.from_names.insert(label);
