@@ -27,6 +27,13 @@ std::size_t batch_size_for(std::size_t texts) {
   return kTogether * std::clamp<std::size_t>(texts / 16384, 8, 32);
 }
 
+// Sigmoids start far from their targets, and learn too little at a low rate. So below the default,
+// they take the geometric mean of both rates. Chosen on examples/products.csv.
+double first_rate(const Model& model, double lr) {
+  const double usual = PathClassifierOptions().lr;
+  return model.has_sigmoids && lr < usual ? std::sqrt(usual * lr) : lr;
+}
+
 }  // namespace
 
 bool has_soft_targets(const Head& head) {
@@ -62,7 +69,7 @@ void Stepper::step(std::span<const Record> batch, double left, std::uint64_t see
   parallel_blocks(std::ssize(batch), kTogether,
                   [&](auto, auto begin, auto end) { look(at(begin), at(end), seed); });
   const std::size_t owners = std::bit_floor(std::min(desks_.size(), at(thread_count())));
-  const auto rate = static_cast<float>(options_.lr * left);
+  const auto rate = static_cast<float>(first_rate(model_, options_.lr) * left);
   parallel_blocks(static_cast<std::int64_t>(owners), 1,
                   [&](auto owner, auto, auto) { move_rows(at(owner), owners, rate); });
 }
