@@ -175,11 +175,21 @@ double log_loss(const Model& model, const Corpus& corpus) {
 }
 
 // Whether `texts` held-out texts are enough to replace the model's calibration. An update needs
-// half as many texts as the last calibration had, and must cover half of the model's classes.
-bool may_calibrate(const Corpus& corpus, std::size_t texts, const Model& model) {
-  const std::size_t classes = corpus.classes().size() - corpus.classes().count(kTop);
-  return texts >= std::max(kLeastToCalibrate, model.calibrated_by / 2) &&
-         (model.calibrated_by == 0 || 2 * classes >= model.tree.classes());
+// half as many texts as the last calibration had, and must cover half of the model's classes. For
+// the first calibration, only the classes that have had texts count.
+bool may_calibrate(const Corpus& corpus, std::size_t texts, const Model& model, bool is_update) {
+  if (texts < std::max(kLeastToCalibrate, model.calibrated_by / 2)) return false;
+  if (!is_update) return true;
+  const auto is_counted = [&](Node node) {
+    return node != kTop && (model.calibrated_by > 0 || !model.from_names.contains(node));
+  };
+  std::size_t covered = 0, all = 0;
+  for (Node node = 0; node < model.tree.size(); ++node) {
+    if (!model.tree.has_class(node) || !is_counted(node)) continue;
+    ++all;
+    covered += corpus.classes().count(node);
+  }
+  return 2 * covered >= all;
 }
 
 // Fits the temperature by bisection on its logarithm.
@@ -244,8 +254,8 @@ void fit_odds(const std::vector<Candidate>& candidates, LabelOdds& odds) {
 
 }  // namespace
 
-void calibrate(const Corpus& corpus, Model& model) {
-  if (!may_calibrate(corpus, corpus.held(), model)) return;
+void calibrate(const Corpus& corpus, Model& model, bool is_update) {
+  if (!may_calibrate(corpus, corpus.held(), model, is_update)) return;
   const std::int64_t passes = model.head.flat ? 2 * (kBisectionSteps + 1) : kBisectionSteps;
   const LongCall call("calibrate", passes * static_cast<std::int64_t>(corpus.held()));
   model.calibrated_by = corpus.held();
@@ -300,7 +310,7 @@ PathReport evaluate_model(const Model& model, const LabelTree& tree, const Corpu
   return out;
 }
 
-bool calibrate_labels(const Corpus& corpus, Model& model) {
+bool calibrate_labels(const Corpus& corpus, Model& model, bool is_update) {
   std::vector<Candidate> candidates;
   std::size_t texts = 0, labels = 0;
   const auto collect = [&](std::span<const Node> truth, const std::vector<NodeScore>& shares) {
@@ -313,7 +323,7 @@ bool calibrate_labels(const Corpus& corpus, Model& model) {
     }
   };
   each_held_text(model, corpus, &Scorer::shares, collect);
-  if (labels == 0 || !may_calibrate(corpus, texts, model)) return false;
+  if (labels == 0 || !may_calibrate(corpus, texts, model, is_update)) return false;
   model.calibrated_by = texts;
   model.odds = model.has_sigmoids ? kSigmoidOdds : LabelOdds();
   fit_odds(candidates, model.odds);

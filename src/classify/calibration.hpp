@@ -16,7 +16,7 @@ inline constexpr std::size_t kLeastToCalibrate = 20;
 
 /// Fits the temperature (Guo et al. 2017) and the damping on the held-out texts, if there are
 /// enough.
-void calibrate(const Corpus& corpus, Model& model);
+void calibrate(const Corpus& corpus, Model& model, bool is_update);
 
 /// Scores the held-out texts, and finds suspected label errors among all texts. `tree` is the
 /// model's label tree or an extension of it.
@@ -31,7 +31,7 @@ void calibrate(const Corpus& corpus, Model& model);
 
 /// Fits the model's `odds` (Platt 1999), and the threshold with the best micro-averaged F1, on the
 /// held-out texts. Returns whether they sufficed.
-[[nodiscard]] bool calibrate_labels(const Corpus& corpus, Model& model);
+[[nodiscard]] bool calibrate_labels(const Corpus& corpus, Model& model, bool is_update);
 
 /// Returns a threshold of `Scorer::evidence` that nearly all labelled texts clearly exceed.
 [[nodiscard]] float least_evidence(const Model& model, const Corpus& corpus);

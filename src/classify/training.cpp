@@ -249,7 +249,7 @@ PathReport report_on(const Model& model, const LabelTree& tree, const Corpus& co
 }
 
 void calibrate_multilabel(const Task& task, const Corpus& corpus, Model& model) {
-  const bool is_recalibrated = calibrate_labels(corpus, model);
+  const bool is_recalibrated = calibrate_labels(corpus, model, task.before != nullptr);
   model.least_evidence = least_evidence(model, corpus);
   if (task.before == nullptr) return;
   model.least_evidence = std::min(model.least_evidence, task.before->least_evidence);
@@ -337,7 +337,8 @@ Trained train(const Task& task) {
   Checkpoint checkpoint(task.op, task.fit, checksum_of(std::as_bytes(std::span(settings)), data),
                         Checkpoint::format_of(model, task.before != nullptr));
   store_layers(descend(task, model, corpus, checkpoint), model);
-  model.multilabel ? calibrate_multilabel(task, corpus, model) : calibrate(corpus, model);
+  model.multilabel ? calibrate_multilabel(task, corpus, model)
+                   : calibrate(corpus, model, task.before != nullptr);
   PathReport report = report_on(model, model.tree, corpus, task);
   report.learnt = intake.texts - report.tested;
   for (const auto& one : corpus.classes()) report.from_names += one.second.texts == 0 ? 1 : 0;
