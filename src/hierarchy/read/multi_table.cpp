@@ -9,6 +9,7 @@
 #include "base/shown.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/read/cell_name.hpp"
+#include "hierarchy/read/export_parts.hpp"
 #include "hierarchy/read/header.hpp"
 #include "hierarchy/read/json_records.hpp"
 #include "hierarchy/read/node_labels.hpp"
@@ -249,6 +250,74 @@ io::TableOptions options_for_tables(const ReadOptions& options) {
   return out;
 }
 
+io::TableHead sample_of(const TableFile& file, const io::TableOptions& table) {
+  return {kReadOp, file.path, Errc::invalid_value, *file.open(table)};
+}
+
+// Returns the files that have records.
+std::vector<const TableFile*> filled_tables(const std::vector<TableFile>& files,
+                                            const io::TableOptions& table,
+                                            const ReadOptions& options) {
+  std::vector<const TableFile*> out;
+  for (const TableFile& file : files) {
+    try {
+      if (is_empty_part(sample_of(file, table), options)) continue;
+    } catch (const FormatError&) {
+      refuse_graph_file(file, table);
+      throw;
+    }
+    if (io::is_listed(".ttl .nt .nq .trig .obo", io::suffix_of(file.path))) {
+      refuse_graph_file(file, table);
+    }
+    out.push_back(&file);
+  }
+  return out;
+}
+
+// Whether a table has a hierarchy of paths, levels or codes. With titles such as "code" and "name",
+// it would supply labels if there were another table.
+bool has_tree(io::TableHead& head, const ReadOptions& options) {
+  const std::optional<TableLayout> layout = layout_if_any(head, options);
+  return layout && layout->kind != TableLayout::Kind::pairs;
+}
+
+// Presents the parts of an export as one file.
+TableFile as_one_file(const Export& parts, const io::TableOptions& table) {
+  if (parts.size() == 1) return *parts[0].file;
+  return {text(parts[0].file->name, " and ", parts.size() - 1, " more"),
+          ConcatenatedTable(parts, table).path(), [&parts](const io::TableOptions& options) {
+            return std::make_unique<ConcatenatedTable>(parts, options);
+          }};
+}
+
+// Whether a numbered node has several parents or several names, as it does if two files use its
+// number for different things.
+bool has_doubtful_numbers(const Hierarchy& whole) {
+  std::vector<std::int32_t> parents(whole.nodes().size(), kNoParent);
+  for (const Edge& e : whole.edges()) record_parent(parents[at(e.child)], e.parent);
+  const auto is_numbered = [&](std::int32_t node) { return is_whole(whole.nodes()[at(node)]); };
+  for (std::int32_t node = 0; node < whole.size(); ++node) {
+    if (parents[at(node)] == kSeveralParents && is_numbered(node)) return true;
+  }
+  return std::ranges::any_of(HierarchyBuilder::names_of(whole)->synonyms(),
+                             [&](const auto& synonym) { return is_numbered(synonym.second); });
+}
+
+Hierarchy read_export(const Export& parts, const TableFile& file, const io::TableOptions& table,
+                      const ReadOptions& options) {
+  Hierarchy whole = read_table({kReadOp, file.path}, *file.open(table), options);
+  if (parts.size() == 1) return whole;
+
+  // Joining the parts one by one refuses conflicting numbers.
+  if (has_doubtful_numbers(whole)) {
+    JoinedTrees check(kReadOp);
+    for (const ExportPart& part : parts) {
+      if (const auto alone = read_alone(part, whole, table)) check.add(*alone, part.file->path);
+    }
+  }
+  return join_roots(std::move(whole), parts, table);
+}
+
 }  // namespace
 
 std::optional<Hierarchy> read_taxonomy(const std::vector<TableFile>& files) {
@@ -287,22 +356,20 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
 
   // Separate the tables of edges from the tables of labels.
   const io::TableOptions table = options_for_tables(options);
-  const auto sample = [&](const TableFile& file) {
-    return io::TableHead(kReadOp, file.path, Errc::invalid_value, *file.open(table));
-  };
-  std::vector<const TableFile*> trees, labels;
-  for (const TableFile& file : files) {
-    bool alone = false;
-    try {
-      io::TableHead head = sample(file);
-      if (is_empty_part(head, options)) continue;
-      alone = holds_only_labels(head, options);
-    } catch (const FormatError&) {
-      refuse_graph_file(file, table);
-      throw;
+  const std::vector<const TableFile*> filled = filled_tables(files, table, options);
+  std::vector<Export> trees;
+  std::vector<const TableFile*> labels;
+  const std::vector<Export> exports = find_exports(filled, table, options);
+  for (const Export& parts : exports) {
+    io::TableHead head = sample_of(as_one_file(parts, table), table);
+    if (!holds_only_labels(head, options) || (exports.size() == 1 && has_tree(head, options))) {
+      trees.push_back(parts);
+      continue;
     }
-    if (alone) refuse_graph_file(file, table);
-    (alone ? labels : trees).push_back(&file);
+    for (const ExportPart& part : parts) {
+      refuse_graph_file(*part.file, table);
+      labels.push_back(part.file);
+    }
   }
   if (trees.empty()) {
     refuse_tables({}, text(files.size(), " files without parents, ", describe_files(files)),
@@ -312,17 +379,16 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
   // Join the edges, and then add the labels.
   JoinedTrees joined(kReadOp);
   std::string read_as;
-  for (const TableFile* file : trees) {
-    if (io::is_listed(".ttl .nt .nq .trig .obo", io::suffix_of(file->path)))
-      refuse_graph_file(*file, table);
-    const Hierarchy tree = read_table({kReadOp, file->path}, *file->open(table), options);
-    joined.add(tree, file->path);
-    read_as += text(read_as.empty() ? "" : ", ", tree.report().read_as, " of ", shown(file->name));
+  for (const Export& parts : trees) {
+    const TableFile file = as_one_file(parts, table);
+    const Hierarchy tree = read_export(parts, file, table, options);
+    joined.add(tree, file.path);
+    read_as += text(read_as.empty() ? "" : ", ", tree.report().read_as, " of ", shown(file.name));
   }
-  joined.builder().add_skipped("empty tables",
-                               std::ssize(files) - std::ssize(trees) - std::ssize(labels));
+  joined.builder().add_skipped("empty tables", std::ssize(files) - std::ssize(filled));
   joined.builder().report().read_as = read_as;
   joined.builder().report().options = options;
+  const auto sample = [&](const TableFile& file) { return sample_of(file, table); };
   add_all_labels(labels, sample, table, joined.builder());
   return joined.finish();
 }

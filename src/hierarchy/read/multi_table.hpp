@@ -1,12 +1,11 @@
 #pragma once
 
-#include <functional>
-#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
+#include "hierarchy/read/table_file.hpp"
 #include "io/archive.hpp"
 #include "io/table.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"
@@ -15,13 +14,6 @@
 /// parents are joined, and the others supply labels and aliases.
 namespace spiraltorch::read {
 
-/// One of several tables, which can be opened repeatedly.
-struct TableFile {
-  std::string name;  ///< "nodes.dmp"
-  std::string path;  ///< "taxdmp.zip: nodes.dmp": for messages
-  std::function<std::unique_ptr<io::Table>(const io::TableOptions&)> open;
-};
-
 [[nodiscard]] TableFile file_at(const std::string& path);
 
 /// Reads NCBI's taxonomy, which is recognised by its file names. Its cells are separated by
@@ -29,9 +21,9 @@ struct TableFile {
 /// nothing for other files.
 [[nodiscard]] std::optional<Hierarchy> read_taxonomy(const std::vector<TableFile>& files);
 
-/// Reads several tables. Those with parents are joined, and those with only ids and names supply
-/// labels and aliases. The columns' titles and values decide which is which. FormatError if a table
-/// is neither.
+/// Reads several tables. Files with the same titles are the parts of one table. Tables with parents
+/// are joined, and those with only ids and names supply labels and aliases. The columns' titles and
+/// values decide which is which. FormatError if a table is neither.
 [[nodiscard]] Hierarchy read_several(const std::vector<TableFile>& files,
                                      const ReadOptions& options);
 /// Reads several files with `read_several`. A single file is read as by `Hierarchy::read`.

@@ -2,6 +2,7 @@
 #include "base/index.hpp"
 #include "base/shown.hpp"
 #include "hierarchy/read/column_roles.hpp"
+#include "hierarchy/read/export_parts.hpp"
 #include "hierarchy/read/graph_rows.hpp"
 #include "hierarchy/read/json_records.hpp"
 #include "hierarchy/read/layout_rules.hpp"
@@ -124,13 +125,25 @@ void add_layout_warnings(HierarchyBuilder& builder, const TableLayout& layout) {
   }
 }
 
+// Returns a function that yields the records from `skip` on, and then null. The parts of an export
+// are read again instead of replayed from the sample, so that an error names its own file.
+auto records_from(io::TableHead& sample, io::Table& rest, std::size_t skip) {
+  auto* parts = dynamic_cast<read::ConcatenatedTable*>(&rest);
+  if (parts != nullptr) parts->rewind(skip);
+  sample.rewind(skip);
+  return [&sample, &rest, parts]() -> const io::Table* {
+    if (parts == nullptr) return sample.next_in(rest);
+    return parts->next() ? parts : nullptr;
+  };
+}
+
 template <class Rows>
 HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableLayout& layout) {
   // Read the records, and normalize the names.
   Rows rows(table, layout, sample.op());
-  sample.rewind(layout.skip);
+  const auto next_record = records_from(sample, table, layout.skip);
   std::int64_t records = 0;
-  while (const io::Table* record = sample.next_in(table)) {
+  while (const io::Table* record = next_record()) {
     check_interrupt();
     rows.take(*record);
     ++records;
@@ -216,13 +229,13 @@ HierarchyBuilder read_graph(const TableOrigin& origin, io::GraphTable& table,
 // Reads a column of paths like a file of paths. The only other column that it uses holds their ids.
 HierarchyBuilder read_paths(const TableOrigin& origin, io::TableHead& sample, io::Table& rest,
                             const TableLayout& layout, const ReadOptions& options) {
+  const auto next_record = records_from(sample, rest, layout.skip);
   const auto next = [&]() -> std::optional<io::PathRecord> {
-    const io::Table* record = sample.next_in(rest);
+    const io::Table* record = next_record();
     if (record == nullptr) return {};
     return io::PathRecord{layout.alias ? io::stripped(record->text(*layout.alias)) : "",
                           io::stripped(record->text(layout.child)), record->place().line};
   };
-  sample.rewind(layout.skip);
   TableLayout unturned = layout;  // `read_graph` reverses the edges, and reports that
   unturned.is_turned = false;
   const std::string title = unturned.text();

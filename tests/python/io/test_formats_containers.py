@@ -320,8 +320,20 @@ def test_a_lone_line_is_an_edge_unless_all_its_cells_are_titles(tmp_path):
     assert edges(Hierarchy.read(other, header=False)) == [("category", "subcategory")]
 
 
+@pytest.mark.parametrize("line", ["Account,Parent Account", "tag,parent", "word,hypernym"])
+def test_a_lone_line_that_says_parent_is_a_header(tmp_path, line):
+    [path] = write(tmp_path, a=line + "\n")
+    assert "no edges" in refused(path)
+    assert edges(Hierarchy.read(path, header=False)) == [tuple(line.split(","))]
+
+
+@pytest.mark.parametrize("line", ["Ann,manager", "Zeus,father", "glass,transparent"])
+def test_a_lone_line_with_another_word_for_parents_is_an_edge(tmp_path, line):
+    assert edges(Hierarchy.read(write(tmp_path, a=line + "\n"))) == [tuple(line.split(","))]
+
+
 def test_files_without_a_common_node_are_reported(tmp_path):
-    files = write(tmp_path, a="child,parent\ndog,mammal\n", b="child,parent\noak,tree\n")
+    files = write(tmp_path, a="child,parent\ndog,mammal\n", b="name,parent\noak,tree\n")
     with pytest.warns(RuntimeWarning, match="2 of 2 files .* share no node"):
         assert edges(Hierarchy.read(files)) == [("dog", "mammal"), ("oak", "tree")]
 

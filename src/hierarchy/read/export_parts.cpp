@@ -1,0 +1,229 @@
+#include "hierarchy/read/export_parts.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <utility>
+
+#include "base/index.hpp"
+#include "hierarchy/node_graph.hpp"
+#include "hierarchy/node_lookup.hpp"
+#include "hierarchy/read/header.hpp"
+#include "hierarchy/read/json_records.hpp"
+#include "hierarchy/read/layout_rules.hpp"
+#include "hierarchy/read/tree_names.hpp"
+#include "hierarchy/statements.hpp"
+#include "spiraltorch/base/format_error.hpp"
+#include "spiraltorch/base/text.hpp"
+
+namespace spiraltorch::read {
+namespace {
+
+constexpr const char* kExportOp = "read";
+
+// Opens a file's records, also if a single JSON object holds them.
+std::unique_ptr<io::Table> open_part(const TableFile& file, const io::TableOptions& options) {
+  auto table = file.open(options);
+  if (table->format() != "JSON") return table;
+  const io::TableHead head(kExportOp, file.path, options.code, *table, {.rows = 2});
+  auto records = open_json_records({kExportOp, file.path}, head);
+  return records ? std::move(records) : file.open(options);
+}
+
+// What a file may share with the other parts of its export. It must be read alone if both lists are
+// empty.
+struct ExportMarks {
+  io::Titles titles{};  // its titles, or else a first line that may be a header of unknown words
+  std::size_t header_rows = 0;
+  io::Titles levels{};  // how it is read, if it has paths and no titles
+};
+
+ExportMarks marks_of(const TableFile& file, const io::TableOptions& table,
+                     const ReadOptions& options) {
+  io::TableHead head(kExportOp, file.path, table.code, *open_part(file, table));
+  const Header header = detect_header(head, options);
+  const std::optional<TableLayout> layout = layout_if_any(head, options);
+
+  // Row numbers start again in each file, whether they refer to parents or only name the rows.
+  const bool has_row_names = header.skip > 0 && head.width(header.skip - 1) < header.titles.size();
+  if (has_row_names || (layout && layout->kind == TableLayout::Kind::lines)) return {};
+
+  // Parts have the same format.
+  const auto with_format = [&head](io::Titles marks) {
+    marks.emplace_back(head.format());
+    return marks;
+  };
+  if (!header.titles.empty()) return {with_format(header.titles), header.skip};
+  ExportMarks out;
+  if (options.header != false && resembles_header(head)) out = {with_format(head.values(0)), 1};
+  if (layout && !layout->levels.empty() && layout->skip == 0) {
+    out.levels = with_format({layout->text(), text(head.columns())});
+  }
+  return out;
+}
+
+// Maps each root to the only other node with its label, if there is one.
+std::map<std::int32_t, std::int32_t> find_namesakes(const Hierarchy& whole) {
+  const NodeGraph& graph = graph_of(whole);
+  const NodeIds& labels = labels_of(whole).label_of;
+  std::map<std::int32_t, NodeIds> others;  // by the label of a root
+  for (const std::int32_t root : graph.roots) others[labels[at(root)]];
+  for (std::int32_t node = 0; node < whole.size(); ++node) {
+    const auto found = others.find(labels[at(node)]);
+    if (found != others.end() && graph[node].up >= 0) found->second.push_back(node);
+  }
+
+  std::map<std::int32_t, std::int32_t> out;
+  for (const std::int32_t root : graph.roots) {
+    const NodeIds& namesakes = others[labels[at(root)]];
+    if (namesakes.size() == 1) out[root] = namesakes[0];
+  }
+  return out;
+}
+
+// Builds the tree again, with each root of `joined` in the place of its namesake. Equal paths below
+// the two become one.
+Hierarchy with_joined_roots(const Hierarchy& whole,
+                            const std::map<std::int32_t, std::int32_t>& joined) {
+  const NodeGraph& graph = graph_of(whole);
+  const auto above = [&](std::int32_t node) {
+    return joined.contains(node) ? joined.at(node) : graph[node].up;
+  };
+  TreeNames tree;
+  NodeIds places(whole.nodes().size(), -1), waiting;
+  for (std::int32_t first = 0; first < whole.size(); ++first) {
+    for (std::int32_t up = first; up >= 0 && places[at(up)] < 0; up = above(up)) {
+      waiting.push_back(up);
+    }
+    for (; !waiting.empty(); waiting.pop_back()) {
+      const std::int32_t node = waiting.back();
+      const std::int32_t place = above(node) < 0 ? TreeNames::kNoParent : places[at(above(node))];
+      places[at(node)] = joined.contains(node) ? place : tree.path(place, whole.label(node));
+    }
+  }
+
+  HierarchyBuilder builder(kExportOp);
+  const NodeIds ids = tree.finish(builder);
+  for (std::int32_t& place : places) place = ids[at(place)];
+  builder.add_further_texts(whole.parts(), places);
+  builder.report() = HierarchyBuilder::report_of(whole);
+  return builder.finish();
+}
+
+}  // namespace
+
+std::optional<TableLayout> layout_if_any(io::TableHead& head, const ReadOptions& options) try {
+  return detect_layout(head, options);
+} catch (const FormatError&) {
+  return {};
+}
+
+std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
+                                 const io::TableOptions& table, const ReadOptions& options) {
+  std::vector<ExportMarks> marks;
+  std::map<io::Titles, std::size_t> uses;
+  for (const TableFile* file : files) {
+    ++uses[marks.emplace_back(marks_of(*file, table, options)).titles];
+  }
+
+  // Files belong together by the titles that they share, or else by being read alike.
+  std::vector<Export> out;
+  std::map<io::Titles, std::size_t> numbers;
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    const bool shares_titles = !marks[i].titles.empty() && uses[marks[i].titles] > 1;
+    const io::Titles& key = shares_titles ? marks[i].titles : marks[i].levels;
+    const std::size_t number =
+        key.empty() ? out.size() : numbers.try_emplace(key, out.size()).first->second;
+    if (number == out.size()) out.emplace_back();
+    out[number].push_back({files[i], shares_titles ? marks[i].header_rows : 0});
+  }
+  return out;
+}
+
+ConcatenatedTable::ConcatenatedTable(Export parts, io::TableOptions options)
+    : parts_(std::move(parts)), options_(std::move(options)) {
+  op_ = kExportOp;
+  code_ = options_.code;
+  path_ = spiraltorch::text(parts_[0].file->path, " and ", parts_.size() - 1, " more");
+  rewind(0);
+}
+
+void ConcatenatedTable::rewind(std::size_t skip) {
+  part_ = open_part(*parts_[0].file, options_);
+  opened_ = 1;
+  has_ended_ = false;
+  skipped_ = {};
+  while (skip > 0 && next()) --skip;
+}
+
+bool ConcatenatedTable::next() {
+  while (!has_ended_ && !part_->next()) {
+    count_skipped();
+    has_ended_ = opened_ == parts_.size();
+    if (has_ended_) break;
+
+    // Open the next part, and pass its header.
+    const auto [file, header_rows] = parts_[opened_++];
+    part_ = open_part(*file, options_);
+    std::size_t passed = 0;
+    while (passed < header_rows && part_->next()) ++passed;
+    if (passed > 1) skipped_.others.emplace_back("above the header", passed - 1);
+  }
+  if (has_ended_) return false;
+
+  if (opened_ == 1) skipped_.heading = part_->skipped().heading;
+  if (part_->names().size() > names_.size()) names_ = part_->names();
+  cells_.resize(part_->size());
+  for (std::size_t i = 0; i < cells_.size(); ++i) cells_[i] = (*part_)[i];
+  return true;
+}
+
+void ConcatenatedTable::count_skipped() {
+  const io::Skipped& own = part_->skipped();
+  skipped_.blank += own.blank;
+  skipped_.comments += own.comments;
+  skipped_.others.insert(skipped_.others.end(), own.others.begin(), own.others.end());
+}
+
+std::optional<Hierarchy> read_alone(const ExportPart& part, const Hierarchy& whole,
+                                    const io::TableOptions& table) try {
+  return read_table({kExportOp, part.file->path}, *part.file->open(table),
+                    HierarchyBuilder::report_of(whole).options);
+} catch (const FormatError&) {
+  return {};
+} catch (const InvalidArgument&) {
+  return {};
+}
+
+Hierarchy join_roots(Hierarchy whole, const Export& parts, const io::TableOptions& table) {
+  const bool reads_ids = HierarchyBuilder::report_of(whole).options.id.has_value();
+  if (reads_ids || !statements_of(whole).traits.names_are_paths) return whole;
+  const NodeGraph& graph = graph_of(whole);
+  for (std::int32_t node = 0; node < whole.size(); ++node) {
+    if (has_id(whole, node) || graph.parents.size(node) > 1) return whole;
+  }
+  const std::map<std::int32_t, std::int32_t> namesakes = find_namesakes(whole);
+  if (namesakes.empty()) return whole;
+
+  // Collect the labels that one part gives to a root and to another node.
+  std::vector<std::string> distinct;
+  for (const ExportPart& part : parts) {
+    const std::optional<Hierarchy> alone = read_alone(part, whole, table);
+    if (!alone) continue;
+    for (const auto& pair : find_namesakes(*alone)) distinct.push_back(alone->label(pair.first));
+  }
+
+  // Join the other roots, unless the namesake is, or has come to be, below the root itself.
+  std::map<std::int32_t, std::int32_t> joined;
+  for (const auto& [root, namesake] : namesakes) {
+    std::int32_t top = namesake;
+    while (joined.contains(top) || graph[top].up >= 0) {
+      top = joined.contains(top) ? joined[top] : graph[top].up;
+    }
+    if (top != root && std::ranges::count(distinct, whole.label(root)) == 0)
+      joined[root] = namesake;
+  }
+  return joined.empty() ? whole : with_joined_roots(whole, joined);
+}
+
+}  // namespace spiraltorch::read

@@ -1,0 +1,105 @@
+"""The parts of one export, which are read as one table."""
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from spiraltorch.hierarchy import Hierarchy
+
+SHOES = ["Men,Shoes,Brogues\nMen,Shirts,Polo\n", "Women,Shoes,Pumps\nWomen,Dresses,Maxi\n"]
+SHOE_PATHS = {row.replace(",", ">") for part in SHOES for row in part.split()}
+LEVELS = "category,subcategory,product\n"
+
+
+def read(folder: Path, parts: list[str], suffix: str = ".csv", **options: Any) -> Hierarchy:
+    for number, part in enumerate(parts):
+        (folder / f"part-{number}{suffix}").write_text(part)
+    return Hierarchy.read(folder, **options)
+
+
+def leaf_paths(h: Hierarchy) -> set[str]:
+    def below(node: str) -> list[str]:
+        paths = [path for child in h.children(node) for path in below(child)]
+        return [f"{h.label(node)}>{path}" for path in paths] or [h.label(node)]
+
+    return {path for root in h.roots() for path in below(root)}
+
+
+@pytest.mark.parametrize("header", [LEVELS, "An export\n\n" + LEVELS, ""])
+def test_namesakes_in_two_parts_stay_apart(tmp_path: Path, header: str) -> None:
+    options = {} if header else {"layout": "levels", "header": False}
+    assert leaf_paths(read(tmp_path, [header + part for part in SHOES], **options)) == SHOE_PATHS
+
+
+def test_a_shared_first_line_of_unknown_words_is_read_once(tmp_path: Path) -> None:
+    parts = ["foo,bar\nDog,Mammal\nCat,Mammal\n", "foo,bar\n", "foo,bar\nMammal,Animal\n"]
+    assert leaf_paths(read(tmp_path, parts)) == {"Animal>Mammal>Dog", "Animal>Mammal>Cat"}
+
+
+@pytest.mark.parametrize("as_one_object", [False, True])
+def test_parts_in_json(tmp_path: Path, as_one_object: bool) -> None:
+    def as_json(part: str) -> str:
+        titles, rows = LEVELS.strip().split(","), [row.split(",") for row in part.split()]
+        records = [dict(zip(titles, row, strict=True)) for row in rows]
+        return json.dumps({"data": records} if as_one_object else records)
+
+    assert leaf_paths(read(tmp_path, [as_json(part) for part in SHOES], ".json")) == SHOE_PATHS
+
+
+def test_the_relation_is_chosen_for_all_parts(tmp_path: Path) -> None:
+    rows = ["dog,is_a,mammal\ncat,is_a,mammal\n", "paw,part_of,cat\n", "mammal,is_a,animal\n"]
+    parts = ["subject,predicate,object\n" + part for part in rows]
+    assert leaf_paths(read(tmp_path, parts)) == {"animal>mammal>dog", "animal>mammal>cat"}
+    assert leaf_paths(read(tmp_path, parts, relation="part_of")) == {"cat>paw"}
+
+
+def test_a_part_may_have_only_roots_or_only_its_header(tmp_path: Path) -> None:
+    rows = ["1,,Shop\n", "", "2,1,Tools\n3,2,Saws\n", "# the rest\n4,1,Food\n"]
+    h = read(tmp_path, ["id,parent_id,name\n" + part for part in rows])
+    assert leaf_paths(h) == {"Shop>Tools>Saws", "Shop>Food"}
+    assert h.report()["skipped"] == {"comments": 1, "empty tables": 1}
+
+
+def test_parts_of_parent_paths(tmp_path: Path) -> None:
+    parts = ["name,path\nBoots,Shop > Men\n", "name,path\nPumps,Shop > Women\n"]
+    h = read(tmp_path, parts, layout="parent_paths")
+    assert leaf_paths(h) == {"Shop>Men>Boots", "Shop>Women>Pumps"}
+
+
+def test_parts_of_a_list_of_codes(tmp_path: Path) -> None:
+    rows = ["1,Farming\n11,Crops\n111,Rice\n", "112,Oats\n12,Animals\n121,Sheep\n"]
+    h = read(tmp_path, ["code,title\n" + part for part in rows])
+    assert leaf_paths(h) == {"Farming>Crops>Rice", "Farming>Crops>Oats", "Farming>Animals>Sheep"}
+
+
+def test_the_root_of_a_part_joins_the_only_node_of_its_name(tmp_path: Path) -> None:
+    top = "Shop,Men,Shoes\nShop,Women,Hats\n"
+    h = read(tmp_path, [LEVELS + part for part in (*SHOES, top)])
+    assert leaf_paths(h) == {f"Shop>{path}" for path in (*SHOE_PATHS, "Women>Hats")}
+
+
+def test_a_root_stays_apart_from_a_namesake_in_its_own_part(tmp_path: Path) -> None:
+    parts = ["Toys,Cars,Vans\nPets,Toys,Balls\n", "Toys,Dolls,Rag\nPets,Food,Seeds\n"]
+    expected = {row.replace(",", ">") for part in parts for row in part.split()}
+    assert leaf_paths(read(tmp_path, [LEVELS + part for part in parts])) == expected
+
+
+def test_row_numbers_count_in_their_own_file(tmp_path: Path) -> None:
+    parts = ["name,row\nanimal,-1\ndog,0\n", "name,row\nplant,-1\noak,0\n"]
+    with pytest.warns(RuntimeWarning, match="share no node"):
+        h = read(tmp_path, parts, layout="parent_rows")
+    assert leaf_paths(h) == {"animal>dog", "plant>oak"}
+
+
+def test_a_number_with_other_parents_in_two_parts_is_refused(tmp_path: Path) -> None:
+    parts = ["id,parent_id\n1,\n2,1\n3,1\n", "id,parent_id\n1,\n2,1\n3,2\n"]
+    with pytest.raises(ValueError, match=r"part-1\.csv: got '3' with the parent '2'"):
+        read(tmp_path, parts)
+
+
+def test_an_error_names_its_part_and_line(tmp_path: Path) -> None:
+    parts = ["child,parent,weight\ndog,mammal,1\n", "child,parent,weight\ncat,mammal,1\na,b,c\n"]
+    with pytest.raises(ValueError, match=r"part-1\.csv, line 3"):
+        read(tmp_path, parts, layout="edges", columns=[0, 1, 2])
