@@ -143,6 +143,22 @@ bool has_nodes(const Evidence& e, std::size_t column) {
   return is_bare_name || title.is_leaf || e.states(column, Role::child);
 }
 
+// Takes the only column with " > " for the parents' paths, and the first column for the nodes. A
+// title such as "path" has precedence.
+Match match_joined_column(const Evidence& e) {
+  const Columns joined = e.select_columns([&](std::size_t c) { return e.any_value(c, is_joined); });
+  if (joined.size() != 1 || joined[0] == e.usable[0]) return {};
+
+  // Behind the first two columns, a few such cells may only be remarks.
+  const std::size_t paths =
+      e.count_rows([&](std::size_t r) { return is_joined(e.value(r, joined[0])); });
+  if (joined[0] != e.usable[1] && 2 * paths <= e.rows()) return {};
+  const auto is_rival = [&](std::size_t c) {
+    return c != joined[0] && io::names_paths(c == e.usable[0] ? e.title(c) : e.words[c].word);
+  };
+  return e.any_column(is_rival) ? Match() : given_parent_paths(e, {joined[0], e.usable[0]});
+}
+
 }  // namespace
 
 TableLayout given_paths(const Evidence& e, const Columns& given) {
@@ -191,7 +207,8 @@ Match match_parent_paths(const Evidence& e) {
     if (!io::names_paths(e.words[p].word) && !e.any_value(p, is_joined)) continue;
     if (!swapped && has_nodes(e, e.usable[0])) swapped = given_parent_paths(e, {p, e.usable[0]});
   }
-  return e.options.layout ? swapped : Match();
+  if (!e.options.layout) return {};
+  return swapped || e.options.reverse ? swapped : match_joined_column(e);
 }
 
 Match match_node_table(const Evidence& e) {
