@@ -85,6 +85,13 @@ bool has_header_words(const io::TableHead& sample, std::size_t row) {
   constexpr std::ptrdiff_t kLevels = 3;
   if (std::ranges::count(words, Role::level, &ColumnTitle::role) >= kLevels) return true;
 
+  // A lone line is a header if it says "parent" or "hypernym". Titles such as "manager" and
+  // "father" are too often names.
+  const bool says_parent = any([](const ColumnTitle& w) {
+    return w.role == Role::parent && (w.has("parent") || w.word == "hypernym");
+  });
+  if (sample.rows() == 1 && says_parent) return true;
+
   // Weaker titles count only if a lone line has no other cell, or if the records below do not
   // repeat them.
   std::vector<bool> known(words.size());
