@@ -304,6 +304,8 @@ TableLayout given_layout(const Evidence& e, const ReadOptions& options) {
     columns = e.usable;
     const bool takes_fewest = io::is_listed("edges paths closure", named.name);
     columns.resize(std::min(columns.size(), takes_fewest ? named.fewest : named.most));
+    const bool has_fourth = named.name == "triples" && columns.size() == named.most;
+    if (has_fourth && !e.any_value(columns.back(), is_number)) columns.pop_back();  // no weights
   }
 
   // Make the layout.

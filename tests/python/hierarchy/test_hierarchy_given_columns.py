@@ -309,3 +309,32 @@ def test_reversed_triples_are_read_in_their_order(write):
     path = write([("parent", "relation", "child"), ("animal", "is_a", "dog")])
     h = Hierarchy.read(path, layout="triples", reverse=True)
     assert h.edges_by_name() == [("dog", "animal")]
+
+
+@pytest.mark.parametrize(
+    ("table", "expected"),
+    [
+        ("Product,Category\nBoots,Shop > Men\n", {("Boots", "Men"), ("Men", "Shop")}),
+        ("Category,Product\nShop > Men,Boots\n", {("Boots", "Men"), ("Men", "Shop")}),
+        ("path,name\nCables,USB > HDMI\n", {("USB > HDMI", "Cables")}),
+        (
+            "Category,Product,Note\nMen,Boots,a > b\nMen,Hats,\n",
+            {("Boots", "Men"), ("Hats", "Men")},
+        ),
+    ],
+)
+def test_the_parents_paths_are_the_only_joined_column_unless_a_title_says_otherwise(
+    tmp_path, table, expected
+):
+    (tmp_path / "t.csv").write_text(table)
+    h = Hierarchy.read(tmp_path / "t.csv", layout="parent_paths")
+    assert set(h.edges_by_name()) == expected
+
+
+@pytest.mark.parametrize(("cells", "weights"), [(("book", "web"), [1, 1]), ((2, 0.5), [2, 0.5])])
+def test_the_fourth_column_of_triples_has_weights_only_if_it_has_numbers(tmp_path, cells, weights):
+    table = "subject,predicate,object,more\ndog,is_a,mammal,{}\nmammal,is_a,animal,{}\n"
+    (tmp_path / "t.csv").write_text(table.format(*cells))
+    h = Hierarchy.read(tmp_path / "t.csv", layout="triples")
+    assert h.edges_by_name() == [("dog", "mammal"), ("mammal", "animal")]
+    assert [weight for _, _, weight in h.edges] == weights
