@@ -31,13 +31,6 @@ std::optional<std::int64_t> measure_depth(const Hierarchy& h) {
   return *std::max_element(depths.begin(), depths.end());
 }
 
-// Describes skipped content, in the singular for a count of 1: "line of text".
-std::string describe_skipped(std::string what, std::int64_t count) {
-  const std::size_t end = std::min(what.find(" of "), what.size());
-  if (count == 1 && end > 0 && what[end - 1] == 's') what.erase(end - 1, 1);
-  return text(count, " ", what);
-}
-
 std::string format_count(std::int64_t count, std::string_view one, std::string_view many) {
   return text(grouped(static_cast<double>(count)), ' ', count == 1 ? one : many);
 }
@@ -123,8 +116,7 @@ std::vector<std::string> summary_parts(const Hierarchy& h,
   out += r.depth ? text(", depth ", *r.depth) : ", with cycles";
   if (!r.read_as.empty()) out += "; read as " + r.read_as;
   for (std::size_t i = 0; i < r.skipped.size(); ++i) {
-    out +=
-        (i == 0 ? "; skipped " : ", ") + describe_skipped(r.skipped[i].first, r.skipped[i].second);
+    out += text(i == 0 ? "; skipped " : ", ", r.skipped[i].first, ": ", r.skipped[i].second);
   }
   std::vector<std::string> parts{out};
   if (r.read_as.empty()) return parts;

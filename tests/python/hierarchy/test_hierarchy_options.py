@@ -364,7 +364,7 @@ def test_a_region_called_na_stays_where_another_marker_is_in_use(write):
     table = "level1,level2,level3 / S,NA,Boston / S,EU,Paris / S,EU,N/A / S,Asia,N/A"
     h = Hierarchy.read(write(table))
     assert edges(h) == "Asia<S Boston<NA EU<S NA<S Paris<EU"
-    assert "2 levels marked as missing" in h.summary()
+    assert "levels marked as missing: 2" in h.summary()
 
 
 @pytest.mark.parametrize(

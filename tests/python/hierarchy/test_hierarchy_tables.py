@@ -424,7 +424,12 @@ def test_the_report(tmp_path):
     assert report["first_roots"] == ["1", "9"]
     assert report["skipped"] == {"comments": 1, "blank": 1, "repeated headers": 1}
     line = h.summary()
-    for part in ("4 nodes, 2 edges, 2 roots (A, D)", "depth 1", "parent 'parent_id'", "1 comment"):
+    for part in (
+        "4 nodes, 2 edges, 2 roots (A, D)",
+        "depth 1",
+        "parent 'parent_id'",
+        "comments: 1",
+    ):
         assert part in line
     assert "\n" not in line
 

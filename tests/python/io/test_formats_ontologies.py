@@ -104,7 +104,7 @@ def test_owl_is_the_same_in_all_forms(tmp_path):
             ("Kidney", "PairedOrgan"),
         }, form
         assert len(hierarchy) == 6, form
-        assert "1 obsolete term" in hierarchy.summary(), form
+        assert "obsolete terms: 1" in hierarchy.summary(), form
         parts = Hierarchy.read(tmp_path / f"graph.{form}", relation="part_of")
         assert local_edges(parts) == {("Heart", "Body"), ("Valve", "Heart")}, form
 
