@@ -8881,9 +8881,9 @@ class Hierarchy:
         """
 
     @staticmethod
-    def read(path: spiraltorch.typing.AnyPath | Sequence[spiraltorch.typing.AnyPath] | spiraltorch.typing.Frame | Mapping[Any, Any], columns: Sequence[int | str | tuple[int | str, int | str]] | None = None, header: bool | None = None, delimiter: str | None = None, encoding: str | None = None, reverse: bool = False, relation: str | Sequence[str] | None = None, format: str | None = None, part: str | None = None, lengths: bool = False, layout: str | None = None, *, id: int | str | None = None, label: int | str | Sequence[int | str] | None = None, definition: int | str | None = None, children: str | Sequence[str] | None = None, language: str | None = None, quotechar: str | None = None, parents: int | str | Sequence[int | str] | None = None) -> Hierarchy:
+    def read(path: spiraltorch.typing.AnyPath | Sequence[spiraltorch.typing.AnyPath] | spiraltorch.typing.Frame | Mapping[Any, Any] | spiraltorch.typing.Readable, columns: Sequence[int | str | tuple[int | str, int | str]] | None = None, header: bool | None = None, delimiter: str | None = None, encoding: str | None = None, reverse: bool = False, relation: str | Sequence[str] | None = None, format: str | None = None, part: str | None = None, lengths: bool = False, layout: str | None = None, *, id: int | str | None = None, label: int | str | Sequence[int | str] | None = None, definition: int | str | None = None, children: str | Sequence[str] | None = None, language: str | None = None, quotechar: str | None = None, parents: int | str | Sequence[int | str] | None = None) -> Hierarchy:
         """
-        Reads a hierarchy in any supported format: a table of children and parents, an outline, paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; compressed or not. The roles of a table's columns are detected from their names and values; columns= names them (child, parent and perhaps weight, by number or name), reverse=True takes the first for the parent. layout: 'edges', 'levels', 'paths', 'parent_paths', 'codes', 'depth', 'indented', 'stairs', 'children', 'triples', 'parent_rows', 'closure' or 'prefixed_paths', whose columns columns= then names. parents: the columns of parents, such as ['mum', 'dad']; columns= then omits the parent. A level may be a pair of a code and a label column. id, label, definition: the columns of these roles; several label columns are joined, and label=[] reads none. children: the key or keys of the children in nested JSON and YAML. language: that of the labels and definitions. Columns such as prefLabel@fr, altLabel and notation are read too. report()['options'] repeats a reading. relation: those to read, such as 'part_of'. part: a sheet, or a file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a folder or an archive are one hierarchy: edges are joined, and tables of ids and names give labels. In place of a path it takes a data frame, a dict of parents as from_edges does, a tree as a dict of lists of children, or nested dicts as in JSON.
+        Reads a hierarchy in any supported format: a table of children and parents, an outline, paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; compressed or not. The roles of a table's columns are detected from their names and values; columns= names them (child, parent and perhaps weight, by number or name), reverse=True takes the first for the parent. layout: 'edges', 'levels', 'paths', 'parent_paths', 'codes', 'depth', 'indented', 'stairs', 'children', 'triples', 'parent_rows', 'closure' or 'prefixed_paths', whose columns columns= then names. parents: the columns of parents, such as ['mum', 'dad']; columns= then omits the parent. A level may be a pair of a code and a label column. id, label, definition: the columns of these roles; several label columns are joined, and label=[] reads none. children: the key or keys of the children in nested JSON and YAML. language: that of the labels and definitions. Columns such as prefLabel@fr, altLabel and notation are read too. report()['options'] repeats a reading. relation: those to read, such as 'part_of'. part: a sheet, or a file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a folder or an archive are one hierarchy: files with the same titles are one table, edges are joined, and tables of ids and names give labels. In place of a path it takes an object with read(), such as an open file, a data frame, a dict of parents as from_edges does, a tree as a dict of lists of children, or nested dicts as in JSON.
         """
 
     @staticmethod
@@ -11794,7 +11794,8 @@ class PathClassifier:
             text, or an indicator matrix, whose columns give the order of `classes`.
             With `hierarchy`, the hierarchy gives that order instead.
         weights : numbers, optional
-            The sample weights. Reported metrics are unweighted.
+            The sample weights. In an update they have the scale of the first training, and
+            default to its mean. Reported metrics are unweighted.
         features : array, optional
             A row of numbers for each text. The columns are standardised.
         hierarchy : Hierarchy, optional
@@ -11862,7 +11863,7 @@ class PathClassifier:
         features : str or list of str, optional
             Columns of numbers or of lists of numbers. 'e*' selects columns by prefix.
         weight : str, optional
-            The column of sample weights.
+            The column of sample weights. An update takes the former one, if the table has it.
         delimiter, encoding, part : str, optional
             As in `Hierarchy.read`; detected by default.
         header : bool, default True

@@ -62,6 +62,14 @@ class SupportsColumns(Protocol):
         ...
 
 
+class Readable(Protocol):
+    """An open file, or an object with the same method `read`."""
+
+    def read(self) -> bytes | str:
+        """Returns the rest of the content."""
+        ...
+
+
 class Graph(Protocol):
     """A networkx graph, or an object with the same interface."""
 

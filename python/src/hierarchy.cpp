@@ -60,7 +60,8 @@ Hierarchy from_csv(GivenPath path, std::optional<std::string> delimiter, Given<"
 
 using GivenPaths = Given<
     "spiraltorch.typing.AnyPath | collections.abc.Sequence[spiraltorch.typing.AnyPath] | "
-    "spiraltorch.typing.Frame | collections.abc.Mapping[typing.Any, typing.Any]">;
+    "spiraltorch.typing.Frame | collections.abc.Mapping[typing.Any, typing.Any] | "
+    "spiraltorch.typing.Readable">;
 using Texts = std::variant<std::string, std::vector<std::string>>;
 
 using Column = st::ReadOptions::Column;
@@ -360,8 +361,9 @@ void bind_hierarchy(nb::module_& m) {
           "report()['options'] repeats a reading. "
           "relation: those to read, such as 'part_of'. part: a sheet, or a "
           "file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a "
-          "folder or an archive are one hierarchy: edges are joined, and tables of ids and names "
-          "give labels. In place of a path it takes a data frame, a dict of parents as from_edges "
+          "folder or an archive are one hierarchy: files with the same titles are one table, edges "
+          "are joined, and tables of ids and names give labels. In place of a path it takes an "
+          "object with read(), such as an open file, a data frame, a dict of parents as from_edges "
           "does, a tree as a dict of lists of children, or nested dicts as in JSON.")
       .def_static("from_arrow", from_arrow, "source"_a, "child"_a = "child", "parent"_a = "parent",
                   "weight"_a = nb::none(),

@@ -300,9 +300,36 @@ Hierarchy hierarchy_of(nb::handle edges, bool reverse) {
   return out.finish();
 }
 
+namespace {
+
+// Whether an object is an open file. Some classes of paths have a method `read` too.
+bool is_file_object(nb::handle source) {
+  return nb::hasattr(source, "read") && !is_text(source) && !nb::hasattr(source, "__fspath__");
+}
+
+Hierarchy of_file_object(nb::handle file, const st::ReadOptions& options) {
+  nb::object content = file.attr("read")();
+  if (nb::isinstance<nb::str>(content)) {
+    st::require(!options.encoding, st::Errc::invalid_value, "read",
+                "encoding has no meaning for a file that gives text: open it in binary mode");
+    content = content.attr("encode")();
+  }
+  if (PyObject_CheckBuffer(content.ptr()) == 0) {
+    st::fail(st::Errc::dtype, "read",
+             st::text("path.read(): got ", class_name(content), ", expected bytes or a string"));
+  }
+  const nb::bytes bytes(content);
+  const std::string_view text(bytes.c_str(), bytes.size());
+  const Unlock unlock;
+  return Hierarchy::read_text(text, options);
+}
+
+}  // namespace
+
 std::optional<Hierarchy> read_object(nb::handle source, const st::ReadOptions& options) {
   if (nb::hasattr(source, "__arrow_c_stream__")) return of_frame(source, options);
   if (is_graph(source) || is_edge_view(source)) return hierarchy_of(source, options.reverse);
+  if (!is_mapping(source) && is_file_object(source)) return of_file_object(source, options);
   if (!is_mapping(source)) return {};
   const bool has_roles =
       options.id || !options.parents.empty() || !options.label.empty() || !options.children.empty();

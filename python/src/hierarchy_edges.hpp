@@ -11,7 +11,7 @@
 /// Builds a hierarchy from in-memory edges: an iterable of pairs or triples, a NetworkX graph or
 /// its edges, or a data frame or other Arrow stream.
 [[nodiscard]] st::Hierarchy hierarchy_of(nb::handle edges, bool reverse);
-/// Reads a data frame or a dict as `Hierarchy.read` does; nullopt for any other object.
+/// Reads a data frame, a dict or an open file as `Hierarchy.read` does; nullopt for other objects.
 [[nodiscard]] std::optional<st::Hierarchy> read_object(nb::handle source,
                                                        const st::ReadOptions& options);
 

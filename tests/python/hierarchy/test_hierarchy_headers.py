@@ -1,5 +1,7 @@
 """All readers of tables find the header and the columns by the same rules."""
 
+import io
+
 import pytest
 
 import spiraltorch as st
@@ -92,3 +94,8 @@ def test_a_root_called_zero_may_be_the_only_parent(tmp_path):
     path = tmp_path / "tree.csv"
     path.write_text("id,parent\n0,NULL\n1,0\n2,0\n")
     assert set(Hierarchy.read(path).edges_by_name()) == {("1", "0"), ("2", "0")}
+
+
+def test_the_summary_quotes_a_skipped_title_unchanged():
+    table = io.StringIO("Classes of ships,\nyawl,boat\nketch,boat\nsloop,boat\n")
+    assert "skipped title ('Classes of ships'): 1" in st.Hierarchy.read(table).summary()

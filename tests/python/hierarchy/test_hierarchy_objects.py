@@ -2,7 +2,11 @@
 
 import collections
 import copy
+import gzip
+import io
+import os
 import pickle
+import types
 
 import pytest
 
@@ -240,3 +244,31 @@ def test_read_takes_frames_and_nested_dicts():
         assert Hierarchy.read(source).edges_by_name() == edges
     frame = pandas.DataFrame({"a": ["mammal", "mammal"], "b": [1, 2], "c": ["dog", "cat"]})
     assert Hierarchy.read(frame, columns=("c", "a")).edges_by_name() == edges
+
+
+def test_read_takes_an_open_file(tmp_path):
+    table, path = "child,parent\nSäge,Werkzeug\n", tmp_path / "t.csv"
+    path.write_text(table, encoding="utf-8")
+    with open(path, "rb") as binary, open(path, encoding="utf-8") as text:
+        for file in binary, text, io.StringIO(table), io.BytesIO(gzip.compress(table.encode())):
+            assert names(Hierarchy.read(file)) == [("Säge", "Werkzeug")]
+    latin = io.BytesIO(table.encode("latin-1"))
+    assert names(Hierarchy.read(latin, encoding="latin-1")) == [("Säge", "Werkzeug")]
+
+    with pytest.raises(ValueError, match="binary mode"):
+        Hierarchy.read(io.StringIO(table), encoding="latin-1")
+    with pytest.raises(TypeError, match="expected bytes or a string"):
+        Hierarchy.read(types.SimpleNamespace(read=lambda: 3))
+
+
+def test_bytes_and_paths_with_a_method_read_stay_paths(tmp_path):
+    class LocalPath:
+        def __fspath__(self):
+            return str(tmp_path / "t.csv")
+
+        def read(self):
+            return "wrong,content\n"
+
+    (tmp_path / "t.csv").write_text("dog,mammal\nmammal,animal\n")
+    for path in LocalPath(), os.fsencode(tmp_path / "t.csv"):
+        assert names(Hierarchy.read(path)) == CHAIN
