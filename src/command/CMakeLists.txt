@@ -1,7 +1,8 @@
 target_sources(spiraltorch
   PRIVATE query.cpp completion.cpp convert.cpp device_check.cpp diff.cpp encoder.cpp export.cpp extend.cpp
           file_arguments.cpp files.cpp classify.cpp help.cpp info.cpp interrupt.cpp output.cpp parser.cpp progress.cpp
-          reading.cpp run.cpp semantic.cpp serve.cpp system.cpp train.cpp use.cpp values.cpp view.cpp
+          reading.cpp reading_record.cpp run.cpp semantic.cpp serve.cpp system.cpp train.cpp use.cpp
+          values.cpp view.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${PROJECT_SOURCE_DIR}/include/spiraltorch/command/run.hpp)
 

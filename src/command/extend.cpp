@@ -8,6 +8,7 @@
 #include "command/interrupt.hpp"
 #include "command/output.hpp"
 #include "command/reading.hpp"
+#include "command/reading_record.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -28,8 +29,9 @@ struct ExtendArguments {
 };
 
 // Replaces the embedding's record of its nodes' ancestors with the hierarchy of --before.
-void remind(HierarchyEmbedding& embedding, const ExtendArguments& a) {
-  const Hierarchy before = read_hierarchy(a.before, a.reading);
+void remind(HierarchyEmbedding& embedding, const ExtendArguments& a, const std::string& record) {
+  const Hierarchy before = read_as_recorded(a.before, a.reading, record).hierarchy;
+  say_what_was_read(a.before, before);
   embedding = embedding.without_hierarchy();
   const EmbeddingGrowth other = embedding.extend(before);
   if (other.added.empty() && other.removed.empty()) return;
@@ -58,8 +60,9 @@ int extend(const ExtendArguments& a) {
   check_out(out);
   HierarchyEmbedding embedding = load(a.embedding);
   const EmbeddingSaveOptions saved = updated_parts(a.embedding, embedding, a.hierarchy);
-  if (!a.before.empty()) remind(embedding, a);
-  const Hierarchy hierarchy = read_silently(a.edges, a.reading);
+  const std::string record = stored_reading_record(a.embedding);
+  if (!a.before.empty()) remind(embedding, a, record);
+  const auto [hierarchy, new_record] = read_as_recorded(a.edges, a.reading, record);
   const auto is_known = [&](const std::string& root) { return embedding.contains(root); };
   say_what_was_read(a.edges, hierarchy, a.add && std::ranges::all_of(hierarchy.roots(), is_known));
   const std::int64_t before = embedding.size();
@@ -70,7 +73,8 @@ int extend(const ExtendArguments& a) {
     warn_usage(
         "--hierarchy is ignored: with --add the former edges are unknown (--before gives them)");
   }
-  embedding.save(out, saved);
+  // A file of only new rows does not say how the whole hierarchy is read.
+  save_with_record(embedding, out, saved, a.add ? record : new_record);
   note(text(growth.added.size(), growth.added.size() == 1 ? " node added, " : " nodes added, ",
             growth.removed.size(), " removed, ", growth.moved.size(), " moved, now ",
             embedding.size(), ": ", printable(out), '\n'));

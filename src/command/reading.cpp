@@ -18,9 +18,9 @@ namespace spiraltorch::command {
 namespace {
 
 CyclePolicy cycles(const std::string& text) {
-  if (text == "raise") return CyclePolicy::raise;
-  if (text == "collapse") return CyclePolicy::collapse;
-  if (text == "drop") return CyclePolicy::drop;
+  for (const auto& [name, policy] : kCyclePolicies) {
+    if (name == text) return policy;
+  }
   throw Usage(spiraltorch::text("got '", text, "', expected raise, collapse or drop"));
 }
 
@@ -175,13 +175,15 @@ Hierarchy read_silently(const std::string& path, const Reading& reading) {
   paths.insert(paths.end(), reading.more.begin(), reading.more.end());
   ReadOptions options = reading.options;
   options.lengths |= reading.lengths;
-  Hierarchy out =
-      paths.size() == 1 ? Hierarchy::read(path, options) : Hierarchy::read(paths, options);
+  Hierarchy out = reading.content     ? Hierarchy::read_text(*reading.content, options)
+                  : paths.size() == 1 ? Hierarchy::read(path, options)
+                                      : Hierarchy::read(paths, options);
   check_interrupt();
   if (reading.lengths && out.report().read_as.find("Newick") == std::string::npos) {
     warn_usage(text("--lengths is ignored for '", path, "': it is for trees in Newick's format"));
   }
-  return reading.cycles == CyclePolicy::raise ? out : out.without_cycles(reading.cycles);
+  const CyclePolicy policy = reading.cycles.value_or(CyclePolicy::raise);
+  return policy == CyclePolicy::raise ? out : out.without_cycles(policy);
 }
 
 void say_what_was_read(const std::string& path, const Hierarchy& hierarchy,

@@ -1,6 +1,11 @@
 #pragma once
 
+#include <array>
+#include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/json.hpp"
@@ -14,9 +19,16 @@ namespace spiraltorch::command {
 struct Reading {
   ReadOptions options{};
   bool lengths = false;  ///< --lengths; a command that needs lengths enables them in `options`
-  CyclePolicy cycles = CyclePolicy::raise;
-  std::vector<std::string> more{};  ///< further files of the same hierarchy
+  std::optional<CyclePolicy> cycles{};
+  std::vector<std::string> more{};               ///< further files of the same hierarchy
+  std::shared_ptr<const std::string> content{};  ///< the bytes of a stream that has been read
 };
+
+/// The values of --cycles.
+inline constexpr std::array<std::pair<std::string_view, CyclePolicy>, 3> kCyclePolicies{
+    {{"raise", CyclePolicy::raise},
+     {"collapse", CyclePolicy::collapse},
+     {"drop", CyclePolicy::drop}}};
 
 /// Adds the options of `Reading` to a command that reads a hierarchy.
 void add_reading(Parser& parser, CLI::App& command, Reading& into);

@@ -70,7 +70,7 @@ int serve_files(ServeArguments& a) {
     a.options.token = lines[0];
   }
   a.options.reading = a.reading.options;
-  a.options.cycles = a.reading.cycles;
+  a.options.cycles = a.reading.cycles.value_or(CyclePolicy::raise);
   a.options.encoder = a.encoder.open();
   // Each load prints its own warnings, even if an earlier one had the same.
   a.options.log = [](std::string_view line) {

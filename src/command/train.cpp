@@ -12,6 +12,7 @@
 #include "command/output.hpp"
 #include "command/progress.hpp"
 #include "command/reading.hpp"
+#include "command/reading_record.hpp"
 #include "command/values.hpp"
 #include "embed/goal.hpp"
 #include "embed/options_json.hpp"
@@ -37,6 +38,7 @@ struct EmbedArguments {
   bool json = false;
   EmbeddingOptions options{.method = EmbeddingMethod::automatic};
   Reading reading{};
+  std::string record{};  // of the reading options, for `extend`
   const CLI::App* command = nullptr;
 };
 
@@ -174,12 +176,12 @@ Training train_and_save(const EmbedArguments& a, const Hierarchy& hierarchy,
     const std::chrono::duration<double> since = Clock::now() - saved;
     const bool by_time = a.every.seconds > 0 && since.count() >= a.every.seconds;
     if (!by_time && (a.every.epochs == 0 || epoch % a.every.epochs != 0)) return;
-    embedding.save(a.out, {.hierarchy = a.saved.hierarchy});
+    save_with_record(embedding, a.out, {.hierarchy = a.saved.hierarchy}, a.record);
     saved = Clock::now();
   };
   const Training out = train(embedding, hierarchy, !a.resume.empty(), checkpoint);
   const NoInterrupt while_saving;
-  embedding.save(a.out, a.saved);
+  save_with_record(embedding, a.out, a.saved, a.record);
   return out;
 }
 
@@ -224,6 +226,8 @@ std::int64_t chosen_dim(EmbeddingOptions options, const Hierarchy& hierarchy) {
 // After the first line of output about the training, it ends the training and saves a checkpoint.
 std::pair<Hierarchy, Training> read_and_train(EmbedArguments& a, HierarchyEmbedding& embedding) {
   const Unsaved nothing_saved_yet;
+  a.record =
+      a.resume.empty() ? reading_record(a.edges, a.reading) : stored_reading_record(a.resume);
   a.reading.options.lengths |= embedding.options().goal == "distances";
   Hierarchy hierarchy =
       a.edges.empty()

@@ -120,6 +120,9 @@ struct EmbeddingState {
   }
   /// `HierarchyEmbedding::load` without the warning that the embedding is unfinished.
   [[nodiscard]] static HierarchyEmbedding load_silently(const std::string& path);
+  /// `HierarchyEmbedding::save` with further metadata, which loading ignores.
+  static void save(const HierarchyEmbedding& embedding, const std::string& path,
+                   const EmbeddingSaveOptions& options, std::map<std::string, std::string> notes);
   [[nodiscard]] static HierarchyEmbedding embedding(const EmbeddingOptions& options,
                                                     EmbeddingState state);
 };

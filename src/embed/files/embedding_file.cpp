@@ -149,14 +149,20 @@ void HierarchyEmbedding::save(const std::string& path, bool index) const {
 }
 
 void HierarchyEmbedding::save(const std::string& path, const EmbeddingSaveOptions& options) const {
-  const State now = options.index ? finite("save") : fitted("save");
-  Contents all = contents(now);
+  EmbeddingState::save(*this, path, options, {});
+}
+
+void EmbeddingState::save(const HierarchyEmbedding& embedding, const std::string& path,
+                          const EmbeddingSaveOptions& options, SafetensorsMetadata notes) {
+  const auto now = options.index ? embedding.finite("save") : embedding.fitted("save");
+  HierarchyEmbedding::Contents all = embedding.contents(now);
+  all.metadata.merge(notes);
   // Omit the report, so that equal hierarchies give equal files whatever their source.
   if (options.hierarchy) all.put_hierarchy(false);
   std::shared_ptr<const search::Tree> tree;
   if (options.index) {
-    tree = search::joined(*now->tree->get(now->table, is_euclidean()));
-    search::put_tree(*tree, space(), all.entries, all.metadata);
+    tree = search::joined(*now->tree->get(now->table, embedding.is_euclidean()));
+    search::put_tree(*tree, embedding.space(), all.entries, all.metadata);
   }
   write_safetensors("save", path, std::move(all.entries), all.metadata);
 }
