@@ -144,21 +144,28 @@ PathReport::Suspect make_suspect(const LabelTree& tree, const Record& record, co
           v.guess.confidence};
 }
 
-// Whether confidences exceed the held-out accuracy, on average or among the high ones. The test
-// does not use the labels' likelihood, which a few outliers would dominate.
-bool is_overconfident(const Model& model, const Corpus& corpus) {
+struct HeldOutFit {
+  double correct;  // the number of texts that get their label
+  bool is_overconfident;
+};
+
+// Tests whether confidences exceed the held-out accuracy, on average or among the high ones. The
+// test does not use the labels' likelihood, which a few outliers would dominate.
+HeldOutFit held_out_fit(const Model& model, const Corpus& corpus) {
   constexpr double kHigh = 0.9;
   const LabelTree& tree = model.tree;
   double excess = 1.0;  // one extra error, by Laplace's rule of succession
-  double given = 0.0, right = 0.0;
+  double correct = 0.0, given = 0.0, right = 0.0;
   for_each_prediction(model, corpus, Corpus::Part::held, [&](const Record& record, ScoredText& v) {
-    excess += v.guess.confidence - (v.guess.node == record.facts.label ? 1.0 : 0.0);
+    const double is_correct = v.guess.node == record.facts.label ? 1.0 : 0.0;
+    correct += is_correct;
+    excess += v.guess.confidence - is_correct;
     v.guess.stop_at(tree, kHigh);
     if (v.guess.node == kTop) return;
     ++given;
     if (tree.common(v.guess.node, record.facts.label) == v.guess.node) ++right;
   });
-  return excess > 0.0 || right + 1.0 < given * kHigh;
+  return {correct, excess > 0.0 || right + 1.0 < given * kHigh};
 }
 
 // The binary log loss of the confidences, as predictions of whether each held-out text is
@@ -194,11 +201,21 @@ bool may_calibrate(const Corpus& corpus, std::size_t texts, const Model& model, 
 
 // Fits the temperature by bisection on its logarithm.
 void fit_temperature(const Corpus& corpus, Model& model) {
+  // With the tree head, heat makes shallow classes win, so the model becomes overconfident again. A
+  // temperature that loses more than a standard deviation of the correct texts is thus too high.
+  double least_correct = 0.0;
+  if (!model.head.flat) {
+    model.temperature = 1.0F;
+    const double correct = held_out_fit(model, corpus).correct;
+    least_correct = correct - std::sqrt(correct);
+  }
+
   float cold = -2.0F, warm = 3.0F;
   for (int i = 0; i < kBisectionSteps; ++i) {
     const float middle = (cold + warm) / 2;
     model.temperature = std::exp(middle);
-    (is_overconfident(model, corpus) ? cold : warm) = middle;
+    const HeldOutFit fit = held_out_fit(model, corpus);
+    (fit.is_overconfident && fit.correct >= least_correct ? cold : warm) = middle;
   }
   model.temperature = std::exp(warm);
 }
@@ -256,7 +273,7 @@ void fit_odds(const std::vector<Candidate>& candidates, LabelOdds& odds) {
 
 void calibrate(const Corpus& corpus, Model& model, bool is_update) {
   if (!may_calibrate(corpus, corpus.held(), model, is_update)) return;
-  const std::int64_t passes = model.head.flat ? 2 * (kBisectionSteps + 1) : kBisectionSteps;
+  const std::int64_t passes = std::int64_t{model.head.flat ? 2 : 1} * (kBisectionSteps + 1);
   const LongCall call("calibrate", passes * static_cast<std::int64_t>(corpus.held()));
   model.calibrated_by = corpus.held();
   model.damping = 0.0F;

@@ -140,3 +140,23 @@ def test_repeated_words_of_documents_count_less(tmp_path, root):
             for n in (5, 7, 8)
         )
         assert five == seven != eight
+
+
+def test_calibration_does_not_hand_all_texts_to_a_shallow_class():
+    """At a high temperature, the tree head prefers the root's own class to all deep ones."""
+    draw = random.Random(0)
+    paths = [["root", *f"{i:06b}"] for i in range(64)]
+    own = [words(3, seed=i) for i in range(64)]
+
+    def rows(count):
+        classes = draw.choices(range(64), k=count)
+        texts = [
+            draw.choice(own[i if draw.random() < 0.3 else draw.randrange(64)]) for i in classes
+        ]
+        return texts, [paths[i] for i in classes]
+
+    (texts, labels), test = rows(3000), rows(2000)
+    calibrated, plain = (PathClassifier(head="tree", hold=hold) for hold in (None, 0))
+    for classifier in calibrated, plain:
+        classifier.fit([*texts, "anything"], [*labels, ["root"]])
+    assert calibrated.evaluate(*test).accuracy >= plain.evaluate(*test).accuracy - 0.03
