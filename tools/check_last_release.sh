@@ -2,6 +2,7 @@
 # Runs the last release's own Python tests and examples against this build. Its tests run its manual's programs and
 # its Python examples. tools/last_release_failures.py lists the expected failures; any other is a break.
 # Then it compares time, memory and scores with the release, and writes build/last_release.md.
+# Last, it lists in build/last_release_readings.md the generated tables that the release reads differently.
 # Needs the history, and the build and wheel of ./test.sh. Arguments go to pytest.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -71,4 +72,9 @@ fi
 # shellcheck disable=SC2086 # a pattern
 build/torchenv/bin/python tools/compare_releases.py ${LAST_RELEASE_WHEEL:-$wheels/*.whl} build/dist/*-linux_*.whl \
   --programs "$old" --report build/last_release.md || failed=1
+
+say "Generated tables, as the release reads them and as this build does"
+# shellcheck disable=SC2086 # a pattern
+"$python" tools/compare_readings.py ${LAST_RELEASE_WHEEL:-$wheels/*.whl} build/dist/*-linux_*.whl \
+  --report build/last_release_readings.md || failed=1
 exit $failed

@@ -1,0 +1,31 @@
+"""tools/compare_readings.py, with a second package whose reader has a known change."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+from conftest import ROOT
+
+import spiraltorch as st
+
+INSTALLED = Path(st.__file__).parent.parent
+# Python imports this module at its start. It makes the reader refuse one layout.
+WITHOUT_TRIPLES = """
+import types
+import spiraltorch as st
+
+def read(paths, read=st.Hierarchy.read, **options):
+    return read(paths, **({"layout": "unknown"} if options == {"layout": "triples"} else options))
+
+st.Hierarchy = types.SimpleNamespace(read=read)
+"""
+
+
+def test_the_report_lists_only_the_changed_readings(tmp_path: Path) -> None:
+    (tmp_path / "sitecustomize.py").write_text(WITHOUT_TRIPLES)
+    tool = [sys.executable, ROOT / "tools" / "compare_readings.py", "--tables", "300"]
+    report = subprocess.check_output([*tool, INSTALLED, tmp_path], text=True)
+    groups = [line for line in report.splitlines() if line.startswith("## ")]
+    assert groups and all(line.startswith("## Now refused: triples") for line in groups)
+    assert all("with layout=" in line for line in groups)
+    assert "unknown layout 'unknown'" in report
