@@ -67,6 +67,18 @@ Vocabulary first_vocabulary(const Task& task, const Intake& intake, const Corpus
   return out;
 }
 
+// Makes the choices of a first training that all its updates keep.
+void choose_head_and_inputs(const Task& task, const Intake& intake, Model& model) {
+  const bool are_few = model.encoder || model.tree.classes() <= kMostFlatClasses;
+  model.head.flat = task.options.head == "auto" ? are_few : task.options.head == "flat";
+  model.has_sigmoids = model.multilabel && model.head.flat && !model.encoder &&
+                       intake.corpus.held() >= kLeastHeldForSigmoids &&
+                       !Checkpoint::is_of_softmax(task.op, task.fit);
+  model.odds = model.has_sigmoids ? kSigmoidOdds : kUncalibratedSoftmax;
+  if (model.encoder && intake.texts == 0) model.temperature = kZeroShotTemperature;
+  model.vocabulary = first_vocabulary(task, intake, intake.corpus);
+}
+
 Layer random_layer(std::size_t rows, std::size_t dim, std::uint64_t seed) {
   Layer out{Numbers(rows * dim), std::vector<float>(rows)};
   const float width = 2.0F / std::sqrt(static_cast<float>(dim));
@@ -313,16 +325,7 @@ Trained train(const Task& task) {
   if (task.before == nullptr || has_comparable_weights(task, corpus)) {
     model.mean_weight = overall_mean_weight(task, corpus);
   }
-  if (task.before == nullptr) {
-    const bool are_few = model.encoder || model.tree.classes() <= kMostFlatClasses;
-    model.head.flat = options.head == "auto" ? are_few : options.head == "flat";
-    model.has_sigmoids = model.multilabel && model.head.flat && !model.encoder &&
-                         corpus.held() >= kLeastHeldForSigmoids &&
-                         !Checkpoint::is_of_softmax(task.op, task.fit);
-    model.odds = model.has_sigmoids ? kSigmoidOdds : kUncalibratedSoftmax;
-    if (model.encoder && intake.texts == 0) model.temperature = kZeroShotTemperature;
-    model.vocabulary = first_vocabulary(task, intake, corpus);
-  }
+  if (task.before == nullptr) choose_head_and_inputs(task, intake, model);
   model.head = {model.tree, model.head.flat};
   if (model.has_sigmoids) corpus.keep_texts_whole();
   warn_of_idle_options(task, model);
