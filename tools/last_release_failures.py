@@ -37,6 +37,18 @@ FAILURES = {
         "test_torch_idioms.py::test_an_idiom_*?bool(x.sum() == x.clone().sum())?",
         "test_torch_spellings.py::test_each_row_is_true?bool(one == one.clone())?",
     ),
+    "corrected result: an update finds a new class about as often as a new training": (
+        "test_classifier_multilabel.py::test_an_update_learns_a_class_from_few_texts?5?",
+        "test_classifier_updates.py::test_new_classes_are_learnt_beside_known_ones*",
+    ),
+    "corrected result: files with the same titles are one table": (
+        "test_formats_containers.py::test_files_without_a_common_node_are_reported",
+    ),
+    "corrected message: a summary prints each count after what was skipped": (
+        "test_formats_ontologies.py::test_owl_is_the_same_in_all_forms",
+        "test_hierarchy_options.py::test_a_region_called_na_stays_where_another_marker_is_in_use",
+        "test_hierarchy_tables.py::test_the_report",
+    ),
     "no longer refused: losses take a reduction": (
         "test_torch_idioms.py::test_an_idiom_*?nn.MSELoss(reduction=*",
     ),
