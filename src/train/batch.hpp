@@ -19,7 +19,10 @@ namespace spiraltorch::train {
 
 struct StepResult {
   double loss = 0.0;
-  double norm = 0.0;  ///< the gradient's norm before clipping
+  /// The loss whose gradient the step follows, which a roundtable weights. It is 0 if unknown.
+  double objective = 0.0;
+  double norm = 0.0;           ///< the gradient's norm before clipping
+  double rate_fraction = 1.0;  ///< the part of the scheduled rate that a `RateLimit` allowed
   std::optional<BandEnergy> energy{};
   std::int64_t rows = 0;
   double mass = 0.0;           ///< the denominator of the mean loss: see `divisor_of`

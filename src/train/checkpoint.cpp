@@ -427,6 +427,7 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   facts.has_roundtable = state_->has_roundtable;
   facts.default_step = state_->options.default_step;
   facts.has_default_rates = train::has_default_rates(state_->options, named);
+  facts.rate_limit = state_->rate_limiter.stored(named);
   for (const auto& [name, parameter] : named) {
     file.tensors.emplace_back("model/" + name, parameter);
     if (parameter.tape() != nullptr) {
@@ -495,6 +496,7 @@ void ModuleTrainer::resume(const std::string& path, const nn::ModulePtr& given,
   state_->epoch = facts.epoch;
   state_->step = facts.step;
   state_->has_roundtable = facts.has_roundtable;
+  state_->rate_limiter.restore(facts.rate_limit, module->named_parameters());
   state_->position = facts.position;
   state_->fit.reset();
   if (facts.fit) {

@@ -79,6 +79,12 @@ struct CheckpointFields {
     visit("cooldown", s.cooldown);
     visit("base_rates", s.base_rates);
   }
+  template <MaybeConst<StoredRateLimit> T, class Visit>
+  static void each(T& s, const Visit& visit) {
+    visit("factor", s.limit.factor);
+    visit("was_long", s.limit.was_long);
+    visit("parameters", s.parameters);
+  }
 };
 using FactReader = FieldReader<CheckpointFields>;
 using FactWriter = FieldWriter<CheckpointFields>;
@@ -136,6 +142,10 @@ CheckpointFacts facts_of(const Json& j) {
   if (const Json* counts = j.find("optimizer_parameter_steps")) {
     counts->get_to(f.optimizer_parameter_steps);
   }
+  if (const Json* limit = j.find("rate_limit")) FactReader::read(*limit, f.rate_limit);
+  if (f.rate_limit && !(f.rate_limit->limit.factor.value_or(1.0) > 0)) {
+    throw JsonError("a limit of the learning rate that is not positive");
+  }
   f.has_roundtable = j.value<bool>("roundtable", f.position.sums.energy.has_value());
   FactReader::read(j.at("optimizer_step"), f.optimizer_step);
   FactReader::read(j.at("scheduler"), f.scheduler);
@@ -168,6 +178,7 @@ std::string to_json(const CheckpointFacts& f) {
   if (!f.optimizer_parameter_steps.empty()) {
     out.set("optimizer_parameter_steps", f.optimizer_parameter_steps);
   }
+  if (f.rate_limit) out.set("rate_limit", FactWriter::json_of(*f.rate_limit));
   if (f.has_roundtable) out.set("roundtable", true);
   if (f.position.of_other_ranks != 0) out.set("batches_of_other_ranks", f.position.of_other_ranks);
   if (f.position.dealt_to_others != 0)

@@ -10,6 +10,7 @@
 
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/optim/scheduler.hpp"
+#include "train/rate_limit.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch::train {
@@ -32,6 +33,8 @@ struct CheckpointFacts {
   std::map<std::string, std::int64_t> recent_steps{};
   /// The tapes' largest relative gradients. Releases up to 0.10.0 stored none.
   std::map<std::string, double> largest_gradients{};
+  /// Releases up to 0.11.0 stored none, and their runs continue without the rule.
+  std::optional<StoredRateLimit> rate_limit{};
   bool has_roundtable = false;
   std::vector<double> group_rates{};
   std::optional<std::int64_t> optimizer_step{};

@@ -8,6 +8,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/gradient_marks.hpp"
@@ -17,16 +18,18 @@
 #include "train/ranks/replica.hpp"
 #include "train/table_loss.hpp"
 #include "train/trainer_state.hpp"
+#include "zspace/tape_rows.hpp"
 
 namespace spiraltorch::train {
 
 Step::Step(nn::Module& module, const nn::Loss& loss, const RoundtableSchedule* schedule,
            const TrainerOptions& options, std::shared_ptr<const double> fallback_rate,
-           DeviceId device)
+           RateLimiter& limiter, DeviceId device)
     : module_(module),
       loss_(loss),
       schedule_(schedule),
       options_(options),
+      limiter_(limiter),
       device_(device),
       update_("train_epoch", module, options, std::move(fallback_rate)),
       statistics_(module) {}
@@ -86,11 +89,22 @@ double Step::checked_loss(const Work& work) const {
   return loss;
 }
 
+// A weighted sum of squared errors is half the product of its gradient and the errors.
+std::optional<Tensor> Step::weighted_squares(const Work& work, const Tensor& weighted) const {
+  if (!limit_ || weighted.buffer() == work.at.gradient.buffer()) return {};
+  const Tensor products = weighted * (work.output.detach() - work.batch.target);
+  const Tensor zero(1, 1, {.device = products.device()});
+  return ops::where(products > 0.0, products, zero).sum() * 0.5;  // a row of weight 0 may be NaN
+}
+
 Tensor Step::checked_gradient(const Work& work, StepResult& result) const {
-  result.loss = checked_loss(work);
+  result.loss = result.objective = checked_loss(work);
   if (schedule_ == nullptr) return work.at.gradient;
   const auto weighted = schedule_->weighted(work.at.gradient);
   result.energy = weighted.energy;
+  if (const auto squares = weighted_squares(work, weighted.gradient)) {
+    result.objective = squares->item();
+  }
   return weighted.gradient;
 }
 
@@ -116,6 +130,8 @@ void Step::checked_last(Work& work, detail::DeferredChecks& checks, Gathered* me
   const RequestedDivisor divisor(loss_, work.batch, readout);
   std::optional<PendingBands> bands;
   if (schedule_ != nullptr) bands.emplace(*schedule_, work.at.gradient, readout);
+  const auto squares = bands ? weighted_squares(work, bands->gradient()) : std::nullopt;
+  const std::size_t objective = squares ? readout.add_sums(*squares) : value;
   const std::size_t before_backward = checks.size();
   backward(work, bands ? bands->gradient() : work.at.gradient);
   work.has_gradients = true;
@@ -134,7 +150,11 @@ void Step::checked_last(Work& work, detail::DeferredChecks& checks, Gathered* me
     if (error.code() != Errc::non_finite) throw;
     refuse("gradient", std::nan(""), work, first_bad(work));
   }
-  result.loss = readout.sums(value).is_ordinary ? readout.sums(value).first : work.at.value.item();
+  const auto number = [&readout](std::size_t sums, const Tensor& x) -> double {
+    return readout.sums(sums).is_ordinary ? readout.sums(sums).first : x.item();
+  };
+  result.loss = number(value, work.at.value);
+  result.objective = squares ? number(objective, *squares) : result.loss;
   result.mass = divisor.result(readout);
   if (bands) result.energy = bands->energy(readout);
   result.norm = have_changed ? update_.norm() : update_.receive(readout);
@@ -152,36 +172,59 @@ bool Step::takes_several(const Batch& first, const Gathered* metrics) const {
   return !was_declined_ && steps && steps->serves(first);
 }
 
+// The kernel stops before an unstable step, which the single operations then shorten.
+void Step::by_fused_kernel(const DenseSteps& steps, std::span<const Batch> batches) {
+  const double scheduled = update_.scheduled_factor();
+  const double fraction = limit_ ? limit_->fraction_of(scheduled) : 1.0;
+  const DenseSteps::Limits limits{.clip_norm = options_.clip_norm,
+                                  .rate_fraction = fraction,
+                                  .most_ratio = limit_ ? kUnstableRatio : 0.0};
+  const double rate = update_.optimizer()->learning_rate(0);
+  const std::int64_t rows = batches.front().input.rows();
+  for (const auto& [loss, norm] : steps.take(batches, limits)) {
+    results_.push_back({.loss = loss,
+                        .norm = norm,
+                        .rate_fraction = fraction,
+                        .rows = rows,
+                        .mass = static_cast<double>(rows)});
+    if (limit_) limit_->record({scheduled, rate * norm * norm, loss});
+  }
+}
+
 std::span<StepResult> Step::run(std::span<const Batch> batches, std::int64_t index,
                                 Gathered* metrics) {
   results_.clear();
   update_.refresh();
+  const bool is_limited = find_type<const nn::MeanSquaredError>(&loss_) != nullptr &&
+                          limiter_.is_enabled() && update_.may_limit_rate();
+  const RateLimit former_limit = limiter_.of(update_.parameters());
+  limit_ = is_limited ? std::optional(former_limit) : std::nullopt;
+
   if (was_declined_) batches = batches.first(1);  // each attempt uploads all that it is given
   const auto takes_batch = [this](const Batch& one) {
     return nn::takes_as_given(module_, one.input);
   };
   if (const auto steps = dense(metrics); steps && std::ranges::all_of(batches, takes_batch)) {
-    for (const auto& [loss, norm] : steps->take(batches, options_.clip_norm)) {
-      const std::int64_t rows = batches.front().input.rows();
-      results_.push_back(
-          {.loss = loss, .norm = norm, .rows = rows, .mass = static_cast<double>(rows)});
-    }
+    by_fused_kernel(*steps, batches);
   }
   was_declined_ = results_.empty();
-  if (!was_declined_) return results_;
-
-  statistics_.save();
-  try {
-    results_.push_back(by_operations(batches.front(), index, metrics));
-  } catch (...) {
-    statistics_.restore();
-    throw;
+  if (was_declined_) {
+    statistics_.save();
+    try {
+      results_.push_back(by_operations(batches.front(), index, metrics));
+    } catch (...) {
+      statistics_.restore();
+      throw;
+    }
   }
+  limiter_.set(update_.parameters(), limit_.value_or(former_limit));
   return results_;
 }
 
 StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered* metrics) {
   const Recording recording;
+  std::optional<detail::DelayedSaturation> unsaturated;
+  if (limit_) unsaturated.emplace(update_.euclidean_tapes());
   if (replica_ != nullptr) return with_ranks(batch, index, metrics);
   const NoInterrupt whole;  // or not at all
   const std::uint64_t earlier_passes = detail::recorded_passes();
@@ -211,7 +254,7 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
   checks.reset();  // its handles would keep gradients from being clipped in place
   unlisted_ = detail::take_unlisted_since(earlier_passes, update_.is_listed());
   if (metrics != nullptr) metrics->add(output.detach(), here);
-  update_.apply(result);
+  update_.apply(result, limit_ ? &*limit_ : nullptr);
   return result;
 }
 
@@ -238,7 +281,7 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
   return replica_->step(forward, metrics, [&](StepResult& result) {
     unlisted_ = detail::take_unlisted_since(earlier_passes, update_.is_listed());
     update_.measure(result, text("batch ", index, ", gradient norm of all ranks"));
-    update_.apply(result);
+    update_.apply(result, limit_ ? &*limit_ : nullptr);
   });
 }
 

@@ -315,7 +315,7 @@ train::StepResult ModuleTrainer::State::take_steps(train::Step& work,
   while (!batches.empty()) {
     const double rate = learning_rate();  // before a scheduler's step
     for (train::StepResult& result : work.run(batches, position.sums.batches, hooks.metrics)) {
-      result.learning_rate = rate;
+      result.learning_rate = rate * result.rate_fraction;
       position.sums.add(result);
       position.of_other_ranks += result.batches - 1;
       position.dealt_to_others += result.dealt_to_others;
@@ -418,7 +418,7 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
   set_training_mode(*trained);
   adopt(hooks.op, trained, trained->named_parameters());
   const InterruptScope interruptible(interrupt_check);
-  train::Step work(*module, loss, schedule, options, fallback_rate, home_of(*module));
+  train::Step work(*module, loss, schedule, options, fallback_rate, rate_limiter, home_of(*module));
   work.clear();
   work.take_with(replica);
   train::DrawnBatches pass(begin_epoch(source, replica), [&](const Batch& first) -> std::int64_t {

@@ -18,6 +18,7 @@
 #include "train/lost_parameters.hpp"
 #include "train/model_encoding.hpp"
 #include "train/ranks/distribution.hpp"
+#include "train/rate_limit.hpp"
 #include "train/repeated_epochs.hpp"
 
 namespace spiraltorch {
@@ -196,6 +197,7 @@ struct ModuleTrainer::State {
   std::optional<double> first_loss{};  ///< of the running fit, or epoch outside one
   Tensor first_target{};               ///< of the batch that had this loss
   train::RepeatedEpochs repeated{};
+  train::RateLimiter rate_limiter{};
   /// The loss of a constant, if this trainer began with large targets. Its first fit reads it.
   std::optional<double> constant_loss{};
   bool was_bounded = false;     ///< whether the last step was the default step

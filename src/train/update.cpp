@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <functional>
 #include <utility>
 
 #include "nn/curvatures.hpp"
@@ -17,6 +18,13 @@
 #include "zspace/tape_rows.hpp"
 
 namespace spiraltorch::train {
+namespace {
+
+bool has_euclidean_tape(const nn::Parameter& parameter) {
+  return parameter.tape() != nullptr && parameter.tape()->curvature() == 0.0;
+}
+
+}  // namespace
 
 GradientPath pending_path(const nn::Parameter& parameter) {
   if (const auto& tape = parameter.tape()) {
@@ -114,6 +122,35 @@ bool Update::is_network_with_defaults() const {
          has_default_rates(options_, named_);
 }
 
+// A rate that is lowered during a run counts as a schedule, since it must not make the run diverge.
+bool Update::may_limit_rate() const {
+  const auto is_raised = [](const nn::Parameter& p) {
+    return p.tape() != nullptr && p.tape()->base_rate() > TrainerOptions{}.hyper_learning_rate;
+  };
+  return options_.optimizer == nullptr && !options_.clip_norm && !options_.default_step &&
+         !are_several_layers(on_tape_) && has_default_rates(options_, named_) &&
+         std::ranges::none_of(on_tape_, is_raised);
+}
+
+double Update::scheduled_factor() const {
+  double highest =
+      fallback_ != nullptr ? *fallback_rate_ / TrainerOptions{}.fallback_learning_rate : 0.0;
+  for (const nn::Parameter& parameter : on_tape_) {
+    if (const auto& tape = parameter.tape()) {
+      highest = std::max(highest, tape->learning_rate() / TrainerOptions{}.hyper_learning_rate);
+    }
+  }
+  return highest;
+}
+
+std::vector<const Hypergrad*> Update::euclidean_tapes() const {
+  std::vector<const Hypergrad*> out;
+  for (const nn::Parameter& parameter : on_tape_) {
+    if (has_euclidean_tape(parameter)) out.push_back(parameter.tape().get());
+  }
+  return out;
+}
+
 bool Update::has_gradient() const {
   return std::ranges::any_of(parameters_, [](const nn::Parameter& p) {
     if (const auto& tape = p.tape()) {
@@ -182,7 +219,7 @@ void Update::measure(StepResult& result, std::string_view what) {
   }
 }
 
-void Update::apply(StepResult& result) {
+void Update::apply(StepResult& result, RateLimit* limit) {
   if (options_.clip_norm && result.norm > *options_.clip_norm) {
     clip(*options_.clip_norm / result.norm);
   }
@@ -191,20 +228,78 @@ void Update::apply(StepResult& result) {
   }
 
   if (options_.optimizer == nullptr) {
-    const bool is_hyperbolic = is_of_hyperbolic_model();
-    const bool needs_default_step =
-        options_.default_step.value_or(is_hyperbolic && !options_.clip_norm);
-    result.is_bounded = has_tapes() && (needs_default_step || is_network_with_defaults());
-    result.is_of_network = result.is_bounded && !needs_default_step;
-    result.lacks_tapes = needs_default_step && fallback_ != nullptr;
-    const auto default_rule = is_hyperbolic          ? detail::StepRule::default_of_hyperbolic
-                              : result.is_of_network ? detail::StepRule::default_of_network
-                                                     : detail::StepRule::default_of_euclidean;
-    step_tapes(result.is_bounded ? default_rule : detail::StepRule::plain);
+    const detail::StepRule rule = choose_rule(result);
+    step_tapes(limit != nullptr ? limit_step(rule, *limit, result) : rule);
   } else {
     step_optimizer(*options_.optimizer);
   }
   clear();
+}
+
+detail::StepRule Update::choose_rule(StepResult& result) const {
+  const bool is_hyperbolic = is_of_hyperbolic_model();
+  const bool needs_default_step =
+      options_.default_step.value_or(is_hyperbolic && !options_.clip_norm);
+  result.is_bounded = has_tapes() && (needs_default_step || is_network_with_defaults());
+  result.is_of_network = result.is_bounded && !needs_default_step;
+  result.lacks_tapes = needs_default_step && fallback_ != nullptr;
+  if (!result.is_bounded) return detail::StepRule::plain;
+  if (is_hyperbolic) return detail::StepRule::default_of_hyperbolic;
+  return result.is_of_network ? detail::StepRule::default_of_network
+                              : detail::StepRule::default_of_euclidean;
+}
+
+detail::StepRule Update::limit_step(detail::StepRule rule, RateLimit& limit, StepResult& result) {
+  const double scheduled = scheduled_factor();
+  const double rate_fraction = limit.fraction_of(scheduled);
+  const bool is_hyperbolic = rule == detail::StepRule::default_of_hyperbolic;
+  const double fraction =
+      is_hyperbolic ? 1.0
+                    : limit.admit({scheduled, first_order_decrease(result.norm), result.objective});
+
+  // The layer that is left of a frozen network keeps its default step until the rate is halved.
+  if (is_hyperbolic || (result.is_bounded && !limit.factor)) {
+    if (saturate_tapes(result.norm)) result.norm = norm();
+    return rule;
+  }
+
+  // The gradient is shortened, and not the rate: a saturated gradient would then learn too slowly.
+  if (fraction < 1.0) clip(fraction);
+  saturate_tapes(fraction * result.norm);
+  result.rate_fraction = rate_fraction;
+  result.is_bounded = result.is_of_network = false;
+  return detail::StepRule::plain;
+}
+
+double Update::first_order_decrease(double norm) const {
+  if (parameters_.empty()) return 0.0;
+  const auto rate_of = [this](const nn::Parameter& p) {
+    return p.tape() != nullptr ? p.tape()->learning_rate() : *fallback_rate_;
+  };
+  if (std::ranges::adjacent_find(parameters_, std::not_equal_to(), rate_of) == parameters_.end()) {
+    return rate_of(parameters_.front()) * norm * norm;
+  }
+
+  double sum = 0.0;
+  for (std::size_t i = 0; i < parameters_.size(); ++i) {
+    const std::optional<detail::RowSums> measured = sums_.empty() ? std::nullopt : sums_[i];
+    const double squares = measured ? measured->squared_length
+                                    : std::pow(optim::exact_gradient_norm({&parameters_[i], 1}), 2);
+    sum += rate_of(parameters_[i]) * squares;
+  }
+  return sum;
+}
+
+bool Update::saturate_tapes(double norm) {
+  constexpr double kMargin = 0.999;  // for the rounding of the norm
+  bool has_any = false;
+  for (const nn::Parameter& parameter : on_tape_) {
+    if (has_euclidean_tape(parameter) && norm > kMargin * parameter.tape()->topos().saturation()) {
+      detail::TapeRows::saturate(*parameter.tape());
+      has_any = true;
+    }
+  }
+  return has_any;
 }
 
 void Update::clip(double factor) {

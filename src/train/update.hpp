@@ -15,6 +15,7 @@
 #include "spiraltorch/train/trainer.hpp"
 #include "tensor/recent_passes.hpp"
 #include "train/batch.hpp"
+#include "train/rate_limit.hpp"
 #include "zspace/tape_step.hpp"
 
 namespace spiraltorch::train {
@@ -46,6 +47,13 @@ class Update {
   [[nodiscard]] optim::Optimizer* optimizer() const;
   /// Whether any of the parameters has a gradient.
   [[nodiscard]] bool has_gradient() const;
+  /// Whether the user chose nothing about the step, and the model is no network with tapes. A
+  /// `RateLimit` applies only then.
+  [[nodiscard]] bool may_limit_rate() const;
+  /// Returns the highest learning rate in force, as a multiple of its default.
+  [[nodiscard]] double scheduled_factor() const;
+  /// The tapes whose gradients `apply` saturates if it gets a limit.
+  [[nodiscard]] std::vector<const Hypergrad*> euclidean_tapes() const;
   /// Names the first parameter whose gradient is not finite.
   [[nodiscard]] std::string bad_gradient() const;
 
@@ -61,8 +69,8 @@ class Update {
   /// Returns the gradient's norm, after that readout has been read.
   [[nodiscard]] double receive(const detail::Readout& readout);
   /// Clips the gradients, updates the parameters, and clears the gradients. `result` must hold the
-  /// gradient's finite norm. If this throws, only gradients may have changed.
-  void apply(StepResult& result);
+  /// gradient's finite norm. If this throws, only gradients may have and `limit` may have changed.
+  void apply(StepResult& result, RateLimit* limit = nullptr);
   /// Sets the gradients to zero.
   void clear();
 
@@ -72,6 +80,15 @@ class Update {
   [[nodiscard]] bool is_of_hyperbolic_model() const;
   /// Whether the model has several layers, and its user chose neither a step nor a rate.
   [[nodiscard]] bool is_network_with_defaults() const;
+  /// Returns the rule of the tapes' step, and describes it in `result`.
+  [[nodiscard]] detail::StepRule choose_rule(StepResult& result) const;
+  /// Shortens and saturates the gradients. Returns the rule that replaces `rule`.
+  [[nodiscard]] detail::StepRule limit_step(detail::StepRule rule, RateLimit& limit,
+                                            StepResult& result);
+  /// Returns the sum of rate·|g|² over the parameters, whose gradients have this joint norm.
+  [[nodiscard]] double first_order_decrease(double norm) const;
+  /// Saturates the Euclidean tapes whose bound is below `norm`. Returns whether there were any.
+  bool saturate_tapes(double norm);
   void clip(double factor);
   void step_optimizer(optim::Optimizer& optimizer);
   void step_tapes(detail::StepRule rule);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <limits>
 #include <utility>
 #include <vector>
 
@@ -14,6 +15,18 @@
 
 namespace spiraltorch::detail {
 namespace {
+
+constexpr double kLargestFloat = std::numeric_limits<float>::max();
+
+thread_local const DelayedSaturation* innermost_delay = nullptr;
+
+// Returns the guard for the sums that a tape gets now. It always clamps a sum that overflows.
+OpenTopos guard_of_sums(const Hypergrad& tape) {
+  const OpenTopos& own = tape.topos();
+  if (!DelayedSaturation::covers(tape)) return own;
+  return OpenTopos(own.curvature(), own.tolerance(), kLargestFloat, own.max_depth(),
+                   own.max_volume());
+}
 
 TapeValues independent_copy(const TapeValues& source) {
   TapeValues copy;
@@ -57,6 +70,15 @@ void saturate_later(const OpenTopos& topos, const Tensor& values, std::function<
 }
 
 }  // namespace
+
+DelayedSaturation::DelayedSaturation(std::vector<const Hypergrad*> tapes)
+    : tapes_(std::move(tapes)), outer_(std::exchange(innermost_delay, this)) {}
+
+DelayedSaturation::~DelayedSaturation() { innermost_delay = outer_; }
+
+bool DelayedSaturation::covers(const Hypergrad& tape) {
+  return innermost_delay != nullptr && std::ranges::count(innermost_delay->tapes_, &tape) > 0;
+}
 
 TapeState::TapeState(const TapeState& other) : TapeValues(independent_copy(other)) {}
 
@@ -137,13 +159,13 @@ TapeGradient TapeRows::sum(const Hypergrad& tape, const TapeGradient& gradient,
 
   // The terms are finite, so the sum is never NaN. It may overflow, which the guard clamps.
   const Tensor total = plain_sum(tape, gradient, differential);
-  return dense_tape_gradient(tape.topos_.rewrite("gradient", total), gradient.path);
+  return dense_tape_gradient(guard_of_sums(tape).rewrite("gradient", total), gradient.path);
 }
 
 TapeGradient TapeRows::guarded_sum(const Hypergrad& tape, const TapeGradient& gradient,
                                    const Tensor& differential) {
   const NoGrad guard;
-  const OpenTopos& topos = tape.topos_;
+  const OpenTopos topos = guard_of_sums(tape);
   if (!DeferredChecks::defers(differential) || differential.size() > topos.max_volume()) {
     topos.guard_tensor("wave", differential);
     return sum(tape, gradient, differential);
@@ -183,10 +205,10 @@ TapeGradient TapeRows::sum(const Hypergrad& tape, const TapeGradient& gradient,
     }
   };
   if (DeferredChecks::defers(total.values) && total.values.size() <= tape.topos_.max_volume()) {
-    saturate_later(tape.topos_, total.values, check);
+    saturate_later(guard_of_sums(tape), total.values, check);
   } else {
     check();
-    total.values = tape.topos_.rewrite("gradient", total.values);
+    total.values = guard_of_sums(tape).rewrite("gradient", total.values);
   }
   return {.rows = std::make_shared<const RowGradient>(std::move(total)),
           .device = device,
@@ -198,6 +220,20 @@ TapeGradient TapeRows::sum(const Hypergrad& tape, const TapeGradient& gradient,
 void TapeRows::replace(Hypergrad& tape, const RowGradient& gradient) {
   const TapeGradient none = blank(tape, gradient.values.device());
   hold(tape, gradient.empty() ? none : sum(tape, none, {&gradient, 1}));
+}
+
+void TapeRows::saturate(Hypergrad& tape) {
+  const NoGrad guard;
+  TapeGradient gradient = held(tape);
+  if (gradient.is_blank) return;
+  const double bound = std::min(tape.topos_.saturation(), kLargestFloat);
+  if (const auto few = gradient.rows) {
+    gradient.rows = std::make_shared<const RowGradient>(
+        RowGradient{few->rows, few->values.clamp(-bound, bound)});
+  } else {
+    gradient.buffer = gradient.buffer.clamp(-bound, bound);
+  }
+  hold(tape, std::move(gradient));
 }
 
 void TapeRows::end_step(Hypergrad& tape, TapeGradient emptied, double relative_gradient) {

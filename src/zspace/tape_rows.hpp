@@ -4,7 +4,9 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <vector>
 
+#include "base/non_copyable.hpp"
 #include "spiraltorch/tensor/row_gradient.hpp"
 #include "spiraltorch/zspace/hypergrad.hpp"
 
@@ -13,6 +15,20 @@ namespace spiraltorch::detail {
 /// The largest step count that can be assigned to a tape. It leaves room for further steps without
 /// overflow.
 inline constexpr std::int64_t kMostTapeSteps = std::int64_t{1} << 62;
+
+/// While it lives, this thread's gradients enter some tapes without being saturated, so that their
+/// true norm can be measured. Its owner then calls `TapeRows::saturate`, or clears the tapes.
+class DelayedSaturation : NonCopyable {
+ public:
+  explicit DelayedSaturation(std::vector<const Hypergrad*> tapes);
+  ~DelayedSaturation();
+
+  [[nodiscard]] static bool covers(const Hypergrad& tape);
+
+ private:
+  std::vector<const Hypergrad*> tapes_;
+  const DelayedSaturation* outer_;
+};
 
 /// An update reads the gradient with `held`, computes the next one without the lock, and stores it
 /// with `hold`. So updates are atomic for other threads, and a failure changes nothing.
@@ -46,6 +62,8 @@ struct TapeRows {
                                         std::span<const RowGradient> parts);
   /// Works like `replace_buffer`, for a sparse gradient.
   static void replace(Hypergrad& tape, const RowGradient& gradient);
+  /// Clamps the tape's finite gradient to its guard's bound, without waiting for a GPU.
+  static void saturate(Hypergrad& tape);
   /// These two implement `use_of` and `set_use`.
   [[nodiscard]] static TapeUse use(const Hypergrad& tape);
   static void set_use(Hypergrad& tape, TapeUse use);

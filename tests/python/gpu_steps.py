@@ -51,6 +51,13 @@ def with_weights(*weights, **options):
     return {"top_k": 3, "bottom_k": 3, "weights": weights, **options}
 
 
+def single_layer():
+    return [nn.Linear(5, CLASSES)]
+
+
+# The first gradients exceed the tapes' saturation, and plain steps would diverge.
+UNSTABLE = {"x": FEATURES * 1e3 + 1e3, "y": FEATURES[:, :CLASSES], "loss": nn.MeanSquaredError}
+
 # Each row has the layers, and the arguments of `Job`.
 JOBS = {
     "default step": (network, {}),
@@ -75,6 +82,11 @@ JOBS = {
     ),
     "roundtable": (network, {"roundtable": with_weights(0, 1, 2)}),
     "roundtable of rows": (network, {"roundtable": with_weights(0, 1, 1, by="row")}),
+    "limited rate": (single_layer, UNSTABLE),
+    "limited rate with weights and a roundtable": (
+        single_layer,
+        UNSTABLE | {"weights": True, "roundtable": with_weights(0, 1, 2)},
+    ),
     "dropout": (lambda: network(nn.Dropout(0.25)), {}),
     "metrics": (network, {"metrics": ["accuracy", "f1"]}),
     "weights": (

@@ -164,6 +164,29 @@ def test_the_default_step_is_that_of_one_rank(comm, scale, rows):
     np.testing.assert_allclose(found, expected, rtol=1e-3, atol=1e-6)
 
 
+def unstable_regression(group, batches, **options):
+    session = st.SpiralSession(device="cpu", seed=0)
+    net, trainer = session.prepare_module(nn.Linear(4, 1)), session.trainer()
+    trainer.distribute(group, **options)
+    stats = trainer.train_epoch(net, nn.MeanSquaredError(), batches)
+    assert stats.learning_rate < 0.05
+    return weights(net)
+
+
+def test_the_limit_of_the_rate_is_that_of_one_rank(comm):
+    row_weights = st.Tensor.rand(131, 1, seed=3)
+    data = st.dataset.from_tensors(X * 1e3 + 1e3, CLASSES * 1e3, weights=row_weights)
+    found = unstable_regression(comm, data.batched(2))
+    expected = unstable_regression(dist.Communicator(), data.batched(2 * comm.world_size))
+    np.testing.assert_allclose(found, expected, rtol=1e-3, atol=1e-5)
+    assert is_everywhere(found)
+
+    if comm.world_size == 2:  # the mean of two equal gradients is exact
+        same = list(data.batched(8))
+        expected = unstable_regression(dist.Communicator(), same)
+        assert (unstable_regression(comm, same, shard=False) == expected).all()
+
+
 def test_lists_files_and_shards_give_the_same_steps(comm, folder):
     def run(batches, **options):
         net, trainer = plain()

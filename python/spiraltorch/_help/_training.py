@@ -390,7 +390,8 @@ default_step : bool, optional
     Whether tapes take the default step, which adapts its length, or else plain SGD steps. By
     default a model with a hyperbolic layer takes it, and so does a network of more than one layer
     if you gave no learning rate. Writing a rate's default value counts as giving it, and so selects
-    plain SGD; the repr then shows `rate_given=True`. With a `clip_norm`, steps are plain.
+    plain SGD; the repr then shows `rate_given=True`. With a `clip_norm`, steps are plain. If
+    you chose none of these, unstable plain steps on `MeanSquaredError` are shortened.
 
 Attributes
 ----------

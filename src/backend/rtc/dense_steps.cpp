@@ -163,7 +163,7 @@ DensePlan plan_dense(const dense::Training& training, std::int64_t multiprocesso
 // These three structs match native/dense_network.cuh.
 struct DenseSettings {
   std::int32_t steps, rows;
-  float rate, decay, beta1, rest1, beta2, rest2, eps, keep, clip;
+  float rate, decay, beta1, rest1, beta2, rest2, eps, keep, clip, least_loss;
 };
 struct DenseBatch {
   const void* input;
@@ -174,9 +174,17 @@ struct DenseControl {
   std::uint32_t arrivals, sound_steps;
 };
 
+// Returns the number by which a batch's summed loss is divided.
+double terms_of_loss(const dense::Training& training) {
+  const bool by_entry = training.loss == dense::Loss::squares;
+  return static_cast<double>(training.rows * (by_entry ? training.layers.back().out : 1));
+}
+
 DenseSettings settings_of(const dense::Training& training, std::size_t steps) {
   const OptimStepCall& rule = training.rule;
   const auto single = [](double x) { return static_cast<float>(std::clamp(x, -3e38, 3e38)); };
+  const double least_loss =
+      training.most_ratio > 0 ? rule.rate * terms_of_loss(training) / training.most_ratio : 0.0;
   return {.steps = static_cast<std::int32_t>(steps),
           .rows = static_cast<std::int32_t>(training.rows),
           .rate = single(rule.rate),
@@ -187,7 +195,8 @@ DenseSettings settings_of(const dense::Training& training, std::size_t steps) {
           .rest2 = single(1.0 - rule.beta2),
           .eps = single(rule.narrow_eps()),
           .keep = single(rule.decoupled ? 1.0 - rule.rate * rule.decay : 1.0),
-          .clip = single(training.clip_norm.value_or(0.0))};
+          .clip = single(training.clip_norm.value_or(0.0)),
+          .least_loss = single(least_loss)};
 }
 
 const void* on_gpu(const Buffer* buffer) { return address(gpu::block_of(*buffer), 0); }
@@ -268,9 +277,7 @@ std::vector<DenseBatch> batches_in(Parcel& parcel, const dense::Training& traini
 // norm.
 std::vector<dense::Figures> figures_of(const dense::Training& training,
                                        const std::vector<double>& results) {
-  const bool by_entry = training.loss == dense::Loss::squares;
-  const auto terms =
-      static_cast<double>(training.rows * (by_entry ? training.layers.back().out : 1));
+  const double terms = terms_of_loss(training);
   std::vector<dense::Figures> all(static_cast<std::size_t>(results[0]));
   for (std::size_t n = 0; n < all.size(); ++n) {
     all[n] = {static_cast<float>(results[1 + 2 * n] / terms), std::sqrt(results[2 + 2 * n])};

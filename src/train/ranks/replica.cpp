@@ -137,6 +137,7 @@ bool follows_batches(const nn::PoincareBatchNorm& norm) {
 
 void add_rank(StepResult& sum, const StepResult& one, double share) {
   sum.rows += one.rows;
+  sum.objective += share * one.objective;
   if (!one.energy) return;
   const BandEnergy before = sum.energy.value_or(BandEnergy{});
   sum.energy = {before.above + share * one.energy->above, before.here + share * one.energy->here,
@@ -383,6 +384,15 @@ void Replica::synchronise(const nn::Loss* loss) const {
   });
   take_first(all);
   take_first_step_counts();
+  take_first_rate_limit();
+}
+
+void Replica::take_first_rate_limit() const {
+  std::vector<nn::Parameter> trained = module_.parameters();
+  std::erase_if(trained, [](const nn::Parameter& p) { return !p.requires_grad(); });
+  Packet own;
+  own.put(state_.rate_limiter.of(trained));
+  state_.rate_limiter.set(trained, group_.gather(own).front().take<RateLimit>());
 }
 
 void Replica::take_first_step_counts() const {
@@ -532,8 +542,10 @@ StepResult Replica::step(const std::function<Forward()>& forward, Gathered* metr
   }
   sum.batches = group_.ranks();
   const auto& band = state_.ranks.options.compression;
+  const bool compresses = band && state_.step >= band->warmup_steps;
+  if (compresses) sum.objective = 0.0;  // with its residuals, the sum is the gradient of no loss
   buckets_->sum(own.output, own.gradient, shares[static_cast<std::size_t>(group_.rank())],
-                band && state_.step >= band->warmup_steps);
+                compresses);
   if (metrics != nullptr) {
     const auto outcome = [&] { return Outcome{own.output, own.batch}; };
     visit_ranks(group_, outcome, metrics->may_read_inputs(),

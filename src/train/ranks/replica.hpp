@@ -96,7 +96,7 @@ class Replica {
   Replica(distributed::Group& group, ModuleTrainer::State& state, const nn::Module& module);
 
   /// Checks that module and trainer match those of the other ranks, and copies rank 0's parameters,
-  /// buffers and tape step counts. `loss` is null in a custom training loop.
+  /// buffers, tape step counts and rate limit. `loss` is null in a custom training loop.
   void synchronise(const nn::Loss* loss) const;
   /// Returns one batch per global step. If this rank has no batch for a step, its tensors are
   /// undefined.
@@ -117,6 +117,7 @@ class Replica {
  private:
   void take_first(const nn::StateDict& tensors) const;
   void take_first_step_counts() const;
+  void take_first_rate_limit() const;
   /// Updates the buckets after callbacks freeze or unfreeze parameters. Returns a line that
   /// describes which are trained.
   [[nodiscard]] std::string follow_freezing();

@@ -84,7 +84,9 @@ def test_steps_on_webgpu_equal_the_cpus(wgpu, name):
     assert Job(name, wgpu).result(3) == found
 
 
-@pytest.mark.parametrize("name", ["default step", "tapes of a table", "lazy Riemannian Adam"])
+@pytest.mark.parametrize(
+    "name", ["default step", "tapes of a table", "lazy Riemannian Adam", "limited rate"]
+)
 def test_a_run_on_a_gpu_resumes_exactly(wgpu, name, tmp_path):
     job, resumed = Job(name, wgpu), Job(name, wgpu)
     job.fit(2)

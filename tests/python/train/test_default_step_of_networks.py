@@ -1,12 +1,11 @@
 """Which models without a hyperbolic layer take the default step, and how it continues."""
 
 import contextlib
-import json
 import pickle
-import struct
 
 import numpy as np
 import pytest
+from checkpoint_facts import change_facts
 
 import spiraltorch as st
 from spiraltorch import nn, optim
@@ -237,14 +236,7 @@ def test_a_checkpoint_continues_by_its_own_rule(began, resumed, tmp_path):
 
 def remove_fact(path, name):
     """Rewrites a checkpoint as a release wrote it that did not know this entry."""
-    data = path.read_bytes()
-    end = 8 + struct.unpack("<Q", data[:8])[0]
-    header = json.loads(data[8:end])
-    facts = json.loads(header["__metadata__"]["trainer"])
-    del facts[name]
-    header["__metadata__"]["trainer"] = json.dumps(facts)
-    text = json.dumps(header).encode()
-    path.write_bytes(struct.pack("<Q", len(text)) + text + data[end:])
+    change_facts(path, lambda facts: facts.pop(name))
 
 
 def test_a_checkpoint_of_an_earlier_release_continues_with_plain_steps(tmp_path):
@@ -430,7 +422,7 @@ HEIGHTS = st.Tensor(15, 1, [float(inches) for inches in range(58, 73)])
 @pytest.mark.parametrize("holder", ["loader", "new loaders", "tensors", "arrays"])
 def test_a_loss_that_grows_over_epochs_of_one_batch_is_reported(holder):
     """A plain step multiplies the error by about 1 - 2 * 0.05 * 65 ** 2."""
-    model, trainer = start(lambda: nn.Linear(1, 1))
+    model, trainer = start(lambda: nn.Linear(1, 1), hyper_learning_rate=0.05)
     samples = st.dataset.from_tensors(HEIGHTS, HEIGHTS * 2)
     loader = samples.batched(16)
     make = {

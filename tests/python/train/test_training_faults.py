@@ -208,7 +208,7 @@ def test_divergence_on_unscaled_inputs_warns():
     batches = st.dataset.from_tensors(x, y).batched(200)
     st.manual_seed(0)
     with pytest.warns(RuntimeWarning, match="diverges. Scale inputs"):
-        st.ModuleTrainer().fit(nn.Linear(4, 1), MSE, batches, 4, progress=False)
+        st.ModuleTrainer(default_step=False).fit(nn.Linear(4, 1), MSE, batches, 4, progress=False)
 
 
 def test_a_callback_trains_between_epochs_but_not_amid_one():

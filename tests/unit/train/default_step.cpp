@@ -134,3 +134,14 @@ TEST_CASE("a network takes the default step unless its session says otherwise") 
   CHECK(plain_steps(builder.build()) == 1);
   CHECK(plain_steps(builder.default_step(true).build()) == 10);
 }
+
+TEST_CASE("an unstable plain step at the default rate ends at the batch's minimum") {
+  const SpiralSession session;
+  const auto model = std::make_shared<nn::Linear>(1, 1);
+  session.prepare_module(model);
+  const Tensor x(1, 1, {100.0}), y(1, 1, {500.0});
+
+  // The curvature is 2·(100² + 1), so a step of 0.05 would multiply the error by −999.
+  session.trainer()->train_epoch(model, nn::MeanSquaredError(), {Batch{x, y}});
+  CHECK(model->forward(x).item() == doctest::Approx(500.0).epsilon(1e-5));
+}

@@ -8,7 +8,7 @@ struct Layer {
   i32 stride;   // length of a row of weights; the bias is row `in`
   i32 weights;  // offset of the weights in a plane of the state
   i32 before;   // padded columns of the preceding layers
-  i32 tile;  // tile size for the layer's output and for the output's gradient
+  i32 tile;     // tile size for the layer's output and for the output's gradient
 };
 DEVICE constexpr Layer layer_at(i32 l) {
   constexpr Layer all[] = {LAYERS};
@@ -23,6 +23,7 @@ constexpr u32 kWholeWarp = ~0U;
 struct Settings {
   i32 steps, rows;
   f32 rate, decay, beta1, rest1, beta2, rest2, eps, keep, clip;
+  f32 least_loss;  // the least summed loss of a stable step, divided by |g|²; 0 admits every step
 };
 struct Batch {
   const f32* input;
@@ -31,7 +32,7 @@ struct Batch {
 };
 struct Control {
   u32 arrivals;
-  u32 sound_steps;  // number of steps before the first with a non-finite value
+  u32 sound_steps;  // number of steps before the first that is unstable or not finite
 };
 
 // A matrix of COLS columns. If STRIDE is a multiple of four, each row is padded with zeros to a

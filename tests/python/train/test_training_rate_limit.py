@@ -1,0 +1,200 @@
+"""Plain steps at the default rate shorten themselves if they are unstable for the squared error."""
+
+import numpy as np
+import pytest
+from checkpoint_facts import change_facts
+
+import spiraltorch as st
+from spiraltorch import nn, optim
+
+MSE = nn.MeanSquaredError()
+RANDOM = np.random.default_rng(0)
+Y = RANDOM.normal(size=(48, 1)).astype("f4")
+X = (3 * Y + RANDOM.normal(size=(48, 30))).astype("f4")  # the curvature is about 540
+WEIGHTS = RANDOM.uniform(0, 3, (48, 1)).astype("f4")
+
+
+def batches(*arrays):
+    return list(zip(*(np.split(array, 6) for array in arrays), strict=True))
+
+
+def start(*trainer_arguments, session=None, tapes=2, **options):
+    session = st.SpiralSession("cpu", seed=0, **(session or {}))
+    model = session.prepare_module(nn.Linear(X.shape[1], 1))
+    for parameter in model.parameters()[tapes:]:
+        parameter.detach_tape()
+    return model, session.trainer(*trainer_arguments, **options)
+
+
+def values(model):
+    return np.vstack([p.detach().numpy() for p in model.parameters()]).astype(float)
+
+
+def reference(w, data, rates=0.05, factors=None, row_weights=None, has_rule=True):
+    """The rule in float64. `row_weights` gives the factor of each row's squared error."""
+    limit, was_long = np.inf, False
+    for (x, y, *given), factor in zip(data, factors or [1] * len(data), strict=True):
+        inputs = np.hstack([x, np.ones_like(y)]).astype(float)
+        errors = inputs @ w - y
+        weights = given[0] / given[0].sum() if given else np.full(y.shape, 1 / len(y))
+        weights = weights * (row_weights(errors) if row_weights else 1)
+        loss, gradient = (weights * errors**2).sum(), 2 * inputs.T @ (weights * errors)
+        step = min(factor, limit) * rates * gradient
+        ratio = (step * gradient).sum() / loss if has_rule else 0
+        if ratio > 4 and was_long:
+            limit = min(factor, limit) / 2
+        was_long = ratio > 2
+        w = w - (step * 2 / ratio if ratio > 4 else step)
+    return w
+
+
+def check(model, expected):
+    np.testing.assert_allclose(values(model), expected, rtol=1e-3, atol=1e-4 * abs(expected).max())
+
+
+@pytest.mark.parametrize("tapes", [0, 1, 2])
+@pytest.mark.parametrize("arrays", [(X, Y), (X, Y, WEIGHTS)], ids=["plain", "weighted"])
+def test_steps_follow_the_rule_over_epochs(arrays, tapes):
+    model, trainer = start(tapes=tapes)
+    rates = np.array([[0.05 if tapes > 0 else 0.01]] * 30 + [[0.05 if tapes > 1 else 0.01]])
+    expected = reference(values(model), batches(*arrays) * 3, rates)
+    for _ in range(3):
+        trainer.train_epoch(model, MSE, batches(*arrays))
+    check(model, expected)
+
+
+@pytest.mark.parametrize(
+    "make, factor",
+    [
+        (lambda: optim.StepLR(4, 0.2, interval="step"), lambda t: 0.2 ** (t // 4)),
+        (lambda: optim.WarmupLR(10, interval="step"), lambda t: min((t + 1) / 10, 1)),
+        (lambda: optim.BurnInLR(3, 4.0, interval="step"), lambda t: 4 if t < 3 else 1),
+    ],
+)
+def test_the_rate_is_the_smaller_of_the_schedule_and_the_limit(make, factor):
+    model, trainer = start(scheduler=make())
+    factors = [factor(t) for t in range(18)]
+    expected = reference(values(model), batches(X, Y) * 3, factors=factors)
+    trainer.fit(model, MSE, batches(X, Y), 3, progress=False)
+    check(model, expected)
+
+
+@pytest.mark.parametrize("weights", [(0, 1, 1), (0.1, 0.1, 0.1), (8, 2, 2)])
+def test_a_roundtable_is_judged_by_the_loss_that_it_weights(weights):
+    def row_weights(errors):
+        return np.where(abs(errors) >= np.sort(abs(errors), 0)[-2], weights[0], weights[1])
+
+    model, trainer = start()
+    schedule = st.SpiralSession("cpu").roundtable(8, 1, top_k=2, weights=weights)
+    expected = reference(values(model), batches(X, Y), row_weights=row_weights)
+    trainer.train_epoch(model, MSE, batches(X, Y), schedule)
+    check(model, expected)
+
+
+def test_the_gradient_is_measured_before_it_saturates():
+    areas = RANDOM.uniform(600, 3000, X.shape).astype("f4")
+    data = batches(areas, 5 * areas.sum(1, keepdims=True)) * 8
+    model, trainer = start()
+    expected = reference(values(model), data)
+    trainer.train_epoch(model, MSE, data)
+    check(model, expected)
+
+
+def test_a_stable_step_still_saturates():
+    model, trainer = start()
+    before = values(model)
+    trainer.train_epoch(model, MSE, [(X * 0, Y * 0 + 1e8)])
+    assert (values(model) - before)[-1] == pytest.approx(0.05 * 1e6)
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"session": {"hyper_learning_rate": 0.05}},
+        {"session": {"default_step": False}},
+        {"clip_norm": 1e30},
+    ],
+)
+def test_a_chosen_step_is_not_touched(options):
+    model, trainer = start(**options)
+    data = batches(X, Y)[:2]
+    expected = reference(values(model), data, has_rule=False)
+    trainer.train_epoch(model, MSE, data)
+    check(model, expected)
+
+
+@pytest.mark.parametrize("rate", [0.025, 0.1])
+def test_a_rate_that_is_set_during_a_run_is_limited_only_if_it_is_lower(rate):
+    model, trainer = start()
+    trainer.train_epoch(model, MSE, [(X * 0, Y)])
+    for parameter in model.parameters():
+        parameter.tape.set_learning_rate(rate)
+    expected = reference(values(model), [(X, Y)], rate, has_rule=rate < 0.05)
+    trainer.train_epoch(model, MSE, [(X, Y)])
+    check(model, expected)
+
+
+def test_a_stable_run_has_the_bits_of_plain_steps():
+    def run(**session):
+        model, trainer = start(session=session)
+        trainer.fit(model, MSE, batches(X / 10, Y), 5, progress=False)
+        return values(model).tolist()
+
+    assert run() == run(default_step=False)
+
+
+def test_other_parameters_start_at_the_default_rate():
+    model, trainer = start()
+    assert trainer.train_epoch(model, MSE, batches(X, Y)).learning_rate < 0.05
+    model.parameters()[0].requires_grad_(False)
+    assert trainer.train_epoch(model, MSE, batches(X, Y)).learning_rate == 0.05
+
+
+@pytest.mark.parametrize("is_new", [False, True])
+def test_a_head_on_a_frozen_body_is_as_good_as_least_squares(is_new):
+    x = RANDOM.normal(size=(256, 2)).astype("f4")
+    y = 100 + 10 * (abs(x[:, :1]) + x[:, 1:])
+    rows = st.dataset.from_tensors(x, y).shuffle(0).batched(32)
+    session = st.SpiralSession("cpu", seed=0)
+    model = session.prepare_module(nn.Sequential(nn.Linear(2, 256), nn.ReLU(), nn.Linear(256, 1)))
+    for is_frozen in (False, True):
+        model[0].requires_grad_(not is_frozen)
+        if is_frozen and is_new:
+            model[2] = session.prepare_module(nn.Linear(256, 1))
+        trainer = session.trainer()
+        for _ in range(40):
+            trainer.train_epoch(model, MSE, rows)
+    assert MSE(model(x), y).item() < 0.1 * y.var()
+
+
+@pytest.mark.parametrize("steps", [1, 2, 5])
+def test_a_checkpoint_has_the_limit(steps, tmp_path):
+    (model, trainer), (resumed, other) = start(), start()
+    trainer.train_epoch(model, MSE, batches(X, Y)[:steps])
+    trainer.checkpoint(tmp_path / "run")
+    other.resume(tmp_path / "run", resumed)
+    trainer.train_epoch(model, MSE, batches(X, Y))
+    other.train_epoch(resumed, MSE, batches(X, Y))
+    assert values(resumed).tolist() == values(model).tolist()
+
+
+def test_a_checkpoint_of_an_earlier_release_continues_without_the_rule(tmp_path):
+    model, trainer = start()
+    trainer.checkpoint(tmp_path / "run", model)
+    change_facts(tmp_path / "run", lambda facts: facts.pop("rate_limit"))
+    for _ in range(2):  # the run's own checkpoints have no rule either
+        model, trainer = start()
+        trainer.resume(tmp_path / "run", model)
+        trainer.checkpoint(tmp_path / "run")
+
+    expected = reference(values(model), [(X, Y)], has_rule=False)
+    trainer.train_epoch(model, MSE, [(X, Y)])
+    check(model, expected)
+
+
+def test_a_damaged_limit_is_refused(tmp_path):
+    model, trainer = start()
+    trainer.checkpoint(tmp_path / "run", model)
+    change_facts(tmp_path / "run", lambda facts: facts["rate_limit"].update(factor=0))
+    with pytest.raises(st.FormatError, match="limit of the learning rate"):
+        trainer.resume(tmp_path / "run", model)
