@@ -5,7 +5,14 @@ from __future__ import annotations
 import operator
 from typing import Any, NoReturn
 
-from ._core import IndexTensor, Mask, Tensor, Unsupported, is_grad_enabled
+from ._core import (  # type: ignore[attr-defined]
+    IndexTensor,
+    Mask,
+    Tensor,
+    Unsupported,
+    _column_beside_losses,
+    is_grad_enabled,
+)
 from ._warnings import UsageWarning, warn
 
 _MATRICES = (Tensor, IndexTensor, Mask)
@@ -75,6 +82,15 @@ def _warn_of_all_pairs(column: Any, vector: Any) -> None:
         )
 
 
+def _paired_with_losses(a: Any, b: Any) -> tuple[Tensor, Tensor] | None:
+    """Returns two columns if one operand has losses of samples, and the other is a vector."""
+    if isinstance(a, Tensor) and (column := _column_beside_losses(a, b)) is not None:
+        return a, column
+    if isinstance(b, Tensor) and (column := _column_beside_losses(b, a)) is not None:
+        return column, b
+    return None
+
+
 def apply(ufunc: Any, method: str, inputs: tuple[Any, ...], options: dict[str, Any]) -> Any:
     """Applies a ufunc: the result is an array, or a Tensor with a gradient for tracked operands."""
     import numpy as np
@@ -83,6 +99,11 @@ def apply(ufunc: Any, method: str, inputs: tuple[Any, ...], options: dict[str, A
     if name in ("equal", "not_equal") and method == "__call__":
         _warn_of_all_pairs(inputs[0], inputs[1])
         _warn_of_all_pairs(inputs[1], inputs[0])
+    is_elementwise = method == "__call__" and len(inputs) == 2 and ufunc.signature is None
+    if is_elementwise and name not in STEPS and (columns := _paired_with_losses(*inputs)):
+        if name in _RECORDED and not options:
+            return _RECORDED[name](*columns)
+        inputs = columns
     if is_grad_enabled() and any(isinstance(x, Tensor) and x.requires_grad for x in inputs):
         if name in _RECORDED and method == "__call__" and not options:
             operands = [x if isinstance(x, Tensor) else Tensor.from_array(x) for x in inputs]

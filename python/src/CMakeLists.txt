@@ -9,7 +9,7 @@ spiraltorch_sources(_core
   "columnar.cpp command.cpp dataset.cpp nn_collections.cpp progress.cpp runtime.cpp sot.cpp train.cpp"
   "embed_exchange.cpp embed_report.cpp module.cpp optim_schedulers.cpp trace.cpp train_inputs.cpp"
   "nn_copies.cpp train_copies.cpp train_roundtable.cpp"
-  "metrics.cpp train_predictions.cpp train_rows.cpp"
+  "metrics.cpp sample_losses.cpp train_predictions.cpp train_rows.cpp"
   "cells.cpp dataset_table.cpp frames.cpp sequences.cpp table_rows.cpp"
   train_table.cpp "embed_construction.cpp embed_growth.cpp" "hierarchy_queries.cpp node_arguments.cpp"
   "nn_recorded.cpp observer.cpp"

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "nn.hpp"
+#include "sample_losses.hpp"
 #include "sequences.hpp"
 #include "train_rows.hpp"
 
@@ -20,6 +21,14 @@ st::Tensor of_samples(const Loss& loss, GivenTensor prediction, GivenTensor targ
   const st::Tensor y = samples_in("Loss", target);
   const Unlock unlock;
   return (loss.*function)(x, y);
+}
+
+st::Tensor value_of_loss(const Loss& loss, GivenTensor prediction, GivenTensor target) {
+  st::Tensor out = of_samples<&Loss::forward>(loss, prediction, target);
+  if (loss.reduction() == st::nn::LossReduction::none && is_one_dimensional(target)) {
+    mark_sample_losses(out);
+  }
+  return out;
 }
 
 st::nn::LossReduction reduction_named(const std::string& name) {
@@ -47,9 +56,10 @@ void bind_reduced_loss(nb::module_& m, const char* name, const char* doc) {
 
 void bind_nn_losses(nb::module_& m) {
   nb::class_<Loss>(m, "Loss", "A differentiable number that is to be made small.")
-      .def("forward", of_samples<&Loss::forward>, "prediction"_a, "target"_a,
-           "The loss, which is (1, 1) unless the reduction is 'none'.")
-      .def("__call__", of_samples<&Loss::forward>, "prediction"_a, "target"_a)
+      .def("forward", value_of_loss, "prediction"_a, "target"_a,
+           "The loss, which is (1, 1) unless the reduction is 'none'. A one-dimensional target "
+           "then gives a column, which `losses * weights` pairs with one-dimensional weights.")
+      .def("__call__", value_of_loss, "prediction"_a, "target"_a)
       .def("backward", of_samples<&Loss::backward>, "prediction"_a, "target"_a,
            "The derivative by the prediction.")
       .def(

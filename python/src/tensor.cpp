@@ -18,6 +18,7 @@
 #include "lists.hpp"
 #include "numpy_calls.hpp"
 #include "paired_results.hpp"
+#include "sample_losses.hpp"
 #include "tensor_parts.hpp"
 
 using st::Tensor;
@@ -236,12 +237,14 @@ void bind_functions(nb::class_<Tensor>& c) {
     c.def(
         name,
         [name, f](const Tensor& t, GivenOperand other) {
-          const auto operand = try_any_operand(other, t);
+          auto operand = column_beside_losses(t, other);
+          if (!operand) operand = try_any_operand(other, t);
           if (!operand) {
             raise_type_error("[", name, "] other: expected a Tensor, an array or a number");
           }
-          const Unlock unlock;
-          return (t.*f)(*operand);
+          Tensor out = unlocked([&] { return (t.*f)(*operand); });
+          inherit_sample_losses(out, t, *operand);
+          return out;
         },
         "other"_a, doc);
   };
@@ -324,7 +327,21 @@ nb::object binary(const Tensor& self, nb::handle other, F f, const char* reflect
   return nb::cast(std::move(out));
 }
 
-// The operands of a NumPy function with arrays for tensors, if no tensor among them is tracked.
+// The same for an elementwise operator, which pairs the losses of samples with a vector's numbers.
+template <class F>
+nb::object elementwise(const Tensor& self, nb::handle other, F f, const char* reflected) {
+  const std::optional<Tensor> column = column_beside_losses(self, other);
+  nb::object out = column ? nb::cast(unlocked([&] { return f(self, *column); }))
+                          : binary(self, other, f, reflected);
+  if (const Tensor* result = tensor_in(out); result != nullptr && result->cols() == 1) {
+    const Tensor* operand = tensor_in(other);
+    inherit_sample_losses(*result, self, operand != nullptr ? *operand : self);
+  }
+  return out;
+}
+
+// The operands of a NumPy function with arrays for tensors, unless a tensor is tracked or holds
+// the losses of samples.
 std::optional<nb::args> constants(const nb::args& operands) {
   nb::list out;
   for (nb::handle x : operands) {
@@ -333,7 +350,7 @@ std::optional<nb::args> constants(const nb::args& operands) {
       out.append(x);
       continue;
     }
-    if (st::is_recorded({tensor})) return {};
+    if (st::is_recorded({tensor}) || are_sample_losses(*tensor)) return {};
     out.append(nb::module_::import_("numpy").attr("asarray")(x));
   }
   return nb::borrow<nb::args>(nb::tuple(out));
@@ -354,13 +371,14 @@ void def_operator(nb::class_<Tensor>& c, const char* name, const char* reflected
     return st::text("def ", method, "(self, other: Tensor | float, /) -> Tensor");
   };
   c.def(
-      name, [f, reflected](const Tensor& a, nb::handle b) { return binary(a, b, f, reflected); },
+      name,
+      [f, reflected](const Tensor& a, nb::handle b) { return elementwise(a, b, f, reflected); },
       nb::is_operator(), nb::sig(signature(name).c_str()));
   c.def(
       reflected,
       [f, name](const Tensor& a, nb::handle b) {
         const auto turned = [f](const Tensor& x, const Tensor& y) { return f(y, x); };
-        return binary(a, b, turned, is_of_pandas(b) ? name : nullptr);
+        return elementwise(a, b, turned, is_of_pandas(b) ? name : nullptr);
       },
       nb::is_operator(), nb::sig(signature(reflected).c_str()));
 }
@@ -399,7 +417,11 @@ void bind_operators(nb::class_<Tensor>& c) {
   def_operator(c, "__mul__", "__rmul__", st::operator*);
   def_operator(c, "__truediv__", "__rtruediv__", st::operator/);
   def_precedence_over_frames(c);
-  c.def("__neg__", &Tensor::neg, Unlocked());
+  c.def("__neg__", [](const Tensor& t) {
+    Tensor out = unlocked([&] { return t.neg(); });
+    inherit_sample_losses(out, t, t);
+    return out;
+  });
   c.def("__abs__", &Tensor::abs, Unlocked());
   const auto product = [&c](const char* name, Tensor (*f)(const Tensor&, const Tensor&),
                             const char* reflected = nullptr) {
@@ -420,7 +442,8 @@ void bind_operators(nb::class_<Tensor>& c) {
     const std::string signature =
         st::text("def ", name, "(self, other: Tensor | float, /) -> Mask");
     c.def(
-        name, [f, reflected](const Tensor& a, nb::handle b) { return binary(a, b, f, reflected); },
+        name,
+        [f, reflected](const Tensor& a, nb::handle b) { return elementwise(a, b, f, reflected); },
         nb::is_operator(), nb::sig(signature.c_str()));
   };
   compare("__lt__", st::ops::less, "__gt__");
@@ -460,6 +483,7 @@ Tensor tracked_value(double value, const std::vector<Tensor>& from, std::vector<
 
 void bind_tensor(nb::module_& m) {
   m.def("_tracked_value", tracked_value);
+  m.def("_column_beside_losses", column_beside_losses);
   m.def("_has_live_graph", &st::has_live_graph);
   auto c =
       nb::class_<Tensor>(m, "Tensor", tensor_slots(),

@@ -24,17 +24,6 @@ bool is_array(nb::handle object) {
   return false;
 }
 
-// Whether the object is one-dimensional: a 1-D array or a list of numbers.
-bool is_flat(nb::handle object) {
-  if (nb::isinstance<Tensor>(object)) return false;
-  if (nb::hasattr(object, "ndim")) return nb::int_(1).equal(object.attr("ndim"));
-  const nb::object shape = nb::getattr(object, "shape", nb::none());
-  if (PyTuple_Check(shape.ptr()) != 0) return nb::len(shape) == 1;
-  if (const auto axes = axes_of(object)) return *axes == 1;
-  if (PySequence_Check(object.ptr()) == 0 || nb::len(object) == 0) return false;
-  return !is_list(object[0]) && !nb::hasattr(object[0], "__len__");
-}
-
 const Tensor* input_in(nb::handle item) {
   const nb::object first =
       is_list(item) && nb::len(item) > 0 ? nb::object(item[0]) : nb::borrow(item);
@@ -59,9 +48,19 @@ st::NextBatch pass_over(const std::shared_ptr<nb::object>& iterable) {
 
 }  // namespace
 
+bool is_one_dimensional(nb::handle object) {
+  if (nb::isinstance<Tensor>(object)) return false;
+  if (nb::hasattr(object, "ndim")) return nb::int_(1).equal(object.attr("ndim"));
+  const nb::object shape = nb::getattr(object, "shape", nb::none());
+  if (PyTuple_Check(shape.ptr()) != 0) return nb::len(shape) == 1;
+  if (const auto axes = axes_of(object)) return *axes == 1;
+  if (PySequence_Check(object.ptr()) == 0 || nb::len(object) == 0) return false;
+  return !is_list(object[0]) && !nb::hasattr(object[0], "__len__");
+}
+
 Tensor rows_or_column(nb::handle object) {
   if (const Tensor* tensor = tensor_in(object)) return *tensor;  // keeps its manifold
-  const bool flat = is_flat(object);
+  const bool flat = is_one_dimensional(object);
   Tensor out = import_array(object, CopyPolicy::if_needed);
   // A column whose items are vectors also looks one-dimensional, but must not be reshaped.
   const bool is_row = flat && out.rows() == 1 && out.cols() > 1 && length_or_zero(object) != 1;

@@ -9,6 +9,9 @@
 
 #include "bind.hpp"
 
+/// Returns whether the object is a 1-D array or a list of numbers. A Tensor never is.
+[[nodiscard]] bool is_one_dimensional(nb::handle object);
+
 /// Converts anything that `from_array` takes. A one-dimensional input becomes a column.
 [[nodiscard]] st::Tensor rows_or_column(nb::handle object);
 

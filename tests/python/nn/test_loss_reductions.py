@@ -91,3 +91,48 @@ def test_a_trainer_refuses_what_is_no_mean(method):
     arguments = nn.Linear(3, 3), nn.MSELoss(reduction="sum"), [(LOGITS, LABELS)], *epochs
     with pytest.raises(st.Error, match=r"reduction='sum'.*expected one that gives the mean"):
         getattr(st.ModuleTrainer(), method)(*arguments)
+
+
+SAMPLE_WEIGHTS = np.array([1, 0, 2, 0.5, 0, 3])
+OF_VECTORS = [
+    (nn.CrossEntropyLoss, LOGITS, CLASSES, entropy),
+    (nn.MSELoss, LOGITS[:, :1], LABELS[:, :1], lambda p, t: (p - t) ** 2),
+    (nn.L1Loss, LOGITS[:, :1], LABELS[:, :1], lambda p, t: abs(p - t)),
+    (nn.BCEWithLogitsLoss, LOGITS[:, :1], LABELS[:, :1], lambda p, t: np.logaddexp(0, p) - t * p),
+]
+PRODUCTS = [
+    lambda losses, w: losses * w,
+    lambda losses, w: w * losses,
+    lambda losses, w: losses.hadamard(w),
+    lambda losses, w: np.multiply(losses, w),
+    lambda losses, w: losses.detach() * w,
+    lambda losses, w: -(0.5 * -losses) * np.full(6, 2) * w,
+    lambda losses, w: losses * np.asarray(w)[:, None],
+]
+
+
+@pytest.mark.parametrize("is_tracked", [True, False])
+@pytest.mark.parametrize("kind, prediction, target, formula", OF_VECTORS)
+def test_losses_of_a_vector_take_one_weight_each(kind, prediction, target, formula, is_tracked):
+    series = pytest.importorskip("pandas").Series
+    expected = formula(prediction, target) * SAMPLE_WEIGHTS[:, None]
+    for holder in (np.array, list, series):
+        p = st.Tensor(prediction, requires_grad=is_tracked)
+        losses = kind(reduction="none")(p, holder(target[:, 0]))
+        for product in PRODUCTS:
+            found = product(losses, holder(SAMPLE_WEIGHTS))
+            assert np.array(found.tolist()) == pytest.approx(expected, rel=1e-5, abs=1e-6)
+
+
+def test_a_sample_of_weight_zero_has_no_gradient():
+    p = st.Tensor(LOGITS, requires_grad=True)
+    (nn.CrossEntropyLoss(reduction="none")(p, CLASSES[:, 0]) * SAMPLE_WEIGHTS).sum().backward()
+    errors = np.exp(LOGITS) / np.exp(LOGITS).sum(1, keepdims=True) - np.eye(3)[CLASSES[:, 0]]
+    assert p.grad.numpy() == pytest.approx(errors * SAMPLE_WEIGHTS[:, None], abs=1e-5)
+
+
+def test_other_columns_and_other_lengths_still_broadcast():
+    loss = nn.CrossEntropyLoss(reduction="none")
+    assert (loss(LOGITS, CLASSES) * list(SAMPLE_WEIGHTS)).shape() == (6, 6)
+    assert (loss(LOGITS, CLASSES[:, 0]) * [1, 2]).shape() == (6, 2)
+    assert (loss(LOGITS, CLASSES[:, 0]) * [list(SAMPLE_WEIGHTS)]).shape() == (6, 6)

@@ -1,0 +1,21 @@
+// Columns with the loss of each sample, computed from one-dimensional targets. Such a column reads
+// a one-dimensional operand of its length as a column too, as the loss read its targets.
+#pragma once
+
+#include <optional>
+#include <spiraltorch/tensor/tensor.hpp>
+
+#include "bind.hpp"
+
+// All of these functions need the interpreter lock.
+
+/// Marks a tensor and its detached handles as such a column, if it has one column and several rows.
+void mark_sample_losses(const st::Tensor& x);
+[[nodiscard]] bool are_sample_losses(const st::Tensor& x);
+/// Marks the result of an elementwise operation, if an operand is marked.
+void inherit_sample_losses(const st::Tensor& result, const st::Tensor& a, const st::Tensor& b);
+
+/// Returns `object` as a column on the device of `losses`, if these are marked and it is a
+/// one-dimensional array, list or Series with a number for each of them.
+[[nodiscard]] std::optional<st::Tensor> column_beside_losses(const st::Tensor& losses,
+                                                             nb::handle object);
