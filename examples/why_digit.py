@@ -65,7 +65,7 @@ def main(picture: str = "why_digit.svg") -> None:
     model, mean = fit(known, classes), known.mean(0)
 
     trace = st.SpiralSession(device="cpu").trace(images).compared_with(mean)
-    why = trace.via(model).via(st.Tensor.softmax).resonate()
+    why = trace.via(model).via(st.nn.Softmax()).resonate()
 
     shares, answers, digits = (
         why.contributions().tolist(),

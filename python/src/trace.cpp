@@ -207,7 +207,7 @@ void bind_trace(nb::module_& m) {
           "Appends a linear map; source replaces the seed as its operand.")
       .def("via", via_module, "module"_a, "output"_a = nb::none(), kSelf,
            "Appends a module or a function of a tensor. output is the column of the output to "
-           "explain, by default the largest for the seed. Call eval() first if there is dropout.")
+           "explain, by default the largest for the seed. Dropout is off during a trace.")
       .def("compared_with", &Trace::compared_with, "reference"_a, kSelf, Unlocked(),
            "Where the path starts: a typical input, of the seed's shape or one row for all.")
       .def("across", &Trace::across, "topos"_a, kSelf, "The guard of this trace.")

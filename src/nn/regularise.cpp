@@ -12,6 +12,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/norm.hpp"
+#include "spiraltorch/zspace/differential_trace.hpp"
 
 namespace spiraltorch::nn {
 
@@ -19,7 +20,7 @@ Dropout::Dropout(double p) : p_(p) { check_dropout("Dropout", "p", p); }
 
 Tensor Dropout::forward(const Tensor& input) {
   check_not_moved_from();
-  if (p_ == 0 || !training() || input.size() == 0) return input;
+  if (p_ == 0 || !training() || is_tracing() || input.size() == 0) return input;
   const PhiloxState first = reserve_random_words(static_cast<std::uint64_t>(input.size()));
   return detail::in_space_of(detail::dropout(input, p_, first), input);
 }

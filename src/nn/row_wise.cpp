@@ -11,13 +11,16 @@
 namespace spiraltorch {
 namespace {
 
-constexpr auto kRowWiseLayers = std::to_array<std::string_view>(
-    {"GatedFeedForward", "Gelu",        "LayerNorm",     "LearnableBall", "LearnableLorentz",
-     "Linear",           "LogSoftmax",  "LorentzLinear", "LorentzMLR",    "PoincareFC",
-     "PoincareLinear",   "PoincareMLR", "RMSNorm",       "Relu",          "Residual",
-     "Sequential",       "SiLU",        "Sigmoid",       "Softmax",       "Tanh"});
-constexpr auto kRowWiseInEvaluation =
-    std::to_array<std::string_view>({"Dropout", "PoincareBatchNorm"});
+constexpr auto kRowWiseLayers =
+    std::to_array<std::string_view>({"Dropout",        "GatedFeedForward", "Gelu",
+                                     "LayerNorm",      "LearnableBall",    "LearnableLorentz",
+                                     "Linear",         "LogSoftmax",       "LorentzLinear",
+                                     "LorentzMLR",     "PoincareFC",       "PoincareLinear",
+                                     "PoincareMLR",    "RMSNorm",          "Relu",
+                                     "Residual",       "Sequential",       "SiLU",
+                                     "Sigmoid",        "Softmax",          "Tanh",
+                                     "ZSpaceProjector"});
+constexpr auto kRowWiseInEvaluation = std::to_array<std::string_view>({"PoincareBatchNorm"});
 constexpr auto kRowWiseMaps = std::to_array<std::string_view>(
     {"conformal_factor", "drop", "expmap0", "from_poincare", "from_unit", "lift", "logmap0",
      "project", "to_lorentz", "to_poincare", "to_unit"});

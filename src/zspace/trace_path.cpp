@@ -163,7 +163,7 @@ void SpiralDifferentialTrace::add_path(DifferentialResonance& out) const {
       text("resonate: the model mixes rows or is random, so the contributions explain the sum of "
            "all rows' outputs: those of a single row miss its change by up to ",
            number_text(found.row_gap, std::chars_format::general, 3),
-           ". To explain one row, let the model return that row alone; with dropout or batch "
+           ". To explain one row, let the model return that row alone; with batch "
            "normalisation, call eval() first"));
 }
 

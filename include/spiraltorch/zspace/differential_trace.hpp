@@ -30,7 +30,7 @@ class Module;
 
 namespace detail {
 /// Returns the length of a module's widest row, if it has only built-in layers that treat each row
-/// alone in their present mode. Otherwise it returns 0.
+/// alone during a trace. Otherwise it returns 0.
 [[nodiscard]] SPIRALTORCH_API std::int64_t row_wise_width(const nn::Module& module);
 }  // namespace detail
 
@@ -49,7 +49,8 @@ struct TraceWeights {
 };
 
 /// Whether this thread is evaluating a model for `SpiralDifferentialTrace::resonate`. Its inputs
-/// are then points of a path, not data, so layers leave their running statistics alone.
+/// are then points of a path, not data, so layers leave their running statistics alone, and dropout
+/// passes its input.
 [[nodiscard]] SPIRALTORCH_API bool is_tracing() noexcept;
 
 /// A model asked along a path: why does it answer this for the seed?
@@ -89,7 +90,7 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
     return via_function(std::move(model), output);
   }
   /// Appends a module, anything with a `forward`. Its parameters' gradients, its buffers and its
-  /// mode stay as they are: with dropout, call `eval()` first. It runs on the device of its
+  /// mode stay as they are, but dropout is off. It runs on the device of its
   /// parameters, and the results are on the seed's.
   template <class M>
   requires requires(M& module, const Tensor& x) {

@@ -354,7 +354,7 @@ columns (Sundararajan, Taly and Yan 2017). `resonate()` returns the `Differentia
 The following methods change the trace and return it. To branch it, call `copy.copy` first.
 
 - `via(model)` appends a module, a function or a matrix. To explain probabilities, append
-  `via(Tensor.softmax)` too. `output` is the column to explain, by default the largest in each row.
+  `via(nn.Softmax())` too. `output` is the column to explain, by default the largest in each row.
 - `compared_with(reference)` sets the baseline, such as the mean of the training data. The default
   is zero. A trace through matrices alone computes contributions only after this call.
 - `deform(generator, direction)` extends the path beyond the seed, along a geodesic of the ball.
@@ -371,8 +371,8 @@ sot_plan : SoT3DPlan or None
 
 Notes
 -----
-A trace does not change a module's gradients, mode or buffers. Call `model.eval()` first if the
-model has dropout.
+A trace does not change a module's gradients, mode or buffers. Dropout is off, as in `predict`.
+If the model has a `PoincareBatchNorm`, call `model.eval()` first.
 
 `resonate_with_hypergrad(tape)` resonates, and makes the barycenter the tape's target. The other
 parts do not affect the tape. `objective_gradient` returns the gradient, with respect to the seed,

@@ -375,3 +375,29 @@ def test_a_trace_leaves_buffers_as_they_were():
     assert counting.calls.item() == failing.calls.item() == 0
     norm(x)
     assert dict(norm.named_buffers())["running_variance"].item() < 1
+
+
+@pytest.mark.parametrize("rows", [1, 5])
+@pytest.mark.parametrize("wrap", [lambda model: model, lambda model: lambda x: model(x)])
+def test_dropout_is_off_during_a_trace(rows, wrap):
+    model = nn.Sequential(nn.Linear(4, 32), nn.Dropout(0.3), nn.Linear(32, 1))
+    first, _, second, _ = (p.detach().numpy() for p in model.parameters())
+    x = st.Tensor.randn(rows, 4, seed=0)
+    why = trace(x).via(wrap(model)).resonate()
+    assert why.contributions().numpy() == pytest.approx(x.numpy() * (first @ second).T, abs=1e-5)
+    assert model(x).tolist() != model(x).tolist()  # it is on again
+
+
+def test_a_trace_through_a_projector_has_the_contributions_of_the_exponential_map():
+    session, x = st.SpiralSession("cpu"), st.Tensor.randn(3, 4, seed=0) * 0.5
+    projector = nn.ZSpaceProjector(session.topos(), session.encoder())
+    why = trace(x).via(projector, output=0).resonate()
+
+    # Along a ray, output 0 is tanh(t·|x|)·x₀/|x|, and its derivative by xⱼ has a closed form.
+    rows = x.numpy().astype(float)
+    length = np.linalg.norm(rows, axis=1, keepdims=True)
+    radii = length * (np.arange(2000) + 0.5) / 2000
+    across = (np.tanh(radii) / radii).mean(1, keepdims=True)
+    along = np.tanh(length) / length
+    slopes = across * np.eye(4)[0] + (along - across) * rows[:, :1] * rows / length**2
+    assert why.contributions().numpy() == pytest.approx(rows * slopes, abs=1e-4)
