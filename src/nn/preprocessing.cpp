@@ -15,6 +15,7 @@
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/nn/transformer.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/zspace/differential_trace.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -161,6 +162,14 @@ detail::ModuleInput::ModuleInput(nn::Module& module, const Tensor& rows)
 }
 
 detail::ModuleInput::~ModuleInput() { checked_input = outer_; }
+
+std::optional<Tensor> detail::converted_rows(const nn::Module& module, const Tensor& rows) {
+  const Preprocessing& own = nn::input_preprocessing(module);
+  const auto encoding = mark_of(rows).encoding;
+  if (own.table == nullptr || match_of(encoding.get(), own) != Match::convertible) return {};
+  if (!has_confirmed_weights(module, own)) return {};
+  return encoding->converted(rows, own);
+}
 
 bool detail::has_table_encoding(const nn::Module& module) {
   return nn::input_preprocessing(module).table != nullptr;

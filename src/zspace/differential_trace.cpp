@@ -9,6 +9,7 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 #include "tensor/operand_devices.hpp"
 #include "zspace/checks.hpp"
 
@@ -117,8 +118,10 @@ SpiralDifferentialTrace& SpiralDifferentialTrace::via_function(Function model,
 }
 
 void SpiralDifferentialTrace::via_layers(Function model, std::function<std::int64_t()> width,
+                                         Conversion conversion,
                                          std::optional<std::int64_t> output) {
   via_function(TracedLayers{std::move(model), std::move(width)}, output);
+  if (model_.size() == 1) conversion_ = std::move(conversion);
 }
 
 // Returns the length of the model's widest row, or 0 unless it is known to treat each row alone.
@@ -146,6 +149,9 @@ SpiralDifferentialTrace& SpiralDifferentialTrace::compared_with(const Tensor& re
   zspace::check_finite("compared_with", "reference", reference);
   const NoGrad guard;
   reference_ = seed_.scale(0.0).add(reference.detach());
+  if (const detail::Mark mark = detail::mark_of(reference); mark.encoding != nullptr) {
+    reference_ = detail::marked(*reference_, mark);
+  }
   return *this;
 }
 
@@ -306,7 +312,11 @@ void SpiralDifferentialTrace::while_tracing(const std::function<void()>& work) c
 
 DifferentialResonance SpiralDifferentialTrace::resonate() const {
   DifferentialResonance out(seed_);
-  while_tracing([&] { out = evaluate(); });
+  while_tracing([&] {
+    const auto converted = in_model_encoding();
+    out = converted ? converted->evaluate() : evaluate();
+    warn_of_hidden_conversion();
+  });
   return out;
 }
 

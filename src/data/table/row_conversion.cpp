@@ -2,7 +2,9 @@
 #include <algorithm>
 #include <cmath>
 #include <limits>
+#include <numeric>
 #include <utility>
+#include <vector>
 
 #include "data/table/encoding.hpp"
 #include "data/table/reencoding.hpp"
@@ -45,6 +47,43 @@ std::int32_t converted_position(const LearntColumn& given, const LearntColumn& o
   return !given.indices && given.missing_values && inputs[width - 1] != 0 ? kMissingName : -1;
 }
 
+// A mean of rows, such as the baseline of a trace, has indicators between 0 and 1.
+bool is_fraction(float indicator) { return indicator > 0 && indicator < 1; }
+
+void convert_category(const LearntColumn& given, const LearntColumn& own, const float* from,
+                      float* to) {
+  const std::int64_t width = given.width();
+  if (given.indices || own.indices || std::none_of(from, from + width, is_fraction)) {
+    return encode_name(own, converted_position(given, own, from), to);
+  }
+
+  // Add the converted indicators by their fractions. The rest belongs to unknown categories.
+  std::vector<float> indicator(static_cast<std::size_t>(width) + 1);
+  std::vector<float> converted(static_cast<std::size_t>(own.width()));
+  std::fill_n(to, own.width(), 0.0F);
+  for (std::int64_t k = 0; k <= width; ++k) {
+    const float fraction = k < width ? from[k] : 1 - std::accumulate(from, from + width, 0.0F);
+    std::ranges::fill(indicator, 0.0F);
+    indicator.data()[k] = 1;
+    encode_name(own, converted_position(given, own, indicator.data()), converted.data());
+    for (std::size_t j = 0; j < converted.size(); ++j) to[j] += fraction * converted[j];
+  }
+}
+
+void convert_number(const LearntColumn& given, const LearntColumn& own, const float* from,
+                    float* to) {
+  const bool has_value = given.deviation > 0.0;
+  const float missing = given.missing_values ? from[has_value ? 1 : 0] : 0.0F;
+  if (!is_fraction(missing)) return encode_number(own, decoded_number(given, from), to);
+
+  // Mix the mean of the present values with a missing one.
+  const double imputed = has_value ? missing * given.standardised(given.median) : 0.0;
+  encode_number(own, has_value ? given.raw((from[0] - imputed) / (1 - missing)) : given.median, to);
+  std::vector<float> absent(static_cast<std::size_t>(own.width()));
+  encode_number(own, std::numeric_limits<double>::quiet_NaN(), absent.data());
+  for (std::size_t j = 0; j < absent.size(); ++j) to[j] = std::lerp(to[j], absent[j], missing);
+}
+
 }  // namespace
 
 const TableEncoding* stored_encoding(const detail::Preprocessing::Entry& entry) try {
@@ -84,10 +123,10 @@ Tensor TableEncoding::State::converted(const Tensor& rows,
     float* to = static_cast<float*>(host_view(*out.buffer())) + own.columns[j].first;
     for (std::int64_t i = 0; i < rows.rows(); ++i, from += width, to += own.width) {
       if (column.format.kind == ColumnKind::category) {
-        table::encode_name(column, table::converted_position(given, column, from), to);
+        table::convert_category(given, column, from, to);
       } else if (column.format.kind == ColumnKind::number ||
                  column.format.kind == ColumnKind::date) {
-        table::encode_number(column, table::decoded_number(given, from), to);
+        table::convert_number(given, column, from, to);
       } else if (column.format.kind == ColumnKind::text) {
         table::encode_text(column, from, given.text_norm(), to);
       } else {

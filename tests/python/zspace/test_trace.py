@@ -401,3 +401,43 @@ def test_a_trace_through_a_projector_has_the_contributions_of_the_exponential_ma
     along = np.tanh(length) / length
     slopes = across * np.eye(4)[0] + (along - across) * rows[:, :1] * rows / length**2
     assert why.contributions().numpy() == pytest.approx(rows * slopes, abs=1e-4)
+
+
+@pytest.fixture
+def twice_trained():
+    """A linear model, its encoding, and the rows and the encoding of its second table."""
+
+    def table(mean, colours):
+        size = np.random.default_rng(mean).normal(mean, 1 + mean, 60)
+        size[::10] = np.nan
+        return {"size": size, "colour": colours * 10, "y": ["cat", "dog"] * 30}
+
+    first = table(0, ["red"] * 3 + ["green"] * 2 + ["blue"])
+    later = table(3, ["blue"] * 3 + ["green"] * 2 + ["red"])
+    loaders = [st.dataset.from_table(rows, "y").loader() for rows in (first, later)]
+    session = st.SpiralSession("cpu", seed=0)
+    model = session.prepare_module(nn.Sequential(nn.Linear(5, 2)))
+    for loader in loaders:
+        session.trainer().fit(model, nn.CrossEntropy(), loader.batched(20), 1, progress=False)
+    return model, loaders[0].encoding, later, loaders[1].encoding
+
+
+@pytest.mark.parametrize("baseline", [None, lambda x: x.mean(0), lambda x: x[1:2]])
+def test_rows_of_a_later_table_are_explained_in_the_models_encoding(twice_trained, baseline):
+    model, own_encoding, rows, encoding = twice_trained
+    given, own = encoding.encode(rows), own_encoding.encode(rows)
+    path = trace(given).via(model, output=0)
+    why = (path.compared_with(baseline(given)) if baseline else path).resonate()
+
+    change = (own - baseline(own) if baseline else own).numpy()
+    expected = change * model.parameters()[0].detach().numpy()[:, 0]
+    assert why.contributions().numpy() == pytest.approx(expected, abs=1e-4)
+    ends = why.path_answers().numpy()[-1]
+    assert ends == pytest.approx(model(given).detach().numpy()[:, 0], abs=1e-4)
+
+
+def test_a_function_that_converts_a_later_table_warns(twice_trained):
+    model, own_encoding, rows, encoding = twice_trained
+    with pytest.warns(st.DataWarning, match="the function converts the seed"):
+        trace(encoding.encode(rows)).via(lambda x: model(x)).resonate()
+    assert trace(own_encoding.encode(rows)).via(lambda x: model(x)).resonate().unexplained() < 1e-3
