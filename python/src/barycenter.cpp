@@ -254,8 +254,13 @@ LazyBarycenter& barycenter_of(const char* op, nb::handle given) {
 }
 
 std::vector<st::BarycenterIntermediate> stages_of(nb::handle list) {
+  constexpr const char* kOp = "accumulate_barycenter_path";
+  if (nb::isinstance<LazyBarycenter>(list) || nb::isinstance<nb::dict>(list)) {
+    return barycenter_of(kOp, list).with({.stages = true, .energies = false}).intermediates;
+  }
   if (PySequence_Check(list.ptr()) == 0 || PyUnicode_Check(list.ptr())) {
-    throw nb::type_error("[accumulate_barycenter_path] expected a sequence of intermediates");
+    raise_type_error("[", kOp, "] intermediates: expected a barycenter, or a sequence of ",
+                     "intermediates, which its method intermediates() returns");
   }
   std::vector<st::BarycenterIntermediate> out;
   for (const nb::handle item : list) out.push_back(nb::cast<LazyStage>(item).get(false));

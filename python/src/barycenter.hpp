@@ -40,7 +40,7 @@ using GivenBarycenter = Given<"ZSpaceBarycenter | dict[str, typing.Any]">;
                                               st::BarycenterOptions options, bool progress);
 /// Reads a `ZSpaceBarycenter`, or the dict of one.
 [[nodiscard]] LazyBarycenter& barycenter_of(const char* op, nb::handle given);
-/// Reads a sequence of `BarycenterIntermediate`, for their densities.
+/// Reads a barycenter or a sequence of `BarycenterIntermediate`, for their densities.
 [[nodiscard]] std::vector<st::BarycenterIntermediate> stages_of(nb::handle list);
 
 void bind_barycenter(nb::module_& m);

@@ -280,6 +280,9 @@ void set_tape_state(st::Hypergrad& self, const WholeTapeState& state) {
   new (&self) st::Hypergrad(std::move(tape));
 }
 
+using GivenStages = Given<
+    "collections.abc.Sequence[BarycenterIntermediate] | ZSpaceBarycenter | dict[str, typing.Any]">;
+
 void bind_tape(nb::module_& m) {
   using st::Hypergrad;
   nb::class_<Hypergrad>(m, "Hypergrad",
@@ -314,12 +317,13 @@ void bind_tape(nb::module_& m) {
            "Adds prediction - target, the gradient of half their squared distance.")
       .def(
           "accumulate_barycenter_path",
-          [](Hypergrad& h, Given<"collections.abc.Sequence[BarycenterIntermediate]"> list) {
+          [](Hypergrad& h, GivenStages list) {
             const auto stages = stages_of(list);
             h.accumulate_barycenter_path(stages);
           },
           "intermediates"_a,
-          "Makes apply move the weights towards the barycenter, by way of its stages.")
+          "Makes apply move the weights towards a barycenter, by way of its stages. "
+          "`intermediates` are these stages, or the barycenter itself.")
       .def(
           "absorb_text",
           [](Hypergrad& h, const st::TextEncoder& e, GivenText text) {

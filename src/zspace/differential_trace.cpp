@@ -328,7 +328,6 @@ DifferentialResonance SpiralDifferentialTrace::evaluate() const {
   };
   need(!deformations_.empty(), "deformation");
   need(!model_.empty(), "kernel");
-  need(barycenter_.has_value(), "barycenter");
   DifferentialResonance out(seed_);
   const auto put = [this, &out](std::string_view label, const Tensor& x) {
     out.values_.emplace_back(label, checked_result(label, x, settings_.topos));

@@ -441,3 +441,21 @@ def test_a_function_that_converts_a_later_table_warns(twice_trained):
     with pytest.warns(st.DataWarning, match="the function converts the seed"):
         trace(encoding.encode(rows)).via(lambda x: model(x)).resonate()
     assert trace(own_encoding.encode(rows)).via(lambda x: model(x)).resonate().unexplained() < 1e-3
+
+
+def test_a_flow_and_a_matrix_need_no_barycenter():
+    path = trace(st.Tensor(1, 2, [0.4, 0.6])).deform([[0.1, -0.2]], [[0.05, 0.07]])
+    why = path.via(st.Tensor(2, 2, [1.0, 0.5, -0.25, 1.25])).resonate()
+    assert why.functor_value().data() == pytest.approx([0.25, 0.95])
+
+
+def test_a_tape_takes_a_barycenter_for_its_stages():
+    session, densities = st.SpiralSession("cpu"), [[0.7, 0.3], [0.2, 0.8]]
+    barycenter = session.barycenter(densities)
+    stages = [stage.density.numpy().ravel() for stage in barycenter.intermediates()]
+    for given in (barycenter, st.z_space_barycenter(densities, [1, 1], session.entropy_weight)):
+        tape = session.hypergrad(1, 2)
+        tape.accumulate_barycenter_path(given)
+        assert tape.gradient() == pytest.approx(stages[0] - stages[-1], abs=1e-6)
+    with pytest.raises(TypeError, match=r"intermediates\(\)"):
+        tape.accumulate_barycenter_path(barycenter.intermediates)

@@ -143,9 +143,9 @@ TEST_CASE("missing components are reported in order, failed setters change nothi
   check_error(Errc::non_finite, [&] { trace.via(Tensor(2, 1, {INFINITY, 0})); });
   missing("kernel");
   trace.via(Tensor::eye(2));
-  missing("barycenter");
+  CHECK(trace.resonate().functor_value().data() == kSeed.data());
   check_error(Errc::length_mismatch, [&] { trace.with_barycenter_from({1}, kDensities); });
-  missing("barycenter");
+  check_error(Errc::empty_input, [&] { (void)trace.resonate().recursive_objective(); });
   trace.with_barycenter_with({1, 1}, kDensities);
   check_error(Errc::empty_input, [&] { trace.with_infinity({}); });
   check_error(Errc::shape_mismatch,
