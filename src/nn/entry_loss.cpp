@@ -1,5 +1,7 @@
 #include <cmath>
 #include <string>
+#include <string_view>
+#include <utility>
 
 #include "nn/loss_parts.hpp"
 #include "nn/loss_reduction.hpp"
@@ -30,15 +32,25 @@ void check_binary(const Tensor& prediction, const Tensor& target) {
   check_logits("BinaryCrossEntropy", prediction, AppliedFunction::sigmoid);
 }
 
+// Records a loss of the difference, whose gradient by the target is the negative one.
+Tensor recorded_difference(std::string_view op, LossResult result, const Tensor& prediction,
+                           const Tensor& target) {
+  if (!is_recorded({&target})) return recorded(op, std::move(result), prediction);
+  const DeviceId device = result.value.device();
+  return recorded(op, ops::LossParts{std::move(result.value), std::move(result.gradient)},
+                  {prediction.to(device), target.to(device)});
+}
+
 }  // namespace
 
 Tensor MeanAbsoluteError::forward(const Tensor& prediction, const Tensor& target) const {
-  check_target("MeanAbsoluteError", prediction, target, false);
+  check_target("MeanAbsoluteError", prediction, target, true);
   if (!is_mean(*this)) {
     check_same_shape("MeanAbsoluteError", "target", target.shape(), prediction.shape());
-    return summed_or_all(*this, (prediction - target).abs());
+    return reduced(*this, (prediction - target).abs());
   }
-  return recorded("absolute_error", absolute(prediction, target, nullptr), prediction);
+  return recorded_difference("absolute_error", absolute(prediction, target, nullptr), prediction,
+                             target);
 }
 LossResult MeanAbsoluteError::value_and_gradient(const Tensor& prediction,
                                                  const Tensor& target) const {
@@ -59,8 +71,9 @@ Huber::Huber(double delta) : delta_(delta) {
   fail(Errc::invalid_value, "Huber", text("delta: got ", delta, ", expected a finite number > 0"));
 }
 Tensor Huber::forward(const Tensor& prediction, const Tensor& target) const {
-  check_target("Huber", prediction, target, false);
-  return recorded("huber", huber(prediction, target, nullptr, delta_), prediction);
+  check_target("Huber", prediction, target, true);
+  return recorded_difference("huber", huber(prediction, target, nullptr, delta_), prediction,
+                             target);
 }
 LossResult Huber::value_and_gradient(const Tensor& prediction, const Tensor& target) const {
   return huber(prediction, target, nullptr, delta_);
@@ -72,11 +85,12 @@ LossResult Huber::weighted(const Tensor& prediction, const Tensor& target,
 std::string Huber::repr() const { return text("Huber(", delta_, ")"); }
 
 Tensor BinaryCrossEntropy::forward(const Tensor& prediction, const Tensor& target) const {
-  check_target("BinaryCrossEntropy", prediction, target, false);
+  check_target("BinaryCrossEntropy", prediction, target, true);
   check_binary(prediction, target);
-  if (!is_mean(*this)) {  // softplus(p) - t·p, in a form that does not cancel
-    return summed_or_all(
-        *this, target * (-prediction).softplus() + (1.0 - target) * prediction.softplus());
+  if (!is_mean(*this) || is_recorded({&target})) {
+    // This is softplus(p) - t·p, in a form that does not cancel.
+    return reduced(*this,
+                   target * (-prediction).softplus() + (1.0 - target) * prediction.softplus());
   }
   return recorded("logistic_loss",
                   ops::logistic_loss(prediction, target, {}, is_recorded({&prediction})),

@@ -167,7 +167,7 @@ Tensor MeanSquaredError::forward(const Tensor& prediction, const Tensor& target)
   if (!is_mean(*this)) {
     check_same_shape("MeanSquaredError", "target", target.shape(), prediction.shape());
     const Tensor error = prediction - target;
-    return summed_or_all(*this, error * error);
+    return reduced(*this, error * error);
   }
   const bool tracked = is_recorded({&prediction, &target});
   return recorded("squared_error", squares(prediction, target, tracked), {prediction, target});
@@ -267,9 +267,11 @@ TokenRows token_rows(const CrossEntropy& loss, TokenRows given) {
 
 // The gradient is (softmax(p)·Σt - t)/B: exact also where a row's sum is not quite 1.
 Tensor CrossEntropy::forward(const Tensor& prediction, const Tensor& target) const {
-  check_target("CrossEntropy", prediction, target, false);
+  const bool has_probabilities = target.shape() == prediction.shape();
+  check_target("CrossEntropy", prediction, target, has_probabilities);
   check_logits("CrossEntropy", prediction, AppliedFunction::softmax);
-  if (!is_mean(*this)) return summed_or_all(*this, row_losses(prediction, target));
+  if (!is_mean(*this) || is_recorded({&target}))
+    return reduced(*this, row_losses(prediction, target));
   if (!plain() || target.rows() != prediction.rows()) {
     return recorded("cross_entropy", evaluate(prediction, target, nullptr), prediction);
   }

@@ -1,6 +1,7 @@
 #include "nn/loss_reduction.hpp"
 
 #include <cstdint>
+#include <limits>
 #include <span>
 #include <vector>
 
@@ -48,8 +49,12 @@ Tensor CrossEntropy::row_losses(const Tensor& prediction, const Tensor& target) 
   // The logits of an ignored row may even be NaN.
   const Tensor zero(1, 1, there);
   const Tensor logits = ops::where(counts > 0.0, prediction, zero);
-  const Tensor losses =
-      (shares * -ops::where(shares > 0.0, logits.log_softmax(), zero)).sum(Axis::cols);
+  const Tensor logs = logits.log_softmax();
+  Mask is_counted = shares > 0.0;
+  if (is_recorded({&target})) {  // a share of 0 has a gradient too
+    is_counted = is_counted | (logs > -std::numeric_limits<double>::infinity());
+  }
+  const Tensor losses = (shares * -ops::where(is_counted, logs, zero)).sum(Axis::cols);
 
   // Class numbers give the losses their shape, so that a mask of the targets fits them.
   return target.size() == losses.rows() ? losses.reshape(target.rows(), target.cols()) : losses;

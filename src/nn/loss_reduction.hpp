@@ -12,8 +12,9 @@ namespace spiraltorch::nn {
   return loss.reduction() == LossReduction::mean;
 }
 
-/// Returns the losses of the elements, or their sum if that is the loss' reduction.
-[[nodiscard]] inline Tensor summed_or_all(const Loss& loss, const Tensor& losses) {
+/// Returns the losses of the elements, or their mean or sum if that is the loss' reduction.
+[[nodiscard]] inline Tensor reduced(const Loss& loss, const Tensor& losses) {
+  if (is_mean(loss)) return losses.mean();
   return loss.reduction() == LossReduction::sum ? losses.sum() : losses;
 }
 

@@ -136,3 +136,33 @@ def test_other_columns_and_other_lengths_still_broadcast():
     assert (loss(LOGITS, CLASSES) * list(SAMPLE_WEIGHTS)).shape() == (6, 6)
     assert (loss(LOGITS, CLASSES[:, 0]) * [1, 2]).shape() == (6, 2)
     assert (loss(LOGITS, CLASSES[:, 0]) * [list(SAMPLE_WEIGHTS)]).shape() == (6, 6)
+
+
+def huber(p, t):
+    return np.where(abs(p - t) <= 1, (p - t) ** 2 / 2, abs(p - t) - 0.5)
+
+
+SHARES = np.vstack([np.eye(3)[:1], LABELS[1:] / LABELS[1:].sum(1, keepdims=True)])
+
+
+@pytest.mark.parametrize(
+    "loss, target, formula",
+    [
+        (nn.L1Loss(), LABELS, lambda p, t: abs(p - t)),
+        (nn.Huber(), LABELS, huber),
+        (nn.BCEWithLogitsLoss(), LABELS, lambda p, t: np.logaddexp(0, p) - t * p),
+        (nn.CrossEntropyLoss(), SHARES, entropy),
+        (nn.CrossEntropyLoss(**WEIGHTED), SHARES, lambda p, t: entropy(p, t, **WEIGHTED)),
+    ],
+)
+def test_a_tracked_target_has_the_gradient_of_central_differences(loss, target, formula):
+    p, t = (st.Tensor(values, requires_grad=True) for values in (LOGITS, target))
+    value = loss(p, t)
+    value.backward()
+    assert value.item() == pytest.approx(formula(LOGITS, target).mean(), rel=1e-5)
+
+    steps = np.eye(target.size).reshape(-1, *target.shape) * 1e-6
+    by_p = [(formula(LOGITS + h, target) - formula(LOGITS - h, target)).mean() for h in steps]
+    by_t = [(formula(LOGITS, target + h) - formula(LOGITS, target - h)).mean() for h in steps]
+    assert p.grad.data() == pytest.approx(np.array(by_p) / 2e-6, abs=1e-5)
+    assert t.grad.data() == pytest.approx(np.array(by_t) / 2e-6, abs=1e-5)
