@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <optional>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/nn/detail.hpp>
@@ -105,6 +106,11 @@ Prediction predict(const TableModel& model,
     const Unlock unlock;
     return model.predict(*encoded);
   }
+
+  // The rows are encoded for the same weights that predict. A load may need the interpreter.
+  using st::detail::ModelLock;
+  std::optional<ModelLock> lock;
+  unlocked([&] { lock.emplace(model, ModelLock::Purpose::predict); });
   const st::Tensor encoded =
       encode_table_rows("predict", model.encoding(), rows, encoding, decimal);
   const Unlock unlock;

@@ -214,13 +214,18 @@ Prediction TableModel::predict(const Tensor& rows) const {
   auto* self = const_cast<TableModel*>(this);  // NOLINT(cppcoreguidelines-pro-type-const-cast)
   return spiraltorch::predict(nn::ModulePtr(std::shared_ptr<void>(), self), rows);
 }
+
+// The lock makes the rows' encoding that of the weights which predict.
 Prediction TableModel::predict(const std::string& path) const {
+  const detail::ModelLock lock(*this, detail::ModelLock::Purpose::predict);
   return predict(encoding().encode(path));
 }
 Prediction TableModel::predict(const dataset::ColumnBatch& rows) const {
+  const detail::ModelLock lock(*this, detail::ModelLock::Purpose::predict);
   return predict(encoding().encode(rows));
 }
 Prediction TableModel::predict(ArrowArrayStream* rows) const {
+  const detail::ModelLock lock(*this, detail::ModelLock::Purpose::predict);
   return predict(encoding().encode(rows));
 }
 

@@ -65,6 +65,49 @@ def test_each_prediction_during_loads_is_one_models(from_file, tmp_path):
     assert answer() == answer(models[1])
 
 
+@pytest.fixture(scope="module")
+def saved_tables(tmp_path_factory):
+    """A folder with rows, and two models of `fit_table` whose scales differ."""
+    folder = tmp_path_factory.mktemp("tables")
+    (folder / "rows.csv").write_text("u,v\n" + "1.5,2.5\n" * 200, encoding="utf-8")
+    for i in range(2):
+        a = np.random.default_rng(i).normal(4 * i, 1, (40, 2))
+        fit = st.fit_table({"u": a[:, 0], "v": a[:, 1], "y": a[:, 0] > 4 * i}, "y", epochs=3)
+        fit.model.save(folder / f"{i}.safetensors")
+    return folder
+
+
+COLUMNS = {"u": [1.5] * 200, "v": [2.5] * 200}
+ROWS_IN = {
+    "path": lambda folder: folder / "rows.csv",
+    "dict": lambda _: COLUMNS,
+    "records": lambda _: [{"u": 1.5, "v": 2.5}] * 200,
+    "arrow": lambda _: pytest.importorskip("pyarrow").table(COLUMNS),
+    "tensor": lambda _: X,
+}
+PREDICTORS = {
+    "method": st.TableModel.predict,
+    "function": st.predict,
+    "trainer": lambda model, rows: st.ModuleTrainer("cpu").predict(model, rows),
+}
+
+
+@pytest.mark.parametrize("predictor", PREDICTORS)
+@pytest.mark.parametrize("form", ROWS_IN)
+def test_every_predict_of_a_table_model_waits_for_a_load(saved_tables, form, predictor):
+    paths = [saved_tables / f"{i}.safetensors" for i in range(2)]
+    live, rows = st.TableModel.open(paths[0]), ROWS_IN[form](saved_tables)
+
+    def answer(model=live):
+        return tuple(PREDICTORS[predictor](model, rows).outputs.data())
+
+    def reload():
+        for i in range(1, 21):
+            live.load(paths[i % 2])
+
+    assert answers_during(reload, answer) <= {answer(st.TableModel.open(path)) for path in paths}
+
+
 def test_threads_whose_forward_loads_a_state_do_not_wait_forever():
     class Lazy(nn.Module):
         def __init__(self):

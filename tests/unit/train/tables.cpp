@@ -1,10 +1,15 @@
+#include <chrono>
 #include <cmath>
+#include <fstream>
 #include <functional>
+#include <future>
 #include <random>
 
+#include "arrow_stream.hpp"
 #include "check_error.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/embed/points.hpp"
+#include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/train/fit_table.hpp"
 #include "spiraltorch/train/outputs.hpp"
@@ -88,6 +93,49 @@ TEST_CASE("a table's model predicts from its file alone") {
     CHECK(model->options().hidden == std::vector<std::int64_t>{8, 4});
     // Any module's function of that name reads the same rows.
     CHECK(predict(model, clouds(9, 5)).labels() == after.labels());
+  }
+}
+
+TEST_CASE("every predict that begins during a load uses the loaded encoding and weights") {
+  const TemporaryFolder folder;
+  const std::string first = folder.file("first.model"), second = folder.file("second.model");
+  const std::string path = folder.file("rows.csv");
+  std::ofstream(path) << "a,b\n1.5,2.5\n";
+  for (const unsigned seed : {1U, 2U}) {
+    const Table table = table_of(clouds(40, seed), "kind", {.skip = {"town"}});
+    fit_table(table, {.epochs = 3}).model->save(seed == 1 ? first : second);
+  }
+
+  // Each call gives the same row in another form.
+  ColumnBatch row;
+  row.add("a", Tensor(1, 1, {1.5})).add("b", Tensor(1, 1, {2.5}));
+  const auto live = TableModel::open(first), loaded = TableModel::open(second);
+  const Tensor encoded = loaded->encoding().encode(row);
+  const auto of_stream = [&] {
+    const auto column = [](double x) { return arrow_stream::numbers(std::vector{x}); };
+    ArrowArrayStream stream = arrow_stream::stream({"+s", "", {{"g", "a"}, {"g", "b"}}},
+                                                   {{1, {""}, {column(1.5), column(2.5)}}});
+    return live->predict(&stream);
+  };
+  const std::vector<std::function<Prediction()>> calls{[&] { return live->predict(path); },
+                                                       [&] { return live->predict(row); },
+                                                       [&] { return live->predict(encoded); },
+                                                       of_stream,
+                                                       [&] { return predict(live, path); },
+                                                       [&] { return predict(live, row); },
+                                                       [&] { return predict(live, encoded); },
+                                                       [&] { return ModuleTrainer().predict(live, encoded); }};
+
+  // Holding the lock stands for a slow load.
+  std::vector<std::future<Prediction>> answers;
+  {
+    const detail::ModelLock loading(*live, detail::ModelLock::Purpose::load);
+    for (const auto& call : calls) answers.push_back(std::async(std::launch::async, call));
+    CHECK(answers.front().wait_for(std::chrono::milliseconds(100)) == std::future_status::timeout);
+    (void)live->load(second);
+  }
+  for (auto& answer : answers) {
+    CHECK(answer.get().outputs().data() == loaded->predict(row).outputs().data());
   }
 }
 
