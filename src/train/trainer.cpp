@@ -325,7 +325,7 @@ train::StepResult ModuleTrainer::State::take_steps(train::Step& work,
       was_bounded = result.is_bounded;
       if (!first_loss) {
         first_loss = result.loss;
-        if (fit == nullptr) first_target = batches.front().target;
+        if (fit == nullptr && !loader) repeated.begin_without_loader(batches.front().target);
       }
       if (hooks.classes != nullptr) hooks.classes->add(batches.front().target);
       batches = batches.subspan(1);
@@ -529,9 +529,8 @@ EpochStats ModuleTrainer::train_epoch(const nn::ModulePtr& module, const nn::Any
   });
   state_->end_epoch();
   ++state_->single_epochs;
-  const Tensor target = std::exchange(state_->first_target, {});
   if (auto& first = state_->first_loss) {
-    first = std::min(*first, state_->repeated.add(*loss, batches, *first, target));
+    first = std::min(*first, state_->repeated.add(*loss, batches, *first));
   }
   state_->advise_on_loss();
   return *state_->last_stats;

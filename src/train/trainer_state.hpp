@@ -195,7 +195,6 @@ struct ModuleTrainer::State {
   std::shared_ptr<train::FitProgress> last_fit{};
   bool in_epoch = false;               ///< while an epoch runs, validation included
   std::optional<double> first_loss{};  ///< of the running fit, or epoch outside one
-  Tensor first_target{};               ///< of the batch that had this loss
   train::RepeatedEpochs repeated{};
   train::RateLimiter rate_limiter{};
   /// The loss of a constant, if this trainer began with large targets. Its first fit reads it.

@@ -556,3 +556,22 @@ def test_correct_training_does_not_warn(table):
         train, check = loader(table).split(0.8, seed=0)
         history = fit(net, trainer, train.batched(16), 20, check.batched(16))
     assert history[-1][1].mean_loss < 0.5
+
+
+def test_an_epoch_releases_the_arrays_of_its_batches():
+    model, trainer = nn.Linear(4, 4), st.ModuleTrainer("cpu")
+    rows = np.ones((100, 4), "f4")
+    trainer.train_epoch(model, nn.MeanSquaredError(), [(rows[:8], rows[:8])])
+    rows.resize(10, 4)  # NumPy refuses this while another object refers to the array
+    assert rows.shape == (10, 4)
+
+
+@pytest.mark.filterwarnings("error")
+def test_a_refilled_array_is_other_data_and_no_divergence():
+    model, trainer = nn.Linear(4, 1), st.ModuleTrainer("cpu")
+    x, y = np.ones((8, 4), "f4"), np.zeros((8, 1), "f4")
+    losses = []
+    for value in (0, 1000):
+        y[:] = value
+        losses.append(trainer.train_epoch(model, nn.MeanSquaredError(), [(x, y)]).mean_loss)
+    assert losses[1] > 1000 * max(losses[0], 1)  # on the same data, this growth would warn
