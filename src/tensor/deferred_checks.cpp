@@ -51,9 +51,15 @@ void DeferredChecks::read(const Tensor& x, std::function<void(std::span<const fl
   collecting_checks->checks_.push_back({x.detach(), 0.0, {}, std::move(reader)});
 }
 
+void DeferredChecks::if_passed(const Tensor& x, std::function<void()> action) {
+  if (!defers(x)) return action();
+  collecting_checks->checks_.push_back({Tensor(), 0.0, std::move(action)});
+}
+
 void DeferredChecks::measure(Readout& readout) {
   close();
   for (Check& check : checks_) {
+    if (!check.probe.defined()) continue;
     const auto bytes = static_cast<std::size_t>(check.probe.size()) * sizeof(float);
     check.number =
         check.read ? readout.add_copy(check.probe.buffer(), bytes) : readout.add_sums(check.probe);
@@ -63,6 +69,10 @@ void DeferredChecks::measure(Readout& readout) {
 bool DeferredChecks::run(const Readout& readout, std::size_t first, std::size_t end) {
   bool has_run = false;
   for (const Check& check : std::span(checks_).subspan(first, end - first)) {
+    if (!check.probe.defined()) {
+      check.run();
+      continue;
+    }
     if (check.read) {
       std::vector<float> values(static_cast<std::size_t>(check.probe.size()));
       std::ranges::copy(readout.copy(check.number),
@@ -74,7 +84,9 @@ bool DeferredChecks::run(const Readout& readout, std::size_t first, std::size_t 
     // The norm bounds every element. The margin covers the rounding of the squares.
     const TensorSums& sums = readout.sums(check.number);
     if (sums.is_ordinary && std::sqrt(sums.squares) + kLeastSummed < 0.999 * check.limit) continue;
+    has_failed_ = true;  // unless it returns
     check.run();
+    has_failed_ = false;
     has_run = true;
   }
   return has_run;

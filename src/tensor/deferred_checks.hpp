@@ -27,7 +27,12 @@ class DeferredChecks : NonCopyable {
   /// Gives `reader` the elements of x: at once, or where the check of x would be deferred, at its
   /// place among the checks.
   static void read(const Tensor& x, std::function<void(std::span<const float>)> reader);
+  /// Runs `action` at once, or where the check of x would be deferred, after the earlier checks
+  /// have passed.
+  static void if_passed(const Tensor& x, std::function<void()> action);
 
+  /// Whether a check has thrown.
+  [[nodiscard]] bool has_failed() const noexcept { return has_failed_; }
   [[nodiscard]] std::size_t size() const noexcept { return checks_.size(); }
   /// Stops collecting, so that later checks run at once, and adds the probes to `readout`.
   void measure(Readout& readout);
@@ -39,7 +44,7 @@ class DeferredChecks : NonCopyable {
 
  private:
   struct Check {
-    Tensor probe;
+    Tensor probe;  // undefined for an action, which always runs
     double limit;
     std::function<void()> run;
     std::function<void(std::span<const float>)> read{};  // in place of `run`
@@ -49,6 +54,7 @@ class DeferredChecks : NonCopyable {
 
   DeferredChecks* outer_;
   bool is_open_ = true;
+  bool has_failed_ = false;
   std::vector<Check> checks_;
 };
 

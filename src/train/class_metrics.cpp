@@ -312,7 +312,7 @@ void ClassMetric::update(const Tensor& prediction, const Batch& batch) {
   const Tensor records = scored_rows(name_, batches_, prediction, batch, is_doubtful);
   classes_ = classes;
   cols_ = cols;
-  ++batches_;
+  detail::DeferredChecks::if_passed(records, [this] { ++batches_; });
 
   unread_.add(records, [this, is_doubtful](std::span<const std::byte> bytes) {
     const auto rows = records_in<ScoredRow>(bytes);

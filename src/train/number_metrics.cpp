@@ -97,8 +97,10 @@ class NumberMetric final : public Metric {
         add_moments(columns_[k % columns_.size()], parts[k]);
       }
     });
-    rows_ += target.rows();
-    ++batches_;
+    detail::DeferredChecks::if_passed(records, [this, rows = target.rows()] {
+      rows_ += rows;
+      ++batches_;
+    });
   }
 
   void merge(const Metric& other) override {

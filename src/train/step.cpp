@@ -7,6 +7,7 @@
 #include "nn/preprocessing.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/reduce.hpp"
@@ -227,9 +228,29 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
   if (limit_) unsaturated.emplace(update_.euclidean_tapes());
   if (replica_ != nullptr) return with_ranks(batch, index, metrics);
   const NoInterrupt whole;  // or not at all
-  const std::uint64_t earlier_passes = detail::recorded_passes();
   std::optional<detail::DeferredChecks> checks;
-  if (update_.is_on_gpu()) checks.emplace();
+  if (update_.is_on_gpu()) {
+    const PhiloxState generator = rng_state();
+    checks.emplace();
+    try {
+      return attempt(batch, index, metrics, checks);
+    } catch (const Error&) {
+      if (!checks || !checks->has_failed()) throw;
+    }
+
+    // The module may catch the error if its operation throws it, so the batch is repeated.
+    checks.reset();
+    update_.clear();
+    statistics_.restore();
+    set_rng_state(generator);
+    if (metrics != nullptr) metrics->withdraw_built_in();
+  }
+  return attempt(batch, index, metrics, checks);
+}
+
+StepResult Step::attempt(const Batch& batch, std::int64_t index, Gathered* metrics,
+                         std::optional<detail::DeferredChecks>& checks) {
+  const std::uint64_t earlier_passes = detail::recorded_passes();
   const Tensor input = brought_to(batch.input, device_);
   const detail::HostCopy known_input(input, batch.input);
   Tensor output = module_(input);

@@ -52,6 +52,9 @@ class Step {
   /// Adds the results of the steps that the fused kernel takes, which may be none.
   void by_fused_kernel(const DenseSteps& steps, std::span<const Batch> batches);
   [[nodiscard]] StepResult by_operations(const Batch& batch, std::int64_t index, Gathered* metrics);
+  /// One attempt at the step of a single process. It ends `checks`, if they are deferred.
+  [[nodiscard]] StepResult attempt(const Batch& batch, std::int64_t index, Gathered* metrics,
+                                   std::optional<detail::DeferredChecks>& checks);
   [[nodiscard]] StepResult with_ranks(const Batch& batch, std::int64_t index, Gathered* metrics);
   /// A batch on its way through the step, on the output's device.
   struct Work {

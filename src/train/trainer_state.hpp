@@ -74,8 +74,9 @@ class Gathered {
            Direction* direction = nullptr);
   void add(const Tensor& output, const Batch& batch);
   /// Does the built-in metrics' part of the next `add` now, so that a step can defer their checks.
-  /// If the step fails, this object must be discarded.
   void add_built_in(const Tensor& output, const Batch& batch);
+  /// Withdraws that part after an earlier check of its step has failed.
+  void withdraw_built_in() noexcept { has_added_built_in_ = false; }
   /// The library's own metrics do not.
   [[nodiscard]] bool may_read_inputs() const;
   /// None without a batch.

@@ -9,6 +9,11 @@
 namespace spiraltorch::train {
 
 void UnreadBatches::add(const Tensor& words, Take take) {
+  detail::DeferredChecks::if_passed(
+      words, [this, words, take = std::move(take)]() mutable { append(words, std::move(take)); });
+}
+
+void UnreadBatches::append(const Tensor& words, Take take) {
   constexpr std::int64_t kMostWords = 1 << 24;
   constexpr std::size_t kMostEntries = 1 << 14;
   const bool is_full = words_ + words.size() > kMostWords || entries_.size() == kMostEntries;

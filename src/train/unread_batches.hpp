@@ -23,12 +23,15 @@ class UnreadBatches {
   using Take = std::function<void(std::span<const std::byte>)>;
 
   /// Calls `take` with the tensor's bytes, in the order of these calls: at once for a tensor on the
-  /// CPU, and otherwise in `read` or when much has accumulated. Nobody may change the tensor.
+  /// CPU, and otherwise in `read` or when much has accumulated. Nobody may change the tensor. A
+  /// batch whose deferred checks fail is left out.
   void add(const Tensor& words, Take take);
   /// Several threads may call it at once.
   void read() const;
 
  private:
+  void append(const Tensor& words, Take take);
+
   struct Entry {
     Tensor words;
     Take take;

@@ -157,6 +157,33 @@ def test_huge_gradients_saturate_and_tiny_ones_count_as_on_the_cpu(wgpu, x, scal
     np.testing.assert_allclose(values, expected, 1e-3, 1e-5)
 
 
+class Clamping(nn.Module):
+    def __init__(self):
+        super().__init__()
+        self.table, self.dropout = nn.Embedding(4, 3), nn.Dropout(0.25)
+
+    def forward(self, ids):
+        try:
+            return self.dropout(self.table(ids))
+        except st.OutOfRange:
+            return self.dropout(self.table(ids.clamp(0, 3)))
+
+
+def test_a_forward_pass_catches_an_unknown_id_as_on_the_cpu(wgpu):
+    def result(device):
+        session = st.SpiralSession(device, seed=0)
+        model = session.prepare_module(Clamping())
+        batches = [(np.float32([[0], [1], [last]]), LABELS[:3]) for last in (2, 9, 3)]
+        metrics = ["accuracy", "log_loss"]
+        history = session.trainer().fit(
+            model, nn.CrossEntropy(), batches, 1, metrics=metrics, progress=False
+        )
+        stats = history[0][0]
+        return [stats.mean_loss, *stats.metrics.values(), *model.parameters()[0].data()]
+
+    np.testing.assert_allclose(result(wgpu), result("cpu"), 1e-4, 1e-6)
+
+
 def test_a_step_that_overflows_changes_nothing(wgpu):
     session = st.SpiralSession(wgpu, hyper_learning_rate=1e38)
     model = session.prepare_module(nn.Sequential(network()))
