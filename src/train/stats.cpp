@@ -10,6 +10,7 @@
 #include "train/batch.hpp"
 #include "train/class_metrics.hpp"
 #include "train/direction.hpp"
+#include "train/label_metrics.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch {
@@ -22,8 +23,13 @@ std::string shown(const MetricValues& metrics) {
   return out;
 }
 
+bool is_class_metric(const Metric& metric) {
+  return find_type<const train::ClassMetric>(&metric) != nullptr ||
+         find_type<const train::LabelMetric>(&metric) != nullptr;
+}
+
 bool is_built_in_metric(const Metric& metric) {
-  return find_type<const train::ClassMetric>(&metric) != nullptr || train::is_number_metric(metric);
+  return is_class_metric(metric) || train::is_number_metric(metric);
 }
 
 }  // namespace
@@ -80,7 +86,13 @@ EpochStats train::Sums::stats() const {
 train::Gathered::Gathered(const std::vector<std::shared_ptr<const Metric>>& metrics,
                           const nn::Loss& loss, Direction* direction)
     : loss_(loss), direction_(direction) {
-  for (const auto& metric : metrics) metrics_.push_back(metric->fresh());
+  for (const auto& metric : metrics) {
+    std::unique_ptr<Metric> own = metric->fresh();
+    if (is_class_metric(*own) && has_label_for_each_output(loss)) {
+      own = std::make_unique<LabelMetric>(*own);
+    }
+    metrics_.push_back(std::move(own));
+  }
 }
 
 bool train::Gathered::ignores(const Batch& batch) const {
@@ -106,7 +118,7 @@ void train::Gathered::update(const Tensor& output, const Batch& batch, bool buil
   std::optional<Tensor> logits;  // computed for the first metric of classes
   for (const auto& metric : metrics_) {
     if (!(is_built_in_metric(*metric) ? built_in : others)) continue;
-    const bool takes_logits = find_type<ClassMetric>(metric.get()) != nullptr;
+    const bool takes_logits = is_class_metric(*metric);
     if (takes_logits && !logits) logits = detail::LossLogits::of(loss_, output);
     metric->update(takes_logits && logits ? *logits : output, batch);
   }

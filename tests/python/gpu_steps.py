@@ -89,6 +89,15 @@ JOBS = {
     ),
     "dropout": (lambda: network(nn.Dropout(0.25)), {}),
     "metrics": (network, {"metrics": ["accuracy", "f1"]}),
+    "metrics of several labels": (
+        network,
+        {
+            "metrics": ["f1"],
+            "loss": nn.BinaryCrossEntropy,
+            "y": np.float32(FEATURES[:, :3] > 0),
+            "final waits": 2,  # for the kind of the targets, and for the metric
+        },
+    ),
     "weights": (
         network,
         {"loss": lambda: nn.CrossEntropy(class_weights=[1, 2, 3]), "weights": True},

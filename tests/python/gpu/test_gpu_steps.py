@@ -36,7 +36,8 @@ def emulated_steps(gpu):
 def test_a_step_waits_once_and_uploads_only_its_batch(emulated_steps, name):
     step = emulated_steps[name]
     assert (step["waits"], step["bytes_up"]) == (1, step["batch"])
-    assert step["first waits"] == 1 + len(JOBS[name][1].get("metrics", []))  # at the epoch's end
+    options = JOBS[name][1]
+    assert step["first waits"] == 1 + options.get("final waits", len(options.get("metrics", [])))
     assert step["bytes_down"] < 2048
     np.testing.assert_allclose(step["result"], Job(name, "cpu").result(3), 2e-3, 2e-5)
 

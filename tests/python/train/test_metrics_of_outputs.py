@@ -138,3 +138,42 @@ def test_the_outputs_of_a_linear_layer_are_not_called_probabilities(wrap):
     model = wrap(layer)
     model.set_metadata("classes", '["no", "yes"]')
     assert st.predict(model, batches).classes == [1] * 200
+
+
+SEVERAL = (Z + RANDOM.normal(size=Z.shape) > 0.5).astype("f4")
+SEVERAL[:50] = np.eye(3)[CLASSES[:50]]  # the first batch looks like classes
+MICRO_AVERAGES = {
+    "accuracy": lambda t, z, w: sklearn_metrics.accuracy_score(t, z >= 0, sample_weight=w),
+    "balanced_accuracy": lambda t, z, w: sklearn_metrics.balanced_accuracy_score(
+        t, z >= 0, sample_weight=w
+    ),
+    "precision": lambda t, z, w: sklearn_metrics.precision_score(t, z >= 0, sample_weight=w),
+    "recall": lambda t, z, w: sklearn_metrics.recall_score(t, z >= 0, sample_weight=w),
+    "f1": lambda t, z, w: sklearn_metrics.f1_score(t, z >= 0, sample_weight=w),
+    "auc": lambda t, z, w: sklearn_metrics.roc_auc_score(t, z, sample_weight=w),
+    "log_loss": lambda t, z, w: sklearn_metrics.log_loss(t, sigmoid(z), sample_weight=w),
+}
+
+
+def metrics_of_labels(targets, weights=None):
+    rows = st.dataset.from_tensors(Z, targets.astype("f4"), weights=weights).batched(50)
+    model, loss = nn.Lambda(lambda x: x), nn.BinaryCrossEntropy()
+    return st.ModuleTrainer().evaluate(model, loss, rows, metrics=list(MICRO_AVERAGES)).metrics
+
+
+@pytest.mark.parametrize("weights", [None, RANDOM.uniform(0, 2, 200).astype("f4")])
+def test_several_labels_have_micro_averages(weights):
+    flat = SEVERAL.ravel(), Z.ravel(), None if weights is None else weights.repeat(3)
+    expected = {name: function(*flat) for name, function in MICRO_AVERAGES.items()}
+    assert metrics_of_labels(SEVERAL, weights) == pytest.approx(expected, abs=1e-5)
+
+
+@pytest.mark.parametrize("smoothing", [0, 0.3])
+def test_one_label_in_every_row_is_still_a_class(smoothing):
+    found = metrics_of_labels(np.eye(3)[CLASSES] * (1 - smoothing) + smoothing / 3)
+    assert found["accuracy"] == pytest.approx(np.mean(Z.argmax(1) == CLASSES))
+
+
+def test_several_soft_labels_are_refused():
+    with pytest.raises(ValueError, match="expected labels of 0 or 1"):
+        metrics_of_labels(SEVERAL * 0.9)
