@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <unordered_set>
+#include <utility>
 
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
@@ -56,6 +57,7 @@ class Finder {
   void settle(FoundColumn& column, ColumnKind kind) const;
   void settle_number(FoundColumn& column) const;
   void settle_date(FoundColumn& column) const;
+  [[nodiscard]] bool settle_detected_dates(FoundColumn& column) const;
   [[nodiscard]] DateEvidence admit_rare_dates(FoundColumn& column) const;
   [[noreturn]] void refuse_order(const FoundColumn& column, std::string_view cell) const;
   template <class F>
@@ -276,6 +278,21 @@ bool names_rows(std::string_view name) {
          std::any_of(kEnds.begin(), kEnds.end(), ends);
 }
 
+// Returns false if the column resembles dates only by admitting impossible ones, and no order of
+// day and month can be found for it. It is then read like any other text.
+bool Finder::settle_detected_dates(FoundColumn& column) const {
+  FoundColumn dated = column;
+  dated.why = "dates";
+  try {
+    settle(dated, ColumnKind::date);
+  } catch (const FormatError&) {
+    if (looks_[column.place].impossible_date().empty()) throw;
+    return false;
+  }
+  column = std::move(dated);
+  return true;
+}
+
 void Finder::find_out(FoundColumn& column) const {
   const ColumnProfile& look = looks_[column.place];
   const std::size_t different = look.values().size();
@@ -293,10 +310,7 @@ void Finder::find_out(FoundColumn& column) const {
     return settle(column, ColumnKind::category);
   }
   const bool all_differ = different == look.filled() && different >= kFewest;
-  if (look.dates()) {
-    column.why = "dates";
-    return settle(column, ColumnKind::date);
-  }
+  if (look.dates() && settle_detected_dates(column)) return;
   if (!look.mostly_numbers()) {
     find_out_text(column);
     column.why += look.describe_misfit();
