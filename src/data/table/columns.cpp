@@ -105,6 +105,9 @@ FoundColumn Finder::input(std::size_t place) const {
   } else {
     out.why = *kind == ColumnKind::skip ? "skipped as requested" : "as asked";
     settle(out, *kind);
+    const ColumnProfile& look = looks_[place];  // a short table may be too short to show repeats
+    out.may_repeat = *kind == ColumnKind::text &&
+                     (rows_.complete() || 2 * look.values().size() <= look.filled());
   }
   print_periods(out);
   return out;

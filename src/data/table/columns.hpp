@@ -27,6 +27,8 @@ struct FoundColumn {
   /// the kind was inferred from the few distinct values in the first rows
   bool provisional = false;
   bool has_repeated_texts = false;
+  /// a declared text may repeat, so that a model may have indicators for it
+  bool may_repeat = false;
   bool prints_periods = false;  ///< the ordinals of periods are read as pandas prints them
 };
 

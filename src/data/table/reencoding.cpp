@@ -33,6 +33,16 @@ bool is_chosen_otherwise(const dataset::TableChoices& choices, const LearntColum
   return kind == ColumnKind::category && choices.categories == "indices" && !column.indices;
 }
 
+// Describes why a column that was read in one format cannot be converted to another.
+std::string misfit(const CellFormat& given, const CellFormat& wanted) {
+  if (given.kind == ColumnKind::text && wanted.has_indicators) {
+    return "only as n-grams, and not the texts that its indicators need (declare it a category in "
+           "kinds of from_table)";
+  }
+  return text("as ", kind_name(given.kind), ", not as ", kind_name(wanted.kind),
+              " (kinds of from_table sets that)");
+}
+
 /// Produces the converted records of some rows of a table.
 class ConvertedRecords final : public io::ByteSource {
  public:
@@ -126,16 +136,17 @@ class TableConversion {
     }
 
     // Prefer the field with the cells' original text. For dates, prefer the parsed field, since
-    // only it records time zones.
+    // only it records time zones. So do declared texts, which then need not be encoded again.
     const Field* spelt = column_named(source_.table->as_names, column.name);
     std::array fields{spelt != nullptr && !spelt->has_too_many_names() ? spelt : nullptr, field};
-    if (column.format.kind == ColumnKind::date) std::swap(fields[0], fields[1]);
+    const bool is_declared_text = column.format.kind == ColumnKind::text &&
+                                  source_.table->choices.kinds.contains(field->name);
+    if (column.format.kind == ColumnKind::date || is_declared_text) std::swap(fields[0], fields[1]);
     for (const Field* one : fields) {
       if (one != nullptr && add(*one, column.format, column.categories)) return true;
     }
     obstacle_ =
-        text("the column '", shown(column.name), "' as ", kind_name(field->format.kind),
-             ", not as ", kind_name(column.format.kind), " (kinds of from_table sets that)");
+        text("the column '", shown(column.name), "' ", misfit(field->format, column.format));
     return false;
   }
 

@@ -182,7 +182,7 @@ bool needs_spellings(const FoundColumn& found, const TableChoices& choices, cons
                          std::ranges::count(choices.skip, found.name) > 0;
   const ColumnKind kind = found.format.kind;
   if (!is_chosen && rows.declared(found.place).time.has_dates()) return true;
-  if (found.has_repeated_texts) return true;
+  if (found.has_repeated_texts || found.may_repeat) return true;
   if (is_chosen || !rows.complete())
     return !is_chosen && kind == ColumnKind::skip && found.provisional;
   if (kind != ColumnKind::number) return true;

@@ -178,3 +178,18 @@ def test_values_are_the_targets_own(classes):
 def test_other_classes_have_no_values(names):
     with pytest.raises(st.Error, match="classes that are integers or Booleans"):
         _ = st.Prediction(st.Tensor(1, 2), names).values
+
+
+@pytest.mark.parametrize("count", [25, 200])  # the first rows hardly repeat
+def test_later_rows_may_declare_the_models_repeated_texts(count):
+    def table(rows, seed):
+        random = np.random.default_rng(seed)
+        numbers = random.integers(30, size=rows)
+        questions = [f"How do you rate part {number} of the course" for number in numbers]
+        return {"q": questions, "y": ["yes" if number % 2 else "no" for number in numbers]}
+
+    model, rows = st.fit_table(table(300, 0), "y", epochs=2).model, table(count, 1)
+    later = st.dataset.from_table(rows, "y", kinds={"q": "text"}).loader().batched(count)
+    inputs, _ = next(iter(later.encoded_as(model.encoding)))
+    assert inputs.tolist() == model.encoding.encode(rows).tolist()
+    assert st.predict(model, later).labels == model.predict(rows).labels
