@@ -51,8 +51,11 @@ bool CellFormat::is_missing(std::string_view text) const {
 }
 
 std::optional<Moment> CellFormat::moment_of(std::string_view text) const {
-  const auto moment = read_date(text, order);
-  return moment || !has_rare_dates ? moment : read_date(in_usual_form(text), order);
+  auto moment = has_rare_dates ? read_rare_date(text, order) : read_date(text, order);
+  if (moment && moment->has_short_year && first_year != kUsualFirstYear) {
+    moment->seconds = moved_to_window(moment->seconds, first_year);
+  }
+  return moment;
 }
 
 std::string CellFormat::name_of(std::string_view text, bool typed) const {

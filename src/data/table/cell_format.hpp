@@ -29,7 +29,8 @@ struct CellFormat {
   char decimal = '.';
   bool fixed_decimal = false;  ///< new rows must use the same decimal mark
   DateOrder order = DateOrder::day_first;
-  bool numeric = false;   ///< the names of the categories are numbers
+  int first_year = kUsualFirstYear;  ///< of the hundred that two-digit years name
+  bool numeric = false;              ///< the names of the categories are numbers
   bool integers = false;  ///< the category names are plain integers, so "1.00" is read as "1"
   bool by_value = false;  ///< names that are equal as doubles are merged, as in format version 1
   bool signs = false;     ///< "-" and "." are ordinary values like "+", not missing values

@@ -8,6 +8,7 @@
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "data/table/column_profile.hpp"
+#include "data/table/year_window.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -57,6 +58,7 @@ class Finder {
   void settle(FoundColumn& column, ColumnKind kind) const;
   void settle_number(FoundColumn& column) const;
   void settle_date(FoundColumn& column) const;
+  void settle_short_years(FoundColumn& column) const;
   [[nodiscard]] bool settle_detected_dates(FoundColumn& column) const;
   [[nodiscard]] DateEvidence admit_rare_dates(FoundColumn& column) const;
   [[noreturn]] void refuse_order(const FoundColumn& column, std::string_view cell) const;
@@ -235,6 +237,16 @@ void Finder::settle_date(FoundColumn& column) const {
     const CellFormat& format = column.format;
     return format.moment_of(value) || (format.has_impossible_dates && is_impossible_date(value));
   });
+  if (detail::ReadingForFit::is_active()) settle_short_years(column);
+}
+
+void Finder::settle_short_years(FoundColumn& column) const {
+  YearWindow window;
+  for (const auto& [value, count] : looks_[column.place].values()) {
+    if (const auto moment = column.format.moment_of(value)) window.add(*moment);
+  }
+  const int first = column.format.first_year = window.first_year();
+  if (first != kUsualFirstYear) column.why += text(", two-digit years from ", first);
 }
 
 // Returns whether a column is a data frame's index: an unnamed first column of distinct integers.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <cmath>
 
 #include "base/small_letters.hpp"
 #include "io/number.hpp"
@@ -74,6 +75,7 @@ struct Date {
   int year = 0;
   int month = 0;
   int day = 1;
+  bool has_short_year = false;
 };
 
 std::optional<double> seconds_of(const Date& date) {
@@ -84,10 +86,12 @@ std::optional<double> seconds_of(const Date& date) {
   return kDay * static_cast<double>(sys_days(day).time_since_epoch().count());
 }
 
-// Two-digit years up to 68 are in the 21st century, as in POSIX.
+std::chrono::year_month_day day_of(double seconds) {
+  return std::chrono::sys_days(std::chrono::days(static_cast<int>(std::floor(seconds / kDay))));
+}
+
 int full_year(const Digits& year) {
-  if (year.count != 2) return year.value;
-  return year.value + (year.value < 69 ? 2000 : 1900);
+  return year.count == 2 ? year_in_window(year.value, kUsualFirstYear) : year.value;
 }
 
 bool is_year(const Digits& digits) { return digits.count == 4; }
@@ -110,7 +114,7 @@ std::optional<Date> after_number(Cursor& text, const Digits& first, DateOrder or
     text.blanks();
     const Digits year = text.digits();
     if (month == 0 || first.count > 2 || (!is_year(year) && year.count != 2)) return {};
-    return Date{full_year(year), month, first.value};
+    return Date{full_year(year), month, first.value, !is_year(year)};
   }
   const Digits second = text.digits();
   if (mark == ' ' || second.count == 0 || second.count > 2) return {};
@@ -126,8 +130,8 @@ std::optional<Date> after_number(Cursor& text, const Digits& first, DateOrder or
   const int year = full_year(third);
   const bool month_first =
       order == DateOrder::month_always || (order == DateOrder::month_first && mark != '.');
-  return month_first ? Date{year, first.value, second.value}
-                     : Date{year, second.value, first.value};
+  return month_first ? Date{year, first.value, second.value, !is_year(third)}
+                     : Date{year, second.value, first.value, !is_year(third)};
 }
 
 // Parses the rest of a date that begins with a month's name: "Jan 15, 2023" or "January 2023".
@@ -311,7 +315,7 @@ std::optional<Moment> read_date(std::string_view written, DateOrder order) {
   }
   const auto seconds = date ? seconds_of(*date) : std::nullopt;
   if (!seconds) return {};
-  Moment out{*seconds, true, false};
+  Moment out{.seconds = *seconds, .day = true, .has_short_year = date->has_short_year};
   if (text.done()) return out;
   (void)text.take(',');
   if (!text.take('T') && !text.take(' ')) return {};
@@ -324,6 +328,29 @@ std::optional<Moment> read_date(std::string_view written, DateOrder order) {
   out.seconds += *time - *ahead;
   out.time = true;
   return out;
+}
+
+std::optional<Moment> read_rare_date(std::string_view text, DateOrder order) {
+  if (const auto moment = read_date(text, order)) return moment;
+  auto moment = read_date(in_usual_form(text), order);
+
+  // A form such as "Jan-03" has been given four digits for its year.
+  if (moment && std::ranges::count_if(text, io::is_digit) == 2) moment->has_short_year = true;
+  return moment;
+}
+
+int year_of(double seconds) { return int{day_of(seconds).year()}; }
+
+int year_in_window(int year, int first_year) noexcept {
+  return first_year + ((year - first_year) % 100 + 100) % 100;
+}
+
+double moved_to_window(double seconds, int first_year) {
+  using std::chrono::sys_days;
+  const std::chrono::year_month_day from = day_of(seconds);
+  const std::chrono::year year(year_in_window(int{from.year()}, first_year));
+  const auto days = sys_days(year / from.month() / from.day()) - sys_days(from);
+  return seconds + kDay * static_cast<double>(days.count());
 }
 
 void DateEvidence::add(std::string_view text, std::size_t count) {

@@ -15,19 +15,35 @@ enum class DateOrder : std::uint8_t { day_first, month_first, month_always };
 
 inline constexpr double kDay = 86400.0;  // seconds
 
+/// Two-digit years name one of a hundred years, which by default begin with this one, as in POSIX.
+inline constexpr int kUsualFirstYear = 1969;
+/// The earliest window. From it on, whether a two-digit year is a leap year does not depend on the
+/// window.
+inline constexpr int kLeastFirstYear = 1901;
+
 struct Moment {
   double seconds =
       0.0;           ///< since 1970 (UTC if a zone is given), or since midnight if there is no date
   bool day = false;  ///< a date is given
-  bool time = false;  ///< a time of the day is given
-  bool zone = false;  ///< a time zone is given
+  bool time = false;            ///< a time of the day is given
+  bool zone = false;            ///< a time zone is given
+  bool has_short_year = false;  ///< its year has two digits
 };
 
 /// Parses a date such as "2023-01-15", "20230115", "15.01.2023", "1/15/2023", "15 Jan 2023", "Jan
 /// 15, 2023" or "2023-01", optionally with a time ("2023-01-15T08:30:00Z", "1/15/2023 8:30 PM").
 /// Also parses a time alone, and an elapsed time ("36:00:00"). Returns nullopt for other text and
-/// for nonexistent dates.
+/// for nonexistent dates. Two-digit years lie in the usual window.
 [[nodiscard]] std::optional<Moment> read_date(std::string_view text, DateOrder order);
+/// Parses the forms of `in_usual_form` too.
+[[nodiscard]] std::optional<Moment> read_rare_date(std::string_view text, DateOrder order);
+
+/// Returns the year of a date in seconds.
+[[nodiscard]] int year_of(double seconds);
+/// Returns the year with the same last two digits among the hundred from `first_year` on.
+[[nodiscard]] int year_in_window(int year, int first_year) noexcept;
+/// Moves a date in seconds to that year.
+[[nodiscard]] double moved_to_window(double seconds, int first_year);
 
 /// Returns whether a text is a date or a time in any order of day and month.
 [[nodiscard]] bool is_date(std::string_view text);

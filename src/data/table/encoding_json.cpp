@@ -14,12 +14,18 @@ namespace table {
 namespace {
 
 using dataset::NamedPoints;
-// Version 3 adds the norms of texts, and version 4 their indicators. Earlier readers would misread
-// these, so an encoding is written in the earliest version that has what it needs.
-constexpr int kVersion = 4;
+// Version 3 adds the norms of texts, version 4 their indicators, and version 5 further rules for
+// dates. Earlier readers would misread these, so an encoding is written in the earliest version
+// that has what it needs.
+constexpr int kVersion = 5;
+
+bool has_own_date_rules(const LearntColumn& column) {
+  return column.format.first_year != kUsualFirstYear;
+}
 
 int version_of(const dataset::TableEncoding::State& encoding) {
   const auto has_indicators = [](const LearntColumn& c) { return c.format.has_indicators; };
+  if (std::ranges::any_of(encoding.learnt, has_own_date_rules)) return 5;
   if (std::ranges::any_of(encoding.learnt, has_indicators)) return 4;
   if (std::ranges::any_of(encoding.learnt, &LearntColumn::is_scaled_text)) return 3;
   return encoding.first_version ? 1 : 2;
@@ -94,6 +100,7 @@ Json written(const LearntColumn& column) {
            {"decimal", std::string(1, column.format.decimal)},
            {"month first", column.format.order != DateOrder::day_first}};
   if (column.format.order == DateOrder::month_always) out.set("month always", true);
+  if (column.format.first_year != kUsualFirstYear) out.set("first year", column.format.first_year);
   if (column.zones) out.set("zones", *column.zones);
   if (column.unit == TimeUnit::seconds) out.set("unit", "seconds");
   if (column.unit == TimeUnit::years) out.set("unit", "years");
@@ -130,6 +137,10 @@ LearntColumn column_of(const Json& json, bool first_version) {
   out.format.decimal = json.at("decimal").string() == "," ? ',' : '.';
   if (json.at("month first").get<bool>()) out.format.order = DateOrder::month_first;
   if (json.find("month always") != nullptr) out.format.order = DateOrder::month_always;
+  out.format.first_year = json.value<int>("first year", kUsualFirstYear);
+  if (out.format.first_year < kLeastFirstYear || out.format.first_year > kUsualFirstYear) {
+    throw JsonError("a window of two-digit years that begins outside 1901 to 1969");
+  }
   if (const Json* zones = json.find("zones")) out.zones = zones->get<bool>();
   if (const Json* unit = json.find("unit")) out.unit = unit_named(unit->string());
   each_member(out, [&json](const char* name, auto& value) {

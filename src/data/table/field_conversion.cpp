@@ -41,8 +41,14 @@ std::optional<FieldConversion> FieldConversion::find(const Field& from, const Ce
                                format.largest >= kLeastNanosecondDate;
   if (from.format.kind != format.kind && !names_numbers && !has_nanoseconds) return {};
   if (format.has_indicators && !from.format.has_indicators) return {};
+  if (out.has_other_window() && from.has_full_years) return {};  // only the texts say which to move
   if (from.format.kind == ColumnKind::number) out.index_numbers(known);
   return out;
+}
+
+bool FieldConversion::has_other_window() const {
+  return to_.format.kind == ColumnKind::date && from_->has_short_years &&
+         from_->format.first_year != to_.format.first_year;
 }
 
 // Converts the field's names, and returns whether all of them are valid in the model's format.
@@ -107,6 +113,9 @@ void FieldConversion::convert(const char* record, char* converted) {
   if (from_->format.has_names()) return convert_name(load<std::int32_t>(from), to);
   if (from_->format.kind == ColumnKind::date && to_.format.kind == ColumnKind::number) {
     return put_value(to, load<double>(from) * kNanoseconds);
+  }
+  if (has_other_window() && !std::isnan(load<double>(from))) {
+    return put_value(to, moved_to_window(load<double>(from), to_.format.first_year));
   }
   if (from_->format.kind != ColumnKind::number) {
     std::memcpy(to, from, to_.bytes());

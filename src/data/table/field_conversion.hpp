@@ -29,6 +29,8 @@ class FieldConversion {
 
  private:
   FieldConversion(const Field& from, const CellFormat& format);
+  /// Whether the field has two-digit years that the model reads in other centuries.
+  [[nodiscard]] bool has_other_window() const;
   [[nodiscard]] bool read_names();
   void index_numbers(const std::vector<std::string>& known);
   [[nodiscard]] std::int32_t name_of(double number);

@@ -161,6 +161,7 @@ double Packer::value_of(Field& field, std::string_view text) const {
   } else if (const auto moment = moment_of(field, text)) {
     const bool as_date = field.format.by_value && !moment->day && rows_.format() == "Excel";
     value = as_date ? as_sheet_date(moment->seconds) : moment->seconds;
+    (moment->has_short_year ? field.has_short_years : field.has_full_years) = true;
     if (moment->day) {
       const bool has_zone = moment->zone || rows_.declared(field.place).has_zone;
       ++(has_zone ? field.with_zone : field.without_zone);

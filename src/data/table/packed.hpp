@@ -72,6 +72,8 @@ struct Field {
   std::int64_t unread = 0;
   std::int64_t with_zone = 0;  ///< counts the dates that have a time zone
   std::int64_t without_zone = 0;
+  bool has_short_years = false;  ///< some date has a year of two digits
+  bool has_full_years = false;   ///< some other date, or a time alone
   /// Cells are no longer read once there are more distinct names than this. 0 means no limit.
   std::size_t most_names = 0;
   // These members are used only for new rows.

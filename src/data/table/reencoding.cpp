@@ -39,6 +39,9 @@ std::string misfit(const CellFormat& given, const CellFormat& wanted) {
     return "only as n-grams, and not the texts that its indicators need (declare it a category in "
            "kinds of from_table)";
   }
+  if (given.kind == ColumnKind::date && wanted.kind == ColumnKind::date) {
+    return "with years of two and of four digits (write all of them with four)";
+  }
   return text("as ", kind_name(given.kind), ", not as ", kind_name(wanted.kind),
               " (kinds of from_table sets that)");
 }

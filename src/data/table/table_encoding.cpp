@@ -238,6 +238,7 @@ std::uint64_t hash_of(const LearntColumn& c, std::uint64_t seed) {
       c.name, checksum_of(kind_name(c.format.kind), seed + static_cast<std::uint64_t>(c.width())));
   seed = checksum_of(std::as_bytes(std::span(flags)),
                      checksum_of(std::as_bytes(std::span(numbers)), seed));
+  if (c.format.first_year != kUsualFirstYear) seed = checksum_of(text(c.format.first_year), seed);
   for (const std::string& category : c.categories) seed = checksum_of(category, seed);
   return seed;
 }

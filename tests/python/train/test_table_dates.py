@@ -1,5 +1,7 @@
 """Dates in `fit_table`: impossible ones, years with two digits, and placeholders."""
 
+import datetime
+
 import numpy as np
 import pytest
 
@@ -18,3 +20,57 @@ def test_an_impossible_date_does_not_make_a_column_without_an_order_a_date(days)
     assert st.fit_table(rows, "y", epochs=1).model.encoding.columns[0].kind == "category"
     with pytest.raises(st.FormatError):
         st.fit_table(rows, "y", epochs=1, kinds={"day": "date"})
+
+
+def table(years, form, count=300):
+    """The target is the number of days since 1970."""
+    first, end = (datetime.date(year, 1, 1) for year in years)
+    days = np.random.default_rng(0).integers((end - first).days, size=count)
+    dates = [first + datetime.timedelta(int(day)) for day in days]
+    since = [(date - datetime.date(1970, 1, 1)).days + 0.5 for date in dates]
+    return {"day": [date.strftime(form) for date in dates], "y": since}
+
+
+def encoding_of(rows, **options):
+    model = st.fit_table(rows, "y", epochs=1, holdout=0, **options).model
+    return st.dataset.TableEncoding.from_json(model.encoding.to_json())
+
+
+def times(encoding, days):
+    return encoding.encode({"day": days}).numpy()[:, 0]
+
+
+def standardised(values):
+    return (np.array(values) - np.mean(values)) / np.std(values)
+
+
+@pytest.mark.parametrize("years", [(1950, 2000), (1925, 2010), (1975, 2040)])
+@pytest.mark.parametrize("form", ["%m/%d/%y", "%d %b %y", "%b-%y"])
+def test_two_digit_years_stay_in_their_order(years, form):
+    rows = table(years, form)
+    encoding = encoding_of(rows, kinds={"day": "date"})
+    assert times(encoding, rows["day"]) == pytest.approx(standardised(rows["y"]), abs=0.01)
+
+
+@pytest.mark.parametrize(
+    "days, window",
+    [
+        (table((1950, 2000), "%m/%d/%y")["day"], (1925, 2024)),
+        (table((1950, 2000), "%m/%d/%Y")["day"], (1969, 2068)),
+        (["01/13/70", *table((2020, 2025), "%m/%d/%y")["day"]], (1969, 2068)),
+    ],
+)
+def test_later_rows_are_read_in_the_models_window(days, window):
+    encoding = encoding_of({"day": days, "y": np.arange(len(days)) / 2})
+    short, full = ([f"06/15/{year % end:02d}" for year in window] for end in (100, 10000))
+    assert times(encoding, short).tolist() == times(encoding, full).tolist()
+
+
+@pytest.mark.parametrize("count, full_years", [(2000, 0), (100, 10)])
+def test_a_later_loader_is_converted_to_the_models_window(count, full_years):
+    encoding = encoding_of(table((1950, 2000), "%m/%d/%y"))
+    rows = table((1950, 2000), "%m/%d/%y", count)
+    rows["day"][:full_years] = ["06/15/2030"] * full_years
+    later = st.dataset.from_table(rows, "y").loader().encoded_as(encoding)
+    inputs, _ = next(iter(later.batched(count)))
+    assert inputs.tolist() == encoding.encode(rows).tolist()
