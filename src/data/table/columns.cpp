@@ -81,6 +81,7 @@ FoundColumn Finder::begin(std::size_t place) const {
   FoundColumn out{.name = rows_.names()[place], .place = place, .format = {}};
   out.format.missing_values = choices_.gaps;
   out.format.signs = looks_[place].signs();
+  out.compresses_far_dates = detail::ReadingForFit::is_active();
   constexpr std::size_t kExamples = 3;
   for (const auto& [value, count] : looks_[place].values()) {
     if (out.examples.size() == kExamples) break;

@@ -29,7 +29,8 @@ struct FoundColumn {
   bool has_repeated_texts = false;
   /// a declared text may repeat, so that a model may have indicators for it
   bool may_repeat = false;
-  bool prints_periods = false;  ///< the ordinals of periods are read as pandas prints them
+  bool compresses_far_dates = false;  ///< as in the rows that `fit_table` reads
+  bool prints_periods = false;        ///< the ordinals of periods are read as pandas prints them
 };
 
 struct FoundTable {

@@ -173,6 +173,7 @@ const Places& LearntColumn::places() const {
 }
 
 double LearntColumn::standardised(double raw) const {
+  if (far_dates) raw = far_dates->compressed(raw);
   return ((spread > 0.0 ? std::asinh((raw - centre) / spread) : raw) - mean) / deviation;
 }
 

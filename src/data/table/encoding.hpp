@@ -14,6 +14,7 @@
 
 #include "base/lazy.hpp"
 #include "data/table/columns.hpp"
+#include "data/table/far_dates.hpp"
 #include "data/table/packed.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/data/table_encoding.hpp"
@@ -49,11 +50,12 @@ struct LearntColumn {
   double centre = 0.0;
   double spread = 0.0;
   double mean = 0.0;
-  double deviation = 0.0;       ///< 0 if the value itself is not a model input
-  bool missing_values = false;  ///< whether an input column marks missing values
-  bool years = false;           ///< adds sine and cosine of the day of the year
-  bool weeks = false;           ///< adds sine and cosine of the day of the week
-  bool days = false;            ///< adds sine and cosine of the time of day
+  double deviation = 0.0;               ///< 0 if the value itself is not a model input
+  bool missing_values = false;          ///< whether an input column marks missing values
+  bool years = false;                   ///< adds sine and cosine of the day of the year
+  bool weeks = false;                   ///< adds sine and cosine of the day of the week
+  bool days = false;                    ///< adds sine and cosine of the time of day
+  std::optional<FarDates> far_dates{};  ///< compresses a date before it is standardised
   /// Whether the training dates had time zones. It is unset if only some did, and in encodings from
   /// before version 0.9.0.
   std::optional<bool> zones{};
@@ -77,7 +79,7 @@ struct LearntColumn {
   [[nodiscard]] float text_norm() const noexcept {
     return is_scaled_text() ? static_cast<float>(scaled_norm) : kPackedTextNorm;
   }
-  /// Converts a number to the column's scale, and back.
+  /// Converts a number to the column's scale, and back. A far date stays compressed.
   [[nodiscard]] double standardised(double raw) const;
   [[nodiscard]] double raw(double standardised) const;
 };

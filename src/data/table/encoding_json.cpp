@@ -20,7 +20,7 @@ using dataset::NamedPoints;
 constexpr int kVersion = 5;
 
 bool has_own_date_rules(const LearntColumn& column) {
-  return column.format.first_year != kUsualFirstYear;
+  return column.format.first_year != kUsualFirstYear || column.far_dates;
 }
 
 int version_of(const dataset::TableEncoding::State& encoding) {
@@ -101,6 +101,11 @@ Json written(const LearntColumn& column) {
            {"month first", column.format.order != DateOrder::day_first}};
   if (column.format.order == DateOrder::month_always) out.set("month always", true);
   if (column.format.first_year != kUsualFirstYear) out.set("first year", column.format.first_year);
+  if (const auto& range = column.far_dates) {
+    out.set("far dates", Json{{"earliest", range->earliest},
+                              {"latest", range->latest},
+                              {"deviation", range->deviation}});
+  }
   if (column.zones) out.set("zones", *column.zones);
   if (column.unit == TimeUnit::seconds) out.set("unit", "seconds");
   if (column.unit == TimeUnit::years) out.set("unit", "years");
@@ -128,6 +133,13 @@ TimeUnit unit_named(const std::string& name) {
   throw JsonError("an unknown unit");
 }
 
+FarDates far_dates_of(const Json& json) {
+  const FarDates out{json.at("earliest").get<double>(), json.at("latest").get<double>(),
+                     json.at("deviation").get<double>()};
+  if (out.earliest < out.latest && out.deviation > 0) return out;
+  throw JsonError("a range of ordinary dates that is empty");
+}
+
 LearntColumn column_of(const Json& json, bool first_version) {
   LearntColumn out;
   out.format.by_value = first_version;
@@ -141,6 +153,7 @@ LearntColumn column_of(const Json& json, bool first_version) {
   if (out.format.first_year < kLeastFirstYear || out.format.first_year > kUsualFirstYear) {
     throw JsonError("a window of two-digit years that begins outside 1901 to 1969");
   }
+  if (const Json* range = json.find("far dates")) out.far_dates = far_dates_of(*range);
   if (const Json* zones = json.find("zones")) out.zones = zones->get<bool>();
   if (const Json* unit = json.find("unit")) out.unit = unit_named(unit->string());
   each_member(out, [&json](const char* name, auto& value) {

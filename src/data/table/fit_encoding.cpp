@@ -124,6 +124,16 @@ void fit_heavy_tail(ColumnStatistics& statistics, LearntColumn& out) {
   out.deviation = scaled.deviation();
 }
 
+// Replaces the moments by those of the compressed dates, if the table has far ones. Held-out rows
+// count here, since a rare placeholder may occur only in them.
+void fit_far_dates(const Field& field, ColumnStatistics& statistics, LearntColumn& out) {
+  out.far_dates = FarDates::find(statistics.sample, field.least, field.most);
+  if (!out.far_dates) return;
+  statistics.moments = {};
+  for (const double date : statistics.sample)
+    statistics.moments.add(out.far_dates->compressed(date));
+}
+
 void fit_numeric(ColumnStatistics& statistics, bool ignores_rounding, LearntColumn& out) {
   out.median = median_of(statistics.sample);
   out.mean = statistics.moments.mean();
@@ -137,7 +147,8 @@ void fit_numeric(ColumnStatistics& statistics, bool ignores_rounding, LearntColu
   }
 
   // A short range of dates gets no seasonal features, which would not generalise.
-  const double span = statistics.moments.most - statistics.moments.least;
+  const double span = out.far_dates ? out.far_dates->latest - out.far_dates->earliest
+                                    : statistics.moments.most - statistics.moments.least;
   constexpr double kFewestWeeks = 2.0, kFewestDays = 60.0;
   out.years = span >= kFewestDays * kDay;
   out.weeks = span >= kFewestWeeks * 7.0 * kDay;
@@ -232,6 +243,9 @@ std::vector<LearntColumn> fit_encoding(const RecordStore& records, std::span<con
     switch (column.format.kind) {
       case ColumnKind::number:
       case ColumnKind::date:
+        if (column.format.kind == ColumnKind::date && fields[f].compresses_far_dates) {
+          fit_far_dates(fields[f], statistics[f], column);
+        }
         fit_numeric(statistics[f], choices.ignore_rounding.value_or(false), column);
         break;
       case ColumnKind::category:

@@ -21,7 +21,7 @@ bool is_convertible(const TableEncoding::State& given, const TableEncoding::Stat
     const LearntColumn* other = column_named(given.learnt, column.name);
     return other != nullptr && other->format.kind == column.format.kind &&
            !column.format.has_indicators && other->format.first_year == column.format.first_year &&
-           (column.points == nullptr || other->width() == column.width());
+           !other->far_dates && (column.points == nullptr || other->width() == column.width());
   };
   return given.target.classes == own.target.classes && std::ranges::all_of(own.learnt, is_given);
 }

@@ -126,6 +126,7 @@ Field field_of(const FoundColumn& found) {
           .place = found.place,
           .format = found.format,
           .has_repeated_texts = found.has_repeated_texts,
+          .compresses_far_dates = found.compresses_far_dates,
           .prints_periods = found.prints_periods};
 }
 

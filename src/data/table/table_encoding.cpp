@@ -239,6 +239,9 @@ std::uint64_t hash_of(const LearntColumn& c, std::uint64_t seed) {
   seed = checksum_of(std::as_bytes(std::span(flags)),
                      checksum_of(std::as_bytes(std::span(numbers)), seed));
   if (c.format.first_year != kUsualFirstYear) seed = checksum_of(text(c.format.first_year), seed);
+  if (const auto& range = c.far_dates) {
+    seed = checksum_of(text(range->earliest, ' ', range->latest, ' ', range->deviation), seed);
+  }
   for (const std::string& category : c.categories) seed = checksum_of(category, seed);
   return seed;
 }

@@ -74,3 +74,28 @@ def test_a_later_loader_is_converted_to_the_models_window(count, full_years):
     later = st.dataset.from_table(rows, "y").loader().encoded_as(encoding)
     inputs, _ = next(iter(later.batched(count)))
     assert inputs.tolist() == encoding.encode(rows).tolist()
+
+
+@pytest.mark.parametrize("placeholder, sign", [("9999-12-31", 1), ("0001-01-01", -1)])
+@pytest.mark.parametrize("count", [2, 200])
+def test_a_placeholder_lies_just_beyond_the_other_dates(placeholder, sign, count):
+    rows = table((2015, 2023), "%Y-%m-%d")
+    rows["day"][:count] = [placeholder] * count
+    found = times(encoding_of(rows), rows["day"])
+    ordinary = found[count:]
+    assert standardised(ordinary) == pytest.approx(standardised(rows["y"][count:]), abs=1e-4)
+    assert 1 < (sign * found[0] - (sign * ordinary).max()) / ordinary.std() < 6
+
+
+def test_a_placeholder_in_the_held_out_rows_alone_is_compressed():
+    rows = table((2015, 2023), "%Y-%m-%d")
+    rows["day"][0] = "9999-12-31"
+    encoding = st.fit_table(rows, "y", epochs=1, test_rows=range(50)).model.encoding
+    assert 2 < times(encoding, ["9999-12-31"])[0] < 8
+
+
+def test_dates_of_many_centuries_stay_linear():
+    rows = table((2000, 2020), "%Y-%m-%d")
+    old = table((1400, 2000), "%Y-%m-%d", 30)
+    rows = {name: rows[name] + old[name] for name in rows}
+    assert times(encoding_of(rows), rows["day"]) == pytest.approx(standardised(rows["y"]), abs=1e-4)
