@@ -1,6 +1,7 @@
 #include "zspace/tape_rows.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <functional>
 #include <limits>
 #include <utility>
@@ -56,6 +57,13 @@ TapeGradient dense_tape_gradient(const Tensor& values, GradientPath path) {
           .is_blank = false,
           .has_home = true,
           .path = path};
+}
+
+// Returns whether one pass shows that a CPU's tensor needs neither a check nor saturation. Its norm
+// bounds every element, and the margin covers the rounding of the squares.
+bool is_within_guard(const OpenTopos& topos, const Tensor& x) {
+  return x.device().is_cpu() && x.size() <= topos.max_volume() &&
+         std::sqrt(x.squared_l2_norm()) + kLeastSummed < 0.999 * topos.saturation();
 }
 
 // Nearly all gradients are far below the guard's bound, which the deferred check confirms. The
@@ -166,13 +174,16 @@ TapeGradient TapeRows::guarded_sum(const Hypergrad& tape, const TapeGradient& gr
                                    const Tensor& differential) {
   const NoGrad guard;
   const OpenTopos topos = guard_of_sums(tape);
-  if (!DeferredChecks::defers(differential) || differential.size() > topos.max_volume()) {
+  const bool is_confirmed = gradient.is_blank && is_within_guard(topos, differential);
+  if (!is_confirmed &&
+      (!DeferredChecks::defers(differential) || differential.size() > topos.max_volume())) {
     topos.guard_tensor("wave", differential);
     return sum(tape, gradient, differential);
   }
   const Tensor total = !gradient.is_blank           ? plain_sum(tape, gradient, differential)
                        : is_exclusive(differential) ? differential.detach()
                                                     : differential.detach().clone();
+  if (is_confirmed) return dense_tape_gradient(total, gradient.path);
   saturate_later(topos, total,
                  [topos, given = differential.detach()] { topos.guard_tensor("wave", given); });
   return dense_tape_gradient(total, gradient.path);

@@ -100,6 +100,12 @@ RowSums quick_row_sums(const Hypergrad& tape, const Tensor& points, const Tensor
   return overflows ? row_sums(tape, points, gradient) : out;
 }
 
+// Returns whether a CPU's weights are finite. The sums cover only the rows with a gradient.
+bool shows_finite_weights(const RowSums& sums, const Tensor& weights) {
+  if (!weights.device().is_cpu() || !std::isfinite(sums.squared_size)) return false;
+  return sums.entries == static_cast<double>(weights.size()) || ops::first_non_finite(weights) < 0;
+}
+
 // Returns the default step as a multiple of the plain one. It is a soft form of adaptive gradient
 // clipping (Brock et al. 2021), whose bound falls with the count of steps.
 double default_step_factor(std::int64_t count, double gain, double rate, double relative_gradient) {
@@ -170,7 +176,12 @@ TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions
   if (options.rule != StepRule::plain) {
     const auto measure =
         options.rule == StepRule::default_of_hyperbolic ? row_sums : quick_row_sums;
-    relative_gradient_ = relative_length(measure(tape, before, gradient));
+    options.sums = measure(tape, before, gradient);
+    if (is_flat && !rows_ && shows_finite_weights(*options.sums, before) &&
+        plan_from_sums(tape, values, gradient, options)) {
+      return;
+    }
+    relative_gradient_ = relative_length(*options.sums);
   }
   const double factor = step_factor(options.rule, values, relative_gradient_);
   next_ = tape.approaching(tape.moved(before, gradient, factor * values.learning_rate), values);
@@ -200,6 +211,9 @@ bool TapeStep::plan_from_sums(const Hypergrad& tape, const TapeValues& values,
 }
 
 void TapeStep::step_in_place() {
+  if (weights_.device().is_cpu() && !rows_) {  // this rounds as `Hypergrad::moved` does
+    return weights_.add_scaled_inplace(flat_gradient_, -flat_rate_);
+  }
   std::vector<KernelOperand> in{operand_of(flat_gradient_)};
   if (rows_) in.push_back(rows_->operand());
   const bool is_listed = rows_.has_value();  // a lazy step skips the rows that pad the list

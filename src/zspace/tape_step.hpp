@@ -43,7 +43,7 @@ class TapeStep {
   /// Makes every check of `Hypergrad::apply`, and changes nothing.
   TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions options);
 
-  /// The new values of the rows that move.
+  /// The new values of the rows that move. They are undefined if a default step is taken in place.
   [[nodiscard]] const Tensor& next() const noexcept { return next_; }
   /// Writes the new values into the weights, empties the tape, and counts the step. Inside a
   /// `LaunchList`, this object must live until the list has finished.
