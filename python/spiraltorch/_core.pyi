@@ -2577,9 +2577,9 @@ class Hypergrad:
     def accumulate_pair(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike) -> None:
         """Adds prediction - target, the gradient of half their squared distance."""
 
-    def accumulate_barycenter_path(self, intermediates: Sequence[BarycenterIntermediate]) -> None:
+    def accumulate_barycenter_path(self, intermediates: Sequence[BarycenterIntermediate] | ZSpaceBarycenter | dict[str, Any]) -> None:
         """
-        Makes apply move the weights towards the barycenter, by way of its stages.
+        Makes apply move the weights towards a barycenter, by way of its stages. `intermediates` are these stages, or the barycenter itself.
         """
 
     def absorb_text(self, encoder: TextEncoder, text: str) -> None:
@@ -2735,7 +2735,7 @@ class SpiralDifferentialTrace:
     The following methods change the trace and return it. To branch it, call `copy.copy` first.
 
     - `via(model)` appends a module, a function or a matrix. To explain probabilities, append
-      `via(Tensor.softmax)` too. `output` is the column to explain, by default the largest in each row.
+      `via(nn.Softmax())` too. `output` is the column to explain, by default the largest in each row.
     - `compared_with(reference)` sets the baseline, such as the mean of the training data. The default
       is zero. A trace through matrices alone computes contributions only after this call.
     - `deform(generator, direction)` extends the path beyond the seed, along a geodesic of the ball.
@@ -2752,8 +2752,8 @@ class SpiralDifferentialTrace:
 
     Notes
     -----
-    A trace does not change a module's gradients, mode or buffers. Call `model.eval()` first if the
-    model has dropout.
+    A trace does not change a module's gradients, mode or buffers. Dropout is off, as in `predict`.
+    If the model has a `PoincareBatchNorm`, call `model.eval()` first.
 
     `resonate_with_hypergrad(tape)` resonates, and makes the barycenter the tape's target. The other
     parts do not affect the tape. `objective_gradient` returns the gradient, with respect to the seed,
@@ -2784,7 +2784,7 @@ class SpiralDifferentialTrace:
     @overload
     def via(self, module: Module | Callable[[Tensor], Tensor], output: int | None = None) -> SpiralDifferentialTrace:
         """
-        Appends a module or a function of a tensor. output is the column of the output to explain, by default the largest for the seed. Call eval() first if there is dropout.
+        Appends a module or a function of a tensor. output is the column of the output to explain, by default the largest for the seed. Dropout is off during a trace.
         """
 
     def compared_with(self, reference: spiraltorch.typing.TensorLike) -> SpiralDifferentialTrace:
@@ -5301,7 +5301,9 @@ class Loss:
     """A differentiable number that is to be made small."""
 
     def forward(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike) -> Tensor:
-        """The loss, which is (1, 1) unless the reduction is 'none'."""
+        """
+        The loss, which is (1, 1) unless the reduction is 'none'. A one-dimensional target then gives a column, which `losses * weights` pairs with one-dimensional weights.
+        """
 
     def __call__(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -7979,7 +7981,8 @@ class ModuleTrainer:
         Whether tapes take the default step, which adapts its length, or else plain SGD steps. By
         default a model with a hyperbolic layer takes it, and so does a network of more than one layer
         if you gave no learning rate. Writing a rate's default value counts as giving it, and so selects
-        plain SGD; the repr then shows `rate_given=True`. With a `clip_norm`, steps are plain.
+        plain SGD; the repr then shows `rate_given=True`. With a `clip_norm`, steps are plain. If
+        you chose none of these, unstable plain steps on `MeanSquaredError` are shortened.
 
     Attributes
     ----------
