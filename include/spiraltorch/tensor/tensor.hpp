@@ -60,6 +60,15 @@ struct Number {
 /// Only empty braces convert to this type, and they prefer it to the integer 0.
 using WholeAxis = std::initializer_list<void (*)(Number)>;
 
+/// An index that is passed by value, so that it needs no address: a constant or a bit-field.
+template <class T>
+concept ScalarIndex = std::is_scalar_v<T> && std::convertible_to<T, std::int64_t>;
+
+/// An index that is passed by reference, so that it needs no copy: an element or an atomic.
+template <class T>
+concept ObjectIndex =
+    !std::is_scalar_v<std::remove_cvref_t<T>> && std::convertible_to<T, std::int64_t>;
+
 /// Returns the slice of row or column i for `Tensor::set`. Throws `OutOfRange` if there is none.
 [[nodiscard]] SPIRALTORCH_API Slice slice_to_set(Axis axis, std::int64_t i, Shape shape);
 }  // namespace detail
@@ -301,21 +310,27 @@ class SPIRALTORCH_API Tensor {
   void set(detail::WholeAxis /*rows*/, detail::WholeAxis /*cols*/, double value) {
     set(Slice{}, Slice{}, value);
   }
-  void set(std::convertible_to<std::int64_t> auto&& i, detail::WholeAxis /*cols*/, double value) {
+  void set(detail::ScalarIndex auto i, detail::WholeAxis /*cols*/, double value) {
     set(detail::slice_to_set(Axis::rows, static_cast<std::int64_t>(i), shape()), Slice{}, value);
   }
-  void set(detail::WholeAxis /*rows*/, std::convertible_to<std::int64_t> auto&& j, double value) {
+  void set(detail::WholeAxis /*rows*/, detail::ScalarIndex auto j, double value) {
     set(Slice{}, detail::slice_to_set(Axis::cols, static_cast<std::int64_t>(j), shape()), value);
   }
-  template <std::integral I>
+  void set(detail::ObjectIndex auto&& i, detail::WholeAxis cols, double value) {
+    set(static_cast<std::int64_t>(i), cols, value);
+  }
+  void set(detail::WholeAxis rows, detail::ObjectIndex auto&& j, double value) {
+    set(rows, static_cast<std::int64_t>(j), value);
+  }
+  template <detail::ScalarIndex I>
   void set(const I (&start)[1], detail::WholeAxis /*cols*/, double value) {
     set(Slice{static_cast<std::int64_t>(start[0])}, Slice{}, value);
   }
-  template <std::integral I>
+  template <detail::ScalarIndex I>
   void set(detail::WholeAxis /*rows*/, const I (&start)[1], double value) {
     set(Slice{}, Slice{static_cast<std::int64_t>(start[0])}, value);
   }
-  template <std::integral I, std::integral J>
+  template <detail::ScalarIndex I, detail::ScalarIndex J>
   void set(const I (&row)[1], const J (&col)[1], double value) {
     set(Slice{static_cast<std::int64_t>(row[0])}, Slice{static_cast<std::int64_t>(col[0])}, value);
   }

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include <atomic>
 #include <cmath>
 #include <fstream>
 #include <map>
@@ -220,4 +221,40 @@ TEST_CASE("empty braces stand for a whole axis beside anything that converts to 
   Tensor y = Tensor::ones(3, 3);
   y.set({1}, {1}, 0.0);
   CHECK(y.data() == std::vector<float>{1, 1, 1, 1, 0, 0, 1, 0, 0});
+}
+
+namespace {
+struct Config {
+  static const int kPad = 1;  // It has no definition, and hence no address.
+};
+}  // namespace
+
+TEST_CASE("an index beside empty braces needs neither an address nor a copy") {
+  using Values = std::vector<float>;
+  const auto after = [](const auto& change) {
+    Tensor x = Tensor::ones(2, 2);
+    change(x);
+    return x.data();
+  };
+  const int pad = 1;
+  struct {
+    unsigned label : 4;
+  } record{1};
+  std::atomic<int> counter = 1;
+  CHECK(after([](Tensor& x) { x.set(pad, {}, 0.0); }) == Values{1, 1, 0, 0});
+  CHECK(after([](Tensor& x) { x.set(Config::kPad, {}, 0.0); }) == Values{1, 1, 0, 0});
+  CHECK(after([&](Tensor& x) { x.set({}, record.label, 0.0); }) == Values{1, 0, 1, 0});
+  CHECK(after([&](Tensor& x) { x.set(counter, {}, 0.0); }) == Values{1, 1, 0, 0});
+  CHECK(after([&](Tensor& x) { x.set({}, counter, 0.0); }) == Values{1, 0, 1, 0});
+}
+
+TEST_CASE("an enumerator in braces starts a slice") {
+  enum Column { id, price };
+  Tensor x = Tensor::ones(2, 3);
+  x.set({}, {price}, 0.0);
+  CHECK(x.data() == std::vector<float>{1, 0, 0, 1, 0, 0});
+  x.set({price}, {}, 2.0);
+  CHECK(x.data() == std::vector<float>{1, 0, 0, 2, 2, 2});
+  x.set({price}, {price}, 3.0);
+  CHECK(x.data() == std::vector<float>{1, 0, 0, 2, 3, 3});
 }
