@@ -32,6 +32,6 @@ run_tests --tier test "${sample[@]}" --junit-xml=build/dev/bridges.xml tests/pyt
   tests/python/dist/test_dist.py::test_torchrun_starts_ranks_of_gpus
 "$python" -m pytest -q tests/python/test_snippets.py -k "a_page and (README.md or gpu.md or integrations.md or pytorch)"
 [ "${1:-}" != --sample ] || exit 0
-"$python" bench/bench_torch_nn.py --rehearse --radii 3 >/dev/null
-"$python" bench/bench_torch_price.py --rounds 1 --only "head, small" "narrow network" >/dev/null
-"$python" bench/bench_torch_inference.py --rounds 1 >/dev/null
+"$python" bench/pytorch/bench_torch_nn.py --rehearse --radii 3 >/dev/null
+"$python" bench/pytorch/bench_torch_price.py --rounds 1 --only "head, small" "narrow network" >/dev/null
+"$python" bench/pytorch/bench_torch_inference.py --rounds 1 >/dev/null

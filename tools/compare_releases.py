@@ -129,10 +129,12 @@ def link_programs(checkout: pathlib.Path, folder: pathlib.Path) -> None:
     """Links the release's programs and data into the folder, and ours where it lacks them.
 
     Python follows a script's link, so each program imports the modules of its own checkout.
+    The links to benchmarks lie side by side, because releases sort them into different folders.
     """
     for part in ("bench", "data", "examples"):
         (folder / part).mkdir()
-        paths = {path.name: path for root in (ROOT, checkout) for path in (root / part).glob("*")}
+        pattern = "**/*.py" if part == "bench" else "*"
+        paths = {p.name: p for root in (ROOT, checkout) for p in (root / part).glob(pattern)}
         for name, path in paths.items():
             (folder / part / name).symlink_to(path)
 

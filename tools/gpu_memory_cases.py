@@ -18,7 +18,8 @@ import torch
 import spiraltorch as st
 import spiraltorch.torch as hyperbolic
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "tests/python"))
+sys.path.append(str(pathlib.Path(__file__).parents[1] / "tests/python/support"))
+sys.path.append(str(pathlib.Path(__file__).parents[1] / "tests/python/support/pytorch"))
 import gpu_steps
 import torch_gpu_checks as checks
 

@@ -30,19 +30,22 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 STAGES = {"devices": 35, "tests": 170, "sanitizer": 150, "benchmarks": 500}  # limits in seconds
 GRACE = 3  # seconds in which an interrupted part may print its results
 BENCHMARKS = {  # the program with its arguments, and what it needs beside PyTorch on a GPU
-    "whole jobs": ("bench_gpu_training.py", ()),
-    "topk": ("bench_torch_cuda.py topk", ()),
-    "layers for PyTorch": ("bench_torch_nn.py block distances --device cuda", ()),
-    "models for PyTorch beside their twins": ("bench_torch_cuda.py models", ("cuda",)),
-    "compiled and captured models": ("bench_torch_modes.py steps", ("cuda",)),
-    "a trained language model": ("bench_torch_modes.py text --steps 400", ("cuda",)),
-    "graph network": ("bench_graph.py speed --device cuda", ("scipy", "cuda")),
-    "matmul": ("bench_torch_cuda.py matmul", ("wgpu",)),
-    "transformer": ("bench_torch_cuda.py transformer", ("cuda",)),
-    "generation": ("bench_generation.py speed --device cuda --random", ("transformers", "cuda")),
-    "tapes of tables": ("bench_tapes.py tables --device cuda", ("cuda",)),
-    "geoopt": ("bench_torch_cuda.py geoopt", ("geoopt",)),
-    "encoder": ("bench_torch_cuda.py encoder", ("sentence_transformers", "cuda")),
+    "whole jobs": ("gpu/bench_gpu_training.py", ()),
+    "topk": ("gpu/bench_torch_cuda.py topk", ()),
+    "layers for PyTorch": ("pytorch/bench_torch_nn.py block distances --device cuda", ()),
+    "models for PyTorch beside their twins": ("gpu/bench_torch_cuda.py models", ("cuda",)),
+    "compiled and captured models": ("gpu/bench_torch_modes.py steps", ("cuda",)),
+    "a trained language model": ("gpu/bench_torch_modes.py text --steps 400", ("cuda",)),
+    "graph network": ("native/bench_graph.py speed --device cuda", ("scipy", "cuda")),
+    "matmul": ("gpu/bench_torch_cuda.py matmul", ("wgpu",)),
+    "transformer": ("gpu/bench_torch_cuda.py transformer", ("cuda",)),
+    "generation": (
+        "native/bench_generation.py speed --device cuda --random",
+        ("transformers", "cuda"),
+    ),
+    "tapes of tables": ("native/bench_tapes.py tables --device cuda", ("cuda",)),
+    "geoopt": ("gpu/bench_torch_cuda.py geoopt", ("geoopt",)),
+    "encoder": ("gpu/bench_torch_cuda.py encoder", ("sentence_transformers", "cuda")),
 }
 DEVICE_TESTS = ("test_gpu_graphs.py", "test_gpu_geometry.py", "test_gpu_metrics.py")
 # Each shard compiles its own kernels, which takes most of the time.
@@ -172,7 +175,13 @@ class Machine:
         command = [*pytest, "tests/python/bridges/test_torch_cuda.py"]
         yield Part("`test_torch_cuda.py`", command, ["pytest", "PyTorch on a GPU", "cuda"])
 
-        command = [sys.executable, "bench/bench_torch_nn.py", "accuracy", "--device", "cuda"]
+        command = [
+            sys.executable,
+            "bench/pytorch/bench_torch_nn.py",
+            "accuracy",
+            "--device",
+            "cuda",
+        ]
         command += ["--rehearse"] if self.is_rehearsal else []
         yield Part("gradients of the layers for PyTorch", command, [*self.torch, "cuda"])
 

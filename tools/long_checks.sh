@@ -28,11 +28,11 @@ bridges    ^python/(spiraltorch|src)/|^src/(tensor|ops|geometry|backend/cpu)/|^t
 deployment ^python/spiraltorch/torch/|torch_(compilation|deployment|precision|recipes)|accuracy_torch_half|^tools/check_libraries
 oldest     ^python/spiraltorch/torch/|torch_versions|^python/spiraltorch/(jax|sklearn|_columnar)|^tools/check_(oldest|least_versions)
 newest     ^python/spiraltorch/torch/|torch_versions|^tools/check_newest
-browser    ^src/(view|serve)/|^tests/python/(view/|view_|test_view)|^tools/(webdriver|screenshot_view)
+browser    ^src/(view|serve)/|^tests/python/(view/|support/view_|test_view)|^tools/(webdriver|screenshot_view)
 sanitizers ^(src|include|tests/unit)/.*pp$
 threads    ^src/(runtime|data|dist|serve)/[^/]*$|^src/base/(per_|interrupt)|^src/embed/train/|^src/backend/wgpu/|^src/zspace/(hypergrad|tape_)|^src/tensor/leaf_gradients
 fuzz       ^src/(io|data|hierarchy|embed/files)/|^src/base/(json|safetensors)|^src/nn/(open|description|layer_types|other_settings)|^tests/fuzz/
-gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(gpu|kernels)|^tools/sample_gpu|^python/spiraltorch/torch/(kernels/|_gpu)
+gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(gpu|kernels)|^tools/sample_gpu|^python/spiraltorch/torch/(kernels|_launch)/
 ranks      ^src/(dist|train/ranks|sharded)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks
 lengths    ^src/(system|backend/cpu|embed|train|data|classify|semantic|serve)/|^src/base/atomic_file|^examples/
 ontologies ^src/(io/graph|hierarchy|semantic|embed/files)/

@@ -1,7 +1,7 @@
 // Times geometry on a GPU: bench_ball_gpu DEVICE [name...]. Prints one line a figure, with tabs
 // between name, milliseconds, GB/s of bytes read and written, and the largest error of a row
 // against the CPU's double, relative to the row; 0 and −1 where not taken. Calls are enqueued and
-// awaited once. `bench/bench_ball_gpu.py` runs it beside PyTorch.
+// awaited once. `bench/gpu/bench_ball_gpu.py` runs it beside PyTorch.
 #include <algorithm>
 #include <cmath>
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Times operations on a GPU: bench_gpu [--device wgpu|cuda] [name...]. Prints one line a
 // figure: name, milliseconds, and the rate (TFLOP/s, or GB/s of bytes read and written). Calls are
-// enqueued and waited for once; the median of rounds is printed. `bench/bench_gpu.py` runs it
+// enqueued and waited for once; the median of rounds is printed. `bench/gpu/bench_gpu.py` runs it
 // beside PyTorch on the same GPU.
 #include <chrono>
 #include <cstdio>

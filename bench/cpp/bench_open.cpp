@@ -1,5 +1,5 @@
 // Times one row through opened models against the same forward written in C++, on one thread:
-//   python bench/bench_open.py FOLDER && bench_open FOLDER
+//   python bench/native/bench_open.py FOLDER && bench_open FOLDER
 #include <algorithm>
 #include <cstdio>
 #include <ctime>

@@ -25,7 +25,7 @@ constexpr std::size_t kMostConfusions = 10;
 constexpr float kSuspectOdds = 3.0F;
 constexpr int kBisectionSteps = 9;
 // Damping corrects what a temperature alone leaves: high confidences that are mostly too high, and
-// low ones that are too low. Chosen on parts of the training texts of bench/bench_classify.py.
+// low ones that are too low. Chosen on parts of the training texts of bench_classify.py.
 constexpr float kDamping = 0.5F;
 constexpr double kClearEvidence = 2.0;  // the evidence needed to drop damping: odds of e² to 1
 

@@ -14,7 +14,7 @@
 namespace spiraltorch::classify {
 namespace {
 
-// Constants tuned on the data sets of bench/bench_classify.py. Stored models depend on them.
+// Constants tuned on the data sets of bench_classify.py. Stored models depend on them.
 constexpr float kTermsLength = 2.0F;
 constexpr float kLargestMeanSquare = 16.0F;
 constexpr double kMostDeviations = 8.0;

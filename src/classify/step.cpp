@@ -12,7 +12,7 @@
 namespace spiraltorch::classify {
 namespace {
 
-// Chosen on the sets of bench/bench_classify.py.
+// Chosen on the sets of bench_classify.py.
 constexpr float kOutputRate = 0.25F;    // relative to `lr`; with sigmoids, that of both layers
 constexpr float kSentenceRate = 0.75F;  // the relative rate with an encoder
 constexpr float kSoftFall = 3.0F;       // the soft target's decay from one level to the next

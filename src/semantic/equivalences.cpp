@@ -17,7 +17,7 @@ namespace spiraltorch::semantic {
 namespace {
 
 // Each kind of evidence moves a score this fraction of the way towards 1. Chosen on the data sets
-// Conference and Materials of bench/bench_published.py.
+// Conference and Materials of bench_published.py.
 constexpr float kEqualNames = 0.95F;  // below 1, so that context decides between equal names
 constexpr float kSameWords = 0.9F, kAbbreviated = 0.8F, kWithoutCommonWords = 0.4F;
 constexpr float kByModelAlone = 0.5F;  // used before any pair is chosen

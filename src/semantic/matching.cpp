@@ -21,8 +21,8 @@
 namespace spiraltorch::semantic {
 namespace {
 
-// The constants were chosen on the IAB and Shopify pairs of bench/bench_semantic.py. The
-// translation constants were chosen on German and Japanese in bench/bench_published.py.
+// The constants were chosen on the IAB and Shopify pairs of bench_semantic.py. The
+// translation constants were chosen on German and Japanese in bench_published.py.
 
 // Constants for similarities. An anchor is a pair of nodes that are each other's best match.
 constexpr float kNameNgrams = 0.2F;      // share of n-grams in the similarity of names

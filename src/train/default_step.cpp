@@ -57,7 +57,7 @@ void forget_recent_steps(const nn::Module& module) {
 // The default step keeps such a run from diverging, but its ReLUs often die in the first steps.
 std::string advice_on_inputs(std::string_view op, const Batch& batch, const StepResult& step) {
   // To first order, a plain step would remove this multiple of the loss. In the networks of
-  // bench/first_examples.py, it is below 5 for inputs up to 16, and above 100 for larger ones.
+  // first_examples.py, it is below 5 for inputs up to 16, and above 100 for larger ones.
   constexpr double kMostOvershoot = 50;
   const double removed = TrainerOptions{}.hyper_learning_rate * step.norm * step.norm;
   if (removed <= kMostOvershoot * std::max(step.loss, 1.0)) return {};

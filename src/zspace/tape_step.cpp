@@ -20,7 +20,7 @@ namespace spiraltorch::detail {
 namespace {
 
 // The constants of the default step (see src/train/README.md). With a larger initial bound,
-// ReLUs die on raw inputs in bench/bench_default_step.py. Small parameters, such as biases that
+// ReLUs die on raw inputs in bench_default_step.py. Small parameters, such as biases that
 // start at 0, are treated as if their entries had a minimum size.
 constexpr double kShortStepGain = 10;
 constexpr double kFirstBound = 0.02;

@@ -10,7 +10,7 @@
 namespace spiraltorch::distributed {
 
 /// The speeds of one rank and its network link. The defaults are one core with AVX2 and 10 Gbit/s;
-/// bench/bench_scaling.py measures another machine's.
+/// bench_scaling.py measures another machine's.
 struct Cluster {
   double latency = 3e-5;          ///< seconds for a short message to arrive
   double message_seconds = 2e-6;  ///< the time that a rank spends on each further message

@@ -15,7 +15,7 @@
 // therefore the nearest of the nodes that are closer to the origin, followed by a gap in distance.
 // If the state does not store their number, it is estimated from that gap and from the path to a
 // root that `parent_score` predicts. The parent is the ancestor farthest from the origin or, for
-// the goal "parent", the one that `parent_score` prefers. bench/bench_relatives.py measures these
+// the goal "parent", the one that `parent_score` prefers. bench_relatives.py measures these
 // rules. An exact construction needs none of this, since its caps determine the ancestors. An
 // inexact one stores the ancestor counts, and its caps only order the ancestors.
 namespace spiraltorch {

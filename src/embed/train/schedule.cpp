@@ -188,7 +188,7 @@ double leaf_norm(const EmbeddingOptions& o, std::int64_t nodes) {
 }
 
 // Adapts the schedule of the mode "pools" so that training in tiles reaches the same scores, as
-// measured by bench/bench_trees.py and bench/bench_goals.py. Returns a factor for the learning
+// measured by bench_trees.py and bench_goals.py. Returns a factor for the learning
 // rate.
 double adapt_to_tiles(const EmbeddingOptions& o, Schedule& s) {
   constexpr double kGentleRate = 0.2;

@@ -12,7 +12,7 @@ import tempfile
 import warnings
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path += [str(HERE.parent), str(HERE.parents[1] / "python")]
+sys.path += [str(HERE.parent), str(HERE.parents[1] / "python" / "support")]
 
 import stored_objects as examples
 import torch

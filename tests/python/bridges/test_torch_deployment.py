@@ -120,7 +120,7 @@ def test_every_public_layer_loss_and_operation_has_a_row():
     missing = sorted(public - {name.split()[0] for name in ROWS})
     assert not missing, (
         f"give each of {missing} a row in {TABLE}, or, if it is a method of a manifold, its "
-        "operands in METHODS in tests/python/torch_deployment_rows.py"
+        "operands in METHODS in tests/python/support/pytorch/torch_deployment_rows.py"
     )
     assert {name for names in QUICK.values() for name in names} <= ROWS.keys()
 

@@ -106,7 +106,7 @@ print(len(found))
 
 @ON_BOTH
 def test_operations_gradients_and_topk(gpu):
-    path = str(ROOT / "tests" / "python")
+    path = str(ROOT / "tests/python/support/pytorch")
     program = f"import sys; sys.path.append({path!r}){PROGRAM}"
     assert run(gpu, program, FAKE_GPU_UNIFIED="1") > 30
 

@@ -32,7 +32,7 @@ def block(**options):
 
 def test_twelve_default_blocks_learn_digits(root):
     pytest.importorskip("sklearn")
-    bench = runpy.run_path(root / "bench" / "bench_torch_depth.py")
+    bench = runpy.run_path(root / "bench/pytorch/bench_torch_depth.py")
     model = bench["Transformer"](False, 10, is_hyperbolic=True, depth=12, norm_first=False)
     accuracy, _ = bench["train"](model, bench["digits"](), 0.003, steps=60)
     assert accuracy > 0.7  # chance is 0.1

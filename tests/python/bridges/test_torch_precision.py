@@ -302,7 +302,7 @@ def test_a_head_for_inference_is_quantised_like_a_linear_layer(tmp_path):
 @pytest.mark.parametrize("model", ["convolutional", "transformer"])
 def test_a_trained_model_keeps_its_predictions_in_float16(root, model):
     pytest.importorskip("sklearn")
-    command = [sys.executable, root / "bench" / "accuracy_torch_half.py", "--only", model]
+    command = [sys.executable, root / "bench/pytorch/accuracy_torch_half.py", "--only", model]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     kept = re.search(r"\| hyperbolic \| \d+ \| (\S+) ", done.stdout)
     assert kept and float(kept[1]) >= 0.99, done.stdout + done.stderr

@@ -6,7 +6,7 @@ from emulated_gpu import run
 
 
 def check(gpu, program):
-    folder = str(ROOT / "tests" / "python")
+    folder = str(ROOT / "tests/python/support")
     head = (
         f"import sys, weakref, pytest; sys.path.append({folder!r})\nfrom emulated_arrays import *\n"
     )

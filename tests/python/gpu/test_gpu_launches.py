@@ -24,7 +24,7 @@ CONTAINERS = {"Loss", *WITHOUT_ROW, *(name for name, row in LAYERS.items() if ro
 
 
 def evaluate(gpu, expression, dry=True):
-    path = str(ROOT / "tests" / "python")
+    path = str(ROOT / "tests/python/support")
     program = f"import sys; sys.path.append({path!r})\nfrom launch_cases import *\n"
     settings = {"SPIRALTORCH_CACHE_DIR": "", "SPIRALTORCH_LIB_CUBLASLT": "/nonexistent/library.so"}
     settings |= {"FAKE_GPU_DRY": "1"} if dry else {}
@@ -44,7 +44,7 @@ def test_every_operation_and_layer_has_a_case(gpu):
     missing = sorted(wanted - set(launch_cases.CASES))
     assert not missing, (
         f"{missing}: a layer needs a row in {TABLE}, "
-        "and an operation or a loss needs a case in tests/python/launch_cases.py"
+        "and an operation or a loss needs a case in tests/python/support/launch_cases.py"
     )
 
 

@@ -59,7 +59,7 @@ def test_every_class_that_is_stored_has_an_example():
     missing = stored - {type(thing).__name__ for thing in objects(SIZES[0])} - BASES - OTHERWISE
     assert not missing, (
         f"{sorted(missing)}: a layer needs a row in {TABLE}, "
-        "and any other class one in MAKERS of tests/python/stored_objects.py"
+        "and any other class one in MAKERS of tests/python/support/stored_objects.py"
     )
 
 

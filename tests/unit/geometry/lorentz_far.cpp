@@ -49,7 +49,7 @@ Tensor row(std::initializer_list<double> values) {
 
 }  // namespace
 
-// Values and gradients of tests/python/exact_lorentz.py, up to radius 38.
+// Values and gradients of exact_lorentz.py, up to radius 38.
 TEST_CASE("golden vectors of the hyperboloid far out") {
   const Json file = golden_file("lorentz_far.json");
   const double tolerance = golden::device().type == DeviceType::cpu ? 2e-7 : 2e-6;

@@ -1,0 +1,184 @@
+"""The table of the layers of spiraltorch.nn.
+
+All tests that cover every layer read `LAYERS`. A new layer needs one row there, such as
+
+    "Softsign": Row(formula=lambda x: x / (1 + abs(x))),
+    "LorentzLinear": Row(takes="hyperboloid", gives="hyperboloid"),
+
+The constructor's required arguments are filled in by their names (see `required_arguments`).
+"""
+
+import inspect
+from collections.abc import Callable
+from typing import NamedTuple
+
+import numpy as np
+
+import spiraltorch as st
+from spiraltorch import nn
+
+TABLE = "LAYERS in tests/python/support/native_layers.py"  # for the messages of failing tests
+
+
+class Row(NamedTuple):
+    """What the tests cannot read from a layer's signature."""
+
+    # One of "features", "ball" and "hyperboloid". A lookup table takes "indices".
+    takes: str = "features"
+    gives: str = "features"
+    # The output in training mode, from NumPy arrays of the input and of each parameter.
+    formula: Callable | None = None
+    # Maps the input and output widths to arguments that `required_arguments` lacks or gets wrong.
+    arguments: Callable = lambda inputs, outputs: {}
+    # Non-default values of each argument that `CHANGED` in nn/test_nn_open.py does not cover.
+    other_values: dict = {}
+    # For each argument that fixes the curvature, maps a curvature to the constructor's arguments.
+    curvatures: dict = {"curvature": lambda c: {"curvature": c}}
+    # Arguments that leave the layer without parameters on a manifold, if it has some by default.
+    without_points: dict = {}
+    learns_curvature: bool = False
+    mixes_rows: bool = False  # whether it uses statistics of the batch
+    on_graph: bool = False  # whether its second input is an adjacency matrix
+    is_container: bool = False  # whether it only runs the layers that it is given
+
+
+def projector_arguments(curvature):
+    return {"topos": st.OpenTopos(curvature), "encoder": st.LanguageWaveEncoder(curvature, 0.5)}
+
+
+def lookup_arguments(inputs, outputs):
+    return {"dim": outputs}
+
+
+def rms_norm(x, weight):
+    return x / np.sqrt((x**2).mean(axis=1, keepdims=True) + 2**-23) * weight
+
+
+HYPERBOLIC_GRAPH = Row(
+    takes="ball",
+    gives="ball",
+    on_graph=True,
+    curvatures={
+        "ball": lambda c: {"ball": st.PoincareBall(c)},
+        "output_ball": lambda c: {"ball": nn.LearnableBall(), "output_ball": st.PoincareBall(c)},
+    },
+)
+
+LAYERS = {
+    # Activations. The two kinds of softmax only take the last axis.
+    "Gelu": Row(),
+    "LogSoftmax": Row(other_values={"dim": []}),
+    "Relu": Row(formula=lambda x: np.maximum(x, 0)),
+    "SiLU": Row(formula=lambda x: x / (1 + np.exp(-x))),
+    "Sigmoid": Row(formula=lambda x: 1 / (1 + np.exp(-x))),
+    "Softmax": Row(other_values={"dim": []}),
+    "Tanh": Row(formula=np.tanh),
+    # Other Euclidean layers.
+    "Dropout": Row(),
+    "Embedding": Row(takes="indices", arguments=lookup_arguments),
+    "GatedFeedForward": Row(),
+    "LayerNorm": Row(),
+    "Linear": Row(formula=lambda x, weight, bias: x @ weight + bias),
+    "RMSNorm": Row(formula=rms_norm),
+    "TiedLinear": Row(arguments=lambda n, m: {"embedding": nn.Embedding(m, n)}),
+    # Layers for sequences.
+    "FirstTokenPooling": Row(),
+    "LastTokenPooling": Row(),
+    "LearnedPositions": Row(),
+    "MeanPooling": Row(),
+    "MultiheadAttention": Row(),
+    "RotaryPositions": Row(),
+    "SinusoidalPositions": Row(),
+    "TransformerBlock": Row(),
+    # Layers of the ball.
+    "LearnableBall": Row(gives="ball", learns_curvature=True),
+    "ManifoldMap": Row(
+        gives="ball",
+        arguments=lambda n, m: {"manifold": st.PoincareBall(), "method": "expmap0"},
+        curvatures={},  # it stands for a method of a manifold that the user has chosen
+    ),
+    "PoincareBatchNorm": Row(takes="ball", gives="ball", mixes_rows=True),
+    "PoincareEmbedding": Row(takes="indices", gives="ball", arguments=lookup_arguments),
+    "PoincareFC": Row(takes="ball", gives="ball"),
+    "PoincareLinear": Row(takes="ball", gives="ball", without_points={"bias": False}),
+    "PoincareMLR": Row(takes="ball"),
+    "ZSpaceProjector": Row(
+        gives="ball",
+        arguments=lambda n, m: projector_arguments(-1.0),
+        curvatures={"topos": projector_arguments},
+    ),
+    # Layers of the hyperboloid.
+    "LearnableLorentz": Row(gives="hyperboloid", learns_curvature=True),
+    "LorentzLinear": Row(takes="hyperboloid", gives="hyperboloid"),
+    "LorentzMLR": Row(takes="hyperboloid"),
+    # Graph layers.
+    "GraphAttention": Row(on_graph=True, other_values={"heads": [3]}),
+    "GraphConv": Row(on_graph=True),
+    "HyperbolicGraphAttention": HYPERBOLIC_GRAPH,
+    "HyperbolicGraphConv": HYPERBOLIC_GRAPH,
+    # Containers.
+    "ModuleList": Row(is_container=True),
+    "Packed": Row(is_container=True, arguments=lambda n, m: {"module": nn.MeanPooling()}),
+    "Residual": Row(is_container=True, arguments=lambda n, m: {"module": nn.Tanh()}),
+    "Sequential": Row(
+        is_container=True, arguments=lambda n, m: {"layers": [nn.Linear(n, m), nn.Tanh()]}
+    ),
+}
+
+# These run a user's code or a recording of it, so they have no row.
+WITHOUT_ROW = {"Module", "Lambda", "RecordedModule"}
+SPACES = {"ball", "hyperboloid"}
+HYPERBOLIC = {name: row for name, row in LAYERS.items() if {row.takes, row.gives} & SPACES}
+
+
+def public_layers():
+    """The names of the layer classes in `nn`, without aliases such as `ReLU`."""
+    kinds = (kind for kind in vars(nn).values() if inspect.isclass(kind))
+    return {kind.__name__ for kind in kinds if issubclass(kind, nn.Module)}
+
+
+def parameters_of(name):
+    found = inspect.signature(getattr(nn, name)).parameters.values()
+    return [p for p in found if p.kind != p.VAR_POSITIONAL]
+
+
+def required_arguments(name, inputs, outputs, sizes):
+    """Values for the constructor's arguments without a default. `sizes` replaces the usual ones."""
+    usual = dict.fromkeys(["input_dim", "dim"], inputs)
+    usual |= dict.fromkeys(["output_dim", "classes", "dim_feedforward", "max_len"], outputs)
+    usual |= {"count": 3, "heads": 2, "head_dim": 2, **sizes}
+
+    own = LAYERS[name].arguments(inputs, outputs)
+    required = {p.name for p in parameters_of(name) if p.default is p.empty} - own.keys()
+    missing = sorted(required - usual.keys())
+    assert not missing, f"give {missing} in `arguments` of the row {name!r} of {TABLE}"
+    return {key: usual[key] for key in required} | own
+
+
+def make_layer(name, inputs, outputs, sizes=None, **options):
+    """Creates a layer. On the hyperboloid, the widths count only the spatial coordinates."""
+    return getattr(nn, name)(**required_arguments(name, inputs, outputs, sizes or {}) | options)
+
+
+class OnLoops(nn.Module):
+    """Runs a graph layer on nodes whose only edges are loops."""
+
+    def __init__(self, layer):
+        super().__init__()
+        self.layer = layer
+
+    def forward(self, x):
+        return self.layer(x, st.SparseMatrix.from_edges([(i, i) for i in range(x.rows)], x.rows))
+
+
+def make_unary(name, inputs, outputs, sizes=None, **options):
+    """Like `make_layer`, but the result is called with one tensor even if it is a graph layer."""
+    layer = make_layer(name, inputs, outputs, sizes, **options)
+    return OnLoops(layer) if LAYERS[name].on_graph else layer
+
+
+def input_of(name, x):
+    """Converts small features to the layer's kind of input."""
+    if LAYERS[name].takes == "indices":
+        return st.Tensor(x.rows, 1, [2 * row % 3 for row in range(x.rows)])
+    return st.Lorentz().lift(x) if LAYERS[name].takes == "hyperboloid" else x

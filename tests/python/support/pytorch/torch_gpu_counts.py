@@ -1,0 +1,162 @@
+"""How many kernels layers and models launch on a GPU in both passes, and how often they wait."""
+
+import itertools
+import pathlib
+import sys
+from unittest import mock
+
+import torch
+from torch.utils._python_dispatch import TorchDispatchMode
+from torch_deployment_rows import Model
+from torch_layers import LAYERS
+
+from spiraltorch.torch import _gpu
+from spiraltorch.torch.nn import _fused
+
+# Operations of PyTorch that only allocate memory or make a view.
+FREE = "alias as_strided chunk detach empty empty_like expand expand_as flatten movedim narrow"
+FREE += " new_empty permute reshape select slice split_with_sizes squeeze t transpose unflatten"
+FREE += " unsqueeze view view_as _unsafe_view"
+WAITING = "item", "tolist", "nonzero", "__bool__", "__float__"
+
+# The most launches in float32 and under autocast, and the waits. The curvature is learnable, which
+# adds two launches or more.
+BOUNDS = {
+    "ChangeCurvature": (15, 15, 0),
+    "ClippedExpmap0": (4, 4, 0),
+    "EntailmentConeLoss": (9, 9, 0),
+    "HyperbolicContrastiveLoss": (50, 50, 0),
+    "HyperbolicHead": (13, 13, 1),
+    "LorentzActivation": (5, 5, 0),
+    "LorentzAvgPool1d": (10, 10, 0),
+    "LorentzAvgPool2d": (10, 10, 0),
+    "LorentzBatchNorm": (17, 17, 0),
+    "LorentzConv1d": (15, 19, 0),
+    "LorentzConv2d": (13, 17, 0),
+    "LorentzDropout": (8, 8, 0),
+    "LorentzEmbedding": (7, 7, 0),
+    "LorentzGlobalAvgPool2d": (13, 13, 0),
+    "LorentzLayerNorm": (4, 4, 0),
+    "LorentzLinear": (8, 10, 0),
+    "LorentzMLR": (13, 13, 1),
+    "LorentzMultiheadAttention": (64, 40, 1),
+    "LorentzResidual": (5, 5, 0),
+    "LorentzTransformerEncoderLayer": (95, 73, 1),
+    "PoincareFC": (17, 17, 1),
+    "PoincareMLR": (13, 13, 1),
+}
+
+
+def counts_of(gpu, name, is_half):
+    """Returns the launches, with one for each operation of PyTorch that computes, and the waits.
+    They are counted in a second call, because the first one checks its points."""
+    torch.manual_seed(0)
+    row = LAYERS[name]
+    row = row.calls.counted_on or row
+    model = Model(row, learnable=True).train()
+    operands = model.operands_of(row.inputs_of(3, 6))
+    operands = [x.detach().requires_grad_(x.is_floating_point()) for x in operands]
+    leaves = [x for x in (*operands, *model.parameters()) if x.requires_grad]
+
+    def result():
+        found = (gpu.autocast(model.part) if is_half else model.part)(*operands)
+        return found[0] if isinstance(found, tuple) else found
+
+    waits = []
+
+    def counting(method):
+        return lambda *given, **options: waits.append(method) or method(*given, **options)
+
+    methods = {key: counting(getattr(torch.Tensor, key)) for key in WAITING}
+    with gpu.kernels() as kernels:
+        arriving = torch.ones_like(result())
+        kernels.clear()
+        with mock.patch.multiple(torch.Tensor, **methods), torch.autograd.profiler.profile() as log:
+            torch.autograd.grad(result(), leaves, arriving, allow_unused=True)
+
+    events = [event for event in log.function_events if event.name.startswith("aten::")]
+    outer = [e for e in events if not (e.cpu_parent and e.cpu_parent.name.startswith("aten::"))]
+    computing = sum(event.name.removeprefix("aten::") not in FREE.split() for event in outer)
+    return len(kernels) + computing, len(waits)
+
+
+def check_counts(gpu):
+    for name, (*most_launches, expected_waits) in BOUNDS.items():
+        for is_half in False, True:
+            launches, waits = counts_of(gpu, name, is_half)
+            assert 0 < launches <= most_launches[is_half], (name, is_half, launches)
+            assert waits == expected_waits, (name, is_half, waits)
+
+
+def check_captures(gpu, may_load):
+    """While a CUDA graph is captured, no layer waits. Unless the driver can load kernels then, none
+    needs a kernel that is not loaded yet."""
+    capture = {"is_initialized": lambda: True, "is_current_stream_capturing": lambda: True}
+    waiting = [name for name, (*_, waits) in BOUNDS.items() if waits]
+    for name, is_half in itertools.product(waiting, (False, True)):
+        warmed_up = sources_of(gpu, name, is_half)[0]
+        with mock.patch.multiple(torch.cuda, **capture):
+            captured, waits = sources_of(gpu, name, is_half)
+        assert waits == 0, (name, is_half)
+        assert may_load or captured <= warmed_up, (name, is_half)
+
+
+def sources_of(gpu, name, is_half):
+    """Returns the sources of the kernels that a layer launches, and its waits."""
+    sources = set()
+
+    def recording(launcher):
+        def launch(kernel, constants, groups, stream, arguments):
+            sources.add(_gpu._source_of(kernel, constants, arguments))
+            launcher(kernel, constants, groups, stream, arguments)
+
+        return launch
+
+    with mock.patch.dict(_gpu._launchers, {i: recording(f) for i, f in _gpu._launchers.items()}):
+        return sources, counts_of(gpu, name, is_half)[1]
+
+
+class Operations(TorchDispatchMode):
+    """Adds the operations of PyTorch that compute to a list, also the casts of autocast."""
+
+    def __init__(self, names):
+        super().__init__()
+        self.names = names
+
+    def __torch_dispatch__(self, operation, types, args=(), kwargs=None):
+        name = operation.overloadpacket.__name__
+        if not (operation.is_view or name in FREE.split() or "empty" in name):
+            self.names.append(name)
+        return operation(*args, **(kwargs or {}))
+
+
+def launches_of_model(gpu, make, is_hyperbolic, is_half):
+    """Returns the launches of a benchmark model's second call, with its loss and backward pass."""
+    torch.manual_seed(0)
+    model, loss = make(is_hyperbolic, lambda size: min(size, 4))
+    loss = gpu.autocast(loss) if is_half else loss
+
+    # The layers would use their formulas if they noticed that a mode records them.
+    with (
+        gpu.kernels() as launches,
+        mock.patch.object(_gpu, "_len_torch_dispatch_stack", int),
+        mock.patch.object(_fused, "_len_torch_dispatch_stack", int),
+    ):
+        loss().backward()
+        model.zero_grad()
+        launches.clear()
+        with Operations(launches):
+            loss().backward()
+    return len(launches)
+
+
+def check_models(gpu):
+    """Each model launches at most twice as many kernels as its twin. The twin's count is a lower
+    bound, above all for convolutions, of which each is several kernels on a GPU."""
+    sys.path.append(str(pathlib.Path(__file__).parents[4] / "bench" / "common"))
+    from twin_models import MODELS, convolutions
+
+    for (name, make), is_half in itertools.product(MODELS.items(), (False, True)):
+        twin, ours = (launches_of_model(gpu, make, kind, is_half) for kind in (False, True))
+        most = 3.2 if make is convolutions else 2
+        assert 0 < ours <= most * twin, (name, is_half, ours, twin)
