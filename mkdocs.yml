@@ -39,10 +39,9 @@ plugins:
 
 nav:
   - README.md
-  - Getting started: [install.md, tutorial.md, concepts.md, migrating.md, examples.md, troubleshooting.md]
+  - Getting started: [install.md, session.md, tutorial.md, concepts.md, migrating.md, examples.md, troubleshooting.md]
   - Training stack:
       - geometry.md
-      - session.md
       - tensors.md
       - nn.md
       - training.md

@@ -40,7 +40,7 @@ def test_the_page_on_tables_runs(root, tmp_path, monkeypatch, capsys):
     page = (root / "docs" / "tabular.md").read_text(encoding="utf-8")
     program = "".join(re.findall(r"```python\n(.*?)```", page, flags=re.DOTALL))
     exec(compile(program, "tabular.md", "exec"), {})  # noqa: S102
-    assert capsys.readouterr().out.splitlines()[-1] == "['dog', 'cat', 'dog']"
+    assert capsys.readouterr().out.splitlines()[-1] == "1"  # the sine of π/2
     assert (tmp_path / "pets.model").exists()
 
 
