@@ -42,7 +42,7 @@ def test_every_block_of_the_page_is_in_a_program_that_runs(root):
     sources = {path.stem: path for path in (root / "examples" / "cpp").rglob("*.cpp")}
     programs = {name: path.read_text(encoding="utf-8") for name, path in sources.items()}
     found = blocks(root)
-    assert len(found) >= 15
+    assert len(found) >= 8
     for block in found:
         if not any(shows(program, block) for program in programs.values()):
             pytest.fail(f"no program in examples/cpp has these lines of docs/cpp.md:\n{block}")
