@@ -224,12 +224,12 @@ def transformer(options: argparse.Namespace) -> None:
 
 
 def both_passes(layer: Any, x: torch.Tensor, is_half: bool) -> Callable[[], Any]:
-    leaves, arriving = [x.requires_grad_(), *layer.parameters()], torch.randn_like(x)
+    leaves, grad_output = [x.requires_grad_(), *layer.parameters()], torch.randn_like(x)
 
     def step() -> Any:
         with torch.autocast(x.device.type, torch.bfloat16, enabled=is_half):
             result = layer(x)
-        return torch.autograd.grad(result, leaves, arriving.to(result.dtype))
+        return torch.autograd.grad(result, leaves, grad_output.to(result.dtype))
 
     return step
 

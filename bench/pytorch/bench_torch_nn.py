@@ -135,11 +135,11 @@ def megabytes(step: Callable[[], None], is_cuda: bool) -> float:
 def compare(title: str, functions: dict[str, Callable[[], Tensor]], leaves: list[Tensor]) -> None:
     """Prints the time and the memory of each function with its gradients."""
     is_cuda = leaves[0].is_cuda
-    arriving = torch.randn_like(next(iter(functions.values()))())
+    grad_output = torch.randn_like(next(iter(functions.values()))())
 
     def step(name: str) -> None:
         result = functions[name]()
-        torch.autograd.grad(result, leaves, arriving.to(result.dtype), allow_unused=True)
+        torch.autograd.grad(result, leaves, grad_output.to(result.dtype), allow_unused=True)
         if is_cuda:
             torch.cuda.synchronize()
 

@@ -93,14 +93,14 @@ def step_of(case: Case, is_hyperbolic: bool, part: str) -> Callable[[], None]:
     x.requires_grad_(not is_model)
     takes_steps = is_model and part != "work"
     optimizer = torch.optim.Adam(module.parameters(), 1e-6) if takes_steps else None
-    arriving, leaves = torch.randn_like(module(x)), [x, *module.parameters()]
+    grad_output, leaves = torch.randn_like(module(x)), [x, *module.parameters()]
     if part == "compiled":
         module = torch.compile(module, fullgraph=True)
 
     def step() -> None:
         for leaf in leaves:
             leaf.grad = None
-        module(x).backward(arriving)
+        module(x).backward(grad_output)
         if optimizer is not None:
             optimizer.step()
 

@@ -2,6 +2,7 @@
 // arguments into a struct, and caches one compiled kernel for each combination of their types.
 #include "torch_launcher.hpp"
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cstdint>
@@ -19,26 +20,12 @@
 #include <vector>
 
 #include "bind.hpp"
+#include "torch_rows.hpp"
 
 namespace {
 namespace torch_launcher {
 
-// Cached attribute names, because a lookup by a new string is slower than the read. They are never
-// released.
-struct Names {
-  nb::handle data_ptr = PyUnicode_InternFromString("data_ptr");
-  nb::handle dtype = PyUnicode_InternFromString("dtype");
-  nb::handle shape = PyUnicode_InternFromString("shape");
-  nb::handle stride = PyUnicode_InternFromString("stride");
-  nb::handle contiguous = PyUnicode_InternFromString("contiguous");
-};
-
-const Names& names() {
-  static const Names all;
-  return all;
-}
-
-// Matches `Matrix` in kernels/rows.cuh. The tensor's last axis holds the columns.
+// Matches `Matrix` in kernels/types.cuh. The tensor's last axis holds the columns.
 struct Matrix {
   std::uint64_t address = 0;
   std::int32_t stride = 0;
@@ -47,32 +34,12 @@ struct Matrix {
 
 // Returns nothing unless the rows are contiguous and evenly spaced.
 std::optional<Matrix> matrix_of(nb::handle tensor) {
-  const auto address = nb::cast<std::uint64_t>(tensor.attr(names().data_ptr)());
-  const auto shape = nb::borrow<nb::tuple>(tensor.attr(names().shape));
-  if (shape.size() == 0) {
-    return Matrix{address, 1, 1};
-  }
-  const auto strides = nb::borrow<nb::tuple>(tensor.attr(names().stride)());
-  const std::size_t last = shape.size() - 1;
-  const auto cols = nb::cast<std::int32_t>(shape[last]);
-
-  // The leading axes can be flattened if each stride spans the whole of the next axis.
-  bool is_matrix = cols == 1 || nb::cast<std::int64_t>(strides[last]) == 1;
-  std::int64_t rows = 1;
-  std::int64_t row_stride = cols;
-  for (std::size_t axis = last; axis-- > 0;) {
-    const auto size = nb::cast<std::int64_t>(shape[axis]);
-    if (size != 1) {
-      const auto stride = nb::cast<std::int64_t>(strides[axis]);
-      row_stride = rows == 1 ? stride : row_stride;
-      is_matrix = is_matrix && stride == rows * row_stride;
-      rows *= size;
-    }
-  }
-  if (!is_matrix || row_stride > std::numeric_limits<std::int32_t>::max()) {
+  const auto [rows, cols, stride, is_matrix] = torch_rows(tensor);
+  if (!is_matrix || std::max(stride, cols) > std::numeric_limits<std::int32_t>::max()) {
     return std::nullopt;
   }
-  return Matrix{address, static_cast<std::int32_t>(row_stride), cols};
+  return Matrix{torch_address(tensor), static_cast<std::int32_t>(stride),
+                static_cast<std::int32_t>(cols)};
 }
 
 // The arguments of one launch, laid out as the members of a struct.
@@ -108,9 +75,11 @@ class Arguments {
   void add_tensor(nb::handle tensor) {
     std::optional<Matrix> matrix = matrix_of(tensor);
     if (!matrix) {
-      matrix = matrix_of(copies_.emplace_back(tensor.attr(names().contiguous)()));
+      matrix = matrix_of(copies_.emplace_back(tensor.attr(torch_names().contiguous)()));
     }
-    const nb::object dtype = tensor.attr(names().dtype);
+    st::require(matrix.has_value(), st::Errc::internal, "spiraltorch.torch",
+                "a kernel's operand has rows that are too long");
+    const nb::object dtype = tensor.attr(torch_names().dtype);
     append(matrix.value_or(Matrix{}), dtype.ptr());
   }
 

@@ -1,18 +1,23 @@
 // The fused CPU kernels of spiraltorch.torch.nn, which checks the operands and allocates the
-// results. An operand is a PyTorch tensor of any shape and strides, whose last axis holds the
-// columns. Results are contiguous. Python passes each call struct as a tuple of its members, in
-// order.
+// results. A call has named arguments, which an operation in torch/_fused declares. An operand is a
+// PyTorch tensor of any shape and strides, whose last axis holds the columns. Results are
+// contiguous.
 #include "torch_layers.hpp"
 
 #include <algorithm>
 #include <bit>
+#include <cmath>
 #include <cstdint>
 #include <spiraltorch/runtime/layer_detail.hpp>
 #include <spiraltorch/runtime/parallel.hpp>
+#include <string>
+#include <string_view>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "bind.hpp"
+#include "torch_rows.hpp"
 
 namespace {
 namespace torch_layers {
@@ -24,206 +29,196 @@ using st::detail::pooling_layer_kernels;
 using st::detail::row_layer_kernels;
 using st::detail::Rows;
 
-// Cached attribute names, because a lookup by a new string is slower than the read. They are never
-// released.
-struct Names {
-  nb::handle data_ptr = PyUnicode_InternFromString("data_ptr");
-  nb::handle shape = PyUnicode_InternFromString("shape");
-  nb::handle stride = PyUnicode_InternFromString("stride");
-  nb::handle is_contiguous = PyUnicode_InternFromString("is_contiguous");
-  nb::handle contiguous = PyUnicode_InternFromString("contiguous");
-};
+st::detail::OpenMpParallel openmp = nullptr;  // PyTorch's, if any; guarded by the interpreter lock
 
-const Names& names() {
-  static const Names all;
-  return all;
-}
-
-double real(nb::handle x) { return nb::cast<double>(x); }
-std::int64_t integer(nb::handle x) { return nb::cast<std::int64_t>(x); }
-bool flag(nb::handle x) { return nb::cast<bool>(x); }
-
-// Reads the tensors of one call. It copies a tensor that a kernel cannot read in place, and keeps
-// the copy alive. None gives a null pointer.
-class Reader {
+// One call of a kernel. It copies a tensor that the kernel cannot read in place, and keeps the copy
+// alive. None gives a null pointer.
+class Call {
  public:
+  Call(int threads, const nb::dict& arguments) : threads_(threads) {
+    arguments_.reserve(arguments.size());
+    for (const auto& [name, value] : arguments) {
+      arguments_.emplace_back(nb::cast<std::string_view>(name), value);
+    }
+  }
+
+  [[nodiscard]] bool has(std::string_view name) const { return !at(name).is_none(); }
+  [[nodiscard]] bool flag(std::string_view name) const { return nb::cast<bool>(at(name)); }
+  [[nodiscard]] double real(std::string_view name) const { return nb::cast<double>(at(name)); }
+  [[nodiscard]] std::int64_t integer(std::string_view name) const {
+    return nb::cast<std::int64_t>(at(name));
+  }
+
   template <class T = float>
-  T* vector(nb::handle tensor) {
+  T* vector(std::string_view name) {
+    const nb::handle tensor = at(name);
     if (tensor.is_none()) {
       return nullptr;
     }
-    return address<T>(flag(tensor.attr(names().is_contiguous)()) ? tensor : copy(tensor));
+    const bool is_contiguous = nb::cast<bool>(tensor.attr(torch_names().is_contiguous)());
+    return address<T>(is_contiguous ? tensor : copy(tensor));
   }
 
   template <class T = float>
-  Rows<T> rows(nb::handle tensor) {
+  Rows<T> rows(std::string_view name) {
+    const nb::handle tensor = at(name);
     if (tensor.is_none()) {
       return {};
     }
-    const auto shape = nb::borrow<nb::tuple>(tensor.attr(names().shape));
-    const auto strides = nb::borrow<nb::tuple>(tensor.attr(names().stride)());
-    const std::size_t last = shape.size() - 1;
-    const std::int64_t cols = integer(shape[last]);
-
-    // The leading axes can be flattened if each stride spans the whole of the next axis.
-    Rows<T> found{nullptr, 1, cols, cols};
-    bool is_matrix = cols == 1 || integer(strides[last]) == 1;
-    for (std::size_t axis = last; axis-- > 0;) {
-      const std::int64_t size = integer(shape[axis]);
-      if (size != 1) {
-        const std::int64_t stride = integer(strides[axis]);
-        found.stride = found.rows == 1 ? stride : found.stride;
-        is_matrix = is_matrix && stride == found.rows * found.stride;
-        found.rows *= size;
-      }
-    }
-    found.data = address<T>(is_matrix ? tensor : copy(tensor));
-    found.stride = is_matrix ? found.stride : cols;
-    return found;
+    const auto [rows, cols, stride, is_matrix] = torch_rows(tensor);
+    return {address<T>(is_matrix ? tensor : copy(tensor)), rows, cols, is_matrix ? stride : cols};
   }
 
-  // Returns the last `cols` columns, which skips a time coordinate.
-  template <class T = float>
-  Rows<T> rows(nb::handle tensor, std::int64_t cols) {
-    return rows<T>(tensor).last(cols);
+  // Runs the kernel without the GIL, on as many threads as PyTorch uses.
+  template <class Kernel, class... Arguments>
+  auto run(Kernel kernel, const Arguments&... arguments) const {
+    const st::detail::OpenMpScope team(openmp);
+    const Unlock unlock;
+    const st::ScopedThreadCount count(std::min(threads_, 1024));
+    return kernel(arguments...);
   }
 
  private:
+  [[nodiscard]] nb::handle at(std::string_view name) const {
+    for (const auto& [key, value] : arguments_) {
+      if (key == name) {
+        return value;
+      }
+    }
+    throw nb::key_error(("the kernel's call lacks the argument " + std::string(name)).c_str());
+  }
+
   template <class T>
   static T* address(nb::handle tensor) {
-    const auto number = nb::cast<std::intptr_t>(tensor.attr(names().data_ptr)());
-    return reinterpret_cast<T*>(number);  // NOLINT(performance-no-int-to-ptr)
+    return reinterpret_cast<T*>(torch_address(tensor));  // NOLINT(performance-no-int-to-ptr)
   }
 
   nb::handle copy(nb::handle tensor) {
-    return copies_.emplace_back(tensor.attr(names().contiguous)());
+    return copies_.emplace_back(tensor.attr(torch_names().contiguous)());
   }
 
+  int threads_;
+  std::vector<std::pair<std::string_view, nb::handle>> arguments_;
   std::vector<nb::object> copies_;
 };
 
-st::detail::OpenMpParallel openmp = nullptr;  // PyTorch's, if any; guarded by the interpreter lock
-
-// Runs a kernel without the GIL, on as many threads as PyTorch uses.
-template <class Kernel, class... Arguments>
-auto run(int threads, Kernel kernel, const Arguments&... arguments) {
-  const st::detail::OpenMpScope team(openmp);
-  const Unlock unlock;
-  const st::ScopedThreadCount count(std::min(threads, 1024));
-  return kernel(arguments...);
+// Binds a function of a `Call` as the kernel that `run` in torch/_launch/calls.py finds by `name`.
+template <class Function>
+void def(nb::module_& m, const std::string& name, Function function) {
+  m.def(("_layer_" + name).c_str(), [function](int threads, const nb::dict& arguments) {
+    Call call(threads, arguments);
+    return function(call);
+  });
 }
 
 nb::tuple pair_of(const st::detail::ScalarGradients& found) {
   return nb::make_tuple(found.by_log_kappa, found.by_weight);
 }
 
-// Pointwise layers. The number of spatial coordinates is taken from `points`.
+// Pointwise layers. "space" may have a time, so its width is taken from `points`.
 
-st::detail::LiftCall lift_call(Reader& in, const nb::tuple& call, FloatRows points) {
-  return {in.rows(call[0], points.cols - 1),
-          real(call[1]),
-          flag(call[2]),
-          in.vector(call[3]),
-          in.vector(call[4]),
-          in.vector(call[5])};
+st::detail::LiftCall lift_call(Call& in, FloatRows points) {
+  return {.space = in.rows("space").last(points.cols - 1),
+          .kappa = in.real("kappa"),
+          .relu = in.flag("relu"),
+          .bias = in.vector("bias"),
+          .column = in.vector("column"),
+          .row = in.vector("row")};
 }
 
-st::detail::LayerNormCall layer_norm_call(Reader& in, const nb::tuple& call, FloatRows points) {
-  return {in.rows(call[0], points.cols - 1), real(call[1]), real(call[2]), in.vector(call[3]),
-          in.vector(call[4])};
+st::detail::LayerNormCall layer_norm_call(Call& in, FloatRows points) {
+  return {.space = in.rows("space").last(points.cols - 1),
+          .kappa = in.real("kappa"),
+          .eps = in.real("eps"),
+          .weight = in.vector("weight"),
+          .bias = in.vector("bias")};
 }
 
-st::detail::ExpmapCall expmap_call(Reader& in, const nb::tuple& call) {
-  return {in.rows(call[0]), real(call[1]), real(call[2]), real(call[3])};
+st::detail::ExpmapCall expmap_call(Call& in) {
+  return {.features = in.rows("features"),
+          .kappa = in.real("kappa"),
+          .max_norm = in.real("max_norm"),
+          .rim = in.real("rim")};
 }
 
-st::detail::AttentionCall attention_call(Reader& in, const nb::tuple& call) {
-  return {in.rows(call[0]), real(call[1]),    real(call[2]), real(call[3]),
-          integer(call[4]), integer(call[5]), flag(call[6])};
+// Only queries have a gain, and their time is negated for the Minkowski product.
+st::detail::AttentionCall attention_call(Call& in) {
+  const bool has_gain = in.has("gain");
+  const double gain = has_gain ? in.real("gain") : 1.0;
+  return {.space = in.rows("space"),
+          .kappa = in.real("kappa"),
+          .time_factor = has_gain ? -gain : 1.0,
+          .space_factor = gain,
+          .heads = in.integer("heads"),
+          .tokens = in.integer("tokens"),
+          .subtracts_first = in.flag("subtracts_first")};
 }
 
 void bind_lifts(nb::module_& m) {
-  m.def("_layer_use_openmp", [](std::uintptr_t address) {
-    openmp = std::bit_cast<st::detail::OpenMpParallel>(address);
+  def(m, "check", [](Call& in) {
+    return in.run(row_layer_kernels().are_on_hyperboloid, in.rows("points"), in.real("kappa"),
+                  in.real("tolerance"));
   });
-  m.def("_layer_check", [](int threads, nb::handle points, double kappa, double tolerance) {
-    Reader in;
-    return run(threads, row_layer_kernels().are_on_hyperboloid, in.rows(points), kappa, tolerance);
+  def(m, "largest_norm",
+      [](Call& in) { return in.run(row_layer_kernels().largest_norm, in.rows("rows")); });
+  def(m, "lift", [](Call& in) {
+    const FloatRows points = in.rows("points");
+    in.run(row_layer_kernels().lift, lift_call(in, points), points, in.rows("copy"));
   });
-  m.def("_layer_largest_norm", [](int threads, nb::handle x) {
-    Reader in;
-    return run(threads, row_layer_kernels().largest_norm, in.rows(x));
+  def(m, "lift_gradient", [](Call& in) {
+    const FloatRows grad_output = in.rows("grad_output");
+    const st::detail::LiftGradients out{.by_space = in.rows("grad_space"),
+                                        .by_bias = in.vector("grad_bias"),
+                                        .by_column = in.vector("grad_column"),
+                                        .by_row = in.vector("grad_row")};
+    return in.run(row_layer_kernels().lift_gradient, lift_call(in, grad_output), grad_output, out);
   });
-  m.def(
-      "_layer_lift",
-      [](int threads, const nb::tuple& call, nb::handle result, nb::handle copy) {
-        Reader in;
-        const FloatRows points = in.rows(result);
-        run(threads, row_layer_kernels().lift, lift_call(in, call, points), points, in.rows(copy));
-      },
-      "threads"_a, "call"_a, "result"_a, "copy"_a = nb::none());
-  m.def("_layer_lift_gradient", [](int threads, const nb::tuple& call, nb::handle arriving,
-                                   const nb::tuple& out) {
-    Reader in;
-    const FloatRows g = in.rows(arriving);
-    const st::detail::LiftGradients gradients{in.rows(out[0]), in.vector(out[1]), in.vector(out[2]),
-                                              in.vector(out[3])};
-    return run(threads, row_layer_kernels().lift_gradient, lift_call(in, call, g), g, gradients);
+  def(m, "layer_norm", [](Call& in) {
+    const FloatRows points = in.rows("points");
+    in.run(row_layer_kernels().layer_norm, layer_norm_call(in, points), points);
   });
-  m.def("_layer_layer_norm", [](int threads, const nb::tuple& call, nb::handle result) {
-    Reader in;
-    const FloatRows points = in.rows(result);
-    run(threads, row_layer_kernels().layer_norm, layer_norm_call(in, call, points), points);
+  def(m, "layer_norm_gradient", [](Call& in) {
+    const FloatRows grad_output = in.rows("grad_output");
+    return in.run(row_layer_kernels().layer_norm_gradient, layer_norm_call(in, grad_output),
+                  grad_output, in.rows("grad_space"), in.vector("grad_weight"),
+                  in.vector("grad_bias"));
   });
-  m.def("_layer_layer_norm_gradient",
-        [](int threads, const nb::tuple& call, nb::handle arriving, const nb::tuple& out) {
-          Reader in;
-          const FloatRows g = in.rows(arriving);
-          return run(threads, row_layer_kernels().layer_norm_gradient, layer_norm_call(in, call, g),
-                     g, in.rows(out[0]), in.vector(out[1]), in.vector(out[2]));
-        });
 }
 
 void bind_maps(nb::module_& m) {
-  m.def("_layer_expmap", [](int threads, const nb::tuple& call, nb::handle points) {
-    Reader in;
-    run(threads, row_layer_kernels().expmap, expmap_call(in, call), in.rows(points));
+  def(m, "expmap",
+      [](Call& in) { in.run(row_layer_kernels().expmap, expmap_call(in), in.rows("points")); });
+  def(m, "expmap_gradient", [](Call& in) {
+    return in.run(row_layer_kernels().expmap_gradient, expmap_call(in), in.rows("grad_output"),
+                  in.rows("grad_features"));
   });
-  m.def("_layer_expmap_gradient",
-        [](int threads, const nb::tuple& call, nb::handle arriving, nb::handle by_features) {
-          Reader in;
-          return run(threads, row_layer_kernels().expmap_gradient, expmap_call(in, call),
-                     in.rows(arriving), in.rows(by_features));
-        });
-  m.def("_layer_attention_rows", [](int threads, const nb::tuple& call, nb::handle result) {
-    Reader in;
-    run(threads, row_layer_kernels().attention_rows, attention_call(in, call), in.rows(result));
+  def(m, "attention_rows", [](Call& in) {
+    in.run(row_layer_kernels().attention_rows, attention_call(in), in.rows("result"));
   });
-  m.def("_layer_attention_rows_gradient",
-        [](int threads, const nb::tuple& call, nb::handle arriving, nb::handle by_space) {
-          Reader in;
-          return pair_of(run(threads, row_layer_kernels().attention_rows_gradient,
-                             attention_call(in, call), in.rows(arriving), in.rows(by_space)));
-        });
+  def(m, "attention_rows_gradient", [](Call& in) {
+    return pair_of(in.run(row_layer_kernels().attention_rows_gradient, attention_call(in),
+                          in.rows("grad_output"), in.rows("grad_space")));
+  });
 }
 
 // Layers of hyperplanes
 
-st::detail::HyperplaneCall hyperplane_call(Reader& in, const nb::tuple& call) {
-  return {real(call[0]),
-          static_cast<st::detail::RowMap>(integer(call[1])),
-          real(call[2]),
-          real(call[3]),
-          real(call[4]),
-          real(call[5]),
-          real(call[6]),
-          in.vector(call[7]),
-          in.vector<double>(call[8])};
+st::detail::HyperplaneCall hyperplane_call(Call& in) {
+  return {.kappa = in.real("kappa"),
+          .map = static_cast<st::detail::RowMap>(in.integer("map")),
+          .unit = in.real("unit"),
+          .limit = in.real("limit"),
+          .offset_unit = in.real("offset_unit"),
+          .gain = in.real("gain"),
+          .gain_power = in.real("gain_power"),
+          .offsets = in.vector("offset"),
+          .notes = in.vector<double>("saved")};
 }
 
 template <class T>
-st::detail::HyperplaneMatrices<T> hyperplane_matrices(Reader& in, const nb::tuple& matrices) {
-  return {in.rows<T>(matrices[0]), in.rows<T>(matrices[1]), in.rows<T>(matrices[2])};
+st::detail::HyperplaneMatrices<T> hyperplane_matrices(Call& in) {
+  return {
+      .x = in.rows<T>("x"), .normals = in.rows<T>("normals"), .products = in.rows<T>("products")};
 }
 
 template <class T>
@@ -236,183 +231,179 @@ const st::detail::LogitKernels<T>& logit_kernels() {
 }
 
 template <class T>
-bool logits(int threads, const nb::tuple& call, const nb::tuple& matrices, nb::handle result,
-            double limit) {
-  Reader in;
-  return run(threads, logit_kernels<T>().logits, hyperplane_call(in, call),
-             hyperplane_matrices<T>(in, matrices), in.rows(result), limit);
+bool logits(Call& in) {
+  return in.run(logit_kernels<T>().logits, hyperplane_call(in), hyperplane_matrices<T>(in),
+                in.rows("logits"), in.real("most"));
 }
 
 template <class T>
-double logits_gradient(int threads, const nb::tuple& call, const nb::tuple& matrices,
-                       nb::handle arriving, const nb::tuple& out) {
-  Reader in;
-  const st::detail::HyperplaneGradients<T> gradients{in.rows<T>(out[0]), in.rows<T>(out[1]),
-                                                     in.rows<T>(out[2]), in.vector(out[3])};
-  return run(threads, logit_kernels<T>().logits_gradient, hyperplane_call(in, call),
-             hyperplane_matrices<T>(in, matrices), in.rows(arriving), gradients);
+double logits_gradient(Call& in) {
+  const st::detail::HyperplaneGradients<T> out{.weighted = in.rows<T>("weighted"),
+                                               .by_x = in.rows<T>("grad_x"),
+                                               .by_normals = in.rows<T>("grad_normals"),
+                                               .by_offsets = in.vector("grad_offset")};
+  return in.run(logit_kernels<T>().logits_gradient, hyperplane_call(in), hyperplane_matrices<T>(in),
+                in.rows("grad_output"), out);
 }
 
-st::detail::BallPointCall ball_point_call(Reader& in, const nb::tuple& call) {
-  return {in.rows(call[0]), real(call[1]), real(call[2])};
+st::detail::BallPointCall ball_point_call(Call& in) {
+  return {.distances = in.rows("distances"), .kappa = in.real("kappa"), .rim = in.real("rim")};
 }
 
 void bind_hyperplanes(nb::module_& m) {
-  m.attr("_layer_hyperplane_notes") = st::detail::kHyperplaneNotes;
-  m.def("_layer_logits", logits<float>);
-  m.def("_layer_logits_gradient", logits_gradient<float>);
-  m.def("_layer_wide_logits", logits<double>);
-  m.def("_layer_wide_logits_gradient", logits_gradient<double>);
-  m.def("_layer_ball_point", [](int threads, const nb::tuple& call, nb::handle points) {
-    Reader in;
-    run(threads, hyperplane_layer_kernels().ball_point, ball_point_call(in, call), in.rows(points));
+  m.attr("_layer_hyperplane_saved") = st::detail::kHyperplaneNotes;
+  def(m, "logits", logits<float>);
+  def(m, "logits_gradient", logits_gradient<float>);
+  def(m, "wide_logits", logits<double>);
+  def(m, "wide_logits_gradient", logits_gradient<double>);
+  def(m, "ball_point", [](Call& in) {
+    in.run(hyperplane_layer_kernels().ball_point, ball_point_call(in), in.rows("points"));
   });
-  m.def("_layer_ball_point_gradient",
-        [](int threads, const nb::tuple& call, nb::handle arriving, nb::handle by_distances) {
-          Reader in;
-          return run(threads, hyperplane_layer_kernels().ball_point_gradient,
-                     ball_point_call(in, call), in.rows(arriving), in.rows(by_distances));
-        });
-  m.def("_layer_head", [](int threads, const nb::tuple& call, nb::handle products) {
-    Reader in;
-    const st::detail::HeadCall head{in.rows(call[0]), in.vector(call[1]), in.vector(call[2]),
-                                    real(call[3]),    flag(call[4]),      real(call[5])};
-    run(threads, hyperplane_layer_kernels().head, head, in.rows(products));
+  def(m, "ball_point_gradient", [](Call& in) {
+    return in.run(hyperplane_layer_kernels().ball_point_gradient, ball_point_call(in),
+                  in.rows("grad_output"), in.rows("grad_distances"));
+  });
+  def(m, "head", [](Call& in) {
+    const bool is_clipped = in.has("largest_radius");
+    const st::detail::HeadCall head{.features = in.rows("features"),
+                                    .shift = in.vector("shift"),
+                                    .scale = in.vector("scale"),
+                                    .unit = in.real("unit"),
+                                    .is_clipped = is_clipped,
+                                    .largest_radius = is_clipped ? in.real("largest_radius") : 0.0};
+    in.run(hyperplane_layer_kernels().head, head, in.rows("products"));
   });
 }
 
 // Layers that combine several points
 
-// Reads and rechecks a window's sizes, which a user may have assigned after construction.
-st::detail::WindowAxis window_axis(nb::handle axis) {
-  const st::detail::WindowAxis found{integer(axis[0]), integer(axis[1]), integer(axis[2]),
-                                     integer(axis[3]), integer(axis[4])};
-  st::require(
-      std::min({found.size, found.stride, found.dilation}) > 0 && found.padding >= 0,
-      st::Errc::invalid_value, "spiraltorch.torch",
-      "windows need a positive kernel_size, stride and dilation, and a padding of at least 0");
-  return found;
+// `axis` is the prefix of the arguments' names. torch/_fused/windows.py has checked the sizes.
+st::detail::WindowAxis window_axis(const Call& in, const std::string& axis) {
+  return {.length = in.integer(axis + "length"),
+          .size = in.integer(axis + "size"),
+          .stride = in.integer(axis + "stride"),
+          .padding = in.integer(axis + "padding"),
+          .dilation = in.integer(axis + "dilation")};
 }
 
-st::detail::WindowCall window_call(Reader& in, const nb::tuple& call) {
-  return {in.rows(call[0]), real(call[1]), {window_axis(call[2]), window_axis(call[3])}};
+st::detail::WindowCall window_call(Call& in, std::string_view points = "points") {
+  return {.points = in.rows(points),
+          .kappa = in.real("kappa"),
+          .axes = {window_axis(in, "y_"), window_axis(in, "x_")}};
 }
 
-st::detail::BatchNormCall batch_norm_call(Reader& in, const nb::tuple& call) {
-  return {in.rows(call[0]),          real(call[1]), real(call[2]),
-          in.vector(call[3]),        real(call[4]), flag(call[5]),
-          in.vector<double>(call[6])};
+st::detail::BatchNormCall batch_norm_call(Call& in) {
+  return {.points = in.rows("points"),
+          .kappa = in.real("kappa"),
+          .weight = in.real("weight"),
+          .bias = in.vector("bias"),
+          .eps = in.real("eps"),
+          .is_training = in.flag("is_training"),
+          .notes = in.vector<double>("saved")};
 }
 
-st::detail::ResidualCall residual_call(Reader& in, const nb::tuple& call) {
-  return {in.rows(call[0]).space(),
-          in.rows(call[1]).space(),
-          real(call[2]),
-          real(call[3]),
-          real(call[4]),
-          flag(call[5])};
+// A centroid takes the weight's magnitude.
+st::detail::ResidualCall residual_call(Call& in) {
+  const bool is_centroid = in.flag("is_centroid");
+  return {.x = in.rows("x").space(),
+          .y = in.rows("y").space(),
+          .kappa = in.real("kappa"),
+          .weight = is_centroid ? std::abs(in.real("weight")) : in.real("weight"),
+          .scale = in.real("scale"),
+          .is_centroid = is_centroid};
 }
 
 void bind_windows(nb::module_& m) {
-  m.def(
-      "_layer_centroids",
-      [](int threads, const nb::tuple& call, nb::handle result, nb::handle weights) {
-        Reader in;
-        run(threads, pooling_layer_kernels().centroids, window_call(in, call), in.vector(weights),
-            in.rows(result));
-      },
-      "threads"_a, "call"_a, "result"_a, "weights"_a.none());
-  m.def("_layer_centroids_gradient", [](int threads, const nb::tuple& call, nb::handle arriving,
-                                        const nb::tuple& others) {
-    Reader in;
-    return run(threads, pooling_layer_kernels().centroids_gradient, window_call(in, call),
-               in.vector(others[0]), in.rows(arriving), in.rows(others[1]), in.vector(others[2]));
+  def(m, "centroids", [](Call& in) {
+    in.run(pooling_layer_kernels().centroids, window_call(in), in.vector("weights"),
+           in.rows("result"));
   });
-  m.def("_layer_split", [](int threads, const nb::tuple& call, nb::handle space, nb::handle times) {
-    Reader in;
-    run(threads, pooling_layer_kernels().split, window_call(in, call), in.rows(space),
-        in.vector(times));
+  def(m, "centroids_gradient", [](Call& in) {
+    return in.run(pooling_layer_kernels().centroids_gradient, window_call(in), in.vector("weights"),
+                  in.rows("grad_output"), in.rows("grad_points"), in.vector("grad_weights"));
   });
-  m.def("_layer_is_split",
-        [](int threads, const nb::tuple& call, nb::handle space, nb::handle times) {
-          Reader in;
-          return run(threads, pooling_layer_kernels().is_split, window_call(in, call),
-                     in.rows(space), in.vector(times));
-        });
-  m.def("_layer_split_gradient", [](int threads, const nb::tuple& call, const nb::tuple& others) {
-    Reader in;
-    return run(threads, pooling_layer_kernels().split_gradient, window_call(in, call),
-               in.vector(others[0]), in.vector(others[1]), in.rows(others[2]), in.rows(others[3]));
+  def(m, "split", [](Call& in) {
+    in.run(pooling_layer_kernels().split, window_call(in), in.rows("space"), in.vector("times"));
+  });
+  def(m, "is_split", [](Call& in) {
+    return in.run(pooling_layer_kernels().is_split, window_call(in), in.rows("space"),
+                  in.vector("times"));
+  });
+  def(m, "split_gradient", [](Call& in) {
+    return in.run(pooling_layer_kernels().split_gradient, window_call(in, "space"),
+                  in.vector("times"), in.vector("grad_times"), in.rows("grad_space"),
+                  in.rows("grad_points"));
   });
 }
 
 void bind_combinations(nb::module_& m) {
-  m.attr("_layer_batch_norm_notes") = st::detail::kBatchNormNotes;
-  m.def("_layer_batch_norm",
-        [](int threads, const nb::tuple& call, const nb::tuple& running, nb::handle result) {
-          Reader in;
-          const st::detail::RunningStatistics statistics{in.vector(running[0]),
-                                                         in.vector(running[1]), real(running[2])};
-          run(threads, pooling_layer_kernels().batch_norm, batch_norm_call(in, call), statistics,
-              in.rows(result));
-        });
-  m.def("_layer_batch_norm_gradient", [](int threads, const nb::tuple& call, nb::handle arriving,
-                                         nb::handle by_points, nb::handle by_bias) {
-    Reader in;
-    return pair_of(run(threads, pooling_layer_kernels().batch_norm_gradient,
-                       batch_norm_call(in, call), in.rows(arriving), in.rows(by_points),
-                       in.vector(by_bias)));
+  m.attr("_layer_batch_norm_saved") = st::detail::kBatchNormNotes;
+  def(m, "batch_norm", [](Call& in) {
+    const st::detail::RunningStatistics running{.mean = in.vector("running_mean"),
+                                                .variance = in.vector("running_variance"),
+                                                .momentum = in.real("momentum")};
+    in.run(pooling_layer_kernels().batch_norm, batch_norm_call(in), running, in.rows("result"));
   });
-  m.def("_layer_residual", [](int threads, const nb::tuple& call, nb::handle points) {
-    Reader in;
-    run(threads, pooling_layer_kernels().residual, residual_call(in, call), in.rows(points));
+  def(m, "batch_norm_gradient", [](Call& in) {
+    return pair_of(in.run(pooling_layer_kernels().batch_norm_gradient, batch_norm_call(in),
+                          in.rows("grad_output"), in.rows("grad_points"), in.vector("grad_bias")));
   });
-  m.def("_layer_residual_gradient", [](int threads, const nb::tuple& call, nb::handle arriving,
-                                       nb::handle by_x, nb::handle by_y) {
-    Reader in;
-    return pair_of(run(threads, pooling_layer_kernels().residual_gradient, residual_call(in, call),
-                       in.rows(arriving), in.rows(by_x), in.rows(by_y)));
+  def(m, "residual", [](Call& in) {
+    in.run(pooling_layer_kernels().residual, residual_call(in), in.rows("points"));
   });
-  m.def("_layer_normalize", [](int threads, nb::handle sums, double kappa, nb::handle points) {
-    Reader in;
-    run(threads, pooling_layer_kernels().normalize, in.rows(sums), kappa, in.rows(points));
+  def(m, "residual_gradient", [](Call& in) {
+    auto found = in.run(pooling_layer_kernels().residual_gradient, residual_call(in),
+                        in.rows("grad_output"), in.rows("grad_x"), in.rows("grad_y"));
+    if (in.flag("is_centroid") && in.real("weight") < 0) {
+      found.by_weight = -found.by_weight;
+    }
+    return pair_of(found);
   });
-  m.def("_layer_normalize_gradient",
-        [](int threads, nb::handle sums, double kappa, nb::handle arriving, nb::handle by_sums) {
-          Reader in;
-          return run(threads, pooling_layer_kernels().normalize_gradient, in.rows(sums), kappa,
-                     in.rows(arriving), in.rows(by_sums));
-        });
+  def(m, "normalize", [](Call& in) {
+    in.run(pooling_layer_kernels().normalize, in.rows("totals"), in.real("kappa"),
+           in.rows("points"));
+  });
+  def(m, "normalize_gradient", [](Call& in) {
+    return in.run(pooling_layer_kernels().normalize_gradient, in.rows("totals"), in.real("kappa"),
+                  in.rows("grad_output"), in.rows("grad_totals"));
+  });
 }
 
 // Training tables of points
 
-st::detail::ConeCall cone_call(Reader& in, const nb::tuple& call) {
-  const double rim = real(call[4]);
-  const auto rows = [&](nb::handle points) {
-    return rim == 0 ? in.rows(points).space() : in.rows(points);
+st::detail::ConeCall cone_call(Call& in) {
+  const double rim = in.real("rim");
+  const auto rows = [&](std::string_view name) {
+    return rim == 0 ? in.rows(name).space() : in.rows(name);
   };
-  return {rows(call[0]), rows(call[1]), real(call[2]), real(call[3]), rim};
+  return {.parents = rows("parents"),
+          .children = rows("children"),
+          .kappa = in.real("kappa"),
+          .aperture = in.real("aperture"),
+          .rim = rim};
 }
 
 void bind_embeddings(nb::module_& m) {
-  m.def("_layer_cone", [](int threads, const nb::tuple& call, nb::handle energies) {
-    Reader in;
-    run(threads, embedding_layer_kernels().cone, cone_call(in, call), in.vector(energies));
+  def(m, "cone", [](Call& in) {
+    in.run(embedding_layer_kernels().cone, cone_call(in), in.vector("energies"));
   });
-  m.def("_layer_cone_gradient", [](int threads, const nb::tuple& call, nb::handle arriving,
-                                   nb::handle by_parents, nb::handle by_children) {
-    Reader in;
-    return run(threads, embedding_layer_kernels().cone_gradient, cone_call(in, call),
-               in.vector(arriving), in.rows(by_parents), in.rows(by_children));
+  def(m, "cone_gradient", [](Call& in) {
+    return in.run(embedding_layer_kernels().cone_gradient, cone_call(in), in.vector("grad_output"),
+                  in.rows("grad_parents"), in.rows("grad_children"));
   });
-  m.def("_layer_adam_step", [](int threads, const nb::tuple& call) {
-    Reader in;
-    const st::detail::AdamCall step{in.rows(call[0]),   in.rows(call[1]),   in.rows(call[2]),
-                                    in.vector(call[3]), in.vector(call[4]), real(call[5]),
-                                    real(call[6]),      real(call[7]),      real(call[8]),
-                                    real(call[9]),      real(call[10])};
-    run(threads, embedding_layer_kernels().adam_step, step);
+  def(m, "adam_step", [](Call& in) {
+    const st::detail::AdamCall step{.points = in.rows("points"),
+                                    .gradient = in.rows("gradient"),
+                                    .mean = in.rows("mean"),
+                                    .squares = in.vector("squares"),
+                                    .largest = in.vector("largest"),
+                                    .kappa = in.real("kappa"),
+                                    .rate = in.real("rate"),
+                                    .eps = in.real("eps"),
+                                    .beta1 = in.real("beta1"),
+                                    .beta2 = in.real("beta2"),
+                                    .weight_decay = in.real("weight_decay")};
+    in.run(embedding_layer_kernels().adam_step, step);
   });
 }
 
@@ -420,6 +411,9 @@ void bind_embeddings(nb::module_& m) {
 }  // namespace
 
 void bind_torch_layers(nb::module_& m) {
+  m.def("_layer_use_openmp", [](std::uintptr_t address) {
+    torch_layers::openmp = std::bit_cast<st::detail::OpenMpParallel>(address);
+  });
   torch_layers::bind_lifts(m);
   torch_layers::bind_maps(m);
   torch_layers::bind_hyperplanes(m);

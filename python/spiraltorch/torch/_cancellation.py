@@ -11,7 +11,7 @@ from torch import Tensor
 from torch.nn import functional
 
 from ._elementary import SQUARE_UNIT, asinh_of, dot, norm, scaled_squares
-from ._modes import is_exporting
+from ._internals import is_exporting
 
 # The inverse spacings of the grids to which slices of coordinates are rounded. Inner products of
 # such slices are exact. In float32 they can be inexact only beyond 256 coordinates, and only if all

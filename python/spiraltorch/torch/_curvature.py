@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 import torch
-from torch.autograd import forward_ad
-from torch.utils._python_dispatch import _disable_current_modes
 
 from .. import _bridge
-from ._modes import is_eager, is_exporting
+from . import _internals
+from ._internals import is_exporting, version_of
+from ._modes import is_eager
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -36,7 +36,7 @@ def filled(like: torch.Tensor, value: float) -> torch.Tensor:
     """Returns a tensor filled with `value`, which `constant` can read without waiting for a GPU."""
     out = torch.full_like(like, value)
     if out.is_cuda and not out.is_inference():
-        out.__dict__["_cached"] = (out._version, out.data_ptr()), value
+        out.__dict__["_cached"] = (version_of(out), out.data_ptr()), value
     return out
 
 
@@ -45,14 +45,17 @@ def constant(x: float | torch.Tensor) -> float | None:
     GPU."""
     if not isinstance(x, torch.Tensor):
         return x
-    if not is_eager() or forward_ad._current_level >= 0 or x.is_meta:
+    if not is_eager() or _internals.is_forward_mode() or x.is_meta:
         return None
     if not x.is_cuda:
         return None if x.requires_grad and torch.is_grad_enabled() else float(x.item())
     if x.requires_grad or x.is_inference():
         x.__dict__.pop("_cached", None)  # fused optimisers do not increment the version counter
         return None
-    stamp, (cached_at, value) = (x._version, x.data_ptr()), x.__dict__.get("_cached", (None, None))
+    stamp, (cached_at, value) = (
+        (version_of(x), x.data_ptr()),
+        x.__dict__.get("_cached", (None, None)),
+    )
     if cached_at != stamp and isinstance(x, CurvatureParameter):
         cached_at, value = x.__dict__["_cached"] = stamp, x.item()
     return value if cached_at == stamp else None
@@ -71,7 +74,7 @@ def _at_export(buffer: torch.Tensor, like: torch.Tensor) -> torch.Tensor:
     is not constant there: loading a state into the program changes it."""
     if torch.compiler.is_dynamo_compiling() or type(buffer) is not torch.Tensor or buffer.is_meta:
         return buffer
-    with _disable_current_modes():
+    with _internals.without_dispatch_modes():
         value = buffer.item()
     return torch.full_like(like, value)
 

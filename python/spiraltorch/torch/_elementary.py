@@ -12,10 +12,11 @@ from typing import Any
 
 import torch
 from torch import Tensor
-from torch.autograd import forward_ad
 from torch.compiler import is_compiling
 
-from ._modes import is_eager, is_exporting, is_portable, is_transforming, without_autocast
+from . import _internals
+from ._internals import is_exporting
+from ._modes import is_eager, is_portable, is_transforming, without_autocast
 
 # Exported graphs multiply coordinates by this factor before squaring them. A squared time
 # coordinate is then a normal float16 number from the origin to radius 9.7.
@@ -62,7 +63,12 @@ def norm(x: Tensor) -> Tensor:
     derivatives at 0 are not NaN."""
     if is_transforming():
         return norm_of_square(dot(x, x))
-    if x.requires_grad and torch.is_grad_enabled() and is_eager() and forward_ad._current_level < 0:
+    if (
+        x.requires_grad
+        and torch.is_grad_enabled()
+        and is_eager()
+        and not _internals.is_forward_mode()
+    ):
         recorded: Tensor = _Norm.apply(x)
         return recorded
     result: Tensor = torch.linalg.vector_norm(x, dim=-1, keepdim=True)

@@ -26,7 +26,8 @@ from ._elementary import (
     norm_of_square,
     sinh,
 )
-from ._modes import is_eager, is_exporting, is_portable
+from ._internals import is_exporting
+from ._modes import is_eager, is_portable
 from ._recomputation import with_second_derivative
 
 if TYPE_CHECKING:

@@ -16,8 +16,10 @@ from .._core import (  # type: ignore[attr-defined]
     _torch_backward,
     _torch_forward,
 )
+from . import _internals
 from ._curvature_gradient import curvature_gradient, radial_parts
 from ._formulas import by_formula
+from ._internals import version_of
 from ._native import call, dense, gpu_of
 from ._operands import layout_of
 from ._recomputation import gradients_by_formula, needs_formula
@@ -152,7 +154,7 @@ class _Apply(torch.autograd.Function):
         result = evaluate(operation, given)
         # The result is not a saved tensor, so the caller may modify it. It is then recomputed.
         is_kept = ctx.needs_input_grad[1] or _is_faster_with_result(operation[0], given[0])
-        ctx.result = (result.detach(), result._version) if is_kept else None
+        ctx.result = (result.detach(), version_of(result)) if is_kept else None
         return result
 
     @staticmethod
@@ -160,7 +162,7 @@ class _Apply(torch.autograd.Function):
         operation, curvature = ctx.call
         saved, wanted = ctx.saved_tensors, ctx.needs_input_grad[2:]
         operands, given = saved[: len(wanted)], saved[-len(wanted) :]
-        if forward_ad._current_level >= 0:
+        if _internals.is_forward_mode():
             _refuse_tangents(operation[0], "gradient", grad_output)
 
         (result, version), ctx.result = ctx.result or (None, 0), None
@@ -173,16 +175,14 @@ class _Apply(torch.autograd.Function):
 
         if operation[3] is not None:  # hooks may have changed the operands' strides
             given = [x.contiguous() for x in given]
-        result = result if result is not None and result._version == version else None
+        result = result if result is not None and version_of(result) == version else None
         if not ctx.needs_input_grad[1]:
             return None, None, *gradients(operation, given, wanted, grad_output, result)
         slope, *found = _with_curvature_gradient(operation, given, wanted, grad_output, result)
         return None, torch.full_like(curvature, slope), *found
 
 
-# Skips the `torch.func` wrapper of `apply`, which is never needed here and costs as much as a small
-# kernel.
-_record = super(torch.autograd.Function, _Apply).apply  # type: ignore[attr-defined,unused-ignore]
+_record = _internals.recorder_of(_Apply)
 
 
 def apply(
@@ -193,7 +193,7 @@ def apply(
     operands: Sequence[torch.Tensor],
 ) -> torch.Tensor:
     """Applies an operation of the core, through autograd if PyTorch records it."""
-    if forward_ad._current_level >= 0:
+    if _internals.is_forward_mode():
         _refuse_tangents(name, "operand", *operands)
         _refuse_tangents(name, "curvature", curvature)
     value = curvature.item() if isinstance(curvature, torch.Tensor) else curvature

@@ -13,6 +13,8 @@ from typing import Any
 import torch
 from torch import Tensor
 
+from ._internals import version_of
+
 
 def is_stored(x: Tensor | None) -> bool:
     """Whether transformers has read this tensor from a file, or is going to."""
@@ -46,7 +48,9 @@ class Loadable(torch.nn.Module):
         """Initialises only the tensors not yet written, by `reset_parameters` on a shallow copy."""
 
         def is_unwritten(x: Tensor | None) -> bool:
-            return x is not None and not (x.is_meta or is_stored(x) or version_of(x))
+            if x is None or x.is_meta or is_stored(x):
+                return False
+            return x.is_inference() or version_of(x) == 0
 
         def shared(tensors: dict[str, Any]) -> dict[str, Any]:
             return {
@@ -60,8 +64,3 @@ class Loadable(torch.nn.Module):
             twin.__dict__.update(self.__dict__)
             twin._parameters, twin._buffers = shared(self._parameters), shared(self._buffers)
             twin.reset_parameters()
-
-
-def version_of(x: Tensor) -> int:
-    """Returns the version counter of x, which counts in-place changes; 0 for inference tensors."""
-    return 0 if x.is_inference() else x._version

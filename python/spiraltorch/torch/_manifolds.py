@@ -11,11 +11,11 @@ import torch
 from .. import _bridge, _core
 from .._flags import check_flags
 from ._formulas import LEAST_NORM
-from ._functional_calls import wrap_functional_calls
 from ._mix_ups import is_native_manifold, refuse_native
 from ._operands import checked
 from ._operations import Rim, matvec, operate
 from ._stored_curvature import StoredCurvature
+from ._wrappers import wrap_for_manifolds
 
 
 class Manifold(StoredCurvature):
@@ -35,7 +35,7 @@ class Manifold(StoredCurvature):
 
     def __init__(self, curvature: float | torch.Tensor = -1.0, *, learnable: bool = False) -> None:
         check_flags(type(self), learnable=learnable)
-        wrap_functional_calls()
+        wrap_for_manifolds()
         self._set_up_manifold(curvature, learnable)
 
     def _set_up_manifold(self, curvature: float | torch.Tensor, learnable: bool) -> None:

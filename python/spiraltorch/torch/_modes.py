@@ -10,22 +10,18 @@ from __future__ import annotations
 
 import contextlib
 import warnings
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import torch
-from torch._C import _are_functorch_transforms_active
 from torch.compiler import is_compiling
 
-if TYPE_CHECKING:
-    from collections.abc import Callable
+from . import _internals
+from ._internals import is_exporting
 
-# In older versions, `torch.compiler.is_exporting()` is also True under `torch.compile`.
-_HAS_EXACT_IS_EXPORTING = torch.__version__ >= "2.13"
 _HAS_SUPPORTED_COMPILER = torch.__version__ >= "2.9"
 
 # PyTorch is removing TorchScript, so each of its names may be missing.
 _JIT = getattr(torch, "jit", None)
-_is_tracing: Callable[[], bool] = getattr(torch._C, "_is_tracing", lambda: False)
 ScriptModule: Any = getattr(_JIT, "ScriptModule", ())
 jit_export: Any = getattr(_JIT, "export", lambda method: method)
 jit_ignore: Any = getattr(_JIT, "ignore", lambda method: method)
@@ -38,14 +34,7 @@ if _tracer_warning := getattr(_JIT, "TracerWarning", None):
 
 def is_tracing() -> bool:
     """Whether `torch.jit.trace` records this call, in which sizes are tensors."""
-    return not is_compiling() and _is_tracing()
-
-
-def is_exporting() -> bool:
-    """Whether `torch.export` records this call, on its own or for the ONNX exporter."""
-    if _HAS_EXACT_IS_EXPORTING:
-        return bool(torch.compiler.is_exporting())
-    return bool(getattr(torch.compiler, "_is_exporting_flag", False))
+    return not is_compiling() and _internals.is_tracing()
 
 
 def is_exporting_to_onnx() -> bool:
@@ -57,7 +46,7 @@ def is_transforming() -> bool:
     """Whether this call is inside a transformation of `torch.func`."""
     if not _HAS_SUPPORTED_COMPILER and is_compiling():
         return False
-    return bool(_are_functorch_transforms_active())
+    return bool(_internals.are_transforms_active())
 
 
 def is_portable() -> bool:
@@ -65,12 +54,12 @@ def is_portable() -> bool:
     operations."""
     if is_compiling():  # also True during an export
         return is_exporting() or is_transforming()
-    return bool(_is_tracing() or _are_functorch_transforms_active())
+    return bool(_internals.is_tracing() or _internals.are_transforms_active())
 
 
 def is_eager() -> bool:
     """Whether operations run as they are called, on tensors whose values can be read."""
-    return not (is_compiling() or _is_tracing() or _are_functorch_transforms_active())
+    return not (is_compiling() or _internals.is_tracing() or _internals.are_transforms_active())
 
 
 def specialized(number: float) -> float:
@@ -84,6 +73,26 @@ def specialized(number: float) -> float:
     return float(torch.fx.experimental.symbolic_shapes.guard_scalar(number))
 
 
+def is_by_hand() -> bool:
+    """Whether a formula may use steps with hand-written backward passes. They save calls and passes
+    over memory where no kernel applies, as in float64."""
+    return not is_portable() and not _internals.is_forward_mode()
+
+
+def is_capturing() -> bool:
+    """Whether a CUDA graph records the current stream."""
+    return bool(torch.cuda.is_initialized() and torch.cuda.is_current_stream_capturing())
+
+
+def autocast_type(x: torch.Tensor) -> torch.dtype | None:
+    """Returns the half-precision type of autocast on the device of x, or None if that is off."""
+    if not (is_compiling() or _internals.is_any_autocast_enabled()) or x.is_meta:
+        return None
+    kind = x.device.type
+    dtype = torch.get_autocast_dtype(kind) if torch.is_autocast_enabled(kind) else None
+    return dtype if dtype in (torch.float16, torch.bfloat16) else None
+
+
 def function_output(x: torch.Tensor) -> torch.Tensor:
     """Returns a tensor that was changed in place, as the output of an autograd function.
 
@@ -94,7 +103,7 @@ def function_output(x: torch.Tensor) -> torch.Tensor:
 
 def without_autocast(x: torch.Tensor) -> Any:
     """A context in which products keep the type of their operands."""
-    is_off = not (is_compiling() or x.is_mps or torch._C._is_any_autocast_enabled())
+    is_off = not (is_compiling() or x.is_mps or _internals.is_any_autocast_enabled())
     if x.is_meta or is_off:
         return contextlib.nullcontext()
     return torch.autocast(x.device.type, enabled=False)

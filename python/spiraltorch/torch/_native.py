@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 import torch
 
 from .._core import _bridge_call  # type: ignore[attr-defined]
+from . import _internals
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
 
 def _capsule(x: torch.Tensor) -> Any:
     """A bare DLPack capsule, which avoids the protocol's device and stream queries."""
-    if x.is_neg() or x._is_zerotensor():  # lazy negation and zero flags, which a capsule would lose
+    if x.is_neg() or _internals.is_zero_tensor(x):  # a capsule would lose these lazy flags
         x = x.clone()
     return torch.to_dlpack(x.detach() if x.requires_grad else x)
 
@@ -39,7 +40,7 @@ def call(
             None if x is None else torch.from_dlpack(x) for x in _bridge_call(function, capsules)
         ]
     device = matrices[0].device
-    stream = torch._C._cuda_getCurrentRawStream(device.index)
+    stream = _internals.current_stream(device.index)
     results: list[Any] = _bridge_call(function, capsules, stream, _allocator(device))
     return results
 
@@ -55,10 +56,10 @@ def gpu_of(x: torch.Tensor) -> tuple[int, int, int, Any] | None:
     if not x.is_cuda:
         return None
     device = x.device
-    stream = torch._C._cuda_getCurrentRawStream(device.index)
+    stream = _internals.current_stream(device.index)
     return *_dlpack_device(device), stream, _allocator(device)
 
 
 def dense(x: torch.Tensor) -> torch.Tensor:
     """Returns x as the core reads it: contiguous, with lazy negation and zeros materialised."""
-    return (x.clone() if x.is_neg() or x._is_zerotensor() else x).contiguous()
+    return (x.clone() if x.is_neg() or _internals.is_zero_tensor(x) else x).contiguous()

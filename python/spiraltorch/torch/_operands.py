@@ -12,7 +12,7 @@ import torch
 from .. import _bridge
 from .._core import DeviceError, DTypeError, InvalidArgument
 from ._mix_ups import not_a_tensor
-from ._modes import is_eager
+from ._modes import is_capturing, is_eager
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -44,9 +44,7 @@ def checked(name: str, x: Any) -> torch.Tensor:
 
 def can_wait_for(x: torch.Tensor) -> bool:
     """Whether a branch may depend on the values of x, if need be by waiting for a GPU."""
-    if not is_eager() or x.is_meta:
-        return False
-    return not (torch.cuda.is_initialized() and torch.cuda.is_current_stream_capturing())
+    return is_eager() and not x.is_meta and not is_capturing()
 
 
 def misfit(name: str, shapes: Sequence[Sequence[int]]) -> InvalidArgument:

@@ -6,9 +6,9 @@ import functools
 from typing import Any
 
 import torch
-from torch.autograd import forward_ad
 
 from .._core import DeviceError
+from . import _internals
 from ._curvature import constant, rescaled
 from ._formulas import by_formula
 from ._functions import HAS_CUSTOM_OPS, apply, is_compiling
@@ -166,7 +166,7 @@ def _prefers_product(rim: Rim, curvature: Any, operands: list[torch.Tensor]) -> 
 
 def _has_float64_kernel(name: str) -> bool:
     """Returns whether the ball has a float64 CPU kernel for this call. Forward mode has none."""
-    return name not in ("dist_matrix", "to_lorentz") and forward_ad._current_level < 0
+    return name not in ("dist_matrix", "to_lorentz") and not _internals.is_forward_mode()
 
 
 def matvec(rim: Rim, curvature: float | torch.Tensor, m: Any, x: Any) -> torch.Tensor:
@@ -177,7 +177,7 @@ def matvec(rim: Rim, curvature: float | torch.Tensor, m: Any, x: Any) -> torch.T
     if m.dtype is not x.dtype:
         m, x = m.double(), x.double()
     v = operate("logmap0", rim, curvature, x)
-    if torch._C._is_any_autocast_enabled():  # half precision cannot resolve the boundary
+    if _internals.is_any_autocast_enabled():  # half precision cannot resolve the boundary
         with torch.autocast(x.device.type, enabled=False):
             return operate("expmap0", rim, curvature, _product(m, v))
     return operate("expmap0", rim, curvature, _product(m, v))

@@ -11,8 +11,8 @@ from .._core import InvalidArgument, Unsupported, _torch_step  # type: ignore[at
 from .._flags import check_flags
 from .._warnings import ModelWarning, warn
 from ._curvature import CurvatureParameter, constant
-from ._fused.operation import has_kernel, run
-from ._launch.gpu import fits_a_launch, has_gpu_kernel, is_beside, kappa_from
+from ._launch.calls import has_kernel, run
+from ._launch.gpu import fits_a_launch, is_beside, kappa_from
 from ._manifolds import PoincareBall
 from ._native import dense, gpu_of
 from ._operands import checked
@@ -224,18 +224,23 @@ def _adam_on_hyperboloid(
         return False
     if not (x.ndim and x.shape[-1] > 1):
         return False
-    is_on_gpu = has_gpu_kernel(gradient) and fits_a_launch(x)
-    if not ((is_on_gpu or has_kernel(gradient)) and _fit_a_kernel(x, moments)):
+    if not (has_kernel(gradient) and _fit_a_kernel(x, moments)):
+        return False
+    if x.is_cuda and not fits_a_launch(x):
         return False
 
     source: Any = manifold._curvature()
     curvature, *numbers = map(constant, (source, *rule))
-    is_on_device = curvature is None and is_on_gpu and is_beside(source, x)
+    is_on_device = curvature is None and x.is_cuda and is_beside(source, x)
     if None in numbers or not (is_on_device or (curvature is not None and curvature < 0)):
         return False
     kappa = kappa_from(source, sign=-1.0) if curvature is None else -float(curvature)
-    largest = moments[2] if len(moments) > 2 else None
-    run("adam_step", (x, gradient, *moments[:2], largest, kappa, *numbers), on=x)
+    rate, eps, beta1, beta2, weight_decay = (float(number or 0) for number in numbers)
+    run(
+        "adam_step", x, points=x, gradient=gradient, mean=moments[0], squares=moments[1],
+        largest=moments[2] if len(moments) > 2 else None, kappa=kappa,
+        rate=rate, eps=eps, beta1=beta1, beta2=beta2, weight_decay=weight_decay,
+    )  # fmt: skip
     torch.autograd.graph.increment_version(x)
     return True
 

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any
 
 import torch
 from torch import Tensor
-from torch.autograd import forward_ad
 
+from . import _internals
 from ._modes import is_eager
 
 if TYPE_CHECKING:
@@ -24,7 +24,7 @@ def needs_formula(grad_output: Tensor) -> bool:
     Jacobian. Batched gradients have no storage for a kernel and allow no in-place operations."""
     if torch.compiler.is_compiling():
         return False
-    return bool(torch.is_grad_enabled() or not torch._C._has_storage(grad_output))
+    return bool(torch.is_grad_enabled() or not _internals.has_storage(grad_output))
 
 
 def _alias(x: Tensor) -> Tensor:
@@ -100,7 +100,7 @@ def with_second_derivative(
 ) -> Tensor:
     """Adds a second derivative to `result`, which comes from a PyTorch operation that has only a
     first derivative. The value of `result` must be `formula(*inputs)`."""
-    if not (result.requires_grad and is_eager()) or forward_ad._current_level >= 0:
+    if not (result.requires_grad and is_eager()) or _internals.is_forward_mode():
         return result
     wrapped: Tensor = _SecondDerivative.apply(result, formula, *inputs)
     return wrapped

@@ -8,13 +8,14 @@ from __future__ import annotations
 from typing import Any
 
 import torch
-from torch import Tensor
 from torch.nn.modules.module import register_module_parameter_registration_hook
 
 from .._warnings import ModelWarning, warn
+from . import _internals
 from ._curvature import CurvatureParameter
 from ._loading import Loadable, is_stored
-from ._parameters import KEPT_MODULES, ManifoldParameter
+from ._parameters import ManifoldParameter
+from ._wrappers import KEPT_MODULES
 
 
 def _replacement(module: torch.nn.Module, name: str, new: torch.nn.Parameter) -> Any:
@@ -41,7 +42,7 @@ def _replacement(module: torch.nn.Module, name: str, new: torch.nn.Parameter) ->
     # Points stay on their manifold, and a fixed curvature stays fixed.
     is_special = isinstance(old, ManifoldParameter | CurvatureParameter)
     if is_loading and is_special and type(new) is torch.nn.Parameter:
-        kept = Tensor._make_subclass(type(old), new.detach(), old.requires_grad)
+        kept = _internals.make_subclass(type(old), new.detach(), old.requires_grad)
         kept.__dict__.update(old.__dict__ | new.__dict__)
         kept.__dict__.pop("_cached", None)
         return kept

@@ -13,11 +13,12 @@ from torch.utils.weak import WeakIdKeyDictionary
 
 from .. import _bridge
 from .._warnings import ModelWarning, warn
+from . import _internals
 from ._curvature import FIXED_CURVATURE, unrounded, unrounded_tensor
-from ._functional_calls import wrap_functional_calls
 from ._loading import Loadable, is_stored, real_device
 from ._modes import ScriptModule, jit_export, jit_ignore
 from ._operands import can_wait_for
+from ._wrappers import wrap_for_manifolds
 
 # Maps each manifold to a record of its latest load: the list of missing keys (which identifies the
 # load), the keys missing under each of the manifold's names, and the curvatures seen so far.
@@ -51,7 +52,7 @@ class StoredCurvature(Loadable):
             self._own_buffer = self._buffers.get(FIXED_CURVATURE)
 
     def __setstate__(self, state: dict[str, Any]) -> None:
-        wrap_functional_calls()
+        wrap_for_manifolds()
         super().__setstate__(state)
         self._add_buffer()  # old pickles have no buffer
 
@@ -70,6 +71,12 @@ class StoredCurvature(Loadable):
         buffer = self._buffers.get(FIXED_CURVATURE)
         if buffer is not None:
             self._renew_buffer(buffer, stored.device if buffer.is_meta else buffer.device)
+
+    def _follow(self, source: Any) -> None:
+        """Takes the fixed curvature of the manifold that an `AveragedModel` averages."""
+        are_fixed = isinstance(source, StoredCurvature) and self._is_fixed() and source._is_fixed()
+        if are_fixed and float(self.curvature) != float(source.curvature):
+            self._set_fixed(source.fixed_curvature)
 
     def _renew_buffer(self, like: torch.Tensor, device: torch.device) -> None:
         self._own_buffer = torch.full_like(like, self._value, device=device)
@@ -181,7 +188,7 @@ class StoredCurvature(Loadable):
                 state = {**state, key: value}
         if isinstance(self, ScriptModule):
             state = _state_for_trace(self, state, key, errors)
-            torch.nn.Module._load_from_state_dict(self, state, *others)
+            _internals.load_as_plain_module(self, state, *others)
             return
         if _loads.get(self, [None])[0] is not missing:
             _loads[self] = missing, [], {}

@@ -13,9 +13,11 @@ from torch.autograd import forward_ad
 from .. import _core
 from .._core import _bridge_select  # type: ignore[attr-defined]
 from .._flags import check_flags
+from . import _internals
 from ._functions import HAS_CUSTOM_OPS, is_compiling
+from ._internals import is_exporting
 from ._mix_ups import refuse_native
-from ._modes import is_eager, is_exporting, is_exporting_to_onnx, is_portable
+from ._modes import is_eager, is_exporting_to_onnx, is_portable
 from ._native import _allocator, call
 
 # The types that float32 holds exactly, with their numbers in the core's NumberType.
@@ -49,7 +51,7 @@ def _select_natively(x: torch.Tensor, k: int, largest: bool, ordered: bool) -> S
         values.data_ptr(),
         indices.data_ptr(),
         device.index,
-        torch._C._cuda_getCurrentRawStream(device.index),
+        _internals.current_stream(device.index),
         _allocator(device),
     )
     return (values, indices) if is_done else None

@@ -13,7 +13,8 @@ torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 from torch_deployment_rows import Model  # noqa: E402
 from torch_layers import LAYERS, TABLE, layer_classes  # noqa: E402
 
-from spiraltorch.torch.nn import _fused, _layer  # noqa: E402
+from spiraltorch.torch import _internals  # noqa: E402
+from spiraltorch.torch.nn import _layer  # noqa: E402
 
 BOUNDS = {name: row.calls for name, row in LAYERS.items() if row.calls is not None}
 
@@ -34,10 +35,10 @@ def calls_of(layer, inputs):
         found = layer(*inputs)
         return found[0] if isinstance(found, tuple) else found
 
-    arriving = torch.ones_like(result())
+    grad_output = torch.ones_like(result())
     leaves = [x for x in (*inputs, *layer.parameters()) if x.requires_grad]
     with torch.autograd.profiler.profile() as profile:
-        torch.autograd.grad(result(), leaves, arriving)
+        torch.autograd.grad(result(), leaves, grad_output)
     ours = [event for event in profile.function_events if event.name.startswith("aten::")]
     return sum(not (e.cpu_parent and e.cpu_parent.name.startswith("aten::")) for e in ours)
 
@@ -55,7 +56,7 @@ def test_every_layer_has_bounds():
 @pytest.mark.parametrize("path", ["kernels", "formulas"])
 def test_the_calls_are_bounded(name, learnable, path, monkeypatch):
     if path == "formulas":  # as on a GPU without kernels, where only the first call checks points
-        monkeypatch.setattr(_fused, "_len_torch_dispatch_stack", lambda: 1)
+        monkeypatch.setattr(_internals, "dispatch_modes", lambda: 1)
         monkeypatch.setattr(_layer, "on_manifold", lambda name, argument, points, manifold: points)
     count = calls_of(*layer_and_inputs(name, learnable))
     assert 0 < count <= getattr(BOUNDS[name], path)[learnable], (

@@ -1,7 +1,6 @@
 """The CUDA paths of spiraltorch.torch, with PyTorch's CPU tensors as an emulated GPU's."""
 
 import pytest
-from conftest import ROOT
 from emulated_gpu import run
 
 pytest.importorskip("torch", reason="PyTorch is not installed")
@@ -14,7 +13,7 @@ ON_CUDA = pytest.mark.parametrize("gpu", ["cuda"], indirect=True)
 PROGRAM = """
 import torch
 from emulated_arrays import DEVICE, IS_HIP, Stream, driver, fields
-from spiraltorch.torch import _topk
+from spiraltorch.torch import _internals, _topk
 from torch.utils._python_dispatch import TorchDispatchMode
 from torch_cases import CASES, TRAININGS, hyperbolic, operands_of, outcome, trained
 
@@ -30,7 +29,7 @@ def on_gpu(x):
 
 torch.to_dlpack, torch.Tensor.is_cuda = on_gpu, True
 torch.Tensor.__dlpack_device__ = lambda x: DEVICE
-torch._C._cuda_getCurrentRawStream = lambda index: stream.handle.value
+_internals.current_stream = lambda index: stream.handle.value
 found = [outcome(*case, learnable=True) for case in CASES]
 torch.testing.assert_close(found, expected, rtol=1e-4, atol=1e-4)
 torch.testing.assert_close([trained(*case) for case in TRAININGS], steps, rtol=1e-4, atol=1e-4)
@@ -106,9 +105,7 @@ print(len(found))
 
 @ON_BOTH
 def test_operations_gradients_and_topk(gpu):
-    path = str(ROOT / "tests/python/support/pytorch")
-    program = f"import sys; sys.path.append({path!r}){PROGRAM}"
-    assert run(gpu, program, FAKE_GPU_UNIFIED="1") > 30
+    assert run(gpu, PROGRAM, FAKE_GPU_UNIFIED="1") > 30
 
 
 # The layers' kernels. Each kernel is compiled once for each shape of a team and each set of types,
@@ -119,7 +116,7 @@ import warnings
 import torch
 from torch_emulation import as_gpu
 from torch_gpu_checks import *
-from spiraltorch.torch import _gpu
+from spiraltorch.torch._launch import calls, gpu as launching
 
 warnings.filterwarnings("ignore", "`torch.cpu.amp.autocast")  # by PyTorch 2.4's own checkpoint
 gpu = Gpu("cpu", as_gpu)
@@ -164,7 +161,7 @@ for kind in MANIFOLDS:
 check_adam(gpu, learnable=False)
 """
 SIZES = """
-_gpu._MOST_GROUPS = _gpu._MOST_GROUPS_WITH_VECTORS = 2  # so that a team takes several rows
+launching._MOST_GROUPS = launching._MOST_GROUPS_WITH_VECTORS = 2  # a team then takes several rows
 warnings.filterwarnings("ignore", ".*far from the origin")
 for name in RADII:
     check_size(gpu, name, 19, 770)
@@ -201,7 +198,7 @@ OLD_DRIVER = """
 import torch_mode_table as table
 from torch_gpu_counts import check_captures
 
-assert not _gpu._loads_during_capture()
+assert not launching.loads_during_capture()
 check_captures(gpu, may_load=False)
 for name in "HyperbolicHead", f"{BLOCK} in all modes":
     table.check_cell(name, table.Mode("captured", autocast=torch.bfloat16), gpu)
@@ -241,7 +238,7 @@ WITHOUT_KERNELS = """
 model, inputs = model_of(BLOCK)
 expected = results_of(model, inputs, dtype=torch.float64)
 with as_gpu():
-    assert not _gpu.has_gpu_kernel(inputs[0])
+    assert not calls.has_kernel(inputs[0])
     assert_each_is_close(results_of(model, inputs), expected, 3e-5)
     assert relative_error(results_of(model, inputs, wrap=gpu.autocast), expected) < 0.03
 """
@@ -264,5 +261,5 @@ def test_without_kernels_the_layers_use_their_formulas(gpu, setting):
 
 @ON_CUDA
 def test_a_frozen_program_without_the_sources_uses_the_formulas(gpu):
-    program = f"_gpu._SOURCES /= 'missing'{WITHOUT_KERNELS}"
+    program = f"launching._SOURCES /= 'missing'{WITHOUT_KERNELS}"
     assert run(gpu, CHECKS.format(program), FAKE_GPU_UNIFIED="1")

@@ -18,7 +18,7 @@ from torch_nn_cases import KINDS, Formulas, case_of, gradient_error, outcome, re
 from torch_versions import needs_compiler  # noqa: E402
 
 from spiraltorch.torch import Lorentz, PoincareBall, nn  # noqa: E402
-from spiraltorch.torch.nn import _fused  # noqa: E402
+from spiraltorch.torch._launch import calls  # noqa: E402
 
 
 class Calling(torch.nn.Module):
@@ -125,8 +125,8 @@ def results(layer, x):
     """The result, all gradients and the buffers."""
     layer, x = copy.deepcopy(layer).to(x.dtype), x.clone().requires_grad_()
     y = layer(nn.add_time(x, layer.manifold))
-    arriving = torch.arange(y.numel()).square().sin().reshape(y.shape).to(y.dtype)
-    gradients = torch.autograd.grad(y, [x, *layer.parameters()], arriving)
+    grad_output = torch.arange(y.numel()).square().sin().reshape(y.shape).to(y.dtype)
+    gradients = torch.autograd.grad(y, [x, *layer.parameters()], grad_output)
     return [y.detach(), *gradients, *layer.buffers()]
 
 
@@ -154,7 +154,7 @@ def test_the_formulas_gradients_are_those_of_finite_differences(name):
 
 @pytest.mark.parametrize("name", LAYERS)
 def test_a_kernel_runs_in_both_passes(name, monkeypatch):
-    called, core = [], _fused.core
+    called, core = [], calls.core
 
     class Spy:
         def __getattr__(self, kernel):
@@ -163,7 +163,7 @@ def test_a_kernel_runs_in_both_passes(name, monkeypatch):
 
     layer, x = layer_and_input(name, 3)
     points = nn.add_time(x, layer.manifold).detach().requires_grad_()
-    monkeypatch.setattr(_fused, "core", Spy())
+    monkeypatch.setattr(calls, "core", Spy())
     layer(points).sum().backward()
     assert any(f"{kernel}_gradient" in called for kernel in called)
 
@@ -574,9 +574,9 @@ def test_classes_may_share_an_offset():
 
 def test_batch_norm_of_constant_points_releases_its_graph():
     layer, x = nn.LorentzBatchNorm(4).double(), nn.add_time(torch.randn(8, 4).double())
-    y, arriving = layer(x), torch.ones(8, 5).double()
-    y.backward(arriving)
-    assert arriving._use_count() == 1
+    y, grad_output = layer(x), torch.ones(8, 5).double()
+    y.backward(grad_output)
+    assert grad_output._use_count() == 1
 
 
 def test_batch_norm_follows_an_assigned_mode():

@@ -46,8 +46,8 @@ def test_the_head_is_clipping_an_mlr_and_a_factor(kind, mlr_kind, learnable, dty
     typical.weight.detach().copy_(torch.eye(1, 9))
     size = x.square().mean(-1, keepdim=True).sqrt().clamp_min(1)
     results = head(x), mlr(clip(x)) * size / typical(clip(torch.ones(9, dtype=dtype)))
-    arriving, leaves = torch.randn_like(results[0]), [x, *head.parameters()]
-    found, expected = ([y, *torch.autograd.grad(y, leaves, arriving)] for y in results)
+    grad_output, leaves = torch.randn_like(results[0]), [x, *head.parameters()]
+    found, expected = ([y, *torch.autograd.grad(y, leaves, grad_output)] for y in results)
     assert_close(found, expected, rtol=1e-3, atol=1e-4)
 
 
@@ -110,8 +110,11 @@ def test_the_unclipped_head_has_the_logits_of_its_formula(kind, learnable, size)
     time, length = (1 + point.square().sum(-1, True)).sqrt(), head.weight.double().norm(dim=1)
     sine = point @ head.weight.double().T / length * offset.cosh() - time * offset.sinh()
     results = head(x), (3 * length * sine.asinh() / root).float()
-    arriving, leaves = torch.randn(2, 6, 5), [x, *(p for p in head.parameters() if p.requires_grad)]
-    found, expected = ([y, *torch.autograd.grad(y, leaves, arriving)] for y in results)
+    grad_output, leaves = (
+        torch.randn(2, 6, 5),
+        [x, *(p for p in head.parameters() if p.requires_grad)],
+    )
+    found, expected = ([y, *torch.autograd.grad(y, leaves, grad_output)] for y in results)
     assert_close(found, expected, rtol=1e-3, atol=1e-4)
 
 

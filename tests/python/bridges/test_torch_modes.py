@@ -16,6 +16,7 @@ from torch_nn_cases import relative_error  # noqa: E402
 from torch_versions import needs_compiler  # noqa: E402
 
 from spiraltorch.torch import nn  # noqa: E402
+from spiraltorch.torch._fused.attention.options import Limits  # noqa: E402
 
 pytestmark = pytest.mark.filterwarnings("ignore::DeprecationWarning", "ignore::FutureWarning")
 
@@ -82,7 +83,7 @@ def test_compiled_attention_on_a_gpu_branches_between_float16_and_float32(size):
 
     layer.compute_dtype = torch.float32
     expected = gradients_of(call, x, [x])
-    layer.compute_dtype, limits = None, nn._attention_options.Limits(2e3, 1e5, 3e8, True)
+    layer.compute_dtype, limits = None, Limits(2e3, 1e5, 3e8, True)
     torch.compiler.reset()
     with mock.patch.object(nn._attention, "limits_of_projections", lambda *_: limits):
         found = gradients_of(torch.compile(call, backend="aot_eager", fullgraph=True), x, [x])

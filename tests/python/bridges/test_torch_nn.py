@@ -353,7 +353,7 @@ def test_cones_of_all_pairs_equal_those_of_each_pair(
     monkeypatch: pytest.MonkeyPatch, kind: str, radius: float, space: Any, dtype: Any
 ) -> None:
     """Among the pairs are the origin, equal points, and points on one line through the origin."""
-    monkeypatch.setattr(nn._cones, "_LEAST_WORK", 0)
+    monkeypatch.setattr("spiraltorch.torch._fused.cones._LEAST_WORK", 0)
     loss = nn.EntailmentConeLoss(aperture_factor=0.8, manifold=space(-0.7, learnable=True)).double()
     x, y = point_sets(kind, radius, 40, 32)[:2]
     y[:4] = x[:4] * torch.tensor([[1], [2], [0.5], [-1]])

@@ -44,9 +44,9 @@ def windows(padded, layer):
 
 
 def assert_equal_with_gradients(found, expected, leaves):
-    arriving = torch.randn_like(expected)
+    grad_output = torch.randn_like(expected)
     assert_close(found, expected)
-    assert_close(*(torch.autograd.grad(y, leaves, arriving) for y in (found, expected)))
+    assert_close(*(torch.autograd.grad(y, leaves, grad_output) for y in (found, expected)))
 
 
 @pytest.mark.parametrize("options", [(3, 1, 1, 1), ((2, 3), (2, 1), (0, 2), (1, 2)), (1, 2, 0, 1)])

@@ -202,9 +202,9 @@ def test_a_nan_in_the_time_comes_out():
 def test_gradients_of_each_parameter_of_attention_are_accurate_for_clustered_tokens():
     layer = nn.LorentzMultiheadAttention(64, 4)
     exact = copy.deepcopy(layer).double()
-    space, arriving = around(spread(3.0, 1, 64), 0.5, 32).float(), torch.randn(32, 65)
+    space, grad_output = around(spread(3.0, 1, 64), 0.5, 32).float(), torch.randn(32, 65)
     for module, x in ((layer, space), (exact, space.double())):
-        (module(nn.add_time(x))[0] * arriving).sum().backward()
+        (module(nn.add_time(x))[0] * grad_output).sum().backward()
     for p, q in zip(layer.parameters(), exact.parameters(), strict=True):
         assert relative_error([p.grad], [q.grad]) < 0.01
 

@@ -19,8 +19,8 @@ from spiraltorch.torch import Lorentz, PoincareBall, nn  # noqa: E402
 
 def distances_with_gradients(function: Any, leaves: list[Any]) -> list[Any]:
     result = function(*leaves[:2])
-    arriving = torch.randn(result.shape, generator=torch.Generator().manual_seed(0)).to(result)
-    return [result.detach(), *torch.autograd.grad(result, leaves, arriving)]
+    grad_output = torch.randn(result.shape, generator=torch.Generator().manual_seed(0)).to(result)
+    return [result.detach(), *torch.autograd.grad(result, leaves, grad_output)]
 
 
 @pytest.mark.parametrize("kind", [Lorentz, PoincareBall])
@@ -58,15 +58,15 @@ def test_a_result_may_change_in_place_before_the_backward_pass(learnable: bool) 
 @pytest.mark.parametrize("name", ["expmap0", "logmap0", "project"])
 def test_the_curvatures_gradient_of_constant_rows(name: str) -> None:
     torch.manual_seed(0)
-    x, arriving = torch.randn(2, 40, 21) * torch.linspace(0, 0.3, 40)[:, None]
+    x, grad_output = torch.randn(2, 40, 21) * torch.linspace(0, 0.3, 40)[:, None]
     x = x / 2 if name == "logmap0" else x
     k = torch.tensor(0.8, requires_grad=True)
     length = x.double().norm(dim=-1, keepdim=True).clamp_min(1e-30) * k.double().sqrt()
     image = {"expmap0": length.tanh, "logmap0": length.atanh}.get(
         name, lambda: length.clamp_max(0.99999)
     )
-    expected = torch.autograd.grad((x * image() / length * arriving).sum(), k)
-    found = torch.autograd.grad(getattr(PoincareBall(-k), name)(x), k, arriving)
+    expected = torch.autograd.grad((x * image() / length * grad_output).sum(), k)
+    found = torch.autograd.grad(getattr(PoincareBall(-k), name)(x), k, grad_output)
     torch.testing.assert_close(found, expected, rtol=1e-4, atol=0)
 
 

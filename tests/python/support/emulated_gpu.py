@@ -5,6 +5,7 @@ import os
 
 from conftest import build_fake_gpu, run_program
 
+HELPERS = [os.path.dirname(__file__), os.path.join(os.path.dirname(__file__), "pytorch")]
 VARIABLES = {"cuda": ("CUDA", "NVRTC", "CUBLASLT"), "hip": ("AMDHIP64", "HIPRTC", "ROCBLAS")}
 ABSENT = {
     f"SPIRALTORCH_LIB_{name}": "/nonexistent/library.so"
@@ -28,7 +29,7 @@ def run(gpu, program, **env):
     """What a program prints as JSON. `device` is the GPU's, and `counted` is that of gpu_counts."""
     device, own = gpu
     source = (
-        f"import json, sys, spiraltorch as st\nsys.path.append({os.path.dirname(__file__)!r})\n"
+        f"import json, sys, spiraltorch as st\nsys.path += {HELPERS!r}\n"
         f"from gpu_counts import counted\ndevice = {device!r}\n{program}"
     )
     return json.loads(run_program(source, os.environ | own | env).stdout)

@@ -17,22 +17,13 @@ from torch import Tensor
 from torch.nn import functional
 
 from .._elementary import cosh, divisor, dot, norm, sinh
-from .._launch.gpu import has_gpu_kernel
-from .._modes import is_eager, is_exporting, is_portable, without_autocast
+from .._internals import is_exporting
+from .._launch.calls import are_readable, core, run, scalar_of
+from .._modes import is_by_hand, is_eager, is_portable, without_autocast
 from .._recomputation import gradients_by_formula, needs_formula
 from . import exported
 from .curvature import Curvature, scalar_like, times
-from .operation import (
-    Fused,
-    Wanted,
-    core,
-    empty_like,
-    has_kernel,
-    is_by_hand,
-    matrix,
-    run,
-    scalar_of,
-)
+from .operation import Fused, Wanted, empty_like, matrix
 from .precision import cast, widened, widest_type
 
 if TYPE_CHECKING:
@@ -349,10 +340,13 @@ def _formula(
 # The kernels
 
 
-def _call(kappa: float, points: Tensor, weight: Tensor, bias: Tensor, *others: Any) -> Any:
-    statistics, *saved = others
-    is_training = statistics.momentum is not None
-    return points, kappa, scalar_of(weight), bias, statistics.eps, is_training, *saved
+def _arguments(kappa: Any, points: Tensor, *others: Any) -> dict[str, Any]:
+    weight, bias, statistics, saved, *products = others
+    return {
+        "points": points, "kappa": kappa, "weight": scalar_of(weight), "bias": bias,
+        "eps": float(statistics.eps), "is_training": statistics.momentum is not None,
+        "saved": saved, "products": products[0] if products else None,
+    }  # fmt: skip
 
 
 def _new_saved(points: Tensor) -> tuple[Tensor, ...]:
@@ -362,7 +356,7 @@ def _new_saved(points: Tensor) -> tuple[Tensor, ...]:
     if points.is_cuda:
         shapes = (width + 1,), (_GPU_PRODUCTS, rows)
         return tuple(points.new_empty(shape, dtype=torch.float64) for shape in shapes)
-    count = rows * core._layer_batch_norm_notes + width + 1
+    count = rows * core._layer_batch_norm_saved + width + 1
     return (points.new_empty((count,), dtype=torch.float64),)
 
 
@@ -370,33 +364,29 @@ def _forward(
     kappa: float, points: Tensor, weight: Tensor, bias: Tensor, statistics: Statistics
 ) -> Any:
     result, saved = empty_like(points), _new_saved(points)
-    running = statistics.mean, statistics.variance, statistics.momentum or 0.0
-    call = _call(kappa, points, weight, bias, statistics, *saved)
-    run("batch_norm", call, running, result, on=points)
+    run(
+        "batch_norm", points, **_arguments(kappa, points, weight, bias, statistics, *saved),
+        running_mean=statistics.mean, running_variance=statistics.variance,
+        momentum=float(statistics.momentum or 0), result=result,
+    )  # fmt: skip
     return result, saved
 
 
-def _backward(
-    grad_output: Tensor,
-    wanted: Wanted,
-    kappa: float,
-    points: Tensor,
-    weight: Tensor,
-    bias: Tensor,
-    *others: Any,
-) -> Any:
-    grad_points, grad_bias = empty_like(points), empty_like(bias)
-    call = _call(kappa, points, weight, bias, *others)
+def _backward(grad_output: Tensor, wanted: Wanted, kappa: Any, points: Tensor, *others: Any) -> Any:
+    grad_points, grad_bias = empty_like(points), empty_like(others[1])
     grad_log_kappa, grad_weight = run(
-        "batch_norm_gradient", call, grad_output, grad_points, grad_bias, on=points
-    )
-    return grad_log_kappa, grad_points, scalar_like(weight, grad_weight), grad_bias
+        "batch_norm_gradient", points, **_arguments(kappa, points, *others),
+        grad_output=grad_output, grad_points=grad_points, grad_bias=grad_bias,
+    )  # fmt: skip
+    return grad_log_kappa, grad_points, scalar_like(others[0], grad_weight), grad_bias
 
 
 def _fits(points: Tensor, weight: Tensor, bias: Tensor, statistics: Statistics) -> bool:
-    running = statistics.mean, statistics.variance
-    is_readable = has_gpu_kernel(points, *running) if points.is_cuda else has_kernel(*running)
-    if statistics.over_processes is not None or not is_readable:
+    running, index = (
+        (statistics.mean, statistics.variance),
+        points.get_device() if points.is_cuda else None,
+    )
+    if statistics.over_processes is not None or not are_readable(running, index):
         return False
     has_scalars = weight.numel() == statistics.variance.numel() == 1
     return bool(has_scalars and bias.shape == statistics.mean.shape == (points.shape[-1] - 1,))

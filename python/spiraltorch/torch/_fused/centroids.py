@@ -9,25 +9,17 @@ from torch import Tensor
 from torch.nn import functional
 
 from .._elementary import dot, hypot, norm
-from .._launch.gpu import has_gpu_kernel
-from .._modes import is_exporting, without_autocast
+from .._internals import is_exporting
+from .._launch.calls import run
+from .._modes import is_by_hand, without_autocast
 from .._recomputation import gradients_by_formula, needs_formula
 from . import exported
 from .curvature import Curvature, times
 from .lift import lift, lift_formula, time_and_space
-from .operation import (
-    Fused,
-    Wanted,
-    apply,
-    empty_like,
-    has_any_kernel,
-    has_kernel,
-    is_by_hand,
-    private,
-    run,
-)
+from .operation import Fused, Wanted, apply, empty_like, private
 from .precision import cast, widened
-from .windows import Windows
+from .route import Route
+from .windows import Windows, runs_of
 
 # Sums of points
 
@@ -76,30 +68,33 @@ class _Normalize(torch.autograd.Function):
         return torch.addcmul(grad_output, point, along).mul_(inverse)
 
 
-def _normalize_formula(curvature: Curvature, total: Tensor, _: None = None) -> Tensor:
+def normalize_formula(curvature: Curvature, total: Tensor, _: None = None) -> Tensor:
     point = _Normalize.apply(total) if is_by_hand() else _normalized(total)
     return times(point, curvature.like(total).radius)
 
 
-def _normalize_forward(kappa: float, total: Tensor, _: None) -> Any:
-    points = empty_like(total)
-    run("normalize", total, kappa, points, on=total)
+def _normalize_forward(kappa: Any, total: Tensor, _: None) -> Any:
+    points = total.new_empty(
+        total.shape, dtype=torch.float32 if total.dtype is torch.float64 else None
+    )
+    run("normalize", total, totals=total, kappa=kappa, points=points)
     return points, ()
 
 
 def _normalize_backward(
-    grad_output: Tensor, wanted: Wanted, kappa: float, total: Tensor, _: None
+    grad_output: Tensor, wanted: Wanted, kappa: Any, total: Tensor, _: None
 ) -> Any:
-    grad_total = empty_like(total)
-    return run("normalize_gradient", total, kappa, grad_output, grad_total, on=total), grad_total
+    found = empty_like(total)
+    arguments = {"totals": total, "kappa": kappa, "grad_output": grad_output, "grad_totals": found}
+    return run("normalize_gradient", total, **arguments), found
 
 
-NORMALIZE = Fused(_normalize_formula, _normalize_forward, _normalize_backward)
+_NORMALIZE = Fused(normalize_formula, _normalize_forward, _normalize_backward)
 
 
-def normalize(total: Tensor, curvature: Curvature) -> Tensor:
+def normalize(total: Tensor, route: Route) -> Tensor:
     """Scales weighted sums of points onto the hyperboloid. An empty sum gives the origin."""
-    points: Tensor = apply(NORMALIZE, curvature, total, None)
+    points: Tensor = apply(_NORMALIZE, route, total, None)
     return points
 
 
@@ -110,28 +105,27 @@ def _widen_formula(curvature: Curvature, x: Tensor, _: None) -> Tensor:
     return lift_formula(curvature, widened(x[..., 1:]), is_private=True)
 
 
-def _widen_forward(kappa: float, x: Tensor, _: None) -> Any:
-    return run("widen", x, kappa, on=x), ()
+def _widen_arguments(kappa: Any, x: Tensor) -> dict[str, Any]:
+    return {"points": x, "kappa": kappa, "weights": None, **runs_of(x.shape[:-1].numel(), 1)}
 
 
-def _widen_backward(grad_output: Tensor, wanted: Wanted, kappa: float, x: Tensor, _: None) -> Any:
-    grad_x = empty_like(x)
-    return run("widen_gradient", x, kappa, grad_output, grad_x, on=x), grad_x
+def _widen_forward(kappa: Any, x: Tensor, _: None) -> Any:
+    return run("widen", x, **_widen_arguments(kappa, x)), ()
+
+
+def _widen_backward(grad_output: Tensor, wanted: Wanted, kappa: Any, x: Tensor, _: None) -> Any:
+    grad_x, arguments = empty_like(x), _widen_arguments(kappa, x)
+    arguments |= {"grad_totals": grad_output, "grad_points": grad_x, "grad_weights": None}
+    return run("widen_gradient", x, **arguments), grad_x
 
 
 def _narrow_formula(curvature: Curvature, total: Tensor, _: None) -> Tensor:
-    return _normalize_formula(curvature, total).float()
-
-
-def _narrow_forward(kappa: float, total: Tensor, _: None) -> Any:
-    points = total.new_empty(total.shape, dtype=torch.float32)
-    run("normalize", total, kappa, points, on=total)
-    return points, ()
+    return normalize_formula(curvature, total).float()
 
 
 _WIDEN = Fused(_widen_formula, _widen_forward, _widen_backward, takes_float64=True)
 _NORMALIZE_TO_FLOAT32 = Fused(
-    _narrow_formula, _narrow_forward, _normalize_backward, takes_float64=True
+    _narrow_formula, _normalize_forward, _normalize_backward, takes_float64=True
 )
 
 # The largest time at curvature −1 for which sums in float32 suffice. The squared norm of a sum
@@ -147,18 +141,18 @@ def _weighted_sums(weights: Tensor, points: Tensor) -> Tensor:
     return sums
 
 
-def matrix_centroids(x: Tensor, weights: Tensor, curvature: Curvature) -> Tensor:
+def matrix_centroids(x: Tensor, weights: Tensor, route: Route) -> Tensor:
     """Returns a centroid of checked points (…, points, n + 1) for each row of dense or sparse
     weights (…, rows, points)."""
-    if has_gpu_kernel(x):
-        sums = _weighted_sums(weights, apply(_WIDEN, curvature, private(x), None))
-        result: Tensor = apply(_NORMALIZE_TO_FLOAT32, curvature, sums, None)
+    if route.reads_on_gpu(x):
+        sums = _weighted_sums(weights, apply(_WIDEN, route, private(x), None))
+        result: Tensor = apply(_NORMALIZE_TO_FLOAT32, route, sums, None)
         return result
 
-    kappa = curvature.value if has_kernel(x) else None
+    kappa = route.curvature.value if route.reads(x) else None
     is_near = kappa is not None and x.detach()[..., 0].max() * kappa**0.5 <= _LARGEST_FLOAT32_TIME
-    points = lift(x[..., 1:] if is_near else widened(x[..., 1:]), curvature, is_private=True)
-    return cast(normalize(_weighted_sums(weights, points), curvature), x.dtype)
+    points = lift(x[..., 1:] if is_near else widened(x[..., 1:]), route, is_private=True)
+    return cast(normalize(_weighted_sums(weights, points), route), x.dtype)
 
 
 # Windows of grids, and whole sets
@@ -188,48 +182,41 @@ def _formula(
         sums = (points if weights is None else points * weights[..., None]).sum(-2)
     else:
         sums = _window_means(points, windows)
-    return cast(_normalize_formula(curvature, sums), x.dtype)
+    return cast(normalize_formula(curvature, sums), x.dtype)
 
 
-def _call(kappa: float, x: Tensor, windows: Windows | None) -> tuple[Any, ...]:
-    if windows is None:
-        return x, kappa, (1, 1, 1, 0, 1), (x.shape[-2], x.shape[-2], 1, 0, 1)
-    return x, kappa, *windows.axes(x)
+def _arguments(kappa: Any, x: Tensor, weights: Any, windows: Windows | None) -> dict[str, Any]:
+    sizes = runs_of(x.shape[-2], x.shape[-2]) if windows is None else windows.arguments(x)
+    weights = None if weights is None else weights.contiguous()
+    return {"points": x, "kappa": kappa, "weights": weights, **sizes}
 
 
-def _forward(kappa: float, x: Tensor, weights: Tensor | None, windows: Windows | None) -> Any:
+def _forward(kappa: Any, x: Tensor, weights: Tensor | None, windows: Windows | None) -> Any:
     leading = x.shape[:-2] if windows is None else (len(x), *windows.counts(x))
     result = x.new_empty((*leading, x.shape[-1]))
-    run("centroids", _call(kappa, x, windows), result, weights, on=x)
+    run("centroids", x, **_arguments(kappa, x, weights, windows), result=result)
     return result, ()
 
 
-def _backward(
-    grad_output: Tensor,
-    wanted: Wanted,
-    kappa: float,
-    x: Tensor,
-    weights: Tensor | None,
-    windows: Windows | None,
-) -> Any:
-    found = empty_like(x), empty_like(weights)
-    call = _call(kappa, x, windows)
-    return run("centroids_gradient", call, grad_output, (weights, *found), on=x), *found
+def _backward(grad_output: Tensor, wanted: Wanted, kappa: Any, x: Tensor, *others: Any) -> Any:
+    found = {"grad_points": empty_like(x), "grad_weights": empty_like(others[0])}
+    arguments = _arguments(kappa, x, *others) | found
+    return run("centroids_gradient", x, **arguments, grad_output=grad_output), *found.values()
 
 
 _CENTROIDS = Fused(_formula, _forward, _backward)
 
 
 def centroids(
-    x: Tensor, curvature: Curvature, windows: Windows | None = None, weights: Tensor | None = None
+    x: Tensor, route: Route, windows: Windows | None = None, weights: Tensor | None = None
 ) -> Tensor:
     """Returns the centroid of each window of checked points. Without windows, returns the centroid
     of each set (…, points, n + 1), with optional weights (…, points) or (points)."""
-    if has_any_kernel(x):
+    if route.reads(x):
         x = private(x)
         if weights is not None:
             weights = (weights.float() if weights.dtype is torch.bool else weights).expand(
                 x.shape[:-1]
             )
-    result: Tensor = apply(_CENTROIDS, curvature, x, weights, windows)
+    result: Tensor = apply(_CENTROIDS, route, x, weights, windows)
     return result

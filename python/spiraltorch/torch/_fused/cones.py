@@ -8,18 +8,19 @@ from typing import Any, NamedTuple
 
 import torch
 from torch import Tensor
-from torch._C import _len_torch_dispatch_stack
 from torch.nn import functional
 
+from .. import _internals
 from .._cancellation import time_and_lag
 from .._elementary import dot, norm
 from .._formulas import LEAST_NORM
-from .._modes import is_exporting
-from .._operands import can_wait_for
+from .._internals import is_exporting
+from .._launch.calls import run
 from .curvature import Curvature, times
 from .logits.operands import ball_factors
-from .operation import Fused, Wanted, apply, empty_like, has_any_kernel, matrix, private, run
+from .operation import Fused, Wanted, apply, empty_like, matrix, private
 from .precision import widened
+from .route import Route
 
 
 class Cones(NamedTuple):
@@ -90,22 +91,21 @@ def _formula(curvature: Curvature, parent: Tensor, child: Tensor, cones: Cones) 
 # The kernels
 
 
-def _call(kappa: float, parent: Tensor, child: Tensor, cones: Cones) -> tuple[Any, ...]:
-    return parent, child, kappa, cones.aperture, cones.rims[0] if cones.rims else 0.0
+def _arguments(kappa: Any, parent: Tensor, child: Tensor, cones: Cones) -> dict[str, Any]:
+    numbers = {"aperture": float(cones.aperture), "rim": cones.rims[0] if cones.rims else 0.0}
+    return {"parents": parent, "children": child, "kappa": kappa, **numbers}
 
 
-def _forward(kappa: float, parent: Tensor, child: Tensor, cones: Cones) -> Any:
+def _forward(kappa: Any, parent: Tensor, child: Tensor, cones: Cones) -> Any:
     found = parent.new_empty(parent.shape[:-1])
-    run("cone", _call(kappa, parent, child, cones), found, on=found)
+    run("cone", parent, **_arguments(kappa, parent, child, cones), energies=found)
     return found, ()
 
 
-def _backward(
-    grad_output: Tensor, wanted: Wanted, kappa: float, parent: Tensor, child: Tensor, cones: Cones
-) -> Any:
-    found = empty_like(parent), empty_like(child)
-    call = _call(kappa, parent, child, cones)
-    return run("cone_gradient", call, grad_output, *found, on=parent), *found
+def _backward(grad_output: Tensor, wanted: Wanted, kappa: Any, parent: Tensor, *others: Any) -> Any:
+    found = {"grad_parents": empty_like(parent), "grad_children": empty_like(others[0])}
+    arguments = _arguments(kappa, parent, *others) | found
+    return run("cone_gradient", parent, **arguments, grad_output=grad_output), *found.values()
 
 
 def _fits(parent: Tensor, child: Tensor, cones: Cones) -> bool:
@@ -115,12 +115,12 @@ def _fits(parent: Tensor, child: Tensor, cones: Cones) -> bool:
 _ENERGIES = Fused(_formula, _forward, _backward, _fits)
 
 
-def _pair_by_pair(parent: Tensor, child: Tensor, curvature: Curvature, cones: Cones) -> Tensor:
-    if has_any_kernel(parent, child):  # like the formula, allow in-place changes and broadcasting
+def _pair_by_pair(parent: Tensor, child: Tensor, route: Route, cones: Cones) -> Tensor:
+    if route.reads(parent, child):  # like the formula, allow in-place changes and broadcasting
         parent, child = private(parent), private(child)
         if parent.shape != child.shape:
             parent, child = torch.broadcast_tensors(parent, child)
-    found: Tensor = apply(_ENERGIES, curvature, parent, child, cones)
+    found: Tensor = apply(_ENERGIES, route, parent, child, cones)
     return found
 
 
@@ -134,12 +134,12 @@ _LEAST_PARTNERS = 16
 _NEAR_THE_ORIGIN = 1e-6  # below this spatial norm, derivatives through a point's direction cancel
 
 
-def _prefers_product(parent: Tensor, child: Tensor) -> bool:
+def _prefers_product(parent: Tensor, child: Tensor, route: Route) -> bool:
     """Whether the points are broadcast to many pairs, and their values can be read."""
-    if not can_wait_for(parent) or parent.shape == child.shape or parent.is_mps:
+    if not route.may_wait or parent.shape == child.shape or parent.is_mps:
         return False
     is_plain = all(type(x).__torch_dispatch__ is Tensor.__torch_dispatch__ for x in (parent, child))
-    if not is_plain or _len_torch_dispatch_stack() or parent.shape[-1] < _LEAST_WIDTH:
+    if not is_plain or _internals.dispatch_modes() or parent.shape[-1] < _LEAST_WIDTH:
         return False
     sizes = itertools.zip_longest(parent.shape[::-1], child.shape[::-1], fillvalue=1)
     work = math.prod(b if a == 1 else a for a, b in sizes)
@@ -175,12 +175,12 @@ def _rows_of_pairs(points: Tensor, shape: torch.Size, pairs: tuple[Tensor, ...])
     return found
 
 
-def _by_product(parent: Tensor, child: Tensor, curvature: Curvature, cones: Cones) -> Tensor:
+def _by_product(parent: Tensor, child: Tensor, route: Route, cones: Cones) -> Tensor:
     """Takes the angles between the points from a product. Only the pairs that it cannot resolve are
     computed from their coordinates, and a GPU is awaited once to find them."""
     rims, dtype = cones.rims or (None, None), torch.promote_types(parent.dtype, child.dtype)
-    x_length, p = _polar(parent, curvature, rims[0])
-    y_length, q = _polar(child, curvature, rims[1])
+    x_length, p = _polar(parent, route.curvature, rims[0])
+    y_length, q = _polar(child, route.curvature, rims[1])
     square, is_close = _squared_chords(p, q, 1e-2 if dtype is torch.float64 else 1e-7)
     is_close |= (x_length < _NEAR_THE_ORIGIN) | (y_length < _NEAR_THE_ORIGIN)
 
@@ -189,7 +189,7 @@ def _by_product(parent: Tensor, child: Tensor, curvature: Curvature, cones: Cone
         is_close[(0,) * is_close.ndim].fill_(True)
     pairs = is_close.squeeze(-1).nonzero(as_tuple=True)
     if 2 * len(pairs[0]) > is_close.numel():
-        return _pair_by_pair(parent, child, curvature, cones)
+        return _pair_by_pair(parent, child, route, cones)
 
     # For the angle θ between two directions, half the squared chord is 1 − cos θ.
     versine = square.masked_fill(is_close, 1) / 2
@@ -201,10 +201,10 @@ def _by_product(parent: Tensor, child: Tensor, curvature: Curvature, cones: Cone
         return energy
 
     parents, children = (_rows_of_pairs(x, energy.shape, pairs) for x in (parent, child))
-    return energy.index_put(pairs, _pair_by_pair(parents, children, curvature, cones))
+    return energy.index_put(pairs, _pair_by_pair(parents, children, route, cones))
 
 
-def energies(parent: Tensor, child: Tensor, curvature: Curvature, cones: Cones) -> Tensor:
+def energies(parent: Tensor, child: Tensor, route: Route, cones: Cones) -> Tensor:
     """The angles by which checked children lie outside their parents' cones."""
-    compute = _by_product if _prefers_product(parent, child) else _pair_by_pair
-    return compute(parent, child, curvature, cones)
+    compute = _by_product if _prefers_product(parent, child, route) else _pair_by_pair
+    return compute(parent, child, route, cones)

@@ -8,24 +8,18 @@ import torch
 from torch import Tensor
 from torch.nn import functional
 
+from .. import _internals
 from .._elementary import dot, norm
+from .._internals import is_exporting
+from .._launch.calls import run
 from .._launch.gpu import WIDEST_ROW
-from .._modes import is_eager, is_exporting, is_portable, without_autocast
+from .._modes import autocast_type, is_by_hand, is_eager, is_portable, without_autocast
 from .._recomputation import needs_formula
 from . import exported
 from .curvature import Curvature
-from .lift import RECTIFY, lift_formula, time_and_space
+from .lift import RECTIFY, lift_arguments, lift_formula, lift_gradient, time_and_space
 from .linear import for_weight
-from .operation import (
-    Fused,
-    Wanted,
-    empty_like,
-    is_autocast_off,
-    is_by_hand,
-    memory_like,
-    run,
-    saved_space,
-)
+from .operation import Fused, Wanted, empty_like, memory_like, saved_space
 from .precision import cast
 from .products import half_type
 from .windows import Windows
@@ -117,23 +111,25 @@ def _formula(curvature: Curvature, points: Tensor, weight: Tensor, *others: Any)
 def _forward(kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
     bias, time_weight, windows = others
     shape, counts = points.shape, windows.counts(points)
-    grids, time = (points, kappa, *windows.axes(points)), points.new_empty((shape[0], *counts))
+    time = points.new_empty((shape[0], *counts))
+    grids = {"points": points, "kappa": kappa, "times": time, **windows.arguments(points)}
 
     # A preceding ReLU layer may already have saved the spatial coordinates needed here. On a GPU,
     # the host would have to wait for their comparison with the points.
     space, size, dtype = None, (*shape[:-1], shape[-1] - 1), torch.float32
     if points.is_cuda:
-        dtype = half_type(points, weight) or dtype
+        dtype = half_type(autocast_type(points), weight) or dtype
     else:
         space = saved_space(points, RECTIFY)
-    if space is None or space.shape != size or not run("is_split", grids, space, time):
+    if space is None or space.shape != size or not run("is_split", points, **grids, space=space):
         space = points.new_empty(size, dtype=dtype)
-        run("split", grids, space, time, on=points)
+        run("split", points, **grids, space=space)
 
     weight = cast(weight, dtype)
     products = _convolved(space.movedim(-1, 1), weight, None, windows).movedim(1, -1).contiguous()
     result = points.new_empty((shape[0], *counts, weight.shape[0] + 1))
-    run("lift", (products, kappa, False, bias, time, time_weight), result, on=points)
+    arguments = lift_arguments(products, kappa, False, bias, time, time_weight)
+    run("lift", points, **arguments, points=result, copy=None)
     return result, (space, time, products)
 
 
@@ -162,26 +158,29 @@ def _backward(
     grad_output: Tensor, wanted: Wanted, kappa: float, points: Tensor, weight: Tensor, *others: Any
 ) -> Any:
     bias, time_weight, windows, space, time, products = others
-    out = memory_like(products), empty_like(bias), empty_like(time), empty_like(time_weight)
-    call = products, kappa, False, bias, time, time_weight
-    grad_log_kappa = run("lift_gradient", call, grad_output, out, on=points)
-    grad_products, grad_bias, grad_time, grad_time_weight = out
+    arguments = lift_arguments(products, kappa, False, bias, time, time_weight)
+    grad_products = memory_like(products)
+    grad_log_kappa, grad_bias, grad_time, grad_time_weight = lift_gradient(
+        arguments, grad_output, grad_products
+    )
 
     grad_space, grad_weight = _convolution_gradients(
         grad_products, space.movedim(-1, 1), cast(weight, space.dtype), windows, wanted
     )
     grad_points = None if grad_space is None else empty_like(points)
-    grids = space, kappa, *windows.axes(points)
     grad_log_kappa += run(
-        "split_gradient", grids, (time, grad_time, grad_space, grad_points), on=points
-    )
+        "split_gradient", points, space=space, kappa=kappa, times=time, grad_times=grad_time,
+        grad_space=grad_space, grad_points=grad_points, **windows.arguments(points),
+    )  # fmt: skip
     return grad_log_kappa, grad_points, grad_weight, grad_bias, grad_time_weight
 
 
 def _fits(points: Tensor, weight: Tensor, bias: Any, time_weight: Tensor, windows: Windows) -> bool:
     shape = weight.shape
     has_vectors = time_weight.shape == shape[:1] and (bias is None or bias.shape == shape[:1])
-    is_supported = shape[0] <= WIDEST_ROW if points.is_cuda else is_autocast_off()
+    is_supported = (
+        shape[0] <= WIDEST_ROW if points.is_cuda else not _internals.is_any_autocast_enabled()
+    )
     return shape[2:] == windows.size and has_vectors and is_supported
 
 

@@ -7,12 +7,13 @@ from typing import Any
 
 import torch
 from torch import Tensor
-from torch.autograd import forward_ad
 
+from .. import _internals
 from .._curvature import constant
-from .._launch.gpu import is_beside, kappa_from
+from .._internals import is_exporting
+from .._launch.gpu import kappa_from
 from .._manifolds import Lorentz, Manifold, PoincareBall
-from .._modes import is_eager, is_exporting, specialized
+from .._modes import is_eager, specialized
 from .precision import HALF_TYPES
 
 _LARGEST_LOGARITHM = 700.0  # its exponential is still finite
@@ -80,13 +81,10 @@ class Curvature:
         self._remember(x.dtype, converted)
         return converted
 
-    def on_gpu(self, x: Tensor) -> Curvature | None:
-        """Returns this curvature with a `value` for the kernels on the GPU of x, or None if its
-        source is on another device."""
+    def on_gpu(self) -> Curvature:
+        """Returns this curvature with a `value` for the kernels of the GPU that has its source."""
         if self.source is None:
             return self
-        if not is_beside(self.source, x):
-            return None
         if "gpu" not in self._derived:
             kappa = kappa_from(self.source, is_logarithm=self.is_logarithm)
             self._derived["gpu"] = Curvature(kappa, self.source, self.is_logarithm)
@@ -162,7 +160,7 @@ def _exponential(logarithm: Tensor) -> float:
 
 def _is_readable(x: Tensor) -> bool:
     is_plain = type(x) is torch.nn.Parameter or type(x) is Tensor
-    return bool(is_plain and x.is_cpu and is_eager() and forward_ad._current_level < 0)
+    return bool(is_plain and x.is_cpu and is_eager() and not _internals.is_forward_mode())
 
 
 def times(x: Tensor, factor: float | Tensor) -> Tensor:

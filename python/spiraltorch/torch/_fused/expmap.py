@@ -8,14 +8,15 @@ from torch import Tensor
 from torch.nn import functional
 
 from .._elementary import at_least, dot, norm
+from .._internals import is_exporting
+from .._launch.calls import run
 from .._manifolds import Lorentz, Manifold, PoincareBall
-from .._modes import is_exporting
 from .._operations import operate
 from .curvature import Curvature, times
-from .operation import Fused, Wanted, empty_like, run
+from .operation import Fused, Wanted, empty_like
 
 
-def _expmap_formula(curvature: Curvature, x: Tensor, settings: tuple[Any, ...]) -> Tensor:
+def _formula(curvature: Curvature, x: Tensor, settings: tuple[Any, ...]) -> Tensor:
     manifold, max_norm = settings
     if is_exporting():  # in float16 squares could overflow
         x = x * (max_norm / at_least(norm(x), max_norm))
@@ -35,29 +36,29 @@ def _has_own_expmap(manifold: Manifold) -> bool:
     return type(manifold) not in (Lorentz, PoincareBall) or "expmap0" in manifold.__dict__
 
 
-def _expmap_call(kappa: float, x: Tensor, settings: tuple[Any, ...]) -> tuple[Any, ...]:
+def _arguments(kappa: Any, x: Tensor, settings: tuple[Any, ...]) -> dict[str, Any]:
     manifold, max_norm = settings
-    return x, kappa, max_norm, manifold._rim or 0.0
+    rim = float(manifold._rim or 0)  # 0 stands for the hyperboloid
+    return {"features": x, "kappa": kappa, "max_norm": float(max_norm), "rim": rim}
 
 
-def _expmap_forward(kappa: float, x: Tensor, settings: tuple[Any, ...]) -> Any:
+def _forward(kappa: Any, x: Tensor, settings: tuple[Any, ...]) -> Any:
     points = x.new_empty((*x.shape[:-1], x.shape[-1] + isinstance(settings[0], Lorentz)))
-    run("expmap", _expmap_call(kappa, x, settings), points, on=x)
+    run("expmap", x, **_arguments(kappa, x, settings), points=points)
     return points, ()
 
 
-def _expmap_backward(
-    grad_output: Tensor, wanted: Wanted, kappa: float, x: Tensor, settings: tuple[Any, ...]
-) -> Any:
-    grad_x = empty_like(x)
-    return run(
-        "expmap_gradient", _expmap_call(kappa, x, settings), grad_output, grad_x, on=x
-    ), grad_x
+def _backward(grad_output: Tensor, wanted: Wanted, kappa: Any, x: Tensor, settings: Any) -> Any:
+    grad_x, arguments = empty_like(x), _arguments(kappa, x, settings)
+    grad_log_kappa = run(
+        "expmap_gradient", x, **arguments, grad_output=grad_output, grad_features=grad_x
+    )
+    return grad_log_kappa, grad_x
 
 
-CLIPPED_EXPMAP = Fused(
-    _expmap_formula,
-    _expmap_forward,
-    _expmap_backward,
-    lambda _, settings: not _has_own_expmap(settings[0]),
-)
+def _fits(_: Tensor, settings: tuple[Any, ...]) -> bool:
+    return not _has_own_expmap(settings[0])
+
+
+CLIPPED_EXPMAP = Fused(_formula, _forward, _backward, _fits)
+"""Its operands are features, and the manifold with `max_norm`."""

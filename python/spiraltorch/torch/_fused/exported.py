@@ -32,6 +32,7 @@ from .._elementary import (
     scaled_squares,
     sinh,
 )
+from .._internals import version_of
 from .._modes import without_autocast
 from .curvature import Curvature, times
 from .precision import HALF_TYPES, cast, widened
@@ -57,7 +58,7 @@ def space_of(points: Tensor, axis: int | None = None) -> tuple[Tensor, int]:
     """Returns the spatial coordinates and their axis. Unless `axis` is given, the cheapest one is
     chosen."""
     known = getattr(points, "_spatial_coordinates", None) if _can_remember() else None
-    is_current = known is not None and known[2:] == (points._version, known[0]._version)
+    is_current = known is not None and known[2:] == (version_of(points), version_of(known[0]))
     space, found = known[:2] if known is not None and is_current else (points[..., 1:], -1)
     return (space, found) if axis in (None, found) else (space.movedim(found, axis), axis)
 
@@ -69,7 +70,7 @@ def points_of(space: Tensor, axis: int, curvature: Curvature, time: Tensor | Non
     time = hypot(last, curvature.like(space).radius) if time is None else time.movedim(axis, -1)
     points = torch.cat((time, last), -1)
     if _can_remember() and not (points.is_inference() or space.is_inference()):
-        points._spatial_coordinates = space, axis, points._version, space._version
+        points._spatial_coordinates = space, axis, version_of(points), version_of(space)
     return points
 
 

@@ -7,9 +7,10 @@ from typing import Any, NamedTuple
 import torch
 from torch import Tensor
 
+from .._launch.calls import run
 from .curvature import Curvature
 from .lift import lift_formula, new_points
-from .operation import Fused, Wanted, empty_like, run
+from .operation import Fused, Wanted, empty_like
 from .precision import cast
 from .products import as_operand
 
@@ -37,28 +38,30 @@ def _formula(
     return points if settings.operand is None else as_operand(points, settings.operand)
 
 
-def _forward(kappa: float, x: Tensor, weight: Any, bias: Any, settings: NormSettings) -> Any:
+def _arguments(kappa: Any, x: Tensor, weight: Any, bias: Any, eps: float) -> dict[str, Any]:
+    return {"space": x, "kappa": kappa, "eps": float(eps), "weight": weight, "bias": bias}
+
+
+def _forward(kappa: Any, x: Tensor, weight: Any, bias: Any, settings: NormSettings) -> Any:
     points = new_points(x, settings.width, settings.operand)
-    run("layer_norm", (x, kappa, settings.eps, weight, bias), points, on=x)
+    run("layer_norm", x, **_arguments(kappa, x, weight, bias, settings.eps), points=points)
     return points, ()
 
 
-def _backward(
-    grad_output: Tensor,
-    wanted: Wanted,
-    kappa: float,
-    x: Tensor,
-    weight: Any,
-    bias: Any,
-    settings: NormSettings,
-) -> Any:
-    call = x, kappa, settings.eps, weight, bias
-    found = empty_like(x), empty_like(weight), empty_like(bias)
-    return run("layer_norm_gradient", call, grad_output, found, on=x), *found
+def _backward(grad_output: Tensor, wanted: Wanted, kappa: Any, x: Tensor, *others: Any) -> Any:
+    weight, bias, settings = others
+    found = {
+        "grad_space": empty_like(x),
+        "grad_weight": empty_like(weight),
+        "grad_bias": empty_like(bias),
+    }
+    arguments = _arguments(kappa, x, weight, bias, settings.eps) | found
+    return run("layer_norm_gradient", x, **arguments, grad_output=grad_output), *found.values()
 
 
 def _fits(_: Tensor, weight: Any, bias: Any, settings: NormSettings) -> bool:
-    return all(p is None or p.shape == (settings.width,) for p in (weight, bias))
+    shape = (settings.width,)
+    return (weight is None or weight.shape == shape) and (bias is None or bias.shape == shape)
 
 
 LAYER_NORM = Fused(_formula, _forward, _backward, _fits)

@@ -8,13 +8,16 @@ import torch
 from torch import Tensor
 
 from .._elementary import hypot, norm
-from .._modes import is_eager, is_exporting
+from .._internals import is_exporting
+from .._launch.calls import run
+from .._modes import is_by_hand, is_eager
 from .._recomputation import needs_formula
 from . import exported
 from .curvature import Curvature
-from .operation import Fused, Wanted, apply, empty_like, is_by_hand, private, run
+from .operation import Fused, Wanted, apply, empty_like, private
 from .precision import HALF_TYPES
 from .products import as_operand, operand_width
+from .route import Route
 
 
 def time_and_space(x: Tensor) -> tuple[Tensor, Tensor]:
@@ -86,6 +89,7 @@ class Lifting(NamedTuple):
 
 
 _PUBLIC, _PRIVATE = Lifting(False), Lifting(True)
+_RELU, _SAVED_RELU = Lifting(False, True), Lifting(True, True)
 
 
 def new_points(x: Tensor, width: int, operand: torch.dtype | None) -> Tensor:
@@ -103,19 +107,44 @@ def _formula(curvature: Curvature, space: Tensor, options: Lifting) -> Tensor:
     return points if options.operand is None else as_operand(points, options.operand)
 
 
+def lift_arguments(
+    space: Tensor, kappa: Any, relu: bool, bias: Any = None, column: Any = None, row: Any = None
+) -> dict[str, Any]:
+    """The kernel adds the bias and the outer product of `column` and `row` to the spatial
+    coordinates, applies a ReLU if asked, and prepends the time."""
+    return {
+        "space": space,
+        "kappa": kappa,
+        "relu": relu,
+        "bias": bias,
+        "column": column,
+        "row": row,
+    }
+
+
+def lift_gradient(arguments: dict[str, Any], grad_output: Tensor, grad_space: Tensor) -> Any:
+    """Writes `grad_space` for a call with `lift_arguments`. Returns the gradients with respect to
+    log κ, the bias, the column and the row."""
+    found: dict[str, Any] = {}
+    for key, name in ("bias", "grad_bias"), ("column", "grad_column"), ("row", "grad_row"):
+        found[name] = None if arguments[key] is None else empty_like(arguments[key])
+    arguments = {**arguments, **found, "grad_output": grad_output, "grad_space": grad_space}
+    return run("lift_gradient", grad_output, **arguments), *found.values()
+
+
 def _lift_forward(kappa: Any, space: Tensor, options: Lifting) -> Any:
     points = new_points(space, space.shape[-1], options.operand)
-    run("lift", (space, kappa, options.rectifies, None, None, None), points, on=points)
+    run("lift", points, **lift_arguments(space, kappa, options.rectifies), points=points, copy=None)
     return points, ()
 
 
 def _lift_backward(
-    grad_output: Tensor, wanted: Wanted, kappa: Any, space: Tensor, options: Lifting
+    grad_output: Tensor, wanted: Wanted, kappa: Any, x: Tensor, options: Lifting, *saved: Tensor
 ) -> Any:
-    grad_space, call = empty_like(space), (space, kappa, options.rectifies, None, None, None)
-    return run(
-        "lift_gradient", call, grad_output, (grad_space, None, None, None), on=space
-    ), grad_space
+    """If the spatial coordinates were saved, x has only the shape of the input."""
+    arguments = lift_arguments(saved[0] if saved else x, kappa, options.rectifies)
+    grad_x = empty_like(x)
+    return lift_gradient(arguments, grad_output, grad_x)[0], grad_x
 
 
 def _private_forward(kappa: Any, space: Tensor, options: Lifting) -> Any:
@@ -125,32 +154,23 @@ def _private_forward(kappa: Any, space: Tensor, options: Lifting) -> Any:
     return points, (own[..., 1:] if options.operand is None else own[..., : space.shape[-1]],)
 
 
-def _private_backward(
-    grad_output: Tensor, wanted: Wanted, kappa: Any, zeros: Tensor, options: Lifting, space: Tensor
-) -> Any:
-    grad_space, call = empty_like(zeros), (space, kappa, options.rectifies, None, None, None)
-    return run(
-        "lift_gradient", call, grad_output, (grad_space, None, None, None), on=space
-    ), grad_space
-
-
 _LIFT = Fused(_formula, _lift_forward, _lift_backward)
-_PRIVATE_LIFT = Fused(_formula, _private_forward, _private_backward, saves_space=True)
+_PRIVATE_LIFT = Fused(_formula, _private_forward, _lift_backward, saves_space=True)
 
 
-def lift(space: Tensor, curvature: Curvature, *, is_private: bool = False) -> Tensor:
+def lift(space: Tensor, route: Route, *, is_private: bool = False) -> Tensor:
     """Returns the points with these spatial coordinates, in at least float32. With `is_private`,
     they may take less memory and must not be changed in place."""
     space = space.float() if space.dtype in HALF_TYPES and not space.is_cuda else space
     operation = _PRIVATE_LIFT if is_private and torch.is_grad_enabled() else _LIFT
-    points: Tensor = apply(operation, curvature, space, _PRIVATE if is_private else _PUBLIC)
+    points: Tensor = apply(operation, route, space, _PRIVATE if is_private else _PUBLIC)
     return points
 
 
-def lift_with(space: Tensor, curvature: Curvature, options: Lifting) -> Tensor:
+def lift_with(space: Tensor, route: Route, options: Lifting) -> Tensor:
     """Like `lift`, with all options of a GPU's kernel."""
     operation = _PRIVATE_LIFT if options.is_private and torch.is_grad_enabled() else _LIFT
-    points: Tensor = apply(operation, curvature, space, options)
+    points: Tensor = apply(operation, route, space, options)
     return points
 
 
@@ -178,27 +198,25 @@ class _Rectify(torch.autograd.Function):
         return grad_x, _grad_radius(ctx, rate, radius)
 
 
-def _rectify_formula(curvature: Curvature, x: Tensor, _: bool) -> Tensor:
+def _rectify_formula(curvature: Curvature, x: Tensor, _: Lifting) -> Tensor:
     if is_eager() and is_by_hand():
         rectified: Tensor = _Rectify.apply(private(x), curvature.like(x).radius)
         return rectified
     return lift_formula(curvature, x[..., 1:].relu())
 
 
-def _rectify_forward(kappa: float, x: Tensor, is_recorded: bool) -> Any:
+def _rectify_forward(kappa: float, x: Tensor, options: Lifting) -> Any:
     """The caller may change the input and the result in place, so a copy is saved."""
     points = empty_like(x)
-    space = x.new_empty((*x.shape[:-1], x.shape[-1] - 1)) if is_recorded else None
-    run("lift", (x, kappa, True, None, None, None), points, space, on=x)
+    space = x.new_empty((*x.shape[:-1], x.shape[-1] - 1)) if options.is_private else None
+    run("lift", x, **lift_arguments(x, kappa, True), points=points, copy=space)
     return points, (space,)
 
 
-def _rectify_backward(
-    grad_output: Tensor, wanted: Wanted, kappa: float, x: Tensor, _: bool, space: Tensor
-) -> Any:
-    grad_x, call = empty_like(x), (space, kappa, True, None, None, None)
-    return run("lift_gradient", call, grad_output, (grad_x, None, None, None), on=x), grad_x
+RECTIFY = Fused(_rectify_formula, _rectify_forward, _lift_backward, saves_space=True)
 
 
-RECTIFY = Fused(_rectify_formula, _rectify_forward, _rectify_backward, saves_space=True)
-"""ReLU of spatial coordinates. Its operands are points, and whether autograd records the call."""
+def rectify(x: Tensor, route: Route) -> Tensor:
+    """Applies a ReLU to the spatial coordinates of points. Only a recorded call saves a copy."""
+    points: Tensor = apply(RECTIFY, route, x, _SAVED_RELU if torch.is_grad_enabled() else _RELU)
+    return points

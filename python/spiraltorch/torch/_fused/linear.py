@@ -8,10 +8,12 @@ import torch
 from torch import Tensor
 from torch.nn import functional
 
+from .. import _internals
+from .._launch.calls import run
 from .._launch.gpu import WIDEST_ROW
 from .curvature import Curvature
-from .lift import lift_formula
-from .operation import Fused, Wanted, empty_like, is_autocast_off, matrix, memory_like, run
+from .lift import lift_arguments, lift_formula, lift_gradient
+from .operation import Fused, Wanted, matrix, memory_like
 from .precision import HALF_TYPES
 
 
@@ -35,7 +37,7 @@ def _forward(
     products = torch.mm(matrix(x), weight.t())
     *leading, _ = x.shape  # faster than a slice
     points = x.new_empty((*leading, weight.shape[0] + 1))
-    run("lift", (products, kappa, options[0], bias, None, None), points, on=x)
+    run("lift", x, **lift_arguments(products, kappa, options[0], bias), points=points, copy=None)
     # With `is_private`, save the points instead of the products, as the next operation does anyway.
     return points, (matrix(points.detach()) if options[1] else products,)
 
@@ -44,11 +46,11 @@ def _backward(
     grad_output: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any
 ) -> Any:
     bias, (rectifies, is_private), saved = others
-    grad_products, grad_bias = memory_like(saved), empty_like(bias)
+    grad_products = memory_like(saved)
     if is_private and bias is not None:  # the saved points include the bias
         bias = torch.zeros_like(bias)
-    call, out = (saved, kappa, rectifies, bias, None, None), (grad_products, grad_bias, None, None)
-    grad_log_kappa = run("lift_gradient", call, grad_output, out, on=x)
+    arguments = lift_arguments(saved, kappa, rectifies, bias)
+    grad_log_kappa, grad_bias, _, _ = lift_gradient(arguments, grad_output, grad_products)
     if is_private:  # the next operation's recorded backward pass may have saved the points
         torch.autograd.graph.increment_version(grad_products)
         grad_products = grad_products[:, 1:]
@@ -67,7 +69,9 @@ def _fits(x: Tensor, weight: Tensor, bias: Tensor | None, _: Any) -> bool:
     is_frozen = x.requires_grad and not weight.requires_grad  # then the formula does not save x
     if x.is_cuda and (weight.dtype in HALF_TYPES or len(weight) > WIDEST_ROW):
         return False
-    return weight.ndim == 2 and has_bias and not is_frozen and is_autocast_off()
+    return (
+        weight.ndim == 2 and has_bias and not is_frozen and not _internals.is_any_autocast_enabled()
+    )
 
 
 LINEAR = Fused(_formula, _forward, _backward, _fits)

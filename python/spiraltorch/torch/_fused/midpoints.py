@@ -12,12 +12,12 @@ import torch
 from torch import Tensor
 
 from .._formulas import Hyperboloid, by_formula
+from .._launch.calls import has_kernel
 from .._launch.gpu import (
     Kappa,
     add_up,
     fits_a_launch,
     grid_of,
-    has_gpu_kernel,
     is_beside,
     kappa_from,
     launch,
@@ -90,7 +90,7 @@ class _Midpoint(torch.autograd.Function):
         x, weights, total = saved = ctx.saved_tensors
 
         # Saved-tensor hooks may return the tensors in another dtype.
-        is_readable = total.dtype is torch.float64 and has_gpu_kernel(grad_output, x, weights)
+        is_readable = total.dtype is torch.float64 and has_kernel(grad_output, x, weights)
         if needs_formula(grad_output) or not is_readable:
             formula, inputs = functools.partial(_recomputed, rim, kappa), (curvature, x, weights)
             return None, None, *gradients_by_formula(formula, inputs, wanted, grad_output)
@@ -104,7 +104,7 @@ def midpoint_on_gpu(
 ) -> Tensor | None:
     """Returns the result of `gyromidpoint` for checked operands, or None if the kernels do not
     apply."""
-    if not (has_gpu_kernel(x, weights) and fits_a_launch(x)):
+    if not (x.is_cuda and has_kernel(x, weights) and fits_a_launch(x)):
         return None
     if isinstance(curvature, Tensor):
         if not (curvature.numel() == 1 and is_beside(curvature, x)):

@@ -7,26 +7,22 @@ formula, and so does a backward pass that has to be differentiable.
 
 from __future__ import annotations
 
-import ctypes
 import functools
 import operator
-import os
 import weakref
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
-from torch import Tensor, float32, is_grad_enabled
-from torch._C import _is_any_autocast_enabled, _len_torch_dispatch_stack
-from torch.autograd import forward_ad
-from torch.nn import Parameter
+from torch import Tensor, is_grad_enabled
 from torch.nn.functional import pad
 
-from ... import _core
-from .._launch import gpu_calls
-from .._launch.gpu import fits_a_launch, has_gpu_kernel
-from .._modes import is_eager, is_portable
+from .. import _internals
+from .._launch.calls import are_readable, has_kernel
+from .._launch.gpu import fits_a_launch
+from .._modes import is_eager
 from .._recomputation import gradients_by_formula, needs_formula
 from .curvature import Curvature
+from .route import Route
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -34,24 +30,7 @@ if TYPE_CHECKING:
 
 Wanted = tuple[bool, ...]  # whether each operand needed a gradient in the forward pass
 
-core: Any = _core  # the stubs omit its private functions
-_is_graph_retained = getattr(torch._C._autograd, "_get_current_graph_task_keep_graph", lambda: True)
 _type_of = operator.attrgetter("dtype")
-
-
-def _openmp_of_pytorch() -> int:
-    """The address of `GOMP_parallel` in the OpenMP runtime that PyTorch is linked to, or 0."""
-    try:
-        parallel = ctypes.CDLL(torch._C.__file__).GOMP_parallel
-    except (AttributeError, OSError):
-        return 0
-    return ctypes.cast(parallel, ctypes.c_void_p).value or 0
-
-
-core._layer_use_openmp(_openmp_of_pytorch())
-if hasattr(os, "register_at_fork"):
-    # GNU's runtime would wait forever for the threads of the parent process.
-    os.register_at_fork(after_in_child=lambda: core._layer_use_openmp(0))
 
 
 class Fused(NamedTuple):
@@ -84,91 +63,32 @@ class Fused(NamedTuple):
     takes_float64: bool = False
 
 
-def apply(operation: Fused, curvature: Curvature, *operands: Any) -> Any:
-    """Applies the operation with the kernels if they support the call, or else with the formula."""
-    formula, forward, _, fits, saves_space, _ = operation
-    is_readable = curvature.value is not None and has_kernel(*operands[:-1])
-    if is_grad_enabled() and (is_readable or is_eager()) and operands[0].is_inference():
-        operands = operands[0].clone(), *operands[1:]  # autograd cannot save inference tensors
-    if not is_readable:
-        return _apply_on_gpu(operation, curvature, operands)
-    if not (fits is None or fits(*operands)):
-        return formula(curvature, *operands)
-    if _is_any_autocast_enabled():
+def apply(operation: Fused, route: Route, *operands: Any) -> Any:
+    """Applies the operation with the route's kernels if they take the operands, or else with the
+    formula."""
+    curvature, x, is_recorded = route.curvature, operands[0], is_grad_enabled()
+    if is_recorded and (route.has_kernels or is_eager()) and x.is_inference():
+        operands = x.clone(), *operands[1:]  # autograd cannot save inference tensors
+    if not (route.has_kernels and are_readable(operands[:-1], route.gpu, operation.takes_float64)):
+        return operation.formula(curvature, *operands)
+    fits = operation.fits is None or operation.fits(*operands)
+    if not (fits and (route.gpu is None or fits_a_launch(x))):
+        return operation.formula(curvature, *operands)
+
+    # The CPU's kernels have no half precision, and a GPU's read a learnable curvature there.
+    if route.gpu is None and route.autocast is not None:
         with torch.autocast("cpu", enabled=False):
-            if not is_grad_enabled():
-                return forward(curvature.value, *operands)[0]
-            found = _record(operation, curvature, curvature.source, *operands)
-    elif is_grad_enabled():
-        found = _record(operation, curvature, curvature.source, *operands)
-    else:
-        return forward(curvature.value, *operands)[0]
-    return found[0] if saves_space else found
+            return _call(operation, curvature, operands, is_recorded)
+    if route.gpu is not None and curvature.source is not None:
+        curvature = curvature.on_gpu()
+    return _call(operation, curvature, operands, is_recorded)
 
 
-def _apply_on_gpu(operation: Fused, curvature: Curvature, operands: tuple[Any, ...]) -> Any:
-    """Like `apply`, for a call that the CPU's kernels do not support."""
-    formula, forward, _, fits, saves_space, takes_float64 = operation
-    is_readable = has_gpu_kernel(*operands[:-1], takes_float64=takes_float64)
-    is_supported = is_readable and fits_a_launch(operands[0])
-    own = (
-        curvature.on_gpu(operands[0])
-        if is_supported and (fits is None or fits(*operands))
-        else None
-    )
-    if own is None:
-        return formula(curvature, *operands)
-    if not is_grad_enabled():
-        return forward(own.value, *operands)[0]
-    found = _record(operation, own, own.source, *operands)
-    return found[0] if saves_space else found
-
-
-def has_any_kernel(*tensors: Any) -> bool:
-    """Whether the kernels of the CPU or those of a GPU can read the tensors."""
-    return has_kernel(*tensors) or has_gpu_kernel(*tensors)
-
-
-def has_kernel(*tensors: Any) -> bool:
-    """Whether the tensors are plain float32 memory of the CPU, and nothing records what PyTorch
-    computes."""
-    if not is_eager() or forward_ad._current_level >= 0 or _len_torch_dispatch_stack():
-        return False
-    try:
-        for x in tensors:
-            is_plain = type(x) is Tensor or type(x) is Parameter
-            if is_plain and x.dtype is float32 and x.is_cpu and x.data_ptr() and not x.is_neg():
-                continue  # the address is 0 for empty tensors and lazy zero tensors
-            if x is not None:
-                return False
-    except RuntimeError:  # sparse and batched tensors have no address
-        return False
-    return True
-
-
-def is_autocast_off() -> bool:
-    """Returns whether autocast is off. Under autocast, matrix products have half precision, which
-    the CPU's kernels lack."""
-    return not _is_any_autocast_enabled()
-
-
-def is_by_hand() -> bool:
-    """Whether a formula may use steps with hand-written backward passes. They save calls and passes
-    over memory where no kernel applies, as in float64."""
-    return not is_portable() and forward_ad._current_level < 0
-
-
-def run(name: str, *arguments: Any, on: Tensor | None = None) -> Any:
-    """Calls a kernel on the GPU of `on` if it has one, or else on as many threads as PyTorch
-    uses."""
-    if on is not None and on.is_cuda:
-        return getattr(gpu_calls, name)(*arguments)
-    return getattr(core, "_layer_" + name)(torch.get_num_threads(), *arguments)
-
-
-def scalar_of(x: Tensor) -> Any:
-    """Returns a scalar as a kernel reads it: a number, or on a GPU the tensor itself."""
-    return x if x.is_cuda else x.item()
+def _call(operation: Fused, curvature: Curvature, operands: Any, is_recorded: bool) -> Any:
+    if not is_recorded:
+        return operation.forward(curvature.value, *operands)[0]
+    found = _record(operation, curvature, curvature.source, *operands)
+    return found[0] if operation.saves_space else found
 
 
 def empty_like(x: Tensor | None) -> Any:
@@ -182,7 +102,7 @@ def memory_like(intermediate: Tensor) -> Tensor:
     """Returns memory for the gradient of a saved tensor that only the backward pass reads. Unless
     the graph is retained, the tensor itself is reused, because allocating costs as much as a pass
     over the data."""
-    is_free = not _is_graph_retained() and intermediate.is_contiguous()
+    is_free = not _internals.is_graph_retained() and intermediate.is_contiguous()
     found: Tensor = intermediate if is_free else empty_like(intermediate)
     return found
 
@@ -202,7 +122,7 @@ def saved_space(points: Tensor, operation: Fused) -> Tensor | None:
     """Returns the saved spatial coordinates if `operation` produced the points, or else None. The
     caller must compare them with the points, which may have changed without PyTorch noticing."""
     node: Any = points.grad_fn
-    is_made_by_it = type(node) is _Apply._backward_cls and node.call[0] is operation
+    is_made_by_it = _internals.is_node_of(node, _Apply) and node.call[0] is operation
     space: Tensor | None = node.space() if is_made_by_it else None
     return space
 
@@ -220,9 +140,7 @@ def _gradients(ctx: Any, gradients: tuple[Tensor, ...]) -> tuple[Any, ...]:
     tensors, results, wanted = saved[:count], saved[count:], ctx.needs_input_grad
 
     # Saved-tensor hooks may return the tensors in another dtype.
-    is_readable = has_kernel(*gradients, *tensors) or has_gpu_kernel(
-        *gradients, *tensors, takes_float64=operation.takes_float64
-    )
+    is_readable = has_kernel(*gradients, *tensors, takes_float64=operation.takes_float64)
     is_readable = is_readable and [*map(_type_of, results)] == types
     if needs_formula(gradients[0]) or not is_readable:
         if operation.saves_space:
@@ -257,7 +175,7 @@ class _Apply(torch.autograd.Function):
 
     @staticmethod
     def backward(ctx: Any, *gradients: Any) -> Any:
-        if _is_any_autocast_enabled():
+        if _internals.is_any_autocast_enabled():
             for kind in filter(torch.is_autocast_enabled, ("cpu", "cuda")):
                 with torch.autocast(kind, enabled=False):
                     return _Apply.backward(ctx, *gradients)
@@ -274,6 +192,4 @@ class _Apply(torch.autograd.Function):
         return None, None, grad_source, grad_x, *others, None
 
 
-# Skips the `torch.func` wrapper of `apply`, which is never needed here and costs as much as a small
-# kernel.
-_record = super(torch.autograd.Function, _Apply).apply  # type: ignore[attr-defined,unused-ignore]
+_record = _internals.recorder_of(_Apply)

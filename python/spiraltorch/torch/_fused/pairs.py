@@ -13,12 +13,12 @@ import torch
 from torch import Tensor
 
 from .._formulas import by_formula
+from .._launch.calls import has_kernel
 from .._launch.gpu import (
     Kappa,
     add_up,
     fits_a_launch,
     grid_of,
-    has_gpu_kernel,
     is_beside,
     kappa_from,
     launch,
@@ -107,7 +107,7 @@ class _Distances(torch.autograd.Function):
         # Saved-tensor hooks may return the tensors in another dtype.
         has_types = [each.dtype.itemsize for each in saved] == [4, 4, 8, 8, 4]
         if needs_formula(grad_output) or not (
-            has_types and has_gpu_kernel(grad_output, x, y, results[2])
+            has_types and has_kernel(grad_output, x, y, results[2])
         ):
             formula = functools.partial(_recomputed, rim, kappa)
             return (
@@ -125,7 +125,7 @@ def distances_on_gpu(
 ) -> Tensor | None:
     """Returns the result of `dist_matrix` for checked operands, or None if the kernels do not
     apply."""
-    if not (has_gpu_kernel(x, y) and fits_a_launch(x) and fits_a_launch(y)):
+    if not (x.is_cuda and has_kernel(x, y) and fits_a_launch(x) and fits_a_launch(y)):
         return None
     if isinstance(curvature, Tensor) and not (curvature.numel() == 1 and is_beside(curvature, x)):
         return None

@@ -9,26 +9,27 @@ apart from operands.
 
 from __future__ import annotations
 
+import functools
 import weakref
 from typing import Any, NamedTuple
 
 import torch
 from torch import Tensor
-from torch._C import _is_any_autocast_enabled
-from torch.compiler import is_compiling
 from torch.nn import Parameter, functional
 
-from .._launch.gpu import MOST_ELEMENTS, grid_of, has_gpu_kernel, launch
-from .._launch.gpu_calls import rows_in
-from .._modes import is_eager, without_autocast
-from .._operands import can_wait_for
+from .. import _internals
+from .._internals import version_of
+from .._launch.calls import are_readable, has_kernel
+from .._launch.gpu import MOST_ELEMENTS, grid_of, launch
+from .._modes import without_autocast
 from .precision import HALF_TYPES
+from .route import Route
 
 # The weight and the bias of a linear layer. Callers read them once, since a parametrisation may
 # compute them again for each access.
 Linear = tuple[Tensor, Tensor | None]
 
-SPLIT_COLUMNS = 3  # for a factor that needs more digits; see `split_factor` in rows.cuh
+SPLIT_COLUMNS = 3  # for a factor that needs more digits; see `split_factor` in types.cuh
 _COLUMNS_AT_ONCE = 256  # a team copies a wider row in parts
 
 
@@ -39,7 +40,7 @@ def aligned(count: int) -> int:
 
 def operand_width(coordinates: int) -> int:
     """The number of columns of an operand whose points have this many coordinates together."""
-    return aligned(coordinates + 1)
+    return (coordinates + 8) // 8 * 8
 
 
 def padded_row(*columns: Tensor) -> Tensor:
@@ -50,7 +51,7 @@ def padded_row(*columns: Tensor) -> Tensor:
 
 
 def split_factor(x: Tensor, dtype: torch.dtype, *, is_left: bool) -> tuple[Tensor, ...]:
-    """Splits a float32 column as `split_factor` in rows.cuh does. The gradient reaches x through
+    """Splits a float32 column as `split_factor` in types.cuh does. The gradient reaches x through
     the columns that hold its high part.
 
     A compiler would skip a cast to `dtype` and back. Adding and subtracting a large multiple rounds
@@ -63,37 +64,22 @@ def split_factor(x: Tensor, dtype: torch.dtype, *, is_left: bool) -> tuple[Tenso
     return (high, high, low) if is_left else (high, low, high)
 
 
-def autocast_type(x: Tensor) -> torch.dtype | None:
-    """Returns the half-precision type of autocast on the device of x, or None if that is off."""
-    if not (is_compiling() or _is_any_autocast_enabled()) or x.is_meta:
-        return None
-    kind = x.device.type
-    dtype = torch.get_autocast_dtype(kind) if torch.is_autocast_enabled(kind) else None
-    return dtype if dtype in HALF_TYPES else None
-
-
-def half_type(x: Tensor, weight: Tensor) -> torch.dtype | None:
+def half_type(autocast: torch.dtype | None, weight: Tensor) -> torch.dtype | None:
     """Returns the type of a product with this weight if that has half precision, or else None."""
-    return autocast_type(x) or (weight.dtype if weight.dtype in HALF_TYPES else None)
+    return autocast or (weight.dtype if weight.dtype in HALF_TYPES else None)
 
 
-def operand_type(x: Tensor, coordinates: int, *layers: Linear) -> torch.dtype | None:
+def operand_type(route: Route, x: Tensor, coordinates: int, *layers: Linear) -> torch.dtype | None:
     """Returns the type in which `project` computes these linear layers for inputs like x, or None
     if it does not apply."""
-    dtype = half_type(x, layers[0][0]) if is_eager() else None
-    if dtype is None or not has_gpu_kernel(x, *sum(layers, ())):
+    dtype = None if route.gpu is None else half_type(route.autocast, layers[0][0])
+    if dtype is None or not are_readable(sum(layers, (x,)), route.gpu):
         return None
     for weight, bias in layers:
-        if weight.shape[1:] != (coordinates,) or not (
-            bias is None or bias.shape == weight.shape[:1]
-        ):
+        has_bias = bias is None or bias.shape == weight.shape[:1]
+        if weight.shape[1:] != (coordinates,) or not has_bias:
             return None
     return dtype if x.numel() <= MOST_ELEMENTS else None
-
-
-def product_type(x: Tensor, *layers: Linear) -> torch.dtype | None:
-    """Like `operand_type`, for checked points x or an operand that was made for these layers."""
-    return x.dtype if x.dtype in HALF_TYPES else operand_type(x, x.shape[-1], *layers)
 
 
 def as_operand(points: Tensor, dtype: torch.dtype, count: int = 1) -> Tensor:
@@ -107,6 +93,8 @@ class _Layout(NamedTuple):
     dtype: torch.dtype
     points: int  # in a row
     dim: int  # of each point
+    outputs: list[int]  # of each layer
+    may_share: bool  # see `shared_copy`
 
     def coordinates_in(self, operand: Tensor) -> Tensor:
         """Returns the columns of an operand in the order of the points' coordinates."""
@@ -116,19 +104,19 @@ class _Layout(NamedTuple):
         return torch.cat((times, space), -1).reshape(*leading, end + self.points)
 
 
+_PARAMETERS = "weight0", "bias0", "weight1", "bias1", "weight2", "bias2"
+_OUTPUTS = "outputs0", "outputs1", "outputs2"
+
+
 def _copy(name: str, layout: _Layout, x: Any, operand: Any, matrix: Any, parameters: Any) -> None:
-    """Launches `pad` or its transpose. `parameters` has up to three weights, each with its bias and
-    its number of rows."""
-    inputs, arguments = 0 if x is None else rows_in(x), {}
-    rows = inputs
-    for number, (weight, bias, outputs) in enumerate((*parameters, *[(None, None, 0)] * 2)[:3]):
-        arguments[f"weight{number}"], arguments[f"bias{number}"] = weight, bias
-        arguments[f"outputs{number}"], rows = outputs, max(rows, outputs)
-    like = operand if matrix is None else matrix
+    """Launches `pad` or its transpose. `parameters` has up to three weights, each with its bias."""
+    inputs, like = 0 if x is None else x.shape[:-1].numel(), operand if matrix is None else matrix
+    rows, columns = max(inputs, *layout.outputs), min(like.shape[-1], _COLUMNS_AT_ONCE)
     launch(
-        name, like, grid_of(rows, min(like.shape[-1], _COLUMNS_AT_ONCE), name == "operands.pad"),
+        name, like, grid_of(rows, columns, name == "operands.pad"),
         x=x, operand=operand, inputs=inputs, matrix=matrix, points=layout.points, dim=layout.dim,
-        **arguments,
+        **dict(zip(_PARAMETERS, (*parameters, *[None] * 6), strict=False)),
+        **dict(zip(_OUTPUTS, (*layout.outputs, 0, 0), strict=False)),
     )  # fmt: skip
 
 
@@ -136,20 +124,21 @@ def _copy(name: str, layout: _Layout, x: Any, operand: Any, matrix: Any, paramet
 _copies: weakref.WeakValueDictionary[Any, torch.UntypedStorage] = weakref.WeakValueDictionary()
 
 
-def shared_copy(shape: tuple[int, int], dtype: torch.dtype, *parameters: Any) -> Tensor:
+def shared_copy(shape: tuple[int, int], dtype: Any, parameters: Any, may_share: bool) -> Tensor:
     """Returns memory for a rounded copy of the parameters, which the caller must write.
 
     If a graph has saved such a copy and the parameters have not changed since, this is the same
-    memory. A recurrent layer thus keeps one copy, as `Linear` does under autocast.
+    memory. A recurrent layer thus keeps one copy, as `Linear` does under autocast. A capture has
+    memory of its own, and must not share it.
     """
     first = parameters[0]
-    given = [p for p in parameters if p is not None]
-    if any(type(p) is not Parameter or p.is_inference() for p in given) or not can_wait_for(first):
-        return first.new_empty(shape, dtype=dtype)  # a capture has memory of its own
+    key: tuple[Any, ...] = shape, dtype, _internals.current_stream(first.get_device())
+    for p in parameters:
+        if p is not None:
+            if not may_share or type(p) is not Parameter or p.is_inference():
+                return first.new_empty(shape, dtype=dtype)
+            key += id(p), version_of(p), p.data_ptr(), p  # held, so that no other one gets its id
 
-    # The key holds each parameter, so that no other one can get its id.
-    stream = torch._C._cuda_getCurrentRawStream(first.get_device())
-    key = shape, dtype, stream, *[(id(p), p._version, p.data_ptr(), p) for p in given]
     storage = _copies.get(key)
     if storage is not None:
         return first.new_empty((0,), dtype=dtype).set_(storage, 0, shape)
@@ -160,11 +149,10 @@ def shared_copy(shape: tuple[int, int], dtype: torch.dtype, *parameters: Any) ->
 
 def _padded(layout: _Layout, x: Tensor | None, *parameters: Any) -> tuple[Any, Tensor]:
     """Returns the operand of the points x, and that of the weights and biases, which alternate."""
-    layers = [(w, b, w.shape[0]) for w, b in zip(parameters[::2], parameters[1::2], strict=True)]
-    columns, outputs = operand_width(parameters[0].shape[1]), sum(layer[2] for layer in layers)
+    columns = operand_width(parameters[0].shape[1])
     operand = None if x is None else x.new_empty((*x.shape[:-1], columns), dtype=layout.dtype)
-    matrix = shared_copy((outputs, columns), layout.dtype, *parameters)
-    _copy("operands.pad", layout, x, operand, matrix, layers)
+    matrix = shared_copy((sum(layout.outputs), columns), layout.dtype, parameters, layout.may_share)
+    _copy("operands.pad", layout, x, operand, matrix, parameters)
     return operand, matrix
 
 
@@ -174,7 +162,7 @@ class _Padded(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, layout: _Layout, x: Tensor | None, *parameters: Any) -> Any:
         operand, matrix = _padded(layout, x, *parameters)
-        ctx.layout, ctx.outputs = layout, [weight.shape[0] for weight in parameters[::2]]
+        ctx.layout = layout
         ctx.set_materialize_grads(False)
         if not any(ctx.needs_input_grad[2:]):
             ctx.mark_non_differentiable(matrix)
@@ -184,41 +172,36 @@ class _Padded(torch.autograd.Function):
 
     @staticmethod
     def backward(ctx: Any, grad_operand: Tensor | None, grad_matrix: Tensor | None) -> Any:
-        layout, given = ctx.layout, [g for g in (grad_operand, grad_matrix) if g is not None]
-        wanted = [is_wanted and grad_matrix is not None for is_wanted in ctx.needs_input_grad[2:]]
-        if torch.is_grad_enabled() or not (given and has_gpu_kernel(*given)):
-            return None, *_gradients_by_slices(
-                layout, ctx.outputs, wanted, grad_operand, grad_matrix
-            )
+        layout, like = ctx.layout, grad_matrix if grad_operand is None else grad_operand
+        wanted = ctx.needs_input_grad[2:]
+        wanted = (False,) * len(wanted) if grad_matrix is None else wanted
+        if torch.is_grad_enabled() or like is None or not has_kernel(like, grad_matrix):
+            return None, *_gradients_by_slices(layout, wanted, grad_operand, grad_matrix)
 
-        def memory(is_wanted: bool, *shape: int) -> Tensor | None:
-            return given[0].new_empty(shape, dtype=torch.float32) if is_wanted else None
-
-        width = layout.points * (layout.dim + 1)
-        grad_x = None if grad_operand is None else memory(True, *grad_operand.shape[:-1], width)
-        layers = [
-            (memory(wanted[2 * i], rows, width), memory(wanted[2 * i + 1], rows), rows)
-            for i, rows in enumerate(ctx.outputs)
-        ]
-        _copy("operands.unpad", layout, grad_x, grad_operand, grad_matrix, layers)
-        return None, grad_x, *(gradient for layer in layers for gradient in layer[:2])
+        width, found = layout.points * (layout.dim + 1), []
+        empty = functools.partial(like.new_empty, dtype=torch.float32)
+        grad_x = None if grad_operand is None else empty((*grad_operand.shape[:-1], width))
+        for i, rows in enumerate(layout.outputs):
+            found.append(empty((rows, width)) if wanted[2 * i] else None)
+            found.append(empty((rows,)) if wanted[2 * i + 1] else None)
+        _copy("operands.unpad", layout, grad_x, grad_operand, grad_matrix, found)
+        return None, grad_x, *found
 
 
 def _gradients_by_slices(
-    layout: _Layout, outputs: list[int], wanted: list[bool], grad_operand: Any, grad_matrix: Any
+    layout: _Layout, wanted: Any, grad_operand: Any, grad_matrix: Any
 ) -> list[Tensor | None]:
     """The backward pass of `_Padded` in PyTorch's operations, which can be differentiated."""
     found = [None if grad_operand is None else layout.coordinates_in(grad_operand)]
-    for i, rows in enumerate(outputs):
-        first = sum(outputs[:i])
+    for i, rows in enumerate(layout.outputs):
+        first = sum(layout.outputs[:i])
         part: Any = None if grad_matrix is None else grad_matrix[first : first + rows]
         found.append(layout.coordinates_in(part) if wanted[2 * i] else None)
         found.append(part[:, layout.points * (layout.dim + 1)] if wanted[2 * i + 1] else None)
     return found
 
 
-# Skips the `torch.func` wrapper of `apply`, as `_fused` does.
-_record = super(torch.autograd.Function, _Padded).apply  # type: ignore[attr-defined,unused-ignore]
+_record = _internals.recorder_of(_Padded)
 
 
 class _Product(torch.autograd.Function):
@@ -247,14 +230,20 @@ class _Product(torch.autograd.Function):
         return None, grad_operand, grad_matrix, *(None for _ in parameters)
 
 
-def project(x: Tensor, dtype: torch.dtype, *layers: Linear, points: int = 1) -> Tensor:
+def project(route: Route, x: Tensor, *layers: Linear, points: int = 1) -> Tensor | None:
     """Applies up to three linear layers in one product, and returns their results side by side.
+    Returns None unless they compute in half precision on a GPU.
 
-    x is an operand, or has `points` points in a row. `dtype` comes from `product_type`.
+    x has `points` checked points in a row, or is an operand that was made for these layers.
     """
-    parameters = [p for layer in layers for p in layer]
-    layout = _Layout(dtype, points, layers[0][0].shape[1] // points - 1)
     is_operand = x.dtype in HALF_TYPES
+    dtype = x.dtype if is_operand else operand_type(route, x, x.shape[-1], *layers)
+    if dtype is None:
+        return None
+
+    parameters: tuple[Any, ...] = sum(layers, ())
+    dim, outputs = parameters[0].shape[1] // points - 1, [w.shape[0] for w, _ in layers]
+    layout = _Layout(dtype, points, dim, outputs, route.may_wait)
     pad = _record if torch.is_grad_enabled() else _padded
     operand, matrix = pad(layout, None if is_operand else x, *parameters)
     operand = x if is_operand else operand

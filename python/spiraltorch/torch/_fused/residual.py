@@ -8,12 +8,14 @@ import torch
 from torch import Tensor
 
 from .._elementary import dot, hypot, norm
-from .._modes import function_output, is_exporting
+from .._internals import is_exporting
+from .._launch.calls import run, scalar_of
+from .._modes import function_output, is_by_hand
 from .._recomputation import gradients_by_formula, needs_formula
 from . import exported
 from .curvature import Curvature, scalar_like, times
 from .lift import lift_formula, time_of
-from .operation import Fused, Wanted, empty_like, is_by_hand, run, scalar_of
+from .operation import Fused, Wanted
 from .precision import cast, widened
 
 
@@ -91,33 +93,24 @@ def _formula(
     return lift_formula(curvature, space)
 
 
-def _call(kappa: float, x: Tensor, y: Tensor, weight: Any, settings: tuple[float, bool]) -> Any:
-    """On a GPU the weight is a tensor, whose sign the kernels handle."""
-    return x, y, kappa, abs(weight) if settings[1] and type(weight) is float else weight, *settings
+def _arguments(kappa: Any, x: Tensor, y: Tensor, weight: Tensor, settings: Any) -> dict[str, Any]:
+    """A centroid takes the weight's magnitude, and its gradient has the weight's sign."""
+    numbers = {"weight": scalar_of(weight), "scale": float(settings[0]), "is_centroid": settings[1]}
+    return {"x": x, "y": y, "kappa": kappa, **numbers}
 
 
-def _forward(kappa: float, x: Tensor, y: Tensor, weight: Tensor, settings: Any) -> Any:
-    points = empty_like(x)
-    run("residual", _call(kappa, x, y, scalar_of(weight), settings), points, on=x)
+def _forward(kappa: Any, x: Tensor, *others: Any) -> Any:
+    points = x.new_empty(x.shape)
+    run("residual", x, **_arguments(kappa, x, *others), points=points)
     return points, ()
 
 
-def _backward(
-    grad_output: Tensor,
-    wanted: Wanted,
-    kappa: float,
-    x: Tensor,
-    y: Tensor,
-    weight: Tensor,
-    settings: Any,
-) -> Any:
-    grad_x, grad_y, value = empty_like(x), empty_like(y), scalar_of(weight)
-    call = _call(kappa, x, y, value, settings)
-    grad_log_kappa, grad_weight = run("residual_gradient", call, grad_output, grad_x, grad_y, on=x)
-    grad_weight = (
-        -grad_weight if settings[1] and type(value) is float and value < 0 else grad_weight
-    )
-    return grad_log_kappa, grad_x, grad_y, scalar_like(weight, grad_weight)
+def _backward(grad_output: Tensor, wanted: Wanted, kappa: Any, x: Tensor, *others: Any) -> Any:
+    y, weight, _ = others
+    found = {"grad_x": x.new_empty(x.shape), "grad_y": y.new_empty(y.shape)}
+    arguments = _arguments(kappa, x, *others) | found
+    grad_log_kappa, grad_weight = run("residual_gradient", x, **arguments, grad_output=grad_output)
+    return grad_log_kappa, *found.values(), scalar_like(weight, grad_weight)
 
 
 RESIDUAL = Fused(_formula, _forward, _backward, lambda x, y, weight, _: weight.ndim == 0)

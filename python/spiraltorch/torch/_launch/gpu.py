@@ -2,10 +2,7 @@
 
 A kernel is a function template of one struct, whose members are the keyword arguments of `launch`.
 It is compiled at its first launch for each combination of their types, and then cached on disk.
-`rows.cuh` describes how threads share a row.
-
-Drivers before CUDA 12.3 cannot load a kernel while a graph is captured. So a captured call asks
-`can_load_kernels` before it launches a kernel that the same call may not launch outside a capture.
+`types.cuh` describes how threads share a row.
 """
 
 from __future__ import annotations
@@ -17,14 +14,11 @@ from typing import Any, NamedTuple, TypeAlias
 
 import torch
 from torch import Tensor
-from torch._C import _len_torch_dispatch_stack
-from torch.autograd import forward_ad
 from torch.nn import Parameter
 
 from ..._core import _torch_launcher, describe_device  # type: ignore[attr-defined]
-from .._modes import is_eager
+from .. import _internals
 from .._native import _dlpack_device
-from .._operands import can_wait_for
 
 # κ, the negated curvature: a number, or a float64 tensor on the GPU if it is learnable.
 Kappa: TypeAlias = float | Tensor
@@ -38,56 +32,30 @@ _MOST_GROUPS_WITH_VECTORS = 512  # each workgroup writes partial sums for all co
 _MOST_TILES = 4096
 _TILE_COLUMNS = 256
 _SCALAR_SUMS = 2  # `kVectors` in rows.cuh
-_TYPE_NAMES = {
+TYPE_NAMES = {
     torch.float16: "float16",
     torch.bfloat16: "bfloat16",
     torch.float32: "float",
     torch.float64: "double",
 }
-_OPERAND_TYPES = frozenset((torch.float32, torch.bfloat16, torch.float16))
+OPERAND_TYPES = frozenset((torch.float32, torch.bfloat16, torch.float16))
 
 _SOURCES = pathlib.Path(__file__).parents[1] / "kernels"  # a frozen program may lack this folder
 
-_launchers: dict[int, Any] = {}  # by the GPU's index; None if its kernels cannot be compiled
+launchers: dict[int, Any] = {}  # by the GPU's index; None if its kernels cannot be compiled
 
 
-def has_gpu_kernel(first: Any, *others: Any, takes_float64: bool = False) -> bool:
-    """Whether the tensors are plain memory of one GPU that can run the kernels, in float32 or half
-    precision, and nothing records what PyTorch computes. `others` may include None."""
-    if not (first.is_cuda and is_eager()):
-        return False
-    if forward_ad._current_level >= 0 or _len_torch_dispatch_stack():
-        return False
-    index = first.get_device()
-    try:
-        for x in (first, *others):
-            if x is None:
-                continue
-            kind = type(x)
-            if not (kind is Tensor or kind is Parameter or _is_plain_parameter(kind)):
-                return False
-            if x.dtype not in (_TYPE_NAMES if takes_float64 else _OPERAND_TYPES):
-                return False
-            if x.get_device() != index:
-                return False
-            if not x.data_ptr() or x.is_neg():  # the address is 0 for empty tensors and lazy zeros
-                return False
-    except RuntimeError:  # sparse and batched tensors have no address
-        return False
-    if index not in _launchers:
-        device = _dlpack_device(first.device)
-        launcher = _torch_launcher(*device, torch.float32, _source_of)
-        _launchers[index] = launcher if _SOURCES.is_dir() else None
-    return _launchers[index] is not None
-
-
-def can_load_kernels(x: Tensor) -> bool:
-    """Whether a call on x may launch a kernel for the first time."""
-    return not (x.is_cuda and is_eager()) or can_wait_for(x) or _loads_during_capture()
+def new_launcher(x: Tensor) -> Any:
+    """Returns the launcher for the GPU of x, or None if its kernels cannot be compiled."""
+    if x.get_device() not in launchers:
+        launcher = _torch_launcher(*_dlpack_device(x.device), torch.float32, _source_of)
+        launchers[x.get_device()] = launcher if _SOURCES.is_dir() else None
+    return launchers[x.get_device()]
 
 
 @functools.cache
-def _loads_during_capture() -> bool:
+def loads_during_capture() -> bool:
+    """Whether the driver can load a kernel while a graph is captured, as from CUDA 12.3 on."""
     driver = "" if torch.version.hip else describe_device("cuda").get("driver") or ""
     version = re.fullmatch(r"CUDA (\d+)\.(\d+)", driver)
     return version is not None and (int(version[1]), int(version[2])) >= (12, 3)
@@ -98,7 +66,7 @@ def fits_a_launch(x: Tensor) -> bool:
     return bool(x.shape[-1] <= WIDEST_ROW and x.numel() <= MOST_ELEMENTS)
 
 
-def _is_plain_parameter(kind: Any) -> bool:
+def is_plain_parameter(kind: Any) -> bool:
     """Whether this is `Parameter`, or a subclass that overrides no operations."""
     return issubclass(kind, Parameter) and kind.__torch_function__ is Parameter.__torch_function__
 
@@ -110,7 +78,7 @@ class Grid(NamedTuple):
     width: int
     groups: int
     constants: str  # the definitions of kLanes, kItems and kPack
-    strips: int = 1  # `Tile` in rows.cuh describes the strips and the bands of a tiled launch
+    strips: int = 1  # `Tile` in tiles.cuh describes the strips and the bands of a tiled launch
     bands: int = 1
 
 
@@ -154,12 +122,12 @@ def tiles_of(rows: int, width: int, is_packed: bool) -> Grid:
 
 def launch(name: str, like: Tensor, grid: Grid, **arguments: Any) -> None:
     """Enqueues the kernel "FILE.FUNCTION" on the current stream of a tensor's GPU, for which
-    `has_gpu_kernel` was True. An argument is a tensor, None, an int or a float. The rows of a
+    `are_readable` was True. An argument is a tensor, None, an int or a float. The rows of a
     tensor that the kernel writes must be contiguous and evenly spaced."""
     index = like.get_device()
     arguments["rows"], arguments["width"] = grid.rows, grid.width
-    stream = torch._C._cuda_getCurrentRawStream(index)
-    _launchers[index](name, grid.constants, grid.groups, stream, arguments)
+    stream = _internals.current_stream(index)
+    launchers[index](name, grid.constants, grid.groups, stream, arguments)
 
 
 @functools.cache
@@ -171,7 +139,7 @@ def _type_of(argument: Any) -> str:
     """Returns an argument's type in C++, as torch_launcher.cpp packs it."""
     if isinstance(argument, int | float):
         return "i32" if isinstance(argument, int) else "double"
-    return f"Matrix<{'float' if argument is None else _TYPE_NAMES[argument.dtype]}>"
+    return f"Matrix<{'float' if argument is None else TYPE_NAMES[argument.dtype]}>"
 
 
 def _source_of(name: str, constants: str, arguments: dict[str, Any]) -> tuple[str, str, int]:
@@ -183,29 +151,23 @@ def _source_of(name: str, constants: str, arguments: dict[str, Any]) -> tuple[st
         'extern "C" __global__ void __launch_bounds__(WG)\n'
         f"    spiraltorch_kernel(const GRID_CONSTANT Launch launch) {{ {function}(launch); }}\n"
     )
-    text = "\n".join((constants, _text_of("rows"), _text_of(file), entry))
+    text = "\n".join((constants, *map(_text_of, ("types", "rows", "tiles", file)), entry))
     return f"torch_{file}_{function}", text, _THREADS
 
 
 def is_beside(source: Tensor, x: Tensor) -> bool:
     """Whether kernels that run on x can read the curvature in `source`."""
-    is_plain = type(source) is Tensor or _is_plain_parameter(type(source))
-    return bool(is_plain and source.dtype in _TYPE_NAMES and source.device == x.device)
+    is_plain = type(source) is Tensor or is_plain_parameter(type(source))
+    return bool(is_plain and source.dtype in TYPE_NAMES and source.device == x.device)
 
 
 def kappa_from(source: Tensor, *, is_logarithm: bool = False, sign: float = 1.0) -> Tensor:
     """Returns κ in a new tensor, from its logarithm or from `sign` times itself."""
     kappa = source.new_empty((), dtype=torch.float64)
-    grid = grid_of(1, 1)
     launch(
-        "common.curvature",
-        kappa,
-        grid,
-        source=source,
-        kappa=kappa,
-        is_logarithm=is_logarithm,
-        sign=sign,
-    )
+        "common.curvature", kappa, grid_of(1, 1),
+        source=source, kappa=kappa, is_logarithm=is_logarithm, sign=sign,
+    )  # fmt: skip
     return kappa
 
 
@@ -240,15 +202,8 @@ def add_up(
     grad_log_kappa = None if type(kappa) is float else sums.new_empty((), dtype=torch.float32)
     grid = _grid_of_totals(*sums.shape)
     launch(
-        "common.totals",
-        sums,
-        grid,
-        sums=sums,
-        length=(grid.width - _SCALAR_SUMS) // 2,
-        first=first,
-        second=second,
-        grad_log_kappa=grad_log_kappa,
-        grad_weight=grad_weight,
-        whole=whole,
-    )
+        "common.totals", sums, grid,
+        sums=sums, length=(grid.width - _SCALAR_SUMS) // 2, first=first, second=second,
+        grad_log_kappa=grad_log_kappa, grad_weight=grad_weight, whole=whole,
+    )  # fmt: skip
     return 0.0 if grad_log_kappa is None else grad_log_kappa

@@ -1,4 +1,5 @@
-"""The GPU's kernels, with the names and the arguments of the CPU's (torch_layers.cpp).
+"""The GPU's side of the kernels that the CPU has too. Each function gets the named arguments of a
+call, chooses the grid, and adds up the partial sums of a backward pass.
 
 A scalar that lies on the GPU stays there. So a learnable κ, a scalar weight and their gradients are
 tensors here. Operands may have half precision, and a result in half precision is the operand of a
@@ -7,17 +8,14 @@ matrix product (see `products`).
 
 from __future__ import annotations
 
-import functools
 from typing import Any
 
 import torch
 from torch import Tensor
 
-from ..._core import InvalidArgument
-from .gpu import Grid, Kappa, add_up, grid_of, launch, partial_sums, tiles_of
+from .gpu import Grid, add_up, grid_of, launch, partial_sums, tiles_of
 
-Call = tuple[Any, ...]
-Axis = tuple[int, ...]  # length, size, stride, padding and dilation
+Call = dict[str, Any]
 
 _BATCH_NORM_SUMS = 6  # `kSums` in batch_norm.cuh
 _BATCH_NORM_SLOPES = 5  # `Slope` in batch_norm.cuh
@@ -26,398 +24,237 @@ _BATCH_NORM_ITEMS = 8  # columns per thread; a smaller team takes fewer addition
 _POINTS_PER_TEAM = 16  # a larger set of points is summed in parts
 
 
-def rows_in(x: Tensor) -> int:
-    """The product of all sizes but the last."""
-    return int(x.numel() // x.shape[-1])
+def _over_rows(x: Tensor) -> Grid:
+    return grid_of(x.shape[:-1].numel(), x.shape[-1])
 
 
 def _over_points(points: Tensor) -> Grid:
-    return grid_of(rows_in(points), points.shape[-1] - 1)
+    return grid_of(points.shape[:-1].numel(), points.shape[-1] - 1)
 
 
-def _scalar(like: Tensor) -> Tensor:
-    return like.new_empty((), dtype=torch.float32)
+def _gradient(name: str, like: Tensor, grid: Grid, call: Call, *vectors: Any) -> float | Tensor:
+    """Launches a backward kernel, and returns the gradient with respect to log κ. Two `vectors`,
+    unless both are None, receive its sums over the rows."""
+    has_vectors = bool(vectors) and (vectors[0] is not None or vectors[1] is not None)
+    sums = partial_sums(like, grid, call["kappa"], 2 * has_vectors)
+    launch(name, like, grid, sums=sums, **call)
+    return add_up(sums, call["kappa"], *vectors)
+
+
+def _gradient_with_weight(name: str, like: Tensor, grid: Grid, call: Call) -> tuple[Any, Tensor]:
+    """Like `_gradient`, but also returns the gradient with respect to a scalar weight."""
+    sums = partial_sums(like, grid, call["kappa"], has_weight=True)
+    launch(name, like, grid, sums=sums, **call)
+    grad_weight = like.new_empty((), dtype=torch.float32)
+    return add_up(sums, call["kappa"], grad_weight=grad_weight), grad_weight
 
 
 # Layers that process each point independently
 
 
-def _width_of(space: Tensor, points: Tensor) -> int:
-    """The number of spatial coordinates. `space` may have a time if `points` are float32."""
-    return int(points.shape[-1] - 1 if points.dtype is torch.float32 else space.shape[-1])
+def lift(call: Call) -> None:
+    """`space` may have a time if the points are float32."""
+    points, is_operand = call["points"], call["points"].dtype is not torch.float32
+    width = call["space"].shape[-1] if is_operand else points.shape[-1] - 1
+    launch("lifts.lift", points, grid_of(points.shape[:-1].numel(), width, is_operand), **call)
 
 
-def lift(call: Call, points: Tensor, copy: Tensor | None = None) -> None:
-    space, kappa, relu, bias, column, row = call
-    grid = grid_of(rows_in(points), _width_of(space, points), points.dtype is not torch.float32)
-    launch(
-        "lifts.lift", points, grid,
-        space=space, kappa=kappa, relu=relu, bias=bias, column=column, row=row,
-        points=points, copy=copy,
-    )  # fmt: skip
+def lift_gradient(call: Call) -> float | Tensor:
+    like, vectors = call["grad_output"], (call.pop("grad_bias"), call.pop("grad_row"))
+    width = like.shape[-1] - 1 if like.dtype is torch.float32 else call["space"].shape[-1]
+    has_vectors = call["bias"] is not None or call["row"] is not None
+    grid = grid_of(
+        like.shape[:-1].numel(), width, call["grad_space"].shape[-1] % 4 == 0, has_vectors
+    )
+    return _gradient("lifts.lift_gradient", like, grid, call, *vectors)
 
 
-def lift_gradient(call: Call, grad_output: Tensor, out: Call) -> float | Tensor:
-    space, kappa, relu, bias, column, row = call
-    grad_space, grad_bias, grad_column, grad_row = out
-    has_vectors = bias is not None or row is not None
-    is_packed = grad_space.shape[-1] % 4 == 0
-    grid = grid_of(rows_in(grad_output), _width_of(space, grad_output), is_packed, has_vectors)
-    sums = partial_sums(grad_output, grid, kappa, 2 * has_vectors)
-    launch(
-        "lifts.lift_gradient", grad_output, grid,
-        space=space, kappa=kappa, relu=relu, bias=bias, column=column, row=row,
-        grad_output=grad_output, grad_space=grad_space, grad_column=grad_column, sums=sums,
-    )  # fmt: skip
-    return add_up(sums, kappa, grad_bias, grad_row)
-
-
-def layer_norm(call: Call, points: Tensor) -> None:
+def layer_norm(call: Call) -> None:
     """An operand in half precision is made only of points that have their time."""
-    space, kappa, eps, weight, bias = call
-    is_operand = points.dtype is not torch.float32
-    grid = grid_of(rows_in(points), (space if is_operand else points).shape[-1] - 1, is_operand)
+    points, is_operand = call["points"], call["points"].dtype is not torch.float32
+    width = (call["space"] if is_operand else points).shape[-1] - 1
     launch(
-        "lifts.layer_norm", points, grid,
-        space=space, kappa=kappa, eps=float(eps), weight=weight, bias=bias, points=points,
-    )  # fmt: skip
-
-
-def layer_norm_gradient(call: Call, grad_output: Tensor, out: Call) -> float | Tensor:
-    space, kappa, eps, weight, bias = call
-    grad_space, grad_weight, grad_bias = out
-    has_vectors = weight is not None or bias is not None
-    width = (grad_output if grad_output.dtype is torch.float32 else space).shape[-1] - 1
-    grid = grid_of(rows_in(grad_output), width, False, has_vectors)
-    sums = partial_sums(grad_output, grid, kappa, 2 * has_vectors)
-    launch(
-        "lifts.layer_norm_gradient", grad_output, grid,
-        space=space, kappa=kappa, eps=float(eps), weight=weight, bias=bias,
-        grad_output=grad_output, grad_space=grad_space, sums=sums,
-    )  # fmt: skip
-    return add_up(sums, kappa, grad_weight, grad_bias)
-
-
-def expmap(call: Call, points: Tensor) -> None:
-    features, kappa, max_norm, rim = call
-    launch(
-        "lifts.expmap", points, grid_of(rows_in(features), features.shape[-1]),
-        features=features, kappa=kappa, max_norm=float(max_norm), rim=float(rim), points=points,
-    )  # fmt: skip
-
-
-def expmap_gradient(call: Call, grad_output: Tensor, grad_features: Tensor) -> float | Tensor:
-    features, kappa, max_norm, rim = call
-    grid = grid_of(rows_in(features), features.shape[-1])
-    sums = partial_sums(grad_output, grid, kappa)
-    launch(
-        "lifts.expmap_gradient", grad_output, grid,
-        features=features, kappa=kappa, max_norm=float(max_norm), rim=float(rim),
-        grad_output=grad_output, grad_features=grad_features, sums=sums,
-    )  # fmt: skip
-    return add_up(sums, kappa)
-
-
-def attention_rows(call: Call, result: Tensor) -> None:
-    """For queries, the factor of the spatial coordinates is the gain, and implies the time's."""
-    space, kappa, _, factor, heads, tokens, subtracts_first = call
-    launch(
-        "attention.attention_rows", result, _over_points(result),
-        space=space, kappa=kappa, gain=None if type(factor) is float else factor,
-        heads=heads, tokens=tokens, subtracts_first=subtracts_first, result=result,
-    )  # fmt: skip
-
-
-def attention_rows_gradient(call: Call, grad_output: Tensor, grad_space: Tensor) -> Call:
-    space, kappa, _, factor, heads, tokens, subtracts_first = call
-    gain, grad_gain = (None, None) if type(factor) is float else (factor, _scalar(grad_output))
-    grid = _over_points(grad_output)
-    sums = partial_sums(grad_output, grid, kappa, has_weight=gain is not None)
-    launch(
-        "attention.attention_rows_gradient", grad_output, grid,
-        space=space, kappa=kappa, gain=gain, heads=heads, tokens=tokens, grad_output=grad_output,
-        totals=grad_output[:, 1:].sum(1) if subtracts_first else None, grad_space=grad_space, sums=sums,
-    )  # fmt: skip
-    return add_up(sums, kappa, grad_weight=grad_gain), grad_gain
-
-
-# Layers of hyperplanes. `gpu` has the logits.
-
-
-def ball_point(call: Call, points: Tensor) -> None:
-    distances, kappa, rim = call
-    grid = grid_of(rows_in(points), points.shape[-1])
-    launch(
-        "hyperplanes.ball_point", points, grid,
-        distances=distances, kappa=kappa, rim=rim, points=points,
-    )  # fmt: skip
-
-
-def ball_point_gradient(call: Call, grad_output: Tensor, grad_distances: Tensor) -> float | Tensor:
-    distances, kappa, rim = call
-    grid = grid_of(rows_in(grad_output), grad_output.shape[-1])
-    sums = partial_sums(grad_output, grid, kappa)
-    launch(
-        "hyperplanes.ball_point_gradient", grad_output, grid,
-        distances=distances, kappa=kappa, rim=rim,
-        grad_output=grad_output, grad_distances=grad_distances, sums=sums,
-    )  # fmt: skip
-    return add_up(sums, kappa)
-
-
-def head(call: Call, products: Tensor) -> None:
-    features, shift, scale, unit, is_clipped, largest_radius = call
-    grid = tiles_of(rows_in(products), products.shape[-1], False)
-    launch(
-        "hyperplanes.head", products, grid,
-        features=features, shift=shift, scale=scale, unit=unit,
-        largest_radius=largest_radius if is_clipped else None, products=products, bands=grid.bands,
-    )  # fmt: skip
-
-
-# Windows
-
-
-@functools.lru_cache(maxsize=1024)
-def _windows(down: Axis, across: Axis) -> dict[str, int]:
-    """Returns the members of `Grids` in windows.cuh. It checks the sizes again, because a user may
-    have assigned them after construction."""
-    found: dict[str, int] = {}
-    for name, (length, size, stride, padding, dilation) in (("y", down), ("x", across)):
-        if min(size, stride, dilation) < 1 or padding < 0:
-            raise InvalidArgument(
-                "[spiraltorch.torch] windows need a positive kernel_size, stride and dilation, and "
-                "a padding of at least 0"
-            )
-        count = (length + 2 * padding - dilation * (size - 1) - 1) // stride + 1
-        sizes = length, size, stride, padding, dilation, count
-        keys = "length", "size", "stride", "padding", "dilation", "count"
-        found |= {f"{name}_{key}": int(n) for key, n in zip(keys, sizes, strict=True)}
-    return found
-
-
-def _window_sums(call: Call, weights: Tensor | None, count: int) -> Tensor:
-    """Returns the weighted sums of `count` windows in float64."""
-    points, kappa, down, across = call
-    windows, parts = _windows(down, across), 1
-
-    # Several teams share a window that is a whole set of points.
-    length = across[0]
-    if down == (1, 1, 1, 0, 1) and across[1:4] == (length, 1, 0) and length > _POINTS_PER_TEAM:
-        parts = -(-length // _POINTS_PER_TEAM)
-        sizes = {"x_size": _POINTS_PER_TEAM, "x_stride": _POINTS_PER_TEAM, "x_count": parts}
-        windows = windows | sizes
-
-    totals = points.new_empty((count, parts, points.shape[-1]), dtype=torch.float64)
-    launch(
-        "windows.window_sums", points, _over_points(totals),
-        points=points, kappa=kappa, weights=weights, totals=totals, **windows,
-    )  # fmt: skip
-    return totals if parts == 1 else totals.sum(1)
-
-
-def centroids(call: Call, result: Tensor, weights: Tensor | None) -> None:
-    weights = None if weights is None else weights.contiguous()
-    normalize(_window_sums(call, weights, rows_in(result)), call[1], result)
-
-
-def centroids_gradient(call: Call, grad_output: Tensor, others: Call) -> float | Tensor:
-    weights, grad_points, grad_weights = others
-    weights = None if weights is None else weights.contiguous()
-    totals = _window_sums(call, weights, rows_in(grad_output))
-    grad_totals = torch.empty_like(totals)
-    grad_log_kappa = normalize_gradient(totals, call[1], grad_output, grad_totals)
-    return grad_log_kappa + _window_sums_gradient(
-        call, grad_totals, weights, grad_points, grad_weights
+        "lifts.layer_norm", points, grid_of(points.shape[:-1].numel(), width, is_operand), **call
     )
 
 
-def _window_sums_gradient(
-    call: Call,
-    grad_totals: Tensor,
-    weights: Tensor | None,
-    grad_points: Tensor,
-    grad_weights: Tensor | None,
-) -> float | Tensor:
-    points, kappa, down, across = call
-    grid = _over_points(points)
-    sums = partial_sums(points, grid, kappa)
-    launch(
-        "windows.window_sums_gradient", points, grid,
-        points=points, kappa=kappa, weights=weights, grad_totals=grad_totals,
-        grad_points=grad_points, grad_weights=grad_weights, sums=sums, **_windows(down, across),
-    )  # fmt: skip
-    return add_up(sums, kappa)
+def layer_norm_gradient(call: Call) -> float | Tensor:
+    like, vectors = call["grad_output"], (call.pop("grad_weight"), call.pop("grad_bias"))
+    width = (like if like.dtype is torch.float32 else call["space"]).shape[-1] - 1
+    has_vectors = call["weight"] is not None or call["bias"] is not None
+    grid = grid_of(like.shape[:-1].numel(), width, False, has_vectors)
+    return _gradient("lifts.layer_norm_gradient", like, grid, call, *vectors)
 
 
-def _alone(points: Tensor, kappa: Kappa) -> Call:
-    """Returns the call in which each point is a window of its own."""
-    return points, kappa, (1, 1, 1, 0, 1), (rows_in(points), 1, 1, 0, 1)
+def expmap(call: Call) -> None:
+    launch("lifts.expmap", call["points"], _over_rows(call["features"]), **call)
 
 
-def widen(points: Tensor, kappa: Kappa) -> Tensor:
-    """Returns the points in float64, with their times recomputed."""
-    return _window_sums(_alone(points, kappa), None, rows_in(points)).view(points.shape)
+def expmap_gradient(call: Call) -> float | Tensor:
+    return _gradient("lifts.expmap_gradient", call["features"], _over_rows(call["features"]), call)
 
 
-def widen_gradient(
-    points: Tensor, kappa: Kappa, grad_output: Tensor, grad_points: Tensor
-) -> float | Tensor:
-    return _window_sums_gradient(_alone(points, kappa), grad_output, None, grad_points, None)
+def attention_rows(call: Call) -> None:
+    launch("attention.attention_rows", call["result"], _over_points(call["result"]), **call)
 
 
-def split(call: Call, space: Tensor, times: Tensor) -> None:
-    points, kappa, down, across = call
-    windows, grid = _windows(down, across), grid_of(rows_in(space), space.shape[-1], True)
-    squares = times.new_empty((grid.rows,))
+def attention_rows_gradient(call: Call) -> tuple[Any, Tensor | None]:
+    name, like = "attention.attention_rows_gradient", call["grad_output"]
+    call["totals"] = like[:, 1:].sum(1) if call["subtracts_first"] else None
+    if call["gain"] is None:
+        return _gradient(name, like, _over_points(like), call), None
+    return _gradient_with_weight(name, like, _over_points(like), call)
+
+
+# Layers of hyperplanes. `logits.gpu` has the logits.
+
+
+def ball_point(call: Call) -> None:
+    launch("hyperplanes.ball_point", call["points"], _over_rows(call["points"]), **call)
+
+
+def ball_point_gradient(call: Call) -> float | Tensor:
+    like = call["grad_output"]
+    return _gradient("hyperplanes.ball_point_gradient", like, _over_rows(like), call)
+
+
+def head(call: Call) -> None:
+    products = call["products"]
+    grid = tiles_of(products.shape[:-1].numel(), products.shape[-1], False)
+    launch("hyperplanes.head", products, grid, bands=grid.bands, **call)
+
+
+# Windows. A call has the sizes of `Windows.arguments`.
+
+
+def _window_sums(call: Call, count: int) -> Tensor:
+    """Returns the weighted sums of `count` windows in float64."""
+    points, length, parts = call["points"], call["x_length"], 1
+
+    # Several teams share a window that is a whole set of points.
+    sizes = [call[key] for key in ("y_length", "y_size", "y_padding", "x_size", "x_stride")]
+    if sizes == [1, 1, 0, length, 1] and call["x_padding"] == 0 and length > _POINTS_PER_TEAM:
+        parts = -(-length // _POINTS_PER_TEAM)
+        call = call | {"x_size": _POINTS_PER_TEAM, "x_stride": _POINTS_PER_TEAM, "x_count": parts}
+
+    totals = points.new_empty((count, parts, points.shape[-1]), dtype=torch.float64)
+    launch("windows.window_sums", points, _over_points(totals), totals=totals, **call)
+    return totals if parts == 1 else totals.sum(1)
+
+
+def centroids(call: Call) -> None:
+    result = call.pop("result")
+    totals = _window_sums(call, result.shape[:-1].numel())
+    normalize({"totals": totals, "kappa": call["kappa"], "points": result})
+
+
+def centroids_gradient(call: Call) -> float | Tensor:
+    grad_output = call.pop("grad_output")
+    results = {key: call.pop(key) for key in ("grad_points", "grad_weights")}
+    totals = _window_sums(call, grad_output.shape[:-1].numel())
+    results["grad_totals"] = torch.empty_like(totals)
+    sums = {"totals": totals, "kappa": call["kappa"], "grad_totals": results["grad_totals"]}
+    grad_log_kappa = normalize_gradient(sums | {"grad_output": grad_output})
+    return grad_log_kappa + widen_gradient(call | results)
+
+
+def widen(call: Call) -> Tensor:
+    """Returns the points in float64 with their times recomputed, if each is a window of its own."""
+    return _window_sums(call, call["points"].shape[:-1].numel()).view(call["points"].shape)
+
+
+def widen_gradient(call: Call) -> float | Tensor:
+    points = call["points"]
+    return _gradient("windows.window_sums_gradient", points, _over_points(points), call)
+
+
+def split(call: Call) -> None:
+    points, space = call.pop("points"), call.pop("space")
+    grid = grid_of(space.shape[:-1].numel(), space.shape[-1], True)
+    squares = call["times"].new_empty((grid.rows,))
     launch("windows.split", points, grid, points=points, space=space, squares=squares)
     launch(
-        "windows.window_times", points, grid_of(times.numel(), 1),
-        squares=squares, kappa=kappa, times=times, **windows,
-    )  # fmt: skip
+        "windows.window_times", points, grid_of(call["times"].numel(), 1), squares=squares, **call
+    )
 
 
-def split_gradient(call: Call, others: Call) -> float | Tensor:
-    space, kappa, down, across = call
-    times, grad_times, grad_space, grad_points = others
-    grid = grid_of(rows_in(space), space.shape[-1])
-    sums = partial_sums(space, grid, kappa)
-    if grad_points is not None or sums is not None:
-        launch(
-            "windows.split_gradient", space, grid,
-            space=space, kappa=kappa, times=times.contiguous(), grad_times=grad_times,
-            grad_space=grad_space, grad_points=grad_points, sums=sums, windows=times.numel(),
-            **_windows(down, across),
-        )  # fmt: skip
-    return add_up(sums, kappa)
+def split_gradient(call: Call) -> float | Tensor:
+    if call["grad_points"] is None and type(call["kappa"]) is float:
+        return 0.0
+    call["times"], call["windows"] = call["times"].contiguous(), call["times"].numel()
+    return _gradient("windows.split_gradient", call["space"], _over_rows(call["space"]), call)
 
 
 # Batch normalisation
 
 
-def _batch_of(call: Call) -> tuple[Grid, dict[str, Any]]:
-    """Returns the launch and the arguments that the kernels of a batch norm share."""
-    points, kappa, weight, bias, eps, is_training, saved, products = call
-    rows, width = rows_in(points), points.shape[-1] - 1
+def _over_batch(points: Tensor) -> Grid:
+    rows, width = points.shape[:-1].numel(), points.shape[-1] - 1
     grid = grid_of(-(-rows // _BATCH_NORM_ROWS), width, False, True, _BATCH_NORM_ITEMS)
-    arguments = {"points": points, "kappa": kappa, "weight": weight, "bias": bias, "saved": saved}
-    arguments |= {"products": products, "eps": float(eps), "is_training": is_training}
-    return Grid(rows, *grid[1:]), arguments
+    return Grid(rows, *grid[1:])
 
 
-def batch_norm(call: Call, running: Call, result: Tensor) -> None:
-    (grid, batch), squares = _batch_of(call), None
-    saved, name = batch["saved"], "in_training" if batch["is_training"] else "in_evaluation"
-    if batch["is_training"]:
+def batch_norm(call: Call) -> None:
+    points, saved, squares = call["points"], call["saved"], None
+    grid, name = _over_batch(points), "in_training" if call["is_training"] else "in_evaluation"
+    if call["is_training"]:
         sums, squares = saved.new_empty((grid.groups, len(saved))), saved.new_empty((grid.groups,))
-        launch("batch_norm.batch_sums", result, grid, points=call[0], kappa=call[1], sums=sums)
+        launch("batch_norm.batch_sums", points, grid, points=points, kappa=call["kappa"], sums=sums)
         add_up(sums, 1.0, whole=saved)
-        launch("batch_norm.batch_squares", result, grid, squares=squares, **batch)
-    launch(
-        f"batch_norm.{name}", result, grid,
-        running_mean=running[0], running_variance=running[1], momentum=float(running[2]),
-        squares=squares, result=result, **batch,
-    )  # fmt: skip
+        launch("batch_norm.batch_squares", points, grid, squares=squares, **call)
+    launch(f"batch_norm.{name}", points, grid, squares=squares, **call)
 
 
-def batch_norm_gradient(
-    call: Call, grad_output: Tensor, grad_points: Tensor, grad_bias: Tensor
-) -> Call:
-    (grid, batch), grad_weight = _batch_of(call), _scalar(grad_output)
-    saved, kappa, columns = batch["saved"], batch["kappa"], _BATCH_NORM_SUMS + 3 * grid.width
+def batch_norm_gradient(call: Call) -> tuple[Any, Tensor]:
+    points, saved, grid = call["points"], call["saved"], _over_batch(call["points"])
+    columns = _BATCH_NORM_SUMS + 3 * grid.width
     parts, totals = saved.new_empty((grid.groups, columns)), saved.new_empty((columns,))
-    batch["slopes"] = saved.new_empty((_BATCH_NORM_SLOPES, grid.rows))
-    launch(
-        "batch_norm.batch_slopes", grad_output, grid, grad_output=grad_output, sums=parts, **batch
-    )
+    call["slopes"] = saved.new_empty((_BATCH_NORM_SLOPES, grid.rows))
+    launch("batch_norm.batch_slopes", points, grid, sums=parts, **call)
     add_up(parts, 1.0, whole=totals)
 
-    sums = partial_sums(grad_output, grid, kappa)
-    launch(
-        "batch_norm.batch_norm_gradient", grad_output, grid,
-        grad_output=grad_output, totals=totals, grad_points=grad_points, grad_bias=grad_bias,
-        grad_weight=grad_weight, sums=sums, **batch,
-    )  # fmt: skip
-    return add_up(sums, kappa), grad_weight
+    call |= {"totals": totals, "grad_weight": points.new_empty((), dtype=torch.float32)}
+    return _gradient("batch_norm.batch_norm_gradient", points, grid, call), call["grad_weight"]
 
 
 # Sums of points
 
 
-def residual(call: Call, points: Tensor) -> None:
-    """A centroid takes the weight's magnitude, and its gradient has the weight's sign."""
-    x, y, kappa, weight, scale, is_centroid = call
-    name = "sums.residual_centroid" if is_centroid else "sums.residual_sum"
-    launch(
-        name, points, _over_points(points),
-        x=x, y=y, kappa=kappa, weight=weight, scale=float(scale), points=points,
-    )  # fmt: skip
+def residual(call: Call) -> None:
+    name = "sums.residual_centroid" if call["is_centroid"] else "sums.residual_sum"
+    launch(name, call["points"], _over_points(call["points"]), **call)
 
 
-def residual_gradient(call: Call, grad_output: Tensor, grad_x: Tensor, grad_y: Tensor) -> Call:
-    x, y, kappa, weight, scale, is_centroid = call
-    name = "sums.residual_centroid_gradient" if is_centroid else "sums.residual_sum_gradient"
-    grid, grad_weight = _over_points(grad_output), _scalar(grad_output)
-    sums = partial_sums(grad_output, grid, kappa, has_weight=True)
-    launch(
-        name, grad_output, grid,
-        x=x, y=y, kappa=kappa, weight=weight, scale=float(scale),
-        grad_output=grad_output, grad_x=grad_x, grad_y=grad_y, sums=sums,
-    )  # fmt: skip
-    return add_up(sums, kappa, grad_weight=grad_weight), grad_weight
+def residual_gradient(call: Call) -> tuple[Any, Tensor]:
+    name = "sums.residual_centroid" if call["is_centroid"] else "sums.residual_sum"
+    like = call["grad_output"]
+    return _gradient_with_weight(name + "_gradient", like, _over_points(like), call)
 
 
-def normalize(totals: Tensor, kappa: Kappa, points: Tensor) -> None:
-    launch(
-        "sums.normalize", points, _over_points(points), totals=totals, kappa=kappa, points=points
-    )
+def normalize(call: Call) -> None:
+    launch("sums.normalize", call["points"], _over_points(call["points"]), **call)
 
 
-def normalize_gradient(
-    totals: Tensor, kappa: Kappa, grad_output: Tensor, grad_totals: Tensor
-) -> float | Tensor:
-    grid = _over_points(grad_output)
-    sums = partial_sums(grad_output, grid, kappa)
-    launch(
-        "sums.normalize_gradient", grad_output, grid,
-        totals=totals, kappa=kappa, grad_output=grad_output, grad_totals=grad_totals, sums=sums,
-    )  # fmt: skip
-    return add_up(sums, kappa)
+def normalize_gradient(call: Call) -> float | Tensor:
+    like = call["grad_output"]
+    return _gradient("sums.normalize_gradient", like, _over_points(like), call)
 
 
 # Training tables of points
 
 
-def _cones_of(call: Call) -> tuple[Grid, dict[str, Any]]:
-    parents, children, kappa, aperture, rim = call
-    grid = grid_of(rows_in(parents), parents.shape[-1] - (rim == 0))
-    arguments = {"parents": parents, "children": children, "kappa": kappa}
-    return grid, arguments | {"aperture": float(aperture), "rim": rim}
+def _over_cones(call: Call) -> Grid:
+    return (_over_rows if call["rim"] else _over_points)(call["parents"])
 
 
-def cone(call: Call, energies: Tensor) -> None:
-    grid, cones = _cones_of(call)
-    launch("embeddings.cone", energies, grid, energies=energies, **cones)
+def cone(call: Call) -> None:
+    launch("embeddings.cone", call["energies"], _over_cones(call), **call)
 
 
-def cone_gradient(
-    call: Call, grad_output: Tensor, grad_parents: Tensor, grad_children: Tensor
-) -> float | Tensor:
-    grid, cones = _cones_of(call)
-    sums = partial_sums(grad_output, grid, cones["kappa"])
-    launch(
-        "embeddings.cone_gradient", grad_output, grid,
-        grad_output=grad_output.contiguous(), grad_parents=grad_parents, grad_children=grad_children, sums=sums,
-        **cones,
-    )  # fmt: skip
-    return add_up(sums, cones["kappa"])
+def cone_gradient(call: Call) -> float | Tensor:
+    call["grad_output"] = call["grad_output"].contiguous()
+    return _gradient("embeddings.cone_gradient", call["grad_output"], _over_cones(call), call)
 
 
 def adam_step(call: Call) -> None:
-    points, gradient, mean, squares, largest, kappa, *numbers = call
-    rate, eps, beta1, beta2, weight_decay = map(float, numbers)
-    launch(
-        "embeddings.adam_step", points, _over_points(points),
-        points=points, gradient=gradient, mean=mean, squares=squares, largest=largest, kappa=kappa,
-        rate=rate, eps=eps, beta1=beta1, beta2=beta2, weight_decay=weight_decay,
-    )  # fmt: skip
+    launch("embeddings.adam_step", call["points"], _over_points(call["points"]), **call)

@@ -8,7 +8,7 @@ import torch
 from torch import Tensor
 
 from ..._warnings import UsageWarning, warn
-from .. import _parameters
+from .. import _internals, _parameters
 from .._mix_ups import is_native_manifold, native_manifold_message
 from ._borrowed import fallback
 
@@ -27,7 +27,7 @@ class ManifoldTensor(Tensor):
 
     manifold: Any
     _default_manifold: ClassVar[type]  # `Euclidean`, whose module imports this one
-    __torch_function__ = torch._C._disabled_torch_function_impl
+    __torch_function__ = _internals.disabled_torch_function
     __deepcopy__ = _parameters.ManifoldParameter.__deepcopy__
     __reduce_ex__ = _parameters.ManifoldParameter.__reduce_ex__
 

@@ -2,10 +2,6 @@
 
 Points are along the last axis, on the hyperboloid with the time coordinate first. Sizes such as
 `in_features` count spatial coordinates. Layers that are given one `manifold` share its curvature.
-
-Each operation has a formula in PyTorch's own operations, and kernels for the CPU and for GPUs
-(`gpu_calls`). `_fused` chooses between them, and `_powers` gives both the curvature. In an
-export, the formulas take the forms of `_exported`.
 """
 
 from ._attention import LorentzMultiheadAttention, lorentz_attention

@@ -21,13 +21,13 @@ from .._fused.attention.choice import attend
 from .._fused.attention.masks import additive, future, per_head
 from .._fused.attention.options import Options, limits_of_projections
 from .._fused.attention.sdpa import weights_of
-from .._fused.curvature import Curvature, curvature_of
+from .._fused.curvature import curvature_of
 from .._fused.lift import lift
 from .._fused.linear import for_weight
-from .._fused.operation import has_any_kernel
 from .._fused.precision import HALF_TYPES, at_least_float32, cast, checked_compute_dtype
-from .._fused.products import Linear, autocast_type, half_type, operand_type, product_type, project
-from .._launch.gpu import can_load_kernels, has_gpu_kernel
+from .._fused.products import Linear, half_type, operand_type, project
+from .._fused.route import Route, route_of
+from .._internals import has_global_hooks, is_plain
 from .._manifolds import Lorentz
 from .._modes import is_eager, specialized
 from ._layer import (
@@ -38,8 +38,6 @@ from ._layer import (
     checked_positive,
     checked_size,
     checked_tensor,
-    has_global_hooks,
-    is_plain,
 )
 from ._linear import Projection
 
@@ -132,10 +130,15 @@ def lorentz_attention(
     space = checked_manifold(name, manifold, Lorentz)
     named = (("query", query), ("key", key), ("value", value))
     query, key, value = (checked_tensor(name, argument, x, 2) for argument, x in named)
+    route = route_of(query, curvature_of(space))
     is_step = is_eager() and query.shape[-2] <= cache.MOST_QUERIES < key.shape[-2]
-    query = checked_points(name, "query", query, space, 2)
-    key = checked_points(name, "key", key, space, 2, may_copy=not is_step)
-    value = checked_points(name, "value", value, space, 2, may_copy=not is_step)
+
+    # The check's kernel would copy a cache that is a part of a larger buffer.
+    is_sliced = is_step and not (key.is_contiguous() and value.is_contiguous())
+    checks = route._replace(has_kernels=False) if is_sliced else route
+    query = checked_points(name, "query", query, space, route)
+    key = checked_points(name, "key", key, space, checks)
+    value = checked_points(name, "value", value, space, checks)
     has_groups = enable_gqa and min(x.ndim for x in (query, key, value)) > 2
     leading = _leading_axes(name, [query, key, value], has_groups)
     query = query.expand(*leading, -1, -1)
@@ -151,7 +154,7 @@ def lorentz_attention(
             attn_mask = attn_mask + future(query.shape[-2], key.shape[-2], query)
     options = Options(
         gain=_gain(name, temperature, scale, query),
-        curvature=curvature_of(space),
+        route=route,
         mask=attn_mask,
         dropout=specialized(checked_fraction(name, "dropout_p", dropout_p)),
         is_causal=is_causal and attn_mask is None,
@@ -168,7 +171,7 @@ def lorentz_attention(
         key, value = (_for_each_head(x, leading[-1]) for x in (key, value))
     key, value = (x.expand(*leading, -1, -1) for x in (key, value))
     q, k, v = (x[None, None, ..., 1:].flatten(0, -4).transpose(1, 2) for x in (query, key, value))
-    if torch.is_grad_enabled() and has_any_kernel(q, k, v):  # the caller may change its tensors
+    if torch.is_grad_enabled() and route.reads(q, k, v):  # the caller may change its tensors
         q, k, v = (x.clone(memory_format=torch.contiguous_format) for x in (q, k, v))
     result = attend(q, k, v, options).reshape(*q.shape[:3], value.shape[-1])
     return result.transpose(1, 2).reshape(*query.shape[:-1], value.shape[-1])
@@ -282,18 +285,18 @@ class LorentzMultiheadAttention(Layer):
             average_attn_weights=average_attn_weights,
             is_causal=is_causal,
         )
-        sequences, curvature = self._sequences(query, key, value), curvature_of(self._manifold())
+        sequences, route = self._sequences(query, key, value)
         space, weights = self._space(
-            sequences, curvature, key_padding_mask, attn_mask, is_causal, need_weights=need_weights
+            sequences, route, key_padding_mask, attn_mask, is_causal, need_weights=need_weights
         )
         if weights is not None and average_attn_weights:
             weights = weights.mean(-3)
-        return lift(space, curvature), weights
+        return lift(space, route), weights
 
     def _space(
         self,
         sequences: tuple[Tensor, ...],
-        curvature: Curvature,
+        route: Route,
         key_padding_mask: Tensor | None,
         attn_mask: Tensor | None,
         is_causal: bool,
@@ -306,7 +309,7 @@ class LorentzMultiheadAttention(Layer):
         if query.shape[:-2] != key.shape[:-2] or key.shape[:-1] != value.shape[:-1]:
             raise _unfitting_sequences(self._name, sequences, "equal batch axes")
         mask = self._mask(query, key, key_padding_mask, attn_mask)
-        if is_causal and is_eager() and query.shape[-2] < key.shape[-2]:
+        if is_causal and (route.has_kernels or is_eager()) and query.shape[-2] < key.shape[-2]:
             warn(
                 f"[{self._name}] is_causal=True with {query.shape[-2]} queries and "
                 f"{key.shape[-2]} keys hides every key after the first {query.shape[-2]}, whatever "
@@ -318,24 +321,23 @@ class LorentzMultiheadAttention(Layer):
 
         # Project the points, attend in each head, and project the heads' points.
         is_operand = query.dtype in HALF_TYPES
-        is_padded = is_operand or bool(
-            has_gpu_kernel(query, key, value) and half_type(query, self.temperature)
-        )
+        has_half_products = route.gpu is not None and half_type(route.autocast, self.temperature)
+        is_padded = is_operand or bool(has_half_products and route.reads(query, key, value))
         if is_padded:
             is_shared = sequences[0] is sequences[1] is sequences[2]
-            q, k, v = self._projected((query,) if is_shared else (query, key, value))
+            q, k, v = self._projected((query,) if is_shared else (query, key, value), route)
         else:
             q, k = self._heads(self.q_proj, query), self._heads(self.k_proj, key)
             v = self._heads(self.v_proj, value)
         dropout = specialized(self.dropout) if self.training else 0.0
         options = Options(
             gain=2 / cast(self.temperature, torch.float32 if is_operand else query.dtype),
-            curvature=curvature,
+            route=route,
             mask=mask,
             dropout=dropout,
             is_causal=is_causal and mask is None,
             compute_dtype=self.compute_dtype,
-            limits=limits_of_projections(q, autocast_type(q), dropout),
+            limits=limits_of_projections(q, route.autocast, dropout),
         )
         if is_padded:
             space = self._attended_on_gpu(q, k, v, options)
@@ -352,64 +354,63 @@ class LorentzMultiheadAttention(Layer):
     def _plain_projections(self, *names: str) -> list[Linear]:
         """Returns the parameters of these projections if their calls may be skipped, or else an
         empty list."""
-        found: list[Any] = [self._modules[name] for name in names]
-        if has_global_hooks() or not all(is_plain(x, Projection) for x in found):
-            return []
-        return [(x.weight, x.bias) for x in found]
+        found = []
+        for name in names:
+            layer: Any = self._modules[name]
+            if not is_plain(layer, Projection):
+                return []
+            found.append((layer.weight, layer.bias))
+        return [] if has_global_hooks() else found
 
-    def _operand_type(self, x: Tensor) -> torch.dtype | None:
+    def _operand_type(self, route: Route, x: Tensor) -> torch.dtype | None:
         """The type of the operand that can stand for the points x in self-attention, if any."""
         layers = self._plain_projections(*_INPUT_PROJECTIONS)
-        return operand_type(x, x.shape[-1], *layers) if layers else None
+        return operand_type(route, x, x.shape[-1], *layers) if layers else None
 
-    def _projected(self, inputs: tuple[Tensor, ...]) -> list[Tensor]:
+    def _projected(self, inputs: tuple[Tensor, ...], route: Route) -> list[Tensor]:
         """Returns the projections (batch, tokens, heads, head_dim) on a GPU, of three inputs or of
         one that serves as all three."""
-        x, layers = inputs[0], self._plain_projections(*_INPUT_PROJECTIONS)
-        is_one_product = len(inputs) == 1 and layers and len({len(w) for w, _ in layers}) == 1
-        if is_one_product and (dtype := product_type(x, *layers)):
-            packed = self._by_heads(project(x, dtype, *layers), 3 * self.num_heads)
-            return list(packed.split_with_sizes([self.num_heads] * 3, 2))
+        layers, heads = self._plain_projections(*_INPUT_PROJECTIONS), self.num_heads
+        if (
+            len(inputs) == 1
+            and layers
+            and (packed := project(route, inputs[0], *layers)) is not None
+        ):
+            return list(self._by_heads(packed, 3 * heads).split_with_sizes([heads] * 3, 2))
         pairs = zip(_INPUT_PROJECTIONS, inputs * (3 // len(inputs)), strict=True)
-        return [self._by_heads(self._projection(name, x), self.num_heads) for name, x in pairs]
+        return [self._by_heads(self._projection(name, x, route), heads) for name, x in pairs]
 
     def _by_heads(self, space: Tensor, heads: int) -> Tensor:
         return space.reshape(math.prod(space.shape[:-2]), space.shape[-2], heads, self.head_dim)
 
-    def _projection(self, name: str, x: Tensor, points: int = 1) -> Tensor:
+    def _projection(self, name: str, x: Tensor, route: Route, points: int = 1) -> Tensor:
         """Applies a projection on a GPU, to rows of `points` points or to an operand."""
         layers = self._plain_projections(name)
-        if layers and (dtype := product_type(x, *layers)):
-            return project(x, dtype, *layers, points=points)
-        layer = getattr(self, name)
-        space: Tensor = layer(for_weight(x, layer.weight))
+        space = project(route, x, *layers, points=points) if layers else None
+        if space is None:
+            layer = getattr(self, name)
+            space = layer(for_weight(x, layer.weight))
         return space
 
     def _attended_on_gpu(self, q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
         """Returns the result's spatial coordinates (batch, queries, embed_dim)."""
-        count, readers = self.num_heads, self._plain_projections("out_proj")
-        operand = operand_type(q, count * (self.head_dim + 1), *readers) if readers else None
+        route, count, readers = options.route, self.num_heads, self._plain_projections("out_proj")
+        operand = operand_type(route, q, count * (self.head_dim + 1), *readers) if readers else None
         heads = attend(q, k, v, options, operand)
-        if (
-            heads.dtype not in HALF_TYPES
-            and options.compute_dtype is None
-            and not can_load_kernels(q)
-        ):
-            # A capture's warm-up may have used float16, and so not loaded the padding kernel.
-            space: Tensor = self.out_proj(for_weight(heads, self.out_proj.weight))
-            return space
-        return self._projection("out_proj", heads, count)
+        if heads.dtype not in HALF_TYPES and options.compute_dtype is None:
+            route = route.for_new_kernels()  # in float16, no kernel pads these points
+        return self._projection("out_proj", heads, route, count)
 
-    def _sequences(self, query: Any, key: Any, value: Any) -> tuple[Tensor, Tensor, Tensor]:
-        """The checked inputs."""
+    def _sequences(self, query: Any, key: Any, value: Any) -> tuple[tuple[Tensor, ...], Route]:
+        """Returns the checked inputs and the route."""
         key = query if key is None else key
         value = key if value is None else value
-        q = self._points("query", query, self.embed_dim, 2)
+        q, route = self._points_and_route("query", query, self.embed_dim, 2)
         is_known = key is query and self.kdim == self.embed_dim
-        k = q if is_known else self._points("key", key, self.kdim, 2)
+        k = q if is_known else self._points("key", key, route, self.kdim, 2)
         is_known = value is key and self.vdim == self.kdim
-        v = k if is_known else self._points("value", value, self.vdim, 2)
-        return q, k, v
+        v = k if is_known else self._points("value", value, route, self.vdim, 2)
+        return (q, k, v), route
 
     def _heads(self, projection: torch.nn.Linear, x: Tensor) -> Tensor:
         """Spatial coordinates (batch, tokens, heads, head_dim)."""

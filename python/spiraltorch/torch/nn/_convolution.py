@@ -12,11 +12,11 @@ from ..._flags import check_flags
 from .._fused import exported
 from .._fused.centroids import centroids
 from .._fused.convolution import CONVOLUTION
-from .._fused.curvature import Curvature
 from .._fused.operation import apply
+from .._fused.route import Route
 from .._fused.windows import Windows
+from .._internals import is_exporting
 from .._manifolds import Lorentz
-from .._modes import is_exporting
 from ._layer import Layer, checked_size
 
 Sizes = int | tuple[int, ...]
@@ -41,9 +41,9 @@ class _Windows(Layer):
             raise InvalidArgument(f"[{name}] {argument}: got {given}, expected 1 size per axis")
         return tuple(checked_size(name, argument, size, least) for size in sizes)
 
-    def _grids(self, x: Tensor, channels: int | None = None) -> tuple[Tensor, Curvature]:
+    def _grids(self, x: Tensor, channels: int | None = None) -> tuple[Tensor, Route]:
         """The checked points, with one batch axis, and the curvature."""
-        x, curvature = self._points_and_curvature("x", x, channels, self._axes + 1)
+        x, route = self._points_and_route("x", x, channels, self._axes + 1)
         grid = x.shape[-1 - self._axes : -1]
         options = zip(self.kernel_size, self.dilation, self.padding, strict=True)
         least = tuple(max(1, d * (k - 1) + 1 - 2 * p) for k, d, p in options)
@@ -51,7 +51,7 @@ class _Windows(Layer):
             raise InvalidArgument(
                 f"[{self._name}] x: got a grid of {tuple(grid)} points, expected at least {least}"
             )
-        return x if x.ndim == self._axes + 2 else x[None].flatten(0, -2 - self._axes), curvature
+        return x if x.ndim == self._axes + 2 else x[None].flatten(0, -2 - self._axes), route
 
     def _windows(self) -> Windows:
         return Windows(self.kernel_size, self.stride, self.padding, self.dilation)
@@ -99,9 +99,9 @@ class _Convolution(_Windows):
             torch.nn.init.zeros_(self.bias)
 
     def forward(self, x: Tensor) -> Tensor:
-        points, curvature = self._grids(x, self.in_channels)
+        points, route = self._grids(x, self.in_channels)
         parameters = self.weight, self.bias, self.time_weight
-        result = apply(CONVOLUTION, curvature, points, *parameters, self._windows())
+        result = apply(CONVOLUTION, route, points, *parameters, self._windows())
         return self._batched_like(x, result)
 
     def extra_repr(self) -> str:
@@ -235,7 +235,7 @@ class LorentzGlobalAvgPool2d(Layer):
         super().__init__(manifold, Lorentz)
 
     def forward(self, x: Tensor) -> Tensor:
-        points, curvature = self._points_and_curvature("x", x, axes=3)
+        points, route = self._points_and_route("x", x, axes=3)
         if is_exporting():
-            return exported.centroids(points, None, curvature, axes=2)
-        return centroids(points.flatten(-3, -2), curvature)
+            return exported.centroids(points, None, route.curvature, axes=2)
+        return centroids(points.flatten(-3, -2), route)

@@ -10,14 +10,16 @@ from torch import Tensor
 from ..._core import InvalidArgument, Unsupported
 from ..._flags import check_flags
 from .._elementary import norm
-from .._fused.curvature import Curvature, curvature_of
+from .._fused.curvature import curvature_of
 from .._fused.logits.operands import CLIPPED, LINEAR, Settings, largest_radius, offsets_and_gain
 from .._fused.logits.precision import FLOAT32_LIMIT
 from .._fused.precision import largest, widened
+from .._fused.route import Route, route_of
+from .._internals import is_plain
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from ._hyperplanes import _Hyperplanes
 from ._inference import InferenceHead, checked_features
-from ._layer import check_curvature_is_loaded, checked_positive, checked_size, is_plain
+from ._layer import check_curvature_is_loaded, checked_positive, checked_size
 
 _UNCLIPPED_WEIGHT = "unclipped_weight"
 
@@ -145,12 +147,12 @@ class HyperbolicHead(_Hyperplanes):
         is_clipped = self._weight_key() == "weight"
         return float(self.in_features**-0.5 / (2 if is_clipped else 1))
 
-    def _checked_input(self, x: Tensor) -> tuple[Tensor, Curvature]:
+    def _checked_input(self, x: Tensor) -> tuple[Tensor, Route]:
         x, manifold = checked_features(self._name, x, self.in_features), self._manifold()
         curvature = curvature_of(manifold)
         if curvature.value is None:
             check_curvature_is_loaded(self._name, x, manifold)
-        return x, curvature
+        return x, route_of(x, curvature)
 
     def _settings(self, manifold: Manifold, dtype: torch.dtype) -> Settings:
         # Scale the offset, or its update would move a logit as far as all weight updates together.

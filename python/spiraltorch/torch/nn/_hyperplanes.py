@@ -10,12 +10,12 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from .._fused.curvature import Curvature
 from .._fused.logits.operands import BALL, LINEAR, Settings
 from .._fused.logits.operation import HYPERPLANES
+from .._fused.logits.precision import with_precision
 from .._fused.operation import apply, private
 from .._fused.precision import HALF_TYPES, checked_compute_dtype
-from .._launch.gpu import has_gpu_kernel
+from .._fused.route import Route
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._operations import rim_for
 from ._layer import Layer, checked_positive, checked_size
@@ -68,8 +68,8 @@ class _Hyperplanes(Layer):
     def _initial_bound(self) -> float:
         return float(self._initial_gain * self.gain * self.in_features**-0.5 / self._logit_scale)
 
-    def _checked_input(self, x: Tensor) -> tuple[Tensor, Curvature]:
-        return self._points_and_curvature("x", x, self.in_features)
+    def _checked_input(self, x: Tensor) -> tuple[Tensor, Route]:
+        return self._points_and_route("x", x, self.in_features)
 
     def _settings(self, manifold: Manifold, dtype: torch.dtype) -> Settings:
         """Returns the settings for inputs of this dtype. At the origin of the ball, a length is
@@ -80,14 +80,19 @@ class _Hyperplanes(Layer):
         return Settings(BALL, 1.0, rim_of(manifold, dtype), 2.0, 2 * scale, -0.5, precision)
 
     def forward(self, x: Tensor) -> Tensor:
-        x, curvature = self._checked_input(x)
+        x, route = self._checked_input(x)
         weight, offset = self.weight, self.offset
         if weight.dtype in HALF_TYPES:  # the kernels read float32
             weight, offset = weight.float(), offset if offset is None else offset.float()
         operands, settings = (x, weight, offset), self._settings(self._manifold(), x.dtype)
-        if x.is_cuda and has_gpu_kernel(*operands):
+        if route.reads_on_gpu(*operands):
             operands = _copied(settings, *operands)
-        result: Tensor = apply(HYPERPLANES, curvature, *operands, settings)
+
+        # An eager call on the CPU keeps its settings, because its kernels choose by themselves.
+        if x.is_cuda or not route.may_wait:
+            route = route.for_new_kernels() if settings.compute_dtype is None else route
+            settings = with_precision(x, weight, route, settings)
+        result: Tensor = apply(HYPERPLANES, route, *operands, settings)
         return result
 
     def extra_repr(self) -> str:

@@ -11,7 +11,7 @@ from torch.nn import functional
 
 from ..._core import InvalidArgument
 from .._elementary import asinh, at_least, hypot, least_square, norm, sinh
-from .._fused.operation import has_any_kernel, run, scalar_of
+from .._launch.calls import has_kernel, run, scalar_of
 from .._modes import without_autocast
 from ._layer import checked_tensor
 
@@ -85,8 +85,10 @@ class InferenceHead(torch.nn.Module):
     def _by_kernel(self, products: Tensor, x: Tensor, shifts: Tensor, scales: Tensor) -> Tensor:
         """Replaces the products by the logits."""
         radius, products = self.largest_radius, products.contiguous()
-        clipping = (False, 0.0) if radius is None else (True, scalar_of(radius))
-        run("head", (x, shifts, scales, scalar_of(self.unit), *clipping), products, on=x)
+        run(
+            "head", x, features=x, shift=shifts, scale=scales, unit=scalar_of(self.unit),
+            largest_radius=None if radius is None else scalar_of(radius), products=products,
+        )  # fmt: skip
         return products
 
     def _by_formula(self, x: Tensor) -> Tensor:
@@ -112,6 +114,6 @@ def _has_kernel(x: Tensor, normals: Tensor, shifts: Tensor, scales: Tensor) -> b
     operands = x, normals, shifts, scales
     if x.is_cuda and (normals.dtype is not torch.float32 or scales.dtype is not torch.float32):
         return False
-    if not has_any_kernel(*operands) or not shifts.shape == scales.shape == normals.shape[:-1]:
+    if not has_kernel(*operands) or not shifts.shape == scales.shape == normals.shape[:-1]:
         return False
     return not (torch.is_grad_enabled() and any(y.requires_grad for y in operands))

@@ -11,14 +11,15 @@ from torch.nn import functional
 
 from ..._core import DTypeError, InvalidArgument
 from .._curvature import CurvatureParameter
-from .._fused.curvature import Curvature, curvature_of
-from .._fused.operation import has_kernel, run
+from .._fused.curvature import curvature_of
 from .._fused.precision import HALF_TYPES
+from .._fused.route import Route, route_of
+from .._launch.calls import are_readable, run
 from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._mix_ups import is_native_manifold, native_manifold_message, not_a_tensor
 from .._modes import is_eager
-from .._operands import can_wait_for, last_sizes
+from .._operands import last_sizes
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -132,8 +133,10 @@ def check_curvature_is_loaded(name: str, x: Tensor, manifold: Manifold) -> None:
 def _passes_kernel(x: Tensor, has_time: bool, kappa: float) -> bool:
     """Whether a kernel finds that these are points of the manifold, as it does for most inputs."""
     if has_time:
-        return bool(x.shape[-1] > 1 and run("check", x, kappa, _TOLERANCE))
-    return bool(run("largest_norm", x) ** 2 * kappa <= (1 + _TOLERANCE) ** 2)
+        return bool(
+            x.shape[-1] > 1 and run("check", x, points=x, kappa=kappa, tolerance=_TOLERANCE)
+        )
+    return bool(run("largest_norm", x, rows=x) ** 2 * kappa <= (1 + _TOLERANCE) ** 2)
 
 
 def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) -> Tensor:
@@ -176,40 +179,21 @@ def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) ->
 
 
 def checked_points(
-    name: str, argument: str, x: Any, manifold: Manifold, axes: int = 1, *, may_copy: bool = True
+    name: str, argument: str, points: Tensor, manifold: Manifold, route: Route
 ) -> Tensor:
-    """Checks a function's points. Values are checked only if that does not wait for a GPU. With
-    `may_copy`, the fast kernel also takes points that it cannot read in place."""
-    points = checked_tensor(name, argument, x, axes)
-    is_readable = has_kernel(points) and (may_copy or points.is_contiguous())
-    kappa = curvature_of(manifold).value if is_readable else None
-    if kappa is not None and _passes_kernel(points, isinstance(manifold, Lorentz), kappa):
+    """Checks that a result of `checked_tensor` has points. Values are checked only if that does not
+    wait for a GPU."""
+    has_time, kappa = isinstance(manifold, Lorentz), route.curvature.value
+    if route.gpu is None and route.reads(points) and _passes_kernel(points, has_time, kappa):
         return points
-    if points.shape[-1] < 1 + isinstance(manifold, Lorentz):
+    if points.shape[-1] < 1 + has_time:
         raise InvalidArgument(
             f"[{name}] {argument}: got shape {tuple(points.shape)}, expected at least one spatial "
             "coordinate"
         )
-    if points.is_cpu and can_wait_for(points):
+    if points.is_cpu and route.may_wait:
         return on_manifold(name, argument, points, manifold)
     return points
-
-
-def is_plain(module: Any, kind: Any) -> bool:
-    """Whether a module has exactly this class, and nothing observes or replaces its calls."""
-    if type(module) is not kind or "forward" in module.__dict__:
-        return False
-    has_forward_hooks = module._forward_hooks or module._forward_pre_hooks
-    return not (has_forward_hooks or module._backward_hooks or module._backward_pre_hooks)
-
-
-def has_global_hooks() -> bool:
-    """Whether something observes the calls of all modules."""
-    hooks = torch.nn.modules.module
-    has_forward_hooks = hooks._global_forward_hooks or hooks._global_forward_pre_hooks
-    return bool(
-        has_forward_hooks or hooks._global_backward_hooks or hooks._global_backward_pre_hooks
-    )
 
 
 class Layer(Loadable):
@@ -227,19 +211,24 @@ class Layer(Loadable):
         found: Any = self._modules.get("manifold")
         return self.manifold if found is None else found
 
-    def _points_and_curvature(
+    def _points_and_route(
         self, argument: str, x: Any, dim: int | None = None, axes: int = 1
-    ) -> tuple[Tensor, Curvature]:
-        """Like `_points`, but also returns the curvature, and has a fast path through a kernel."""
+    ) -> tuple[Tensor, Route]:
+        """Begins a call: returns its first input as `_points` does, and its route."""
         manifold = self._manifold()
-        curvature, has_time = curvature_of(manifold), isinstance(manifold, Lorentz)
-        if curvature.value is not None and x is not None and has_kernel(x) and not x.is_nested:
-            has_shape = x.ndim >= axes and (dim is None or x.shape[-1] == dim + has_time)
-            if has_shape and _passes_kernel(x, has_time, curvature.value):
-                return x, curvature
-        return self._points(argument, x, dim, axes), curvature
+        route = route_of(x, curvature_of(manifold))
 
-    def _points(self, argument: str, x: Any, dim: int | None = None, axes: int = 1) -> Tensor:
+        # Most inputs on the CPU need only one kernel.
+        if route.has_kernels and route.gpu is None and are_readable((x,), None) and not x.is_nested:
+            has_time = isinstance(manifold, Lorentz)
+            has_shape = x.ndim >= axes and (dim is None or x.shape[-1] == dim + has_time)
+            if has_shape and _passes_kernel(x, has_time, route.curvature.value):
+                return x, route
+        return self._points(argument, x, route, dim, axes), route
+
+    def _points(
+        self, argument: str, x: Any, route: Route, dim: int | None = None, axes: int = 1
+    ) -> Tensor:
         """Checks an input with `dim` spatial coordinates, and returns it in float32 or float64. On
         a GPU its values are checked in the first call only, because the host has to wait for
         them."""
@@ -252,10 +241,10 @@ class Layer(Loadable):
                 f"[{self._name}] {argument}: got shape {tuple(x.shape)}, expected "
                 f"{dim + has_time} coordinates{parts} along the last axis"
             )
-        if x.is_cuda and is_eager() and argument in self._checked_arguments and x.shape[-1] > 1:
+        if route.gpu is not None and argument in self._checked_arguments and x.shape[-1] > 1:
             return x
-        points = checked_points(self._name, argument, x, manifold, axes)
-        if not points.is_cpu and can_wait_for(points) and argument not in self._checked_arguments:
+        points = checked_points(self._name, argument, x, manifold, route)
+        if not points.is_cpu and route.may_wait and argument not in self._checked_arguments:
             points = on_manifold(self._name, argument, points, manifold)
             self._checked_arguments.add(argument)
         return points

@@ -9,14 +9,15 @@ from torch import Tensor
 from torch.nn import functional
 
 from ..._flags import check_flags
-from .._fused.curvature import Curvature
 from .._fused.lift import Lifting, lift, lift_with
 from .._fused.linear import LINEAR, for_weight
 from .._fused.operation import apply
-from .._fused.products import operand_type, product_type, project
+from .._fused.products import operand_type, project
+from .._fused.route import Route
+from .._internals import has_global_hooks, is_plain
 from .._loading import Loadable
 from .._manifolds import Lorentz
-from ._layer import Layer, checked_activation, checked_size, has_global_hooks, is_plain
+from ._layer import Layer, checked_activation, checked_size
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -113,43 +114,40 @@ class LorentzLinear(Layer):
             self.weight.detach().mul_(0.1).diagonal(1).add_(1)
 
     def forward(self, x: Tensor) -> Tensor:
-        x, curvature = self._points_and_curvature("x", x, self.in_features)
+        x, route = self._points_and_route("x", x, self.in_features)
         activation = self.activation
         if activation is not None and not is_relu(activation):
-            return lift(self._space(x), curvature)
+            return lift(self._space(x, route), route)
         if x.is_cuda:
-            return self._lifted(x, curvature, activation is not None)
+            return self._lifted(x, route, activation is not None)
         options = activation is not None, False
-        points: Tensor = apply(LINEAR, curvature, x, self.weight, self.bias, options)
+        points: Tensor = apply(LINEAR, route, x, self.weight, self.bias, options)
         return points
 
-    def _lifted(
-        self, x: Tensor, curvature: Curvature, rectifies: bool, reader: Any = None
-    ) -> Tensor:
+    def _lifted(self, x: Tensor, route: Route, rectifies: bool, reader: Any = None) -> Tensor:
         """The result with a ReLU or without an activation, for checked points or an operand. If
         only the linear layer `reader` gets it, it is private (see `lift`) and may be an operand."""
         is_private, own = reader is not None, (self.weight, self.bias)
-        dtype = product_type(x, own) if x.is_cuda else None
-        if dtype is None:
-            points: Tensor = apply(LINEAR, curvature, x, *own, (rectifies, is_private))
+        space = None if route.gpu is None else project(route, x, own)
+        if space is None:
+            points: Tensor = apply(LINEAR, route, x, *own, (rectifies, is_private))
             return points
-        space = project(x, dtype, own)
-        operand = reader._operand_type(space, space.shape[-1] + 1) if is_private else None
-        return lift_with(space, curvature, Lifting(is_private, rectifies, operand))
+        operand = reader._operand_type(route, space, space.shape[-1] + 1) if is_private else None
+        return lift_with(space, route, Lifting(is_private, rectifies, operand))
 
-    def _space(self, x: Tensor) -> Tensor:
+    def _space(self, x: Tensor, route: Route) -> Tensor:
         """The spatial coordinates of the result, for checked points or an operand."""
         weight, bias = own = self.weight, self.bias
-        dtype = product_type(x, own) if x.is_cuda else None
-        if dtype is None:
+        space = None if route.gpu is None else project(route, x, own)
+        if space is None:
             space = functional.linear(for_weight(x, weight), weight, bias)
-        else:
-            space = project(x, dtype, own)
         return space if self.activation is None else self.activation(space)
 
-    def _operand_type(self, like: Tensor, coordinates: int) -> torch.dtype | None:
+    def _operand_type(self, route: Route, like: Tensor, coordinates: int) -> torch.dtype | None:
         """The type of the operand that can stand for points of this many coordinates, if any."""
-        return operand_type(like, coordinates, (self.weight, self.bias)) if like.is_cuda else None
+        if route.gpu is None:
+            return None
+        return operand_type(route, like, coordinates, (self.weight, self.bias))
 
     def extra_repr(self) -> str:
         return f"{self.in_features}, {self.out_features}, bias={self.bias is not None}"

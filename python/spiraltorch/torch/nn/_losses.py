@@ -13,7 +13,7 @@ from ..._core import InvalidArgument
 from ..._flags import check_flags
 from .._functions import is_compiling
 from .._fused.cones import Cones, energies
-from .._fused.curvature import curvature_of
+from .._fused.route import Route
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._mix_ups import refuse_native
 from .._modes import is_portable
@@ -33,10 +33,12 @@ class _Loss(Layer):
             )
         self.reduction = reduction
 
-    def _pair(self, names: tuple[str, str], x: Any, y: Any, axes: int) -> tuple[Tensor, Tensor]:
-        first = self._points(names[0], x, axes=axes)
+    def _pair(
+        self, names: tuple[str, str], x: Any, y: Any, axes: int
+    ) -> tuple[Tensor, Tensor, Route]:
+        first, route = self._points_and_route(names[0], x, axes=axes)
         dim = first.shape[-1] - int(isinstance(self.manifold, Lorentz))
-        return first, self._points(names[1], y, dim, axes)
+        return first, self._points(names[1], y, route, dim, axes), route
 
     def _reduced(self, losses: Tensor) -> Tensor:
         if self.reduction == "none":
@@ -101,7 +103,7 @@ class HyperbolicContrastiveLoss(_Loss):
             torch.nn.init.constant_(self.logit_scale, -math.log(self.temperature))
 
     def forward(self, x: Tensor, y: Tensor, target: Tensor | None = None) -> Tensor:
-        x, y = self._pair(("x", "y"), x, y, 2)
+        x, y, _ = self._pair(("x", "y"), x, y, 2)
         refuse_native(self._name, target)
         if target is not None and getattr(target, "dtype", None) is not torch.int64:
             raise InvalidArgument(f"[{self._name}] target: expected a tensor of int64 indices")
@@ -194,13 +196,13 @@ class EntailmentConeLoss(_Loss):
         For all pairs of two sets, call `energy(parents[:, None], children)`. Large sets then use a
         matrix product, and wait for a GPU once. Compiled, exported and captured calls do not.
         """
-        parent, child = self._pair(("parent", "child"), parent, child, 1)
+        parent, child, route = self._pair(("parent", "child"), parent, child, 1)
         check_broadcast(self._name, parent, child)
         manifold, rims = self._manifold(), None
         if isinstance(manifold, PoincareBall):
             rims = rim_of(manifold, parent.dtype), rim_of(manifold, child.dtype)
         cones = Cones(self.aperture, rims, self.aperture_factor)
-        return energies(parent, child, curvature_of(manifold), cones)
+        return energies(parent, child, route, cones)
 
     def forward(self, parent: Tensor, child: Tensor, target: Tensor | None = None) -> Tensor:
         energy = self.energy(parent, child)

@@ -9,11 +9,11 @@ from torch import Tensor, distributed
 
 from ..._core import InvalidArgument, Unsupported
 from ..._flags import check_flags
+from .. import _internals
 from .._fused.batch_norm import BATCH_NORM, Statistics
-from .._fused.curvature import Curvature
 from .._fused.layer_norm import LAYER_NORM, NormSettings, normalized_space
 from .._fused.operation import apply, private
-from .._launch.gpu import has_gpu_kernel
+from .._fused.route import Route
 from .._manifolds import Lorentz
 from .._modes import is_transforming
 from ._layer import Layer, checked_fraction, checked_positive, checked_size
@@ -65,19 +65,19 @@ class LorentzLayerNorm(Layer):
                 torch.nn.init.constant_(parameter, value)
 
     def forward(self, x: Tensor) -> Tensor:
-        return self._lifted(*self._points_and_curvature("x", x, self.num_features))
+        return self._lifted(*self._points_and_route("x", x, self.num_features))
 
     def _lifted(
         self,
         x: Tensor,
-        curvature: Curvature,
+        route: Route,
         is_private: bool = False,
         operand: torch.dtype | None = None,
     ) -> Tensor:
         """Returns the normalised points, given checked points or their spatial coordinates.
         `Lifting` describes the options."""
         settings = NormSettings(self.num_features, self.eps, is_private, operand)
-        points: Tensor = apply(LAYER_NORM, curvature, x, self.weight, self.bias, settings)
+        points: Tensor = apply(LAYER_NORM, route, x, self.weight, self.bias, settings)
         return points
 
     def _space(self, space: Tensor) -> Tensor:
@@ -106,7 +106,7 @@ def _settings() -> torch.nn.Module:
     """A batch norm that is never called, and holds only the layer's momentum and mode. PyTorch's
     tools find it by its class: `update_bn` sets its momentum to None, `convert_sync_batchnorm`
     replaces it, and loops that freeze batch norms call its `eval`."""
-    batch_norm = torch.nn.modules.batchnorm._BatchNorm(1, affine=False, track_running_stats=False)
+    batch_norm = _internals.BatchNormBase(1, affine=False, track_running_stats=False)
     return _with_unused_tensors(batch_norm)
 
 
@@ -215,7 +215,7 @@ class LorentzBatchNorm(Layer):
             torch.nn.init.zeros_(zeros)
 
     def forward(self, x: Tensor) -> Tensor:
-        x, curvature = self._points_and_curvature("x", x, self.num_features)
+        x, route = self._points_and_route("x", x, self.num_features)
         settings = self.settings
         is_training = self.training and settings.training
         if is_training and is_transforming():
@@ -240,10 +240,10 @@ class LorentzBatchNorm(Layer):
         statistics = Statistics(self.eps, copies[0], copies[1], momentum, over_processes)
 
         weight, bias = self.weight, self.bias
-        if x.is_cuda and has_gpu_kernel(x):  # like the formula, allow a step before backward
+        if route.reads_on_gpu(x):  # like the formula, allow a step before backward
             weight, bias = private(weight), private(bias)
         operands = private(x), weight, bias, statistics
-        result: Tensor = apply(BATCH_NORM, curvature, *operands)
+        result: Tensor = apply(BATCH_NORM, route, *operands)
         if is_training:
             with torch.no_grad():
                 running[0].copy_(statistics.mean)

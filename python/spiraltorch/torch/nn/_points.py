@@ -8,9 +8,11 @@ import torch
 from torch import Tensor
 
 from ..._core import InvalidArgument
+from .. import _internals
 from .._fused.centroids import centroids, matrix_centroids
 from .._fused.curvature import UNIT_CURVATURE, curvature_of
 from .._fused.lift import lift
+from .._fused.route import route_of
 from .._manifolds import Lorentz
 from .._mix_ups import refuse_native
 from .._modes import is_portable
@@ -44,10 +46,10 @@ def add_time(space: Tensor, manifold: Lorentz | None = None) -> Tensor:
         curvature = curvature_of(checked_manifold("add_time", manifold, Lorentz))
     space = checked_tensor("add_time", "space", space)
     is_recorded = space.requires_grad or curvature.source is not None
-    is_saved = (
-        is_recorded and torch.is_grad_enabled()
-    ) or is_portable()  # a trace may run with or without gradients
-    return lift(space.clone() if is_saved else space, curvature)  # the caller may change `space`
+
+    # The caller may change `space` after it is saved. A trace may run with or without gradients.
+    is_saved = (is_recorded and torch.is_grad_enabled()) or is_portable()
+    return lift(space.clone() if is_saved else space, route_of(space, curvature))
 
 
 def lorentz_cat(points: Sequence[Tensor], manifold: Lorentz | None = None) -> Tensor:
@@ -73,13 +75,15 @@ def lorentz_cat(points: Sequence[Tensor], manifold: Lorentz | None = None) -> Te
     space = checked_manifold("lorentz_cat", manifold, Lorentz)
     if isinstance(points, Tensor):
         raise TypeError("[lorentz_cat] points: got a tensor, expected a list of tensors")
-    parts = [checked_points("lorentz_cat", "points", x, space) for x in points]
+    parts = [checked_tensor("lorentz_cat", "points", x) for x in points]
+    route = route_of(parts[0] if parts else None, curvature_of(space))
+    parts = [checked_points("lorentz_cat", "points", x, space, route) for x in parts]
     if not parts or any(x.shape[:-1] != parts[0].shape[:-1] for x in parts):
         raise InvalidArgument(
             f"[lorentz_cat] points: got shapes {[tuple(x.shape) for x in parts]}, expected one or "
             "more that differ in the last axis only"
         )
-    return lift(torch.cat([x[..., 1:] for x in parts], -1), curvature_of(space))
+    return lift(torch.cat([x[..., 1:] for x in parts], -1), route)
 
 
 def lorentz_centroid(
@@ -111,14 +115,15 @@ def lorentz_centroid(
     """
     name = "lorentz_centroid"
     space = checked_manifold(name, manifold, Lorentz)
-    x, curvature = checked_points(name, "x", x, space, axes=2), curvature_of(space)
+    route = route_of(x, curvature_of(space))
+    x = checked_points(name, "x", checked_tensor(name, "x", x, 2), space, route)
     if weights is None:
-        return centroids(x, curvature)
+        return centroids(x, route)
     refuse_native(name, weights)
     _check_weights(name, weights, x)
     if weights.ndim == x.ndim:
-        return matrix_centroids(x, weights, curvature)
-    return centroids(x, curvature, weights=weights)
+        return matrix_centroids(x, weights, route)
+    return centroids(x, route, weights=weights)
 
 
 def _check_weights(name: str, weights: Tensor, x: Tensor) -> None:
@@ -141,6 +146,6 @@ def _check_weights(name: str, weights: Tensor, x: Tensor) -> None:
         )
     if weights.is_cpu and can_wait_for(weights):
         plain = weights.detach()
-        values = plain if is_dense else plain._values() if plain.is_sparse else plain.values()
+        values = plain if is_dense else _internals.stored_values(plain)
         if values.numel() and values.min() < 0:
             raise InvalidArgument(f"[{name}] weights: got {values.min()}, expected at least 0")

@@ -12,12 +12,13 @@ from ..._flags import check_flags
 from .._fused import exported
 from .._fused.curvature import curvature_of
 from .._fused.expmap import CLIPPED_EXPMAP
-from .._fused.lift import RECTIFY, lift
+from .._fused.lift import lift, rectify
 from .._fused.operation import apply
+from .._fused.route import route_of
+from .._internals import is_exporting
 from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._mix_ups import refuse_native
-from .._modes import is_exporting
 from ._layer import (
     Layer,
     checked_activation,
@@ -62,21 +63,20 @@ class LorentzActivation(Layer):
         self.activation = checked_activation(self._name, activation)
 
     def forward(self, x: Tensor) -> Tensor:
-        x, curvature = self._points_and_curvature("x", x)
+        x, route = self._points_and_route("x", x)
         function = self.activation
         rectifies = is_relu(function)
         if rectifies and not is_exporting():
-            rectified: Tensor = apply(RECTIFY, curvature, x, torch.is_grad_enabled())
-            return rectified
+            return rectify(x, route)
         if is_exporting() and (rectifies or function is functional.gelu):
             space, axis = exported.space_of(x)  # these functions work in any axis order
             return exported.points_of(
-                space.relu() if rectifies else function(space), axis, curvature
+                space.relu() if rectifies else function(space), axis, route.curvature
             )
         space = for_activation(x[..., 1:], function)
         if getattr(function, "inplace", False):  # in place, x would get a wrong time coordinate
             space = space.clone()
-        return lift(function(space), curvature)
+        return lift(function(space), route)
 
 
 class LorentzDropout(LorentzActivation):
@@ -158,7 +158,8 @@ class LorentzEmbedding(torch.nn.Embedding, Loadable):
 
     def forward(self, indices: Tensor) -> Tensor:
         refuse_native("LorentzEmbedding", indices)
-        return lift(super().forward(indices), curvature_of(self.manifold))
+        space = super().forward(indices)
+        return lift(space, route_of(space, curvature_of(self.manifold)))
 
 
 class ClippedExpmap0(Layer):
@@ -188,7 +189,7 @@ class ClippedExpmap0(Layer):
     def forward(self, features: Tensor) -> Tensor:
         x, manifold = checked_tensor(self._name, "features", features), self._manifold()
         settings = manifold, self.max_norm
-        points: Tensor = apply(CLIPPED_EXPMAP, curvature_of(manifold), x, settings)
+        points: Tensor = apply(CLIPPED_EXPMAP, route_of(x, curvature_of(manifold)), x, settings)
         return points
 
 
@@ -218,9 +219,9 @@ class ChangeCurvature(Layer):
         self.target = checked_manifold(self._name, target, kind)
 
     def forward(self, x: Tensor) -> Tensor:
-        x, target = self._points("x", x), curvature_of(self.target)
-        factor = curvature_of(self.manifold).root * target.radius
+        (x, route), target = self._points_and_route("x", x), curvature_of(self.target)
+        factor = route.curvature.root * target.radius
         if isinstance(self.target, Lorentz):
-            return lift(x[..., 1:] * factor, target)
+            return lift(x[..., 1:] * factor, route_of(x, target))
         scaled: Tensor = x * factor
         return scaled

@@ -2,22 +2,20 @@
 
 from __future__ import annotations
 
-import functools
 from typing import Any
 
 import torch
 from torch import Tensor
-from torch.optim.swa_utils import AveragedModel
 
 from ..._core import InvalidArgument
 from ..._warnings import ModelWarning, warn
-from .._fused.curvature import Curvature
 from .._fused.lift import lift
-from .._fused.operation import apply, has_any_kernel, private
+from .._fused.operation import apply, private
 from .._fused.residual import RESIDUAL, weighted_sum
-from .._launch.gpu import has_gpu_kernel
+from .._fused.route import Route
+from .._internals import is_exporting
 from .._manifolds import Lorentz
-from .._modes import is_eager, is_exporting
+from .._modes import is_eager
 from ._layer import Layer, check_broadcast, checked_positive
 
 _WEIGHT_NAMES = {"centroid": "weight", "sum": "sum_weight"}
@@ -73,33 +71,33 @@ class LorentzResidual(Layer):
         torch.nn.init.ones_(self.weight)
 
     def forward(self, x: Tensor, y: Tensor) -> Tensor:
-        x, curvature = self._points_and_curvature("x", x)
-        y = self._points_and_curvature("y", y, x.shape[-1] - 1)[0]
+        x, route = self._points_and_route("x", x)
+        y = self._points("y", y, route, x.shape[-1] - 1)
         if x.dtype is not y.dtype:
             x, y = x.double(), y.double()
         if not (is_eager() and x.shape == y.shape):
             check_broadcast(self._name, x, y)
             if not (is_exporting() and x.ndim == y.ndim):  # the exported form broadcasts by itself
                 x, y = torch.broadcast_tensors(x, y)
-        if self.mode == "sum" and has_any_kernel(x):  # the formula does not save x
+        if self.mode == "sum" and route.reads(x):  # the formula does not save x
             x = private(x)
         weight = self.weight
-        if x.is_cuda and has_gpu_kernel(x):  # the formula does not save these either
+        if route.reads_on_gpu(x):  # the formula does not save these either
             weight = weight if self.mode == "sum" else private(weight)
             y = y if weight.requires_grad or self.mode != "sum" else private(y)
         operands = x, y, weight, (self.scale, self.mode != "sum")
-        points: Tensor = apply(RESIDUAL, curvature, *operands)
+        points: Tensor = apply(RESIDUAL, route, *operands)
         return points
 
     def _sum(self, x: Tensor, y: Tensor) -> Tensor:
         """The result's spatial coordinates in the mode "sum", from those of the operands."""
         return weighted_sum(x, y, self.weight, self.scale)
 
-    def _added_on_gpu(self, x: Tensor, y: Tensor, curvature: Curvature) -> Tensor:
+    def _added_on_gpu(self, x: Tensor, y: Tensor, route: Route) -> Tensor:
         """The result in the mode "sum", from checked points x and spatial coordinates y."""
         if y.shape != (*x.shape[:-1], x.shape[-1] - 1):
-            return lift(self._sum(x[..., 1:], y), curvature)
-        points: Tensor = apply(RESIDUAL, curvature, x, y, self.weight, (self.scale, False))
+            return lift(self._sum(x[..., 1:], y), route)
+        points: Tensor = apply(RESIDUAL, route, x, y, self.weight, (self.scale, False))
         return points
 
     def extra_repr(self) -> str:
@@ -118,11 +116,6 @@ class BlockResidual(LorentzResidual):
         self._initial_weight = initial_weight
         self._set_mode("sum")
         self.reset_parameters()
-        _let_averages_follow()
-
-    def __setstate__(self, state: dict[str, Any]) -> None:
-        _let_averages_follow()
-        super().__setstate__(state)
 
     def reset_parameters(self) -> None:
         torch.nn.init.constant_(self.weight, self._initial_weight)
@@ -130,6 +123,11 @@ class BlockResidual(LorentzResidual):
     def _set_mode(self, mode: str) -> None:
         self.mode = mode
         self._parameters[_WEIGHT_NAMES[mode]] = self._parameters.popitem()[1]
+
+    def _follow(self, source: Any) -> None:
+        """Takes the mode of the module that an `AveragedModel` averages."""
+        if isinstance(source, BlockResidual) and self.mode != source.mode:
+            self._set_mode(source.mode)
 
     def __getattr__(self, name: str) -> Any:
         # Pruning and parametrisations turn a parameter into another kind of attribute.
@@ -155,25 +153,3 @@ class BlockResidual(LorentzResidual):
                     _ChangedStateWarning,
                 )
         super()._load_from_state_dict(state, prefix, *rest)
-
-
-def _residuals(model: torch.nn.Module) -> list[BlockResidual]:
-    return [module for module in model.modules() if isinstance(module, BlockResidual)]
-
-
-@functools.cache
-def _let_averages_follow() -> None:
-    """Makes `AveragedModel.update_parameters` also copy the modes of residual connections.
-
-    That method copies only tensors, and a buffer for the mode would have no key in stored states.
-    """
-    update = AveragedModel.update_parameters
-
-    @functools.wraps(update)
-    def update_parameters(self: AveragedModel, model: torch.nn.Module) -> None:
-        for own, source in zip(_residuals(self), _residuals(model), strict=False):
-            if own.mode != source.mode:
-                own._set_mode(source.mode)
-        update(self, model)
-
-    AveragedModel.update_parameters = update_parameters  # type: ignore[method-assign, unused-ignore]

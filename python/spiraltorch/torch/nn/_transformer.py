@@ -8,13 +8,14 @@ import torch
 from torch import Tensor
 
 from ..._flags import check_flags
-from .._fused.curvature import Curvature, curvature_of
+from .._fused.curvature import curvature_of
 from .._fused.lift import Lifting, lift, lift_with
 from .._fused.operation import private
-from .._launch.gpu import has_gpu_kernel
+from .._fused.route import Route, route_of
+from .._internals import has_global_hooks, is_plain
 from .._manifolds import Lorentz
 from ._attention import LorentzMultiheadAttention
-from ._layer import Layer, checked_activation, has_global_hooks, is_plain
+from ._layer import Layer, checked_activation
 from ._linear import LorentzLinear, is_relu
 from ._normalization import LorentzLayerNorm
 from ._residual import BlockResidual, LorentzResidual
@@ -137,11 +138,11 @@ class LorentzTransformerEncoderLayer(Layer):
         `torch.nn.TransformerEncoderLayer`.
         """
         check_flags(LorentzTransformerEncoderLayer.forward, is_causal=is_causal)
-        x, curvature = self._points_and_curvature("src", src, self.self_attn.embed_dim, 2)
+        x, route = self._points_and_route("src", src, self.self_attn.embed_dim, 2)
         masks: dict[str, Any] = {"attn_mask": src_mask, "key_padding_mask": src_key_padding_mask}
         if self._has_plain_parts():
-            compute = self._on_gpu if has_gpu_kernel(x) else self._in_spatial_coordinates
-            return compute(x, curvature, is_causal=is_causal, **masks)
+            compute = self._on_gpu if route.reads_on_gpu(x) else self._in_spatial_coordinates
+            return compute(x, route, is_causal=is_causal, **masks)
 
         attended, _ = self.self_attn(
             self.norm1(x) if self.norm_first else x, is_causal=is_causal, **masks
@@ -158,7 +159,7 @@ class LorentzTransformerEncoderLayer(Layer):
         return result
 
     def _dropped(self, x: Tensor) -> Tensor:
-        return lift(self.dropout(x[..., 1:]), curvature_of(self._manifold()))
+        return lift(self.dropout(x[..., 1:]), route_of(x, curvature_of(self._manifold())))
 
     def _has_plain_parts(self) -> bool:
         """Whether the block may skip the calls of its parts: none is replaced or has a hook."""
@@ -174,44 +175,44 @@ class LorentzTransformerEncoderLayer(Layer):
             return False
         return bool(parts["residual1"].mode == parts["residual2"].mode == "sum")
 
-    def _in_spatial_coordinates(self, x: Tensor, curvature: Curvature, **masks: Any) -> Tensor:
+    def _in_spatial_coordinates(self, x: Tensor, route: Route, **masks: Any) -> Tensor:
         """Like `forward`, but skips the checks between parts and the unused time coordinates."""
         space = x[..., 1:]
         if self.norm_first:
-            x = self.norm1._lifted(space, curvature, is_private=True)
-        attended, _ = self.self_attn._space((x, x, x), curvature, **masks)
+            x = self.norm1._lifted(space, route, is_private=True)
+        attended, _ = self.self_attn._space((x, x, x), route, **masks)
         space = self.residual1._sum(space, self.dropout(attended))
 
         if self.norm_first:
-            x = self.norm2._lifted(space, curvature, is_private=True)
+            x = self.norm2._lifted(space, route, is_private=True)
         else:
             space = self.norm1._space(space)
-            x = lift(space, curvature, is_private=True)
-        fed = self.linear2._space(self._hidden(x, curvature))
+            x = lift(space, route, is_private=True)
+        fed = self.linear2._space(self._hidden(x, route), route)
         space = self.residual2._sum(space, self.dropout(fed))
-        return lift(space, curvature) if self.norm_first else self.norm2._lifted(space, curvature)
+        return lift(space, route) if self.norm_first else self.norm2._lifted(space, route)
 
-    def _on_gpu(self, x: Tensor, curvature: Curvature, **masks: Any) -> Tensor:
+    def _on_gpu(self, x: Tensor, route: Route, **masks: Any) -> Tensor:
         """Like `_in_spatial_coordinates`, but with one kernel for each residual connection. Points
         that only a product in half precision reads are written as its operand."""
         attention, linear1, dropout = self.self_attn, self.linear1, self.dropout
         if self.norm_first:
-            normed = self.norm1._lifted(x, curvature, True, attention._operand_type(x))
+            normed = self.norm1._lifted(x, route, True, attention._operand_type(route, x))
         else:  # the residual connection saves x, which the caller may change in place
             normed = x = private(x)
-        attended, _ = attention._space((normed, normed, normed), curvature, **masks)
-        x = self.residual1._added_on_gpu(x, dropout(attended), curvature)
+        attended, _ = attention._space((normed, normed, normed), route, **masks)
+        x = self.residual1._added_on_gpu(x, dropout(attended), route)
 
         if self.norm_first:
-            operand = linear1._operand_type(x, x.shape[-1])
-            normed = self.norm2._lifted(x, curvature, True, operand)
+            operand = linear1._operand_type(route, x, x.shape[-1])
+            normed = self.norm2._lifted(x, route, True, operand)
         else:
-            normed = x = self.norm1._lifted(x, curvature, True)
-        fed = self.linear2._space(self._hidden(normed, curvature))
-        x = self.residual2._added_on_gpu(x, dropout(fed), curvature)
-        return x if self.norm_first else self.norm2._lifted(x, curvature)
+            normed = x = self.norm1._lifted(x, route, True)
+        fed = self.linear2._space(self._hidden(normed, route), route)
+        x = self.residual2._added_on_gpu(x, dropout(fed), route)
+        return x if self.norm_first else self.norm2._lifted(x, route)
 
-    def _hidden(self, x: Tensor, curvature: Curvature) -> Tensor:
+    def _hidden(self, x: Tensor, route: Route) -> Tensor:
         """Returns `linear1(x)` as private points or as an operand (see `lift`). Without dropout,
         the kernel also applies the ReLU."""
         layer, reader = self.linear1, self.linear2
@@ -219,9 +220,9 @@ class LorentzTransformerEncoderLayer(Layer):
         if is_plain(activation, _Activation) and is_relu(activation.function):
             dropout = activation.dropout
             if is_plain(dropout, torch.nn.Dropout) and not (dropout.training and dropout.p > 0):
-                return layer._lifted(x, curvature, True, reader)
-        space = layer._space(x)
-        operand = reader._operand_type(space, space.shape[-1] + 1)
+                return layer._lifted(x, route, True, reader)
+        space = layer._space(x, route)
+        operand = reader._operand_type(route, space, space.shape[-1] + 1)
         if operand is None:
-            return lift(space, curvature, is_private=True)
-        return lift_with(space, curvature, Lifting(True, operand=operand))
+            return lift(space, route, is_private=True)
+        return lift_with(space, route, Lifting(True, operand=operand))

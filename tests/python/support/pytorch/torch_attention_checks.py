@@ -16,6 +16,7 @@ from torch_mode_table import as_if_captured
 from torch_nn_cases import relative_error
 
 from spiraltorch.torch import Lorentz, nn
+from spiraltorch.torch._fused.attention import blocks
 
 HALF = torch.float16
 
@@ -255,7 +256,7 @@ def check_float64_in_blocks(gpu):
 
     for mask, is_causal in (None, False), (None, True), (bias, False), (padding, False):
         expected = results("cpu", mask, is_causal)
-        with gpu.kernels(), mock.patch.object(nn._attention_blocks, "_SCORES_AT_ONCE", 1):
+        with gpu.kernels(), mock.patch.object(blocks, "_SCORES_AT_ONCE", 1):
             found = results(gpu.device, mask, is_causal)
         for ours, theirs in zip(found, expected, strict=True):
             assert relative_error([ours], [theirs]) < 1e-7
@@ -267,7 +268,7 @@ def check_dropout_in_float64(gpu, tokens=48):
     inputs = [torch.randn(8, tokens, tokens) / 9 for _ in range(2)]
     inputs.append(torch.eye(tokens).repeat(8, 1, 1))
     call = partial(nn.lorentz_attention, dropout_p=0.3, scale=1.0)
-    with gpu.kernels(), mock.patch.object(nn._attention_blocks, "_SCORES_AT_ONCE", 1):
+    with gpu.kernels(), mock.patch.object(blocks, "_SCORES_AT_ONCE", 1):
         found, again = (
             (torch.manual_seed(1), outcome_of(call, inputs, gpu.device))[1] for _ in "ab"
         )

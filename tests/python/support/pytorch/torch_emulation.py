@@ -6,6 +6,8 @@ from unittest import mock
 import torch
 from emulated_arrays import DEVICE, Stream, fields
 
+from spiraltorch.torch import _internals
+
 _stream, _on_host = Stream(), torch.to_dlpack
 
 
@@ -23,8 +25,6 @@ def as_gpu():
         mock.patch.multiple(
             torch.Tensor, is_cuda=True, is_cpu=False, __dlpack_device__=lambda x: DEVICE
         ),
-        mock.patch.object(
-            torch._C, "_cuda_getCurrentRawStream", lambda _: _stream.handle.value, create=True
-        ),
+        mock.patch.object(_internals, "current_stream", lambda _: _stream.handle.value),
     ):
         yield

@@ -21,7 +21,11 @@ from torch_layers import ATTENTION, BLOCK, WIDTH, Calling, Row, layer
 from torch_layers import LAYERS as ALL_LAYERS
 from torch_nn_cases import KINDS, Case, case_of, gradient_error, outcome, point_sets, relative_error
 
-from spiraltorch.torch import Lorentz, ManifoldParameter, PoincareBall, RiemannianAdam, _gpu, nn
+from spiraltorch.torch import Lorentz, ManifoldParameter, PoincareBall, RiemannianAdam, nn
+from spiraltorch.torch._fused import cones as fused_cones
+from spiraltorch.torch._fused.attention import choice
+from spiraltorch.torch._launch.calls import has_kernel
+from spiraltorch.torch._launch.gpu import launchers
 
 PRE_NORM = f"{BLOCK} with the norms first"
 LAYERS = {
@@ -51,10 +55,8 @@ class Gpu(NamedTuple):
             return lambda name, *others: (names.append(name), launcher(name, *others))
 
         with self.context():
-            assert _gpu.has_gpu_kernel(torch.ones(1, device=self.device))
-            with mock.patch.dict(
-                _gpu._launchers, {i: recording(f) for i, f in _gpu._launchers.items()}
-            ):
+            assert has_kernel(torch.ones(1, device=self.device))
+            with mock.patch.dict(launchers, {i: recording(f) for i, f in launchers.items()}):
                 yield names
 
     def autocast(self, function, dtype=torch.bfloat16):
@@ -225,22 +227,22 @@ def attention_of(tokens, dim, **options):
     return layer, nn.add_time(torch.randn(2, tokens, dim))
 
 
-def attention_gradients(layer, x, arriving, wrap=lambda call: call, **options):
-    x = x.detach().to(arriving).requires_grad_()
-    layer = copy.deepcopy(layer).to(arriving)
+def attention_gradients(layer, x, grad_output, wrap=lambda call: call, **options):
+    x = x.detach().to(grad_output).requires_grad_()
+    layer = copy.deepcopy(layer).to(grad_output)
     result = wrap(lambda: layer(x, **options)[0])()
-    return on_cpu(torch.autograd.grad(result, [x, *layer.parameters()], arriving))
+    return on_cpu(torch.autograd.grad(result, [x, *layer.parameters()], grad_output))
 
 
 def check_attention_scales_its_gradients(gpu, tokens, dim):
     """Float16 alone would lose the small gradients, and overflow with the large ones."""
     layer, x = attention_of(tokens, dim)
     for sizes in (1.0, 1.0), (1e-20, 1e-8), (1e20, 1e-6):
-        arriving = torch.randn_like(x) * torch.tensor(sizes)[:, None, None]
-        expected = attention_gradients(layer, x, arriving.double(), is_causal=True)
+        grad_output = torch.randn_like(x) * torch.tensor(sizes)[:, None, None]
+        expected = attention_gradients(layer, x, grad_output.double(), is_causal=True)
         with gpu.kernels() as kernels:
             found = attention_gradients(
-                layer, x, arriving.to(gpu.device), gpu.autocast, is_causal=True
+                layer, x, grad_output.to(gpu.device), gpu.autocast, is_causal=True
             )
         assert "attention.half_heads_gradient" in kernels
         for sequence in 0, 1:
@@ -261,7 +263,7 @@ def check_attention_chooses_its_type(gpu, tokens, dim):
     assert not is_half(layer, nn.add_time(1e-6 * x[..., 1:]))
     assert not is_half(layer, x.index_fill(1, torch.tensor([1]), math.nan))
     assert not is_half(*attention_of(tokens, dim, compute_dtype=torch.float32))
-    with mock.patch.object(nn._attention_choice, "_MOST_FLOAT16_SEQUENCES", len(x) - 1):
+    with mock.patch.object(choice, "_MOST_FLOAT16_SEQUENCES", len(x) - 1):
         assert not is_half(layer, x)
 
 
@@ -269,17 +271,17 @@ def check_attention_with_masks_and_hooks(gpu, tokens, dim):
     """The second sequence has no key at all. A hook makes the layer call its projections."""
     layer, x = attention_of(tokens, dim)
     padding = torch.arange(tokens) >= torch.tensor([[tokens // 2], [0]])
-    masks, arriving = (
+    masks, grad_output = (
         {"key_padding_mask": padding, "attn_mask": torch.randn(tokens, tokens)},
         torch.randn_like(x),
     )
-    expected = attention_gradients(layer, x, arriving.double(), **masks)
+    expected = attention_gradients(layer, x, grad_output.double(), **masks)
     masks, seen = {key: mask.to(gpu.device) for key, mask in masks.items()}, []
     for has_hooks in False, True:
         for projection in (layer.k_proj, layer.out_proj) if has_hooks else ():
             projection.register_forward_hook(lambda _, given, __: seen.append(given[0].shape[-1]))
         with gpu.kernels() as kernels:
-            found = attention_gradients(layer, x, arriving.to(gpu.device), gpu.autocast, **masks)
+            found = attention_gradients(layer, x, grad_output.to(gpu.device), gpu.autocast, **masks)
         assert "attention.half_heads" in kernels
         assert relative_error(found, expected) < 0.015
     assert seen == [dim + 1, dim + 2]
@@ -288,14 +290,14 @@ def check_attention_with_masks_and_hooks(gpu, tokens, dim):
 def check_attention_with_a_large_bias(gpu, tokens, dim):
     """ALiBi's bias grows with the key's position, here beyond the resolution of float16."""
     layer, x = attention_of(tokens, dim)
-    bias, arriving = (
+    bias, grad_output = (
         (0.7 * torch.arange(6000, 6000 + tokens)).expand(tokens, -1),
         torch.randn_like(x),
     )
-    expected = attention_gradients(layer, x, arriving.double(), attn_mask=bias, is_causal=True)
+    expected = attention_gradients(layer, x, grad_output.double(), attn_mask=bias, is_causal=True)
     masks = {"attn_mask": bias.to(gpu.device), "is_causal": True}
     with gpu.kernels() as kernels:
-        found = attention_gradients(layer, x, arriving.to(gpu.device), gpu.autocast, **masks)
+        found = attention_gradients(layer, x, grad_output.to(gpu.device), gpu.autocast, **masks)
     assert "attention.half_heads" in kernels
     assert relative_error(found, expected) < 0.015
 
@@ -319,12 +321,12 @@ def check_recorded_and_batched_gradients_with_dropout(gpu, tokens, dim):
     layer, x = attention_of(tokens, dim, dropout=0.3)
     layer, x = layer.to(gpu.device), x.to(gpu.device).requires_grad_()
     padding = (torch.arange(tokens) >= torch.tensor([[tokens - 1], [0]])).to(gpu.device)
-    arriving = torch.stack((torch.randn_like(x), 1e-12 * torch.randn_like(x)))
+    grad_output = torch.stack((torch.randn_like(x), 1e-12 * torch.randn_like(x)))
     with gpu.kernels() as kernels:
         result = gpu.autocast(layer)(x, x, x, padding)[0]
         gradients = partial(torch.autograd.grad, result, [x, *layer.parameters()])
-        batched = gradients(arriving, retain_graph=True, is_grads_batched=True)
-        for i, each in enumerate(arriving):
+        batched = gradients(grad_output, retain_graph=True, is_grads_batched=True)
+        for i, each in enumerate(grad_output):
             expected = on_cpu(gradients(each, retain_graph=True))
             recorded = gradients(each, create_graph=True)
             for found in recorded, [gradient[i] for gradient in batched]:
@@ -339,7 +341,7 @@ def check_recorded_and_batched_gradients_with_dropout(gpu, tokens, dim):
 
     with gpu.kernels(), sdpa_kernel([SDPBackend.FLASH_ATTENTION, SDPBackend.MATH]):
         result = gpu.autocast(layer)(x)[0]
-        slope = torch.autograd.grad(result, x, arriving[0], create_graph=True)[0]
+        slope = torch.autograd.grad(result, x, grad_output[0], create_graph=True)[0]
         assert torch.autograd.grad(slope.square().sum(), layer.q_proj.weight)[0].any()
 
 
@@ -376,7 +378,7 @@ def check_dist_matrix(gpu, kind, learnable, rows=260, dim=64):
     )
     x = nn.add_time(x.float(), space).detach() if kind is Lorentz else x.float()
     y = torch.cat((x[::2], x[1::2] * (1 - 1e-6 * torch.rand(rows // 2, x.shape[1]))))
-    arriving = torch.randn(rows, rows)
+    grad_output = torch.randn(rows, rows)
 
     def results(distances, device, dtype):
         own, points = (
@@ -388,7 +390,10 @@ def check_dist_matrix(gpu, kind, learnable, rows=260, dim=64):
         if dtype is torch.float32:  # the operands may change before the backward pass
             operands[1].detach().zero_()
         return on_cpu(
-            [found, *torch.autograd.grad(found, [*points, *own.parameters()], arriving.to(found))]
+            [
+                found,
+                *torch.autograd.grad(found, [*points, *own.parameters()], grad_output.to(found)),
+            ]
         )
 
     expected = results(lambda own, a, b: own.dist(a[:, None], b), "cpu", torch.float64)
@@ -473,11 +478,11 @@ def check_cones_of_all_pairs(gpu, rows=40, dim=32):
     )
     torch.manual_seed(0)
     model, inputs = Model(row, learnable=True), list(torch.randn(2, rows, dim))
-    with mock.patch.object(nn._cones, "_LEAST_WORK", math.inf):
+    with mock.patch.object(fused_cones, "_LEAST_WORK", math.inf):
         expected = results_of(model, inputs, dtype=torch.float64)
     with (
         gpu.kernels() as kernels,
-        mock.patch.object(nn._cones, "_LEAST_WORK_ON_GPU", 0),
+        mock.patch.object(fused_cones, "_LEAST_WORK_ON_GPU", 0),
         mock.patch.object(torch, "einsum", wraps=torch.einsum) as product,
     ):
         assert_each_is_close(results_of(model, inputs, gpu.device), expected, 3e-5)

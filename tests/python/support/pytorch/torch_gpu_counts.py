@@ -1,5 +1,6 @@
 """How many kernels layers and models launch on a GPU in both passes, and how often they wait."""
 
+import contextlib
 import itertools
 import pathlib
 import sys
@@ -10,13 +11,11 @@ from torch.utils._python_dispatch import TorchDispatchMode
 from torch_deployment_rows import Model
 from torch_layers import LAYERS
 
-from spiraltorch.torch import _gpu
-from spiraltorch.torch.nn import _fused
+from spiraltorch.torch import _internals
+from spiraltorch.torch._launch.gpu import _source_of, launchers
 
-# Operations of PyTorch that only allocate memory or make a view.
-FREE = "alias as_strided chunk detach empty empty_like expand expand_as flatten movedim narrow"
-FREE += " new_empty permute reshape select slice split_with_sizes squeeze t transpose unflatten"
-FREE += " unsqueeze view view_as _unsafe_view"
+# Operations of PyTorch that launch nothing, although they are neither views nor allocations.
+FREE = "_unsafe_view", "_local_scalar_dense", "set_"
 WAITING = "item", "tolist", "nonzero", "__bool__", "__float__"
 
 # The most launches in float32 and under autocast, and the waits. The curvature is learnable, which
@@ -47,6 +46,30 @@ BOUNDS = {
 }
 
 
+class Operations(TorchDispatchMode):
+    """Adds the operations of PyTorch that compute to a list, also the casts of autocast."""
+
+    def __init__(self, names):
+        super().__init__()
+        self.names = names
+
+    def __torch_dispatch__(self, operation, types, args=(), kwargs=None):
+        name = operation.overloadpacket.__name__
+        if not (operation.is_view or name in FREE or "empty" in name):
+            self.names.append(name)
+        return operation(*args, **(kwargs or {}))
+
+
+@contextlib.contextmanager
+def counting_launches(launches):
+    """Adds PyTorch's operations to the list of `Gpu.kernels`, in place of what it had."""
+    launches.clear()
+
+    # The layers would use their formulas if they noticed that a mode records them.
+    with mock.patch.object(_internals, "dispatch_modes", int), Operations(launches):
+        yield
+
+
 def counts_of(gpu, name, is_half):
     """Returns the launches, with one for each operation of PyTorch that computes, and the waits.
     They are counted in a second call, because the first one checks its points."""
@@ -68,16 +91,11 @@ def counts_of(gpu, name, is_half):
         return lambda *given, **options: waits.append(method) or method(*given, **options)
 
     methods = {key: counting(getattr(torch.Tensor, key)) for key in WAITING}
-    with gpu.kernels() as kernels:
-        arriving = torch.ones_like(result())
-        kernels.clear()
-        with mock.patch.multiple(torch.Tensor, **methods), torch.autograd.profiler.profile() as log:
-            torch.autograd.grad(result(), leaves, arriving, allow_unused=True)
-
-    events = [event for event in log.function_events if event.name.startswith("aten::")]
-    outer = [e for e in events if not (e.cpu_parent and e.cpu_parent.name.startswith("aten::"))]
-    computing = sum(event.name.removeprefix("aten::") not in FREE.split() for event in outer)
-    return len(kernels) + computing, len(waits)
+    with gpu.kernels() as launches:
+        grad_output = torch.ones_like(result())
+        with mock.patch.multiple(torch.Tensor, **methods), counting_launches(launches):
+            torch.autograd.grad(result(), leaves, grad_output, allow_unused=True)
+    return len(launches), len(waits)
 
 
 def check_counts(gpu):
@@ -107,27 +125,13 @@ def sources_of(gpu, name, is_half):
 
     def recording(launcher):
         def launch(kernel, constants, groups, stream, arguments):
-            sources.add(_gpu._source_of(kernel, constants, arguments))
+            sources.add(_source_of(kernel, constants, arguments))
             launcher(kernel, constants, groups, stream, arguments)
 
         return launch
 
-    with mock.patch.dict(_gpu._launchers, {i: recording(f) for i, f in _gpu._launchers.items()}):
+    with mock.patch.dict(launchers, {i: recording(f) for i, f in launchers.items()}):
         return sources, counts_of(gpu, name, is_half)[1]
-
-
-class Operations(TorchDispatchMode):
-    """Adds the operations of PyTorch that compute to a list, also the casts of autocast."""
-
-    def __init__(self, names):
-        super().__init__()
-        self.names = names
-
-    def __torch_dispatch__(self, operation, types, args=(), kwargs=None):
-        name = operation.overloadpacket.__name__
-        if not (operation.is_view or name in FREE.split() or "empty" in name):
-            self.names.append(name)
-        return operation(*args, **(kwargs or {}))
 
 
 def launches_of_model(gpu, make, is_hyperbolic, is_half):
@@ -135,17 +139,10 @@ def launches_of_model(gpu, make, is_hyperbolic, is_half):
     torch.manual_seed(0)
     model, loss = make(is_hyperbolic, lambda size: min(size, 4))
     loss = gpu.autocast(loss) if is_half else loss
-
-    # The layers would use their formulas if they noticed that a mode records them.
-    with (
-        gpu.kernels() as launches,
-        mock.patch.object(_gpu, "_len_torch_dispatch_stack", int),
-        mock.patch.object(_fused, "_len_torch_dispatch_stack", int),
-    ):
+    with gpu.kernels() as launches:
         loss().backward()
         model.zero_grad()
-        launches.clear()
-        with Operations(launches):
+        with counting_launches(launches):
             loss().backward()
     return len(launches)
 

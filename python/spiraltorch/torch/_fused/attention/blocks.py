@@ -14,7 +14,7 @@ from torch import Tensor
 
 from ..._elementary import unrounded_product
 from ..._recomputation import recomputed
-from ..centroids import normalize
+from ..centroids import normalize_formula
 from ..curvature import Curvature
 from ..lift import lift_formula
 from ..precision import cast
@@ -86,14 +86,14 @@ def _block(first_query: int | None, dropout: float, *inputs: Any) -> Tensor:
     if first_query is not None:
         mask = future(scores.shape[-2], scores.shape[-1], scores, first_query)
     sums = weighted_sums(scores, values, mask, dropout, Seeds(*seeds) if seeds else None)
-    return normalize(sums, _curvature_with(kappa))
+    return normalize_formula(_curvature_with(kappa), sums)
 
 
 def _operands(q: Tensor, k: Tensor, v: Tensor, options: Options) -> tuple[Any, ...]:
     """Returns copies (batch, heads, tokens, n) of the operands, the mask in float64, and κ."""
     copies = [x.transpose(1, 2).clone(memory_format=torch.contiguous_format) for x in (q, k, v)]
     mask = None if options.mask is None else cast(options.mask, torch.float64)
-    return *copies, mask, options.curvature.like(q.new_empty((), dtype=torch.float64)).kappa
+    return *copies, mask, options.route.curvature.like(q.new_empty((), dtype=torch.float64)).kappa
 
 
 def attend_at_once(q: Tensor, k: Tensor, v: Tensor, options: Options, seeds: Seeds) -> Tensor:

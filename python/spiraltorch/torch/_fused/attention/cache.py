@@ -13,7 +13,6 @@ from torch import Tensor
 
 from ..._elementary import norm
 from ..._modes import without_autocast
-from ..._operands import can_wait_for
 from ..centroids import normalize
 from ..lift import time_of
 from .masks import future
@@ -24,7 +23,7 @@ MOST_QUERIES = 8
 
 def suits(query: Tensor, key: Tensor, value: Tensor, options: Options) -> bool:
     """Whether this call has no gradient and no dropout, and may compute in float32."""
-    inputs = query, key, value, options.gain, options.mask, options.curvature.source
+    inputs = query, key, value, options.gain, options.mask, options.route.curvature.source
     if torch.is_grad_enabled() and any(x is not None and x.requires_grad for x in inputs):
         return False
     if options.dropout > 0 or not query.dtype is key.dtype is value.dtype is torch.float32:
@@ -32,7 +31,7 @@ def suits(query: Tensor, key: Tensor, value: Tensor, options: Options) -> bool:
     if not (query.numel() and key.numel() and value.numel()) or (query.is_cuda and _uses_tf32()):
         return False
     if options.compute_dtype is None:
-        return can_wait_for(query)
+        return options.route.may_wait
     return options.compute_dtype is torch.float32
 
 
@@ -69,7 +68,7 @@ def attend(query: Tensor, key: Tensor, value: Tensor, options: Options) -> Tenso
     """Returns a point for each query, or None if float32 would lose digits. Only the query has all
     leading axes."""
     q, k, v = query[None, ..., 1:], key[..., 1:], value[..., 1:]
-    lengths, curvature = [norm(x) for x in (q, k, v)], options.curvature.like(q)
+    lengths, curvature = [norm(x) for x in (q, k, v)], options.route.curvature.like(q)
     if options.compute_dtype is None:
         sizes = Sizes.of_tensors([x.amax() for x in lengths], options)
         if not sizes.amplification() <= options.limits.float32:
@@ -87,4 +86,4 @@ def attend(query: Tensor, key: Tensor, value: Tensor, options: Options) -> Tenso
             is_blind = mask.isneginf().all(-1, keepdim=True)
             weights = per_head.softmax(-1).masked_fill_(is_blind, 0).view(scores.shape)
         sums = torch.cat((_product(weights, of_v), _product(weights, v)), -1)
-    return normalize(sums[0], options.curvature)
+    return normalize(sums[0], options.route)

@@ -19,13 +19,14 @@ from torch import Tensor
 
 from ...._warnings import ModelWarning, warn
 from ..._elementary import norm
-from ..._launch.gpu import can_load_kernels, fits_a_launch, has_gpu_kernel
-from ..._modes import is_eager, is_portable
-from ..._operands import can_wait_for
+from ..._functions import is_compiling
+from ..._launch.calls import run
+from ..._launch.gpu import fits_a_launch
+from ..._modes import is_by_hand, is_eager, is_portable
 from ..._recomputation import with_second_derivative
-from ..operation import has_kernel, is_by_hand, run
 from ..precision import at_least_float32, can_branch, cast, in_branch, largest, widest_type
 from ..products import as_operand
+from ..route import route_of
 from . import blocks, half_formula, half_kernels, sdpa
 from .options import Options, Sizes
 
@@ -39,7 +40,7 @@ def attend(
 
     With the type `operand`, the result may be an operand of that type (see `products`).
     """
-    dtype, limits = options.compute_dtype, options.limits
+    dtype, limits, route = options.compute_dtype, options.limits, options.route
     wants_float16 = dtype is torch.float16 or (dtype is None and limits.float16 > 0)
     allows_float16 = wants_float16 and _allows_float16(q, options)
 
@@ -48,13 +49,13 @@ def attend(
         return _in_float16(q, k, v, options, operand)
     if dtype is not None:
         return _in_type(torch.promote_types(dtype, torch.float32), q, k, v, options)
-    if is_portable():
+    if not route.may_wait and is_portable():
         return _in_type(
             torch.promote_types(_result_type(q, k, v), widest_type(q)), q, k, v, options
         )
 
     # The host waits for the operands' sizes, or a compiled graph branches on them.
-    if can_wait_for(q):
+    if route.may_wait:
         return _after_waiting(q, k, v, options, operand, allows_float16)
     if q.is_mps or _result_type(q, k, v) is torch.float64:
         return _in_type(_result_type(q, k, v), q, k, v, options)
@@ -66,16 +67,16 @@ def attend(
         return _by_branch(torch.float16, q, k, v, options)
 
     # The warm-up of a capture may have used float16, and so not loaded the kernels for float32.
-    return _in_type(torch.float32, q, k, v, options, uses_kernels=can_load_kernels(q))
+    return _in_type(torch.float32, q, k, v, options._replace(route=route.for_new_kernels()))
 
 
 def _allows_float16(q: Tensor, options: Options) -> bool:
     """Whether this call could use float16 whatever its values are."""
-    if not is_by_hand() or len(q) > _MOST_FLOAT16_SEQUENCES:
+    if not (options.route.has_kernels or is_by_hand()) or q.shape[0] > _MOST_FLOAT16_SEQUENCES:
         return False
     if options.mask is not None and options.mask.requires_grad:
         return False
-    if options.dropout == 0 or not is_eager():
+    if options.dropout == 0 or is_compiling():
         return True
     # With dropout, users turn off the only fused kernel for float32 to get second derivatives.
     return bool(torch.backends.cuda.mem_efficient_sdp_enabled())
@@ -93,14 +94,14 @@ def _side_by_side(points: Tensor) -> Tensor:
 
 
 def _in_type(
-    dtype: torch.dtype, q: Tensor, k: Tensor, v: Tensor, options: Options, **flags: bool
+    dtype: torch.dtype, q: Tensor, k: Tensor, v: Tensor, options: Options, is_finite: bool = False
 ) -> Tensor:
-    """Attends in float32 or float64. The flags are those of `sdpa.attend`."""
+    """Attends in float32 or float64. `is_finite` says that the operands have no NaN."""
     if dtype is torch.float64 and q.is_cuda and is_eager() and is_by_hand():
         points = blocks.attend(q, k, v, options)
     else:
         operands = cast(q, dtype), cast(k, dtype), cast(v, dtype)
-        points = sdpa.attend(*operands, options, **flags)
+        points = sdpa.attend(*operands, options, is_finite)
     return _side_by_side(cast(points, _result_type(q, k, v)).contiguous())
 
 
@@ -111,12 +112,13 @@ def _half_call(
     q: Tensor, k: Tensor, v: Tensor, options: Options, operand: torch.dtype | None
 ) -> half_kernels.Call | None:
     """Returns the call of the kernels for float16, or None if they do not take these operands."""
-    if not (has_gpu_kernel(q, k, v, options.gain) and fits_a_launch(q) and fits_a_launch(k)):
+    route = options.route
+    if not (route.reads_on_gpu(q, k, v, options.gain) and fits_a_launch(q) and fits_a_launch(k)):
         return None
-    curvature = options.curvature.on_gpu(q)
-    if curvature is None or v.shape[-1] != q.shape[-1]:
+    if v.shape[-1] != q.shape[-1]:
         return None
-    options = options._replace(curvature=curvature)
+    if route.curvature.source is not None:
+        options = options._replace(route=route._replace(curvature=route.curvature.on_gpu()))
     formula = functools.partial(_recomputed, options, operand)
     return half_kernels.Call(options, operand or torch.float32, formula)
 
@@ -126,7 +128,7 @@ def _recomputed(options: Options, operand: torch.dtype | None, *inputs: Any) -> 
     q, k, v, gain, source = inputs
     options = options._replace(
         gain=gain,
-        curvature=options.curvature.with_source(source),
+        route=route_of(q, options.route.curvature.with_source(source)),
         compute_dtype=None if options.compute_dtype is None else torch.float32,
         limits=options.limits._replace(float16=0.0),
     )
@@ -146,23 +148,25 @@ def _in_float16(
     if options.dropout > 0 or not is_eager():
         return points
     formula = functools.partial(_recomputed, options, None)
-    return with_second_derivative(points, formula, q, k, v, options.gain, options.curvature.source)
+    return with_second_derivative(
+        points, formula, q, k, v, options.gain, options.route.curvature.source
+    )
 
 
 # Choices by the operands' sizes
 
 
-def _sizes(q: Tensor, k: Tensor, v: Tensor, options: Options, may_wait: bool) -> Sizes:
-    curvature, gain = options.curvature, options.gain
-    if curvature.value is not None and has_kernel(q, k, v):
-        query, key, value = (run("largest_norm", x) for x in (q, k, v))
+def _sizes(q: Tensor, k: Tensor, v: Tensor, options: Options) -> Sizes:
+    route, curvature, gain = options.route, options.route.curvature, options.gain
+    if route.gpu is None and route.reads(q, k, v):
+        query, key, value = (run("largest_norm", x, rows=x) for x in (q, k, v))
         return Sizes(query, key, value, gain.item(), curvature.value)
-    if may_wait and has_gpu_kernel(q, k, v, gain) and (own := curvature.on_gpu(q)):
-        return Sizes.of_kernel(half_kernels.measured(own.value, q, k, v, gain))
+    if route.reads_on_gpu(q, k, v, gain):
+        return Sizes.of_kernel(half_kernels.measured(curvature.on_gpu().value, q, k, v, gain))
 
     with torch.no_grad():
         norms = [largest(norm(at_least_float32(x))) for x in (q, k, v)]
-    if may_wait:
+    if route.may_wait:
         return Sizes.of_tensors(norms, options)
     values = *norms, gain, curvature.kappa
     return Sizes(*(x.detach() if isinstance(x, Tensor) else x for x in values))
@@ -174,7 +178,7 @@ def _after_waiting(
     """The kernel that measures the operands also writes their rows in float16."""
     call = _half_call(q, k, v, options, operand) if allows_float16 else None
     if call is None:
-        sizes = _sizes(q, k, v, options, may_wait=True)
+        sizes = _sizes(q, k, v, options)
     else:
         rows = call.rows(q, k, v)
         sizes = Sizes.of_kernel(rows.measured)
@@ -199,7 +203,7 @@ def _by_branch(narrow: torch.dtype, q: Tensor, k: Tensor, v: Tensor, options: Op
     The backward pass of `torch.cond` reruns its branch. So the usual case runs outside, with far
     points zeroed, and the branch derives its dropout from numbers that were drawn before it.
     """
-    sizes = _sizes(q, k, v, options, may_wait=False)
+    sizes = _sizes(q, k, v, options)
     if narrow is torch.float16:
         is_far = ~sizes.suit_float16(options.limits.float16)
     else:

@@ -209,7 +209,7 @@ def attend(q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
     """Maps spatial coordinates (batch, tokens, heads, n) to points (batch, queries, heads, 1 + n)
     in float32."""
     mask = prepared(options.mask)
-    *rows, centres = rows_of(q, k, v, options.gain, options.curvature, mask)
+    *rows, centres = rows_of(q, k, v, options.gain, options.route.curvature, mask)
     with torch.no_grad():
         of_k, of_v = (largest(norm(x.float())).clamp_max(LONGEST_FLOAT16_ROW) for x in (k, v))
         bound = gradient_bound(q.shape[1], largest(rows[0][..., q.shape[3]].abs()), of_k, of_v)
@@ -222,4 +222,4 @@ def attend(q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
     sums = fused_sums([x.transpose(1, 2) for x in rows], mask, options).transpose(1, 2)
     sums = _FromHalf.apply(sums, token, bound)
     is_blind = None if mask is None else mask.is_blind
-    return points_of(sums, centres, is_blind, options.curvature, options.dropout)
+    return points_of(sums, centres, is_blind, options.route.curvature, options.dropout)

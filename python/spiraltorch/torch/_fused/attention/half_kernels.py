@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import torch
 from torch import Tensor
 
-from ..._launch.gpu import Grid, Kappa, add_up, grid_of, has_gpu_kernel, launch, partial_sums
+from ... import _internals
+from ..._launch.gpu import Grid, Kappa, add_up, grid_of, launch, partial_sums
 from ..._recomputation import gradients_by_formula, needs_formula
 from ..products import SPLIT_COLUMNS, aligned, as_operand, operand_width
 from . import half_formula
@@ -64,7 +65,7 @@ class Call(NamedTuple):
     Attributes
     ----------
     options : Options
-        Their curvature is a result of `Curvature.on_gpu`.
+        Their route's curvature is a result of `Curvature.on_gpu`.
     dtype : torch.dtype
         The type of the result: float32 for points, or half precision for an operand.
     formula : callable
@@ -78,19 +79,19 @@ class Call(NamedTuple):
     def rows(self, q: Tensor, k: Tensor, v: Tensor) -> Rows:
         options, mask = self.options, half_formula.prepared(self.options.mask)
         return Rows(
-            mask, *_record_rows(self, mask, q, k, v, options.gain, options.curvature.source)
+            mask, *_record_rows(self, mask, q, k, v, options.gain, options.route.curvature.source)
         )
 
     def points(self, rows: Rows, q: Tensor, k: Tensor, v: Tensor) -> Tensor:
         """Returns the heads' points (batch, queries, columns)."""
         options = self.options
         sums = half_formula.fused_sums((rows.queries, rows.keys, rows.values), rows.mask, options)
-        inputs = sums, rows.token, q, k, v, options.gain, options.curvature.source
+        inputs = sums, rows.token, q, k, v, options.gain, options.route.curvature.source
         points: Tensor = _record_points(self, rows, *inputs)
         return points
 
     def grad_source(self, grad_log_kappa: Any) -> Tensor | None:
-        curvature = self.options.curvature
+        curvature = self.options.route.curvature
         return None if curvature.source is None else curvature.gradient(grad_log_kappa)
 
 
@@ -105,14 +106,16 @@ class _Rows(torch.autograd.Function):
         reference = None
         if mask is not None:  # kernels take only floating-point tensors
             reference = q.new_empty((batch, heads), dtype=torch.float64).copy_(mask.reference)
-        found = measured(call.options.curvature.value, q, k, v, gain, *rows, centres, reference)
+        found = measured(
+            call.options.route.curvature.value, q, k, v, gain, *rows, centres, reference
+        )
 
         ctx.call = call
         ctx.save_for_backward(q, k, v, gain)
         ctx.mark_non_differentiable(found, centres)
         ctx.set_materialize_grads(False)
         token = centres.new_empty((batch, heads))
-        return found, centres, token, *(x.transpose(1, 2) for x in rows)
+        return found, centres, token, *[x.transpose(1, 2) for x in rows]
 
     @staticmethod
     def backward(ctx: Any, _: None, __: None, scales: Tensor | None, *grad_outputs: Tensor) -> Any:
@@ -123,8 +126,8 @@ class _Rows(torch.autograd.Function):
             return None, None, *_rows_backward_by_formula(ctx, scales, grad_rows)
 
         call, (q, k, v, gain) = ctx.call, ctx.saved_tensors
-        grad_q, grad_k, grad_v = (x.new_empty(x.shape) for x in (q, k, v))
-        kappa, grad_gain = call.options.curvature.value, gain.new_empty(())
+        grad_q, grad_k, grad_v = q.new_empty(q.shape), k.new_empty(k.shape), v.new_empty(v.shape)
+        kappa, grad_gain = call.options.route.curvature.value, gain.new_empty(())
         grid = _grid(q, max(q.shape[1], k.shape[1]))
         sums = partial_sums(q, grid, kappa, has_weight=True)
         launch(
@@ -154,7 +157,7 @@ class _Points(torch.autograd.Function):
         launch(
             "attention.half_heads", q, _grid(q, tokens, is_operand),
             weighted=sums.transpose(1, 2), centres=rows.centres, is_blind=is_blind,
-            has_dropout=options.dropout > 0, kappa=options.curvature.value, points=points,
+            has_dropout=options.dropout > 0, kappa=options.route.curvature.value, points=points,
             queries=rows.queries.transpose(1, 2), keys=rows.keys.transpose(1, 2),
             heads=heads, tokens=tokens, key_tokens=rows.keys.shape[2],
         )  # fmt: skip
@@ -173,17 +176,17 @@ class _Points(torch.autograd.Function):
                     ctx, grad_output, *saved
                 )
                 return None, None, grad_sums, scales, None, None, None, None, grad_source
-            inputs, wanted = [*inputs, options.curvature.source], ctx.needs_input_grad[4:]
+            inputs, wanted = [*inputs, options.route.curvature.source], ctx.needs_input_grad[4:]
             gradients = gradients_by_formula(call.formula, inputs, wanted, grad_output)
             return None, None, torch.zeros_like(sums), None, *gradients  # cuDNN fails with None
 
         # The first launch finds each head's largest gradient, and the second one writes them.
-        q, kappa, weighted = inputs[0], options.curvature.value, sums.transpose(1, 2)
+        q, kappa, weighted = inputs[0], options.route.curvature.value, sums.transpose(1, 2)
         grid, largest = _grid(q, q.shape[1]), centres.new_zeros(sums.shape[:2])
         grad_weighted, scales = weighted.new_empty(weighted.shape), torch.empty_like(largest)
         partial = partial_sums(q, grid, kappa)
-        if not has_gpu_kernel(grad_output):  # a copy materialises lazy zeros and signs
-            grad_output = grad_output.clone()
+        if not options.route.reads(grad_output):
+            grad_output = grad_output.clone()  # materialises lazy zeros and signs
         for result in (None, grad_weighted):
             launch(
                 "attention.half_heads_gradient", q, grid,
@@ -203,7 +206,7 @@ class _Points(torch.autograd.Function):
 def _points_backward_by_formula(ctx: Any, grad_output: Tensor, *saved: Any) -> list[Tensor | None]:
     """Returns the scaled gradient of the sums, its factors, and that of the curvature's source."""
     (sums, found, centres, is_blind), call = saved, ctx.call
-    curvature, (_, heads, tokens, _) = call.options.curvature, sums.shape
+    curvature, (_, heads, tokens, _) = call.options.route.curvature, sums.shape
 
     def formula(weighted: Tensor, source: Tensor | None) -> Tensor:
         of_formula = centres.roll(-1, -1)[:, None], None if is_blind is None else is_blind != 0
@@ -227,7 +230,7 @@ def _points_backward_by_formula(ctx: Any, grad_output: Tensor, *saved: Any) -> l
 
 def _rows_backward_by_formula(ctx: Any, scales: Tensor, grad_rows: list[Tensor]) -> list[Any]:
     """Returns the gradients with respect to q, k, v, the gain and the curvature's source."""
-    curvature = ctx.call.options.curvature
+    curvature = ctx.call.options.route.curvature
 
     # Neither the choice of the reference key nor the column for masks affects the gradients.
     def formula(q: Tensor, k: Tensor, v: Tensor, gain: Tensor, source: Any) -> tuple[Tensor, ...]:
@@ -241,6 +244,5 @@ def _rows_backward_by_formula(ctx: Any, scales: Tensor, grad_rows: list[Tensor])
     return half_formula.undifferentiable(gradients, *grad_rows, *inputs)
 
 
-# These skip the `torch.func` wrapper of `apply`, as `_fused` does.
-_record_rows = super(torch.autograd.Function, _Rows).apply  # type: ignore[attr-defined,unused-ignore]
-_record_points = super(torch.autograd.Function, _Points).apply  # type: ignore[attr-defined,unused-ignore]
+_record_rows = _internals.recorder_of(_Rows)
+_record_points = _internals.recorder_of(_Points)

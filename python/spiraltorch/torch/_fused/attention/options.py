@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 import torch
 from torch import Tensor
 
-from ..curvature import Curvature
+from ..route import Route
 
 LONGEST_FLOAT16_ROW = 2.0**10  # `kLongestRow` in attention.cuh
 _SHORTEST_FLOAT16_ROW = 2.0**-7  # a smaller largest norm would lose digits
@@ -50,7 +50,7 @@ class Options(NamedTuple):
     """Everything but the queries, keys and values."""
 
     gain: Tensor  # 2/temperature
-    curvature: Curvature
+    route: Route
     mask: Tensor | None  # added to the scores (batch, heads, queries, keys)
     dropout: float
     is_causal: bool  # never set together with a mask
@@ -77,7 +77,7 @@ class Sizes(NamedTuple):
     @classmethod
     def of_tensors(cls, norms: list[Tensor], options: Options) -> Sizes:
         """Waits for the three largest norms. One transfer from a GPU brings all numbers."""
-        kappa, device = options.curvature.kappa, norms[0].device
+        kappa, device = options.route.curvature.kappa, norms[0].device
         tensors = [*norms, options.gain, *([kappa] if isinstance(kappa, Tensor) else [])]
         with torch.no_grad():
             stacked = torch.stack([x if x.device == device else x.to(device) for x in tensors])
@@ -90,8 +90,7 @@ class Sizes(NamedTuple):
         A score is a difference of terms as large as a product of two time coordinates. In the
         gradient with respect to a weight, the terms are products of three.
         """
-        norms = self.query, self.key, self.value
-        of_q, of_k, of_v = ((x * x * self.kappa + 1) ** 0.5 for x in norms)
+        of_q, of_k, of_v = [(x * x * self.kappa + 1) ** 0.5 for x in self[:3]]
         gain = abs(self.gain) / self.kappa
         scores, weights = gain * of_q * of_k, of_v * of_v * (1 + gain * of_v)
         return (scores + weights + abs(scores - weights)) / 2  # their maximum

@@ -11,14 +11,15 @@ from torch.nn import functional
 from torch.nn.attention import SDPBackend, sdpa_kernel
 
 from ..._elementary import unrounded_product
-from ..._modes import is_exporting, is_exporting_to_onnx, is_transforming, without_autocast
+from ..._internals import is_exporting
+from ..._launch.calls import run, scalar_of
+from ..._modes import is_exporting_to_onnx, is_transforming, without_autocast
 from ..._recomputation import with_second_derivative
-from ..centroids import NORMALIZE
+from ..centroids import normalize
 from ..curvature import Curvature, scalar_like
 from ..lift import lift_formula
-from ..operation import Fused, Wanted, apply, empty_like, run, scalar_of
+from ..operation import Fused, Wanted, apply, empty_like
 from ..precision import can_branch, cast, widest_type
-from ..products import autocast_type
 from .blocks import dropout_seeds, weighted_sums
 from .masks import future
 from .options import Options
@@ -45,32 +46,30 @@ def _rows_formula(
     return *_query_and_key_rows(curvature, q, k, gain), lift_formula(curvature, v, is_private=True)
 
 
-def _rows_calls(kappa: float, q: Tensor, k: Tensor, v: Tensor, gain: Tensor) -> list[Any]:
-    factor, heads = scalar_of(gain), q.shape[2]
+def _rows_arguments(kappa: Any, q: Tensor, k: Tensor, v: Tensor, gain: Tensor) -> list[Any]:
+    """Returns the arguments of the calls for the queries, the keys and the values."""
+    common = {"kappa": kappa, "heads": q.shape[2], "gain": None, "subtracts_first": False}
     return [
-        (q, kappa, None if q.is_cuda else -factor, factor, heads, q.shape[1], False),
-        (k, kappa, 1.0, 1.0, heads, k.shape[1], True),
-        (v, kappa, 1.0, 1.0, heads, v.shape[1], False),
+        common | {"space": q, "tokens": q.shape[1], "gain": scalar_of(gain)},
+        common | {"space": k, "tokens": k.shape[1], "subtracts_first": True},
+        common | {"space": v, "tokens": v.shape[1]},
     ]
 
 
-def _rows_forward(kappa: float, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, _: None) -> Any:
+def _rows_forward(kappa: Any, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, _: None) -> Any:
     results = tuple(x.new_empty((*x.shape[:-1], x.shape[-1] + 1)) for x in (q, k, v))
-    for call, result in zip(_rows_calls(kappa, q, k, v, gain), results, strict=True):
-        run("attention_rows", call, result, on=result)
+    for call, result in zip(_rows_arguments(kappa, q, k, v, gain), results, strict=True):
+        run("attention_rows", result, **call, result=result)
     return results, ()
 
 
-def _rows_backward(
-    grad_output: tuple[Tensor, ...], wanted: Wanted, kappa: float, *operands: Any
-) -> Any:
-    calls, found = _rows_calls(kappa, *operands[:4]), [empty_like(x) for x in operands[:3]]
+def _rows_backward(grad_outputs: Any, wanted: Wanted, kappa: Any, *operands: Any) -> Any:
+    calls, found = _rows_arguments(kappa, *operands[:4]), [empty_like(x) for x in operands[:3]]
     parts = [
-        run("attention_rows_gradient", *each, on=found[0])
-        for each in zip(calls, grad_output, found, strict=True)
+        run("attention_rows_gradient", grad_x, **call, grad_output=grad_output, grad_space=grad_x)
+        for call, grad_output, grad_x in zip(calls, grad_outputs, found, strict=True)
     ]
-    grad_gain = scalar_like(operands[3], parts[0][1])
-    return sum(part[0] for part in parts), *found, grad_gain
+    return sum(part[0] for part in parts), *found, scalar_like(operands[3], parts[0][1])
 
 
 _ROWS = Fused(_rows_formula, _rows_forward, _rows_backward)
@@ -89,7 +88,7 @@ def _unfused_sums(q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
 def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
     """Returns the attention-weighted sums of the points v (batch, tokens, heads, coordinates)."""
     is_unfused = options.dropout > 0 or (options.mask is not None and options.mask.requires_grad)
-    if is_unfused and q.is_cpu and can_branch() and autocast_type(q) is not None:
+    if is_unfused and q.is_cpu and can_branch() and options.route.autocast is not None:
         return _unfused_sums(q, k, v, options)
 
     width = v.shape[-1]
@@ -123,19 +122,10 @@ def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
     return (sums if sums.shape[-1] == width else sums[..., :width]).transpose(1, 2)
 
 
-def attend(
-    q: Tensor,
-    k: Tensor,
-    v: Tensor,
-    options: Options,
-    *,
-    is_finite: bool = False,
-    uses_kernels: bool = True,
-) -> Tensor:
+def attend(q: Tensor, k: Tensor, v: Tensor, options: Options, is_finite: bool) -> Tensor:
     """Maps spatial coordinates (batch, tokens, heads, n) to points (batch, queries, heads, 1 + n)
     of the same type. `is_finite` says that the operands are known to have no NaN."""
-    curvature, step = options.curvature, apply if uses_kernels else _by_formula
-    queries, keys, values = step(_ROWS, curvature, q, k, v, options.gain, None)
+    queries, keys, values = apply(_ROWS, options.route, q, k, v, options.gain, None)
     sums = _weighted_sums(queries, keys, values, options)
 
     # PyTorch's kernel treats a row of NaN scores as masked, so add the NaN back. ONNX's softmax
@@ -143,19 +133,16 @@ def attend(
     if not is_finite and not (options.mask is None and is_exporting_to_onnx()):
         of_query, of_first_key = queries[..., :1], keys[:, :1, :, :1].sum(1, keepdim=True)
         sums = sums + 0 * (of_query + of_first_key).detach()
-    points: Tensor = step(NORMALIZE, curvature, sums, None)
-    return points
-
-
-def _by_formula(operation: Fused, curvature: Curvature, *operands: Any) -> Any:
-    return operation.formula(curvature, *operands)
+    return normalize(sums, options.route)
 
 
 def weights_of(q: Tensor, k: Tensor, options: Options) -> Tensor:
     """Returns the attention weights (batch, heads, queries, keys) before dropout. A query whose
     keys are all masked gets zeros."""
     wide = widest_type(q)
-    queries, keys = _query_and_key_rows(options.curvature, q.to(wide), k.to(wide), options.gain)
+    queries, keys = _query_and_key_rows(
+        options.route.curvature, q.to(wide), k.to(wide), options.gain
+    )
     scores = torch.einsum("bqhc,bkhc->bhqk", queries, keys)
     scores = scores + (future(q.shape[1], k.shape[1], q) if options.is_causal else 0)
     scores = scores if options.mask is None else scores + options.mask

@@ -13,7 +13,8 @@ from torch import Tensor
 from torch.nn import functional
 
 from ..._elementary import asinh, cosh, dot, hypot, sinh, unrounded_product
-from ..._modes import function_output, is_eager, is_exporting, is_portable
+from ..._internals import is_exporting
+from ..._modes import function_output, is_eager, is_portable
 from ..curvature import times
 from ..precision import cast
 from ..products import aligned, padded_row, split_factor

@@ -12,12 +12,10 @@ import torch
 from torch import Tensor
 
 from ..._launch.gpu import Grid, Kappa, add_up, grid_of, launch, partial_sums, tiles_of
-from ..._launch.gpu_calls import rows_in
 from ..operation import Wanted, empty_like, memory_like
-from ..precision import HALF_TYPES
 from ..products import SPLIT_COLUMNS, aligned, shared_copy
 from .operands import Settings, rows_of
-from .precision import FLOAT32_LIMIT, offered_half_type, suits_half_precision, type_without_choice
+from .precision import FLOAT32_LIMIT, suits_half_precision
 
 _SAVED = 5  # numbers for each point and each hyperplane, as in hyperplanes.cuh
 _TERMS = 3
@@ -27,27 +25,22 @@ def _described(
     kappa: Kappa, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
 ) -> tuple[Tensor, torch.dtype, tuple[Tensor, ...]]:
     """Returns the saved terms, the type of the product, and its operands in half precision."""
-    points, (planes, width) = rows_in(x), weight.shape
-    dtype = type_without_choice(x, kappa, settings)
+    points, (planes, width) = x.shape[:-1].numel(), weight.shape
+    dtype, half = settings.compute_dtype, settings.half_type
     largest: Any = x.new_zeros((4,)) if dtype is None else None
     saved = x.new_empty((_SAVED, planes + points + 1), dtype=torch.float64)
 
     # The kernel reads all operands anyway, so it also rounds them in case that will do.
-    half = offered_half_type(x, settings) if dtype is None else None
-    half = dtype if dtype in HALF_TYPES else half
     half_x = half_weight = None
     padded_planes = planes
     if half is not None:
         padded_planes, columns = aligned(planes), aligned(width + SPLIT_COLUMNS)
         half_x = x.new_empty((points, columns), dtype=half)
-        half_weight = shared_copy((padded_planes, columns), half, weight)
+        half_weight = shared_copy((padded_planes, columns), half, (weight,), settings.may_wait)
     launch(
         "hyperplanes.describe", x, grid_of(max(points, padded_planes), width, half is not None),
-        x=x, weight=weight, offset=offset, kappa=kappa, saved=saved, largest=largest,
-        half_x=half_x, half_weight=half_weight, points=points, planes=planes,
-        padded_planes=padded_planes, map=settings.map, unit=settings.unit,
-        limit=float(settings.limit), offset_unit=settings.offset_unit, gain=settings.gain,
-        gain_power=settings.gain_power,
+        x=x, weight=weight, largest=largest, half_x=half_x, half_weight=half_weight, points=points,
+        planes=planes, padded_planes=padded_planes, **settings.arguments(kappa, offset, saved),
     )  # fmt: skip
 
     if dtype is not None:
@@ -73,21 +66,16 @@ def logits(
     """Returns the logits, and the tensors that `logits_gradient` needs."""
     count = weight.shape[0]
     found = x.new_empty((*x.shape[:-1], count))
-    grid = tiles_of(rows_in(x), count, count % 4 == 0)
+    grid = tiles_of(x.shape[:-1].numel(), count, count % 4 == 0)
     saved, dtype, halves = _described(kappa, x, weight, offset, settings)
 
     # Autocast leaves a product with `out` in its type.
     rows, normals = halves or _operands(x, weight, settings, dtype)
     products = torch.mm(rows, normals.t(), out=rows.new_empty((grid.rows, normals.shape[0])))
     launch(
-        "hyperplanes.logits",
-        x,
-        grid,
-        saved=saved,
-        products=products,
-        logits=found,
-        bands=grid.bands,
-    )
+        "hyperplanes.logits", x, grid,
+        saved=saved, products=products, logits=found, bands=grid.bands,
+    )  # fmt: skip
     return found, (saved, products, *halves)
 
 
@@ -113,7 +101,7 @@ def logits_gradient(
 ) -> tuple[Any, ...]:
     """Returns the gradients with respect to log κ, the input, the normals and the offsets."""
     offset, settings, saved, products, *halves = others
-    points, (planes, width) = rows_in(x), weight.shape
+    points, (planes, width) = x.shape[:-1].numel(), weight.shape
     tiles = tiles_of(points, planes, products.shape[1] % 4 == 0)
     weighted, of_points, of_planes = _weighted(tiles, grad_output, saved, products)
 

@@ -12,8 +12,9 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from ..._launch.gpu import WIDEST_ROW, can_load_kernels
-from ..operation import Wanted, core, empty_like, memory_like, run
+from ..._launch.calls import core, run
+from ..._launch.gpu import WIDEST_ROW
+from ..operation import Wanted, empty_like, memory_like
 from ..precision import HALF_TYPES
 from . import gpu
 from .operands import Settings, rows_of
@@ -25,21 +26,22 @@ def _logits(
 ) -> tuple[Tensor, tuple[Tensor, ...]]:
     """Returns the logits on the CPU, and the tensors that `_logits_gradient` needs."""
     rows, count = rows_of(x, settings), weight.shape[0]
-    size = (rows.shape[0] + count) * core._layer_hyperplane_notes
+    size = (rows.shape[0] + count) * core._layer_hyperplane_saved
     saved = x.new_empty((size,), dtype=torch.float64)
-    call, logits = (kappa, *settings[:6], offset, saved), x.new_empty((*x.shape[:-1], count))
+    logits = x.new_empty((*x.shape[:-1], count))
+    call = settings.arguments(kappa, offset, saved) | {"logits": logits}
 
     # Try float32 first. The kernel returns False where that would lose too many digits.
     distances = None
     if settings.compute_dtype is not torch.float64:
         limit = FLOAT32_LIMIT if settings.compute_dtype is None else math.inf
         distances = torch.mm(rows, weight.t())
-        if not run("logits", call, (rows, weight, distances), logits, limit):
+        if not run("logits", x, **call, x=rows, normals=weight, products=distances, most=limit):
             distances = None
     if distances is None:
         rows, weight = rows.double(), weight.double()
         distances = torch.mm(rows, weight.t())
-        run("wide_logits", call, (rows, weight, distances), logits, math.inf)
+        run("wide_logits", x, **call, x=rows, normals=weight, products=distances, most=math.inf)
     return logits, (saved, distances)
 
 
@@ -54,8 +56,11 @@ def _logits_gradient(
     grad_x = rows.new_empty(x.shape) if wanted[0] else None
     grad_weight = empty_like(normals) if wanted[1] else None
     weighted, grad_offset = memory_like(distances), empty_like(offset)
-    call, out = (kappa, *settings[:6], offset, saved), (weighted, grad_x, grad_weight, grad_offset)
-    grad_log_kappa = run(kernel, call, (rows, normals, distances), grad_output, out)
+    grad_log_kappa = run(
+        kernel, x, **settings.arguments(kappa, offset, saved), x=rows, normals=normals,
+        products=distances, grad_output=grad_output, weighted=weighted, grad_x=grad_x,
+        grad_normals=grad_weight, grad_offset=grad_offset,
+    )  # fmt: skip
     if grad_x is not None:
         rows_of(grad_x, settings).addmm_(weighted, normals)
     if grad_weight is not None:
@@ -73,7 +78,7 @@ def forward(
 
     # A fully connected layer of the ball turns the logits into a point.
     points = empty_like(logits)
-    run("ball_point", (logits, kappa, settings.rim), points, on=x)
+    run("ball_point", x, distances=logits, kappa=kappa, rim=settings.rim, points=points)
     return points, (*saved, logits)
 
 
@@ -84,7 +89,10 @@ def backward(grad_output: Tensor, wanted: Wanted, kappa: Any, x: Tensor, *others
         return gradients(grad_output, wanted, kappa, x, *others)
 
     grad_logits = empty_like(grad_output)
-    of_points = run("ball_point_gradient", (others[-1], kappa, rim), grad_output, grad_logits, on=x)
+    of_points = run(
+        "ball_point_gradient", x, distances=others[-1], kappa=kappa, rim=rim,
+        grad_output=grad_output, grad_distances=grad_logits,
+    )  # fmt: skip
     of_logits, *found = gradients(grad_logits, wanted, kappa, x, *others[:-1])
     return of_points + of_logits, *found
 
@@ -92,12 +100,9 @@ def backward(grad_output: Tensor, wanted: Wanted, kappa: Any, x: Tensor, *others
 def fits(x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings) -> bool:
     """Returns whether the kernels take this call. They do not check that the shapes agree."""
     shape = weight.shape
-    if not x.is_cuda:
-        if settings.compute_dtype in HALF_TYPES:
-            return False
-    elif settings.rim is not None and len(weight) > WIDEST_ROW:
+    if x.is_cuda and settings.rim is not None and len(weight) > WIDEST_ROW:
         return False
-    elif settings.compute_dtype is None and not can_load_kernels(x):
-        return False  # the warm-up of a capture may have loaded the kernels of another type
+    if not x.is_cuda and settings.compute_dtype in HALF_TYPES:
+        return False
     has_offsets = offset is None or offset.shape == shape[:1]
     return len(shape) == 2 and shape[1] + settings.has_time == x.shape[-1] and has_offsets

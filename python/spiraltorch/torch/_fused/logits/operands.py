@@ -9,7 +9,8 @@ import torch
 from torch import Tensor
 
 from ..._elementary import asinh, at_least, at_most, divisor, dot, norm, sinh
-from ..._modes import is_eager, is_exporting
+from ..._internals import is_exporting
+from ..._modes import is_eager
 from ..curvature import Curvature, times
 from ..operation import matrix
 from ..precision import cast
@@ -23,8 +24,7 @@ LINEAR, BALL, CLIPPED = range(3)
 class Settings(NamedTuple):
     """How a layer maps its input to points, and how it scales offsets and logits.
 
-    The first six fields are passed to the kernels. `HyperplaneCall` in layer_detail.hpp describes
-    them.
+    `HyperplaneCall` in layer_detail.hpp describes the fields that the kernels get.
     """
 
     map: int
@@ -36,6 +36,15 @@ class Settings(NamedTuple):
     compute_dtype: torch.dtype | None
     has_time: bool = False  # whether the input starts with a time coordinate, which is skipped
     rim: float | None = None  # if set, the logits are mapped to a point of the ball with this rim
+    half_type: torch.dtype | None = None  # a GPU uses it if the operands allow it
+    may_wait: bool = True
+
+    def arguments(self, kappa: Any, offset: Tensor | None, saved: Tensor) -> dict[str, Any]:
+        return {
+            "kappa": kappa, "offset": offset, "saved": saved, "map": self.map, "unit": self.unit,
+            "limit": float(self.limit), "offset_unit": self.offset_unit, "gain": self.gain,
+            "gain_power": self.gain_power,
+        }  # fmt: skip
 
 
 def rows_of(x: Tensor, settings: Settings) -> Tensor:

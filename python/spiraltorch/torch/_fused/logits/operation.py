@@ -23,16 +23,16 @@ import torch
 from torch import Tensor
 
 from ..._elementary import norm
-from ..._modes import is_eager
+from ..._modes import is_by_hand, is_eager
 from ..curvature import Curvature, times
 from ..lift import time_of
-from ..operation import Fused, is_by_hand
+from ..operation import Fused
 from ..precision import HALF_TYPES, cast, in_branch, largest, widened, widest_type
 from . import kernels
 from .eager import EagerLogits
 from .formula import ball_point, half_logits, logits_of, plain_logits, sinh_of_distances
 from .operands import BALL, FARTHEST, Settings, offsets_and_gain, row_factors, rows_of
-from .precision import FLOAT32_LIMIT, type_without_choice
+from .precision import FLOAT32_LIMIT
 
 
 def _is_ill_conditioned(space: Tensor, offsets: Tensor) -> Any:
@@ -101,11 +101,7 @@ def _formula(
         return found
 
     # Choose the type by the operands, unless it is known without them.
-    dtype: torch.dtype | None = result_type
-    if settings.compute_dtype is not None or result_type is not torch.float64:
-        dtype = type_without_choice(
-            x, curvature.value if curvature.source is None else None, settings
-        )
+    dtype = settings.compute_dtype or (result_type if result_type is torch.float64 else None)
     if dtype in HALF_TYPES:
         result = half_logits(*operands(torch.float32), dtype)
     elif dtype is not None:

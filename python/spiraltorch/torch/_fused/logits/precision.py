@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 import math
-from typing import Any
 
 import torch
 from torch import Tensor
 
 from ..._modes import is_portable
-from ..._operands import can_wait_for
 from ..precision import HALF_TYPES, can_branch, widest_type
-from ..products import autocast_type
+from ..route import Route
 from .operands import CLIPPED, FARTHEST, Settings
 
 # Both terms of the asinh's argument can be as large as t·cosh a, where t is a point's time
@@ -20,37 +18,42 @@ from .operands import CLIPPED, FARTHEST, Settings
 FLOAT32_LIMIT = 500.0
 
 
-def _is_within_float32(kappa: Any, settings: Settings) -> bool:
+def _is_within_float32(kappa: float, settings: Settings) -> bool:
     """Whether clipping alone keeps a head accurate in float32.
 
     The terms cancel only for a hyperplane within the points' radius r. For any offset, they
     magnify the error of a distance by at most cosh r · exp r.
     """
-    if settings.map != CLIPPED or type(kappa) is not float:
+    if settings.map != CLIPPED:
         return False
     radius = min(settings.limit * settings.unit * math.sqrt(kappa), FARTHEST)
     return math.cosh(radius) * math.exp(radius) <= FLOAT32_LIMIT
 
 
-def offered_half_type(x: Tensor, settings: Settings) -> torch.dtype | None:
-    """Returns the half-precision type that the GPU's kernels use if the operands allow it. The
-    results of a fully connected layer grow exponentially with the distances, so it has none."""
-    return autocast_type(x) if settings.rim is None else None
-
-
-def type_without_choice(x: Tensor, kappa: Any, settings: Settings) -> torch.dtype | None:
+def _type_without_choice(x: Tensor, route: Route, settings: Settings) -> torch.dtype | None:
     """Returns the type for float32 operands, or None if it is chosen from their values."""
-    dtype = settings.compute_dtype
+    dtype, curvature = settings.compute_dtype, route.curvature
     if dtype is not None:
         return torch.float32 if dtype in HALF_TYPES and is_portable() else dtype
     if is_portable():
         return widest_type(x)
-    may_wait = can_wait_for(x)
-    if may_wait and not (x.is_cuda and offered_half_type(x, settings) is None):
+    if route.may_wait and (not x.is_cuda or route.autocast is not None):
         return None  # the choice is free on the CPU, and on a GPU may give half precision
-    if _is_within_float32(kappa, settings):
+    if curvature.source is None and _is_within_float32(curvature.value, settings):
         return torch.float32
-    return None if may_wait or can_branch() else widest_type(x)
+    return None if route.may_wait or can_branch() else widest_type(x)
+
+
+def with_precision(x: Tensor, weight: Tensor, route: Route, settings: Settings) -> Settings:
+    """Returns the settings of one call. Their `compute_dtype` is None if the values decide."""
+    dtype: torch.dtype | None = torch.float64
+    if settings.compute_dtype is not None or torch.float64 not in (x.dtype, weight.dtype):
+        dtype = _type_without_choice(x, route, settings)
+
+    # The results of a fully connected layer grow exponentially with the distances.
+    half = route.autocast if dtype is None and settings.rim is None else None
+    half = dtype if dtype in HALF_TYPES else half
+    return settings._replace(compute_dtype=dtype, half_type=half, may_wait=route.may_wait)
 
 
 def suits_half_precision(time: float, cosh: float, width: int) -> bool:

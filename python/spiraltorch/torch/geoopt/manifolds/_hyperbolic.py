@@ -18,9 +18,9 @@ from ...._flags import check_flags
 from ... import _manifolds
 from ..._curvature import CurvatureParameter, constant
 from ..._formulas import is_readable
-from ..._functional_calls import wrap_functional_calls
 from ..._loading import real_device
 from ..._operations import Rim, operate
+from ..._wrappers import wrap_for_manifolds
 from .._borrowed import THEIRS, borrowed, without_geoopt
 from .base import Manifold
 
@@ -121,7 +121,7 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
     _initial: float | None = None  # `_stored`'s initial value; None if from the meta device
 
     def __init__(self, **options: Any) -> None:
-        wrap_functional_calls()
+        wrap_for_manifolds()
         super().__init__(**options)
 
     def _store(self, value: Tensor, learnable: bool, is_shared: bool = False) -> None:

@@ -1,0 +1,128 @@
+"""The private names of PyTorch that this package uses. A test keeps them out of the other modules.
+
+Each has a public fallback where one exists. Where none does, the fallback turns the kernels off if
+that is safe. Modules look these names up when they call them, so that tests can replace them.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import operator
+from typing import Any
+
+import torch
+from torch import Tensor
+from torch.autograd import forward_ad
+
+
+def _private(path: str, fallback: Any) -> Any:
+    """Returns what the dotted path names in PyTorch, or the fallback if it is missing."""
+    found: Any = torch
+    for name in path.split("."):
+        found = getattr(found, name, None)
+    return fallback if found is None else found
+
+
+# Modes
+
+is_any_autocast_enabled = _private(
+    "_C._is_any_autocast_enabled",
+    lambda: torch.is_autocast_enabled("cpu") or torch.is_autocast_enabled("cuda"),
+)
+is_tracing = _private("_C._is_tracing", _private("jit.is_tracing", lambda: False))
+are_transforms_active = _private("_C._are_functorch_transforms_active", lambda: False)
+dispatch_modes = _private("_C._len_torch_dispatch_stack", lambda: 1)  # returns their number
+without_dispatch_modes = _private(
+    "utils._python_dispatch._disable_current_modes", contextlib.nullcontext
+)
+
+
+def is_forward_mode() -> bool:
+    """Whether tensors may have tangents of `torch.autograd.forward_ad`."""
+    return bool(getattr(forward_ad, "_current_level", 0) >= 0)
+
+
+def is_observed() -> bool:
+    """Whether a trace, a transformation, a dispatch mode or forward mode follows an uncompiled
+    call. None of them would see a kernel."""
+    is_followed = is_tracing() or are_transforms_active() or dispatch_modes()
+    return bool(is_followed or getattr(forward_ad, "_current_level", 0) >= 0)
+
+
+def is_exporting() -> bool:
+    """Whether `torch.export` records this call, on its own or for the ONNX exporter."""
+    if _HAS_EXACT_IS_EXPORTING:
+        return bool(torch.compiler.is_exporting())
+    return bool(getattr(torch.compiler, "_is_exporting_flag", False))
+
+
+# In older versions, `torch.compiler.is_exporting()` is also True under `torch.compile`.
+_HAS_EXACT_IS_EXPORTING = torch.__version__ >= "2.13"
+
+
+def has_global_hooks() -> bool:
+    """Whether something observes the calls of all modules."""
+    hooks = torch.nn.modules.module
+    has_forward_hooks = hooks._global_forward_hooks or hooks._global_forward_pre_hooks
+    return bool(
+        has_forward_hooks or hooks._global_backward_hooks or hooks._global_backward_pre_hooks
+    )
+
+
+def is_plain(module: Any, kind: Any) -> bool:
+    """Whether a module has exactly this class, and nothing observes or replaces its calls."""
+    if type(module) is not kind or "forward" in module.__dict__:
+        return False
+    has_forward_hooks = module._forward_hooks or module._forward_pre_hooks
+    return not (has_forward_hooks or module._backward_hooks or module._backward_pre_hooks)
+
+
+# Autograd
+
+is_graph_retained = _private("_C._autograd._get_current_graph_task_keep_graph", lambda: True)
+
+
+def recorder_of(function: Any) -> Any:
+    """Returns `apply` of an autograd function without its wrapper for `torch.func`, which costs as
+    much as a small kernel. It must not be called under a transformation."""
+    return getattr(super(torch.autograd.Function, function), "apply", function.apply)
+
+
+def is_node_of(node: Any, function: Any) -> bool:
+    """Whether a `grad_fn` comes from this autograd function."""
+    return type(node) is getattr(function, "_backward_cls", None)
+
+
+# Tensors
+
+has_storage = _private("_C._has_storage", lambda _: False)  # batched gradients have none
+is_zero_tensor = _private("Tensor._is_zerotensor", lambda _: False)  # a lazy one, without memory
+make_subclass = _private(
+    "Tensor._make_subclass", lambda kind, x, tracks: x.as_subclass(kind).requires_grad_(tracks)
+)
+disabled_torch_function = _private(
+    "_C._disabled_torch_function_impl", torch.nn.Parameter.__torch_function__
+)
+current_stream = _private(  # maps the index of a GPU to the address of its stream
+    "_C._cuda_getCurrentRawStream", lambda index: torch.cuda.current_stream(index).cuda_stream
+)
+
+
+version_of = operator.attrgetter("_version")  # counts in-place changes; inference tensors have none
+
+
+def stored_values(x: Tensor) -> Tensor:
+    """Returns the values of a sparse tensor, without coalescing it."""
+    return x._values() if x.is_sparse else x.values()
+
+
+# Classes and files
+
+BatchNormBase = _private("nn.modules.batchnorm._BatchNorm", torch.nn.BatchNorm1d)
+NamedMemberAccessor = _private("nn.utils._named_member_accessor.NamedMemberAccessor", None)
+LIBRARY_FILE = _private("_C.__file__", None)  # it is linked to PyTorch's OpenMP runtime
+
+
+def load_as_plain_module(module: Any, *arguments: Any) -> None:
+    """Loads a module's own tensors by the method of `Module`, where `super()` does not reach it."""
+    torch.nn.Module._load_from_state_dict(module, *arguments)
