@@ -32,7 +32,7 @@ BOUNDS = {
     "LorentzBatchNorm": (17, 17, 0),
     "LorentzConv1d": (15, 19, 0),
     "LorentzConv2d": (13, 17, 0),
-    "LorentzDropout": (8, 8, 0),
+    "LorentzDropout": (9, 9, 0),
     "LorentzEmbedding": (7, 7, 0),
     "LorentzGlobalAvgPool2d": (13, 13, 0),
     "LorentzLayerNorm": (4, 4, 0),
