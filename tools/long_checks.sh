@@ -38,6 +38,7 @@ lengths    ^src/(system|backend/cpu|embed|train|data|classify|semantic|serve)/|^
 ontologies ^src/(io/graph|hierarchy|semantic|embed/files)/
 clusters   ^docs/data-frames|^python/spiraltorch/_(columnar|copies|metaclass)|^src/classify/answers|^src/hierarchy/write/|test_clusters
 openrefine ^src/serve/|test_serve_(openrefine|standards)
+bench      ^bench/.*py$|^tools/check_benchmarks
 mutations  ^tools/check_tests'
 
 # Every release runs these, and first: no other check looks for data races, leaves the toolkit out or mutates files for long.
@@ -306,6 +307,14 @@ check_openrefine() {
     export SPIRALTORCH_RECONCILIATION_SCHEMAS=$specs/0.2/schemas
   fi
   python_tier openrefine
+}
+
+check_bench() {
+  say "Each Python program of bench/ starts"
+  prepare
+  tools/check_libraries.sh --install
+  install_wheel build/torchenv/bin/python
+  build/torchenv/bin/python tools/check_benchmarks.py
 }
 
 check_mutations() {

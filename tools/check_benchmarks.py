@@ -1,0 +1,116 @@
+#!/usr/bin/env python3
+"""Starts every Python program of bench/, to find those that a change has broken.
+
+    tools/check_benchmarks.py [--seconds 10] [NAME...]
+
+A program gets tiny inputs if it takes any. It passes if it succeeds, or is still running after the
+time. One that needs a GPU, a C++ program or downloaded data only parses its arguments. One that
+needs a library which is not installed is listed as skipped.
+"""
+
+import argparse
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+MAMMALS = "data/wordnet_mammals.tsv"
+
+ONLY_HELP = """ball_gpu gpu rank embedding_tables default_step dimensions graph_example graph_nodes
+    loading torch_baselines torch_heads classify networks published search semantic"""
+REHEARSED = "generation gpu_training tapes torch_cuda torch_modes torch_nn"
+ARGUMENTS = {
+    **dict.fromkeys(ONLY_HELP.split(), "--help"),
+    **dict.fromkeys(REHEARSED.split(), "--rehearse"),
+    "accuracy_torch_half": "--epochs 1 --rows 20",
+    "construction": f"fit {MAMMALS}",
+    "distances": MAMMALS,
+    "extend": f"{MAMMALS} --held 10 --runs 1",
+    "few_shot": "products",
+    "fit": f"{MAMMALS} --threads 1 --runs 1",
+    "footprint": sys.prefix,
+    "frames": "tables --nodes 1000",
+    "generation": "speed --random --rehearse",
+    "graph": "speed --rehearse",
+    "hierarchy": "--nodes 1000",
+    "large": "1000",
+    "many_parents": MAMMALS,
+    "many_tensors": "parameters",
+    "missing_parents": f"{MAMMALS} --seeds 1",
+    "queries": "--nodes 1000",
+    "read": "formats --nodes 1000 --runs 1",
+    "semantic_scale": "--help",
+    "shards": "--nodes 1000 --ranks 0",
+    "table_exchange": "--rows 1000 --steps 2",
+    "table_rows": "--rows 1000",
+    "text": f"{MAMMALS} --samples 1",
+    "torch_scores": "text README.md",
+    "update": "mixed --seeds 1",
+}
+
+
+def programs() -> dict[str, pathlib.Path]:
+    """Returns the programs by their names, which lack the prefix `bench_`."""
+    paths = sorted((ROOT / "bench").rglob("*.py"))
+    return {p.stem.removeprefix("bench_"): p for p in paths if "__main__" in p.read_text("utf-8")}
+
+
+def failure_of(path: pathlib.Path, arguments: str, seconds: float) -> str | None:
+    """Returns the output of a program that fails within the time."""
+    with tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as log:
+        process = subprocess.Popen(
+            [sys.executable, path, *arguments.split()],
+            cwd=ROOT,
+            stdin=subprocess.DEVNULL,
+            stdout=log,
+            stderr=log,
+            start_new_session=True,
+        )
+        try:
+            has_failed = process.wait(seconds) != 0
+        except subprocess.TimeoutExpired:
+            os.killpg(process.pid, signal.SIGKILL)  # it may have started further processes
+            process.wait()
+            has_failed = False
+        log.seek(0)
+        return log.read() if has_failed else None
+
+
+def missing_library(output: str) -> str | None:
+    """Returns the module that was not found, unless it is a file of this repository."""
+    match = re.search(r"^ModuleNotFoundError: No module named '(\w+)", output, re.MULTILINE)
+    if match is None or match[1] == "spiraltorch":
+        return None
+    folders = "bench", "examples", "tests", "tools"
+    is_ours = any(any((ROOT / folder).rglob(f"{match[1]}.py")) for folder in folders)
+    return None if is_ours else match[1]
+
+
+def main() -> int:
+    found = programs()
+    parser = argparse.ArgumentParser(description="Starts every Python program of bench/.")
+    parser.add_argument("names", nargs="*", metavar="NAME", help="such as torch_price; default all")
+    parser.add_argument("--seconds", type=float, default=10)
+    options = parser.parse_args()
+    if unknown := {*options.names, *ARGUMENTS} - found.keys():
+        parser.error(f"bench/ has no program for {sorted(unknown)}")
+
+    has_failed = False
+    for name in options.names or found:
+        output = failure_of(found[name], ARGUMENTS.get(name, ""), options.seconds)
+        if output is None:
+            print(f"{name}: passed", flush=True)
+        elif library := missing_library(output):
+            print(f"{name}: skipped, because {library} is not installed", flush=True)
+        else:
+            print(f"{name}: FAILED\n{output[-1000:]}", flush=True)
+            has_failed = True
+    return int(has_failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
