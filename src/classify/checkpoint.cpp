@@ -10,12 +10,11 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
-#include "system/file_kinds.hpp"
 
 namespace spiraltorch::classify {
 
 bool Checkpoint::is_of_softmax(const char* op, const PathFitOptions& options) {
-  return options.checkpoint && system::exists(*options.checkpoint) &&
+  return options.checkpoint && system::facts_of(*options.checkpoint) &&
          map_safetensors(op, *options.checkpoint).metadata["format"] == kOfSoftmax;
 }
 
@@ -26,7 +25,7 @@ std::size_t Checkpoint::resume(Layers& layers) {
   for (const Layer* first : {&layers.inputs, &layers.outputs}) {
     identity_ = checksum_of(std::as_bytes(std::span(first->squares)), identity_);
   }
-  if (!system::exists(path)) {
+  if (!system::facts_of(path)) {
     save(layers, 0);  // so that an unwritable path fails before the training
     return 0;
   }

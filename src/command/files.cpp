@@ -25,7 +25,7 @@ std::string default_out(const std::string& input, std::string_view extension,
   name = name.stem();
   std::string out =
       text(input == "-" || name.empty() ? "hierarchy" : system::text_of(name), extension);
-  if (!system::exists(out) || first_bytes(out).find(mark) != std::string::npos) {
+  if (!system::facts_of(out) || first_bytes(out).find(mark) != std::string::npos) {
     return out;
   }
   throw Failure(text("'", out, "' exists and was not written by this command: give --out"));
@@ -69,8 +69,9 @@ void check_out(const std::string& path) {
 }
 
 bool is_same_file(const std::string& a, const std::string& b) {
+  const auto facts = system::facts_of(a);
   std::error_code unknown;
-  return std::filesystem::is_regular_file(system::path_of(a), unknown) &&
+  return facts && facts->is_regular &&
          std::filesystem::equivalent(system::path_of(a), system::path_of(b), unknown);
 }
 

@@ -31,7 +31,7 @@ bool is_option(const std::string& word) {
 // that is not a file.
 bool names_a_model(const std::string& word) {
   if (word == "multilingual") return true;
-  if (system::exists(word)) return system::is_folder(word);
+  if (system::facts_of(word)) return system::is_folder(word);
   return word.find('/') != word.npos && word.find(' ') == word.npos && word[0] != '-';
 }
 

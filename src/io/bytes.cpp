@@ -16,7 +16,6 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
-#include "system/file_kinds.hpp"
 
 namespace spiraltorch::io {
 namespace {
@@ -228,7 +227,7 @@ std::unique_ptr<ByteSource> open_range(std::shared_ptr<const File> file, std::ui
 }
 
 std::string first_bytes(const std::string& path) {
-  if (!system::is_regular_file(path)) return {};
+  if (const auto facts = system::facts_of(path); !facts || !facts->is_regular) return {};
   std::string start(4096, '\0');
   std::ifstream file(system::path_of(path), std::ios::binary);
   start.resize(static_cast<std::size_t>(file.read(start.data(), std::ssize(start)).gcount()));

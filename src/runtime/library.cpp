@@ -7,7 +7,6 @@
 #include "runtime/device_fit.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
-#include "system/file_kinds.hpp"
 #include "system/process.hpp"
 #include "system/shared_library.hpp"
 
@@ -106,7 +105,7 @@ Library try_open(std::string_view name, const std::string& file) {
 }
 
 bool is_absent_file(const std::string& candidate) {
-  return candidate.find('/') != std::string::npos && !system::exists(candidate);
+  return candidate.find('/') != std::string::npos && !system::facts_of(candidate);
 }
 
 }  // namespace

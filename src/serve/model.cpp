@@ -19,7 +19,6 @@
 #include "spiraltorch/view/view.hpp"
 #include "system/file.hpp"
 #include "system/file_identity.hpp"
-#include "system/file_kinds.hpp"
 #include "view/page.hpp"
 
 namespace spiraltorch::serve {
@@ -30,7 +29,7 @@ namespace fs = std::filesystem;
 // Makes a path absolute, so that reloads do not depend on the working directory. "-" and missing
 // files are returned unchanged.
 std::string absolute_path(const std::string& path) {
-  if (path == "-" || !system::exists(path)) return path;
+  if (path == "-" || !system::facts_of(path)) return path;
   return system::text_of(fs::absolute(system::path_of(path)));
 }
 

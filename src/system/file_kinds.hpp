@@ -9,19 +9,9 @@
 
 namespace spiraltorch::system {
 
-[[nodiscard]] inline bool exists(std::string_view path) {
-  std::error_code unknown;
-  return std::filesystem::exists(path_of(path), unknown);
-}
-
 [[nodiscard]] inline bool is_folder(std::string_view path) {
   std::error_code unknown;
   return std::filesystem::is_directory(path_of(path), unknown);
-}
-
-[[nodiscard]] inline bool is_regular_file(std::string_view path) {
-  std::error_code unknown;
-  return std::filesystem::is_regular_file(path_of(path), unknown);
 }
 
 }  // namespace spiraltorch::system
