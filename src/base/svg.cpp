@@ -101,11 +101,9 @@ void Svg::label(Point at, std::string_view text, std::string_view style) {
                              ">", escaped(text), "</text>\n");
 }
 
-void Svg::write(std::string_view op, const std::string& path) const {
-  check_text_name(op, path, "*.svg");
-  const std::string whole = text();
-  const std::array parts{std::as_bytes(std::span(whole))};
-  write_file(op, path, parts);
+void write_svg(const std::string& path, std::string_view svg) {
+  check_text_name("view", path, "*.svg");
+  write_file("view", path, std::array{std::as_bytes(std::span(svg))});
 }
 
 }  // namespace spiraltorch

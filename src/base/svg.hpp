@@ -36,12 +36,13 @@ class Svg {
   [[nodiscard]] static double width_of(std::string_view text, double font_size = 12.0);
 
   [[nodiscard]] std::string text() const { return body_ + "</svg>\n"; }
-  /// Writes the file as `write_file` does (base/safetensors.hpp).
-  void write(std::string_view op, const std::string& path) const;
 
  private:
   void close(std::string_view name, std::string_view title);
   std::string body_;
 };
+
+/// Writes a drawing's text for a `view`, as `write_file` does (base/safetensors.hpp).
+void write_svg(const std::string& path, std::string_view svg);
 
 }  // namespace spiraltorch

@@ -209,7 +209,7 @@ class Drawing {
     }
   }
 
-  void write(const std::string& path) const { svg_.write("view", path); }
+  void write(const std::string& path) const { write_svg(path, svg_.text()); }
 
  private:
   [[nodiscard]] std::string colour(std::int64_t i) const {

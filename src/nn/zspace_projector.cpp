@@ -6,6 +6,7 @@
 #include <limits>
 #include <vector>
 
+#include "base/svg.hpp"
 #include "base/type.hpp"
 #include "nn/curvatures.hpp"
 #include "nn/init.hpp"
@@ -58,7 +59,7 @@ std::string Canvas::svg() const {
        {.title = "Before the projection", .points = spiral_, .spiral = true}});
 }
 
-void Canvas::view(const std::string& path) const { zspace::write_svg(path, svg()); }
+void Canvas::view(const std::string& path) const { write_svg(path, svg()); }
 
 ZSpaceProjector::ZSpaceProjector(const OpenTopos& topos, const TextEncoder& encoder,
                                  ProjectorOptions options)

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/number_text.hpp"
+#include "base/svg.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -48,7 +49,7 @@ std::string SoT3DPlan::svg() const {
                               {.title = "Height by step", .points = steps.slice({}, {2, 3})}});
 }
 
-void SoT3DPlan::view(const std::string& path) const { zspace::write_svg(path, svg()); }
+void SoT3DPlan::view(const std::string& path) const { write_svg(path, svg()); }
 
 Tensor SoT3DPlan::as_points(double curvature, std::optional<double> radius) const {
   check_not_empty("as_points");

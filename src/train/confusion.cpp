@@ -387,6 +387,6 @@ ConfusionMatrix confusion_matrix(const Prediction& prediction, List<std::string>
 
 std::string ConfusionMatrix::svg() const { return drawn(*this).text(); }
 
-void ConfusionMatrix::view(const std::string& path) const { drawn(*this).write("view", path); }
+void ConfusionMatrix::view(const std::string& path) const { write_svg(path, drawn(*this).text()); }
 
 }  // namespace spiraltorch

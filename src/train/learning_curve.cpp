@@ -286,6 +286,8 @@ LearningCurve learning_curve(const History& history) {
 
 std::string LearningCurve::svg() const { return drawn_curve(*this).text(); }
 
-void LearningCurve::view(const std::string& path) const { drawn_curve(*this).write("view", path); }
+void LearningCurve::view(const std::string& path) const {
+  write_svg(path, drawn_curve(*this).text());
+}
 
 }  // namespace spiraltorch

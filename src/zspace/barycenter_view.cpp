@@ -186,11 +186,11 @@ void ZSpaceBarycenter::view(const std::string& path, const std::optional<Tensor>
   const Shape shape = density.shape();
   if (colors) {
     check_colors(*colors, shape.size());
-    bars(intermediates, *colors).write(kView, path);
+    write_svg(path, bars(intermediates, *colors).text());
   } else if (shape.rows == 1 || shape.cols == 1) {
-    curves(intermediates, static_cast<std::size_t>(shape.size())).write(kView, path);
+    write_svg(path, curves(intermediates, static_cast<std::size_t>(shape.size())).text());
   } else {
-    maps(intermediates).write(kView, path);
+    write_svg(path, maps(intermediates).text());
   }
 }
 

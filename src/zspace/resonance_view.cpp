@@ -329,7 +329,7 @@ void DifferentialResonance::view(const std::string& path,
   if (unexplained_ > 0.01 * largest_of(shares)) {
     svg.label({kMargin, kTop + height + 36}, text("unexplained: ", plain(unexplained_)), kQuiet);
   }
-  svg.write("view", path);
+  write_svg(path, svg.text());
 }
 
 }  // namespace spiraltorch

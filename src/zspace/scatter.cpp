@@ -7,8 +7,6 @@
 
 #include "base/number_text.hpp"
 #include "base/svg.hpp"
-#include "base/text_name.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::zspace {
@@ -95,11 +93,6 @@ std::string scatter_svg(const std::vector<Scatter>& plots) {
                  {span(i % across) + 0.5 * kPlotSide, span(i / across) + 0.5 * kPlotSide + 10.0});
   }
   return out.text();
-}
-
-void write_svg(const std::string& path, const std::string& svg) {
-  check_text_name("view", path, "*.svg");
-  write_file("view", path, std::array{std::as_bytes(std::span(svg))});
 }
 
 }  // namespace spiraltorch::zspace

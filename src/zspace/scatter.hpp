@@ -20,6 +20,5 @@ struct Scatter {
 
 /// Draws the plots side by side, three per row. Each shows at most 2,000 evenly spaced tensor rows.
 [[nodiscard]] std::string scatter_svg(const std::vector<Scatter>& plots);
-void write_svg(const std::string& path, const std::string& svg);
 
 }  // namespace spiraltorch::zspace

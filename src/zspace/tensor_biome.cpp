@@ -6,6 +6,7 @@
 #include <numeric>
 
 #include "base/number_text.hpp"
+#include "base/svg.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
@@ -139,7 +140,7 @@ std::string TensorBiome::svg() const {
   return zspace::scatter_svg(plots);
 }
 
-void TensorBiome::view(const std::string& path) const { zspace::write_svg(path, svg()); }
+void TensorBiome::view(const std::string& path) const { write_svg(path, svg()); }
 
 std::string TensorBiome::repr() const {
   return text("TensorBiome(curvature=", topos_.curvature(), ", shoots=", shoots_.size(), ")");

@@ -101,7 +101,7 @@ void TextEncoder::view(const std::string& path, List<std::string> texts) const {
                   text(labels[i].text, " \xE2\x80\x93 ", labels[j].text));
     }
   }
-  picture.write("view", path);
+  write_svg(path, picture.text());
 }
 
 }  // namespace spiraltorch
