@@ -76,6 +76,14 @@ bool check_shapes(const Tensor& prediction, const Tensor& target) {
   return classes;
 }
 
+void check_class_weights(const CrossEntropy& loss, const Tensor& prediction) {
+  const std::int64_t given = std::ssize(loss.class_weights());
+  if (given == 0 || given == prediction.cols()) return;
+  fail(Errc::length_mismatch, "CrossEntropy",
+       text("class_weights: got ", given, ", expected ", prediction.cols(),
+            ", one a column of the prediction"));
+}
+
 // The kernel finds a bad target and makes the value NaN; the row is looked for only then.
 ops::LossParts entropy(const Tensor& prediction, const Tensor& target, bool gradient) {
   const bool classes = check_shapes(prediction, target);
@@ -265,6 +273,14 @@ TokenRows token_rows(const CrossEntropy& loss, TokenRows given) {
   return given;
 }
 
+void check_token_rows(const CrossEntropy& loss, const TokenRows& rows) {
+  const bool classes = check_shapes(rows.prediction, rows.target);
+  check_class_weights(loss, rows.prediction);
+  check_shape("CrossEntropy", rows.prediction.rows(), rows.prediction.cols());
+  classes ? check_classes(rows.target.data(), rows.prediction.cols(), ignored_class(loss))
+          : check_probabilities(rows.target);
+}
+
 // The gradient is (softmax(p)·Σt - t)/B: exact also where a row's sum is not quite 1.
 Tensor CrossEntropy::forward(const Tensor& prediction, const Tensor& target) const {
   const bool has_probabilities = target.shape() == prediction.shape();
@@ -314,12 +330,7 @@ LossResult CrossEntropy::evaluate(const Tensor& prediction, const Tensor& target
 LossResult CrossEntropy::by_rows(const Tensor& prediction, const Tensor& target,
                                  const Tensor* weight) const {
   const bool classes = check_shapes(prediction, target);
-  const auto count = static_cast<std::size_t>(prediction.cols());
-  if (!class_weights_.empty() && class_weights_.size() != count) {
-    fail(Errc::length_mismatch, "CrossEntropy",
-         text("class_weights: got ", class_weights_.size(), ", expected ", count,
-              ", one a column of the prediction"));
-  }
+  check_class_weights(*this, prediction);
   std::optional<Tensor> weights;
   if (weight != nullptr) weights = weight_beside("CrossEntropy", prediction, *weight);
   check_shape("CrossEntropy", prediction.rows(), prediction.cols());

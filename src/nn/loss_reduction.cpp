@@ -27,13 +27,13 @@ std::string reduction_argument(const Loss& loss) {
 }
 
 Tensor CrossEntropy::row_losses(const Tensor& prediction, const Tensor& target) const {
-  // The mean checks the operands. It reports a bad target when its value is read.
-  (void)evaluate(prediction.detach(), target, nullptr).value.item();
+  const TokenRows rows = flat_tokens({prediction, target});
+  check_token_rows(*this, rows);
 
   // Turn class numbers into probabilities. Those of an ignored row are all 0.
   const TensorOptions there{.device = prediction.device()};
   const std::int64_t count = prediction.cols();
-  Tensor shares = flat_tokens({prediction, target.to(prediction.device())}).target;
+  Tensor shares = rows.target.to(prediction.device());
   Tensor counts = Tensor::ones(prediction.rows(), 1, there);
   if (shares.cols() == 1) {
     const Tensor classes = Tensor::from_fn(1, count, [](auto, auto j) { return j; });

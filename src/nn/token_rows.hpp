@@ -26,4 +26,7 @@ struct TokenRows {
 /// remains. To find them it reads the target on the host, through a `HostCopy` if there is one.
 [[nodiscard]] TokenRows token_rows(const CrossEntropy& loss, TokenRows given);
 
+/// Checks the shapes of flattened rows, and their targets' values on the host.
+void check_token_rows(const CrossEntropy& loss, const TokenRows& rows);
+
 }  // namespace spiraltorch::nn
