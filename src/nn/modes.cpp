@@ -36,8 +36,6 @@ Evaluations& evaluations() {
   return all;
 }
 
-thread_local bool is_restoring_modes = false;
-
 // While it lives, `Module::train` skips these modules on this thread.
 class SkippedModules : NonCopyable {
  public:
@@ -46,7 +44,10 @@ class SkippedModules : NonCopyable {
   ~SkippedModules() { current = outer_; }
 
   [[nodiscard]] static bool has(const Module& module) {
-    return current != nullptr && current->modules_.contains(&module);
+    for (const SkippedModules* scope = current; scope != nullptr; scope = scope->outer_) {
+      if (scope->modules_.contains(&module)) return true;
+    }
+    return false;
   }
 
  private:
@@ -60,15 +61,19 @@ class SkippedModules : NonCopyable {
 std::exception_ptr end_evaluation(const std::vector<SavedMode>& modes) {
   const auto turn = evaluations().door.take_turn();
   std::vector<SavedMode> released;
+  std::unordered_set<const Module*> still_used;
   for (const SavedMode& mode : modes) {
     const auto use = evaluations().uses.find(mode.module);
-    if (--use->second.calls > 0) continue;
+    if (--use->second.calls > 0) {
+      still_used.insert(mode.module);
+      continue;
+    }
     released.push_back(use->second.before);
     evaluations().uses.erase(use);
   }
 
   std::exception_ptr failure;
-  const bool was_restoring = std::exchange(is_restoring_modes, true);
+  const SkippedModules skipped(std::move(still_used));
   for (auto mode = released.rbegin(); mode != released.rend(); ++mode) {
     try {
       mode->restore();
@@ -76,16 +81,12 @@ std::exception_ptr end_evaluation(const std::vector<SavedMode>& modes) {
       if (failure == nullptr) failure = std::current_exception();
     }
   }
-  is_restoring_modes = was_restoring;
   return failure;
 }
 
 }  // namespace
 
-bool stays_in_evaluation(const Module& module) {
-  return SkippedModules::has(module) ||
-         (is_restoring_modes && evaluations().uses.contains(&module));
-}
+bool stays_in_evaluation(const Module& module) { return SkippedModules::has(module); }
 
 void SavedMode::restore() const {
   module->train(is_training);
