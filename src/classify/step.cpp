@@ -137,6 +137,7 @@ void Stepper::flat_gradients(std::size_t begin, std::size_t end) {
     const Node label = batch_[text].facts.label;
     const auto labels = model_.has_sigmoids ? batch_[text].labels : std::span(&label, 1);
     for (const Node node : labels) subtract_target(node, weight, gradient);
+    if (labels.size() == 1) continue;
     const float factor = 1.0F / static_cast<float>(labels.size());
     for (float& number : std::span(gradient, classes)) number *= factor;
   }
