@@ -1,7 +1,7 @@
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/zspace)
 target_sources(spiraltorch
   PRIVATE barycenter.cpp barycenter_view.cpp contributions.cpp deblur.cpp differential_trace.cpp
-          fourier.cpp gpu_barycenter.cpp gpu_quadrature.cpp gradient_sums.cpp
+          explained_outputs.cpp fourier.cpp gpu_barycenter.cpp gpu_quadrature.cpp gradient_sums.cpp
           hypergrad.cpp language_wave_encoder.cpp ngram_encoder.cpp open_topos.cpp
           resonance.cpp resonance_view.cpp scatter.cpp sparse_kernel.cpp tape_rows.cpp
           tape_step.cpp tensor_biome.cpp

@@ -1,5 +1,7 @@
-// Integrated gradients of a row-wise model on a GPU. The rules are those of contributions.cpp, and
-// each round handles the pieces of many rows as the rows of a few tensors.
+// The rules are those of contributions.cpp, and each round handles the pieces of many rows as the
+// rows of a few tensors.
+#include "zspace/gpu_quadrature.hpp"
+
 #include <algorithm>
 #include <cstdint>
 #include <span>
@@ -11,7 +13,6 @@
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/reduce.hpp"
-#include "zspace/contributions.hpp"
 #include "zspace/quadrature.hpp"
 
 namespace spiraltorch::zspace {
