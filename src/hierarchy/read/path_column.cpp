@@ -194,21 +194,27 @@ TableLayout given_parent_paths(const Evidence& e, const Columns& given) {
 }
 
 Match match_parent_paths(const Evidence& e) {
-  Match swapped;  // titles suffice if the layout is given, since the parents need no records then
-  for (const std::size_t p : e.compared()) {
+  if (e.options.reverse) return {};
+  Columns titled = e.compared();
+  std::erase_if(titled, [&e](std::size_t p) {
     const bool is_only_parent = std::ranges::all_of(e.parents, [p](auto c) { return c == p; });
-    if (!io::names_paths(e.title(p)) || !is_only_parent || e.options.reverse) continue;
+    return !io::names_paths(e.title(p)) || !is_only_parent;
+  });
+  for (const std::size_t p : titled) {
     for (const std::size_t c : e.compared()) {
       if (c == p || e[c].filled < e.rows()) continue;
       if (TableLayout out = given_parent_paths(e, {p, c}); leads_to_parents(e, out)) return out;
     }
-
-    // A qualified title, such as "image_path", may mean other paths than those of the hierarchy.
-    if (!io::names_paths(e.words[p].word) && !e.any_value(p, is_joined)) continue;
-    if (!swapped && has_nodes(e, e.usable[0])) swapped = given_parent_paths(e, {p, e.usable[0]});
   }
   if (!e.options.layout) return {};
-  return swapped || e.options.reverse ? swapped : match_joined_column(e);
+
+  // Titles suffice if the layout is given, since the parents need no records then. But a qualified
+  // title, such as "image_path", may mean other paths than those of the hierarchy.
+  const auto paths = std::ranges::find_if(titled, [&e](std::size_t p) {
+    return io::names_paths(e.words[p].word) || e.any_value(p, is_joined);
+  });
+  if (paths == titled.end() || !has_nodes(e, e.usable[0])) return match_joined_column(e);
+  return given_parent_paths(e, {*paths, e.usable[0]});
 }
 
 Match match_node_table(const Evidence& e) {
