@@ -149,10 +149,14 @@ Match match_joined_column(const Evidence& e) {
   const Columns joined = e.select_columns([&](std::size_t c) { return e.any_value(c, is_joined); });
   if (joined.size() != 1 || joined[0] == e.usable[0]) return {};
 
-  // Behind the first two columns, a few such cells may only be remarks.
+  // A few such cells may only be remarks, or names such as "Size > 50". They count in the second
+  // column, if the first one is titled as the nodes or has more distinct values.
   const std::size_t paths =
       e.count_rows([&](std::size_t r) { return is_joined(e.value(r, joined[0])); });
-  if (joined[0] != e.usable[1] && 2 * paths <= e.rows()) return {};
+  const bool follows_nodes =
+      joined[0] == e.usable[1] &&
+      (has_nodes(e, e.usable[0]) || e[e.usable[0]].distinct > e[joined[0]].distinct);
+  if (!follows_nodes && 2 * paths <= e.rows()) return {};
   const auto is_rival = [&](std::size_t c) {
     return c != joined[0] && io::names_paths(c == e.usable[0] ? e.title(c) : e.words[c].word);
   };

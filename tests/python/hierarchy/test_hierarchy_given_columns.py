@@ -318,6 +318,22 @@ def test_reversed_triples_are_read_in_their_order(write):
         ("Category,Product\nShop > Men,Boots\n", {("Boots", "Men"), ("Men", "Shop")}),
         ("path,name\nCables,USB > HDMI\n", {("USB > HDMI", "Cables")}),
         (
+            "Category,Product\nShop/Men,Boots\nShop/TV,Size > 50\n",
+            {("Boots", "Men"), ("Men", "Shop"), ("Size > 50", "TV"), ("TV", "Shop")},
+        ),
+        (
+            "Category,Product\nTV,Small\nTV,Size > 50\n",
+            {("Small", "TV"), ("Size > 50", "TV")},
+        ),
+        (
+            "Ware,Gruppe\nBags,Shop\nHats,Shop\nBoots,Shop > Men\n",
+            {("Bags", "Shop"), ("Hats", "Shop"), ("Boots", "Men"), ("Men", "Shop")},
+        ),
+        (
+            "Product,Category\nBags,Shop\nBoots,Shop > Men\n",
+            {("Bags", "Shop"), ("Boots", "Men"), ("Men", "Shop")},
+        ),
+        (
             "Category,Product,Note\nMen,Boots,a > b\nMen,Hats,\n",
             {("Boots", "Men"), ("Hats", "Men")},
         ),
