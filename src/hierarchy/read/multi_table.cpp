@@ -290,9 +290,17 @@ TableFile as_one_file(const Export& parts, const io::TableOptions& table) {
           }};
 }
 
-// Whether a numbered node has several parents or several names, as it does if two files use its
-// number for different things.
+// Whether a numbered node may have several parents or several names, as it does if two files use
+// its number for different things.
 bool has_doubtful_numbers(const Hierarchy& whole) {
+  // Only a table of edges keeps a node's further names, as synonyms.
+  const auto has_label = [&](const std::string& node) { return whole.label(node) != node; };
+  if (HierarchyBuilder::report_of(whole).options.layout != "edges" &&
+      std::ranges::all_of(whole.nodes(), is_whole) &&
+      std::ranges::any_of(whole.nodes(), has_label)) {
+    return true;
+  }
+
   std::vector<std::int32_t> parents(whole.nodes().size(), kNoParent);
   for (const Edge& e : whole.edges()) record_parent(parents[at(e.child)], e.parent);
   const auto is_numbered = [&](std::int32_t node) { return is_whole(whole.nodes()[at(node)]); };

@@ -99,6 +99,23 @@ def test_a_number_with_other_parents_in_two_parts_is_refused(tmp_path: Path) -> 
         read(tmp_path, parts)
 
 
+@pytest.mark.parametrize(
+    ("header", "first", "second"),
+    [
+        ("level1_id,level1_name,level2_id,level2_name", "1,A,2,B\n1,A,3,C", "1,X,2,Y\n1,X,4,Z"),
+        ("id,path,name", "1,1,A\n2,1/2,B\n3,1/3,C", "1,1,X\n2,1/2,Y\n4,1/4,Z"),
+    ],
+)
+def test_a_number_with_other_labels_in_two_parts_is_refused(
+    tmp_path: Path, header: str, first: str, second: str
+) -> None:
+    with pytest.raises(ValueError, match=r"part-1\.csv: got '1' with the label 'X'"):
+        read(tmp_path, [f"{header}\n{rows}\n" for rows in (first, second)])
+    second = second.replace("X", "A").replace("Y", "B")
+    h = read(tmp_path, [f"{header}\n{rows}\n" for rows in (first, second)])
+    assert leaf_paths(h) == {"A>B", "A>C", "A>Z"}
+
+
 def test_an_error_names_its_part_and_line(tmp_path: Path) -> None:
     parts = ["child,parent,weight\ndog,mammal,1\n", "child,parent,weight\ncat,mammal,1\na,b,c\n"]
     with pytest.raises(ValueError, match=r"part-1\.csv, line 3"):
