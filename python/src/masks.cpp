@@ -16,6 +16,7 @@
 #include "numpy_calls.hpp"
 #include "objects.hpp"
 #include "rank.hpp"
+#include "sample_losses.hpp"
 #include "tensor_parts.hpp"
 
 using st::Mask;
@@ -312,8 +313,8 @@ void bind_masks(nb::module_& m, nb::class_<Tensor>& c) {
         const auto no = try_any_operand(b, home);
         if (!yes) fail_type("where", a, "a Tensor, an array or a number");
         if (!no) fail_type("where", b, "a Tensor, an array or a number");
-        const Unlock unlock;
-        return st::ops::where(*holds, *yes, *no);
+        const Tensor out = unlocked([&] { return st::ops::where(*holds, *yes, *no); });
+        return like_sample_losses(*yes, like_sample_losses(*no, out));
       },
       "mask"_a, "a"_a, "b"_a,
       "Selects each element from one of two operands, with their gradients.\n\n"

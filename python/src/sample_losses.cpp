@@ -39,8 +39,9 @@ bool are_sample_losses(const st::Tensor& x) {
   return x.cols() == 1 && marked_losses().storages.contains(x.impl()->storage);
 }
 
-void inherit_sample_losses(const st::Tensor& result, const st::Tensor& a, const st::Tensor& b) {
-  if (are_sample_losses(a) || are_sample_losses(b)) mark_sample_losses(result);
+st::Tensor like_sample_losses(const st::Tensor& operand, st::Tensor result) {
+  if (are_sample_losses(operand)) mark_sample_losses(result);
+  return result;
 }
 
 std::optional<st::Tensor> column_beside_losses(const st::Tensor& losses, nb::handle object) {

@@ -12,8 +12,8 @@
 /// Marks a tensor and its detached handles as such a column, if it has one column and several rows.
 void mark_sample_losses(const st::Tensor& x);
 [[nodiscard]] bool are_sample_losses(const st::Tensor& x);
-/// Marks the result of an elementwise operation, if an operand is marked.
-void inherit_sample_losses(const st::Tensor& result, const st::Tensor& a, const st::Tensor& b);
+/// Returns the result of an elementwise operation or a selection, marked if its operand is.
+[[nodiscard]] st::Tensor like_sample_losses(const st::Tensor& operand, st::Tensor result);
 
 /// Returns `object` as a column on the device of `losses`, if these are marked and it is a
 /// one-dimensional array, list or Series with a number for each of them.

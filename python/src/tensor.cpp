@@ -209,11 +209,22 @@ std::optional<Tensor> tracked_factor(const char* op, nb::handle object) {
   return {};
 }
 
+// Calls an elementwise method without the interpreter lock. The losses of samples stay marked.
+template <class... Arguments>
+auto of_each_element(Tensor (Tensor::*method)(Arguments...) const) {
+  return [method](const Tensor& t, Arguments... arguments) {
+    return like_sample_losses(t, unlocked([&] { return (t.*method)(arguments...); }));
+  };
+}
+
 void bind_functions(nb::class_<Tensor>& c) {
-  c.def("clone", &Tensor::clone, Unlocked(), "A copy with its own storage.");
+  c.def("clone", of_each_element(&Tensor::clone), "A copy with its own storage.");
   c.def("detach", &Tensor::detach, "The same storage, not tracked.");
   c.def(
-      "to", [](const Tensor& t, const char* d) { return t.to(st::resolve_device("to", d)); },
+      "to",
+      [](const Tensor& t, const char* d) {
+        return like_sample_losses(t, t.to(st::resolve_device("to", d)));
+      },
       "device"_a, "The tensor itself if it is there already, else a copy on the device.");
   c.def("transpose", &Tensor::transpose, Unlocked(), "The transposed tensor.");
   c.def(
@@ -242,9 +253,8 @@ void bind_functions(nb::class_<Tensor>& c) {
           if (!operand) {
             raise_type_error("[", name, "] other: expected a Tensor, an array or a number");
           }
-          Tensor out = unlocked([&] { return (t.*f)(*operand); });
-          inherit_sample_losses(out, t, *operand);
-          return out;
+          const Tensor out = unlocked([&] { return (t.*f)(*operand); });
+          return like_sample_losses(t, like_sample_losses(*operand, out));
         },
         "other"_a, doc);
   };
@@ -257,40 +267,41 @@ void bind_functions(nb::class_<Tensor>& c) {
   c.def(
       "scale",
       [](const Tensor& t, GivenFactor value) {
-        if (const auto factor = tracked_factor("scale", value)) return t * *factor;
-        const double factor = nb::cast<double>(value);
-        const Unlock unlock;
-        return t.scale(factor);
+        if (const auto factor = tracked_factor("scale", value)) {
+          return like_sample_losses(t, t * *factor);
+        }
+        return of_each_element(&Tensor::scale)(t, nb::cast<double>(value));
       },
       "value"_a, "Every element times a number.");
   c.def("matmul", &Tensor::matmul, "other"_a, Unlocked(), "Matrix product.");
-  c.def("exp", &Tensor::exp, Unlocked(), "Elementwise exponential.");
-  c.def("log", &Tensor::log, Unlocked(), "Elementwise natural logarithm.");
-  c.def("tanh", &Tensor::tanh, Unlocked(), "Elementwise hyperbolic tangent.");
-  c.def("sin", &Tensor::sin, Unlocked(), "Elementwise sine.");
-  c.def("cos", &Tensor::cos, Unlocked(), "Elementwise cosine.");
-  c.def("sigmoid", &Tensor::sigmoid, Unlocked(), "Elementwise logistic function.");
-  c.def("relu", &Tensor::relu, Unlocked(), "Elementwise max(x, 0).");
-  c.def("sqrt", &Tensor::sqrt, Unlocked(), "Elementwise square root.");
-  c.def("abs", &Tensor::abs, Unlocked(), "Elementwise absolute value.");
-  c.def("clamp", &Tensor::clamp, "min"_a = nb::none(), "max"_a = nb::none(), Unlocked(),
+  c.def("exp", of_each_element(&Tensor::exp), "Elementwise exponential.");
+  c.def("log", of_each_element(&Tensor::log), "Elementwise natural logarithm.");
+  c.def("tanh", of_each_element(&Tensor::tanh), "Elementwise hyperbolic tangent.");
+  c.def("sin", of_each_element(&Tensor::sin), "Elementwise sine.");
+  c.def("cos", of_each_element(&Tensor::cos), "Elementwise cosine.");
+  c.def("sigmoid", of_each_element(&Tensor::sigmoid), "Elementwise logistic function.");
+  c.def("relu", of_each_element(&Tensor::relu), "Elementwise max(x, 0).");
+  c.def("sqrt", of_each_element(&Tensor::sqrt), "Elementwise square root.");
+  c.def("abs", of_each_element(&Tensor::abs), "Elementwise absolute value.");
+  c.def("clamp", of_each_element(&Tensor::clamp), "min"_a = nb::none(), "max"_a = nb::none(),
         "Elements cut to [min, max].");
 }
 
 void bind_special_functions(nb::class_<Tensor>& c) {
-  c.def("sinh", &Tensor::sinh, Unlocked(), "Elementwise hyperbolic sine.");
-  c.def("cosh", &Tensor::cosh, Unlocked(), "Elementwise hyperbolic cosine.");
-  c.def("asinh", &Tensor::asinh, Unlocked(), "Elementwise inverse hyperbolic sine.");
-  c.def("acosh", &Tensor::acosh, Unlocked(), "Elementwise inverse hyperbolic cosine; NaN below 1.");
-  c.def("atanh", &Tensor::atanh, Unlocked(),
+  c.def("sinh", of_each_element(&Tensor::sinh), "Elementwise hyperbolic sine.");
+  c.def("cosh", of_each_element(&Tensor::cosh), "Elementwise hyperbolic cosine.");
+  c.def("asinh", of_each_element(&Tensor::asinh), "Elementwise inverse hyperbolic sine.");
+  c.def("acosh", of_each_element(&Tensor::acosh),
+        "Elementwise inverse hyperbolic cosine; NaN below 1.");
+  c.def("atanh", of_each_element(&Tensor::atanh),
         "Elementwise inverse hyperbolic tangent; NaN outside [-1, 1].");
-  c.def("asin", &Tensor::asin, Unlocked(), "Elementwise arcsine; NaN outside [-1, 1].");
-  c.def("acos", &Tensor::acos, Unlocked(), "Elementwise arccosine; NaN outside [-1, 1].");
-  c.def("log1p", &Tensor::log1p, Unlocked(), "Elementwise log(1 + x), accurate near 0.");
-  c.def("expm1", &Tensor::expm1, Unlocked(), "Elementwise exp(x) - 1, accurate near 0.");
-  c.def("softplus", &Tensor::softplus, Unlocked(),
+  c.def("asin", of_each_element(&Tensor::asin), "Elementwise arcsine; NaN outside [-1, 1].");
+  c.def("acos", of_each_element(&Tensor::acos), "Elementwise arccosine; NaN outside [-1, 1].");
+  c.def("log1p", of_each_element(&Tensor::log1p), "Elementwise log(1 + x), accurate near 0.");
+  c.def("expm1", of_each_element(&Tensor::expm1), "Elementwise exp(x) - 1, accurate near 0.");
+  c.def("softplus", of_each_element(&Tensor::softplus),
         "Elementwise log(1 + exp(x)), without overflow.");
-  c.def("leaky_relu", &Tensor::leaky_relu, "negative_slope"_a = 0.01, Unlocked(),
+  c.def("leaky_relu", of_each_element(&Tensor::leaky_relu), "negative_slope"_a = 0.01,
         "x where x > 0, and negative_slope·x elsewhere.");
 }
 
@@ -335,7 +346,9 @@ nb::object elementwise(const Tensor& self, nb::handle other, F f, const char* re
                           : binary(self, other, f, reflected);
   if (const Tensor* result = tensor_in(out); result != nullptr && result->cols() == 1) {
     const Tensor* operand = tensor_in(other);
-    inherit_sample_losses(*result, self, operand != nullptr ? *operand : self);
+    if (are_sample_losses(self) || (operand != nullptr && are_sample_losses(*operand))) {
+      mark_sample_losses(*result);
+    }
   }
   return out;
 }
@@ -417,12 +430,8 @@ void bind_operators(nb::class_<Tensor>& c) {
   def_operator(c, "__mul__", "__rmul__", st::operator*);
   def_operator(c, "__truediv__", "__rtruediv__", st::operator/);
   def_precedence_over_frames(c);
-  c.def("__neg__", [](const Tensor& t) {
-    Tensor out = unlocked([&] { return t.neg(); });
-    inherit_sample_losses(out, t, t);
-    return out;
-  });
-  c.def("__abs__", &Tensor::abs, Unlocked());
+  c.def("__neg__", of_each_element(&Tensor::neg));
+  c.def("__abs__", of_each_element(&Tensor::abs));
   const auto product = [&c](const char* name, Tensor (*f)(const Tensor&, const Tensor&),
                             const char* reflected = nullptr) {
     const std::string signature = st::text("def ", name, "(self, other: Tensor, /) -> Tensor");
@@ -452,18 +461,16 @@ void bind_operators(nb::class_<Tensor>& c) {
   compare("__ge__", st::ops::greater_equal, "__le__");
   c.def(
       "__pow__", [](const Tensor& t, GivenFactor exponent) -> Result<"Tensor"> {
-        if (const auto tracked = tracked_factor("pow", exponent))
-          return nb::cast(st::ops::pow(t, *tracked));
+        if (const auto tracked = tracked_factor("pow", exponent)) {
+          return nb::cast(like_sample_losses(t, st::ops::pow(t, *tracked)));
+        }
         if (const Tensor* many = tensor_in(exponent); many != nullptr && many->size() != 1) {
           raise_type_error("[pow] exponent: got a tensor of the shape ", st::to_text(many->shape()),
                            ", expected one number. For positive x, write `(y * x.log()).exp()`");
         }
         double power = 0.0;
         if (!nb::try_cast(exponent, power)) return nb::borrow(nb::handle(Py_NotImplemented));
-        const Unlock unlock;
-        const Tensor out = t.pow(power);
-        const Lock lock;
-        return nb::cast(out);
+        return nb::cast(like_sample_losses(t, unlocked([&] { return t.pow(power); })));
       },
       "exponent"_a, nb::is_operator());
 }

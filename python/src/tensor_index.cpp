@@ -14,6 +14,7 @@
 #include "numpy_calls.hpp"
 #include "paired_results.hpp"
 #include "rank.hpp"
+#include "sample_losses.hpp"
 #include "tensor_parts.hpp"
 
 using st::IndexTensor;
@@ -191,14 +192,14 @@ std::optional<Tensor> rows_on_gpu(const Tensor& t, nb::handle key) {
 
 nb::object get(const Tensor& t, nb::handle key) {
   warn_of_pair_index(t, key);
+  const auto selection = [&t](Tensor x) { return nb::cast(like_sample_losses(t, std::move(x))); };
   if (has_list(key)) {
-    if (auto rows = rows_on_gpu(t, key)) return nb::cast(*std::move(rows));
+    if (auto rows = rows_on_gpu(t, key)) return selection(*std::move(rows));
     const ListKey list = read_list_key(key, t.shape());
-    auto out = unlocked([&] { return select(t, list); });
-    return nb::cast(std::move(out));
+    return selection(unlocked([&] { return select(t, list); }));
   }
   const auto [rows, cols] = read_key(key, t.shape());
-  if (!rows.is_number || !cols.is_number) return nb::cast(t.slice(rows.slice, cols.slice));
+  if (!rows.is_number || !cols.is_number) return selection(t.slice(rows.slice, cols.slice));
   if (!st::is_recorded({&t})) return nb::cast(t.at(*rows.slice.start, *cols.slice.start));
   return make_tracked_number(t, *rows.slice.start, *cols.slice.start);
 }

@@ -124,6 +124,27 @@ def test_losses_of_a_vector_take_one_weight_each(kind, prediction, target, formu
             assert np.array(found.tolist()) == pytest.approx(expected, rel=1e-5, abs=1e-6)
 
 
+@pytest.mark.parametrize(
+    "function, formula",
+    [
+        (lambda x: (1 - (-x).exp()) ** 2, lambda x: (1 - np.exp(-x)) ** 2),  # of the focal loss
+        (lambda x: x.clamp(max=2), lambda x: np.minimum(x, 2)),
+        (lambda x: abs(x).sqrt().log1p(), lambda x: np.log1p(np.sqrt(x))),
+        (lambda x: x.clone().to("cpu").scale(3), lambda x: 3 * x),
+        (lambda x: st.where(x > 2, 0.0, x), lambda x: np.where(x > 2, 0.0, x)),
+        (lambda x: x[1:5], lambda x: x[1:5]),
+        (lambda x: x[SAMPLE_WEIGHTS > 0], lambda x: x[SAMPLE_WEIGHTS > 0]),
+    ],
+)
+def test_functions_and_selections_of_losses_take_one_weight_each(function, formula):
+    p = st.Tensor(LOGITS, requires_grad=True)
+    losses = nn.CrossEntropyLoss(reduction="none")(p, CLASSES[:, 0])
+    expected = formula(entropy(LOGITS, CLASSES))
+    weights = SAMPLE_WEIGHTS[: len(expected)]
+    found = (function(losses) * weights).detach().numpy()
+    assert found == pytest.approx(expected * weights[:, None], rel=1e-4, abs=1e-6)
+
+
 def test_a_sample_of_weight_zero_has_no_gradient():
     p = st.Tensor(LOGITS, requires_grad=True)
     (nn.CrossEntropyLoss(reduction="none")(p, CLASSES[:, 0]) * SAMPLE_WEIGHTS).sum().backward()
