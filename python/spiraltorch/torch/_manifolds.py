@@ -13,7 +13,7 @@ from .._flags import check_flags
 from ._formulas import LEAST_NORM
 from ._mix_ups import is_native_manifold, refuse_native
 from ._operands import checked
-from ._operations import Rim, matvec, operate
+from ._operations import Rim, all_distances, matvec, operate
 from ._stored_curvature import StoredCurvature
 from ._wrappers import wrap_for_manifolds
 
@@ -74,8 +74,12 @@ class Manifold(StoredCurvature):
         return self._numbers("squared_dist" if squared else "dist", keepdim, x, y)
 
     def dist_matrix(self, x: torch.Tensor, y: torch.Tensor | None = None) -> torch.Tensor:
-        """Distances of all rows of a matrix x to all of y, or to each other."""
-        return self._rows("dist_matrix", x, x if y is None else y)
+        """The distances of all rows of x to all rows of y, or to each other.
+
+        As in `torch.cdist`, the shapes (…, p, n) and (…, r, n) give (…, p, r), and the leading axes
+        are broadcast.
+        """
+        return all_distances(self._rim, self._curvature(), x, x if y is None else y)
 
     def expmap(self, x: torch.Tensor, v: torch.Tensor) -> torch.Tensor:
         """The exponential map: follows the tangent vectors v from the points x."""

@@ -42,6 +42,14 @@ def checked(name: str, x: Any) -> torch.Tensor:
     )
 
 
+def check_devices(name: str, x: torch.Tensor, y: torch.Tensor) -> None:
+    """Raises an error unless both operands are on one device."""
+    if x is not y and x.device != y.device:
+        raise DeviceError(
+            f"[{name}] operands: got tensors on {x.device} and {y.device}, expected one device"
+        )
+
+
 def can_wait_for(x: torch.Tensor) -> bool:
     """Whether a branch may depend on the values of x, if need be by waiting for a GPU."""
     return is_eager() and not x.is_meta and not is_capturing()

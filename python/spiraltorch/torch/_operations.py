@@ -7,7 +7,6 @@ from typing import Any
 
 import torch
 
-from .._core import DeviceError
 from . import _internals
 from ._curvature import constant, rescaled
 from ._formulas import by_formula
@@ -17,8 +16,10 @@ from ._modes import is_eager, is_portable, is_tracing
 from ._operands import (
     OF_MATRICES,
     Layout,
+    check_devices,
     check_widths,
     checked,
+    last_sizes,
     layout_of,
     leading_axes,
     misfit,
@@ -35,6 +36,7 @@ Rim = float | tuple[float, float] | None
 
 _kernel_calls: dict[tuple[Any, ...], tuple[float | None, Layout]] = {}
 _MOST_KERNEL_CALLS = 4096
+_SMALL_MATRIX = 2**14  # pairs × coordinates; up to this, a call for each matrix is the slower way
 _WIDEST_FOR_KERNEL = 128  # columns; above this, a matrix product is faster
 
 
@@ -89,11 +91,7 @@ def _check_and_operate(
         operands.append(x if x.ndim else x[None])
         shapes.append(operands[-1].shape)
         is_double = is_double or x.dtype is torch.float64
-        if x is not given[0] and x.device != given[0].device:
-            raise DeviceError(
-                f"[{name}] operands: got tensors on {given[0].device} and {x.device}, expected "
-                "one device"
-            )
+        check_devices(name, given[0], x)
     rim, is_cuda = rim_for(rim, is_double), operands[0].is_cuda
     dtype = torch.float64 if is_double else torch.float32
     if is_portable():
@@ -132,6 +130,30 @@ def _check_and_operate(
         result = apply(name, rim, curvature, None, rows)
     has_one_axis = name in OF_MATRICES or len(leading) == 1
     return result if has_one_axis else result.reshape(*leading, result.shape[-1])
+
+
+def all_distances(rim: Rim, curvature: float | torch.Tensor, x: Any, y: Any) -> torch.Tensor:
+    """Computes `dist_matrix` of two matrices, or of batches of them that can be broadcast."""
+    name = "dist_matrix"
+    if getattr(x, "ndim", 0) <= 2 and getattr(y, "ndim", 0) <= 2:
+        return operate(name, rim, curvature, x, y)
+    x, y = checked(name, x), checked(name, y)
+    check_devices(name, x, y)
+    batches = last_sizes(x.shape[:-2], y.shape[:-2])
+    fits = min(x.ndim, y.ndim) >= 2 and x.shape[-1] == y.shape[-1] >= 1 + (rim is None)
+    if not (fits and all(m == n or m == 1 or n == 1 for m, n in batches)):
+        raise misfit(name, (x.shape, y.shape))
+
+    work = x.shape[-2] * y.shape[-2] * x.shape[-1]
+    if is_eager() and (work <= _SMALL_MATRIX or 0 in (*x.shape, *y.shape)):
+        return operate("dist", rim, curvature, x.unsqueeze(-2), y.unsqueeze(-3)).squeeze(-1)
+    leading = torch.broadcast_tensors(x[..., :0, :0], y[..., :0, :0])[0].shape[:-2]
+    x, y = x.expand(*leading, -1, -1), y.expand(*leading, -1, -1)
+    if not is_eager():
+        return dist_matrices(rim, curvature, x, y)
+    pairs = zip(x.flatten(0, -3), y.flatten(0, -3), strict=True)
+    matrices = torch.stack([operate(name, rim, curvature, *pair) for pair in pairs])
+    return matrices.reshape(*leading, *matrices.shape[1:])
 
 
 def dist_matrices(

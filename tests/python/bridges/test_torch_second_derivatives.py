@@ -16,7 +16,7 @@ from torch.func import grad, hessian, jvp  # noqa: E402
 from torch.overrides import TorchFunctionMode  # noqa: E402
 from torch.testing import assert_close  # noqa: E402
 from torch_deployment_rows import ROWS, Model, as_function, loss_of  # noqa: E402
-from torch_layers import LAYERS, function  # noqa: E402
+from torch_layers import function  # noqa: E402
 from torch_nn_cases import Formulas  # noqa: E402
 
 from spiraltorch.torch import Lorentz, PoincareBall, geoopt, nn  # noqa: E402
@@ -41,7 +41,7 @@ CASES = {name: row for name, row in (ROWS | SQUARES).items() if name not in WITH
 # These have a kink at 0, as |x| has. Their derivatives there need only be finite.
 KINKED = ("dist", "dist_matrix", "norm")
 KINKS = {f"{kind}.{name}" for kind in ("Lorentz", "PoincareBall") for name in KINKED}
-KINKS |= {name for name in LAYERS if "Loss" in name}
+KINKS |= {name for name in ROWS if "Loss" in name or "dist_matrix" in name}
 KINKS |= {"LorentzActivation", "geoopt ball", "geoopt hyperboloid"}
 
 

@@ -12,6 +12,7 @@ import spiraltorch as st
 
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
+import torch_ball_formulas as formulas  # noqa: E402
 from torch_nn_cases import DEVICE, KINDS, point_sets, relative_error  # noqa: E402
 
 from spiraltorch.torch import Lorentz, PoincareBall, nn  # noqa: E402
@@ -80,3 +81,34 @@ def test_cached_checks_follow_type_shape_and_curvature() -> None:
             ball.expmap0(x.long())
         with pytest.raises(st.InvalidArgument):
             ball.dist(x, torch.zeros(1, 3))
+
+
+@pytest.mark.parametrize("kind", [PoincareBall, Lorentz])
+@pytest.mark.parametrize("dtype", [torch.float32, torch.float64])
+@pytest.mark.parametrize("rows", [3, 50], ids=["one kernel", "a call for each matrix"])
+@pytest.mark.parametrize("batches", [((2,), (2,)), ((2, 1), (3,)), ((), (2,)), ((0,), ())])
+def test_dist_matrix_broadcasts_batches_as_cdist_does(
+    kind: Any, dtype: Any, rows: int, batches: Any
+) -> None:
+    torch.manual_seed(0)
+    space = kind(-0.6, learnable=True).to(dtype)
+    x, y = (formulas.random_points(*batch, rows + i, 8) for i, batch in enumerate(batches))
+    k = -space.curvature.double()
+    expected = formulas.dist(x[..., None, :], y[..., None, :, :], k)[..., 0]
+    points = [formulas.on_hyperboloid(z, k) if kind is Lorentz else z for z in (x, y)]
+    found = space.dist_matrix(*(z.to(dtype) for z in points))
+    assert (found.shape, found.dtype) == (torch.cdist(x, y).shape, dtype)
+
+    leaves = x, y, space.log_curvature
+    ours, theirs = (
+        (z.double(), *torch.autograd.grad(z.sum(), leaves, retain_graph=True))
+        for z in (found, expected)
+    )
+    torch.testing.assert_close(ours, theirs, rtol=1e-4, atol=1e-4)
+    assert not space.dist_matrix(points[1].to(dtype)).diagonal(0, -2, -1).any()
+
+
+@pytest.mark.parametrize("other", [(3, 5, 4), (2, 5, 3), (4,)])
+def test_dist_matrix_refuses_batches_that_do_not_fit(other: tuple[int, ...]) -> None:
+    with pytest.raises(ValueError, match=r"\[dist_matrix\] operands: got shapes \(2, 6, 4\), "):
+        PoincareBall().dist_matrix(torch.zeros(2, 6, 4), torch.zeros(other))

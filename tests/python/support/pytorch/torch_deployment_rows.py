@@ -114,6 +114,11 @@ OPERATIONS = {
     for name in operations_of(kind)
     if name in METHODS
 }
+for kind in Lorentz, PoincareBall:
+    of_matrices = OPERATIONS[f"{kind.__name__}.dist_matrix"]
+    OPERATIONS[f"{kind.__name__}.dist_matrix batches"] = of_matrices._replace(
+        inputs="point:b1l point:23"
+    )
 
 
 def own_formulas_of_the_ball(ball, x, y):

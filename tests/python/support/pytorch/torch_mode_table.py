@@ -15,7 +15,7 @@ from unittest import mock
 import torch
 from torch.nn.attention import SDPBackend, sdpa_kernel
 from torch.utils.checkpoint import checkpoint
-from torch_deployment_rows import Model
+from torch_deployment_rows import OPERATIONS, Model
 from torch_layers import ATTENTION, BLOCK, LAYERS, WIDTH, function, layer
 from torch_nn_cases import relative_error
 
@@ -123,6 +123,7 @@ ATTENDING = {
     "lorentz_attention in float64": partial(attention, compute_dtype=torch.float64),
 }
 OTHERS = {name: row for name, row in LAYERS.items() if name not in ("topk", "HyperbolicEmbedding")}
+OTHERS |= {name: row for name, row in OPERATIONS.items() if name.endswith(("mean", "batches"))}
 for head, inputs in ("HyperbolicHead", "features:bl"), ("LorentzMLR", "point:bl"):
     for half in "float16", "bfloat16":
         row = layer(head, inputs, WIDTH, 3, compute_dtype=getattr(torch, half))
