@@ -11,6 +11,7 @@ import torch
 from .. import _bridge, _core
 from .._flags import check_flags
 from ._formulas import LEAST_NORM
+from ._means import frechet_mean
 from ._mix_ups import is_native_manifold, refuse_native
 from ._operands import checked
 from ._operations import Rim, all_distances, matvec, operate
@@ -147,6 +148,26 @@ class Manifold(StoredCurvature):
         if weights is None:
             weights = x.new_ones(x.shape[0])
         return self._rows("gyromidpoint", x, checked("gyromidpoint", weights).reshape(-1, 1))[0]
+
+    def frechet_mean(self, x: torch.Tensor, weights: torch.Tensor | None = None) -> torch.Tensor:
+        """The point that minimises the weighted sum of squared distances to a set of points.
+
+        Newton's method finds it in float64, with an n × n matrix for each set. An eager call waits
+        for a GPU to see that it has converged, and other calls take a fixed number of steps.
+        Derivatives are exact up to the third order.
+
+        Parameters
+        ----------
+        x : Tensor of shape (…, points, n)
+            One set, or a batch of sets.
+        weights : Tensor of shape (points,) or (…, points), default None
+            Finite, not negative, and not all 0 in any set. Only eager calls check their values.
+
+        Returns
+        -------
+        Tensor of shape (…, n)
+        """
+        return frechet_mean(self._rim, self._curvature(), x, weights)
 
     # The methods that optimisers call, under geoopt's names
 
@@ -305,7 +326,7 @@ class Lorentz(Manifold):
     """The hyperboloid: (…, n + 1) tensors of points, time first.
 
     Only the spatial coordinates get gradients, because the time is computed from them. The Möbius
-    operations and `gyromidpoint` go through the ball, and clip points at radius 12.2/√κ.
+    operations and both means go through the ball, and clip points at radius 12.2/√κ.
     """
 
     name: ClassVar[str] = "Lorentz"

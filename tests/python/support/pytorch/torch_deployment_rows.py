@@ -92,6 +92,7 @@ METHODS = {
     "dist_matrix": "point:b point:l",
     "expmap0": ONE,
     "from_poincare": "ball:bl",
+    "frechet_mean": "point:bl numbers:bl",
     "geodesic": "point:bl point:l numbers:bl",
     "gyromidpoint": "point:b numbers:b",
     "mobius_matvec": "features:3 point:bl",
