@@ -13,6 +13,7 @@ from .._core import _members, _parameter_identity  # type: ignore[attr-defined]
 from .._recorded_modules import OUTER_MEMBER
 from .._warnings import ModelWarning, warn
 from ._curvature import FIXED_CURVATURE
+from ._manifolds import PoincareBall
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -21,6 +22,7 @@ if TYPE_CHECKING:
 _TURNED = {"Linear", "LorentzLinear", "LorentzMLR", "PoincareFC", "PoincareLinear", "PoincareMLR"}
 # Layers whose counterparts in `spiraltorch.torch` have their curvature in their state.
 _WITH_MANIFOLD = {"LorentzLinear", "LorentzMLR", "PoincareEmbedding", "PoincareFC", "PoincareMLR"}
+_WITH_MANIFOLD |= {"PoincareBatchNorm"}
 
 
 class _Place(NamedTuple):
@@ -123,6 +125,27 @@ def _warn_of_other_curvatures(places: Mapping[str, _Place], state: Mapping[str, 
             )
 
 
+def _batch_norms(places: Mapping[str, _Place]) -> dict[str, PoincareBall]:
+    """Maps the prefix of each `PoincareBatchNorm` to its ball. Its bias is a point."""
+    found = {}
+    for name, place in places.items():
+        ball = getattr(place.value, "manifold", None)
+        prefix = name.removesuffix("bias")
+        if f"{prefix}running_variance" in places and isinstance(ball, _core.PoincareBall):
+            found[prefix] = PoincareBall(ball.curvature(), rim=ball.rim())
+    return found
+
+
+def _convert_batch_norms(places: Mapping[str, _Place], state: dict[str, Any]) -> None:
+    """Gives the batch norms of `spiraltorch.torch.nn` the native names, shapes and points."""
+    for prefix, ball in _batch_norms(places).items():
+        keys = [prefix + key for key in ("weight", "bias", "running_mean", "running_var")]
+        if all(key in state for key in keys):
+            weight, bias, mean, variance = (torch.as_tensor(state.pop(key))[None] for key in keys)
+            native = weight, ball.expmap0(bias), ball.expmap0(mean), variance
+            state.update(zip((*keys[:3], f"{prefix}running_variance"), native, strict=True))
+
+
 def state_to_torch(module: nn.Module) -> dict[str, torch.Tensor]:
     """Copies the weights of a SpiralTorch `module` for the same model in PyTorch.
 
@@ -133,10 +156,15 @@ def state_to_torch(module: nn.Module) -> dict[str, torch.Tensor]:
     """
     state: Any = OrderedDict()
     state._metadata = OrderedDict()
-    for place in _places(module):
+    places = {place.name: place for place in _places(module)}
+    for place in places.values():
         state[place.name] = place.to_torch()
         if place.has_manifold and place.curvature is not None:
             state._metadata[place.manifold_name] = {FIXED_CURVATURE: place.curvature}
+    for prefix, ball in _batch_norms(
+        places
+    ).items():  # they convert points before their manifold loads
+        state._metadata[prefix[:-1]] = {FIXED_CURVATURE: ball.curvature}
     return cast("dict[str, torch.Tensor]", state)
 
 
@@ -154,6 +182,7 @@ def state_from_torch(module: nn.Module, state: Mapping[str, Any]) -> None:
     places = {place.name: place for place in _places(module)}
     _warn_of_other_curvatures(places, state)
     state = {name: x for name, x in state.items() if name.rpartition(".")[2] != FIXED_CURVATURE}
+    _convert_batch_norms(places, state)
     missing, unexpected = sorted(places.keys() - state.keys()), sorted(state.keys() - places.keys())
     if missing or unexpected:
         raise _core.InvalidArgument(

@@ -43,16 +43,18 @@ pytestmark = [
 ]
 
 EXAMPLE, OTHER_SIZES = (3, 6), [(2, 9), (7, 7), (1, 4)]  # batch size and length
+# The graphs of these rows have many steps, and take long to record.
+ITERATING = "Lorentz.frechet_mean", "PoincareBall.frechet_mean", "PoincareBatchNorm in training"
 QUICK = {
     "`torch.compile`": ["LorentzConv1d"],
     "`torch.export`": ["LorentzMultiheadAttention masks and weights", "Lorentz.dist_matrix"],
     "ONNX": ["HyperbolicHead", "LorentzTransformerEncoderLayer", "PoincareBall.dist_matrix"],
-    "`torch.jit.trace`": list(ROWS)[::8],
+    "`torch.jit.trace`": [name for name in list(ROWS)[::8] if name not in ITERATING],
     "`torch.func`": list(ROWS)[::3],
 }
 # The ONNX exporter of PyTorch 2.9 treats a size of 1 as a case of its own.
 EXPORTS_SIZE_1 = torch.__version__ >= "2.13"
-REFUSED = {("LorentzBatchNorm in training", "`torch.func`"): "call eval"}
+REFUSED = {(name, "`torch.func`"): "call eval" for name in ROWS if "BatchNorm in training" in name}
 
 
 def column(title):
@@ -136,7 +138,7 @@ def test_the_guide_has_this_table(root):
         for title, cell in zip(QUICK, cells, strict=True)
         if not cell.startswith("yes")
     }
-    assert refused == REFUSED.keys()
+    assert refused == {(name.removesuffix(" by midpoints"), title) for name, title in REFUSED}
 
     script = (root / "tools" / "check_oldest.sh").read_text(encoding="utf-8")
     assert re.findall(r"^with_pytorch (\S+)", script, re.MULTILINE) == [OLDEST, OLDEST_COMPILER]

@@ -39,6 +39,7 @@ COLUMNS = {"in float16": 0.02, "without float64": 0.005}
 OTHERS, BALL = "layers, losses and operations of manifolds", "those of the ball"
 ATTENTION, GEOOPT = "attention, transformer layers, centroids by a matrix", "geoopt's interface"
 INNER, TRAINING = "`Lorentz.inner` and `proju`", "`LorentzBatchNorm` in training"
+TRAINING_IN_BALL = "`PoincareBatchNorm` in training"
 RADII = {
     OTHERS: (4, 10),
     BALL: (3, 10),
@@ -46,6 +47,7 @@ RADII = {
     ATTENTION: (2, 3.5),
     INNER: (2, 5),
     TRAINING: (1, 3),
+    TRAINING_IN_BALL: (1, 3),
 }
 # The radius also bounds the results, which for these rows lie so many times as far out.
 GROWTH = {"Lorentz.mobius_add": 2, "Lorentz.mobius_scalar": 1.1}
@@ -64,6 +66,7 @@ def radii_of(name):
         GEOOPT: name.startswith("geoopt"),
         ATTENTION: re.search("ttention|Transformer|centroid matrix", name),
         INNER: name in ("Lorentz.inner", "Lorentz.proju"),
+        TRAINING_IN_BALL: name.startswith("PoincareBatchNorm in training"),
         TRAINING: ROWS[name].is_training,
         BALL: ROWS[name].space is PoincareBall or name == "Lorentz.from_poincare",
         OTHERS: True,

@@ -35,7 +35,8 @@ SQUARES |= {
     f"geoopt {kind.__name__}.dist2": function(lambda m, x, y: m.dist2(x, y), PAIRS, kind)
     for kind in (geoopt.Lorentz, geoopt.PoincareBall)
 }
-WITHOUT_DERIVATIVES = {"LorentzBatchNorm in training", "HyperbolicEmbedding", "topk"}
+IN_TRAINING = [name for name, row in ROWS.items() if row.is_training]
+WITHOUT_DERIVATIVES = {*IN_TRAINING, "HyperbolicEmbedding", "topk"}
 CASES = {name: row for name, row in (ROWS | SQUARES).items() if name not in WITHOUT_DERIVATIVES}
 
 # These have a kink at 0, as |x| has. Their derivatives there need only be finite.
@@ -119,7 +120,7 @@ def test_second_derivatives_at_zero_equal_differences_of_gradients(name):
                 assert_close(found, expected, rtol=0, atol=1e-5 * size)
 
 
-@pytest.mark.parametrize("name", [*CASES, "LorentzBatchNorm in training"])
+@pytest.mark.parametrize("name", [*CASES, *IN_TRAINING])
 @pytest.mark.parametrize("learnable", [False, True])
 def test_create_graph_gives_the_second_derivatives_of_torch_func(name, learnable):
     """In float32 by the kernels and by the formulas of a GPU, and in float64."""
@@ -212,7 +213,7 @@ class Ties(TorchFunctionMode):
         return function(*arguments, **options)
 
 
-@pytest.mark.parametrize("name", [*CASES, "LorentzBatchNorm in training"])
+@pytest.mark.parametrize("name", [*CASES, *IN_TRAINING])
 def test_no_clamp_has_its_bound_at_an_ordinary_value(name):
     """Its slope there is 1 up to PyTorch 2.13, and 0 in 2.16. A dual level selects the formulas
     that autograd differentiates."""

@@ -11,12 +11,13 @@ from ._convolution import (
     LorentzConv1d,
     LorentzConv2d,
     LorentzGlobalAvgPool2d,
+    PoincareConv2d,
 )
 from ._head import HyperbolicHead
 from ._hyperplanes import LorentzMLR, PoincareFC, PoincareMLR
 from ._linear import LorentzLinear
 from ._losses import EntailmentConeLoss, HyperbolicContrastiveLoss
-from ._normalization import LorentzBatchNorm, LorentzLayerNorm
+from ._normalization import LorentzBatchNorm, LorentzLayerNorm, PoincareBatchNorm
 from ._points import add_time, lorentz_cat, lorentz_centroid
 from ._pointwise import (
     ChangeCurvature,
@@ -49,6 +50,8 @@ __all__ = [
     "LorentzMultiheadAttention",
     "LorentzResidual",
     "LorentzTransformerEncoderLayer",
+    "PoincareBatchNorm",
+    "PoincareConv2d",
     "PoincareFC",
     "PoincareMLR",
     "add_time",

@@ -1,11 +1,13 @@
-"""Convolution and pooling on the hyperboloid (Bdeir et al. 2024), with channels last."""
+"""Convolution and pooling of points, with channels last."""
 
 from __future__ import annotations
 
+import math
 from typing import Any
 
 import torch
 from torch import Tensor
+from torch.nn import functional
 
 from ..._core import InvalidArgument
 from ..._flags import check_flags
@@ -13,11 +15,13 @@ from .._fused import exported
 from .._fused.centroids import centroids
 from .._fused.convolution import CONVOLUTION
 from .._fused.operation import apply
+from .._fused.precision import checked_compute_dtype
 from .._fused.route import Route
 from .._fused.windows import Windows
 from .._internals import is_exporting
-from .._manifolds import Lorentz
-from ._layer import Layer, checked_size
+from .._manifolds import Lorentz, Manifold, PoincareBall
+from ._hyperplanes import fully_connected, through_hyperplanes
+from ._layer import Layer, checked_positive, checked_size
 
 Sizes = int | tuple[int, ...]
 
@@ -26,9 +30,10 @@ class _Windows(Layer):
     """A layer that operates on sliding windows over a grid of points."""
 
     _axes: int  # the number of grid axes
+    _kind: type[Manifold] = Lorentz
 
     def __init__(self, manifold: Any, size: Any, stride: Any, padding: Any, dilation: Any) -> None:
-        super().__init__(manifold, Lorentz)
+        super().__init__(manifold, self._kind)
         self.kernel_size = self._sizes("kernel_size", size)
         self.stride = self._sizes("stride", stride)
         self.padding = self._sizes("padding", padding, least=0)
@@ -156,6 +161,119 @@ class LorentzConv1d(_Convolution):
     """
 
     _axes = 1
+
+
+def _log_beta(dim: int) -> float:
+    """Returns log B(dim/2, 1/2), without its constant term."""
+    return math.lgamma(dim / 2) - math.lgamma((dim + 1) / 2)
+
+
+class PoincareConv2d(_Windows):
+    """A convolution of images in the Poincaré ball (Shimizu et al. 2021).
+
+    Maps points (…, height, width, in_channels) to (…, height', width', out_channels). Channels are
+    last: make an input with `ball.expmap0(images.movedim(1, -1))`. Each result is a `PoincareFC` of
+    the β-concatenation of a window, which joins the tangent vectors at the origin, and scales them
+    so that their expected length stays the same. With equal numbers of channels, the layer starts
+    near the identity (van Spengler et al. 2023).
+
+    Parameters
+    ----------
+    in_channels, out_channels : int
+        The numbers of coordinates.
+    kernel_size : int or pair of int
+        The size of a window.
+    stride, dilation : int or pair of int, default=1
+        As in `torch.nn.Conv2d`.
+    padding : int or pair of int, default=0
+        The number of copies of the origin on each side.
+    bias : bool, default=True
+        Whether to train the hyperplanes' `offset`. Without it, they pass through the origin.
+    manifold : PoincareBall, default=None
+        None means curvature −1. Concatenations and results are clipped at its `rim`.
+    gain, compute_dtype, device, dtype
+        As in `PoincareFC`.
+
+    Attributes
+    ----------
+    weight : Parameter of shape (out_channels, in_channels, *kernel_size)
+        The normals of the hyperplanes.
+    offset : Parameter of shape (out_channels,) or None
+        Half their distances from the origin.
+
+    Raises
+    ------
+    InvalidArgument
+        For a wrong size or shape, an image smaller than a window, or a point outside the ball.
+    """
+
+    _axes = 2
+    _kind = PoincareBall
+
+    def __init__(
+        self,
+        in_channels: int,
+        out_channels: int,
+        kernel_size: Sizes,
+        stride: Sizes = 1,
+        padding: Sizes = 0,
+        dilation: Sizes = 1,
+        *,
+        bias: bool = True,
+        manifold: PoincareBall | None = None,
+        gain: float = 1.0,
+        compute_dtype: torch.dtype | None = None,
+        device: Any = None,
+        dtype: Any = None,
+    ) -> None:
+        super().__init__(manifold, kernel_size, stride, padding, dilation)
+        check_flags(type(self), bias=bias)
+        self.in_channels = checked_size(self._name, "in_channels", in_channels)
+        self.out_channels = checked_size(self._name, "out_channels", out_channels)
+        self.gain = checked_positive(self._name, "gain", gain)
+        self.compute_dtype = checked_compute_dtype(self._name, compute_dtype)
+        joined = self.in_channels * math.prod(self.kernel_size)
+        self._beta_ratio = math.exp(_log_beta(joined) - _log_beta(self.in_channels))
+        shape = out_channels, in_channels, *self.kernel_size
+        weight = torch.empty(shape, device=device, dtype=dtype)
+        self.weight = torch.nn.Parameter(weight)
+        self.offset = torch.nn.Parameter(weight.new_empty(out_channels)) if bias else None
+        self.reset_parameters()
+
+    def reset_parameters(self) -> None:
+        """Draws the normals as `PoincareFC` does, and undoes the concatenation's scale in them."""
+        unit, (rows, columns) = self.gain / (2 * self._beta_ratio), self.kernel_size
+        bound = unit * (self.in_channels * rows * columns) ** -0.5
+        torch.nn.init.uniform_(self.weight, -bound, bound)
+        if self.in_channels == self.out_channels:
+            self.weight.detach().mul_(0.1)[..., rows // 2, columns // 2].diagonal().add_(unit)
+        if self.offset is not None:
+            torch.nn.init.zeros_(self.offset)
+
+    def forward(self, x: Tensor) -> Tensor:
+        (points, route), ball = self._grids(x, self.in_channels), self._manifold()
+        if self.kernel_size == (1, 1):
+            joined = self._unfolded(points)
+        else:
+            joined = ball.expmap0(self._unfolded(ball.logmap0(points) * self._beta_ratio))
+        weight = self.weight.movedim(1, -1).flatten(1)
+        settings = fully_connected(ball, joined.dtype, weight, self.compute_dtype)
+        result = through_hyperplanes(joined, weight, self.offset, route, settings)
+        return self._batched_like(x, result)
+
+    def _unfolded(self, grids: Tensor) -> Tensor:
+        """Joins the pixels of each window along the last axis, row by row."""
+        rows, columns = self.padding
+        grids = functional.pad(grids, (0, 0, columns, columns, rows, rows))
+        for axis in 2, 1:
+            size, stride, _, dilation = (sizes[axis - 1] for sizes in self._windows())
+            ends = ((i * dilation, (i + 1 - size) * dilation or None) for i in range(size))
+            before = (slice(None),) * axis
+            grids = torch.cat([grids[(*before, slice(*pair, stride))] for pair in ends], -1)
+        return grids
+
+    def extra_repr(self) -> str:
+        return f"{self.in_channels}, {self.out_channels}, {super().extra_repr()}"
 
 
 class _AveragePool(_Windows):

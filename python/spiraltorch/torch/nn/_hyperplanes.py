@@ -35,6 +35,33 @@ def _copied(settings: Settings, x: Tensor, *parameters: Any) -> tuple[Any, ...]:
     return private(x) if settings.map == LINEAR else x, *parameters
 
 
+def through_hyperplanes(
+    x: Tensor, weight: Tensor, offset: Tensor | None, route: Route, settings: Settings
+) -> Tensor:
+    """Returns the logits of checked points, or with `fully_connected` settings the new points."""
+    if weight.dtype in HALF_TYPES:  # the kernels read float32
+        weight, offset = weight.float(), offset if offset is None else offset.float()
+    operands = x, weight, offset
+    if route.reads_on_gpu(*operands):
+        operands = _copied(settings, *operands)
+
+    # An eager call on the CPU keeps its settings, because its kernels choose by themselves.
+    if x.is_cuda or not route.may_wait:
+        route = route.for_new_kernels() if settings.compute_dtype is None else route
+        settings = with_precision(x, weight, route, settings)
+    result: Tensor = apply(HYPERPLANES, route, *operands, settings)
+    return result
+
+
+def fully_connected(
+    ball: Manifold, dtype: torch.dtype, weight: Tensor, compute_dtype: torch.dtype | None
+) -> Settings:
+    """Returns the settings of a fully connected layer of the ball, for inputs of this dtype."""
+    result_type = torch.float64 if weight.dtype is torch.float64 else dtype
+    limit, rim = rim_of(ball, dtype), rim_of(ball, result_type)
+    return Settings(BALL, 1.0, limit, 2.0, 2.0, 0.0, compute_dtype, rim=rim)
+
+
 class _Hyperplanes(Layer):
     """A hyperplane for each output: a row of `weight` is its normal, `offset` its position."""
 
@@ -81,19 +108,8 @@ class _Hyperplanes(Layer):
 
     def forward(self, x: Tensor) -> Tensor:
         x, route = self._checked_input(x)
-        weight, offset = self.weight, self.offset
-        if weight.dtype in HALF_TYPES:  # the kernels read float32
-            weight, offset = weight.float(), offset if offset is None else offset.float()
-        operands, settings = (x, weight, offset), self._settings(self._manifold(), x.dtype)
-        if route.reads_on_gpu(*operands):
-            operands = _copied(settings, *operands)
-
-        # An eager call on the CPU keeps its settings, because its kernels choose by themselves.
-        if x.is_cuda or not route.may_wait:
-            route = route.for_new_kernels() if settings.compute_dtype is None else route
-            settings = with_precision(x, weight, route, settings)
-        result: Tensor = apply(HYPERPLANES, route, *operands, settings)
-        return result
+        settings = self._settings(self._manifold(), x.dtype)
+        return through_hyperplanes(x, self.weight, self.offset, route, settings)
 
     def extra_repr(self) -> str:
         return f"{self.in_features}, {len(self.weight)}"
@@ -214,6 +230,4 @@ class PoincareFC(_Hyperplanes):
             self.weight.detach().mul_(0.1).diagonal().add_(self._initial_gain * self.gain)
 
     def _settings(self, manifold: Manifold, dtype: torch.dtype) -> Settings:
-        result_type = torch.float64 if self.weight.dtype is torch.float64 else dtype
-        limit, rim = rim_of(manifold, dtype), rim_of(manifold, result_type)
-        return Settings(BALL, 1.0, limit, 2.0, 2.0, 0.0, self.compute_dtype, rim=rim)
+        return fully_connected(manifold, dtype, self.weight, self.compute_dtype)

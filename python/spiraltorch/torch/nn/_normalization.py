@@ -1,4 +1,4 @@
-"""Layer and batch normalisation on the hyperboloid."""
+"""Layer and batch normalisation."""
 
 from __future__ import annotations
 
@@ -10,12 +10,17 @@ from torch import Tensor, distributed
 from ..._core import InvalidArgument, Unsupported
 from ..._flags import check_flags
 from .. import _internals
+from .._curvature import FIXED_CURVATURE
+from .._elementary import dot
 from .._fused.batch_norm import BATCH_NORM, Statistics
 from .._fused.layer_norm import LAYER_NORM, NormSettings, normalized_space
-from .._fused.operation import apply, private
+from .._fused.operation import apply, matrix, private
+from .._fused.precision import at_least_float32
 from .._fused.route import Route
-from .._manifolds import Lorentz
+from .._manifolds import Lorentz, Manifold, PoincareBall
+from .._means import means
 from .._modes import is_transforming
+from ._hyperplanes import rim_of
 from ._layer import Layer, checked_fraction, checked_positive, checked_size
 
 
@@ -120,35 +125,10 @@ def _with_unused_tensors(settings: torch.nn.Module) -> torch.nn.Module:
     return settings
 
 
-class LorentzBatchNorm(Layer):
-    """Batch normalisation on the hyperboloid (Bdeir et al. 2024).
+class _BatchNorm(Layer):
+    """The parameters, the running statistics and the modes of a batch norm."""
 
-    Maps points (…, num_features + 1) to such points, with statistics over all leading axes.
-    The batch's centroid is translated to the point `expmap0(bias)`, and the distances from it
-    are scaled so that their root mean square is `weight`. In evaluation mode it uses
-    `running_mean`, the spatial coordinates of a centroid, and `running_var`, a mean squared
-    distance.
-
-    `torch.optim.swa_utils.update_bn` recomputes the statistics, and after
-    `torch.nn.SyncBatchNorm.convert_sync_batchnorm` they are those of all processes.
-
-    It computes in float64, also under autocast, and is accurate up to radius 10.
-
-    Parameters
-    ----------
-    num_features : int
-        The number of spatial coordinates of the input x.
-    eps : float, default=1e-5
-        Added to the mean squared distance.
-    momentum : float, default=0.1
-        The weight of a new batch in the running statistics. After `layer.momentum = None`, they are
-        the average of the batches that follow.
-    manifold : Lorentz, default=None
-        None means curvature −1.
-    device, dtype : default=None
-        Those of the parameters.
-    """
-
+    _kind: type[Manifold]
     running_mean: Tensor
     running_var: Tensor
 
@@ -158,11 +138,11 @@ class LorentzBatchNorm(Layer):
         eps: float = 1e-5,
         momentum: float = 0.1,
         *,
-        manifold: Lorentz | None = None,
+        manifold: Manifold | None = None,
         device: Any = None,
         dtype: Any = None,
     ) -> None:
-        super().__init__(manifold, Lorentz)
+        super().__init__(manifold, self._kind)
         self.num_features = checked_size(self._name, "num_features", num_features)
         self.eps = checked_positive(self._name, "eps", eps)
         self.weight = torch.nn.Parameter(torch.ones(1, device=device, dtype=dtype))
@@ -221,7 +201,7 @@ class LorentzBatchNorm(Layer):
         if is_training and is_transforming():
             raise Unsupported(
                 f"[{self._name}] torch.func cannot update the running statistics: call eval() on "
-                "this layer, or use LorentzLayerNorm"
+                f"this layer{', or use LorentzLayerNorm' if self._kind is Lorentz else ''}"
             )
         if is_training and x.numel() < 2 * x.shape[-1]:
             raise InvalidArgument(
@@ -239,16 +219,16 @@ class LorentzBatchNorm(Layer):
         momentum = self._next_momentum() if is_training else None
         statistics = Statistics(self.eps, copies[0], copies[1], momentum, over_processes)
 
-        weight, bias = self.weight, self.bias
-        if route.reads_on_gpu(x):  # like the formula, allow a step before backward
-            weight, bias = private(weight), private(bias)
-        operands = private(x), weight, bias, statistics
-        result: Tensor = apply(BATCH_NORM, route, *operands)
+        result = self._normalized(x, route, statistics)
         if is_training:
             with torch.no_grad():
                 running[0].copy_(statistics.mean)
                 running[1].copy_(statistics.variance)
         return result
+
+    def _normalized(self, x: Tensor, route: Route, statistics: Statistics) -> Tensor:
+        """Returns the result for checked points. In training it updates `statistics` in place."""
+        raise NotImplementedError
 
     def _over_processes(self, total: Tensor) -> Tensor:
         summed: Tensor = _AllReduce.apply(total, self.settings.process_group)
@@ -265,3 +245,135 @@ class LorentzBatchNorm(Layer):
     def extra_repr(self) -> str:
         momentum = "None" if self.momentum is None else f"{self.momentum:g}"
         return f"{self.num_features}, eps={self.eps:g}, momentum={momentum}"
+
+
+class LorentzBatchNorm(_BatchNorm):
+    """Batch normalisation on the hyperboloid (Bdeir et al. 2024).
+
+    Maps points (…, num_features + 1) to such points, with statistics over all leading axes.
+    The batch's centroid is translated to the point `expmap0(bias)`, and the distances from it
+    are scaled so that their root mean square is `weight`. In evaluation mode it uses
+    `running_mean`, the spatial coordinates of a centroid, and `running_var`, a mean squared
+    distance.
+
+    `torch.optim.swa_utils.update_bn` recomputes the statistics, and after
+    `torch.nn.SyncBatchNorm.convert_sync_batchnorm` they are those of all processes.
+
+    It computes in float64, also under autocast, and is accurate up to radius 10.
+
+    Parameters
+    ----------
+    num_features : int
+        The number of spatial coordinates of the input x.
+    eps : float, default=1e-5
+        Added to the mean squared distance.
+    momentum : float, default=0.1
+        The weight of a new batch in the running statistics. After `layer.momentum = None`, they are
+        the average of the batches that follow.
+    manifold : Lorentz, default=None
+        None means curvature −1.
+    device, dtype : default=None
+        Those of the parameters.
+    """
+
+    _kind = Lorentz
+
+    def _normalized(self, x: Tensor, route: Route, statistics: Statistics) -> Tensor:
+        weight, bias = self.weight, self.bias
+        if route.reads_on_gpu(x):  # like the formula, allow a step before backward
+            weight, bias = private(weight), private(bias)
+        result: Tensor = apply(BATCH_NORM, route, private(x), weight, bias, statistics)
+        return result
+
+
+class PoincareBatchNorm(_BatchNorm):
+    """Batch normalisation in the Poincaré ball (Lou et al. 2020).
+
+    Maps points (…, num_features) to such points, with statistics over all leading axes. The tangent
+    vectors from the batch's Fréchet mean to its points are scaled so that their root mean square
+    length is `weight`. They are then parallel-transported to the point `expmap0(bias)`, and mapped
+    from there. In evaluation mode it uses the mean `expmap0(running_mean)` and `running_var`, a
+    mean squared distance.
+
+    It loads `state_to_torch` of the native layer, and then has that layer's results. `update_bn`
+    and `convert_sync_batchnorm` work as for `LorentzBatchNorm`.
+
+    Parameters
+    ----------
+    num_features : int
+        The number of coordinates.
+    eps, momentum
+        As in `LorentzBatchNorm`. The running mean moves along a geodesic.
+    use_midpoint : bool, default=False
+        Whether the gyromidpoint takes the place of the Fréchet mean (van Spengler et al. 2023). It
+        has a closed form, so it is faster, and never waits for a GPU.
+    manifold : PoincareBall, default=None
+        None means curvature −1.
+    device, dtype : default=None
+        Those of the parameters.
+    """
+
+    _kind = PoincareBall
+
+    def __init__(
+        self,
+        num_features: int,
+        eps: float = 1e-5,
+        momentum: float = 0.1,
+        *,
+        use_midpoint: bool = False,
+        manifold: PoincareBall | None = None,
+        device: Any = None,
+        dtype: Any = None,
+    ) -> None:
+        super().__init__(num_features, eps, momentum, manifold=manifold, device=device, dtype=dtype)
+        check_flags(type(self), use_midpoint=use_midpoint)
+        self.use_midpoint = use_midpoint
+
+    def _mean(self, rows: Tensor, statistics: Statistics) -> Tensor:
+        ball, summed = self._manifold(), statistics.over_processes
+        if self.use_midpoint and summed is None:
+            return ball.gyromidpoint(rows)
+        weights = rows.new_ones(rows.shape[0])
+        return means(ball._rim, ball._curvature(), rows, weights, summed, self.use_midpoint)
+
+    def _normalized(self, x: Tensor, route: Route, statistics: Statistics) -> Tensor:
+        ball, rows, momentum = self._manifold(), matrix(x), statistics.momentum
+        stored, variance = ball.expmap0(statistics.mean), at_least_float32(statistics.variance)
+        mean = stored if momentum is None else self._mean(rows, statistics)
+        vectors = ball.logmap(mean, rows)
+
+        # In training, measure the batch, and move the running statistics towards it.
+        if momentum is not None:
+            squares = dot(vectors, vectors) * ball.conformal_factor(mean).square()
+            sums = torch.stack((squares.sum(), torch.ones_like(squares).sum()))
+            total, count = (statistics.over_processes or torch.clone)(sums).unbind()
+            before, variance = variance, total / count
+            with torch.no_grad():
+                share = mean.new_full((), momentum)  # a compiler may make the number symbolic
+                statistics.mean.copy_(ball.logmap0(ball.geodesic(stored, mean, share)))
+                statistics.variance.copy_(before + momentum * (variance - before))
+
+        target = ball.expmap0(self.bias)
+        factor = at_least_float32(self.weight) * (variance + self.eps).rsqrt()
+        moved = ball.parallel_transport(mean, target, vectors * factor)
+        return ball.expmap(target, moved).reshape(x.shape)
+
+    def _load_from_state_dict(self, state: Any, prefix: str, metadata: Any, *others: Any) -> None:
+        """Also takes the native layer's state, which has `running_variance`, and points in place of
+        tangent vectors. The manifold is loaded later, so its curvature comes from the metadata."""
+        if f"{prefix}running_variance" in state and f"{prefix}running_var" not in state:
+            own = self._manifold()
+            is_adopted = FIXED_CURVATURE in metadata and own._is_fixed()
+            with torch.no_grad():
+                curvature = metadata[FIXED_CURVATURE] if is_adopted else float(own._curvature())
+            ball = PoincareBall(curvature, rim=rim_of(own, torch.float32))
+            state[f"{prefix}running_var"] = state.pop(f"{prefix}running_variance")
+            for key in state.keys() & {f"{prefix}weight", f"{prefix}running_var"}:
+                state[key] = state[key].flatten()
+            for key in state.keys() & {f"{prefix}bias", f"{prefix}running_mean"}:
+                state[key] = ball.logmap0(state[key].flatten())
+        super()._load_from_state_dict(state, prefix, metadata, *others)
+
+    def extra_repr(self) -> str:
+        return super().extra_repr() + ", use_midpoint=True" * self.use_midpoint

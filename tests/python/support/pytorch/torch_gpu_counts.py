@@ -41,6 +41,8 @@ BOUNDS = {
     "LorentzMultiheadAttention": (64, 40, 1),
     "LorentzResidual": (5, 5, 0),
     "LorentzTransformerEncoderLayer": (95, 73, 1),
+    "PoincareBatchNorm": (770, 770, 1),
+    "PoincareConv2d": (83, 83, 1),
     "PoincareFC": (17, 17, 1),
     "PoincareMLR": (13, 13, 1),
 }

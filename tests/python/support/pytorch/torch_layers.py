@@ -276,6 +276,31 @@ LAYERS = {
         residual_scale=2.0,
         call=lambda part, x: part(x, is_causal=True),
     ),
+    "PoincareBatchNorm": layer(
+        "PoincareBatchNorm",
+        "point:bl",
+        WIDTH,
+        space=PoincareBall,
+        calls=Calls((536, 621), (536, 621)),
+    ),
+    "PoincareBatchNorm in training": layer(
+        "PoincareBatchNorm", "point:bl", WIDTH, space=PoincareBall, is_training=True
+    ),
+    "PoincareBatchNorm in training by midpoints": layer(
+        "PoincareBatchNorm",
+        "point:bl",
+        WIDTH,
+        space=PoincareBall,
+        is_training=True,
+        use_midpoint=True,
+    ),
+    "PoincareConv2d": layer(
+        "PoincareConv2d",
+        "point:bl5",
+        *(WIDTH, 3, (3, 2), 2, 1),
+        space=PoincareBall,
+        calls=Calls((52, 72), (205, 256)),
+    ),
     "PoincareFC": layer(
         "PoincareFC",
         "point:bl",

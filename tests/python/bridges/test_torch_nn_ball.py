@@ -1,0 +1,275 @@
+"""Convolution and batch norm in the ball, against their papers' formulas and the native layer."""
+
+import copy
+import datetime
+import math
+import runpy
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+import spiraltorch as st
+
+torch = pytest.importorskip("torch", reason="PyTorch is not installed")
+
+import torch_ball_formulas as formulas  # noqa: E402
+from torch_ball_formulas import assert_equal_with_gradients, random_points  # noqa: E402
+from torch_nn_cases import relative_error  # noqa: E402
+
+from spiraltorch.torch import (  # noqa: E402
+    Lorentz,
+    PoincareBall,
+    nn,
+    state_from_torch,
+    state_to_torch,
+)
+
+assert_close = torch.testing.assert_close
+MEANS = pytest.mark.parametrize("use_midpoint", [False, True])
+
+
+@pytest.fixture(autouse=True)
+def seeded():
+    torch.manual_seed(0)
+
+
+@pytest.fixture
+def ball():
+    return PoincareBall(-0.6, learnable=True).double()
+
+
+def disturbed(layer):
+    for value in (*layer.parameters(recurse=False), *layer.buffers(recurse=False)):
+        value.detach().add_(torch.rand_like(value) / 5)
+    return layer
+
+
+# Convolution
+
+
+def beta(n):
+    return math.gamma(n / 2) * math.gamma(1 / 2) / math.gamma((n + 1) / 2)
+
+
+def convolved(layer, x, k):
+    """Equations 6 and 7 of Shimizu et al. (2021), after their β-concatenation."""
+    z, origin = layer.weight.flatten(1), x.new_zeros(1)
+    vectors = formulas.logmap(origin, x, k).movedim(-1, 1) * beta(z.shape[1]) / beta(x.shape[-1])
+    options = layer.kernel_size, layer.dilation, layer.padding, layer.stride
+    joined = formulas.expmap(origin, torch.nn.functional.unfold(vectors, *options).mT, k)
+
+    a = origin if layer.offset is None else 2 * k**0.5 * layer.offset
+    factor, lengths = formulas.factor(joined, k), z.norm(dim=1)
+    u = factor * k**0.5 * (joined @ z.T) / lengths * a.cosh() - (factor - 1) * a.sinh()
+    w = (2 * lengths * u.asinh()).sinh() / k**0.5
+    return w / (1 + (1 + k * formulas.dot(w, w)).sqrt())
+
+
+@pytest.mark.parametrize("bias", [False, True])
+@pytest.mark.parametrize("options", [(3, 1, 1, 1), ((2, 3), (2, 1), (0, 2), (1, 2)), (1, 2, 1, 1)])
+def test_a_convolution_is_a_fully_connected_layer_of_concatenated_windows(ball, options, bias):
+    layer = disturbed(nn.PoincareConv2d(3, 4, *options, bias=bias, manifold=ball).double())
+    x = random_points(2, 5, 6, 3)
+    found, expected = layer(x), convolved(layer, x, -ball.curvature)
+    assert found.shape[1:3] == torch.nn.Conv2d(3, 4, *options)(torch.ones(3, 5, 6)).shape[1:]
+    assert_equal_with_gradients(found.flatten(1, 2), expected, [x, *layer.parameters()])
+
+
+@pytest.mark.parametrize("outputs", [3, 5])
+def test_with_one_pixel_it_is_poincare_fc_and_starts_like_it(outputs):
+    x, results = random_points(2, 4, 4, 3).float(), []
+    for make in lambda: nn.PoincareConv2d(3, outputs, 1), lambda: nn.PoincareFC(3, outputs):
+        torch.manual_seed(1)
+        results.append(disturbed(make())(x))
+    assert torch.equal(*results)
+
+
+def test_with_equal_channels_it_starts_near_the_identity():
+    x = random_points(2, 6, 6, 16, size=0.05).float()
+    assert (nn.PoincareConv2d(16, 16, 3, padding=1)(x) - x).norm() < 0.15 * x.norm()
+
+
+def test_a_convolution_takes_any_leading_axes():
+    layer, x = nn.PoincareConv2d(3, 2, 2), random_points(2, 3, 4, 5, 3).float()
+    assert_close(layer(x)[1, 2], layer(x[1, 2]))
+    assert layer(x[0, :0]).shape == (0, 3, 4, 2)
+
+
+# Batch norm
+
+
+def normalized(layer, x, mean, variance, k):
+    """Algorithm 2 of Lou et al. (2020)."""
+    target = formulas.expmap(0 * layer.bias, layer.bias, k)
+    vectors = formulas.transported(mean, target, formulas.logmap(mean, x, k), k)
+    return formulas.expmap(target, layer.weight / (variance + layer.eps).sqrt() * vectors, k)
+
+
+@MEANS
+@pytest.mark.parametrize("shape", [(9, 3), (2, 3, 4, 3)])
+def test_batch_norm_has_the_formula_in_both_modes(ball, shape, use_midpoint):
+    layer = nn.PoincareBatchNorm(3, momentum=0.3, use_midpoint=use_midpoint, manifold=ball)
+    layer, x, k = disturbed(layer.double()), random_points(*shape), -ball.curvature
+    leaves, rows = [x, *layer.parameters()], x.flatten(0, -2)
+    stored = formulas.expmap(x.new_zeros(3), layer.running_mean.clone(), k)
+    before = layer.running_var.clone()
+    assert_equal_with_gradients(layer.eval()(x), normalized(layer, x, stored, before, k), leaves)
+
+    mean = (formulas.midpoint if use_midpoint else formulas.karcher_mean)(rows, k)
+    variance = formulas.dist(mean, rows, k).square().mean()
+    assert_equal_with_gradients(layer.train()(x), normalized(layer, x, mean, variance, k), leaves)
+    moved = formulas.expmap(stored, 0.3 * formulas.logmap(stored, mean, k), k)
+    assert_close(layer.running_mean, formulas.logmap(0 * moved, moved, k))
+    assert_close(layer.running_var, 0.7 * before + 0.3 * variance)
+
+
+@MEANS
+def test_a_batch_of_equal_points_goes_to_the_bias(use_midpoint):
+    layer = disturbed(nn.PoincareBatchNorm(3, use_midpoint=use_midpoint))
+    x = torch.full((4, 3), 0.25, requires_grad=True)
+    result = layer(x)
+    assert_close(result, layer.manifold.expmap0(layer.bias).expand(4, 3))
+    assert torch.autograd.grad(result[0].sum(), x)[0].isfinite().all()
+
+
+def trained_native_model():
+    model = st.nn.Sequential(st.nn.PoincareFC(3, 3, -4.0), st.nn.PoincareBatchNorm(3, -4.0))
+    x = st.Tensor.from_array(0.4 * random_points(20, 3, size=1.0).detach().float() + 0.05)
+    optimizer = st.optim.RiemannianAdam(model.parameters(), lr=0.05)
+    for _ in range(4):
+        optimizer.zero_grad()
+        model(x).sum().backward()
+        optimizer.step()
+    return model, x
+
+
+def test_batch_norm_loads_the_native_state_and_trains_like_that_layer():
+    native, x = trained_native_model()
+    ball = PoincareBall()  # it adopts the curvature
+    layers = nn.PoincareFC(3, 3, manifold=ball), nn.PoincareBatchNorm(3, manifold=ball)
+    twin = torch.nn.Sequential(*layers)
+    twin.load_state_dict(state_to_torch(native))
+    for mode in "eval", "train", "eval":
+        getattr(native, mode)(), getattr(twin, mode)()
+        assert_close(twin(torch.from_dlpack(x)), torch.from_dlpack(native(x).detach()))
+
+
+@pytest.mark.parametrize("curvature", [-1.0, -4.0])
+def test_a_state_of_batch_norm_goes_to_the_native_layer_and_back(curvature):
+    layer = disturbed(nn.PoincareBatchNorm(3, manifold=PoincareBall(curvature))).eval()
+    native, x = st.nn.PoincareBatchNorm(3, curvature), 0.4 * random_points(5, 3).detach().float()
+    state_from_torch(native, layer.state_dict())
+    state_from_torch(native, state_to_torch(native))
+    native.eval()
+    assert_close(torch.from_dlpack(native(st.Tensor.from_array(x)).detach()), layer(x))
+
+    # A plain dictionary has no curvature, and a learnable one adopts none.
+    for state, learnable in (dict(state_to_torch(native)), False), (state_to_torch(native), True):
+        back = nn.PoincareBatchNorm(3, manifold=PoincareBall(curvature, learnable=learnable))
+        back.load_state_dict(state, strict=not learnable)
+        assert_close(back.eval()(x), layer(x))
+    alone = nn.PoincareBatchNorm(3)
+    alone.load_state_dict(state_to_torch(native))
+    assert_close(alone.eval()(x), layer(x))
+
+
+def test_update_bn_averages_the_batches():
+    layer = nn.PoincareBatchNorm(2)
+    layer(random_points(8, 2).float())
+    on_a_line = torch.tensor(
+        [[0.0, 2], [3, 7]]
+    )  # with the means 1 and 5, and the variances 1 and 4
+    torch.optim.swa_utils.update_bn((on_a_line / 2).tanh()[..., None] * torch.eye(2)[0], layer)
+    assert_close(2 * layer.running_mean, torch.tensor([3.0, 0]), rtol=1e-4, atol=1e-4)
+    assert_close(layer.running_var, torch.tensor([2.5]), rtol=1e-4, atol=1e-4)
+
+
+@MEANS
+def test_a_synchronised_batch_norm_has_the_statistics_of_all_processes(use_midpoint):
+    distributed, x = torch.distributed, random_points(12, 3, size=0.6).detach()
+    whole = disturbed(nn.PoincareBatchNorm(3, use_midpoint=use_midpoint).double())
+    store, layers = distributed.HashStore(), [copy.deepcopy(whole) for _ in range(2)]
+
+    def outcome(layer, part):
+        result = layer(part.requires_grad_())
+        return result.detach(), torch.autograd.grad(result.sin().sum(), part)[0]
+
+    def of_rank(rank):
+        group = distributed.ProcessGroupGloo(store, rank, 2, datetime.timedelta(seconds=60))
+        layer = torch.nn.SyncBatchNorm.convert_sync_batchnorm(layers[rank], group)
+        return outcome(layer, x.split((4, 8))[rank].clone())
+
+    distributed.init_process_group("gloo", store=distributed.HashStore(), rank=0, world_size=1)
+    try:
+        with ThreadPoolExecutor(2) as ranks:
+            results, gradients = zip(*ranks.map(of_rank, range(2)), strict=True)
+    finally:
+        distributed.destroy_process_group()
+    assert_close((torch.cat(results), torch.cat(gradients)), outcome(whole, x))
+    assert_close(layers[1].state_dict(), whole.state_dict())
+
+
+# Both layers
+
+MAKERS = {
+    "convolution": lambda **options: nn.PoincareConv2d(8, 8, 3, **options),
+    "batch norm": lambda **options: nn.PoincareBatchNorm(8, **options),
+    "midpoint": lambda **options: nn.PoincareBatchNorm(8, use_midpoint=True, **options),
+}
+
+
+@pytest.mark.parametrize("name", MAKERS)
+@pytest.mark.parametrize("spread", [1.0, 1e-3, None], ids=["diffuse", "narrow", "clustered"])
+@pytest.mark.parametrize("radius", [1, 4, 7, 10, 15])
+def test_float32_has_the_accuracy_of_the_readme(name, spread, radius):
+    """Clustered points are about 1 from each other."""
+    spread = math.exp(-radius) if spread is None else spread
+    directions = torch.nn.functional.normalize(
+        torch.eye(8)[0] + spread * torch.randn(2, 5, 5, 8), dim=-1
+    )
+    layer, found = disturbed(MAKERS[name]()), []
+    for dtype in torch.float32, torch.float64:
+        own, x = copy.deepcopy(layer).to(dtype), (math.tanh(radius / 2) * directions).to(dtype)
+        result = own(x.requires_grad_())
+        arriving = torch.arange(result.numel()).sin().view_as(result).to(dtype)
+        found.append(torch.autograd.grad(result, (x, own.weight), arriving))
+    assert all(gradient.isfinite().all() for gradient in found[0])
+    if radius <= 10:
+        assert max(relative_error([a], [b]) for a, b in zip(*found, strict=True)) < 0.01
+
+
+@pytest.mark.parametrize("name", MAKERS)
+def test_weights_in_half_precision_give_float32(name):
+    layer, x = disturbed(MAKERS[name](dtype=torch.bfloat16)), random_points(2, 4, 4, 8).bfloat16()
+    assert_close(copy.deepcopy(layer)(x), layer.float()(x.float()))
+
+
+@pytest.mark.parametrize(
+    ("call", "message"),
+    [
+        (lambda x: nn.PoincareConv2d(0, 2, 1), "in_channels: got 0"),
+        (lambda x: nn.PoincareConv2d(3, 2, (1, 2, 3)), "kernel_size: got"),
+        (lambda x: nn.PoincareConv2d(3, 2, 1, gain=0), "gain: got 0"),
+        (lambda x: nn.PoincareConv2d(3, 2, 1, compute_dtype=torch.half), "compute_dtype: got"),
+        (lambda x: nn.PoincareConv2d(3, 2, 1, manifold=Lorentz()), "expected .*PoincareBall"),
+        (lambda x: nn.PoincareConv2d(3, 2, 5)(x), r"got a grid of \(4, 4\) points"),
+        (lambda x: nn.PoincareConv2d(4, 2, 1)(x), "expected 4 coordinates"),
+        (lambda x: nn.PoincareConv2d(3, 2, 1)(x[0]), "expected at least 3 axes"),
+        (lambda x: nn.PoincareConv2d(3, 2, 1)(x + 1), "map features into the ball"),
+        (lambda x: nn.PoincareConv2d(3, 2, 1)(x.long()), "expected a floating-point tensor"),
+        (lambda x: nn.PoincareBatchNorm(3, manifold=Lorentz()), "expected .*PoincareBall"),
+        (lambda x: nn.PoincareBatchNorm(3, momentum=2), "momentum: got 2"),
+        (lambda x: nn.PoincareBatchNorm(4)(x), "expected 4 coordinates"),
+        (lambda x: nn.PoincareBatchNorm(3)(x[0, :1]), "at least 2 points"),
+        (lambda x: nn.PoincareBatchNorm(3)(x + 1), "map features into the ball"),
+    ],
+)
+def test_bad_input_raises_a_clear_error(call, message):
+    with pytest.raises((ValueError, TypeError), match=rf"\[Poincare\w+\] .*{message}"):
+        call(torch.zeros(4, 4, 3))
+
+
+def test_the_example_learns(root, capsys):
+    pytest.importorskip("sklearn")
+    runpy.run_path(root / "examples" / "poincare_resnet.py")["main"](epochs=3, width=8)
+    assert min(float(line.split()[-1]) for line in capsys.readouterr().out.splitlines()) > 0.6
