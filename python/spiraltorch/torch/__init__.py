@@ -3,7 +3,8 @@
 `nn` has the layers and losses, and `geoopt` has geoopt's interface. The other modules are private.
 Those with public classes keep their names, because stored pickles name them.
 
-- `_manifolds`, `_parameters`, `_optim`, `_embedding`, `_topk` and `_state` define the public names.
+- `_manifolds`, `_parameters`, `_optim`, `_embedding`, `_distributions`, `_topk` and `_state` define
+  the public names.
 - `_fused` has the operations of the layers, and `_launch` calls their kernels. The GPU's kernels
   are in `kernels`.
 - `_modes` says whether a call is eager, compiled, or portable (exported, traced or transformed).
@@ -33,6 +34,7 @@ except ImportError as error:
 
 from .._core import _expect_leaks  # type: ignore[attr-defined]
 from . import _constants, _replacements, geoopt, nn  # noqa: F401
+from ._distributions import WrappedNormal
 from ._embedding import HyperbolicEmbedding, embedding_module
 from ._manifolds import Lorentz, Manifold, PoincareBall
 from ._optim import RiemannianAdam, RiemannianSGD
@@ -48,6 +50,7 @@ __all__ = [
     "PoincareBall",
     "RiemannianAdam",
     "RiemannianSGD",
+    "WrappedNormal",
     "embedding_module",
     "geoopt",
     "nn",

@@ -36,7 +36,7 @@ HAS_OPENVINO = importlib.util.find_spec("openvino") is not None
 
 # The two columns of the guide: the error, and for each of its rows the radius up to which it holds.
 COLUMNS = {"in float16": 0.02, "without float64": 0.005}
-OTHERS, BALL = "layers, losses and operations of manifolds", "those of the ball"
+OTHERS, BALL = "layers, losses and operations of manifolds", "those of the ball, `WrappedNormal`"
 ATTENTION, GEOOPT = "attention, transformer layers, centroids by a matrix", "geoopt's interface"
 INNER, TRAINING = "`Lorentz.inner` and `proju`", "`LorentzBatchNorm` in training"
 TRAINING_IN_BALL = "`PoincareBatchNorm` in training"
@@ -68,7 +68,8 @@ def radii_of(name):
         INNER: name in ("Lorentz.inner", "Lorentz.proju"),
         TRAINING_IN_BALL: name.startswith("PoincareBatchNorm in training"),
         TRAINING: ROWS[name].is_training,
-        BALL: ROWS[name].space is PoincareBall or name == "Lorentz.from_poincare",
+        BALL: ROWS[name].space is PoincareBall
+        or name in ("Lorentz.from_poincare", "WrappedNormal"),
         OTHERS: True,
     }
     return RADII[next(group for group, is_member in groups.items() if is_member)]

@@ -124,7 +124,7 @@ USES += [in_a_reentrant_checkpoint, in_a_checkpoint_that_keeps_products]
 
 # PyTorch's own elementwise operations save these rows' inputs, and refuse a detached one.
 MULTIPLYING = {"ChangeCurvature ball", "HyperbolicHead for inference", "Lorentz.inner"}
-MULTIPLYING |= {"Lorentz.proju", "geoopt ball", "geoopt hyperboloid"}
+MULTIPLYING |= {"Lorentz.proju", "geoopt ball", "geoopt hyperboloid", "WrappedNormal"}
 MULTIPLYING |= {f"PoincareBall.{name}" for name in ("component_inner", "inner", "norm")}
 
 

@@ -106,7 +106,7 @@ def test_inspect_knows_what_constructors_take():
 # which cannot have a docstring, so the text of the class or of a base class must name it.
 PLAIN_VALUES = """
     code call status status_name device
-    name ndim reversible curvature
+    name ndim reversible curvature arg_constraints has_rsample
     cv method smooth sparse_output target_type ignore_index mode
 """
 # The classes that a program written with a session meets.

@@ -15,7 +15,7 @@ from typing import NamedTuple
 import torch
 
 import spiraltorch as st
-from spiraltorch.torch import Lorentz, PoincareBall, nn, topk
+from spiraltorch.torch import Lorentz, PoincareBall, WrappedNormal, nn, topk
 
 WIDTH = 4
 
@@ -104,6 +104,10 @@ def embedding_layer(_):
     embedding = st.HierarchyEmbedding(dim=WIDTH, epochs=2)
     embedding.fit(st.Hierarchy.from_edges([("dog", "mammal"), ("cat", "mammal")]))
     return Calling(embedding.to_torch(), lambda table, rows: table.manifold.logmap0(table(rows)))
+
+
+def log_density(manifold, loc, scale, x):
+    return WrappedNormal(loc, scale, manifold).log_prob(x)
 
 
 def layer_classes():
@@ -317,6 +321,8 @@ LAYERS = {
         space=PoincareBall,
         calls=Calls((16, 18), (114, 148), is_fused=True),
     ),
+    "WrappedNormal": function(log_density, "point:l numbers:l4 point:bl"),
+    "WrappedNormal ball": function(log_density, "point:b1 numbers:4 point:bl", PoincareBall),
     "add_time": function(lambda space, x: nn.add_time(x, space), "features:bl"),
     "add_time default": function(lambda _, x: nn.add_time(x), "features:bl"),
     "lorentz_attention": function(
