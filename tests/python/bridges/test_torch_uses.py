@@ -5,6 +5,7 @@ The expected values are those of one plain call in float64, which other tests co
 
 import copy
 import importlib
+import warnings
 from unittest import mock
 
 import pytest
@@ -69,6 +70,20 @@ def batched(model, inputs):
     return [0 * x if by is None else by.sum(0) for x, by in zip(leaves, found, strict=True)]
 
 
+def under_vmap(model, inputs):
+    """As in PyTorch's tutorial on Jacobians, where only the backward pass is transformed."""
+    leaves, loss = leaves_of(model, inputs), loss_of(model(inputs))
+
+    def gradients(factor):
+        found = torch.autograd.grad(loss, leaves, factor, allow_unused=True)
+        return [0 * x if grad is None else grad for x, grad in zip(leaves, found, strict=True)]
+
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", "There is a performance drop")
+        found = torch.vmap(gradients)(torch.tensor([3.0, -2.0]))
+    return [grad.sum(0) for grad in found]
+
+
 def called_twice(model, inputs):
     loss = 3 * loss_of(model(inputs)) - 2 * loss_of(model(inputs))
     return gradients_of(loss, leaves_of(model, inputs))
@@ -119,7 +134,7 @@ def as_a_replica(model, inputs):
 
 
 USES = [detached_afterwards, detached_and_recorded, detached_on_the_path_of_a_gpu, batched]
-USES += [called_twice, with_hooks, recorded_and_then_plain, as_a_replica]
+USES += [called_twice, with_hooks, recorded_and_then_plain, as_a_replica, under_vmap]
 USES += [in_a_reentrant_checkpoint, in_a_checkpoint_that_keeps_products]
 
 # PyTorch's own elementwise operations save these rows' inputs, and refuse a detached one.

@@ -145,7 +145,9 @@ def _gradients(ctx: Any, gradients: tuple[Tensor, ...]) -> tuple[Any, ...]:
     if needs_formula(gradients[0]) or not is_readable:
         if operation.saves_space:
             zeros, space = tensors[0], results[0]
-            tensors = zeros + pad(space, (zeros.shape[-1] - space.shape[-1], 0)), *tensors[1:]
+            with torch.enable_grad():  # `torch.vmap` would refuse to make the sum a leaf
+                x = zeros + pad(space, (zeros.shape[-1] - space.shape[-1], 0))
+            tensors = x, *tensors[1:]
         formula = functools.partial(_recomputed, operation, curvature, settings)
         return gradients_by_formula(
             formula, (curvature.source, *tensors), wanted[2:-1], grad_output

@@ -23,7 +23,7 @@ import torch
 from torch import Tensor
 
 from ..._elementary import norm
-from ..._modes import is_by_hand, is_eager
+from ..._modes import is_by_hand, is_eager, is_portable
 from ..curvature import Curvature, times
 from ..lift import time_of
 from ..operation import Fused
@@ -32,7 +32,7 @@ from . import kernels
 from .eager import EagerLogits
 from .formula import ball_point, half_logits, logits_of, plain_logits, sinh_of_distances
 from .operands import BALL, FARTHEST, Settings, offsets_and_gain, row_factors, rows_of
-from .precision import FLOAT32_LIMIT
+from .precision import FLOAT32_LIMIT, portable_type
 
 
 def _is_ill_conditioned(space: Tensor, offsets: Tensor) -> Any:
@@ -102,6 +102,8 @@ def _formula(
 
     # Choose the type by the operands, unless it is known without them.
     dtype = settings.compute_dtype or (result_type if result_type is torch.float64 else None)
+    if is_portable():  # a backward pass may be transformed although its forward pass was eager
+        dtype = portable_type(x, dtype)
     if dtype in HALF_TYPES:
         result = half_logits(*operands(torch.float32), dtype)
     elif dtype is not None:

@@ -30,13 +30,18 @@ def _is_within_float32(kappa: float, settings: Settings) -> bool:
     return math.cosh(radius) * math.exp(radius) <= FLOAT32_LIMIT
 
 
+def portable_type(x: Tensor, dtype: torch.dtype | None) -> torch.dtype:
+    """Returns the type of a call that reads no values, given its `compute_dtype`."""
+    return torch.float32 if dtype in HALF_TYPES else dtype or widest_type(x)
+
+
 def _type_without_choice(x: Tensor, route: Route, settings: Settings) -> torch.dtype | None:
     """Returns the type for float32 operands, or None if it is chosen from their values."""
     dtype, curvature = settings.compute_dtype, route.curvature
-    if dtype is not None:
-        return torch.float32 if dtype in HALF_TYPES and is_portable() else dtype
     if is_portable():
-        return widest_type(x)
+        return portable_type(x, dtype)
+    if dtype is not None:
+        return dtype
     if route.may_wait and (not x.is_cuda or route.autocast is not None):
         return None  # the choice is free on the CPU, and on a GPU may give half precision
     if curvature.source is None and _is_within_float32(curvature.value, settings):
