@@ -1,7 +1,7 @@
 """The private names of PyTorch that this package uses. A test keeps them out of the other modules.
 
 Each has a public fallback where one exists. Where none does, the fallback turns the kernels off if
-that is safe. Modules look these names up when they call them, so that tests can replace them.
+that is safe. Tests replace `current_stream` and `dispatch_modes`, so do not import them by name.
 """
 
 from __future__ import annotations
@@ -91,6 +91,17 @@ def recorder_of(function: Any) -> Any:
 def is_node_of(node: Any, function: Any) -> bool:
     """Whether a `grad_fn` comes from this autograd function."""
     return type(node) is getattr(function, "_backward_cls", None)
+
+
+def allow_branches_in_checkpoints() -> None:
+    """Gives `torch.cond` the rule that PyTorch's other higher-order operations have in a compiled
+    checkpoint, unless it has one. Without it, PyTorch 2.13 raises an error."""
+    branch = _private("ops.higher_order.cond", None)
+    redirect = _private("_higher_order_ops.utils.redirect_to_mode", None)
+    for name in "_CachingTorchDispatchMode", "_CachedTorchDispatchMode":
+        mode = _private(f"utils.checkpoint.{name}", None)
+        if redirect and mode and mode not in getattr(branch, "python_key_table", (mode,)):
+            redirect(branch, mode)
 
 
 # Tensors

@@ -85,7 +85,8 @@ def _let_averages_follow() -> None:
 
 @functools.cache
 def wrap_for_manifolds() -> None:
-    """Lets `functional_call` and `AveragedModel` work with manifolds."""
+    """Lets `functional_call`, `AveragedModel` and compiled checkpoints work with manifolds."""
+    _internals.allow_branches_in_checkpoints()
     _let_averages_follow()
     for wrap in _let_strict_calls_omit_fixed_curvatures, _let_calls_restore_shared_modules:
         with contextlib.suppress(AttributeError):  # the class is private to PyTorch
