@@ -22,6 +22,7 @@ pytestmark = pytest.mark.filterwarnings("ignore::DeprecationWarning", "ignore::F
 
 LONG = pytest.mark.tier("deployment")
 UNDER_AUTOCAST = Mode("compiled", autocast=torch.bfloat16)
+IN_A_CHECKPOINT = UNDER_AUTOCAST._replace(is_checkpointed=True)
 
 
 def cells(run, count, *always):
@@ -48,7 +49,7 @@ def test_an_eager_layer_equals_float64(name, mode):
 
 
 @needs_compiler
-@cells("compiled", 3, ("LorentzMLR", UNDER_AUTOCAST), ("HyperbolicHead", UNDER_AUTOCAST))
+@cells("compiled", 3, ("LorentzMLR", IN_A_CHECKPOINT), ("HyperbolicHead", UNDER_AUTOCAST))
 def test_a_compiled_layer_equals_float64(name, mode):
     table.check_cell(name, mode)
 
@@ -115,3 +116,21 @@ def test_compiled_dropout_has_one_mask_in_both_passes(size):
     with mock.patch.object(torch, "randn_like", lambda y: torch.arange(42.0).sin().view_as(y)):
         found = gradients_of(torch.compile(call, backend="aot_eager"), values, [values])
         assert relative_error(found, gradients_of(centroids, values, [values])) < 1e-4
+
+
+@needs_compiler
+def test_attention_chooses_its_type_if_a_compiled_call_goes_on_eagerly():
+    """The compiler leaves a function to Python after a graph break or too many recompilations."""
+    layer, x = nn.LorentzMultiheadAttention(4, 2), nn.add_time(torch.randn(2, 5, 4))
+    expected = layer(x)[0]
+    torch.compiler.reset()
+    eagerly = torch.compiler.disable(layer._space)
+    with (
+        mock.patch.object(layer, "_space", eagerly),
+        torch.autograd.profiler.profile(record_shapes=True) as profile,
+    ):
+        found = torch.compile(layer, backend="eager")(x)[0]
+    events = profile.function_events
+    calls = [e for e in events if e.name == "aten::scaled_dot_product_attention"]
+    assert [call.input_dtypes[0] for call in calls] == ["float"]
+    torch.testing.assert_close(found, expected)
