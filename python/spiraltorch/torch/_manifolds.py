@@ -264,7 +264,8 @@ def column(name: str, t: float | torch.Tensor, x: torch.Tensor) -> torch.Tensor:
     """Converts t, a scalar or one number per row, to a column that broadcasts against x."""
     x = checked(name, x)
     if not isinstance(t, torch.Tensor):
-        if getattr(t, "shape", None) != (1, 1):  # a 1×1 native tensor counts as a scalar
+        # A 1×1 native tensor counts as a scalar. A compiler cannot ask a number for its shape.
+        if not isinstance(t, int | float) and getattr(t, "shape", None) != (1, 1):
             refuse_native(name, t)
         return x.new_full((1,), float(t))
     if t.ndim == 0 and t.is_cpu:  # PyTorch allows CPU scalars with tensors on any device
