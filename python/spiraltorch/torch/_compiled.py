@@ -54,9 +54,9 @@ def _geometry_backward(
 ) -> list[torch.Tensor]:
     """Returns the requested gradients with respect to the operands."""
 
-    def of_matrices(own_arriving: torch.Tensor, *own: torch.Tensor) -> list[torch.Tensor]:
+    def of_matrices(own_grad_output: torch.Tensor, *own: torch.Tensor) -> list[torch.Tensor]:
         operation, given = _call(name, rim, curvature, own)
-        found = gradients(operation, given, wanted, own_arriving)
+        found = gradients(operation, given, wanted, own_grad_output)
         return [gradient for gradient in found if gradient is not None]
 
     if grad_output.ndim < 3:

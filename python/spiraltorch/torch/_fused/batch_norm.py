@@ -277,18 +277,20 @@ def _gradients(grad_output: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -
     grad_points = None
     if wanted[0]:
         of_rows = torch.stack((grad_with_mean, grad_with_target, times(rate, root), n.factor))
-        of_mean, of_target, of_point, of_arriving = cast(of_rows, points.dtype)[..., None].unbind()
+        of_mean, of_target, of_point, of_grad_output = cast(of_rows, points.dtype)[
+            ..., None
+        ].unbind()
         rows = functional.pad(torch.stack((grad_total, mean, target)), (1, 0))
         constant, mean_row, target_row = cast(rows, points.dtype).unbind()
         grad_points = torch.addcmul(constant, of_mean, mean_row).addcmul_(of_target, target_row)
-        grad_points.addcmul_(points, of_point).addcmul_(grad_output, of_arriving)[:, 0].zero_()
-    by_given = times(grad_mean, 1 / root) if wanted[4] else None
+        grad_points.addcmul_(points, of_point).addcmul_(grad_output, of_grad_output)[:, 0].zero_()
+    grad_given = times(grad_mean, 1 / root) if wanted[4] else None
     return (
         grad_points,
         grad_root,
         times(grad_weight, 1 / root),
         times(grad_target, 1 / root),
-        by_given,
+        grad_given,
         None,
     )
 

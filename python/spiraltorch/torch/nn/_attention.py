@@ -135,7 +135,7 @@ def lorentz_attention(
 
     # The check's kernel would copy a cache that is a part of a larger buffer.
     is_sliced = is_step and not (key.is_contiguous() and value.is_contiguous())
-    checks = route._replace(has_kernels=False) if is_sliced else route
+    checks = route._replace(has_kernels=False, gpu=None) if is_sliced else route
     query = checked_points(name, "query", query, space, route)
     key = checked_points(name, "key", key, space, checks)
     value = checked_points(name, "value", value, space, checks)
@@ -371,11 +371,9 @@ class LorentzMultiheadAttention(Layer):
         """Returns the projections (batch, tokens, heads, head_dim) on a GPU, of three inputs or of
         one that serves as all three."""
         layers, heads = self._plain_projections(*_INPUT_PROJECTIONS), self.num_heads
-        if (
-            len(inputs) == 1
-            and layers
-            and (packed := project(route, inputs[0], *layers)) is not None
-        ):
+        is_one_product = len(inputs) == 1 and len({len(weight) for weight, _ in layers}) == 1
+        packed = project(route, inputs[0], *layers) if is_one_product else None
+        if packed is not None:
             return list(self._by_heads(packed, 3 * heads).split_with_sizes([heads] * 3, 2))
         pairs = zip(_INPUT_PROJECTIONS, inputs * (3 // len(inputs)), strict=True)
         return [self._by_heads(self._projection(name, x, route), heads) for name, x in pairs]

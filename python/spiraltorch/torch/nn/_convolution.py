@@ -47,7 +47,7 @@ class _Windows(Layer):
         return tuple(checked_size(name, argument, size, least) for size in sizes)
 
     def _grids(self, x: Tensor, channels: int | None = None) -> tuple[Tensor, Route]:
-        """The checked points, with one batch axis, and the curvature."""
+        """The checked points, with one batch axis, and the route."""
         x, route = self._points_and_route("x", x, channels, self._axes + 1)
         grid = x.shape[-1 - self._axes : -1]
         options = zip(self.kernel_size, self.dilation, self.padding, strict=True)

@@ -244,7 +244,8 @@ class Layer(Loadable):
         if route.gpu is not None and argument in self._checked_arguments and x.shape[-1] > 1:
             return x
         points = checked_points(self._name, argument, x, manifold, route)
-        if not points.is_cpu and route.may_wait and argument not in self._checked_arguments:
+        is_on_gpu = not (points.is_cpu or points.is_meta)
+        if is_on_gpu and route.may_wait and argument not in self._checked_arguments:
             points = on_manifold(self._name, argument, points, manifold)
             self._checked_arguments.add(argument)
         return points
