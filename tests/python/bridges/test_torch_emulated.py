@@ -1,6 +1,7 @@
 """The CUDA paths of spiraltorch.torch, with PyTorch's CPU tensors as an emulated GPU's."""
 
 import pytest
+from conftest import ROOT, build_fake_gpu
 from emulated_gpu import run
 
 pytest.importorskip("torch", reason="PyTorch is not installed")
@@ -217,8 +218,10 @@ def test_layers_in_pairs_of_modes_equal_float64(gpu, count):
 
 
 @ON_CUDA
-def test_with_an_old_driver_a_capture_loads_no_kernel(gpu):
-    assert run(gpu, CHECKS.format(OLD_DRIVER), FAKE_GPU_UNIFIED="1", FAKE_GPU_DRIVER="12020")
+def test_with_an_old_driver_a_capture_loads_no_kernel(gpu, tmp_path):
+    build_fake_gpu(ROOT, tmp_path / "libnvrtc.so.12", "-DFAKE_NVRTC=12")
+    old = {"FAKE_GPU_DRIVER": "12020", "SPIRALTORCH_LIB_NVRTC": str(tmp_path / "libnvrtc.so.12")}
+    assert run(gpu, CHECKS.format(OLD_DRIVER), FAKE_GPU_UNIFIED="1", **old)
 
 
 @ON_CUDA

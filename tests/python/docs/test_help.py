@@ -107,7 +107,7 @@ def test_inspect_knows_what_constructors_take():
 PLAIN_VALUES = """
     code call status status_name device
     name ndim reversible curvature arg_constraints has_rsample
-    cv method smooth sparse_output target_type ignore_index mode
+    cv method smooth sparse_output target_type ignore_index mode aperture_factor
 """
 # The classes that a program written with a session meets.
 MAIN_CLASSES = """

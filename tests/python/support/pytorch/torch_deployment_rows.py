@@ -19,7 +19,7 @@ class Model(torch.nn.Module):
         self.part, self.kinds = row.make(self.space), [kind for kind, _ in row.roles()]
         for name, value in (*self.named_parameters(), *self.named_buffers()):
             if not name.startswith("space."):  # initial zeros would hide terms
-                value.detach().add_(torch.rand_like(value) / 5)
+                value.detach().add_(torch.rand_like(value) / 5 * ("fixed_curvature" not in name))
         self.train(row.is_training)
 
     def operands_of(self, inputs):
