@@ -50,7 +50,7 @@ class Loadable(torch.nn.Module):
         def is_unwritten(x: Tensor | None) -> bool:
             if x is None or x.is_meta or is_stored(x):
                 return False
-            return x.is_inference() or version_of(x) == 0
+            return bool(x.is_inference() or version_of(x) == 0)
 
         def shared(tensors: dict[str, Any]) -> dict[str, Any]:
             return {

@@ -119,6 +119,7 @@ def test_compiled_dropout_has_one_mask_in_both_passes(size):
 
 
 @needs_compiler
+@torch.no_grad()
 def test_attention_chooses_its_type_if_a_compiled_call_goes_on_eagerly():
     """The compiler leaves a function to Python after a graph break or too many recompilations."""
     layer, x = nn.LorentzMultiheadAttention(4, 2), nn.add_time(torch.randn(2, 5, 4))
