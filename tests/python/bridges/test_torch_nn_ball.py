@@ -19,6 +19,7 @@ from torch_nn_cases import relative_error  # noqa: E402
 from spiraltorch.torch import (  # noqa: E402
     Lorentz,
     PoincareBall,
+    geoopt,
     nn,
     state_from_torch,
     state_to_torch,
@@ -130,6 +131,16 @@ def test_a_batch_of_equal_points_goes_to_the_bias(use_midpoint):
     result = layer(x)
     assert_close(result, layer.manifold.expmap0(layer.bias).expand(4, 3))
     assert torch.autograd.grad(result[0].sum(), x)[0].isfinite().all()
+
+
+@MEANS
+@pytest.mark.parametrize("features", [1, 3])
+def test_batch_norm_trains_in_the_ball_of_the_geoopt_interface(features, use_midpoint):
+    x, found = random_points(9, features).float(), []
+    for space in geoopt.PoincareBall(0.6), PoincareBall(-0.6):
+        layer = nn.PoincareBatchNorm(features, use_midpoint=use_midpoint, manifold=space)
+        found.append((layer(x), layer.running_mean, layer.running_var, layer.eval()(x)))
+    assert_close(*found)
 
 
 def trained_native_model():

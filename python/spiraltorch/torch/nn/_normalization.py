@@ -351,7 +351,8 @@ class PoincareBatchNorm(_BatchNorm):
             before, variance = variance, total / count
             with torch.no_grad():
                 share = mean.new_full((), momentum)  # a compiler may make the number symbolic
-                statistics.mean.copy_(ball.logmap0(ball.geodesic(stored, mean, share)))
+                running = Manifold.geodesic(ball, stored, mean, share)  # geoopt's ball has t first
+                statistics.mean.copy_(ball.logmap0(running))
                 statistics.variance.copy_(before + momentum * (variance - before))
 
         target = ball.expmap0(self.bias)
