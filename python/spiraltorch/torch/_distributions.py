@@ -56,7 +56,8 @@ class WrappedNormal(Distribution):
     A normal tangent vector at the origin is parallel-transported to `loc`, and mapped by the
     exponential map. Samples and densities are differentiable with respect to `loc`, `scale` and the
     curvature. The ball clips samples at its rim, so keep the radius of `loc` plus the length of the
-    vector below 12.2 at curvature −1. `arg_constraints` and `has_rsample` are as in `Normal`.
+    vector below 12.2 at curvature −1, or below 6.2 in float32 for the ball of geoopt's interface.
+    That length is about `scale` · √n. `arg_constraints` and `has_rsample` are as in `Normal`.
 
     Parameters
     ----------
