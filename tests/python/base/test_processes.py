@@ -168,7 +168,10 @@ PROGRAMS = {
     "a loader that draws from itself": """
         for depth in 0, 2:
             pair = (st.Tensor(1, 1), st.Tensor(1, 1))
-            i = iter(st.dataset.from_vec([pair] * 3).map(lambda x, y: next(i)).prefetch(depth))
+            is_bound = threading.Event()  # a prefetching thread could still see the former i
+            loader = st.dataset.from_vec([pair] * 3).map(lambda x, y: is_bound.wait() and next(i))
+            i = iter(loader.prefetch(depth))
+            is_bound.set()
             try: next(i)
             except st.InvalidArgument as error: assert "its own map" in str(error)
         print(True)
