@@ -41,7 +41,7 @@ AREAS = {
     "nn": Area(
         "nn optim",
         modules="nn optim state_files",
-        needs=f"{ENCODER} {VULKAN} cloudpickle networkx scikit-learn",
+        needs=f"{ENCODER} {VULKAN} {PANDAS} cloudpickle networkx scikit-learn",
     ),
     "data": Area(
         "data",
