@@ -265,7 +265,7 @@ def column(name: str, t: float | torch.Tensor, x: torch.Tensor) -> torch.Tensor:
     x = checked(name, x)
     if not isinstance(t, torch.Tensor):
         # A 1×1 native tensor counts as a scalar. A compiler cannot ask a number for its shape.
-        if not isinstance(t, int | float) and getattr(t, "shape", None) != (1, 1):
+        if not isinstance(t, (int, float)) and getattr(t, "shape", None) != (1, 1):
             refuse_native(name, t)
         return x.new_full((1,), float(t))
     if t.ndim == 0 and t.is_cpu:  # PyTorch allows CPU scalars with tensors on any device

@@ -135,7 +135,7 @@ def _check_and_operate(
 def all_distances(rim: Rim, curvature: float | torch.Tensor, x: Any, y: Any) -> torch.Tensor:
     """Computes `dist_matrix` of two matrices, or of batches of them that can be broadcast."""
     name = "dist_matrix"
-    if getattr(x, "ndim", 0) <= 2 and getattr(y, "ndim", 0) <= 2:
+    if not any(isinstance(z, torch.Tensor) and z.ndim > 2 for z in (x, y)):
         return operate(name, rim, curvature, x, y)
     x, y = checked(name, x), checked(name, y)
     check_devices(name, x, y)

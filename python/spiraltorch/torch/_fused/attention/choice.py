@@ -70,7 +70,9 @@ def attend(
         return _by_branch(torch.float16, q, k, v, options)
 
     # The warm-up of a capture may have used float16, and so not loaded the kernels for float32.
-    return _in_type(torch.float32, q, k, v, options._replace(route=route.for_new_kernels()))
+    if route.gpu is not None:
+        options = options._replace(route=route.for_new_kernels())
+    return _in_type(torch.float32, q, k, v, options)
 
 
 def _allows_float16(q: Tensor, options: Options) -> bool:

@@ -58,7 +58,12 @@ def with_precision(x: Tensor, weight: Tensor, route: Route, settings: Settings) 
     # The results of a fully connected layer grow exponentially with the distances.
     half = route.autocast if dtype is None and settings.rim is None else None
     half = dtype if dtype in HALF_TYPES else half
-    return settings._replace(compute_dtype=dtype, half_type=half, may_wait=route.may_wait)
+
+    # The compiler of PyTorch 2.4 cannot follow `_replace`.
+    return Settings(
+        settings.map, settings.unit, settings.limit, settings.offset_unit, settings.gain,
+        settings.gain_power, dtype, settings.has_time, settings.rim, half, route.may_wait,
+    )  # fmt: skip
 
 
 def suits_half_precision(time: float, cosh: float, width: int) -> bool:
