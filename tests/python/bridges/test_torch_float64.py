@@ -152,7 +152,7 @@ def test_float64_refuses_what_float32_refuses():
             lambda x=x: ball.mobius_matvec(x[:, :2], x),
             lambda x=x: sheet.mobius_matvec(x, x),
             lambda x=x: sheet.project(x[:, :1]),
-            lambda x=x: ball.dist_matrix(x[None]),
+            lambda x=x: ball.dist_matrix(x[None], x[:, :2]),
             lambda x=x: ball.gyromidpoint(x, -x[:, 0]),
             lambda x=x: ball.gyromidpoint(x, x[:1, 0]),
         ):
