@@ -303,7 +303,7 @@ LAYERS = {
         "point:bl5",
         *(WIDTH, 3, (3, 2), 2, 1),
         space=PoincareBall,
-        calls=Calls((52, 88), (205, 256)),
+        calls=Calls((69, 88), (205, 256)),
     ),
     "PoincareFC": layer(
         "PoincareFC",
