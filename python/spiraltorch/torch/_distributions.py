@@ -147,7 +147,8 @@ class WrappedNormal(Distribution):
         return self.loc
 
     def expand(self, batch_shape: Any, _instance: Any = None) -> WrappedNormal:
-        """Returns this distribution with its parameters expanded to `batch_shape`."""
+        """Returns this distribution with its parameters expanded to `batch_shape`. A subclass
+        passes its new object as `_instance`, as in PyTorch."""
         new: WrappedNormal = self._get_checked_instance(WrappedNormal, _instance)
         loc, scale = (x.expand(*batch_shape, -1) for x in (self.loc, self.scale))
         WrappedNormal.__init__(new, loc, scale, self.manifold, validate_args=False)

@@ -171,8 +171,8 @@ def _log_beta(dim: int) -> float:
 class PoincareConv2d(_Windows):
     """A convolution of images in the Poincaré ball (Shimizu et al. 2021).
 
-    Maps points (…, height, width, in_channels) to (…, height', width', out_channels). Channels are
-    last: make an input with `ball.expmap0(images.movedim(1, -1))`. Each result is a `PoincareFC` of
+    Maps points x (…, height, width, in_channels) to (…, height', width', out_channels), channels
+    last. Make an input with `ball.expmap0(images.movedim(1, -1))`. Each result is a `PoincareFC` of
     the β-concatenation of a window, which joins the tangent vectors at the origin, and scales them
     so that their expected length stays the same. With equal numbers of channels, the layer starts
     near the identity (van Spengler et al. 2023).
