@@ -85,4 +85,5 @@ def test_the_package_passes(root, tmp_path):
     """Its stubs and what is written in Python."""
     pytest.importorskip("mypy")
     shutil.copytree(root / "python" / "spiraltorch", tmp_path / "spiraltorch")
-    assert mypy(tmp_path, "--package=spiraltorch") == {}
+    settings = f"--config-file={root / 'pyproject.toml'}"  # for the bridge, without PyTorch
+    assert mypy(tmp_path, settings, "--package=spiraltorch") == {}
