@@ -4,7 +4,7 @@
     tools/check_benchmarks.py [--seconds 10] [NAME...]
 
 A program gets tiny inputs if it takes any. It passes if it succeeds, or is still running after the
-time. One that needs a GPU, a C++ program or downloaded data only parses its arguments. One that
+time. One that needs a GPU, further programs or other data only parses its arguments. One that
 needs a library which is not installed is listed as skipped.
 """
 
@@ -20,8 +20,10 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 MAMMALS = "data/wordnet_mammals.tsv"
 
-ONLY_HELP = """ball_gpu gpu rank embedding_tables default_step dimensions graph_example graph_nodes
-    loading torch_baselines torch_heads classify networks published search semantic"""
+ONLY_HELP = """ball_gpu gpu rank embedding_tables default_step dimensions graph graph_example
+    graph_nodes loading torch_baselines torch_heads torch_scores classify compression networks
+    published search semantic semantic_scale serve text"""
+ONLY_IMPORTED = ("train_device",)  # it needs a GPU, and has no --help
 REHEARSED = "generation gpu_training tapes torch_cuda torch_modes torch_nn"
 ARGUMENTS = {
     **dict.fromkeys(ONLY_HELP.split(), "--help"),
@@ -35,20 +37,17 @@ ARGUMENTS = {
     "footprint": sys.prefix,
     "frames": "tables --nodes 1000",
     "generation": "speed --random --rehearse",
-    "graph": "speed --rehearse",
     "hierarchy": "--nodes 1000",
     "large": "1000",
     "many_parents": MAMMALS,
     "many_tensors": "parameters",
     "missing_parents": f"{MAMMALS} --seeds 1",
+    "open": "build",
     "queries": "--nodes 1000",
     "read": "formats --nodes 1000 --runs 1",
-    "semantic_scale": "--help",
     "shards": "--nodes 1000 --ranks 0",
     "table_exchange": "--rows 1000 --steps 2",
     "table_rows": "--rows 1000",
-    "text": f"{MAMMALS} --samples 1",
-    "torch_scores": "text README.md",
     "update": "mixed --seeds 1",
 }
 
@@ -59,11 +58,18 @@ def programs() -> dict[str, pathlib.Path]:
     return {p.stem.removeprefix("bench_"): p for p in paths if "__main__" in p.read_text("utf-8")}
 
 
-def failure_of(path: pathlib.Path, arguments: str, seconds: float) -> str | None:
+def arguments_of(name: str, path: pathlib.Path) -> list[str]:
+    """Returns the interpreter's arguments for a program."""
+    if name in ONLY_IMPORTED:
+        return ["-c", f"import runpy; runpy.run_path({str(path)!r})"]
+    return [str(path), *ARGUMENTS.get(name, "").split()]
+
+
+def failure_of(arguments: list[str], seconds: float) -> str | None:
     """Returns the output of a program that fails within the time."""
     with tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as log:
         process = subprocess.Popen(
-            [sys.executable, path, *arguments.split()],
+            [sys.executable, *arguments],
             cwd=ROOT,
             stdin=subprocess.DEVNULL,
             stdout=log,
@@ -101,7 +107,7 @@ def main() -> int:
 
     has_failed = False
     for name in options.names or found:
-        output = failure_of(found[name], ARGUMENTS.get(name, ""), options.seconds)
+        output = failure_of(arguments_of(name, found[name]), options.seconds)
         if output is None:
             print(f"{name}: passed", flush=True)
         elif library := missing_library(output):
