@@ -11,7 +11,7 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from .._formulas import Hyperboloid, by_formula
+from .._formulas import Hyperboloid
 from .._launch.calls import has_kernel
 from .._launch.gpu import (
     Kappa,
@@ -24,6 +24,7 @@ from .._launch.gpu import (
     partial_sums,
 )
 from .._recomputation import gradients_by_formula, needs_formula
+from .pairs import recomputed
 
 
 def _points_of(rim: float | None, kappa: Kappa, x: Tensor, weights: Tensor) -> dict[str, Any]:
@@ -69,13 +70,6 @@ def _gradients(
     return add_up(sums, kappa), grad_x, grad_weights
 
 
-def _recomputed(rim: float | None, kappa: Kappa, curvature: Any, *operands: Tensor) -> Tensor:
-    """Evaluates the formula at the forward pass's curvature."""
-    if isinstance(curvature, Tensor):
-        curvature = curvature - curvature.detach() - kappa
-    return by_formula("gyromidpoint", rim, curvature, operands).float()
-
-
 class _Midpoint(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, rim: Any, kappa: Kappa, curvature: Any, *operands: Tensor) -> Tensor:
@@ -92,7 +86,8 @@ class _Midpoint(torch.autograd.Function):
         # Saved-tensor hooks may return the tensors in another dtype.
         is_readable = total.dtype is torch.float64 and has_kernel(grad_output, x, weights)
         if needs_formula(grad_output) or not is_readable:
-            formula, inputs = functools.partial(_recomputed, rim, kappa), (curvature, x, weights)
+            formula = functools.partial(recomputed, "gyromidpoint", rim, kappa)
+            inputs = curvature, x, weights
             return None, None, *gradients_by_formula(formula, inputs, wanted, grad_output)
         grad_log_kappa, grad_x, grad_weights = _gradients(rim, kappa, wanted, grad_output, *saved)
         grad_curvature = (grad_log_kappa / -kappa).view(curvature.shape) if wanted[0] else None

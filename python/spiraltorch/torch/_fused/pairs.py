@@ -84,11 +84,11 @@ def _gradients(
     return add_up(sums, kappa), grad_x, grad_y
 
 
-def _recomputed(rim: float, kappa: Kappa, curvature: Any, x: Tensor, y: Tensor) -> Tensor:
-    """Evaluates the formula at the forward pass's curvature."""
+def recomputed(name: str, rim: Any, kappa: Kappa, curvature: Any, *operands: Tensor) -> Tensor:
+    """Evaluates the formula of a manifold's operation at the forward pass's curvature."""
     if isinstance(curvature, Tensor):
         curvature = curvature - curvature.detach() - kappa
-    return by_formula("dist_matrix", rim or None, curvature, (x, y)).float()
+    return by_formula(name, rim, curvature, operands).float()
 
 
 class _Distances(torch.autograd.Function):
@@ -109,7 +109,7 @@ class _Distances(torch.autograd.Function):
         if needs_formula(grad_output) or not (
             has_types and has_kernel(grad_output, x, y, results[2])
         ):
-            formula = functools.partial(_recomputed, rim, kappa)
+            formula = functools.partial(recomputed, "dist_matrix", rim or None, kappa)
             return (
                 None,
                 None,
