@@ -32,9 +32,7 @@ if TYPE_CHECKING:
 _TOLERANCE = 1e-9  # for the norm of the gradient, as in the native manifolds
 _ROUNDING = 1e-14  # divided by 1 − ‖mean‖², it bounds the rounding error of that norm
 _MOST_STEPS = 100
-_FIXED_STEPS = (
-    10  # the hardest sets, of two unequal points at opposite sides of the rim, need these
-)
+_FIXED_STEPS = 10  # for the hardest sets: two unequal points at opposite sides of the rim
 _UNCHECKED_STEPS = 3  # enough for most sets, so that a call waits for a GPU only once
 _SQUARINGS = 8  # they sum 256 terms of a geometric series whose ratio is at most 1 − 1/15
 _ORDERS = 3  # each recorded step makes one more order of derivatives exact

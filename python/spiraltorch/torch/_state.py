@@ -161,9 +161,9 @@ def state_to_torch(module: nn.Module) -> dict[str, torch.Tensor]:
         state[place.name] = place.to_torch()
         if place.has_manifold and place.curvature is not None:
             state._metadata[place.manifold_name] = {FIXED_CURVATURE: place.curvature}
-    for prefix, ball in _batch_norms(
-        places
-    ).items():  # they convert points before their manifold loads
+
+    # Batch norms convert their points before their manifold loads.
+    for prefix, ball in _batch_norms(places).items():
         state._metadata[prefix[:-1]] = {FIXED_CURVATURE: ball.curvature}
     return cast("dict[str, torch.Tensor]", state)
 

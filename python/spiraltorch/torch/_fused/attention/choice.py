@@ -41,7 +41,9 @@ def attend(
     With the type `operand`, the result may be an operand of that type (see `products`).
     """
     dtype, limits, route = options.compute_dtype, options.limits, options.route
-    if not route.may_wait and is_eager():  # after a graph break, a compiled call may go on eagerly
+
+    # After a graph break, `torch.compile` may fall back to eager mode, which can synchronise.
+    if not route.may_wait and is_eager():
         route = route._replace(may_wait=route_of(q, route.curvature).may_wait)
         options = options._replace(route=route)
     wants_float16 = dtype is torch.float16 or (dtype is None and limits.float16 > 0)
