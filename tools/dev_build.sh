@@ -74,7 +74,7 @@ prepare_areas() {
 }
 
 # The commit of the last release.
-last_release=a6eaf819 # 0.10.0
+last_release=8e3249d0 # 0.11.0
 
 # build TARGET...
 build() { cmake --build --preset dev --target "$@"; }
