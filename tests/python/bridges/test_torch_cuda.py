@@ -309,6 +309,19 @@ def test_attention_in_float64_of_a_language_model_keeps_no_scores():
     torch_attention_checks.check_float64_keeps_no_scores(GPU, (16, 12, 1024, 64))
 
 
+def test_a_long_sequence_with_an_attention_sink(tokens=16_384):
+    """Most of each query's weight lies on the first key, and all queries get the same gradient."""
+    torch.manual_seed(0)
+    layer = hyperbolic.nn.LorentzMultiheadAttention(16, 1)
+    x = hyperbolic.nn.add_time(0.4 * torch.randn(1, tokens, 16, device="cuda"))
+    bias = torch.zeros(1, tokens, device="cuda")
+    bias[0, 0] = 12
+    grad_output = torch.randn(17, device="cuda").expand_as(x)
+    found = checks.attention_gradients(layer, x, grad_output, GPU.autocast, key_padding_mask=bias)
+    expected = checks.attention_gradients(layer, x, grad_output.double(), key_padding_mask=bias)
+    assert checks.relative_error(found, expected) < 0.05
+
+
 @pytest.mark.filterwarnings("ignore")  # of PyTorch about its own
 @pytest.mark.parametrize(("name", "mode"), table.CELLS, ids=str)
 def test_a_layer_in_a_pair_of_modes_equals_float64(name, mode):
@@ -412,6 +425,16 @@ def test_layers_run_on_another_stream_and_in_a_cuda_graph(is_half):
     graph.replay()
     assert checks.relative_error(found, expected) < 1e-3
     assert checks.relative_error(replayed, expected) < (0.05 if is_half else 1e-3)
+
+
+@pytest.mark.parametrize("is_half", [False, True])
+def test_the_replicas_of_data_parallel_train_the_curvature(is_half):
+    model, x = network_of_layers()
+    model[1].eval()  # each replica would have the statistics of its own part
+    devices = [0, torch.cuda.device_count() - 1]
+    parallel = torch.nn.DataParallel(model, devices)
+    found, expected = (gradients_of(model, x, is_half, call) for call in (parallel, model))
+    assert checks.relative_error(found, expected) < (0.05 if is_half else 5e-3)
 
 
 @pytest.mark.filterwarnings("ignore")  # of PyTorch about its own
