@@ -7,6 +7,7 @@
 
 #include "base/strings.hpp"
 #include "command/outcome.hpp"
+#include "io/number.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::command {
@@ -112,12 +113,9 @@ std::vector<Column> columns(const std::string& text) {
       "child,parent or child,parent,weight or one column per level, by name or number";
   std::vector<Column> out;
   for (const std::string& column : parts(text, kExpected)) {
-    std::int64_t number = 0;
-    const auto [stop, error] =
-        std::from_chars(column.data(), column.data() + column.size(), number);
-    const bool digits = error == std::errc() && stop == column.data() + column.size();
-    if (digits && number < 0) refuse(text, kExpected);
-    out.push_back(digits ? Column(number) : Column(column));
+    const auto number = io::integer_of<std::int64_t>(column);
+    if (number && *number < 0) refuse(text, kExpected);
+    out.push_back(number ? Column(*number) : Column(column));
   }
   return out;
 }

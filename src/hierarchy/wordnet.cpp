@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <utility>
 
@@ -7,6 +6,7 @@
 #include "base/small_letters.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/readers.hpp"
+#include "io/number.hpp"
 #include "io/unpack.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/file_not_found.hpp"
@@ -57,11 +57,9 @@ class Words {
     return word;
   }
   std::uint32_t number(int base = 10) {
-    const std::string_view word = next();
-    std::uint32_t value = 0;
-    const auto [end, code] = std::from_chars(word.data(), word.data() + word.size(), value, base);
-    if (code != std::errc() || end != word.data() + word.size()) bad_line(lines_);
-    return value;
+    const auto value = io::integer_of<std::uint32_t>(next(), base);
+    if (!value) bad_line(lines_);
+    return *value;
   }
   void skip(std::uint64_t count) {
     for (; count > 0; --count) (void)next();

@@ -1,6 +1,7 @@
 // Locale-independent parsing of plain numbers.
 #pragma once
 
+#include <charconv>
 #include <optional>
 #include <string_view>
 
@@ -9,6 +10,15 @@ namespace spiraltorch::io {
 /// Parses a decimal number, "inf" or "nan", allowing surrounding spaces and a plus sign. Overflow
 /// gives infinity, and underflow 0. Nothing for other text.
 [[nodiscard]] std::optional<double> number_of(std::string_view text, char decimal = '.');
+
+/// Parses a text that is exactly one integer. Nothing for other text, or if `T` cannot hold it.
+template <class T>
+[[nodiscard]] std::optional<T> integer_of(std::string_view text, int base = 10) {
+  T value = 0;
+  const auto [end, code] = std::from_chars(text.data(), text.data() + text.size(), value, base);
+  return code == std::errc() && end == text.data() + text.size() ? std::optional(value)
+                                                                 : std::nullopt;
+}
 
 /// These functions test for ASCII digits and letters, independently of the locale.
 [[nodiscard]] constexpr bool is_digit(int c) noexcept { return c >= '0' && c <= '9'; }

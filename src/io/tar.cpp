@@ -110,11 +110,11 @@ std::uint64_t TarArchive::number(std::string_view field) const {
     return out;
   }
   const std::string_view digits = trimmed(until_nul(field));
-  const auto [end, code] = std::from_chars(digits.data(), digits.data() + digits.size(), out, 8);
-  if (!digits.empty() && (code != std::errc() || end != digits.data() + digits.size())) {
+  const auto octal = integer_of<std::uint64_t>(digits, 8);
+  if (!digits.empty() && !octal) {
     bytes_.refuse(text("'", shown(digits), "' for a size or a checksum"), "an octal number");
   }
-  return out;
+  return octal.value_or(0);
 }
 
 // Verifies a header's checksum: the sum of its bytes, with spaces in the checksum field.

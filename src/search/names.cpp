@@ -14,9 +14,8 @@ namespace {
 // Parses a name as a row number. Returns −1 for any other text.
 std::int64_t row_in(std::string_view name, std::int64_t count) {
   std::int64_t row = -1;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), row);
-  const bool is_whole = error == std::errc() && end == name.data() + name.size();
-  return is_whole && row < count && text(row) == name ? row : -1;
+  std::from_chars(name.data(), name.data() + name.size(), row);
+  return row < count && text(row) == name ? row : -1;
 }
 
 [[noreturn]] void fail_twice(std::string_view op, std::string_view name) {

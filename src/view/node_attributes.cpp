@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cmath>
 #include <memory>
 #include <optional>
@@ -211,11 +210,8 @@ std::unique_ptr<io::Table> open_rows(const ViewOptions& options) {
 // Finds a column by its title or, if no column has that title, by its index.
 std::size_t place_of(const std::string& column, const char* use,
                      const std::vector<std::string>& titles, std::size_t columns) {
-  std::size_t number = 0;
-  const char* end = column.data() + column.size();
-  const auto read = std::from_chars(column.data(), end, number);
-  const bool numbered = read.ec == std::errc() && read.ptr == end && number < columns;
-  if (numbered && !io::has_titles(titles, {&column, 1})) return number;
+  const std::size_t number = io::integer_of<std::size_t>(column).value_or(columns);
+  if (number < columns && !io::has_titles(titles, {&column, 1})) return number;
   return io::ColumnLookup{"view", titles, columns}.find(use, column);
 }
 

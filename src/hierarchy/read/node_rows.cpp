@@ -1,7 +1,6 @@
 // Reads tables without a column of parents. A node's parent follows from its path, from its code,
 // or from its depth and the order of the records.
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "base/index.hpp"
@@ -9,6 +8,7 @@
 #include "hierarchy/read/code_tree.hpp"
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/read/rows.hpp"
+#include "io/number.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {
@@ -31,10 +31,7 @@ std::optional<std::size_t> depth_of(std::string_view cell) {
   if (const std::string_view whole = whole_part(cell); !whole.empty()) cell = whole;
   const std::size_t first = std::min(cell.find_first_of("0123456789"), cell.size());
   if (first > 0 && cell[first - 1] == '-') return {};
-  std::size_t depth = 0;
-  const char* end = cell.data() + cell.size();
-  const auto [stop, code] = std::from_chars(cell.data() + first, end, depth);
-  return code == std::errc() && stop == end ? std::optional(depth) : std::nullopt;
+  return io::integer_of<std::size_t>(cell.substr(first));
 }
 
 std::size_t indent_of(std::string_view cell) {

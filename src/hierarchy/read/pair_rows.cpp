@@ -1,6 +1,5 @@
 // Reads the layouts in which a record names a node and its parents or children.
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <utility>
 
@@ -238,10 +237,8 @@ void PairRows::line(const io::Table& record) {
   const std::int32_t child = builder_.names().find(names_(record, layout_.child));
   const std::string_view value = names_(record, layout_.parents[0]);
   lines_.push_back(child);
-  std::int64_t parent = -1;
-  const auto [end, code] = std::from_chars(value.data(), value.data() + value.size(), parent);
-  if (code != std::errc() || end != value.data() + value.size() || parent < -1 ||
-      parent + 1 >= std::ssize(lines_)) {
+  const std::int64_t parent = io::integer_of<std::int64_t>(value).value_or(-2);
+  if (parent < -1 || parent + 1 >= std::ssize(lines_)) {
     record.refuse(spiraltorch::text("'", shown(value), "'"),
                   "the number of an earlier record, counted from 0, or -1", layout_.parents[0]);
   }

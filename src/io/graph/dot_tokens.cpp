@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <limits>
 #include <optional>
 #include <utility>
@@ -31,11 +30,8 @@ std::optional<std::uint32_t> dot_entity(std::string_view name) {
   name.remove_prefix(1);
   const bool hexadecimal = name.starts_with('x') || name.starts_with('X');
   if (hexadecimal) name.remove_prefix(1);
-  std::uint32_t code = 0;
-  const auto [end, error] =
-      std::from_chars(name.data(), name.data() + name.size(), code, hexadecimal ? 16 : 10);
+  const std::uint32_t code = integer_of<std::uint32_t>(name, hexadecimal ? 16 : 10).value_or(0);
   const bool surrogate = code >= 0xD800 && code < 0xE000;
-  if (error != std::errc() || end != name.data() + name.size()) return {};
   if (code == 0 || surrogate || code >= 0x110000) return {};
   return code;
 }

@@ -1,6 +1,5 @@
 // Reads JSON graphs with lists of nodes and edges: NetworkX, d3, Cytoscape, Neo4j and OBO Graphs.
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -16,6 +15,7 @@
 #include "io/graph/json_detection.hpp"
 #include "io/graph/json_tree_dialect.hpp"
 #include "io/json_tokenizer.hpp"
+#include "io/number.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -299,14 +299,10 @@ class JsonGraphTable final : public DrawnTable {
   // Defers an edge between two numbers until all nodes are known.
   [[nodiscard]] bool number_edge(const JsonItem::Value& from, const JsonItem::Value& to,
                                  std::string_view relation) {
-    const auto number = [](const JsonItem::Value& value, std::int64_t& out) {
-      const char* end = value.text.data() + value.text.size();
-      const auto [stop, error] = std::from_chars(value.text.data(), end, out);
-      return value.number && error == std::errc{} && stop == end;
-    };
-    Numbered edge{0, 0, std::string(relation), std::string(item_.text("weight"))};
-    if (!number(from, edge.from) || !number(to, edge.to)) return false;
-    numbered_.push_back(std::move(edge));
+    if (!from.number || !to.number) return false;
+    const auto tail = integer_of<std::int64_t>(from.text), head = integer_of<std::int64_t>(to.text);
+    if (!tail || !head) return false;
+    numbered_.push_back({*tail, *head, std::string(relation), std::string(item_.text("weight"))});
     return true;
   }
 
