@@ -13,6 +13,7 @@
 #include "io/flat_table.hpp"
 #include "io/formats.hpp"
 #include "io/number.hpp"
+#include "io/split.hpp"
 #include "io/table_head.hpp"
 #include "io/unpack.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -358,9 +359,8 @@ void TableReader::add_features(std::size_t place, std::vector<float>& out) const
   if (rest.starts_with('[') && rest.ends_with(']')) {
     rest = rest.substr(1, rest.size() - 2);
     while (!rest.empty()) {
-      const std::string_view one = rest.substr(0, rest.find_first_of(", \t\r\n"));
+      const std::string_view one = io::take_until(rest, ", \t\r\n");
       if (!one.empty()) out.push_back(static_cast<float>(number(one, place)));
-      rest.remove_prefix(std::min(rest.size(), one.size() + 1));
     }
   } else {
     out.push_back(static_cast<float>(number(rest, place)));

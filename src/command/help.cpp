@@ -6,6 +6,7 @@
 #include "base/strings.hpp"
 #include "command/output.hpp"
 #include "command/parser.hpp"
+#include "io/split.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
 
@@ -23,9 +24,7 @@ std::string wrapped(std::string_view words, std::size_t width, std::size_t inden
   std::string out;
   bool begins = true;
   while (!words.empty()) {
-    const std::size_t end = std::min(words.find(' '), words.size());
-    const std::string_view word = words.substr(0, end);
-    words.remove_prefix(std::min(end + 1, words.size()));
+    const std::string_view word = io::take_until(words, " ");
     if (!begins && at + 1 + column_width(word) > width) {
       out += '\n' + std::string(indent, ' ');
       at = indent;

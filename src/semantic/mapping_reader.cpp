@@ -14,6 +14,7 @@
 #include "io/formats.hpp"
 #include "io/graph/formats.hpp"
 #include "io/number.hpp"
+#include "io/split.hpp"
 #include "io/table_head.hpp"
 #include "io/unpack.hpp"
 #include "io/word_list.hpp"
@@ -45,13 +46,12 @@ std::string embedded_metadata(std::string_view content) {
   std::size_t indent = yaml.npos;  // the key's indentation, while inside its block
   if (content.starts_with("\xEF\xBB\xBF")) content.remove_prefix(3);
   while (content.starts_with('#')) {
-    const std::string_view line = content.substr(0, content.find('\n'));
+    const std::string_view line = io::take_until(content, "\n");
     const std::string_view body = line.substr(1, line.find_last_not_of("\t\r"));
     const bool is_key = body.substr(0, body.find(':')).find("curie_map") != body.npos;
     if (const std::size_t depth = body.find_first_not_of(' '); depth <= indent)
       indent = is_key && body.find(':') != body.npos ? depth : yaml.npos;
     yaml.append(indent == yaml.npos ? "" : body) += '\n';
-    content.remove_prefix(std::min(line.size() + 1, content.size()));
   }
   return yaml;
 }
@@ -80,12 +80,11 @@ std::set<std::string> added_metadata(std::string_view content) {
   std::set<std::string> out;
   if (content.starts_with("\xEF\xBB\xBF")) content.remove_prefix(3);
   while (content.starts_with('#')) {
-    const std::string_view line = content.substr(0, content.find('\n'));
+    const std::string_view line = io::take_until(content, "\n");
     const std::string_view key = strip(line.substr(0, line.find(':')), "# \t\r");
     const bool is_ours =
         io::is_listed("curie_map mapping_tool", key) || line.find(kSssomBase) != line.npos;
     if (!is_ours && !key.empty() && !line.starts_with("#  ")) out.emplace(key);
-    content.remove_prefix(std::min(line.size() + 1, content.size()));
   }
   return out;
 }

@@ -9,6 +9,7 @@
 #include "hierarchy/read/column_stats.hpp"
 #include "hierarchy/read/concept_columns.hpp"
 #include "hierarchy/readers.hpp"
+#include "io/split.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {
@@ -295,9 +296,7 @@ std::vector<std::string> split_comment_titles(std::string_view rest, char delimi
   std::vector<std::string> titles;
   while (delimiter != 0 && !rest.empty()) {
     rest = stripped(rest);
-    const std::size_t end = std::min(rest.find(delimiter), rest.size());
-    titles.emplace_back(stripped(rest.substr(0, end)));
-    rest.remove_prefix(std::min(end + 1, rest.size()));
+    titles.emplace_back(stripped(io::take_until(rest, {&delimiter, 1})));
   }
   return titles;
 }

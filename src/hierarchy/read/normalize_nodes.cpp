@@ -10,6 +10,7 @@
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/statements.hpp"
+#include "io/split.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -380,9 +381,7 @@ class NodeNormalizer {
       std::vector<std::string> parts;
       std::size_t known = 0;
       for (std::string_view rest = name(i); !rest.empty();) {
-        const std::size_t end = std::min(rest.find(sign), rest.size());
-        const std::string_view part = stripped(rest.substr(0, end));
-        rest.remove_prefix(std::min(end + 1, rest.size()));
+        const std::string_view part = stripped(io::take_until(rest, {&sign, 1}));
         if (part.empty()) continue;
         const std::int32_t node = builder_.names().find(part);
         known += (node >= 0 && (sides_[at(node)] & ~side) != 0) || find_labelled(part) >= 0 ? 1 : 0;

@@ -16,6 +16,7 @@
 #include "io/graph/paths_dialect.hpp"
 #include "io/lines.hpp"
 #include "io/number.hpp"
+#include "io/split.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::io {
@@ -98,11 +99,9 @@ enum class ArrowDialect : std::uint8_t { none, arrows, angles, colons, mermaid }
 // Splits a list such as "dog, cat" at `sign`. Without a separator, it is one name.
 TextLines listed_names(std::string_view list, char sign) {
   TextLines out;
-  for (std::size_t end = 0; end != std::string_view::npos;) {
-    end = sign == 0 ? std::string_view::npos : list.find(sign);
-    const std::string_view name = trimmed(list.substr(0, end));
+  while (!list.empty()) {
+    const std::string_view name = trimmed(take_until(list, {&sign, sign == 0 ? 0U : 1U}));
     if (!name.empty()) out.push_back(name);
-    if (end != std::string_view::npos) list.remove_prefix(end + 1);
   }
   return out;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "io/number.hpp"
+#include "io/split.hpp"
 #include "io/word_list.hpp"
 
 namespace spiraltorch::io {
@@ -46,9 +47,7 @@ std::size_t link_at(string_view text) {
 bool begins_mermaid(string_view head) {
   bool titled = false;  // inside the front matter between two "---" lines
   for (bool first = true; !head.empty(); first = false) {
-    const string_view whole = head.substr(0, head.find_first_of("\r\n"));
-    head.remove_prefix(std::min(whole.size() + 1, head.size()));
-    const string_view line = trimmed(whole);
+    const string_view line = trimmed(take_until(head, "\r\n"));
     if (line == "---" && (first || titled)) {
       titled = first;
     } else if (!titled && !line.empty() && !line.starts_with("%%") && !line.starts_with('#') &&

@@ -11,6 +11,7 @@
 #include "io/graph/formats.hpp"
 #include "io/graph/graph_table.hpp"
 #include "io/lines.hpp"
+#include "io/split.hpp"
 
 namespace spiraltorch::io {
 namespace {
@@ -311,8 +312,7 @@ class OboTable final : public GraphTable {
 bool is_obo(std::string_view head) {
   bool stanza = false;
   while (!head.empty()) {
-    std::string_view line = head.substr(0, head.find_first_of("\r\n"));
-    head.remove_prefix(std::min(line.size() + 1, head.size()));
+    std::string_view line = take_until(head, "\r\n");
     line = line.substr(0, line.find_last_not_of(kOboBlanks) + 1);
     if (line.empty() || line[0] == '!') continue;
     if (stanza) return line.starts_with("id:");

@@ -10,6 +10,7 @@
 #include "base/small_letters.hpp"
 #include "io/delimiter.hpp"
 #include "io/number.hpp"
+#include "io/split.hpp"
 #include "io/word_list.hpp"
 
 namespace spiraltorch::io {
@@ -251,8 +252,7 @@ std::optional<PathDialect> colon_dialect(const TextLines& lines) {
 TextLines first_lines(std::string_view head) {
   TextLines out;
   while (!head.empty() && out.size() < kFirstLines) {
-    const std::string_view line = head.substr(0, head.find_first_of("\r\n"));
-    head.remove_prefix(std::min(line.size() + 1, head.size()));
+    const std::string_view line = take_until(head, "\r\n");
     if (!trimmed(line).empty() && !is_ruling(line)) out.push_back(line);
   }
   return out;
