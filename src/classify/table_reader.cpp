@@ -156,15 +156,11 @@ std::unique_ptr<io::Table> opened(const char* op, const std::string& path,
 
 constexpr std::string_view kUnnamedColumn = "column_";
 
-bool is_position(std::string_view name) {
-  return !name.empty() && name.find_first_not_of("0123456789") == std::string_view::npos;
-}
-
 // Replaces positions by the names that a table without a header gives its columns.
 PathColumns with_unnamed_columns(PathColumns columns) {
   if (columns.header) return columns;
   const auto rename = [](std::string& name) {
-    if (is_position(name)) name.insert(0, kUnnamedColumn);
+    if (io::is_digits(name)) name.insert(0, kUnnamedColumn);
   };
   for (ColumnList* list : {&columns.text, &columns.label, &columns.features}) {
     std::ranges::for_each(*list, rename);
@@ -177,7 +173,7 @@ PathColumns with_unnamed_columns(PathColumns columns) {
 void check_not_position(const char* op, const ColumnList& header, const ColumnList& wanted) {
   for (const std::string& name : wanted) {
     const bool is_unnamed = name.starts_with(kUnnamedColumn);
-    if (!is_position(name.substr(is_unnamed ? kUnnamedColumn.size() : 0))) continue;
+    if (!io::is_digits(name.substr(is_unnamed ? kUnnamedColumn.size() : 0))) continue;
     if (io::find_title(header, name)) continue;
     fail(Errc::invalid_value, op,
          text("got the column '", name, "', expected one of ", shown_names(header),

@@ -8,6 +8,7 @@
 #include "command/built_in.hpp"
 #include "command/output.hpp"
 #include "command/values.hpp"
+#include "io/number.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -23,7 +24,8 @@ namespace {
 // with a dash.
 bool is_option(const std::string& word) {
   if (word.size() < 2 || word[0] != '-') return false;
-  if (is_digit(word[1]) || (word[1] == '.' && word.size() > 2 && is_digit(word[2]))) return false;
+  if (io::is_digit(word[1]) || (word[1] == '.' && word.size() > 2 && io::is_digit(word[2])))
+    return false;
   return word.substr(0, word.find('=')).find(' ') == std::string::npos;
 }
 

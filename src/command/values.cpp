@@ -22,8 +22,8 @@ std::string plain(std::string_view number) {
   if (number.size() > 1 && number[0] == '+' && number[1] != '-') number.remove_prefix(1);
   std::string out;
   for (std::size_t i = 0; i < number.size(); ++i) {
-    const bool between = i > 0 && i + 1 < number.size() && is_digit(number[i - 1]);
-    if (number[i] != '_' || !between || !is_digit(number[i + 1])) out += number[i];
+    const bool between = i > 0 && i + 1 < number.size() && io::is_digit(number[i - 1]);
+    if (number[i] != '_' || !between || !io::is_digit(number[i + 1])) out += number[i];
   }
   return out;
 }

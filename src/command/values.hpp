@@ -10,8 +10,6 @@
 /// name.
 namespace spiraltorch::command {
 
-[[nodiscard]] constexpr bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
 /// The parts between separators, including empty ones.
 [[nodiscard]] std::vector<std::string> split_at(std::string_view text, char separator);
 

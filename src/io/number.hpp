@@ -1,6 +1,7 @@
 // Locale-independent parsing of plain numbers.
 #pragma once
 
+#include <algorithm>
 #include <charconv>
 #include <optional>
 #include <string_view>
@@ -24,6 +25,16 @@ template <class T>
 [[nodiscard]] constexpr bool is_digit(int c) noexcept { return c >= '0' && c <= '9'; }
 [[nodiscard]] constexpr bool is_letter(int c) noexcept {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+}
+
+/// Whether a text consists of one or more ASCII digits.
+[[nodiscard]] constexpr bool is_digits(std::string_view text) noexcept {
+  return !text.empty() && std::ranges::all_of(text, is_digit);
+}
+
+/// Whether a text consists of ASCII digits after an optional minus sign.
+[[nodiscard]] constexpr bool is_whole(std::string_view text) noexcept {
+  return is_digits(text.substr(text.starts_with('-') ? 1 : 0));
 }
 
 /// The text without spaces and tabs around it.

@@ -7,6 +7,7 @@
 #include "base/index.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/read/cell_name.hpp"
+#include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/statements.hpp"
 #include "spiraltorch/base/error.hpp"
 
@@ -16,11 +17,6 @@ namespace {
 bool is_lower(char c) { return c >= 'a' && c <= 'z'; }
 bool is_upper(char c) { return c >= 'A' && c <= 'Z'; }
 
-bool has_letter(std::string_view text) {
-  return std::ranges::any_of(text,
-                             [](char c) { return is_lower(c) || is_upper(c) || (c & 0x80) != 0; });
-}
-
 bool is_iri(std::string_view text) {
   return text.find("://") != text.npos || text.starts_with("urn:");
 }
@@ -28,7 +24,7 @@ bool is_iri(std::string_view text) {
 // "GO:0008150" and the like, which are listed among synonyms as former ids.
 bool is_identifier(std::string_view text) {
   const bool has_prefix = text.find(' ') == text.npos && text.find(':') != text.npos;
-  return !has_letter(text) || (has_prefix && (read::is_digit(text.back()) || is_iri(text)));
+  return !read::has_letter(text) || (has_prefix && (read::is_digit(text.back()) || is_iri(text)));
 }
 
 // Returns a prefix such as "wine:" if most labels are compact URIs with it. It carries no meaning.
@@ -101,7 +97,7 @@ std::vector<NameLanguages> name_languages(const Hierarchy& hierarchy, const Node
 
 std::string readable_name(std::string_view name) {
   if (name.find(' ') != name.npos) return std::string(name);
-  if (is_iri(name) && has_letter(after_last(name, "#/:"))) name = after_last(name, "#/:");
+  if (is_iri(name) && read::has_letter(after_last(name, "#/:"))) name = after_last(name, "#/:");
   const std::size_t size = name.size();
   if (size > 5 && name[size - 5] == '.' && is_lower(name[size - 4]) && name[size - 3] == '.' &&
       read::is_digit(name[size - 2]) && read::is_digit(name[size - 1])) {
@@ -124,10 +120,11 @@ NodeTexts node_texts(const Hierarchy& hierarchy) {
   const std::string_view prefix = common_prefix(hierarchy);
   for (std::int32_t node = 0; node < hierarchy.size(); ++node) {
     const std::string_view label = short_label(hierarchy, node);
-    const bool has_prefix = label.starts_with(prefix) && has_letter(label.substr(prefix.size()));
+    const bool has_prefix =
+        label.starts_with(prefix) && read::has_letter(label.substr(prefix.size()));
     add(node, readable_name(label.substr(has_prefix ? prefix.size() : 0)));
   }
-  require(std::ranges::any_of(out.texts, has_letter), Errc::invalid_value, "SemanticIndex",
+  require(std::ranges::any_of(out.texts, read::has_letter), Errc::invalid_value, "SemanticIndex",
           "the nodes have no names in words: read the hierarchy with a column of labels");
   const HierarchyParts parts = hierarchy.parts();
   auto synonyms = parts.aliases;

@@ -12,11 +12,6 @@ constexpr double kExact = 9007199254740992.0;  // 2^53, beyond which doubles ski
 
 }  // namespace
 
-bool is_whole(std::string_view text) noexcept {
-  if (text.starts_with('-')) text.remove_prefix(1);
-  return !text.empty() && std::all_of(text.begin(), text.end(), is_digit);
-}
-
 std::string_view whole_part(std::string_view text) noexcept {
   const std::size_t point = text.find_first_of(".,");
   if (point == std::string_view::npos || !is_whole(text.substr(0, point))) return {};

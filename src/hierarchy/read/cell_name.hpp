@@ -4,23 +4,23 @@
 #include <string>
 #include <string_view>
 
+#include "io/number.hpp"
 #include "io/table_head.hpp"
 
 /// Turns the cells of a table into names of nodes, and tests whether a text is a number. Whole
 /// numbers are normalized, so that 1.0 and 1 name the same node.
 namespace spiraltorch::read {
 
+using io::is_digit;
+using io::is_whole;
 using io::stripped;
 
 /// Returns the integer part of an integer that is written as a float: "2" for "2.0". Returns "" for
 /// "2", "2.5" and "2.000", which may mean two thousand.
 [[nodiscard]] std::string_view whole_part(std::string_view text) noexcept;
-[[nodiscard]] constexpr bool is_digit(char c) noexcept { return c >= '0' && c <= '9'; }
 [[nodiscard]] inline bool has_digit(std::string_view text) noexcept {
   return std::ranges::any_of(text, is_digit);
 }
-/// Whether a text is an integer: digits, optionally after a minus sign.
-[[nodiscard]] bool is_whole(std::string_view text) noexcept;
 /// Whether a text is a decimal number, optionally with a signed exponent such as "1e-04". An
 /// exponent without a sign is not accepted, since "1E5" may be a code.
 [[nodiscard]] bool is_number(std::string_view text) noexcept;

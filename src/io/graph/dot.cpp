@@ -58,10 +58,6 @@ struct DotAttributes {
   }
 };
 
-bool is_dot_number(std::string_view port) {
-  return !port.empty() && port.find_first_not_of("0123456789") == std::string_view::npos;
-}
-
 class DotTable final : public GraphTable {
  public:
   explicit DotTable(Opening opening)
@@ -175,7 +171,7 @@ class DotTable final : public GraphTable {
              "a short name, and the text as its label");
     }
     std::string port = read_port();
-    if (word && port.size() >= kFewestDigits && is_dot_number(port)) {
+    if (word && port.size() >= kFewestDigits && is_digits(port)) {
       name += ":" + std::exchange(port, {});
     }
     names_.push_back(std::move(name));
@@ -259,7 +255,7 @@ class DotTable final : public GraphTable {
     if (from.size() == 1 && to.size() == 1) {
       const std::string& name = names_[from.begin];
       if (name != names_[to.begin] || from.port == to.port) return;
-      if (!is_dot_number(from.port) || !is_dot_number(to.port)) return;
+      if (!is_digits(from.port) || !is_digits(to.port)) return;
       refuse(spiraltorch::text("an edge between the ports ", from.port, " and ", to.port, " of '",
                                shown(name), "'"),
              spiraltorch::text("quotes around names with a colon: \"", shown(name), ':', to.port,

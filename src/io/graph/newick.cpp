@@ -85,11 +85,6 @@ class NexusCommands {
 
 constexpr std::string_view kNexus = "#nexus";
 
-bool is_whole_number(std::string_view label) {
-  if (label.starts_with('-')) label.remove_prefix(1);
-  return !label.empty() && label.find_first_not_of("0123456789") == std::string_view::npos;
-}
-
 // Whether a label is a support value, possibly of several methods: "95", "0.98", "98.3/100".
 bool is_support(std::string_view label) {
   while (!label.empty()) {
@@ -105,7 +100,7 @@ bool is_support(std::string_view label) {
 // Whether a label such as "x#H1" marks a hybrid node, which occurs twice in a network.
 bool is_hybrid(std::string_view label) {
   const std::size_t mark = label.rfind("#H");
-  return mark != std::string_view::npos && is_whole_number(label.substr(mark + 2));
+  return mark != std::string_view::npos && is_whole(label.substr(mark + 2));
 }
 
 // Converts a branch length to a positive weight. Zero lengths, and the slightly negative ones of
@@ -215,7 +210,7 @@ class NewickTable final : public GraphTable {
   void name_leaf(Node& leaf) {
     leaf.label = commands_.name_of(leaf.label);
     leaf.first = shown(leaf.label);
-    numbers_are_names_ = numbers_are_names_ && is_whole_number(leaf.label);
+    numbers_are_names_ = numbers_are_names_ && is_whole(leaf.label);
     const std::size_t hash = std::hash<std::string>{}(leaf.label);
     if (trees_ == 0) {
       first_leaves_.push_back(hash);
@@ -251,7 +246,7 @@ class NewickTable final : public GraphTable {
     finish_node();
     std::ranges::sort(numbered_, {}, &Numbered::number);
     const bool names =
-        numbers_are_names_ && std::ranges::all_of(numbered_, is_whole_number, &Numbered::number) &&
+        numbers_are_names_ && std::ranges::all_of(numbered_, is_whole, &Numbered::number) &&
         std::ranges::adjacent_find(numbered_, {}, &Numbered::number) == numbered_.end();
     for (const Numbered& node : numbered_) {
       add_label(node.key, names ? node.number : node.name);
