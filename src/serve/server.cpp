@@ -9,6 +9,7 @@
 #include <thread>
 #include <tuple>
 
+#include "base/checks.hpp"
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "serve/access.hpp"
@@ -27,17 +28,12 @@ namespace {
 constexpr std::string_view kDocuments[]{"/", "/metrics", "/openapi.json"};
 
 ServerOptions checked(ServerOptions o) {
-  const auto within = [](const char* name, auto value, decltype(value) least,
-                         decltype(value) most) {
-    require(value >= least && value <= most, Errc::invalid_value, "Server",
-            text(name, ": got ", value, ", expected ", least, " to ", most));
-  };
-  within("port", o.port, 0, 65535);
-  within("max_body", o.max_body, 1, INT32_MAX);
-  within("max_batch", o.max_batch, 1, INT32_MAX);
-  within("max_connections", o.max_connections, 1, 65536);
-  within("timeout", o.timeout, 0.001, 86400);
-  within("reload_interval", o.reload_interval, 0, 86400);
+  check_count("Server", "port", o.port, 0, 65535);
+  check_count("Server", "max_body", o.max_body, 1, INT32_MAX);
+  check_count("Server", "max_batch", o.max_batch, 1, INT32_MAX);
+  check_count("Server", "max_connections", o.max_connections, 1, 65536);
+  check_range("Server", "timeout", o.timeout, 0.001, 86400);
+  check_range("Server", "reload_interval", o.reload_interval, 0, 86400);
   if (o.host == "localhost") o.host = "127.0.0.1";  // or a busy port would fall back to ::1
   if (o.host.starts_with('[') && o.host.ends_with(']'))
     o.host = o.host.substr(1, o.host.size() - 2);
