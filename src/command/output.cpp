@@ -78,10 +78,6 @@ void complain(std::string_view message) {
   alert(printable(line) + '\n');
 }
 
-std::string significant(double value, int digits) {
-  return number_text(value, std::chars_format::general, digits);
-}
-
 std::string right(std::string_view text, std::size_t width) {
   return std::string(width - std::min(width, text.size()), ' ').append(text);
 }
@@ -151,8 +147,8 @@ Json figures(const DistanceEvaluation& result) {
 void print_figures(const DistanceEvaluation& result) {
   print(text("distortion  ", fixed(result.average_distortion, 4), " on average, ",
              fixed(result.worst_distortion, 2), " at worst\nscale       ",
-             significant(result.scale, 5), "\npairs       ", result.pairs,
-             result.sampled ? "   (a sample)\n" : "\n"));
+             number_text(result.scale, std::chars_format::general, 5), "\npairs       ",
+             result.pairs, result.sampled ? "   (a sample)\n" : "\n"));
 }
 
 }  // namespace spiraltorch::command

@@ -32,8 +32,6 @@ class Quiet : NonCopyable {
 /// Prints "spiraltorch: …" on standard error, as one line whatever the message contains.
 void complain(std::string_view message);
 
-/// Formats a number with this many significant digits: "0.0031415".
-[[nodiscard]] std::string significant(double value, int digits);
 /// Pads a text with spaces to `width`, aligned to the right or the left.
 [[nodiscard]] std::string right(std::string_view text, std::size_t width);
 [[nodiscard]] std::string left(std::string_view text, std::size_t width);
