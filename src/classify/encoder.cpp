@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/long_call.hpp"
+#include "io/split.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -185,7 +186,7 @@ Numbers word_sums(const Numbers& rows, std::size_t dim, Vocabulary& vocabulary) 
   Numbers out;
   Words word;
   for (std::size_t column = 0; column < vocabulary.columns(); ++column) {
-    for (const std::string_view spelling : split(vocabulary.words[column], " ")) {
+    for (const std::string_view spelling : io::split(vocabulary.words[column], " ")) {
       check_interrupt();
       word.read(spelling, column);
       if (word.size() != 1 || vocabulary.index.has(word.sum_key(0))) continue;

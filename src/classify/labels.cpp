@@ -14,6 +14,7 @@
 #include "io/graph/paths_dialect.hpp"
 #include "io/number.hpp"
 #include "io/spellings.hpp"
+#include "io/split.hpp"
 #include "io/table_head.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/near_names.hpp"
@@ -115,8 +116,8 @@ LabelList listed_labels(std::string_view cell, std::string_view between,
   if (between.empty() && io::trimmed(separator) == "|") between = ";";
   if (between.empty() && io::trimmed(separator) == ";") between = "|";
   LabelList out;
-  for (const std::string_view part : split(cell, between.empty() ? ";" : between)) {
-    for (const std::string_view label : split(part, between.empty() ? "|" : between)) {
+  for (const std::string_view part : io::split(cell, between.empty() ? ";" : between)) {
+    for (const std::string_view label : io::split(part, between.empty() ? "|" : between)) {
       out.push_back({std::string(label)});
     }
   }
@@ -484,7 +485,7 @@ void LabelReader::warn_of_labels() const {
 
 Node LabelReader::node_of(std::span<const std::string_view> cells, std::int64_t row) {
   levels_.clear();
-  const auto path = split(cells.size() == 1 ? cells[0] : "", separator_);
+  const auto path = io::split(cells.size() == 1 ? cells[0] : "", separator_);
   for (const std::string_view level : cells.size() == 1 ? std::span(path) : cells) {
     if (!io::trimmed(level).empty()) levels_.push_back(io::trimmed(level));
   }

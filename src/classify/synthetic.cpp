@@ -5,6 +5,7 @@
 #include <numbers>
 
 #include "base/index.hpp"
+#include "io/split.hpp"
 #include "semantic/vectors.hpp"
 
 namespace spiraltorch::classify {
@@ -64,7 +65,7 @@ SyntheticInputs::Unigrams SyntheticInputs::unigrams_of(std::size_t column) const
   Unigrams out;
   Words word;
   double total = 0.0;
-  for (const std::string_view spelling : split(vocabulary.words[column], " ")) {
+  for (const std::string_view spelling : io::split(vocabulary.words[column], " ")) {
     word.read(spelling, column);
     if (word.size() != 1) continue;
     const std::uint32_t number = vocabulary.index.find(word.key(0));

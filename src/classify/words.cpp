@@ -96,14 +96,6 @@ std::uint64_t longer(std::uint64_t hash, std::uint32_t code) {
 
 }  // namespace
 
-std::vector<std::string_view> split(std::string_view text, std::string_view at) {
-  std::vector<std::string_view> out;
-  for (std::size_t begin = 0; begin <= text.size(); begin += out.back().size() + at.size()) {
-    out.push_back(text.substr(begin, text.find(at, begin) - begin));
-  }
-  return out;
-}
-
 void Words::read(std::string_view text, std::size_t column) {
   text = text.substr(0, kLongestText);
   std::string plain;

@@ -23,9 +23,6 @@ using Keys = std::vector<Key>;
   return zspace::mixed(zspace::mixed(a + zspace::kBasis) + b);
 }
 
-/// Splits a text at a separator, which must not be empty. Empty parts are included.
-[[nodiscard]] std::vector<std::string_view> split(std::string_view text, std::string_view at);
-
 /// The lowercased words of one text. A punctuation mark or an ideograph is a word by itself.
 class Words {
  public:

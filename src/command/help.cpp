@@ -110,8 +110,8 @@ std::string commands(const CLI::App& program, std::size_t width) {
   std::string out = "\ncommands:";
   for (const auto& [heading, names] : kCommandGroups) {
     out += text("\n  ", heading, '\n');
-    for (const std::string& name : split_at(names, ' ')) {
-      out += row(name, program.get_subcommand(name)->get_description(), 4, width);
+    for (const std::string_view name : io::split(names, " ")) {
+      out += row(name, program.get_subcommand(std::string(name))->get_description(), 4, width);
     }
   }
   return out;
@@ -119,8 +119,9 @@ std::string commands(const CLI::App& program, std::size_t width) {
 
 std::string examples(const CLI::App& command) {
   std::string out;
-  for (const std::string& line : split_at(command.get_footer(), '\n')) {
-    if (!line.empty()) out += "   spiraltorch " + line + '\n';
+  const std::string footer = command.get_footer();
+  for (const std::string_view line : io::split(footer, "\n")) {
+    if (!line.empty()) out += text("   spiraltorch ", line, '\n');
   }
   return out.empty() ? out : "\nexamples:\n" + out;
 }

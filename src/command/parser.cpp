@@ -9,6 +9,7 @@
 #include "command/output.hpp"
 #include "command/values.hpp"
 #include "io/number.hpp"
+#include "io/split.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -159,7 +160,8 @@ std::vector<std::string> listed_values(const CLI::Option& option) {
   const char between = all ? ',' : '|';
   if (all) value = value.substr(1, value.size() - 2);
   if (!all && value.find(between) == std::string::npos) return {};
-  std::vector<std::string> out = split_at(value, between);
+  const std::vector<std::string_view> parts = io::split(value, {&between, 1});
+  std::vector<std::string> out(parts.begin(), parts.end());
   std::erase(out, "N");  // "N" is a placeholder for any number
   return out;
 }

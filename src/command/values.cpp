@@ -8,6 +8,7 @@
 #include "base/strings.hpp"
 #include "command/outcome.hpp"
 #include "io/number.hpp"
+#include "io/split.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::command {
@@ -39,21 +40,13 @@ std::errc parse(const std::string& given, T& value) {
 // Splits at commas and trims the parts. Empty parts are not allowed.
 std::vector<std::string> parts(const std::string& text, std::string_view expected) {
   std::vector<std::string> out;
-  for (const std::string& part : split_at(text, ',')) {
+  for (const std::string_view part : io::split(text, ",")) {
     if (out.emplace_back(strip(part)).empty()) refuse(text, expected);
   }
   return out;
 }
 
 }  // namespace
-
-std::vector<std::string> split_at(std::string_view text, char separator) {
-  std::vector<std::string> out;
-  for (std::size_t begin = 0; begin <= text.size(); begin += out.back().size() + 1) {
-    out.emplace_back(text.substr(begin, text.find(separator, begin) - begin));
-  }
-  return out;
-}
 
 std::int64_t whole(const std::string& text) {
   std::int64_t value = 0;

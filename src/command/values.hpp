@@ -10,9 +10,6 @@
 /// name.
 namespace spiraltorch::command {
 
-/// The parts between separators, including empty ones.
-[[nodiscard]] std::vector<std::string> split_at(std::string_view text, char separator);
-
 /// Parses an integer, such as "1000", "-5" or "1_000".
 [[nodiscard]] std::int64_t whole(const std::string& text);
 /// Parses an integer, or returns nullopt for "auto".

@@ -15,4 +15,14 @@ inline std::string_view take_until(std::string_view& rest, std::string_view sepa
   return part;
 }
 
+/// Splits a text at a separator, which must not be empty. Empty parts are included.
+[[nodiscard]] inline std::vector<std::string_view> split(std::string_view text,
+                                                         std::string_view at) {
+  std::vector<std::string_view> out;
+  for (std::size_t begin = 0; begin <= text.size(); begin += out.back().size() + at.size()) {
+    out.push_back(text.substr(begin, text.find(at, begin) - begin));
+  }
+  return out;
+}
+
 }  // namespace spiraltorch::io
