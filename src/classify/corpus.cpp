@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/checksum.hpp"
+#include "hierarchy/sort_distinct.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 
@@ -155,8 +156,7 @@ std::vector<Lot> Corpus::learnt_lots(double share) const {
     });
   }
   std::erase_if(out, [share](Lot lot) { return !is_within(lot, share); });
-  std::sort(out.begin(), out.end());
-  out.erase(std::unique(out.begin(), out.end()), out.end());
+  sort_distinct(out);
   return out;
 }
 

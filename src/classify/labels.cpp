@@ -11,6 +11,7 @@
 #include "classify/words.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
+#include "hierarchy/sort_distinct.hpp"
 #include "io/graph/paths_dialect.hpp"
 #include "io/number.hpp"
 #include "io/spellings.hpp"
@@ -506,8 +507,7 @@ std::vector<Node> LabelReader::nodes_of(std::span<const std::string_view> cells,
       all.push_back(node_of(std::vector<std::string_view>(levels.begin(), levels.end()), row));
     }
   }
-  std::ranges::sort(all);
-  all.erase(std::unique(all.begin(), all.end()), all.end());
+  sort_distinct(all);
   std::unordered_set<Node> above{kTop};
   for (Node node : all) {
     while (above.insert(node = tree_.parents[node]).second) continue;

@@ -6,6 +6,7 @@
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
+#include "hierarchy/sort_distinct.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/near_names.hpp"
@@ -105,8 +106,7 @@ NodeIds follow_path(const Hierarchy& h, List<std::string_view> parts, std::size_
   for (std::size_t i = 0; i < reached.size(); ++i) {
     check_interrupt();
     NodeIds& nodes = reached[i];
-    std::ranges::sort(nodes);
-    nodes.erase(std::unique(nodes.begin(), nodes.end()), nodes.end());
+    sort_distinct(nodes);
     for (std::size_t j = i; j < std::min(i + most, parts.size()) && !nodes.empty(); ++j) {
       if (i == 0 && j + 1 == parts.size()) break;  // a path has at least two steps
       const auto step = io::trimmed({parts[i].data(), parts[j].data() + parts[j].size()});

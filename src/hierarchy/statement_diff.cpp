@@ -9,6 +9,7 @@
 #include "base/strings.hpp"
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/node_lookup.hpp"
+#include "hierarchy/sort_distinct.hpp"
 #include "hierarchy/statements.hpp"
 #include "hierarchy/write/notes.hpp"
 #include "io/graph/rdf_words.hpp"
@@ -243,8 +244,7 @@ void compare_schemes(HierarchyDiff& diff) {
     }
   }
   for (auto& [scheme, names] : diff.edited_schemes) {
-    std::ranges::sort(names);
-    names.erase(std::unique(names.begin(), names.end()), names.end());
+    sort_distinct(names);
   }
 }
 

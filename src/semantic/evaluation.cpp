@@ -3,6 +3,7 @@
 #include <array>
 #include <numeric>
 
+#include "hierarchy/sort_distinct.hpp"
 #include "semantic/index_state.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -138,8 +139,7 @@ RankingScores SemanticIndex::evaluate_match(const SemanticIndex& other, const No
     pairs.emplace_back(state_->name_of(hierarchy().index(from)),
                        other.state_->name_of(other.hierarchy().index(to)));
   }
-  std::ranges::sort(pairs);
-  pairs.erase(std::unique(pairs.begin(), pairs.end()), pairs.end());
+  sort_distinct(pairs);
   require(pairs.size() >= 2, Errc::invalid_value, "evaluate_match",
           "at least 2 confirmed pairs are needed to hold some out");
   WordStream random(seed, 0, PhiloxDomain::split);

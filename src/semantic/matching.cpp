@@ -8,6 +8,7 @@
 #include <unordered_map>
 
 #include "base/long_call.hpp"
+#include "hierarchy/sort_distinct.hpp"
 #include "semantic/candidates.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/ops/matrix.hpp"
@@ -351,8 +352,7 @@ class MatchModel {
   // Sorts the nodes, and removes duplicates and the nameless root.
   [[nodiscard]] static std::vector<std::int32_t> distinct(std::vector<std::int32_t> nodes) {
     std::erase(nodes, 0);
-    std::ranges::sort(nodes);
-    nodes.erase(std::unique(nodes.begin(), nodes.end()), nodes.end());
+    sort_distinct(nodes);
     return nodes;
   }
 

@@ -13,6 +13,7 @@
 #include "embed/evaluate/evaluation.hpp"
 #include "embed/state.hpp"
 #include "embed/train/distributed_checks.hpp"
+#include "hierarchy/sort_distinct.hpp"
 #include "search/segmented_tree.hpp"
 #include "sharded/state.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -22,11 +23,6 @@ namespace {
 
 using State = ShardedEmbedding::State;
 using Ids = std::vector<std::int32_t>;
-
-void sort_distinct(Ids& ids) {
-  std::ranges::sort(ids);
-  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
-}
 
 // Gathers the points and names that each rank lists in its local `rows`, and returns them on every
 // rank. Entries of −1 are skipped.

@@ -7,6 +7,7 @@
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
+#include "hierarchy/sort_distinct.hpp"
 #include "hierarchy/statements.hpp"
 #include "io/mojibake.hpp"
 #include "io/spellings.hpp"
@@ -217,8 +218,7 @@ void warn_of_missing_rows(HierarchyBuilder& builder, const TableLayout& layout) 
     missing.push_back(builder.names()[e.parent]);
   }
   if (missing.empty() || !has_inner_rows) return;
-  std::ranges::sort(missing);
-  missing.erase(std::unique(missing.begin(), missing.end()), missing.end());
+  sort_distinct(missing);
   builder.add_warning(layout.has_children ? "children" : "parents",
                       " without a row were added as nodes: ", shown_names(missing),
                       ". Add their rows, or correct those of ", shown_names(referring));
