@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/shown.hpp"
+#include "io/number.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
@@ -25,17 +26,14 @@ bool ends_word(int c) {
 
 // Returns whether a word is a number that is too short to overflow a double.
 bool is_plain_number(std::string_view word) {
-  const auto are_digits = [](std::string_view part) {
-    return !part.empty() && std::ranges::all_of(part, [](char c) { return c >= '0' && c <= '9'; });
-  };
   if (word.starts_with('-')) word.remove_prefix(1);
   const std::size_t e = word.size() - 4;  // the position of an exponent in the usual style: e-07
   if (word.size() > 4 && word[e] == 'e' && (word[e + 1] == '-' || word[e + 1] == '+') &&
-      are_digits(word.substr(e + 2)))
+      is_digits(word.substr(e + 2)))
     word.remove_suffix(4);
   const std::size_t point = std::min(word.find('.'), word.size());
-  return point < 200 && are_digits(word.substr(0, point)) && (word[0] != '0' || point == 1) &&
-         (point == word.size() || are_digits(word.substr(point + 1)));
+  return point < 200 && is_digits(word.substr(0, point)) && (word[0] != '0' || point == 1) &&
+         (point == word.size() || is_digits(word.substr(point + 1)));
 }
 
 // Removes an escape such as \u00e9 from the beginning of `raw`, and returns its code unit, or -1 if

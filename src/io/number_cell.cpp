@@ -118,7 +118,7 @@ bool may_have_thousands(std::string_view text) noexcept {
 std::optional<std::string_view> plain_integer(std::string_view text) noexcept {
   if (text.ends_with(".0") || text.ends_with(",0")) text.remove_suffix(2);
   const std::string_view digits = text.substr(text.starts_with('-') ? 1 : 0);
-  if (digits.empty() || !std::all_of(digits.begin(), digits.end(), io::is_digit)) return {};
+  if (!io::is_digits(digits)) return {};
   if (digits.size() > 1 && digits[0] == '0') return {};
   return text;
 }
