@@ -8,6 +8,7 @@
 #include "base/shown.hpp"
 #include "io/lines.hpp"
 #include "io/number.hpp"
+#include "io/split.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 
@@ -115,8 +116,7 @@ class LineTable final : public Table {
     Json labels = Json::array();
     text_.clear();
     for (std::string_view rest = lines_.line(); !rest.empty();) {
-      const std::string_view word = rest.substr(0, rest.find_first_of(" \t"));
-      rest.remove_prefix(std::min(rest.size(), word.size() + 1));
+      const std::string_view word = take_until(rest, " \t");
       if (word.starts_with(kLabelPrefix)) {
         labels.push_back(word.substr(kLabelPrefix.size()));
         if (!has_warned_) warn_of_joined_text(word);
@@ -228,8 +228,7 @@ void FlatTable::split_aligned(std::string_view record) {
     if (record.empty()) return;
     const bool quoted = record[0] == '"';
     if (quoted) record.remove_prefix(1);
-    cells_.push_back({record.substr(0, record.find_first_of(quoted ? "\"" : " \t"))});
-    record.remove_prefix(std::min(cells_.back().text.size() + 1, record.size()));
+    cells_.push_back({take_until(record, quoted ? "\"" : " \t")});
   }
 }
 
