@@ -13,6 +13,7 @@
 #include "io/flat_table.hpp"
 #include "io/formats.hpp"
 #include "io/number.hpp"
+#include "io/split.hpp"
 #include "io/table_head.hpp"
 #include "io/unpack.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -155,15 +156,11 @@ std::unique_ptr<io::Table> opened(const char* op, const std::string& path,
 
 constexpr std::string_view kUnnamedColumn = "column_";
 
-bool is_position(std::string_view name) {
-  return !name.empty() && name.find_first_not_of("0123456789") == std::string_view::npos;
-}
-
 // Replaces positions by the names that a table without a header gives its columns.
 PathColumns with_unnamed_columns(PathColumns columns) {
   if (columns.header) return columns;
   const auto rename = [](std::string& name) {
-    if (is_position(name)) name.insert(0, kUnnamedColumn);
+    if (io::is_digits(name)) name.insert(0, kUnnamedColumn);
   };
   for (ColumnList* list : {&columns.text, &columns.label, &columns.features}) {
     std::ranges::for_each(*list, rename);
@@ -176,7 +173,7 @@ PathColumns with_unnamed_columns(PathColumns columns) {
 void check_not_position(const char* op, const ColumnList& header, const ColumnList& wanted) {
   for (const std::string& name : wanted) {
     const bool is_unnamed = name.starts_with(kUnnamedColumn);
-    if (!is_position(name.substr(is_unnamed ? kUnnamedColumn.size() : 0))) continue;
+    if (!io::is_digits(name.substr(is_unnamed ? kUnnamedColumn.size() : 0))) continue;
     if (io::find_title(header, name)) continue;
     fail(Errc::invalid_value, op,
          text("got the column '", name, "', expected one of ", shown_names(header),
@@ -358,9 +355,8 @@ void TableReader::add_features(std::size_t place, std::vector<float>& out) const
   if (rest.starts_with('[') && rest.ends_with(']')) {
     rest = rest.substr(1, rest.size() - 2);
     while (!rest.empty()) {
-      const std::string_view one = rest.substr(0, rest.find_first_of(", \t\r\n"));
+      const std::string_view one = io::take_until(rest, ", \t\r\n");
       if (!one.empty()) out.push_back(static_cast<float>(number(one, place)));
-      rest.remove_prefix(std::min(rest.size(), one.size() + 1));
     }
   } else {
     out.push_back(static_cast<float>(number(rest, place)));

@@ -6,6 +6,7 @@
 #include "base/strings.hpp"
 #include "command/output.hpp"
 #include "command/parser.hpp"
+#include "io/split.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
 
@@ -23,9 +24,7 @@ std::string wrapped(std::string_view words, std::size_t width, std::size_t inden
   std::string out;
   bool begins = true;
   while (!words.empty()) {
-    const std::size_t end = std::min(words.find(' '), words.size());
-    const std::string_view word = words.substr(0, end);
-    words.remove_prefix(std::min(end + 1, words.size()));
+    const std::string_view word = io::take_until(words, " ");
     if (!begins && at + 1 + column_width(word) > width) {
       out += '\n' + std::string(indent, ' ');
       at = indent;
@@ -111,8 +110,8 @@ std::string commands(const CLI::App& program, std::size_t width) {
   std::string out = "\ncommands:";
   for (const auto& [heading, names] : kCommandGroups) {
     out += text("\n  ", heading, '\n');
-    for (const std::string& name : split_at(names, ' ')) {
-      out += row(name, program.get_subcommand(name)->get_description(), 4, width);
+    for (const std::string_view name : io::split(names, " ")) {
+      out += row(name, program.get_subcommand(std::string(name))->get_description(), 4, width);
     }
   }
   return out;
@@ -120,8 +119,9 @@ std::string commands(const CLI::App& program, std::size_t width) {
 
 std::string examples(const CLI::App& command) {
   std::string out;
-  for (const std::string& line : split_at(command.get_footer(), '\n')) {
-    if (!line.empty()) out += "   spiraltorch " + line + '\n';
+  const std::string footer = command.get_footer();
+  for (const std::string_view line : io::split(footer, "\n")) {
+    if (!line.empty()) out += text("   spiraltorch ", line, '\n');
   }
   return out.empty() ? out : "\nexamples:\n" + out;
 }

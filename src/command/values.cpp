@@ -7,6 +7,8 @@
 
 #include "base/strings.hpp"
 #include "command/outcome.hpp"
+#include "io/number.hpp"
+#include "io/split.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::command {
@@ -21,8 +23,8 @@ std::string plain(std::string_view number) {
   if (number.size() > 1 && number[0] == '+' && number[1] != '-') number.remove_prefix(1);
   std::string out;
   for (std::size_t i = 0; i < number.size(); ++i) {
-    const bool between = i > 0 && i + 1 < number.size() && is_digit(number[i - 1]);
-    if (number[i] != '_' || !between || !is_digit(number[i + 1])) out += number[i];
+    const bool between = i > 0 && i + 1 < number.size() && io::is_digit(number[i - 1]);
+    if (number[i] != '_' || !between || !io::is_digit(number[i + 1])) out += number[i];
   }
   return out;
 }
@@ -38,21 +40,13 @@ std::errc parse(const std::string& given, T& value) {
 // Splits at commas and trims the parts. Empty parts are not allowed.
 std::vector<std::string> parts(const std::string& text, std::string_view expected) {
   std::vector<std::string> out;
-  for (const std::string& part : split_at(text, ',')) {
+  for (const std::string_view part : io::split(text, ",")) {
     if (out.emplace_back(strip(part)).empty()) refuse(text, expected);
   }
   return out;
 }
 
 }  // namespace
-
-std::vector<std::string> split_at(std::string_view text, char separator) {
-  std::vector<std::string> out;
-  for (std::size_t begin = 0; begin <= text.size(); begin += out.back().size() + 1) {
-    out.emplace_back(text.substr(begin, text.find(separator, begin) - begin));
-  }
-  return out;
-}
 
 std::int64_t whole(const std::string& text) {
   std::int64_t value = 0;
@@ -112,12 +106,9 @@ std::vector<Column> columns(const std::string& text) {
       "child,parent or child,parent,weight or one column per level, by name or number";
   std::vector<Column> out;
   for (const std::string& column : parts(text, kExpected)) {
-    std::int64_t number = 0;
-    const auto [stop, error] =
-        std::from_chars(column.data(), column.data() + column.size(), number);
-    const bool digits = error == std::errc() && stop == column.data() + column.size();
-    if (digits && number < 0) refuse(text, kExpected);
-    out.push_back(digits ? Column(number) : Column(column));
+    const auto number = io::integer_of<std::int64_t>(column);
+    if (number && *number < 0) refuse(text, kExpected);
+    out.push_back(number ? Column(*number) : Column(column));
   }
   return out;
 }
