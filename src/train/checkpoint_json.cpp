@@ -83,6 +83,9 @@ struct CheckpointFields {
   static void each(T& s, const Visit& visit) {
     visit("factor", s.limit.factor);
     visit("was_long", s.limit.was_long);
+    visit("short_steps", s.limit.short_steps);
+    visit("patience", s.limit.patience);
+    visit("was_doubled", s.limit.was_doubled);
     visit("parameters", s.parameters);
   }
 };
@@ -142,9 +145,11 @@ CheckpointFacts facts_of(const Json& j) {
   if (const Json* counts = j.find("optimizer_parameter_steps")) {
     counts->get_to(f.optimizer_parameter_steps);
   }
-  if (const Json* limit = j.find("rate_limit")) FactReader::read(*limit, f.rate_limit);
-  if (f.rate_limit && !(f.rate_limit->limit.factor.value_or(1.0) > 0)) {
-    throw JsonError("a limit of the learning rate that is not positive");
+  if (const Json* stored = j.find("rate_limit")) FactReader::read(*stored, f.rate_limit);
+  const RateLimit limit = f.rate_limit ? f.rate_limit->limit : RateLimit{};
+  if (!(limit.factor.value_or(1.0) > 0) || limit.short_steps < 0 ||
+      limit.short_steps >= limit.patience) {
+    throw JsonError("a limit of the learning rate that no training gives");
   }
   f.has_roundtable = j.value<bool>("roundtable", f.position.sums.energy.has_value());
   FactReader::read(j.at("optimizer_step"), f.optimizer_step);

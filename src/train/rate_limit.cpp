@@ -8,6 +8,11 @@ namespace {
 // At this ratio, a step along one direction of a quadratic loss ends at its minimum.
 constexpr double kLongRatio = kUnstableRatio / 2;
 
+// Steps below this ratio suggest that the data which needed a lower rate have passed. They do not
+// prove it, so each doubling that has to be undone multiplies the wait for the next one.
+constexpr double kShortRatio = 0.1;
+constexpr std::int64_t kPatienceGrowth = 4, kMostPatience = std::int64_t{1} << 40;
+
 // The squares of a smaller loss may have been rounded to 0 in float32, so its ratio proves nothing.
 constexpr double kLeastReliableLoss = 1e-30;
 
@@ -23,8 +28,17 @@ double RateLimit::fraction_of(double scheduled_factor) const noexcept {
 
 double RateLimit::record(const ScheduledStep& step) noexcept {
   const bool is_reliable = step.loss > kLeastReliableLoss;
-  const double ratio = is_reliable ? fraction_of(step.factor) * step.decrease / step.loss : 0.0;
+  const double fraction = fraction_of(step.factor);
+  const double ratio = is_reliable ? fraction * step.decrease / step.loss : 0.0;
   was_long = ratio > kLongRatio;
+
+  // A run of short steps undoes one halving.
+  short_steps = is_reliable && fraction < 1.0 && ratio < kShortRatio ? short_steps + 1 : 0;
+  if (factor && short_steps >= patience) {
+    *factor *= 2;
+    short_steps = 0;
+    was_doubled = true;
+  }
   return ratio;
 }
 
@@ -35,7 +49,11 @@ double RateLimit::admit(const ScheduledStep& step) noexcept {
   if (!(ratio > kUnstableRatio)) return fraction;
 
   // Two long steps in a row show that no single outlier is the cause.
-  if (follows_long_step) factor = step.factor * fraction / 2;
+  if (follows_long_step) {
+    factor = step.factor * fraction / 2;
+    if (was_doubled) patience = std::min(patience, kMostPatience) * kPatienceGrowth;
+    was_doubled = false;
+  }
   return fraction * kLongRatio / ratio;
 }
 

@@ -2,6 +2,7 @@
 // error. src/train/README.md has its formula.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
@@ -28,11 +29,15 @@ struct ScheduledStep {
 struct RateLimit {
   /// The highest learning rate, as a multiple of the default one. Unset until a rate is halved.
   std::optional<double> factor{};
-  bool was_long = false;  ///< whether the last step had more than half the unstable ratio
+  bool was_long = false;         ///< whether the last step had more than half the unstable ratio
+  std::int64_t short_steps = 0;  ///< limited steps in a row that were far from unstable
+  std::int64_t patience = 16;    ///< the number of such steps after which the rate is doubled
+  bool was_doubled = false;      ///< whether the last change of `factor` raised it
 
   /// Returns the fraction of a scheduled rate that the limit allows.
   [[nodiscard]] double fraction_of(double scheduled_factor) const noexcept;
-  /// Records whether a step at the allowed rate is long. Returns its ratio rate·|g|²/f.
+  /// Records a step at the allowed rate, and may double the rate of later ones. Returns the step's
+  /// ratio rate·|g|²/f.
   double record(const ScheduledStep& step) noexcept;
   /// Records a step, and may halve the rate. Returns the fraction of the step that is to be taken.
   double admit(const ScheduledStep& step) noexcept;

@@ -177,6 +177,10 @@ bool Step::takes_several(const Batch& first, const Gathered* metrics) const {
 void Step::by_fused_kernel(const DenseSteps& steps, std::span<const Batch> batches) {
   const double scheduled = update_.scheduled_factor();
   const double fraction = limit_ ? limit_->fraction_of(scheduled) : 1.0;
+  if (limit_ && fraction < 1.0) {  // the rate may double after these steps
+    const auto remaining = static_cast<std::size_t>(limit_->patience - limit_->short_steps);
+    batches = batches.first(std::min(remaining, batches.size()));
+  }
   const DenseSteps::Limits limits{.clip_norm = options_.clip_norm,
                                   .rate_fraction = fraction,
                                   .most_ratio = limit_ ? kUnstableRatio : 0.0};

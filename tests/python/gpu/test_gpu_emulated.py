@@ -119,8 +119,9 @@ def limited(device, at_once):
     trainer.set_batches_at_once(at_once)
     batch = (st.Tensor.randn(5, 3, seed=1) * 5 + 15, st.Tensor.randn(5, 2, seed=2))
     stats = trainer.train_epoch(model, st.nn.MeanSquaredError(), [batch] * 12)
-    return [stats.learning_rate, *model.parameters()[0].data()]
-print(json.dumps([limited(device, 4), limited(device, 1), limited("cpu", 1)]))
+    later = trainer.train_epoch(model, st.nn.MeanSquaredError(), [(batch[0] / 20, batch[1])] * 22)
+    return [stats.learning_rate, later.learning_rate, *model.parameters()[0].data()]
+print(json.dumps([limited(device, 5), limited(device, 1), limited("cpu", 1)]))
 """
     compiled = tmp_path / "compiled"
     several, single, cpu = run(
@@ -128,7 +129,7 @@ print(json.dumps([limited(device, 4), limited(device, 1), limited("cpu", 1)]))
     )
     assert "dense_steps" in compiled.read_text(encoding="utf-8").split()
     assert several == single == pytest.approx(cpu, abs=1e-4)
-    assert cpu[0] < 0.01
+    assert cpu[0] < 0.01 and cpu[1] == 2 * cpu[0]
 
 
 def test_the_time_left_counts_all_batches_of_a_launch(cuda):

@@ -33,6 +33,7 @@ def values(model):
 def reference(w, data, rates=0.05, factors=None, row_weights=None, has_rule=True):
     """The rule in float64. `row_weights` gives the factor of each row's squared error."""
     limit, was_long = np.inf, False
+    short_steps, patience, was_doubled = 0, 16, False
     for (x, y, *given), factor in zip(data, factors or [1] * len(data), strict=True):
         inputs = np.hstack([x, np.ones_like(y)]).astype(float)
         errors = inputs @ w - y
@@ -43,7 +44,11 @@ def reference(w, data, rates=0.05, factors=None, row_weights=None, has_rule=True
         ratio = (step * gradient).sum() / loss if has_rule else 0
         if ratio > 4 and was_long:
             limit = min(factor, limit) / 2
+            patience, was_doubled = patience * (4 if was_doubled else 1), False
         was_long = ratio > 2
+        short_steps = short_steps + 1 if limit < factor and ratio < 0.1 else 0
+        if short_steps == patience:
+            limit, short_steps, was_doubled = 2 * limit, 0, True
         w = w - (step * 2 / ratio if ratio > 4 else step)
     return w
 
@@ -97,6 +102,37 @@ def test_the_gradient_is_measured_before_it_saturates():
     model, trainer = start()
     expected = reference(values(model), data)
     trainer.train_epoch(model, MSE, data)
+    check(model, expected)
+
+
+def stream(*scales):
+    """Returns a batch for each scale of the inputs. The targets are noise."""
+    random = np.random.default_rng(1)
+    shapes = (64, X.shape[1]), (64, 1)
+    pairs = [[random.normal(size=shape).astype("f4") for shape in shapes] for _ in scales]
+    return [(scale * x, y) for scale, (x, y) in zip(scales, pairs, strict=True)]
+
+
+BURST, CALM = [30] * 3, [0.3] * 16
+
+
+@pytest.mark.parametrize("tapes", [0, 2])
+def test_the_rate_returns_after_a_burst_of_large_inputs(tapes):
+    model, trainer = start(tapes=tapes)
+    rate = 0.05 if tapes else 0.01
+    data = stream(*BURST, *CALM * 3)
+    expected = reference(values(model), data, rate)
+    assert trainer.train_epoch(model, MSE, data[:4]).learning_rate < rate
+    assert trainer.train_epoch(model, MSE, data[4:]).learning_rate == rate
+    check(model, expected)
+
+
+def test_the_rate_returns_later_if_it_had_to_be_halved_again():
+    model, trainer = start()
+    data = stream(*BURST, *CALM, 0.3, *BURST, *CALM * 3, *CALM * 2)
+    expected = reference(values(model), data)
+    waiting, later = (trainer.train_epoch(model, MSE, part) for part in (data[:-32], data[-32:]))
+    assert later.learning_rate == 2 * waiting.learning_rate < 0.05
     check(model, expected)
 
 
@@ -178,6 +214,18 @@ def test_a_checkpoint_has_the_limit(steps, tmp_path):
     assert values(resumed).tolist() == values(model).tolist()
 
 
+@pytest.mark.parametrize("steps", [10, 20, 30])
+def test_a_checkpoint_has_the_wait_for_a_higher_rate(steps, tmp_path):
+    (model, trainer), (resumed, other) = start(), start()
+    data = stream(*BURST, *CALM, 0.3, *BURST, *CALM * 2)
+    trainer.train_epoch(model, MSE, data[:steps])
+    trainer.checkpoint(tmp_path / "run")
+    other.resume(tmp_path / "run", resumed)
+    trainer.train_epoch(model, MSE, data[steps:])
+    other.train_epoch(resumed, MSE, data[steps:])
+    assert values(resumed).tolist() == values(model).tolist()
+
+
 def test_a_checkpoint_of_an_earlier_release_continues_without_the_rule(tmp_path):
     model, trainer = start()
     trainer.checkpoint(tmp_path / "run", model)
@@ -192,9 +240,10 @@ def test_a_checkpoint_of_an_earlier_release_continues_without_the_rule(tmp_path)
     check(model, expected)
 
 
-def test_a_damaged_limit_is_refused(tmp_path):
+@pytest.mark.parametrize("damage", [{"factor": 0}, {"patience": 0}, {"short_steps": -1}])
+def test_a_damaged_limit_is_refused(damage, tmp_path):
     model, trainer = start()
     trainer.checkpoint(tmp_path / "run", model)
-    change_facts(tmp_path / "run", lambda facts: facts["rate_limit"].update(factor=0))
+    change_facts(tmp_path / "run", lambda facts: facts["rate_limit"].update(damage))
     with pytest.raises(st.FormatError, match="limit of the learning rate"):
         trainer.resume(tmp_path / "run", model)
