@@ -13,6 +13,7 @@
 #include "hierarchy/read/layout_rules.hpp"
 #include "hierarchy/read/tree_names.hpp"
 #include "hierarchy/statements.hpp"
+#include "io/number.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -35,8 +36,34 @@ std::unique_ptr<io::Table> open_part(const TableFile& file, const io::TableOptio
 struct ExportMarks {
   io::Titles titles{};  // its titles, or else a first line that may be a header of unknown words
   std::size_t header_rows = 0;
-  io::Titles levels{};  // how it is read, if it has paths and no titles
+  io::Titles levels{};       // how it is read, if it has paths and no titles
+  std::string convention{};  // see `convention_of`
 };
+
+// Describes what a file's values show and its titles leave open: whether it repeats upper levels,
+// what separates its paths, or the depth of its roots. The result is empty if nothing is known.
+std::string convention_of(const io::TableHead& head, const TableLayout& layout) {
+  using Kind = TableLayout::Kind;
+  if (layout.kind == Kind::paths) return std::string(layout.dialect.separator);
+  if (layout.fill_down) return "blank";
+  if (layout.kind == Kind::levels) {
+    const auto top_of = [&](std::size_t row) { return head.value(row, layout.levels[0].id); };
+    for (std::size_t row = layout.skip + 1; row < head.rows(); ++row) {
+      if (top_of(row) == top_of(row - 1)) return "repeated";
+    }
+  }
+  if (layout.kind != Kind::depth || !layout.depth || layout.skip >= head.rows()) return {};
+
+  // A part that continues the tree of the one before may begin below its shallowest record.
+  const auto depth_of = [&](std::size_t row) {
+    return io::integer_of<std::int64_t>(head.value(row, *layout.depth));
+  };
+  const std::optional<std::int64_t> first = depth_of(layout.skip);
+  for (std::size_t row = layout.skip; row < head.rows(); ++row) {
+    if (depth_of(row) && depth_of(row) < first) return {};
+  }
+  return first ? text(*first) : "";
+}
 
 ExportMarks marks_of(const TableFile& file, const io::TableOptions& table,
                      const ReadOptions& options) {
@@ -53,12 +80,17 @@ ExportMarks marks_of(const TableFile& file, const io::TableOptions& table,
     marks.emplace_back(head.format());
     return marks;
   };
-  if (!header.titles.empty()) return {with_format(header.titles), header.skip};
   ExportMarks out;
-  if (options.header != false && resembles_header(head)) out = {with_format(head.values(0)), 1};
-  if (layout && !layout->levels.empty() && layout->skip == 0) {
+  if (!header.titles.empty()) {
+    out = {with_format(header.titles), header.skip};
+  } else if (options.header != false && resembles_header(head)) {
+    out = {with_format(head.values(0)), 1};
+  }
+  if (!layout) return out;
+  if (header.titles.empty() && !layout->levels.empty() && layout->skip == 0) {
     out.levels = with_format({layout->text(), text(head.columns())});
   }
+  out.convention = convention_of(head, *layout);
   return out;
 }
 
@@ -126,16 +158,25 @@ std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
     ++uses[marks.emplace_back(marks_of(*file, table, options)).titles];
   }
 
-  // Files belong together by the titles that they share, or else by being read alike.
+  // Files belong together by the titles that they share, or else by being read alike. A file with
+  // another convention than the export before it begins a new one.
   std::vector<Export> out;
-  std::map<io::Titles, std::size_t> numbers;
+  std::vector<std::string> conventions;      // by export
+  std::map<io::Titles, std::size_t> latest;  // the number of the last export with these marks
   for (std::size_t i = 0; i < files.size(); ++i) {
     const bool shares_titles = !marks[i].titles.empty() && uses[marks[i].titles] > 1;
     const io::Titles& key = shares_titles ? marks[i].titles : marks[i].levels;
-    const std::size_t number =
-        key.empty() ? out.size() : numbers.try_emplace(key, out.size()).first->second;
-    if (number == out.size()) out.emplace_back();
-    out[number].push_back({files[i], shares_titles ? marks[i].header_rows : 0});
+    const std::string& own = marks[i].convention;
+    const auto fits = [&](const std::string& other) {
+      return own.empty() || other.empty() || own == other;
+    };
+    if (key.empty() || !latest.contains(key) || !fits(conventions[latest[key]])) {
+      latest[key] = out.size();
+      out.emplace_back();
+      conventions.emplace_back();
+    }
+    if (!own.empty()) conventions[latest[key]] = own;
+    out[latest[key]].push_back({files[i], shares_titles ? marks[i].header_rows : 0});
   }
   return out;
 }

@@ -86,6 +86,55 @@ def test_a_root_stays_apart_from_a_namesake_in_its_own_part(tmp_path: Path) -> N
     assert leaf_paths(read(tmp_path, [LEVELS + part for part in parts])) == expected
 
 
+HOME = {"Home>Kitchen>Pans", "Home>Kitchen>Pots", "Home>Bath"}
+GARDEN = {"Garden>Tools>Rakes", "Garden>Plants"}
+
+
+@pytest.mark.filterwarnings("ignore:.*share no node")
+@pytest.mark.parametrize("order", [1, -1])
+@pytest.mark.parametrize(
+    ("header", "home", "garden"),
+    [
+        (LEVELS, "Home,Kitchen,Pans|,,Pots|,Bath,", "Garden,Tools,Rakes|Garden,Plants,"),
+        (
+            "level,name\n",
+            "0,Home|1,Kitchen|2,Pans|2,Pots|1,Bath",
+            "1,Garden|2,Tools|3,Rakes|2,Plants",
+        ),
+        (
+            "path,count\n",
+            "Home > Kitchen > Pans,1|Home > Kitchen > Pots,2|Home > Bath,2",
+            "Garden/Tools,1|Garden/Tools/Rakes,2|Garden/Plants,2",
+        ),
+    ],
+    ids=["blank levels", "first depth", "separator"],
+)
+def test_each_file_keeps_its_convention(
+    tmp_path: Path, header: str, home: str, garden: str, order: int
+) -> None:
+    parts = [header + rows.replace("|", "\n") for rows in (home, garden)][::order]
+    assert leaf_paths(read(tmp_path, parts)) == HOME | GARDEN
+
+
+@pytest.mark.parametrize(
+    ("header", "first", "second"),
+    [
+        (LEVELS, "Home,Bath,|,Kitchen,Pans", ",,Pots|Garden,Tools,Rakes|,Plants,"),
+        (
+            "level,name\n",
+            "0,Home|1,Bath|1,Kitchen|2,Pans",
+            "2,Pots|0,Garden|1,Tools|2,Rakes|1,Plants",
+        ),
+    ],
+    ids=["blank levels", "depths"],
+)
+def test_a_part_may_continue_the_branch_of_the_one_before(
+    tmp_path: Path, header: str, first: str, second: str
+) -> None:
+    parts = [header + rows.replace("|", "\n") for rows in (first, second)]
+    assert leaf_paths(read(tmp_path, parts)) == HOME | GARDEN
+
+
 def test_row_numbers_count_in_their_own_file(tmp_path: Path) -> None:
     parts = ["name,row\nanimal,-1\ndog,0\n", "name,row\nplant,-1\noak,0\n"]
     with pytest.warns(RuntimeWarning, match="share no node"):
