@@ -37,7 +37,9 @@ void add_signature(io::Table& table, const ReadOptions& options, Signatures& out
     }
   } else {
     const io::TableHead head("read", "", Errc::invalid_value, table);
-    const io::Titles titles = read::detect_header(head, options).titles;
+    ReadOptions detecting = options;  // `--no-header` would hide the titles of a later file
+    if (detecting.header == false) detecting.header.reset();
+    const io::Titles titles = read::detect_header(head, detecting).titles;
     const Json columns = titles.empty() ? Json(head.columns()) : Json(titles);
     out.insert(text(head.format(), ' ', columns.dump({.repair = true})));
   }

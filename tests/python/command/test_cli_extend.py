@@ -78,6 +78,20 @@ def test_given_columns_replace_the_whole_former_choice() -> None:
     assert extend("staff.csv", "--columns", "name,manager").parents("Cy") == ["Ann"]
 
 
+def test_no_header_is_not_reused_for_a_file_with_titles() -> None:
+    Path("a.csv").write_text("home,shop\ngarden,shop\npans,home\n")
+    embed("a.csv", "--no-header")
+    Path("rows.csv").write_text("child,parent\nrakes,garden\n")
+    nodes = extend("rows.csv", "--add").nodes
+    assert sorted(nodes) == ["garden", "home", "pans", "rakes", "shop"]
+
+
+def test_no_header_is_reused_for_a_first_line_that_resembles_titles() -> None:
+    Path("a.csv").write_text("child,parent\nsibling,parent\nparent,family\n")
+    embed("a.csv", "--no-header")
+    assert extend("a.csv").parents("child") == ["parent"]
+
+
 def test_the_encoding_is_reused_unless_the_file_has_become_unicode() -> None:
     rows = "child,parent\nSägen,Werkzeug\nFeilen,Werkzeug\n"
     Path("a.csv").write_text(rows, encoding="cp1252")
