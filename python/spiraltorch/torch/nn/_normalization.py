@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
 from typing import Any
 
 import torch
@@ -162,6 +163,8 @@ class _BatchNorm(Layer):
     def momentum(self, value: float | None) -> None:
         if value is not None and value < 0:
             checked_fraction(self._name, "momentum", value)
+        if not hasattr(self, "settings"):  # a subclass may set it before it calls `__init__`
+            self.__dict__["settings"] = SimpleNamespace()
         self.settings.momentum = value
 
     def __setstate__(self, state: dict[str, Any]) -> None:
