@@ -85,7 +85,7 @@ struct CheckpointFields {
     visit("was_long", s.limit.was_long);
     visit("short_steps", s.limit.short_steps);
     visit("patience", s.limit.patience);
-    visit("was_doubled", s.limit.was_doubled);
+    visit("trial_steps", s.limit.trial_steps);
     visit("parameters", s.parameters);
   }
 };

@@ -11,7 +11,9 @@ constexpr double kLongRatio = kUnstableRatio / 2;
 // Steps below this ratio suggest that the data which needed a lower rate have passed. They do not
 // prove it, so each doubling that has to be undone multiplies the wait for the next one.
 constexpr double kShortRatio = 0.1;
-constexpr std::int64_t kPatienceGrowth = 4, kMostPatience = std::int64_t{1} << 40;
+
+// Returns four times a wait, without overflow.
+std::int64_t longer_than(std::int64_t steps) { return 4 * std::min(steps, std::int64_t{1} << 40); }
 
 // The squares of a smaller loss may have been rounded to 0 in float32, so its ratio proves nothing.
 constexpr double kLeastReliableLoss = 1e-30;
@@ -26,18 +28,27 @@ double RateLimit::fraction_of(double scheduled_factor) const noexcept {
   return factor && *factor < scheduled_factor ? *factor / scheduled_factor : 1.0;
 }
 
+// The end of a trial shortens the wait.
+std::int64_t RateLimit::steps_until_doubling() const noexcept {
+  const std::int64_t remaining = patience - short_steps;
+  return trial_steps > 0 ? std::min(remaining, trial_steps) : remaining;
+}
+
 double RateLimit::record(const ScheduledStep& step) noexcept {
   const bool is_reliable = step.loss > kLeastReliableLoss;
   const double fraction = fraction_of(step.factor);
   const double ratio = is_reliable ? fraction * step.decrease / step.loss : 0.0;
   was_long = ratio > kLongRatio;
 
+  // A doubling has succeeded if no halving follows within its trial.
+  if (trial_steps > 0 && --trial_steps == 0) patience = kLeastPatience;
+
   // A run of short steps undoes one halving.
   short_steps = is_reliable && fraction < 1.0 && ratio < kShortRatio ? short_steps + 1 : 0;
   if (factor && short_steps >= patience) {
     *factor *= 2;
     short_steps = 0;
-    was_doubled = true;
+    trial_steps = longer_than(patience);
   }
   return ratio;
 }
@@ -51,8 +62,12 @@ double RateLimit::admit(const ScheduledStep& step) noexcept {
   // Two long steps in a row show that no single outlier is the cause.
   if (follows_long_step) {
     factor = step.factor * fraction / 2;
-    if (was_doubled) patience = std::min(patience, kMostPatience) * kPatienceGrowth;
-    was_doubled = false;
+
+    // The doubling is not the cause if the step would have been unstable without it.
+    if (trial_steps > 0 && ratio <= 2 * kUnstableRatio) {
+      patience = longer_than(patience);
+      trial_steps = 0;
+    }
   }
   return fraction * kLongRatio / ratio;
 }

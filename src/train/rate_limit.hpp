@@ -18,6 +18,9 @@ namespace spiraltorch::train {
 /// rate·|g|²/f above this value proves that the rate exceeds 2/L, where a step is unstable.
 inline constexpr double kUnstableRatio = 4;
 
+/// The number of short steps after which a halved rate is doubled, until a doubling fails.
+inline constexpr std::int64_t kLeastPatience = 16;
+
 /// What the rule needs to know of a step at the scheduled learning rates.
 struct ScheduledStep {
   double factor = 1.0;    ///< the scheduled rate as a multiple of the default one
@@ -31,11 +34,14 @@ struct RateLimit {
   std::optional<double> factor{};
   bool was_long = false;         ///< whether the last step had more than half the unstable ratio
   std::int64_t short_steps = 0;  ///< limited steps in a row that were far from unstable
-  std::int64_t patience = 16;    ///< the number of such steps after which the rate is doubled
-  bool was_doubled = false;      ///< whether the last change of `factor` raised it
+  std::int64_t patience =
+      kLeastPatience;            ///< the number of such steps after which the rate is doubled
+  std::int64_t trial_steps = 0;  ///< remaining steps in which a halving undoes the last doubling
 
   /// Returns the fraction of a scheduled rate that the limit allows.
   [[nodiscard]] double fraction_of(double scheduled_factor) const noexcept;
+  /// Returns the fewest steps after which the rate may be doubled.
+  [[nodiscard]] std::int64_t steps_until_doubling() const noexcept;
   /// Records a step at the allowed rate, and may double the rate of later ones. Returns the step's
   /// ratio rate·|g|²/f.
   double record(const ScheduledStep& step) noexcept;

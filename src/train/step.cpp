@@ -177,9 +177,9 @@ bool Step::takes_several(const Batch& first, const Gathered* metrics) const {
 void Step::by_fused_kernel(const DenseSteps& steps, std::span<const Batch> batches) {
   const double scheduled = update_.scheduled_factor();
   const double fraction = limit_ ? limit_->fraction_of(scheduled) : 1.0;
-  if (limit_ && fraction < 1.0) {  // the rate may double after these steps
-    const auto remaining = static_cast<std::size_t>(limit_->patience - limit_->short_steps);
-    batches = batches.first(std::min(remaining, batches.size()));
+  if (limit_ && fraction < 1.0) {
+    const std::int64_t remaining = limit_->steps_until_doubling();
+    batches = batches.first(std::min(static_cast<std::size_t>(remaining), batches.size()));
   }
   const DenseSteps::Limits limits{.clip_norm = options_.clip_norm,
                                   .rate_fraction = fraction,

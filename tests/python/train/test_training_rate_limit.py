@@ -33,7 +33,7 @@ def values(model):
 def reference(w, data, rates=0.05, factors=None, row_weights=None, has_rule=True):
     """The rule in float64. `row_weights` gives the factor of each row's squared error."""
     limit, was_long = np.inf, False
-    short_steps, patience, was_doubled = 0, 16, False
+    short_steps, patience, trial = 0, 16, 0
     for (x, y, *given), factor in zip(data, factors or [1] * len(data), strict=True):
         inputs = np.hstack([x, np.ones_like(y)]).astype(float)
         errors = inputs @ w - y
@@ -42,13 +42,15 @@ def reference(w, data, rates=0.05, factors=None, row_weights=None, has_rule=True
         loss, gradient = (weights * errors**2).sum(), 2 * inputs.T @ (weights * errors)
         step = min(factor, limit) * rates * gradient
         ratio = (step * gradient).sum() / loss if has_rule else 0
+        patience, trial = 16 if trial == 1 else patience, max(trial - 1, 0)
         if ratio > 4 and was_long:
             limit = min(factor, limit) / 2
-            patience, was_doubled = patience * (4 if was_doubled else 1), False
+            if trial and ratio <= 8:
+                patience, trial = 4 * patience, 0
         was_long = ratio > 2
         short_steps = short_steps + 1 if limit < factor and ratio < 0.1 else 0
-        if short_steps == patience:
-            limit, short_steps, was_doubled = 2 * limit, 0, True
+        if short_steps >= patience:
+            limit, short_steps, trial = 2 * limit, 0, 4 * patience
         w = w - (step * 2 / ratio if ratio > 4 else step)
     return w
 
@@ -127,13 +129,23 @@ def test_the_rate_returns_after_a_burst_of_large_inputs(tapes):
     check(model, expected)
 
 
-def test_the_rate_returns_later_if_it_had_to_be_halved_again():
+def test_the_wait_grows_if_the_higher_rate_is_unstable():
+    """The inputs have a large mean, along which only a low rate is stable."""
     model, trainer = start()
-    data = stream(*BURST, *CALM, 0.3, *BURST, *CALM * 3, *CALM * 2)
+    data = [(0.1 * x + 1.5, y) for x, y in stream(1)] * 400
     expected = reference(values(model), data)
-    waiting, later = (trainer.train_epoch(model, MSE, part) for part in (data[:-32], data[-32:]))
-    assert later.learning_rate == 2 * waiting.learning_rate < 0.05
-    check(model, expected)
+    rates = [trainer.train_epoch(model, MSE, [batch]).learning_rate for batch in data]
+    doublings = np.flatnonzero(np.diff(rates) > 0)
+    assert 0 < len(doublings) < 8 and np.diff(doublings).max() > 64
+    x, y = data[0]
+    errors = np.hstack([x, np.ones_like(y)]) @ expected - y
+    assert MSE(model(x), y).item() == pytest.approx((errors**2).mean(), rel=0.01)
+
+
+def test_recurring_bursts_do_not_lengthen_the_wait():
+    model, trainer = start()
+    for _ in range(4):
+        assert trainer.train_epoch(model, MSE, stream(*BURST, *CALM * 3)).learning_rate == 0.05
 
 
 def test_a_stable_step_still_saturates():
@@ -214,10 +226,10 @@ def test_a_checkpoint_has_the_limit(steps, tmp_path):
     assert values(resumed).tolist() == values(model).tolist()
 
 
-@pytest.mark.parametrize("steps", [10, 20, 30])
+@pytest.mark.parametrize("steps", [10, 30, 70])
 def test_a_checkpoint_has_the_wait_for_a_higher_rate(steps, tmp_path):
     (model, trainer), (resumed, other) = start(), start()
-    data = stream(*BURST, *CALM, 0.3, *BURST, *CALM * 2)
+    data = [(0.1 * x + 1.5, y) for x, y in stream(1)] * 150
     trainer.train_epoch(model, MSE, data[:steps])
     trainer.checkpoint(tmp_path / "run")
     other.resume(tmp_path / "run", resumed)
