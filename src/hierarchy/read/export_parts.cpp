@@ -11,9 +11,9 @@
 #include "hierarchy/read/header.hpp"
 #include "hierarchy/read/json_records.hpp"
 #include "hierarchy/read/layout_rules.hpp"
+#include "hierarchy/read/rows.hpp"
 #include "hierarchy/read/tree_names.hpp"
 #include "hierarchy/statements.hpp"
-#include "io/number.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -36,33 +36,21 @@ std::unique_ptr<io::Table> open_part(const TableFile& file, const io::TableOptio
 struct ExportMarks {
   io::Titles titles{};  // its titles, or else a first line that may be a header of unknown words
   std::size_t header_rows = 0;
-  io::Titles levels{};       // how it is read, if it has paths and no titles
-  std::string convention{};  // see `convention_of`
+  io::Titles levels{};  // how it is read, if it has paths and no titles
+  std::optional<std::size_t> root_depth{};
 };
 
-// Describes what a file's values show and its titles leave open: whether it repeats upper levels,
-// what separates its paths, or the depth of its roots. The result is empty if nothing is known.
-std::string convention_of(const io::TableHead& head, const TableLayout& layout) {
-  using Kind = TableLayout::Kind;
-  if (layout.kind == Kind::paths) return std::string(layout.dialect.separator);
-  if (layout.fill_down) return "blank";
-  if (layout.kind == Kind::levels) {
-    const auto top_of = [&](std::size_t row) { return head.value(row, layout.levels[0].id); };
-    for (std::size_t row = layout.skip + 1; row < head.rows(); ++row) {
-      if (top_of(row) == top_of(row - 1)) return "repeated";
-    }
+// Returns the depth of a table's roots, 0 or 1, if it has a column of depths and begins with a
+// root. A part that continues the branch of the one before has none.
+std::optional<std::size_t> root_depth_of(const io::TableHead& head, const TableLayout& layout) {
+  if (layout.kind != TableLayout::Kind::depth || !layout.depth || layout.skip >= head.rows()) {
+    return {};
   }
-  if (layout.kind != Kind::depth || !layout.depth || layout.skip >= head.rows()) return {};
-
-  // A part that continues the tree of the one before may begin below its shallowest record.
-  const auto depth_of = [&](std::size_t row) {
-    return io::integer_of<std::int64_t>(head.value(row, *layout.depth));
-  };
-  const std::optional<std::int64_t> first = depth_of(layout.skip);
+  const std::optional<std::size_t> first = depth_of(head.value(layout.skip, *layout.depth));
   for (std::size_t row = layout.skip; row < head.rows(); ++row) {
-    if (depth_of(row) && depth_of(row) < first) return {};
+    if (depth_of(head.value(row, *layout.depth)) == 0U && first != 0U) return {};
   }
-  return first ? text(*first) : "";
+  return first <= 1U ? first : std::nullopt;
 }
 
 ExportMarks marks_of(const TableFile& file, const io::TableOptions& table,
@@ -74,6 +62,8 @@ ExportMarks marks_of(const TableFile& file, const io::TableOptions& table,
   // Row numbers start again in each file, whether they refer to parents or only name the rows.
   const bool has_row_names = header.skip > 0 && head.width(header.skip - 1) < header.titles.size();
   if (has_row_names || (layout && layout->kind == TableLayout::Kind::lines)) return {};
+  // Each file has its own width of indents.
+  if (layout && layout->kind == TableLayout::Kind::depth && !layout->depth) return {};
 
   // Parts have the same format.
   const auto with_format = [&head](io::Titles marks) {
@@ -90,7 +80,7 @@ ExportMarks marks_of(const TableFile& file, const io::TableOptions& table,
   if (header.titles.empty() && !layout->levels.empty() && layout->skip == 0) {
     out.levels = with_format({layout->text(), text(head.columns())});
   }
-  out.convention = convention_of(head, *layout);
+  out.root_depth = root_depth_of(head, *layout);
   return out;
 }
 
@@ -113,32 +103,38 @@ std::map<std::int32_t, std::int32_t> find_namesakes(const Hierarchy& whole) {
   return out;
 }
 
-// Builds the tree again, with each root of `joined` in the place of its namesake. Equal paths below
-// the two become one.
-Hierarchy with_joined_roots(const Hierarchy& whole,
+// Builds one tree of all paths of these trees, in which equal paths become one. Each root of
+// `joined` takes the place of its namesake.
+Hierarchy with_joined_paths(std::span<const Hierarchy> trees, const HierarchyReport& report,
                             const std::map<std::int32_t, std::int32_t>& joined) {
-  const NodeGraph& graph = graph_of(whole);
-  const auto above = [&](std::int32_t node) {
-    return joined.contains(node) ? joined.at(node) : graph[node].up;
-  };
-  TreeNames tree;
-  NodeIds places(whole.nodes().size(), -1), waiting;
-  for (std::int32_t first = 0; first < whole.size(); ++first) {
-    for (std::int32_t up = first; up >= 0 && places[at(up)] < 0; up = above(up)) {
-      waiting.push_back(up);
-    }
-    for (; !waiting.empty(); waiting.pop_back()) {
-      const std::int32_t node = waiting.back();
-      const std::int32_t place = above(node) < 0 ? TreeNames::kNoParent : places[at(above(node))];
-      places[at(node)] = joined.contains(node) ? place : tree.path(place, whole.label(node));
+  TreeNames paths;
+  std::vector<NodeIds> places_by_tree;
+  for (const Hierarchy& tree : trees) {
+    const NodeGraph& graph = graph_of(tree);
+    const auto above = [&](std::int32_t node) {
+      return joined.contains(node) ? joined.at(node) : graph[node].up;
+    };
+    NodeIds& places = places_by_tree.emplace_back(tree.nodes().size(), -1);
+    NodeIds waiting;
+    for (std::int32_t first = 0; first < tree.size(); ++first) {
+      for (std::int32_t up = first; up >= 0 && places[at(up)] < 0; up = above(up)) {
+        waiting.push_back(up);
+      }
+      for (; !waiting.empty(); waiting.pop_back()) {
+        const std::int32_t node = waiting.back();
+        const std::int32_t place = above(node) < 0 ? TreeNames::kNoParent : places[at(above(node))];
+        places[at(node)] = joined.contains(node) ? place : paths.path(place, tree.label(node));
+      }
     }
   }
 
   HierarchyBuilder builder(kExportOp);
-  const NodeIds ids = tree.finish(builder);
-  for (std::int32_t& place : places) place = ids[at(place)];
-  builder.add_further_texts(whole.parts(), places);
-  builder.report() = HierarchyBuilder::report_of(whole);
+  const NodeIds ids = paths.finish(builder);
+  for (std::size_t i = 0; i < trees.size(); ++i) {
+    for (std::int32_t& place : places_by_tree[i]) place = ids[at(place)];
+    builder.add_further_texts(trees[i].parts(), places_by_tree[i]);
+  }
+  builder.report() = report;
   return builder.finish();
 }
 
@@ -158,25 +154,24 @@ std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
     ++uses[marks.emplace_back(marks_of(*file, table, options)).titles];
   }
 
-  // Files belong together by the titles that they share, or else by being read alike. A file with
-  // another convention than the export before it begins a new one.
+  // Files belong together by the titles that they share, or else by being read alike. A file whose
+  // roots have another depth begins a new export.
   std::vector<Export> out;
-  std::vector<std::string> conventions;      // by export
-  std::map<io::Titles, std::size_t> latest;  // the number of the last export with these marks
+  struct Latest {
+    std::size_t number;
+    std::optional<std::size_t> root_depth;
+  };
+  std::map<io::Titles, Latest> latest;  // the last export with these marks
   for (std::size_t i = 0; i < files.size(); ++i) {
-    const bool shares_titles = !marks[i].titles.empty() && uses[marks[i].titles] > 1;
-    const io::Titles& key = shares_titles ? marks[i].titles : marks[i].levels;
-    const std::string& own = marks[i].convention;
-    const auto fits = [&](const std::string& other) {
-      return own.empty() || other.empty() || own == other;
-    };
-    if (key.empty() || !latest.contains(key) || !fits(conventions[latest[key]])) {
-      latest[key] = out.size();
-      out.emplace_back();
-      conventions.emplace_back();
-    }
-    if (!own.empty()) conventions[latest[key]] = own;
-    out[latest[key]].push_back({files[i], shares_titles ? marks[i].header_rows : 0});
+    const ExportMarks& own = marks[i];
+    const bool shares_titles = !own.titles.empty() && uses[own.titles] > 1;
+    const io::Titles& key = shares_titles ? own.titles : own.levels;
+    const Latest fresh{out.size(), own.root_depth};
+    Latest& last = latest.try_emplace(key, fresh).first->second;
+    if (!last.root_depth) last.root_depth = own.root_depth;
+    if (key.empty() || (own.root_depth && own.root_depth != last.root_depth)) last = fresh;
+    if (last.number == out.size()) out.emplace_back();
+    out[last.number].push_back({files[i], shares_titles ? own.header_rows : 0});
   }
   return out;
 }
@@ -236,22 +231,30 @@ std::optional<Hierarchy> read_alone(const ExportPart& part, const Hierarchy& who
   return {};
 }
 
-Hierarchy join_roots(Hierarchy whole, const Export& parts, const io::TableOptions& table) {
-  const bool reads_ids = HierarchyBuilder::report_of(whole).options.id.has_value();
-  if (reads_ids || !statements_of(whole).traits.names_are_paths) return whole;
-  const NodeGraph& graph = graph_of(whole);
-  for (std::int32_t node = 0; node < whole.size(); ++node) {
-    if (has_id(whole, node) || graph.parents.size(node) > 1) return whole;
+bool is_tree_of_paths(const Hierarchy& tree) {
+  const bool reads_ids = HierarchyBuilder::report_of(tree).options.id.has_value();
+  if (reads_ids || !statements_of(tree).traits.names_are_paths) return false;
+  const NodeGraph& graph = graph_of(tree);
+  for (std::int32_t node = 0; node < tree.size(); ++node) {
+    if (has_id(tree, node) || graph.parents.size(node) > 1) return false;
   }
+  return true;
+}
+
+Hierarchy join_paths(std::span<const Hierarchy> trees, const HierarchyReport& report) {
+  return with_joined_paths(trees, report, {});
+}
+
+Hierarchy join_roots(Hierarchy whole, std::span<const Hierarchy> parts) {
+  if (!is_tree_of_paths(whole)) return whole;
+  const NodeGraph& graph = graph_of(whole);
   const std::map<std::int32_t, std::int32_t> namesakes = find_namesakes(whole);
   if (namesakes.empty()) return whole;
 
   // Collect the labels that one part gives to a root and to another node.
   std::vector<std::string> distinct;
-  for (const ExportPart& part : parts) {
-    const std::optional<Hierarchy> alone = read_alone(part, whole, table);
-    if (!alone) continue;
-    for (const auto& pair : find_namesakes(*alone)) distinct.push_back(alone->label(pair.first));
+  for (const Hierarchy& part : parts) {
+    for (const auto& pair : find_namesakes(part)) distinct.push_back(part.label(pair.first));
   }
 
   // Join the other roots, unless the namesake is, or has come to be, below the root itself.
@@ -264,7 +267,8 @@ Hierarchy join_roots(Hierarchy whole, const Export& parts, const io::TableOption
     if (top != root && std::ranges::count(distinct, whole.label(root)) == 0)
       joined[root] = namesake;
   }
-  return joined.empty() ? whole : with_joined_roots(whole, joined);
+  if (joined.empty()) return whole;
+  return with_joined_paths({&whole, 1}, HierarchyBuilder::report_of(whole), joined);
 }
 
 }  // namespace spiraltorch::read

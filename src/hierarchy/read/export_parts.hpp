@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -64,9 +65,13 @@ class ConcatenatedTable final : public io::Table {
 [[nodiscard]] std::optional<Hierarchy> read_alone(const ExportPart& part, const Hierarchy& whole,
                                                   const io::TableOptions& table);
 
+/// Whether only their paths identify the nodes, and none has several parents.
+[[nodiscard]] bool is_tree_of_paths(const Hierarchy& tree);
+/// Joins trees of paths, so that namesakes stay apart. The result has the given report.
+[[nodiscard]] Hierarchy join_paths(std::span<const Hierarchy> trees, const HierarchyReport& report);
+
 /// In an export of paths, joins each root with the only other node of its name, unless one part
 /// has both. That part would show that they are different nodes.
-[[nodiscard]] Hierarchy join_roots(Hierarchy whole, const Export& parts,
-                                   const io::TableOptions& table);
+[[nodiscard]] Hierarchy join_roots(Hierarchy whole, std::span<const Hierarchy> parts);
 
 }  // namespace spiraltorch::read

@@ -290,40 +290,34 @@ TableFile as_one_file(const Export& parts, const io::TableOptions& table) {
           }};
 }
 
-// Whether a numbered node may have several parents or several names, as it does if two files use
-// its number for different things.
-bool has_doubtful_numbers(const Hierarchy& whole) {
-  // Only a table of edges keeps a node's further names, as synonyms.
-  const auto has_label = [&](const std::string& node) { return whole.label(node) != node; };
-  if (HierarchyBuilder::report_of(whole).options.layout != "edges" &&
-      std::ranges::all_of(whole.nodes(), is_whole) &&
-      std::ranges::any_of(whole.nodes(), has_label)) {
-    return true;
-  }
-
-  std::vector<std::int32_t> parents(whole.nodes().size(), kNoParent);
-  for (const Edge& e : whole.edges()) record_parent(parents[at(e.child)], e.parent);
-  const auto is_numbered = [&](std::int32_t node) { return is_whole(whole.nodes()[at(node)]); };
-  for (std::int32_t node = 0; node < whole.size(); ++node) {
-    if (parents[at(node)] == kSeveralParents && is_numbered(node)) return true;
-  }
-  return std::ranges::any_of(HierarchyBuilder::names_of(whole)->synonyms(),
-                             [&](const auto& synonym) { return is_numbered(synonym.second); });
-}
-
+// Reads an export as one table, and also part by part, because each file may have its own way to
+// write ids, paths and missing or repeated levels. A misreading adds roots or nodes, so the result
+// with fewer is chosen.
 Hierarchy read_export(const Export& parts, const TableFile& file, const io::TableOptions& table,
                       const ReadOptions& options) {
   Hierarchy whole = read_table({kReadOp, file.path}, *file.open(table), options);
   if (parts.size() == 1) return whole;
 
-  // Joining the parts one by one refuses conflicting numbers.
-  if (has_doubtful_numbers(whole)) {
-    JoinedTrees check(kReadOp);
-    for (const ExportPart& part : parts) {
-      if (const auto alone = read_alone(part, whole, table)) check.add(*alone, part.file->path);
-    }
+  // Joining the parts by name also refuses conflicting numbers.
+  const bool has_paths = is_tree_of_paths(whole);
+  std::vector<Hierarchy> trees;
+  JoinedTrees by_name(kReadOp);
+  for (const ExportPart& part : parts) {
+    std::optional<Hierarchy> alone = read_alone(part, whole, table);
+    if (!alone) continue;
+    if (!has_paths) by_name.add(*alone, part.file->path);
+    trees.push_back(std::move(*alone));
   }
-  return join_roots(std::move(whole), parts, table);
+
+  if (trees.size() == parts.size()) {
+    const HierarchyReport& report = HierarchyBuilder::report_of(whole);
+    by_name.builder().report().read_as = report.read_as;
+    by_name.builder().report().options = report.options;
+    const Hierarchy joined = has_paths ? join_paths(trees, report) : by_name.builder().finish();
+    const auto size_of = [](const Hierarchy& h) { return std::pair(h.roots().size(), h.size()); };
+    if (size_of(joined) < size_of(whole)) whole = joined;
+  }
+  return join_roots(std::move(whole), trees);
 }
 
 }  // namespace

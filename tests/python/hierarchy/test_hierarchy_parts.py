@@ -106,8 +106,36 @@ GARDEN = {"Garden>Tools>Rakes", "Garden>Plants"}
             "Home > Kitchen > Pans,1|Home > Kitchen > Pots,2|Home > Bath,2",
             "Garden/Tools,1|Garden/Tools/Rakes,2|Garden/Plants,2",
         ),
+        (
+            "level,name\n",
+            "L0,Home|L1,Kitchen|L2,Pans|L2,Pots|L1,Bath",
+            "L1,Garden|L2,Tools|L3,Rakes|L2,Plants",
+        ),
+        (
+            "account,balance\n",
+            "Home,1|  Kitchen,2|    Pans,3|    Pots,4|  Bath,5",
+            "Garden,1|    Tools,2|        Rakes,3|    Plants,4",
+        ),
+        (
+            LEVELS,
+            "Home,Kitchen,Pans|Home,Kitchen,Pots|Home,Bath,",
+            "Garden,Tools,Rakes|Garden,Plants,Plants",
+        ),
+        (
+            "id,parent_id,name\n",
+            "1,,Home|2,1.0,Kitchen|3,,Garden|4,3.0,Tools",
+            "5,2,Pans|6,2,Pots|7,1,Bath|8,4,Rakes|9,3,Plants",
+        ),
     ],
-    ids=["blank levels", "first depth", "separator"],
+    ids=[
+        "blank levels",
+        "first depth",
+        "separator",
+        "named depths",
+        "indents",
+        "padding",
+        "floats",
+    ],
 )
 def test_each_file_keeps_its_convention(
     tmp_path: Path, header: str, home: str, garden: str, order: int
@@ -125,14 +153,27 @@ def test_each_file_keeps_its_convention(
             "0,Home|1,Bath|1,Kitchen|2,Pans",
             "2,Pots|0,Garden|1,Tools|2,Rakes|1,Plants",
         ),
+        (
+            "level,name\n",
+            "0,Garden|1,Plants|1,Tools|2,Rakes|0,Home|1,Bath|1,Kitchen",
+            "2,Pans|2,Pots",
+        ),
     ],
-    ids=["blank levels", "depths"],
+    ids=["blank levels", "depths", "only one depth"],
 )
 def test_a_part_may_continue_the_branch_of_the_one_before(
     tmp_path: Path, header: str, first: str, second: str
 ) -> None:
     parts = [header + rows.replace("|", "\n") for rows in (first, second)]
     assert leaf_paths(read(tmp_path, parts)) == HOME | GARDEN
+
+
+def test_parts_with_blank_levels_may_restate_their_group(tmp_path: Path) -> None:
+    parts = ["Home,Kitchen,Pans\n,,Pots\n,Bath,Taps\n", "Home,Hall,Mats\n,,Taps\n"]
+    expected = {"Kitchen>Pans", "Kitchen>Pots", "Bath>Taps", "Hall>Mats", "Hall>Taps"}
+    h = read(tmp_path, [LEVELS + part for part in parts])
+    assert leaf_paths(h) == {f"Home>{path}" for path in expected}
+    assert h.report()["edges"] == len(h) - 1 == 8
 
 
 def test_row_numbers_count_in_their_own_file(tmp_path: Path) -> None:
