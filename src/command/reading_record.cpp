@@ -1,5 +1,6 @@
 #include "command/reading_record.hpp"
 
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <set>
@@ -37,9 +38,7 @@ void add_signature(io::Table& table, const ReadOptions& options, Signatures& out
     }
   } else {
     const io::TableHead head("read", "", Errc::invalid_value, table);
-    ReadOptions detecting = options;  // `--no-header` would hide the titles of a later file
-    if (detecting.header == false) detecting.header.reset();
-    const io::Titles titles = read::detect_header(head, detecting).titles;
+    const io::Titles titles = read::detect_header(head, options).titles;
     const Json columns = titles.empty() ? Json(head.columns()) : Json(titles);
     out.insert(text(head.format(), ' ', columns.dump({.repair = true})));
   }
@@ -69,6 +68,12 @@ Signatures signatures_of(const std::string& path, const Reading& reading) try {
   return out;
 } catch (const FormatError&) {
   return {};
+}
+
+// The same, but with the titles that `--no-header` would hide.
+Signatures titled_signatures_of(const std::string& path, Reading reading) {
+  if (reading.options.header == false) reading.options.header.reset();
+  return signatures_of(path, reading);
 }
 
 // The options that describe one kind of file: all except the language and the relations.
@@ -111,9 +116,8 @@ Reading recalled(const std::string& path, Reading given, const std::string& reco
   const auto files = stored.at("files").get<std::vector<std::string>>();
 
   // The options for another kind of file do not apply.
-  const bool is_alike =
-      !files.empty() && signatures_of(path, former) == Signatures(files.begin(), files.end());
-  if (!is_alike) {
+  const Signatures own = titled_signatures_of(path, former);
+  if (own.empty() || !std::ranges::includes(Signatures(files.begin(), files.end()), own)) {
     const std::string flags = reading_flags(options_of_file(former.options));
     if (!flags.empty() && !describes_file(given)) {
       note(text("not reused, because the format or the titles are not known to be the same: ",
@@ -163,7 +167,8 @@ Hierarchy read_leniently(const std::string& path, Reading reading, const ReadOpt
 std::string reading_record(const std::string& path, const Reading& reading) {
   const std::string options = reading.options.json();
   if (options == "{}" && !describes_file(reading)) return {};
-  const Signatures files = describes_file(reading) ? signatures_of(path, reading) : Signatures();
+  Signatures files = describes_file(reading) ? signatures_of(path, reading) : Signatures();
+  if (reading.options.header == false) files.merge(titled_signatures_of(path, reading));
   std::string_view cycles;
   for (const auto& [name, policy] : kCyclePolicies) {
     if (policy == reading.cycles) cycles = name;

@@ -92,6 +92,13 @@ def test_no_header_is_reused_for_a_first_line_that_resembles_titles() -> None:
     assert extend("a.csv").parents("child") == ["parent"]
 
 
+def test_the_options_of_such_a_file_are_reused_for_plain_rows() -> None:
+    Path("a.csv").write_text("parent,child\nparent,sibling\nfamily,parent\n")
+    embed("a.csv", "--no-header", "--reverse")
+    Path("rows.csv").write_text("family,cousin\nfamily,aunt\n")
+    assert extend("rows.csv", "--add").parents("aunt") == ["family"]
+
+
 def test_the_encoding_is_reused_unless_the_file_has_become_unicode() -> None:
     rows = "child,parent\nSägen,Werkzeug\nFeilen,Werkzeug\n"
     Path("a.csv").write_text(rows, encoding="cp1252")
