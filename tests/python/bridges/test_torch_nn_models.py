@@ -282,6 +282,13 @@ def test_a_subclass_may_set_the_momentum_before_it_is_initialised():
     assert layer.state_dict().keys() == nn.LorentzBatchNorm(3).state_dict().keys()
 
 
+def test_a_copy_keeps_its_momentum_if_its_class_has_a_default():
+    class Slow(nn.LorentzBatchNorm):
+        momentum = 0.01
+
+    assert copy.deepcopy(Slow(3, momentum=0.25)).momentum == 0.25
+
+
 @pytest.mark.parametrize("momentum", [0.0, 0.5])
 def test_a_loop_over_all_batch_norms_sets_the_momentum(momentum):
     layer, x = nn.LorentzBatchNorm(3, momentum=0.3), nn.add_time(torch.randn(9, 3))

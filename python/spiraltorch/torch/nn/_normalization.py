@@ -163,7 +163,8 @@ class _BatchNorm(Layer):
     def momentum(self, value: float | None) -> None:
         if value is not None and value < 0:
             checked_fraction(self._name, "momentum", value)
-        if not hasattr(self, "settings"):  # a subclass may set it before it calls `__init__`
+        if "_modules" not in self.__dict__:
+            # A subclass sets it before it calls `__init__`, which replaces this placeholder.
             self.__dict__["settings"] = SimpleNamespace()
         self.settings.momentum = value
 
@@ -178,7 +179,7 @@ class _BatchNorm(Layer):
         # Old pickles have the momentum in the layer itself, and used it unless they averaged.
         own = self.__dict__.pop("momentum", self.momentum)
         if self.momentum is not None:
-            self.settings.momentum = own
+            self.momentum = own
 
     def __setattr__(self, name: str, value: Any) -> None:
         super().__setattr__(name, value)
