@@ -7,39 +7,38 @@ the plug-in.
 import gc
 from collections.abc import Sequence
 from fnmatch import fnmatchcase
+from pathlib import Path
 
 import pytest
 
-Errors = tuple[type[BaseException], ...]
-FAILED_ASSERTIONS: Errors = AssertionError, pytest.fail.Exception  # `pytest.raises` throws the last
+FAILED_ASSERTIONS = AssertionError, pytest.fail.Exception  # `pytest.raises` throws the last
 
-NEW_NAMES = "inventory of names: its table lacks the new ones"
-NEW_ADVICE = "corrected advice: the former one led to wrong programs"
-OTHER_ERRORS: dict[str, Errors] = {NEW_NAMES: (KeyError, AttributeError), NEW_ADVICE: (NameError,)}
+# These files import private modules that have moved.
+NOT_IMPORTABLE = "test_torch_calls.py", "test_torch_fused.py"
 
-# The tests that fail, by their reason. Each must fail in an assertion, or with another error that
-# is listed for its reason.
+# The tests that fail, by their reason. Each must fail in an assertion.
 FAILURES = {
-    NEW_NAMES: (
-        "test_docstrings.py::test_native_functions_name_their_arguments",
-        "test_gpu_emulated.py::test_whole_steps_take_one_kernel?cuda-*",
-        "test_kernels_page.py::test_every_operation_has_one_row",
+    "inventory of names: its table lacks the new ones": (
         "test_package.py::test_stubs_are_current",
         "test_package.py::test_the_wheel_declares_no_dependency_and_its_version",
+        "test_torch_deployment.py::test_every_public_layer_loss_and_operation_has_a_row",
+        "test_torch_loading.py::test_the_list_has_every_class",
     ),
-    NEW_ADVICE: (
-        "test_advice.py::test_each_piece_of_advice_runs?advice75?",
-        "test_advice.py::test_the_errors_of_a_first_program_*?x?0???2, 0??-*",
-    ),
-    "corrected result: two single elements compare by value": (
-        "test_foreign_arrays.py::test_one_element_beside_a_frame_is_a_number",
-        "test_tensor.py::test_truth_identity_and_repr",
-        "test_torch_idioms.py::test_an_idiom_*?bool(x.sum() == x.clone().sum())?",
-        "test_torch_spellings.py::test_each_row_is_true?bool(one == one.clone())?",
+    "private names: the emulation of a GPU replaces functions that have moved": (
+        "test_torch_emulated.py::test_a_frozen_program_without_the_sources_*",
+        "test_torch_emulated.py::test_operations_gradients_and_topk*",
+        "test_torch_emulated.py::test_the_layers_equal_their_formulas_*",
+        "test_torch_emulated.py::test_whole_models_launch_few_kernels_*",
+        "test_torch_emulated.py::test_without_kernels_*",
     ),
     "corrected result: an update finds a new class about as often as a new training": (
         "test_classifier_multilabel.py::test_an_update_learns_a_class_from_few_texts?5?",
         "test_classifier_updates.py::test_new_classes_are_learnt_beside_known_ones*",
+        "test_compat.py::test_released_api_still_works?0.11.0/taggers.py?",
+    ),
+    "corrected result: a regression at the default rate no longer diverges": (
+        "test_default_step_of_networks.py::test_a_loss_that_grows_over_epochs_of_one_batch_*",
+        "test_training_faults.py::test_divergence_on_unscaled_inputs_warns",
     ),
     "corrected result: files with the same titles are one table": (
         "test_formats_containers.py::test_files_without_a_common_node_are_reported",
@@ -49,22 +48,16 @@ FAILURES = {
         "test_hierarchy_options.py::test_a_region_called_na_stays_where_another_marker_is_in_use",
         "test_hierarchy_tables.py::test_the_report",
     ),
-    "no longer refused: losses take a reduction": (
-        "test_torch_idioms.py::test_an_idiom_*?nn.MSELoss(reduction=*",
-    ),
-    "no longer refused: an operand on the CPU follows one on a GPU": (
-        "test_gather.py::test_devices_must_agree",
-        "test_wgpu.py::test_a_tape_stays_where_its_gradient_is",
-        "test_wgpu.py::test_tensors_move_only_on_demand",
-    ),
-    "no longer refused: a step may change the parameters of a live result": (
-        "test_training_faults.py::test_a_step_of_tapes_is_taken_whole_or_not_at_all",
-        "test_training_lost_parameters.py::test_an_output_that_is_kept_stops_fit_with_its_remedy",
-    ),
-    "no longer refused: a precomputed tensor is saved as a constant, as in 0.9.0": (
-        "test_nn_recorded_caches.py::test_a_weight_that_was_cached_with_its_graph_is_refused",
+    "no longer refused: `compute_dtype` takes half precision, and `dist_matrix` batches": (
+        "test_torch_float64.py::test_float64_refuses_what_float32_refuses",
+        "test_torch_nn.py::test_bad_input_raises_*compute_dtype=torch.half*",
     ),
 }
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Drops the files from the arguments, since pytest never ignores a file that is named there."""
+    config.args[:] = [path for path in config.args if Path(path).name not in NOT_IMPORTABLE]
 
 
 def pytest_collection_modifyitems(items: Sequence[pytest.Item]) -> None:
@@ -72,8 +65,8 @@ def pytest_collection_modifyitems(items: Sequence[pytest.Item]) -> None:
         name = f"{item.path.name}::{item.name}"
         for reason, patterns in FAILURES.items():
             if any(fnmatchcase(name, tests) for tests in patterns):
-                raises = FAILED_ASSERTIONS + OTHER_ERRORS.get(reason, ())
-                item.add_marker(pytest.mark.xfail(reason=reason, raises=raises, strict=True))
+                failure = pytest.mark.xfail(reason=reason, raises=FAILED_ASSERTIONS, strict=True)
+                item.add_marker(failure)
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
