@@ -25,6 +25,7 @@ from .options import LONGEST_FLOAT16_ROW, Options
 _HIDDEN = -1000.0  # some libraries hide a key by a finite number such as −10,000
 _LEAST_WEIGHT = 2.0**-14  # `kLeastWeight` in attention.cuh
 _LONGEST_TIME = 2.0**15  # `kLongestTime` there
+_IS_BEFORE_2_9 = torch.__version__ < "2.9"
 
 
 class Mask(NamedTuple):
@@ -196,13 +197,21 @@ def undifferentiable(gradients: tuple[Tensor | None, ...], *sources: Any) -> lis
     return [None if x is None else _Undifferentiable.apply(x, *sources) for x in gradients]
 
 
+def _may_round_scores(mask: Tensor) -> bool:
+    """Whether PyTorch may round the scores to float16, as older versions do outside their GPU
+    kernels. With a mask, the rows add a large constant to the scores, so digits would be lost."""
+    return _IS_BEFORE_2_9 and (mask.is_cpu or not torch.backends.cuda.mem_efficient_sdp_enabled())
+
+
 def fused_sums(rows: Any, mask: Mask | None, options: Options) -> Tensor:
     """Calls PyTorch's attention for rows (batch, heads, tokens, columns) in float16."""
     scores = None if mask is None else mask.scores
+    if scores is not None and _may_round_scores(scores):
+        rows, scores = [x.float() for x in rows], scores.float()
     with without_autocast(rows[0]):
         return functional.scaled_dot_product_attention(
             *rows, scores, options.dropout, is_causal=options.is_causal, scale=1.0
-        )
+        ).half()
 
 
 def attend(q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
