@@ -16,7 +16,7 @@ from torch_mode_table import as_if_captured
 from torch_nn_cases import relative_error
 
 from spiraltorch.torch import Lorentz, nn
-from spiraltorch.torch._fused.attention import blocks
+from spiraltorch.torch._fused.attention import blocks, half_formula
 
 HALF = torch.float16
 
@@ -54,7 +54,11 @@ def attention_types(gpu, layer, x, dtype=torch.bfloat16, wrap=lambda call: call(
         gpu.autocast(layer, dtype)(x)
 
     layer, x = layer.to(gpu.device), x.to(gpu.device)
-    with gpu.kernels(), mock.patch.object(functional, "scaled_dot_product_attention", observed):
+    with (
+        gpu.kernels(),
+        mock.patch.object(functional, "scaled_dot_product_attention", observed),
+        mock.patch.object(half_formula, "_IS_BEFORE_2_9", False),  # it would hide float16
+    ):
         wrap(call)
     return types
 

@@ -23,7 +23,7 @@ from torch_nn_cases import KINDS, Case, case_of, gradient_error, outcome, point_
 
 from spiraltorch.torch import Lorentz, ManifoldParameter, PoincareBall, RiemannianAdam, nn
 from spiraltorch.torch._fused import cones as fused_cones
-from spiraltorch.torch._fused.attention import choice
+from spiraltorch.torch._fused.attention import choice, half_formula
 from spiraltorch.torch._launch.calls import has_kernel
 from spiraltorch.torch._launch.gpu import launchers
 
@@ -360,7 +360,10 @@ def check_attention_gets_a_gradient_in_a_recorded_pass(gpu, tokens, dim):
 
     x = x.to(gpu.device).requires_grad_()
     with gpu.kernels():
-        with mock.patch.object(functional, "scaled_dot_product_attention", observed):
+        with (
+            mock.patch.object(functional, "scaled_dot_product_attention", observed),
+            mock.patch.object(half_formula, "_IS_BEFORE_2_9", False),  # it would hide float16
+        ):
             result = gpu.autocast(layer.to(gpu.device))(x)[0]
         torch.autograd.grad(result.sum(), x, create_graph=True)
     assert [gradient.dtype for gradient in seen] == [torch.float16]

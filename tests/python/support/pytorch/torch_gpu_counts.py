@@ -12,6 +12,7 @@ from torch_deployment_rows import Model
 from torch_layers import LAYERS
 
 from spiraltorch.torch import _internals
+from spiraltorch.torch._fused.attention import half_formula
 from spiraltorch.torch._launch.gpu import _source_of, launchers
 
 # Operations of PyTorch that launch nothing, although they are neither views nor allocations.
@@ -68,7 +69,11 @@ def counting_launches(launches):
     launches.clear()
 
     # The layers would use their formulas if they noticed that a mode records them.
-    with mock.patch.object(_internals, "dispatch_modes", int), Operations(launches):
+    with (
+        mock.patch.object(_internals, "dispatch_modes", int),
+        mock.patch.object(half_formula, "_IS_BEFORE_2_9", False),  # a real GPU needs no casts
+        Operations(launches),
+    ):
         yield
 
 

@@ -197,17 +197,19 @@ def undifferentiable(gradients: tuple[Tensor | None, ...], *sources: Any) -> lis
     return [None if x is None else _Undifferentiable.apply(x, *sources) for x in gradients]
 
 
-def _may_round_scores(mask: Tensor) -> bool:
+def _may_round_scores(x: Tensor) -> bool:
     """Whether PyTorch may round the scores to float16, as older versions do outside their GPU
-    kernels. With a mask, the rows add a large constant to the scores, so digits would be lost."""
-    return _IS_BEFORE_2_9 and (mask.is_cpu or not torch.backends.cuda.mem_efficient_sdp_enabled())
+    kernels. The scores of the rows are too large for that, especially with a mask."""
+    if not _IS_BEFORE_2_9:
+        return False
+    return x.device.type == "cpu" or not torch.backends.cuda.mem_efficient_sdp_enabled()
 
 
 def fused_sums(rows: Any, mask: Mask | None, options: Options) -> Tensor:
     """Calls PyTorch's attention for rows (batch, heads, tokens, columns) in float16."""
     scores = None if mask is None else mask.scores
-    if scores is not None and _may_round_scores(scores):
-        rows, scores = [x.float() for x in rows], scores.float()
+    if _may_round_scores(rows[0]):
+        rows, scores = [x.float() for x in rows], None if scores is None else scores.float()
     with without_autocast(rows[0]):
         return functional.scaled_dot_product_attention(
             *rows, scores, options.dropout, is_causal=options.is_causal, scale=1.0
