@@ -82,14 +82,18 @@ def test_compiled_attention_on_a_gpu_branches_between_float16_and_float32(size):
         with torch.autocast("cpu", torch.bfloat16):
             return layer(x, is_causal=True)[0]
 
+    layer.compute_dtype = torch.float64
+    exact = gradients_of(call, x, [x])
     layer.compute_dtype = torch.float32
     expected = gradients_of(call, x, [x])
     layer.compute_dtype, limits = None, Limits(2e3, 1e5, 3e8, True)
     torch.compiler.reset()
     with mock.patch.object(nn._attention, "limits_of_projections", lambda *_: limits):
         found = gradients_of(torch.compile(call, backend="aot_eager", fullgraph=True), x, [x])
-    error = relative_error(found, expected)
-    assert 1e-5 < error < 0.01 if size == 1 else error < 1e-5
+    if size == 1:
+        assert 1e-5 < relative_error(found, expected) < 0.01
+    else:  # PyTorch may round differently in compiled code, which the far points magnify
+        assert relative_error(found, exact) < 2 * relative_error(expected, exact)
 
 
 @needs_compiler
