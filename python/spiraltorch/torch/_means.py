@@ -98,7 +98,8 @@ def _stepped(mean: Tensor, descent: Tensor, inverse: Tensor) -> Tensor:
     """Takes Newton's step s, shortened to the length asinh(2‖s‖)/2. Beside the geodesic between two
     far points, the full step would overshoot, and this one ends on the geodesic."""
     step = unrounded_product(descent, inverse)
-    cosine = (1 + 4 * dot(step, step)).sqrt()
+    # With `dot` in place of this product, OpenVINO gives NaN for all sets but the first.
+    cosine = (1 + 4 * unrounded_product(step, step.mT)).sqrt()
     half_cosine = ((1 + cosine) / 2).sqrt()
     shift = step / (half_cosine * (1 + half_cosine))
     return _add(mean, shift)
