@@ -295,6 +295,20 @@ def late_bars(monkeypatch, caplog):
     caplog.set_level(logging.INFO, logger="spiraltorch")
 
 
+def reset_generators():
+    st.manual_seed(0)  # the state of a new process
+    if torch := sys.modules.get("torch"):
+        torch.default_generator.manual_seed(0)
+
+
+@pytest.fixture(autouse=True)
+def initial_generators():
+    """A test draws the same random numbers, whichever tests have run before it on its worker."""
+    reset_generators()
+    yield
+    reset_generators()  # for fixtures of a wider scope, which are made before this one
+
+
 @pytest.fixture(autouse=True)
 def repeated_readings(request, monkeypatch, tmp_path_factory):
     """In the readers' tests, each small file is read again with the options of its report. Tables
