@@ -96,14 +96,14 @@ def apply(ufunc: Any, method: str, inputs: tuple[Any, ...], options: dict[str, A
     import numpy as np
 
     name = ufunc.__name__
-    if name in ("equal", "not_equal") and method == "__call__":
-        _warn_of_all_pairs(inputs[0], inputs[1])
-        _warn_of_all_pairs(inputs[1], inputs[0])
     is_elementwise = method == "__call__" and len(inputs) == 2 and ufunc.signature is None
-    if is_elementwise and name not in STEPS and (columns := _paired_with_losses(*inputs)):
+    if is_elementwise and (columns := _paired_with_losses(*inputs)):
         if name in _RECORDED and not options:
             return _RECORDED[name](*columns)
         inputs = columns
+    if name in ("equal", "not_equal") and method == "__call__":
+        _warn_of_all_pairs(inputs[0], inputs[1])
+        _warn_of_all_pairs(inputs[1], inputs[0])
     if is_grad_enabled() and any(isinstance(x, Tensor) and x.requires_grad for x in inputs):
         if name in _RECORDED and method == "__call__" and not options:
             operands = [x if isinstance(x, Tensor) else Tensor.from_array(x) for x in inputs]

@@ -1,5 +1,6 @@
 """The losses with `reduction="sum"` and `"none"`, beside PyTorch's formulas in float64."""
 
+import operator
 import pickle
 
 import numpy as np
@@ -143,6 +144,18 @@ def test_functions_and_selections_of_losses_take_one_weight_each(function, formu
     weights = SAMPLE_WEIGHTS[: len(expected)]
     found = (function(losses) * weights).detach().numpy()
     assert found == pytest.approx(expected * weights[:, None], rel=1e-4, abs=1e-6)
+
+
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize("is_tracked", [True, False])
+@pytest.mark.parametrize("name", ["lt", "le", "gt", "ge", "eq", "ne"])
+def test_losses_are_compared_with_one_number_each_from_either_side(name, is_tracked):
+    compare = getattr(operator, name)
+    p = st.Tensor([[1.0], [2.0], [3.0]], requires_grad=is_tracked)
+    losses = nn.MSELoss(reduction="none")(p, np.zeros(3))
+    squares, limits = np.array([1.0, 4.0, 9.0]), np.array([2.0, 4.0, 5.0])
+    assert compare(losses, limits).tolist() == compare(squares, limits)[:, None].tolist()
+    assert compare(limits, losses).tolist() == compare(limits, squares)[:, None].tolist()
 
 
 def test_a_sample_of_weight_zero_has_no_gradient():
