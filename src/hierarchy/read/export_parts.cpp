@@ -8,6 +8,7 @@
 #include "base/index.hpp"
 #include "hierarchy/node_graph.hpp"
 #include "hierarchy/node_lookup.hpp"
+#include "hierarchy/read/column_stats.hpp"
 #include "hierarchy/read/header.hpp"
 #include "hierarchy/read/json_records.hpp"
 #include "hierarchy/read/layout_rules.hpp"
@@ -36,8 +37,8 @@ std::unique_ptr<io::Table> open_part(const TableFile& file, const io::TableOptio
 struct ExportMarks {
   io::Titles titles{};  // its titles, or else a first line that may be a header of unknown words
   std::size_t header_rows = 0;
-  io::Titles levels{};  // how it is read, if it has paths and no titles
-  std::optional<std::size_t> root_depth{};
+  io::Titles levels{};                      // how it is read, if it has paths and no titles
+  std::optional<std::size_t> convention{};  // its depth of roots, or else its key column
 };
 
 // Returns the depth of a table's roots, 0 or 1, if it has a column of depths and begins with a
@@ -51,6 +52,15 @@ std::optional<std::size_t> root_depth_of(const io::TableHead& head, const TableL
     if (depth_of(head.value(row, *layout.depth)) == 0U && first != 0U) return {};
   }
   return first <= 1U ? first : std::nullopt;
+}
+
+// Returns the column that the titled parents refer to, such as that of ids or of names. A part
+// whose parents are mostly in other files has none.
+std::optional<std::size_t> key_column_of(const io::TableHead& head, const TableLayout& layout) {
+  if (layout.parents.empty() || layout.by_position || layout.by_values) return {};
+  const std::size_t key = layout.by_label ? layout.label.value_or(layout.child) : layout.child;
+  if (ColumnStats(head, layout.skip).found(layout.parents[0], key) < 0.5) return {};
+  return key;
 }
 
 ExportMarks marks_of(const TableFile& file, const io::TableOptions& table,
@@ -80,7 +90,8 @@ ExportMarks marks_of(const TableFile& file, const io::TableOptions& table,
   if (header.titles.empty() && !layout->levels.empty() && layout->skip == 0) {
     out.levels = with_format({layout->text(), text(head.columns())});
   }
-  out.root_depth = root_depth_of(head, *layout);
+  const bool has_pairs = layout->kind == TableLayout::Kind::pairs;
+  out.convention = has_pairs ? key_column_of(head, *layout) : root_depth_of(head, *layout);
   return out;
 }
 
@@ -154,22 +165,22 @@ std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
     ++uses[marks.emplace_back(marks_of(*file, table, options)).titles];
   }
 
-  // Files belong together by the titles that they share, or else by being read alike. A file whose
-  // roots have another depth begins a new export.
+  // Files belong together by the titles that they share, or else by being read alike. A file with
+  // another convention begins a new export.
   std::vector<Export> out;
   struct Latest {
     std::size_t number;
-    std::optional<std::size_t> root_depth;
+    std::optional<std::size_t> convention;
   };
   std::map<io::Titles, Latest> latest;  // the last export with these marks
   for (std::size_t i = 0; i < files.size(); ++i) {
     const ExportMarks& own = marks[i];
     const bool shares_titles = !own.titles.empty() && uses[own.titles] > 1;
     const io::Titles& key = shares_titles ? own.titles : own.levels;
-    const Latest fresh{out.size(), own.root_depth};
+    const Latest fresh{out.size(), own.convention};
     Latest& last = latest.try_emplace(key, fresh).first->second;
-    if (!last.root_depth) last.root_depth = own.root_depth;
-    if (key.empty() || (own.root_depth && own.root_depth != last.root_depth)) last = fresh;
+    if (!last.convention) last.convention = own.convention;
+    if (key.empty() || (own.convention && own.convention != last.convention)) last = fresh;
     if (last.number == out.size()) out.emplace_back();
     out[last.number].push_back({files[i], shares_titles ? own.header_rows : 0});
   }
@@ -221,10 +232,9 @@ void ConcatenatedTable::count_skipped() {
   skipped_.others.insert(skipped_.others.end(), own.others.begin(), own.others.end());
 }
 
-std::optional<Hierarchy> read_alone(const ExportPart& part, const Hierarchy& whole,
-                                    const io::TableOptions& table) try {
-  return read_table({kExportOp, part.file->path}, *part.file->open(table),
-                    HierarchyBuilder::report_of(whole).options);
+std::optional<Hierarchy> read_alone(const ExportPart& part, const io::TableOptions& table,
+                                    const ReadOptions& options) try {
+  return read_table({kExportOp, part.file->path}, *part.file->open(table), options);
 } catch (const FormatError&) {
   return {};
 } catch (const InvalidArgument&) {

@@ -60,10 +60,10 @@ class ConcatenatedTable final : public io::Table {
   bool has_ended_ = false;
 };
 
-/// Reads a part alone, as the `whole` export was read. A part that is no hierarchy by itself,
-/// such as one with only roots, gives nullopt.
-[[nodiscard]] std::optional<Hierarchy> read_alone(const ExportPart& part, const Hierarchy& whole,
-                                                  const io::TableOptions& table);
+/// Reads a part alone. One that is no hierarchy by itself, such as a list of roots, gives nullopt.
+[[nodiscard]] std::optional<Hierarchy> read_alone(const ExportPart& part,
+                                                  const io::TableOptions& table,
+                                                  const ReadOptions& options);
 
 /// Whether only their paths identify the nodes, and none has several parents.
 [[nodiscard]] bool is_tree_of_paths(const Hierarchy& tree);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
+#include <tuple>
 #include <utility>
 
 #include "base/index.hpp"
@@ -290,34 +291,61 @@ TableFile as_one_file(const Export& parts, const io::TableOptions& table) {
           }};
 }
 
-// Reads an export as one table, and also part by part, because each file may have its own way to
-// write ids, paths and missing or repeated levels. A misreading adds roots or nodes, so the result
-// with fewer is chosen.
-Hierarchy read_export(const Export& parts, const TableFile& file, const io::TableOptions& table,
-                      const ReadOptions& options) {
-  Hierarchy whole = read_table({kReadOp, file.path}, *file.open(table), options);
-  if (parts.size() == 1) return whole;
+// Reads the parts one by one too, because each file may have its own way to write ids, paths and
+// missing or repeated levels. A misreading adds roots or nodes, so the result with fewer is chosen.
+Hierarchy compare_with_parts(Hierarchy whole, const Export& parts, const io::TableOptions& table) {
+  const HierarchyReport report = HierarchyBuilder::report_of(whole);
 
   // Joining the parts by name also refuses conflicting numbers.
   const bool has_paths = is_tree_of_paths(whole);
   std::vector<Hierarchy> trees;
   JoinedTrees by_name(kReadOp);
   for (const ExportPart& part : parts) {
-    std::optional<Hierarchy> alone = read_alone(part, whole, table);
+    std::optional<Hierarchy> alone = read_alone(part, table, report.options);
     if (!alone) continue;
     if (!has_paths) by_name.add(*alone, part.file->path);
     trees.push_back(std::move(*alone));
   }
 
   if (trees.size() == parts.size()) {
-    const HierarchyReport& report = HierarchyBuilder::report_of(whole);
     by_name.builder().report().read_as = report.read_as;
-    by_name.builder().report().options = report.options;
     const Hierarchy joined = has_paths ? join_paths(trees, report) : by_name.builder().finish();
-    const auto size_of = [](const Hierarchy& h) { return std::pair(h.roots().size(), h.size()); };
+
+    // Among named nodes, a marker of roots that is taken for a parent adds a node but removes
+    // roots.
+    const auto size_of = [has_paths](const Hierarchy& h) {
+      return std::tuple(has_paths ? 0 : h.size(), h.roots().size(), h.size());
+    };
     if (size_of(joined) < size_of(whole)) whole = joined;
   }
   return join_roots(std::move(whole), trees);
+}
+
+// Joins parts that are ambiguous only as one table, as when a later one restates a parent under a
+// new id. Returns nullopt unless all are read alike, and the namesakes have the same parent.
+std::optional<Hierarchy> join_restated(const Export& parts, const io::TableOptions& table,
+                                       const ReadOptions& options) {
+  JoinedTrees by_name(kReadOp);
+  std::string& read_as = by_name.builder().report().read_as;
+  for (const ExportPart& part : parts) {
+    const std::optional<Hierarchy> alone = read_alone(part, table, options);
+    if (!alone || (!read_as.empty() && read_as != alone->report().read_as)) return {};
+    read_as = alone->report().read_as;
+    by_name.add(*alone, part.file->path);
+  }
+  Hierarchy joined = by_name.builder().finish();
+  if (std::cmp_not_equal(joined.edges().size() + joined.roots().size(), joined.size())) return {};
+  return joined;
+}
+
+Hierarchy read_export(const Export& parts, const TableFile& file, const io::TableOptions& table,
+                      const ReadOptions& options) {
+  if (parts.size() == 1) return read_table({kReadOp, file.path}, *file.open(table), options);
+  if (io::TableHead head = sample_of(file, table); !layout_if_any(head, options)) {
+    if (std::optional<Hierarchy> joined = join_restated(parts, table, options)) return *joined;
+  }
+  return compare_with_parts(read_table({kReadOp, file.path}, *file.open(table), options), parts,
+                            table);
 }
 
 }  // namespace

@@ -168,6 +168,40 @@ def test_a_part_may_continue_the_branch_of_the_one_before(
     assert leaf_paths(read(tmp_path, parts)) == HOME | GARDEN
 
 
+@pytest.mark.filterwarnings("ignore:.*share no node")
+@pytest.mark.parametrize("order", [1, -1])
+@pytest.mark.parametrize(
+    ("first", "second", "expected"),
+    [
+        ("1,A,|2,B,1|3,C,1", "4,D,|5,E,D|6,F,E", "A>B A>C D>E>F"),
+        ("1,A,|2,B,1|3,C,1|7,G,1|8,H,7|9,I,3", "4,D,|5,E,D|6,F,E", "A>B A>C>I A>G>H D>E>F"),
+        ("1,A,|2,B,A|3,C,A", "11,A,|12,D,A|13,E,D", "A>B A>C A>D>E"),
+        ("1,A,NA|2,B,1|3,C,NA|4,D,3", "5,E,-1|6,F,5|7,G,-1|8,H,7", "A>B C>D E>F G>H"),
+        ("1,A,|2,B,1|3,C,1", "5,D,2|6,E,2", "A>B>D A>B>E A>C"),
+        ("1,A,|2,B,A|3,C,A", "5,D,B|6,E,B", "A>B>D A>B>E A>C"),
+    ],
+    ids=["ids and names", "mostly ids", "a new id", "markers", "ids of others", "names of others"],
+)
+def test_each_file_keeps_its_way_to_write_parents(
+    tmp_path: Path, first: str, second: str, expected: str, order: int
+) -> None:
+    parts = ["id,name,parent\n" + rows.replace("|", "\n") for rows in (first, second)][::order]
+    assert leaf_paths(read(tmp_path, parts)) == set(expected.split())
+
+
+def test_namesakes_with_other_parents_are_refused_as_parents(tmp_path: Path) -> None:
+    rows = ["1,Men,\n2,Shoes,Men\n3,Brogues,Shoes\n", "4,Women,\n5,Shoes,Women\n6,Pumps,Shoes\n"]
+    with pytest.raises(ValueError, match="ambiguous, with 'Shoes'"):
+        read(tmp_path, ["id,name,parent\n" + part for part in rows])
+
+
+def test_a_part_with_ids_may_continue_the_branch_of_the_one_before(tmp_path: Path) -> None:
+    header = "level1_id,level1_name,level2_id,level2_name,level3_id,level3_name\n"
+    parts = ["1,A,2,B,3,C\n,,,,4,D\n,,5,E,6,F\n", ",,,,7,G\n8,H,9,I,10,J\n,,,,11,K\n,,12,L,13,M\n"]
+    h = read(tmp_path, [header + part for part in parts])
+    assert leaf_paths(h) == {"A>B>C", "A>B>D", "A>E>F", "A>E>G", "H>I>J", "H>I>K", "H>L>M"}
+
+
 def test_parts_with_blank_levels_may_restate_their_group(tmp_path: Path) -> None:
     parts = ["Home,Kitchen,Pans\n,,Pots\n,Bath,Taps\n", "Home,Hall,Mats\n,,Taps\n"]
     expected = {"Kitchen>Pans", "Kitchen>Pots", "Bath>Taps", "Hall>Mats", "Hall>Taps"}
