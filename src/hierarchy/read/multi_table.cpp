@@ -296,18 +296,30 @@ TableFile as_one_file(const Export& parts, const io::TableOptions& table) {
 Hierarchy compare_with_parts(Hierarchy whole, const Export& parts, const io::TableOptions& table) {
   const HierarchyReport report = HierarchyBuilder::report_of(whole);
 
-  // Joining the parts by name also refuses conflicting numbers.
-  const bool has_paths = is_tree_of_paths(whole);
+  // Read the parts that are hierarchies by themselves.
   std::vector<Hierarchy> trees;
-  JoinedTrees by_name(kReadOp);
+  std::vector<Export> runs(1);  // each tree's part, with the neighbours that have no tree
   for (const ExportPart& part : parts) {
-    std::optional<Hierarchy> alone = read_alone(part, table, report.options);
-    if (!alone) continue;
-    if (!has_paths) by_name.add(*alone, part.file->path);
-    trees.push_back(std::move(*alone));
+    if (std::optional<Hierarchy> alone = read_alone(part, table, report.options)) {
+      if (!trees.empty()) runs.emplace_back();
+      trees.push_back(std::move(*alone));
+    }
+    runs.back().push_back(part);
   }
 
-  if (trees.size() == parts.size()) {
+  // A part that is no hierarchy by itself, such as a list of roots, is read with its neighbour.
+  // Joining the parts by name also refuses conflicting numbers.
+  const bool has_paths = is_tree_of_paths(whole);
+  bool is_complete = has_paths ? trees.size() == parts.size() : !trees.empty();
+  JoinedTrees by_name(kReadOp);
+  for (std::size_t i = 0; !has_paths && i < trees.size(); ++i) {
+    const TableFile file = as_one_file(runs[i], table);
+    const auto tree = runs[i].size() == 1 ? trees[i] : read_alone({&file}, table, report.options);
+    is_complete = is_complete && tree;
+    by_name.add(tree.value_or(trees[i]), file.path);
+  }
+
+  if (is_complete) {
     by_name.builder().report().read_as = report.read_as;
     const Hierarchy joined = has_paths ? join_paths(trees, report) : by_name.builder().finish();
 

@@ -1,5 +1,6 @@
 """The parts of one export, which are read as one table."""
 
+import itertools
 import json
 from pathlib import Path
 from typing import Any
@@ -187,6 +188,13 @@ def test_each_file_keeps_its_way_to_write_parents(
 ) -> None:
     parts = ["id,name,parent\n" + rows.replace("|", "\n") for rows in (first, second)][::order]
     assert leaf_paths(read(tmp_path, parts)) == set(expected.split())
+
+
+@pytest.mark.parametrize("order", list(itertools.permutations(range(3))), ids=str)
+def test_a_part_of_roots_leaves_the_others_their_ways(tmp_path: Path, order: tuple) -> None:
+    rows = ["1,A,\n2,B,\n", "3,C,1.0\n4,D,2.0\n5,E,3.0\n", "6,F,1\n7,G,6\n8,H,2\n"]
+    h = read(tmp_path, ["id,name,parent\n" + rows[i] for i in order])
+    assert leaf_paths(h) == {"A>C>E", "A>F>G", "B>D", "B>H"}
 
 
 def test_namesakes_with_other_parents_are_refused_as_parents(tmp_path: Path) -> None:
