@@ -30,7 +30,7 @@ struct ExtendArguments {
 
 // Replaces the embedding's record of its nodes' ancestors with the hierarchy of --before.
 void remind(HierarchyEmbedding& embedding, const ExtendArguments& a, const std::string& record) {
-  const Hierarchy before = read_as_recorded(a.before, a.reading, record).hierarchy;
+  const Hierarchy before = read_as_recorded(a.before, a.reading, record, embedding).hierarchy;
   say_what_was_read(a.before, before);
   embedding = embedding.without_hierarchy();
   const EmbeddingGrowth other = embedding.extend(before);
@@ -62,7 +62,7 @@ int extend(const ExtendArguments& a) {
   const EmbeddingSaveOptions saved = updated_parts(a.embedding, embedding, a.hierarchy);
   const std::string record = stored_reading_record(a.embedding);
   if (!a.before.empty()) remind(embedding, a, record);
-  const auto [hierarchy, new_record] = read_as_recorded(a.edges, a.reading, record);
+  const auto [hierarchy, new_record] = read_as_recorded(a.edges, a.reading, record, embedding);
   const auto is_known = [&](const std::string& root) { return embedding.contains(root); };
   say_what_was_read(a.edges, hierarchy, a.add && std::ranges::all_of(hierarchy.roots(), is_known));
   const std::int64_t before = embedding.size();

@@ -162,6 +162,13 @@ Hierarchy read_leniently(const std::string& path, Reading reading, const ReadOpt
   return read_silently(path, reading);
 }
 
+// Whether the embedding has one of the first two nodes, which are those of a table's first line.
+bool begins_with_known_node(const Hierarchy& hierarchy, const HierarchyEmbedding& embedding) {
+  const auto& nodes = hierarchy.nodes();
+  return std::any_of(nodes.begin(), nodes.begin() + std::min<std::ptrdiff_t>(2, std::ssize(nodes)),
+                     [&](const std::string& node) { return embedding.contains(node); });
+}
+
 }  // namespace
 
 std::string reading_record(const std::string& path, const Reading& reading) {
@@ -191,15 +198,25 @@ void save_with_record(const HierarchyEmbedding& embedding, const std::string& pa
   EmbeddingState::save(embedding, path, options, notes);
 }
 
-Reread read_as_recorded(const std::string& path, Reading given, const std::string& record) {
+Reread read_as_recorded(const std::string& path, Reading given, const std::string& record,
+                        const HierarchyEmbedding& embedding) {
   if (record.empty()) return {read_silently(path, given), reading_record(path, given)};
 
   // The file is opened several times, so a stream is kept in memory.
   if (!io::is_regular(path) && !system::is_folder(path) && given.more.empty()) {
     given.content = std::make_shared<std::string>(io::all_bytes(*io::open_file("read", path)));
   }
-  const Reading reading = recalled(path, given, record);
-  return {read_leniently(path, reading, given.options), reading_record(path, reading)};
+  Reading reading = recalled(path, given, record);
+  Reread out{read_leniently(path, reading, given.options), reading_record(path, reading)};
+
+  // A first line of new names may be a header of unknown words. The reader then decides or refuses,
+  // as it does without a recalled `--no-header`.
+  if (reading.options.header == false && !given.options.header &&
+      !begins_with_known_node(out.hierarchy, embedding)) {
+    reading.options.header.reset();
+    out.hierarchy = read_leniently(path, reading, given.options);
+  }
+  return out;
 }
 
 }  // namespace spiraltorch::command

@@ -23,8 +23,10 @@ struct Reread {
 
 /// Reads a file as `read_silently` does, and takes the options that are not given from `record`.
 /// The language and the relations apply to any file, and the other options only to one with the
-/// same format and the same titles.
+/// same format and the same titles. `--no-header` also needs a first line with a node of
+/// `embedding`.
 [[nodiscard]] Reread read_as_recorded(const std::string& path, Reading given,
-                                      const std::string& record);
+                                      const std::string& record,
+                                      const HierarchyEmbedding& embedding);
 
 }  // namespace spiraltorch::command

@@ -86,6 +86,26 @@ def test_no_header_is_not_reused_for_a_file_with_titles() -> None:
     assert sorted(nodes) == ["garden", "home", "pans", "rakes", "shop"]
 
 
+@pytest.mark.parametrize("options", [[], ["--reverse"]])
+def test_no_header_does_not_turn_unknown_titles_into_nodes(options: list[str]) -> None:
+    def write(path: str, rows: list[tuple[str, str]]) -> None:
+        Path(path).write_text("".join(",".join(r[:: -1 if options else 1]) + "\n" for r in rows))
+
+    rows = [("home", "shop"), ("garden", "shop"), ("pans", "home"), ("rakes", "garden")]
+    write("a.csv", rows)
+    nodes = set(embed("a.csv", "--no-header", *options).nodes)
+
+    # The first line of a short file may as well be an edge, so the user must say which it is.
+    write("short.csv", [("unten", "oben"), *rows])
+    assert "--no-header" in run("extend", MODEL, "short.csv").err
+    assert len(HierarchyEmbedding.load(MODEL)) == len(nodes)
+
+    more = [(f"Pan {i}", "pans") for i in range(40)]
+    write("long.csv", [("unten", "oben"), *rows, *more])
+    assert set(extend("long.csv").nodes) == nodes | {child for child, _ in more}
+    assert extend("long.csv", "--no-header").parents("unten") == ["oben"]
+
+
 def test_no_header_is_reused_for_a_first_line_that_resembles_titles() -> None:
     Path("a.csv").write_text("child,parent\nsibling,parent\nparent,family\n")
     embed("a.csv", "--no-header")
