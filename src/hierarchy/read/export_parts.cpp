@@ -24,9 +24,10 @@ namespace {
 constexpr const char* kExportOp = "read";
 
 // Opens a file's records, also if a single JSON object holds them.
-std::unique_ptr<io::Table> open_part(const TableFile& file, const io::TableOptions& options) {
+std::unique_ptr<io::Table> open_part(const ExportPart& part, const io::TableOptions& options) {
+  const TableFile& file = *part.file;
   auto table = file.open(options);
-  if (table->format() != "JSON") return table;
+  if (table->format() != "JSON" || part.is_one_row) return table;
   const io::TableHead head(kExportOp, file.path, options.code, *table, {.rows = 2});
   auto records = open_json_records({kExportOp, file.path}, head);
   return records ? std::move(records) : file.open(options);
@@ -39,6 +40,7 @@ struct ExportMarks {
   std::size_t header_rows = 0;
   io::Titles levels{};                      // how it is read, if it has paths and no titles
   std::optional<std::size_t> convention{};  // its depth of roots, or else its key column
+  bool is_one_row = false;
 };
 
 // Returns the depth of a table's roots, 0 or 1, if it has a column of depths and begins with a
@@ -65,7 +67,7 @@ std::optional<std::size_t> key_column_of(const io::TableHead& head, const TableL
 
 ExportMarks marks_of(const TableFile& file, const io::TableOptions& table,
                      const ReadOptions& options) {
-  io::TableHead head(kExportOp, file.path, table.code, *open_part(file, table));
+  io::TableHead head(kExportOp, file.path, table.code, *open_part({&file}, table));
   const Header header = detect_header(head, options);
   const std::optional<TableLayout> layout = layout_if_any(head, options);
 
@@ -165,6 +167,19 @@ std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
     ++uses[marks.emplace_back(marks_of(*file, table, options)).titles];
   }
 
+  // A single JSON record can resemble a map from children to parents. It is a row if its keys are
+  // the titles of other files.
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    if (marks[i].titles != io::Titles{"child", "parent", "JSON"}) continue;
+    const TableFile& file = *files[i];
+    io::Titles keys = io::TableHead(kExportOp, file.path, table.code, *file.open(table)).names();
+    keys.emplace_back("JSON");
+    if (keys == marks[i].titles || !uses.contains(keys)) continue;
+    --uses[marks[i].titles];
+    ++uses[keys];
+    marks[i] = {.titles = std::move(keys), .is_one_row = true};
+  }
+
   // Files belong together by the titles that they share, or else by being read alike. A file with
   // another convention begins a new export.
   std::vector<Export> out;
@@ -182,7 +197,7 @@ std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
     if (!last.convention) last.convention = own.convention;
     if (key.empty() || (own.convention && own.convention != last.convention)) last = fresh;
     if (last.number == out.size()) out.emplace_back();
-    out[last.number].push_back({files[i], shares_titles ? own.header_rows : 0});
+    out[last.number].push_back({files[i], shares_titles ? own.header_rows : 0, own.is_one_row});
   }
   return out;
 }
@@ -196,7 +211,7 @@ ConcatenatedTable::ConcatenatedTable(Export parts, io::TableOptions options)
 }
 
 void ConcatenatedTable::rewind(std::size_t skip) {
-  part_ = open_part(*parts_[0].file, options_);
+  part_ = open_part(parts_[0], options_);
   opened_ = 1;
   has_ended_ = false;
   skipped_ = {};
@@ -210,10 +225,10 @@ bool ConcatenatedTable::next() {
     if (has_ended_) break;
 
     // Open the next part, and pass its header.
-    const auto [file, header_rows] = parts_[opened_++];
-    part_ = open_part(*file, options_);
+    const ExportPart& part = parts_[opened_++];
+    part_ = open_part(part, options_);
     std::size_t passed = 0;
-    while (passed < header_rows && part_->next()) ++passed;
+    while (passed < part.header_rows && part_->next()) ++passed;
     if (passed > 1) skipped_.others.emplace_back("above the header", passed - 1);
   }
   if (has_ended_) return false;
@@ -234,6 +249,7 @@ void ConcatenatedTable::count_skipped() {
 
 std::optional<Hierarchy> read_alone(const ExportPart& part, const io::TableOptions& table,
                                     const ReadOptions& options) try {
+  if (part.is_one_row) return {};
   return read_table({kExportOp, part.file->path}, *part.file->open(table), options);
 } catch (const FormatError&) {
   return {};

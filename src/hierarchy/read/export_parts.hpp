@@ -19,6 +19,7 @@ namespace spiraltorch::read {
 struct ExportPart {
   const TableFile* file;
   std::size_t header_rows = 0;  ///< the number of records before its data
+  bool is_one_row = false;      ///< its only JSON object is a record, and holds no table
 };
 using Export = std::vector<ExportPart>;
 

@@ -197,6 +197,26 @@ def test_a_part_of_roots_leaves_the_others_their_ways(tmp_path: Path, order: tup
     assert leaf_paths(h) == {"A>C>E", "A>F>G", "B>D", "B>H"}
 
 
+@pytest.mark.parametrize("order", [1, -1])
+@pytest.mark.parametrize("last", ["Toys", "Garden>Hoses"])
+def test_a_part_of_one_json_record_is_a_row(tmp_path: Path, last: str, order: int) -> None:
+    def lines(paths: list[str]) -> str:
+        levels = ["level1", "level2", "level3", "level4"]
+        records = [dict(itertools.zip_longest(levels, path.split(">"))) for path in paths]
+        return "".join(json.dumps(record) + "\n" for record in records)
+
+    paths = ["Home>Pans>Woks>Large", "Home>Pots", "Garden>Rakes"]
+    h = read(tmp_path, [lines(paths), lines([last])][::order], ".jsonl")
+    assert leaf_paths(h) == {*paths, last}
+
+
+def test_maps_from_children_to_parents_join_a_list_of_edges(tmp_path: Path) -> None:
+    edges = [{"child": "Woks", "parent": "Pans"}, {"child": "Lids", "parent": "Pots"}]
+    parts = [{"Pans": "Home", "Pots": "Home"}, {"Mats": "Home", "Rugs": "Mats"}, edges]
+    h = read(tmp_path, [json.dumps(part) for part in parts], ".json")
+    assert leaf_paths(h) == {"Home>Pans>Woks", "Home>Pots>Lids", "Home>Mats>Rugs"}
+
+
 def test_namesakes_with_other_parents_are_refused_as_parents(tmp_path: Path) -> None:
     rows = ["1,Men,\n2,Shoes,Men\n3,Brogues,Shoes\n", "4,Women,\n5,Shoes,Women\n6,Pumps,Shoes\n"]
     with pytest.raises(ValueError, match="ambiguous, with 'Shoes'"):
