@@ -190,6 +190,14 @@ def test_each_file_keeps_its_way_to_write_parents(
     assert leaf_paths(read(tmp_path, parts)) == set(expected.split())
 
 
+@pytest.mark.parametrize("is_one_file", [False, True])
+def test_given_ids_resolve_parents_by_id_and_by_name(tmp_path: Path, is_one_file: bool) -> None:
+    rows = ["1,A,\n2,B,A\n3,C,B\n", "4,D,3\n5,E,2\n", "6,F,D\n7,G,A\n"]
+    parts = ["id,name,parent\n" + part for part in (["".join(rows)] if is_one_file else rows)]
+    h = read(tmp_path, parts, columns=("name", "parent"), id="id")
+    assert leaf_paths(h) == {"A>B>C>D>F", "A>B>E", "A>G"}
+
+
 @pytest.mark.parametrize("order", list(itertools.permutations(range(3))), ids=str)
 def test_a_part_of_roots_leaves_the_others_their_ways(tmp_path: Path, order: tuple) -> None:
     rows = ["1,A,\n2,B,\n", "3,C,1.0\n4,D,2.0\n5,E,3.0\n", "6,F,1\n7,G,6\n8,H,2\n"]
