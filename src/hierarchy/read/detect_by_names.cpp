@@ -153,10 +153,7 @@ void reject_rival_links(const Evidence& e, const std::vector<Link>& links) {
 // name.
 void separate_namesakes(const Evidence& e, TableLayout& layout) {
   const std::size_t name = layout.child, parent = layout.parents[0];
-  const Columns ids = e.select_columns([&](std::size_t c) {
-    return e.words[c].is_id() && e.words[c].role == Role::none && e.is_key(c) &&
-           (e.words[c].stem.empty() || e.words[c].stem == e.words[name].stem);
-  });
+  const Columns ids = find_id_columns(e, name);
   const bool names = e.words[name].role != Role::child && !e.words[name].is_id() &&
                      !e[name].numbers && e[name].distinct < e[name].filled;
   if (ids.empty() || !names || layout.parents.size() > 1 || layout.relation ||
@@ -259,6 +256,13 @@ TableLayout parent_layout(const Evidence& e, const Columns& parents) {
 }
 
 }  // namespace
+
+Columns find_id_columns(const Evidence& e, std::size_t name) {
+  return e.select_columns([&](std::size_t c) {
+    return e.words[c].is_id() && e.words[c].role == Role::none && e.is_key(c) &&
+           (e.words[c].stem.empty() || e.words[c].stem == e.words[name].stem);
+  });
+}
 
 void add_iris_as_aliases(const Evidence& e, TableLayout& layout) {
   if (layout.alias || !names_children_by_label(e, layout)) return;

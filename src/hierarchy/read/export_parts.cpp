@@ -12,6 +12,7 @@
 #include "hierarchy/read/header.hpp"
 #include "hierarchy/read/json_records.hpp"
 #include "hierarchy/read/layout_rules.hpp"
+#include "hierarchy/read/mixed_parents.hpp"
 #include "hierarchy/read/rows.hpp"
 #include "hierarchy/read/tree_names.hpp"
 #include "hierarchy/statements.hpp"
@@ -180,6 +181,16 @@ std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
     marks[i] = {.titles = std::move(keys), .is_one_row = true};
   }
 
+  // Parts that refer to each other stay together, even if they write parents differently.
+  std::map<io::Titles, Export> by_titles;
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    by_titles[marks[i].titles].push_back({files[i], marks[i].header_rows, marks[i].is_one_row});
+  }
+  std::map<io::Titles, bool> is_mixed;
+  for (const auto& [titles, parts] : by_titles) {
+    is_mixed[titles] = !titles.empty() && parts.size() > 1 && mixes_parents(parts, table, options);
+  }
+
   // Files belong together by the titles that they share, or else by being read alike. A file with
   // another convention begins a new export.
   std::vector<Export> out;
@@ -195,9 +206,11 @@ std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
     const Latest fresh{out.size(), own.convention};
     Latest& last = latest.try_emplace(key, fresh).first->second;
     if (!last.convention) last.convention = own.convention;
-    if (key.empty() || (own.convention && own.convention != last.convention)) last = fresh;
+    const bool differs = own.convention && own.convention != last.convention;
+    if (key.empty() || (differs && !is_mixed[own.titles])) last = fresh;
     if (last.number == out.size()) out.emplace_back();
-    out[last.number].push_back({files[i], shares_titles ? own.header_rows : 0, own.is_one_row});
+    out[last.number].push_back(
+        {files[i], shares_titles ? own.header_rows : 0, own.is_one_row, is_mixed[own.titles]});
   }
   return out;
 }

@@ -18,8 +18,9 @@ namespace spiraltorch::read {
 /// One file of an export.
 struct ExportPart {
   const TableFile* file;
-  std::size_t header_rows = 0;  ///< the number of records before its data
-  bool is_one_row = false;      ///< its only JSON object is a record, and holds no table
+  std::size_t header_rows = 0;     ///< the number of records before its data
+  bool is_one_row = false;         ///< its only JSON object is a record, and holds no table
+  bool has_mixed_parents = false;  ///< its export must be read by `read_mixed_parents`
 };
 using Export = std::vector<ExportPart>;
 
@@ -41,6 +42,9 @@ class ConcatenatedTable final : public io::Table {
   void rewind(std::size_t skip);
   /// Names the files in messages about all of them.
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
+
+  /// The index of the current record's part.
+  [[nodiscard]] std::size_t part_index() const noexcept { return opened_ - 1; }
 
   bool next() override;
   [[nodiscard]] std::string_view format() const noexcept override { return part_->format(); }

@@ -124,6 +124,8 @@ Rule reject_non_tabular;
 // detect_by_names.cpp
 Rule match_untitled_parents, match_parent_columns, match_children_column, match_assemblies,
     match_one_level;
+/// Finds the columns with the ids of the records whose names are in column `name`.
+[[nodiscard]] Columns find_id_columns(const Evidence& e, std::size_t name);
 /// Adds the IRIs in a column such as "ID" as aliases of a thesaurus's concepts. The IRIs do not
 /// become the node names, because stored embeddings identify the nodes by label.
 void add_iris_as_aliases(const Evidence& e, TableLayout& layout);

@@ -13,6 +13,7 @@
 #include "hierarchy/read/export_parts.hpp"
 #include "hierarchy/read/header.hpp"
 #include "hierarchy/read/json_records.hpp"
+#include "hierarchy/read/mixed_parents.hpp"
 #include "hierarchy/read/node_labels.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/readers.hpp"
@@ -353,6 +354,7 @@ std::optional<Hierarchy> join_restated(const Export& parts, const io::TableOptio
 Hierarchy read_export(const Export& parts, const TableFile& file, const io::TableOptions& table,
                       const ReadOptions& options) {
   if (parts.size() == 1) return read_table({kReadOp, file.path}, *file.open(table), options);
+  if (parts[0].has_mixed_parents) return read_mixed_parents(parts, table, options);
   if (io::TableHead head = sample_of(file, table); !layout_if_any(head, options)) {
     if (std::optional<Hierarchy> joined = join_restated(parts, table, options)) return *joined;
   }
