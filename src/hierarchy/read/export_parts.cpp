@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "base/index.hpp"
@@ -12,7 +13,6 @@
 #include "hierarchy/read/header.hpp"
 #include "hierarchy/read/json_records.hpp"
 #include "hierarchy/read/layout_rules.hpp"
-#include "hierarchy/read/mixed_parents.hpp"
 #include "hierarchy/read/rows.hpp"
 #include "hierarchy/read/tree_names.hpp"
 #include "hierarchy/statements.hpp"
@@ -161,7 +161,8 @@ std::optional<TableLayout> layout_if_any(io::TableHead& head, const ReadOptions&
 }
 
 std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
-                                 const io::TableOptions& table, const ReadOptions& options) {
+                                 const io::TableOptions& table, const ReadOptions& options,
+                                 const MixesParents& mixes_parents) {
   std::vector<ExportMarks> marks;
   std::map<io::Titles, std::size_t> uses;
   for (const TableFile* file : files) {
@@ -183,12 +184,15 @@ std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
 
   // Parts that refer to each other stay together, even if they write parents differently.
   std::map<io::Titles, Export> by_titles;
+  std::map<io::Titles, std::set<std::size_t>> conventions;
   for (std::size_t i = 0; i < files.size(); ++i) {
     by_titles[marks[i].titles].push_back({files[i], marks[i].header_rows, marks[i].is_one_row});
+    if (const auto own = marks[i].convention) conventions[marks[i].titles].insert(*own);
   }
   std::map<io::Titles, bool> is_mixed;
   for (const auto& [titles, parts] : by_titles) {
-    is_mixed[titles] = !titles.empty() && parts.size() > 1 && mixes_parents(parts, table, options);
+    is_mixed[titles] =
+        !titles.empty() && parts.size() > 1 && mixes_parents(parts, conventions[titles].size() > 1);
   }
 
   // Files belong together by the titles that they share, or else by being read alike. A file with

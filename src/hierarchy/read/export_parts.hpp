@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -28,10 +29,15 @@ using Export = std::vector<ExportPart>;
 [[nodiscard]] std::optional<TableLayout> layout_if_any(io::TableHead& head,
                                                        const ReadOptions& options);
 
+/// Decides whether files with the same titles mix their ways to write parents, and must stay
+/// together. The second argument tells whether their own conventions would separate them.
+using MixesParents = std::function<bool(const Export&, bool)>;
+
 /// Groups the files into exports, in the order of their first parts.
 [[nodiscard]] std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
                                                const io::TableOptions& table,
-                                               const ReadOptions& options);
+                                               const ReadOptions& options,
+                                               const MixesParents& mixes_parents);
 
 /// The records of all parts, with the header of only the first. Errors name the current part.
 class ConcatenatedTable final : public io::Table {

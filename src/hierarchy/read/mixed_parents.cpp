@@ -23,11 +23,12 @@ Match layout_with_both_keys(io::TableHead& head, const ReadOptions& options) {
   const Evidence e(head, options);
   if (!e.words[layout->child].is_id()) {
     const Columns ids = find_id_columns(e, layout->child);
-    if (ids.empty()) return {};
+    if (ids.empty() || options.id) return {};
     const bool is_alias = layout->label || options.no_label;
     (is_alias ? layout->alias : layout->label) = std::exchange(layout->child, ids[0]);
-    layout->parent_label.reset();
+    mark_records(e, *layout, true);
   }
+  layout->parent_label.reset();
   layout->by_label = true;
   return layout->alias || layout->label ? layout : std::nullopt;
 }
@@ -35,11 +36,13 @@ Match layout_with_both_keys(io::TableHead& head, const ReadOptions& options) {
 // The parts in which a text is a record's id and a record's name, or -1.
 struct KeyParts {
   std::int32_t as_id = -1, as_name = -1;
+  bool has_namesakes = false;  // several parts have the name
 };
 
 }  // namespace
 
-bool mixes_parents(const Export& parts, const io::TableOptions& table, const ReadOptions& options) {
+bool mixes_parents(const Export& parts, bool is_separable, const io::TableOptions& table,
+                   const ReadOptions& options) {
   ConcatenatedTable records(parts, table);
   io::TableHead head("read", records.path(), table.code, records);
   const Match layout = layout_with_both_keys(head, options);
@@ -57,9 +60,12 @@ bool mixes_parents(const Export& parts, const io::TableOptions& table, const Rea
   std::vector<std::pair<std::size_t, std::size_t>> parents;  // the part, and the parent's text
   for (records.rewind(layout->skip); records.next();) {
     check_interrupt();
+    if (io::repeats_header(records, layout->titles)) continue;
     const auto part = static_cast<std::int32_t>(records.part_index());
     const std::size_t id = intern(layout->child), name = intern(name_column);
+    if (stripped(records.text(layout->child)).empty()) return false;
     if (keys[id].as_id >= 0 && keys[id].as_id != part) return false;
+    keys[name].has_namesakes |= keys[name].as_name >= 0 && keys[name].as_name != part;
     keys[id].as_id = keys[name].as_name = part;
     const std::string_view parent = stripped(records.text(layout->parents[0]));
     if (holds_name(parent) && !is_no_parent_word(parent)) {
@@ -67,18 +73,26 @@ bool mixes_parents(const Export& parts, const io::TableOptions& table, const Rea
     }
   }
 
-  // Note how each part writes parents, and whether any parent is in another part.
-  constexpr unsigned kById = 1, kByName = 2;
-  std::vector<unsigned> ways(parts.size(), 0);
+  // Note how each part writes parents, and how others refer to its rows. A parent that may mean
+  // several rows leaves the question open.
+  constexpr unsigned kById = 1, kByName = 2, kBothWays = kById | kByName;
+  std::vector<unsigned> written(parts.size(), 0), involved(parts.size(), 0);
   bool is_linked = false;
   for (const auto& [part, parent] : parents) {
-    const auto [as_id, as_name] = keys[parent];
-    if ((as_id >= 0) == (as_name >= 0)) continue;
-    ways[part] |= as_id >= 0 ? kById : kByName;
-    is_linked = is_linked || at(std::max(as_id, as_name)) != part;
+    const auto [as_id, as_name, has_namesakes] = keys[parent];
+    if (has_namesakes || (as_id >= 0 && as_name >= 0)) return false;
+    if (as_id < 0 && as_name < 0) continue;
+    const unsigned way = as_id >= 0 ? kById : kByName;
+    const std::size_t target = at(std::max(as_id, as_name));
+    written[part] |= way;
+    involved[part] |= way;
+    involved[target] |= way;
+    is_linked = is_linked || target != part;
   }
-  const auto has = [&ways](unsigned way) { return std::ranges::count(ways, way) > 0; };
-  return is_linked && has(kById) && has(kByName) && !has(kById | kByName);
+
+  const auto writes = [&written](unsigned way) { return std::ranges::count(written, way) > 0; };
+  if (!writes(kById) || !writes(kByName) || writes(kBothWays)) return false;
+  return is_separable ? std::ranges::count(involved, kBothWays) > 0 : is_linked;
 }
 
 Hierarchy read_mixed_parents(const Export& parts, const io::TableOptions& table,

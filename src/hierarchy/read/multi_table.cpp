@@ -354,7 +354,11 @@ std::optional<Hierarchy> join_restated(const Export& parts, const io::TableOptio
 Hierarchy read_export(const Export& parts, const TableFile& file, const io::TableOptions& table,
                       const ReadOptions& options) {
   if (parts.size() == 1) return read_table({kReadOp, file.path}, *file.open(table), options);
-  if (parts[0].has_mixed_parents) return read_mixed_parents(parts, table, options);
+  if (parts[0].has_mixed_parents) {
+    // A cycle shows that a parent without a row only resembles another row.
+    Hierarchy mixed = read_mixed_parents(parts, table, options);
+    if (mixed.report().depth) return mixed;
+  }
   if (io::TableHead head = sample_of(file, table); !layout_if_any(head, options)) {
     if (std::optional<Hierarchy> joined = join_restated(parts, table, options)) return *joined;
   }
@@ -403,7 +407,10 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
   const std::vector<const TableFile*> filled = filled_tables(files, table, options);
   std::vector<Export> trees;
   std::vector<const TableFile*> labels;
-  const std::vector<Export> exports = find_exports(filled, table, options);
+  const std::vector<Export> exports =
+      find_exports(filled, table, options, [&](const Export& parts, bool is_separable) {
+        return mixes_parents(parts, is_separable, table, options);
+      });
   for (const Export& parts : exports) {
     io::TableHead head = sample_of(as_one_file(parts, table), table);
     if (!holds_only_labels(head, options) || (exports.size() == 1 && has_tree(head, options))) {

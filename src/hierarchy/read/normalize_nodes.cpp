@@ -152,6 +152,11 @@ class NodeNormalizer {
     return record >= 0 && (sides_[at(record)] & kChild) != 0;
   }
 
+  // Whether a node is a parent that `find_labels` has resolved to a record.
+  [[nodiscard]] bool is_label_of_record(std::int32_t node) const {
+    return layout_.by_label && !into_.empty() && into_[at(node)] != node && !is_gone(node);
+  }
+
   void find_root_marks() {
     check_interrupt();
     for (std::int32_t i = 0; i < count(); ++i) {
@@ -182,7 +187,8 @@ class NodeNormalizer {
     std::int32_t word = -1;
     bool linked = false;
     for (std::int32_t i = 0; i < count(); ++i) {
-      if (is_gone(i)) continue;
+      linked = linked || is_label_of_record(i);
+      if (is_gone(i) || is_label_of_record(i)) continue;
       const bool counts = name(i).find_first_of("123456789") != std::string::npos;
       linked = linked || sides_[at(i)] == (kChild | kParent);
       if (is_number(name(i)) && (counts || sides_[at(i)] != kParent)) continue;
@@ -315,8 +321,9 @@ class NodeNormalizer {
     bool linked = false, has_unknown_parents = false;
     for (std::int32_t i = 0; i < count(); ++i) {
       if (i == node || is_gone(i)) continue;
-      linked = linked || sides_[at(i)] == (kChild | kParent) || is_float_of_record(i);
-      if (layout_.own_records && (sides_[at(i)] & kChild) != 0) continue;
+      linked = linked || sides_[at(i)] == (kChild | kParent) || is_float_of_record(i) ||
+               is_label_of_record(i);
+      if (is_label_of_record(i) || (layout_.own_records && (sides_[at(i)] & kChild) != 0)) continue;
       has_unknown_parents = true;
       if (mark == "NA" && !is_pedigree() && !is_whole(name(i))) return false;
       if (name(i)[0] == '-' || (mark == "-1" && !is_whole(name(i)))) return false;

@@ -209,6 +209,28 @@ def test_parts_refer_to_each_other_by_id_and_by_name(
     assert leaf_paths(read(tmp_path, parts)) == set(expected.split())
 
 
+@pytest.mark.parametrize("marker", ["-1", "NA", "ROOT"])
+def test_parts_with_mixed_parents_keep_their_marker_of_roots(tmp_path: Path, marker: str) -> None:
+    rows = [f"1,A,{marker}\n2,B,A\n3,C,B\n", f"4,D,3\n5,E,2\n6,X,{marker}\n"]
+    h = read(tmp_path, ["id,name,parent\n" + part for part in rows])
+    assert leaf_paths(h) == {"A>B>C>D", "A>B>E", "X"}
+
+
+@pytest.mark.filterwarnings("ignore:.*share no node")
+@pytest.mark.parametrize(
+    ("rows", "nodes"),
+    [
+        ("1,A,|2,B,A|3,C,B 4,D,C|5,E,D 11,X,|12,Y,11|13,Z,12", "A B C D E 11 12 13"),
+        ("1,A,|2,B,A|3,C,B 11,X,|12,B,11|13,Z,12", "A B C 11 12 13"),
+    ],
+    ids=["a tree in two parts", "a namesake"],
+)
+def test_independent_trees_keep_their_own_names(tmp_path: Path, rows: str, nodes: str) -> None:
+    h = read(tmp_path, ["id,name,parent\n" + part.replace("|", "\n") for part in rows.split()])
+    assert set(h.nodes) == set(nodes.split())
+    assert len(h.roots()) == 2
+
+
 @pytest.mark.parametrize("is_one_file", [False, True])
 def test_given_ids_resolve_parents_by_id_and_by_name(tmp_path: Path, is_one_file: bool) -> None:
     rows = ["1,A,\n2,B,A\n3,C,B\n", "4,D,3\n5,E,2\n", "6,F,D\n7,G,A\n"]
