@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <set>
 #include <utility>
 
 #include "base/index.hpp"
@@ -182,19 +181,6 @@ std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
     marks[i] = {.titles = std::move(keys), .is_one_row = true};
   }
 
-  // Parts that refer to each other stay together, even if they write parents differently.
-  std::map<io::Titles, Export> by_titles;
-  std::map<io::Titles, std::set<std::size_t>> conventions;
-  for (std::size_t i = 0; i < files.size(); ++i) {
-    by_titles[marks[i].titles].push_back({files[i], marks[i].header_rows, marks[i].is_one_row});
-    if (const auto own = marks[i].convention) conventions[marks[i].titles].insert(*own);
-  }
-  std::map<io::Titles, bool> is_mixed;
-  for (const auto& [titles, parts] : by_titles) {
-    is_mixed[titles] =
-        !titles.empty() && parts.size() > 1 && mixes_parents(parts, conventions[titles].size() > 1);
-  }
-
   // Files belong together by the titles that they share, or else by being read alike. A file with
   // another convention begins a new export.
   std::vector<Export> out;
@@ -203,6 +189,11 @@ std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
     std::optional<std::size_t> convention;
   };
   std::map<io::Titles, Latest> latest;  // the last export with these marks
+  struct Alike {
+    Export parts;
+    std::vector<std::size_t> exports;
+  };
+  std::map<io::Titles, Alike> by_titles;
   for (std::size_t i = 0; i < files.size(); ++i) {
     const ExportMarks& own = marks[i];
     const bool shares_titles = !own.titles.empty() && uses[own.titles] > 1;
@@ -210,12 +201,23 @@ std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
     const Latest fresh{out.size(), own.convention};
     Latest& last = latest.try_emplace(key, fresh).first->second;
     if (!last.convention) last.convention = own.convention;
-    const bool differs = own.convention && own.convention != last.convention;
-    if (key.empty() || (differs && !is_mixed[own.titles])) last = fresh;
+    if (key.empty() || (own.convention && own.convention != last.convention)) last = fresh;
     if (last.number == out.size()) out.emplace_back();
-    out[last.number].push_back(
-        {files[i], shares_titles ? own.header_rows : 0, own.is_one_row, is_mixed[own.titles]});
+    out[last.number].push_back({files[i], shares_titles ? own.header_rows : 0, own.is_one_row});
+    if (shares_titles) {
+      by_titles[key].parts.push_back(out[last.number].back());
+      by_titles[key].exports.push_back(last.number);
+    }
   }
+
+  // Parts that refer to each other stay together, even if they write parents differently.
+  for (auto& [titles, alike] : by_titles) {
+    if (!mixes_parents(alike.parts, alike.exports)) continue;
+    for (const std::size_t number : alike.exports) out[number].clear();
+    alike.parts[0].has_mixed_parents = true;
+    out[alike.exports[0]] = std::move(alike.parts);
+  }
+  std::erase_if(out, [](const Export& parts) { return parts.empty(); });
   return out;
 }
 

@@ -21,7 +21,7 @@ struct ExportPart {
   const TableFile* file;
   std::size_t header_rows = 0;     ///< the number of records before its data
   bool is_one_row = false;         ///< its only JSON object is a record, and holds no table
-  bool has_mixed_parents = false;  ///< its export must be read by `read_mixed_parents`
+  bool has_mixed_parents = false;  ///< it begins an export for `read_mixed_parents`
 };
 using Export = std::vector<ExportPart>;
 
@@ -30,8 +30,8 @@ using Export = std::vector<ExportPart>;
                                                        const ReadOptions& options);
 
 /// Decides whether files with the same titles mix their ways to write parents, and must stay
-/// together. The second argument tells whether their own conventions would separate them.
-using MixesParents = std::function<bool(const Export&, bool)>;
+/// together. The second argument has the index of the export that each would otherwise belong to.
+using MixesParents = std::function<bool(const Export&, std::span<const std::size_t>)>;
 
 /// Groups the files into exports, in the order of their first parts.
 [[nodiscard]] std::vector<Export> find_exports(const std::vector<const TableFile*>& files,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <utility>
 
 #include "base/index.hpp"
@@ -41,8 +42,8 @@ struct KeyParts {
 
 }  // namespace
 
-bool mixes_parents(const Export& parts, bool is_separable, const io::TableOptions& table,
-                   const ReadOptions& options) {
+bool mixes_parents(const Export& parts, std::span<const std::size_t> groups,
+                   const io::TableOptions& table, const ReadOptions& options) {
   ConcatenatedTable records(parts, table);
   io::TableHead head("read", records.path(), table.code, records);
   const Match layout = layout_with_both_keys(head, options);
@@ -76,7 +77,8 @@ bool mixes_parents(const Export& parts, bool is_separable, const io::TableOption
   // Note how each part writes parents, and how others refer to its rows. A parent that may mean
   // several rows leaves the question open.
   constexpr unsigned kById = 1, kByName = 2, kBothWays = kById | kByName;
-  std::vector<unsigned> written(parts.size(), 0), involved(parts.size(), 0);
+  std::vector<unsigned> written(parts.size(), 0);
+  std::map<std::size_t, unsigned> involved;  // by group
   bool is_linked = false;
   for (const auto& [part, parent] : parents) {
     const auto [as_id, as_name, has_namesakes] = keys[parent];
@@ -85,14 +87,14 @@ bool mixes_parents(const Export& parts, bool is_separable, const io::TableOption
     const unsigned way = as_id >= 0 ? kById : kByName;
     const std::size_t target = at(std::max(as_id, as_name));
     written[part] |= way;
-    involved[part] |= way;
-    involved[target] |= way;
+    involved[groups[part]] |= way;
+    involved[groups[target]] |= way;
     is_linked = is_linked || target != part;
   }
 
-  const auto writes = [&written](unsigned way) { return std::ranges::count(written, way) > 0; };
-  if (!writes(kById) || !writes(kByName) || writes(kBothWays)) return false;
-  return is_separable ? std::ranges::count(involved, kBothWays) > 0 : is_linked;
+  const auto has_both = [](const auto& group) { return group.second == kBothWays; };
+  return is_linked && std::ranges::count(written, kBothWays) == 0 &&
+         std::ranges::any_of(involved, has_both);
 }
 
 Hierarchy read_mixed_parents(const Export& parts, const io::TableOptions& table,

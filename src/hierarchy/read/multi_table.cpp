@@ -407,9 +407,9 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
   const std::vector<const TableFile*> filled = filled_tables(files, table, options);
   std::vector<Export> trees;
   std::vector<const TableFile*> labels;
-  const std::vector<Export> exports =
-      find_exports(filled, table, options, [&](const Export& parts, bool is_separable) {
-        return mixes_parents(parts, is_separable, table, options);
+  const std::vector<Export> exports = find_exports(
+      filled, table, options, [&](const Export& parts, std::span<const std::size_t> groups) {
+        return mixes_parents(parts, groups, table, options);
       });
   for (const Export& parts : exports) {
     io::TableHead head = sample_of(as_one_file(parts, table), table);

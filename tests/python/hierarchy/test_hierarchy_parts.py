@@ -190,6 +190,7 @@ def test_each_file_keeps_its_way_to_write_parents(
     assert leaf_paths(read(tmp_path, parts)) == set(expected.split())
 
 
+@pytest.mark.filterwarnings("ignore:.*share no node")
 @pytest.mark.parametrize("order", list(itertools.permutations(range(3))), ids=str)
 @pytest.mark.parametrize(
     ("rows", "expected"),
@@ -197,10 +198,18 @@ def test_each_file_keeps_its_way_to_write_parents(
         ("1,A,|2,B,A|3,C,B 4,D,3|5,E,2 6,F,D|7,G,A", "A>B>C>D>F A>B>E A>G"),
         ("1,A,|2,B,1|3,C,2 4,D,C|5,E,D|6,F,E 7,G,6|8,H,1", "A>B>C>D>E>F>G A>H"),
         ("1,A,|2,B, 3,C,A|4,D,B 5,E,1|6,F,2", "A>C A>E B>D B>F"),
+        ("1,A,|2,B,1|3,C,2 4,D,|5,E,D 6,F,3|7,G,1", "A>B>C>F A>G D>E"),
         ("1,A,0|2,B,0 0,C,A|4,D,B 5,E,C|6,F,D", "A>C>E B>D>F"),
         ("1,A,|2,B,A|3,C,2|4,D,B 5,E,D|6,F,A 7,G,E", "2>C A>B>D>E>G A>F"),
     ],
-    ids=["mostly names", "mostly ids", "shared roots", "an id like a marker", "a group like an id"],
+    ids=[
+        "mostly names",
+        "mostly ids",
+        "shared roots",
+        "a tree between",
+        "an id like a marker",
+        "a group like an id",
+    ],
 )
 def test_parts_refer_to_each_other_by_id_and_by_name(
     tmp_path: Path, rows: str, expected: str, order: tuple
