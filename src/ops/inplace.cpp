@@ -151,7 +151,7 @@ void Tensor::fill_(double value) {
   if (has_history(*this, nullptr)) record_change(*this, "fill_", {}, {});
 }
 
-void Tensor::set(std::int64_t i, std::int64_t j, double value) {
+void Tensor::set_element(std::int64_t i, std::int64_t j, double value) {
   const auto [r, c] = element_index("set", shape(), i, j);
   if (!device().is_cpu() || requires_grad() || has_history(*this, nullptr)) {
     set(Slice{r, r + 1}, Slice{c, c + 1}, value);

@@ -57,8 +57,8 @@ struct Number {
   double value;
 };
 
-/// Only empty braces convert to this type, and they prefer it to the integer 0.
-using WholeAxis = std::initializer_list<void (*)(Number)>;
+/// Empty braces in place of an index.
+struct WholeAxis {};
 
 /// An index that is passed by value, so that it needs no address: a constant or a bit-field.
 template <class T>
@@ -68,6 +68,15 @@ concept ScalarIndex = std::is_scalar_v<T> && std::convertible_to<T, std::int64_t
 template <class T>
 concept ObjectIndex =
     !std::is_scalar_v<std::remove_cvref_t<T>> && std::convertible_to<T, std::int64_t>;
+
+/// An index of any type. Unlike an integer, it is no better match for braces than a `Slice` is.
+struct Position {
+  // NOLINTBEGIN(google-explicit-constructor,bugprone-forwarding-reference-overload)
+  Position(ScalarIndex auto i) : value(static_cast<std::int64_t>(i)) {}
+  Position(ObjectIndex auto&& i) : value(static_cast<std::int64_t>(i)) {}
+  // NOLINTEND(google-explicit-constructor,bugprone-forwarding-reference-overload)
+  std::int64_t value;
+};
 
 /// Returns the slice of row or column i for `Tensor::set`. Throws `OutOfRange` if there is none.
 [[nodiscard]] SPIRALTORCH_API Slice slice_to_set(Axis axis, std::int64_t i, Shape shape);
@@ -299,40 +308,28 @@ class SPIRALTORCH_API Tensor {
   void fill_(double value);
   /// Writes a broadcastable tensor into a part.
   void assign(Slice rows, Slice cols, const Tensor& value);
-  /// One element; `out_of_range`.
-  void set(std::int64_t i, std::int64_t j, double value);
   /// A part, each element the same, or one row of numbers that is repeated.
   void set(Slice rows, Slice cols, double value);
   void set(Slice rows, Slice cols, std::initializer_list<detail::Number> row);
+  // The other overloads are templates, so that those for slices win every tie.
+  /// One element; `out_of_range`.
+  template <std::same_as<std::int64_t> I, std::same_as<std::int64_t> J>
+  void set(I i, J j, double value) {
+    set_element(i, j, value);
+  }
+  template <int = 0>
+  void set(detail::Position i, detail::Position j, double value) {
+    set_element(i.value, j.value, value);
+  }
   /// Empty braces stand for a whole axis: `x.set(2, {}, 0.0)` sets row 2, `x.set({}, 2, 0.0)`
   /// column 2, and `x.set({2}, {}, 0.0)` the rows from 2 on.
   template <int = 0>
-  void set(detail::WholeAxis /*rows*/, detail::WholeAxis /*cols*/, double value) {
-    set(Slice{}, Slice{}, value);
+  void set(detail::Position i, detail::WholeAxis /*cols*/, double value) {
+    set(detail::slice_to_set(Axis::rows, i.value, shape()), Slice{}, value);
   }
-  void set(detail::ScalarIndex auto i, detail::WholeAxis /*cols*/, double value) {
-    set(detail::slice_to_set(Axis::rows, static_cast<std::int64_t>(i), shape()), Slice{}, value);
-  }
-  void set(detail::WholeAxis /*rows*/, detail::ScalarIndex auto j, double value) {
-    set(Slice{}, detail::slice_to_set(Axis::cols, static_cast<std::int64_t>(j), shape()), value);
-  }
-  void set(detail::ObjectIndex auto&& i, detail::WholeAxis cols, double value) {
-    set(static_cast<std::int64_t>(i), cols, value);
-  }
-  void set(detail::WholeAxis rows, detail::ObjectIndex auto&& j, double value) {
-    set(rows, static_cast<std::int64_t>(j), value);
-  }
-  template <detail::ScalarIndex I>
-  void set(const I (&start)[1], detail::WholeAxis /*cols*/, double value) {
-    set(Slice{static_cast<std::int64_t>(start[0])}, Slice{}, value);
-  }
-  template <detail::ScalarIndex I>
-  void set(detail::WholeAxis /*rows*/, const I (&start)[1], double value) {
-    set(Slice{}, Slice{static_cast<std::int64_t>(start[0])}, value);
-  }
-  template <detail::ScalarIndex I, detail::ScalarIndex J>
-  void set(const I (&row)[1], const J (&col)[1], double value) {
-    set(Slice{static_cast<std::int64_t>(row[0])}, Slice{static_cast<std::int64_t>(col[0])}, value);
+  template <int = 0>
+  void set(detail::WholeAxis /*rows*/, detail::Position j, double value) {
+    set(Slice{}, detail::slice_to_set(Axis::cols, j.value, shape()), value);
   }
   /// In place, so that other handles see it: x += 1 is x.copy_(x + 1). An undefined tensor becomes
   /// what is added to it.
@@ -377,6 +374,7 @@ class SPIRALTORCH_API Tensor {
   [[nodiscard]] static std::vector<double> widened(std::initializer_list<T> numbers) {
     return {numbers.begin(), numbers.end()};
   }
+  void set_element(std::int64_t i, std::int64_t j, double value);
   /// What all undefined tensors share; nobody changes it.
   [[nodiscard]] static const std::shared_ptr<detail::TensorImpl>& undefined() noexcept;
   /// The tensor's own inside, made where it is undefined.

@@ -258,3 +258,27 @@ TEST_CASE("an enumerator in braces starts a slice") {
   x.set({price}, {price}, 3.0);
   CHECK(x.data() == std::vector<float>{1, 0, 0, 2, 3, 3});
 }
+
+TEST_CASE_TEMPLATE("an index of any type starts a slice in braces, and is an element without them",
+                   Index, std::int64_t, int, short, unsigned, std::size_t, long long) {
+  using Values = std::vector<float>;
+  const auto after = [](const auto& change) {
+    Tensor x = Tensor::ones(3, 2);
+    change(x, Index{1});
+    return x.data();
+  };
+  CHECK(after([](Tensor& x, Index n) { x.set({n}, {n}, 0.0); }) == Values{1, 1, 1, 0, 1, 0});
+  CHECK(after([](Tensor& x, Index n) { x.set({n}, {}, 0.0); }) == Values{1, 1, 0, 0, 0, 0});
+  CHECK(after([](Tensor& x, Index n) { x.set({n}, {}, 0); }) == Values{1, 1, 0, 0, 0, 0});
+  CHECK(after([](Tensor& x, Index n) { x.set({}, {n}, 0.0); }) == Values{1, 0, 1, 0, 1, 0});
+  CHECK(after([](Tensor& x, Index n) { x.set({.stop = n}, {}, 0.0); }) == Values{0, 0, 1, 1, 1, 1});
+  CHECK(after([](Tensor& x, Index n) { x.set(n, {}, 0.0); }) == Values{1, 1, 0, 0, 1, 1});
+  CHECK(after([](Tensor& x, Index n) { x.set(n, n, 0.0); }) == Values{1, 1, 1, 0, 1, 1});
+}
+
+TEST_CASE("the overload of set for one element has an address") {
+  Tensor x = Tensor::ones(1, 2);
+  void (Tensor::*set)(std::int64_t, std::int64_t, double) = &Tensor::set;
+  (x.*set)(0, 1, 0.0);
+  CHECK(x.data() == std::vector<float>{1, 0});
+}
