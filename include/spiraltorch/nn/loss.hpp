@@ -28,7 +28,8 @@ struct LossResult {
 enum class LossReduction : std::uint8_t { mean, sum, none };
 
 /// A number to be made small: `forward(prediction, target)` is (1,1) and differentiable by the
-/// prediction; a tracked target is `unsupported` unless its class says otherwise.
+/// prediction. `MeanSquaredError`, `MeanAbsoluteError`, `Huber` and both cross entropies also
+/// differentiate a tracked target. For other losses it is `unsupported` unless they say otherwise.
 ///
 /// Errors: `shape_mismatch` for shapes that do not fit, `invalid_value` for values that do not.
 class SPIRALTORCH_API Loss {
@@ -154,7 +155,7 @@ class AnyLoss {
 /// itself warns of any probabilities that it gets.
 [[nodiscard]] SPIRALTORCH_API std::string doubtful(const Module& module, const Loss& loss);
 
-/// Σ(p - t)²/N; differentiable by the target too.
+/// Σ(p - t)²/N.
 class SPIRALTORCH_API MeanSquaredError final : public Loss {
  public:
   MeanSquaredError() = default;

@@ -17,7 +17,7 @@ namespace spiraltorch::nn {
 ///
 /// @code
 ///   ModuleList heads({Linear(8, 2), Linear(8, 5)});
-///   for (const ModulePtr& head : heads) answers.push_back(head->forward(x));
+///   for (const ModulePtr& head : heads) answers.push_back((*head)(x));
 /// @endcode
 class SPIRALTORCH_API ModuleList final : public Module {
  public:

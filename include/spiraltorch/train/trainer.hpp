@@ -73,7 +73,7 @@ class SPIRALTORCH_API ModuleTrainer {
   [[nodiscard]] std::optional<double> clip_norm() const noexcept;
   /// The option of that name, or after `resume` the checkpoint's.
   [[nodiscard]] std::optional<bool> default_step() const noexcept;
-  /// Lets a card train a dense network on up to `count` batches before it answers, 1 to 1024
+  /// Lets a GPU train a dense network on up to `count` batches before it returns, 1 to 1024
   /// (`invalid_value`). The bits are the same. These batches are drawn ahead, and callbacks,
   /// progress and interruptions come after the last of them. Other trainings go on batch by batch.
   void set_batches_at_once(std::int64_t count);
@@ -115,7 +115,7 @@ class SPIRALTORCH_API ModuleTrainer {
   /// parameters are then unchanged, and the gradients cleared.
   ///
   /// @code
-  ///   loss(model->forward(x), y).backward();
+  ///   loss((*model)(x), y).backward();
   ///   trainer.apply_step(model);
   /// @endcode
   double apply_step(const nn::ModulePtr& module);

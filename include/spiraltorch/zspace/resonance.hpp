@@ -71,8 +71,8 @@ class SPIRALTORCH_API DifferentialResonance {
   /// of all rows if the model mixes rows.
   [[nodiscard]] Tensor contributions() const { return value("contributions"); }
   /// Returns the largest difference between a sum of contributions and the change that it explains.
-  /// It is below 0.001, unless the output is discontinuous, random (dropout in training mode), or
-  /// too large for float32 to resolve such a difference.
+  /// It is below 0.001, unless the output is discontinuous, random, or too large for float32 to
+  /// resolve such a difference. Dropout is off during a trace.
   [[nodiscard]] double unexplained() const;
   /// Returns whether a row of the output depends on other rows of the input, as with attention, or
   /// is random. `contributions` and `unexplained` then explain the sum of all rows' outputs.
