@@ -1,12 +1,11 @@
 """The logits in PyTorch's own operations, which can be exported, compiled and differentiated twice.
 
-`s` has the spatial coordinates of the points, `z` the normals of the hyperplanes, and `a` their
-distances from the origin. `gain` scales all logits, and `gains` scales the logits of each point.
+`Operands` describes the names that the functions share.
 """
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 import torch
 from torch import Tensor
@@ -19,6 +18,16 @@ from ..curvature import times
 from ..precision import cast
 from ..products import aligned, padded_row, split_factor
 from .operands import FARTHEST
+
+
+class Operands(NamedTuple):
+    """The points and the hyperplanes at curvature −1."""
+
+    s: Tensor  # the spatial coordinates of the points
+    z: Tensor  # the normals of the hyperplanes
+    a: Tensor  # the distances of the hyperplanes from the origin
+    gain: Any  # scales all logits
+    gains: Tensor | None  # scales the logits of each point
 
 
 def _lengths_or_1(z: Tensor) -> Tensor:
@@ -89,15 +98,16 @@ def logits_of(u: Tensor, z: Tensor, gain: Any, gains: Tensor | None) -> Tensor:
     return logits if gains is None else logits * gains
 
 
-def plain_logits(*operands: Any) -> Tensor:
+def plain_logits(
+    s: Tensor, z: Tensor, a: Tensor, gain: Any, gains: Tensor | None, dtype: torch.dtype
+) -> Tensor:
     """Returns the logits in `dtype`, by operations that autograd differentiates."""
-    s, z, a, gain, gains, dtype = operands
     return cast(logits_of(sinh_of_distances(s, z, a), z, gain, gains), dtype)
 
 
-def half_logits(*operands: Any) -> Tensor:
+def half_logits(operands: Operands, dtype: torch.dtype) -> Tensor:
     """Returns the logits in float32, from a product in the half-precision `dtype`."""
-    s, z, a, gain, gains, dtype = operands
+    s, z, a, gain, gains = operands
     return logits_of(_sinh_in_half(s, z, a, dtype), z, gain, gains)
 
 

@@ -14,7 +14,7 @@ from torch import Tensor
 from ..._launch.gpu import Grid, Kappa, add_up, grid_of, launch, partial_sums, tiles_of
 from ..operation import Wanted, empty_like, memory_like
 from ..products import SPLIT_COLUMNS, aligned, shared_copy
-from .operands import Settings, rows_of
+from .operands import Call, Saved, Settings, rows_of
 from .precision import FLOAT32_LIMIT, suits_half_precision
 
 _SAVED = 5  # numbers for each point and each hyperplane, as in hyperplanes.cuh
@@ -63,7 +63,7 @@ def _operands(
 def logits(
     kappa: Kappa, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
 ) -> tuple[Tensor, tuple[Tensor, ...]]:
-    """Returns the logits, and the tensors that `logits_gradient` needs."""
+    """Returns the logits, and the tensors of `Saved`."""
     count = weight.shape[0]
     found = x.new_empty((*x.shape[:-1], count))
     grid = tiles_of(x.shape[:-1].numel(), count, count % 4 == 0)
@@ -97,17 +97,19 @@ def _weighted(
 
 
 def logits_gradient(
-    grad_output: Tensor, wanted: Wanted, kappa: Kappa, x: Tensor, weight: Tensor, *others: Any
+    grad_output: Tensor, wanted: Wanted, kappa: Kappa, call: Call, saved: Saved
 ) -> tuple[Any, ...]:
     """Returns the gradients with respect to log κ, the input, the normals and the offsets."""
-    offset, settings, saved, products, *halves = others
+    x, weight, offset, settings = call
     points, (planes, width) = x.shape[:-1].numel(), weight.shape
-    tiles = tiles_of(points, planes, products.shape[1] % 4 == 0)
-    weighted, of_points, of_planes = _weighted(tiles, grad_output, saved, products)
+    tiles = tiles_of(points, planes, saved.products.shape[1] % 4 == 0)
+    weighted, of_points, of_planes = _weighted(tiles, grad_output, saved.terms, saved.products)
 
     # A matrix product gives one term of each gradient, and a kernel adds the other.
-    halves = [each[:, : aligned(width)] for each in halves]
-    rows, normals = halves or _operands(x, weight, settings, products.dtype)
+    if saved.half_x is None or saved.half_weight is None:
+        rows, normals = _operands(x, weight, settings, saved.products.dtype)
+    else:
+        rows, normals = saved.half_x[:, : aligned(width)], saved.half_weight[:, : aligned(width)]
     with_normals = torch.mm(weighted, normals) if wanted[0] else None
     with_points = torch.mm(weighted.t(), rows) if wanted[1] else None
     grad_x = x.new_empty(x.shape) if wanted[0] else None
@@ -116,7 +118,7 @@ def logits_gradient(
     sums = partial_sums(x, grid, kappa)
     launch(
         "hyperplanes.finish_gradient", x, grid,
-        x=x, weight=weight, saved=saved, of_points=of_points, of_planes=of_planes,
+        x=x, weight=weight, saved=saved.terms, of_points=of_points, of_planes=of_planes,
         with_normals=with_normals, with_points=with_points, grad_x=grad_x, grad_weight=grad_weight,
         grad_offset=grad_offset, sums=sums, points=points, planes=planes, map=settings.map,
         limit=float(settings.limit),

@@ -1,8 +1,4 @@
-"""The logits by kernels and PyTorch's matrix products. `gpu` has the part for a GPU.
-
-In `saved`, the forward kernel leaves a few numbers for each row and each hyperplane, which the
-backward kernel reads.
-"""
+"""The logits by kernels and PyTorch's matrix products. `gpu` has the part for a GPU."""
 
 from __future__ import annotations
 
@@ -17,14 +13,14 @@ from ..._launch.gpu import WIDEST_ROW
 from ..operation import Wanted, empty_like, memory_like
 from ..precision import HALF_TYPES
 from . import gpu
-from .operands import Settings, rows_of
+from .operands import Call, Saved, Settings, rows_of
 from .precision import FLOAT32_LIMIT
 
 
 def _logits(
     kappa: float, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
 ) -> tuple[Tensor, tuple[Tensor, ...]]:
-    """Returns the logits on the CPU, and the tensors that `_logits_gradient` needs."""
+    """Returns the logits on the CPU, and the tensors of `Saved`."""
     rows, count = rows_of(x, settings), weight.shape[0]
     size = (rows.shape[0] + count) * core._layer_hyperplane_saved
     saved = x.new_empty((size,), dtype=torch.float64)
@@ -46,19 +42,19 @@ def _logits(
 
 
 def _logits_gradient(
-    grad_output: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any
+    grad_output: Tensor, wanted: Wanted, kappa: float, call: Call, saved: Saved
 ) -> tuple[Any, ...]:
     """The kernel writes one term of each gradient, and a matrix product adds the other."""
-    offset, settings, saved, distances = others
+    x, weight, offset, settings = call
     rows, normals, kernel = rows_of(x, settings), weight, "logits_gradient"
-    if distances.dtype is torch.float64:
+    if saved.products.dtype is torch.float64:
         rows, normals, kernel = rows.double(), weight.double(), "wide_logits_gradient"
     grad_x = rows.new_empty(x.shape) if wanted[0] else None
     grad_weight = empty_like(normals) if wanted[1] else None
-    weighted, grad_offset = memory_like(distances), empty_like(offset)
+    weighted, grad_offset = memory_like(saved.products), empty_like(offset)
     grad_log_kappa = run(
-        kernel, x, **settings.arguments(kappa, offset, saved), x=rows, normals=normals,
-        products=distances, grad_output=grad_output, weighted=weighted, grad_x=grad_x,
+        kernel, x, **settings.arguments(kappa, offset, saved.terms), x=rows, normals=normals,
+        products=saved.products, grad_output=grad_output, weighted=weighted, grad_x=grad_x,
         grad_normals=grad_weight, grad_offset=grad_offset,
     )  # fmt: skip
     if grad_x is not None:
@@ -79,21 +75,26 @@ def forward(
     # A fully connected layer of the ball turns the logits into a point.
     points = empty_like(logits)
     run("ball_point", x, distances=logits, kappa=kappa, rim=settings.rim, points=points)
-    return points, (*saved, logits)
+    return points, (logits, *saved)
 
 
-def backward(grad_output: Tensor, wanted: Wanted, kappa: Any, x: Tensor, *others: Any) -> Any:
+def backward(
+    grad_output: Tensor, wanted: Wanted, kappa: Any, x: Tensor, weight: Tensor,
+    offset: Tensor | None, settings: Settings, *tensors: Tensor,
+) -> Any:  # fmt: skip
     """Returns the gradients with respect to log κ, the input, the normals and the offsets."""
-    gradients, rim = gpu.logits_gradient if x.is_cuda else _logits_gradient, others[2].rim
-    if rim is None:
-        return gradients(grad_output, wanted, kappa, x, *others)
+    gradients = gpu.logits_gradient if x.is_cuda else _logits_gradient
+    call = Call(x, weight, offset, settings)
+    if settings.rim is None:
+        return gradients(grad_output, wanted, kappa, call, Saved(*tensors))
 
+    logits, *saved = tensors
     grad_logits = empty_like(grad_output)
     of_points = run(
-        "ball_point_gradient", x, distances=others[-1], kappa=kappa, rim=rim,
+        "ball_point_gradient", x, distances=logits, kappa=kappa, rim=settings.rim,
         grad_output=grad_output, grad_distances=grad_logits,
     )  # fmt: skip
-    of_logits, *found = gradients(grad_logits, wanted, kappa, x, *others[:-1])
+    of_logits, *found = gradients(grad_logits, wanted, kappa, call, Saved(*saved))
     return of_points + of_logits, *found
 
 

@@ -47,6 +47,24 @@ class Settings(NamedTuple):
         }  # fmt: skip
 
 
+class Call(NamedTuple):
+    """The operands of a layer, as its kernels get them."""
+
+    x: Tensor
+    weight: Tensor
+    offset: Tensor | None
+    settings: Settings
+
+
+class Saved(NamedTuple):
+    """What the kernels' forward pass leaves for their backward pass."""
+
+    terms: Tensor  # a few numbers for each point and each hyperplane
+    products: Tensor  # of the points and the normals, which the CPU's kernel turns into distances
+    half_x: Tensor | None = None  # the factors of a product in half precision
+    half_weight: Tensor | None = None
+
+
 def rows_of(x: Tensor, settings: Settings) -> Tensor:
     """Returns the input as a matrix, without its time coordinate."""
     rows = matrix(x)

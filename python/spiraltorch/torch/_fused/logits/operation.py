@@ -30,7 +30,7 @@ from ..operation import Fused
 from ..precision import HALF_TYPES, cast, in_branch, largest, widened, widest_type
 from . import kernels
 from .eager import EagerLogits
-from .formula import ball_point, half_logits, logits_of, plain_logits, sinh_of_distances
+from .formula import Operands, ball_point, half_logits, logits_of, plain_logits, sinh_of_distances
 from .operands import BALL, FARTHEST, Settings, offsets_and_gain, row_factors, rows_of
 from .precision import FLOAT32_LIMIT, portable_type
 
@@ -90,14 +90,15 @@ def _formula(
     result_type = torch.promote_types(x.dtype, weight.dtype) if x.dtype != weight.dtype else x.dtype
     rows = rows_of(x, settings)
 
-    def operands(dtype: torch.dtype) -> tuple[Any, ...]:
+    def operands(dtype: torch.dtype) -> Operands:
         own, z = cast(rows, dtype), cast(weight, dtype)
         factors, gains = row_factors(own, curvature, settings)
-        return times(own, factors), z, *offsets_and_gain(z, offset, curvature, settings), gains
+        s = times(own, factors)
+        return Operands(s, z, *offsets_and_gain(z, offset, curvature, settings), gains)
 
-    def compute(given: tuple[Any, ...]) -> Tensor:
+    def compute(given: Operands) -> Tensor:
         logits = EagerLogits.apply if is_eager() and is_by_hand() else plain_logits
-        found: Tensor = logits(*given, result_type if settings.rim is None else given[0].dtype)
+        found: Tensor = logits(*given, result_type if settings.rim is None else given.s.dtype)
         return found
 
     # Choose the type by the operands, unless it is known without them.
@@ -105,14 +106,14 @@ def _formula(
     if is_portable():  # a backward pass may be transformed although its forward pass was eager
         dtype = portable_type(x, dtype)
     if dtype in HALF_TYPES:
-        result = half_logits(*operands(torch.float32), dtype)
+        result = half_logits(operands(torch.float32), dtype)
     elif dtype is not None:
         result = compute(operands(dtype))
     elif not is_eager():
         result = _compiled_logits(curvature, rows, weight, offset, settings)
     else:
         narrow = operands(torch.float32)
-        is_far = _is_ill_conditioned(narrow[0], narrow[2])
+        is_far = _is_ill_conditioned(narrow.s, narrow.a)
         result = compute(operands(widest_type(x)) if is_far else narrow)
 
     if settings.rim is not None:
