@@ -112,7 +112,7 @@ void def(nb::module_& m, const std::string& name, Function function) {
 }
 
 nb::tuple pair_of(const st::detail::ScalarGradients& found) {
-  return nb::make_tuple(found.by_log_kappa, found.by_weight);
+  return nb::make_tuple(found.grad_log_kappa, found.grad_weight);
 }
 
 // Pointwise layers. "space" may have a time, so its width is taken from `points`.
@@ -167,10 +167,10 @@ void bind_lifts(nb::module_& m) {
   });
   def(m, "lift_gradient", [](Call& in) {
     const FloatRows grad_output = in.rows("grad_output");
-    const st::detail::LiftGradients out{.by_space = in.rows("grad_space"),
-                                        .by_bias = in.vector("grad_bias"),
-                                        .by_column = in.vector("grad_column"),
-                                        .by_row = in.vector("grad_row")};
+    const st::detail::LiftGradients out{.grad_space = in.rows("grad_space"),
+                                        .grad_bias = in.vector("grad_bias"),
+                                        .grad_column = in.vector("grad_column"),
+                                        .grad_row = in.vector("grad_row")};
     return in.run(row_layer_kernels().lift_gradient, lift_call(in, grad_output), grad_output, out);
   });
   def(m, "layer_norm", [](Call& in) {
@@ -212,7 +212,7 @@ st::detail::HyperplaneCall hyperplane_call(Call& in) {
           .gain = in.real("gain"),
           .gain_power = in.real("gain_power"),
           .offsets = in.vector("offset"),
-          .notes = in.vector<double>("saved")};
+          .saved = in.vector<double>("saved")};
 }
 
 template <class T>
@@ -239,9 +239,9 @@ bool logits(Call& in) {
 template <class T>
 double logits_gradient(Call& in) {
   const st::detail::HyperplaneGradients<T> out{.weighted = in.rows<T>("weighted"),
-                                               .by_x = in.rows<T>("grad_x"),
-                                               .by_normals = in.rows<T>("grad_normals"),
-                                               .by_offsets = in.vector("grad_offset")};
+                                               .grad_x = in.rows<T>("grad_x"),
+                                               .grad_normals = in.rows<T>("grad_normals"),
+                                               .grad_offsets = in.vector("grad_offset")};
   return in.run(logit_kernels<T>().logits_gradient, hyperplane_call(in), hyperplane_matrices<T>(in),
                 in.rows("grad_output"), out);
 }
@@ -251,7 +251,7 @@ st::detail::BallPointCall ball_point_call(Call& in) {
 }
 
 void bind_hyperplanes(nb::module_& m) {
-  m.attr("_layer_hyperplane_saved") = st::detail::kHyperplaneNotes;
+  m.attr("_layer_hyperplane_saved") = st::detail::kHyperplaneSaved;
   def(m, "logits", logits<float>);
   def(m, "logits_gradient", logits_gradient<float>);
   def(m, "wide_logits", logits<double>);
@@ -299,7 +299,7 @@ st::detail::BatchNormCall batch_norm_call(Call& in) {
           .bias = in.vector("bias"),
           .eps = in.real("eps"),
           .is_training = in.flag("is_training"),
-          .notes = in.vector<double>("saved")};
+          .saved = in.vector<double>("saved")};
 }
 
 // A centroid takes the weight's magnitude.
@@ -337,7 +337,7 @@ void bind_windows(nb::module_& m) {
 }
 
 void bind_combinations(nb::module_& m) {
-  m.attr("_layer_batch_norm_saved") = st::detail::kBatchNormNotes;
+  m.attr("_layer_batch_norm_saved") = st::detail::kBatchNormSaved;
   def(m, "batch_norm", [](Call& in) {
     const st::detail::RunningStatistics running{.mean = in.vector("running_mean"),
                                                 .variance = in.vector("running_variance"),
@@ -355,7 +355,7 @@ void bind_combinations(nb::module_& m) {
     auto found = in.run(pooling_layer_kernels().residual_gradient, residual_call(in),
                         in.rows("grad_output"), in.rows("grad_x"), in.rows("grad_y"));
     if (in.flag("is_centroid") && in.real("weight") < 0) {
-      found.by_weight = -found.by_weight;
+      found.grad_weight = -found.grad_weight;
     }
     return pair_of(found);
   });

@@ -36,8 +36,8 @@ using FloatRows = Rows<float>;
 
 /// The gradients of a layer that has a scalar weight.
 struct ScalarGradients {
-  double by_log_kappa = 0.0;
-  double by_weight = 0.0;
+  double grad_log_kappa = 0.0;
+  double grad_weight = 0.0;
 };
 
 // Layers that process each point independently
@@ -54,12 +54,12 @@ struct LiftCall {
 };
 
 /// The outputs of `lift_gradient`. Each is required if the call has the corresponding operand.
-/// `by_space` may alias the call's `space`.
+/// `grad_space` may alias the call's `space`.
 struct LiftGradients {
-  FloatRows by_space;
-  float* by_bias = nullptr;
-  float* by_column = nullptr;
-  float* by_row = nullptr;
+  FloatRows grad_space;
+  float* grad_bias = nullptr;
+  float* grad_column = nullptr;
+  float* grad_row = nullptr;
 };
 
 /// Arguments of `layer_norm`, which makes points whose spatial coordinates are the layer norm of
@@ -102,17 +102,17 @@ struct RowLayerKernels {
   double (*largest_norm)(FloatRows rows);
   /// Writes the points. `copy`, unless it is null, also receives their spatial coordinates.
   void (*lift)(const LiftCall& call, FloatRows points, FloatRows copy);
-  double (*lift_gradient)(const LiftCall& call, FloatRows arriving, const LiftGradients& out);
+  double (*lift_gradient)(const LiftCall& call, FloatRows grad_output, const LiftGradients& out);
   void (*layer_norm)(const LayerNormCall& call, FloatRows points);
-  double (*layer_norm_gradient)(const LayerNormCall& call, FloatRows arriving, FloatRows by_space,
-                                float* by_weight, float* by_bias);
+  double (*layer_norm_gradient)(const LayerNormCall& call, FloatRows grad_output,
+                                FloatRows grad_space, float* grad_weight, float* grad_bias);
   void (*expmap)(const ExpmapCall& call, FloatRows points);
-  double (*expmap_gradient)(const ExpmapCall& call, FloatRows arriving, FloatRows by_features);
+  double (*expmap_gradient)(const ExpmapCall& call, FloatRows grad_output, FloatRows grad_features);
   void (*attention_rows)(const AttentionCall& call, FloatRows result);
   /// The backward pass of `attention_rows`. If the call's two factors are −g and g, the returned
-  /// `by_weight` is the gradient with respect to g.
-  ScalarGradients (*attention_rows_gradient)(const AttentionCall& call, FloatRows arriving,
-                                             FloatRows by_space);
+  /// `grad_weight` is the gradient with respect to g.
+  ScalarGradients (*attention_rows_gradient)(const AttentionCall& call, FloatRows grad_output,
+                                             FloatRows grad_space);
 };
 
 // Layers that compute signed distances from hyperplanes
@@ -126,7 +126,7 @@ enum class RowMap : std::uint8_t {
 
 /// The number of scratch doubles per row and per hyperplane. The hyperplane kernels store
 /// intermediate results in them.
-inline constexpr std::int64_t kHyperplaneNotes = 4;
+inline constexpr std::int64_t kHyperplaneSaved = 4;
 
 /// A logit is a point's signed distance from a hyperplane, times the norm of the hyperplane's
 /// normal and `gain`·κ^`gain_power`. With `RowMap::clipped` it is also multiplied by max(1, the
@@ -140,7 +140,7 @@ struct HyperplaneCall {
   double gain = 1.0;
   double gain_power = 0.0;
   const float* offsets = nullptr;  ///< null for hyperplanes through the origin
-  double* notes = nullptr;
+  double* saved = nullptr;
 };
 
 /// The operands and the result of the product of the inputs with the hyperplanes' normals. T is
@@ -152,14 +152,15 @@ struct HyperplaneMatrices {
   Rows<T> products;  ///< x·normalsᵀ, which the forward pass replaces by the distances
 };
 
-/// The outputs of `logits_gradient`. The gradient with respect to x is `by_x` + weighted·normals,
-/// and with respect to the normals it is `by_normals` + weightedᵀ·x. Null members are not written.
+/// The outputs of `logits_gradient`. The gradient with respect to x is `grad_x` + weighted·normals,
+/// and with respect to the normals it is `grad_normals` + weightedᵀ·x. Null members are not
+/// written.
 template <class T>
 struct HyperplaneGradients {
   Rows<T> weighted;  ///< may alias the distances
-  Rows<T> by_x;
-  Rows<T> by_normals;
-  float* by_offsets = nullptr;
+  Rows<T> grad_x;
+  Rows<T> grad_normals;
+  float* grad_offsets = nullptr;
 };
 
 template <class T>
@@ -170,7 +171,7 @@ struct LogitKernels {
   bool (*logits)(const HyperplaneCall& call, const HyperplaneMatrices<T>& in, FloatRows logits,
                  double limit);
   double (*logits_gradient)(const HyperplaneCall& call, const HyperplaneMatrices<T>& in,
-                            FloatRows arriving, const HyperplaneGradients<T>& out);
+                            FloatRows grad_output, const HyperplaneGradients<T>& out);
 };
 
 /// Arguments of `ball_point`, which finds the points of the ball that have these signed distances
@@ -200,8 +201,8 @@ struct HyperplaneLayerKernels {
   LogitKernels<float> narrow;
   LogitKernels<double> wide;
   void (*ball_point)(const BallPointCall& call, FloatRows points);
-  double (*ball_point_gradient)(const BallPointCall& call, FloatRows arriving,
-                                FloatRows by_distances);
+  double (*ball_point_gradient)(const BallPointCall& call, FloatRows grad_output,
+                                FloatRows grad_distances);
   /// Replaces the products by the logits.
   void (*head)(const HeadCall& call, FloatRows products);
 };
@@ -241,7 +242,7 @@ struct ResidualCall {
 };
 
 /// The number of scratch doubles per point that batch normalisation saves for its backward pass.
-inline constexpr std::int64_t kBatchNormNotes = 6;
+inline constexpr std::int64_t kBatchNormSaved = 6;
 
 /// Batch normalisation (Bdeir et al. 2024), in double.
 struct BatchNormCall {
@@ -251,8 +252,8 @@ struct BatchNormCall {
   const float* bias = nullptr;
   double eps = 0.0;
   bool is_training = true;
-  /// Scratch space: `kBatchNormNotes` doubles per point, then one per column of a point, plus 1.
-  double* notes = nullptr;
+  /// Scratch space: `kBatchNormSaved` doubles per point, then one per column of a point, plus 1.
+  double* saved = nullptr;
 };
 
 /// The running mean (the spatial coordinates of a centroid) and variance (a mean squared distance)
@@ -265,29 +266,30 @@ struct RunningStatistics {
 
 struct PoolingLayerKernels {
   void (*batch_norm)(const BatchNormCall& call, const RunningStatistics& running, FloatRows result);
-  ScalarGradients (*batch_norm_gradient)(const BatchNormCall& call, FloatRows arriving,
-                                         FloatRows by_points, float* by_bias);
+  ScalarGradients (*batch_norm_gradient)(const BatchNormCall& call, FloatRows grad_output,
+                                         FloatRows grad_points, float* grad_bias);
   /// Computes the centroids (Law et al. 2019) of the windows, in double. `weights` is null, or has
   /// a number for each point.
   void (*centroids)(const WindowCall& call, const float* weights, FloatRows result);
-  double (*centroids_gradient)(const WindowCall& call, const float* weights, FloatRows arriving,
-                               FloatRows by_points, float* by_weights);
+  double (*centroids_gradient)(const WindowCall& call, const float* weights, FloatRows grad_output,
+                               FloatRows grad_points, float* grad_weights);
   /// Copies the spatial coordinates, and computes the time coordinate of the concatenation of each
   /// window's points.
   void (*split)(const WindowCall& call, FloatRows space, float* times);
   /// Computes the time coordinates as `split` does, and returns whether `space` already holds the
   /// spatial coordinates.
   bool (*is_split)(const WindowCall& call, FloatRows space, float* times);
-  /// The backward pass of `split`. The call's points may lack their time coordinate. `by_space` and
-  /// `by_points` may both be null.
-  double (*split_gradient)(const WindowCall& call, const float* times, const float* by_times,
-                           FloatRows by_space, FloatRows by_points);
+  /// The backward pass of `split`. The call's points may lack their time coordinate. `grad_space`
+  /// and `grad_points` may both be null.
+  double (*split_gradient)(const WindowCall& call, const float* times, const float* grad_times,
+                           FloatRows grad_space, FloatRows grad_points);
   void (*residual)(const ResidualCall& call, FloatRows points);
-  ScalarGradients (*residual_gradient)(const ResidualCall& call, FloatRows arriving, FloatRows by_x,
-                                       FloatRows by_y);
+  ScalarGradients (*residual_gradient)(const ResidualCall& call, FloatRows grad_output,
+                                       FloatRows grad_x, FloatRows grad_y);
   /// Scales weighted sums of points onto the hyperboloid. An empty sum gives the origin.
   void (*normalize)(FloatRows sums, double kappa, FloatRows points);
-  double (*normalize_gradient)(FloatRows sums, double kappa, FloatRows arriving, FloatRows by_sums);
+  double (*normalize_gradient)(FloatRows sums, double kappa, FloatRows grad_output,
+                               FloatRows grad_sums);
 };
 
 // Kernels for training embedding tables
@@ -322,8 +324,8 @@ struct AdamCall {
 
 struct EmbeddingLayerKernels {
   void (*cone)(const ConeCall& call, float* energies);
-  double (*cone_gradient)(const ConeCall& call, const float* arriving, FloatRows by_parents,
-                          FloatRows by_children);
+  double (*cone_gradient)(const ConeCall& call, const float* grad_output, FloatRows grad_parents,
+                          FloatRows grad_children);
   void (*adam_step)(const AdamCall& call);
 };
 

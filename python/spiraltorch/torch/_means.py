@@ -78,9 +78,9 @@ def _toward_points(sets: _Sets, mean: Tensor) -> tuple[Tensor, Tensor, Tensor, T
 
 def _descent_and_inverse_hessian(sets: _Sets, mean: Tensor) -> tuple[Tensor, Tensor]:
     """Returns the negated gradient as a row, and the inverse of the Hessian."""
-    rows, factors, distances, bends = _toward_points(sets, mean)
-    scales = sets.weights * (bends - 1) * (factors / distances).square()
-    bound = sets.average(bends)  # no eigenvalue of the Hessian exceeds it, and none is below 1
+    rows, factors, distances, coths = _toward_points(sets, mean)
+    scales = sets.weights * (coths - 1) * (factors / distances).square()
+    bound = sets.average(coths)  # no eigenvalue of the Hessian exceeds it, and none is below 1
     rest = sets.over_processes(unrounded_product((scales * rows).mT, rows)) / bound
     identity = torch.eye(rest.shape[-1], dtype=rest.dtype, device=rest.device)
     if can_wait_for(mean):

@@ -51,7 +51,7 @@ class _Terms(NamedTuple):
     # Values for the whole batch
     vectors: Tensor  # m and b
     vector_times: Tensor  # m₀ and b₀
-    leans: Tensor  # 1/(1 + m₀) and 1/(1 + b₀)
+    to_ball: Tensor  # 1/(1 + m₀) and 1/(1 + b₀)
     overlap: Tensor  # m·b
     inverse_total: Any  # the factor that scales the sum of the points to the centroid
     count: Any
@@ -116,12 +116,12 @@ def _terms(
     vectors = torch.stack((mean, target))
     vector_squares = (vectors * vectors).sum(-1)
     vector_times = (vector_squares + 1).sqrt()
-    leans = (vector_times + 1).reciprocal()
-    (mean_lean, target_lean), overlap = leans.unbind(), mean @ target
+    to_ball = (vector_times + 1).reciprocal()
+    (mean_to_ball, target_to_ball), overlap = to_ball.unbind(), mean @ target
 
     # Distances from the centroid. Using t − 1 and m₀ − 1 keeps small distances accurate.
     with_mean, with_target = _products(space, vectors)
-    mean_excess = torch.addcmul(with_mean, vector_squares[0], mean_lean, value=-1)
+    mean_excess = torch.addcmul(with_mean, vector_squares[0], mean_to_ball, value=-1)
     excess = squares / (time + 1) * vector_times[0] - mean_excess
     least_excess = excess.clamp_min(_LEAST_EXCESS)
     sine = (least_excess * (least_excess + 2)).sqrt()
@@ -143,12 +143,21 @@ def _terms(
         cosine = cosine + factor.detach().square() * (excess - excess.detach()) * (
             excess < _LEAST_EXCESS
         )
-    alpha = torch.addcmul(time, with_mean, mean_lean, value=-1)
+    alpha = torch.addcmul(time, with_mean, mean_to_ball, value=-1)
     centred_with_target = torch.addcmul(with_target, alpha, overlap, value=-1)
     along = factor * centred_with_target
-    weights = torch.stack((-factor * alpha, torch.addcmul(cosine, along, target_lean)), -1)
+    weights = torch.stack((-factor * alpha, torch.addcmul(cosine, along, target_to_ball)), -1)
     return _Terms(
-        *(vectors, vector_times, leans, overlap, inverse_total, count, variance, inverse_deviation),
+        *(
+            vectors,
+            vector_times,
+            to_ball,
+            overlap,
+            inverse_total,
+            count,
+            variance,
+            inverse_deviation,
+        ),
         *(stretch, space, squares, time, with_mean, with_target, centred_with_target, least_excess),
         *(sine, radius, cosine, factor, alpha, along, weights),
     )
@@ -213,7 +222,7 @@ def _gradients(grad_output: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -
     """Returns the input gradients of `_Normalized`. Intermediate gradients carry a factor √κ."""
     points, root, _, _, given_mean, statistics = inputs
     (mean, target), (mean_time, target_time) = n.vectors.unbind(), n.vector_times.unbind()
-    mean_lean, target_lean = n.leans.unbind()
+    mean_to_ball, target_to_ball = n.to_ball.unbind()
     wide = widened(grad_output)
     g_time, g_space = wide[:, 0], wide[:, 1:]
     g_mean, g_target = _products(g_space, n.vectors)
@@ -221,7 +230,7 @@ def _gradients(grad_output: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -
 
     # Backpropagate through the translation and the scaling, whose stretch depends on the distances.
     g_centred = torch.addcmul(g_point, n.alpha, g_mean, value=-1)
-    grad_along = torch.addcmul(g_time, g_target, target_lean)
+    grad_along = torch.addcmul(g_time, g_target, target_to_ball)
     grad_factor = torch.addcmul(g_centred, n.centred_with_target, grad_along)
     through_cosine = torch.addcmul(g_target, g_time, target_time) * n.factor * n.sine
     grad_scaled = through_cosine.addcdiv_(grad_factor * n.cosine, n.sine)
@@ -242,14 +251,14 @@ def _gradients(grad_output: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -
     grad_excess.masked_fill_(n.excess <= _LEAST_EXCESS, 0)
     against_alpha = torch.addcmul(g_mean, grad_along, n.overlap) * n.factor
     grad_time = grad_excess * mean_time - against_alpha
-    grad_products = torch.stack((against_alpha * mean_lean - grad_excess, grad_along * n.factor))
+    grad_products = torch.stack((against_alpha * mean_to_ball - grad_excess, grad_along * n.factor))
     grad_with_mean, grad_with_target = grad_products.unbind()
 
     # The gradients with respect to the centroid and the target, via their times and inner product.
     grad_mean, grad_target = torch.addmm(n.weights.T @ g_space, grad_products, n.space).unbind()
     against_overlap = grad_with_target @ n.alpha
-    grad_mean_time = grad_excess @ n.time - against_alpha @ n.with_mean * mean_lean.square()
-    grad_target_time = g_time @ n.cosine - g_target @ n.along * target_lean.square()
+    grad_mean_time = grad_excess @ n.time - against_alpha @ n.with_mean * mean_to_ball.square()
+    grad_target_time = g_time @ n.cosine - g_target @ n.along * target_to_ball.square()
     grad_mean.addcmul_(target, against_overlap, value=-1).addcmul_(mean, grad_mean_time / mean_time)
     grad_target.addcmul_(mean, against_overlap, value=-1).addcmul_(
         target, grad_target_time / target_time

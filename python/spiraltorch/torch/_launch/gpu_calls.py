@@ -1,5 +1,6 @@
 """The GPU's side of the kernels that the CPU has too. Each function gets the named arguments of a
-call, chooses the grid, and adds up the partial sums of a backward pass.
+call, chooses the grid, and adds up the partial sums of a backward pass. The dictionary is made for
+that one call, so a function may change it.
 
 A scalar that lies on the GPU stays there. So a learnable κ, a scalar weight and their gradients are
 tensors here. Operands may have half precision, and a result in half precision is the operand of a

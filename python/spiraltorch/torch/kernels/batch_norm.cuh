@@ -13,11 +13,12 @@ enum Saved : i32 { kTotalTime, kVariance, kTotalSpace };
 enum Product : i32 { kSquare, kWithMean, kWithTarget };
 
 // The rows of `slopes`, which has a column for each point. `Slopes` describes them.
-enum Slope : i32 { kGradTime, kGradMean, kGradTarget, kFactor, kPull };
+enum Slope : i32 { kGradTime, kGradMean, kGradTarget, kFactor, kSquareSlope };
 
-// Sums over the points: the gradients with respect to the stretch, m₀, b₀ and m·b; Σ pull·t; and
-// Σ (output gradient)·output. The gradients with respect to m and b and Σ pull·s follow them.
-enum Sum : i32 { kStretch, kMeanTime, kTargetTime, kBoth, kPullTime, kResult, kSums };
+// Sums over the points: the gradients with respect to the stretch, m₀, b₀ and m·b; Σ
+// square_slope·t; and Σ (output gradient)·output. The gradients with respect to m and b and Σ
+// square_slope·s follow them.
+enum Sum : i32 { kStretch, kMeanTime, kTargetTime, kBoth, kSquareSlopeTime, kResult, kSums };
 
 constexpr double kFarthest = 30.0;      // bounds ρ, so that squared norms stay finite in float32
 constexpr double kLeastExcess = 1e-30;  // lower bound on cosh r − 1
@@ -27,12 +28,12 @@ using Triple = array<double, 3>;
 
 // The scalars of the centroid (m₀, m) and the target (b₀, b).
 struct Batch {
-  double root, unit;                         // √κ and its inverse
-  double of_total, of_bias;                  // m = of_total·total, and b = of_bias·bias
-  double mean_time, mean_excess, mean_lean;  // m₀, m₀ − 1 and 1/(1 + m₀)
-  double shift, ratio;                       // the target's radius r, and sinh(r)/r
-  double target_time, target_lean;           // b₀ and 1/(1 + b₀)
-  double overlap;                            // m·b
+  double root, unit;                            // √κ and its inverse
+  double of_total, of_bias;                     // m = of_total·total, and b = of_bias·bias
+  double mean_time, mean_excess, mean_to_ball;  // m₀, m₀ − 1 and 1/(1 + m₀)
+  double shift, ratio;                          // the target's radius r, and sinh(r)/r
+  double target_time, target_to_ball;           // b₀ and 1/(1 + b₀)
+  double overlap;                               // m·b
   double variance, stretch;
 };
 __shared__ Batch batch;
@@ -62,14 +63,14 @@ DEVICE Vectors describe_batch(const Call& c, const Row<double>& total, Variance 
     b.of_total = c.is_training ? normalizing_factor(c.saved.at(kTotalTime), square, kPrecision) : 1;
     const double mean_square = square * b.of_total * b.of_total;
     b.mean_time = sqrt(1 + mean_square);
-    b.mean_lean = 1 / (1 + b.mean_time);
-    b.mean_excess = mean_square * b.mean_lean;
+    b.mean_to_ball = 1 / (1 + b.mean_time);
+    b.mean_excess = mean_square * b.mean_to_ball;
 
     b.shift = b.root * sqrt(bias_square);
     b.ratio = b.shift > 0 ? sinh(b.shift) / b.shift : 1;
     b.of_bias = b.root * b.ratio;
     b.target_time = cosh(b.shift);
-    b.target_lean = 1 / (1 + b.target_time);
+    b.target_to_ball = 1 / (1 + b.target_time);
     b.overlap = both * b.of_total * b.of_bias;
 
     b.variance = spread;
@@ -100,7 +101,7 @@ struct Centred {
     const double square = c.products.get(kSquare, i);
     time = sqrt(1 + square);
     with_mean = c.products.get(kWithMean, i);
-    alpha = time - with_mean * batch.mean_lean;
+    alpha = time - with_mean * batch.mean_to_ball;
 
     // Compute cosh r − 1 from t − 1 and m₀ − 1, to stay accurate for points near the origin.
     const double own_excess = square / (1 + time);
@@ -126,7 +127,7 @@ struct Moved {
     cosh = half * grown + 1;
     f = sinh * inverse;
     with_target = c.products.get(kWithTarget, i) - point.alpha * batch.overlap;
-    beta = f * with_target * batch.target_lean + cosh;
+    beta = f * with_target * batch.target_to_ball + cosh;
     time = cosh * batch.target_time + f * with_target;
   }
 };
@@ -218,8 +219,8 @@ DEVICE void in_evaluation(const Call& c) {
 // Backpropagates through the translation, the scaling and the centring of one point.
 struct Slopes {
   double grad_time, grad_mean,
-      grad_target;                // for t, s·m and s·b, without the path through the variance
-  double f, pull, of_mean, beta;  // `pull` is ∂r²/∂cosh r, and `of_mean` is −fα
+      grad_target;  // for t, s·m and s·b, without the path through the variance
+  double f, square_slope, of_mean, beta;  // `square_slope` is ∂r²/∂cosh r, and `of_mean` is −fα
   double terms[kSums];
 
   // `raw` has the inner products of the output gradient with the point's row and both vectors.
@@ -233,7 +234,7 @@ struct Slopes {
     const double g_mean = raw[1] * (batch.unit * batch.of_total), g_target = raw[2] * batch.ratio;
     const double g_centred = raw[0] - point.alpha * g_mean;
 
-    const double grad_along = g_target * batch.target_lean + g_time;
+    const double grad_along = g_target * batch.target_to_ball + g_time;
     const double grad_f = r.with_target * grad_along + g_centred;
     double grad_rho =
         (g_time * batch.target_time + g_target) * r.sinh + grad_f * r.cosh * r.inverse;
@@ -244,19 +245,19 @@ struct Slopes {
     const double grad_alpha = -r.f * (grad_along * batch.overlap + g_mean);
 
     grad_time = grad_cosh * batch.mean_time + grad_alpha;
-    grad_mean = -(grad_alpha * batch.mean_lean + grad_cosh);
+    grad_mean = -(grad_alpha * batch.mean_to_ball + grad_cosh);
     grad_target = r.f * grad_along;
     f = r.f;
-    pull = 2 * point.radius * r.inverse;
+    square_slope = 2 * point.radius * r.inverse;
     of_mean = -r.f * point.alpha;
     beta = r.beta;
 
-    const double lean = batch.mean_lean;
+    const double to_ball = batch.mean_to_ball;
     terms[kStretch] = grad_rho * point.radius;
-    terms[kMeanTime] = grad_alpha * point.with_mean * lean * lean + grad_cosh * point.time;
-    terms[kTargetTime] = g_time * r.cosh - g_target * (r.beta - r.cosh) * batch.target_lean;
+    terms[kMeanTime] = grad_alpha * point.with_mean * to_ball * to_ball + grad_cosh * point.time;
+    terms[kTargetTime] = g_time * r.cosh - g_target * (r.beta - r.cosh) * batch.target_to_ball;
     terms[kBoth] = of_mean * grad_along;
-    terms[kPullTime] = pull * point.time;
+    terms[kSquareSlopeTime] = square_slope * point.time;
     terms[kResult] = r.f * g_centred + r.beta * g_target + r.time * g_time;
   }
 };
@@ -270,7 +271,7 @@ DEVICE Vectors describe_saved_batch(const Call& c) {
 template <class Call>
 DEVICE void batch_slopes(const Call& c) {
   const Vectors vectors = describe_saved_batch(c);
-  Row<double> grad_mean{}, grad_target{}, pull{};
+  Row<double> grad_mean{}, grad_target{}, square_slope{};
   double sums[kSums] = {};  // over the points whose scalars this thread computes
   each_row(c.rows, [&](i32 i) {
     const Row<double> x = load<double>(c.points.last(i, c.width));
@@ -282,23 +283,23 @@ DEVICE void batch_slopes(const Call& c) {
       c.slopes.put(kGradMean, row, slopes.grad_mean);
       c.slopes.put(kGradTarget, row, slopes.grad_target);
       c.slopes.put(kFactor, row, slopes.f);
-      c.slopes.put(kPull, row, slopes.pull);
+      c.slopes.put(kSquareSlope, row, slopes.square_slope);
 #pragma unroll
       for (i32 kind = 0; kind < kSums; ++kind) sums[kind] += slopes.terms[kind];
       return array_of(slopes.of_mean * batch.unit, slopes.grad_mean * batch.root,
                       slopes.beta * batch.unit, slopes.grad_target * batch.root,
-                      slopes.pull * batch.root);
+                      slopes.square_slope * batch.root);
     });
     grad_mean = fused(g, factors[0], fused(x, factors[1], grad_mean));
     grad_target = fused(g, factors[2], fused(x, factors[3], grad_target));
-    pull = fused(x, factors[4], pull);
+    square_slope = fused(x, factors[4], square_slope);
   });
 
 #pragma unroll
   for (i32 kind = 0; kind < kSums; ++kind) store_sum(c.sums, kind, team_sum(sums[kind]));
   store_sums(c.sums, kSums, c.width, grad_mean);
   store_sums(c.sums, kSums + c.width, c.width, grad_target);
-  store_sums(c.sums, kSums + 2 * c.width, c.width, pull);
+  store_sums(c.sums, kSums + 2 * c.width, c.width, square_slope);
 }
 
 // Backpropagates through b = sinh(‖v‖) v/‖v‖ with v = √κ·bias. Returns the gradient with respect to
@@ -312,8 +313,10 @@ DEVICE double bias_gradient(const Call& c, const Vectors& vectors) {
 
   const Row<double> v = vectors.bias * batch.root;
   const double shift = batch.shift, along = dot(grad_target, v);
-  const double bend = shift > 1e-4 ? (batch.target_time - batch.ratio) / (shift * shift) : 1.0 / 3;
-  store(c.grad_bias.row(once()), fused(v, bend * along, grad_target * batch.ratio) * batch.root);
+  const double ratio_slope =
+      shift > 1e-4 ? (batch.target_time - batch.ratio) / (shift * shift) : 1.0 / 3;
+  store(c.grad_bias.row(once()),
+        fused(v, ratio_slope * along, grad_target * batch.ratio) * batch.root);
   return along * batch.target_time;
 }
 
@@ -329,9 +332,9 @@ __shared__ Feedback feedback;
 template <class Call>
 DEVICE Row<double> mean_gradient(const Call& c, const Vectors& vectors) {
   const Row<double> direct = load<double>(c.totals.part(0, kSums, c.width));
-  const Row<double> pull = load<double>(c.totals.part(0, kSums + 2 * c.width, c.width));
+  const Row<double> square_slope = load<double>(c.totals.part(0, kSums + 2 * c.width, c.width));
   const auto gradient_of = [&](const Feedback& f) {
-    const Row<double> of_points = fused(pull, -f.grad_square, direct);
+    const Row<double> of_points = fused(square_slope, -f.grad_square, direct);
     return fused(vectors.total, f.of_total, fused(vectors.bias, f.of_bias, of_points));
   };
 
@@ -342,7 +345,8 @@ DEVICE Row<double> mean_gradient(const Call& c, const Vectors& vectors) {
     Feedback f;
     f.grad_variance = c.is_training ? -grad_stretch * batch.stretch / (2 * spread) : 0;
     f.grad_square = f.grad_variance / (c.rows * value_of(c.kappa));
-    const double grad_mean_time = c.totals.at(kMeanTime) + f.grad_square * c.totals.at(kPullTime);
+    const double grad_mean_time =
+        c.totals.at(kMeanTime) + f.grad_square * c.totals.at(kSquareSlopeTime);
     f.of_total = grad_mean_time / batch.mean_time * batch.of_total;
     f.of_bias = c.totals.at(kBoth) * batch.of_bias;
     f.along = dot(gradient_of(f), vectors.total) * batch.of_total;
@@ -373,7 +377,7 @@ DEVICE void batch_norm_gradient(const Call& c) {
     const Row<double> x = load<double>(c.points.last(i, c.width));
     const Row<double> g = load<double>(c.grad_output.last(i, c.width));
     const auto factors = once_per_row(i, c.rows, array_of(0.0), [&](i32 row, array<double, 1>) {
-      const double grad_cosh = c.slopes.get(kPull, row) * feedback.grad_square;
+      const double grad_cosh = c.slopes.get(kSquareSlope, row) * feedback.grad_square;
       const double grad_time =
           c.slopes.get(kGradTime, row) + grad_cosh * batch.mean_time + grad_total_time;
       return array_of(grad_time / sqrt(1 + c.products.get(kSquare, row)) * value_of(c.kappa),

@@ -7,10 +7,10 @@ DEVICE double inverse_or_0(double x) { return x <= 0 ? 0 : 1 / x; }
 
 constexpr double kLeastNorm = 1e-15;  // a parent with a smaller norm has no direction
 
-// `factor` turns a row into spatial coordinates at curvature −1. `bend` is the derivative of its
-// logarithm with respect to half the row's squared norm.
+// `factor` turns a row into spatial coordinates at curvature −1. `log_slope` is the derivative of
+// its logarithm with respect to half the row's squared norm.
 struct RowScale {
-  double factor, bend;
+  double factor, log_slope;
 };
 
 DEVICE RowScale scale_of(double kappa, double rim, double square) {
@@ -82,21 +82,21 @@ DEVICE void cone_gradient(const Call& c) {
 
     // The gradients with respect to `across`, `along` and `length`.
     const double rate = 1 / (k.across * k.across + k.outward * k.outward);
-    const double lean = k.length / k.y_time;
-    const double grad_across = fma(k.across * k.across, lean, k.outward) * rate;
-    const double grad_along = (lean * k.along - k.x_time) * k.across * rate;
+    const double length_over_time = k.length / k.y_time;
+    const double grad_across = fma(k.across * k.across, length_over_time, k.outward) * rate;
+    const double grad_along = (length_over_time * k.along - k.x_time) * k.across * rate;
     const double narrowing = k.length <= k.sine ? 0 : k.sine / (k.length * k.cosine);
     const double grad_length =
         (k.y_time - k.along * k.length / k.x_time) * k.across * rate + narrowing;
 
     // The gradients with respect to both log norms, and to the angle between the rows.
-    const double grad_log_x = grad_length * k.length * fma(k.of_x.bend, k.xx, 1.0);
+    const double grad_log_x = grad_length * k.length * fma(k.of_x.log_slope, k.xx, 1.0);
     const double grad_log_y = grad_along * k.along + grad_across * k.across;
     const double grad_angle = grad_across * k.along - grad_along * k.across;
-    grad_log_root += outside(grad_log_y * fma(k.of_y.bend, k.yy, 1.0) + grad_log_x);
+    grad_log_root += outside(grad_log_y * fma(k.of_y.log_slope, k.yy, 1.0) + grad_log_x);
 
     const double per_x = k.of_x.factor / k.length, per_w = k.of_y.factor * inverse_or_0(k.across);
-    const double radial = grad_log_y * k.of_y.bend;
+    const double radial = grad_log_y * k.of_y.log_slope;
     store_gradient(c.grad_parents, i, c.width,
                    fused(k.x, outside(grad_log_x * per_x * per_x),
                          k.w * outside(-grad_angle * per_x * per_w)));

@@ -282,8 +282,8 @@ DEVICE void finish_gradient(const Call& c) {
 // on the hyperboloid of curvature −1.
 
 struct Projection {
-  double factor;  // scales y to the point in the ball
-  double bend;    // −∂log factor/∂(‖y‖²/2)
+  double factor;     // scales y to the point in the ball
+  double log_slope;  // −∂log factor/∂(‖y‖²/2)
 };
 
 template <class Call>
@@ -324,7 +324,7 @@ DEVICE void ball_point_gradient(const Call& c) {
     grad_log_kappa -= along * projection.factor / 2;
 
     // Near the boundary the component along y cancels, so y's gradient is computed in double.
-    const Row<double> grad_y = fused(y, -along * projection.bend, g) * projection.factor;
+    const Row<double> grad_y = fused(y, -along * projection.log_slope, g) * projection.factor;
     store(c.grad_distances.row(i), row_of<float>([&](i32 k) {
             const float sine = y[k];
             return static_cast<float>(grad_y[k]) * sqrt(fma(sine, sine, 1.0F));

@@ -5,10 +5,10 @@
 // coordinate lie on the hyperboloid. `total` holds the time of the weighted sum, and its spatial
 // coordinates.
 
-// `factor` turns a row into spatial coordinates at curvature −1, whose time is `time`. `bend` is
-// the derivative of its logarithm with respect to half the row's squared norm.
+// `factor` turns a row into spatial coordinates at curvature −1, whose time is `time`. `log_slope`
+// is the derivative of its logarithm with respect to half the row's squared norm.
 struct Lifted {
-  double factor, time, bend;
+  double factor, time, log_slope;
 
   template <class Call>
   DEVICE Lifted(const Call& c, double square) {
@@ -17,11 +17,11 @@ struct Lifted {
     const bool has_time = c.points.cols > c.width;
     if (q > (has_time ? farthest * farthest : rim_square)) {
       factor = farthest / sqrt(square);
-      bend = -1 / square;
+      log_slope = -1 / square;
     } else {
       const double conformal = has_time ? 1 : 2 / (1 - q);
       factor = conformal * sqrt(kappa);
-      bend = has_time ? 0 : conformal * kappa;
+      log_slope = has_time ? 0 : conformal * kappa;
     }
     time = sqrt(1 + factor * factor * square);
   }
@@ -75,18 +75,19 @@ DEVICE void midpoint(const Call& c) {
 template <class Call>
 DEVICE void midpoint_gradient(const Call& c) {
   const Centroid mean(c);
-  const double unit = 1 / sqrt(value_of(c.kappa)), lean = 1 / (1 + mean.time);
+  const double unit = 1 / sqrt(value_of(c.kappa)), to_ball = 1 / (1 + mean.time);
   const Row<double> g = load<double>(c.grad_output.last(0, c.width)) * unit;
   const double with_mean = dot(g, mean.space);
 
   // The result is (m₀, m) on the hyperboloid, and m/(1 + m₀) in the ball.
   const bool has_time = c.grad_output.cols > c.width;
-  const double of_space = has_time ? 1 : lean;
-  const double grad_time = has_time ? c.grad_output.get(0, 0) * unit : -with_mean * lean * lean;
+  const double of_space = has_time ? 1 : to_ball;
+  const double grad_time =
+      has_time ? c.grad_output.get(0, 0) * unit : -with_mean * to_ball * to_ball;
   const double along = with_mean * of_space + grad_time * mean.time;
   store(c.grad_total.last(once(), c.width), fused(mean.space, along, g * of_space) * mean.scale);
   c.grad_total.set(once(), 0, (grad_time - along * mean.time) * mean.scale);
-  c.of_result.set_at(once(), has_time ? along : with_mean * lean);
+  c.of_result.set_at(once(), has_time ? along : with_mean * to_ball);
 }
 
 template <class Call>
@@ -106,7 +107,7 @@ DEVICE void midpoint_sums_gradient(const Call& c) {
           // The gradient is of_g·g + of_x·x.
           const double of_g = c.weights.get(row, 0) * point.factor;
           const double rate = g_time * point.factor / point.time;
-          const double of_x = of_g * (rate + point.bend * (with_g + rate * square));
+          const double of_x = of_g * (rate + point.log_slope * (with_g + rate * square));
           return array_of(of_g, of_x, of_g * with_g + of_x * square);
         });
     store_gradient(c.grad_points, i, c.width, fused(x, factors[1], g * factors[0]));

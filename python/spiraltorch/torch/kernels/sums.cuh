@@ -82,17 +82,18 @@ DEVICE void residual_centroid_gradient(const Call& c) {
     // The gradient with respect to the radicand, and from it the gradient with respect to κ·C.
     const double cube = p.factor * p.factor * p.factor;
     const double grad_square = (with_y * w + with_x) * cube * -0.5 / (c.scale * c.scale);
-    const double pull = grad_square * 2 * w * kappa, of_sum = rate * p.factor * p.factor;
+    const double grad_coupling = grad_square * 2 * w * kappa, of_sum = rate * p.factor * p.factor;
     const double y_over_x = p.y_time / p.x_time, x_over_y = p.x_time / p.y_time;
-    const double mixed = of_sum * w - pull;
+    const double mixed = of_sum * w - grad_coupling;
     const Row<double> direct = g * p.factor;
     store_gradient(c.grad_x, i, c.width,
-                   fused(p.x, pull * y_over_x + of_sum, fused(p.y, mixed, direct)));
-    store_gradient(c.grad_y, i, c.width,
-                   fused(p.y, pull * x_over_y + of_sum * w * w, fused(p.x, mixed, direct * w)));
+                   fused(p.x, grad_coupling * y_over_x + of_sum, fused(p.y, mixed, direct)));
+    store_gradient(
+        c.grad_y, i, c.width,
+        fused(p.y, grad_coupling * x_over_y + of_sum * w * w, fused(p.x, mixed, direct * w)));
 
     const double growth = (p.xx * y_over_x + p.yy * x_over_y) / 2 - p.xy;
-    grad_log_kappa += pull * growth - rate / (2 * kappa);
+    grad_log_kappa += grad_coupling * growth - rate / (2 * kappa);
     grad_weight += p.factor * with_y + 2 * grad_square * (p.cosh + w);
   });
   store_sum(c.sums, kGradLogKappa, grad_log_kappa);

@@ -71,10 +71,10 @@ HWY_INLINE void split_children(const ConeCall& call, std::int64_t first, std::in
   });
 }
 
-// `factor` turns a row into spatial coordinates at curvature −1. `bend` is the derivative of its
-// logarithm with respect to half the row's squared norm.
+// `factor` turns a row into spatial coordinates at curvature −1. `log_slope` is the derivative of
+// its logarithm with respect to half the row's squared norm.
 struct RowScale {
-  Wide factor, bend;
+  Wide factor, log_slope;
 };
 
 HWY_INLINE RowScale scale_of(const ConeCall& call, Wide square) {
@@ -148,56 +148,57 @@ struct ConeSlopes {
 
 // Returns the gradient with respect to log κ.
 HWY_INLINE double find_cone_slopes(const ConeCall& call, const ConeProducts& products,
-                                   const float* arriving, std::int64_t count, ConeSlopes& out) {
-  Wide by_log_kappa = 0.0;
+                                   const float* grad_output, std::int64_t count, ConeSlopes& out) {
+  Wide grad_log_kappa = 0.0;
   each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
     const Cone k = cone_of(call, products, at);
-    const Wide g = at.load(arriving);
+    const Wide g = at.load(grad_output);
     const auto outside = [&](Wide slope) SPIRALTORCH_VECTOR_BODY {
       return where_at_most(k.excess, 0.0, 0.0, slope * g);
     };
 
     // The gradients with respect to `across`, `along` and `length`.
     const Wide rate = 1.0 / fused(k.across, k.across, k.outward * k.outward);
-    const Wide lean = k.length / k.y_time;
-    const Wide by_across = fused(k.across * k.across, lean, k.outward) * rate;
-    const Wide by_along = (lean * k.along - k.x_time) * k.across * rate;
+    const Wide length_over_time = k.length / k.y_time;
+    const Wide grad_across = fused(k.across * k.across, length_over_time, k.outward) * rate;
+    const Wide grad_along = (length_over_time * k.along - k.x_time) * k.across * rate;
     const double sine = 2 * call.aperture;
     const Wide narrowing = where_at_most(k.length, sine, 0.0, sine / (k.length * k.cosine));
-    const Wide by_length =
+    const Wide grad_length =
         fused(k.y_time - k.along * k.length / k.x_time, k.across * rate, narrowing);
 
     // The gradients with respect to both log norms, and to the angle between the rows.
-    const Wide by_log_x = by_length * k.length * fused(k.x.bend, k.xx, 1.0);
-    const Wide by_log_y = fused(by_along, k.along, by_across * k.across);
-    const Wide by_angle = by_across * k.along - by_along * k.across;
-    by_log_kappa =
-        by_log_kappa + at.only(outside(fused(by_log_y, fused(k.y.bend, k.yy, 1.0), by_log_x)));
+    const Wide grad_log_x = grad_length * k.length * fused(k.x.log_slope, k.xx, 1.0);
+    const Wide grad_log_y = fused(grad_along, k.along, grad_across * k.across);
+    const Wide grad_angle = grad_across * k.along - grad_along * k.across;
+    grad_log_kappa =
+        grad_log_kappa +
+        at.only(outside(fused(grad_log_y, fused(k.y.log_slope, k.yy, 1.0), grad_log_x)));
 
     const Wide per_x = k.x.factor / k.length;
     const Wide per_w = k.y.factor * inverse_or_0(k.across);
-    const Wide of_y = by_log_y * k.y.bend;
-    at.store(outside(by_log_x * per_x * per_x), out.x_of_x.data());
-    at.store(outside(-by_angle * per_x * per_w), out.x_of_w.data());
-    at.store(outside(fused(k.y.factor * by_along, per_x, of_y * k.c)), out.y_of_x.data());
-    at.store(outside(fused(k.y.factor * by_across, per_w, of_y)), out.y_of_w.data());
+    const Wide of_y = grad_log_y * k.y.log_slope;
+    at.store(outside(grad_log_x * per_x * per_x), out.x_of_x.data());
+    at.store(outside(-grad_angle * per_x * per_w), out.x_of_w.data());
+    at.store(outside(fused(k.y.factor * grad_along, per_x, of_y * k.c)), out.y_of_x.data());
+    at.store(outside(fused(k.y.factor * grad_across, per_w, of_y)), out.y_of_w.data());
   });
-  return by_log_kappa.total() / 2;
+  return grad_log_kappa.total() / 2;
 }
 
-double cone_gradient(const ConeCall& call, const float* arriving, FloatRows by_parents,
-                     FloatRows by_children) {
+double cone_gradient(const ConeCall& call, const float* grad_output, FloatRows grad_parents,
+                     FloatRows grad_children) {
   const std::int64_t cols = call.parents.cols;
   const auto step = [=](std::int64_t first, std::int64_t count, double* sums) HWY_ATTR {
     ConeProducts products;
     split_children(call, first, count, products);
     ConeSlopes slopes;
-    *sums += find_cone_slopes(call, products, arriving + first, count, slopes);
+    *sums += find_cone_slopes(call, products, grad_output + first, count, slopes);
 
     for (std::int64_t i = 0; i < count; ++i) {
       const auto own = static_cast<std::size_t>(i);
-      float* to_x = spatial_gradient(by_parents, first + i, cols);
-      float* to_y = spatial_gradient(by_children, first + i, cols);
+      float* to_x = spatial_gradient(grad_parents, first + i, cols);
+      float* to_y = spatial_gradient(grad_children, first + i, cols);
       each_vector<double>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
         const Wide x = at.load(call.parents.row(first + i));
         const Wide w = fused(x, -products.c[own], at.load(call.children.row(first + i)));

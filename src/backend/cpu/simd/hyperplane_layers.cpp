@@ -44,12 +44,12 @@ struct Plane {
   double sinh;
   double cosh;
 };
-static_assert(sizeof(Point) == detail::kHyperplaneNotes * sizeof(double));
-static_assert(sizeof(Plane) == detail::kHyperplaneNotes * sizeof(double));
+static_assert(sizeof(Point) == detail::kHyperplaneSaved * sizeof(double));
+static_assert(sizeof(Plane) == detail::kHyperplaneSaved * sizeof(double));
 
-Point* points_of(const HyperplaneCall& call) { return reinterpret_cast<Point*>(call.notes); }
+Point* points_of(const HyperplaneCall& call) { return reinterpret_cast<Point*>(call.saved); }
 Plane* planes_of(const HyperplaneCall& call, std::int64_t rows) {
-  return reinterpret_cast<Plane*>(call.notes + rows * detail::kHyperplaneNotes);
+  return reinterpret_cast<Plane*>(call.saved + rows * detail::kHyperplaneSaved);
 }
 
 Point point_at(double norm, double radius) {
@@ -217,13 +217,14 @@ class LogitsGradient {
         shifts_(times_gain([](const Plane& z) { return -z.length * z.sinh; })),
         slopes_(times_gain([](const Plane& z) { return z.cosh; })) {}
 
-  double run(FloatRows arriving) const {
+  double run(FloatRows grad_output) const {
     const auto of_point = [&](std::int64_t i, T* sums) HWY_ATTR {
-      sums[3 * classes_] += static_cast<T>(point_gradient(i, arriving.row(i), sums));
+      sums[3 * classes_] += static_cast<T>(point_gradient(i, grad_output.row(i), sums));
     };
-    const auto sums = sum_rows<T>(arriving.rows, block_rows(classes_), 3 * classes_ + 1, of_point);
-    const auto of_plane = [&](std::int64_t c, double* by_log_root)
-                              HWY_ATTR { *by_log_root += plane_gradient(c, sums.data() + c); };
+    const auto sums =
+        sum_rows<T>(grad_output.rows, block_rows(classes_), 3 * classes_ + 1, of_point);
+    const auto of_plane = [&](std::int64_t c, double* grad_log_root)
+                              HWY_ATTR { *grad_log_root += plane_gradient(c, sums.data() + c); };
     return (sums.back() + sum_rows<double>(classes_, block_rows(in_.x.cols), 1, of_plane)[0]) / 2;
   }
 
@@ -235,7 +236,7 @@ class LogitsGradient {
   }
 
   // Returns the gradient with respect to log √κ.
-  HWY_INLINE double point_gradient(std::int64_t i, const float* arriving, T* sums) const {
+  HWY_INLINE double point_gradient(std::int64_t i, const float* grad_output, T* sums) const {
     const Point point = points_of(call_)[i];
     const auto size = static_cast<T>(gain_.of(point));
     const auto factor = static_cast<T>(point.factor);
@@ -245,39 +246,39 @@ class LogitsGradient {
     T* weighted = out_.weighted.row(i);
     Dot<T> with_distance;
     Dot<T> with_tanh;
-    Dot<T> by_time;
+    Dot<T> grad_time;
     each_vector<T>(classes, [&](auto at) SPIRALTORCH_VECTOR_BODY {
       const Pack<T> d = at.load(distances);
-      const Pack<T> g = at.load(arriving) * size;
+      const Pack<T> g = at.load(grad_output) * size;
       const Pack<T> grown = exp_minus_1(at_most(magnitude(d), T{44}));  // its square is finite
       const Pack<T> twice = grown * (grown + T{2});                     // e^2|d| − 1
       const Pack<T> inverse = T{1} / (twice + T{2});
       const Pack<T> g_tanh = g * with_sign(twice * inverse, d);
-      const Pack<T> by_sine = g * (fused(grown, T{2}, T{2}) * inverse);
+      const Pack<T> grad_sine = g * (fused(grown, T{2}, T{2}) * inverse);
 
       with_distance.add(g * d, at.load(scales_.data()));
       with_tanh.add(g_tanh, at.load(scales_.data()));
-      by_time.add(by_sine, at.load(shifts_.data()));
+      grad_time.add(grad_sine, at.load(shifts_.data()));
       at.add(g * d, sums);
       at.add(g_tanh, sums + classes);
-      at.add(by_sine * time, sums + 2 * classes);
-      at.store(by_sine * at.load(slopes_.data()) * factor, weighted);
+      at.add(grad_sine * time, sums + 2 * classes);
+      at.store(grad_sine * at.load(slopes_.data()) * factor, weighted);
     });
 
     // The gradients with respect to the logarithms of the factor, of ‖s‖ and of ‖x‖.
     const double sinh = point.factor * point.norm;
-    const double by_factor = with_tanh.value() - point.time * by_time.value();
-    const double through_time = by_time.value() * sinh * (sinh / point.time);
-    if (out_.by_x.data != nullptr) {
+    const double grad_factor = with_tanh.value() - point.time * grad_time.value();
+    const double through_time = grad_time.value() * sinh * (sinh / point.time);
+    if (out_.grad_x.data != nullptr) {
       const bool is_clipped = call_.map == RowMap::clipped && point.norm > call_.limit;
       const double elasticity = is_clipped ? 0 : point.elasticity;
-      double by_norm = (elasticity - 1) * by_factor + elasticity * through_time;
-      by_norm += gain_.follows_norm(point) ? with_distance.value() : 0;
-      const double radial = point.norm == 0 ? 0 : by_norm / (point.norm * point.norm);
-      T* by_x = spatial_gradient(out_.by_x, i, in_.x.cols);
-      scale_row(in_.x.row(i), in_.x.cols, static_cast<T>(radial), by_x);
+      double grad_norm = (elasticity - 1) * grad_factor + elasticity * through_time;
+      grad_norm += gain_.follows_norm(point) ? with_distance.value() : 0;
+      const double radial = point.norm == 0 ? 0 : grad_norm / (point.norm * point.norm);
+      T* grad_x = spatial_gradient(out_.grad_x, i, in_.x.cols);
+      scale_row(in_.x.row(i), in_.x.cols, static_cast<T>(radial), grad_x);
     }
-    return point.elasticity * (by_factor + through_time);
+    return point.elasticity * (grad_factor + through_time);
   }
 
   // Returns the gradient with respect to log √κ.
@@ -286,17 +287,17 @@ class LogitsGradient {
     const double with_distance = gain_.common() * sums[0];
     const double with_tanh = gain_.common() * sums[classes_];
     const double with_time = gain_.common() * sums[2 * classes_];
-    if (out_.by_normals.data != nullptr) {
-      const double by_length = with_distance - with_tanh - z.sinh * with_time;
-      const auto radial = static_cast<T>(z.length == 0 ? 0 : by_length / z.length);
-      scale_row(in_.normals.row(c), in_.normals.cols, radial, out_.by_normals.row(c));
+    if (out_.grad_normals.data != nullptr) {
+      const double grad_length = with_distance - with_tanh - z.sinh * with_time;
+      const auto radial = static_cast<T>(z.length == 0 ? 0 : grad_length / z.length);
+      scale_row(in_.normals.row(c), in_.normals.cols, radial, out_.grad_normals.row(c));
     }
-    const double by_offset = z.length * (with_tanh * z.sinh - with_time) / z.cosh;
-    if (out_.by_offsets != nullptr) {
-      out_.by_offsets[c] =
-          static_cast<float>(by_offset * std::sqrt(call_.kappa) * call_.offset_unit);
+    const double grad_offset = z.length * (with_tanh * z.sinh - with_time) / z.cosh;
+    if (out_.grad_offsets != nullptr) {
+      out_.grad_offsets[c] =
+          static_cast<float>(grad_offset * std::sqrt(call_.kappa) * call_.offset_unit);
     }
-    return by_offset * z.offset + gain_.elasticity() * with_distance * z.length;
+    return grad_offset * z.offset + gain_.elasticity() * with_distance * z.length;
   }
 
   HyperplaneCall call_;
@@ -312,16 +313,16 @@ class LogitsGradient {
 
 template <class T>
 double logits_gradient(const HyperplaneCall& call, const HyperplaneMatrices<T>& in,
-                       FloatRows arriving, const HyperplaneGradients<T>& out) {
-  return LogitsGradient<T>(call, in, out).run(arriving);
+                       FloatRows grad_output, const HyperplaneGradients<T>& out) {
+  return LogitsGradient<T>(call, in, out).run(grad_output);
 }
 
 // Outputs in the ball. The vector y = sinh(distances) holds the spatial coordinates of the output
 // on the hyperboloid of curvature −1.
 
 struct Projection {
-  double factor;  // scales y to the point in the ball
-  double bend;    // −∂log factor/∂(‖y‖²/2)
+  double factor;     // scales y to the point in the ball
+  double log_slope;  // −∂log factor/∂(‖y‖²/2)
 };
 
 HWY_INLINE Projection projection_of(const BallPointCall& call, std::int64_t i) {
@@ -353,28 +354,30 @@ void ball_point(const BallPointCall& call, FloatRows points) {
   });
 }
 
-double ball_point_gradient(const BallPointCall& call, FloatRows arriving, FloatRows by_distances) {
-  const std::int64_t cols = arriving.cols;
-  const auto step = [=](std::int64_t i, double* by_log_kappa) HWY_ATTR {
+double ball_point_gradient(const BallPointCall& call, FloatRows grad_output,
+                           FloatRows grad_distances) {
+  const std::int64_t cols = grad_output.cols;
+  const auto step = [=](std::int64_t i, double* grad_log_kappa) HWY_ATTR {
     const Projection projection = projection_of(call, i);
     const float* y = call.distances.row(i);
-    const float* g = arriving.row(i);
+    const float* g = grad_output.row(i);
     Dot<double> product;
     each_vector<double>(
         cols, [&](auto at) SPIRALTORCH_VECTOR_BODY { product.add(at.load(g), at.load(y)); });
     const double along = product.value();
-    *by_log_kappa -= along * projection.factor / 2;
+    *grad_log_kappa -= along * projection.factor / 2;
 
     // Near the boundary the component along y cancels, so y's gradient is computed in double.
-    float* out = by_distances.row(i);
+    float* out = grad_distances.row(i);
     each_vector<double>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-      at.store(fused(at.load(y), -along * projection.bend, at.load(g)) * projection.factor, out);
+      at.store(fused(at.load(y), -along * projection.log_slope, at.load(g)) * projection.factor,
+               out);
     });
     each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
       at.store(at.load(out) * root(fused(at.load(y), at.load(y), 1.0F)), out);
     });
   };
-  return sum_rows<double>(arriving.rows, block_rows(cols), 1, step)[0];
+  return sum_rows<double>(grad_output.rows, block_rows(cols), 1, step)[0];
 }
 
 // A head whose hyperplane terms are precomputed

@@ -30,9 +30,10 @@ void batch_norm(const detail::BatchNormCall& call, const detail::RunningStatisti
   BatchNorm(call).forward(running, result);
 }
 
-detail::ScalarGradients batch_norm_gradient(const detail::BatchNormCall& call, FloatRows arriving,
-                                            FloatRows by_points, float* by_bias) {
-  return BatchNorm(call).backward(arriving, by_points, by_bias);
+detail::ScalarGradients batch_norm_gradient(const detail::BatchNormCall& call,
+                                            FloatRows grad_output, FloatRows grad_points,
+                                            float* grad_bias) {
+  return BatchNorm(call).backward(grad_output, grad_points, grad_bias);
 }
 
 // Pooling
@@ -43,12 +44,12 @@ void centroids(const WindowCall& call, const float* weights, FloatRows result) {
   });
 }
 
-double centroids_gradient(const WindowCall& call, const float* weights, FloatRows arriving,
-                          FloatRows by_points, float* by_weights) {
-  return sum_grids(call, [&](std::int64_t number, double* by_log_kappa) HWY_ATTR {
+double centroids_gradient(const WindowCall& call, const float* weights, FloatRows grad_output,
+                          FloatRows grad_points, float* grad_weights) {
+  return sum_grids(call, [&](std::int64_t number, double* grad_log_kappa) HWY_ATTR {
     Centroids grid(call, weights, number);
-    *by_log_kappa +=
-        grid.write_gradients(arriving, number * window_count(call), by_points, by_weights);
+    *grad_log_kappa +=
+        grid.write_gradients(grad_output, number * window_count(call), grad_points, grad_weights);
   });
 }
 
@@ -93,9 +94,9 @@ bool is_split(const WindowCall& call, FloatRows space, float* times) {
   return split_or_compare<false>(call, space, times) == 0;
 }
 
-double split_gradient(const WindowCall& call, const float* times, const float* by_times,
-                      FloatRows by_space, FloatRows by_points) {
-  const FloatRows x = call.points.last(by_space.cols);
+double split_gradient(const WindowCall& call, const float* times, const float* grad_times,
+                      FloatRows grad_space, FloatRows grad_points) {
+  const FloatRows x = call.points.last(grad_space.cols);
   const std::int64_t size = grid_size(call);
   const std::int64_t windows = window_count(call);
   const auto step = [=](std::int64_t number, double* sum) HWY_ATTR {
@@ -103,21 +104,22 @@ double split_gradient(const WindowCall& call, const float* times, const float* b
     std::vector<float> rates(static_cast<std::size_t>(windows));
     Floats total = 0.0F;
     each_vector<float>(windows, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-      const Floats rate = at.load(by_times + number * windows) / at.load(times + number * windows);
+      const Floats rate =
+          at.load(grad_times + number * windows) / at.load(times + number * windows);
       at.store(rate, rates.data());
       total = total + at.only(rate);
     });
     *sum += total.total();
-    if (by_points.data == nullptr) {
+    if (grad_points.data == nullptr) {
       return;
     }
 
     std::vector<float> of_point(static_cast<std::size_t>(size));
     WindowSums(call).scatter(rates.data(), of_point.data());
     for (std::int64_t i = number * size; const float rate : of_point) {
-      float* out = spatial_gradient(by_points, i, x.cols);
+      float* out = spatial_gradient(grad_points, i, x.cols);
       each_vector<float>(x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-        at.store(fused(at.load(x.row(i)), rate, at.load(by_space.row(i))), out);
+        at.store(fused(at.load(x.row(i)), rate, at.load(grad_space.row(i))), out);
       });
       ++i;
     }
@@ -196,7 +198,7 @@ void residual(const ResidualCall& call, FloatRows points) {
 
 // The gradients with respect to x and y are linear combinations of the output gradient g, x and y.
 struct PairSlopes {
-  TileColumn<> with_x, with_y, by_time;  // g·x, g·y and the gradient of the result's time
+  TileColumn<> with_x, with_y, grad_time;  // g·x, g·y and the gradient of the result's time
   TileColumn<> factor, x_of_x, mixed, y_of_y;
 };
 
@@ -204,56 +206,56 @@ struct PairSlopes {
 HWY_INLINE void find_slopes(const ResidualCall& call, const PairProducts& products,
                             std::int64_t count, PairSlopes& slopes, double* sums) {
   const double w = call.weight;
-  Wide by_log_kappa = 0.0;
-  Wide by_weight = 0.0;
+  Wide grad_log_kappa = 0.0;
+  Wide grad_weight = 0.0;
   each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
     const Pair p = pair_of(call, products, at);
-    const Wide rate = at.load(slopes.by_time.data()) / p.time;
+    const Wide rate = at.load(slopes.grad_time.data()) / p.time;
     const Wide with_x = fused(rate * p.factor, fused(p.xy, w, p.xx), at.load(slopes.with_x.data()));
     const Wide with_y = fused(rate * p.factor, fused(p.yy, w, p.xy), at.load(slopes.with_y.data()));
 
     // The gradient with respect to the radicand, and from it the gradient with respect to κ·C.
     const double unit = call.is_centroid ? -0.5 / (call.scale * call.scale) : 0;
-    const Wide by_square = fused(with_y, w, with_x) * p.factor * p.factor * p.factor * unit;
-    const Wide pull = by_square * (2 * w * call.kappa);
+    const Wide grad_square = fused(with_y, w, with_x) * p.factor * p.factor * p.factor * unit;
+    const Wide grad_coupling = grad_square * (2 * w * call.kappa);
     const Wide both = 1.0 / (p.x_time * p.y_time);
     const Wide y_over_x = p.y_time * p.y_time * both;
     const Wide x_over_y = p.x_time * p.x_time * both;
     const Wide of_sum = rate * p.factor * p.factor;
     at.store(p.factor, slopes.factor.data());
-    at.store(fused(pull, y_over_x, of_sum), slopes.x_of_x.data());
-    at.store(of_sum * w - pull, slopes.mixed.data());
-    at.store(fused(pull, x_over_y, of_sum * (w * w)), slopes.y_of_y.data());
+    at.store(fused(grad_coupling, y_over_x, of_sum), slopes.x_of_x.data());
+    at.store(of_sum * w - grad_coupling, slopes.mixed.data());
+    at.store(fused(grad_coupling, x_over_y, of_sum * (w * w)), slopes.y_of_y.data());
 
     const Wide growth = fused(p.xx, y_over_x, p.yy * x_over_y) * 0.5 - p.xy;
-    by_log_kappa = by_log_kappa + at.only(pull * growth - rate * (0.5 / call.kappa));
-    by_weight = by_weight + at.only(p.factor * with_y + by_square * (p.cosh + w) * 2.0);
+    grad_log_kappa = grad_log_kappa + at.only(grad_coupling * growth - rate * (0.5 / call.kappa));
+    grad_weight = grad_weight + at.only(p.factor * with_y + grad_square * (p.cosh + w) * 2.0);
   });
-  sums[0] += by_log_kappa.total();
-  sums[1] += by_weight.total();
+  sums[0] += grad_log_kappa.total();
+  sums[1] += grad_weight.total();
 }
 
-detail::ScalarGradients residual_gradient(const ResidualCall& call, FloatRows arriving,
-                                          FloatRows by_x, FloatRows by_y) {
+detail::ScalarGradients residual_gradient(const ResidualCall& call, FloatRows grad_output,
+                                          FloatRows grad_x, FloatRows grad_y) {
   const auto step = [=](std::int64_t first, std::int64_t count, double* sums) HWY_ATTR {
-    const FloatRows g = arriving.space();
+    const FloatRows g = grad_output.space();
     PairProducts products;
     find_products(call, first, count, products);
     PairSlopes slopes;
     row_products<double, 2>(count, g.cols, {slopes.with_x.data(), slopes.with_y.data()},
                             [&](std::int64_t i, auto at, auto* with) SPIRALTORCH_VECTOR_BODY {
-                              const Wide by_s = at.load(g.row(first + i));
-                              with[0].add(by_s, at.load(call.x.row(first + i)));
-                              with[1].add(by_s, at.load(call.y.row(first + i)));
+                              const Wide grad_s = at.load(g.row(first + i));
+                              with[0].add(grad_s, at.load(call.x.row(first + i)));
+                              with[1].add(grad_s, at.load(call.y.row(first + i)));
                             });
-    copy_times(arriving, first, count, slopes.by_time.data());
+    copy_times(grad_output, first, count, slopes.grad_time.data());
 
     find_slopes(call, products, count, slopes, sums);
 
     for (std::int64_t i = 0; i < count; ++i) {
       const auto own = static_cast<std::size_t>(i);
-      float* to_x = spatial_gradient(by_x, first + i, g.cols);
-      float* to_y = spatial_gradient(by_y, first + i, g.cols);
+      float* to_x = spatial_gradient(grad_x, first + i, g.cols);
+      float* to_y = spatial_gradient(grad_y, first + i, g.cols);
       each_vector<double>(g.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
         const Wide x = at.load(call.x.row(first + i));
         const Wide y = at.load(call.y.row(first + i));
@@ -289,11 +291,12 @@ void normalize(FloatRows sums, double kappa, FloatRows points) {
   });
 }
 
-double normalize_gradient(FloatRows sums, double kappa, FloatRows arriving, FloatRows by_sums) {
+double normalize_gradient(FloatRows sums, double kappa, FloatRows grad_output,
+                          FloatRows grad_sums) {
   const auto unit = static_cast<float>(1 / std::sqrt(kappa));
-  const auto step = [=](std::int64_t i, double* by_log_kappa) HWY_ATTR {
+  const auto step = [=](std::int64_t i, double* grad_log_kappa) HWY_ATTR {
     const float* total = sums.row(i);
-    const float* g = arriving.row(i);
+    const float* g = grad_output.row(i);
     Dot<float> squares;
     Dot<float> product;
     each_vector<float>(sums.cols - 1, [&](auto at) SPIRALTORCH_VECTOR_BODY {
@@ -303,9 +306,9 @@ double normalize_gradient(FloatRows sums, double kappa, FloatRows arriving, Floa
     const float factor = normalizing_factor(total[0], squares.value());
     const float time = factor == 0 ? 1 : total[0] * factor;
     const float along = product.value() * factor + g[0] * time;
-    *by_log_kappa -= along * unit / 2;
+    *grad_log_kappa -= along * unit / 2;
 
-    float* out = by_sums.row(i);
+    float* out = grad_sums.row(i);
     out[0] = (g[0] - along * time) * (factor * unit);
     each_vector<float>(sums.cols - 1, [&](auto at) SPIRALTORCH_VECTOR_BODY {
       at.store(fused(at.load(total + 1), along * factor, at.load(g + 1)) * (factor * unit),

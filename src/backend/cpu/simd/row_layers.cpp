@@ -112,25 +112,25 @@ void lift(const LiftCall& call, FloatRows points, FloatRows copy) {
   });
 }
 
-// Sums the tile's spatial gradients `by_space` into the gradients of the bias and of the row.
-HWY_INLINE void add_column_sums(const LiftCall& call, FloatRows by_space, std::int64_t first,
+// Sums the tile's spatial gradients `grad_space` into the gradients of the bias and of the row.
+HWY_INLINE void add_column_sums(const LiftCall& call, FloatRows grad_space, std::int64_t first,
                                 std::int64_t count, float* sums) {
-  each_vector<float>(by_space.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-    Floats by_bias = 0.0F;
-    Floats by_row = 0.0F;
+  each_vector<float>(grad_space.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+    Floats grad_bias = 0.0F;
+    Floats grad_row = 0.0F;
     for (std::int64_t i = first; i < first + count; ++i) {
-      const Floats by_x = at.load(by_space.row(i));
-      by_bias = by_bias + by_x;
-      by_row = call.column != nullptr ? fused(by_x, call.column[i], by_row) : by_row;
+      const Floats grad_x = at.load(grad_space.row(i));
+      grad_bias = grad_bias + grad_x;
+      grad_row = call.column != nullptr ? fused(grad_x, call.column[i], grad_row) : grad_row;
     }
-    at.add(by_bias, sums);
-    at.add(by_row, sums + by_space.cols);
+    at.add(grad_bias, sums);
+    at.add(grad_row, sums + grad_space.cols);
   });
 }
 
 template <class Coordinates>
 HWY_INLINE void lift_tile_gradient(const LiftCall& call, const Coordinates& coordinates,
-                                   FloatRows arriving, const detail::LiftGradients& out,
+                                   FloatRows grad_output, const detail::LiftGradients& out,
                                    std::pair<std::int64_t, std::int64_t> tile, float* sums) {
   const std::int64_t first = tile.first;
   const std::int64_t count = tile.second;
@@ -141,7 +141,7 @@ HWY_INLINE void lift_tile_gradient(const LiftCall& call, const Coordinates& coor
                            const Floats x = coordinates(first + i, at);
                            square->add(x, x);
                          });
-  copy_times(arriving, first, count, rates.data());
+  copy_times(grad_output, first, count, rates.data());
   find_times(times.data(), count, call.kappa);
   each_vector<float>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
     const Floats rate = at.only(at.load(rates.data()) / at.load(times.data()));
@@ -152,38 +152,39 @@ HWY_INLINE void lift_tile_gradient(const LiftCall& call, const Coordinates& coor
   // Comparisons with NaN are false, so without ReLU all gradients pass.
   const float least = call.relu ? 0.0F : std::numeric_limits<float>::quiet_NaN();
   for (std::int64_t i = first; i < first + count; ++i) {
-    float* by_space = spatial_gradient(out.by_space, i, cols);
+    float* grad_space = spatial_gradient(out.grad_space, i, cols);
     const float rate = rates.data()[i - first];
     each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
       const Floats x = coordinates(i, at);
-      const Floats by_x = fused(x, rate, at.load(arriving.row(i) + 1));
-      at.store(where_at_most(x, least, 0.0F, by_x), by_space);
+      const Floats grad_x = fused(x, rate, at.load(grad_output.row(i) + 1));
+      at.store(where_at_most(x, least, 0.0F, grad_x), grad_space);
     });
   }
 
-  const FloatRows by_space = out.by_space.last(cols);
+  const FloatRows grad_space = out.grad_space.last(cols);
   if (call.bias != nullptr || call.column != nullptr) {
-    add_column_sums(call, by_space, first, count, sums);
+    add_column_sums(call, grad_space, first, count, sums);
   }
   if (call.column != nullptr) {
-    row_products<float, 1>(count, cols, {out.by_column + first},
+    row_products<float, 1>(count, cols, {out.grad_column + first},
                            [&](std::int64_t i, auto at, auto* product) SPIRALTORCH_VECTOR_BODY {
-                             product->add(at.load(by_space.row(first + i)), at.load(call.row));
+                             product->add(at.load(grad_space.row(first + i)), at.load(call.row));
                            });
   }
 }
 
-double lift_gradient(const LiftCall& call, FloatRows arriving, const detail::LiftGradients& out) {
+double lift_gradient(const LiftCall& call, FloatRows grad_output,
+                     const detail::LiftGradients& out) {
   // The sums hold the bias's gradient, the row's gradient and the total of the rates.
   const std::int64_t cols = call.space.cols;
   const std::vector<double> sums = with_coordinates(call, [&](auto coordinates) HWY_ATTR {
     return sum_tiles<float>(
-        arriving, 2 * cols + 1, [=](auto first, auto count, float* to) HWY_ATTR {
-          lift_tile_gradient(call, coordinates, arriving, out, {first, count}, to);
+        grad_output, 2 * cols + 1, [=](auto first, auto count, float* to) HWY_ATTR {
+          lift_tile_gradient(call, coordinates, grad_output, out, {first, count}, to);
         });
   });
-  round_to(sums.data(), cols, out.by_bias);
-  round_to(sums.data() + cols, cols, out.by_row);
+  round_to(sums.data(), cols, out.grad_bias);
+  round_to(sums.data() + cols, cols, out.grad_row);
   return sums.back() / (-2 * call.kappa);
 }
 
@@ -249,13 +250,13 @@ void layer_norm(const LayerNormCall& call, FloatRows points) {
   });
 }
 
-double layer_norm_gradient(const LayerNormCall& call, FloatRows arriving, FloatRows by_space,
-                           float* by_weight, float* by_bias) {
+double layer_norm_gradient(const LayerNormCall& call, FloatRows grad_output, FloatRows grad_space,
+                           float* grad_weight, float* grad_bias) {
   const std::int64_t cols = call.space.cols;
   const auto offset = static_cast<float>(1.0 / call.kappa);
   const auto step = [=](std::int64_t i, float* sums) HWY_ATTR {
     const NormalizedRow row(call, i);
-    const float* g = arriving.row(i);
+    const float* g = grad_output.row(i);
     Dot<float> square;
     each_vector<float>(cols,
                        [&](auto at) SPIRALTORCH_VECTOR_BODY { square.add(row(at), row(at)); });
@@ -263,18 +264,18 @@ double layer_norm_gradient(const LayerNormCall& call, FloatRows arriving, FloatR
     sums[2 * cols] += rate;
 
     // The gradients with respect to the weight, the bias and the standardised row.
-    float* out = spatial_gradient(by_space, i, cols);
+    float* out = spatial_gradient(grad_space, i, cols);
     Floats total = 0.0F;
     Dot<float> along;
     each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
       const Floats z = row.standardized(at);
-      const Floats by_y = fused(row(at), rate, at.load(g + 1));
-      const Floats by_z = row.weighted(at, by_y);
-      at.add(by_y * z, sums);
-      at.add(by_y, sums + cols);
-      at.store(by_z, out);
-      total = total + by_z;
-      along.add(by_z, z);
+      const Floats grad_y = fused(row(at), rate, at.load(g + 1));
+      const Floats grad_z = row.weighted(at, grad_y);
+      at.add(grad_y * z, sums);
+      at.add(grad_y, sums + cols);
+      at.store(grad_z, out);
+      total = total + grad_z;
+      along.add(grad_z, z);
     });
 
     // Standardising projects out the gradient's components along (1, …, 1) and along the result.
@@ -286,9 +287,9 @@ double layer_norm_gradient(const LayerNormCall& call, FloatRows arriving, FloatR
     });
   };
 
-  const auto sums = sum_rows<float>(arriving.rows, block_rows(cols), 2 * cols + 1, step);
-  round_to(sums.data(), cols, by_weight);
-  round_to(sums.data() + cols, cols, by_bias);
+  const auto sums = sum_rows<float>(grad_output.rows, block_rows(cols), 2 * cols + 1, step);
+  round_to(sums.data(), cols, grad_weight);
+  round_to(sums.data() + cols, cols, grad_bias);
   return sums.back() / (-2 * call.kappa);
 }
 
@@ -296,11 +297,11 @@ double layer_norm_gradient(const LayerNormCall& call, FloatRows arriving, FloatR
 
 // At curvature −1, a row maps to a point whose spatial norm is h(r), where h is sinh or tanh.
 struct Ray {
-  double norm = 0;     // norm of the features
-  double factor = 1;   // scales the features to the spatial coordinates
-  double time = 1;     // time coordinate on the hyperboloid
-  double by_root = 1;  // ∂log h/∂log √κ
-  double by_norm = 1;  // ∂log h/∂log norm
+  double norm = 0;       // norm of the features
+  double factor = 1;     // scales the features to the spatial coordinates
+  double time = 1;       // time coordinate on the hyperboloid
+  double grad_root = 1;  // ∂log h/∂log √κ
+  double grad_norm = 1;  // ∂log h/∂log norm
 };
 
 HWY_INLINE Ray ray_of(const ExpmapCall& call, std::int64_t i) {
@@ -316,8 +317,8 @@ HWY_INLINE Ray ray_of(const ExpmapCall& call, std::int64_t i) {
     const bool is_at_end = is_ball ? sinh > call.rim * cosh : radius > kFarthest;
     ray.factor = (is_ball ? std::min(sinh / cosh, call.rim) : sinh) / (unit * ray.norm);
     ray.time = cosh;
-    ray.by_root = is_at_end ? 0 : radius / sinh * (is_ball ? 1 / cosh : cosh);
-    ray.by_norm = ray.norm >= call.max_norm ? 0 : ray.by_root;
+    ray.grad_root = is_at_end ? 0 : radius / sinh * (is_ball ? 1 / cosh : cosh);
+    ray.grad_norm = ray.norm >= call.max_norm ? 0 : ray.grad_root;
   }
   ray.time /= unit;
   return ray;
@@ -332,29 +333,29 @@ void expmap(const ExpmapCall& call, FloatRows points) {
   });
 }
 
-double expmap_gradient(const ExpmapCall& call, FloatRows arriving, FloatRows by_features) {
+double expmap_gradient(const ExpmapCall& call, FloatRows grad_output, FloatRows grad_features) {
   const std::int64_t cols = call.features.cols;
-  const auto step = [=](std::int64_t i, double* by_log_kappa) HWY_ATTR {
+  const auto step = [=](std::int64_t i, double* grad_log_kappa) HWY_ATTR {
     const Ray ray = ray_of(call, i);
     const float* x = call.features.row(i);
-    const float* g = arriving.last(cols).row(i);
+    const float* g = grad_output.last(cols).row(i);
     Dot<double> product;
     each_vector<double>(
         cols, [&](auto at) SPIRALTORCH_VECTOR_BODY { product.add(at.load(g), at.load(x)); });
 
     // The gradient with respect to the logarithm of the spatial norm.
-    const double rate = arriving.cols > cols ? arriving.row(i)[0] / ray.time : 0;
+    const double rate = grad_output.cols > cols ? grad_output.row(i)[0] / ray.time : 0;
     const double square = ray.norm * ray.norm;
-    const double by_length = ray.factor * (product.value() + rate * ray.factor * square);
-    *by_log_kappa += (by_length * (ray.by_root - 1) - rate / call.kappa) / 2;
+    const double grad_length = ray.factor * (product.value() + rate * ray.factor * square);
+    *grad_log_kappa += (grad_length * (ray.grad_root - 1) - rate / call.kappa) / 2;
 
-    const double radial = square == 0 ? 0 : by_length * (ray.by_norm - 1) / square;
+    const double radial = square == 0 ? 0 : grad_length * (ray.grad_norm - 1) / square;
     const double of_x = radial + rate * ray.factor * ray.factor;
     each_vector<double>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-      at.store(fused(at.load(x), of_x, at.load(g) * ray.factor), by_features.row(i));
+      at.store(fused(at.load(x), of_x, at.load(g) * ray.factor), grad_features.row(i));
     });
   };
-  return sum_rows<double>(arriving.rows, block_rows(cols), 1, step)[0];
+  return sum_rows<double>(grad_output.rows, block_rows(cols), 1, step)[0];
 }
 
 // The operands of attention. Each task handles whole sequences, whose rows are ordered by token.
@@ -389,49 +390,50 @@ void attention_rows(const AttentionCall& call, FloatRows result) {
 
 // Returns the gradients with respect to the first token's points, which the forward pass subtracted
 // from the points of every token.
-std::vector<float> first_token_gradients(const AttentionCall& call, FloatRows arriving,
+std::vector<float> first_token_gradients(const AttentionCall& call, FloatRows grad_output,
                                          std::int64_t begin) {
-  std::vector<float> found(static_cast<std::size_t>(call.heads * arriving.cols));
+  std::vector<float> found(static_cast<std::size_t>(call.heads * grad_output.cols));
   for (std::int64_t token = 1; token < call.tokens; ++token) {
     for (std::int64_t head = 0; head < call.heads; ++head) {
-      const float* g = arriving.row(begin + token * call.heads + head);
-      float* to = found.data() + head * arriving.cols;
-      each_vector<float>(arriving.cols,
+      const float* g = grad_output.row(begin + token * call.heads + head);
+      float* to = found.data() + head * grad_output.cols;
+      each_vector<float>(grad_output.cols,
                          [&](auto at) SPIRALTORCH_VECTOR_BODY { at.add(-at.load(g), to); });
     }
   }
   return found;
 }
 
-detail::ScalarGradients attention_rows_gradient(const AttentionCall& call, FloatRows arriving,
-                                                FloatRows by_space) {
+detail::ScalarGradients attention_rows_gradient(const AttentionCall& call, FloatRows grad_output,
+                                                FloatRows grad_space) {
   const std::int64_t cols = call.space.cols;
   const std::int64_t size = call.tokens * call.heads;
   const auto offset = static_cast<float>(1.0 / call.kappa);
   const auto factor = static_cast<float>(call.space_factor);
   const auto step = [=](std::int64_t sequence, double* sums) HWY_ATTR {
     const std::int64_t begin = sequence * size;
-    const std::vector<float> first =
-        call.subtracts_first ? first_token_gradients(call, arriving, begin) : std::vector<float>();
+    const std::vector<float> first = call.subtracts_first
+                                         ? first_token_gradients(call, grad_output, begin)
+                                         : std::vector<float>();
     for (std::int64_t i = 0; i < size; ++i) {
       const bool is_first = call.subtracts_first && i < call.heads;
-      const float* g = is_first ? first.data() + i * arriving.cols : arriving.row(begin + i);
+      const float* g = is_first ? first.data() + i * grad_output.cols : grad_output.row(begin + i);
       const float* x = call.space.row(begin + i);
       const float time = std::sqrt(offset + squared_norm<float>(x, cols));
       const float rate = g[0] * static_cast<float>(call.time_factor) / time;
 
-      float* out = by_space.row(begin + i);
+      float* out = grad_space.row(begin + i);
       Dot<float> product;
       each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-        const Floats by_x = at.load(g + 1);
-        product.add(by_x, at.load(x));
-        at.store(fused(at.load(x), rate, by_x * factor), out);
+        const Floats grad_x = at.load(g + 1);
+        product.add(grad_x, at.load(x));
+        at.store(fused(at.load(x), rate, grad_x * factor), out);
       });
       sums[0] += rate;
       sums[1] += product.value() - g[0] * time;
     }
   };
-  const auto sums = sum_rows<double>(arriving.rows / size, block_sequences(call), 2, step);
+  const auto sums = sum_rows<double>(grad_output.rows / size, block_sequences(call), 2, step);
   return {sums[0] / (-2 * call.kappa), sums[1]};
 }
 

@@ -133,17 +133,17 @@ class Centroids {
   }
 
   /// Returns the gradient with respect to log κ.
-  HWY_INLINE double write_gradients(FloatRows arriving, std::int64_t first_window,
-                                    FloatRows by_points, float* by_weights) {
-    std::fill_n(by_points.row(first_), size_ * by_points.cols, 0.0F);
-    if (by_weights != nullptr) {
-      std::fill_n(by_weights + first_, size_, 0.0F);
+  HWY_INLINE double write_gradients(FloatRows grad_output, std::int64_t first_window,
+                                    FloatRows grad_points, float* grad_weights) {
+    std::fill_n(grad_points.row(first_), size_ * grad_points.cols, 0.0F);
+    if (grad_weights != nullptr) {
+      std::fill_n(grad_weights + first_, size_, 0.0F);
     }
-    double by_log_kappa = 0;
+    double grad_log_kappa = 0;
     each_window(first_window, [&](std::int64_t window) SPIRALTORCH_VECTOR_BODY {
-      by_log_kappa += add_gradients(arriving.row(window), by_points.space(), by_weights);
+      grad_log_kappa += add_gradients(grad_output.row(window), grad_points.space(), grad_weights);
     });
-    return by_log_kappa;
+    return grad_log_kappa;
   }
 
  private:
@@ -192,33 +192,35 @@ class Centroids {
   }
 
   // Adds to the gradients of the window's points, and returns the gradient with respect to log κ.
-  HWY_INLINE double add_gradients(const float* arriving, FloatRows by_space, float* by_weights) {
+  HWY_INLINE double add_gradients(const float* grad_output, FloatRows grad_space,
+                                  float* grad_weights) {
     // The total is overwritten with its gradient.
     double* total = total_.data();
     Dot<double> product;
     each_vector<double>(x_.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-      product.add(at.load(arriving + 1), at.load(total));
+      product.add(at.load(grad_output + 1), at.load(total));
     });
-    const double along = product.value() * inverse_ + arriving[0] * time_;
+    const double along = product.value() * inverse_ + grad_output[0] * time_;
     const double scale = inverse_ * unit_;
-    const double by_time = (arriving[0] - along * time_) * scale;
+    const double grad_time = (grad_output[0] - along * time_) * scale;
     each_vector<double>(x_.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-      at.store(fused(at.load(total), along * inverse_, at.load(arriving + 1)) * scale, total);
+      at.store(fused(at.load(total), along * inverse_, at.load(grad_output + 1)) * scale, total);
     });
 
     const std::int64_t cols = x_.cols;
     double rates = 0;
     for (const std::int64_t i : members_) {
       const double share = weight(i);
-      const double rate = by_time / times_.data()[i];
+      const double rate = grad_time / times_.data()[i];
       const float* x = x_.row(first_ + i);
-      float* out = by_space.row(first_ + i);
+      float* out = grad_space.row(first_ + i);
       each_vector<double>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
         at.store(fused(fused(at.load(x), rate, at.load(total)), share, at.load(out)), out);
       });
-      if (by_weights != nullptr) {
-        const double by_weight = std::inner_product(x, x + cols, total, by_time * times_.data()[i]);
-        by_weights[first_ + i] += static_cast<float>(by_weight);
+      if (grad_weights != nullptr) {
+        const double grad_weight =
+            std::inner_product(x, x + cols, total, grad_time * times_.data()[i]);
+        grad_weights[first_ + i] += static_cast<float>(grad_weight);
       }
       rates += share * rate;
     }
