@@ -270,6 +270,8 @@ std::optional<BallGradOp> fast_op(OpId op) {
       return BallGradOp::logmap;
     case OpId::ball_dist:
       return BallGradOp::dist;
+    case OpId::ball_parallel_transport:
+      return BallGradOp::parallel_transport;
     default:
       return {};
   }
@@ -289,7 +291,7 @@ std::vector<std::uint8_t> run_fast(BallGradOp op, const BallGradCall& call,
                   .kappa = call.ball.kappa,
                   .rim = call.ball.rim,
                   .squared = call.squared};
-  for (std::size_t k = 0; k < 2 && inputs[k].data != nullptr; ++k) {
+  for (std::size_t k = 0; k < 3 && inputs[k].data != nullptr; ++k) {
     job.in[k] = inputs[k].data + begin * inputs[k].stride;
     job.stride[k] = inputs[k].stride;
     if (inputs[k].gradient != nullptr) job.out[k] = inputs[k].gradient + begin * cols;

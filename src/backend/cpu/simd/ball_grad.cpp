@@ -203,6 +203,7 @@ struct Block {
   std::int64_t cols;
   float* p;
   float* q;
+  float* v;
   float* g;
 };
 
@@ -306,6 +307,83 @@ void differentiate(const BallGradJob& job, const Block& b, std::int64_t r, std::
   }
 }
 
+// Transports v from p to q. With u = q − p, n = κ|u|² and the gaps cp = 1 − κ|p|² and cq, the
+// result is (cq/cp)(v + 2(Aq + Bu)/D), where A = κ(u·v(cp + n) − q·v n), B = −κ(q·v cq + u·v(1 −
+// cq)) and D = cp·cq + n. It has too many inner products for `Slope`, so its backward pass is
+// written out.
+struct Transport : Traits<3, true, -1> {
+  struct Products {
+    W pp, qq, uu, qv, uv, gq, gu, gv;
+  };
+
+  // The multiples of one row in the gradient with respect to another.
+  struct Multiples {
+    W g_in_v, g_in_q, g_in_u, p_in_p, q_in_q, u_in_u, qv, uv;
+  };
+
+  static HWY_INLINE Products products(const Block& b, std::int64_t r) {
+    const W zero = hn::Zero(Wide());
+    Products x{zero, zero, zero, zero, zero, zero, zero, zero};
+    for (std::int64_t j = 0; j < b.cols; ++j) {
+      const std::int64_t at = j * b.stride + r;
+      const W p = load_wide(b.p + at), q = load_wide(b.q + at), u = hn::Sub(q, p);
+      const W v = load_wide(b.v + at), g = load_wide(b.g + at);
+      x = {hn::MulAdd(p, p, x.pp), hn::MulAdd(q, q, x.qq), hn::MulAdd(u, u, x.uu),
+           hn::MulAdd(q, v, x.qv), hn::MulAdd(u, v, x.uv), hn::MulAdd(g, q, x.gq),
+           hn::MulAdd(g, u, x.gu), hn::MulAdd(g, v, x.gv)};
+    }
+    return x;
+  }
+
+  static HWY_INLINE Multiples multiples(const Products& x, W kappa) {
+    const W one = set(1.0), twice_kappa = kappa + kappa;
+    const W cp = one - kappa * x.pp, cq = one - kappa * x.qq, n = kappa * x.uu;
+    const W a = kappa * (x.uv * (cp + n) - x.qv * n);
+    const W b = hn::Neg(kappa) * (x.qv * cq + x.uv * (one - cq));
+    const W inverse_cp = one / cp, inverse_d = one / (cp * cq + n);
+    const W scale = cq * inverse_cp, weight = (scale + scale) * inverse_d;
+
+    // Backpropagate to cq/cp, D, A and B. The last two have a further factor κ.
+    const W turned = (a * x.gq + b * x.gu) * inverse_d;
+    const W grad_scale = x.gv + turned + turned, grad_d = hn::Neg(weight) * turned;
+    const W grad_a = kappa * weight * x.gq, grad_b = kappa * weight * x.gu;
+    const W grad_cp = grad_d * cq + grad_a * x.uv - grad_scale * scale * inverse_cp;
+    const W grad_cq = grad_d * cp + grad_b * (x.uv - x.qv) + grad_scale * inverse_cp;
+    return {.g_in_v = scale,
+            .g_in_q = weight * a,
+            .g_in_u = weight * b,
+            .p_in_p = hn::Neg(twice_kappa) * grad_cp,
+            .q_in_q = hn::Neg(twice_kappa) * grad_cq,
+            .u_in_u = twice_kappa * (grad_d + grad_a * (x.uv - x.qv)),
+            .qv = hn::Neg(grad_a * n + grad_b * cq),
+            .uv = grad_a * (cp + n) - grad_b * (one - cq)};
+  }
+};
+
+template <>
+void differentiate<Transport>(const BallGradJob& job, const Block& b, std::int64_t r,
+                              std::uint8_t* left) {
+  const Transport::Products x = Transport::products(b, r);
+  const Transport::Multiples k = Transport::multiples(x, set(job.kappa));
+
+  // A vector that is not finite makes q·v, and so `inside`, NaN.
+  const Rows rows{input(0, x.pp), input(1, x.qq),     nothing(),
+                  set(job.kappa), ball_edge(job.rim), false};
+  name_others<Transport>(rows, {nothing(), nothing(), hn::Sub(x.qv, x.qv)}, b.rows - r, left + r);
+
+  for (std::int64_t j = 0; j < b.cols; ++j) {
+    const std::int64_t at = j * b.stride + r;
+    const W p = load_wide(b.p + at), q = load_wide(b.q + at), u = hn::Sub(q, p);
+    const W v = load_wide(b.v + at), g = load_wide(b.g + at);
+    const W grad_u = hn::MulAdd(k.u_in_u, u, hn::MulAdd(k.uv, v, k.g_in_u * g));
+    const W grad_q = hn::MulAdd(k.q_in_q, q, hn::MulAdd(k.qv, v, hn::MulAdd(k.g_in_q, g, grad_u)));
+    const W grad_v = hn::MulAdd(k.qv, q, hn::MulAdd(k.uv, u, k.g_in_v * g));
+    hn::StoreU(hn::DemoteTo(Narrow(), hn::MulSub(k.p_in_p, p, grad_u)), Narrow(), b.p + at);
+    hn::StoreU(hn::DemoteTo(Narrow(), grad_q), Narrow(), b.q + at);
+    hn::StoreU(hn::DemoteTo(Narrow(), grad_v), Narrow(), b.v + at);
+  }
+}
+
 // Prefetches one short row per SIMD lane, of this block's results and the next block's operands.
 template <class Op>
 HWY_INLINE void prefetch_rows(const BallGradJob& job, std::int64_t written, std::int64_t read) {
@@ -323,15 +401,22 @@ template <class Op>
 void run(const BallGradJob& job) {
   const std::int64_t size = block_rows(job.cols);
   const std::int64_t panel = job.cols * size;
-  float* memory = panel_memory(3 * panel);
+  float* memory = panel_memory((Op::kRows + 1) * panel);
   for (std::int64_t first = 0; first < job.rows; first += size) {
     const std::int64_t rows = std::min(size, job.rows - first);
-    const Block b{rows, size, job.cols, memory, memory + panel, memory + 2 * panel};
+    const Block b{rows,
+                  size,
+                  job.cols,
+                  memory,
+                  memory + panel,
+                  memory + 2 * panel,
+                  memory + Op::kRows * panel};
     const auto load = [&](const float* from, std::int64_t stride, std::int64_t cols, float* to) {
       load_block(from + first * stride, stride, rows, cols, to, size);
     };
-    load(job.in[0], job.stride[0], job.cols, b.p);
-    if constexpr (Op::kRows == 2) load(job.in[1], job.stride[1], job.cols, b.q);
+    for (std::size_t k = 0; k < Op::kRows; ++k) {
+      load(job.in[k], job.stride[k], job.cols, memory + static_cast<std::int64_t>(k) * panel);
+    }
     load(job.g, job.g_stride, Op::kNumber ? 1 : job.cols, b.g);
     for (std::int64_t r = 0; r < rows; r += kWideLanes) {
       prefetch_rows<Op>(job, first + r, first + r + size);
@@ -339,15 +424,15 @@ void run(const BallGradJob& job) {
     }
     for (std::size_t k = 0; k < Op::kRows; ++k) {
       if (job.out[k] == nullptr) continue;
-      transpose_to(k == 0 ? b.p : b.q, size, job.cols, rows, job.out[k] + first * job.cols,
-                   job.cols);
+      transpose_to(memory + static_cast<std::int64_t>(k) * panel, size, job.cols, rows,
+                   job.out[k] + first * job.cols, job.cols);
     }
   }
 }
 
 }  // namespace
-const BallGradTable kBallGrad{
-    {run<Expmap0>, run<Logmap0>, run<MobiusAdd>, run<Expmap>, run<Logmap>, run<Dist>}};
+const BallGradTable kBallGrad{{run<Expmap0>, run<Logmap0>, run<MobiusAdd>, run<Expmap>, run<Logmap>,
+                               run<Dist>, run<Transport>}};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
