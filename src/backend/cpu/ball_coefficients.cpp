@@ -132,11 +132,6 @@ Combination egrad2rgrad(const Products& p) {
   return {0.0, 0.0, 0.25 * c * c, 0.0};
 }
 
-Combination weighted(const Products& p) {
-  const Dual by = p.t / gap(p, p.aa);
-  return {2.0 * by, 0.0, 0.0, by * (Dual(1.0) + p.kappa * p.aa)};
-}
-
 Combination half(const Products& p) {
   return {Dual(1.0) / (Dual(1.0) + sqrt(gap(p, p.aa))), 0.0, 0.0, 0.0};
 }

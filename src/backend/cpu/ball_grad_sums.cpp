@@ -11,6 +11,7 @@
 #include "backend/cpu/ball_stage.hpp"
 #include "backend/cpu/cpu.hpp"
 #include "backend/cpu/pair_distances.hpp"
+#include "backend/cpu/simd/ball_midpoint.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::cpu {
@@ -71,21 +72,8 @@ Vector sums_gradient(Vector sums, const float* g, const BallSpace& ball) {
 void gyromidpoint_grad(const KernelArgs& args) {
   const WeightedRows p = rows_of(args, read_call<BallSpace>(args));
   const Vector g = sums_gradient(gyromidpoint_sums(p), data<const float>(args.in[3]), p.ball);
-  parallel_for(p.rows, row_grain(p.cols, 32), [&](std::int64_t begin, std::int64_t end) {
-    Stage stage(p.cols);
-    Vector a(static_cast<std::size_t>(p.cols));
-    Vector gradient(a.size());
-    for (std::int64_t i = begin; i < end; ++i) {
-      const double factor = load_point(p.x + i * p.cols, 1.0, p.ball, a);
-      std::fill(gradient.begin(), gradient.end(), 0.0);
-      stage.evaluate(coefficients::weighted, {.a = a.data(), .t = p.w[i]}, p.ball.kappa);
-      StageGradients into{.a = gradient.data()};
-      stage.pull_back(g.data(), g.back(), into);
-      clamp_gradient(a.data(), factor, p.cols, gradient.data());
-      store_floats(gradient, data<float>(args.out[0]) + i * p.cols);
-      data<float>(args.out[1])[i] = static_cast<float>(into.t);
-    }
-  });
+  ball_midpoint_table().sums_gradient(p, g.data(), data<float>(args.out[0]),
+                                      data<float>(args.out[1]));
 }
 
 // Gradient of the Fréchet mean by the implicit function theorem: the mean m solves

@@ -6,6 +6,7 @@
 #include <numeric>
 
 #include "backend/cpu/cpu.hpp"
+#include "backend/cpu/simd/ball_midpoint.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::cpu {
@@ -95,18 +96,7 @@ WeightedRows rows_of(const KernelArgs& args, const BallSpace& ball) {
           args.in[0].cols, ball};
 }
 
-Vector gyromidpoint_sums(const WeightedRows& p) {
-  return sum_rows(p.rows, p.cols + 1, [&](std::int64_t i, double* out) {
-    const double factor = row_factor(p, i);
-    const float* row = p.x + i * p.cols;
-    double n = 0.0;
-    for (std::int64_t j = 0; j < p.cols; ++j) n += factor * row[j] * factor * row[j];
-    const double c = 1.0 - p.ball.kappa * n;
-    const double weighted = p.w[i] * 2.0 / c;  // wλ
-    for (std::int64_t j = 0; j < p.cols; ++j) out[j] += weighted * factor * row[j];
-    out[p.cols] += p.w[i] * (1.0 + p.ball.kappa * n) / c;  // w(λ − 1)
-  });
-}
+Vector gyromidpoint_sums(const WeightedRows& p) { return ball_midpoint_table().sums(p); }
 
 Vector weighted_gyromidpoint(const WeightedRows& p) {
   return means::gyromidpoint_of(gyromidpoint_sums(p), p.ball);

@@ -87,7 +87,6 @@ Combination dist(const Products& p);              ///< number: of a and −b
 Combination squared_dist(const Products& p);      ///< number: its square
 Combination conformal_factor(const Products& p);  ///< number: λ_a
 Combination egrad2rgrad(const Products& p);       ///< v/λ_a²
-Combination weighted(const Products& p);          ///< row tλ_a·a, number t(λ_a − 1)
 Combination half(const Products& p);              ///< ½ ⊗ a
 }  // namespace coefficients
 

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <vector>
+
+#include "backend/cpu/ball_mean.hpp"
+
+// The passes of the gyromidpoint over its points, in double.
+namespace spiraltorch::cpu {
+
+struct BallMidpointTable {
+  /// Returns Σwλx, followed by Σw(λ − 1). They are NaN if a row is not finite.
+  std::vector<double> (*sums)(const WeightedRows& points);
+  /// Backpropagates the gradient of these sums to the points and the weights.
+  void (*sums_gradient)(const WeightedRows& points, const double* grad_sums, float* grad_x,
+                        float* grad_weights);
+};
+
+[[nodiscard]] const BallMidpointTable& ball_midpoint_table();
+
+}  // namespace spiraltorch::cpu
