@@ -11,7 +11,7 @@ import torch
 from .. import _bridge, _core
 from .._flags import check_flags
 from ._formulas import LEAST_NORM
-from ._means import frechet_mean
+from ._means import means_of_sets
 from ._mix_ups import is_native_manifold, refuse_native
 from ._operands import checked
 from ._operations import Rim, all_distances, matvec, operate
@@ -143,8 +143,22 @@ class Manifold(StoredCurvature):
         return result.reshape(*x.shape[:-1], result.shape[-1])
 
     def gyromidpoint(self, x: torch.Tensor, weights: torch.Tensor | None = None) -> torch.Tensor:
-        """The centroid of the rows of x. `weights` has a non-negative number for each."""
+        """The centroid of a set of points, in closed form.
+
+        Parameters
+        ----------
+        x : Tensor of shape (…, points, n)
+            One set, or a batch of sets.
+        weights : Tensor of shape (points,) or (…, points), default None
+            Finite, not negative, and not all 0 in any set.
+
+        Returns
+        -------
+        Tensor of shape (…, n)
+        """
         x = checked("gyromidpoint", x)
+        if x.ndim > 2:
+            return means_of_sets("gyromidpoint", self._rim, self._curvature(), x, weights)
         if weights is None:
             weights = x.new_ones(x.shape[0])
         return self._rows("gyromidpoint", x, checked("gyromidpoint", weights).reshape(-1, 1))[0]
@@ -152,9 +166,10 @@ class Manifold(StoredCurvature):
     def frechet_mean(self, x: torch.Tensor, weights: torch.Tensor | None = None) -> torch.Tensor:
         """The point that minimises the weighted sum of squared distances to a set of points.
 
-        Newton's method finds it in float64, with an n × n matrix for each set. An eager call waits
-        for a GPU to see that it has converged, and other calls take a fixed number of steps.
-        Derivatives are exact up to the third order.
+        Newton's method finds it in float64, with an n × n matrix for each set, or in an eager call
+        a smaller one if there are fewer points. An eager call waits for a GPU to see that it has
+        converged, and other calls take a fixed number of steps. Derivatives are exact up to the
+        third order.
 
         Parameters
         ----------
@@ -167,7 +182,7 @@ class Manifold(StoredCurvature):
         -------
         Tensor of shape (…, n)
         """
-        return frechet_mean(self._rim, self._curvature(), x, weights)
+        return means_of_sets("frechet_mean", self._rim, self._curvature(), x, weights)
 
     # The methods that optimisers call, under geoopt's names
 

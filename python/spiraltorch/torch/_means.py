@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import functools
 import math
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
 from torch import Tensor
@@ -36,6 +36,23 @@ _FIXED_STEPS = 10  # for the hardest sets: two unequal points at opposite sides 
 _UNCHECKED_STEPS = 3  # enough for most sets, so that a call waits for a GPU only once
 _SQUARINGS = 8  # they sum 256 terms of a geometric series whose ratio is at most 1 − 1/15
 _ORDERS = 3  # each recorded step makes one more order of derivatives exact
+
+
+def _in_one_process(total: Tensor) -> Tensor:
+    return total
+
+
+class _Inverse(NamedTuple):
+    """The inverse of a Hessian: `matrix`, or with the other two `matrix`·I + rowsᵀ·`mixed`."""
+
+    matrix: Tensor
+    rows: Tensor | None = None
+    mixed: Tensor | None = None
+
+    def times(self, row: Tensor) -> Tensor:
+        if self.rows is None or self.mixed is None:
+            return unrounded_product(row, self.matrix)
+        return row * self.matrix + row @ self.rows.mT @ self.mixed
 
 
 class _Sets(NamedTuple):
@@ -76,28 +93,37 @@ def _toward_points(sets: _Sets, mean: Tensor) -> tuple[Tensor, Tensor, Tensor, T
     return rows, ratios / sets.gaps, distances, ratios * (square + 0.5)
 
 
-def _descent_and_inverse_hessian(sets: _Sets, mean: Tensor) -> tuple[Tensor, Tensor]:
+def _descent_and_inverse_hessian(sets: _Sets, mean: Tensor) -> tuple[Tensor, _Inverse]:
     """Returns the negated gradient as a row, and the inverse of the Hessian."""
     rows, factors, distances, coths = _toward_points(sets, mean)
     scales = sets.weights * (coths - 1) * (factors / distances).square()
     bound = sets.average(coths)  # no eigenvalue of the Hessian exceeds it, and none is below 1
+    descent, may_wait = sets.average(factors, rows), can_wait_for(mean)
+
+    # With fewer points than coordinates, Woodbury's identity inverts a smaller matrix.
+    if may_wait and sets.over_processes is _in_one_process and rows.shape[-2] < rows.shape[-1]:
+        scaled = scales / bound * rows
+        identity = torch.eye(rows.shape[-2], dtype=rows.dtype, device=rows.device)
+        mixed = torch.linalg.inv_ex(identity - scaled @ rows.mT).inverse @ scaled
+        return descent, _Inverse(1 / bound, rows, mixed / bound)
+
     rest = sets.over_processes(unrounded_product((scales * rows).mT, rows)) / bound
     identity = torch.eye(rest.shape[-1], dtype=rest.dtype, device=rest.device)
-    if can_wait_for(mean):
-        return sets.average(factors, rows), torch.linalg.inv_ex(identity - rest).inverse / bound
+    if may_wait:
+        return descent, _Inverse(torch.linalg.inv_ex(identity - rest).inverse / bound)
 
     # ONNX has no inverse, and a CUDA graph may fail to capture one. Sum the Neumann series instead.
     inverse = identity + rest
     for _ in range(_SQUARINGS - 1):
         rest = rest @ rest
         inverse = inverse + inverse @ rest
-    return sets.average(factors, rows), inverse / bound
+    return descent, _Inverse(inverse / bound)
 
 
-def _stepped(mean: Tensor, descent: Tensor, inverse: Tensor) -> Tensor:
+def _stepped(mean: Tensor, descent: Tensor, inverse: _Inverse) -> Tensor:
     """Takes Newton's step s, shortened to the length asinh(2‖s‖)/2. Beside the geodesic between two
     far points, the full step would overshoot, and this one ends on the geodesic."""
-    step = unrounded_product(descent, inverse)
+    step = inverse.times(descent)
     # With `dot` in place of this product, OpenVINO gives NaN for all sets but the first.
     cosine = (1 + 4 * unrounded_product(step, step.mT)).sqrt()
     half_cosine = ((1 + cosine) / 2).sqrt()
@@ -105,7 +131,7 @@ def _stepped(mean: Tensor, descent: Tensor, inverse: Tensor) -> Tensor:
     return _add(mean, shift)
 
 
-def _solution(sets: _Sets) -> tuple[Tensor, Tensor]:
+def _solution(sets: _Sets) -> tuple[Tensor, _Inverse]:
     """Returns the means, and the inverse Hessians at them."""
     mean, may_wait = _midpoint(sets), can_wait_for(sets.points)
     for count in range(_MOST_STEPS):
@@ -123,10 +149,12 @@ def _solution(sets: _Sets) -> tuple[Tensor, Tensor]:
     )
 
 
-def _followed(count: int, summed: Sum, mean: Tensor, inverse: Tensor, *of_sets: Tensor) -> Tensor:
+def _followed(count: int, summed: Sum, mean: Tensor, *tensors: Any) -> Tensor:
     """Takes steps from a constant solution with a constant Hessian. They hardly move it, but give
-    it the derivatives of the implicit function theorem."""
-    sets = _Sets(of_sets[0], of_sets[1], of_sets[2], summed)
+    it the derivatives of the implicit function theorem. `tensors` are those of `_Sets`, and then
+    those of `_Inverse`."""
+    points, gaps, weights, *of_inverse = tensors
+    sets, inverse = _Sets(points, gaps, weights, summed), _Inverse(*of_inverse)
     for _ in range(count):
         rows, factors, _, _ = _toward_points(sets, mean)
         mean = _stepped(mean, sets.average(factors, rows), inverse)
@@ -143,7 +171,7 @@ def means(
 ) -> Tensor:
     """Returns the Fréchet means or the gyromidpoints of checked sets (…, points, n) with weights
     (…, points). `over_processes` adds a tensor over the processes that share the sets."""
-    dtype, summed = torch.promote_types(x.dtype, weights.dtype), over_processes or (lambda y: y)
+    dtype, summed = torch.promote_types(x.dtype, weights.dtype), over_processes or _in_one_process
     limit, hyperboloid = rim_for(rim, dtype is torch.float64), Hyperboloid()
     ball = hyperboloid.ball if limit is None else Ball(limit)
 
@@ -153,27 +181,30 @@ def means(
         if is_midpoint:
             mean = _midpoint(_Sets(*given, summed))
         else:
-            solution = _solution(_Sets(points.detach(), gaps.detach(), given[2].detach(), summed))
+            start, inverse = _solution(
+                _Sets(points.detach(), gaps.detach(), given[2].detach(), summed)
+            )
             exact = functools.partial(_followed, _ORDERS, summed)
-            mean = _followed(1 if is_by_hand() else _ORDERS, summed, *solution, *given)
-            mean = with_second_derivative(mean, exact, *solution, *given)
+            mean = _followed(1 if is_by_hand() else _ORDERS, summed, start, *given, *inverse)
+            mean = with_second_derivative(mean, exact, start, *given, *inverse)
         return (ball.to_lorentz(mean) if limit is None else ball.project(mean)).squeeze(-2)
 
     operands = x.double(), weights.double().expand(x.shape[:-1]).unsqueeze(-1)
     return rescaled(at_unit_curvature, "gyromidpoint", curvature, operands).to(dtype)
 
 
-def frechet_mean(rim: Rim, curvature: float | Tensor, x: Tensor, weights: Tensor | None) -> Tensor:
-    """Checks the operands of `Manifold.frechet_mean`, and computes it."""
-    name = "frechet_mean"
-    x = checked(name, x)
+def means_of_sets(
+    name: str, rim: Rim, curvature: float | Tensor, x: Tensor, weights: Tensor | None
+) -> Tensor:
+    """Checks the operands of `frechet_mean` or of `gyromidpoint` with batches, and computes it."""
+    x, is_midpoint = checked(name, x), name == "gyromidpoint"
     if x.ndim < 2 or x.shape[-2] < 1 or x.shape[-1] < 1 + (rim is None):
         raise InvalidArgument(
             f"[{name}] x: got shape {tuple(x.shape)}, expected (…, points, coordinates) with at "
             "least one point and one spatial coordinate"
         )
     if weights is None:
-        return means(rim, curvature, x, x.new_ones(x.shape[:-1]))
+        return means(rim, curvature, x, x.new_ones(x.shape[:-1]), is_midpoint=is_midpoint)
 
     weights = checked(name, weights)
     if weights.shape != (x.shape[-2:-1] if weights.ndim == 1 else x.shape[:-1]):
@@ -183,4 +214,4 @@ def frechet_mean(rim: Rim, curvature: float | Tensor, x: Tensor, weights: Tensor
         is_valid = (weights >= 0) & (weights < math.inf) & (weights > 0).any(-1, keepdim=True)
         if not is_valid.all():
             raise InvalidArgument(f"[{name}] weights must be finite, not negative and not all 0")
-    return means(rim, curvature, x, weights)
+    return means(rim, curvature, x, weights, is_midpoint=is_midpoint)

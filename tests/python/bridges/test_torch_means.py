@@ -1,4 +1,4 @@
-"""`frechet_mean` of both manifolds, against Karcher's iteration and the native mean."""
+"""The means of both manifolds, against Karcher's iteration, a formula and the native mean."""
 
 import itertools
 
@@ -41,6 +41,41 @@ def test_the_mean_and_its_gradients_are_those_of_karchers_iteration(kind, shape,
         points, expected = (formulas.on_hyperboloid(y, k) for y in (x, expected))
     leaves = x, weights, space.log_curvature
     assert_equal_with_gradients(space.frechet_mean(points, weights), expected, leaves)
+
+
+@BOTH
+@pytest.mark.parametrize("of_weights", [None, (5,), (2, 3, 5)])
+def test_the_gyromidpoint_takes_batches(kind, of_weights):
+    space, x = kind(-0.6, learnable=True).double(), random_points(2, 3, 5, 4)
+    weights = torch.rand(of_weights or 5, dtype=torch.float64, requires_grad=True)
+    k, column = -space.curvature, weights[..., None] if of_weights else 1
+    factors = formulas.factor(x, k)
+    twice = (column * factors * x).sum(-2) / (column * (factors - 1)).sum(-2)
+    points, expected = x, twice / (1 + (1 - k * formulas.dot(twice, twice)).sqrt())
+    if kind is Lorentz:
+        points, expected = (formulas.on_hyperboloid(y, k) for y in (x, expected))
+    found = space.gyromidpoint(points, weights if of_weights else None)
+    leaves = [x, space.log_curvature, weights][: 3 if of_weights else 2]
+    assert_equal_with_gradients(found, expected, leaves)
+    with pytest.raises(st.InvalidArgument, match=r"\[gyromidpoint\] weights must be finite"):
+        space.gyromidpoint(points, -weights)
+
+
+@pytest.mark.parametrize("name", ["gyromidpoint", "parallel_transport"])
+@pytest.mark.parametrize("rim", [0.99999, 0.6])
+@pytest.mark.parametrize("shape", [(1, 1), (131, 2), (70, 19), (21, 300)])
+def test_the_vectorised_kernels_agree_with_float64(name, rim, shape):
+    """A rim of 0.6 clips about half of the points. Rows and columns fill no whole vector."""
+    ball, size = PoincareBall(-0.6, rim=rim), shape[1] ** -0.5
+    operands = [random_points(*shape, size=size).detach().float() for _ in range(3)]
+    operands = [operands[0], torch.rand(shape[0]) + 0.1] if name == "gyromidpoint" else operands
+    found = []
+    for dtype in torch.float32, torch.float64:
+        leaves = [x.to(dtype).requires_grad_() for x in operands]
+        result = getattr(ball, name)(*leaves)
+        grad_output = torch.arange(result.numel()).cos().view_as(result).to(dtype)
+        found.append([result, *torch.autograd.grad(result, leaves, grad_output)])
+    assert_close(*found, rtol=1e-5, atol=1e-6, check_dtype=False)
 
 
 @BOTH

@@ -120,6 +120,10 @@ for kind in Lorentz, PoincareBall:
     OPERATIONS[f"{kind.__name__}.dist_matrix batches"] = of_matrices._replace(
         inputs="point:b1l point:23"
     )
+    of_sets = OPERATIONS[f"{kind.__name__}.gyromidpoint"]
+    OPERATIONS[f"{kind.__name__}.gyromidpoint batches"] = of_sets._replace(
+        inputs="point:bl numbers:l"
+    )
 
 
 def own_formulas_of_the_ball(ball, x, y):
