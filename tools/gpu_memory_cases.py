@@ -98,6 +98,8 @@ def wide_layers(device: str) -> None:
         checks.check_dist_matrix(gpu, kind, learnable=True)
         checks.check_gyromidpoint(gpu, kind, 67, 35)
     checks.check_centroids_by_a_matrix(gpu, 67, 35)
+    for channels in 35, 770:
+        checks.check_networks_in_the_ball(gpu, 5, channels)
 
 
 def steps(device: str) -> None:

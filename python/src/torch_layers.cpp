@@ -22,6 +22,7 @@
 namespace {
 namespace torch_layers {
 
+using st::detail::ball_layer_kernels;
 using st::detail::embedding_layer_kernels;
 using st::detail::FloatRows;
 using st::detail::hyperplane_layer_kernels;
@@ -302,6 +303,19 @@ st::detail::BatchNormCall batch_norm_call(Call& in) {
           .saved = in.vector<double>("saved")};
 }
 
+st::detail::BallBatchNormCall ball_batch_norm_call(Call& in) {
+  return {.norm = batch_norm_call(in),
+          .rim = in.real("rim"),
+          .result_rim = in.real("result_rim"),
+          .use_midpoint = in.flag("use_midpoint")};
+}
+
+st::detail::RunningStatistics running_statistics(Call& in) {
+  return {.mean = in.vector("running_mean"),
+          .variance = in.vector("running_variance"),
+          .momentum = in.real("momentum")};
+}
+
 // A centroid takes the weight's magnitude.
 st::detail::ResidualCall residual_call(Call& in) {
   const bool is_centroid = in.flag("is_centroid");
@@ -336,18 +350,28 @@ void bind_windows(nb::module_& m) {
   });
 }
 
-void bind_combinations(nb::module_& m) {
+void bind_batch_norms(nb::module_& m) {
   m.attr("_layer_batch_norm_saved") = st::detail::kBatchNormSaved;
   def(m, "batch_norm", [](Call& in) {
-    const st::detail::RunningStatistics running{.mean = in.vector("running_mean"),
-                                                .variance = in.vector("running_variance"),
-                                                .momentum = in.real("momentum")};
-    in.run(pooling_layer_kernels().batch_norm, batch_norm_call(in), running, in.rows("result"));
+    in.run(pooling_layer_kernels().batch_norm, batch_norm_call(in), running_statistics(in),
+           in.rows("result"));
   });
   def(m, "batch_norm_gradient", [](Call& in) {
     return pair_of(in.run(pooling_layer_kernels().batch_norm_gradient, batch_norm_call(in),
                           in.rows("grad_output"), in.rows("grad_points"), in.vector("grad_bias")));
   });
+  def(m, "ball_batch_norm", [](Call& in) {
+    in.run(ball_layer_kernels().batch_norm, ball_batch_norm_call(in), running_statistics(in),
+           in.rows("result"));
+  });
+  def(m, "ball_batch_norm_gradient", [](Call& in) {
+    return pair_of(in.run(ball_layer_kernels().batch_norm_gradient, ball_batch_norm_call(in),
+                          running_statistics(in), in.rows("grad_output"), in.rows("grad_points"),
+                          in.vector("grad_bias")));
+  });
+}
+
+void bind_combinations(nb::module_& m) {
   def(m, "residual", [](Call& in) {
     in.run(pooling_layer_kernels().residual, residual_call(in), in.rows("points"));
   });
@@ -418,6 +442,7 @@ void bind_torch_layers(nb::module_& m) {
   torch_layers::bind_maps(m);
   torch_layers::bind_hyperplanes(m);
   torch_layers::bind_windows(m);
+  torch_layers::bind_batch_norms(m);
   torch_layers::bind_combinations(m);
   torch_layers::bind_embeddings(m);
 }

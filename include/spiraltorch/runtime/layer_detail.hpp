@@ -122,6 +122,7 @@ enum class RowMap : std::uint8_t {
   linear,   ///< the point's spatial coordinates are √κ·`unit` times the row
   ball,     ///< the row is a point of the ball, clipped at the radius `limit`
   clipped,  ///< the point has the radius √κ·`unit`·min(n, `limit`), as in `HyperbolicHead`
+  tangent,  ///< the point has the radius √κ·`unit`·n, but at most `limit`
 };
 
 /// The number of scratch doubles per row and per hyperplane. The hyperplane kernels store
@@ -274,7 +275,8 @@ struct PoolingLayerKernels {
   double (*centroids_gradient)(const WindowCall& call, const float* weights, FloatRows grad_output,
                                FloatRows grad_points, float* grad_weights);
   /// Copies the spatial coordinates, and computes the time coordinate of the concatenation of each
-  /// window's points.
+  /// window's points. If `space` is null, the points have no time coordinate, and nothing is
+  /// copied.
   void (*split)(const WindowCall& call, FloatRows space, float* times);
   /// Computes the time coordinates as `split` does, and returns whether `space` already holds the
   /// spatial coordinates.
@@ -290,6 +292,25 @@ struct PoolingLayerKernels {
   void (*normalize)(FloatRows sums, double kappa, FloatRows points);
   double (*normalize_gradient)(FloatRows sums, double kappa, FloatRows grad_output,
                                FloatRows grad_sums);
+};
+
+/// Batch normalisation in the Poincaré ball (Lou et al. 2020), in double. The points have no time
+/// coordinate, and the bias and the running mean are tangent vectors at the origin. `norm.saved`
+/// has `kBatchNormSaved` doubles per point, then two per column, plus 4.
+struct BallBatchNormCall {
+  BatchNormCall norm;
+  double rim = 0.0;           ///< the clipping radius of the inputs
+  double result_rim = 0.0;    ///< that of the results, the bias and the running mean
+  bool use_midpoint = false;  ///< whether the gyromidpoint replaces the Fréchet mean
+};
+
+struct BallLayerKernels {
+  /// Throws `not_converged` if it does not find the Fréchet mean.
+  void (*batch_norm)(const BallBatchNormCall& call, const RunningStatistics& running,
+                     FloatRows result);
+  ScalarGradients (*batch_norm_gradient)(const BallBatchNormCall& call,
+                                         const RunningStatistics& running, FloatRows grad_output,
+                                         FloatRows grad_points, float* grad_bias);
 };
 
 // Kernels for training embedding tables
@@ -352,6 +373,7 @@ class SPIRALTORCH_API OpenMpScope {
 [[nodiscard]] SPIRALTORCH_API const RowLayerKernels& row_layer_kernels();
 [[nodiscard]] SPIRALTORCH_API const HyperplaneLayerKernels& hyperplane_layer_kernels();
 [[nodiscard]] SPIRALTORCH_API const PoolingLayerKernels& pooling_layer_kernels();
+[[nodiscard]] SPIRALTORCH_API const BallLayerKernels& ball_layer_kernels();
 [[nodiscard]] SPIRALTORCH_API const EmbeddingLayerKernels& embedding_layer_kernels();
 
 }  // namespace spiraltorch::detail

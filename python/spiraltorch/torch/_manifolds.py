@@ -302,6 +302,7 @@ class PoincareBall(Manifold):
     """
 
     name: ClassVar[str] = "Poincare ball"
+    _built_in_class: ClassVar[type]  # the class whose operations a user's subclass may override
 
     def __init__(
         self,
@@ -336,6 +337,9 @@ class PoincareBall(Manifold):
     def proju(self, x: torch.Tensor, u: torch.Tensor) -> torch.Tensor:
         """Returns u: every vector is tangent at x."""
         return u
+
+
+PoincareBall._built_in_class = PoincareBall
 
 
 class Lorentz(Manifold):

@@ -282,6 +282,13 @@ def test_a_convolutional_network(is_half):
     checks.check_convolutions(GPU, 45, 70, is_half)
 
 
+@pytest.mark.parametrize("is_half", [False, True])
+@pytest.mark.parametrize("rim", [0.99999, 0.45])
+@pytest.mark.parametrize("size", [(45, 16), (19, 70), (5, 770)])
+def test_a_network_in_the_ball(size, rim, is_half):
+    checks.check_networks_in_the_ball(GPU, *size, rim, is_half)
+
+
 @pytest.mark.parametrize("classes", [1000, 5003])
 def test_a_head_of_many_classes(classes):
     checks.check_logits_of_many_classes(GPU, 1500, 200, classes)

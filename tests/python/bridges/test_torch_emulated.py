@@ -143,6 +143,7 @@ for kind in MANIFOLDS:
     check_gyromidpoint(gpu, kind)
 check_centroids_by_a_matrix(gpu)
 check_heads_near_the_origin(gpu)
+check_networks_in_the_ball(gpu, 5, WIDTH, rim=0.45)
 check_adam(gpu, learnable=True)
 check_a_step_may_change_the_curvature_before_the_backward_pass(gpu)
 check_tensors_may_change_before_the_backward_pass(gpu)
@@ -169,6 +170,7 @@ for name in RADII:
     check_radii(gpu, name)
 for is_half in False, True:
     check_convolutions(gpu, 9, 32, is_half)
+    check_networks_in_the_ball(gpu, 9, 70, is_half=is_half)
 check_logits_of_many_classes(gpu, 70, 32, 601)
 for kind in MANIFOLDS:
     check_gyromidpoint(gpu, kind, 19, 770)

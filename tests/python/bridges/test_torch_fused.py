@@ -43,6 +43,22 @@ def of_features(kind, *sizes, space=Lorentz, **options):
     return make
 
 
+def in_the_ball(make_layer, rim=0.99999):
+    def make(n, manifold):
+        layer = make_layer(n, PoincareBall(-0.7, learnable=bool(manifold._parameters), rim=rim))
+        return Calling(layer, lambda layer, x: layer(x[..., 1:] / x[..., :1]), manifold)
+
+    return make
+
+
+def ball_convolution(n, ball):
+    return nn.PoincareConv2d(n, 7, (6, 4), (2, 1), (6, 4), (1, 2), manifold=ball)
+
+
+def ball_norm(is_training=True, **options):
+    return lambda n, ball: nn.PoincareBatchNorm(n, manifold=ball, **options).train(is_training)
+
+
 def residual(mode):
     def make(n, manifold):
         layer = nn.LorentzResidual(scale=1.5, mode=mode, manifold=manifold)
@@ -98,6 +114,13 @@ LAYERS = {
     "fc in float64": of_features(
         nn.PoincareFC, 0, 0, space=PoincareBall, compute_dtype=torch.float64
     ),
+    "convolution in the ball": in_the_ball(ball_convolution),
+    "convolution at the rim": in_the_ball(ball_convolution, 0.7),
+    "batch norm in the ball": in_the_ball(ball_norm()),
+    "batch norm at the rim": in_the_ball(ball_norm(), 0.55),
+    "batch norm by midpoints": in_the_ball(ball_norm(use_midpoint=True)),
+    "batch norm by midpoints at the rim": in_the_ball(ball_norm(use_midpoint=True), 0.55),
+    "frozen batch norm at the rim": in_the_ball(ball_norm(is_training=False), 0.55),
     "clipped map": of_features(nn.ClippedExpmap0, max_norm=0.6),
     "clipped map into the ball": of_features(nn.ClippedExpmap0, space=PoincareBall, max_norm=0.6),
     "layer norm": lambda n, **space: nn.LorentzLayerNorm(n, **space),
@@ -217,7 +240,19 @@ def test_any_layout_no_grad_and_nan(name):
     assert layer(points).isnan().any()
 
 
-@pytest.mark.parametrize("name", ["relu", "convolution", "batch norm", "pooling", "mlr", "head"])
+@pytest.mark.parametrize(
+    "name",
+    [
+        "relu",
+        "convolution",
+        "batch norm",
+        "pooling",
+        "mlr",
+        "head",
+        "convolution in the ball",
+        "batch norm in the ball",
+    ],
+)
 @pytest.mark.filterwarnings("ignore:There is a performance drop")
 def test_a_vectorised_jacobian_is_the_plain_one(name):
     layer, x = layer_and_input(name, 2, grid=(1, 3, 2))

@@ -1,7 +1,8 @@
-"""Convolution and batch norm in the ball, against their papers' formulas and the native layer."""
+"""The layers for images in the ball, against their papers' formulas and the native layer."""
 
 import copy
 import datetime
+import itertools
 import math
 import runpy
 from concurrent.futures import ThreadPoolExecutor
@@ -14,7 +15,7 @@ torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
 import torch_ball_formulas as formulas  # noqa: E402
 from torch_ball_formulas import assert_equal_with_gradients, random_points  # noqa: E402
-from torch_nn_cases import relative_error  # noqa: E402
+from torch_nn_cases import Formulas, relative_error  # noqa: E402
 
 from spiraltorch.torch import (  # noqa: E402
     Lorentz,
@@ -24,6 +25,7 @@ from spiraltorch.torch import (  # noqa: E402
     state_from_torch,
     state_to_torch,
 )
+from spiraltorch.torch._fused import ball_convolution  # noqa: E402
 
 assert_close = torch.testing.assert_close
 MEANS = pytest.mark.parametrize("use_midpoint", [False, True])
@@ -32,6 +34,12 @@ MEANS = pytest.mark.parametrize("use_midpoint", [False, True])
 @pytest.fixture(autouse=True)
 def seeded():
     torch.manual_seed(0)
+
+
+@pytest.fixture(params=["kernels", "unfolding"])
+def route(request, monkeypatch):
+    """Makes convolutions of any shape take one of their two routes."""
+    monkeypatch.setattr(ball_convolution, "_is_faster", lambda *_: request.param == "kernels")
 
 
 @pytest.fixture
@@ -96,6 +104,115 @@ def test_a_convolution_takes_any_leading_axes():
     assert layer(x[0, :0]).shape == (0, 3, 4, 2)
 
 
+def outcome(layer, x, dtype=torch.float32):
+    """The result, and the gradients with respect to the input and all parameters."""
+    layer, x = copy.deepcopy(layer).to(dtype), x.detach().to(dtype).requires_grad_()
+    result = layer(x)
+    grad_output = torch.arange(result.numel()).sin().view_as(result).to(dtype)
+    leaves = [x, *(p for p in layer.parameters() if p.requires_grad)]
+    return [result.detach(), *torch.autograd.grad(result, leaves, grad_output)]
+
+
+def largest_error(layer, x):
+    x = x.float()
+    pairs = zip(outcome(layer, x), outcome(layer, x, torch.float64), strict=True)
+    return max(relative_error([found], [expected]) for found, expected in pairs)
+
+
+@pytest.mark.parametrize("offset", [0.0, 0.9, 2.0, 4.5])
+def test_a_convolution_is_accurate_for_far_points_beside_far_hyperplanes(offset, route):
+    """Each window lies in the direction of a normal, where the two terms of a distance cancel."""
+    layer = nn.PoincareConv2d(4, 3, 2, gain=0.2)
+    layer.weight.detach().sign_().mul_(0.03)  # all pixels then have one radius, inside the rim
+    layer.offset.detach().fill_(offset)
+    normals = torch.nn.functional.normalize(layer.weight.detach().flatten(1)).view_as(layer.weight)
+    vectors = normals.movedim(1, -1).repeat(9, 1, 1, 1) + 0.01 * torch.randn(27, 2, 2, 4)
+    assert largest_error(layer, layer.manifold.expmap0(vectors * 4.5 / layer._beta_ratio)) < 1e-3
+
+
+def test_windows_of_zeros_and_normals_of_zeros_have_their_gradients(route):
+    layer, x = disturbed(nn.PoincareConv2d(3, 4, 3, padding=1)), random_points(2, 6, 6, 3).detach()
+    x[:, :4] = 0
+    assert largest_error(layer, x) < 1e-5
+    layer.weight.detach()[1] = 0
+    assert largest_error(layer, x) < 1e-5
+
+
+@pytest.mark.parametrize(
+    ("shape", "options", "has_kernels"),
+    [
+        ((2, 6, 6, 8), (8, 3, 1, 1), True),
+        ((2, 8, 8, 8), (8, 3, 2, 1), True),
+        ((2, 6, 6, 64), (8, 1), False),
+        ((2, 16, 16, 8), (8, 4, 4), False),
+        ((8, 4, 4, 512), (512, 3, 1, 1), False),
+    ],
+)
+def test_a_convolution_unfolds_only_where_that_is_faster(shape, options, has_kernels):
+    layer, sizes = nn.PoincareConv2d(shape[-1], *options), []
+    with torch.autograd.graph.saved_tensors_hooks(
+        lambda x: sizes.append(x.shape) or x, lambda x: x
+    ):
+        result = layer(random_points(*shape, size=0.01).float())
+    windows = *result.shape[:-1], layer.weight[0].numel()
+    assert (windows not in sizes) == has_kernels
+
+
+def test_the_repr_of_a_convolution_has_its_dilation():
+    assert "padding=(0, 0), dilation=(1, 2)" in repr(nn.PoincareConv2d(3, 4, 3, dilation=(1, 2)))
+    assert "dilation=(2,)" in repr(nn.LorentzConv1d(3, 4, 3, dilation=2))
+    assert "dilation" not in repr(nn.PoincareConv2d(3, 4, 3))
+
+
+def test_a_fully_connected_layer_without_bias_has_hyperplanes_through_the_origin(ball):
+    layer, x = nn.PoincareFC(3, 4, bias=False, manifold=ball).double(), random_points(5, 3)
+    one_pixel = nn.PoincareConv2d(3, 4, 1, bias=False, manifold=ball)
+    del one_pixel.weight
+    one_pixel.weight = layer.weight[..., None, None]
+    expected = convolved(one_pixel, x[:, None, None], -ball.curvature)[:, 0]
+    assert "offset" not in layer.state_dict()
+    assert_equal_with_gradients(layer(x), expected, [x, *layer.parameters()])
+
+
+# Activations and pooling
+
+
+@pytest.mark.parametrize("activation", ["relu", "gelu", torch.tanh, torch.nn.SiLU(inplace=True)])
+def test_an_activation_acts_on_the_tangent_vectors_at_the_origin(ball, activation):
+    x, k = random_points(2, 5, 3), -ball.curvature
+    function = (
+        getattr(torch.nn.functional, activation) if isinstance(activation, str) else activation
+    )
+    expected = formulas.expmap(0 * x, function(formulas.logmap(0 * x, x, k)), k)
+    found = nn.PoincareActivation(activation, manifold=ball)(x)
+    assert_equal_with_gradients(found, expected, [x, ball.log_curvature])
+
+
+@pytest.mark.parametrize("options", [(2, 2, 0), (3, 2, 1), (2, 1, 1)])
+def test_average_pooling_takes_the_midpoint_of_the_pixels_in_each_window(ball, options):
+    (size, stride, padding), x, k = options, random_points(5, 4, 3, size=0.8), -ball.curvature
+    starts = [range(-padding, n + padding - size + 1, stride) for n in x.shape[:2]]
+    windows = [x[max(i, 0) : i + size, max(j, 0) : j + size] for i, j in itertools.product(*starts)]
+    expected = torch.stack([formulas.midpoint(window.flatten(0, 1), k) for window in windows])
+    found = nn.PoincareAvgPool2d(*options, manifold=ball)(x)
+    assert found.shape[:2] == tuple(map(len, starts))
+    assert_equal_with_gradients(found.flatten(0, 1), expected, [x, ball.log_curvature])
+
+
+def test_global_pooling_takes_the_midpoint_of_each_image(ball):
+    x, k = random_points(2, 3, 4, 5, size=0.8), -ball.curvature
+    expected = torch.stack([formulas.midpoint(image.flatten(0, 1), k) for image in x])
+    found = nn.PoincareGlobalAvgPool2d(manifold=ball)(x)
+    assert_equal_with_gradients(found, expected, [x, ball.log_curvature])
+
+
+@pytest.mark.parametrize("rim", [0.5, 0.999999])
+def test_pooling_clips_at_the_rim_of_its_ball(rim):
+    ball, x = PoincareBall(rim=rim), torch.eye(3)[0].expand(1, 2, 2, 3)
+    for layer in nn.PoincareAvgPool2d(2, manifold=ball), nn.PoincareGlobalAvgPool2d(manifold=ball):
+        assert abs(layer(x).norm().item() - rim) < 3e-7
+
+
 # Batch norm
 
 
@@ -141,6 +258,36 @@ def test_batch_norm_trains_in_the_ball_of_the_geoopt_interface(features, use_mid
         layer = nn.PoincareBatchNorm(features, use_midpoint=use_midpoint, manifold=space)
         found.append((layer(x), layer.running_mean, layer.running_var, layer.eval()(x)))
     assert_close(*found)
+
+
+@pytest.mark.parametrize("features", [1, 2, 5, 40])
+def test_the_kernel_finds_the_frechet_mean_of_far_unequal_clusters(features):
+    """With a momentum of 1, the running mean is the batch's."""
+    ball, layer = PoincareBall(), nn.PoincareBatchNorm(features, momentum=1.0)
+    for radius, spread, count in itertools.product((1, 6, 12), (0, 1e-4, 1), (1, 7, 40)):
+        centres = torch.nn.functional.normalize(torch.randn(2, features))[[0] + [1] * count]
+        directions = torch.nn.functional.normalize(centres + spread * torch.randn_like(centres))
+        x = math.tanh(radius / 2) * directions
+        layer(x)
+        mean = ball.expmap0(layer.running_mean.double())
+        assert ball.dist(mean, ball.frechet_mean(x.double())) < 0.01, (radius, spread, count)
+        assert_close(
+            layer.running_var[0].double(),
+            ball.dist(ball.frechet_mean(x.double()), x.double()).square().mean(),
+            rtol=1e-5,
+            atol=1e-6,
+        )
+
+
+def test_a_point_just_beyond_the_rim_keeps_its_radial_gradient():
+    """Rounding can put a clipped point there, so the manifold's operations leave it alone."""
+    layer, x = nn.PoincareBatchNorm(2).eval(), torch.tensor([[0.9999905, 0.0]])
+    layer.weight.detach().fill_(0.1)
+    layer.bias.detach()[1] = 0.3
+    with Formulas():
+        expected = outcome(layer, x)
+    assert expected[1][0, 0].abs() > 100
+    assert_close(outcome(layer, x), expected, rtol=1e-3, atol=1e-4)
 
 
 def trained_native_model():
@@ -220,37 +367,74 @@ def test_a_synchronised_batch_norm_has_the_statistics_of_all_processes(use_midpo
     assert_close(layers[1].state_dict(), whole.state_dict())
 
 
-# Both layers
+# All layers
 
 MAKERS = {
     "convolution": lambda **options: nn.PoincareConv2d(8, 8, 3, **options),
     "batch norm": lambda **options: nn.PoincareBatchNorm(8, **options),
     "midpoint": lambda **options: nn.PoincareBatchNorm(8, use_midpoint=True, **options),
+    "evaluation": lambda **options: nn.PoincareBatchNorm(8, **options).eval(),
 }
+POOLS = {"pooling": lambda: nn.PoincareAvgPool2d(2), "global pooling": nn.PoincareGlobalAvgPool2d}
 
 
 @pytest.mark.parametrize("name", MAKERS)
+def test_the_kernels_clip_where_the_ball_of_the_geoopt_interface_does(name, route):
+    """That ball clips the results of exponential maps at radius 6.2, and other operands at 14.5."""
+    layer = disturbed(MAKERS[name](manifold=geoopt.PoincareBall(0.6, learnable=True)))
+    layer.weight.detach().mul_(0.7 if name == "evaluation" else 6)
+    x = random_points(2, 4, 4, 8, size=1.3).float() / 0.6**0.5
+    with Formulas():
+        expected = outcome(layer, x)
+    assert_close(expected[0].norm(dim=-1).max().item() * 0.6**0.5, 0.996, rtol=0, atol=1e-6)
+    for found, exact in zip(outcome(layer, x), expected, strict=True):
+        assert relative_error([found], [exact]) < 2e-3
+
+
+@pytest.mark.parametrize("name", MAKERS)
+@pytest.mark.parametrize("base", [PoincareBall, geoopt.PoincareBall])
+def test_the_layers_call_the_operations_that_a_ball_overrides(name, base, route):
+    class Halving(base):
+        def expmap0(self, v):
+            return super().expmap0(v / 2)
+
+    layer, x = disturbed(MAKERS[name](manifold=Halving())), random_points(2, 4, 4, 8).float()
+    plain = copy.deepcopy(layer)
+    plain.manifold = base()
+    assert largest_error(layer, x) < 1e-4
+    assert relative_error([layer(x).detach()], [plain(x).detach()]) > 0.01
+
+
+@pytest.mark.parametrize("name", MAKERS)
+def test_the_weight_may_change_before_the_backward_pass(name, route):
+    layer, x = disturbed(MAKERS[name]()), random_points(2, 4, 4, 8).float()
+    expected, result = torch.autograd.grad(layer(x).sum(), x), layer(x)
+    layer.weight.detach().add_(1)
+    assert_close(torch.autograd.grad(result.sum(), x), expected)
+
+
+@pytest.mark.parametrize("name", MAKERS | POOLS)
 @pytest.mark.parametrize("spread", [1.0, 1e-3, None], ids=["diffuse", "narrow", "clustered"])
 @pytest.mark.parametrize("radius", [1, 4, 7, 10, 15])
-def test_float32_has_the_accuracy_of_the_readme(name, spread, radius):
+def test_float32_has_the_accuracy_of_the_readme(name, spread, radius, route):
     """Clustered points are about 1 from each other."""
     spread = math.exp(-radius) if spread is None else spread
     directions = torch.nn.functional.normalize(
         torch.eye(8)[0] + spread * torch.randn(2, 5, 5, 8), dim=-1
     )
-    layer, found = disturbed(MAKERS[name]()), []
+    layer, found = disturbed((MAKERS | POOLS)[name]()), []
     for dtype in torch.float32, torch.float64:
         own, x = copy.deepcopy(layer).to(dtype), (math.tanh(radius / 2) * directions).to(dtype)
         result = own(x.requires_grad_())
         arriving = torch.arange(result.numel()).sin().view_as(result).to(dtype)
-        found.append(torch.autograd.grad(result, (x, own.weight), arriving))
+        found.append(torch.autograd.grad(result, (x, *own.parameters())[:2], arriving))
     assert all(gradient.isfinite().all() for gradient in found[0])
     if radius <= 10:
         assert max(relative_error([a], [b]) for a, b in zip(*found, strict=True)) < 0.01
 
 
 @pytest.mark.parametrize("name", MAKERS)
-def test_weights_in_half_precision_give_float32(name):
+def test_weights_in_half_precision_give_float32(name, route):
     layer, x = disturbed(MAKERS[name](dtype=torch.bfloat16)), random_points(2, 4, 4, 8).bfloat16()
     assert_close(copy.deepcopy(layer)(x), layer.float()(x.float()))
 
@@ -268,6 +452,13 @@ def test_weights_in_half_precision_give_float32(name):
         (lambda x: nn.PoincareConv2d(3, 2, 1)(x[0]), "expected at least 3 axes"),
         (lambda x: nn.PoincareConv2d(3, 2, 1)(x + 1), "map features into the ball"),
         (lambda x: nn.PoincareConv2d(3, 2, 1)(x.long()), "expected a floating-point tensor"),
+        (lambda x: nn.PoincareActivation("tanh"), "activation: got 'tanh'"),
+        (lambda x: nn.PoincareActivation()(x + 1), "map features into the ball"),
+        (lambda x: nn.PoincareAvgPool2d(2, manifold=Lorentz()), "expected .*PoincareBall"),
+        (lambda x: nn.PoincareAvgPool2d(2, padding=2), "half a window"),
+        (lambda x: nn.PoincareAvgPool2d(5)(x), r"got a grid of \(4, 4\) points"),
+        (lambda x: nn.PoincareGlobalAvgPool2d()(x[0]), "expected at least 3 axes"),
+        (lambda x: nn.PoincareGlobalAvgPool2d()(x + 1), "map features into the ball"),
         (lambda x: nn.PoincareBatchNorm(3, manifold=Lorentz()), "expected .*PoincareBall"),
         (lambda x: nn.PoincareBatchNorm(3, momentum=2), "momentum: got 2"),
         (lambda x: nn.PoincareBatchNorm(4)(x), "expected 4 coordinates"),

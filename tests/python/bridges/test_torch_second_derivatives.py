@@ -43,7 +43,7 @@ CASES = {name: row for name, row in (ROWS | SQUARES).items() if name not in WITH
 KINKED = ("dist", "dist_matrix", "norm")
 KINKS = {f"{kind}.{name}" for kind in ("Lorentz", "PoincareBall") for name in KINKED}
 KINKS |= {name for name in ROWS if "Loss" in name or "dist_matrix" in name}
-KINKS |= {"LorentzActivation", "geoopt ball", "geoopt hyperboloid"}
+KINKS |= {"LorentzActivation", "PoincareActivation", "geoopt ball", "geoopt hyperboloid"}
 
 
 def special_inputs(row):

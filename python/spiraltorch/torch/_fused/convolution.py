@@ -133,7 +133,7 @@ def _forward(kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
     return result, (space, time, products)
 
 
-def _convolution_gradients(
+def convolution_gradients(
     grad_output: Tensor, space: Tensor, weight: Tensor, windows: Windows, wanted: Wanted
 ) -> tuple[Tensor | None, Tensor | None]:
     """Returns the gradients with respect to the spatial coordinates (channels last, as in
@@ -164,7 +164,7 @@ def _backward(
         arguments, grad_output, grad_products
     )
 
-    grad_space, grad_weight = _convolution_gradients(
+    grad_space, grad_weight = convolution_gradients(
         grad_products, space.movedim(-1, 1), cast(weight, space.dtype), windows, wanted
     )
     grad_points = None if grad_space is None else empty_like(points)

@@ -22,6 +22,8 @@ _BATCH_NORM_SUMS = 6  # `kSums` in batch_norm.cuh
 _BATCH_NORM_SLOPES = 5  # `Slope` in batch_norm.cuh
 _BATCH_NORM_ROWS = 4  # the least rows per team, over which a workgroup's own work is spread
 _BATCH_NORM_ITEMS = 8  # columns per thread; a smaller team takes fewer additions to sum a row
+_BALL_NORM_SUMS = 5  # `kSums` in ball_batch_norm.cuh
+_BALL_NORM_SLOPES = 4  # `Slope` in ball_batch_norm.cuh
 _POINTS_PER_TEAM = 16  # a larger set of points is summed in parts
 
 
@@ -171,7 +173,7 @@ def widen_gradient(call: Call) -> float | Tensor:
 
 def split(call: Call) -> None:
     points, space = call.pop("points"), call.pop("space")
-    grid = grid_of(space.shape[:-1].numel(), space.shape[-1], True)
+    grid = grid_of(points.shape[:-1].numel(), points.shape[-1] - (space is not None), True)
     squares = call["times"].new_empty((grid.rows,))
     launch("windows.split", points, grid, points=points, space=space, squares=squares)
     launch(
@@ -189,8 +191,8 @@ def split_gradient(call: Call) -> float | Tensor:
 # Batch normalisation
 
 
-def _over_batch(points: Tensor) -> Grid:
-    rows, width = points.shape[:-1].numel(), points.shape[-1] - 1
+def _over_batch(points: Tensor, has_time: bool = True) -> Grid:
+    rows, width = points.shape[:-1].numel(), points.shape[-1] - has_time
     grid = grid_of(-(-rows // _BATCH_NORM_ROWS), width, False, True, _BATCH_NORM_ITEMS)
     return Grid(rows, *grid[1:])
 
@@ -216,6 +218,31 @@ def batch_norm_gradient(call: Call) -> tuple[Any, Tensor]:
 
     call |= {"totals": totals, "grad_weight": points.new_empty((), dtype=torch.float32)}
     return _gradient("batch_norm.batch_norm_gradient", points, grid, call), call["grad_weight"]
+
+
+def ball_batch_norm(call: Call) -> None:
+    points, grid = call["points"], _over_batch(call["points"], has_time=False)
+    if call["is_training"]:
+        sums = call["saved"].new_empty((grid.groups, grid.width + 1))
+        for kernel, whole in ("batch_sums", call["saved"][0]), ("batch_spread", call["saved"][1]):
+            launch(f"ball_batch_norm.{kernel}", points, grid, sums=sums, **call)
+            add_up(sums, 1.0, whole=whole)
+    launch("ball_batch_norm.move_points", points, grid, **call)
+
+
+def ball_batch_norm_gradient(call: Call) -> tuple[Any, Tensor]:
+    points, saved = call["points"], call["saved"]
+    grid = _over_batch(points, has_time=False)
+    for unused in "weight", "running_mean", "running_variance", "momentum", "use_midpoint":
+        del call[unused]  # a launch has no room for them
+    columns = _BALL_NORM_SUMS + 2 * grid.width
+    parts, totals = saved.new_empty((grid.groups, columns)), saved.new_empty((columns,))
+    call["slopes"] = saved.new_empty((_BALL_NORM_SLOPES, grid.rows))
+    launch("ball_batch_norm.batch_slopes", points, grid, sums=parts, **call)
+    add_up(parts, 1.0, whole=totals)
+
+    call |= {"totals": totals, "grad_weight": points.new_empty((), dtype=torch.float32)}
+    return _gradient("ball_batch_norm.batch_norm_gradient", points, grid, call), call["grad_weight"]
 
 
 # Sums of points

@@ -11,7 +11,9 @@ from ._convolution import (
     LorentzConv1d,
     LorentzConv2d,
     LorentzGlobalAvgPool2d,
+    PoincareAvgPool2d,
     PoincareConv2d,
+    PoincareGlobalAvgPool2d,
 )
 from ._head import HyperbolicHead
 from ._hyperplanes import LorentzMLR, PoincareFC, PoincareMLR
@@ -25,6 +27,7 @@ from ._pointwise import (
     LorentzActivation,
     LorentzDropout,
     LorentzEmbedding,
+    PoincareActivation,
 )
 from ._residual import LorentzResidual
 from ._transformer import LorentzTransformerEncoderLayer
@@ -50,9 +53,12 @@ __all__ = [
     "LorentzMultiheadAttention",
     "LorentzResidual",
     "LorentzTransformerEncoderLayer",
+    "PoincareActivation",
+    "PoincareAvgPool2d",
     "PoincareBatchNorm",
     "PoincareConv2d",
     "PoincareFC",
+    "PoincareGlobalAvgPool2d",
     "PoincareMLR",
     "add_time",
     "lorentz_attention",

@@ -7,13 +7,16 @@ from typing import Any
 
 import torch
 from torch import Tensor
-from torch.nn import functional
 
 from ..._core import InvalidArgument
 from ..._flags import check_flags
 from .._fused import exported
+from .._fused.ball import rims_of
+from .._fused.ball_convolution import Convolution, convolved, needs_float64, suits_kernels, unfolded
 from .._fused.centroids import centroids
 from .._fused.convolution import CONVOLUTION
+from .._fused.curvature import times
+from .._fused.lift import time_and_space
 from .._fused.operation import apply
 from .._fused.precision import checked_compute_dtype
 from .._fused.route import Route
@@ -67,7 +70,8 @@ class _Windows(Layer):
         return grids.reshape(*x.shape[: -1 - self._axes], *grids.shape[1:])
 
     def extra_repr(self) -> str:
-        return f"kernel_size={self.kernel_size}, stride={self.stride}, padding={self.padding}"
+        text = f"kernel_size={self.kernel_size}, stride={self.stride}, padding={self.padding}"
+        return text if set(self.dilation) == {1} else f"{text}, dilation={self.dilation}"
 
 
 class _Convolution(_Windows):
@@ -251,26 +255,21 @@ class PoincareConv2d(_Windows):
             torch.nn.init.zeros_(self.offset)
 
     def forward(self, x: Tensor) -> Tensor:
-        (points, route), ball = self._grids(x, self.in_channels), self._manifold()
-        if self.kernel_size == (1, 1):
-            joined = self._unfolded(points)
-        else:
-            joined = ball.expmap0(self._unfolded(ball.logmap0(points) * self._beta_ratio))
-        weight = self.weight.movedim(1, -1).flatten(1)
-        settings = fully_connected(ball, joined.dtype, weight, self.compute_dtype)
-        result = through_hyperplanes(joined, weight, self.offset, route, settings)
-        return self._batched_like(x, result)
+        return self._batched_like(x, self._convolved(*self._grids(x, self.in_channels)))
 
-    def _unfolded(self, grids: Tensor) -> Tensor:
-        """Joins the pixels of each window along the last axis, row by row."""
-        rows, columns = self.padding
-        grids = functional.pad(grids, (0, 0, columns, columns, rows, rows))
-        for axis in 2, 1:
-            size, stride, _, dilation = (sizes[axis - 1] for sizes in self._windows())
-            ends = ((i * dilation, (i + 1 - size) * dilation or None) for i in range(size))
-            before = (slice(None),) * axis
-            grids = torch.cat([grids[(*before, slice(*pair, stride))] for pair in ends], -1)
-        return grids
+    def _convolved(self, points: Tensor, route: Route) -> Tensor:
+        ball, windows, weight, offset = self._manifold(), self._windows(), self.weight, self.offset
+        planes = fully_connected(ball, points.dtype, weight, self.compute_dtype)
+        if self.kernel_size == (1, 1):
+            joined = unfolded(points, windows)
+        else:
+            vectors = ball.logmap0(points)
+            if suits_kernels(points, weight, offset, route, windows) and (rims := rims_of(ball)):
+                settings = Convolution(windows, self._beta_ratio, rims, planes)
+                if not needs_float64(vectors, offset, route, settings):
+                    return convolved(vectors, weight, offset, route, settings)
+            joined = ball.expmap0(unfolded(vectors * self._beta_ratio, windows))
+        return through_hyperplanes(joined, weight.movedim(1, -1).flatten(1), offset, route, planes)
 
     def extra_repr(self) -> str:
         return f"{self.in_channels}, {self.out_channels}, {super().extra_repr()}"
@@ -283,7 +282,7 @@ class _AveragePool(_Windows):
         stride: Sizes | None = None,
         padding: Sizes = 0,
         *,
-        manifold: Lorentz | None = None,
+        manifold: Manifold | None = None,
     ) -> None:
         stride = kernel_size if stride is None else stride
         super().__init__(manifold, kernel_size, stride, padding, 1)
@@ -353,7 +352,68 @@ class LorentzGlobalAvgPool2d(Layer):
         super().__init__(manifold, Lorentz)
 
     def forward(self, x: Tensor) -> Tensor:
+        return _image_centroids(*self._points_and_route("x", x, axes=3))
+
+
+def _image_centroids(points: Tensor, route: Route) -> Tensor:
+    if is_exporting():
+        return exported.centroids(points, None, route.curvature, axes=2)
+    return centroids(points.flatten(-3, -2), route)
+
+
+def _in_ball(means: Tensor, route: Route) -> Tensor:
+    """Maps centroids from the hyperboloid to the ball, where they are the gyromidpoints. They need
+    no clipping, since they lie among the clipped points."""
+    time, space = time_and_space(means)
+    return space / (times(time, route.curvature.like(means).root) + 1)
+
+
+class PoincareAvgPool2d(_AveragePool):
+    """Replace each window of an image by its gyromidpoint (Ungar 2008).
+
+    Maps points (…, height, width, n) of the ball to points (…, height', width', n).
+
+    Parameters
+    ----------
+    kernel_size, stride, padding
+        As in `LorentzAvgPool2d`. Padding has no weight.
+    manifold : PoincareBall, default=None
+        None means curvature −1.
+
+    Raises
+    ------
+    InvalidArgument
+        For a wrong size, an image smaller than a window, or a point outside the ball.
+    """
+
+    _axes = 2
+    _kind = PoincareBall
+
+    def forward(self, x: Tensor) -> Tensor:
+        points, route = self._grids(x)
+        means = centroids(self._manifold().to_lorentz(points), route, self._windows())
+        return self._batched_like(x, _in_ball(means, route))
+
+
+class PoincareGlobalAvgPool2d(Layer):
+    """Replace an image by the gyromidpoint of its points (Ungar 2008).
+
+    Maps points x (…, height, width, n) of the ball to points (…, n).
+
+    Parameters
+    ----------
+    manifold : PoincareBall, default=None
+        None means curvature −1.
+
+    Raises
+    ------
+    InvalidArgument
+        For fewer than three axes, or a point outside the ball.
+    """
+
+    def __init__(self, *, manifold: PoincareBall | None = None) -> None:
+        super().__init__(manifold, PoincareBall)
+
+    def forward(self, x: Tensor) -> Tensor:
         points, route = self._points_and_route("x", x, axes=3)
-        if is_exporting():
-            return exported.centroids(points, None, route.curvature, axes=2)
-        return centroids(points.flatten(-3, -2), route)
+        return _in_ball(_image_centroids(self._manifold().to_lorentz(points), route), route)

@@ -10,6 +10,7 @@ from typing import Any
 import torch
 from torch import Tensor
 
+from ..._flags import check_flags
 from .._fused.logits.operands import BALL, LINEAR, Settings
 from .._fused.logits.operation import HYPERPLANES
 from .._fused.logits.precision import with_precision
@@ -79,10 +80,10 @@ class _Hyperplanes(Layer):
         self.gain = checked_positive(self._name, "gain", gain)
         scale = options.pop("logit_scale", 1.0)
         self._logit_scale = checked_positive(self._name, "logit_scale", scale)
-        dtype = options.pop("compute_dtype")
+        dtype, bias = options.pop("compute_dtype"), options.pop("bias", True)
         self.compute_dtype = checked_compute_dtype(self._name, dtype, *self._half_types)
         self.weight = torch.nn.Parameter(torch.empty(outputs, in_features, **options))
-        self.offset = torch.nn.Parameter(torch.empty(outputs, **options))
+        self.offset = torch.nn.Parameter(torch.empty(outputs, **options)) if bias else None
         self.reset_parameters()
 
     def reset_parameters(self) -> None:
@@ -197,6 +198,8 @@ class PoincareFC(_Hyperplanes):
     ----------
     in_features, out_features : int
         The numbers of coordinates.
+    bias : bool, default=True
+        Whether to train the hyperplanes' `offset`. Without it, they pass through the origin.
     manifold : PoincareBall, default=None
         None means curvature −1. Results are clipped at its `rim`.
     gain, compute_dtype, device, dtype
@@ -212,6 +215,7 @@ class PoincareFC(_Hyperplanes):
         in_features: int,
         out_features: int,
         *,
+        bias: bool = True,
         manifold: PoincareBall | None = None,
         gain: float = 1.0,
         compute_dtype: torch.dtype | None = None,
@@ -220,7 +224,8 @@ class PoincareFC(_Hyperplanes):
     ) -> None:
         outputs = checked_size(type(self).__name__, "out_features", out_features)
         options = {"compute_dtype": compute_dtype, "device": device, "dtype": dtype}
-        super().__init__(in_features, outputs, manifold, gain, **options)
+        check_flags(type(self), bias=bias)
+        super().__init__(in_features, outputs, manifold, gain, bias=bias, **options)
         self.out_features = outputs
 
     def reset_parameters(self) -> None:

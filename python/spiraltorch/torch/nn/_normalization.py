@@ -12,14 +12,12 @@ from ..._core import InvalidArgument, Unsupported
 from ..._flags import check_flags
 from .. import _internals
 from .._curvature import FIXED_CURVATURE
-from .._elementary import dot
+from .._fused.ball_batch_norm import ball_batch_norm
 from .._fused.batch_norm import BATCH_NORM, Statistics
 from .._fused.layer_norm import LAYER_NORM, NormSettings, normalized_space
-from .._fused.operation import apply, matrix, private
-from .._fused.precision import at_least_float32
+from .._fused.operation import apply, private
 from .._fused.route import Route
 from .._manifolds import Lorentz, Manifold, PoincareBall
-from .._means import means
 from .._modes import is_transforming
 from ._hyperplanes import rim_of
 from ._layer import Layer, checked_fraction, checked_positive, checked_size
@@ -334,35 +332,8 @@ class PoincareBatchNorm(_BatchNorm):
         check_flags(type(self), use_midpoint=use_midpoint)
         self.use_midpoint = use_midpoint
 
-    def _mean(self, rows: Tensor, statistics: Statistics) -> Tensor:
-        ball, summed = self._manifold(), statistics.over_processes
-        if self.use_midpoint and summed is None:
-            return ball.gyromidpoint(rows)
-        weights = rows.new_ones(rows.shape[0])
-        return means(ball._rim, ball._curvature(), rows, weights, summed, self.use_midpoint)
-
     def _normalized(self, x: Tensor, route: Route, statistics: Statistics) -> Tensor:
-        ball, rows, momentum = self._manifold(), matrix(x), statistics.momentum
-        stored, variance = ball.expmap0(statistics.mean), at_least_float32(statistics.variance)
-        mean = stored if momentum is None else self._mean(rows, statistics)
-        vectors = ball.logmap(mean, rows)
-
-        # In training, measure the batch, and move the running statistics towards it.
-        if momentum is not None:
-            squares = dot(vectors, vectors) * ball.conformal_factor(mean).square()
-            sums = torch.stack((squares.sum(), torch.ones_like(squares).sum()))
-            total, count = (statistics.over_processes or torch.clone)(sums).unbind()
-            before, variance = variance, total / count
-            with torch.no_grad():
-                share = mean.new_full((), momentum)  # a compiler may make the number symbolic
-                running = Manifold.geodesic(ball, stored, mean, share)  # geoopt's ball has t first
-                statistics.mean.copy_(ball.logmap0(running))
-                statistics.variance.copy_(before + momentum * (variance - before))
-
-        target = ball.expmap0(self.bias)
-        factor = at_least_float32(self.weight) * (variance + self.eps).rsqrt()
-        moved = ball.parallel_transport(mean, target, vectors * factor)
-        return ball.expmap(target, moved).reshape(x.shape)
+        return ball_batch_norm(self, x, route, statistics)
 
     def _load_from_state_dict(self, state: Any, prefix: str, metadata: Any, *others: Any) -> None:
         """Also takes the native layer's state, which has `running_variance`, and points in place of

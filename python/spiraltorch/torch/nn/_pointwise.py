@@ -79,6 +79,39 @@ class LorentzActivation(Layer):
         return lift(function(space), route)
 
 
+class PoincareActivation(Layer):
+    """Apply a function to the tangent vectors at the origin (Ganea et al. 2018).
+
+    Maps points x (…, n) of the ball to `expmap0(activation(logmap0(x)))`.
+
+    Parameters
+    ----------
+    activation : {"relu", "gelu"}, callable or Module, default="relu"
+        A function of tensors (…, n), such as `torch.nn.SiLU()` or `torch.nn.Dropout()`.
+    manifold : PoincareBall, default=None
+        None means curvature −1.
+
+    Raises
+    ------
+    InvalidArgument
+        For an unknown activation, or a point outside the ball.
+    """
+
+    def __init__(
+        self,
+        activation: str | Callable[[Tensor], Tensor] = "relu",
+        *,
+        manifold: PoincareBall | None = None,
+    ) -> None:
+        super().__init__(manifold, PoincareBall)
+        self.activation = checked_activation(self._name, activation)
+
+    def forward(self, x: Tensor) -> Tensor:
+        ball, function = self._manifold(), self.activation
+        vectors = ball.logmap0(self._points_and_route("x", x)[0])
+        return ball.expmap0(function(for_activation(vectors, function)))
+
+
 class LorentzDropout(LorentzActivation):
     """Apply `torch.nn.Dropout` to the spatial coordinates, and recompute the time coordinate.
 

@@ -55,25 +55,27 @@ double centroids_gradient(const WindowCall& call, const float* weights, FloatRow
 
 // Convolutions
 
-// Copies the spatial coordinates, or compares them and returns the sum of the differences.
-template <bool kCopies>
+enum class SpaceUse : std::uint8_t { none, copy, compare };
+
+// Writes the times. If it compares the spatial coordinates, it returns the sum of the differences.
+template <SpaceUse kUse>
 double split_or_compare(const WindowCall& call, FloatRows space, float* times) {
-  const FloatRows from = call.points.space();
+  const FloatRows from = space.data == nullptr ? call.points : call.points.space();
   const std::int64_t size = grid_size(call);
   const std::int64_t windows = window_count(call);
   const auto offset = static_cast<float>(1.0 / call.kappa);
   return sum_grids(call, [=](std::int64_t number, double* sum) HWY_ATTR {
     std::vector<float> squares(static_cast<std::size_t>(size));
     Floats differences = 0.0F;
-    row_products<float, 1>(size, space.cols, {squares.data()},
+    row_products<float, 1>(size, from.cols, {squares.data()},
                            [&](std::int64_t i, auto at, auto* square) SPIRALTORCH_VECTOR_BODY {
                              const Floats x = at.load(from.row(number * size + i));
                              square->add(x, x);
-                             float* other = space.row(number * size + i);
-                             if constexpr (kCopies) {
-                               at.store(x, other);
-                             } else {
-                               differences = differences + magnitude(x - at.load(other));
+                             if constexpr (kUse == SpaceUse::copy) {
+                               at.store(x, space.row(number * size + i));
+                             } else if constexpr (kUse == SpaceUse::compare) {
+                               const Floats other = at.load(space.row(number * size + i));
+                               differences = differences + magnitude(x - other);
                              }
                            });
     *sum += differences.total();
@@ -87,11 +89,12 @@ double split_or_compare(const WindowCall& call, FloatRows space, float* times) {
 }
 
 void split(const WindowCall& call, FloatRows space, float* times) {
-  split_or_compare<true>(call, space, times);
+  (space.data == nullptr ? split_or_compare<SpaceUse::none>
+                         : split_or_compare<SpaceUse::copy>)(call, space, times);
 }
 
 bool is_split(const WindowCall& call, FloatRows space, float* times) {
-  return split_or_compare<false>(call, space, times) == 0;
+  return split_or_compare<SpaceUse::compare>(call, space, times) == 0;
 }
 
 double split_gradient(const WindowCall& call, const float* times, const float* grad_times,

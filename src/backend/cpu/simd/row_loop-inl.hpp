@@ -311,6 +311,18 @@ HWY_INLINE void row_products(std::int64_t count, std::int64_t cols,
   }
 }
 
+/// Adds a weighted sum of the rows of a tile to `sums`.
+HWY_INLINE void add_weighted_rows(FloatRows x, std::int64_t first, std::int64_t count,
+                                  const double* weights, double* sums) {
+  each_vector<double>(x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+    Wide sum = 0.0;
+    for (std::int64_t i = 0; i < count; ++i) {
+      sum = fused(at.load(x.row(first + i)), weights[i], sum);
+    }
+    at.add(sum, sums);
+  });
+}
+
 /// Copies the first column of the rows of a tile.
 template <class T>
 HWY_INLINE void copy_times(FloatRows x, std::int64_t first, std::int64_t count, T* out) {

@@ -22,6 +22,7 @@ from torch_layers import LAYERS as ALL_LAYERS
 from torch_nn_cases import KINDS, Case, case_of, gradient_error, outcome, point_sets, relative_error
 
 from spiraltorch.torch import Lorentz, ManifoldParameter, PoincareBall, RiemannianAdam, nn
+from spiraltorch.torch._fused import ball_convolution
 from spiraltorch.torch._fused import cones as fused_cones
 from spiraltorch.torch._fused.attention import choice, half_formula
 from spiraltorch.torch._launch.calls import has_kernel
@@ -533,6 +534,36 @@ def check_convolutions(gpu, side, channels, is_half=False):
     assert relative_error(found, expected) < (0.05 if is_half else 1e-4)
 
 
+def check_networks_in_the_ball(gpu, side, channels, rim=0.99999, is_half=False):
+    """The layers of the ball keep float32 under autocast, and although cuDNN may use TF32. A low
+    rim clips inputs, windows, biases and results."""
+    torch.manual_seed(0)
+    ball = PoincareBall(-0.7, learnable=True, rim=rim)
+    network = torch.nn.Sequential(
+        nn.PoincareBatchNorm(WIDTH, use_midpoint=True, manifold=ball),
+        nn.PoincareConv2d(WIDTH, channels, 3, padding=1, manifold=ball),
+        nn.PoincareBatchNorm(channels, use_midpoint=True, manifold=ball),
+        nn.PoincareActivation(torch.tanh, manifold=ball),
+        nn.PoincareAvgPool2d(3, 2, 1, manifold=ball),
+        nn.PoincareConv2d(channels, channels + 1, 2, dilation=2, padding=1, manifold=ball),
+        nn.PoincareBatchNorm(channels + 1, manifold=ball).eval(),
+    )
+    for name, value in (*network.named_parameters(), *network.named_buffers()):
+        if name.endswith(("bias", "offset", "running_mean")):
+            value.detach().normal_(std=len(value) ** -0.5 / 2)
+    model = Calling(network, lambda own, inputs: [own(*inputs)])
+    inputs = [PoincareBall(-0.7).expmap0(torch.randn(3, side, side, WIDTH) / 3 + 0.1)]
+
+    expected = results_of(model, inputs, dtype=torch.float64)
+    with gpu.kernels() as kernels, mock.patch.object(ball_convolution, "_is_faster"):
+        wrap = gpu.autocast if is_half else lambda own: own
+        found = results_of(model, inputs, gpu.device, wrap=wrap)
+    assert kernels.count("windows.split_gradient") == 2
+    assert kernels.count("ball_batch_norm.batch_norm_gradient") == 3
+    assert torch.backends.cudnn.allow_tf32
+    assert_each_is_close(found, expected, 1e-4)
+
+
 def check_weights_in_half_precision(gpu, name):
     def in_bfloat16(own):
         own.part.bfloat16()
@@ -580,6 +611,8 @@ def check_tensors_may_change_before_the_backward_pass(gpu):
         "LorentzMLR": lambda part, operands: operands,
         "LorentzMLR float64": lambda part, operands: (*operands, part.weight, part.offset),
         "LorentzBatchNorm in training": lambda part, operands: (part.weight, part.bias),
+        "PoincareBatchNorm": lambda part, operands: (part.weight, part.running_mean),
+        "PoincareConv2d": lambda part, operands: (part.weight,),
         "LorentzResidual": lambda part, operands: (part.weight,),
         "LorentzResidual sum": lambda part, operands: operands,
     }.items():
@@ -598,8 +631,10 @@ AUTOCAST = {  # a layer, and a kernel that it launches under autocast
     PRE_NORM: "attention.half_heads",
 }
 RECOMPUTED = ["LorentzActivation", "LorentzBatchNorm", "LorentzConv2d", "LorentzMLR", BLOCK]
+RECOMPUTED += ["PoincareBatchNorm in training by midpoints", "PoincareConv2d"]
 RECOMPUTED_IN_HALF = ["LorentzConv2d", "HyperbolicHead", BLOCK, PRE_NORM]
 IN_HALF = ["LorentzBatchNorm in training", "LorentzConv2d", "LorentzLinear", "LorentzMLR", PRE_NORM]
+IN_HALF += ["PoincareBatchNorm in training by midpoints", "PoincareConv2d"]
 ATTENTION_CHECKS = [
     check_attention_scales_its_gradients,
     check_attention_chooses_its_type,

@@ -42,9 +42,13 @@ BOUNDS = {
     "LorentzMultiheadAttention": (64, 40, 1),
     "LorentzResidual": (5, 5, 0),
     "LorentzTransformerEncoderLayer": (95, 73, 1),
+    "PoincareActivation": (52, 52, 0),
+    "PoincareAvgPool2d": (56, 56, 0),
     "PoincareBatchNorm": (770, 770, 1),
-    "PoincareConv2d": (83, 83, 1),
+    "PoincareBatchNorm in training by midpoints": (18, 18, 0),
+    "PoincareConv2d": (52, 52, 1),
     "PoincareFC": (17, 17, 1),
+    "PoincareGlobalAvgPool2d": (58, 58, 0),
     "PoincareMLR": (13, 13, 1),
 }
 
@@ -82,7 +86,7 @@ def counts_of(gpu, name, is_half):
     They are counted in a second call, because the first one checks its points."""
     torch.manual_seed(0)
     row = LAYERS[name]
-    row = row.calls.counted_on or row
+    row = (row.calls and row.calls.counted_on) or row
     model = Model(row, learnable=True).train()
     operands = model.operands_of(row.inputs_of(3, 6))
     operands = [x.detach().requires_grad_(x.is_floating_point()) for x in operands]

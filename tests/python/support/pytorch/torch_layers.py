@@ -280,12 +280,24 @@ LAYERS = {
         residual_scale=2.0,
         call=lambda part, x: part(x, is_causal=True),
     ),
+    "PoincareActivation": layer(
+        "PoincareActivation", "point:bl", space=PoincareBall, calls=Calls((7, 25), (7, 25))
+    ),
+    "PoincareAvgPool2d": layer(
+        "PoincareAvgPool2d",
+        "point:bl5",
+        3,
+        2,
+        1,
+        space=PoincareBall,
+        calls=Calls((17, 38), (60, 93)),
+    ),
     "PoincareBatchNorm": layer(
         "PoincareBatchNorm",
         "point:bl",
         WIDTH,
         space=PoincareBall,
-        calls=Calls((536, 621), (536, 621)),
+        calls=Calls((15, 17), (536, 621), is_fused=True),
     ),
     "PoincareBatchNorm in training": layer(
         "PoincareBatchNorm", "point:bl", WIDTH, space=PoincareBall, is_training=True
@@ -301,9 +313,18 @@ LAYERS = {
     "PoincareConv2d": layer(
         "PoincareConv2d",
         "point:bl5",
-        *(WIDTH, 3, (3, 2), 2, 1),
+        *(WIDTH, 3, (4, 5), 1, 3),
         space=PoincareBall,
-        calls=Calls((69, 88), (205, 256)),
+        calls=Calls((30, 41), (205, 256)),
+    ),
+    "PoincareConv2d unfolded": layer(
+        "PoincareConv2d", "point:bl5", WIDTH, 3, (3, 2), 2, 1, space=PoincareBall
+    ),
+    "PoincareConv2d without bias": layer(
+        "PoincareConv2d", "point:bl5", WIDTH, WIDTH, 4, (1, 2), 5, 2, space=PoincareBall, bias=False
+    ),
+    "PoincareFC without bias": layer(
+        "PoincareFC", "point:bl", WIDTH, 3, space=PoincareBall, bias=False
     ),
     "PoincareFC": layer(
         "PoincareFC",
@@ -312,6 +333,9 @@ LAYERS = {
         3,
         space=PoincareBall,
         calls=Calls((18, 20), (165, 200), is_fused=True),
+    ),
+    "PoincareGlobalAvgPool2d": layer(
+        "PoincareGlobalAvgPool2d", "point:bl3", space=PoincareBall, calls=Calls((19, 40), (57, 90))
     ),
     "PoincareMLR": layer(
         "PoincareMLR",

@@ -17,13 +17,16 @@ from .operands import Call, Saved, Settings, rows_of
 from .precision import FLOAT32_LIMIT
 
 
+def _new_terms(x: Tensor, rows: int, planes: int) -> Tensor:
+    return x.new_empty(((rows + planes) * core._layer_hyperplane_saved,), dtype=torch.float64)
+
+
 def _logits(
     kappa: float, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
 ) -> tuple[Tensor, tuple[Tensor, ...]]:
     """Returns the logits on the CPU, and the tensors of `Saved`."""
     rows, count = rows_of(x, settings), weight.shape[0]
-    size = (rows.shape[0] + count) * core._layer_hyperplane_saved
-    saved = x.new_empty((size,), dtype=torch.float64)
+    saved = _new_terms(x, rows.shape[0], count)
     logits = x.new_empty((*x.shape[:-1], count))
     call = settings.arguments(kappa, offset, saved) | {"logits": logits}
 
@@ -96,6 +99,36 @@ def backward(
     )  # fmt: skip
     of_logits, *found = gradients(grad_logits, wanted, kappa, call, Saved(*saved))
     return of_points + of_logits, *found
+
+
+def logits_of_products(kappa: Any, call: Call, products: Tensor) -> tuple[Tensor, Tensor]:
+    """Returns the logits and `Saved.terms`, given the products in float32. The call's input and
+    weight may then be columns of norms."""
+    x, weight, offset, settings = call
+    if x.is_cuda:
+        return gpu.logits_of_products(kappa, call, products)
+    logits, terms = empty_like(products), _new_terms(x, x.shape[:-1].numel(), weight.shape[0])
+    run(
+        "logits", x, **settings.arguments(kappa, offset, terms), logits=logits, x=x, normals=weight,
+        products=products, most=math.inf,
+    )  # fmt: skip
+    return logits, terms
+
+
+def products_gradient(grad_output: Tensor, kappa: Any, call: Call, saved: Saved) -> Any:
+    """The backward pass of `logits_of_products`. Returns the gradients with respect to log κ, the
+    products, the input, the normals and the offsets."""
+    x, weight, offset, settings = call
+    if x.is_cuda:
+        return gpu.products_gradient(grad_output, kappa, call, saved)
+    weighted, grad_x = memory_like(saved.products), empty_like(x)
+    grad_weight, grad_offset = empty_like(weight), empty_like(offset)
+    grad_log_kappa = run(
+        "logits_gradient", x, **settings.arguments(kappa, offset, saved.terms), x=x, normals=weight,
+        products=saved.products, grad_output=grad_output, weighted=weighted, grad_x=grad_x,
+        grad_normals=grad_weight, grad_offset=grad_offset,
+    )  # fmt: skip
+    return grad_log_kappa, weighted, grad_x, grad_weight, grad_offset
 
 
 def fits(x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings) -> bool:

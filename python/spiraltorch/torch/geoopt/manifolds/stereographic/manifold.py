@@ -271,6 +271,7 @@ class PoincareBall(BallOperations, Hyperbolic, _manifolds.PoincareBall):
 
 
 keep_released_keywords(PoincareBall, _manifolds.PoincareBall)
+PoincareBall._built_in_class = PoincareBall
 if "geoopt" in THEIRS:  # `StereographicProductManifold` checks for it
     THEIRS["geoopt"].Stereographic.register(PoincareBall)
 PoincareBallExact = PoincareBall
