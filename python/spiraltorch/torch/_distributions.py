@@ -13,6 +13,7 @@ from torch.nn import functional
 
 from .._core import InvalidArgument
 from .._flags import check_flags
+from ._fused.ball import rims_of
 from ._fused.curvature import curvature_of
 from ._manifolds import Lorentz, Manifold, PoincareBall
 from ._operands import can_wait_for, check_devices, last_sizes
@@ -55,9 +56,13 @@ class WrappedNormal(Distribution):
 
     A normal tangent vector at the origin is parallel-transported to `loc`, and mapped by the
     exponential map. Samples and densities are differentiable with respect to `loc`, `scale` and the
-    curvature. The ball clips samples at its rim, so keep the radius of `loc` plus the length of the
-    vector below 12.2 at curvature −1, or below 6.2 in float32 for the ball of geoopt's interface.
-    That length is about `scale` · √n. `arg_constraints` and `has_rsample` are as in `Normal`.
+    curvature. `arg_constraints` and `has_rsample` are as in `Normal`.
+
+    The ball clips samples at its rim, and `log_prob` is wrong for them. So keep the radius of `loc`
+    plus the length of the vector, which is about `scale` · √n, below 12.2 at curvature −1. A
+    trained scale can seek the rim, and a negative estimate of the KL divergence is the sign of
+    that. Then keep the distributions on `Lorentz`, and pass `to_poincare(samples)` to the ball's
+    layers.
 
     Parameters
     ----------
@@ -162,7 +167,10 @@ class WrappedNormal(Distribution):
         normal = torch.randn(shape, dtype=scale.dtype, device=scale.device) * scale
         vectors = functional.pad(normal, (1, 0)) if self._has_time else normal / 2
         origin = self.loc.new_zeros(self.loc.shape[-1])  # the time of a point is not read
-        return manifold.expmap(self.loc, manifold.parallel_transport(origin, self.loc, vectors))
+        moved = manifold.parallel_transport(origin, self.loc, vectors)
+        if isinstance(manifold, PoincareBall) and rims_of(manifold) is not None:
+            return Manifold.expmap(manifold, self.loc, moved)  # geoopt's would clip at radius 6.2
+        return manifold.expmap(self.loc, moved)
 
     def log_prob(self, value: Tensor) -> Tensor:
         """Returns the log-density at the points `value`, with respect to the hyperbolic volume."""

@@ -14,7 +14,7 @@ from torch import distributions  # noqa: E402
 from torch_ball_formulas import assert_equal_with_gradients, random_points  # noqa: E402
 from torch_versions import needs_compiler  # noqa: E402
 
-from spiraltorch.torch import Lorentz, PoincareBall, WrappedNormal, nn  # noqa: E402
+from spiraltorch.torch import Lorentz, PoincareBall, WrappedNormal, geoopt, nn  # noqa: E402
 
 assert_close = torch.testing.assert_close
 BALL = PoincareBall()
@@ -78,6 +78,15 @@ def test_the_density_integrates_to_1(kind):
     density = WrappedNormal(loc, torch.tensor([0.5, 1.0]), space).log_prob(point_of(space, x)).exp()
     total = (density.mean(1) * 2 * math.pi * (root * radii).sinh() / root).sum() / 50
     assert total.item() == pytest.approx(1, abs=1e-3)
+
+
+def test_samples_in_the_ball_of_the_geoopt_interface_give_the_right_divergence():
+    """With equal means, two wrapped normals have the divergence of their Euclidean normals. These
+    samples lie beyond radius 6.2, where that ball's own exponential map would clip them."""
+    q, p = (WrappedNormal(torch.zeros(60), scale, geoopt.PoincareBall()) for scale in (1.2, 1.0))
+    samples = q.rsample((4000,))
+    found = (q.log_prob(samples) - p.log_prob(samples)).mean().item()
+    assert found == pytest.approx(60 * (1.2**2 / 2 - 0.5 - math.log(1.2)), rel=0.1)
 
 
 def test_the_density_in_the_ball_is_the_native_one():
