@@ -23,7 +23,10 @@ class Poincare:
     """The parts of a network whose pixels are points of the ball, with channels last."""
 
     def __init__(self, use_midpoint: bool = True) -> None:
-        self.ball, self.use_midpoint = PoincareBall(-1.0), use_midpoint
+        # A nearly flat ball and a clipped gradient keep deep networks from diverging.
+        self.ball, self.use_midpoint = PoincareBall(-0.1), use_midpoint
+        self.relu = nn.PoincareActivation("relu", manifold=self.ball)
+        self.pool = nn.PoincareGlobalAvgPool2d(manifold=self.ball)
 
     def pixels(self, images: Tensor) -> Tensor:
         return self.ball.expmap0(images.movedim(1, -1))
@@ -34,14 +37,8 @@ class Poincare:
             nn.PoincareBatchNorm(outputs, use_midpoint=self.use_midpoint, manifold=self.ball),
         )
 
-    def relu(self, x: Tensor) -> Tensor:
-        return self.ball.expmap0(self.ball.logmap0(x).relu())
-
     def add(self, x: Tensor, y: Tensor) -> Tensor:
         return self.ball.mobius_add(x, y)
-
-    def pool(self, x: Tensor) -> Tensor:
-        return self.ball.expmap0(self.ball.logmap0(x).mean((1, 2)))
 
     def head(self, inputs: int) -> torch.nn.Module:
         return nn.PoincareMLR(inputs, 10, logit_scale=10, manifold=self.ball)
@@ -106,6 +103,7 @@ def trained(model: torch.nn.Module, images: Tensor, labels: Tensor, epochs: int)
         for batch in torch.randperm(len(images)).split(50):
             optimizer.zero_grad()
             torch.nn.functional.cross_entropy(model(images[batch]), labels[batch]).backward()
+            torch.nn.utils.clip_grad_norm_(model.parameters(), 1.0)
             optimizer.step()
         schedule.step()
     return model.eval()

@@ -49,7 +49,7 @@ class Hypll:
     """The example's parts in HypLL, whose images have their channels first."""
 
     def __init__(self, use_midpoint: bool) -> None:
-        self.ball = PoincareBall(Curvature(1.0, constraining_strategy=lambda value: value))
+        self.ball = PoincareBall(Curvature(0.1, constraining_strategy=lambda value: value))
         self.use_midpoint, self.relu = use_midpoint, hnn.HReLU(self.ball)
         self.add = self.ball.mobius_add
 
@@ -63,7 +63,7 @@ class Hypll:
         )
 
     def pool(self, x: Any) -> Any:
-        return self.pixels(self.ball.logmap(None, x).tensor.mean((2, 3)))
+        return self.ball.midpoint(x, batch_dim=[2, 3])
 
     def head(self, inputs: int) -> torch.nn.Module:
         return Head(inputs, self.ball)
