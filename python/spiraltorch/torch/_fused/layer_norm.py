@@ -12,14 +12,14 @@ from .curvature import Curvature
 from .lift import lift_formula, new_points
 from .operation import Fused, Wanted, empty_like
 from .precision import cast
-from .products import as_operand
+from .products import padded_formula
 
 
 class NormSettings(NamedTuple):
     width: int  # the number of spatial coordinates; the input may also have a time coordinate
     eps: float
     is_private: bool = False
-    operand: torch.dtype | None = None  # if set, points give an operand of this type
+    padded_type: torch.dtype | None = None  # if set, points give the rows of `Padded` in this type
 
 
 def normalized_space(x: Tensor, weight: Any, bias: Any, settings: NormSettings) -> Tensor:
@@ -35,7 +35,7 @@ def _formula(
     points = lift_formula(
         curvature, normalized_space(x, weight, bias, settings), settings.is_private
     )
-    return points if settings.operand is None else as_operand(points, settings.operand)
+    return points if settings.padded_type is None else padded_formula(points, settings.padded_type)
 
 
 def _arguments(kappa: Any, x: Tensor, weight: Any, bias: Any, eps: float) -> dict[str, Any]:
@@ -43,7 +43,7 @@ def _arguments(kappa: Any, x: Tensor, weight: Any, bias: Any, eps: float) -> dic
 
 
 def _forward(kappa: Any, x: Tensor, weight: Any, bias: Any, settings: NormSettings) -> Any:
-    points = new_points(x, settings.width, settings.operand)
+    points = new_points(x, settings.width, settings.padded_type)
     run("layer_norm", x, **_arguments(kappa, x, weight, bias, settings.eps), points=points)
     return points, ()
 

@@ -16,7 +16,7 @@ from . import exported
 from .curvature import Curvature
 from .operation import Fused, Wanted, apply, empty_like, private
 from .precision import HALF_TYPES
-from .products import as_operand, operand_width
+from .products import Padded, padded_formula, padded_width
 from .route import Route
 
 
@@ -85,26 +85,26 @@ class Lifting(NamedTuple):
 
     is_private: bool
     rectifies: bool = False  # whether a ReLU is applied first
-    operand: torch.dtype | None = None  # if set, the result is an operand of this type
+    padded_type: torch.dtype | None = None  # if set, the result is `Padded` in this type
 
 
 _PUBLIC, _PRIVATE = Lifting(False), Lifting(True)
 _RELU, _SAVED_RELU = Lifting(False, True), Lifting(True, True)
 
 
-def new_points(x: Tensor, width: int, operand: torch.dtype | None) -> Tensor:
-    """Returns memory for a point with `width` spatial coordinates for each row of x. With the type
-    `operand`, it has the columns of an operand (see `products`)."""
+def new_points(x: Tensor, width: int, padded_type: torch.dtype | None) -> Tensor:
+    """Returns memory for a point with `width` spatial coordinates for each row of x. With a
+    `padded_type`, it has the columns of `Padded`."""
     shape = [*x.shape]
-    shape[-1] = width + 1 if operand is None else operand_width(width + 1)
-    return x.new_empty(shape, dtype=operand or torch.float32)
+    shape[-1] = width + 1 if padded_type is None else padded_width(width + 1)
+    return x.new_empty(shape, dtype=padded_type or torch.float32)
 
 
 def _formula(curvature: Curvature, space: Tensor, options: Lifting) -> Tensor:
     points = lift_formula(
         curvature, space.relu() if options.rectifies else space, options.is_private
     )
-    return points if options.operand is None else as_operand(points, options.operand)
+    return points if options.padded_type is None else padded_formula(points, options.padded_type)
 
 
 def lift_arguments(
@@ -133,7 +133,7 @@ def lift_gradient(arguments: dict[str, Any], grad_output: Tensor, grad_space: Te
 
 
 def _lift_forward(kappa: Any, space: Tensor, options: Lifting) -> Any:
-    points = new_points(space, space.shape[-1], options.operand)
+    points = new_points(space, space.shape[-1], options.padded_type)
     run("lift", points, **lift_arguments(space, kappa, options.rectifies), points=points, copy=None)
     return points, ()
 
@@ -151,7 +151,7 @@ def _private_forward(kappa: Any, space: Tensor, options: Lifting) -> Any:
     """Lifts and saves the result instead of the input, since the next operation saves it anyway."""
     points = _lift_forward(kappa, space, options)[0]
     own = points.detach()
-    return points, (own[..., 1:] if options.operand is None else own[..., : space.shape[-1]],)
+    return points, (own[..., 1:] if options.padded_type is None else own[..., : space.shape[-1]],)
 
 
 _LIFT = Fused(_formula, _lift_forward, _lift_backward)
@@ -167,11 +167,11 @@ def lift(space: Tensor, route: Route, *, is_private: bool = False) -> Tensor:
     return points
 
 
-def lift_with(space: Tensor, route: Route, options: Lifting) -> Tensor:
+def lift_with(space: Tensor, route: Route, options: Lifting) -> Tensor | Padded:
     """Like `lift`, with all options of a GPU's kernel."""
     operation = _PRIVATE_LIFT if options.is_private and torch.is_grad_enabled() else _LIFT
     points: Tensor = apply(operation, route, space, options)
-    return points
+    return points if options.padded_type is None else Padded(points)
 
 
 class _Rectify(torch.autograd.Function):

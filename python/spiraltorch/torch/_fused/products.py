@@ -1,10 +1,7 @@
 """Products of points and weights in half precision on a GPU.
 
 A point has one more coordinate than its dimension, and tensor cores are slow unless a row has a
-multiple of 8 columns. So the kernel that rounds points and weights also pads them. The result is an
-*operand*. Its columns are the spatial coordinates of all points of the row, their times, a 1 whose
-weight is the bias, and zeros. Checked points never have half precision, so their type tells them
-apart from operands.
+multiple of 8 columns. So the kernel that rounds points and weights also pads them (see `Padded`).
 """
 
 from __future__ import annotations
@@ -33,13 +30,23 @@ SPLIT_COLUMNS = 3  # for a factor that needs more digits; see `split_factor` in 
 _COLUMNS_AT_ONCE = 256  # a team copies a wider row in parts
 
 
+class Padded(NamedTuple):
+    """Points in half precision, in the layout of a product's factor. Only `project` reads them.
+
+    The columns are the spatial coordinates of all points of the row, their times, a 1 whose weight
+    is the bias, and zeros. A kernel writes this layout if its result has half precision.
+    """
+
+    rows: Tensor
+
+
 def aligned(count: int) -> int:
     """Rounds up to a multiple of 8."""
     return (count + 7) // 8 * 8
 
 
-def operand_width(coordinates: int) -> int:
-    """The number of columns of an operand whose points have this many coordinates together."""
+def padded_width(coordinates: int) -> int:
+    """The number of columns of `Padded` points that have this many coordinates together."""
     return (coordinates + 8) // 8 * 8
 
 
@@ -69,7 +76,9 @@ def half_type(autocast: torch.dtype | None, weight: Tensor) -> torch.dtype | Non
     return autocast or (weight.dtype if weight.dtype in HALF_TYPES else None)
 
 
-def operand_type(route: Route, x: Tensor, coordinates: int, *layers: Linear) -> torch.dtype | None:
+def padded_type_of(
+    route: Route, x: Tensor, coordinates: int, *layers: Linear
+) -> torch.dtype | None:
     """Returns the type in which `project` computes these linear layers for inputs like x, or None
     if it does not apply."""
     dtype = None if route.gpu is None else half_type(route.autocast, layers[0][0])
@@ -82,11 +91,11 @@ def operand_type(route: Route, x: Tensor, coordinates: int, *layers: Linear) -> 
     return dtype if x.numel() <= MOST_ELEMENTS else None
 
 
-def as_operand(points: Tensor, dtype: torch.dtype, count: int = 1) -> Tensor:
-    """Makes an operand of rows of `count` points by PyTorch's operations."""
+def padded_formula(points: Tensor, dtype: torch.dtype, count: int = 1) -> Tensor:
+    """Returns the rows of `Padded` for rows of `count` points, by PyTorch's operations."""
     each, width = points.unflatten(-1, (count, -1)), points.shape[-1]
     columns = each[..., 1:].flatten(-2), each[..., 0], torch.ones_like(points[..., :1])
-    return functional.pad(torch.cat(columns, -1), (0, operand_width(width) - width - 1)).to(dtype)
+    return functional.pad(torch.cat(columns, -1), (0, padded_width(width) - width - 1)).to(dtype)
 
 
 class _Layout(NamedTuple):
@@ -96,11 +105,11 @@ class _Layout(NamedTuple):
     outputs: list[int]  # of each layer
     may_share: bool  # see `shared_copy`
 
-    def coordinates_in(self, operand: Tensor) -> Tensor:
-        """Returns the columns of an operand in the order of the points' coordinates."""
-        leading, end = operand.shape[:-1], self.points * self.dim
-        space = operand[..., :end].reshape(*leading, self.points, self.dim)
-        times = operand[..., end : end + self.points].reshape(*leading, self.points, 1)
+    def coordinates_in(self, padded: Tensor) -> Tensor:
+        """Returns the columns of padded rows in the order of the points' coordinates."""
+        leading, end = padded.shape[:-1], self.points * self.dim
+        space = padded[..., :end].reshape(*leading, self.points, self.dim)
+        times = padded[..., end : end + self.points].reshape(*leading, self.points, 1)
         return torch.cat((times, space), -1).reshape(*leading, end + self.points)
 
 
@@ -108,13 +117,13 @@ _PARAMETERS = "weight0", "bias0", "weight1", "bias1", "weight2", "bias2"
 _OUTPUTS = "outputs0", "outputs1", "outputs2"
 
 
-def _copy(name: str, layout: _Layout, x: Any, operand: Any, matrix: Any, parameters: Any) -> None:
+def _copy(name: str, layout: _Layout, x: Any, padded: Any, matrix: Any, parameters: Any) -> None:
     """Launches `pad` or its transpose. `parameters` has up to three weights, each with its bias."""
-    inputs, like = 0 if x is None else x.shape[:-1].numel(), operand if matrix is None else matrix
+    inputs, like = 0 if x is None else x.shape[:-1].numel(), padded if matrix is None else matrix
     rows, columns = max(inputs, *layout.outputs), min(like.shape[-1], _COLUMNS_AT_ONCE)
     launch(
         name, like, grid_of(rows, columns, name == "operands.pad"),
-        x=x, operand=operand, inputs=inputs, matrix=matrix, points=layout.points, dim=layout.dim,
+        x=x, operand=padded, inputs=inputs, matrix=matrix, points=layout.points, dim=layout.dim,
         **dict(zip(_PARAMETERS, (*parameters, *[None] * 6), strict=False)),
         **dict(zip(_OUTPUTS, (*layout.outputs, 0, 0), strict=False)),
     )  # fmt: skip
@@ -147,52 +156,52 @@ def shared_copy(shape: tuple[int, int], dtype: Any, parameters: Any, may_share: 
     return copy
 
 
-def _padded(layout: _Layout, x: Tensor | None, *parameters: Any) -> tuple[Any, Tensor]:
-    """Returns the operand of the points x, and that of the weights and biases, which alternate."""
-    columns = operand_width(parameters[0].shape[1])
-    operand = None if x is None else x.new_empty((*x.shape[:-1], columns), dtype=layout.dtype)
+def _pad(layout: _Layout, x: Tensor | None, *parameters: Any) -> tuple[Any, Tensor]:
+    """Returns the padded rows of the points x, and of the weights and biases, which alternate."""
+    columns = padded_width(parameters[0].shape[1])
+    padded = None if x is None else x.new_empty((*x.shape[:-1], columns), dtype=layout.dtype)
     matrix = shared_copy((sum(layout.outputs), columns), layout.dtype, parameters, layout.may_share)
-    _copy("operands.pad", layout, x, operand, matrix, parameters)
-    return operand, matrix
+    _copy("operands.pad", layout, x, padded, matrix, parameters)
+    return padded, matrix
 
 
-class _Padded(torch.autograd.Function):
-    """`_padded` is linear apart from the column of ones, so its backward pass saves no tensor."""
+class _Pad(torch.autograd.Function):
+    """`_pad` is linear apart from the column of ones, so its backward pass saves no tensor."""
 
     @staticmethod
     def forward(ctx: Any, layout: _Layout, x: Tensor | None, *parameters: Any) -> Any:
-        operand, matrix = _padded(layout, x, *parameters)
+        padded, matrix = _pad(layout, x, *parameters)
         ctx.layout = layout
         ctx.set_materialize_grads(False)
         if not any(ctx.needs_input_grad[2:]):
             ctx.mark_non_differentiable(matrix)
-        elif operand is not None and not ctx.needs_input_grad[1]:
-            ctx.mark_non_differentiable(operand)
-        return operand, matrix
+        elif padded is not None and not ctx.needs_input_grad[1]:
+            ctx.mark_non_differentiable(padded)
+        return padded, matrix
 
     @staticmethod
-    def backward(ctx: Any, grad_operand: Tensor | None, grad_matrix: Tensor | None) -> Any:
-        layout, like = ctx.layout, grad_matrix if grad_operand is None else grad_operand
+    def backward(ctx: Any, grad_padded: Tensor | None, grad_matrix: Tensor | None) -> Any:
+        layout, like = ctx.layout, grad_matrix if grad_padded is None else grad_padded
         wanted = ctx.needs_input_grad[2:]
         wanted = (False,) * len(wanted) if grad_matrix is None else wanted
         if torch.is_grad_enabled() or like is None or not has_kernel(like, grad_matrix):
-            return None, *_gradients_by_slices(layout, wanted, grad_operand, grad_matrix)
+            return None, *_gradients_by_slices(layout, wanted, grad_padded, grad_matrix)
 
         width, found = layout.points * (layout.dim + 1), []
         empty = functools.partial(like.new_empty, dtype=torch.float32)
-        grad_x = None if grad_operand is None else empty((*grad_operand.shape[:-1], width))
+        grad_x = None if grad_padded is None else empty((*grad_padded.shape[:-1], width))
         for i, rows in enumerate(layout.outputs):
             found.append(empty((rows, width)) if wanted[2 * i] else None)
             found.append(empty((rows,)) if wanted[2 * i + 1] else None)
-        _copy("operands.unpad", layout, grad_x, grad_operand, grad_matrix, found)
+        _copy("operands.unpad", layout, grad_x, grad_padded, grad_matrix, found)
         return None, grad_x, *found
 
 
 def _gradients_by_slices(
-    layout: _Layout, wanted: Any, grad_operand: Any, grad_matrix: Any
+    layout: _Layout, wanted: Any, grad_padded: Any, grad_matrix: Any
 ) -> list[Tensor | None]:
-    """The backward pass of `_Padded` in PyTorch's operations, which can be differentiated."""
-    found = [None if grad_operand is None else layout.coordinates_in(grad_operand)]
+    """The backward pass of `_Pad` in PyTorch's operations, which can be differentiated."""
+    found = [None if grad_padded is None else layout.coordinates_in(grad_padded)]
     for i, rows in enumerate(layout.outputs):
         first = sum(layout.outputs[:i])
         part: Any = None if grad_matrix is None else grad_matrix[first : first + rows]
@@ -201,7 +210,7 @@ def _gradients_by_slices(
     return found
 
 
-_record = _internals.recorder_of(_Padded)
+_record = _internals.recorder_of(_Pad)
 
 
 class _Product(torch.autograd.Function):
@@ -209,45 +218,44 @@ class _Product(torch.autograd.Function):
     that a model does not hold its weights twice, and FSDP can free them."""
 
     @staticmethod
-    def forward(
-        ctx: Any, layout: _Layout, operand: Tensor, matrix: Tensor, *parameters: Any
-    ) -> Any:
+    def forward(ctx: Any, layout: _Layout, padded: Tensor, matrix: Tensor, *parameters: Any) -> Any:
         ctx.layout = layout
-        ctx.save_for_backward(operand if ctx.needs_input_grad[2] else None, *parameters)
-        return functional.linear(operand, matrix)
+        ctx.save_for_backward(padded if ctx.needs_input_grad[2] else None, *parameters)
+        return functional.linear(padded, matrix)
 
     @staticmethod
     def backward(ctx: Any, grad_output: Tensor) -> Any:
-        operand, *parameters = ctx.saved_tensors
-        grad_operand = grad_matrix = None
+        padded, *parameters = ctx.saved_tensors
+        grad_padded = grad_matrix = None
         with without_autocast(grad_output):
             if ctx.needs_input_grad[1]:
-                pad = _record if torch.is_grad_enabled() else _padded
-                grad_operand = grad_output @ pad(ctx.layout, None, *parameters)[1]
+                pad = _record if torch.is_grad_enabled() else _pad
+                grad_padded = grad_output @ pad(ctx.layout, None, *parameters)[1]
             if ctx.needs_input_grad[2]:
-                rows, grad_rows = (x.reshape(-1, x.shape[-1]) for x in (operand, grad_output))
+                rows, grad_rows = (x.reshape(-1, x.shape[-1]) for x in (padded, grad_output))
                 grad_matrix = grad_rows.T @ rows
-        return None, grad_operand, grad_matrix, *(None for _ in parameters)
+        return None, grad_padded, grad_matrix, *(None for _ in parameters)
 
 
-def project(route: Route, x: Tensor, *layers: Linear, points: int = 1) -> Tensor | None:
+def project(route: Route, x: Tensor | Padded, *layers: Linear, points: int = 1) -> Tensor | None:
     """Applies up to three linear layers in one product, and returns their results side by side.
     Returns None unless they compute in half precision on a GPU.
 
-    x has `points` checked points in a row, or is an operand that was made for these layers.
+    x has `points` checked points in a row, or was padded for these layers.
     """
-    is_operand = x.dtype in HALF_TYPES
-    dtype = x.dtype if is_operand else operand_type(route, x, x.shape[-1], *layers)
+    is_padded = isinstance(x, Padded)
+    rows: Tensor = x.rows if is_padded else x
+    dtype = rows.dtype if is_padded else padded_type_of(route, rows, rows.shape[-1], *layers)
     if dtype is None:
         return None
 
     parameters: tuple[Any, ...] = sum(layers, ())
     dim, outputs = parameters[0].shape[1] // points - 1, [w.shape[0] for w, _ in layers]
     layout = _Layout(dtype, points, dim, outputs, route.may_wait)
-    pad = _record if torch.is_grad_enabled() else _padded
-    operand, matrix = pad(layout, None if is_operand else x, *parameters)
-    operand = x if is_operand else operand
+    pad = _record if torch.is_grad_enabled() else _pad
+    padded, matrix = pad(layout, None if is_padded else rows, *parameters)
+    padded = rows if is_padded else padded
     if layers[0][0].dtype is dtype and torch.is_grad_enabled():
-        product: Tensor = _Product.apply(layout, operand, matrix, *parameters)
+        product: Tensor = _Product.apply(layout, padded, matrix, *parameters)
         return product
-    return functional.linear(operand, matrix)
+    return functional.linear(padded, matrix)

@@ -24,8 +24,8 @@ from .._fused.attention.sdpa import weights_of
 from .._fused.curvature import curvature_of
 from .._fused.lift import lift
 from .._fused.linear import for_weight
-from .._fused.precision import HALF_TYPES, at_least_float32, cast, checked_compute_dtype
-from .._fused.products import Linear, half_type, operand_type, project
+from .._fused.precision import at_least_float32, cast, checked_compute_dtype
+from .._fused.products import Linear, Padded, half_type, padded_type_of, project
 from .._fused.route import Route, route_of
 from .._internals import has_global_hooks, is_plain
 from .._manifolds import Lorentz
@@ -173,7 +173,8 @@ def lorentz_attention(
     q, k, v = (x[None, None, ..., 1:].flatten(0, -4).transpose(1, 2) for x in (query, key, value))
     if torch.is_grad_enabled() and route.reads(q, k, v):  # the caller may change its tensors
         q, k, v = (x.clone(memory_format=torch.contiguous_format) for x in (q, k, v))
-    result = attend(q, k, v, options).reshape(*q.shape[:3], value.shape[-1])
+    heads: Tensor = attend(q, k, v, options)
+    result = heads.reshape(*q.shape[:3], value.shape[-1])
     return result.transpose(1, 2).reshape(*query.shape[:-1], value.shape[-1])
 
 
@@ -295,7 +296,7 @@ class LorentzMultiheadAttention(Layer):
 
     def _space(
         self,
-        sequences: tuple[Tensor, ...],
+        sequences: tuple[Any, ...],
         route: Route,
         key_padding_mask: Tensor | None,
         attn_mask: Tensor | None,
@@ -304,7 +305,9 @@ class LorentzMultiheadAttention(Layer):
         need_weights: bool = False,
     ) -> tuple[Tensor, Tensor | None]:
         """The spatial coordinates of the result and each head's weights, for checked points or
-        for an operand of the type `_operand_type`."""
+        for self-attention of `Padded` points of the type `_padded_type`."""
+        is_padded = isinstance(sequences[0], Padded)
+        sequences = (sequences[0].rows,) * 3 if is_padded else sequences
         query, key, value = sequences if self.batch_first else (x.movedim(0, -2) for x in sequences)
         if query.shape[:-2] != key.shape[:-2] or key.shape[:-1] != value.shape[:-1]:
             raise _unfitting_sequences(self._name, sequences, "equal batch axes")
@@ -320,10 +323,11 @@ class LorentzMultiheadAttention(Layer):
             mask = mask + future(query.shape[-2], key.shape[-2], query)
 
         # Project the points, attend in each head, and project the heads' points.
-        is_operand = query.dtype in HALF_TYPES
         has_half_products = route.gpu is not None and half_type(route.autocast, self.temperature)
-        is_padded = is_operand or bool(has_half_products and route.reads(query, key, value))
+        is_half = is_padded or bool(has_half_products and route.reads(query, key, value))
         if is_padded:
+            q, k, v = self._projected((Padded(query),), route)
+        elif is_half:
             is_shared = sequences[0] is sequences[1] is sequences[2]
             q, k, v = self._projected((query,) if is_shared else (query, key, value), route)
         else:
@@ -331,7 +335,7 @@ class LorentzMultiheadAttention(Layer):
             v = self._heads(self.v_proj, value)
         dropout = specialized(self.dropout) if self.training else 0.0
         options = Options(
-            gain=2 / cast(self.temperature, torch.float32 if is_operand else query.dtype),
+            gain=2 / cast(self.temperature, torch.float32 if is_padded else query.dtype),
             route=route,
             mask=mask,
             dropout=dropout,
@@ -339,7 +343,7 @@ class LorentzMultiheadAttention(Layer):
             compute_dtype=self.compute_dtype,
             limits=limits_of_projections(q, route.autocast, dropout),
         )
-        if is_padded:
+        if is_half:
             space = self._attended_on_gpu(q, k, v, options)
         else:
             space = self.out_proj(for_weight(attend(q, k, v, options), self.out_proj.weight))
@@ -362,12 +366,12 @@ class LorentzMultiheadAttention(Layer):
             found.append((layer.weight, layer.bias))
         return [] if has_global_hooks() else found
 
-    def _operand_type(self, route: Route, x: Tensor) -> torch.dtype | None:
-        """The type of the operand that can stand for the points x in self-attention, if any."""
+    def _padded_type(self, route: Route, x: Tensor) -> torch.dtype | None:
+        """The type in which self-attention takes the points x as `Padded`, if any."""
         layers = self._plain_projections(*_INPUT_PROJECTIONS)
-        return operand_type(route, x, x.shape[-1], *layers) if layers else None
+        return padded_type_of(route, x, x.shape[-1], *layers) if layers else None
 
-    def _projected(self, inputs: tuple[Tensor, ...], route: Route) -> list[Tensor]:
+    def _projected(self, inputs: tuple[Tensor | Padded, ...], route: Route) -> list[Tensor]:
         """Returns the projections (batch, tokens, heads, head_dim) on a GPU, of three inputs or of
         one that serves as all three."""
         layers, heads = self._plain_projections(*_INPUT_PROJECTIONS), self.num_heads
@@ -381,8 +385,8 @@ class LorentzMultiheadAttention(Layer):
     def _by_heads(self, space: Tensor, heads: int) -> Tensor:
         return space.reshape(math.prod(space.shape[:-2]), space.shape[-2], heads, self.head_dim)
 
-    def _projection(self, name: str, x: Tensor, route: Route, points: int = 1) -> Tensor:
-        """Applies a projection on a GPU, to rows of `points` points or to an operand."""
+    def _projection(self, name: str, x: Tensor | Padded, route: Route, points: int = 1) -> Tensor:
+        """Applies a projection on a GPU, to rows of `points` points, which may be padded."""
         layers = self._plain_projections(name)
         space = project(route, x, *layers, points=points) if layers else None
         if space is None:
@@ -393,9 +397,9 @@ class LorentzMultiheadAttention(Layer):
     def _attended_on_gpu(self, q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
         """Returns the result's spatial coordinates (batch, queries, embed_dim)."""
         route, count, readers = options.route, self.num_heads, self._plain_projections("out_proj")
-        operand = operand_type(route, q, count * (self.head_dim + 1), *readers) if readers else None
-        heads = attend(q, k, v, options, operand)
-        if heads.dtype not in HALF_TYPES and options.compute_dtype is None:
+        dtype = padded_type_of(route, q, count * (self.head_dim + 1), *readers) if readers else None
+        heads = attend(q, k, v, options, dtype)
+        if not isinstance(heads, Padded) and options.compute_dtype is None:
             route = route.for_new_kernels()  # in float16, no kernel pads these points
         return self._projection("out_proj", heads, route, count)
 

@@ -12,7 +12,7 @@ from ..._flags import check_flags
 from .._fused.lift import Lifting, lift, lift_with
 from .._fused.linear import LINEAR, for_weight
 from .._fused.operation import apply
-from .._fused.products import operand_type, project
+from .._fused.products import Padded, padded_type_of, project
 from .._fused.route import Route
 from .._internals import has_global_hooks, is_plain
 from .._loading import Loadable
@@ -124,30 +124,32 @@ class LorentzLinear(Layer):
         points: Tensor = apply(LINEAR, route, x, self.weight, self.bias, options)
         return points
 
-    def _lifted(self, x: Tensor, route: Route, rectifies: bool, reader: Any = None) -> Tensor:
-        """The result with a ReLU or without an activation, for checked points or an operand. If
-        only the linear layer `reader` gets it, it is private (see `lift`) and may be an operand."""
+    def _lifted(
+        self, x: Tensor | Padded, route: Route, rectifies: bool, reader: Any = None
+    ) -> Tensor | Padded:
+        """The result with a ReLU or without an activation, for checked or padded points. If only
+        the linear layer `reader` gets it, it is private (see `lift`) and may be padded."""
         is_private, own = reader is not None, (self.weight, self.bias)
         space = None if route.gpu is None else project(route, x, own)
         if space is None:
             points: Tensor = apply(LINEAR, route, x, *own, (rectifies, is_private))
             return points
-        operand = reader._operand_type(route, space, space.shape[-1] + 1) if is_private else None
-        return lift_with(space, route, Lifting(is_private, rectifies, operand))
+        dtype = reader._padded_type(route, space, space.shape[-1] + 1) if is_private else None
+        return lift_with(space, route, Lifting(is_private, rectifies, dtype))
 
-    def _space(self, x: Tensor, route: Route) -> Tensor:
-        """The spatial coordinates of the result, for checked points or an operand."""
+    def _space(self, x: Tensor | Padded, route: Route) -> Tensor:
+        """The spatial coordinates of the result, for checked or padded points."""
         weight, bias = own = self.weight, self.bias
         space = None if route.gpu is None else project(route, x, own)
         if space is None:
             space = functional.linear(for_weight(x, weight), weight, bias)
         return space if self.activation is None else self.activation(space)
 
-    def _operand_type(self, route: Route, like: Tensor, coordinates: int) -> torch.dtype | None:
-        """The type of the operand that can stand for points of this many coordinates, if any."""
+    def _padded_type(self, route: Route, like: Tensor, coordinates: int) -> torch.dtype | None:
+        """The type in which this layer takes `Padded` points of this many coordinates, if any."""
         if route.gpu is None:
             return None
-        return operand_type(route, like, coordinates, (self.weight, self.bias))
+        return padded_type_of(route, like, coordinates, (self.weight, self.bias))
 
     def extra_repr(self) -> str:
         return f"{self.in_features}, {self.out_features}, bias={self.bias is not None}"

@@ -16,6 +16,7 @@ from .._fused.ball_batch_norm import ball_batch_norm
 from .._fused.batch_norm import BATCH_NORM, Statistics
 from .._fused.layer_norm import LAYER_NORM, NormSettings, normalized_space
 from .._fused.operation import apply, private
+from .._fused.products import Padded
 from .._fused.route import Route
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._modes import is_transforming
@@ -76,13 +77,13 @@ class LorentzLayerNorm(Layer):
         x: Tensor,
         route: Route,
         is_private: bool = False,
-        operand: torch.dtype | None = None,
-    ) -> Tensor:
+        padded_type: torch.dtype | None = None,
+    ) -> Tensor | Padded:
         """Returns the normalised points, given checked points or their spatial coordinates.
         `Lifting` describes the options."""
-        settings = NormSettings(self.num_features, self.eps, is_private, operand)
+        settings = NormSettings(self.num_features, self.eps, is_private, padded_type)
         points: Tensor = apply(LAYER_NORM, route, x, self.weight, self.bias, settings)
-        return points
+        return points if padded_type is None else Padded(points)
 
     def _space(self, space: Tensor) -> Tensor:
         """The spatial coordinates of the result."""

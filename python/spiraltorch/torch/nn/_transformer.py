@@ -11,6 +11,7 @@ from ..._flags import check_flags
 from .._fused.curvature import curvature_of
 from .._fused.lift import Lifting, lift, lift_with
 from .._fused.operation import private
+from .._fused.products import Padded
 from .._fused.route import Route, route_of
 from .._internals import has_global_hooks, is_plain
 from .._manifolds import Lorentz
@@ -194,27 +195,27 @@ class LorentzTransformerEncoderLayer(Layer):
 
     def _on_gpu(self, x: Tensor, route: Route, **masks: Any) -> Tensor:
         """Like `_in_spatial_coordinates`, but with one kernel for each residual connection. Points
-        that only a product in half precision reads are written as its operand."""
+        that only a product in half precision reads are written as `Padded`."""
         attention, linear1, dropout = self.self_attn, self.linear1, self.dropout
         if self.norm_first:
-            normed = self.norm1._lifted(x, route, True, attention._operand_type(route, x))
+            normed = self.norm1._lifted(x, route, True, attention._padded_type(route, x))
         else:  # the residual connection saves x, which the caller may change in place
             normed = x = private(x)
         attended, _ = attention._space((normed, normed, normed), route, **masks)
         x = self.residual1._added_on_gpu(x, dropout(attended), route)
 
         if self.norm_first:
-            operand = linear1._operand_type(route, x, x.shape[-1])
-            normed = self.norm2._lifted(x, route, True, operand)
+            dtype = linear1._padded_type(route, x, x.shape[-1])
+            normed = self.norm2._lifted(x, route, True, dtype)
         else:
             normed = x = self.norm1._lifted(x, route, True)
         fed = self.linear2._space(self._hidden(normed, route), route)
         x = self.residual2._added_on_gpu(x, dropout(fed), route)
         return x if self.norm_first else self.norm2._lifted(x, route)
 
-    def _hidden(self, x: Tensor, route: Route) -> Tensor:
-        """Returns `linear1(x)` as private points or as an operand (see `lift`). Without dropout,
-        the kernel also applies the ReLU."""
+    def _hidden(self, x: Tensor | Padded, route: Route) -> Tensor | Padded:
+        """Returns `linear1(x)` as private points (see `lift`), which may be padded. Without
+        dropout, the kernel also applies the ReLU."""
         layer, reader = self.linear1, self.linear2
         activation: Any = layer.activation
         if is_plain(activation, _Activation) and is_relu(activation.function):
@@ -222,7 +223,7 @@ class LorentzTransformerEncoderLayer(Layer):
             if is_plain(dropout, torch.nn.Dropout) and not (dropout.training and dropout.p > 0):
                 return layer._lifted(x, route, True, reader)
         space = layer._space(x, route)
-        operand = reader._operand_type(route, space, space.shape[-1] + 1)
-        if operand is None:
+        dtype = reader._padded_type(route, space, space.shape[-1] + 1)
+        if dtype is None:
             return lift(space, route, is_private=True)
-        return lift_with(space, route, Lifting(True, operand=operand))
+        return lift_with(space, route, Lifting(True, padded_type=dtype))

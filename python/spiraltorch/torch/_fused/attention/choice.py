@@ -25,7 +25,7 @@ from ..._launch.gpu import fits_a_launch
 from ..._modes import is_by_hand, is_eager, is_portable
 from ..._recomputation import with_second_derivative
 from ..precision import at_least_float32, can_branch, cast, in_branch, largest, widest_type
-from ..products import as_operand
+from ..products import Padded, padded_formula
 from ..route import route_of
 from . import blocks, half_formula, half_kernels, sdpa
 from .options import Options, Sizes
@@ -34,11 +34,11 @@ _MOST_FLOAT16_SEQUENCES = 65_535  # flash attention puts them on an axis of its 
 
 
 def attend(
-    q: Tensor, k: Tensor, v: Tensor, options: Options, operand: torch.dtype | None = None
-) -> Tensor:
+    q: Tensor, k: Tensor, v: Tensor, options: Options, padded_type: torch.dtype | None = None
+) -> Tensor | Padded:
     """Attends in the narrowest type that is accurate, unless the options name one.
 
-    With the type `operand`, the result may be an operand of that type (see `products`).
+    With a `padded_type`, the result may be `Padded` in that type.
     """
     dtype, limits, route = options.compute_dtype, options.limits, options.route
 
@@ -51,7 +51,7 @@ def attend(
 
     # The type is given, or the operands cannot be read.
     if dtype is torch.float16 and allows_float16:
-        return _in_float16(q, k, v, options, operand)
+        return _in_float16(q, k, v, options, padded_type)
     if dtype is not None:
         return _in_type(torch.promote_types(dtype, torch.float32), q, k, v, options)
     if not route.may_wait and is_portable():
@@ -61,7 +61,7 @@ def attend(
 
     # The host waits for the operands' sizes, or a compiled graph branches on them.
     if route.may_wait:
-        return _after_waiting(q, k, v, options, operand, allows_float16)
+        return _after_waiting(q, k, v, options, padded_type, allows_float16)
     if q.is_mps or _result_type(q, k, v) is torch.float64:
         return _in_type(_result_type(q, k, v), q, k, v, options)
     if not limits.has_bfloat16_error:
@@ -116,7 +116,7 @@ def _in_type(
 
 
 def _half_call(
-    q: Tensor, k: Tensor, v: Tensor, options: Options, operand: torch.dtype | None
+    q: Tensor, k: Tensor, v: Tensor, options: Options, padded_type: torch.dtype | None
 ) -> half_kernels.Call | None:
     """Returns the call of the kernels for float16, or None if they do not take these operands."""
     route = options.route
@@ -126,11 +126,11 @@ def _half_call(
         return None
     if route.curvature.source is not None:
         options = options._replace(route=route._replace(curvature=route.curvature.on_gpu()))
-    formula = functools.partial(_recomputed, options, operand)
-    return half_kernels.Call(options, operand or torch.float32, formula)
+    formula = functools.partial(_recomputed, options, padded_type)
+    return half_kernels.Call(options, padded_type, formula)
 
 
-def _recomputed(options: Options, operand: torch.dtype | None, *inputs: Any) -> Tensor:
+def _recomputed(options: Options, padded_type: torch.dtype | None, *inputs: Any) -> Tensor:
     """The result of float16 in at least float32, for its second derivatives."""
     q, k, v, gain, source = inputs
     options = options._replace(
@@ -140,14 +140,14 @@ def _recomputed(options: Options, operand: torch.dtype | None, *inputs: Any) -> 
         limits=options.limits._replace(float16=0.0),
     )
     points = attend(q, k, v, options)
-    return points if operand is None else as_operand(points, operand, q.shape[2])
+    return points if padded_type is None else padded_formula(points, padded_type, q.shape[2])
 
 
 def _in_float16(
-    q: Tensor, k: Tensor, v: Tensor, options: Options, operand: torch.dtype | None
-) -> Tensor:
+    q: Tensor, k: Tensor, v: Tensor, options: Options, padded_type: torch.dtype | None
+) -> Tensor | Padded:
     """Attends in float16 without a look at the operands."""
-    call = _half_call(q, k, v, options, operand)
+    call = _half_call(q, k, v, options, padded_type)
     if call is not None:
         return call.points(call.rows(q, k, v), q, k, v)
 
@@ -180,10 +180,10 @@ def _sizes(q: Tensor, k: Tensor, v: Tensor, options: Options) -> Sizes:
 
 
 def _after_waiting(
-    q: Tensor, k: Tensor, v: Tensor, options: Options, operand: Any, allows_float16: bool
-) -> Tensor:
+    q: Tensor, k: Tensor, v: Tensor, options: Options, padded_type: Any, allows_float16: bool
+) -> Tensor | Padded:
     """The kernel that measures the operands also writes their rows in float16."""
-    call = _half_call(q, k, v, options, operand) if allows_float16 else None
+    call = _half_call(q, k, v, options, padded_type) if allows_float16 else None
     if call is None:
         sizes = _sizes(q, k, v, options)
     else:

@@ -14,7 +14,7 @@ from torch import Tensor
 from ... import _internals
 from ..._launch.gpu import Grid, Kappa, add_up, grid_of, launch, partial_sums
 from ..._recomputation import gradients_by_formula, needs_formula
-from ..products import SPLIT_COLUMNS, aligned, as_operand, operand_width
+from ..products import SPLIT_COLUMNS, Padded, aligned, padded_formula, padded_width
 from . import half_formula
 from .half_formula import Mask
 from .options import LONGEST_FLOAT16_ROW, Options
@@ -66,14 +66,14 @@ class Call(NamedTuple):
     ----------
     options : Options
         Their route's curvature is a result of `Curvature.on_gpu`.
-    dtype : torch.dtype
-        The type of the result: float32 for points, or half precision for an operand.
+    padded_type : torch.dtype or None
+        The type of a result that is `Padded`, or None for points in float32.
     formula : callable
         Maps q, k, v, the gain and the curvature's source to the result, without dropout.
     """
 
     options: Options
-    dtype: torch.dtype
+    padded_type: torch.dtype | None
     formula: Callable[..., Tensor]
 
     def rows(self, q: Tensor, k: Tensor, v: Tensor) -> Rows:
@@ -82,13 +82,13 @@ class Call(NamedTuple):
             mask, *_record_rows(self, mask, q, k, v, options.gain, options.route.curvature.source)
         )
 
-    def points(self, rows: Rows, q: Tensor, k: Tensor, v: Tensor) -> Tensor:
+    def points(self, rows: Rows, q: Tensor, k: Tensor, v: Tensor) -> Tensor | Padded:
         """Returns the heads' points (batch, queries, columns)."""
         options = self.options
         sums = half_formula.fused_sums((rows.queries, rows.keys, rows.values), rows.mask, options)
         inputs = sums, rows.token, q, k, v, options.gain, options.route.curvature.source
         points: Tensor = _record_points(self, rows, *inputs)
-        return points
+        return points if self.padded_type is None else Padded(points)
 
     def grad_source(self, grad_log_kappa: Any) -> Tensor | None:
         curvature = self.options.route.curvature
@@ -146,16 +146,16 @@ class _Points(torch.autograd.Function):
 
     @staticmethod
     def forward(ctx: Any, call: Call, rows: Rows, sums: Tensor, _: Tensor, *inputs: Any) -> Tensor:
-        q, options, is_operand = inputs[0], call.options, call.dtype is not torch.float32
+        q, options, is_padded = inputs[0], call.options, call.padded_type is not None
         batch, tokens, heads, width = q.shape
         coordinates = heads * (width + 1)
-        shape = batch, tokens, operand_width(coordinates) if is_operand else coordinates
-        points: Tensor = q.new_empty(shape, dtype=call.dtype)
+        shape = batch, tokens, padded_width(coordinates) if is_padded else coordinates
+        points: Tensor = q.new_empty(shape, dtype=call.padded_type or torch.float32)
         is_blind = None
         if rows.mask is not None:
             is_blind = rows.centres.new_empty((batch, tokens, heads, 1)).copy_(rows.mask.is_blind)
         launch(
-            "attention.half_heads", q, _grid(q, tokens, is_operand),
+            "attention.half_heads", q, _grid(q, tokens, is_padded),
             weighted=sums.transpose(1, 2), centres=rows.centres, is_blind=is_blind,
             has_dropout=options.dropout > 0, kappa=options.route.curvature.value, points=points,
             queries=rows.queries.transpose(1, 2), keys=rows.keys.transpose(1, 2),
@@ -213,7 +213,7 @@ def _points_backward_by_formula(ctx: Any, grad_output: Tensor, *saved: Any) -> l
         own = curvature.with_source(source)
         points = half_formula.points_of(weighted, *of_formula, own, call.options.dropout)
         points = points.flatten(2)
-        return points if call.dtype is torch.float32 else as_operand(points, call.dtype, heads)
+        return padded_formula(points, call.padded_type, heads) if call.padded_type else points
 
     with torch.no_grad():
         inputs = sums.transpose(1, 2).float(), curvature.source
