@@ -2,8 +2,8 @@
 
 attention.cuh describes the rows, and has the same steps as kernels. In the backward pass, the
 gradients of each sequence and head are multiplied by a factor that keeps them in float16's range.
-That factor travels from one end of PyTorch's attention to the other as the gradient of a *token*,
-a tensor whose values are never read.
+That factor travels from one end of PyTorch's attention to the other as the gradient of a
+*carrier*, a tensor whose values are never read.
 """
 
 from __future__ import annotations
@@ -141,8 +141,8 @@ def unscaled(grad_rows: Tensor, scales: Tensor) -> Tensor:
 class _ToHalf(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, queries: Tensor, keys: Tensor, values: Tensor) -> Any:
-        token = queries.new_zeros((queries.shape[0], queries.shape[2]))
-        return queries.half(), keys.half(), values.half(), token
+        carrier = queries.new_zeros((queries.shape[0], queries.shape[2]))
+        return queries.half(), keys.half(), values.half(), carrier
 
     @staticmethod
     def backward(ctx: Any, *gradients: Tensor) -> Any:
@@ -152,7 +152,7 @@ class _ToHalf(torch.autograd.Function):
 
 class _FromHalf(torch.autograd.Function):
     @staticmethod
-    def forward(ctx: Any, sums: Tensor, token: Tensor, bound: Tensor) -> Tensor:
+    def forward(ctx: Any, sums: Tensor, carrier: Tensor, bound: Tensor) -> Tensor:
         ctx.save_for_backward(bound)
         return sums.float()
 
@@ -229,8 +229,8 @@ def attend(q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
     centres = centres + 0 * (rows[0][..., :1] + rows[1][:, :1, :, :1]).detach()
     if options.dropout > 0 and is_eager():
         rows = [_WithoutSecondDerivative.apply(x) for x in rows]
-    *rows, token = _ToHalf.apply(*rows)
+    *rows, carrier = _ToHalf.apply(*rows)
     sums = fused_sums([x.transpose(1, 2) for x in rows], mask, options).transpose(1, 2)
-    sums = _FromHalf.apply(sums, token, bound)
+    sums = _FromHalf.apply(sums, carrier, bound)
     is_blind = None if mask is None else mask.is_blind
     return points_of(sums, centres, is_blind, options.route.curvature, options.dropout)

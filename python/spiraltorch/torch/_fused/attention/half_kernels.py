@@ -1,7 +1,7 @@
 """Multi-head attention in float16 on a GPU, where PyTorch's fastest kernels compute it.
 
 One kernel writes the rows for PyTorch's attention, and another scales its sums onto the
-hyperboloid. `half_formula` has the same steps in PyTorch's operations, and explains the token.
+hyperboloid. `half_formula` has the same steps in PyTorch's operations, and explains the carrier.
 """
 
 from __future__ import annotations
@@ -22,26 +22,24 @@ from .options import LONGEST_FLOAT16_ROW, Options
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    pass
-
 
 def _grid(q: Tensor, tokens: int, is_packed: bool = True) -> Grid:
     return grid_of(q.shape[0] * tokens * q.shape[2], q.shape[3], is_packed)
 
 
-def measured(kappa: Kappa, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, *rows: Any) -> Tensor:
+def measured(kappa: Kappa, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, **memory: Any) -> Tensor:
     """Returns the largest squared norms in q, k and v (batch, tokens, heads, n), the gain and κ.
 
-    `rows` may have memory for the rows in float16 and for the values' centres, and the index of
-    each head's reference key.
+    With `memory`, the kernel also writes the `queries`, `keys` and `values` in float16 and the
+    values' `centres`, given the index of each head's `reference` key.
     """
-    queries, keys, values, centres, reference = rows or (None,) * 5
+    memory = memory or dict.fromkeys(("queries", "keys", "values", "centres", "reference"))
     found = q.new_zeros((5,), dtype=torch.float32)
     grid = _grid(q if q.shape[3] >= v.shape[3] else v, max(q.shape[1], k.shape[1]))
     launch(
         "attention.half_rows", q, grid,
         q=q.flatten(2), k=k.flatten(2), v=v.flatten(2), gain=gain, kappa=kappa, found=found,
-        queries=queries, keys=keys, values=values, centres=centres, reference=reference,
+        **memory,
         sequences=q.shape[0], query_tokens=q.shape[1], key_tokens=k.shape[1], heads=q.shape[2],
     )  # fmt: skip
     return found
@@ -53,7 +51,7 @@ class Rows(NamedTuple):
     mask: Mask | None
     measured: Tensor
     centres: Tensor  # (batch, heads, 1 + n)
-    token: Tensor
+    carrier: Tensor
     queries: Tensor
     keys: Tensor
     values: Tensor
@@ -86,7 +84,7 @@ class Call(NamedTuple):
         """Returns the heads' points (batch, queries, columns)."""
         options = self.options
         sums = half_formula.fused_sums((rows.queries, rows.keys, rows.values), rows.mask, options)
-        inputs = sums, rows.token, q, k, v, options.gain, options.route.curvature.source
+        inputs = sums, rows.carrier, q, k, v, options.gain, options.route.curvature.source
         points: Tensor = _record_points(self, rows, *inputs)
         return points if self.padded_type is None else Padded(points)
 
@@ -102,26 +100,28 @@ class _Rows(torch.autograd.Function):
         batch, _, heads, width = q.shape
         columns = aligned(width + SPLIT_COLUMNS + (mask is not None))
         rows = [x.new_empty((*x.shape[:3], columns), dtype=torch.float16) for x in (q, k, v)]
+        queries, keys, values = rows
         centres = q.new_empty((batch, heads, width + 1), dtype=torch.float32)
         reference = None
         if mask is not None:  # kernels take only floating-point tensors
             reference = q.new_empty((batch, heads), dtype=torch.float64).copy_(mask.reference)
         found = measured(
-            call.options.route.curvature.value, q, k, v, gain, *rows, centres, reference
-        )
+            call.options.route.curvature.value, q, k, v, gain,
+            queries=queries, keys=keys, values=values, centres=centres, reference=reference,
+        )  # fmt: skip
 
         ctx.call = call
         ctx.save_for_backward(q, k, v, gain)
         ctx.mark_non_differentiable(found, centres)
         ctx.set_materialize_grads(False)
-        token = centres.new_empty((batch, heads))
-        return found, centres, token, *[x.transpose(1, 2) for x in rows]
+        carrier = centres.new_empty((batch, heads))
+        return found, centres, carrier, *[x.transpose(1, 2) for x in rows]
 
     @staticmethod
     def backward(ctx: Any, _: None, __: None, scales: Tensor | None, *grad_outputs: Tensor) -> Any:
         if scales is None:  # the formula has given all gradients
             return (None,) * 7
-        grad_rows = [x.transpose(1, 2) for x in grad_outputs]
+        grad_queries, grad_keys, grad_values = grad_rows = [x.transpose(1, 2) for x in grad_outputs]
         if needs_formula(grad_outputs[0]):
             return None, None, *_rows_backward_by_formula(ctx, scales, grad_rows)
 
@@ -133,7 +133,7 @@ class _Rows(torch.autograd.Function):
         launch(
             "attention.half_rows_gradient", q, grid,
             q=q.flatten(2), k=k.flatten(2), v=v.flatten(2), gain=gain, kappa=kappa,
-            grad_queries=grad_rows[0], grad_keys=grad_rows[1], grad_values=grad_rows[2],
+            grad_queries=grad_queries, grad_keys=grad_keys, grad_values=grad_values,
             scales=scales, grad_q=grad_q, grad_k=grad_k, grad_v=grad_v, sums=sums,
             sequences=q.shape[0], query_tokens=q.shape[1], key_tokens=k.shape[1], heads=q.shape[2],
         )  # fmt: skip
@@ -142,11 +142,12 @@ class _Rows(torch.autograd.Function):
 
 
 class _Points(torch.autograd.Function):
-    """The inputs after the token are those of the formula, which gives second derivatives."""
+    """The inputs after the carrier are those of the formula, which gives second derivatives."""
 
     @staticmethod
     def forward(ctx: Any, call: Call, rows: Rows, sums: Tensor, _: Tensor, *inputs: Any) -> Tensor:
-        q, options, is_padded = inputs[0], call.options, call.padded_type is not None
+        q, k, v, gain, _ = inputs
+        options, is_padded = call.options, call.padded_type is not None
         batch, tokens, heads, width = q.shape
         coordinates = heads * (width + 1)
         shape = batch, tokens, padded_width(coordinates) if is_padded else coordinates
@@ -162,26 +163,26 @@ class _Points(torch.autograd.Function):
             heads=heads, tokens=tokens, key_tokens=rows.keys.shape[2],
         )  # fmt: skip
         ctx.call = call
-        ctx.save_for_backward(sums, rows.measured, rows.centres, is_blind, *inputs[:-1])
+        ctx.save_for_backward(sums, rows.measured, rows.centres, is_blind, q, k, v, gain)
         return points
 
     @staticmethod
     def backward(ctx: Any, grad_output: Tensor) -> Any:
-        call, (sums, found, centres, is_blind, *inputs) = ctx.call, ctx.saved_tensors
-        options = call.options
+        call, options = ctx.call, ctx.call.options
+        sums, found, centres, is_blind, q, k, v, gain = ctx.saved_tensors
         if needs_formula(grad_output):
             if options.dropout > 0:
-                saved = sums, found, centres, is_blind
                 grad_sums, scales, grad_source = _points_backward_by_formula(
-                    ctx, grad_output, *saved
+                    ctx, grad_output, sums, found, centres, is_blind
                 )
                 return None, None, grad_sums, scales, None, None, None, None, grad_source
-            inputs, wanted = [*inputs, options.route.curvature.source], ctx.needs_input_grad[4:]
+            inputs = q, k, v, gain, options.route.curvature.source
+            wanted = ctx.needs_input_grad[4:]
             gradients = gradients_by_formula(call.formula, inputs, wanted, grad_output)
             return None, None, torch.zeros_like(sums), None, *gradients  # cuDNN fails with None
 
         # The first launch finds each head's largest gradient, and the second one writes them.
-        q, kappa, weighted = inputs[0], options.route.curvature.value, sums.transpose(1, 2)
+        kappa, weighted = options.route.curvature.value, sums.transpose(1, 2)
         grid, largest = _grid(q, q.shape[1]), centres.new_zeros(sums.shape[:2])
         grad_weighted, scales = weighted.new_empty(weighted.shape), torch.empty_like(largest)
         partial = partial_sums(q, grid, kappa)
@@ -203,27 +204,30 @@ class _Points(torch.autograd.Function):
 # batched backward pass uses a formula for each step, and PyTorch's backward pass between them.
 
 
-def _points_backward_by_formula(ctx: Any, grad_output: Tensor, *saved: Any) -> list[Tensor | None]:
+def _points_backward_by_formula(
+    ctx: Any, grad_output: Tensor, sums: Tensor, found: Tensor, centres: Tensor, is_blind: Any
+) -> list[Tensor | None]:
     """Returns the scaled gradient of the sums, its factors, and that of the curvature's source."""
-    (sums, found, centres, is_blind), call = saved, ctx.call
-    curvature, (_, heads, tokens, _) = call.options.route.curvature, sums.shape
+    call, (_, heads, tokens, _) = ctx.call, sums.shape
+    curvature, centres = call.options.route.curvature, centres.roll(-1, -1)[:, None]
+    is_blind = None if is_blind is None else is_blind != 0
 
     def formula(weighted: Tensor, source: Tensor | None) -> Tensor:
-        of_formula = centres.roll(-1, -1)[:, None], None if is_blind is None else is_blind != 0
         own = curvature.with_source(source)
-        points = half_formula.points_of(weighted, *of_formula, own, call.options.dropout)
+        points = half_formula.points_of(weighted, centres, is_blind, own, call.options.dropout)
         points = points.flatten(2)
         return padded_formula(points, call.padded_type, heads) if call.padded_type else points
 
     with torch.no_grad():
         inputs = sums.transpose(1, 2).float(), curvature.source
         wanted = True, ctx.needs_input_grad[-1]
-        gradients: Any = gradients_by_formula(formula, inputs, wanted, grad_output)
-        of_q = found[3].abs() * (found[0] + 1 / found[4]).sqrt()
-        lengths = (x.clamp_max(LONGEST_FLOAT16_ROW) for x in (of_q, *found[1:3].sqrt()))
+        unscaled, grad_source = gradients_by_formula(formula, inputs, wanted, grad_output)
+        q_square, k_square, v_square, gain, kappa = found
+        norms = gain.abs() * (q_square + 1 / kappa).sqrt(), k_square.sqrt(), v_square.sqrt()
+        lengths = (x.clamp_max(LONGEST_FLOAT16_ROW) for x in norms)
         bound = half_formula.gradient_bound(tokens, *lengths)
-        grad_weighted, scales = half_formula.scaled(gradients[0], bound)
-    results = grad_weighted.transpose(1, 2), gradients[1]
+        grad_weighted, scales = half_formula.scaled(unscaled, bound)
+    results = grad_weighted.transpose(1, 2), grad_source
     grad_sums, grad_source = half_formula.undifferentiable(results, grad_output, sums)
     return [grad_sums, scales, grad_source]
 
@@ -234,10 +238,11 @@ def _rows_backward_by_formula(ctx: Any, scales: Tensor, grad_rows: list[Tensor])
 
     # Neither the choice of the reference key nor the column for masks affects the gradients.
     def formula(q: Tensor, k: Tensor, v: Tensor, gain: Tensor, source: Any) -> tuple[Tensor, ...]:
-        return half_formula.rows_of(q, k, v, gain, curvature.with_source(source), None)[:3]
+        *rows, _ = half_formula.rows_of(q, k, v, gain, curvature.with_source(source), None)
+        return tuple(rows)
 
-    inputs = *ctx.saved_tensors, curvature.source
-    columns = aligned(inputs[0].shape[3] + SPLIT_COLUMNS)
+    q, k, v, gain = ctx.saved_tensors
+    inputs, columns = (q, k, v, gain, curvature.source), aligned(q.shape[3] + SPLIT_COLUMNS)
     with torch.no_grad():
         unscaled = [half_formula.unscaled(x.narrow(3, 0, columns), scales) for x in grad_rows]
         gradients = gradients_by_formula(formula, inputs, ctx.needs_input_grad[2:], unscaled)
