@@ -2,6 +2,7 @@
 it on GPUs. CI runs a seeded sample, and the long check `deployment` all cells."""
 
 import itertools
+from types import SimpleNamespace
 from unittest import mock
 
 import pytest
@@ -16,7 +17,8 @@ from torch_nn_cases import relative_error  # noqa: E402
 from torch_versions import needs_compiler  # noqa: E402
 
 from spiraltorch.torch import nn  # noqa: E402
-from spiraltorch.torch._fused.attention.options import Limits  # noqa: E402
+from spiraltorch.torch._fused.attention.options import Limits, Sizes, limits_of_projections  # noqa: E402
+from spiraltorch.torch._fused.attention.plan import Facts, plan_by_sizes, plan_of  # noqa: E402
 
 pytestmark = pytest.mark.filterwarnings("ignore::DeprecationWarning", "ignore::FutureWarning")
 
@@ -32,6 +34,83 @@ def cells(run, count, *always):
         marks = [] if (name, mode) in quick else [LONG, pytest.mark.subject(name.split()[0])]
         found.append(pytest.param(name, mode, marks=marks, id=f"{name}-{mode}"))
     return pytest.mark.parametrize(("name", "mode"), found)
+
+
+# Attention's plan for each kind of call, in the columns of `PLANNED_MODES`. A cell has the bits of
+# the type, and those of a branch after "|". Without a suffix, `sdpa` computes it. "waits" means
+# that the sizes decide.
+PLANNED_MODES = "eager", "captured", "compiled", "old compiler", "portable", "onnx"
+SUFFIXES = {"sdpa": "", "blocks": "b", "half_kernels": "k", "half_formula": "f"}
+F16, BF16, F32, F64 = torch.float16, torch.bfloat16, torch.float32, torch.float64
+PLANS = [
+    ("other", {}, "waits 64 32|64 64 64 32"),
+    ("other", {"autocast": F16}, "waits 64 32|64 64 64 32"),
+    ("other", {"autocast": BF16}, "waits 32 32 32 64 32"),
+    ("other", {"dtype": F64}, "waits 64 64 64 64 64"),
+    ("other", {"compute_dtype": F16}, "16f 16f 16f 16f 32 32"),
+    ("other", {"compute_dtype": F64}, "64 64 64 64 64 64"),
+    ("mps", {}, "waits 32 32 32 32 32"),
+    ("mps", {"autocast": BF16}, "waits 32 32 32 32 32"),
+    ("mps", {"compute_dtype": F16}, "16f 16f 16f 16f 32 32"),
+    ("cuda", {}, "waits 64b 32|64 64 64 32"),
+    ("cuda", {"is_forward_mode": True}, "waits 64 32|64 64 64 32"),
+    ("cuda", {"autocast": F16}, "waits 64b 32|64 64 64 32"),
+    ("cuda", {"autocast": BF16}, "waits 32 16f|32 32 64 32"),
+    ("cuda", {"autocast": BF16, "has_dropout": True}, "waits 32 32 32 64 32"),
+    ("cuda", {"autocast": BF16, "half_module": None}, "waits 32 32 32 64 32"),
+    ("cuda", {"autocast": BF16, "dtype": F64}, "waits 64b 64 64 64 64"),
+    ("cuda", {"compute_dtype": F16}, "16k 16k 16f 16f 32 32"),
+    ("cuda", {"compute_dtype": F16, "half_module": None}, "32 32 32 32 32 32"),
+    ("cuda", {"compute_dtype": F32, "dtype": F64}, "32 32 32 32 32 32"),
+    ("cuda", {"compute_dtype": F64}, "64b 64b 64 64 64 64"),
+]
+# The plans of eager calls, by their amplification.
+AMPLIFICATIONS = 190, 390, 1900, 95_000, 105_000
+PLANS_BY_SIZES = [
+    ("other", {}, "32 32 32 64 64"),
+    ("other", {"autocast": F16}, "32 32 32 64 64"),
+    ("other", {"autocast": BF16}, "32 32 32 32 64"),
+    ("other", {"dtype": F64}, "64 64 64 64 64"),
+    ("mps", {}, "32 32 32 32 32"),
+    ("cuda", {}, "32 32 32 64b 64b"),
+    ("cuda", {"is_forward_mode": True}, "32 32 32 64 64"),
+    ("cuda", {"autocast": F16, "width": 64}, "16k 16k 32 64b 64b"),
+    ("cuda", {"autocast": BF16}, "16k 16k 32 32 64b"),
+    ("cuda", {"autocast": BF16, "has_dropout": True}, "16k 32 32 32 64b"),
+    ("cuda", {"autocast": BF16, "has_dropout": True, "width": 64}, "16k 16k 16k 32 64b"),
+    ("cuda", {"autocast": BF16, "half_module": "half_formula"}, "32 32 32 32 64b"),
+]
+
+
+def facts_of(mode, device, autocast=None, width=8, dtype=F32, has_dropout=False, **others):
+    """The facts of multi-head attention. Only calls that a GPU runs at once have its kernels."""
+    q = SimpleNamespace(dtype=dtype, is_cuda=device == "cuda", shape=(width,))
+    limits, half_module = limits_of_projections(q, autocast, 0.1 * has_dropout), None
+    if (limits.float16 or others.get("compute_dtype") is F16) and mode in PLANNED_MODES[:4]:
+        half_module = "half_kernels" if q.is_cuda and mode in PLANNED_MODES[:2] else "half_formula"
+    facts = Facts(mode, device, dtype, None, limits, half_module, has_dropout, False)
+    return facts._replace(**others)
+
+
+def cell_of(plan):
+    if plan is None:
+        return "waits"
+    branch = f"|{torch.finfo(plan.wider).bits}" if plan.wider else ""
+    return f"{torch.finfo(plan.dtype).bits}{SUFFIXES[plan.module]}{branch}"
+
+
+@pytest.mark.parametrize(("device", "call", "expected"), PLANS, ids=str)
+def test_the_plan_of_attention_in_each_mode(device, call, expected):
+    plans = [plan_of(facts_of(mode, device, **call)) for mode in PLANNED_MODES]
+    assert " ".join(map(cell_of, plans)) == expected
+
+
+@pytest.mark.parametrize(("device", "call", "expected"), PLANS_BY_SIZES, ids=str)
+def test_the_plan_of_attention_by_its_sizes(device, call, expected):
+    """With a gain of 1 and short values, the amplification is the product of two times."""
+    facts, norms = facts_of("eager", device, **call), [(x - 1) ** 0.5 for x in AMPLIFICATIONS]
+    plans = [plan_by_sizes(facts, Sizes(norm, norm, 1.0, 1.0, 1.0)) for norm in norms]
+    assert " ".join(map(cell_of, plans)) == expected
 
 
 def test_the_table_has_every_class_in_every_pair_of_modes():

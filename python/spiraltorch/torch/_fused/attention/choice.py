@@ -1,11 +1,7 @@
-"""Chooses the precision and the implementation of attention.
+"""Collects the facts of a call of attention, and carries out their `plan`.
 
 Operands are spatial coordinates (batch, tokens, heads, n), and results are the points of all heads
-side by side (batch, queries, heads · (1 + n)). These modules compute them:
-
-- `sdpa` in float32 or float64, by PyTorch's fused attention.
-- `blocks` in float64 on a GPU, for which PyTorch has no fused attention.
-- `half_kernels` in float16 with the GPU's kernels, and `half_formula` without them.
+side by side (batch, queries, heads · (1 + n)).
 """
 
 from __future__ import annotations
@@ -20,15 +16,17 @@ from torch import Tensor
 from ...._warnings import ModelWarning, warn
 from ..._elementary import norm
 from ..._functions import is_compiling
+from ..._internals import is_forward_mode
 from ..._launch.calls import run
 from ..._launch.gpu import fits_a_launch
-from ..._modes import is_by_hand, is_eager, is_portable
+from ..._modes import is_by_hand, is_eager, is_exporting_to_onnx, is_portable
 from ..._recomputation import with_second_derivative
-from ..precision import at_least_float32, can_branch, cast, in_branch, largest, widest_type
+from ..precision import at_least_float32, can_branch, cast, in_branch, largest
 from ..products import Padded, padded_formula
 from ..route import route_of
 from . import blocks, half_formula, half_kernels, sdpa
 from .options import Options, Sizes
+from .plan import Facts, Mode, Module, Plan, plan_by_sizes, plan_of
 
 _MOST_FLOAT16_SEQUENCES = 65_535  # flash attention puts them on an axis of its grid with this limit
 
@@ -40,41 +38,56 @@ def attend(
 
     With a `padded_type`, the result may be `Padded` in that type.
     """
-    dtype, limits, route = options.compute_dtype, options.limits, options.route
-
     # After a graph break, `torch.compile` may fall back to eager mode, which can synchronise.
+    route = options.route
+    mode: Mode = "eager"
     if not route.may_wait and is_eager():
         route = route._replace(may_wait=route_of(q, route.curvature).may_wait)
-        options = options._replace(route=route)
-    wants_float16 = dtype is torch.float16 or (dtype is None and limits.float16 > 0)
-    allows_float16 = wants_float16 and _allows_float16(q, options)
+        options, mode = options._replace(route=route), "eager" if route.may_wait else "captured"
+    elif not route.may_wait:
+        mode = _recorded_mode()
+    facts = _facts(mode, q, k, v, options)
 
-    # The type is given, or the operands cannot be read.
-    if dtype is torch.float16 and allows_float16:
-        return _in_float16(q, k, v, options, padded_type)
-    if dtype is not None:
-        return _in_type(torch.promote_types(dtype, torch.float32), q, k, v, options)
-    if not route.may_wait and is_portable():
-        return _in_type(
-            torch.promote_types(_result_type(q, k, v), widest_type(q)), q, k, v, options
-        )
-
-    # The host waits for the operands' sizes, or a compiled graph branches on them.
-    if route.may_wait:
-        return _after_waiting(q, k, v, options, padded_type, allows_float16)
-    if q.is_mps or _result_type(q, k, v) is torch.float64:
-        return _in_type(_result_type(q, k, v), q, k, v, options)
-    if not limits.has_bfloat16_error:
-        if can_branch():
-            return _by_branch(torch.float32, q, k, v, options)
-        return _in_type(torch.float64, q, k, v, options)
-    if can_branch() and allows_float16 and options.dropout == 0:
-        return _by_branch(torch.float16, q, k, v, options)
-
-    # The warm-up of a capture may have used float16, and so not loaded the kernels for float32.
-    if route.gpu is not None:
+    plan = plan_of(facts)
+    if plan is None:
+        return _after_waiting(facts, q, k, v, options, padded_type)
+    if plan.wider is not None:
+        return _by_branch(facts, plan, q, k, v, options)
+    if plan.module == "half_kernels":
+        call = _half_call(options, padded_type)
+        return call.points(call.rows(q, k, v), q, k, v)
+    if plan.has_new_kernels and route.gpu is not None:
         options = options._replace(route=route.for_new_kernels())
-    return _in_type(torch.float32, q, k, v, options)
+    return _computed(facts, plan, q, k, v, options)
+
+
+# The facts
+
+
+def _recorded_mode() -> Mode:
+    """Returns the mode of a call that a compiler, an export or a transformation records."""
+    if is_portable():
+        return "onnx" if is_exporting_to_onnx() else "portable"
+    return "compiled" if can_branch() else "old compiler"
+
+
+def _facts(mode: Mode, q: Tensor, k: Tensor, v: Tensor, options: Options) -> Facts:
+    """Reads shapes only if float16 is an option, so that an export's batch size stays open."""
+    given, limits = options.compute_dtype, options.limits
+    half_module: Module | None = None
+    wants_float16 = given is torch.float16 or (given is None and limits.float16 > 0)
+    if wants_float16 and _allows_float16(q, options):
+        is_readable = options.route.reads_on_gpu(q, k, v, options.gain)
+        fits = is_readable and fits_a_launch(q) and fits_a_launch(k) and v.shape[-1] == q.shape[-1]
+        half_module = "half_kernels" if fits else "half_formula"
+
+    return Facts(
+        mode=mode, compute_dtype=given, limits=limits,
+        device="cuda" if q.is_cuda else "mps" if q.is_mps else "other",
+        dtype=torch.float64 if torch.float64 in (q.dtype, k.dtype, v.dtype) else torch.float32,
+        has_dropout=options.dropout > 0, half_module=half_module,
+        is_forward_mode=not options.route.has_kernels and is_forward_mode(),
+    )  # fmt: skip
 
 
 def _allows_float16(q: Tensor, options: Options) -> bool:
@@ -89,9 +102,7 @@ def _allows_float16(q: Tensor, options: Options) -> bool:
     return bool(torch.backends.cuda.mem_efficient_sdp_enabled())
 
 
-def _result_type(*operands: Tensor) -> torch.dtype:
-    is_wide = any(x.dtype is torch.float64 for x in operands)
-    return torch.float64 if is_wide else torch.float32
+# Plans with one type
 
 
 def _side_by_side(points: Tensor) -> Tensor:
@@ -100,30 +111,28 @@ def _side_by_side(points: Tensor) -> Tensor:
     return points.reshape(batch, queries, heads * coordinates)
 
 
-def _in_type(
-    dtype: torch.dtype, q: Tensor, k: Tensor, v: Tensor, options: Options, is_finite: bool = False
+def _computed(
+    facts: Facts,
+    plan: Plan,
+    q: Tensor,
+    k: Tensor,
+    v: Tensor,
+    options: Options,
+    is_finite: bool = False,
 ) -> Tensor:
-    """Attends in float32 or float64. `is_finite` says that the operands have no NaN."""
-    if dtype is torch.float64 and q.is_cuda and is_eager() and is_by_hand():
+    """Attends by any module but `half_kernels`. `is_finite` says that the operands have no NaN."""
+    if plan.module == "half_formula":
+        return _by_half_formula(facts, q, k, v, options)
+    if plan.module == "blocks":
         points = blocks.attend(q, k, v, options)
     else:
-        operands = cast(q, dtype), cast(k, dtype), cast(v, dtype)
+        operands = cast(q, plan.dtype), cast(k, plan.dtype), cast(v, plan.dtype)
         points = sdpa.attend(*operands, options, is_finite)
-    return _side_by_side(cast(points, _result_type(q, k, v)).contiguous())
+    return _side_by_side(cast(points, facts.dtype).contiguous())
 
 
-# Float16
-
-
-def _half_call(
-    q: Tensor, k: Tensor, v: Tensor, options: Options, padded_type: torch.dtype | None
-) -> half_kernels.Call | None:
-    """Returns the call of the kernels for float16, or None if they do not take these operands."""
+def _half_call(options: Options, padded_type: torch.dtype | None) -> half_kernels.Call:
     route = options.route
-    if not (route.reads_on_gpu(q, k, v, options.gain) and fits_a_launch(q) and fits_a_launch(k)):
-        return None
-    if v.shape[-1] != q.shape[-1]:
-        return None
     if route.curvature.source is not None:
         options = options._replace(route=route._replace(curvature=route.curvature.on_gpu()))
     formula = functools.partial(_recomputed, options, padded_type)
@@ -143,15 +152,8 @@ def _recomputed(options: Options, padded_type: torch.dtype | None, *inputs: Any)
     return points if padded_type is None else padded_formula(points, padded_type, q.shape[2])
 
 
-def _in_float16(
-    q: Tensor, k: Tensor, v: Tensor, options: Options, padded_type: torch.dtype | None
-) -> Tensor | Padded:
-    """Attends in float16 without a look at the operands."""
-    call = _half_call(q, k, v, options, padded_type)
-    if call is not None:
-        return call.points(call.rows(q, k, v), q, k, v)
-
-    points = cast(_side_by_side(half_formula.attend(q, k, v, options)), _result_type(q, k, v))
+def _by_half_formula(facts: Facts, q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
+    points = cast(_side_by_side(half_formula.attend(q, k, v, options)), facts.dtype)
     if options.dropout > 0 or not is_eager():
         return points
     formula = functools.partial(_recomputed, options, None)
@@ -160,7 +162,7 @@ def _in_float16(
     )
 
 
-# Choices by the operands' sizes
+# Plans that depend on the operands' sizes
 
 
 def _sizes(q: Tensor, k: Tensor, v: Tensor, options: Options) -> Sizes:
@@ -180,18 +182,20 @@ def _sizes(q: Tensor, k: Tensor, v: Tensor, options: Options) -> Sizes:
 
 
 def _after_waiting(
-    q: Tensor, k: Tensor, v: Tensor, options: Options, padded_type: Any, allows_float16: bool
+    facts: Facts, q: Tensor, k: Tensor, v: Tensor, options: Options, padded_type: torch.dtype | None
 ) -> Tensor | Padded:
     """The kernel that measures the operands also writes their rows in float16."""
-    call = _half_call(q, k, v, options, padded_type) if allows_float16 else None
-    if call is None:
-        sizes = _sizes(q, k, v, options)
-    else:
+    if facts.half_module == "half_kernels":
+        call = _half_call(options, padded_type)
         rows = call.rows(q, k, v)
         sizes = Sizes.of_kernel(rows.measured)
-        if sizes.suit_float16(options.limits.float16):
+        plan = plan_by_sizes(facts, sizes)
+        if plan.module == "half_kernels":
             return call.points(rows, q, k, v)
         del rows
+    else:
+        sizes = _sizes(q, k, v, options)
+        plan = plan_by_sizes(facts, sizes)
 
     amplification = sizes.amplification()
     if amplification > options.limits.float64:
@@ -200,26 +204,24 @@ def _after_waiting(
             "normalise the inputs, for example with LorentzLayerNorm",
             ModelWarning,
         )
-    dtype = widest_type(q) if amplification > options.limits.float32 else _result_type(q, k, v)
-    return _in_type(dtype, q, k, v, options, is_finite=math.isfinite(amplification))
+    return _computed(facts, plan, q, k, v, options, is_finite=math.isfinite(amplification))
 
 
-def _by_branch(narrow: torch.dtype, q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
+def _by_branch(
+    facts: Facts, plan: Plan, q: Tensor, k: Tensor, v: Tensor, options: Options
+) -> Tensor:
     """Attends in float16 or float32, with a branch for the next wider type.
 
     The backward pass of `torch.cond` reruns its branch. So the usual case runs outside, with far
     points zeroed, and the branch derives its dropout from numbers that were drawn before it.
     """
     sizes = _sizes(q, k, v, options)
-    if narrow is torch.float16:
+    if plan.dtype is torch.float16:
         is_far = ~sizes.suit_float16(options.limits.float16)
     else:
         is_far = sizes.amplification() > options.limits.float32
     near_q, near_k, near_v = (x.masked_fill(is_far, 0) for x in (q, k, v))
-    if narrow is torch.float16:
-        near = _in_float16(near_q, near_k, near_v, options, None)
-    else:
-        near = _in_type(narrow, near_q, near_k, near_v, options)
+    near = _computed(facts, plan, near_q, near_k, near_v, options)
 
     # The operands of `torch.cond` must not share memory.
     trained = [] if options.mask is None or not options.mask.requires_grad else [options.mask]
@@ -232,8 +234,7 @@ def _by_branch(narrow: torch.dtype, q: Tensor, k: Tensor, v: Tensor, options: Op
         given = options._replace(mask=masks[0]) if masks else options
         if seeds is not None:
             return blocks.attend_at_once(q, k, v, given, seeds).float().flatten()
-        wide = torch.float32 if narrow is torch.float16 else torch.float64
-        return _in_type(wide, q, k, v, given).flatten()
+        return _computed(facts, Plan(plan.wider, "sdpa", plan.reason), q, k, v, given).flatten()
 
     def zeros() -> Tensor:
         # A branch cannot capture symbolic sizes, so it reads them from its tensors.
