@@ -11,6 +11,8 @@ torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
 import torch_mode_table as table  # noqa: E402
 from torch._inductor import config  # noqa: E402
+from torch.nn.attention import SDPBackend, sdpa_kernel  # noqa: E402
+from torch_attention_checks import plain_attention  # noqa: E402
 from torch_layers import ATTENTION, layer_classes  # noqa: E402
 from torch_mode_table import Mode  # noqa: E402
 from torch_nn_cases import relative_error  # noqa: E402
@@ -111,6 +113,26 @@ def test_the_plan_of_attention_by_its_sizes(device, call, expected):
     facts, norms = facts_of("eager", device, **call), [(x - 1) ** 0.5 for x in AMPLIFICATIONS]
     plans = [plan_by_sizes(facts, Sizes(norm, norm, 1.0, 1.0, 1.0)) for norm in norms]
     assert " ".join(map(cell_of, plans)) == expected
+
+
+@pytest.mark.skipif(
+    not hasattr(torch.backends.cuda, "allow_fp16_bf16_reduction_math_sdp"),
+    reason="before PyTorch 2.5",
+)
+def test_masked_attention_in_float16_is_accurate_where_scores_are_rounded():
+    """Apple's GPUs round the scores to float16, as the CPU does with this setting."""
+    torch.manual_seed(0)
+    q, k, v = (nn.add_time(0.4 * torch.randn(2, 2, 32, 16)) for _ in range(3))
+    bias = torch.zeros(32).masked_fill(torch.arange(32) >= 28, -torch.inf)
+    expected = plain_attention(q.double(), k.double(), v.double(), 1 / 4, bias)
+
+    torch.backends.cuda.allow_fp16_bf16_reduction_math_sdp(True)
+    try:
+        with sdpa_kernel(SDPBackend.MATH):
+            found = nn.lorentz_attention(q, k, v, bias, compute_dtype=F16)
+    finally:
+        torch.backends.cuda.allow_fp16_bf16_reduction_math_sdp(False)
+    assert relative_error([found[..., 1:].double()], [expected[..., 1:]]) < 0.01
 
 
 def test_the_table_has_every_class_in_every_pair_of_modes():

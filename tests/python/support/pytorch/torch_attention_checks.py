@@ -3,6 +3,7 @@
 Each gets a `Gpu` of torch_gpu_checks.py. Expected values come from float64 on the CPU.
 """
 
+import contextlib
 import copy
 import math
 from functools import partial
@@ -16,7 +17,7 @@ from torch_mode_table import as_if_captured
 from torch_nn_cases import relative_error
 
 from spiraltorch.torch import Lorentz, nn
-from spiraltorch.torch._fused.attention import blocks, half_formula
+from spiraltorch.torch._fused.attention import blocks, choice, half_formula
 
 HALF = torch.float16
 
@@ -144,7 +145,8 @@ def check_many_queries_on_few_keys(gpu, queries=8500):
 
 
 def check_a_hidden_first_key_that_is_nearest(gpu, tokens=100):
-    """Relative to the first key, all scores that count are below −100."""
+    """Relative to the first key, all scores that count are below −100. cuDNN fails if all of a
+    query's are, so the kernels and the formula must raise them on a GPU."""
     torch.manual_seed(0)
     q, k, v = (cluster(1, tokens, 64, norm=0, spread=0.1) for _ in range(3))
     q[..., 0], k[..., 0], k[0, 0, 0] = 24, -24, 24
@@ -153,9 +155,20 @@ def check_a_hidden_first_key_that_is_nearest(gpu, tokens=100):
         bias = torch.zeros(sees.shape).masked_fill(~sees, -math.inf)
         expected = outcome_of(partial(plain_attention, scale=1 / 8, bias=bias), (q, k, v))
         call = partial(nn.lorentz_attention, attn_mask=sees.to(gpu.device), compute_dtype=HALF)
-        with gpu.kernels():
-            found = outcome_of(call, (q, k, v), gpu.device, torch.float32)
-        assert relative_error(found, expected) < 0.02
+        for module in (
+            contextlib.nullcontext(),
+            mock.patch.object(choice, "fits_a_launch", lambda _: False),
+        ):
+            spy = mock.Mock(wraps=functional.scaled_dot_product_attention)
+            with (
+                gpu.kernels(),
+                module,
+                mock.patch.object(functional, "scaled_dot_product_attention", spy),
+            ):
+                found = outcome_of(call, (q, k, v), gpu.device, torch.float32)
+            assert relative_error(found, expected) < 0.02
+            queries, keys, _, mask = on_cpu(spy.call_args.args[:4])
+            assert (queries @ keys.mT + mask).amax(-1).min() > -89
 
 
 def check_half_precision_stays_finite_and_keeps_nan(gpu):

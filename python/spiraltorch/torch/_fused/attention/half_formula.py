@@ -82,7 +82,10 @@ def rows_of(
 
     of_queries = [queries, *split_factor(time, torch.float16, is_left=True)]
     of_keys = [keys[..., :-1], *split_factor(keys[..., -1:], torch.float16, is_left=False)]
-    if mask is not None:
+
+    # Only cuDNN needs the column for masks. It makes the scores too large for the back ends that
+    # round them to float16, such as Apple's.
+    if mask is not None and q.is_cuda:
         of_queries.append(time.detach().abs())
         of_keys.append(torch.full_like(keys[..., :1], 3 * LONGEST_FLOAT16_ROW))
     queries, keys = padded_row(*of_queries), padded_row(*of_keys)
