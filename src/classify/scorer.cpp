@@ -92,10 +92,13 @@ float Scorer::evidence_of(const Item& item, std::span<float> vector) {
 }
 
 // Scales the vector up to compensate for empty columns, and returns the evidence: the original norm
-// times the fourth root of the scale factor. The full factor would give any text with an empty
-// column enough evidence. Models with sigmoids take the root's cube: their vectors seldom reach the
-// bound of the norm, so an empty column shortens them more. If unknown words mask the known ones,
-// the vector is replaced by that of the known words alone.
+// times the fourth root of the scale factor. Models with sigmoids take the root's cube: their
+// vectors seldom reach the bound of the norm, so an empty column shortens them more. If unknown
+// words mask the known ones, the vector is replaced by that of the known words alone.
+//
+// The exponents are empirical. The full factor gives off-topic texts with an empty column too much
+// evidence, and no factor gives the model's own texts too little. The fourth root was chosen on
+// Banking77 in two columns, against CLINC150's off-topic queries, and on examples/products.csv.
 float Scorer::ngram_evidence(const Item& item, std::span<float> vector) {
   const std::vector<float>& weights = model_.vocabulary.column_weights;
   const float all = std::accumulate(weights.begin(), weights.end(), 0.0F);
