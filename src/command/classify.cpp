@@ -12,6 +12,7 @@
 #include "command/progress.hpp"
 #include "command/reading.hpp"
 #include "command/values.hpp"
+#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/classify/classifier.hpp"
@@ -106,6 +107,17 @@ void check_replacement(const PathClassifier& updated, const std::string& path,
                      "with --label, or name the output file with --out to add these classes"));
 }
 
+// A reader's error may advise an option, but those of `train` apply only to its tables of texts.
+Hierarchy read_taxonomy(const std::string& path) {
+  try {
+    return read_hierarchy(path, {});
+  } catch (const FormatError& error) {
+    throw Failure(text(error.what(),
+                       "; options such as --encoding do not apply to --hierarchy, so give them to "
+                       "`spiraltorch convert`, and pass its output"));
+  }
+}
+
 int learn_table(LearnArguments& a) {
   const bool replaces_by_default = a.update && a.out.empty();
   check_learning(a);
@@ -121,7 +133,7 @@ int learn_table(LearnArguments& a) {
         *a.unlabelled,
         is_table ? a.columns : PathColumns{.encoding = a.columns.encoding, .lines = true});
   }
-  if (a.hierarchy) a.fit.hierarchy = read_hierarchy(*a.hierarchy, {});
+  if (a.hierarchy) a.fit.hierarchy = read_taxonomy(*a.hierarchy);
   a.fit.update = a.update.has_value();
   const auto former = replaces_by_default ? classifier.classes() : decltype(classifier.classes())();
   const GracefulInterrupt graceful;

@@ -108,6 +108,18 @@ def test_the_command_updates_its_file_by_default(tmp_path):
     assert ("tea",) in PathClassifier.load(path).classes
 
 
+def test_the_advice_for_a_hierarchy_in_another_encoding_works(tmp_path):
+    table, given, converted = (tmp_path / name for name in ("t.csv", "given.csv", "converted.csv"))
+    table.write_text("text,label\ngouda,Käse\nrye,Brot\n", "windows-1252")
+    given.write_text("child,parent\nKäse,Essen\nBrot,Essen\n", "windows-1252")
+    train = "train", table, "--text", "text", "--label", "label", "--encoding", "windows-1252"
+    train += "--out", tmp_path / "m.safetensors"
+    done = run(*train, "--hierarchy", given)
+    assert done.code == 1 and "give them to `spiraltorch convert`" in done.err
+    assert run("convert", given, converted, "--encoding", "windows-1252").code == 0
+    assert run(*train, "--hierarchy", converted).code == 0
+
+
 def test_an_update_counts_its_new_classes():
     model = PathClassifier()
     assert model.fit(TEXTS, CODES).added_classes == 0
