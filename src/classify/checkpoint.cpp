@@ -19,7 +19,8 @@ bool Checkpoint::is_of_softmax(const char* op, const PathFitOptions& options) {
 }
 
 std::size_t Checkpoint::resume(Layers& layers) {
-  if (!options_.checkpoint) return 0;
+  // A second pass starts afresh, and replaces the file of the first when it saves.
+  if (!options_.checkpoint || !missed_rows.empty()) return 0;
   const std::string& path = *options_.checkpoint;
   // The hash also covers the layers from which an update starts.
   for (const Layer* first : {&layers.inputs, &layers.outputs}) {
@@ -33,14 +34,19 @@ std::size_t Checkpoint::resume(Layers& layers) {
                             "a checkpoint of these texts and options: remove it, or name another",
                             map_safetensors(op_, path)};
   const std::string format = stored.note("format");
-  const bool is_former_update =
-      std::string_view(format_) == kOfUpdate && (format == kOfSoftmax || format == kOfSigmoids);
+  const bool has_two_passes = std::string_view(format_) == kOfTwoPasses;
+  const bool is_update = has_two_passes || std::string_view(format_) == kOfUpdate;
+  const bool is_former_update = (is_update && (format == kOfSoftmax || format == kOfSigmoids)) ||
+                                (has_two_passes && format == kOfUpdate);
   stored.need(format == format_ || is_former_update, "another kind of file");
   stored.need(stored.note("identity") == hex_digits(identity_), "another training");
 
-  // Up to 0.11.0, an update trained on its batch alone. Those steps made the model forget, so they
-  // are taken again.
+  // Up to 0.11.0, an update trained on its batch alone, and in 0.12.0 always in one pass. Those
+  // steps made the model forget, so they are taken again.
   if (is_former_update) return 0;
+  if (has_two_passes) {
+    missed_rows = values_of<std::uint32_t>(stored.entry<std::uint32_t>("missed_rows"));
+  }
   stored.copy("inputs", layers.inputs.rows.size(), layers.inputs.rows);
   stored.copy("input_squares", layers.inputs.squares.size(), layers.inputs.squares);
   stored.copy("outputs", layers.outputs.rows.size(), layers.outputs.rows);
@@ -56,8 +62,8 @@ void Checkpoint::save(const Layers& layers, std::size_t looks) {
   write_safetensors(
       op_, *options_.checkpoint,
       {entry_of("inputs", layers.inputs.rows), entry_of("input_squares", layers.inputs.squares),
-       entry_of("outputs", layers.outputs.rows),
-       entry_of("output_squares", layers.outputs.squares)},
+       entry_of("outputs", layers.outputs.rows), entry_of("output_squares", layers.outputs.squares),
+       entry_of("missed_rows", missed_rows)},
       {{"format", format_},
        {"identity", hex_digits(identity_)},
        {"looks", text(looks)},

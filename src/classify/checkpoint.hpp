@@ -4,19 +4,21 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "base/non_copyable.hpp"
 #include "classify/model.hpp"
 
 namespace spiraltorch::classify {
 
-/// Saves the layers of a running training, if its options name a file. The rest of the training
-/// state can be recomputed from the texts and options, whose hash is `identity`.
+/// Saves the layers of a running training and `missed_rows`, if its options name a file. The rest
+/// of the training state can be recomputed from the texts and options, whose hash is `identity`.
 class Checkpoint {
  public:
   static constexpr const char* kOfSoftmax = "spiraltorch.filing-checkpoint/1";
   static constexpr const char* kOfSigmoids = "spiraltorch.filing-checkpoint/2";
   static constexpr const char* kOfUpdate = "spiraltorch.filing-checkpoint/3";
+  static constexpr const char* kOfTwoPasses = "spiraltorch.filing-checkpoint/4";
 
   [[nodiscard]] static const char* format_of(const Model& model, bool is_update) {
     if (is_update) return kOfUpdate;
@@ -37,6 +39,10 @@ class Checkpoint {
   void save(const Layers& layers, std::size_t looks);
   [[nodiscard]] bool is_due() const;
   void remove() const;
+
+  /// The sorted rows that an update's first pass has left wrong (see `has_two_passes`). It is empty
+  /// until the second pass begins, or `resume` finds that it has begun.
+  std::vector<std::uint32_t> missed_rows{};
 
  private:
   const char* op_;

@@ -1,7 +1,9 @@
 #include "classify/rehearsal.hpp"
 
 #include <algorithm>
+#include <utility>
 
+#include "classify/scorer.hpp"
 #include "classify/sentences.hpp"
 
 namespace spiraltorch::classify {
@@ -10,6 +12,10 @@ namespace {
 // The fewest synthetic inputs, and their number for each record of the batch. Chosen on Banking77
 // and on descriptions of films.
 constexpr double kFewestSynthetic = 2000, kSyntheticPerRecord = 20;
+// With fewer texts for each class, an update of the tree head gives known classes this fraction of
+// their weight at first. Chosen on the Human Phenotype Ontology and on generated catalogues.
+constexpr std::size_t kFewTextsPerClass = 5;
+constexpr double kLightWeight = 0.1;
 
 // The mean weight of the former texts, on the scale of the batch's weights.
 double former_weight(const Task& task, const Corpus& batch) {
@@ -42,10 +48,41 @@ std::size_t synthetic_count(const Task& task, const Corpus& batch) {
       std::max(kFewestSynthetic, std::min(former, kSyntheticPerRecord * records)));
 }
 
-Rehearsal::Rehearsal(const Task& task, const Model& model, const Corpus& batch)
+bool has_two_passes(const Task& task, const Corpus& batch) {
+  const Model* former = task.before;
+  if (former == nullptr || former->head.flat || former->encoder) return false;
+  const auto is_known = [&](const auto& one) { return former->tree.has_class(one.first); };
+  return std::cmp_less(former->texts, kFewTextsPerClass * former->tree.classes()) &&
+         std::ranges::any_of(batch.classes(), is_known);
+}
+
+std::vector<std::uint32_t> missed_rows(const Task& task, const Model& model, const Corpus& batch) {
+  std::vector<std::uint32_t> out;
+  batch.each(Corpus::Part::learnt, [&](std::span<const Record> records) {
+    // A text with n labels should have them as its n best classes.
+    std::vector<std::uint8_t> is_right(records.size());
+    score_all(
+        model, records.size(), [&](std::size_t i, Item& item) { records[i].unpack(item); },
+        [&](std::size_t i, Scorer& scorer, std::size_t position) {
+          const auto best = scorer.shares(position, records[i].labels.size());
+          is_right[i] = std::ranges::count(best, records[i].facts.label, &NodeScore::node) > 0;
+        });
+    for (std::size_t i = 0; i < records.size(); ++i) {
+      const Facts& facts = records[i].facts;
+      if (is_right[i] != 0 || !task.before->tree.has_class(facts.label)) continue;
+      out.push_back(static_cast<std::uint32_t>(facts.row));
+    }
+  });
+  return out;
+}
+
+Rehearsal::Rehearsal(const Task& task, const Model& model, const Corpus& batch,
+                     std::span<const std::uint32_t> missed)
     : former_(*task.before),
       model_(model),
       batch_(batch),
+      has_two_passes_(has_two_passes(task, batch)),
+      missed_(missed),
       inputs_(former_, batch),
       count_(synthetic_count(task, batch)),
       weight_(former_weight(task, batch)),
@@ -53,6 +90,11 @@ Rehearsal::Rehearsal(const Task& task, const Model& model, const Corpus& batch)
   // Together, the synthetic inputs weigh no more than the texts that they stand for.
   weight_ *= std::min(1.0, static_cast<double>(former_.texts) / static_cast<double>(count_));
   for (const Head::Choice choice : former_.head.choices) rows_.push_back(model.head.row_of(choice));
+}
+
+bool Rehearsal::is_light(const Facts& facts) const {
+  return has_two_passes_ && former_.tree.has_class(facts.label) &&
+         !std::ranges::binary_search(missed_, static_cast<std::uint32_t>(facts.row));
 }
 
 // Each next record is real with the probability of the real records among those that remain. The
@@ -65,7 +107,8 @@ void Rehearsal::each(const Corpus::Visit& visit, std::size_t size, std::uint64_t
     const auto has_more = [&] { return real > 0 ? !records.empty() : synthetic > 0; };
     while (has_more()) {
       if (draws.bits() % (real + synthetic) < real) {
-        mixed.push_back(records.front());
+        Facts& facts = mixed.emplace_back(records.front()).facts;
+        if (is_light(facts)) facts.weight *= kLightWeight;
         records = records.subspan(1);
         --real;
       } else {

@@ -24,12 +24,23 @@ namespace spiraltorch::classify {
 /// Returns the number of synthetic inputs in each epoch, which is 0 unless the task is an update.
 [[nodiscard]] std::size_t synthetic_count(const Task& task, const Corpus& batch);
 
+/// Whether an update may take two passes. With the tree head and few texts for each class,
+/// synthetic inputs seldom reach the deep forks, so the batch's texts would meet no
+/// counter-examples there. The first pass therefore gives the texts of known classes a small
+/// weight. If some remain wrong, as corrections do, a second pass starts from the former model
+/// again, with their full weight.
+[[nodiscard]] bool has_two_passes(const Task& task, const Corpus& batch);
+/// Returns the sorted rows of the training texts of known classes that `model` predicts wrongly.
+[[nodiscard]] std::vector<std::uint32_t> missed_rows(const Task& task, const Model& model,
+                                                     const Corpus& batch);
+
 /// The synthetic inputs of one update. Each is generated from its number whenever it is needed, so
 /// they take no memory, and never enter the vocabulary, the calibration or the report.
 class Rehearsal {
  public:
-  /// `model` is the grown model that the update trains.
-  Rehearsal(const Task& task, const Model& model, const Corpus& batch);
+  /// `model` is the grown model that the update trains. `missed` is empty except in a second pass.
+  Rehearsal(const Task& task, const Model& model, const Corpus& batch,
+            std::span<const std::uint32_t> missed);
 
   /// Iterates over one epoch: the shuffled training records, with the synthetic ones at random
   /// places. `visit` gets at most `size` records at a time.
@@ -38,9 +49,13 @@ class Rehearsal {
  private:
   friend class Teacher;
 
+  [[nodiscard]] bool is_light(const Facts& facts) const;
+
   const Model& former_;
   const Model& model_;
   const Corpus& batch_;
+  bool has_two_passes_;
+  std::span<const std::uint32_t> missed_;
   SyntheticInputs inputs_;
   std::size_t count_;
   double weight_;  // of each synthetic record

@@ -169,7 +169,7 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
 
   // An update also trains on synthetic inputs, which take the place of the former texts.
   std::optional<Rehearsal> rehearsal;
-  if (task.before != nullptr) rehearsal.emplace(task, model, corpus);
+  if (task.before != nullptr) rehearsal.emplace(task, model, corpus, checkpoint.missed_rows);
   Stepper stepper(model, options, texts + corpus.held(), overall_mean_weight(task, corpus),
                   rehearsal ? &*rehearsal : nullptr, layers);
 
@@ -205,6 +205,25 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
   }
   checkpoint.save(layers, looks);
   return layers;
+}
+
+// Trains the model's layers. A resumed update may already be in its second pass.
+void train_layers(const Task& task, const Corpus& corpus, Checkpoint& checkpoint, Model& model) {
+  Layers layers = descend(task, model, corpus, checkpoint);
+  if (!has_two_passes(task, corpus) || !checkpoint.missed_rows.empty()) {
+    store_layers(std::move(layers), model);
+    return;
+  }
+
+  // Storing adds words to the vocabulary, which the second pass must not see.
+  Model first = model;
+  store_layers(std::move(layers), first);
+  checkpoint.missed_rows = missed_rows(task, first, corpus);
+  if (checkpoint.missed_rows.empty()) {
+    model = std::move(first);
+  } else {
+    store_layers(descend(task, model, corpus, checkpoint), model);
+  }
 }
 
 // Warns of options that differ from their defaults but have no effect.
@@ -294,7 +313,7 @@ void train_on_all(const Task& task, Corpus& corpus, Vocabulary vocabulary, Model
   const PathFitOptions without_file;
   Checkpoint none(task.op, without_file, 0);
   const Task refit{"refit", options, task.fit, task.before, {}, {}, task.weight_column};
-  store_layers(descend(refit, model, corpus, none), model);
+  train_layers(refit, corpus, none, model);
   model.learnt_lots = corpus.learnt_lots(model.held_share);
 }
 
@@ -338,8 +357,10 @@ Trained train(const Task& task) {
   const std::string settings = options_text(options);
   const auto data = checksum_of(std::as_bytes(std::span(model.tree.parents)), corpus.checksum());
   Checkpoint checkpoint(task.op, task.fit, checksum_of(std::as_bytes(std::span(settings)), data),
-                        Checkpoint::format_of(model, task.before != nullptr));
-  store_layers(descend(task, model, corpus, checkpoint), model);
+                        has_two_passes(task, corpus)
+                            ? Checkpoint::kOfTwoPasses
+                            : Checkpoint::format_of(model, task.before != nullptr));
+  train_layers(task, corpus, checkpoint, model);
   model.multilabel ? calibrate_multilabel(task, corpus, model)
                    : calibrate(corpus, model, task.before != nullptr);
   PathReport report = report_on(model, model.tree, corpus, task);

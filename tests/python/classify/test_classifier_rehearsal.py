@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 
 import pytest
 from safetensors import safe_open
+from safetensors.numpy import load_file, save_file
 
 from spiraltorch.classify import PathClassifier
 from spiraltorch.hierarchy import Hierarchy
@@ -123,14 +124,56 @@ def test_an_update_corrects_labels(kind: str) -> None:
     assert accuracy(fit(model, right, update=True), right) >= 0.9
 
 
-def test_an_interrupted_update_resumes_with_the_same_result(tmp_path: Path) -> None:
-    shop, path = Shop(), tmp_path / "checkpoint.safetensors"
-    model, batch = fit(untrained(), shop.rows(OLD, 5)), shop.rows(NEW, 5)
+class Catalogue:
+    """Nested classes such as "valve" and "ball valve", with one or two texts each."""
+
+    def __init__(self, nouns: int) -> None:
+        shop = Shop()
+        self.rng, self.fillers, kinds = shop.rng, shop.words(30), shop.words(60)
+        self.paths: list[tuple[str, ...]] = []
+        for i, noun in enumerate(shop.words(nouns)):
+            self.paths.append(top := (f"group {i % 10}", noun))
+            for kind in self.rng.sample(kinds, 4):
+                self.paths.append((*top, kind))
+                self.paths += [(*top, kind, other) for other in self.rng.sample(kinds, 2)]
+        self.first = self.rows(len(self.paths)) + self.rows(len(self.paths) // 2)
+
+    def rows(self, count: int) -> list[Row]:
+        found = []
+        for path in self.rng.sample(self.paths, count):
+            words = [*path[1:], self.rng.choice(self.fillers)]
+            found.append(Row([" ".join(self.rng.sample(words, len(words)))], [], " > ".join(path)))
+        return found
+
+    def corrections(self, count: int) -> list[Row]:
+        """Gives texts of the first training the label of a sibling."""
+        found = []
+        for row in self.rng.sample(self.first, count):
+            own = tuple(row.label.split(" > "))
+            siblings = [path for path in self.paths if path[:-1] == own[:-1] and path != own]
+            found += [row._replace(label=" > ".join(path)) for path in siblings[:1]]
+        return found
+
+
+@pytest.mark.parametrize("multilabel", [False, True])
+def test_updates_keep_the_accuracy_of_many_classes_with_few_texts(multilabel: bool) -> None:
+    catalogue = Catalogue(nouns=150)
+    model = updated = fit(PathClassifier(head="tree", multilabel=multilabel), catalogue.first)
+    for _ in range(6):
+        updated = fit(updated, catalogue.rows(40), update=True)
+    test, corrections = catalogue.rows(len(catalogue.paths)), catalogue.corrections(50)
+    assert accuracy(updated, test) >= accuracy(model, test) - 0.01
+    assert accuracy(fit(model, corrections, update=True), corrections) >= 0.9
+
+
+def interrupt(model: PathClassifier, batch: list[Row], path: Path, in_second_pass: bool) -> None:
+    """Leaves the checkpoint of an update that has taken some steps."""
 
     def interrupt_after_a_step(*_: object) -> None:
         if path.exists():
             with safe_open(path, "numpy") as file:
-                if file.metadata()["looks"] != "0":
+                has_missed_rows = file.get_tensor("missed_rows").size > 0
+                if file.metadata()["looks"] != "0" and has_missed_rows == in_second_pass:
                     raise KeyboardInterrupt
         signal.setitimer(signal.ITIMER_REAL, 0.002)
 
@@ -142,6 +185,28 @@ def test_an_interrupted_update_resumes_with_the_same_result(tmp_path: Path) -> N
     finally:
         signal.setitimer(signal.ITIMER_REAL, 0)
         signal.signal(signal.SIGALRM, former)
+
+
+def test_an_interrupted_update_resumes_with_the_same_result(tmp_path: Path) -> None:
+    shop, path = Shop(), tmp_path / "checkpoint.safetensors"
+    model, batch = fit(untrained(), shop.rows(OLD, 5)), shop.rows(NEW, 5)
+    interrupt(model, batch, path, in_second_pass=False)
+    resumed = fit(model, batch, update=True, checkpoint=path)
+    assert state(resumed, batch) == state(fit(model, batch, update=True), batch)
+    assert not path.exists()
+
+
+@pytest.mark.parametrize("stage", ["first pass", "second pass", "the only pass of 0.12.0"])
+def test_an_update_in_two_passes_resumes_with_the_same_result(tmp_path: Path, stage: str) -> None:
+    catalogue, path = Catalogue(nouns=3), tmp_path / "checkpoint.safetensors"
+    model = fit(PathClassifier(dim=32, epochs=30, head="tree"), catalogue.first)
+    batch = catalogue.rows(5) + catalogue.corrections(10)
+    interrupt(model, batch, path, in_second_pass=stage != "first pass")
+    if stage.endswith("0.12.0"):  # its steps have given the texts another weight
+        with safe_open(path, "numpy") as file:
+            notes = {key: file.metadata()[key] for key in ("identity", "looks")}
+        arrays = {name: x for name, x in load_file(path).items() if name != "missed_rows"}
+        save_file(arrays, path, notes | {"format": "spiraltorch.filing-checkpoint/3"})
     resumed = fit(model, batch, update=True, checkpoint=path)
     assert state(resumed, batch) == state(fit(model, batch, update=True), batch)
     assert not path.exists()
