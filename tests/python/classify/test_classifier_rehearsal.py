@@ -247,6 +247,13 @@ def test_only_a_broad_update_calibrates_a_small_model(multilabel: bool) -> None:
     assert fit(model, shop.rows(CLASSES[:10], 30), update=True).is_calibrated
 
 
+def test_a_small_update_does_not_report_that_the_calibration_is_lost() -> None:
+    shop = Shop()
+    model = fit(untrained(), shop.rows(CLASSES, 20))
+    report = model.fit(["green tea"], [CLASSES[0]], update=True)
+    assert model.is_calibrated and "too few held out for a new calibration" in report.text()
+
+
 def test_a_version_that_only_renames_is_applied_without_training(tmp_path: Path) -> None:
     def version(food: str) -> Hierarchy:
         (tmp_path / "tree.csv").write_text(f"id,name,parent\n1,Shop,\n2,Tools,1\n3,{food},1\n")
