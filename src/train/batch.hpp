@@ -14,6 +14,7 @@
 #include "spiraltorch/train/outputs.hpp"
 #include "spiraltorch/train/roundtable.hpp"
 #include "tensor/readout.hpp"
+#include "train/step_policy.hpp"
 
 namespace spiraltorch::train {
 
@@ -30,9 +31,7 @@ struct StepResult {
   std::int64_t batches = 1;    ///< one per rank
   /// The number of batches that other ranks took from a shared source in this step.
   std::int64_t dealt_to_others = 0;
-  bool is_bounded = false;     ///< whether the tapes took the default step
-  bool is_of_network = false;  ///< whether that was for a Euclidean network, without the option
-  bool lacks_tapes = false;    ///< whether a default step left some parameters unbounded
+  StepChoice choice{};
 };
 
 /// Moves a tensor to a device, detached from the graph.

@@ -18,6 +18,14 @@ bool has_largest_gradient(const nn::Parameter& parameter) {
   return largest > 0 && largest != detail::kUnknownGradient;
 }
 
+// Returns whether the parameters are more than a weight and a bias, or a formula's coefficients.
+// Plain SGD is the faster rule for those, whose loss is usually convex.
+bool are_several_layers(std::span<const nn::Parameter> parameters) {
+  const auto is_matrix = [](const nn::Parameter& p) { return p.rows() > 1; };
+  const auto matrices = std::ranges::count_if(parameters, is_matrix);
+  return matrices > 1 || (matrices == 1 && parameters.size() > 2);
+}
+
 }  // namespace
 
 bool has_default_rates(const TrainerOptions& options, const nn::NamedParameters& parameters) {
@@ -27,21 +35,17 @@ bool has_default_rates(const TrainerOptions& options, const nn::NamedParameters&
   });
 }
 
-bool are_several_layers(std::span<const nn::Parameter> parameters) {
-  const auto is_matrix = [](const nn::Parameter& p) { return p.rows() > 1; };
-  const auto matrices = std::ranges::count_if(parameters, is_matrix);
-  return matrices > 1 || (matrices == 1 && parameters.size() > 2);
-}
-
-bool is_rest_of_network(std::span<const nn::Parameter> trained, const nn::NamedParameters& all) {
+TapedLayers taped_layers(std::span<const nn::Parameter> trained, const nn::NamedParameters& all) {
+  if (trained.empty()) return TapedLayers::none;
+  if (are_several_layers(trained)) return TapedLayers::several;
   if (trained.size() == all.size() || std::ranges::none_of(trained, has_largest_gradient)) {
-    return false;
+    return TapedLayers::one;
   }
   std::vector<nn::Parameter> layers(trained.begin(), trained.end());
   for (const auto& [name, parameter] : all) {
     if (!parameter.requires_grad()) layers.push_back(parameter);
   }
-  return are_several_layers(layers);
+  return are_several_layers(layers) ? TapedLayers::rest_of_network : TapedLayers::one;
 }
 
 void forget_recent_steps(const nn::Module& module) {

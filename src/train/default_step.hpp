@@ -1,5 +1,5 @@
-// Which models without a hyperbolic layer take the default step, and warnings about data that
-// are too large for it.
+// The facts about rates and layers that select the default step, and warnings about data that are
+// too large for it.
 #pragma once
 
 #include <optional>
@@ -35,14 +35,10 @@ template <class Options>
 [[nodiscard]] bool has_default_rates(const TrainerOptions& options,
                                      const nn::NamedParameters& parameters);
 
-/// Returns whether the parameters are more than a weight and a bias, or a formula's coefficients.
-/// Plain SGD is the faster rule for those, whose loss is usually convex.
-[[nodiscard]] bool are_several_layers(std::span<const nn::Parameter> parameters);
-
-/// Returns whether `trained` is the rest of a network whose other layers were frozen after it had
-/// taken default steps, or had been loaded. It keeps its step, while a new head takes plain steps.
-[[nodiscard]] bool is_rest_of_network(std::span<const nn::Parameter> trained,
-                                      const nn::NamedParameters& all);
+/// Classifies the trained parameters with tapes. They are the rest of a network if they are one
+/// layer, and the others were frozen after it had taken default steps, or had been loaded.
+[[nodiscard]] TapedLayers taped_layers(std::span<const nn::Parameter> trained,
+                                       const nn::NamedParameters& all);
 
 /// Makes the module's tapes count as new, so that trained weights can learn a new task.
 void forget_recent_steps(const nn::Module& module);

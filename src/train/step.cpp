@@ -174,7 +174,8 @@ bool Step::takes_several(const Batch& first, const Gathered* metrics) const {
 }
 
 // The kernel stops before an unstable step, which the single operations then shorten.
-void Step::by_fused_kernel(const DenseSteps& steps, std::span<const Batch> batches) {
+void Step::by_fused_kernel(const DenseSteps& steps, std::span<const Batch> batches,
+                           StepChoice choice) {
   const double scheduled = update_.scheduled_factor();
   const double fraction = limit_ ? limit_->fraction_of(scheduled) : 1.0;
   if (limit_ && fraction < 1.0) {
@@ -191,7 +192,8 @@ void Step::by_fused_kernel(const DenseSteps& steps, std::span<const Batch> batch
                         .norm = norm,
                         .rate_fraction = fraction,
                         .rows = rows,
-                        .mass = static_cast<double>(rows)});
+                        .mass = static_cast<double>(rows),
+                        .choice = choice});
     if (limit_) limit_->record({scheduled, rate * norm * norm, loss});
   }
 }
@@ -200,17 +202,19 @@ std::span<StepResult> Step::run(std::span<const Batch> batches, std::int64_t ind
                                 Gathered* metrics) {
   results_.clear();
   update_.refresh();
-  const bool is_limited = find_type<const nn::MeanSquaredError>(&loss_) != nullptr &&
-                          limiter_.is_enabled() && update_.may_limit_rate();
+  StepFacts facts = update_.facts();
+  facts.has_squared_error = find_type<const nn::MeanSquaredError>(&loss_) != nullptr;
+  facts.is_from_older_checkpoint = !limiter_.is_enabled();
+  facts.has_limit = choose_limit(facts).has_limit;
   const RateLimit former_limit = limiter_.of(update_.parameters());
-  limit_ = is_limited ? std::optional(former_limit) : std::nullopt;
+  limit_ = facts.has_limit ? std::optional(former_limit) : std::nullopt;
 
   if (was_declined_) batches = batches.first(1);  // each attempt uploads all that it is given
   const auto takes_batch = [this](const Batch& one) {
     return nn::takes_as_given(module_, one.input);
   };
   if (const auto steps = dense(metrics); steps && std::ranges::all_of(batches, takes_batch)) {
-    by_fused_kernel(*steps, batches);
+    by_fused_kernel(*steps, batches, choose_step(facts));
   }
   was_declined_ = results_.empty();
   if (was_declined_) {

@@ -50,7 +50,7 @@ class Step {
  private:
   [[nodiscard]] std::optional<DenseSteps> dense(const Gathered* metrics) const;
   /// Adds the results of the steps that the fused kernel takes, which may be none.
-  void by_fused_kernel(const DenseSteps& steps, std::span<const Batch> batches);
+  void by_fused_kernel(const DenseSteps& steps, std::span<const Batch> batches, StepChoice choice);
   [[nodiscard]] StepResult by_operations(const Batch& batch, std::int64_t index, Gathered* metrics);
   /// One attempt at the step of a single process. It ends `checks`, if they are deferred.
   [[nodiscard]] StepResult attempt(const Batch& batch, std::int64_t index, Gathered* metrics,

@@ -322,7 +322,7 @@ train::StepResult ModuleTrainer::State::take_steps(train::Step& work,
       ++step;
       LongCall::step();
       last = result;
-      was_bounded = result.is_bounded;
+      was_bounded = result.choice.rule != detail::StepRule::plain;
       if (!first_loss) {
         first_loss = result.loss;
         if (fit == nullptr && !loader) repeated.begin_without_loader(batches.front().target);
@@ -440,7 +440,7 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
       const train::StepResult last = take_steps(work, batches, hooks);
       const std::string on_data = is_first ? examine_data(hooks.op, loss, batches[0], last) : "";
       sums.seconds = before + watch.seconds();
-      const bool reports_tapes = last.lacks_tapes && !std::exchange(lacks_tapes, true);
+      const bool reports_tapes = last.choice.lacks_tapes && !std::exchange(lacks_tapes, true);
       const std::string on_tapes =
           reports_tapes ? train::advice_on_tapes(hooks.op, *module, options) : "";
       const std::string on_lost = lost.after_step(hooks.op, *trained, work.take_unlisted());
@@ -478,7 +478,7 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
 
 std::string ModuleTrainer::State::examine_data(std::string_view op, const nn::Loss& loss,
                                                const Batch& batch, const train::StepResult& first) {
-  if (!first.is_of_network) return {};
+  if (first.choice.rule != detail::StepRule::default_of_network) return {};
   constant_loss = train::constant_loss_of_large_targets(loss, batch);
   return train::advice_on_inputs(op, batch, first);
 }
@@ -598,7 +598,9 @@ double ModuleTrainer::apply_step(const nn::ModulePtr& module) {
         "backward() on a loss of this module first";
   }
   train::advise(untrained);
-  if (result.lacks_tapes) train::advise(train::advice_on_tapes(kOp, *module, state_->options));
+  if (result.choice.lacks_tapes) {
+    train::advise(train::advice_on_tapes(kOp, *module, state_->options));
+  }
   train::advise(state_->lost.after_step(kOp, *module, unlisted));
   return result.norm;
 }

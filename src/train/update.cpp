@@ -116,20 +116,17 @@ bool Update::is_of_hyperbolic_model() const {
          });
 }
 
-bool Update::is_network_with_defaults() const {
-  return !options_.default_step && !options_.clip_norm &&
-         (are_several_layers(on_tape_) || is_rest_of_network(on_tape_, named_)) &&
-         has_default_rates(options_, named_);
-}
-
-// A rate that is lowered during a run counts as a schedule, since it must not make the run diverge.
-bool Update::may_limit_rate() const {
+StepFacts Update::facts() const {
+  if (options_.optimizer != nullptr) return {.has_optimizer = true};  // the rest locks each tape
   const auto is_raised = [](const nn::Parameter& p) {
     return p.tape() != nullptr && p.tape()->base_rate() > TrainerOptions{}.hyper_learning_rate;
   };
-  return options_.optimizer == nullptr && !options_.clip_norm && !options_.default_step &&
-         !are_several_layers(on_tape_) && has_default_rates(options_, named_) &&
-         std::ranges::none_of(on_tape_, is_raised);
+  return {.default_step = options_.default_step,
+          .has_clip_norm = options_.clip_norm.has_value(),
+          .has_given_rate = !has_default_rates(options_, named_),
+          .has_raised_rate = std::ranges::any_of(on_tape_, is_raised),
+          .layers = taped_layers(on_tape_, named_),
+          .has_parameters_without_tape = fallback_ != nullptr};
 }
 
 double Update::scheduled_factor() const {
@@ -227,48 +224,34 @@ void Update::apply(StepResult& result, RateLimit* limit) {
     check_reached();
   }
 
-  if (options_.optimizer == nullptr) {
-    const detail::StepRule rule = choose_rule(result);
-    step_tapes(limit != nullptr ? limit_step(rule, *limit, result) : rule);
-  } else {
-    step_optimizer(*options_.optimizer);
-  }
+  StepFacts after = facts();
+  after.is_hyperbolic = is_of_hyperbolic_model();
+  after.has_limit = limit != nullptr;
+  result.choice = choose_step(after);
+  if (limit != nullptr) apply_limit(*limit, after, result);
+  after.has_optimizer ? step_optimizer(*options_.optimizer) : step_tapes(result.choice);
   clear();
 }
 
-detail::StepRule Update::choose_rule(StepResult& result) const {
-  const bool is_hyperbolic = is_of_hyperbolic_model();
-  const bool needs_default_step =
-      options_.default_step.value_or(is_hyperbolic && !options_.clip_norm);
-  result.is_bounded = has_tapes() && (needs_default_step || is_network_with_defaults());
-  result.is_of_network = result.is_bounded && !needs_default_step;
-  result.lacks_tapes = needs_default_step && fallback_ != nullptr;
-  if (!result.is_bounded) return detail::StepRule::plain;
-  if (is_hyperbolic) return detail::StepRule::default_of_hyperbolic;
-  return result.is_of_network ? detail::StepRule::default_of_network
-                              : detail::StepRule::default_of_euclidean;
-}
-
-detail::StepRule Update::limit_step(detail::StepRule rule, RateLimit& limit, StepResult& result) {
+void Update::apply_limit(RateLimit& limit, StepFacts facts, StepResult& result) {
+  // A halving takes effect in the step that causes it, so the choice is made again.
   const double scheduled = scheduled_factor();
   const double rate_fraction = limit.fraction_of(scheduled);
-  const bool is_hyperbolic = rule == detail::StepRule::default_of_hyperbolic;
-  const double fraction =
-      is_hyperbolic ? 1.0
-                    : limit.admit({scheduled, first_order_decrease(result.norm), result.objective});
-
-  // The layer that is left of a frozen network keeps its default step until the rate is halved.
-  if (is_hyperbolic || (result.is_bounded && !limit.factor)) {
+  double fraction = 1.0;
+  if (result.choice.is_examined) {
+    fraction = limit.admit({scheduled, first_order_decrease(result.norm), result.objective});
+    facts.has_halved_rate = limit.factor.has_value();
+    result.choice = choose_step(facts);
+  }
+  if (result.choice.rule != detail::StepRule::plain) {
     if (saturate_tapes(result.norm)) result.norm = norm();
-    return rule;
+    return;
   }
 
   // The gradient is shortened, and not the rate: a saturated gradient would then learn too slowly.
   if (fraction < 1.0) clip(fraction);
   saturate_tapes(fraction * result.norm);
   result.rate_fraction = rate_fraction;
-  result.is_bounded = result.is_of_network = false;
-  return detail::StepRule::plain;
 }
 
 double Update::first_order_decrease(double norm) const {
@@ -320,13 +303,12 @@ void Update::step_optimizer(optim::Optimizer& optimizer) {
 }
 
 // All checks come first, so that either every parameter takes its step, or none does.
-void Update::step_tapes(detail::StepRule rule) {
+void Update::step_tapes(const StepChoice& choice) {
   check_own_tapes();
 
   // The one layer that is left after freezing must follow changing data as plain steps would.
-  const bool is_rest =
-      rule == detail::StepRule::default_of_network && !are_several_layers(on_tape_);
-  detail::TapeStepOptions step_options{.rule = rule, .counts_as_new = is_rest};
+  const bool is_rest = choice.reason == StepReason::rest_of_network;
+  detail::TapeStepOptions step_options{.rule = choice.rule, .counts_as_new = is_rest};
 
   std::vector<std::pair<Hypergrad*, detail::TapeStep>> steps;
   steps.reserve(on_tape_.size());

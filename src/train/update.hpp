@@ -16,6 +16,7 @@
 #include "tensor/recent_passes.hpp"
 #include "train/batch.hpp"
 #include "train/rate_limit.hpp"
+#include "train/step_policy.hpp"
 #include "zspace/tape_step.hpp"
 
 namespace spiraltorch::train {
@@ -40,16 +41,14 @@ class Update {
   }
   /// Returns a predicate for membership in `parameters()`. It must not outlive this object.
   [[nodiscard]] detail::IsListed is_listed() const;
-  [[nodiscard]] bool has_tapes() const noexcept { return !on_tape_.empty(); }
   /// Whether it trains parameters of the module and no others.
   [[nodiscard]] bool trains_module() const noexcept { return !parameters_.empty() && !foreign_; }
   /// The trainer's optimiser, or else the SGD of the parameters without a tape, or null.
   [[nodiscard]] optim::Optimizer* optimizer() const;
   /// Whether any of the parameters has a gradient.
   [[nodiscard]] bool has_gradient() const;
-  /// Whether the user chose nothing about the step, and the model is no network with tapes. A
-  /// `RateLimit` applies only then.
-  [[nodiscard]] bool may_limit_rate() const;
+  /// Returns the facts that both `choose_limit` and `choose_step` read.
+  [[nodiscard]] StepFacts facts() const;
   /// Returns the highest learning rate in force, as a multiple of its default.
   [[nodiscard]] double scheduled_factor() const;
   /// The tapes whose gradients `apply` saturates if it gets a limit.
@@ -78,20 +77,15 @@ class Update {
   void list_parameters();
   void add_foreign_parameters();
   [[nodiscard]] bool is_of_hyperbolic_model() const;
-  /// Whether the model has several layers, and its user chose neither a step nor a rate.
-  [[nodiscard]] bool is_network_with_defaults() const;
-  /// Returns the rule of the tapes' step, and describes it in `result`.
-  [[nodiscard]] detail::StepRule choose_rule(StepResult& result) const;
-  /// Shortens and saturates the gradients. Returns the rule that replaces `rule`.
-  [[nodiscard]] detail::StepRule limit_step(detail::StepRule rule, RateLimit& limit,
-                                            StepResult& result);
+  /// Lets the limit examine the step, and shortens and saturates the gradients.
+  void apply_limit(RateLimit& limit, StepFacts facts, StepResult& result);
   /// Returns the sum of rate·|g|² over the parameters, whose gradients have this joint norm.
   [[nodiscard]] double first_order_decrease(double norm) const;
   /// Saturates the Euclidean tapes whose bound is below `norm`. Returns whether there were any.
   bool saturate_tapes(double norm);
   void clip(double factor);
   void step_optimizer(optim::Optimizer& optimizer);
-  void step_tapes(detail::StepRule rule);
+  void step_tapes(const StepChoice& choice);
   void forget_measurements();
   /// Throws `invalid_value` if two trained parameters share a tape.
   void check_own_tapes() const;
