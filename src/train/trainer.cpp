@@ -316,6 +316,8 @@ train::StepResult ModuleTrainer::State::take_steps(train::Step& work,
     const double rate = learning_rate();  // before a scheduler's step
     for (train::StepResult& result : work.run(batches, position.sums.batches, hooks.metrics)) {
       result.learning_rate = rate * result.rate_fraction;
+      if (position.sums.batches == 0) stalled.begin_epoch(epoch, result);
+      stalled.add(batches.front(), result);
       position.sums.add(result);
       position.of_other_ranks += result.batches - 1;
       position.dealt_to_others += result.dealt_to_others;
@@ -508,9 +510,10 @@ void ModuleTrainer::State::end_epoch() {
   ++epoch;
 }
 
-void ModuleTrainer::State::advise_on_loss() {
+void ModuleTrainer::State::advise_on_loss(std::string_view op) {
   if (first_loss)
     train::advise(train::advice_on_loss(*first_loss, last_stats->mean_loss, was_bounded));
+  train::advise(stalled.advice(op, last_stats->mean_loss));
 }
 
 EpochStats ModuleTrainer::train_epoch(const nn::ModulePtr& module, const nn::AnyLoss& loss,
@@ -532,7 +535,7 @@ EpochStats ModuleTrainer::train_epoch(const nn::ModulePtr& module, const nn::Any
   if (auto& first = state_->first_loss) {
     first = std::min(*first, state_->repeated.add(*loss, batches, *first));
   }
-  state_->advise_on_loss();
+  state_->advise_on_loss("train_epoch");
   return *state_->last_stats;
 }
 

@@ -198,6 +198,7 @@ struct ModuleTrainer::State {
   std::optional<double> first_loss{};  ///< of the running fit, or epoch outside one
   train::RepeatedEpochs repeated{};
   train::RateLimiter rate_limiter{};
+  train::StalledRegression stalled{};
   /// The loss of a constant, if this trainer began with large targets. Its first fit reads it.
   std::optional<double> constant_loss{};
   bool was_bounded = false;     ///< whether the last step was the default step
@@ -234,8 +235,8 @@ struct ModuleTrainer::State {
   /// How many steps so many batches of a source are.
   [[nodiscard]] std::int64_t steps_of(const EpochSource& source, std::int64_t batches) const;
   void end_epoch();
-  /// Warns of divergence. A warning may throw, so call it once the epoch is recorded.
-  void advise_on_loss();
+  /// Warns of divergence or a stall. A warning may throw, so call it once the epoch is recorded.
+  void advise_on_loss(std::string_view op);
   void publish_stats();
   /// The next epoch is a new one, also after a checkpoint.
   void forget_place();

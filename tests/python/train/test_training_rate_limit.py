@@ -1,5 +1,7 @@
 """Plain steps at the default rate shorten themselves if they are unstable for the squared error."""
 
+import warnings
+
 import numpy as np
 import pytest
 from checkpoint_facts import change_facts
@@ -259,3 +261,62 @@ def test_a_damaged_limit_is_refused(damage, tmp_path):
     change_facts(tmp_path / "run", lambda facts: facts["rate_limit"].update(damage))
     with pytest.raises(st.FormatError, match="limit of the learning rate"):
         trainer.resume(tmp_path / "run", model)
+
+
+def raw_table(spread=0.0):
+    """Returns a large column, a small one, and targets that follow the small one by default."""
+    random = np.random.default_rng(0)
+    x = np.c_[random.uniform(2000, 9000, 320), random.integers(1, 6, 320)].astype("f4")
+    noise = 0.3 * random.normal(size=(320, 1))
+    return x, (x[:, 1:] + spread * x[:, :1] + noise + 10).astype("f4")
+
+
+def advised_epochs(*arrays, method="train_epoch", epochs=12, device="cpu"):
+    """Returns the numbers of the epochs that advise scaling, and the last epoch's statistics."""
+    session = st.SpiralSession(device, seed=0)
+    model, trainer = session.prepare_module(nn.Linear(2, arrays[1].shape[1])), session.trainer()
+    data = list(zip(*(np.split(array, 10) for array in arrays), strict=True))
+    options = {"epochs": 1, "progress": False} if method == "fit" else {}
+    advised = []
+    for epoch in range(1, epochs + 1):
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always")
+            getattr(trainer, method)(model, MSE, data, **options)
+        for warning in caught:
+            message = str(warning.message)
+            assert warning.category is st.ModelWarning and message.startswith(f"[{method}]")
+            assert "Scale each input column" in message and "diverge" not in message
+            advised.append(epoch)
+    return advised, trainer.last_stats
+
+
+@pytest.mark.parametrize("method", ["train_epoch", "fit"])
+def test_a_stalled_fit_of_raw_columns_warns_once_in_its_fifth_epoch(method, device):
+    x, y = raw_table()
+    advised, last = advised_epochs(x, y, method=method, device=device)
+    assert last.learning_rate < 0.05 / 1000 and last.mean_loss > y.var()
+    assert advised == [5]
+
+
+def test_a_tiny_limit_with_a_good_fit_does_not_warn():
+    x, y = raw_table(spread=0.01)
+    advised, last = advised_epochs(x, y)
+    assert last.learning_rate < 0.05 / 1000 and last.mean_loss < y.var()
+    assert advised == []
+
+
+def test_a_poor_fit_with_a_moderate_limit_does_not_warn():
+    x, y = raw_table()
+    advised, last = advised_epochs(x / np.float32([500, 100]), y + 100)
+    assert 0.05 / 1000 < last.learning_rate < 0.05 and last.mean_loss > y.var()
+    assert advised == []
+
+
+def test_the_variance_is_that_within_each_column_of_the_rows_that_count():
+    x, y = raw_table()
+    y, weights = np.c_[y, -y], np.ones_like(y)
+    y[::8], weights[::8] = 1e4, 0
+    advised, last = advised_epochs(x, y, weights)
+    counted = y[weights[:, 0] > 0]
+    assert counted.var(0).mean() < last.mean_loss < min(counted.var(), y.var(0).mean())
+    assert advised == [5]
