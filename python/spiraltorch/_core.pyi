@@ -5302,7 +5302,7 @@ class Loss:
 
     def forward(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike) -> Tensor:
         """
-        The loss, which is (1, 1) unless the reduction is 'none'. A one-dimensional target then gives a column, which `losses * weights` pairs with one-dimensional weights.
+        The loss, which is (1, 1) unless the reduction is 'none'. If that gives a column, `losses * weights` pairs it with a one-dimensional array of weights.
         """
 
     def __call__(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike) -> Tensor: ...

@@ -82,11 +82,11 @@ def _warn_of_all_pairs(column: Any, vector: Any) -> None:
         )
 
 
-def _paired_with_losses(a: Any, b: Any) -> tuple[Tensor, Tensor] | None:
+def _paired_with_losses(a: Any, b: Any, is_product: bool) -> tuple[Tensor, Tensor] | None:
     """Returns two columns if one operand has losses of samples, and the other is a vector."""
-    if isinstance(a, Tensor) and (column := _column_beside_losses(a, b)) is not None:
+    if isinstance(a, Tensor) and (column := _column_beside_losses(a, b, is_product)) is not None:
         return a, column
-    if isinstance(b, Tensor) and (column := _column_beside_losses(b, a)) is not None:
+    if isinstance(b, Tensor) and (column := _column_beside_losses(b, a, is_product)) is not None:
         return column, b
     return None
 
@@ -97,7 +97,9 @@ def apply(ufunc: Any, method: str, inputs: tuple[Any, ...], options: dict[str, A
 
     name = ufunc.__name__
     is_elementwise = method == "__call__" and len(inputs) == 2 and ufunc.signature is None
-    if is_elementwise and (columns := _paired_with_losses(*inputs)):
+    if is_elementwise and (
+        columns := _paired_with_losses(inputs[0], inputs[1], name == "multiply")
+    ):
         if name in _RECORDED and not options:
             return _RECORDED[name](*columns)
         inputs = columns

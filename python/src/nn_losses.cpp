@@ -25,8 +25,8 @@ st::Tensor of_samples(const Loss& loss, GivenTensor prediction, GivenTensor targ
 
 st::Tensor value_of_loss(const Loss& loss, GivenTensor prediction, GivenTensor target) {
   st::Tensor out = of_samples<&Loss::forward>(loss, prediction, target);
-  if (loss.reduction() == st::nn::LossReduction::none && is_one_dimensional(target)) {
-    mark_sample_losses(out);
+  if (loss.reduction() == st::nn::LossReduction::none) {
+    mark_sample_losses(out, is_one_dimensional(target) ? Pairing::always : Pairing::in_products);
   }
   return out;
 }
@@ -57,8 +57,8 @@ void bind_reduced_loss(nb::module_& m, const char* name, const char* doc) {
 void bind_nn_losses(nb::module_& m) {
   nb::class_<Loss>(m, "Loss", "A differentiable number that is to be made small.")
       .def("forward", value_of_loss, "prediction"_a, "target"_a,
-           "The loss, which is (1, 1) unless the reduction is 'none'. A one-dimensional target "
-           "then gives a column, which `losses * weights` pairs with one-dimensional weights.")
+           "The loss, which is (1, 1) unless the reduction is 'none'. If that gives a column, "
+           "`losses * weights` pairs it with a one-dimensional array of weights.")
       .def("__call__", value_of_loss, "prediction"_a, "target"_a)
       .def("backward", of_samples<&Loss::backward>, "prediction"_a, "target"_a,
            "The derivative by the prediction.")

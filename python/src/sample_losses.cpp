@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <memory>
-#include <set>
 #include <spiraltorch/tensor/detail.hpp>
+#include <utility>
 
 #include "arrays.hpp"
 #include "sequences.hpp"
@@ -14,7 +15,7 @@ namespace {
 
 // One-dimensional arrays exist only in Python, so the library's tensors do not carry this mark.
 struct MarkedLosses {
-  std::set<std::weak_ptr<st::detail::Storage>, std::owner_less<>> storages;
+  std::map<std::weak_ptr<st::detail::Storage>, Pairing, std::owner_less<>> storages;
   std::size_t size_to_sweep = 0;  // at which the entries of freed tensors are removed
 };
 
@@ -25,29 +26,35 @@ MarkedLosses& marked_losses() {
 
 }  // namespace
 
-void mark_sample_losses(const st::Tensor& x) {
-  if (x.cols() != 1 || x.rows() < 2) return;
+void mark_sample_losses(const st::Tensor& x, Pairing pairing) {
+  if (x.cols() != 1 || x.rows() < 2 || pairing <= pairing_of(x)) return;
   auto& [storages, size_to_sweep] = marked_losses();
   if (storages.size() >= size_to_sweep) {
-    std::erase_if(storages, [](const auto& storage) { return storage.expired(); });
+    std::erase_if(storages, [](const auto& entry) { return entry.first.expired(); });
     size_to_sweep = std::max<std::size_t>(16, 2 * storages.size());
   }
-  storages.insert(x.impl()->storage);
+  storages[x.impl()->storage] = pairing;
 }
 
-bool are_sample_losses(const st::Tensor& x) {
-  return x.cols() == 1 && marked_losses().storages.contains(x.impl()->storage);
+Pairing pairing_of(const st::Tensor& x) {
+  if (x.cols() != 1) return Pairing::never;
+  const auto found = marked_losses().storages.find(x.impl()->storage);
+  return found != marked_losses().storages.end() ? found->second : Pairing::never;
 }
 
 st::Tensor like_sample_losses(const st::Tensor& operand, st::Tensor result) {
-  if (are_sample_losses(operand)) mark_sample_losses(result);
+  mark_sample_losses(result, pairing_of(operand));
   return result;
 }
 
-std::optional<st::Tensor> column_beside_losses(const st::Tensor& losses, nb::handle object) {
-  if (!are_sample_losses(losses) || !is_array_like(object) || !is_one_dimensional(object)) {
+std::optional<st::Tensor> column_beside_losses(const st::Tensor& losses, nb::handle object,
+                                               bool is_product) {
+  const Pairing needed = is_product ? Pairing::in_products : Pairing::always;
+  if (pairing_of(losses) < needed || !is_array_like(object) || !is_one_dimensional(object)) {
     return {};
   }
+  if (nb::hasattr(object, "__len__") && std::cmp_not_equal(nb::len(object), losses.rows()))
+    return {};
   const st::Tensor column = rows_or_column(object);
   if (column.shape() != losses.shape()) return {};
   return column.to(losses.device());

@@ -248,7 +248,7 @@ void bind_functions(nb::class_<Tensor>& c) {
     c.def(
         name,
         [name, f](const Tensor& t, GivenOperand other) {
-          auto operand = column_beside_losses(t, other);
+          auto operand = column_beside_losses(t, other, f == &Tensor::hadamard);
           if (!operand) operand = try_any_operand(other, t);
           if (!operand) {
             raise_type_error("[", name, "] other: expected a Tensor, an array or a number");
@@ -340,15 +340,14 @@ nb::object binary(const Tensor& self, nb::handle other, F f, const char* reflect
 
 // The same for an elementwise operator, which pairs the losses of samples with a vector's numbers.
 template <class F>
-nb::object elementwise(const Tensor& self, nb::handle other, F f, const char* reflected) {
-  const std::optional<Tensor> column = column_beside_losses(self, other);
+nb::object elementwise(const Tensor& self, nb::handle other, F f, const char* reflected,
+                       bool is_product = false) {
+  const std::optional<Tensor> column = column_beside_losses(self, other, is_product);
   nb::object out = column ? nb::cast(unlocked([&] { return f(self, *column); }))
                           : binary(self, other, f, reflected);
   if (const Tensor* result = tensor_in(out); result != nullptr && result->cols() == 1) {
-    const Tensor* operand = tensor_in(other);
-    if (are_sample_losses(self) || (operand != nullptr && are_sample_losses(*operand))) {
-      mark_sample_losses(*result);
-    }
+    mark_sample_losses(*result, pairing_of(self));
+    if (const Tensor* operand = tensor_in(other)) mark_sample_losses(*result, pairing_of(*operand));
   }
   return out;
 }
@@ -363,7 +362,7 @@ std::optional<nb::args> constants(const nb::args& operands) {
       out.append(x);
       continue;
     }
-    if (st::is_recorded({tensor}) || are_sample_losses(*tensor)) return {};
+    if (st::is_recorded({tensor}) || pairing_of(*tensor) != Pairing::never) return {};
     out.append(nb::module_::import_("numpy").attr("asarray")(x));
   }
   return nb::borrow<nb::args>(nb::tuple(out));
@@ -379,19 +378,19 @@ bool compares_column(nb::handle self, nb::handle ufunc) {
 // An operator with the tensor on either side. What stands on its left was asked already: only
 // pandas has left the answer to the tensor, and is asked again.
 void def_operator(nb::class_<Tensor>& c, const char* name, const char* reflected,
-                  Tensor (*f)(const Tensor&, const Tensor&)) {
+                  Tensor (*f)(const Tensor&, const Tensor&), bool is_product = false) {
   const auto signature = [](const char* method) {
     return st::text("def ", method, "(self, other: Tensor | float, /) -> Tensor");
   };
   c.def(
       name,
-      [f, reflected](const Tensor& a, nb::handle b) { return elementwise(a, b, f, reflected); },
+      [=](const Tensor& a, nb::handle b) { return elementwise(a, b, f, reflected, is_product); },
       nb::is_operator(), nb::sig(signature(name).c_str()));
   c.def(
       reflected,
-      [f, name](const Tensor& a, nb::handle b) {
+      [=](const Tensor& a, nb::handle b) {
         const auto turned = [f](const Tensor& x, const Tensor& y) { return f(y, x); };
-        return elementwise(a, b, turned, is_of_pandas(b) ? name : nullptr);
+        return elementwise(a, b, turned, is_of_pandas(b) ? name : nullptr, is_product);
       },
       nb::is_operator(), nb::sig(signature(reflected).c_str()));
 }
@@ -427,7 +426,7 @@ void bind_operators(nb::class_<Tensor>& c) {
       nb::sig(kArrayUfunc));
   def_operator(c, "__add__", "__radd__", st::operator+);
   def_operator(c, "__sub__", "__rsub__", st::operator-);
-  def_operator(c, "__mul__", "__rmul__", st::operator*);
+  def_operator(c, "__mul__", "__rmul__", st::operator*, /*is_product=*/true);
   def_operator(c, "__truediv__", "__rtruediv__", st::operator/);
   def_precedence_over_frames(c);
   c.def("__neg__", of_each_element(&Tensor::neg));

@@ -1,5 +1,6 @@
 """The losses with `reduction="sum"` and `"none"`, beside PyTorch's formulas in float64."""
 
+import itertools
 import operator
 import pickle
 
@@ -165,9 +166,50 @@ def test_a_sample_of_weight_zero_has_no_gradient():
     assert p.grad.numpy() == pytest.approx(errors * SAMPLE_WEIGHTS[:, None], abs=1e-5)
 
 
+OF_MATRICES = [
+    *OF_VECTORS,
+    (nn.CrossEntropyLoss, LOGITS, np.eye(3)[CLASSES[:, 0]], entropy),
+    (nn.CrossEntropyLoss, LOGITS, LABELS / LABELS.sum(1, keepdims=True), entropy),
+]
+
+
+@pytest.mark.parametrize("is_tracked", [True, False])
+@pytest.mark.parametrize("kind, prediction, target, formula", OF_MATRICES)
+def test_losses_of_a_matrix_take_one_weight_each(kind, prediction, target, formula, is_tracked):
+    series = pytest.importorskip("pandas").Series
+    expected = formula(prediction, target) * SAMPLE_WEIGHTS[:, None]
+    p = st.Tensor(prediction, requires_grad=is_tracked)
+    ((_, of_loader),) = st.dataset.from_tensors(prediction, target).batched(6)
+    for targets in (target, of_loader):
+        losses = kind(reduction="none")(p, targets)
+        for holder, product in itertools.product((np.array, list, series), PRODUCTS):
+            found = product(losses, holder(SAMPLE_WEIGHTS))
+            assert np.array(found.tolist()) == pytest.approx(expected, rel=1e-5, abs=1e-6)
+
+
+@pytest.mark.parametrize("is_tracked", [True, False])
+@pytest.mark.parametrize("name", ["add", "sub", "truediv", "lt", "ge"])
+def test_other_operators_give_all_pairs_for_the_losses_of_a_matrix(name, is_tracked):
+    function = getattr(operator, name)
+    p = st.Tensor([[1.0], [2.0], [3.0]], requires_grad=is_tracked)
+    losses = nn.MSELoss(reduction="none")(p, np.zeros((3, 1))) * np.ones(3)
+    squares, numbers = np.array([[1.0], [4.0], [9.0]]), np.array([2.0, 4.0, 5.0])
+    np.testing.assert_allclose(function(losses, numbers).tolist(), function(squares, numbers), 1e-6)
+    np.testing.assert_allclose(function(numbers, losses).tolist(), function(numbers, squares), 1e-6)
+
+
+@pytest.mark.parametrize("target", [CLASSES, CLASSES[:, 0]])
+def test_a_tensor_or_mask_of_one_row_multiplies_all_pairs(target):
+    losses, row = nn.CrossEntropyLoss(reduction="none")(LOGITS, target), st.tensor(SAMPLE_WEIGHTS)
+    for weights in (row, row > 0):
+        expected = entropy(LOGITS, CLASSES) * np.asarray(weights)
+        assert (losses * weights).numpy() == pytest.approx(expected, rel=1e-5, abs=1e-6)
+
+
 def test_other_columns_and_other_lengths_still_broadcast():
     loss = nn.CrossEntropyLoss(reduction="none")
-    assert (loss(LOGITS, CLASSES) * list(SAMPLE_WEIGHTS)).shape() == (6, 6)
+    assert (st.Tensor(CLASSES) * list(SAMPLE_WEIGHTS)).shape() == (6, 6)
+    assert (loss(LOGITS, CLASSES) * np.array([1, 2j])).shape == (6, 2)
     assert (loss(LOGITS, CLASSES[:, 0]) * [1, 2]).shape() == (6, 2)
     assert (loss(LOGITS, CLASSES[:, 0]) * [list(SAMPLE_WEIGHTS)]).shape() == (6, 6)
 
