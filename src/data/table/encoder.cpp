@@ -222,6 +222,8 @@ Encoder::Encoder(std::shared_ptr<const dataset::TableEncoding::State> encoding,
     : encoding_(std::move(encoding)) {
   for (const LearntColumn& column : encoding_->learnt) {
     const auto field = std::ranges::find(fields, column.name, &Field::name);
+    if (field->has_short_years) column.encoded_years->has_short = true;
+    if (field->has_full_years) column.encoded_years->has_full = true;
     Step& step =
         steps_.emplace_back(Step{&column, field->offset, field->name_offset(), field->time});
     if (!column.format.has_names() && !column.format.has_indicators) continue;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -40,6 +41,12 @@ class Places {
   std::unordered_map<std::string, std::int32_t> exact_, small_;
 };
 
+/// The forms of the years in all dates that a column has encoded. Encoded rows do not show them.
+struct EncodedYears {
+  std::atomic<bool> has_short = false;
+  std::atomic<bool> has_full = false;
+};
+
 /// The fitted encoding of one column. A missing number is imputed, and each number x is
 /// standardised to mean 0 and deviation 1. If `spread` is set, asinh((x − centre)/spread) is
 /// standardised instead.
@@ -69,6 +76,8 @@ struct LearntColumn {
   // These maps are built on first use, and copies of the column share them.
   std::shared_ptr<Lazy<Places>> lazy_places = std::make_shared<Lazy<Places>>();
   std::shared_ptr<Lazy<Spellings>> lazy_spellings = std::make_shared<Lazy<Spellings>>();
+  /// Each `Encoder` adds its rows' years, for a conversion to another window. They are not stored.
+  std::shared_ptr<EncodedYears> encoded_years = std::make_shared<EncodedYears>();
 
   [[nodiscard]] std::int64_t width() const;
   /// Returns the number of indicators: of the categories, of other values and of missing ones.

@@ -64,6 +64,7 @@ bool FieldConversion::read_names() {
       auto moment = format.moment_of(name);
       if (!moment) moment = read_period(name);
       if (!moment && from_->time.has_dates()) moment = from_->time.start_of(name);
+      if (moment) (moment->has_short_year ? to_.has_short_years : to_.has_full_years) = true;
       value = moment ? std::optional(moment->seconds) : std::nullopt;
     }
     if (!value) return false;

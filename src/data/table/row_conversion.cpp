@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "data/table/date_cell.hpp"
 #include "data/table/encoding.hpp"
 #include "data/table/reencoding.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -16,11 +17,18 @@ namespace {
 
 using dataset::TableEncoding;
 
+// Returns whether some years of the given rows were read in another window than the model's.
+bool has_years_to_move(const LearntColumn& given, const LearntColumn& own) {
+  return given.format.first_year != own.format.first_year && given.encoded_years->has_short;
+}
+
+// Years of two digits cannot be moved if they are mixed with full ones, which have to stay.
 bool is_convertible(const TableEncoding::State& given, const TableEncoding::State& own) {
   const auto is_given = [&given](const LearntColumn& column) {
     const LearntColumn* other = column_named(given.learnt, column.name);
     return other != nullptr && other->format.kind == column.format.kind &&
-           !column.format.has_indicators && other->format.first_year == column.format.first_year &&
+           !column.format.has_indicators &&
+           !(has_years_to_move(*other, column) && other->encoded_years->has_full) &&
            !other->far_dates && (column.points == nullptr || other->width() == column.width());
   };
   return given.target.classes == own.target.classes && std::ranges::all_of(own.learnt, is_given);
@@ -32,6 +40,14 @@ double decoded_number(const LearntColumn& column, const float* inputs) {
     return std::numeric_limits<double>::quiet_NaN();
   }
   return has_value ? column.raw(inputs[0]) : column.median;
+}
+
+// Returns a number or a date, whose year of two digits is moved to the model's window.
+double in_window(const LearntColumn& given, const LearntColumn& own, double value) {
+  // Float32 rounds a date by up to four minutes, which may put January 1 into the year before.
+  constexpr double kMostRounding = 240;
+  if (!has_years_to_move(given, own) || !std::isfinite(value)) return value;
+  return moved_to_window(value + kMostRounding, own.format.first_year) - kMostRounding;
 }
 
 // Returns the position in `own` of the category that the inputs of `given` encode.
@@ -74,7 +90,9 @@ void convert_number(const LearntColumn& given, const LearntColumn& own, const fl
                     float* to) {
   const bool has_value = given.deviation > 0.0;
   const float missing = given.missing_values ? from[has_value ? 1 : 0] : 0.0F;
-  if (!is_fraction(missing)) return encode_number(own, decoded_number(given, from), to);
+  if (!is_fraction(missing)) {
+    return encode_number(own, in_window(given, own, decoded_number(given, from)), to);
+  }
 
   // Mix the mean of the present values with a missing one.
   const double imputed = has_value ? missing * given.standardised(given.median) : 0.0;
