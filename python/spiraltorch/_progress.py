@@ -35,15 +35,14 @@ def write(text: str, live: bool) -> None:
 
 
 def _notebook() -> Any | None:
-    """Returns the IPython shell if the code runs in a notebook, where IPython is already
-    imported."""
+    """Returns the module `IPython` if the code runs in a notebook, which has imported it."""
     ipython = sys.modules.get("IPython")
     shell = ipython.get_ipython() if ipython is not None else None
     return ipython if hasattr(shell, "kernel") else None
 
 
 class _Bar:
-    """A progress bar. `_end_of_call` is called when the call ends or fails."""
+    """A progress bar that its subclasses draw. `end` marks an unfinished one as stopped."""
 
     def __init__(self) -> None:
         self._done: float = 0

@@ -18,6 +18,8 @@ SpanningTree::SpanningTree(const NodeRows& parents, std::vector<std::int32_t> or
   if (!is_forest) read_joins(parents, most_extra);
 }
 
+// Chooses each node's parent in the forest, and lists all ancestors of each join. `counts` has the
+// number of a node's ancestors in the graph, and `depths` that in the forest.
 void SpanningTree::read_joins(const NodeRows& parents, std::int64_t most_extra) {
   join_of_.assign(order_.size(), -1);
   std::vector<std::int32_t> counts(order_.size(), 0), depths = counts, seen_by = join_of_;

@@ -10,8 +10,8 @@ target_sources(spiraltorch
 
 # What a trained module says, and how good that is.
 target_sources(spiraltorch
-  PRIVATE class_metrics.cpp class_rows.cpp confusion.cpp label_metrics.cpp learning_curve.cpp
-          metrics.cpp number_metrics.cpp predict.cpp prediction.cpp unread_batches.cpp
+  PRIVATE class_metrics.cpp confusion.cpp label_metrics.cpp learning_curve.cpp
+          metric_inputs.cpp metrics.cpp number_metrics.cpp predict.cpp prediction.cpp unread_batches.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/confusion.hpp ${inc}/learning_curve.hpp ${inc}/metrics.hpp ${inc}/prediction.hpp)
 

@@ -11,7 +11,7 @@
 
 #include "spiraltorch/tensor/tensor.hpp"
 #include "spiraltorch/train/metric.hpp"
-#include "train/class_rows.hpp"
+#include "train/metric_inputs.hpp"
 #include "train/unread_batches.hpp"
 
 namespace spiraltorch::train {

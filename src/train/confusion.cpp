@@ -16,7 +16,7 @@
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/data/table_encoding.hpp"
-#include "train/class_rows.hpp"
+#include "train/metric_inputs.hpp"
 
 namespace spiraltorch {
 namespace {

@@ -13,7 +13,7 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/hyperbolic_loss.hpp"
-#include "train/class_rows.hpp"
+#include "train/metric_inputs.hpp"
 
 namespace spiraltorch::train {
 namespace {

@@ -15,7 +15,7 @@
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/data/table_encoding.hpp"
 #include "train/class_metrics.hpp"
-#include "train/class_rows.hpp"
+#include "train/metric_inputs.hpp"
 
 namespace spiraltorch {
 namespace {

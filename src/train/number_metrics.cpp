@@ -14,7 +14,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "train/class_metrics.hpp"
-#include "train/class_rows.hpp"
+#include "train/metric_inputs.hpp"
 
 namespace spiraltorch::train {
 namespace {

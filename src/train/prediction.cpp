@@ -16,7 +16,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "train/class_rows.hpp"
+#include "train/metric_inputs.hpp"
 
 namespace spiraltorch {
 namespace {

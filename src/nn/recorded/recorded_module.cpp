@@ -69,6 +69,8 @@ std::vector<AnyTensor> call_layer(nn::Module& layer, std::vector<AnyTensor> inpu
     if (first != nullptr) inputs[0] = checked.emplace(layer, given).rows();
     return program_to_run(*recorded).run(recorded->class_name(), layer, std::move(inputs));
   }
+
+  // `Module::forward` takes one tensor, so layers with other inputs are called by their own types.
   const auto has = [&inputs]<class... Types>(std::type_identity<Types>... /*types*/) {
     std::size_t i = 0;
     return inputs.size() == sizeof...(Types) && (std::holds_alternative<Types>(inputs[i++]) && ...);

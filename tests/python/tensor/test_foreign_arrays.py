@@ -123,6 +123,7 @@ MATRICES = {
 
 @pytest.mark.parametrize("kind", MATRICES)
 def test_beside_a_frame_every_matrix_is_its_array_or_refused(kind):
+    """Operators of real and complex tensors must work. Other calls may raise, but never differ."""
     pandas = pytest.importorskip("pandas")
     make, elements = MATRICES[kind]
     x, frame = make(elements), pandas.DataFrame([[1, 2], [3, 5]])

@@ -1,7 +1,7 @@
 // Runs consecutive training steps in one launch. All workgroups are resident and synchronise at a
 // grid barrier between the phases of a step. The state is double-buffered, so a step with a
 // non-finite value leaves the previous state intact.
-struct Meeting {
+struct GridBarrier {
   u32* arrivals;
   u32 expected;
 
@@ -26,7 +26,7 @@ struct Meeting {
     }
     __syncthreads();
   }
-  DEVICE void meet() {
+  DEVICE void sync() {
     arrive();
     wait();
   }
@@ -34,7 +34,7 @@ struct Meeting {
 
 // Computes the forward pass of the layers before TAIL as tiled matrix products.
 template <i32 L>
-DEVICE void front_forward(const Step& step, Meeting& all) {
+DEVICE void front_forward(const Step& step, GridBarrier& barrier) {
   if constexpr (L < TAIL) {
     constexpr Layer layer = layer_at(L);
     constexpr i32 kBiasRow = layer.in;
@@ -45,13 +45,13 @@ DEVICE void front_forward(const Step& step, Meeting& all) {
         [&](i32 row, i32 col, vec4f sums, vec4f bias) {
           four_at(step.of_layer<L>(step.outputs, row, col)) = activated<L>(sums + bias, col);
         });
-    all.meet();
-    front_forward<L + 1>(step, all);
+    barrier.sync();
+    front_forward<L + 1>(step, barrier);
   }
 }
 
 template <i32 L>
-DEVICE void front_backward(const Step& step, Meeting& all) {
+DEVICE void front_backward(const Step& step, GridBarrier& barrier) {
   if constexpr (L > 0) {
     constexpr Layer layer = layer_at(L);
     multiply<layer_at(L - 1).tile, true, true>(
@@ -63,8 +63,8 @@ DEVICE void front_backward(const Step& step, Meeting& all) {
           for (i32 j = 0; j < 4; ++j) sums[j] = pulled_back<L - 1>(sums[j], y[j]);
           four_at(step.of_layer<L - 1>(step.gradients, row, col)) = sums;
         });
-    all.meet();
-    front_backward<L - 1>(step, all);
+    barrier.sync();
+    front_backward<L - 1>(step, barrier);
   }
 }
 
@@ -108,22 +108,22 @@ struct Totals {
 
 // Runs step n. Returns false in all threads if it is unstable, or if the previous step was not
 // finite.
-DEVICE bool take_step(const Step& step, u32 n, Control* control, Meeting& all,
+DEVICE bool take_step(const Step& step, u32 n, Control* control, GridBarrier& barrier,
                       const Totals& totals) {
   const u32 sound_steps = __ldcg(&control->sound_steps);
-  front_forward<0>(step, all);
+  front_forward<0>(step, barrier);
   const f32 loss = run_tail(step);
   if (sound_steps < n) return false;
-  all.arrive();
+  barrier.arrive();
   totals.add(2 * n, loss);
-  all.wait();
-  front_backward<TAIL - 1>(step, all);
+  barrier.wait();
+  front_backward<TAIL - 1>(step, barrier);
   const double squares = weight_gradients<0>(step, blockIdx.x);
   // The bounds are low enough that the sums over all threads cannot overflow.
   if (!(loss < 1e30F && squares < 1e60)) atomicMin(&control->sound_steps, n);
   if (step.settings.least_loss > 0.0F) {
     totals.add(2 * n + 1, squares);
-    all.meet();
+    barrier.sync();
     const double least = step.settings.least_loss * totals.read(2 * n + 1);
     const bool is_unstable = totals.read(2 * n) < least;
     if (is_unstable) atomicMin(&control->sound_steps, n);
@@ -131,13 +131,13 @@ DEVICE bool take_step(const Step& step, u32 n, Control* control, Meeting& all,
   }
   if (CLIPS) {
     totals.add(2 * n + 1, squares);
-    all.meet();
+    barrier.sync();
     const double norm = sqrt(totals.read(2 * n + 1));
     update_clipped<0>(step, norm > step.settings.clip ? f32(step.settings.clip / norm) : 1.0F);
   }
-  all.arrive();
+  barrier.arrive();
   if (!CLIPS) totals.add(2 * n + 1, squares);
-  all.wait();
+  barrier.wait();
   return true;
 }
 
@@ -158,21 +158,21 @@ extern "C" __global__ void __launch_bounds__(WG, 1)
             static_cast<f32*>(arguments.bindings[4]),
             static_cast<f32*>(arguments.bindings[5]),
             &shared[0].x};
-  Meeting all{&control->arrivals, 0};
+  GridBarrier barrier{&control->arrivals, 0};
   move_state<0, true>(step, tensors);
-  all.meet();
+  barrier.sync();
   for (i32 n = 0; n < step.settings.steps; ++n) {
     const Batch coming = batches[min(n + 1, step.settings.steps - 1)];
     step.state = state_before(n);
     step.next = state_before(n + 1);
-    if (!take_step(step, n, control, all, totals)) break;
+    if (!take_step(step, n, control, barrier, totals)) break;
     step.batch = coming;
   }
-  all.arrive();
+  barrier.arrive();
   const u32 done = __ldcg(&control->sound_steps);
   step.state = state_before(done);
   move_state<0, false>(step, tensors);
-  all.wait();
+  barrier.wait();
   if (blockIdx.x == 0 && threadIdx.x == 0) results[0] = done;
   for (u32 number = blockIdx.x * kWarps + threadIdx.x / 32; number < 2 * done;
        number += gridDim.x * kWarps) {

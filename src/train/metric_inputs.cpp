@@ -1,4 +1,4 @@
-#include "train/class_rows.hpp"
+#include "train/metric_inputs.hpp"
 
 #include <algorithm>
 #include <cmath>
