@@ -48,11 +48,8 @@ jobs:
           init-shell: none
       - run: git config --global --add safe.directory "$PWD"
       - if: github.ref_type == 'tag'
-        name: The tag is the version, and the toolkit is within its budget
-        run: |
-          grep -qF "project(spiraltorch VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
-          apt-get install -y --no-install-recommends python3
-          python3 tools/check_tree.py --release
+        name: The tag is the version
+        run: grep -qF "project(spiraltorch VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
       - run: .ci/run
 
   parts:

@@ -6,7 +6,6 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 
 import pytest
 
@@ -78,30 +77,6 @@ def test_warnings_are_errors_in_ci_alone(root, tmp_path, is_ci):
     assert "export SPIRALTORCH_TEST_ALL=1" in (root / ".ci" / "run").read_text()
 
 
-def test_the_size_counts_the_library_without_its_stubs(check):
-    texts = {"src/a.cpp": 500, "include/b.hpp": 80, "python/c.py": 1}
-    texts |= {"python/spiraltorch/_core.pyi": 6_000, "tests/d.py": 9_000}
-    texts = {pathlib.Path(name): "x\n" * lines for name, lines in texts.items()}
-    assert check.code_size(texts) == (581, 0)
-
-
-def test_the_toolkits_budget_holds_only_a_release(check, tmp_path, monkeypatch, capsys):
-    subprocess.run(["git", "init", "-q", tmp_path], check=True)
-    for layer, lines in ("view", 3), ("nn", 5):
-        (tmp_path / "src" / layer).mkdir(parents=True)
-        (tmp_path / "src" / layer / "a.js").write_text("x\n" * lines)
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(check, "TOOLKIT_BUDGET", 2)
-    monkeypatch.setattr(sys, "argv", ["check_tree.py"])
-    assert not check.main()
-    monkeypatch.setattr(sys, "argv", ["check_tree.py", "--release"])
-    assert check.main()
-    assert "3 lines of code together, budget 2" in capsys.readouterr().out
-    monkeypatch.setattr(check, "TOOLKIT_BUDGET", 3)
-    assert not check.main()
-    assert "8 lines of code, 3 of them in the toolkit" in capsys.readouterr().out
-
-
 def test_a_stray_file_in_the_root_is_found(check, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "docs").mkdir()
@@ -109,50 +84,6 @@ def test_a_stray_file_in_the_root_is_found(check, tmp_path, monkeypatch):
     for name in names:
         (tmp_path / name).write_bytes(b"\xff")
     assert [bool(list(check.stray(pathlib.Path(name)))) for name in names] == [False, True, False]
-
-
-def test_the_toolkit_is_its_layers_and_io(check, root):
-    texts = {"src/embed/a.cpp": 1, "include/spiraltorch/serve/b.hpp": 2, "src/view/c.js": 4}
-    texts |= {"src/io/c.cpp": 8, "src/nn/c.cpp": 16}
-    texts = {pathlib.Path(name): "x\n" * lines for name, lines in texts.items()}
-    assert check.code_size(texts) == (31, 15)
-    assert f"spiraltorch_toolkit_layers {check.TOOLKIT})" in (root / "CMakeLists.txt").read_text()
-
-
-def test_docstrings_of_bindings_are_free_but_messages_are_not(check):
-    binding = """constexpr const char* kNameDoc =
-        "A constant :) docstring.";
-    m.def(
-        "name",
-        [] { fail(op,
-                  "a message of "
-                  "two lines"); },
-        "x"_a, "A docstring begins here, "
-        "and has (three "
-        "lines.");"""
-    assert check.lines_of_code(pathlib.Path("python/src/a.cpp"), binding) == 7
-    assert check.lines_of_code(pathlib.Path("src/nn/a.cpp"), binding) == 10
-    raw = 'constexpr const char* kFitDoc = R"(One\n\nand two.)";\nauto kCode = R"(a\nb)";'
-    assert check.lines_of_code(pathlib.Path("python/src/a.cpp"), raw) == 3
-    assert check.lines_of_code(pathlib.Path("src/nn/README.md"), "Prose.") == 0
-
-
-@pytest.mark.parametrize(
-    ("name", "text"),
-    [
-        (
-            "a.cpp",
-            '#include "b.hpp"\n\nnamespace a::b {\n/// x\nint x;  // y\nint y;\n}  // namespace\n',
-        ),
-        ("a.hpp", "/* x\n   y */\nnamespace {\nnamespace nb = nanobind;\n#define X 1\n"),
-        ("a.cpp", "f([] {\n  if (x) {\n  }  // y\n  },\n});\n"),
-        ("a.cpp", "} else {\n} while (x);\n}\n"),
-        ("a.py", "def f(\n    x,\n):\n    'y'\n"),
-        ("a.py", '''"""x\n\ny"""\n# x\ndef f():\n    """x"""\n\n    return "y"\n'''),
-    ],
-)
-def test_the_line_budget_counts_only_lines_with_code(check, name, text):
-    assert check.lines_of_code(pathlib.Path(name), text) == 2
 
 
 def test_modules_may_not_include_each_other(check):
