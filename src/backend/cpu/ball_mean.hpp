@@ -3,21 +3,13 @@
 #include <cstdint>
 #include <vector>
 
+#include "backend/cpu/simd/ball_midpoint.hpp"
 #include "backend/means.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 // Means of weighted points of the Poincaré ball, in double.
 namespace spiraltorch::cpu {
-
-/// Points in rows, weights beside them (any positive sum).
-struct WeightedRows {
-  const float* x;
-  const float* w;
-  std::int64_t rows;
-  std::int64_t cols;
-  BallSpace ball;
-};
 
 [[nodiscard]] WeightedRows rows_of(const KernelArgs& args, const BallSpace& ball);
 

@@ -1,11 +1,21 @@
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
-#include "backend/cpu/ball_mean.hpp"
+#include "runtime/calls/ball.hpp"
 
 // The passes of the gyromidpoint over its points, in double.
 namespace spiraltorch::cpu {
+
+/// Points in rows, weights beside them (any positive sum).
+struct WeightedRows {
+  const float* x;
+  const float* w;
+  std::int64_t rows;
+  std::int64_t cols;
+  BallSpace ball;
+};
 
 struct BallMidpointTable {
   /// Returns Σwλx, followed by Σw(λ − 1). They are NaN if a row is not finite.
