@@ -5,8 +5,8 @@
 
 The shipped ones were trained on Shopify's Standard Product Taxonomy 0.16.0 (MIT) and on the 2,463
 synsets below "food" in WordNet 3.0. A table has the columns id, parent, name and held; rows with
-held = 1 are left out, and bench_semantic.py tests on them. Run from the repository root,
-then build again.
+held = 1 are left out. They must be those that `held_out` of bench_semantic.py draws for its test.
+Run from the repository root, then build again.
 """
 
 import csv

@@ -9,6 +9,14 @@ with a header.
     banking77.tsv.gz           split (train5, train10, train, test), label, text
     ohsumed/, 20ng/            train/CLASS/FILE and test/CLASS/FILE
 
+prepare_data.py writes banking77.tsv.gz. No script prepares the others, which come from these
+repositories on GitHub:
+
+    conference, materials      qzc438/ontology-llm, in data/conference and data/mse
+    products                   paulvollmer/google-product-taxonomy-data: six branches of 2015-02-19
+    science, food              sahilmishra0012/QuanTaxo, in data
+    ohsumed, 20ng              yao8839836/text_gcn, in data/ohsumed_single_23 and data/20ng
+
 Needs scikit-learn. Times are CPU seconds on one thread.
 """
 

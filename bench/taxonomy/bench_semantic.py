@@ -1,9 +1,15 @@
 """SemanticIndex beside cosine similarity and n-grams: bench_semantic.py FOLDER [PART …]
 
-Parts: place, match, audit, speed, scale. FOLDER holds trees (NAME.tsv.gz with the columns id,
-parent, name and held), mappings (A-B.tsv.gz with source and target) and Google's product taxonomy
-as pairs of paths (product_taxonomy.tsv). Needs scikit-learn; `speed` needs onnxruntime and
-tokenizers.
+Parts: place, match, audit, speed, scale. Needs scikit-learn; `speed` needs onnxruntime and
+tokenizers. FOLDER holds product_taxonomy.tsv of prepare_data.py, which suffices for `audit` and
+`speed`. The other parts also read tab-separated tables NAME.tsv.gz, which no script prepares:
+
+    shopify              id, parent, name: version 0.16.0 of github.com/Shopify/product-taxonomy
+    wordnet_food         the same for the 2,463 synsets below "food" in WordNet 3.0, with their
+                         offsets, first hypernyms and first lemmas
+    content1, content2   the same for the Content Taxonomy 1.0 and 2.0 of IAB Technology Laboratory
+    shopify-google, content1-content2
+                         source, target: the publishers' mappings. Google's ids are its paths
 """
 
 # mypy: disable-error-code="import-untyped,import-not-found"
@@ -32,6 +38,7 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "common"))
 from timing import least_times, mean_time, timed
 
 Rows = list[dict[str, str]]
+HELD_OUT_FRACTIONS = {"google": 0.15, "shopify": 0.15, "wordnet_food": 0.15, "content2": 0.2}
 
 
 def table(folder: Path, name: str) -> Rows:
@@ -40,12 +47,14 @@ def table(folder: Path, name: str) -> Rows:
             return list(csv.DictReader(file, delimiter="\t", quoting=csv.QUOTE_NONE))
     lines = (folder / "product_taxonomy.tsv").read_text().splitlines()[1:]
     cut = {path: path.rpartition(" > ") for line in lines for path in line.split("\t")}
-    leaves = sorted(set(cut) - {parts[0] for parts in cut.values()})
-    held = set(random.Random(0).sample(leaves, 708))
-    return [
-        {"id": path, "parent": cut[path][0], "name": cut[path][2], "held": str(int(path in held))}
-        for path in sorted(cut)
-    ]
+    return [{"id": path, "parent": cut[path][0], "name": cut[path][2]} for path in sorted(cut)]
+
+
+def held_out(rows: Rows, fraction: float) -> set[str]:
+    """Draws the ids of the test leaves. The shipped rankers were trained without them."""
+    parents = {row["parent"] for row in rows}
+    leaves = sorted(row["id"] for row in rows if row["parent"] and row["id"] not in parents)
+    return set(random.Random(0).sample(leaves, round(fraction * len(leaves))))
 
 
 def hierarchy(rows: Rows) -> st.Hierarchy:
@@ -74,9 +83,11 @@ def report(title: str, cells: dict[str, str]) -> None:
 
 
 def place(folder: Path, encoder: SentenceEncoder) -> None:
-    for name in ("google", "shopify", "wordnet_food", "content2"):
+    for name, fraction in HELD_OUT_FRACTIONS.items():
         rows = table(folder, name)
-        known, held = ([row for row in rows if row["held"] == flag] for flag in "01")
+        tested = held_out(rows, fraction)
+        known = [row for row in rows if row["id"] not in tested]
+        held = [row for row in rows if row["id"] in tested]
         queries, truth = [row["name"] for row in held], [row["parent"] for row in held]
         parents = {row["parent"] for row in known}
         inner = [row for row in known if row["id"] in parents]
