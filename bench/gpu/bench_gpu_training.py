@@ -32,11 +32,10 @@ TORCH_DEVICE = "cuda" if torch.cuda.is_available() else "cpu"
 cross_entropy = torch.nn.functional.cross_entropy
 
 
-def perceptron(library: Any, widths: Sequence[int], dropout: float = 0.0) -> list[Any]:
+def perceptron(library: Any, widths: Sequence[int]) -> list[Any]:
     layers = []
     for inputs, outputs in itertools.pairwise(widths[:-1]):
         layers += [library.Linear(inputs, outputs), library.ReLU()]
-        layers += [library.Dropout(dropout)] if dropout else []
     return [*layers, library.Linear(*widths[-2:])]
 
 
@@ -70,22 +69,20 @@ def torch_epoch(model: Callable[[Any], Any], x: Any, y: Any, batch: int, optimiz
     return run
 
 
-def classifier(
-    device: str, widths: Sequence[int], rows: int, batch: int, dropout: float = 0.0
-) -> Run:
+def classifier(device: str, widths: Sequence[int], rows: int, batch: int) -> Run:
     x = normal(0, rows, widths[0])
     y = x[:, : widths[-1]].argmax(1)
     if device == PEER:
-        peer = torch.nn.Sequential(*perceptron(torch.nn, widths, dropout)).to(TORCH_DEVICE)
+        peer = torch.nn.Sequential(*perceptron(torch.nn, widths)).to(TORCH_DEVICE)
         return torch_epoch(peer, x, y, batch, torch.optim.SGD(peer.parameters(), 0.05))
     session = st.SpiralSession(device)
-    model = session.prepare_module(nn.Sequential(perceptron(nn, widths, dropout)))
+    model = session.prepare_module(nn.Sequential(perceptron(nn, widths)))
     return our_epoch(session, model, st.dataset.from_tensors(x, y).shuffle(0).batched(batch))
 
 
 def small(device: str, is_tiny: bool) -> Run:
-    """784-256-10 with dropout, tapes: 20,000 rows by 128"""
-    return classifier(device, (784, 256, 10), 256 if is_tiny else 20_000, 128, 0.1)
+    """784-256-10, tapes: 60,000 rows by 128"""
+    return classifier(device, (784, 256, 10), 256 if is_tiny else 60_000, 128)
 
 
 def wide(device: str, is_tiny: bool) -> Run:
@@ -100,8 +97,8 @@ def to_ball(v: Any) -> Any:
 
 
 def hyperbolic(device: str, is_tiny: bool) -> Run:
-    """784-256-32 and `PoincareMLR`, tapes: 20,000 rows by 128"""
-    x, widths = normal(0, 256 if is_tiny else 20_000, 784), (784, 256, 32)
+    """784-256-32 and `PoincareMLR`, tapes: 60,000 rows by 128"""
+    x, widths = normal(0, 256 if is_tiny else 60_000, 784), (784, 256, 32)
     y = x[:, :10].argmax(1)
     if device != PEER:
         session = st.SpiralSession(device)

@@ -3,7 +3,8 @@
 Each hyperbolic model runs with default options, and with half precision as `compute_dtype`. The
 part "steps" times new models beside their Euclidean twins. The part "text" trains a language model
 on the bytes of Python's standard library, and gives its held-out loss and the time of its last
-steps, because a trained model can take other paths than a new one.
+steps, because a trained model can take other paths than a new one. The part "blocks", which runs
+only on request, compares the losses of larger models with post-norm and with pre-norm blocks.
 """
 
 # mypy: disable-error-code="import-not-found, misc, no-untyped-call"
@@ -16,7 +17,7 @@ import sys
 import sysconfig
 import time
 from collections.abc import Callable
-from typing import Any
+from typing import Any, NamedTuple
 
 import torch
 from bench_torch_cuda import header, milliseconds, row, wait_for_torch
@@ -30,6 +31,26 @@ import twin_models
 
 MODES = "eager", "compiled", "captured"
 KINDS = "twin", "default", "half precision"
+STRONG_ATTENTION = "with weight 3"  # a further kind: the attention branch starts at this weight
+
+
+class Training(NamedTuple):
+    """A language model's size, and its training."""
+
+    steps: int
+    batch: int = 64
+    length: int = 512
+    width: int = 384
+    depth: int = 4
+    norm_first: bool = True
+    rate: float = 2e-3
+
+
+LARGER_MODELS = (
+    Training(1200, batch=32, length=256, width=768, norm_first=False, rate=6e-4),
+    Training(1000, batch=16, length=256, depth=12, norm_first=False, rate=6e-4),
+    Training(1200, batch=32, length=256, width=768, rate=6e-4),
+)
 
 
 class LanguageModel(torch.nn.Module):
@@ -150,28 +171,37 @@ def standard_library(device: str) -> tuple[Tensor, Tensor]:
     return codes[: len(codes) * 19 // 20], codes[len(codes) * 19 // 20 :]
 
 
-def trained(kind: str, mode: str, options: argparse.Namespace) -> tuple[float, float]:
+def trained(
+    kind: str, mode: str, training: Training, options: argparse.Namespace
+) -> tuple[float, float]:
     """Returns the held-out loss, and the milliseconds of a step in the last tenth of training."""
     known, held_out = standard_library(options.device)
-    batch, length, width, depth = map(options.size, (64, 512, 384, 4))
+    sizes = training.batch, training.length, training.width, training.depth
+    batch, length, width, depth = map(options.size, sizes)
+    count = 2 if options.rehearse else training.steps
     torch.manual_seed(0)
     with torch.device(options.device):
         shape, block_options = (length, width, depth, 256), {"dropout": options.dropout}
-        model = LanguageModel(kind != "twin", shape, norm_first=True, **block_options)
+        model = LanguageModel(
+            kind != "twin", shape, norm_first=training.norm_first, **block_options
+        )
         rate, window = torch.tensor(0.0), torch.arange(length + 1)
-        starts = torch.randint(len(known) - length, (options.steps, batch, 1))
+        starts = torch.randint(len(known) - length, (count, batch, 1))
     if kind == "half precision":
         use_half_precision(model)
+    if kind == STRONG_ATTENTION:
+        for block in model.blocks:
+            torch.nn.init.constant_(block.get_parameter("residual1.weight"), 3.0)
 
     # A captured step reads its batch and its rate from the same memory each time.
-    text, timed = known[starts[0] + window], max(options.steps // 10, 1)
+    text, timed = known[starts[0] + window], max(count // 10, 1)
     step, start = step_of(model, lambda: model(text), mode, rate, clips=True), 0.0
-    for number in range(options.steps):
-        if number == options.steps - timed:
+    for number in range(count):
+        if number == count - timed:
             wait_for_torch()
             start = time.perf_counter()
-        decay = 0.55 + 0.45 * math.cos(math.pi * number / options.steps)
-        rate.fill_(2e-3 * min((number + 1) / 100, decay))
+        decay = 0.55 + 0.45 * math.cos(math.pi * number / count)
+        rate.fill_(training.rate * min((number + 1) / 100, decay))
         text.copy_(known[starts[number] + window])
         step()
     wait_for_torch()
@@ -188,24 +218,34 @@ def text(options: argparse.Namespace) -> None:
     header("trained model, mode", "held-out loss", "last steps, ms", "÷ twin")
     row("the frequencies of bytes", f"{-frequencies.log()[held_out].mean():.3f}", "", "")
     for mode in options.modes:
-        results = [trained(kind, mode, options) for kind in KINDS]
+        results = [trained(kind, mode, Training(options.steps), options) for kind in KINDS]
         for kind, (loss, duration) in zip(KINDS, results, strict=True):
             ratio = duration / results[0][1]
             row(f"{kind}, {mode}", f"{loss:.3f}", f"{duration:.1f}", f"{ratio:.2f}")
 
 
+def blocks(options: argparse.Namespace) -> None:
+    header("blocks", "twin", "hyperbolic", STRONG_ATTENTION)
+    for training in LARGER_MODELS:
+        kinds = "twin", "default", STRONG_ATTENTION
+        losses = [trained(kind, "eager", training, options)[0] for kind in kinds]
+        order = "pre-norm" if training.norm_first else "post-norm"
+        title = f"{training.depth} {order} of width {training.width}"
+        row(title, *(f"{loss:.2f}" for loss in losses))
+
+
 def main() -> None:
-    parts = {"steps": steps, "text": text}
+    parts = {"steps": steps, "text": text, "blocks": blocks}
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("parts", nargs="*", default=list(parts))
+    parser.add_argument("parts", nargs="*", default=["steps", "text"])
     parser.add_argument("--modes", nargs="+", choices=MODES, default=MODES)
-    parser.add_argument("--steps", type=int, default=1000, help="of the language model's training")
-    parser.add_argument("--dropout", type=float, default=0.0, help="of the same model")
+    parser.add_argument("--steps", type=int, default=1000, help="of the training in the part text")
+    parser.add_argument("--dropout", type=float, default=0.0, help="of the trained models")
     parser.add_argument("--rehearse", action="store_true", help="tiny inputs, on the CPU")
     options = parser.parse_args()
     options.device, options.size = "cuda", int
     if options.rehearse:
-        options.device, options.size, options.steps = "cpu", lambda n: min(n, 4), 2
+        options.device, options.size = "cpu", lambda n: min(n, 4)
     for name in options.parts:
         parts[name](options)
 
