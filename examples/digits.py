@@ -11,7 +11,7 @@ fifth held out, drawn anew by each seed. Correct answers, mean and range over th
 The class of the nearest training image, which needs no training, is right for 98.87 %.
 
     pip install scikit-learn
-    python examples/digits.py       # 5 seeds; a number behind it sets others
+    python examples/digits.py [seeds]    # 5 by default
 """
 
 import sys

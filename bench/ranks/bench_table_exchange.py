@@ -58,7 +58,7 @@ def main() -> None:
         if comm.rank == 0:
             print(
                 f"{name}: lazy Adam {with_adam:.2f} ms a step, tapes {with_tapes:.2f} ms, "
-                f"ratio {with_adam / with_tapes:.2f}",
+                f"ratio {with_adam / with_tapes:.2f}, ranks {comm.world_size}",
                 flush=True,
             )
     comm.close()

@@ -1,6 +1,6 @@
 """The text classifier with few examples, several labels, and beside HiClass.
 
-    bench_few_shot.py shots clinc150.tsv.gz       columns text, domain, intent and split
+    bench_few_shot.py shots clinc150.tsv.gz       prepare_data.py writes this file
     bench_few_shot.py products
     bench_few_shot.py multilabel FOLDER           GoEmotions' {train,test}.tsv, Debian's Packages,
                                                   and the folder nlupp of NLU++
@@ -12,13 +12,13 @@ Times are CPU seconds on one thread.
 
 # mypy: disable-error-code="import-untyped,import-not-found"
 
+import argparse
 import csv
 import gzip
 import itertools
 import json
 import random
 import re
-import sys
 import tempfile
 import time
 from collections import Counter, defaultdict
@@ -249,7 +249,23 @@ def hiclass(path: str) -> None:
             print(f"{name}, {label}: hierarchical F1 {score:.3f}, {seconds:.2f} s", flush=True)
 
 
-if __name__ == "__main__":
+def main() -> None:
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    commands = parser.add_subparsers(dest="part", required=True)
+    commands.add_parser("products")
+    parts_with_data = {"shots": shots, "multilabel": multilabel, "hiclass": hiclass}
+    for name in parts_with_data:
+        commands.add_parser(name).add_argument("path")
+    options = parser.parse_args()
+
     st.set_num_threads(1)
-    parts = {part.__name__: part for part in (shots, products, multilabel, hiclass)}
-    parts[sys.argv[1]](*sys.argv[2:])
+    if options.part == "products":
+        products()
+    else:
+        parts_with_data[options.part](options.path)
+
+
+if __name__ == "__main__":
+    main()
