@@ -40,6 +40,7 @@ plugins:
 nav:
   - README.md
   - Getting started: [install.md, session.md, tutorial.md, concepts.md, migrating.md, examples.md, troubleshooting.md]
+  - PyTorch: [pytorch.md, pytorch-deployment.md, pytorch-geoopt.md]
   - Training stack:
       - geometry.md
       - tensors.md
@@ -54,9 +55,6 @@ nav:
       - fine-tuning.md
       - top-k.md
       - zspace.md
-      - pytorch.md
-      - pytorch-deployment.md
-      - pytorch-geoopt.md
       - integrations.md
       - gpu.md
       - distributed.md
