@@ -168,6 +168,12 @@ class Scope(dict):
         parameter.grad = self.tensor([[3.0, -4.0]])
         return parameter
 
+    def loader(self):
+        """Three samples in batches of two."""
+        if self.is_native:
+            return st.dataset.from_tensors(self["y"], self["y"]).batched(2)
+        return torch.utils.data.DataLoader(torch.utils.data.TensorDataset(self["y"], self["y"]), 2)
+
     def __missing__(self, name):
         indices = np.array if self.is_native else torch.tensor
         ties = [[0.9, 0.2, 0.9, 0.5], [0.1, 0.8, 0.1, 0.3], [0.4, 0.6, 0.7, 0.25]]
@@ -188,6 +194,7 @@ class Scope(dict):
             "t": lambda: self.tensor([[0.25], [0.5], [0.75]]),
             "m": lambda: self.tensor(np.triu(np.ones((3, 3)))),
             "w": self.parameter,
+            "loader": self.loader,
             "layer": lambda: with_fixed_weights(self["nn"].Linear(4, 2)),
             "attention": lambda: with_fixed_weights(self["nn"].MultiheadAttention(4, 2)),
             "sgd": lambda: (st.optim if self.is_native else torch.optim).SGD([self["w"]], 0.1),
