@@ -15,7 +15,7 @@ Those with public classes keep their names, because stored pickles name them.
     - `_formulas` has the geometry in PyTorch's own operations, for float64 and portable calls, with
       the functions of `_elementary`;
     - `_pairs` computes `dist_matrix` as a matrix product, on a GPU through `_fused.pairs`.
-- `_means` computes Fréchet means, for the manifolds and for the ball's batch norm.
+- `_means` computes means of sets, for the manifolds and for the formula of the ball's batch norm.
 - `_recomputation` gives second derivatives to kernels and to backward passes written by hand.
 - `_curvature` handles curvatures that are tensors, and `_curvature_gradient` their gradients.
 - `_stored_curvature` saves and loads a manifold's curvature.
