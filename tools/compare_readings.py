@@ -4,14 +4,13 @@
     tools/compare_readings.py OLD NEW [--tables N] [--seed N] [--report FILE]
 
 OLD and NEW are wheels, or folders that contain the package. The tables hold small random trees in
-many layouts, with varied titles, orders of columns, further columns and options. Some are split
-into parts. The report is for a person to judge, so a difference does not fail the run.
+many layouts, with varied titles, orders of columns, further columns and options. Half of them are
+exports in several files (generated_exports.py). Edges, labels, reports, warnings and errors are
+compared. The report is for a person to judge, so a difference does not fail the run.
 """
 
 import argparse
 import collections
-import csv
-import io
 import json
 import os
 import pathlib
@@ -21,8 +20,10 @@ import sys
 import tempfile
 import warnings
 import zipfile
-from collections.abc import Callable, Sequence
-from typing import Any, NamedTuple
+from collections.abc import Callable
+from typing import Any
+
+from generated_exports import Case, Node, as_csv, random_export
 
 NAMES = "Shop Men Women Shoes Hats Tools Saws Food Tea Toys Cars Garden Lamps Books Maps Pets Oak"
 NODE_TITLES = ("name", "child", "Product", "word", "Account", "title", "thing")
@@ -37,15 +38,8 @@ FURTHER_CELLS: dict[str, Callable[[random.Random], str]] = {
 }
 EXAMPLES = 3  # shown for each kind of difference
 
-Node = tuple[str, ...]  # its path
 Column = tuple[str, Callable[[Node], object]]  # its title, and a node's cell
-Reading = dict[str, Any]  # the edges and labels, or the error
-
-
-class Case(NamedTuple):
-    layout: str
-    parts: list[str]
-    options: dict[str, Any]
+Reading = dict[str, Any]  # the edges, labels, report and warnings, or the error
 
 
 def random_tree(rng: random.Random) -> list[Node]:
@@ -86,16 +80,11 @@ def layouts_of(nodes: list[Node], rng: random.Random) -> dict[str, list[Column]]
     }
 
 
-def as_csv(rows: Sequence[Sequence[object]]) -> str:
-    out = io.StringIO()
-    csv.writer(out, lineterminator="\n").writerows(rows)
-    return out.getvalue()
-
-
-def random_case(rng: random.Random) -> Case:
+def random_table(rng: random.Random) -> Case:
     # Choose the columns.
     nodes = random_tree(rng)
     layout, columns = rng.choice(list(layouts_of(nodes, rng).items()))
+    ends = [title for title, _ in columns[:2]]
     if rng.random() < 0.3:
         rng.shuffle(columns)
     if rng.random() < 0.4:
@@ -106,37 +95,58 @@ def random_case(rng: random.Random) -> Case:
     # Choose the rows. Exports may lack the roots, or have no record at all.
     least_depth = rng.choices([1, 2, 4], [60, 38, 2])[0]
     rows = [[cell(node) for _, cell in columns] for node in nodes if len(node) >= least_depth]
-    header = [[title for title, _ in columns]] if rng.random() < 0.85 else []
+    header_row = [title for title, _ in columns]
+    header = [header_row] if rng.random() < 0.85 else []
 
-    # Split some tables into two parts, and state the layout of some.
+    # Split some tables into two parts, and state the layout or the columns of some.
     cut = rng.randint(0, len(rows))
     parts = [rows[:cut], rows[cut:]] if rng.random() < 0.2 else [rows]
-    options = {"layout": layout.split()[0]} if rng.random() < 0.4 else {}
-    return Case(layout, [as_csv([*header, *part]) for part in parts], options)
+    files = {f"part-{i}.csv": as_csv([*header, *part]) for i, part in enumerate(parts)}
+    options: dict[str, Any] = {"layout": layout.split()[0]} if rng.random() < 0.4 else {}
+    if layout.startswith("edges") and rng.random() < 0.3:
+        options["columns"] = ends if header else [header_row.index(title) for title in ends]
+    return Case(layout + ", in parts" * (len(parts) > 1), files, options)
 
 
-def read_cases(cases: list[Case], folder: pathlib.Path) -> list[Reading]:
-    """Reads with the package that this process imports."""
+def label_paths(edges: list[tuple[str, str]], labels: dict[str, str]) -> list[Node] | None:
+    """Returns each node's path of labels, or None if the edges are not a forest."""
+    parents = dict(edges)
+    out = []
+    for node in labels:
+        path = [node]
+        while path[-1] in parents and len(path) <= len(labels):
+            path.append(parents[path[-1]])
+        out.append(tuple(labels[name] for name in reversed(path)))
+    return sorted(out) if len(parents) == len(edges) else None
+
+
+def read_case(case: Case) -> Reading:
+    """Reads with the package that this process imports, in the current folder."""
     import spiraltorch as st
 
-    warnings.simplefilter("ignore")
-    out: list[Reading] = []
-    for _, parts, options in cases:
-        paths = [folder / f"part-{i}.csv" for i in range(len(parts))]
-        for path, part in zip(paths, parts, strict=True):
-            path.write_text(part, encoding="utf-8")
+    paths = [pathlib.Path(name) for name in case.files]
+    for path in paths:
+        path.write_text(case.files[path.name], encoding="utf-8")
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
         try:
-            h = st.Hierarchy.read(paths, **options)
+            h = st.Hierarchy.read(paths, **case.options)
         except st.Error as error:
-            out.append({"error": str(error).replace(f"{folder}{os.sep}", "")})
-        else:
-            labels = {n: label for n, label in zip(h.nodes, h.labels, strict=True) if n != label}
-            out.append({"edges": sorted(h.edges_by_name()), "labels": labels})
-    return out
+            return {"error": f"{type(error).__name__}: {error}"}
+
+    edges, labels = sorted(h.edges_by_name()), dict(zip(h.nodes, h.labels, strict=True))
+    return {
+        "edges": edges,
+        "labels": {node: label for node, label in labels.items() if node != label},
+        "is_right": case.truth is not None and label_paths(edges, labels) == case.truth,
+        "order of nodes": h.nodes,
+        "warnings": list(dict.fromkeys(str(warning.message) for warning in caught)),
+        **{f"reported {key}": value for key, value in h.report().items()},
+    }
 
 
 def readings_of(package: pathlib.Path, given: argparse.Namespace) -> list[Reading]:
-    """Runs `read_cases` in a process that imports this wheel or folder."""
+    """Runs `read_case` on all cases, in a process that imports this wheel or folder."""
     with tempfile.TemporaryDirectory() as folder:
         if package.is_file():
             with zipfile.ZipFile(package) as wheel:
@@ -144,45 +154,63 @@ def readings_of(package: pathlib.Path, given: argparse.Namespace) -> list[Readin
             package = pathlib.Path(folder)
         cases = ["--tables", str(given.tables), "--seed", str(given.seed)]
         output = subprocess.check_output(
-            [sys.executable, __file__, "--read-in", folder, *cases],
+            [sys.executable, pathlib.Path(__file__).resolve(), "--read", *cases],
             env={**os.environ, "PYTHONPATH": str(package.resolve())},
+            cwd=folder,  # messages then have the same paths in both processes
         )
     readings: list[Reading] = json.loads(output)
     return readings
 
 
-def change_of(old: Reading, new: Reading) -> str | None:
-    """Names the difference. Two refusals count as equal, whatever their messages."""
-    if "error" in old:
-        return None if "error" in new else "No longer refused"
-    if "error" in new:
-        return "Now refused"
-    return None if old == new else "Read differently"
+def verdict_of(case: Case, old: Reading, new: Reading) -> str:
+    """Compares both readings with the true hierarchy, if that is known."""
+    was_right, is_right = old.get("is_right", False), new.get("is_right", False)
+    if was_right != is_right:
+        return ", now right" if is_right else ", NO LONGER RIGHT"
+    is_newly_wrong = case.truth is not None and "error" in old and "error" not in new
+    return ", NOW WRONG" if is_newly_wrong else ""
 
 
-def describe(reading: Reading) -> str:
+def change_of(case: Case, old: Reading, new: Reading) -> str | None:
+    """Names the gravest difference. Those of messages and reports are alike for all tables."""
+    keys = [key for key in old | new if old.get(key) != new.get(key)]
+    kind = case.kind + "".join(f", with {option}=" for option in case.options)
+    if keys == ["error"]:
+        return "Another message"
+    if "error" in keys or "edges" in keys or "labels" in keys:
+        change = "No longer refused" if "error" in old else "Read differently"
+        return f"{'Now refused' if 'error' in new else change}: {kind}{verdict_of(case, old, new)}"
+    if "warnings" in keys:
+        return f"Other warnings: {kind}"
+    return f"Other {', '.join(keys)}" if keys else None
+
+
+def describe(reading: Reading, other: Reading) -> str:
+    """Shows the hierarchy if it differs from the other reading's, and otherwise what differs."""
     if "error" in reading:
         return str(reading["error"])
-    edges = ", ".join(f"{child} -> {parent}" for child, parent in reading["edges"])
-    return f"{edges}; labels {reading['labels']}" if reading["labels"] else edges
+    if any(reading[key] != other.get(key) for key in ("edges", "labels")):
+        edges = ", ".join(f"{child} -> {parent}" for child, parent in reading["edges"])
+        return f"{edges}; labels {reading['labels']}" if reading["labels"] else edges
+    return "; ".join(f"{key} {value}" for key, value in reading.items() if value != other.get(key))
 
 
 def report(cases: list[Case], old: list[Reading], new: list[Reading]) -> str:
     """Groups the differences, and shows the smallest tables of each group."""
     groups = collections.defaultdict(list)
     for case, before, now in zip(cases, old, new, strict=True):
-        if change := change_of(before, now):
-            details = ", in parts" * (len(case.parts) > 1) + ", with layout=" * bool(case.options)
-            groups[f"{change}: {case.layout}{details}"].append((case, before, now))
+        if change := change_of(case, before, now):
+            groups[change].append((case, before, now))
 
     count = sum(map(len, groups.values()))
     lines = [f"# {count} of {len(cases)} generated tables are not read as by the last release"]
     for title, group in sorted(groups.items()):
         lines.append(f"## {title} ({len(group)})")
-        group.sort(key=lambda one: sum(map(len, one[0].parts)))
+        group.sort(key=lambda one: sum(map(len, one[0].files.values())))
         for case, before, now in group[:EXAMPLES]:
-            lines += [f"```text\n{part}```" for part in case.parts]
-            lines.append(f"- before: {describe(before)}\n- now: {describe(now)}")
+            lines += [f"```text\n{text}```" for text in case.files.values()]
+            lines.append(f"- options: {case.options}")
+            lines[-1] += f"\n- before: {describe(before, now)}\n- now: {describe(now, before)}"
     return "\n\n".join(lines) + "\n"
 
 
@@ -192,12 +220,12 @@ def main() -> None:
     parser.add_argument("--tables", type=int, default=5000)
     parser.add_argument("--seed", type=int, default=0)
     parser.add_argument("--report", type=pathlib.Path, help="by default the report is printed")
-    parser.add_argument("--read-in", type=pathlib.Path, help=argparse.SUPPRESS)
+    parser.add_argument("--read", action="store_true", help=argparse.SUPPRESS)
     given = parser.parse_args()
     rng = random.Random(given.seed)
-    cases = [random_case(rng) for _ in range(given.tables)]
-    if given.read_in:
-        print(json.dumps(read_cases(cases, given.read_in)))
+    cases = [(random_export if i % 2 else random_table)(rng) for i in range(given.tables)]
+    if given.read:
+        print(json.dumps([read_case(case) for case in cases]))
         return
 
     if len(given.packages) != 2:
