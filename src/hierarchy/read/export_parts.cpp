@@ -33,14 +33,12 @@ std::unique_ptr<io::Table> open_part(const ExportPart& part, const io::TableOpti
   return records ? std::move(records) : file.open(options);
 }
 
-// What a file may share with the other parts of its export. It must be read alone if both lists are
-// empty.
-struct ExportMarks {
-  io::Titles titles{};  // its titles, or else a first line that may be a header of unknown words
-  std::size_t header_rows = 0;
-  io::Titles levels{};                      // how it is read, if it has paths and no titles
+// What a file may share with the other parts of its export.
+struct PartDescription {
+  ExportPart part;
+  ExportKey by_titles{};  // its titles, or else a first line that may be a header of unknown words
+  ExportKey by_levels{};  // if it has levels and no titles
   std::optional<std::size_t> convention{};  // its depth of roots, or else its key column
-  bool is_one_row = false;
 };
 
 // Returns the depth of a table's roots, 0 or 1, if it has a column of depths and begins with a
@@ -65,36 +63,53 @@ std::optional<std::size_t> key_column_of(const io::TableHead& head, const TableL
   return key;
 }
 
-ExportMarks marks_of(const TableFile& file, const io::TableOptions& table,
-                     const ReadOptions& options) {
-  io::TableHead head(kExportOp, file.path, table.code, *open_part({&file}, table));
+PartDescription describe_part(const TableFile& file, const io::TableOptions& table,
+                              const ReadOptions& options) {
+  PartDescription out{{&file}};
+  io::TableHead head(kExportOp, file.path, table.code, *open_part(out.part, table));
   const Header header = detect_header(head, options);
   const std::optional<TableLayout> layout = layout_if_any(head, options);
 
   // Row numbers start again in each file, whether they refer to parents or only name the rows.
   const bool has_row_names = header.skip > 0 && head.width(header.skip - 1) < header.titles.size();
-  if (has_row_names || (layout && layout->kind == TableLayout::Kind::lines)) return {};
+  if (has_row_names || (layout && layout->kind == TableLayout::Kind::lines)) return out;
   // Each file has its own width of indents.
-  if (layout && layout->kind == TableLayout::Kind::depth && !layout->depth) return {};
+  if (layout && layout->kind == TableLayout::Kind::depth && !layout->depth) return out;
 
-  // Parts have the same format.
-  const auto with_format = [&head](io::Titles marks) {
-    marks.emplace_back(head.format());
-    return marks;
-  };
-  ExportMarks out;
+  const std::string format(head.format());
   if (!header.titles.empty()) {
-    out = {with_format(header.titles), header.skip};
+    out.by_titles = {.titles = header.titles, .format = format};
+    out.part.header_rows = header.skip;
   } else if (options.header != false && resembles_header(head)) {
-    out = {with_format(head.values(0)), 1};
+    out.by_titles = {.titles = head.values(0), .format = format};
+    out.part.header_rows = 1;
   }
   if (!layout) return out;
+
   if (header.titles.empty() && !layout->levels.empty() && layout->skip == 0) {
-    out.levels = with_format({layout->text(), text(head.columns())});
+    out.by_levels = {.levels = text(layout->text(), " of ", head.columns()), .format = format};
   }
   const bool has_pairs = layout->kind == TableLayout::Kind::pairs;
   out.convention = has_pairs ? key_column_of(head, *layout) : root_depth_of(head, *layout);
   return out;
+}
+
+std::ptrdiff_t count_titled(const std::vector<PartDescription>& all, const ExportKey& key) {
+  return key.titles.empty() ? 0 : std::ranges::count(all, key, &PartDescription::by_titles);
+}
+
+// A single JSON record can resemble a map from children to parents. It is a row if its keys are the
+// titles of other files.
+void mark_single_rows(std::vector<PartDescription>& all, const io::TableOptions& table) {
+  const ExportKey parent_map{.titles = {"child", "parent"}, .format = "JSON"};
+  for (PartDescription& own : all) {
+    if (own.by_titles != parent_map) continue;
+    const TableFile& file = *own.part.file;
+    const io::TableHead head(kExportOp, file.path, table.code, *file.open(table));
+    const ExportKey as_row{.titles = head.names(), .format = "JSON"};
+    if (as_row == parent_map || count_titled(all, as_row) == 0) continue;
+    own = {.part = {.file = &file, .is_one_row = true}, .by_titles = as_row};
+  }
 }
 
 // Maps each root to the only other node with its label, if there is one.
@@ -153,33 +168,12 @@ Hierarchy with_joined_paths(std::span<const Hierarchy> trees, const HierarchyRep
 
 }  // namespace
 
-std::optional<TableLayout> layout_if_any(io::TableHead& head, const ReadOptions& options) try {
-  return detect_layout(head, options);
-} catch (const FormatError&) {
-  return {};
-}
-
 std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
-                                 const io::TableOptions& table, const ReadOptions& options,
-                                 const MixesParents& mixes_parents) {
-  std::vector<ExportMarks> marks;
-  std::map<io::Titles, std::size_t> uses;
-  for (const TableFile* file : files) {
-    ++uses[marks.emplace_back(marks_of(*file, table, options)).titles];
-  }
-
-  // A single JSON record can resemble a map from children to parents. It is a row if its keys are
-  // the titles of other files.
-  for (std::size_t i = 0; i < files.size(); ++i) {
-    if (marks[i].titles != io::Titles{"child", "parent", "JSON"}) continue;
-    const TableFile& file = *files[i];
-    io::Titles keys = io::TableHead(kExportOp, file.path, table.code, *file.open(table)).names();
-    keys.emplace_back("JSON");
-    if (keys == marks[i].titles || !uses.contains(keys)) continue;
-    --uses[marks[i].titles];
-    ++uses[keys];
-    marks[i] = {.titles = std::move(keys), .is_one_row = true};
-  }
+                                 const io::TableOptions& table, const ReadOptions& options) {
+  std::vector<PartDescription> all;
+  all.reserve(files.size());
+  for (const TableFile* file : files) all.push_back(describe_part(*file, table, options));
+  mark_single_rows(all, table);
 
   // Files belong together by the titles that they share, or else by being read alike. A file with
   // another convention begins a new export.
@@ -188,40 +182,22 @@ std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
     std::size_t number;
     std::optional<std::size_t> convention;
   };
-  std::map<io::Titles, Latest> latest;  // the last export with these marks
-  struct Alike {
-    Export parts;
-    std::vector<std::size_t> exports;
-  };
-  std::map<io::Titles, Alike> by_titles;
-  for (std::size_t i = 0; i < files.size(); ++i) {
-    const ExportMarks& own = marks[i];
-    const bool shares_titles = !own.titles.empty() && uses[own.titles] > 1;
-    const io::Titles& key = shares_titles ? own.titles : own.levels;
+  std::map<ExportKey, Latest> latest;  // the last export with each key
+  for (PartDescription& own : all) {
+    const bool shares_titles = count_titled(all, own.by_titles) > 1;
+    if (!shares_titles) own.part.header_rows = 0;
+    const ExportKey& key = shares_titles ? own.by_titles : own.by_levels;
     const Latest fresh{out.size(), own.convention};
     Latest& last = latest.try_emplace(key, fresh).first->second;
     if (!last.convention) last.convention = own.convention;
-    if (key.empty() || (own.convention && own.convention != last.convention)) last = fresh;
-    if (last.number == out.size()) out.emplace_back();
-    out[last.number].push_back({files[i], shares_titles ? own.header_rows : 0, own.is_one_row});
-    if (shares_titles) {
-      by_titles[key].parts.push_back(out[last.number].back());
-      by_titles[key].exports.push_back(last.number);
-    }
+    if (key == ExportKey{} || (own.convention && own.convention != last.convention)) last = fresh;
+    if (last.number == out.size()) out.push_back({key});
+    out[last.number].parts.push_back(own.part);
   }
-
-  // Parts that refer to each other stay together, even if they write parents differently.
-  for (auto& [titles, alike] : by_titles) {
-    if (!mixes_parents(alike.parts, alike.exports)) continue;
-    for (const std::size_t number : alike.exports) out[number].clear();
-    alike.parts[0].has_mixed_parents = true;
-    out[alike.exports[0]] = std::move(alike.parts);
-  }
-  std::erase_if(out, [](const Export& parts) { return parts.empty(); });
   return out;
 }
 
-ConcatenatedTable::ConcatenatedTable(Export parts, io::TableOptions options)
+ConcatenatedTable::ConcatenatedTable(ExportParts parts, io::TableOptions options)
     : parts_(std::move(parts)), options_(std::move(options)) {
   op_ = kExportOp;
   code_ = options_.code;

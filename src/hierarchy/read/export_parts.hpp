@@ -1,8 +1,8 @@
 // The parts of one export: files with the same column titles, which are read as one table.
 #pragma once
 
+#include <compare>
 #include <cstddef>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -19,30 +19,37 @@ namespace spiraltorch::read {
 /// One file of an export.
 struct ExportPart {
   const TableFile* file;
-  std::size_t header_rows = 0;     ///< the number of records before its data
-  bool is_one_row = false;         ///< its only JSON object is a record, and holds no table
-  bool has_mixed_parents = false;  ///< it begins an export for `read_mixed_parents`
+  std::size_t header_rows = 0;  ///< the number of records before its data
+  bool is_one_row = false;      ///< its only JSON object is a record, and holds no table
 };
-using Export = std::vector<ExportPart>;
+using ExportParts = std::vector<ExportPart>;
 
-/// Detects a table's layout; nullopt if it has none, or several possible ones.
-[[nodiscard]] std::optional<TableLayout> layout_if_any(io::TableHead& head,
-                                                       const ReadOptions& options);
+/// What the parts of an export have in common. It is empty for a file that must be read alone.
+struct ExportKey {
+  io::Titles titles{};
+  std::string levels{};  ///< how a file without titles is read, if it has levels
+  std::string format{};
 
-/// Decides whether files with the same titles mix their ways to write parents, and must stay
-/// together. The second argument has the index of the export that each would otherwise belong to.
-using MixesParents = std::function<bool(const Export&, std::span<const std::size_t>)>;
+  auto operator<=>(const ExportKey&) const = default;  // NOLINT(modernize-use-nullptr)
+};
 
-/// Groups the files into exports, in the order of their first parts.
+struct Export {
+  ExportKey key;
+  ExportParts parts{};
+  /// The layout for `read_mixed_parents`, if some parts give parents by id and others by name.
+  std::optional<TableLayout> mixed_layout{};
+};
+
+/// Groups the files into exports, in the order of their first parts. Exports with the same key
+/// differ in their first depth, or in the column to which their parents refer.
 [[nodiscard]] std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
                                                const io::TableOptions& table,
-                                               const ReadOptions& options,
-                                               const MixesParents& mixes_parents);
+                                               const ReadOptions& options);
 
 /// The records of all parts, with the header of only the first. Errors name the current part.
 class ConcatenatedTable final : public io::Table {
  public:
-  ConcatenatedTable(Export parts, io::TableOptions options);
+  ConcatenatedTable(ExportParts parts, io::TableOptions options);
 
   /// Starts again, and skips this many records.
   void rewind(std::size_t skip);
@@ -64,7 +71,7 @@ class ConcatenatedTable final : public io::Table {
  private:
   void count_skipped();
 
-  Export parts_;
+  ExportParts parts_;
   io::TableOptions options_;
   std::unique_ptr<io::Table> part_;
   std::size_t opened_ = 0;  // the number of parts that have been opened

@@ -245,23 +245,6 @@ void add_level_labels(const Evidence& e, const ReadOptions& options, TableLayout
   }
 }
 
-// Uses column `id` for the names of the records. In a table of edges, parents may still be given by
-// the values of the former child column.
-void apply_id(const Evidence& e, std::size_t id, bool no_label, TableLayout& layout) {
-  if (layout.kind != LayoutKind::pairs) {
-    layout.id = id;
-    layout.alias.reset();
-    return;
-  }
-  if (const std::size_t name = std::exchange(layout.child, id); name != id) {
-    const bool is_alias = layout.label || (no_label && layout.is_lenient);
-    if (layout.label != name) (is_alias ? layout.alias : layout.label) = name;
-    layout.parent_label.reset();
-    layout.by_label = true;
-  }
-  mark_records(e, layout, true);
-}
-
 // Finds the columns that may hold a record's child when its cell in the child column is empty.
 // These are columns titled as children, and unused columns (other than remarks) that are filled
 // only in such records.
@@ -338,6 +321,21 @@ TableLayout given_layout(const Evidence& e, const ReadOptions& options) {
   return out;
 }
 
+void apply_id(const Evidence& e, std::size_t id, bool no_label, TableLayout& layout) {
+  if (layout.kind != LayoutKind::pairs) {
+    layout.id = id;
+    layout.alias.reset();
+    return;
+  }
+  if (const std::size_t name = std::exchange(layout.child, id); name != id) {
+    const bool is_alias = layout.label || no_label;
+    if (layout.label != name) (is_alias ? layout.alias : layout.label) = name;
+    layout.parent_label.reset();
+    layout.by_label = true;
+  }
+  mark_records(e, layout, true);
+}
+
 void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& layout) {
   if (layout.skip == 0) {  // otherwise the rule has already found a header
     layout.skip = e.skip;
@@ -358,7 +356,10 @@ void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& lay
   if (options.no_label && options.level_labels.empty()) {
     for (TableLayout::Level& level : layout.levels) level.label.reset();
   }
-  if (options.id) apply_id(e, find_given_column(e, "id", *options.id), options.no_label, layout);
+  if (options.id) {
+    const std::size_t id = find_given_column(e, "id", *options.id);
+    apply_id(e, id, options.no_label && layout.is_lenient, layout);
+  }
   if (options.definition) {
     layout.given_definition = find_given_column(e, "definition", *options.definition);
   }

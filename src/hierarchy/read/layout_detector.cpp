@@ -104,6 +104,12 @@ TableLayout detect_layout(io::TableHead& sample, const ReadOptions& options) {
   return detect_layout(Evidence(sample, options));
 }
 
+Match layout_if_any(io::TableHead& sample, const ReadOptions& options) try {
+  return detect_layout(sample, options);
+} catch (const FormatError&) {
+  return {};
+}
+
 TableLayout detect_titles(const io::TableHead& sample, const std::optional<bool>& header) {
   Header found = detect_header(sample, {.header = header});
   return {.skip = found.skip, .titles = std::move(found.titles)};

@@ -36,6 +36,9 @@ void complete_layout(const Evidence& e, TableLayout& layout);
 // given_layout.cpp
 /// The layout that `options.layout` or `options.columns` states, with the other given roles.
 [[nodiscard]] TableLayout given_layout(const Evidence& e, const ReadOptions& options);
+/// Uses column `id` for the names of the records. In a table of edges, parents may still be given
+/// by the values of the former child column, which become the labels unless `no_label` is set.
+void apply_id(const Evidence& e, std::size_t id, bool no_label, TableLayout& layout);
 /// Applies the options `id`, `label` and `definition`.
 void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& layout);
 
@@ -202,6 +205,8 @@ inline void use_first_record_as_header(const Evidence& e, TableLayout& layout) {
 
 /// Detects a sample's layout. Throws FormatError if it has none, or several.
 [[nodiscard]] TableLayout detect_layout(io::TableHead& sample, const ReadOptions& options);
+/// Like `detect_layout`, but returns nothing where that throws FormatError.
+[[nodiscard]] Match layout_if_any(io::TableHead& sample, const ReadOptions& options);
 
 /// A layout with only the column titles and the first data record filled in.
 [[nodiscard]] TableLayout detect_titles(const io::TableHead& sample,

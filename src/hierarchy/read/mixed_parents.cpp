@@ -25,9 +25,7 @@ Match layout_with_both_keys(io::TableHead& head, const ReadOptions& options) {
   if (!e.words[layout->child].is_id()) {
     const Columns ids = find_id_columns(e, layout->child);
     if (ids.empty() || options.id) return {};
-    const bool is_alias = layout->label || options.no_label;
-    (is_alias ? layout->alias : layout->label) = std::exchange(layout->child, ids[0]);
-    mark_records(e, *layout, true);
+    apply_id(e, ids[0], options.no_label, *layout);
   }
   layout->parent_label.reset();
   layout->by_label = true;
@@ -40,15 +38,11 @@ struct KeyParts {
   bool has_namesakes = false;  // several parts have the name
 };
 
-}  // namespace
-
-bool mixes_parents(const Export& parts, std::span<const std::size_t> groups,
-                   const io::TableOptions& table, const ReadOptions& options) {
-  ConcatenatedTable records(parts, table);
-  io::TableHead head("read", records.path(), table.code, records);
-  const Match layout = layout_with_both_keys(head, options);
-  if (!layout) return false;
-  const std::size_t name_column = layout->alias.value_or(layout->label.value_or(0));
+// Whether the parts mix parents as `merge_mixed_exports` describes. `groups` has the index of each
+// part's export.
+bool mixes_parents(ConcatenatedTable& records, const TableLayout& layout,
+                   const std::vector<std::size_t>& groups) {
+  const std::size_t name_column = layout.alias.value_or(layout.label.value_or(0));
 
   // Collect the ids, names and parents of all parts. A marker of roots refers to no record.
   NameTable texts;
@@ -59,25 +53,25 @@ bool mixes_parents(const Export& parts, std::span<const std::size_t> groups,
     return at(number);
   };
   std::vector<std::pair<std::size_t, std::size_t>> parents;  // the part, and the parent's text
-  for (records.rewind(layout->skip); records.next();) {
+  for (records.rewind(layout.skip); records.next();) {
     check_interrupt();
-    if (io::repeats_header(records, layout->titles)) continue;
+    if (io::repeats_header(records, layout.titles)) continue;
     const auto part = static_cast<std::int32_t>(records.part_index());
-    const std::size_t id = intern(layout->child), name = intern(name_column);
-    if (stripped(records.text(layout->child)).empty()) return false;
+    const std::size_t id = intern(layout.child), name = intern(name_column);
+    if (stripped(records.text(layout.child)).empty()) return false;
     if (keys[id].as_id >= 0 && keys[id].as_id != part) return false;
     keys[name].has_namesakes |= keys[name].as_name >= 0 && keys[name].as_name != part;
     keys[id].as_id = keys[name].as_name = part;
-    const std::string_view parent = stripped(records.text(layout->parents[0]));
+    const std::string_view parent = stripped(records.text(layout.parents[0]));
     if (holds_name(parent) && !is_no_parent_word(parent)) {
-      parents.emplace_back(at(part), intern(layout->parents[0]));
+      parents.emplace_back(at(part), intern(layout.parents[0]));
     }
   }
 
   // Note how each part writes parents, and how others refer to its rows. A parent that may mean
   // several rows leaves the question open.
   constexpr unsigned kById = 1, kByName = 2, kBothWays = kById | kByName;
-  std::vector<unsigned> written(parts.size(), 0);
+  std::vector<unsigned> written(groups.size(), 0);
   std::map<std::size_t, unsigned> involved;  // by group
   bool is_linked = false;
   for (const auto& [part, parent] : parents) {
@@ -97,11 +91,36 @@ bool mixes_parents(const Export& parts, std::span<const std::size_t> groups,
          std::ranges::any_of(involved, has_both);
 }
 
-Hierarchy read_mixed_parents(const Export& parts, const io::TableOptions& table,
-                             const ReadOptions& options) {
-  ConcatenatedTable records(parts, table);
+}  // namespace
+
+void merge_mixed_exports(std::vector<Export>& exports, const io::TableOptions& table,
+                         const ReadOptions& options) {
+  std::map<ExportKey, std::pair<ExportParts, std::vector<std::size_t>>> by_titles;
+  for (std::size_t i = 0; i < exports.size(); ++i) {
+    if (exports[i].key.titles.empty()) continue;
+    auto& [parts, groups] = by_titles[exports[i].key];
+    parts.insert(parts.end(), exports[i].parts.begin(), exports[i].parts.end());
+    groups.resize(parts.size(), i);
+  }
+
+  for (const auto& [key, alike] : by_titles) {
+    const auto& [parts, groups] = alike;
+    ConcatenatedTable records(parts, table);
+    io::TableHead head("read", records.path(), table.code, records);
+    const Match layout = layout_with_both_keys(head, options);
+    if (!layout || !mixes_parents(records, *layout, groups)) continue;
+    for (const std::size_t group : groups) exports[group].parts.clear();
+    exports[groups[0]] = {key, parts, layout};
+  }
+  std::erase_if(exports, [](const Export& one) { return one.parts.empty(); });
+}
+
+std::optional<Hierarchy> read_mixed_parents(const Export& mixed, const io::TableOptions& table) {
+  ConcatenatedTable records(mixed.parts, table);
   io::TableHead head("read", records.path(), table.code, records);
-  return read_rows(head, records, layout_with_both_keys(head, options).value()).finish();
+  Hierarchy out = read_rows(head, records, mixed.mixed_layout.value()).finish();
+  const bool has_cycle = !out.report().depth;
+  return has_cycle ? std::nullopt : std::optional(std::move(out));
 }
 
 }  // namespace spiraltorch::read

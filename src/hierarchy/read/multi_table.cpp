@@ -11,8 +11,10 @@
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/export_parts.hpp"
+#include "hierarchy/read/export_plan.hpp"
 #include "hierarchy/read/header.hpp"
 #include "hierarchy/read/json_records.hpp"
+#include "hierarchy/read/layout_rules.hpp"
 #include "hierarchy/read/mixed_parents.hpp"
 #include "hierarchy/read/node_labels.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
@@ -54,7 +56,6 @@ std::vector<std::int32_t> add_tree(const HierarchyParts& parts, HierarchyBuilder
 
 /// Joins the hierarchies of several files by their node names. It refuses files that use the same
 /// numbers for different things, and warns of files that share no node with the others.
-
 class JoinedTrees {
  public:
   explicit JoinedTrees(const char* op) : op_(op), builder_(op) {}
@@ -276,15 +277,8 @@ std::vector<const TableFile*> filled_tables(const std::vector<TableFile>& files,
   return out;
 }
 
-// Whether a table has a hierarchy of paths, levels or codes. With titles such as "code" and "name",
-// it would supply labels if there were another table.
-bool has_tree(io::TableHead& head, const ReadOptions& options) {
-  const std::optional<TableLayout> layout = layout_if_any(head, options);
-  return layout && layout->kind != TableLayout::Kind::pairs;
-}
-
 // Presents the parts of an export as one file.
-TableFile as_one_file(const Export& parts, const io::TableOptions& table) {
+TableFile as_one_file(const ExportParts& parts, const io::TableOptions& table) {
   if (parts.size() == 1) return *parts[0].file;
   return {text(parts[0].file->name, " and ", parts.size() - 1, " more"),
           ConcatenatedTable(parts, table).path(), [&parts](const io::TableOptions& options) {
@@ -292,14 +286,32 @@ TableFile as_one_file(const Export& parts, const io::TableOptions& table) {
           }};
 }
 
+ExportFacts facts_of(const Export& one, bool is_only_export, const io::TableOptions& table,
+                     const ReadOptions& options) {
+  io::TableHead head = sample_of(as_one_file(one.parts, table), table);
+  ExportFacts out{.has_several_parts = one.parts.size() > 1,
+                  .is_only_export = is_only_export,
+                  .resembles_labels = holds_only_labels(head, options),
+                  .mixes_parents = one.mixed_layout.has_value()};
+
+  // Detection is slow, so it is left out where the plan does not depend on the layout.
+  using enum ExportFacts::Layout;
+  if (out.resembles_labels ? is_only_export : out.has_several_parts) {
+    const Match layout = out.mixes_parents ? one.mixed_layout : layout_if_any(head, options);
+    out.layout = !layout ? none : layout->kind == TableLayout::Kind::pairs ? edges : other;
+  }
+  return out;
+}
+
 // Reads the parts one by one too, because each file may have its own way to write ids, paths and
 // missing or repeated levels. A misreading adds roots or nodes, so the result with fewer is chosen.
-Hierarchy compare_with_parts(Hierarchy whole, const Export& parts, const io::TableOptions& table) {
+Hierarchy compare_with_parts(Hierarchy whole, const ExportParts& parts,
+                             const io::TableOptions& table) {
   const HierarchyReport report = HierarchyBuilder::report_of(whole);
 
   // Read the parts that are hierarchies by themselves.
   std::vector<Hierarchy> trees;
-  std::vector<Export> runs(1);  // each tree's part, with the neighbours that have no tree
+  std::vector<ExportParts> runs(1);  // each tree's part, with the neighbours that have no tree
   for (const ExportPart& part : parts) {
     if (std::optional<Hierarchy> alone = read_alone(part, table, report.options)) {
       if (!trees.empty()) runs.emplace_back();
@@ -336,7 +348,7 @@ Hierarchy compare_with_parts(Hierarchy whole, const Export& parts, const io::Tab
 
 // Joins parts that are ambiguous only as one table, as when a later one restates a parent under a
 // new id. Returns nullopt unless all are read alike, and the namesakes have the same parent.
-std::optional<Hierarchy> join_restated(const Export& parts, const io::TableOptions& table,
+std::optional<Hierarchy> join_restated(const ExportParts& parts, const io::TableOptions& table,
                                        const ReadOptions& options) {
   JoinedTrees by_name(kReadOp);
   std::string& read_as = by_name.builder().report().read_as;
@@ -351,19 +363,28 @@ std::optional<Hierarchy> join_restated(const Export& parts, const io::TableOptio
   return joined;
 }
 
-Hierarchy read_export(const Export& parts, const TableFile& file, const io::TableOptions& table,
+// Returns the result of the plan's first reading that succeeds.
+Hierarchy read_export(const Export& one, const ExportPlan& plan, const io::TableOptions& table,
                       const ReadOptions& options) {
-  if (parts.size() == 1) return read_table({kReadOp, file.path}, *file.open(table), options);
-  if (parts[0].has_mixed_parents) {
-    // A cycle shows that a parent without a row only resembles another row.
-    Hierarchy mixed = read_mixed_parents(parts, table, options);
-    if (mixed.report().depth) return mixed;
+  const TableFile file = as_one_file(one.parts, table);
+  const auto whole = [&] { return read_table({kReadOp, file.path}, *file.open(table), options); };
+  std::optional<Hierarchy> out;
+  for (std::size_t i = 0; !out; ++i) {
+    switch (plan.readings.at(i)) {
+      case ExportReading::ids_and_names:
+        out = read_mixed_parents(one, table);
+        break;
+      case ExportReading::part_by_part:
+        out = join_restated(one.parts, table, options);
+        break;
+      case ExportReading::smaller:
+        out = compare_with_parts(whole(), one.parts, table);
+        break;
+      default:
+        out = whole();
+    }
   }
-  if (io::TableHead head = sample_of(file, table); !layout_if_any(head, options)) {
-    if (std::optional<Hierarchy> joined = join_restated(parts, table, options)) return *joined;
-  }
-  return compare_with_parts(read_table({kReadOp, file.path}, *file.open(table), options), parts,
-                            table);
+  return std::move(*out);
 }
 
 }  // namespace
@@ -402,22 +423,22 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
                   text("at most ", kMostTables, " that belong together"));
   }
 
-  // Separate the tables of edges from the tables of labels.
+  // Group the files into exports.
   const io::TableOptions table = options_for_tables(options);
   const std::vector<const TableFile*> filled = filled_tables(files, table, options);
-  std::vector<Export> trees;
+  std::vector<Export> exports = find_exports(filled, table, options);
+  merge_mixed_exports(exports, table, options);
+
+  // Plan their readings, and set the tables of labels aside.
+  std::vector<std::pair<const Export*, ExportPlan>> trees;
   std::vector<const TableFile*> labels;
-  const std::vector<Export> exports = find_exports(
-      filled, table, options, [&](const Export& parts, std::span<const std::size_t> groups) {
-        return mixes_parents(parts, groups, table, options);
-      });
-  for (const Export& parts : exports) {
-    io::TableHead head = sample_of(as_one_file(parts, table), table);
-    if (!holds_only_labels(head, options) || (exports.size() == 1 && has_tree(head, options))) {
-      trees.push_back(parts);
+  for (const Export& one : exports) {
+    ExportPlan plan = plan_export(facts_of(one, exports.size() == 1, table, options));
+    if (plan.readings[0] != ExportReading::labels) {
+      trees.emplace_back(&one, std::move(plan));
       continue;
     }
-    for (const ExportPart& part : parts) {
+    for (const ExportPart& part : one.parts) {
       refuse_graph_file(*part.file, table);
       labels.push_back(part.file);
     }
@@ -430,9 +451,9 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
   // Join the edges, and then add the labels.
   JoinedTrees joined(kReadOp);
   std::string read_as;
-  for (const Export& parts : trees) {
-    const TableFile file = as_one_file(parts, table);
-    const Hierarchy tree = read_export(parts, file, table, options);
+  for (const auto& [one, plan] : trees) {
+    const TableFile file = as_one_file(one->parts, table);
+    const Hierarchy tree = read_export(*one, plan, table, options);
     joined.add(tree, file.path);
     read_as += text(read_as.empty() ? "" : ", ", tree.report().read_as, " of ", shown(file.name));
   }

@@ -240,6 +240,18 @@ def test_independent_trees_keep_their_own_names(tmp_path: Path, rows: str, nodes
     assert len(h.roots()) == 2
 
 
+def test_a_group_that_would_close_a_cycle_is_no_id(tmp_path: Path) -> None:
+    rows = ["1,A,3\n", "2,B,A\n3,C,B\n4,D,B\n"]  # the group "3" has no row
+    h = read(tmp_path, ["id,name,parent\n" + part for part in rows])
+    assert leaf_paths(h) == {"3>A>B>C", "3>A>B>D"}
+
+
+def test_a_given_id_names_the_nodes_beside_another_column_of_ids(tmp_path: Path) -> None:
+    rows = ["1,A,\n2,B,A\n3,C,B\n4,D,C\n5,E,A\n", "6,F,2\n"]
+    h = read(tmp_path, ["id,name,parent\n" + part for part in rows], id="name")
+    assert set("ABCDEF") <= set(h.nodes)
+
+
 @pytest.mark.parametrize("is_one_file", [False, True])
 def test_given_ids_resolve_parents_by_id_and_by_name(tmp_path: Path, is_one_file: bool) -> None:
     rows = ["1,A,\n2,B,A\n3,C,B\n", "4,D,3\n5,E,2\n", "6,F,D\n7,G,A\n"]
