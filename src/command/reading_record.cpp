@@ -143,8 +143,10 @@ std::optional<Hierarchy> read_if_possible(const std::string& path, const Reading
 }
 
 // Reads a file with recalled options. A new version may have become UTF-8, or may lack some of the
-// relations. Unlike a given option, a recalled one must then not get in the way.
-Hierarchy read_leniently(const std::string& path, Reading reading, const ReadOptions& given) {
+// relations. So a recalled encoding is used only if the file is refused without it, and a recalled
+// relation only if the file has it. Given options always apply.
+Hierarchy read_without_stale_options(const std::string& path, Reading reading,
+                                     const ReadOptions& given) {
   ReadOptions& options = reading.options;
   if (options.encoding && !given.encoding) {
     Reading unicode = reading;
@@ -207,14 +209,15 @@ Reread read_as_recorded(const std::string& path, Reading given, const std::strin
     given.content = std::make_shared<std::string>(io::all_bytes(*io::open_file("read", path)));
   }
   Reading reading = recalled(path, given, record);
-  Reread out{read_leniently(path, reading, given.options), reading_record(path, reading)};
+  Reread out{read_without_stale_options(path, reading, given.options),
+             reading_record(path, reading)};
 
   // A first line of new names may be a header of unknown words. The reader then decides or refuses,
   // as it does without a recalled `--no-header`.
   if (reading.options.header == false && !given.options.header &&
       !begins_with_known_node(out.hierarchy, embedding)) {
     reading.options.header.reset();
-    out.hierarchy = read_leniently(path, reading, given.options);
+    out.hierarchy = read_without_stale_options(path, reading, given.options);
   }
   return out;
 }

@@ -31,6 +31,8 @@ bool has_other_edges(const HierarchyBuilder& trial, const HierarchyBuilder& resu
   return std::ranges::any_of(parents, [](const auto& own) { return !own.second.empty(); });
 }
 
+// Reads the first records with candidate options, and returns whether they are worth advising. Any
+// error only rules the candidate out, since it must not replace the caller's own result or error.
 bool explains_more(const ReadingSearch& search, ReadOptions options) try {
   io::TableHead& sample = search.e.sample;
   if (!options.children.empty()) return Hierarchy::read_text(sample.line(0), options).size() > 0;

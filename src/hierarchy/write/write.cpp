@@ -28,6 +28,8 @@ namespace spiraltorch {
 namespace write {
 namespace {
 
+// Tables and SKOS have no function here, because they also need the options. `whole_content` writes
+// them.
 struct OutputFormat {
   std::string_view name;
   std::string_view suffixes;              ///< lower-case: ".dot .gv"

@@ -1,4 +1,6 @@
 // Reads outlines: indented lists, headings, numbered lines and the output of `tree`.
+// `outline_dialect` tries four kinds in a fixed order: drawn, headings, numbered and indented. The
+// tests above it tell each kind from a table or a diagram that resembles it.
 #include <algorithm>
 #include <functional>
 #include <optional>
