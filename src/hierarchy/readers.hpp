@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -21,11 +22,20 @@ struct GivenColumns {
   bool every_key = false;  ///< a record without one of these keys is an error, not a root
 };
 
-/// How error messages describe a table's source.
+/// Which warnings a reading adds to its report.
+enum class WarningKinds : std::uint8_t {
+  all,
+  /// Only those about the table, for one of several. The general warnings about names and shape are
+  /// added once, to the joined hierarchy.
+  of_table
+};
+
+/// How messages describe a table's source.
 struct TableOrigin {
   const char* op;  ///< the operation's name, a string literal
   std::string path{};
   Errc code = Errc::invalid_value;  ///< the code of FormatErrors
+  WarningKinds warnings = WarningKinds::all;
 };
 
 /// Reads a table, and detects its columns.

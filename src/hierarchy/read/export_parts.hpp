@@ -12,6 +12,7 @@
 
 #include "hierarchy/read/table_file.hpp"
 #include "hierarchy/read/table_layout.hpp"
+#include "hierarchy/readers.hpp"
 #include "io/table.hpp"
 
 namespace spiraltorch::read {
@@ -77,6 +78,9 @@ class ConcatenatedTable final : public io::Table {
   std::size_t opened_ = 0;  // the number of parts that have been opened
   bool has_ended_ = false;
 };
+
+/// The origin of a file that is one of several.
+[[nodiscard]] TableOrigin origin_of_part(const TableFile& file);
 
 /// Reads a part alone. One that is no hierarchy by itself, such as a list of roots, gives nullopt.
 [[nodiscard]] std::optional<Hierarchy> read_alone(const ExportPart& part,

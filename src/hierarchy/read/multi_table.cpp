@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
+#include <iterator>
 #include <tuple>
 #include <utility>
 
@@ -139,21 +140,9 @@ class JoinedTrees {
     }
   }
 
-  // Merges a part's report, without the warnings about its shape, which may not hold for the whole.
   void add_report(const HierarchyParts& parts) {
     HierarchyReport& report = builder_.report();
-    HierarchyBuilder alone(op_);
-    if (!parts.report.warnings.empty()) {
-      (void)add_tree(parts, alone);
-      add_warnings(alone);
-    }
-    const std::vector<std::string>& shape = alone.report().warnings;
-    for (const std::string& warning : parts.report.warnings) {
-      const std::string finding = warning.substr(0, warning.find('?'));  // without the advice
-      if (std::ranges::none_of(shape, [&](auto& one) { return one.starts_with(finding); })) {
-        report.warnings.push_back(warning);
-      }
-    }
+    std::ranges::copy(parts.report.warnings, std::back_inserter(report.warnings));
     report.duplicate_edges += parts.report.duplicate_edges;
     report.self_edges += parts.report.self_edges;
     report.records_without_node += parts.report.records_without_node;
@@ -367,7 +356,7 @@ std::optional<Hierarchy> join_restated(const ExportParts& parts, const io::Table
 Hierarchy read_export(const Export& one, const ExportPlan& plan, const io::TableOptions& table,
                       const ReadOptions& options) {
   const TableFile file = as_one_file(one.parts, table);
-  const auto whole = [&] { return read_table({kReadOp, file.path}, *file.open(table), options); };
+  const auto whole = [&] { return read_table(origin_of_part(file), *file.open(table), options); };
   std::optional<Hierarchy> out;
   for (std::size_t i = 0; !out; ++i) {
     switch (plan.readings.at(i)) {
@@ -407,7 +396,7 @@ std::optional<Hierarchy> read_taxonomy(const std::vector<TableFile>& files) {
   }
   const GivenColumns columns{.child = std::int64_t{0}, .parent = std::int64_t{1}, .header = false};
   JoinedTrees tree(kReadOp);
-  tree.add(read_table({kReadOp, nodes->path}, *nodes->open(dump), columns), nodes->path);
+  tree.add(read_table(origin_of_part(*nodes), *nodes->open(dump), columns), nodes->path);
   tree.builder().report().read_as = text("NCBI's taxonomy, tree of ", shown(nodes->name));
   const LabelColumns labels{.id = 0, .label = 1, .kind = 3, .text = "labels and synonyms"};
   if (names != nullptr) add_labels(*names, labels, *names->open(dump), tree.builder());

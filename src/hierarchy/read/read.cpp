@@ -114,8 +114,9 @@ void reverse_edges(HierarchyBuilder& builder) {
 }
 
 // Adds the general warnings, with the advice about direction that suits this layout.
-void add_layout_warnings(HierarchyBuilder& builder, const TableLayout& layout) {
-  if (!layout.reverse_warning.empty()) builder.add_warning(layout.reverse_warning);
+void add_layout_warnings(const TableOrigin& origin, const TableLayout& layout,
+                         HierarchyBuilder& builder) {
+  if (origin.warnings == WarningKinds::of_table) return;
   if (layout.is_turned) {
     read::add_warnings(builder, kUndoReverse);
   } else if (read::has_parents_first(layout)) {
@@ -190,7 +191,7 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
   report_skipped_lines(builder, table.skipped(), layout.skip);
   report_left_out(builder, rows.left_out());
   read::record_ids(builder);
-  add_layout_warnings(builder, layout);
+  if (!layout.reverse_warning.empty()) builder.add_warning(layout.reverse_warning);
   return builder;
 }
 
@@ -219,8 +220,8 @@ HierarchyBuilder read_graph(const TableOrigin& origin, io::GraphTable& table,
   if (options.reverse && table.ends() == io::GraphTable::Ends::known) {
     reverse_edges(builder);
     builder.report().read_as += ", turned round";
-    read::add_warnings(builder, kUndoReverse);
-  } else {
+    if (origin.warnings == WarningKinds::all) read::add_warnings(builder, kUndoReverse);
+  } else if (origin.warnings == WarningKinds::all) {
     read::add_warnings(builder);
   }
   return builder;
@@ -297,6 +298,7 @@ Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Ta
   HierarchyBuilder builder = is_paths && !has_roles
                                  ? read_paths(origin, sample, table, layout, options)
                                  : read::read_rows(sample, table, read_by);
+  if (!is_paths || has_roles) add_layout_warnings(origin, read_by, builder);
   report_options(evidence, layout, builder);
   if (options.layout || names_columns(options)) return builder.finish();
   read::warn_of_table(evidence, layout, builder);
@@ -362,7 +364,9 @@ Hierarchy read_table(const TableOrigin& origin, io::Table& table, const GivenCol
   layout.child = find("child", columns.child);
   layout.parents = {find("parent", columns.parent)};
   if (columns.weight) layout.weight = find("weight", *columns.weight);
-  return read::read_rows(sample, table, layout).finish();
+  HierarchyBuilder builder = read::read_rows(sample, table, layout);
+  add_layout_warnings(origin, layout, builder);
+  return builder.finish();
 }
 
 }  // namespace spiraltorch

@@ -185,7 +185,7 @@ class DepthRows : public TreeRows {
 };
 
 /// Reads the records of `sample` and then those of `rest`, which may be `sample` itself. The report
-/// has everything but the options.
+/// has everything but the options and the general warnings.
 [[nodiscard]] HierarchyBuilder read_rows(io::TableHead& sample, io::Table& rest,
                                          const TableLayout& layout);
 

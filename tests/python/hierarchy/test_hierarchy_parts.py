@@ -342,3 +342,9 @@ def test_an_error_names_its_part_and_line(tmp_path: Path) -> None:
     parts = ["child,parent,weight\ndog,mammal,1\n", "child,parent,weight\ncat,mammal,1\na,b,c\n"]
     with pytest.raises(ValueError, match=r"part-1\.csv, line 3"):
         read(tmp_path, parts, layout="edges", columns=[0, 1, 2])
+
+
+def test_general_warnings_describe_only_the_joined_hierarchy(tmp_path: Path) -> None:
+    parts = ["id,parent_id,name\n1,,Shop\n2,1,KÃ¤se\n", "id,parent_id,name\n3,1,Bread\n"]
+    with pytest.warns(RuntimeWarning, match="decoded twice"):
+        assert len(read(tmp_path, parts).report()["warnings"]) == 1
