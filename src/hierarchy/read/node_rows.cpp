@@ -250,9 +250,13 @@ std::int32_t LevelRows::follow_levels(const io::Table& record) {
       ++left_out_.levels;
       continue;
     }
-    if (layout_.padded && i > first && name == level_name(record, i - 1)) continue;
     const auto column = i < layout_.levels.size() ? layout_.levels[i].label : std::nullopt;
-    last = nodes_.path(last, name, column ? stripped(record.text(*column)) : std::string_view{});
+    const std::string_view title = column ? stripped(record.text(*column)) : std::string_view{};
+    if (layout_.padded && i > first && name == level_name(record, i - 1)) {
+      const bool is_last = i + 1 == depth || level_name(record, i + 1).empty();
+      if (nodes_.is_padding(last, !column && is_last ? label(record) : title)) continue;
+    }
+    last = nodes_.path(last, name, title);
   }
   return last;
 }

@@ -6,7 +6,9 @@
 #include <set>
 
 #include "base/index.hpp"
+#include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/statements.hpp"
+#include "io/spellings.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {
@@ -43,6 +45,14 @@ bool TreeNames::set_id(std::int32_t node, std::string_view id) {
   return former < 0 || former == n.label;
 }
 
+bool TreeNames::is_padding(std::int32_t parent, std::string_view label) const {
+  const std::int32_t above = parent == kNoParent ? -1 : nodes_[at(parent)].label;
+  if (above < 0 || !holds_name(label) || !holds_name(texts_[above])) return true;
+  const std::string one = io::without_case_and_spaces(texts_[above]);
+  const std::string other = io::without_case_and_spaces(label);
+  return one.starts_with(other) || other.starts_with(one);
+}
+
 void TreeNames::merge_padding() {
   std::vector<std::int32_t> children(nodes_.size(), 0), into(nodes_.size());
   for (const Node& n : nodes_) {
@@ -52,7 +62,8 @@ void TreeNames::merge_padding() {
     Node& n = nodes_[i];
     into[i] = static_cast<std::int32_t>(i);
     if (n.parent < 0) continue;
-    const bool again = n.text == nodes_[at(n.parent)].text && children[at(n.parent)] == 1;
+    const bool again = n.text == nodes_[at(n.parent)].text && children[at(n.parent)] == 1 &&
+                       (n.label < 0 || is_padding(into[at(n.parent)], texts_[n.label]));
     n.parent = into[at(n.parent)];
     if (again) into[i] = n.parent;
     if (again && n.has_record) mark_record(n.parent);

@@ -34,8 +34,11 @@ class TreeNames {
   [[nodiscard]] bool set_id(std::int32_t node, std::string_view id);
   /// Notes that a record ends at this node, rather than only passing it.
   void mark_record(std::int32_t node) { nodes_[static_cast<std::size_t>(node)].has_record = true; }
-  /// Merges an only child into its parent if both have the same text, which is how tables pad short
-  /// paths. Parents must precede their children.
+  /// Whether a child with its parent's text and this label may only repeat the parent. It may if a
+  /// label is missing, or if one begins with the other, as "Drills (total)" does with "Drills".
+  [[nodiscard]] bool is_padding(std::int32_t parent, std::string_view label) const;
+  /// Merges an only child into its parent if it has the same text and `is_padding`, which is how
+  /// tables pad short paths. Parents must precede their children.
   void merge_padding();
 
   [[nodiscard]] std::int64_t size() const noexcept { return std::ssize(nodes_); }

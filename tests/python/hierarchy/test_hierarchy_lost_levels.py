@@ -217,3 +217,30 @@ def test_a_concept_whose_only_link_is_transitive_keeps_it(saved):
     expected = {("mammal", "animal"), ("dog", "mammal"), ("cat", "mammal"), ("owl", "animal")}
     assert edges(hierarchy) == expected
     assert list(hierarchy.report()["skipped"].values()) == [2]
+
+
+NUMBERED = "category_id,category_name,subcategory_id,subcategory_name\n"
+
+
+@pytest.mark.parametrize("options", [{}, {"layout": "levels"}])
+def test_a_child_with_its_parents_number_keeps_its_node(saved, options):
+    rows = "1,Tools,1,Saws\n1,Tools,2,Drills\n2,Paint,1,Primer\n2,Paint,2,Gloss\n"
+    expected = {("Saws", "Tools"), ("Drills", "Tools"), ("Primer", "Paint"), ("Gloss", "Paint")}
+    assert edges(Hierarchy.read(saved(NUMBERED + rows), **options)) == expected
+
+
+@pytest.mark.parametrize("more", ["", "2,2,Gloss\n", "2,3,Gloss\n3,,Glue\n4,,Tape\n4,1,Foil\n"])
+def test_a_child_with_its_parents_number_keeps_its_node_in_stairs(saved, more):
+    rows = "1,,Tools\n1,1,Saws\n2,,Paint\n2,1,Primer\n" + more
+    h = Hierarchy.read(saved("group,subgroup,title\n" + rows), layout="stairs")
+    assert {("Saws", "Tools"), ("Primer", "Paint")} <= edges(h)
+    assert sorted(h.labels) == sorted(row.split(",")[2] for row in rows.split())
+
+
+@pytest.mark.parametrize("label", ["Drills", "DRILLS (total)", "Drill", "", "NA", "-"])
+@pytest.mark.parametrize("sibling", ["", "2,Drills,21,Bits\n"])
+def test_padding_with_a_related_or_missing_label_is_no_node(saved, label, sibling):
+    rows = f"1,Saws,11,Jigsaws\n1,Saws,12,Hacksaws\n2,Drills,2,{label}\n{sibling}"
+    h = Hierarchy.read(saved(NUMBERED + rows))
+    assert sorted(set(h.labels) - {"Bits"}) == ["Drills", "Hacksaws", "Jigsaws", "Saws"]
+    assert len(h) == 4 + bool(sibling)
