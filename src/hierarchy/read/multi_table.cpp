@@ -275,19 +275,25 @@ TableFile as_one_file(const ExportParts& parts, const io::TableOptions& table) {
           }};
 }
 
-ExportFacts facts_of(const Export& one, bool is_only_export, const io::TableOptions& table,
-                     const ReadOptions& options) {
+ExportFacts facts_of(const Export& one, bool is_only_export, bool was_refused,
+                     const io::TableOptions& table, const ReadOptions& options) {
   io::TableHead head = sample_of(as_one_file(one.parts, table), table);
   ExportFacts out{.has_several_parts = one.parts.size() > 1,
                   .is_only_export = is_only_export,
                   .resembles_labels = holds_only_labels(head, options),
-                  .mixes_parents = one.mixed_layout.has_value()};
+                  .mixes_parents = one.mixed_layout.has_value(),
+                  .was_refused = was_refused};
 
   // Detection is slow, so it is left out where the plan does not depend on the layout.
   using enum ExportFacts::Layout;
-  if (out.resembles_labels ? is_only_export : out.has_several_parts) {
+  if (was_refused || (out.resembles_labels ? is_only_export : out.has_several_parts)) {
     const Match layout = out.mixes_parents ? one.mixed_layout : layout_if_any(head, options);
     out.layout = !layout ? none : layout->kind == TableLayout::Kind::pairs ? edges : other;
+  }
+  if (was_refused && out.has_several_parts) {
+    io::TableHead first = sample_of(as_one_file({one.parts[0]}, table), table);
+    const Match layout = layout_if_any(first, options);
+    out.first_part_has_depths = layout && layout->depth && layout->kind == TableLayout::Kind::depth;
   }
   return out;
 }
@@ -335,6 +341,10 @@ Hierarchy compare_with_parts(Hierarchy whole, const ExportParts& parts,
   return join_roots(std::move(whole), trees);
 }
 
+bool is_forest(const Hierarchy& h) {
+  return std::cmp_equal(h.edges().size() + h.roots().size(), h.size());
+}
+
 // Joins parts that are ambiguous only as one table, as when a later one restates a parent under a
 // new id. Returns nullopt unless all are read alike, and the namesakes have the same parent.
 std::optional<Hierarchy> join_restated(const ExportParts& parts, const io::TableOptions& table,
@@ -348,8 +358,18 @@ std::optional<Hierarchy> join_restated(const ExportParts& parts, const io::Table
     by_name.add(*alone, part.file->path);
   }
   Hierarchy joined = by_name.builder().finish();
-  if (std::cmp_not_equal(joined.edges().size() + joined.roots().size(), joined.size())) return {};
-  return joined;
+  return is_forest(joined) ? std::optional(std::move(joined)) : std::nullopt;
+}
+
+// Reads the parts with the options that the first has alone. Returns nullopt unless that gives a
+// forest.
+std::optional<Hierarchy> read_like_first(const ExportParts& parts, const io::TableOptions& table,
+                                         const ReadOptions& options) {
+  const std::optional<Hierarchy> first = read_alone(parts[0], table, options);
+  const TableFile file = as_one_file(parts, table);
+  const auto whole = first ? read_alone({&file}, table, first->report().options) : std::nullopt;
+  if (!whole || !is_forest(*whole)) return {};
+  return compare_with_parts(*whole, parts, table);
 }
 
 // Returns the result of the plan's first reading that succeeds.
@@ -366,6 +386,9 @@ Hierarchy read_export(const Export& one, const ExportPlan& plan, const io::Table
       case ExportReading::part_by_part:
         out = join_restated(one.parts, table, options);
         break;
+      case ExportReading::like_first:
+        out = read_like_first(one.parts, table, options);
+        break;
       case ExportReading::smaller:
         out = compare_with_parts(whole(), one.parts, table);
         break;
@@ -374,6 +397,47 @@ Hierarchy read_export(const Export& one, const ExportPlan& plan, const io::Table
     }
   }
   return std::move(*out);
+}
+
+// Reads each export by its plan, and joins the results.
+Hierarchy join_exports(const std::vector<TableFile>& files, const std::vector<Export>& exports,
+                       const std::vector<ExportPlan>& plans, const io::TableOptions& table,
+                       const ReadOptions& options) {
+  // Set the tables of labels aside.
+  std::vector<std::size_t> trees;
+  std::vector<const TableFile*> labels;
+  std::int64_t empty_files = std::ssize(files);
+  for (std::size_t i = 0; i < exports.size(); ++i) {
+    empty_files -= std::ssize(exports[i].parts);
+    if (plans[i].readings[0] != ExportReading::labels) {
+      trees.push_back(i);
+      continue;
+    }
+    for (const ExportPart& part : exports[i].parts) {
+      refuse_graph_file(*part.file, table);
+      labels.push_back(part.file);
+    }
+  }
+  if (trees.empty()) {
+    refuse_tables({}, text(files.size(), " files without parents, ", describe_files(files)),
+                  "one with a child and its parent a line");
+  }
+
+  // Join the edges, and then add the labels.
+  JoinedTrees joined(kReadOp);
+  std::string read_as;
+  for (const std::size_t i : trees) {
+    const TableFile file = as_one_file(exports[i].parts, table);
+    const Hierarchy tree = read_export(exports[i], plans[i], table, options);
+    joined.add(tree, file.path);
+    read_as += text(read_as.empty() ? "" : ", ", tree.report().read_as, " of ", shown(file.name));
+  }
+  joined.builder().add_skipped("empty tables", empty_files);
+  joined.builder().report().read_as = read_as;
+  joined.builder().report().options = options;
+  const auto sample = [&](const TableFile& file) { return sample_of(file, table); };
+  add_all_labels(labels, sample, table, joined.builder());
+  return joined.finish();
 }
 
 }  // namespace
@@ -412,46 +476,28 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
                   text("at most ", kMostTables, " that belong together"));
   }
 
-  // Group the files into exports.
+  // Group the files into exports, and plan their readings.
   const io::TableOptions table = options_for_tables(options);
-  const std::vector<const TableFile*> filled = filled_tables(files, table, options);
-  std::vector<Export> exports = find_exports(filled, table, options);
+  std::vector<Export> exports = find_exports(filled_tables(files, table, options), table, options);
   merge_mixed_exports(exports, table, options);
-
-  // Plan their readings, and set the tables of labels aside.
-  std::vector<std::pair<const Export*, ExportPlan>> trees;
-  std::vector<const TableFile*> labels;
-  for (const Export& one : exports) {
-    ExportPlan plan = plan_export(facts_of(one, exports.size() == 1, table, options));
-    if (plan.readings[0] != ExportReading::labels) {
-      trees.emplace_back(&one, std::move(plan));
-      continue;
+  const auto plan_all = [&](bool was_refused) {
+    std::vector<ExportPlan> out;
+    out.reserve(exports.size());
+    for (const Export& one : exports) {
+      out.push_back(plan_export(facts_of(one, exports.size() == 1, was_refused, table, options)));
     }
-    for (const ExportPart& part : one.parts) {
-      refuse_graph_file(*part.file, table);
-      labels.push_back(part.file);
-    }
-  }
-  if (trees.empty()) {
-    refuse_tables({}, text(files.size(), " files without parents, ", describe_files(files)),
-                  "one with a child and its parent a line");
-  }
+    return out;
+  };
 
-  // Join the edges, and then add the labels.
-  JoinedTrees joined(kReadOp);
-  std::string read_as;
-  for (const auto& [one, plan] : trees) {
-    const TableFile file = as_one_file(one->parts, table);
-    const Hierarchy tree = read_export(*one, plan, table, options);
-    joined.add(tree, file.path);
-    read_as += text(read_as.empty() ? "" : ", ", tree.report().read_as, " of ", shown(file.name));
+  // A refusal may show that an export which resembles labels has a hierarchy after all.
+  const std::vector<ExportPlan> plans = plan_all(false);
+  try {
+    return join_exports(files, exports, plans, table, options);
+  } catch (const FormatError&) {
+    const std::vector<ExportPlan> others = plan_all(true);
+    if (others == plans) throw;
+    return join_exports(files, exports, others, table, options);
   }
-  joined.builder().add_skipped("empty tables", std::ssize(files) - std::ssize(filled));
-  joined.builder().report().read_as = read_as;
-  joined.builder().report().options = options;
-  const auto sample = [&](const TableFile& file) { return sample_of(file, table); };
-  add_all_labels(labels, sample, table, joined.builder());
-  return joined.finish();
 }
 
 void check_part(std::span<const std::string> paths, const ReadOptions& options) {

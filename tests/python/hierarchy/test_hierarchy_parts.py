@@ -308,6 +308,14 @@ def test_parts_with_blank_levels_may_restate_their_group(tmp_path: Path) -> None
     assert h.report()["edges"] == len(h) - 1 == 8
 
 
+@pytest.mark.parametrize("last", ["Hats", "Shoes"])
+def test_snapshots_with_depths(tmp_path: Path, last: str) -> None:
+    year = "level,name\n0,Shop\n1,Men\n2,Shoes\n1,Women\n"
+    h = read(tmp_path, [year, year, f"{year}2,{last}\n"])
+    assert leaf_paths(h) == {"Shop>Men>Shoes", f"Shop>Women>{last}"}
+    assert len(h) == 5
+
+
 def test_row_numbers_count_in_their_own_file(tmp_path: Path) -> None:
     parts = ["name,row\nanimal,-1\ndog,0\n", "name,row\nplant,-1\noak,0\n"]
     with pytest.warns(RuntimeWarning, match="share no node"):

@@ -26,7 +26,9 @@ ExportFacts facts_from(std::string_view letters) {
           .is_only_export = letters[1] == 'y',
           .resembles_labels = letters[2] == 'y',
           .mixes_parents = letters[3] == 'y',
-          .layout = layout == '-' ? none : (layout == 'e' ? edges : other)};
+          .layout = layout == '-' ? none : (layout == 'e' ? edges : other),
+          .was_refused = letters[5] == 'y',
+          .first_part_has_depths = letters[6] == 'y'};
 }
 
 // Returns every text that has one letter of each choice.
@@ -46,18 +48,20 @@ std::vector<std::string> combinations_of(const std::vector<std::string_view>& ch
 
 TEST_CASE("the first matching row of the table gives the readings of an export") {
   using enum ExportReading;
-  // Several parts, only export, resembles labels, mixes parents, layout (-, edges or other).
+  // Several parts, only export, resembles labels, mixes parents, layout (-, edges or other),
+  // was refused, first part has depths.
   const std::vector<PlanRow> table{
-      {".ny..", {labels}},
-      {".yy.-", {labels}},
-      {".yy.e", {labels}},
-      {"n....", {one_table}},
-      {"y..y.", {ids_and_names, smaller}},
-      {"y..n-", {part_by_part, smaller}},
-      {"y..n.", {smaller}},
+      {"y.y.-yy", {like_first, smaller}},
+      {".ny....", {labels}},
+      {".yy.-..", {labels}},
+      {".yy.e..", {labels}},
+      {"n......", {one_table}},
+      {"y..y...", {ids_and_names, smaller}},
+      {"y..n-..", {part_by_part, smaller}},
+      {"y..n...", {smaller}},
   };
 
-  for (const std::string& letters : combinations_of({"ny", "ny", "ny", "ny", "-eo"})) {
+  for (const std::string& letters : combinations_of({"ny", "ny", "ny", "ny", "-eo", "ny", "ny"})) {
     CAPTURE(letters);
     const auto row = std::ranges::find_if(table, [&](const PlanRow& one) {
       const auto matches = [](char wanted, char got) { return wanted == '.' || wanted == got; };
