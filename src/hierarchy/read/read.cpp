@@ -286,7 +286,11 @@ void report_options(const read::Evidence& e, TableLayout layout, HierarchyBuilde
 
 Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Table& table,
                         const ReadOptions& options) {
-  if (read::has_no_records(sample, options)) fail_empty(origin);
+  if (read::has_no_records(sample, options)) {
+    constexpr const char* kAdvice =
+        ". The only line was taken for a header. If it is an edge, pass header=False (--no-header)";
+    fail_empty(origin, sample.rows() == 1 && !options.header ? kAdvice : "");
+  }
   const read::Evidence evidence(sample, options);
   TableLayout layout =
       options.reverse ? read::detect_reversed_layout(evidence) : read::detect_layout(evidence);

@@ -99,3 +99,11 @@ def test_a_root_called_zero_may_be_the_only_parent(tmp_path):
 def test_the_summary_quotes_a_skipped_title_unchanged():
     table = io.StringIO("Classes of ships,\nyawl,boat\nketch,boat\nsloop,boat\n")
     assert "skipped title ('Classes of ships'): 1" in st.Hierarchy.read(table).summary()
+
+
+def test_the_refusal_of_a_line_that_was_taken_for_a_header_names_the_option(tmp_path):
+    path = tmp_path / "new.csv"
+    path.write_text("Sleep,Parent guides\n")
+    with pytest.raises(ValueError, match=r"no edges.*taken for a header.*header=False"):
+        Hierarchy.read(path)
+    assert Hierarchy.read(path, header=False).edges_by_name() == [("Sleep", "Parent guides")]
