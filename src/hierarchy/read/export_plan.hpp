@@ -26,6 +26,7 @@ struct ExportFacts {
   /// below count only then, so that they change no successful reading.
   bool was_refused = false;
   bool first_part_has_depths = false;
+  bool has_given_columns = false;  ///< it has the columns that `columns` or `parents` name
 };
 
 enum class ExportReading : std::uint8_t {
@@ -55,9 +56,11 @@ struct ExportPlan {
     return {{like_first, smaller}, "its parts are snapshots"};
   }
 
-  // A table such as "code,name" has a hierarchy of its own only if there is no other.
+  // A table such as "code,name" has a hierarchy of its own only if there is no other, or if the
+  // caller names its columns.
   const bool is_only_tree = facts.is_only_export && facts.layout == Layout::other;
-  if (facts.resembles_labels && !is_only_tree) return {{labels}, "it has no parents"};
+  const bool is_meant = facts.was_refused && facts.has_given_columns;
+  if (facts.resembles_labels && !is_only_tree && !is_meant) return {{labels}, "it has no parents"};
 
   if (!facts.has_several_parts) return {{one_table}, "it is one file"};
   if (facts.mixes_parents) return {{ids_and_names, smaller}, "its parents are ids and names"};

@@ -6,6 +6,7 @@
 #include <iterator>
 #include <tuple>
 #include <utility>
+#include <variant>
 
 #include "base/index.hpp"
 #include "base/shown.hpp"
@@ -112,7 +113,8 @@ class JoinedTrees {
                           text(file, ": got '", shown(name), "' with the ", what, " '", shown(here),
                                "', which has '", shown(there),
                                "' in another file, expected files that number the same things, or "
-                               "one of them alone"),
+                               "one of them alone",
+                               kJoinAdvice),
                           Errc::invalid_value);
       };
       const std::int32_t before = parents_[at(node)];
@@ -189,16 +191,23 @@ void add_labels(const TableFile& file, const LabelColumns& columns, io::Table& t
   to.report().read_as += text(", ", columns.text, " of ", shown(file.name));
 }
 
-// Adds the labels of all label tables. The first name that a node gets is its label.
+// Adds the labels of all label tables. The first name that a node gets is its label. Beside tables
+// that also resemble labels, one that repeats its ids may be a further level, and is refused.
 template <class ToSample>
 void add_all_labels(const std::vector<const TableFile*>& files, const ToSample& sample,
-                    const io::TableOptions& options, HierarchyBuilder& to) {
+                    const io::TableOptions& options, bool needs_unique_ids, HierarchyBuilder& to) {
   std::vector<std::pair<const TableFile*, LabelColumns>> found;
   const auto find = [&](const TableFile* file) {
     return find_label_columns(sample(*file), to.names());
   };
   for (const TableFile* file : files) {
-    if (const auto columns = find(file)) found.emplace_back(file, *columns);
+    const std::optional<LabelColumns> columns = find(file);
+    if (!columns) continue;
+    if (needs_unique_ids && columns->repeats_ids && columns->naming != LabelKind::further) {
+      refuse_tables(file->path, text("several rows for one node, read as ", columns->text),
+                    text("one row for each, or the titles of the given columns", kJoinAdvice));
+    }
+    found.emplace_back(file, *columns);
   }
   std::ranges::stable_sort(found, {}, [](const auto& one) { return one.second.naming; });
   std::int64_t others = std::ssize(files) - std::ssize(found);
@@ -275,6 +284,17 @@ TableFile as_one_file(const ExportParts& parts, const io::TableOptions& table) {
           }};
 }
 
+// Whether `columns` or `parents` mean this table. Any table has columns with given numbers, so
+// among several exports a title is needed. The table of the parents themselves may have their
+// column too, so without a given child the records need an id of their own.
+bool has_given_columns(const TableLayout& layout, bool is_only_export, const ReadOptions& options) {
+  if (!names_columns(options) || is_only_export) return names_columns(options);
+  const auto is_title = [](const auto& c) { return std::holds_alternative<std::string>(c); };
+  if (std::ranges::any_of(options.columns, is_title)) return true;
+  return std::ranges::any_of(options.parents, is_title) &&
+         (options.id || parse_title(layout.header().title(layout.child)).is_id());
+}
+
 ExportFacts facts_of(const Export& one, bool is_only_export, bool was_refused,
                      const io::TableOptions& table, const ReadOptions& options) {
   io::TableHead head = sample_of(as_one_file(one.parts, table), table);
@@ -289,6 +309,7 @@ ExportFacts facts_of(const Export& one, bool is_only_export, bool was_refused,
   if (was_refused || (out.resembles_labels ? is_only_export : out.has_several_parts)) {
     const Match layout = out.mixes_parents ? one.mixed_layout : layout_if_any(head, options);
     out.layout = !layout ? none : layout->kind == TableLayout::Kind::pairs ? edges : other;
+    out.has_given_columns = layout && has_given_columns(*layout, is_only_export, options);
   }
   if (was_refused && out.has_several_parts) {
     io::TableHead first = sample_of(as_one_file({one.parts[0]}, table), table);
@@ -401,8 +422,8 @@ Hierarchy read_export(const Export& one, const ExportPlan& plan, const io::Table
 
 // Reads each export by its plan, and joins the results.
 Hierarchy join_exports(const std::vector<TableFile>& files, const std::vector<Export>& exports,
-                       const std::vector<ExportPlan>& plans, const io::TableOptions& table,
-                       const ReadOptions& options) {
+                       const std::vector<ExportPlan>& plans, bool was_refused,
+                       const io::TableOptions& table, const ReadOptions& options) {
   // Set the tables of labels aside.
   std::vector<std::size_t> trees;
   std::vector<const TableFile*> labels;
@@ -420,7 +441,9 @@ Hierarchy join_exports(const std::vector<TableFile>& files, const std::vector<Ex
   }
   if (trees.empty()) {
     refuse_tables({}, text(files.size(), " files without parents, ", describe_files(files)),
-                  "one with a child and its parent a line");
+                  text("one with a child and its parent a line, or columns=(child, parent) "
+                       "(--columns) with their titles",
+                       kJoinAdvice));
   }
 
   // Join the edges, and then add the labels.
@@ -436,7 +459,7 @@ Hierarchy join_exports(const std::vector<TableFile>& files, const std::vector<Ex
   joined.builder().report().read_as = read_as;
   joined.builder().report().options = options;
   const auto sample = [&](const TableFile& file) { return sample_of(file, table); };
-  add_all_labels(labels, sample, table, joined.builder());
+  add_all_labels(labels, sample, table, was_refused, joined.builder());
   return joined.finish();
 }
 
@@ -492,11 +515,11 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
   // A refusal may show that an export which resembles labels has a hierarchy after all.
   const std::vector<ExportPlan> plans = plan_all(false);
   try {
-    return join_exports(files, exports, plans, table, options);
+    return join_exports(files, exports, plans, false, table, options);
   } catch (const FormatError&) {
     const std::vector<ExportPlan> others = plan_all(true);
     if (others == plans) throw;
-    return join_exports(files, exports, others, table, options);
+    return join_exports(files, exports, others, true, table, options);
   }
 }
 

@@ -63,8 +63,9 @@ void reject_conflicting_labels(const io::TableHead& sample, const ColumnStats& d
   }
   if (example.empty()) return;
   sample.refuse_file(example,
-                     "tables of one hierarchy (a column called 'synonym' holds further "
-                     "names), or the one that holds it alone");
+                     text("tables of one hierarchy (a column called 'synonym' holds further "
+                          "names), or the one that holds it alone",
+                          kJoinAdvice));
 }
 
 }  // namespace
@@ -154,6 +155,7 @@ std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
   if (data[out.id].whole && out.naming != LabelKind::further) {
     reject_conflicting_labels(sample, data, out, nodes);
   }
+  out.repeats_ids = !data.is_key(out.id);
   out.text = text("label ", titled.describe(out.label), " by ", titled.describe(out.id));
   return out;
 }

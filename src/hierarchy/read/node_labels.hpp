@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "hierarchy/hierarchy_builder.hpp"
 #include "io/table_head.hpp"
@@ -26,9 +27,15 @@ struct LabelColumns {
   /// The column that gives each name's kind. A name of the kind "scientific name" is the label.
   std::optional<std::size_t> kind{};
   LabelKind naming = LabelKind::name;
+  bool repeats_ids = false;
   std::size_t skip = 0;  ///< records before the first name
   std::string text{};    ///< a description, such as "label 'name' by 'id'"
 };
+
+/// The end of the errors about tables whose ids may each count from 1.
+inline constexpr std::string_view kJoinAdvice =
+    ". If the ids of each table count from 1, join the tables first, as \"A file for each level\" "
+    "in docs/input-formats.md shows";
 
 /// Whether a table only describes nodes, without giving their parents.
 [[nodiscard]] bool holds_only_labels(io::TableHead& sample, const ReadOptions& options);

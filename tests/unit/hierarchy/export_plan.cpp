@@ -28,7 +28,8 @@ ExportFacts facts_from(std::string_view letters) {
           .mixes_parents = letters[3] == 'y',
           .layout = layout == '-' ? none : (layout == 'e' ? edges : other),
           .was_refused = letters[5] == 'y',
-          .first_part_has_depths = letters[6] == 'y'};
+          .first_part_has_depths = letters[6] == 'y',
+          .has_given_columns = letters[7] == 'y'};
 }
 
 // Returns every text that has one letter of each choice.
@@ -49,19 +50,23 @@ std::vector<std::string> combinations_of(const std::vector<std::string_view>& ch
 TEST_CASE("the first matching row of the table gives the readings of an export") {
   using enum ExportReading;
   // Several parts, only export, resembles labels, mixes parents, layout (-, edges or other),
-  // was refused, first part has depths.
+  // was refused, first part has depths, has the given columns.
   const std::vector<PlanRow> table{
-      {"y.y.-yy", {like_first, smaller}},
-      {".ny....", {labels}},
-      {".yy.-..", {labels}},
-      {".yy.e..", {labels}},
-      {"n......", {one_table}},
-      {"y..y...", {ids_and_names, smaller}},
-      {"y..n-..", {part_by_part, smaller}},
-      {"y..n...", {smaller}},
+      {"y.y.-yy.", {like_first, smaller}},
+      {".ny..n..", {labels}},
+      {".ny..y.n", {labels}},
+      {".yy.-n..", {labels}},
+      {".yy.-y.n", {labels}},
+      {".yy.en..", {labels}},
+      {".yy.ey.n", {labels}},
+      {"n.......", {one_table}},
+      {"y..y....", {ids_and_names, smaller}},
+      {"y..n-...", {part_by_part, smaller}},
+      {"y..n....", {smaller}},
   };
 
-  for (const std::string& letters : combinations_of({"ny", "ny", "ny", "ny", "-eo", "ny", "ny"})) {
+  for (const std::string& letters :
+       combinations_of({"ny", "ny", "ny", "ny", "-eo", "ny", "ny", "ny"})) {
     CAPTURE(letters);
     const auto row = std::ranges::find_if(table, [&](const PlanRow& one) {
       const auto matches = [](char wanted, char got) { return wanted == '.' || wanted == got; };

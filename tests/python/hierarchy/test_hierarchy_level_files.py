@@ -1,0 +1,67 @@
+"""Exports with a file for each level, and files of names beside them."""
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from spiraltorch.hierarchy import Hierarchy
+
+CATEGORIES = "id,name\n1,Tools\n2,Paint\n"
+ROWS = "11,Saws,1\n12,Drills,1\n21,Primer,2\n22,Gloss,2\n"
+SHOP = {("Saws", "Tools"), ("Drills", "Tools"), ("Primer", "Paint"), ("Gloss", "Paint")}
+
+
+def read(folder: Path, texts: list[str], **options: Any) -> Hierarchy:
+    for number, text in enumerate(texts):
+        (folder / f"{number}.{'json' if text.startswith('{') else 'csv'}").write_text(text)
+    return Hierarchy.read(folder, **options)
+
+
+def edges(h: Hierarchy) -> set[tuple[str, str]]:
+    return {(h.label(child), h.label(parent)) for child, parent in h.edges_by_name()}
+
+
+@pytest.mark.parametrize("order", [1, -1])
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"columns": ("id", "category_id")},
+        {"columns": ("id", "category_id"), "label": "name"},
+        {"parents": ["category_id"]},
+    ],
+)
+def test_given_columns_beside_a_file_of_names(tmp_path: Path, options: dict, order: int) -> None:
+    texts = ["id,name,category_id\n" + ROWS, CATEGORIES][::order]
+    assert edges(read(tmp_path, texts, **options)) == SHOP
+
+
+def test_the_file_of_the_parents_may_have_their_title(tmp_path: Path) -> None:
+    texts = ["item_id,name,category_id\n" + ROWS, "name,category_id\nTools,1\nPaint,2\n"]
+    assert edges(read(tmp_path, texts, parents=["category_id"])) == SHOP
+
+
+@pytest.mark.parametrize("columns", [("id", "up"), (0, 2)])
+def test_given_columns_in_two_parts(tmp_path: Path, columns: tuple) -> None:
+    rows = ["1,Tools,\n2,Paint,\n3,Saws,1\n", "4,Drills,1\n5,Primer,2\n6,Gloss,2\n"]
+    texts = ["id,name,up\n" + part for part in rows]
+    assert edges(read(tmp_path, texts, columns=columns, label="name")) == SHOP
+
+
+@pytest.mark.parametrize("options", [{}, {"columns": (0, 1)}])
+def test_the_refusal_asks_for_the_titles(tmp_path: Path, options: dict) -> None:
+    with pytest.raises(ValueError, match=r"files without parents.*columns=.*with their titles"):
+        read(tmp_path, ["id,name,category_id\n" + ROWS, CATEGORIES], **options)
+
+
+def test_tables_that_each_count_from_one_are_refused(tmp_path: Path) -> None:
+    items = "id,name,category_id\n1,Saws,1\n2,Drills,1\n3,Primer,2\n4,Gloss,2\n"
+    with pytest.raises(ValueError, match=r"join the tables first.*A file for each level"):
+        read(tmp_path, [items, CATEGORIES], columns=("id", "category_id"))
+
+
+def test_a_level_without_the_given_titles_gives_no_labels(tmp_path: Path) -> None:
+    items = "item_id,name,category_id\nS1,Saws,C1\nS2,Drills,C1\n"
+    models = "model_id,name,item_id\nM1,Jigsaw,S1\nM2,Hacksaw,S1\nM3,Auger,S2\n"
+    with pytest.raises(ValueError, match=r"1\.csv: got several rows for one node"):
+        read(tmp_path, [items, models], columns=("item_id", "category_id"))
