@@ -197,6 +197,20 @@ std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
   return out;
 }
 
+TableFile unwrapped(const TableFile& file) {
+  const auto open = [&file](const io::TableOptions& options) {
+    auto table = file.open(options);
+    if (table->format() != "JSON") return table;
+
+    // An object without nested values wraps nothing, although it may resemble a map of parents.
+    const std::size_t cells = table->next() ? table->size() : 0;
+    bool is_flat = true;
+    for (std::size_t i = 0; i < cells; ++i) is_flat &= (*table)[i].kind != io::Cell::Kind::nested;
+    return open_part({.file = &file, .is_one_row = is_flat}, options);
+  };
+  return {file.name, file.path, open};
+}
+
 ConcatenatedTable::ConcatenatedTable(ExportParts parts, io::TableOptions options)
     : parts_(std::move(parts)), options_(std::move(options)) {
   op_ = kExportOp;

@@ -47,6 +47,9 @@ struct Export {
                                                const io::TableOptions& table,
                                                const ReadOptions& options);
 
+/// Presents a file as the table of its records, also if a JSON object wraps them.
+[[nodiscard]] TableFile unwrapped(const TableFile& file);
+
 /// The records of all parts, with the header of only the first. Errors name the current part.
 class ConcatenatedTable final : public io::Table {
  public:

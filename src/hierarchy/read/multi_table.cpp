@@ -215,7 +215,7 @@ void add_all_labels(const std::vector<const TableFile*>& files, const ToSample& 
     if (columns.naming == LabelKind::text && !find(file)) {  // an earlier table has the labels
       ++others;
     } else {
-      add_labels(*file, columns, *file->open(options), to);
+      add_labels(*file, columns, *unwrapped(*file).open(options), to);
     }
   }
   to.add_skipped("tables without names", others);
@@ -297,7 +297,8 @@ bool has_given_columns(const TableLayout& layout, bool is_only_export, const Rea
 
 ExportFacts facts_of(const Export& one, bool is_only_export, bool was_refused,
                      const io::TableOptions& table, const ReadOptions& options) {
-  io::TableHead head = sample_of(as_one_file(one.parts, table), table);
+  io::TableHead head = sample_of(
+      one.parts.size() == 1 ? unwrapped(*one.parts[0].file) : as_one_file(one.parts, table), table);
   ExportFacts out{.has_several_parts = one.parts.size() > 1,
                   .is_only_export = is_only_export,
                   .resembles_labels = holds_only_labels(head, options),
@@ -312,7 +313,7 @@ ExportFacts facts_of(const Export& one, bool is_only_export, bool was_refused,
     out.has_given_columns = layout && has_given_columns(*layout, is_only_export, options);
   }
   if (was_refused && out.has_several_parts) {
-    io::TableHead first = sample_of(as_one_file({one.parts[0]}, table), table);
+    io::TableHead first = sample_of(unwrapped(*one.parts[0].file), table);
     const Match layout = layout_if_any(first, options);
     out.first_part_has_depths = layout && layout->depth && layout->kind == TableLayout::Kind::depth;
   }
@@ -458,7 +459,7 @@ Hierarchy join_exports(const std::vector<TableFile>& files, const std::vector<Ex
   joined.builder().add_skipped("empty tables", empty_files);
   joined.builder().report().read_as = read_as;
   joined.builder().report().options = options;
-  const auto sample = [&](const TableFile& file) { return sample_of(file, table); };
+  const auto sample = [&](const TableFile& file) { return sample_of(unwrapped(file), table); };
   add_all_labels(labels, sample, table, was_refused, joined.builder());
   return joined.finish();
 }

@@ -1,5 +1,6 @@
 """Exports with a file for each level, and files of names beside them."""
 
+import json
 from pathlib import Path
 from typing import Any
 
@@ -65,3 +66,25 @@ def test_a_level_without_the_given_titles_gives_no_labels(tmp_path: Path) -> Non
     models = "model_id,name,item_id\nM1,Jigsaw,S1\nM2,Hacksaw,S1\nM3,Auger,S2\n"
     with pytest.raises(ValueError, match=r"1\.csv: got several rows for one node"):
         read(tmp_path, [items, models], columns=("item_id", "category_id"))
+
+
+def wrapped(table: str) -> str:
+    titles, *rows = (line.split(",") for line in table.split())
+    return json.dumps({"page": 1, "data": [dict(zip(titles, row, strict=True)) for row in rows]})
+
+
+@pytest.mark.parametrize("names", [CATEGORIES, wrapped(CATEGORIES)])
+def test_wrapped_records_beside_a_file_of_names(tmp_path: Path, names: str) -> None:
+    assert edges(read(tmp_path, [wrapped("id,name,parent_id\n" + ROWS), names])) == SHOP
+
+
+def test_records_by_their_codes_beside_a_file_of_names(tmp_path: Path) -> None:
+    rows = (line.split(",") for line in ROWS.split())
+    records = {code: {"code": code, "name": name, "parent_code": up} for code, name, up in rows}
+    assert edges(read(tmp_path, [json.dumps(records), CATEGORIES])) == SHOP
+
+
+def test_one_flat_record_of_names_is_no_map_of_parents(tmp_path: Path) -> None:
+    name = json.dumps({"id": 1, "name": "Tools", "icon": None, "colour": None})
+    h = read(tmp_path, ["id,name,parent_id\n11,Saws,1\n12,Drills,1\n", name])
+    assert edges(h) == {("Saws", "Tools"), ("Drills", "Tools")}
