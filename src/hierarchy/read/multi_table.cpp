@@ -197,9 +197,7 @@ template <class ToSample>
 void add_all_labels(const std::vector<const TableFile*>& files, const ToSample& sample,
                     const io::TableOptions& options, bool needs_unique_ids, HierarchyBuilder& to) {
   std::vector<std::pair<const TableFile*, LabelColumns>> found;
-  const auto find = [&](const TableFile* file) {
-    return find_label_columns(sample(*file), to.names());
-  };
+  const auto find = [&](const TableFile* file) { return find_label_columns(sample(*file), to); };
   for (const TableFile* file : files) {
     const std::optional<LabelColumns> columns = find(file);
     if (!columns) continue;

@@ -1,6 +1,8 @@
 #include "hierarchy/read/node_labels.hpp"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <vector>
 
 #include "base/index.hpp"
@@ -68,6 +70,35 @@ void reject_conflicting_labels(const io::TableHead& sample, const ColumnStats& d
                           kJoinAdvice));
 }
 
+bool gives_several_names(const ColumnStats& data, const LabelColumns& columns) {
+  std::map<std::string_view, std::string_view> names;
+  return data.any_row([&](std::size_t r) {
+    const std::string_view name = data.value(r, columns.label);
+    return names.try_emplace(data.value(r, columns.id), name).first->second != name;
+  });
+}
+
+// Whether, in every row, the node of column `lower` is at or below that of column `upper`.
+bool holds_descendants(const ColumnStats& data, std::size_t lower, std::size_t upper,
+                       const HierarchyBuilder& known) {
+  std::vector<std::vector<std::int32_t>> parents(at(known.names().size()));
+  for (const Edge& e : known.edges()) parents[at(e.child)].push_back(e.parent);
+  return !data.any_row([&](std::size_t r) {
+    const std::int32_t node = find_node(known.names(), data.value(r, lower));
+    const std::int32_t top = find_node(known.names(), data.value(r, upper));
+    if (node < 0 || top < 0) return false;
+    std::set<std::int32_t> above{node};
+    for (std::vector<std::int32_t> waiting{node}; !waiting.empty();) {
+      const std::int32_t next = waiting.back();
+      waiting.pop_back();
+      for (const std::int32_t parent : parents[at(next)]) {
+        if (above.insert(parent).second) waiting.push_back(parent);
+      }
+    }
+    return !above.contains(top);
+  });
+}
+
 }  // namespace
 
 bool holds_only_labels(io::TableHead& sample, const ReadOptions& options) {
@@ -112,20 +143,22 @@ bool holds_only_labels(io::TableHead& sample, const ReadOptions& options) {
 }
 
 std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
-                                               const NodeNames& nodes) {
+                                               const HierarchyBuilder& known) {
+  const NodeNames& nodes = known.names();
   const Header titled = detect_header(sample, {});
   const ColumnStats data(sample, titled.skip);
   LabelColumns out;
   out.skip = titled.skip;
 
   // The ids are in the column that names the most nodes.
+  std::vector<std::size_t> matches(sample.columns());
   std::size_t most = 0;
   int best = 0, texts = 0;
   for (std::size_t c = 0; c < sample.columns(); ++c) {
-    const std::size_t known =
+    matches[c] =
         data.count_rows([&](std::size_t r) { return find_node(nodes, data.value(r, c)) >= 0; });
-    if (known > most) out.id = c;
-    most = std::max(most, known);
+    if (matches[c] > most) out.id = c;
+    most = std::max(most, matches[c]);
   }
   if (2 * most < data.rows() || most == 0) {
     sample.refuse_file("a table that names neither parents nor nodes of the other tables",
@@ -144,6 +177,12 @@ std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
     best = fit;
     out.label = c;
     out.naming = naming;
+  }
+
+  // In a tie, the names belong to the descendants if their ancestors would each get several.
+  for (std::size_t c = out.id + 1; c < sample.columns() && best > 0; ++c) {
+    if (matches[c] < most || c == out.label || !gives_several_names(data, out)) continue;
+    if (holds_descendants(data, c, out.id, known)) out.id = c;
   }
 
   // Leave out texts that are probably something else, and refuse labels that conflict.

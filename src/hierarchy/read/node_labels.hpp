@@ -43,7 +43,7 @@ inline constexpr std::string_view kJoinAdvice =
 /// other attributes. FormatError if no column matches, or if its numbers seem to identify other
 /// things.
 [[nodiscard]] std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
-                                                             const NodeNames& nodes);
+                                                             const HierarchyBuilder& known);
 /// Gives nodes their labels and further names. Returns how many records match no node.
 std::int64_t read_labels(io::Table& table, const LabelColumns& columns, NodeNames& nodes);
 

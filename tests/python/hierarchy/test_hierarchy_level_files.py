@@ -88,3 +88,22 @@ def test_one_flat_record_of_names_is_no_map_of_parents(tmp_path: Path) -> None:
     name = json.dumps({"id": 1, "name": "Tools", "icon": None, "colour": None})
     h = read(tmp_path, ["id,name,parent_id\n11,Saws,1\n12,Drills,1\n", name])
     assert edges(h) == {("Saws", "Tools"), ("Drills", "Tools")}
+
+
+EDGES = "child,parent\n11,1\n12,1\n21,2\n22,2\n"
+
+
+def test_names_beside_two_columns_of_ids_label_the_descendants(tmp_path: Path) -> None:
+    rows = "1,11,Saws\n1,12,Drills\n2,21,Primer\n2,22,Gloss\n"
+    h = read(tmp_path, [EDGES, "category_id,subcategory_id,name\n" + rows])
+    assert edges(h) == {("Saws", "1"), ("Drills", "1"), ("Primer", "2"), ("Gloss", "2")}
+
+
+@pytest.mark.parametrize(
+    "rows",
+    ["1,11,Tools\n1,12,Tools\n2,21,Paint\n", "1,21,Tools\n1,22,Outils\n2,11,Paint\n"],
+    ids=["one name each", "no descendants"],
+)
+def test_other_names_stay_with_the_first_column_of_ids(tmp_path: Path, rows: str) -> None:
+    h = read(tmp_path, [EDGES, "category_id,example_id,name\n" + rows])
+    assert edges(h) == {("11", "Tools"), ("12", "Tools"), ("21", "Paint"), ("22", "Paint")}
