@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,12 +31,19 @@ enum class WarningKinds : std::uint8_t {
   of_table
 };
 
+/// The parents without a row in some of several tables. Another table may have their rows.
+struct MissingRows {
+  std::vector<std::string> parents, children;  ///< the two ends of each such edge
+  std::set<std::string> roots;                 ///< the roots that do have a row
+};
+
 /// How messages describe a table's source.
 struct TableOrigin {
   const char* op;  ///< the operation's name, a string literal
   std::string path{};
   Errc code = Errc::invalid_value;  ///< the code of FormatErrors
   WarningKinds warnings = WarningKinds::all;
+  MissingRows* missing_rows = nullptr;  ///< if set, it collects them in place of a warning
 };
 
 /// Reads a table, and detects its columns.

@@ -256,14 +256,14 @@ void ConcatenatedTable::count_skipped() {
   skipped_.others.insert(skipped_.others.end(), own.others.begin(), own.others.end());
 }
 
-TableOrigin origin_of_part(const TableFile& file) {
-  return {.op = kExportOp, .path = file.path, .warnings = WarningKinds::of_table};
+TableOrigin origin_of_part(const TableFile& file, MissingRows* missing_rows) {
+  return {kExportOp, file.path, Errc::invalid_value, WarningKinds::of_table, missing_rows};
 }
 
 std::optional<Hierarchy> read_alone(const ExportPart& part, const io::TableOptions& table,
-                                    const ReadOptions& options) try {
+                                    const ReadOptions& options, MissingRows* missing_rows) try {
   if (part.is_one_row) return {};
-  return read_table(origin_of_part(*part.file), *part.file->open(table), options);
+  return read_table(origin_of_part(*part.file, missing_rows), *part.file->open(table), options);
 } catch (const FormatError&) {
   return {};
 } catch (const InvalidArgument&) {

@@ -83,12 +83,14 @@ class ConcatenatedTable final : public io::Table {
 };
 
 /// The origin of a file that is one of several.
-[[nodiscard]] TableOrigin origin_of_part(const TableFile& file);
+[[nodiscard]] TableOrigin origin_of_part(const TableFile& file,
+                                         MissingRows* missing_rows = nullptr);
 
 /// Reads a part alone. One that is no hierarchy by itself, such as a list of roots, gives nullopt.
 [[nodiscard]] std::optional<Hierarchy> read_alone(const ExportPart& part,
                                                   const io::TableOptions& table,
-                                                  const ReadOptions& options);
+                                                  const ReadOptions& options,
+                                                  MissingRows* missing_rows);
 
 /// Whether only their paths identify the nodes, and none has several parents.
 [[nodiscard]] bool is_tree_of_paths(const Hierarchy& tree);

@@ -145,6 +145,11 @@ class JoinedTrees {
   void add_report(const HierarchyParts& parts) {
     HierarchyReport& report = builder_.report();
     std::ranges::copy(parts.report.warnings, std::back_inserter(report.warnings));
+    for (const std::string& column : parts.report.unused_columns) {
+      if (std::ranges::count(report.unused_columns, column) == 0) {
+        report.unused_columns.push_back(column);
+      }
+    }
     report.duplicate_edges += parts.report.duplicate_edges;
     report.self_edges += parts.report.self_edges;
     report.records_without_node += parts.report.records_without_node;
@@ -325,10 +330,11 @@ Hierarchy compare_with_parts(Hierarchy whole, const ExportParts& parts,
   const HierarchyReport report = HierarchyBuilder::report_of(whole);
 
   // Read the parts that are hierarchies by themselves.
+  MissingRows ignored;  // only those of the whole count
   std::vector<Hierarchy> trees;
   std::vector<ExportParts> runs(1);  // each tree's part, with the neighbours that have no tree
   for (const ExportPart& part : parts) {
-    if (std::optional<Hierarchy> alone = read_alone(part, table, report.options)) {
+    if (std::optional<Hierarchy> alone = read_alone(part, table, report.options, &ignored)) {
       if (!trees.empty()) runs.emplace_back();
       trees.push_back(std::move(*alone));
     }
@@ -342,7 +348,8 @@ Hierarchy compare_with_parts(Hierarchy whole, const ExportParts& parts,
   JoinedTrees by_name(kReadOp);
   for (std::size_t i = 0; !has_paths && i < trees.size(); ++i) {
     const TableFile file = as_one_file(runs[i], table);
-    const auto tree = runs[i].size() == 1 ? trees[i] : read_alone({&file}, table, report.options);
+    const auto tree =
+        runs[i].size() == 1 ? trees[i] : read_alone({&file}, table, report.options, &ignored);
     is_complete = is_complete && tree;
     by_name.add(tree.value_or(trees[i]), file.path);
   }
@@ -368,11 +375,11 @@ bool is_forest(const Hierarchy& h) {
 // Joins parts that are ambiguous only as one table, as when a later one restates a parent under a
 // new id. Returns nullopt unless all are read alike, and the namesakes have the same parent.
 std::optional<Hierarchy> join_restated(const ExportParts& parts, const io::TableOptions& table,
-                                       const ReadOptions& options) {
+                                       const ReadOptions& options, MissingRows& missing) {
   JoinedTrees by_name(kReadOp);
   std::string& read_as = by_name.builder().report().read_as;
   for (const ExportPart& part : parts) {
-    const std::optional<Hierarchy> alone = read_alone(part, table, options);
+    const std::optional<Hierarchy> alone = read_alone(part, table, options, &missing);
     if (!alone || (!read_as.empty() && read_as != alone->report().read_as)) return {};
     read_as = alone->report().read_as;
     by_name.add(*alone, part.file->path);
@@ -385,18 +392,21 @@ std::optional<Hierarchy> join_restated(const ExportParts& parts, const io::Table
 // forest.
 std::optional<Hierarchy> read_like_first(const ExportParts& parts, const io::TableOptions& table,
                                          const ReadOptions& options) {
-  const std::optional<Hierarchy> first = read_alone(parts[0], table, options);
+  const std::optional<Hierarchy> first = read_alone(parts[0], table, options, nullptr);
   const TableFile file = as_one_file(parts, table);
-  const auto whole = first ? read_alone({&file}, table, first->report().options) : std::nullopt;
+  const auto whole =
+      first ? read_alone({&file}, table, first->report().options, nullptr) : std::nullopt;
   if (!whole || !is_forest(*whole)) return {};
   return compare_with_parts(*whole, parts, table);
 }
 
 // Returns the result of the plan's first reading that succeeds.
 Hierarchy read_export(const Export& one, const ExportPlan& plan, const io::TableOptions& table,
-                      const ReadOptions& options) {
+                      const ReadOptions& options, MissingRows& missing) {
   const TableFile file = as_one_file(one.parts, table);
-  const auto whole = [&] { return read_table(origin_of_part(file), *file.open(table), options); };
+  const auto whole = [&] {
+    return read_table(origin_of_part(file, &missing), *file.open(table), options);
+  };
   std::optional<Hierarchy> out;
   for (std::size_t i = 0; !out; ++i) {
     switch (plan.readings.at(i)) {
@@ -404,7 +414,7 @@ Hierarchy read_export(const Export& one, const ExportPlan& plan, const io::Table
         out = read_mixed_parents(one, table);
         break;
       case ExportReading::part_by_part:
-        out = join_restated(one.parts, table, options);
+        out = join_restated(one.parts, table, options, missing);
         break;
       case ExportReading::like_first:
         out = read_like_first(one.parts, table, options);
@@ -447,10 +457,11 @@ Hierarchy join_exports(const std::vector<TableFile>& files, const std::vector<Ex
 
   // Join the edges, and then add the labels.
   JoinedTrees joined(kReadOp);
+  MissingRows missing;
   std::string read_as;
   for (const std::size_t i : trees) {
     const TableFile file = as_one_file(exports[i].parts, table);
-    const Hierarchy tree = read_export(exports[i], plans[i], table, options);
+    const Hierarchy tree = read_export(exports[i], plans[i], table, options, missing);
     joined.add(tree, file.path);
     read_as += text(read_as.empty() ? "" : ", ", tree.report().read_as, " of ", shown(file.name));
   }
@@ -459,6 +470,7 @@ Hierarchy join_exports(const std::vector<TableFile>& files, const std::vector<Ex
   joined.builder().report().options = options;
   const auto sample = [&](const TableFile& file) { return sample_of(unwrapped(file), table); };
   add_all_labels(labels, sample, table, was_refused, joined.builder());
+  warn_of_missing_rows(joined.builder(), missing);
   return joined.finish();
 }
 

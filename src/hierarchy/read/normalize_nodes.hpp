@@ -4,6 +4,7 @@
 
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/read/table_layout.hpp"
+#include "hierarchy/readers.hpp"
 
 namespace spiraltorch::read {
 
@@ -20,8 +21,10 @@ namespace spiraltorch::read {
 [[nodiscard]] std::string parent_without_record(const HierarchyBuilder& builder);
 
 /// Warns of parents or children that lack a row, in a table with one row per node. This happens
-/// after a typo or the deletion of a row.
-void warn_of_missing_rows(HierarchyBuilder& builder, const TableLayout& layout);
+/// after a typo or the deletion of a row. If `later` is set, it receives the parents instead.
+void warn_of_missing_rows(HierarchyBuilder& builder, const TableLayout& layout, MissingRows* later);
+/// Warns of the collected parents that have no row in any of the joined tables.
+void warn_of_missing_rows(HierarchyBuilder& joined, const MissingRows& collected);
 
 /// Whether the first edge shares a node with another edge, and if not, whether it is the only
 /// isolated edge.

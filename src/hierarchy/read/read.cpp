@@ -139,7 +139,8 @@ auto records_from(io::TableHead& sample, io::Table& rest, std::size_t skip) {
 }
 
 template <class Rows>
-HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableLayout& layout) {
+HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableLayout& layout,
+                           MissingRows* missing_rows) {
   // Read the records, and normalize the names.
   Rows rows(table, layout, sample.op());
   const auto next_record = records_from(sample, table, layout.skip);
@@ -167,7 +168,7 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
 
   // Keep the direct edges from child to parent, and the texts of the table.
   if (layout.kind == TableLayout::Kind::pairs && !layout.is_closure)
-    read::warn_of_missing_rows(builder, layout);
+    read::warn_of_missing_rows(builder, layout, missing_rows);
   if (layout.has_children) reverse_edges(builder);
   if (layout.is_closure) read::keep_direct_edges(builder);
   if (layout.is_turned) reverse_edges(builder);
@@ -301,7 +302,7 @@ Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Ta
   if (is_paths && has_roles && !layout.id) std::swap(read_by.id, read_by.alias);
   HierarchyBuilder builder = is_paths && !has_roles
                                  ? read_paths(origin, sample, table, layout, options)
-                                 : read::read_rows(sample, table, read_by);
+                                 : read::read_rows(sample, table, read_by, origin.missing_rows);
   if (!is_paths || has_roles) add_layout_warnings(origin, read_by, builder);
   report_options(evidence, layout, builder);
   if (options.layout || names_columns(options)) return builder.finish();
@@ -315,19 +316,19 @@ Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Ta
 
 }  // namespace
 
-HierarchyBuilder read::read_rows(io::TableHead& sample, io::Table& rest,
-                                 const TableLayout& layout) {
+HierarchyBuilder read::read_rows(io::TableHead& sample, io::Table& rest, const TableLayout& layout,
+                                 MissingRows* missing_rows) {
   select_columns(rest, layout);
   switch (layout.kind) {
     case TableLayout::Kind::levels:
     case TableLayout::Kind::paths:
-      return read_with<LevelRows>(sample, rest, layout);
+      return read_with<LevelRows>(sample, rest, layout, missing_rows);
     case TableLayout::Kind::codes:
-      return read_with<CodeRows>(sample, rest, layout);
+      return read_with<CodeRows>(sample, rest, layout, missing_rows);
     case TableLayout::Kind::depth:
-      return read_with<DepthRows>(sample, rest, layout);
+      return read_with<DepthRows>(sample, rest, layout, missing_rows);
     default:
-      return read_with<PairRows>(sample, rest, layout);
+      return read_with<PairRows>(sample, rest, layout, missing_rows);
   }
 }
 

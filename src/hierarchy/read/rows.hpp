@@ -14,6 +14,7 @@
 #include "hierarchy/read/rdf_statements.hpp"
 #include "hierarchy/read/table_layout.hpp"
 #include "hierarchy/read/tree_names.hpp"
+#include "hierarchy/readers.hpp"
 
 namespace spiraltorch::read {
 
@@ -187,7 +188,8 @@ class DepthRows : public TreeRows {
 /// Reads the records of `sample` and then those of `rest`, which may be `sample` itself. The report
 /// has everything but the options and the general warnings.
 [[nodiscard]] HierarchyBuilder read_rows(io::TableHead& sample, io::Table& rest,
-                                         const TableLayout& layout);
+                                         const TableLayout& layout,
+                                         MissingRows* missing_rows = nullptr);
 
 /// Derives the top concepts of a table's schemes from its edges, and warns of concepts that are in
 /// no scheme.

@@ -142,6 +142,15 @@ std::string_view trailing_number(std::string_view name) {
   return name.substr(std::min(name.find_first_not_of('0'), name.size()));
 }
 
+void warn_of_added_nodes(HierarchyBuilder& builder, std::string_view kind,
+                         std::vector<std::string> missing,
+                         const std::vector<std::string>& referring) {
+  if (missing.empty()) return;
+  sort_distinct(missing);
+  builder.add_warning(kind, " without a row were added as nodes: ", shown_names(missing),
+                      ". Add their rows, or correct those of ", shown_names(referring));
+}
+
 }  // namespace
 
 bool is_written_alike(const std::vector<std::string>& names) {
@@ -200,7 +209,14 @@ std::string parent_without_record(const HierarchyBuilder& builder) {
   return 2 * meant > std::ssize(edges) ? names[at(edges[0].parent)] : std::string{};
 }
 
-void warn_of_missing_rows(HierarchyBuilder& builder, const TableLayout& layout) {
+void warn_of_missing_rows(HierarchyBuilder& builder, const TableLayout& layout,
+                          MissingRows* later) {
+  // Only tables that lead from children to parents can supply each other's rows.
+  const bool is_deferred = later != nullptr && !layout.has_children && !layout.is_turned;
+  if (is_deferred) {
+    for (const std::int32_t root : builder.roots()) later->roots.insert(builder.names()[root]);
+  }
+
   // Missing rows are normal for roots in a list of edges, and for references in an export.
   const bool is_written = layout.label && layout.header().title(*layout.label) == "label";
   const bool lists_roots = (is_written || layout.has_children) && !builder.roots().empty();
@@ -217,11 +233,28 @@ void warn_of_missing_rows(HierarchyBuilder& builder, const TableLayout& layout) 
     referring.push_back(builder.names()[e.child]);
     missing.push_back(builder.names()[e.parent]);
   }
-  if (missing.empty() || !has_inner_rows) return;
-  sort_distinct(missing);
-  builder.add_warning(layout.has_children ? "children" : "parents",
-                      " without a row were added as nodes: ", shown_names(missing),
-                      ". Add their rows, or correct those of ", shown_names(referring));
+  if (!has_inner_rows) return;
+  if (is_deferred) {
+    later->parents.insert(later->parents.end(), missing.begin(), missing.end());
+    later->children.insert(later->children.end(), referring.begin(), referring.end());
+  } else {
+    warn_of_added_nodes(builder, layout.has_children ? "children" : "parents", missing, referring);
+  }
+}
+
+void warn_of_missing_rows(HierarchyBuilder& joined, const MissingRows& collected) {
+  const NodeNames& names = joined.names();
+  std::vector<bool> has_parent(at(names.size()), false);
+  for (const Edge& e : joined.edges()) has_parent[at(e.child)] = true;
+  std::vector<std::string> missing, referring;
+  for (std::size_t i = 0; i < collected.parents.size(); ++i) {
+    const std::string& name = collected.parents[i];
+    const std::int32_t node = collected.roots.contains(name) ? -1 : names.find(name);
+    if (node < 0 || has_parent[at(node)] || names.label(node) != name) continue;
+    missing.push_back(name);
+    referring.push_back(collected.children[i]);
+  }
+  warn_of_added_nodes(joined, "parents", missing, referring);
 }
 
 Shape shape_of(const HierarchyBuilder& builder) {

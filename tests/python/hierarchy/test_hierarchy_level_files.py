@@ -107,3 +107,18 @@ def test_names_beside_two_columns_of_ids_label_the_descendants(tmp_path: Path) -
 def test_other_names_stay_with_the_first_column_of_ids(tmp_path: Path, rows: str) -> None:
     h = read(tmp_path, [EDGES, "category_id,example_id,name\n" + rows])
     assert edges(h) == {("11", "Tools"), ("12", "Tools"), ("21", "Paint"), ("22", "Paint")}
+
+
+def test_the_report_lists_the_unused_columns_of_all_files(tmp_path: Path) -> None:
+    texts = ["child,parent,price\nSaws,Tools,1.5\n", "child,parent,stock,price\nTools,Shop,3,2.5\n"]
+    assert read(tmp_path, texts).report()["unused_columns"] == ["'price'", "'stock'"]
+
+
+def test_only_parents_without_a_row_in_any_file_are_reported(tmp_path: Path) -> None:
+    texts = [
+        "id,parent,label\n1,,Shop\n2,1,Tools\n5,3,Gloss\n6,4,Tape\n7,8,Tea\n10,9,Mats\n",
+        "id,parent,label,stock\n3,4,Paint,20\n4,,Office,30\n",
+        "id,name\n8,Food\n",
+    ]
+    with pytest.warns(RuntimeWarning, match="parents without a row .*: '9'. .* those of '10'$"):
+        assert len(read(tmp_path, texts).report()["warnings"]) == 1
