@@ -256,7 +256,7 @@ void check_options(const char* op, const Format& format, const TableOptions& opt
     fail(Errc::invalid_value, op, text(option, " has no meaning for ", format.title));
   };
   const TableOptions::Keys& keys = options.keys;
-  check(!keys.children.empty(), "children", "jsontree yaml");
+  check(!keys.children.empty(), "children", "jsontree yaml xmltree");
   check(format.graph && !keys.id.empty(), "id", "jsontree xmltree");
   check(format.graph && !keys.label.empty(), "label", "jsontree");
   check(format.graph && !options.language.empty(), "language", "turtle rdfxml jsonld");
@@ -299,6 +299,11 @@ std::unique_ptr<Table> open_table(const char* op, const std::string& path,
   const Format* found = by_content(head, false, options.graphs);
   // A text format may look like XML at first, as "<s> <p> <o> ." does.
   if (format != nullptr && format->text && !declares_xml(head) && is_xml(head)) found = nullptr;
+  // With `children`, XML is a tree even if no element nests in itself.
+  if (found != nullptr && found->name == "xml" && options.graphs &&
+      !options.keys.children.empty()) {
+    found = by_name(op, "xmltree");
+  }
   if (found != nullptr) check_format(op, path, *found, options.code);
   // For an archive, an explicit format applies to its members.
   const bool holds_tables =

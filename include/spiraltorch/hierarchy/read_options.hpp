@@ -48,9 +48,10 @@ struct ReadOptions {
   std::optional<Column> id{};
   /// The column or key of each record's label. Several are joined by spaces.
   std::vector<Column> label{};
-  bool no_label = false;                ///< reads no column of labels, even if one is detected
-  std::optional<Column> definition{};   ///< the column of each record's definition
-  std::vector<std::string> children{};  ///< the keys of the children in nested JSON or YAML
+  bool no_label = false;               ///< reads no column of labels, even if one is detected
+  std::optional<Column> definition{};  ///< the column of each record's definition
+  /// The keys of the children in nested JSON or YAML, or the elements of XML that are nodes.
+  std::vector<std::string> children{};
   /// The language of the labels and definitions, such as "de"; by default English.
   std::optional<std::string> language{};
   std::optional<char> quotechar{};  ///< the character that encloses cells; by default detected

@@ -58,7 +58,7 @@ io::TableOptions read::table_options(const char* op, const ReadOptions& options)
   out.quote = options.quotechar;
   out.language = options.language.value_or("");
 
-  // Forward the keys for nested JSON and YAML.
+  // Forward the keys for nested JSON, YAML and XML.
   const auto key = [](const ReadOptions::Column& c) {
     return std::visit([](const auto& name) { return text(name); }, c);
   };
@@ -67,7 +67,7 @@ io::TableOptions read::table_options(const char* op, const ReadOptions& options)
   for (const ReadOptions::Column& column : options.label) out.keys.label.push_back(key(column));
   if (!out.graphs && !options.children.empty()) {
     fail(Errc::invalid_value, op,
-         "children is for nested JSON and YAML, and excludes the options of tables");
+         "children is for nested JSON, YAML and XML, and excludes the options of tables");
   }
 
   if (options.delimiter && !out.format) out.format = "csv";

@@ -118,7 +118,10 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
       : NestedTable(o),
         dialect_(std::move(dialect)),
         reader_(o.op, o.path, std::move(bytes), o.options, *this),
-        given_id_(json_key(o.options.keys.id)) {
+        given_id_(json_key(o.options.keys.id)),
+        unseen_(o.options.keys.children),
+        has_given_nodes_(!unseen_.empty()) {
+    if (has_given_nodes_) dialect_.nodes = unseen_;
     needs_ids_ = !o.options.keys.id.empty();
     // Skip unnamed nodes in mind maps, where a node may have an image and no text.
     skips_unnamed_ = dialect_.naming == "text" && !dialect_.is_node("outline");
@@ -136,10 +139,14 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
     bool in_node = false;          // whether its parent element is a node
     std::string kind;
     Name id, name, note;
+    bool is_named = false;  // whether it has an id or a name
   };
 
   void read_nodes() override {
     while (reader_.next()) continue;
+    if (!unseen_.empty()) {
+      fail_file(spiraltorch::text("children: no element is called '", shown(unseen_[0]), "'"));
+    }
   }
 
   void begin(XmlName name, const XmlAttributes& attributes) override {
@@ -156,11 +163,15 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
     Open element;
     element.kind = name.local;
     if (!open_.empty()) {
-      const Open& outer = open_.back();
+      Open& outer = open_.back();
+      if (!outer.is_named && !dialect_.is_node(name.local)) {
+        outer.is_named = gives_name(json_key(name.local));
+      }
       element.in_node = outer.node != kNoNode;
       element.above = element.in_node ? outer.node : outer.above;
     }
     if (dialect_.is_node(name.local)) element.node = begin_node(element.above);
+    std::erase(unseen_, element.kind);
     open_.push_back(std::move(element));
     attributes.each([this](XmlName attribute, std::string_view value) {
       take_name(json_key(attribute.local), value, true);
@@ -172,12 +183,24 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
       if (--naming_ == 0) take_name(by_, text_, false);
       return;
     }
-    if (open_.back().node != kNoNode) tell_names(open_.back());
+
+    // The root element and a `head` describe the document, so they are not counted as left out.
+    const Open& element = open_.back();
+    if (element.node != kNoNode) {
+      tell_names(element);
+    } else if (element.is_named && open_.size() > 1 && element.kind != "head") {
+      leave_out(spiraltorch::text("'", shown(element.kind), "' elements"));
+    }
     open_.pop_back();
   }
 
   void text(std::string_view piece) override {
     if (naming_ > 0) text_ += piece;
+  }
+
+  // Whether an attribute or a child element holds an id or a name.
+  [[nodiscard]] bool gives_name(const std::string& by) const {
+    return is_listed(kXmlNames, by) || is_listed(kXmlIds, by) || (needs_ids_ && by == given_id_);
   }
 
   // Whether an element's text names the enclosing node.
@@ -187,21 +210,18 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
     by_ = json_key(name.local);
     // Mind maps store formatted names as richcontent of type NODE; other types are notes.
     if (by_ == "richcontent" && attributes.value("TYPE") == "NODE") by_ = "text";
-    return is_listed(kXmlNames, by_) || is_listed(kXmlIds, by_) || is_listed(kXmlNotes, by_) ||
-           (needs_ids_ && by_ == given_id_);
+    return gives_name(by_) || is_listed(kXmlNotes, by_);
   }
 
   void take_name(const std::string& by, std::string_view text, bool attribute) {
     Open& element = open_.back();
     const bool named =
         element.in_node && by == dialect_.naming && attribute == dialect_.by_attribute;
-    if (element.node == kNoNode && named) {
-      if (is_listed(kXmlLeaves, json_key(element.kind))) {
-        element.node = begin_node(element.above);
-      } else {
-        leave_out(spiraltorch::text("'", shown(element.kind), "' elements"));
-      }
+    if (element.node == kNoNode && named && !has_given_nodes_ &&
+        is_listed(kXmlLeaves, json_key(element.kind))) {
+      element.node = begin_node(element.above);
     }
+    element.is_named = element.is_named || gives_name(by);
     const auto keep = [&](Name& as, std::string_view words) {
       const std::size_t rank = find_word(words, by);
       if (rank < as.rank) as = {std::string(text), rank, by};
@@ -232,7 +252,9 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
 
   XmlTreeDialect dialect_;
   XmlReader reader_;
-  std::string given_id_;  // the attribute or child element that the option `id` names
+  std::string given_id_;             // the attribute or child element that the option `id` names
+  std::vector<std::string> unseen_;  // the elements of the option `children` that have not occurred
+  bool has_given_nodes_;
   std::vector<Open> open_;
   int naming_ = 0;  // the depth inside the element whose text is a name
   std::string by_;  // the name of the element whose text is being read as a name
@@ -246,6 +268,7 @@ bool is_xml_tree(std::string_view head) { return xml_tree_dialect(head).has_valu
 std::unique_ptr<Table> open_xml_tree(Opening o) {
   auto bytes = std::make_unique<Lookahead>(std::move(o.bytes));
   auto dialect = xml_tree_dialect(bytes->ahead(kHead).substr(0, kHead));
+  if (!dialect && !o.options.keys.children.empty()) dialect.emplace();
   if (!dialect) {
     throw FormatError(o.op,
                       spiraltorch::text(o.path, o.path.empty() ? "" : ": ",

@@ -1,4 +1,7 @@
+#include <cstdint>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "formats.hpp"
 
@@ -70,6 +73,28 @@ TEST_CASE("XML: elements that describe a node are not nodes, whatever their name
       Edges{{"Bob", "Ann"}, {"Sales", "Ann"}, {"Eve", "Sales"}, {"Labs", "Ann"}, {"Joe", "Labs"}});
   REQUIRE(h.report().skipped.size() == 1);
   CHECK(h.report().skipped[0] == std::pair<std::string, std::int64_t>("'phone' elements", 3));
+}
+
+TEST_CASE("XML: every element with an id or a name is a node or is counted") {
+  const char* chart = R"(<chart><head><title>Accounts</title></head>
+      <group id="g1" description="Assets"><group id="g2" description="Cash">
+        <account code="10" description="Till"/><item id="11" name="Bank"/>
+        <accounts><account><code>12</code></account></accounts></group></group>
+      <account code="90" description="Suspense"/><tax rate="0.2"/></chart>)";
+  using Counts = std::vector<std::pair<std::string, std::int64_t>>;
+  CHECK(Hierarchy::read_text(chart).report().skipped == Counts{{"'account' elements", 3}});
+
+  const Hierarchy h = Hierarchy::read_text(chart, {.children = {"group", "account"}});
+  CHECK(formats::edges(h) == Edges{{"g2", "g1"}, {"10", "g2"}, {"12", "g2"}});
+  CHECK(h.parts().labels == std::vector<std::string>{"Assets", "Cash", "Till", "12", "Suspense"});
+  CHECK(h.report().skipped == Counts{{"'item' elements", 1}});
+  CHECK(formats::failure(chart, {.children = {"group", "ledger"}}).find("called 'ledger'") !=
+        std::string::npos);
+}
+
+TEST_CASE("XML: given elements need not nest in themselves") {
+  CHECK(formats::edges(R"(<map><state name="Ohio"><town name="Kent"/></state></map>)",
+                       {.children = {"state", "town"}}) == Edges{{"Kent", "Ohio"}});
 }
 
 TEST_CASE("XML: other documents are refused by name") {
