@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/hierarchy/detail.hpp>
 #include <utility>
 #include <vector>
 
@@ -307,12 +308,29 @@ bool is_file_object(nb::handle source) {
   return nb::hasattr(source, "read") && !is_text(source) && !nb::hasattr(source, "__fspath__");
 }
 
+// Returns a file's name for its suffix and for messages. A file may have none, or a descriptor.
+std::string name_of_file(nb::handle file) {
+  const nb::object name = nb::getattr(file, "name", nb::none());
+  const bool is_path =
+      PyUnicode_Check(name.ptr()) || PyBytes_Check(name.ptr()) || nb::hasattr(name, "__fspath__");
+  if (!is_path) return {};
+  const nb::object decoded = nb::module_::import_("os").attr("fsdecode")(name);
+  const nb::bytes bytes(decoded.attr("encode")("utf-8", "replace"));
+  return {bytes.c_str(), bytes.size()};
+}
+
+// Removes the encoding from a declaration of XML, since a text has already been decoded.
+nb::object without_declared_encoding(nb::handle text) {
+  constexpr const char* kDeclared = R"(\A(\ufeff?\s*<\?xml\s[^>]*?)encoding\s*=\s*(["']).*?\2)";
+  return nb::module_::import_("re").attr("sub")(kDeclared, R"(\1)", text);
+}
+
 Hierarchy of_file_object(nb::handle file, const st::ReadOptions& options) {
   nb::object content = file.attr("read")();
   if (nb::isinstance<nb::str>(content)) {
     st::require(!options.encoding, st::Errc::invalid_value, "read",
                 "encoding has no meaning for a file that gives text: open it in binary mode");
-    content = content.attr("encode")();
+    content = without_declared_encoding(content).attr("encode")();
   }
   if (PyObject_CheckBuffer(content.ptr()) == 0) {
     st::fail(st::Errc::dtype, "read",
@@ -320,8 +338,9 @@ Hierarchy of_file_object(nb::handle file, const st::ReadOptions& options) {
   }
   const nb::bytes bytes(content);
   const std::string_view text(bytes.c_str(), bytes.size());
+  const std::string name = name_of_file(file);
   const Unlock unlock;
-  return Hierarchy::read_text(text, options);
+  return st::detail::read_hierarchy_content(name, text, options);
 }
 
 }  // namespace

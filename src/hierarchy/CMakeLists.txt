@@ -5,6 +5,7 @@ target_sources(spiraltorch
           parts.cpp queries.cpp record_trace.cpp report.cpp similarity.cpp split.cpp statement_diff.cpp
           statements.cpp subtree.cpp word_index.cpp wordnet.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
-         FILES ${inc}/../hierarchy.hpp ${inc}/concept.hpp ${inc}/diff.hpp ${inc}/hierarchy.hpp ${inc}/read_options.hpp)
+         FILES ${inc}/../hierarchy.hpp ${inc}/concept.hpp ${inc}/detail.hpp ${inc}/diff.hpp ${inc}/hierarchy.hpp
+               ${inc}/read_options.hpp)
 add_subdirectory(read)
 add_subdirectory(write)

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <system_error>
@@ -9,8 +10,11 @@
 #include "hierarchy/read/multi_table.hpp"
 #include "hierarchy/readers.hpp"
 #include "io/bytes.hpp"
+#include "io/formats.hpp"
+#include "io/unpack.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/hierarchy/detail.hpp"
 #include "system/file.hpp"
 #include "system/file_kinds.hpp"
 
@@ -24,6 +28,29 @@ Hierarchy read_table_or_archive(const TableOrigin& origin, io::Table& table,
   const auto* several = dynamic_cast<const io::ArchivedTables*>(&table);
   return several != nullptr ? read::read_archived(*several, options)
                             : read_table(origin, table, options);
+}
+
+// Whether a content is an archive, a workbook or a columnar file. Their readers open a path again.
+bool is_container(std::string_view content) {
+  io::Lookahead bytes(io::unpacked("read", "", std::make_unique<io::TextBytes>(content)));
+  const std::string_view head = bytes.ahead(io::kHead);
+  return std::ranges::any_of(io::formats(), [head](const io::Format& format) {
+    return !format.text && !format.graph && format.open != nullptr && format.begins(head);
+  });
+}
+
+// Reads a content as if it were the file at `path`, which may be empty.
+Hierarchy read_as_file(const std::string& path, std::string_view content,
+                       const ReadOptions& options) {
+  read::TableFile file = read::file_at(path);
+  file.open = [&](const io::TableOptions& table) {
+    return io::open_table("read", path, std::make_unique<io::TextBytes>(content), table);
+  };
+  if (!names_columns(options)) {
+    if (auto taxonomy = read::read_taxonomy({file})) return std::move(*taxonomy);
+  }
+  return read_table_or_archive({"read", path}, *file.open(read::table_options("read", options)),
+                               options);
 }
 
 }  // namespace
@@ -106,6 +133,21 @@ Hierarchy Hierarchy::read_text(std::string_view text, const ReadOptions& options
       *io::open_table("read_text", "", std::make_unique<io::TextBytes>(text),
                       read::table_options("read_text", options)),
       options);
+}
+
+Hierarchy detail::read_hierarchy_content(const std::string& name, std::string_view content,
+                                         const ReadOptions& options) {
+  if (name.empty() || is_container(content)) return read_as_file("", content, options);
+  try {
+    // A file of `gzip.open` gives plain text under a name that ends in ".gz".
+    return read_as_file(std::string(io::without_packing(name)), content, options);
+  } catch (const Error&) {
+    try {
+      return read_as_file("", content, options);
+    } catch (const Error&) {  // NOLINT(bugprone-empty-catch): the first error names the file
+    }
+    throw;
+  }
 }
 
 Hierarchy Hierarchy::read(ArrowArrayStream* stream, const ReadOptions& options) {
