@@ -11,6 +11,7 @@
 #include "base/index.hpp"
 #include "base/shown.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
+#include "hierarchy/node_lookup.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/export_parts.hpp"
 #include "hierarchy/read/export_plan.hpp"
@@ -21,6 +22,7 @@
 #include "hierarchy/read/node_labels.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/readers.hpp"
+#include "hierarchy/statements.hpp"
 #include "io/formats.hpp"
 #include "io/graph/graph_table.hpp"
 #include "io/table_head.hpp"
@@ -323,6 +325,20 @@ ExportFacts facts_of(const Export& one, bool is_only_export, bool was_refused,
   return out;
 }
 
+bool is_forest(const Hierarchy& h) {
+  return std::cmp_equal(h.edges().size() + h.roots().size(), h.size());
+}
+
+// Whether a tree's ids repeat, as when they count within each parent. Such nodes get names like
+// "1/2", which may mean another node in another part.
+bool has_derived_names(const Hierarchy& tree) {
+  if (!statements_of(tree).traits.names_are_paths) return false;
+  for (std::int32_t node = 0; node < tree.size(); ++node) {
+    if (!has_id(tree, node) && tree.label(node) != tree.nodes()[at(node)]) return true;
+  }
+  return false;
+}
+
 // Reads the parts one by one too, because each file may have its own way to write ids, paths and
 // missing or repeated levels. A misreading adds roots or nodes, so the result with fewer is chosen.
 Hierarchy compare_with_parts(Hierarchy whole, const ExportParts& parts,
@@ -363,13 +379,11 @@ Hierarchy compare_with_parts(Hierarchy whole, const ExportParts& parts,
     const auto size_of = [has_paths](const Hierarchy& h) {
       return std::tuple(has_paths ? 0 : h.size(), h.roots().size(), h.size());
     };
-    if (size_of(joined) < size_of(whole)) whole = joined;
+    const bool merges_others =
+        is_forest(whole) && !is_forest(joined) && std::ranges::any_of(trees, has_derived_names);
+    if (size_of(joined) < size_of(whole) && !merges_others) whole = joined;
   }
   return join_roots(std::move(whole), trees);
-}
-
-bool is_forest(const Hierarchy& h) {
-  return std::cmp_equal(h.edges().size() + h.roots().size(), h.size());
 }
 
 // Joins parts that are ambiguous only as one table, as when a later one restates a parent under a

@@ -300,6 +300,16 @@ def test_a_part_with_ids_may_continue_the_branch_of_the_one_before(tmp_path: Pat
     assert leaf_paths(h) == {"A>B>C", "A>B>D", "A>E>F", "A>E>G", "H>I>J", "H>I>K", "H>L>M"}
 
 
+def test_parts_whose_ids_count_within_each_parent(tmp_path: Path) -> None:
+    header = "level1_id,level1_name,level2_id,level2_name,level3_id,level3_name\n"
+    parts = [
+        "1,A,1,B,1,C\n1,A,1,B,2,D\n1,A,2,E,1,F\n1,A,2,E,2,G\n",
+        "2,H,1,I,1,J\n2,H,1,I,2,K\n2,H,2,L,1,M\n2,H,2,L,2,N\n",
+    ]
+    expected = {">".join(row.split(",")[1::2]) for part in parts for row in part.split()}
+    assert leaf_paths(read(tmp_path, [header + part for part in parts])) == expected
+
+
 def test_parts_with_blank_levels_may_restate_their_group(tmp_path: Path) -> None:
     parts = ["Home,Kitchen,Pans\n,,Pots\n,Bath,Taps\n", "Home,Hall,Mats\n,,Taps\n"]
     expected = {"Kitchen>Pans", "Kitchen>Pots", "Bath>Taps", "Hall>Mats", "Hall>Taps"}
