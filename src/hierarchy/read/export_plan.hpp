@@ -39,7 +39,8 @@ enum class ExportReading : std::uint8_t {
 };
 
 struct ExportPlan {
-  /// The first reading that succeeds is used. The last one either succeeds or throws.
+  /// The first reading that succeeds is used. The last one either succeeds or throws. If there is
+  /// none, the earlier refusal stands.
   std::vector<ExportReading> readings;
   std::string_view reason;
 
@@ -60,7 +61,10 @@ struct ExportPlan {
   // caller names its columns.
   const bool is_only_tree = facts.is_only_export && facts.layout == Layout::other;
   const bool is_meant = facts.was_refused && facts.has_given_columns;
-  if (facts.resembles_labels && !is_only_tree && !is_meant) return {{labels}, "it has no parents"};
+  if (facts.resembles_labels && !is_only_tree && !is_meant) {
+    if (facts.was_refused && facts.first_part_has_depths) return {{}, "its nodes would be lost"};
+    return {{labels}, "it has no parents"};
+  }
 
   if (!facts.has_several_parts) return {{one_table}, "it is one file"};
   if (facts.mixes_parents) return {{ids_and_names, smaller}, "its parents are ids and names"};

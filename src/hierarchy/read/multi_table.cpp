@@ -317,7 +317,7 @@ ExportFacts facts_of(const Export& one, bool is_only_export, bool was_refused,
     out.layout = !layout ? none : layout->kind == TableLayout::Kind::pairs ? edges : other;
     out.has_given_columns = layout && has_given_columns(*layout, is_only_export, options);
   }
-  if (was_refused && out.has_several_parts) {
+  if (was_refused) {
     io::TableHead first = sample_of(unwrapped(*one.parts[0].file), table);
     const Match layout = layout_if_any(first, options);
     out.first_part_has_depths = layout && layout->depth && layout->kind == TableLayout::Kind::depth;
@@ -543,7 +543,8 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
     return join_exports(files, exports, plans, false, table, options);
   } catch (const FormatError&) {
     const std::vector<ExportPlan> others = plan_all(true);
-    if (others == plans) throw;
+    const auto has_no_reading = [](const ExportPlan& plan) { return plan.readings.empty(); };
+    if (others == plans || std::ranges::any_of(others, has_no_reading)) throw;
     return join_exports(files, exports, others, true, table, options);
   }
 }

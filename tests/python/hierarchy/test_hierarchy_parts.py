@@ -326,6 +326,13 @@ def test_snapshots_with_depths(tmp_path: Path, last: str) -> None:
     assert len(h) == 5
 
 
+def test_a_snapshot_with_other_titles_is_not_taken_for_labels(tmp_path: Path) -> None:
+    year = "id,name,depth\n1,Shop,0\n2,Men,1\n3,Shoes,2\n4,Women,1\n"
+    last = year.replace("depth", "level") + "5,Hats,2\n"
+    with pytest.raises(ValueError, match="3 files without parents"):
+        read(tmp_path, [year, year, last])
+
+
 def test_row_numbers_count_in_their_own_file(tmp_path: Path) -> None:
     parts = ["name,row\nanimal,-1\ndog,0\n", "name,row\nplant,-1\noak,0\n"]
     with pytest.warns(RuntimeWarning, match="share no node"):

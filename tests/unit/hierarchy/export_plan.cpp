@@ -53,12 +53,15 @@ TEST_CASE("the first matching row of the table gives the readings of an export")
   // was refused, first part has depths, has the given columns.
   const std::vector<PlanRow> table{
       {"y.y.-yy.", {like_first, smaller}},
+      {".ny..yyn", {}},
+      {".yy.-yyn", {}},
+      {".yy.eyyn", {}},
       {".ny..n..", {labels}},
-      {".ny..y.n", {labels}},
       {".yy.-n..", {labels}},
-      {".yy.-y.n", {labels}},
       {".yy.en..", {labels}},
-      {".yy.ey.n", {labels}},
+      {".ny..ynn", {labels}},
+      {".yy.-ynn", {labels}},
+      {".yy.eynn", {labels}},
       {"n.......", {one_table}},
       {"y..y....", {ids_and_names, smaller}},
       {"y..n-...", {part_by_part, smaller}},
