@@ -127,9 +127,14 @@ struct Columns {
     } else if constexpr (HWY_MEM_OPS_MIGHT_FAULT == 0) {
       return hn::MaskedLoad(mask(d), d, from);
     } else {
-      std::array<hn::TFromD<D>, hn::MaxLanes(D())> lanes{};
-      copy_part(from, lanes.data());
-      return hn::LoadU(d, lanes.data());
+      // A vector that is loaded from numbers just stored would wait until they reach the cache.
+      hn::Vec<D> lanes = hn::Zero(d);
+      for (std::size_t j = hn::MaxLanes(D()) - 1; j > 0; --j) {
+        if (static_cast<std::int64_t>(j) <= count) {
+          lanes = hn::IfThenElse(hn::FirstN(d, j), hn::Set(d, from[j - 1]), lanes);
+        }
+      }
+      return lanes;
     }
   }
 
