@@ -2,15 +2,13 @@
 
 The formula concatenates the tangent vectors of each window. The kernels of the logits read only the
 norms of such rows and their products with the normals. So the fused operation takes the products
-from PyTorch's convolution, and gives those kernels columns of norms.
+from PyTorch's convolution, and gives those kernels columns of norms. It runs only on the CPU: cuDNN
+uses TF32 by default, and its backward pass reads that choice only from a global setting.
 """
 
 from __future__ import annotations
 
-import contextlib
 import math
-import threading
-from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 import torch
@@ -18,8 +16,6 @@ from torch import Tensor
 from torch.nn import functional
 
 from .._launch.calls import run
-from .._launch.gpu import MOST_ELEMENTS, WIDEST_ROW
-from .._modes import without_autocast
 from .ball import BallAt, Rims
 from .convolution import convolution_gradients
 from .curvature import Curvature
@@ -34,8 +30,6 @@ from .windows import Windows
 # The kernels for the times of windows add 1/κ to the squared norms. This κ makes them norms that
 # are never 0.
 _FLAT = 1e30
-
-_tf32_lock = threading.Lock()
 
 
 class Convolution(NamedTuple):
@@ -76,25 +70,6 @@ def _formula(
 # The kernels
 
 
-@contextlib.contextmanager
-def _without_tf32() -> Iterator[None]:
-    """cuDNN uses TF32 by default, and its backward pass reads that only from a global setting."""
-    owner: Any = getattr(torch.backends.cudnn, "conv", torch.backends.cudnn)
-    has_precision = hasattr(owner, "fp32_precision")  # from PyTorch 2.9 on
-    name, exact = ("fp32_precision", "ieee") if has_precision else ("allow_tf32", False)
-    with _tf32_lock:
-        before = getattr(owner, name)
-        setattr(owner, name, exact)
-        try:
-            yield
-        finally:
-            setattr(owner, name, before)
-
-
-def _in_float32(x: Tensor) -> Any:
-    return _without_tf32() if x.is_cuda else contextlib.nullcontext()
-
-
 def _window_norms(vectors: Tensor, windows: Windows) -> Tensor:
     norms = vectors.new_empty((vectors.shape[0], *windows.counts(vectors), 1))
     sizes = windows.arguments(vectors)
@@ -106,9 +81,8 @@ def _forward(
     kappa: Any, vectors: Tensor, weight: Tensor, offset: Any, settings: Convolution
 ) -> Any:
     windows = settings.windows
-    with without_autocast(vectors), _in_float32(vectors):
-        products = functional.conv2d(vectors.movedim(-1, 1), weight, None, *windows[1:])
-        lengths = torch.linalg.vector_norm(weight, dim=(1, 2, 3))[:, None]
+    products = functional.conv2d(vectors.movedim(-1, 1), weight, None, *windows[1:])
+    lengths = torch.linalg.vector_norm(weight, dim=(1, 2, 3))[:, None]
     call = Call(_window_norms(vectors, windows), lengths, offset, settings.of_norms())
     products = products.movedim(1, -1).contiguous()
     logits, terms = kernels.logits_of_products(kappa, call, products)
@@ -133,10 +107,9 @@ def _backward(
     )
 
     # The convolution gives one term of each gradient, and the norms give the other.
-    with _in_float32(vectors):
-        grad_vectors, grad_weight = convolution_gradients(
-            grad_products, vectors.movedim(-1, 1), weight, windows, wanted
-        )
+    grad_vectors, grad_weight = convolution_gradients(
+        grad_products, vectors.movedim(-1, 1), weight, windows, wanted
+    )
     if grad_vectors is not None:
         grad_vectors = grad_vectors.contiguous()
         run(
@@ -168,15 +141,11 @@ def convolved(
 
 def suits_kernels(x: Tensor, weight: Tensor, offset: Any, route: Route, windows: Windows) -> bool:
     """Whether the kernels take these operands, and are faster than unfolding."""
-    if not (route.reads(x, weight, offset) and weight.dtype is torch.float32):
+    if route.gpu is not None or not route.reads(x, weight, offset):
         return False
-    outputs, pixels = weight.shape[0], math.prod(windows.counts(x))
-    has_offsets = offset is None or (offset.shape == (outputs,) and offset.dtype is torch.float32)
-    if not (has_offsets and weight.shape[1:] == (x.shape[-1], *windows.size)):
-        return False
-    if x.is_cuda and (outputs > WIDEST_ROW or len(x) * pixels * outputs > MOST_ELEMENTS):
-        return False
-    return _is_faster(len(x), pixels, weight, windows)
+    has_offsets = offset is None or offset.shape == weight.shape[:1]
+    fits = has_offsets and weight.shape[1:] == (x.shape[-1], *windows.size)
+    return fits and _is_faster(len(x), math.prod(windows.counts(x)), weight, windows)
 
 
 def _is_faster(images: int, pixels: int, weight: Tensor, windows: Windows) -> bool:
@@ -199,14 +168,11 @@ def needs_float64(
     dtype = settings.planes.compute_dtype
     if dtype is not None or offset is None:
         return dtype is torch.float64
-    if not route.may_wait:
-        return True
 
-    root = route.curvature.value**0.5 if route.gpu is None else route.curvature.root
-    with torch.no_grad():
-        distance = 2 * float(torch.linalg.vector_norm(offset, math.inf) * root)
-        if not distance > 2:
-            return False
-        norm = float(_window_norms(vectors, settings.windows).max() * root)
+    root = math.sqrt(route.curvature.value)
+    distance = 2 * root * float(torch.linalg.vector_norm(offset.detach(), math.inf))
+    if not distance > 2:
+        return False
+    norm = root * float(_window_norms(vectors, settings.windows).max())
     radius = min(2 * settings.beta_ratio * norm, settings.of_norms().limit)
     return math.cosh(radius) * math.cosh(min(distance, FARTHEST)) > FLOAT32_LIMIT

@@ -173,7 +173,7 @@ def widen_gradient(call: Call) -> float | Tensor:
 
 def split(call: Call) -> None:
     points, space = call.pop("points"), call.pop("space")
-    grid = grid_of(points.shape[:-1].numel(), points.shape[-1] - (space is not None), True)
+    grid = grid_of(space.shape[:-1].numel(), space.shape[-1], True)
     squares = call["times"].new_empty((grid.rows,))
     launch("windows.split", points, grid, points=points, space=space, squares=squares)
     launch(

@@ -3,7 +3,7 @@
 //
 // `saved` has a column for each hyperplane, then one for each point, and a last one for the layer.
 
-enum RowMap : i32 { kLinear, kBall, kClipped, kTangent };
+enum RowMap : i32 { kLinear, kBall, kClipped };
 enum PlaneTerm : i32 { kLength, kOffset, kSinh, kCosh, kSlope };
 enum PointTerm : i32 { kNorm, kFactor, kTime, kElasticity, kSize };
 enum LayerTerm : i32 { kGain, kGainElasticity, kOffsetUnit };
@@ -35,10 +35,6 @@ DEVICE Point point_of(const Call& c, double unit, double norm) {
             is_clipped ? 0 : conformal - 1};
   }
   if (c.map == kClipped && norm != 0) return point_at(norm, unit * at_most(norm, c.limit));
-  if (c.map == kTangent && norm != 0) {
-    const Point point = point_at(norm, at_most(unit * norm, c.limit));
-    return {point.factor, point.time, unit * norm > c.limit ? 0 : point.elasticity};
-  }
   return {unit, sqrt(1 + unit * unit * norm * norm), 1};
 }
 
@@ -228,15 +224,14 @@ DEVICE void logits_gradient(const Call& c) {
 }
 
 // Both functions replace the radial component of a matrix product, which would cancel, by one that
-// is computed from the sums. Without a product they write only what must be added to it. They
-// return the gradient with respect to log √κ.
+// is computed from the sums. They return the gradient with respect to log √κ.
 template <class T, class Call>
 DEVICE double point_gradient(const Call& c, i32 i) {
   const Row<T> x = load<T>(c.x.last(i, c.width));
   const Row<T> product = load<T>(c.with_normals.part(i, 0, c.width));
   const double with_distance = tile_total(c.of_points, i, kWithDistance);
   const double with_tanh = tile_total(c.of_points, i, kWithTanh);
-  const double grad_time = tile_total(c.of_points, i, kWithTime), of_product = dot(product, x);
+  const double grad_time = tile_total(c.of_points, i, kWithTime), along = dot(product, x);
   if (i == kIdle) return 0;
 
   // The gradients with respect to the logarithms of the factor, of ‖s‖ and of ‖x‖.
@@ -248,7 +243,6 @@ DEVICE double point_gradient(const Call& c, i32 i) {
   const bool follows_norm = c.map == kClipped && norm * (1 / sqrt(double(c.width))) >= 1;
 
   // Near the origin `grad_factor` cancels, and the product gives the same number accurately.
-  const double along = c.with_normals ? of_product : grad_factor;
   const double grad_space = (sine < 1 ? along : grad_factor) + through_time;
   const double grad_norm = elasticity * grad_space + (follows_norm ? with_distance : 0);
   store_gradient(c.grad_x, i, c.width,
@@ -264,11 +258,10 @@ DEVICE double plane_gradient(const Call& c, i32 j) {
   const double with_distance = of_layer(kGain) * tile_total(c.of_planes, j, kWithDistance);
   const double with_tanh = of_layer(kGain) * tile_total(c.of_planes, j, kWithTanh);
   const double with_time = of_layer(kGain) * tile_total(c.of_planes, j, kWithTime);
-  const double of_product = dot(product, z);
+  const double along = dot(product, z);
   if (j == kIdle) return 0;
 
   const double length = c.saved.get(kLength, j), sine = c.saved.get(kSinh, j);
-  const double along = c.with_points ? of_product : length * (with_tanh + sine * with_time);
   const double radial = length == 0 ? 0 : (with_distance - along / length) / length;
   const double grad_offset = length * (with_tanh * sine - with_time) / c.saved.get(kCosh, j);
   store(c.grad_weight.row(j), fused(z, radial, product));

@@ -22,7 +22,6 @@ from torch_layers import LAYERS as ALL_LAYERS
 from torch_nn_cases import KINDS, Case, case_of, gradient_error, outcome, point_sets, relative_error
 
 from spiraltorch.torch import Lorentz, ManifoldParameter, PoincareBall, RiemannianAdam, nn
-from spiraltorch.torch._fused import ball_convolution
 from spiraltorch.torch._fused import cones as fused_cones
 from spiraltorch.torch._fused.attention import choice, half_formula
 from spiraltorch.torch._launch.calls import has_kernel
@@ -535,8 +534,7 @@ def check_convolutions(gpu, side, channels, is_half=False):
 
 
 def check_networks_in_the_ball(gpu, side, channels, rim=0.99999, is_half=False):
-    """The layers of the ball keep float32 under autocast, and although cuDNN may use TF32. A low
-    rim clips inputs, windows, biases and results."""
+    """They keep float32 under autocast. A low rim clips inputs, windows, biases and results."""
     torch.manual_seed(0)
     ball = PoincareBall(-0.7, learnable=True, rim=rim)
     network = torch.nn.Sequential(
@@ -555,12 +553,10 @@ def check_networks_in_the_ball(gpu, side, channels, rim=0.99999, is_half=False):
     inputs = [PoincareBall(-0.7).expmap0(torch.randn(3, side, side, WIDTH) / 3 + 0.1)]
 
     expected = results_of(model, inputs, dtype=torch.float64)
-    with gpu.kernels() as kernels, mock.patch.object(ball_convolution, "_is_faster"):
+    with gpu.kernels() as kernels:
         wrap = gpu.autocast if is_half else lambda own: own
         found = results_of(model, inputs, gpu.device, wrap=wrap)
-    assert kernels.count("windows.split_gradient") == 2
     assert kernels.count("ball_batch_norm.batch_norm_gradient") == 3
-    assert torch.backends.cudnn.allow_tf32
     assert_each_is_close(found, expected, 1e-4)
 
 

@@ -46,7 +46,7 @@ BOUNDS = {
     "PoincareAvgPool2d": (56, 56, 0),
     "PoincareBatchNorm": (770, 770, 1),
     "PoincareBatchNorm in training by midpoints": (18, 18, 0),
-    "PoincareConv2d": (52, 52, 1),
+    "PoincareConv2d unfolded": (83, 83, 1),
     "PoincareFC": (17, 17, 1),
     "PoincareGlobalAvgPool2d": (58, 58, 0),
     "PoincareMLR": (13, 13, 1),

@@ -11,7 +11,7 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from ..._launch.gpu import Kappa, add_up, grid_of, launch, partial_sums, tiles_of
+from ..._launch.gpu import Grid, Kappa, add_up, grid_of, launch, partial_sums, tiles_of
 from ..operation import Wanted, empty_like, memory_like
 from ..products import SPLIT_COLUMNS, aligned, shared_copy
 from .operands import Call, Saved, Settings, rows_of
@@ -64,85 +64,63 @@ def logits(
     kappa: Kappa, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
 ) -> tuple[Tensor, tuple[Tensor, ...]]:
     """Returns the logits, and the tensors of `Saved`."""
+    count = weight.shape[0]
+    found = x.new_empty((*x.shape[:-1], count))
+    grid = tiles_of(x.shape[:-1].numel(), count, count % 4 == 0)
     saved, dtype, halves = _described(kappa, x, weight, offset, settings)
 
     # Autocast leaves a product with `out` in its type.
     rows, normals = halves or _operands(x, weight, settings, dtype)
-    products = torch.mm(rows, normals.t(), out=rows.new_empty((rows.shape[0], normals.shape[0])))
-    return _logits_of(x, weight.shape[0], saved, products), (saved, products, *halves)
-
-
-def logits_of_products(kappa: Kappa, call: Call, products: Tensor) -> tuple[Tensor, Tensor]:
-    saved = _described(kappa, *call)[0]
-    return _logits_of(call.x, call.weight.shape[0], saved, products), saved
-
-
-def _logits_of(x: Tensor, count: int, saved: Tensor, products: Tensor) -> Tensor:
-    found = x.new_empty((*x.shape[:-1], count))
-    grid = tiles_of(x.shape[:-1].numel(), count, count % 4 == 0)
+    products = torch.mm(rows, normals.t(), out=rows.new_empty((grid.rows, normals.shape[0])))
     launch(
         "hyperplanes.logits", x, grid,
         saved=saved, products=products, logits=found, bands=grid.bands,
     )  # fmt: skip
-    return found
+    return found, (saved, products, *halves)
 
 
-def _weighted(grad_output: Tensor, saved: Saved) -> tuple[Tensor, dict[str, Any]]:
-    """Returns the gradient with respect to the products, and as arguments of `_finished` the
-    partial sums of the tiles for the points and for the hyperplanes."""
-    terms, products = saved.terms, saved.products
-    grid = tiles_of(
-        grad_output.shape[:-1].numel(), grad_output.shape[-1], products.shape[-1] % 4 == 0
-    )
+def _weighted(
+    grid: Grid, grad_output: Tensor, saved: Tensor, products: Tensor
+) -> tuple[Tensor, ...]:
+    """Returns the gradient with respect to the products, and the partial sums of the tiles for the
+    points and for the hyperplanes."""
     dtype = torch.float64 if products.dtype is torch.float64 else torch.float32
-    of_points = terms.new_empty((grid.rows, _TERMS * grid.strips), dtype=dtype)
-    of_planes = terms.new_empty((grid.width, _TERMS * grid.bands), dtype=dtype)
-    weighted, sums = (
-        memory_like(products),
-        {"saved": terms, "of_points": of_points, "of_planes": of_planes},
-    )
+    of_points = saved.new_empty((grid.rows, _TERMS * grid.strips), dtype=dtype)
+    of_planes = saved.new_empty((grid.width, _TERMS * grid.bands), dtype=dtype)
+    weighted = memory_like(products)
     launch(
         "hyperplanes.logits_gradient", grad_output, grid,
-        products=products, grad_output=grad_output, weighted=weighted, bands=grid.bands, **sums,
+        saved=saved, products=products, grad_output=grad_output, weighted=weighted,
+        of_points=of_points, of_planes=of_planes, bands=grid.bands,
     )  # fmt: skip
-    return weighted, sums
+    return weighted, of_points, of_planes
 
 
-def _finished(wanted: Wanted, kappa: Kappa, call: Call, **terms: Any) -> tuple[Any, ...]:
+def logits_gradient(
+    grad_output: Tensor, wanted: Wanted, kappa: Kappa, call: Call, saved: Saved
+) -> tuple[Any, ...]:
     """Returns the gradients with respect to log κ, the input, the normals and the offsets."""
     x, weight, offset, settings = call
     points, (planes, width) = x.shape[:-1].numel(), weight.shape
+    tiles = tiles_of(points, planes, saved.products.shape[1] % 4 == 0)
+    weighted, of_points, of_planes = _weighted(tiles, grad_output, saved.terms, saved.products)
+
+    # A matrix product gives one term of each gradient, and a kernel adds the other.
+    if saved.half_x is None or saved.half_weight is None:
+        rows, normals = _operands(x, weight, settings, saved.products.dtype)
+    else:
+        rows, normals = saved.half_x[:, : aligned(width)], saved.half_weight[:, : aligned(width)]
+    with_normals = torch.mm(weighted, normals) if wanted[0] else None
+    with_points = torch.mm(weighted.t(), rows) if wanted[1] else None
     grad_x = x.new_empty(x.shape) if wanted[0] else None
     grad_weight, grad_offset = empty_like(weight) if wanted[1] else None, empty_like(offset)
     grid = grid_of(max(points, planes), width, width % 4 == 0)
     sums = partial_sums(x, grid, kappa)
     launch(
         "hyperplanes.finish_gradient", x, grid,
-        x=x, weight=weight, grad_x=grad_x, grad_weight=grad_weight, grad_offset=grad_offset,
-        sums=sums, points=points, planes=planes, map=settings.map, limit=float(settings.limit),
-        **terms,
+        x=x, weight=weight, saved=saved.terms, of_points=of_points, of_planes=of_planes,
+        with_normals=with_normals, with_points=with_points, grad_x=grad_x, grad_weight=grad_weight,
+        grad_offset=grad_offset, sums=sums, points=points, planes=planes, map=settings.map,
+        limit=float(settings.limit),
     )  # fmt: skip
     return add_up(sums, kappa), grad_x, grad_weight, grad_offset
-
-
-def logits_gradient(
-    grad_output: Tensor, wanted: Wanted, kappa: Kappa, call: Call, saved: Saved
-) -> tuple[Any, ...]:
-    """A matrix product gives one term of each gradient, and a kernel adds the other."""
-    weighted, sums = _weighted(grad_output, saved)
-    if saved.half_x is None or saved.half_weight is None:
-        rows, normals = _operands(call.x, call.weight, call.settings, saved.products.dtype)
-    else:
-        width = aligned(call.weight.shape[1])
-        rows, normals = saved.half_x[:, :width], saved.half_weight[:, :width]
-    with_normals = torch.mm(weighted, normals) if wanted[0] else None
-    with_points = torch.mm(weighted.t(), rows) if wanted[1] else None
-    return _finished(
-        wanted, kappa, call, with_normals=with_normals, with_points=with_points, **sums
-    )
-
-
-def products_gradient(grad_output: Tensor, kappa: Kappa, call: Call, saved: Saved) -> Any:
-    weighted, sums = _weighted(grad_output, saved)
-    found = _finished((True, True), kappa, call, with_normals=None, with_points=None, **sums)
-    return found[0], weighted, *found[1:]

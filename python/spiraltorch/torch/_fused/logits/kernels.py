@@ -102,11 +102,9 @@ def backward(
 
 
 def logits_of_products(kappa: Any, call: Call, products: Tensor) -> tuple[Tensor, Tensor]:
-    """Returns the logits and `Saved.terms`, given the products in float32. The call's input and
-    weight may then be columns of norms."""
+    """Returns the logits and `Saved.terms` on the CPU, given the products in float32. The call's
+    input and weight may then be columns of norms."""
     x, weight, offset, settings = call
-    if x.is_cuda:
-        return gpu.logits_of_products(kappa, call, products)
     logits, terms = empty_like(products), _new_terms(x, x.shape[:-1].numel(), weight.shape[0])
     run(
         "logits", x, **settings.arguments(kappa, offset, terms), logits=logits, x=x, normals=weight,
@@ -119,8 +117,6 @@ def products_gradient(grad_output: Tensor, kappa: Any, call: Call, saved: Saved)
     """The backward pass of `logits_of_products`. Returns the gradients with respect to log κ, the
     products, the input, the normals and the offsets."""
     x, weight, offset, settings = call
-    if x.is_cuda:
-        return gpu.products_gradient(grad_output, kappa, call, saved)
     weighted, grad_x = memory_like(saved.products), empty_like(x)
     grad_weight, grad_offset = empty_like(weight), empty_like(offset)
     grad_log_kappa = run(
