@@ -413,6 +413,14 @@ def test_the_weight_may_change_before_the_backward_pass(name, route):
     assert_close(torch.autograd.grad(result.sum(), x), expected)
 
 
+@pytest.mark.parametrize("name", ["batch norm", "midpoint", "evaluation"])
+def test_an_input_without_a_gradient_may_change_before_the_backward_pass(name):
+    layer, x = disturbed(MAKERS[name]()), random_points(9, 8).detach().float()
+    expected, result = torch.autograd.grad(layer(x)[:3].sum(), layer.weight), layer(x)
+    x.mul_(0.5)
+    assert_close(torch.autograd.grad(result[:3].sum(), layer.weight), expected)
+
+
 @pytest.mark.parametrize("name", MAKERS | POOLS)
 @pytest.mark.parametrize("spread", [1.0, 1e-3, None], ids=["diffuse", "narrow", "clustered"])
 @pytest.mark.parametrize("radius", [1, 4, 7, 10, 15])
@@ -453,6 +461,7 @@ def test_weights_in_half_precision_give_float32(name, route):
         (lambda x: nn.PoincareConv2d(3, 2, 1)(x + 1), "map features into the ball"),
         (lambda x: nn.PoincareConv2d(3, 2, 1)(x.long()), "expected a floating-point tensor"),
         (lambda x: nn.PoincareActivation("tanh"), "activation: got 'tanh'"),
+        (lambda x: nn.PoincareActivation(PoincareBall()), "pass it as manifold="),
         (lambda x: nn.PoincareActivation()(x + 1), "map features into the ball"),
         (lambda x: nn.PoincareAvgPool2d(2, manifold=Lorentz()), "expected .*PoincareBall"),
         (lambda x: nn.PoincareAvgPool2d(2, padding=2), "half a window"),

@@ -106,7 +106,7 @@ def _new_saved(points: Tensor) -> tuple[Tensor, ...]:
     if points.is_cuda:
         shapes = (_GPU_SAVED, width + 1), (_GPU_PRODUCTS, rows)
         return tuple(points.new_empty(shape, dtype=torch.float64) for shape in shapes)
-    count = rows * core._layer_batch_norm_saved + 2 * width + 4
+    count = rows * core._layer_batch_norm_saved + 2 * width + 4  # see `BallBatchNormCall`
     return (points.new_empty((count,), dtype=torch.float64),)
 
 
@@ -152,7 +152,7 @@ def ball_batch_norm(layer: Any, x: Tensor, route: Route, statistics: Statistics)
     if not _has_kernels(x, weight, bias, route, settings):
         return _normalized(ball, x, weight, bias, settings)
 
-    # Like the formula, the kernels allow a step of the parameters before the backward pass.
-    operands = x.contiguous(), private(weight), private(bias)
+    # Where the formula would not save a tensor, the caller may change it before the backward pass.
+    operands = x.contiguous() if x.requires_grad else private(x), private(weight), private(bias)
     result: Tensor = apply(_BALL_BATCH_NORM, route, *operands, settings)
     return result

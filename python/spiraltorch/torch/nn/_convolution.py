@@ -181,6 +181,9 @@ class PoincareConv2d(_Windows):
     so that their expected length stays the same. With equal numbers of channels, the layer starts
     near the identity (van Spengler et al. 2023).
 
+    A deep network of these layers can diverge with SGD. Give its ball a curvature of −0.1, and clip
+    the gradient's norm to 1.
+
     Parameters
     ----------
     in_channels, out_channels : int

@@ -60,6 +60,10 @@ def checked_activation(name: str, activation: Any) -> Callable[[Tensor], Tensor]
     function: Callable[[Tensor], Tensor] = (
         getattr(functional, activation) if is_name else activation
     )
+    if isinstance(function, Manifold):
+        raise InvalidArgument(
+            f"[{name}] activation: got a manifold, expected a function: pass it as manifold="
+        )
     if not callable(function) or isinstance(function, type):
         raise InvalidArgument(
             f"[{name}] activation: got {activation!r}, expected 'relu', 'gelu' or a function"
@@ -153,7 +157,8 @@ def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) ->
         if (norm > radius * (2 if _is_learnable(manifold) else 1 + _TOLERANCE)).any():
             raise InvalidArgument(
                 f"[{name}] {argument}: got a point of norm {norm.nan_to_num().max():.4g}, expected "
-                f"less than {radius:.4g}: map features into the ball with manifold.expmap0"
+                f"less than {radius:.4g}: map features into the ball with manifold.expmap0, and "
+                "give all layers the same manifold"
             )
         return points
 
