@@ -308,9 +308,9 @@ void differentiate(const BallGradJob& job, const Block& b, std::int64_t r, std::
 }
 
 // Transports v from p to q. With u = q − p, n = κ|u|² and the gaps cp = 1 − κ|p|² and cq, the
-// result is (cq/cp)(v + 2(Aq + Bu)/D), where A = κ(u·v(cp + n) − q·v n), B = −κ(q·v cq + u·v(1 −
-// cq)) and D = cp·cq + n. It has too many inner products for `Slope`, so its backward pass is
-// written out.
+// result is (cq/cp)(v + 2(A q + B u)/D), where
+//     A = κ(u·v(cp + n) − q·v n),  B = −κ(q·v cq + u·v(1 − cq)),  D = cp·cq + n.
+// It has too many inner products for `Slope`, so its backward pass is written out.
 struct Transport : Traits<3, true, -1> {
   struct Products {
     W pp, qq, uu, qv, uv, gq, gu, gv;
