@@ -11,7 +11,7 @@ banking77.tsv.gz      a clone of github.com/jianguoz/Few-Shot-Intent-Detection
 nlupp.tsv             a clone of github.com/PolyAI-LDN/task-specific-datasets
 """
 
-# mypy: disable-error-code="import-not-found"
+# mypy: disable-error-code="import-not-found, no-untyped-call"
 
 import argparse
 import gzip
