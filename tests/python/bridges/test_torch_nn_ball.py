@@ -166,6 +166,7 @@ def test_the_repr_of_a_convolution_has_its_dilation():
 
 def test_a_fully_connected_layer_without_bias_has_hyperplanes_through_the_origin(ball):
     layer, x = nn.PoincareFC(3, 4, bias=False, manifold=ball).double(), random_points(5, 3)
+    assert layer.extra_repr() == "3, 4, bias=False"
     one_pixel = nn.PoincareConv2d(3, 4, 1, bias=False, manifold=ball)
     del one_pixel.weight
     one_pixel.weight = layer.weight[..., None, None]

@@ -236,3 +236,6 @@ class PoincareFC(_Hyperplanes):
 
     def _settings(self, manifold: Manifold, dtype: torch.dtype) -> Settings:
         return fully_connected(manifold, dtype, self.weight, self.compute_dtype)
+
+    def extra_repr(self) -> str:
+        return super().extra_repr() + (", bias=False" if self.offset is None else "")
