@@ -16,6 +16,9 @@ constexpr double kFewestSynthetic = 2000, kSyntheticPerRecord = 20;
 // their weight at first. Chosen on the Human Phenotype Ontology and on generated catalogues.
 constexpr std::size_t kFewTextsPerClass = 5;
 constexpr double kLightWeight = 0.1;
+// That needs this many former texts for each of the batch, since the texts of a larger batch are
+// counter-examples for each other. Chosen on the same ontology, and confirmed on Banking77.
+constexpr std::size_t kFormerTextsPerRecord = 5;
 
 // The mean weight of the former texts, on the scale of the batch's weights.
 double former_weight(const Task& task, const Corpus& batch) {
@@ -53,6 +56,7 @@ bool has_two_passes(const Task& task, const Corpus& batch) {
   if (former == nullptr || former->head.flat || former->encoder) return false;
   const auto is_known = [&](const auto& one) { return former->tree.has_class(one.first); };
   return std::cmp_less(former->texts, kFewTextsPerClass * former->tree.classes()) &&
+         std::cmp_greater(former->texts, kFormerTextsPerRecord * batch.size()) &&
          std::ranges::any_of(batch.classes(), is_known);
 }
 

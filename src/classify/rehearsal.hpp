@@ -25,7 +25,7 @@ namespace spiraltorch::classify {
 [[nodiscard]] std::size_t synthetic_count(const Task& task, const Corpus& batch);
 
 /// Whether an update may take two passes. With the tree head and few texts for each class,
-/// synthetic inputs seldom reach the deep forks, so the batch's texts would meet no
+/// synthetic inputs seldom reach the deep forks, so the texts of a small batch would meet no
 /// counter-examples there. The first pass therefore gives the texts of known classes a small
 /// weight. If some remain wrong, as corrections do, a second pass starts from the former model
 /// again, with their full weight.

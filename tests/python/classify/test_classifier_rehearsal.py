@@ -166,6 +166,13 @@ def test_updates_keep_the_accuracy_of_many_classes_with_few_texts(multilabel: bo
     assert accuracy(fit(model, corrections, update=True), corrections) >= 0.9
 
 
+def test_a_large_update_of_classes_with_few_texts_is_as_accurate_as_retraining() -> None:
+    shop, model = Shop(), untrained(head="tree")
+    old, batch, test = shop.rows(CLASSES, 4), shop.rows(CLASSES, 10), shop.rows(CLASSES, 50)
+    updated, retrained = fit(fit(model, old), batch, update=True), fit(model, old + batch)
+    assert accuracy(updated, test) >= accuracy(retrained, test) - 0.01
+
+
 def interrupt(model: PathClassifier, batch: list[Row], path: Path, in_second_pass: bool) -> None:
     """Leaves the checkpoint of an update that has taken some steps."""
 
@@ -198,7 +205,7 @@ def test_an_interrupted_update_resumes_with_the_same_result(tmp_path: Path) -> N
 
 @pytest.mark.parametrize("stage", ["first pass", "second pass", "the only pass of 0.12.0"])
 def test_an_update_in_two_passes_resumes_with_the_same_result(tmp_path: Path, stage: str) -> None:
-    catalogue, path = Catalogue(nouns=3), tmp_path / "checkpoint.safetensors"
+    catalogue, path = Catalogue(nouns=5), tmp_path / "checkpoint.safetensors"
     model = fit(PathClassifier(dim=32, epochs=30, head="tree"), catalogue.first)
     batch = catalogue.rows(5) + catalogue.corrections(10)
     interrupt(model, batch, path, in_second_pass=stage != "first pass")
