@@ -13,9 +13,9 @@
 
 namespace spiraltorch::classify {
 
-bool Checkpoint::is_of_softmax(const char* op, const PathFitOptions& options) {
+bool Checkpoint::exists(const char* op, const PathFitOptions& options, const char* format) {
   return options.checkpoint && system::facts_of(*options.checkpoint) &&
-         map_safetensors(op, *options.checkpoint).metadata["format"] == kOfSoftmax;
+         map_safetensors(op, *options.checkpoint).metadata["format"] == format;
 }
 
 std::size_t Checkpoint::resume(Layers& layers) {
@@ -34,17 +34,15 @@ std::size_t Checkpoint::resume(Layers& layers) {
                             "a checkpoint of these texts and options: remove it, or name another",
                             map_safetensors(op_, path)};
   const std::string format = stored.note("format");
-  const bool has_two_passes = std::string_view(format_) == kOfTwoPasses;
-  const bool is_update = has_two_passes || std::string_view(format_) == kOfUpdate;
-  const bool is_former_update = (is_update && (format == kOfSoftmax || format == kOfSigmoids)) ||
-                                (has_two_passes && format == kOfUpdate);
+  const bool is_update = is_of_two_passes() || std::string_view(format_) == kOfUpdate;
+  const bool is_former_update = is_update && (format == kOfSoftmax || format == kOfSigmoids);
   stored.need(format == format_ || is_former_update, "another kind of file");
   stored.need(stored.note("identity") == hex_digits(identity_), "another training");
 
-  // Up to 0.11.0, an update trained on its batch alone, and in 0.12.0 always in one pass. Those
-  // steps made the model forget, so they are taken again.
+  // Up to 0.11.0, an update trained on its batch alone. Those steps made the model forget, so they
+  // are taken again.
   if (is_former_update) return 0;
-  if (has_two_passes) {
+  if (is_of_two_passes()) {
     missed_rows = values_of<std::uint32_t>(stored.entry<std::uint32_t>("missed_rows"));
   }
   stored.copy("inputs", layers.inputs.rows.size(), layers.inputs.rows);

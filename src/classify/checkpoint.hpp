@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 #include <vector>
 
 #include "base/non_copyable.hpp"
@@ -29,9 +30,13 @@ class Checkpoint {
              const char* format = kOfSoftmax)
       : op_(op), options_(options), identity_(identity), format_(format) {}
 
-  /// Whether the options name an existing checkpoint of a softmax. Up to 0.10.0 all multi-label
-  /// trainings had one, and they resume with it.
-  [[nodiscard]] static bool is_of_softmax(const char* op, const PathFitOptions& options);
+  /// Whether the options name an existing checkpoint of this format. A training resumes as the kind
+  /// that it was: up to 0.10.0 all had a softmax, and up to 0.12.0 all updates had one pass.
+  [[nodiscard]] static bool exists(const char* op, const PathFitOptions& options,
+                                   const char* format);
+
+  [[nodiscard]] const char* format() const { return format_; }
+  [[nodiscard]] bool is_of_two_passes() const { return std::string_view(format_) == kOfTwoPasses; }
 
   /// Loads the layers from the file, or starts a new file. Returns the number of texts that were
   /// already processed.

@@ -81,11 +81,11 @@ std::vector<std::uint32_t> missed_rows(const Task& task, const Model& model, con
 }
 
 Rehearsal::Rehearsal(const Task& task, const Model& model, const Corpus& batch,
-                     std::span<const std::uint32_t> missed)
+                     bool is_of_two_passes, std::span<const std::uint32_t> missed)
     : former_(*task.before),
       model_(model),
       batch_(batch),
-      has_two_passes_(has_two_passes(task, batch)),
+      has_two_passes_(is_of_two_passes),
       missed_(missed),
       inputs_(former_, batch),
       count_(synthetic_count(task, batch)),

@@ -39,7 +39,7 @@ namespace spiraltorch::classify {
 class Rehearsal {
  public:
   /// `model` is the grown model that the update trains. `missed` is empty except in a second pass.
-  Rehearsal(const Task& task, const Model& model, const Corpus& batch,
+  Rehearsal(const Task& task, const Model& model, const Corpus& batch, bool is_of_two_passes,
             std::span<const std::uint32_t> missed);
 
   /// Iterates over one epoch: the shuffled training records, with the synthetic ones at random

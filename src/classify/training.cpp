@@ -73,7 +73,7 @@ void choose_head_and_inputs(const Task& task, const Intake& intake, Model& model
   model.head.flat = task.options.head == "auto" ? are_few : task.options.head == "flat";
   model.has_sigmoids = model.multilabel && model.head.flat && !model.encoder &&
                        intake.corpus.held() >= kLeastHeldForSigmoids &&
-                       !Checkpoint::is_of_softmax(task.op, task.fit);
+                       !Checkpoint::exists(task.op, task.fit, Checkpoint::kOfSoftmax);
   model.odds = model.has_sigmoids ? kSigmoidOdds : kUncalibratedSoftmax;
   if (model.encoder && intake.texts == 0) model.temperature = kZeroShotTemperature;
   model.vocabulary = first_vocabulary(task, intake, intake.corpus);
@@ -169,7 +169,9 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
 
   // An update also trains on synthetic inputs, which take the place of the former texts.
   std::optional<Rehearsal> rehearsal;
-  if (task.before != nullptr) rehearsal.emplace(task, model, corpus, checkpoint.missed_rows);
+  if (task.before != nullptr) {
+    rehearsal.emplace(task, model, corpus, checkpoint.is_of_two_passes(), checkpoint.missed_rows);
+  }
   Stepper stepper(model, options, texts + corpus.held(), overall_mean_weight(task, corpus),
                   rehearsal ? &*rehearsal : nullptr, layers);
 
@@ -207,10 +209,19 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
   return layers;
 }
 
+// The format also decides the number of passes. An update that has begun with one keeps to it.
+const char* checkpoint_format(const Task& task, const Model& model, const Corpus& corpus) {
+  if (has_two_passes(task, corpus) &&
+      !Checkpoint::exists(task.op, task.fit, Checkpoint::kOfUpdate)) {
+    return Checkpoint::kOfTwoPasses;
+  }
+  return Checkpoint::format_of(model, task.before != nullptr);
+}
+
 // Trains the model's layers. A resumed update may already be in its second pass.
 void train_layers(const Task& task, const Corpus& corpus, Checkpoint& checkpoint, Model& model) {
   Layers layers = descend(task, model, corpus, checkpoint);
-  if (!has_two_passes(task, corpus) || !checkpoint.missed_rows.empty()) {
+  if (!checkpoint.is_of_two_passes() || !checkpoint.missed_rows.empty()) {
     store_layers(std::move(layers), model);
     return;
   }
@@ -303,7 +314,8 @@ void store_names(const Task& task, Model& model) {
 }
 
 // Trains again with the held-out texts, from the vocabulary as it was before the first training.
-void train_on_all(const Task& task, Corpus& corpus, Vocabulary vocabulary, Model& model) {
+void train_on_all(const Task& task, Corpus& corpus, Vocabulary vocabulary, const char* format,
+                  Model& model) {
   // N-gram models train for as many epochs as before, so that the calibration stays valid.
   const auto options = model.encoder ? task.options : adapted_options(task, model, corpus);
   model.texts += static_cast<std::int64_t>(corpus.held());
@@ -311,7 +323,7 @@ void train_on_all(const Task& task, Corpus& corpus, Vocabulary vocabulary, Model
   model.vocabulary = std::move(vocabulary);
   if (!model.encoder) add_ngrams(task.op, corpus, at(task.options.ngrams), model);
   const PathFitOptions without_file;
-  Checkpoint none(task.op, without_file, 0);
+  Checkpoint none(task.op, without_file, 0, format);
   const Task refit{"refit", options, task.fit, task.before, {}, {}, task.weight_column};
   train_layers(refit, corpus, none, model);
   model.learnt_lots = corpus.learnt_lots(model.held_share);
@@ -357,9 +369,7 @@ Trained train(const Task& task) {
   const std::string settings = options_text(options);
   const auto data = checksum_of(std::as_bytes(std::span(model.tree.parents)), corpus.checksum());
   Checkpoint checkpoint(task.op, task.fit, checksum_of(std::as_bytes(std::span(settings)), data),
-                        has_two_passes(task, corpus)
-                            ? Checkpoint::kOfTwoPasses
-                            : Checkpoint::format_of(model, task.before != nullptr));
+                        checkpoint_format(task, model, corpus));
   train_layers(task, corpus, checkpoint, model);
   model.multilabel ? calibrate_multilabel(task, corpus, model)
                    : calibrate(corpus, model, task.before != nullptr);
@@ -372,7 +382,7 @@ Trained train(const Task& task) {
   report.skipped = intake.skipped;
   report.weighted_training = intake.is_weighted;
   if (!model.encoder) count_single_texts(corpus, report);
-  if (trains_twice) train_on_all(task, corpus, std::move(first), model);
+  if (trains_twice) train_on_all(task, corpus, std::move(first), checkpoint.format(), model);
   store_names(task, model);
   if (CheckpointHold::count == 0) checkpoint.remove();
   return {made, std::move(report)};

@@ -203,20 +203,37 @@ def test_an_interrupted_update_resumes_with_the_same_result(tmp_path: Path) -> N
     assert not path.exists()
 
 
-@pytest.mark.parametrize("stage", ["first pass", "second pass", "the only pass of 0.12.0"])
-def test_an_update_in_two_passes_resumes_with_the_same_result(tmp_path: Path, stage: str) -> None:
-    catalogue, path = Catalogue(nouns=5), tmp_path / "checkpoint.safetensors"
+def update_in_two_passes() -> tuple[PathClassifier, list[Row]]:
+    """Returns a model, and a batch with corrections that the first pass does not learn."""
+    catalogue = Catalogue(nouns=5)
     model = fit(PathClassifier(dim=32, epochs=30, head="tree"), catalogue.first)
-    batch = catalogue.rows(5) + catalogue.corrections(10)
-    interrupt(model, batch, path, in_second_pass=stage != "first pass")
-    if stage.endswith("0.12.0"):  # its steps have given the texts another weight
-        with safe_open(path, "numpy") as file:
-            notes = {key: file.metadata()[key] for key in ("identity", "looks")}
-        arrays = {name: x for name, x in load_file(path).items() if name != "missed_rows"}
-        save_file(arrays, path, notes | {"format": "spiraltorch.filing-checkpoint/3"})
+    return model, catalogue.rows(5) + catalogue.corrections(10)
+
+
+@pytest.mark.parametrize("in_second_pass", [False, True])
+def test_an_update_in_two_passes_resumes_with_the_same_result(
+    tmp_path: Path, in_second_pass: bool
+) -> None:
+    (model, batch), path = update_in_two_passes(), tmp_path / "checkpoint.safetensors"
+    interrupt(model, batch, path, in_second_pass)
     resumed = fit(model, batch, update=True, checkpoint=path)
     assert state(resumed, batch) == state(fit(model, batch, update=True), batch)
     assert not path.exists()
+
+
+def test_a_checkpoint_of_one_pass_keeps_its_steps_and_gets_no_second_pass(tmp_path: Path) -> None:
+    """A finished checkpoint with outputs of 0 gives all texts the same answer, unless the update
+    trains again."""
+    (model, batch), path = update_in_two_passes(), tmp_path / "checkpoint.safetensors"
+    interrupt(model, batch, path, in_second_pass=False)
+    with safe_open(path, "numpy") as file:
+        notes = {"identity": file.metadata()["identity"], "looks": str(30 * (2000 + len(batch)))}
+    arrays = {name: x for name, x in load_file(path).items() if name != "missed_rows"}
+    arrays["outputs"] *= 0
+    save_file(arrays, path, notes | {"format": "spiraltorch.filing-checkpoint/3"})
+
+    answers = state(fit(model, batch, update=True, checkpoint=path), batch)
+    assert answers == [answers[0]] * len(batch)
 
 
 def test_the_weights_of_an_update_have_the_scale_of_the_first_training() -> None:
