@@ -72,8 +72,7 @@ std::string summary_of(const PathReport& r) {
   if (r.from_names > 0) out += text(", ", r.from_names, " classes trained on their names alone");
   if (r.skipped > 0) out += text(", ", r.skipped, " without label or weight");
   if (is_training && static_cast<std::size_t>(r.tested) < kLeastToCalibrate) {
-    // An update keeps the former calibration.
-    out += ": too few held out for a new calibration of confidences";
+    out += ": too few held out to calibrate confidences (updates keep the former calibration)";
   }
   if (r.tested == 0) return out + '\n';
   if (r.f1) {

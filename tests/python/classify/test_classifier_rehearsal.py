@@ -275,7 +275,7 @@ def test_a_small_update_does_not_report_that_the_calibration_is_lost() -> None:
     shop = Shop()
     model = fit(untrained(), shop.rows(CLASSES, 20))
     report = model.fit(["green tea"], [CLASSES[0]], update=True)
-    assert model.is_calibrated and "too few held out for a new calibration" in report.text()
+    assert model.is_calibrated and "keep the former calibration" in report.text()
 
 
 def test_a_version_that_only_renames_is_applied_without_training(tmp_path: Path) -> None:
