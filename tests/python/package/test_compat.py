@@ -39,6 +39,7 @@ from conftest import skip_without
         ("0.11.0/tapes.py",),
         ("0.12.0/regressions.py",),
         ("0.12.0/updates.py",),
+        ("0.13.0/updates.py",),
         ("check_api.py", "--all", "--include", "include"),
     ],
     ids=lambda check: check[0],
