@@ -29,7 +29,9 @@ class Facts(NamedTuple):
     dtype: torch.dtype  # of the result: float64 if an operand has it, and else float32
     compute_dtype: torch.dtype | None
     limits: Limits
-    half_module: Module | None  # None if float16 is not asked for, or is ruled out
+    # None if float16 is not asked for, or is ruled out: by a portable call, forward mode, a trained
+    # mask, more than 65,535 sequences, or uncompiled dropout with memory-efficient attention off.
+    half_module: Module | None
     has_dropout: bool
     is_forward_mode: bool
 
