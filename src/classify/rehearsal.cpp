@@ -17,8 +17,8 @@ constexpr double kFewestSynthetic = 2000, kSyntheticPerRecord = 20;
 constexpr std::size_t kFewTextsPerClass = 5;
 constexpr double kLightWeight = 0.1;
 // That needs this many former texts for each of the batch, since the texts of a larger batch are
-// counter-examples for each other. Chosen on the same ontology, and confirmed on Banking77.
-constexpr std::size_t kFormerTextsPerRecord = 5;
+// counter-examples for each other. Chosen on the same ontology and on Banking77.
+constexpr std::size_t kFormerTextsPerRecord = 10;
 
 // The mean weight of the former texts, on the scale of the batch's weights.
 double former_weight(const Task& task, const Corpus& batch) {

@@ -16,8 +16,9 @@ from spiraltorch.classify import PathClassifier
 FILES = pathlib.Path(__file__).resolve().with_name("files")
 MODEL = FILES / "tree.safetensors"
 FIRST_PASS, SECOND_PASS = FILES / "first-pass.safetensors", FILES / "second-pass.safetensors"
-KINDS = {"tea": "food > tea", "jam": "food > jam", "saw": "tool > saw", "axe": "tool > axe"}
-LABELS = {f"{size} {kind}": path for kind, path in KINDS.items() for size in ("big", "old", "new")}
+GROUPS = {"tea": "food", "jam": "food", "pie": "food", "saw": "tool", "axe": "tool", "awl": "tool"}
+ADJECTIVES = "big", "old", "new", "red"
+LABELS = {f"{word} {kind}": f"{GROUPS[kind]} > {kind}" for kind in GROUPS for word in ADJECTIVES}
 # The second text is a correction, which only the second pass learns, with its full weight.
 BATCH = {"hot tea": "food > tea", "old jam": "tool > axe"}
 WEIGHTS = [1, 4]

@@ -205,7 +205,7 @@ def test_an_interrupted_update_resumes_with_the_same_result(tmp_path: Path) -> N
 
 def update_in_two_passes() -> tuple[PathClassifier, list[Row]]:
     """Returns a model, and a batch with corrections that the first pass does not learn."""
-    catalogue = Catalogue(nouns=5)
+    catalogue = Catalogue(nouns=9)
     model = fit(PathClassifier(dim=32, epochs=30, head="tree"), catalogue.first)
     return model, catalogue.rows(5) + catalogue.corrections(10)
 
