@@ -199,18 +199,30 @@ void add_labels(const TableFile& file, const LabelColumns& columns, io::Table& t
 }
 
 // Adds the labels of all label tables. The first name that a node gets is its label. Beside tables
-// that also resemble labels, one that repeats its ids may be a further level, and is refused.
+// that also resemble labels, one that repeats its ids, renames nodes or would be skipped
+// may be another level, and is refused.
 template <class ToSample>
 void add_all_labels(const std::vector<const TableFile*>& files, const ToSample& sample,
                     const io::TableOptions& options, bool needs_unique_ids, HierarchyBuilder& to) {
   std::vector<std::pair<const TableFile*, LabelColumns>> found;
-  const auto find = [&](const TableFile* file) { return find_label_columns(sample(*file), to); };
+  const auto refuse = [](const TableFile* file, const char* got) {
+    refuse_tables(file->path, got,
+                  text("the given columns, or the names of nodes without a label", kJoinAdvice));
+  };
+  const auto find = [&](const TableFile* file) {
+    std::optional<LabelColumns> columns = find_label_columns(sample(*file), to);
+    if (needs_unique_ids && !columns) refuse(file, "a table that would not be read");
+    return columns;
+  };
   for (const TableFile* file : files) {
     const std::optional<LabelColumns> columns = find(file);
     if (!columns) continue;
     if (needs_unique_ids && columns->repeats_ids && columns->naming != LabelKind::further) {
       refuse_tables(file->path, text("several rows for one node, read as ", columns->text),
                     text("one row for each, or the titles of the given columns", kJoinAdvice));
+    }
+    if (needs_unique_ids && columns->renames_nodes) {
+      refuse(file, "other labels for nodes that another table labels");
     }
     found.emplace_back(file, *columns);
   }

@@ -47,23 +47,24 @@ bool have_labels(const ColumnStats& data, std::size_t id, const NodeNames& nodes
   return 2 * labelled > known;
 }
 
-// Rejects a table whose labels contradict all existing ones. Its ids then belong to other things,
-// as when categories and products are both numbered from 1.
-void reject_conflicting_labels(const io::TableHead& sample, const ColumnStats& data,
+// Returns whether a table contradicts an existing label. Rejects one with numbers that contradicts
+// all: they belong to other things, as when categories and products are both numbered from 1.
+bool reject_conflicting_labels(const io::TableHead& sample, const ColumnStats& data,
                                const LabelColumns& columns, const NodeNames& nodes) {
   std::string example;
+  bool agrees = false;
   for (std::size_t r = 0; r < data.rows(); ++r) {
     const std::int32_t node = find_node(nodes, data.value(r, columns.id));
     if (node < 0) continue;
     const std::string& label = nodes.label(node);
     const std::string_view other = data.value(r, columns.label);
     if (label == nodes.names()[at(node)]) continue;
-    if (label == other) return;
-    if (!example.empty() || other.empty()) continue;
+    agrees = agrees || label == other;
+    if (label == other || !example.empty() || other.empty()) continue;
     example = text("'", shown(other), "' as number ", shown(data.value(r, columns.id)),
                    ", which another table calls '", shown(label), "'");
   }
-  if (example.empty()) return;
+  if (agrees || example.empty() || !data[columns.id].whole) return !example.empty();
   sample.refuse_file(example,
                      text("tables of one hierarchy (a column called 'synonym' holds further "
                           "names), or the one that holds it alone",
@@ -191,8 +192,8 @@ std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
   const bool other = best == 1 && texts > 1 && !one_each;
   const bool has_names = out.naming == LabelKind::text && have_labels(data, out.id, nodes);
   if (best == 0 || other || has_names) return {};
-  if (data[out.id].whole && out.naming != LabelKind::further) {
-    reject_conflicting_labels(sample, data, out, nodes);
+  if (out.naming != LabelKind::further) {
+    out.renames_nodes = reject_conflicting_labels(sample, data, out, nodes);
   }
   out.repeats_ids = !data.is_key(out.id);
   out.text = text("label ", titled.describe(out.label), " by ", titled.describe(out.id));

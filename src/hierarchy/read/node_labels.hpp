@@ -28,8 +28,9 @@ struct LabelColumns {
   std::optional<std::size_t> kind{};
   LabelKind naming = LabelKind::name;
   bool repeats_ids = false;
-  std::size_t skip = 0;  ///< records before the first name
-  std::string text{};    ///< a description, such as "label 'name' by 'id'"
+  bool renames_nodes = false;  ///< some node already has another label
+  std::size_t skip = 0;        ///< records before the first name
+  std::string text{};          ///< a description, such as "label 'name' by 'id'"
 };
 
 /// The end of the errors about tables whose ids may each count from 1.

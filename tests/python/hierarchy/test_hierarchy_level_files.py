@@ -122,3 +122,35 @@ def test_only_parents_without_a_row_in_any_file_are_reported(tmp_path: Path) -> 
     ]
     with pytest.warns(RuntimeWarning, match="parents without a row .*: '9'. .* those of '10'$"):
         assert len(read(tmp_path, texts).report()["warnings"]) == 1
+
+
+@pytest.mark.parametrize("title", ["title", "description", "text", "nom", "name"])
+@pytest.mark.parametrize("options", [{"columns": ("id", "region_id")}, {"parents": "region_id"}])
+@pytest.mark.parametrize("first_town", ["Alby", "North"])
+def test_no_title_hides_that_tables_count_from_one(
+    tmp_path: Path, title: str, options: dict, first_town: str
+) -> None:
+    regions = f"id,{title}\n1,North\n2,South\n"
+    towns = f"id,region_id,{title}\n1,1,{first_town}\n2,1,Brill\n3,2,Corby\n4,2,Derby\n"
+    with pytest.raises(ValueError, match=r"join the tables first.*A file for each level"):
+        read(tmp_path, [regions, towns], **options)
+
+
+def test_the_names_of_the_parents_must_not_become_aliases(tmp_path: Path) -> None:
+    texts = [
+        "id,name\nN,North\nS,South\n",
+        "id,region_id,name\nN1,N,Alby\nN2,N,Brill\nS1,S,Corby\n",
+    ]
+    with pytest.raises(ValueError, match=r"0\.csv: got other labels for nodes"):
+        read(tmp_path, texts, columns=("name", "region_id"))
+
+
+def test_a_third_level_is_not_dropped(tmp_path: Path) -> None:
+    texts = [
+        "id,title\n11,North\n12,South\n",
+        "id,region_id,title\n1101,11,Alby\n1102,11,Brill\n1201,12,Corby\n",
+        "id,town_id,title\n110101,1101,Docks\n110102,1101,Hill\n120101,1201,Park\n",
+    ]
+    assert len(edges(read(tmp_path, texts[:2], columns=("id", "region_id")))) == 3
+    with pytest.raises(ValueError, match=r"2\.csv: got a table that would not be read.*join"):
+        read(tmp_path, texts, columns=("id", "region_id"))
