@@ -312,6 +312,20 @@ bool has_given_columns(const TableLayout& layout, bool is_only_export, const Rea
          (options.id || parse_title(layout.header().title(layout.child)).is_id());
 }
 
+// Beside other exports, the records that a JSON object wraps need a titled or a given column of
+// parents. Without one, they may be names with a column of roots, or continue another file.
+void check_wrapped_parents(const TableFile& file, io::TableHead& records,
+                           const io::TableOptions& table, const ReadOptions& options) {
+  if (file.open(table)->format() != "JSON") return;
+  const Match layout = layout_if_any(records, options);
+  if (!layout || layout->given) return;
+  if (layout->kind == TableLayout::Kind::pairs && !layout->by_values) return;
+  if (io::TableHead wrapper = sample_of(file, table); holds_only_labels(wrapper, options)) {
+    refuse_tables(file.path, "wrapped records without a title of parents",
+                  "columns=(child, parent) (--columns) with their titles, or this file alone");
+  }
+}
+
 ExportFacts facts_of(const Export& one, bool is_only_export, bool was_refused,
                      const io::TableOptions& table, const ReadOptions& options) {
   io::TableHead head = sample_of(
@@ -321,6 +335,9 @@ ExportFacts facts_of(const Export& one, bool is_only_export, bool was_refused,
                   .resembles_labels = holds_only_labels(head, options),
                   .mixes_parents = one.mixed_layout.has_value(),
                   .was_refused = was_refused};
+  if (!is_only_export && !out.has_several_parts && !out.resembles_labels) {
+    check_wrapped_parents(*one.parts[0].file, head, table, options);
+  }
 
   // Detection is slow, so it is left out where the plan does not depend on the layout.
   using enum ExportFacts::Layout;

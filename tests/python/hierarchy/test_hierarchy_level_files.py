@@ -154,3 +154,22 @@ def test_a_third_level_is_not_dropped(tmp_path: Path) -> None:
     assert len(edges(read(tmp_path, texts[:2], columns=("id", "region_id")))) == 3
     with pytest.raises(ValueError, match=r"2\.csv: got a table that would not be read.*join"):
         read(tmp_path, texts, columns=("id", "region_id"))
+
+
+@pytest.mark.parametrize(
+    "texts",
+    [
+        [
+            "id,parent_id\nC1,\nC2,C1\nC3,C2\nC4,C2\nC5,C1\n",
+            wrapped("root_id,id,name C1,C1,Shop C1,C2,Tools C1,C3,Saws C1,C4,Drills C1,C5,Paint"),
+        ],
+        [
+            wrapped("level,name 0,Shop 1,Tools 2,Saws 2,Drills"),
+            wrapped("level,name 1,Paint 2,Gloss 2,Primer 2,Matt"),
+        ],
+    ],
+    ids=["names with their root", "pages with depths"],
+)
+def test_wrapped_records_need_a_title_of_parents(tmp_path: Path, texts: list[str]) -> None:
+    with pytest.raises(ValueError, match=r"\.json: got wrapped records without a title of parents"):
+        read(tmp_path, texts)
