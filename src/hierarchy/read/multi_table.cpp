@@ -472,6 +472,15 @@ Hierarchy read_export(const Export& one, const ExportPlan& plan, const io::Table
   return std::move(*out);
 }
 
+// A part alone may not show that "NA" marks its roots, so only a label proves that it is a node.
+void refuse_root_mark(const Hierarchy& tree) {
+  for (const std::string& root : tree.roots()) {
+    if (root != "NA" || tree.label(root) != root) continue;
+    refuse_tables({}, "the root 'NA' without a label",
+                  "an empty cell for a missing parent, or a file that gives 'NA' a name");
+  }
+}
+
 // Reads each export by its plan, and joins the results.
 Hierarchy join_exports(const std::vector<TableFile>& files, const std::vector<Export>& exports,
                        const std::vector<ExportPlan>& plans, bool was_refused,
@@ -574,7 +583,9 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
     const std::vector<ExportPlan> others = plan_all(true);
     const auto has_no_reading = [](const ExportPlan& plan) { return plan.readings.empty(); };
     if (others == plans || std::ranges::any_of(others, has_no_reading)) throw;
-    return join_exports(files, exports, others, true, table, options);
+    Hierarchy out = join_exports(files, exports, others, true, table, options);
+    if (names_columns(options)) refuse_root_mark(out);
+    return out;
   }
 }
 

@@ -173,3 +173,18 @@ def test_a_third_level_is_not_dropped(tmp_path: Path) -> None:
 def test_wrapped_records_need_a_title_of_parents(tmp_path: Path, texts: list[str]) -> None:
     with pytest.raises(ValueError, match=r"\.json: got wrapped records without a title of parents"):
         read(tmp_path, texts)
+
+
+def test_na_is_a_given_parent_only_with_a_label(tmp_path: Path) -> None:
+    texts = [
+        "id,name,unit_id,stock\n1,Shop,NA,5\n4,Saws,2,7\n6,Drills,2,7\n7,Gloss,3,9\n",
+        "id,name,unit_id\n2,Tools,1\n5,Files,2\n3,Paint,1\n8,Primer,3\n",
+    ]
+    with pytest.raises(ValueError, match="got the root 'NA' without a label"):
+        read(tmp_path, texts, columns=("name", "unit_id"), id="id")
+
+    texts = [
+        "id,name,region_id\nCA,Canada,NA\nMX,Mexico,NA\nFR,France,EU\n",
+        "id,name\nNA,North America\nEU,Europe\n",
+    ]
+    assert ("Canada", "North America") in edges(read(tmp_path, texts, columns=("id", "region_id")))
