@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/shown.hpp"
+#include "base/strings.hpp"
 #include "io/graph/formats.hpp"
 #include "io/graph/json_detection.hpp"
 #include "io/graph/nested_table.hpp"
@@ -140,12 +141,14 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
     std::string kind;
     Name id, name, note;
     bool is_named = false;  // whether it has an id or a name
+    std::string content;    // its own text, if the option `children` names it
   };
 
   void read_nodes() override {
     while (reader_.next()) continue;
     if (!unseen_.empty()) {
-      fail_file(spiraltorch::text("children: no element is called '", shown(unseen_[0]), "'"));
+      fail_file(spiraltorch::text("children: no element called '", shown(unseen_[0]),
+                                  "' has an id, a name or a text"));
     }
   }
 
@@ -171,7 +174,6 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
       element.above = element.in_node ? outer.node : outer.above;
     }
     if (dialect_.is_node(name.local)) element.node = begin_node(element.above);
-    std::erase(unseen_, element.kind);
     open_.push_back(std::move(element));
     attributes.each([this](XmlName attribute, std::string_view value) {
       take_name(json_key(attribute.local), value, true);
@@ -185,8 +187,12 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
     }
 
     // The root element and a `head` describe the document, so they are not counted as left out.
-    const Open& element = open_.back();
+    Open& element = open_.back();
     if (element.node != kNoNode) {
+      if (element.name.text.empty()) element.name.text = strip(element.content, " \t\r\n");
+      if (!element.id.text.empty() || !element.name.text.empty() || !element.note.text.empty()) {
+        std::erase(unseen_, element.kind);
+      }
       tell_names(element);
     } else if (element.is_named && open_.size() > 1 && element.kind != "head") {
       leave_out(spiraltorch::text("'", shown(element.kind), "' elements"));
@@ -195,7 +201,11 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
   }
 
   void text(std::string_view piece) override {
-    if (naming_ > 0) text_ += piece;
+    if (naming_ > 0) {
+      text_ += piece;
+    } else if (has_given_nodes_ && !open_.empty() && open_.back().node != kNoNode) {
+      open_.back().content += piece;
+    }
   }
 
   // Whether an attribute or a child element holds an id or a name.
@@ -253,7 +263,7 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
   XmlTreeDialect dialect_;
   XmlReader reader_;
   std::string given_id_;             // the attribute or child element that the option `id` names
-  std::vector<std::string> unseen_;  // the elements of the option `children` that have not occurred
+  std::vector<std::string> unseen_;  // the elements of the option `children` that gave no node yet
   bool has_given_nodes_;
   std::vector<Open> open_;
   int naming_ = 0;  // the depth inside the element whose text is a name

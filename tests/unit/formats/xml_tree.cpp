@@ -97,6 +97,19 @@ TEST_CASE("XML: given elements need not nest in themselves") {
                        {.children = {"state", "town"}}) == Edges{{"Kent", "Ohio"}});
 }
 
+TEST_CASE("XML: a given element without another name is named by its text") {
+  const char* map = R"(<map><state name="Ohio">note<town> Kent </town>
+      <town id="7">Ada<area>5</area></town><lake depth="19"/></state></map>)";
+  const Hierarchy h = Hierarchy::read_text(map, {.children = {"state", "town"}});
+  CHECK(h.size() == 3);
+  CHECK(h.edges().size() == 2);
+  CHECK(h.label(0) == "Ohio");
+  CHECK(h.label(1) == "Kent");
+  CHECK(h.label(2) == "Ada");
+  CHECK(formats::failure(map, {.children = {"state", "lake"}}).find("called 'lake'") !=
+        std::string::npos);
+}
+
 TEST_CASE("XML: other documents are refused by name") {
   for (const char* text :
        {"<html><body><div id='a'><div id='b'/></div></body></html>",
