@@ -102,8 +102,7 @@ void add_reading(Parser& parser, CLI::App& command, Reading& into) {
       ->group(kReading);
   add("--definition-column", "COLUMN", "the column of the definitions", into.options.definition,
       one_column);
-  add("--children", "KEY[,KEY]",
-      "the keys of the children in nested JSON or YAML, or the elements of XML that are nodes",
+  add("--children", "KEY[,KEY]", "the keys of children in JSON or YAML, or their XML elements",
       into.options.children, words);
   add("--language", "TAG", "the language of the labels, such as de (English by default)",
       into.options.language, word);

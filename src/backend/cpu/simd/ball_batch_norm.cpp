@@ -393,11 +393,14 @@ class BallBatchNorm {
     return feedback;
   }
 
-  // Writes the points' gradients, and returns their inner product with the points.
-  HWY_INLINE double write_gradients(std::int64_t first, std::int64_t count,
-                                    const Feedback& feedback, FloatRows grad_output,
-                                    FloatRows grad_points) const {
+  // How much of the point itself, the mean, the target and `Feedback::q` is in a point's gradient.
+  struct Multiples {
     TileColumn<> of_row, of_mean, of_target, of_q;
+  };
+
+  HWY_INLINE void find_multiples(std::int64_t first, std::int64_t count, const Feedback& feedback,
+                                 Multiples& multiples) const {
+    TileColumn<>& of_q = multiples.of_q;
     batch_.multiply(first, count, feedback.q.data(), of_q.data());
     each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
       const Wide factor = at.load(batch_.saved(kFactor, first));
@@ -426,10 +429,18 @@ class BallBatchNorm {
       const Wide from_target = grad_target_excess * factor * target_factor_;
       grad_log_factor = grad_log_factor + grad_excess * excess + grad_target_excess * target_excess;
       const Wide of_point = fused(grad_log_factor, factor, from_mean + from_target);
-      at.store(of_point * at.load(batch_.saved(kScale, first)), of_row.data());
-      at.store(-from_mean, of_mean.data());
-      at.store(-from_target, of_target.data());
+      at.store(of_point * at.load(batch_.saved(kScale, first)), multiples.of_row.data());
+      at.store(-from_mean, multiples.of_mean.data());
+      at.store(-from_target, multiples.of_target.data());
     });
+  }
+
+  // Writes the points' gradients, and returns their inner product with the points.
+  HWY_INLINE double write_gradients(std::int64_t first, std::int64_t count,
+                                    const Feedback& feedback, FloatRows grad_output,
+                                    FloatRows grad_points) const {
+    Multiples multiples;
+    find_multiples(first, count, feedback, multiples);
 
     const FloatRows x = x_;
     const double* m = batch_.mean();
@@ -441,14 +452,16 @@ class BallBatchNorm {
       const float* row = x.row(first + i);
       const double of_output = slopes(kOfOutput, first)[i];
       const double scale = batch_.saved(kScale, first)[i];
+      const double of_q = multiples.of_q[own], of_mean = multiples.of_mean[own];
+      const double of_target = multiples.of_target[own];
       const auto gradient = [&](auto at, double radial) SPIRALTORCH_VECTOR_BODY {
-        Wide sum = fused(at.load(grad_output.row(first + i)), of_output, at.load(q) * of_q[own]);
-        sum = fused(at.load(m), of_mean[own], fused(at.load(row), radial, sum));
-        return fused(at.load(b), of_target[own], sum) * scale;
+        Wide sum = fused(at.load(grad_output.row(first + i)), of_output, at.load(q) * of_q);
+        sum = fused(at.load(m), of_mean, fused(at.load(row), radial, sum));
+        return fused(at.load(b), of_target, sum) * scale;
       };
 
       // The gradient of a clipped point has no radial part.
-      double radial = of_row[own];
+      double radial = multiples.of_row[own];
       if (scale != root_) {
         Dot<double> along;
         each_vector<double>(x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
