@@ -374,7 +374,7 @@ def _in_ball(means: Tensor, route: Route) -> Tensor:
 class PoincareAvgPool2d(_AveragePool):
     """Replace each window of an image by its gyromidpoint (Ungar 2008).
 
-    Maps points (…, height, width, n) of the ball to points (…, height', width', n).
+    Maps points x (…, height, width, n) of the ball to points (…, height', width', n).
 
     Parameters
     ----------
