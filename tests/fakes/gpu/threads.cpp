@@ -1,4 +1,8 @@
 // A workgroup's threads on one of the host's: each runs until a barrier, then the next does.
+
+// The fortified `longjmp`, which is Ubuntu's default, aborts at a jump to another stack.
+#undef _FORTIFY_SOURCE
+
 #include <setjmp.h>
 #include <ucontext.h>
 
