@@ -377,7 +377,8 @@ def test_the_formula_of_pooling_with_padding(name):
 
 def test_a_profiler_tells_the_kernels_apart():
     layer, x = hyperbolic.nn.LorentzBatchNorm(8).cuda(), torch.randn(50, 8, device="cuda")
-    with torch.profiler.profile(activities=[torch.profiler.ProfilerActivity.CUDA]) as profile:
+    activities = [torch.profiler.ProfilerActivity.CUDA]
+    with torch.profiler.profile(activities=activities, acc_events=True) as profile:
         layer(hyperbolic.nn.add_time(x))
         torch.cuda.synchronize()
     names = {event.key for event in profile.key_averages()}
