@@ -5,8 +5,8 @@
 The recipe clips the gradient's norm, and gives the manifold a smaller curvature. SGD has a peak
 learning rate of 0.1 and Nesterov's momentum, AdamW has 0.003, and both follow one cycle. A cell has
 the mean accuracy over the seeds, and the lowest in brackets. The networks train on the first 20,000
-images of Debian's package dataset-fashion-mnist. The recipe was tuned with `--tune --seeds 10 11`,
-which scores the next 2,000 in place of the test images.
+images of Debian's package dataset-fashion-mnist. The recipe was tuned with
+`--tune --seeds 10 11 --side 14 --batch 32`, which scores the next 2,000 instead of test images.
 """
 
 # mypy: disable-error-code="import-not-found, misc"
