@@ -276,14 +276,8 @@ class BallBatchNorm {
     const double* m = batch_.mean();
     const double* b = target_.point.data();
     TileGradient tile;
-    const std::array out{tile.with_point.data(), tile.with_mean.data(), tile.with_target.data()};
-    row_products(count, x.cols, out,
-                 [&](std::int64_t i, auto at, auto* products) SPIRALTORCH_VECTOR_BODY {
-                   const Wide grad_y = at.load(g.row(first + i));
-                   products[0].add(grad_y, at.load(x.row(first + i)));
-                   products[1].add(grad_y, at.load(m));
-                   products[2].add(grad_y, at.load(b));
-                 });
+    gradient_products(g, x, {m, b}, first, count,
+                      {tile.with_point.data(), tile.with_mean.data(), tile.with_target.data()});
 
     find_slopes(first, count, tile, sums);
 

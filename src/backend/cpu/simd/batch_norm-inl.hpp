@@ -304,14 +304,8 @@ class BatchNorm {
     const double* m = mean_;
     const double* b = target_.data();
     TileGradient tile;
-    const std::array out{tile.with_point.data(), tile.with_mean.data(), tile.with_target.data()};
-    row_products(count, x.cols, out,
-                 [&](std::int64_t i, auto at, auto* products) SPIRALTORCH_VECTOR_BODY {
-                   const Wide grad_y = at.load(g.row(first + i));
-                   products[0].add(grad_y, at.load(x.row(first + i)));
-                   products[1].add(grad_y, at.load(m));
-                   products[2].add(grad_y, at.load(b));
-                 });
+    gradient_products(g, x, {m, b}, first, count,
+                      {tile.with_point.data(), tile.with_mean.data(), tile.with_target.data()});
     copy_times(grad_output, first, count, tile.time.data());
 
     find_slopes(first, count, tile, sums);

@@ -316,6 +316,19 @@ HWY_INLINE void row_products(std::int64_t count, std::int64_t cols,
   }
 }
 
+/// Computes the inner products of a tile's gradients g with their rows of x, and with two vectors.
+HWY_INLINE void gradient_products(FloatRows g, FloatRows x,
+                                  const std::array<const double*, 2>& vectors, std::int64_t first,
+                                  std::int64_t count, const std::array<double*, 3>& out) {
+  row_products(count, x.cols, out,
+               [&](std::int64_t i, auto at, auto* products) SPIRALTORCH_VECTOR_BODY {
+                 const Wide grad_y = at.load(g.row(first + i));
+                 products[0].add(grad_y, at.load(x.row(first + i)));
+                 products[1].add(grad_y, at.load(vectors[0]));
+                 products[2].add(grad_y, at.load(vectors[1]));
+               });
+}
+
 /// Adds a weighted sum of the rows of a tile to `sums`.
 HWY_INLINE void add_weighted_rows(FloatRows x, std::int64_t first, std::int64_t count,
                                   const double* weights, double* sums) {
