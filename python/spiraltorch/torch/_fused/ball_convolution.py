@@ -23,7 +23,7 @@ from .logits import kernels
 from .logits.operands import FARTHEST, TANGENT, Call, Saved, Settings
 from .logits.operation import HYPERPLANES
 from .logits.precision import FLOAT32_LIMIT
-from .operation import Fused, Wanted, apply, empty_like
+from .operation import Fused, Wanted, apply
 from .route import Route
 from .windows import Windows
 
@@ -86,9 +86,7 @@ def _forward(
     call = Call(_window_norms(vectors, windows), lengths, offset, settings.of_norms())
     products = products.movedim(1, -1).contiguous()
     logits, terms = kernels.logits_of_products(kappa, call, products)
-
-    points = empty_like(logits)
-    run("ball_point", vectors, distances=logits, kappa=kappa, rim=call.settings.rim, points=points)
+    points = kernels.ball_points(kappa, logits, call.settings)
     return points, (call.x, lengths, logits, terms, products)
 
 
@@ -97,11 +95,7 @@ def _backward(
     settings: Convolution, norms: Tensor, lengths: Tensor, logits: Tensor, *saved: Tensor,
 ) -> Any:  # fmt: skip
     windows, call = settings.windows, Call(norms, lengths, offset, settings.of_norms())
-    grad_logits = empty_like(grad_output)
-    of_points = run(
-        "ball_point_gradient", vectors, distances=logits, kappa=kappa, rim=call.settings.rim,
-        grad_output=grad_output, grad_distances=grad_logits,
-    )  # fmt: skip
+    of_points, grad_logits = kernels.ball_points_gradient(grad_output, kappa, logits, call.settings)
     of_logits, grad_products, grad_norms, grad_lengths, grad_offset = kernels.products_gradient(
         grad_logits, kappa, call, Saved(*saved)
     )

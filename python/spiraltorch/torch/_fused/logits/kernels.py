@@ -75,10 +75,7 @@ def forward(
     if settings.rim is None:
         return logits, saved
 
-    # A fully connected layer of the ball turns the logits into a point.
-    points = empty_like(logits)
-    run("ball_point", x, distances=logits, kappa=kappa, rim=settings.rim, points=points)
-    return points, (logits, *saved)
+    return ball_points(kappa, logits, settings), (logits, *saved)
 
 
 def backward(
@@ -92,13 +89,28 @@ def backward(
         return gradients(grad_output, wanted, kappa, call, Saved(*tensors))
 
     logits, *saved = tensors
-    grad_logits = empty_like(grad_output)
-    of_points = run(
-        "ball_point_gradient", x, distances=logits, kappa=kappa, rim=settings.rim,
-        grad_output=grad_output, grad_distances=grad_logits,
-    )  # fmt: skip
+    of_points, grad_logits = ball_points_gradient(grad_output, kappa, logits, settings)
     of_logits, *found = gradients(grad_logits, wanted, kappa, call, Saved(*saved))
     return of_points + of_logits, *found
+
+
+def ball_points(kappa: Any, logits: Tensor, settings: Settings) -> Tensor:
+    """Turns the logits into points, as a fully connected layer of the ball does."""
+    points: Tensor = empty_like(logits)
+    run("ball_point", logits, distances=logits, kappa=kappa, rim=settings.rim, points=points)
+    return points
+
+
+def ball_points_gradient(
+    grad_output: Tensor, kappa: Any, logits: Tensor, settings: Settings
+) -> tuple[Any, Tensor]:
+    """Returns the gradients of `ball_points` with respect to log κ and the logits."""
+    grad_logits = empty_like(grad_output)
+    grad_log_kappa = run(
+        "ball_point_gradient", logits, distances=logits, kappa=kappa, rim=settings.rim,
+        grad_output=grad_output, grad_distances=grad_logits,
+    )  # fmt: skip
+    return grad_log_kappa, grad_logits
 
 
 def logits_of_products(kappa: Any, call: Call, products: Tensor) -> tuple[Tensor, Tensor]:
