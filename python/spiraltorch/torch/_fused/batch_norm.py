@@ -148,16 +148,8 @@ def _terms(
     along = factor * centred_with_target
     weights = torch.stack((-factor * alpha, torch.addcmul(cosine, along, target_to_ball)), -1)
     return _Terms(
-        *(
-            vectors,
-            vector_times,
-            to_ball,
-            overlap,
-            inverse_total,
-            count,
-            variance,
-            inverse_deviation,
-        ),
+        *(vectors, vector_times, to_ball, overlap),
+        *(inverse_total, count, variance, inverse_deviation),
         *(stretch, space, squares, time, with_mean, with_target, centred_with_target, least_excess),
         *(sine, radius, cosine, factor, alpha, along, weights),
     )
