@@ -16,8 +16,7 @@ namespace {
 
 constexpr std::size_t kNamesShown = 3;
 
-// In a trial on real tables, 116 of 139 fits with a lower limit missed the R² of least squares by
-// more than 0.1.
+// On real tables, most fits with a lower limit miss the R² of least squares by more than 0.1.
 constexpr double kTinyRateFraction = 1e-3;
 
 std::string listed(const std::vector<std::string>& names) {
