@@ -19,6 +19,7 @@ import pytest
         ("0.10.0/pickles.py",),
         ("0.11.0/batch_norm.py",),
         ("0.12.0/ball_layers.py",),
+        ("0.13.0/ball_layers.py",),
         ("check_api.py", "--all", "--bridges"),
     ],
     ids=lambda check: check[0],
