@@ -4,7 +4,8 @@
 
 from __future__ import annotations
 
-from typing import ClassVar
+import inspect
+from typing import Any, ClassVar
 
 import torch
 
@@ -302,7 +303,7 @@ class PoincareBall(Manifold):
     """
 
     name: ClassVar[str] = "Poincare ball"
-    _built_in_class: ClassVar[type]  # the class whose operations a user's subclass may override
+    _built_in_methods: ClassVar[dict[str, Any]]  # before a user overrides or patches any
 
     def __init__(
         self,
@@ -339,7 +340,7 @@ class PoincareBall(Manifold):
         return u
 
 
-PoincareBall._built_in_class = PoincareBall
+PoincareBall._built_in_methods = dict(inspect.getmembers(PoincareBall, inspect.isfunction))
 
 
 class Lorentz(Manifold):

@@ -158,6 +158,16 @@ def test_a_convolution_unfolds_only_where_that_is_faster(shape, options, has_ker
     assert (windows not in sizes) == has_kernels
 
 
+def test_a_convolution_is_accurate_for_each_pixel_without_onednn(monkeypatch):
+    """PyTorch then convolves 16 images by NNPACK, which spreads its errors over a tile."""
+    monkeypatch.setattr(torch.backends.mkldnn, "enabled", False)
+    layer, x = nn.PoincareConv2d(16, 16, 3, padding=1), random_points(16, 12, 12, 16, size=0.1)
+    x = x.detach().float()
+    x[:, :5] *= 1e-3
+    found, exact = outcome(layer, x)[0], outcome(layer, x, torch.float64)[0]
+    assert ((found - exact).norm(dim=-1) / exact.norm(dim=-1)).max() < 1e-5
+
+
 def test_the_repr_of_a_convolution_has_its_dilation():
     assert "padding=(0, 0), dilation=(1, 2)" in repr(nn.PoincareConv2d(3, 4, 3, dilation=(1, 2)))
     assert "dilation=(2,)" in repr(nn.LorentzConv1d(3, 4, 3, dilation=2))
@@ -240,6 +250,17 @@ def test_batch_norm_has_the_formula_in_both_modes(ball, shape, use_midpoint):
     moved = formulas.expmap(stored, 0.3 * formulas.logmap(stored, mean, k), k)
     assert_close(layer.running_mean, formulas.logmap(0 * moved, moved, k))
     assert_close(layer.running_var, 0.7 * before + 0.3 * variance)
+
+
+@pytest.mark.parametrize("name", ["running_mean", "running_var"])
+def test_running_statistics_that_require_a_gradient_get_it(name):
+    layer, x = disturbed(nn.PoincareBatchNorm(8)).eval(), random_points(9, 8).detach()
+    exact = copy.deepcopy(layer).double()
+    leaves = [getattr(each, name).requires_grad_() for each in (layer, exact)]
+    stored = formulas.expmap(x.new_zeros(8), exact.running_mean, 1.0)
+    totals = layer(x.float()).sum(), normalized(exact, x, stored, exact.running_var, 1.0).sum()
+    found, expected = torch.autograd.grad(totals, leaves)
+    assert relative_error([found], [expected]) < 1e-4
 
 
 @MEANS
@@ -404,6 +425,16 @@ def test_the_layers_call_the_operations_that_a_ball_overrides(name, base, route)
     plain.manifold = base()
     assert largest_error(layer, x) < 1e-4
     assert relative_error([layer(x).detach()], [plain(x).detach()]) > 0.01
+
+
+@pytest.mark.parametrize("name", MAKERS)
+@pytest.mark.parametrize("kind", [PoincareBall, geoopt.PoincareBall])
+def test_the_layers_call_an_operation_that_is_patched_on_the_class(name, kind, route, monkeypatch):
+    layer, x = disturbed(MAKERS[name](manifold=kind())), random_points(2, 4, 4, 8).float()
+    plain, original = layer(x).detach(), kind.expmap0
+    monkeypatch.setattr(kind, "expmap0", lambda ball, v: original(ball, v / 2))
+    assert largest_error(layer, x) < 1e-4
+    assert relative_error([layer(x).detach()], [plain]) > 0.01
 
 
 @pytest.mark.parametrize("name", MAKERS)

@@ -30,10 +30,8 @@ class Rims(NamedTuple):
 
 def rims_of(ball: Any) -> Rims | None:
     """Returns the rims of a ball, or None if it overrides an operation that kernels replace."""
-    kind, built_in = type(ball), ball._built_in_class
-    is_overridden = kind is not built_in and any(
-        getattr(kind, name, None) is not getattr(built_in, name, None) for name in _OPERATIONS
-    )
+    kind, built_in = type(ball), ball._built_in_methods
+    is_overridden = any(getattr(kind, name, None) is not built_in.get(name) for name in _OPERATIONS)
     if is_overridden or not _OPERATIONS.isdisjoint(ball.__dict__):
         return None
     return Rims(ball._rim, ball._step_rim())

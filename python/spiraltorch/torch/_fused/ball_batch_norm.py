@@ -21,6 +21,7 @@ from .route import Route
 
 _GPU_SAVED = _GPU_PRODUCTS = 3  # `Saved` and `Product` in ball_batch_norm.cuh
 _WIDEST_FOR_MATRIX = 256  # features; above this, transporting each vector is faster
+_NARROWEST_IN_EVALUATION = 5  # features; below this, the CPU's kernel needs the most memory
 
 
 class _Settings(NamedTuple):
@@ -139,7 +140,11 @@ def _has_kernels(
         return False
     if route.gpu is not None and statistics.momentum is not None and not settings.use_midpoint:
         return False
+    if route.gpu is None and statistics.momentum is None and x.shape[-1] < _NARROWEST_IN_EVALUATION:
+        return False
     running = statistics.mean, statistics.variance
+    if any(value.requires_grad for value in running):
+        return False
     has_scalars = weight.numel() == statistics.variance.numel() == 1
     has_shapes = has_scalars and bias.shape == statistics.mean.shape == x.shape[-1:]
     return bool(has_shapes and route.reads(x, weight, bias) and are_readable(running, route.gpu))

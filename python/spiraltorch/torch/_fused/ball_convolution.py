@@ -137,6 +137,8 @@ def suits_kernels(x: Tensor, weight: Tensor, offset: Any, route: Route, windows:
     """Whether the kernels take these operands, and are faster than unfolding."""
     if route.gpu is not None or not route.reads(x, weight, offset):
         return False
+    if not (torch.backends.mkldnn.is_available() and torch.backends.mkldnn.enabled):
+        return False  # NNPACK's transforms would lose the digits of pixels near the origin
     has_offsets = offset is None or offset.shape == weight.shape[:1]
     fits = has_offsets and weight.shape[1:] == (x.shape[-1], *windows.size)
     return fits and _is_faster(len(x), math.prod(windows.counts(x)), weight, windows)

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import functools
+import inspect
 from typing import TYPE_CHECKING, Any
 
 import torch
@@ -271,7 +272,7 @@ class PoincareBall(BallOperations, Hyperbolic, _manifolds.PoincareBall):
 
 
 keep_released_keywords(PoincareBall, _manifolds.PoincareBall)
-PoincareBall._built_in_class = PoincareBall
+PoincareBall._built_in_methods = dict(inspect.getmembers(PoincareBall, inspect.isfunction))
 if "geoopt" in THEIRS:  # `StereographicProductManifold` checks for it
     THEIRS["geoopt"].Stereographic.register(PoincareBall)
 PoincareBallExact = PoincareBall
