@@ -236,6 +236,15 @@ def wgpu(monkeypatch):
 
 
 @pytest.fixture
+def nvidia():
+    """A real NVIDIA GPU."""
+    caps = st.describe_device("cuda")
+    if not caps["available"]:
+        pytest.skip(f"no NVIDIA GPU: {caps['error']}")
+    return "cuda"
+
+
+@pytest.fixture
 def strict():
     """Strict mode, which copies no operand between devices."""
     before = st.is_strict()
