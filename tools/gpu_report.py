@@ -4,13 +4,16 @@ The whole output of each failed part goes into a file beside it, whose name ends
 
 It needs the Python package, installed or as --wheel, and uses no network. Parts are skipped if they
 need a GPU, a test program or a package (pytest, torch, scipy, geoopt, sentence-transformers) that
-is missing. A failing part does not stop the others, and all end within fifteen minutes. The exit
-status is 1 if a part failed or ran out of time, or if there is no GPU.
+is missing. A failing part does not stop the others, and all end within seventeen minutes. The time
+limit of the tests suits 16 cores, so raise --patience on fewer. The exit status is 1 if a part
+failed or ran out of time, or if there is no GPU.
 """
 
 import argparse
+import collections
 import contextlib
 import dataclasses
+import itertools
 import json
 import os
 import pathlib
@@ -27,7 +30,7 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-STAGES = {"devices": 35, "tests": 170, "sanitizer": 150, "benchmarks": 500}  # limits in seconds
+STAGES = {"devices": 35, "tests": 260, "sanitizer": 150, "benchmarks": 500}  # limits in seconds
 GRACE = 3  # seconds in which an interrupted part may print its results
 BENCHMARKS = {  # the program with its arguments, and what it needs beside PyTorch on a GPU
     "whole jobs": ("gpu/bench_gpu_training.py", ()),
@@ -47,6 +50,22 @@ BENCHMARKS = {  # the program with its arguments, and what it needs beside PyTor
     "geoopt": ("gpu/bench_torch_cuda.py geoopt", ("geoopt",)),
     "encoder": ("gpu/bench_torch_cuda.py encoder", ("sentence_transformers", "cuda")),
 }
+# With -v, a failed test is named at once, before a later one can crash or hang.
+PYTEST = [sys.executable, "-m", "pytest", "-v", "-rfEs", "--tb=short", "-p", "no:cacheprovider"]
+TORCH_TESTS = {  # the files in tests/python/bridges, and the number of processes that share them
+    "`test_torch_cuda.py`": (["test_torch_cuda.py"], 14),
+    "layers for PyTorch under stress": (
+        [f"test_torch_cuda_{x}.py" for x in ("sums", "graphs", "blocks", "masks", "threads")],
+        6,
+    ),
+    # Each of these tests needs most of the GPU's memory, so they run one by one.
+    "layers for PyTorch on large tensors": (["test_torch_cuda_large.py"], 1),
+}
+NVIDIA_TESTS = ("test_gpu_nvidia_steps.py", "test_gpu_nvidia_compiler.py")
+# The processes already fill the cores.
+ONE_THREAD = dict.fromkeys(
+    ("OMP_NUM_THREADS", "SPIRALTORCH_NUM_THREADS", "TORCHINDUCTOR_COMPILE_THREADS"), "1"
+)
 DEVICE_TESTS = ("test_gpu_graphs.py", "test_gpu_geometry.py", "test_gpu_metrics.py")
 # Each shard compiles its own kernels, which takes most of the time.
 UNIT_SHARDS = {
@@ -63,6 +82,8 @@ SANITIZER_CASES = {
     **dict.fromkeys(("dlpack", "ball"), ("memcheck",)),
 }
 PASSED_TEST = re.compile(r"::.* (PASSED|SKIPPED)\b")
+TEST_OUTCOME = re.compile(r"^\S*::.* (PASSED|SKIPPED|FAILED|ERROR)\b", re.MULTILINE)
+SUMMARY_LINE = re.compile(r"^(?:SKIPPED|FAILED|ERROR) .*", re.MULTILINE)
 PROBE = """
 import importlib.metadata as metadata, importlib.util, json, pathlib, spiraltorch as st
 found = {one["backend"]: one["name"] for one in st.devices()[::-1] if one["backend"] != "cpu"}
@@ -90,6 +111,7 @@ class Part:
     command: list[str]
     needs: Sequence[str] = ()
     variables: dict[str, str] = dataclasses.field(default_factory=dict)
+    shard: str = ""  # such as "3/14"; the shards of a part have the same name
     result: str = "not run"
     seconds: float = 0.0
     output: str = ""
@@ -136,6 +158,36 @@ class Part:
         self.seconds = time.monotonic() - start
 
 
+def shards_of(name: str, files: Sequence[str], count: int, needs: Sequence[str]) -> Iterator[Part]:
+    """Divides the tests of these files by the option --shard of tests/python/conftest.py."""
+    for number in range(1, count + 1):
+        shard = f"{number}/{count}"
+        yield Part(name, [*PYTEST, f"--shard={shard}", *files], needs, ONE_THREAD, shard)
+
+
+def joined(shards: list[Part]) -> Part:
+    """Returns shards as one part, with the output of the failed ones and a summary of all."""
+    if len(shards) == 1:
+        return shards[0]
+
+    failed = [part for part in shards if part.has_failed]
+    results = collections.Counter(part.result for part in failed)
+    result = ", ".join(f"{what} in {n} of {len(shards)} shards" for what, n in results.items())
+
+    outputs = "\n".join(part.output for part in shards)
+    counts = collections.Counter(TEST_OUTCOME.findall(outputs))
+    lines = [f"Shard {part.shard}: {part.result}\n{part.output}{part.errors}" for part in failed]
+    lines += sorted(set(SUMMARY_LINE.findall(outputs)))
+    lines += [", ".join(f"{n} {outcome.lower()}" for outcome, n in counts.items())]
+    return Part(
+        shards[0].name,
+        shards[0].command,
+        result=result or shards[0].result,
+        seconds=max(part.seconds for part in shards),
+        output="\n".join(lines),
+    )
+
+
 # A background job ignores SIGINT, and its child processes would inherit that.
 if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -169,42 +221,41 @@ class Machine:
             yield Part(f"`examples/session` on {device}", command, [device], strict)
 
     def tests(self) -> Iterator[Part]:
-        # With -v, a failed test is named at once, before a later one can crash or hang.
-        pytest = [sys.executable, "-m", "pytest", "-v", "-rfEs", "--tb=short"]
-        pytest += ["-p", "no:cacheprovider"]
-        command = [*pytest, "tests/python/bridges/test_torch_cuda.py"]
-        yield Part("`test_torch_cuda.py`", command, ["pytest", "PyTorch on a GPU", "cuda"])
+        """The parts that cannot be divided come first, so that the shards fill the cores later."""
+        yield from self.native_tests()
+        yield from self.torch_tests()
 
-        command = [
-            sys.executable,
-            "bench/pytorch/bench_torch_nn.py",
-            "accuracy",
-            "--device",
-            "cuda",
-        ]
-        command += ["--rehearse"] if self.is_rehearsal else []
-        yield Part("gradients of the layers for PyTorch", command, [*self.torch, "cuda"])
-
-        command = [
-            *pytest,
-            "tests/python/bridges/test_torch_nn_convolution.py",
-            "-k",
-            "on_the_device",
-        ]
-        yield Part("a convolutional network for PyTorch", command, ["pytest", *self.torch, "cuda"])
-
+    def native_tests(self) -> Iterator[Part]:
         tier = ["--tier", "test"] if self.is_rehearsal else []
         shards = {"softmax": ["-tc=softmax: rows sum*"]} if self.is_rehearsal else UNIT_SHARDS
         for device in ("cuda", "hip", "wgpu"):
             variables = {"SPIRALTORCH_TEST_CARD": device, "SPIRALTORCH_TEST_WGPU": "1"}
             for file in DEVICE_TESTS[:1] if self.is_rehearsal else DEVICE_TESTS:
-                command = [*pytest, f"tests/python/gpu/{file}", *tier]
+                command = [*PYTEST, f"tests/python/gpu/{file}", *tier]
                 yield Part(f"`{file}` on {device}", command, [device, "pytest"], variables)
             for name, filters in shards.items() if device in self.gpus else [("all", [])]:
                 command = [self.unit_gpu, *filters]
                 yield Part(
                     f"`unit_gpu` on {device}: {name}", command, [device, "unit_gpu"], variables
                 )
+
+        for file in () if self.is_rehearsal else NVIDIA_TESTS:
+            command = [*PYTEST, f"tests/python/gpu/{file}"]
+            yield Part(f"`{file}`", command, ["cuda", "pytest"], ONE_THREAD)
+
+    def torch_tests(self) -> Iterator[Part]:
+        command = [sys.executable, "bench/pytorch/bench_torch_nn.py", "accuracy"]
+        command += ["--device", "cuda"]
+        command += ["--rehearse"] if self.is_rehearsal else []
+        yield Part("gradients of the layers for PyTorch", command, [*self.torch, "cuda"])
+
+        file = "tests/python/bridges/test_torch_nn_convolution.py"
+        command = [*PYTEST, file, "-k", "on_the_device"]
+        yield Part("a convolutional network for PyTorch", command, ["pytest", *self.torch, "cuda"])
+
+        for name, (files, count) in TORCH_TESTS.items():
+            paths = [f"tests/python/bridges/{file}" for file in files]
+            yield from shards_of(name, paths, count, ["pytest", "PyTorch on a GPU", "cuda"])
 
     def sanitizer(self) -> Iterator[Part]:
         tool = ["compute-sanitizer", "--error-exitcode", "1", "--report-api-errors", "no"]
@@ -242,11 +293,12 @@ def run_stage(machine: Machine, stage: str, seconds: float) -> list[Part]:
             part.result = f"skipped: needs {' and '.join(missing)}"
         else:
             part.run(min(deadline, time.monotonic() + seconds / 2) if is_timed else deadline)
-        print(f"{part.name}: {part.result} ({part.seconds:.0f} s)", flush=True)
+        name = f"{part.name}, shard {part.shard}" if part.shard else part.name
+        print(f"{name}: {part.result} ({part.seconds:.0f} s)", flush=True)
 
     with ThreadPoolExecutor(1 if is_timed else os.cpu_count()) as pool:
         list(pool.map(run, parts))
-    return parts
+    return [joined(list(shards)) for _, shards in itertools.groupby(parts, lambda part: part.name)]
 
 
 def details(part: Part) -> str:

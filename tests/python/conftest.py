@@ -1,3 +1,4 @@
+import argparse
 import collections
 import functools
 import importlib.metadata
@@ -34,6 +35,19 @@ def pytest_addoption(parser):
         metavar="BASE",
         help="run only a sample of the bridges' large tables, chosen as for the changes since BASE",
     )
+    parser.addoption(
+        "--shard",
+        type=shard_of,
+        metavar="I/N",
+        help="run every Nth test from the Ith on, so that N processes can share the tests",
+    )
+
+
+def shard_of(text):
+    number, count = map(int, text.split("/"))
+    if not 1 <= number <= count:
+        raise argparse.ArgumentTypeError(f"got {text}, expected I/N with I from 1 to N")
+    return number, count
 
 
 def pytest_configure(config):
@@ -88,6 +102,13 @@ def keep_sample(config, items, sampled, base):
         config.workeroutput["sample"] = config.stash[SAMPLE_SUMMARY]
 
 
+def keep_shard(config, items, number, count):
+    """Neighbouring cases take similar times, so dealing them out in turn balances the shards."""
+    others = [item for index, item in enumerate(items) if index % count != number - 1]
+    config.hook.pytest_deselected(items=others)
+    items[:] = items[number - 1 :: count]
+
+
 @pytest.hookimpl(optionalhook=True)
 def pytest_testnodedown(node):
     """Under pytest-xdist only the workers collect tests, and only the controller prints."""
@@ -102,7 +123,8 @@ def pytest_terminal_summary(terminalreporter, config):
 
 @pytest.hookimpl(wrapper=True, specname="pytest_collection_modifyitems")
 def pytest_collection_modifyitems_last(config, items):
-    """With SINCE=BASE in the environment, samples the cases that remain after --tier and -k."""
+    """With SINCE=BASE in the environment, samples the cases that remain after --tier and -k.
+    --shard then divides the rest."""
     result = yield
     if base := config.getoption("--sample-bridges"):
         sampled = in_large_tables_of_bridges(items)
@@ -111,6 +133,8 @@ def pytest_collection_modifyitems_last(config, items):
         sampled = [item for item in items if tier_of(item) in SAMPLED_TIERS]
     if base and sampled:
         keep_sample(config, items, sampled, base)
+    if shard := config.getoption("--shard"):
+        keep_shard(config, items, *shard)
     return result
 
 
