@@ -57,8 +57,8 @@ struct Number {
   double value;
 };
 
-/// Empty braces in place of an index.
-struct WholeAxis {};
+/// Only `{}` and `{0}` convert to this type, and they prefer it to the integer 0.
+using WholeAxis = std::initializer_list<void (*)(Number)>;
 
 /// An index that is passed by value, so that it needs no address: a constant or a bit-field.
 template <class T>
@@ -323,13 +323,17 @@ class SPIRALTORCH_API Tensor {
   }
   /// Empty braces stand for a whole axis: `x.set(2, {}, 0.0)` sets row 2, `x.set({}, 2, 0.0)`
   /// column 2, and `x.set({2}, {}, 0.0)` the rows from 2 on.
-  template <int = 0>
-  void set(detail::Position i, detail::WholeAxis /*cols*/, double value) {
-    set(detail::slice_to_set(Axis::rows, i.value, shape()), Slice{}, value);
+  void set(detail::ScalarIndex auto i, detail::WholeAxis /*cols*/, double value) {
+    set(detail::slice_to_set(Axis::rows, static_cast<std::int64_t>(i), shape()), Slice{}, value);
   }
-  template <int = 0>
-  void set(detail::WholeAxis /*rows*/, detail::Position j, double value) {
-    set(Slice{}, detail::slice_to_set(Axis::cols, j.value, shape()), value);
+  void set(detail::WholeAxis /*rows*/, detail::ScalarIndex auto j, double value) {
+    set(Slice{}, detail::slice_to_set(Axis::cols, static_cast<std::int64_t>(j), shape()), value);
+  }
+  void set(detail::ObjectIndex auto&& i, detail::WholeAxis cols, double value) {
+    set(static_cast<std::int64_t>(i), cols, value);
+  }
+  void set(detail::WholeAxis rows, detail::ObjectIndex auto&& j, double value) {
+    set(rows, static_cast<std::int64_t>(j), value);
   }
   /// In place, so that other handles see it: x += 1 is x.copy_(x + 1). An undefined tensor becomes
   /// what is added to it.

@@ -273,6 +273,8 @@ TEST_CASE_TEMPLATE("an index of any type starts a slice in braces, and is an ele
   CHECK(after([](Tensor& x, Index n) { x.set({}, {n}, 0.0); }) == Values{1, 0, 1, 0, 1, 0});
   CHECK(after([](Tensor& x, Index n) { x.set({.stop = n}, {}, 0.0); }) == Values{0, 0, 1, 1, 1, 1});
   CHECK(after([](Tensor& x, Index n) { x.set(n, {}, 0.0); }) == Values{1, 1, 0, 0, 1, 1});
+  CHECK(after([](Tensor& x, Index n) { x.set(n, {0}, 0.0); }) == Values{1, 1, 0, 0, 1, 1});
+  CHECK(after([](Tensor& x, Index n) { x.set({0}, n, 0.0); }) == Values{1, 0, 1, 0, 1, 0});
   CHECK(after([](Tensor& x, Index n) { x.set(n, n, 0.0); }) == Values{1, 1, 1, 0, 1, 1});
 }
 
