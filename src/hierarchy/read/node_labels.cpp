@@ -71,11 +71,11 @@ bool reject_conflicting_labels(const io::TableHead& sample, const ColumnStats& d
                           kJoinAdvice));
 }
 
-bool gives_several_names(const ColumnStats& data, const LabelColumns& columns) {
+bool gives_several_names(const ColumnStats& data, std::size_t id, std::size_t label) {
   std::map<std::string_view, std::string_view> names;
   return data.any_row([&](std::size_t r) {
-    const std::string_view name = data.value(r, columns.label);
-    return names.try_emplace(data.value(r, columns.id), name).first->second != name;
+    const std::string_view name = data.value(r, label);
+    return names.try_emplace(data.value(r, id), name).first->second != name;
   });
 }
 
@@ -180,10 +180,12 @@ std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
     out.naming = naming;
   }
 
-  // In a tie, the names belong to the descendants if their ancestors would each get several.
+  // In a tie, the names belong to the descendants if only their ancestors would get several.
   for (std::size_t c = out.id + 1; c < sample.columns() && best > 0; ++c) {
-    if (matches[c] < most || c == out.label || !gives_several_names(data, out)) continue;
-    if (holds_descendants(data, c, out.id, known)) out.id = c;
+    if (matches[c] < most || c == out.label) continue;
+    const bool has_fewer_names =
+        gives_several_names(data, out.id, out.label) && !gives_several_names(data, c, out.label);
+    if (has_fewer_names && holds_descendants(data, c, out.id, known)) out.id = c;
   }
 
   // Leave out texts that are probably something else, and refuse labels that conflict.

@@ -101,8 +101,12 @@ def test_names_beside_two_columns_of_ids_label_the_descendants(tmp_path: Path) -
 
 @pytest.mark.parametrize(
     "rows",
-    ["1,11,Tools\n1,12,Tools\n2,21,Paint\n", "1,21,Tools\n1,22,Outils\n2,11,Paint\n"],
-    ids=["one name each", "no descendants"],
+    [
+        "1,11,Tools\n1,12,Tools\n2,21,Paint\n",
+        "1,21,Tools\n1,22,Outils\n2,11,Paint\n",
+        "1,11,Tools\n1,11,Outils\n2,21,Paint\n2,21,Peinture\n",
+    ],
+    ids=["one name each", "no descendants", "two languages"],
 )
 def test_other_names_stay_with_the_first_column_of_ids(tmp_path: Path, rows: str) -> None:
     h = read(tmp_path, [EDGES, "category_id,example_id,name\n" + rows])
