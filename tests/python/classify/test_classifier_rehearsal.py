@@ -139,11 +139,11 @@ class Catalogue:
         self.first = self.rows(len(self.paths)) + self.rows(len(self.paths) // 2)
 
     def rows(self, count: int) -> list[Row]:
-        found = []
-        for path in self.rng.sample(self.paths, count):
-            words = [*path[1:], self.rng.choice(self.fillers)]
-            found.append(Row([" ".join(self.rng.sample(words, len(words)))], [], " > ".join(path)))
-        return found
+        return [self.row(path) for path in self.rng.sample(self.paths, count)]
+
+    def row(self, path: tuple[str, ...]) -> Row:
+        words = [*path[1:], self.rng.choice(self.fillers)]
+        return Row([" ".join(self.rng.sample(words, len(words)))], [], " > ".join(path))
 
     def corrections(self, count: int) -> list[Row]:
         """Gives texts of the first training the label of a sibling."""
@@ -164,6 +164,19 @@ def test_updates_keep_the_accuracy_of_many_classes_with_few_texts(multilabel: bo
     test, corrections = catalogue.rows(len(catalogue.paths)), catalogue.corrections(50)
     assert accuracy(updated, test) >= accuracy(model, test) - 0.01
     assert accuracy(fit(model, corrections, update=True), corrections) >= 0.9
+
+
+def test_corrections_of_classes_with_few_texts_extend_to_further_texts() -> None:
+    """Ten classes get the label of a sibling. Version 0.12.0 gives each text its full weight, and
+    its model follows that in 0.98 of their further texts."""
+    catalogue = Catalogue(nouns=20)
+    first = [catalogue.row(path) for path in catalogue.paths * 4]
+    model = fit(PathClassifier(head="tree"), first)
+    pairs = zip(catalogue.paths[2::26], catalogue.paths[3::26], strict=True)
+    moved = [
+        catalogue.row(own)._replace(label=" > ".join(other)) for own, other in list(pairs) * 33
+    ]
+    assert accuracy(fit(model, moved[:30], update=True), moved[30:]) >= 0.93
 
 
 def test_a_large_update_of_classes_with_few_texts_is_as_accurate_as_retraining() -> None:
