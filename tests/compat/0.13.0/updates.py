@@ -19,18 +19,16 @@ FIRST_PASS, SECOND_PASS = FILES / "first-pass.safetensors", FILES / "second-pass
 GROUPS = {"tea": "food", "jam": "food", "pie": "food", "saw": "tool", "axe": "tool", "awl": "tool"}
 ADJECTIVES = "big", "old", "new", "red"
 LABELS = {f"{word} {kind}": f"{GROUPS[kind]} > {kind}" for kind in GROUPS for word in ADJECTIVES}
-# The second text is a correction, which only the second pass learns, with its full weight.
-BATCH = {"hot tea": "food > tea", "old jam": "tool > axe"}
-WEIGHTS = [1, 4]
+# A text gets two labels. That with the small weight stays wrong, which leads to a second pass.
+TEXT, CORRECTED = "old jam", "tool > axe"
 
 
 def updated(checkpoint: pathlib.Path, seconds: float = 30) -> PathClassifier:
     model = PathClassifier.load(MODEL)
-    texts, labels = list(BATCH), list(BATCH.values())
     model.fit(
-        texts,
-        labels,
-        weights=WEIGHTS,
+        [TEXT, TEXT],
+        [CORRECTED, LABELS[TEXT]],
+        weights=[4, 0.25],
         update=True,
         checkpoint=checkpoint,
         checkpoint_seconds=seconds,
@@ -64,7 +62,7 @@ def make() -> None:
 
 
 def check(folder: pathlib.Path) -> None:
-    labels = LABELS | BATCH
+    labels = LABELS | {TEXT: CORRECTED}
     for checkpoint in FIRST_PASS, SECOND_PASS:
         model = updated(pathlib.Path(shutil.copy(checkpoint, folder)))
         found = [" > ".join(answer.path) for answer in model.predict_many(list(labels))]

@@ -217,10 +217,11 @@ def test_an_interrupted_update_resumes_with_the_same_result(tmp_path: Path) -> N
 
 
 def update_in_two_passes() -> tuple[PathClassifier, list[Row]]:
-    """Returns a model, and a batch with corrections that the first pass does not learn."""
+    """Returns a model, and a batch in which a text has two labels, so that one stays wrong."""
     catalogue = Catalogue(nouns=9)
     model = fit(PathClassifier(dim=32, epochs=30, head="tree"), catalogue.first)
-    return model, catalogue.rows(5) + catalogue.corrections(10)
+    rows = catalogue.rows(5)
+    return model, [*rows, rows[0]._replace(label=rows[1].label), *catalogue.corrections(9)]
 
 
 @pytest.mark.parametrize("in_second_pass", [False, True])
