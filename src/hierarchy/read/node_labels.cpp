@@ -71,12 +71,16 @@ bool reject_conflicting_labels(const io::TableHead& sample, const ColumnStats& d
                           kJoinAdvice));
 }
 
-bool gives_several_names(const ColumnStats& data, std::size_t id, std::size_t label) {
-  std::map<std::string_view, std::string_view> names;
-  return data.any_row([&](std::size_t r) {
-    const std::string_view name = data.value(r, label);
-    return names.try_emplace(data.value(r, id), name).first->second != name;
-  });
+// Returns the largest number of different names that one id gets.
+std::size_t most_names(const ColumnStats& data, std::size_t id, std::size_t label) {
+  std::map<std::string_view, std::set<std::string_view>> names;
+  std::size_t most = 0;
+  for (std::size_t r = 0; r < data.rows(); ++r) {
+    auto& own = names[data.value(r, id)];
+    own.insert(data.value(r, label));
+    most = std::max(most, own.size());
+  }
+  return most;
 }
 
 // Whether, in every row, the node of column `lower` is at or below that of column `upper`.
@@ -180,11 +184,11 @@ std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
     out.naming = naming;
   }
 
-  // In a tie, the names belong to the descendants if only their ancestors would get several.
+  // In a tie, the names belong to the descendants if their ancestors would get more of them.
   for (std::size_t c = out.id + 1; c < sample.columns() && best > 0; ++c) {
     if (matches[c] < most || c == out.label) continue;
     const bool has_fewer_names =
-        gives_several_names(data, out.id, out.label) && !gives_several_names(data, c, out.label);
+        most_names(data, c, out.label) < most_names(data, out.id, out.label);
     if (has_fewer_names && holds_descendants(data, c, out.id, known)) out.id = c;
   }
 

@@ -93,8 +93,11 @@ def test_one_flat_record_of_names_is_no_map_of_parents(tmp_path: Path) -> None:
 EDGES = "child,parent\n11,1\n12,1\n21,2\n22,2\n"
 
 
-def test_names_beside_two_columns_of_ids_label_the_descendants(tmp_path: Path) -> None:
-    rows = "1,11,Saws\n1,12,Drills\n2,21,Primer\n2,22,Gloss\n"
+@pytest.mark.parametrize("synonym", ["", "2,22,Varnish\n"])
+def test_names_beside_two_columns_of_ids_label_the_descendants(
+    tmp_path: Path, synonym: str
+) -> None:
+    rows = "1,11,Saws\n1,12,Drills\n2,21,Primer\n2,22,Gloss\n" + synonym
     h = read(tmp_path, [EDGES, "category_id,subcategory_id,name\n" + rows])
     assert edges(h) == {("Saws", "1"), ("Drills", "1"), ("Primer", "2"), ("Gloss", "2")}
 
