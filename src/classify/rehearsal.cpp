@@ -12,9 +12,10 @@ namespace {
 // The fewest synthetic inputs, and their number for each record of the batch. Chosen on Banking77
 // and on descriptions of films.
 constexpr double kFewestSynthetic = 2000, kSyntheticPerRecord = 20;
-// With fewer texts for each class, an update of the tree head gives known classes this fraction of
-// their weight at first. Chosen on the Human Phenotype Ontology and on generated catalogues.
-constexpr std::size_t kFewTextsPerClass = 5;
+// With so many classes and fewer texts for each, an update of the tree head gives single texts this
+// fraction of their weight at first. Chosen on the Human Phenotype Ontology, on WordNet and on
+// generated catalogues. Smaller models learn more with the full weight.
+constexpr std::size_t kManyClasses = 1000, kFewTextsPerClass = 5;
 constexpr double kLightWeight = 0.1;
 // That needs this many former texts for each of the batch, since the texts of a larger batch are
 // counter-examples for each other. Chosen on the same ontology and on Banking77.
@@ -26,32 +27,9 @@ double former_weight(const Task& task, const Corpus& batch) {
                                              : batch.mean_weight();
 }
 
-// Returns the sorted rows of the training texts of known classes that satisfy a predicate. It gets
-// the n best classes of `model` for a text with n labels.
-std::vector<std::uint32_t> rows_where(const Task& task, const Model& model, const Corpus& batch,
-                                      bool (*predicate)(const Record&,
-                                                        std::span<const NodeScore>)) {
-  std::vector<std::uint32_t> out;
-  batch.each(Corpus::Part::learnt, [&](std::span<const Record> records) {
-    std::vector<std::uint8_t> holds(records.size());
-    score_all(
-        model, records.size(), [&](std::size_t i, Item& item) { records[i].unpack(item); },
-        [&](std::size_t i, Scorer& scorer, std::size_t position) {
-          holds[i] = predicate(records[i], scorer.shares(position, records[i].labels.size()));
-        });
-    for (std::size_t i = 0; i < records.size(); ++i) {
-      const Facts& facts = records[i].facts;
-      if (holds[i] == 0 || !task.before->tree.has_class(facts.label)) continue;
-      out.push_back(static_cast<std::uint32_t>(facts.row));
-    }
-  });
-  return out;
-}
-
-// Whether a class that is no label of the text has most of the probability.
-bool is_contradicted(const Record& record, std::span<const NodeScore> best) {
-  return !best.empty() && best[0].confidence > 0.5F &&
-         std::ranges::count(record.labels, best[0].node) == 0;
+// Whether the former model knows this class, and the batch has no second text of it.
+bool is_single(const Model& former, const Corpus& batch, Node label) {
+  return former.tree.has_class(label) && batch.classes().at(label).texts <= 1;
 }
 
 }  // namespace
@@ -82,16 +60,31 @@ std::size_t synthetic_count(const Task& task, const Corpus& batch) {
 bool has_two_passes(const Task& task, const Corpus& batch) {
   const Model* former = task.before;
   if (former == nullptr || former->head.flat || former->encoder) return false;
-  const auto is_known = [&](const auto& one) { return former->tree.has_class(one.first); };
-  return std::cmp_less(former->texts, kFewTextsPerClass * former->tree.classes()) &&
+  const auto may_be_light = [&](const auto& one) { return is_single(*former, batch, one.first); };
+  return former->tree.classes() >= kManyClasses &&
+         std::cmp_less(former->texts, kFewTextsPerClass * former->tree.classes()) &&
          std::cmp_greater(former->texts, kFormerTextsPerRecord * batch.size()) &&
-         std::ranges::any_of(batch.classes(), is_known);
+         std::ranges::any_of(batch.classes(), may_be_light);
 }
 
 std::vector<std::uint32_t> missed_rows(const Task& task, const Model& model, const Corpus& batch) {
-  return rows_where(task, model, batch, [](const Record& record, std::span<const NodeScore> best) {
-    return std::ranges::count(best, record.facts.label, &NodeScore::node) == 0;
+  std::vector<std::uint32_t> out;
+  batch.each(Corpus::Part::learnt, [&](std::span<const Record> records) {
+    // A text with n labels should have them as its n best classes.
+    std::vector<std::uint8_t> is_right(records.size());
+    score_all(
+        model, records.size(), [&](std::size_t i, Item& item) { records[i].unpack(item); },
+        [&](std::size_t i, Scorer& scorer, std::size_t position) {
+          const auto best = scorer.shares(position, records[i].labels.size());
+          is_right[i] = std::ranges::count(best, records[i].facts.label, &NodeScore::node) > 0;
+        });
+    for (std::size_t i = 0; i < records.size(); ++i) {
+      const Facts& facts = records[i].facts;
+      if (is_right[i] != 0 || !is_single(*task.before, batch, facts.label)) continue;
+      out.push_back(static_cast<std::uint32_t>(facts.row));
+    }
   });
+  return out;
 }
 
 Rehearsal::Rehearsal(const Task& task, const Model& model, const Corpus& batch,
@@ -108,14 +101,11 @@ Rehearsal::Rehearsal(const Task& task, const Model& model, const Corpus& batch,
   // Together, the synthetic inputs weigh no more than the texts that they stand for.
   weight_ *= std::min(1.0, static_cast<double>(former_.texts) / static_cast<double>(count_));
   for (const Head::Choice choice : former_.head.choices) rows_.push_back(model.head.row_of(choice));
-  if (has_two_passes_) contradicted_ = rows_where(task, former_, batch, is_contradicted);
 }
 
 bool Rehearsal::is_light(const Facts& facts) const {
-  const auto row = static_cast<std::uint32_t>(facts.row);
-  return has_two_passes_ && former_.tree.has_class(facts.label) &&
-         !std::ranges::binary_search(contradicted_, row) &&
-         !std::ranges::binary_search(missed_, row);
+  return has_two_passes_ && is_single(former_, batch_, facts.label) &&
+         !std::ranges::binary_search(missed_, static_cast<std::uint32_t>(facts.row));
 }
 
 // Each next record is real with the probability of the real records among those that remain. The

@@ -24,14 +24,13 @@ namespace spiraltorch::classify {
 /// Returns the number of synthetic inputs in each epoch, which is 0 unless the task is an update.
 [[nodiscard]] std::size_t synthetic_count(const Task& task, const Corpus& batch);
 
-/// Whether an update may take two passes. With the tree head and few texts for each class,
+/// Whether an update may take two passes. With the tree head, many classes and few texts for each,
 /// synthetic inputs seldom reach the deep forks, so the texts of a small batch would meet no
-/// counter-examples there. The first pass therefore gives the texts of known classes a small
-/// weight, unless the former model contradicts them: with a small weight, such a correction would
-/// not extend to similar texts. If some remain wrong, a second pass starts from the former model
-/// again, with their full weight.
+/// counter-examples there. The first pass therefore gives a small weight to each single text, which
+/// is the only one of a known class in the batch. If some remain wrong, as corrections do, a second
+/// pass starts from the former model again, with their full weight.
 [[nodiscard]] bool has_two_passes(const Task& task, const Corpus& batch);
-/// Returns the sorted rows of the training texts of known classes that `model` predicts wrongly.
+/// Returns the sorted rows of the single training texts that `model` predicts wrongly.
 [[nodiscard]] std::vector<std::uint32_t> missed_rows(const Task& task, const Model& model,
                                                      const Corpus& batch);
 
@@ -57,7 +56,6 @@ class Rehearsal {
   const Corpus& batch_;
   bool has_two_passes_;
   std::span<const std::uint32_t> missed_;
-  std::vector<std::uint32_t> contradicted_;  // sorted rows, like `missed_`
   SyntheticInputs inputs_;
   std::size_t count_;
   double weight_;  // of each synthetic record

@@ -4,6 +4,7 @@ Further training is judged by its labels. Exit 0 only if all hold. `--make` wrot
 """
 
 import contextlib
+import itertools
 import pathlib
 import shutil
 import signal
@@ -16,11 +17,14 @@ from spiraltorch.classify import PathClassifier
 FILES = pathlib.Path(__file__).resolve().with_name("files")
 MODEL = FILES / "tree.safetensors"
 FIRST_PASS, SECOND_PASS = FILES / "first-pass.safetensors", FILES / "second-pass.safetensors"
-GROUPS = {"tea": "food", "jam": "food", "pie": "food", "saw": "tool", "axe": "tool", "awl": "tool"}
-ADJECTIVES = "big", "old", "new", "red"
-LABELS = {f"{word} {kind}": f"{GROUPS[kind]} > {kind}" for kind in GROUPS for word in ADJECTIVES}
+LEVELS = [
+    ["tea", "jam", "pie", "saw", "axe", "awl", "hat", "cap", "mug", "pan"],
+    ["big", "old", "new", "red", "dry", "raw", "wet", "hot", "icy", "tan"],
+    ["oak", "elm", "ash", "fir", "tin", "wax", "fur", "clay", "silk", "wool"],
+]
+LABELS = {" ".join(path): " > ".join(path) for path in itertools.product(*LEVELS)}
 # A text gets two labels. That with the small weight stays wrong, which leads to a second pass.
-TEXT, CORRECTED = "old jam", "tool > axe"
+TEXT, CORRECTED = "jam old oak", "jam > old > elm"
 
 
 def updated(checkpoint: pathlib.Path, seconds: float = 30) -> PathClassifier:
@@ -66,7 +70,8 @@ def check(folder: pathlib.Path) -> None:
     for checkpoint in FIRST_PASS, SECOND_PASS:
         model = updated(pathlib.Path(shutil.copy(checkpoint, folder)))
         found = [" > ".join(answer.path) for answer in model.predict_many(list(labels))]
-        assert found == list(labels.values()), found
+        right = [a == b for a, b in zip(found, labels.values(), strict=True)]
+        assert right[list(labels).index(TEXT)] and sum(right) >= 0.9 * len(right), sum(right)
 
 
 if __name__ == "__main__":

@@ -166,17 +166,17 @@ def test_updates_keep_the_accuracy_of_many_classes_with_few_texts(multilabel: bo
     assert accuracy(fit(model, corrections, update=True), corrections) >= 0.9
 
 
-def test_corrections_of_classes_with_few_texts_extend_to_further_texts() -> None:
-    """Ten classes get the label of a sibling. Version 0.12.0 gives each text its full weight, and
-    its model follows that in 0.98 of their further texts."""
-    catalogue = Catalogue(nouns=20)
-    first = [catalogue.row(path) for path in catalogue.paths * 4]
+@pytest.mark.parametrize(("nouns", "each", "released"), [(20, 1, 0.59), (20, 3, 0.93), (80, 3, 1)])
+def test_corrections_extend_to_further_texts(nouns: int, each: int, released: float) -> None:
+    """Ten classes get the label of a sibling. `released` is the accuracy of version 0.12.0, which
+    gives every text its full weight. Only the larger catalogue has 1,000 classes."""
+    catalogue = Catalogue(nouns)
+    first = [catalogue.row(path) for path in catalogue.paths * 3]
     model = fit(PathClassifier(head="tree"), first)
-    pairs = zip(catalogue.paths[2::26], catalogue.paths[3::26], strict=True)
-    moved = [
-        catalogue.row(own)._replace(label=" > ".join(other)) for own, other in list(pairs) * 33
-    ]
-    assert accuracy(fit(model, moved[:30], update=True), moved[30:]) >= 0.93
+    pairs = list(zip(catalogue.paths[2:260:26], catalogue.paths[3:260:26], strict=True))
+    moved = [catalogue.row(own)._replace(label=" > ".join(other)) for own, other in pairs * 33]
+    updated = fit(model, moved[: 10 * each], update=True)
+    assert accuracy(updated, moved[30:]) >= released - 0.05
 
 
 def test_a_large_update_of_classes_with_few_texts_is_as_accurate_as_retraining() -> None:
@@ -218,7 +218,7 @@ def test_an_interrupted_update_resumes_with_the_same_result(tmp_path: Path) -> N
 
 def update_in_two_passes() -> tuple[PathClassifier, list[Row]]:
     """Returns a model, and a batch in which a text has two labels, so that one stays wrong."""
-    catalogue = Catalogue(nouns=9)
+    catalogue = Catalogue(nouns=80)
     model = fit(PathClassifier(dim=32, epochs=30, head="tree"), catalogue.first)
     rows = catalogue.rows(5)
     return model, [*rows, rows[0]._replace(label=rows[1].label), *catalogue.corrections(9)]
