@@ -184,7 +184,7 @@ def test_a_kernel_runs_in_both_passes(name, monkeypatch):
             called.append(kernel)
             return getattr(core, kernel)
 
-    layer, x = layer_and_input(name, 3)
+    layer, x = layer_and_input(name, 5)
     points = nn.add_time(x, layer.manifold).detach().requires_grad_()
     monkeypatch.setattr(calls, "core", Spy())
     layer(points).sum().backward()
@@ -296,6 +296,7 @@ def test_the_kernels_of_the_lowest_instruction_set_agree_too():
     assert done.returncode == 0, done.stdout
 
 
+@needs_compiler
 @pytest.mark.filterwarnings("ignore::DeprecationWarning:torch")
 def test_a_small_model_under_inductor(tmp_path, monkeypatch):
     monkeypatch.setenv("TORCHINDUCTOR_CACHE_DIR", str(tmp_path))

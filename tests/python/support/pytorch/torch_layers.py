@@ -315,7 +315,7 @@ LAYERS = {
         "point:bl5",
         *(WIDTH, 3, (4, 5), 1, 3),
         space=PoincareBall,
-        calls=Calls((30, 41), (205, 256)),
+        calls=Calls((30, 41), (233, 279)),
     ),
     "PoincareConv2d unfolded": layer(
         "PoincareConv2d", "point:bl5", WIDTH, 3, (3, 2), 2, 1, space=PoincareBall
