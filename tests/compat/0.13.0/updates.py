@@ -70,8 +70,7 @@ def check(folder: pathlib.Path) -> None:
     for checkpoint in FIRST_PASS, SECOND_PASS:
         model = updated(pathlib.Path(shutil.copy(checkpoint, folder)))
         found = [" > ".join(answer.path) for answer in model.predict_many(list(labels))]
-        right = [a == b for a, b in zip(found, labels.values(), strict=True)]
-        assert right[list(labels).index(TEXT)] and sum(right) >= 0.9 * len(right), sum(right)
+        assert found == list(labels.values()), found
 
 
 if __name__ == "__main__":
