@@ -57,6 +57,7 @@
 #include "spiraltorch/nn/zspace_projector.hpp"
 #include "spiraltorch/ops/attention.hpp"
 #include "spiraltorch/ops/compare.hpp"
+#include "spiraltorch/ops/creation.hpp"
 #include "spiraltorch/ops/custom.hpp"
 #include "spiraltorch/ops/edge_split.hpp"
 #include "spiraltorch/ops/elementwise.hpp"

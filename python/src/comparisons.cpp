@@ -9,6 +9,7 @@
 #include <optional>
 #include <spiraltorch/nn/parameter.hpp>
 #include <spiraltorch/ops/compare.hpp>
+#include <spiraltorch/tensor/dimensions.hpp>
 #include <utility>
 #include <variant>
 #include <vector>

@@ -6,6 +6,7 @@
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/ops/compare.hpp>
+#include <spiraltorch/tensor/dimensions.hpp>
 #include <tuple>
 #include <utility>
 

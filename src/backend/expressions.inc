@@ -53,6 +53,10 @@ SPIRALTORCH_UNARY(softplus, keep_nan(a, select(0.0, a, a > 0.0) + st_log1p(st_ex
 SPIRALTORCH_UNARY(log1p, st_log1p(a))
 SPIRALTORCH_UNARY(expm1, st_expm1(a))
 SPIRALTORCH_UNARY(leaky_relu, keep_nan(a, select(p0 * a, a, a > 0.0)))
+SPIRALTORCH_UNARY(floor, st_floor(a))
+SPIRALTORCH_UNARY(ceil, -st_floor(-a))
+SPIRALTORCH_UNARY(round, st_round(a))
+SPIRALTORCH_UNARY(trunc, st_copysign(st_floor(st_abs(a)), a))
 #ifndef SPIRALTORCH_OPERATIONS_ONLY  // what follows has no OpId
 SPIRALTORCH_UNARY(square, a * a)
 SPIRALTORCH_BINARY(square_grad, 2.0 * (a * b))

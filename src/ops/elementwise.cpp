@@ -65,6 +65,12 @@ Tensor extremum(OpId op, const Tensor& a, const Tensor& b) {
                 });
 }
 
+Tensor step_function(OpId op, const Tensor& x) {
+  return record(run_like(op, x), op_info(op).name, {x}, {}, [](const BackwardContext& c) {
+    return Gradients{zeros(c.gradient.shape(), c.gradient.device())};
+  });
+}
+
 }  // namespace
 
 Tensor zeros(Shape shape, DeviceId device) { return run_new(OpId::fill, shape, device, {}, {0.0}); }
@@ -325,5 +331,10 @@ Tensor leaky_relu(const Tensor& x, double negative_slope) {
 
 Tensor maximum(const Tensor& a, const Tensor& b) { return extremum(OpId::maximum, a, b); }
 Tensor minimum(const Tensor& a, const Tensor& b) { return extremum(OpId::minimum, a, b); }
+
+Tensor floor(const Tensor& x) { return step_function(OpId::floor, x); }
+Tensor ceil(const Tensor& x) { return step_function(OpId::ceil, x); }
+Tensor round(const Tensor& x) { return step_function(OpId::round, x); }
+Tensor trunc(const Tensor& x) { return step_function(OpId::trunc, x); }
 
 }  // namespace spiraltorch::ops

@@ -15,6 +15,7 @@
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/indices.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/device_mask.hpp"
 #include "tensor/index_ranges.hpp"
 
@@ -182,30 +183,11 @@ bool is_worth_deferring(const Comparable& x) {
   return is_trained || (storage != nullptr && storage->is_of_parameter) || is_on_gpu(x);
 }
 
-// An operand of a deferred comparison, which still has its values after a write through an array.
-class DeferredOperand {
- public:
-  explicit DeferredOperand(const Comparable& x) : operand_(x) {
-    const auto* tensor = std::get_if<Tensor>(&x);
-    if (tensor == nullptr) return;
-    if (!tensor->is_leaf()) operand_ = tensor->detach();  // a graph must not be kept alive
-    Storage& storage = *storage_of(x);
-    const std::lock_guard lock(storage.lending);
-    before_export_ = storage.before_export.lock();
-    if (before_export_ == nullptr) before_export_ = std::make_shared<std::optional<Tensor>>();
-    storage.before_export = before_export_;
-  }
-
-  [[nodiscard]] const Comparable& current() const { return operand_; }
-  [[nodiscard]] Comparable values() const {
-    const bool is_exported = before_export_ != nullptr && before_export_->has_value();
-    return is_exported ? Comparable(**before_export_) : operand_;
-  }
-
- private:
-  Comparable operand_;
-  std::shared_ptr<std::optional<Tensor>> before_export_;
-};
+// A deferred comparison must not keep a graph alive.
+Comparable without_graph(const Comparable& x) {
+  const auto* tensor = std::get_if<Tensor>(&x);
+  return tensor != nullptr && !tensor->is_leaf() ? Comparable(tensor->detach()) : x;
+}
 
 }  // namespace
 
@@ -240,14 +222,14 @@ Mask compare_elements_later(const Comparable& a, const Comparable& b, bool is_eq
   if (fit && !is_deferred) return compare_elements(a, b, is_equal);
 
   const std::uint64_t changes = change_count(a) + change_count(b);
-  return deferred_mask(shape, [x = DeferredOperand(a), y = DeferredOperand(b), changes, is_equal] {
-    check_shapes(shape_of(x.current()), shape_of(y.current()), is_equal);
-    if (change_count(x.current()) + change_count(y.current()) != changes) {
+  return deferred_mask(shape, [x = without_graph(a), y = without_graph(b), changes, is_equal] {
+    check_shapes(shape_of(x), shape_of(y), is_equal);
+    if (change_count(x) + change_count(y) != changes) {
       fail(Errc::invalid_value, sign_of(is_equal),
            text("an operand was changed in place before the mask was first used. Write `a.",
                 is_equal ? "eq" : "ne", "(b)`, which compares at once"));
     }
-    return compare_elements(x.values(), y.values(), is_equal);
+    return compare_elements(x, y, is_equal);
   });
 }
 

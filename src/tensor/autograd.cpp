@@ -474,15 +474,6 @@ void remember(const Tensor& result) {
   result.impl()->node->as_recorded = result.detach().clone();
 }
 
-// Fills `Storage::before_export`, if a deferred comparison waits for it.
-void copy_for_deferred_readers(const Tensor& x) {
-  detail::Storage& storage = *x.impl()->storage;
-  std::unique_lock lock(storage.lending);
-  const auto waiting = std::exchange(storage.before_export, {}).lock();
-  lock.unlock();
-  if (waiting != nullptr) *waiting = x.detach().clone();
-}
-
 // Makes `result` the outcome of an operation on inputs of which some are tracked.
 void connect(const Tensor& result, std::string_view op, const std::vector<Tensor>& inputs,
              const std::vector<Tensor>& saved, BackwardFunction backward) {
@@ -508,7 +499,6 @@ void connect(const Tensor& result, std::string_view op, const std::vector<Tensor
 }  // namespace
 
 void detail::add_outside_writer(const Tensor& x) {
-  copy_for_deferred_readers(x);
   x.impl()->storage->writers.fetch_add(1);
   const auto result = x.impl()->storage->result.lock();
   if (result == nullptr || result->node == nullptr || result->node->is_freed()) return;

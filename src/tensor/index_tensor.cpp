@@ -144,6 +144,7 @@ IndexTensor& IndexTensor::operator=(IndexTensor&& other) noexcept {
     std::swap(taken.bounds_, to->bounds_);
     std::swap(taken.shape_, to->shape_);
     std::swap(taken.type_, to->type_);
+    std::swap(taken.ndim_, to->ndim_);
   }
   return *this;
 }

@@ -13,6 +13,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/device_mask.hpp"
 
 namespace spiraltorch {
@@ -68,6 +69,15 @@ struct detail::MaskAccess {
     out.values_ = std::make_shared<Mask::Values>();
     out.values_->flags = std::move(flags);
     out.values_->is_unread = true;
+    return out;
+  }
+
+  static Mask deferred(Shape shape, std::function<Mask()> compute) {
+    Mask out;
+    out.shape_ = shape;
+    out.values_ = std::make_shared<Mask::Values>();
+    out.values_->compute = std::move(compute);
+    out.values_->is_pending = true;
     return out;
   }
 
@@ -141,12 +151,7 @@ Tensor detail::flags_on(const Mask& mask, DeviceId device) {
 void detail::compute_deferred(const Mask& mask) { (void)gpu_flags(mask); }
 
 Mask detail::deferred_mask(Shape shape, std::function<Mask()> compute) {
-  Mask out;
-  out.shape_ = shape;
-  out.values_ = std::make_shared<Mask::Values>();
-  out.values_->compute = std::move(compute);
-  out.values_->is_pending = true;
-  return out;
+  return MaskAccess::deferred(shape, std::move(compute));
 }
 
 Mask::Mask(std::int64_t rows, std::int64_t cols, std::vector<std::uint8_t> values)

@@ -102,11 +102,6 @@ template <class T>
 /// Returns the mask of a = b, or with `is_equal` false that of a ≠ b. See `operator==`.
 [[nodiscard]] SPIRALTORCH_API Mask compare_elements(const Comparable& a, const Comparable& b,
                                                     bool is_equal);
-
-/// Returns the same mask, which for parameters and tensors on a GPU is computed at its first read.
-/// That read throws if the shapes do not fit, or if an operand has been changed in place since.
-[[nodiscard]] SPIRALTORCH_API Mask compare_elements_later(const Comparable& a, const Comparable& b,
-                                                          bool is_equal);
 }  // namespace detail
 
 /// Compares element by element, as in `x > 0` or `x <= y`.

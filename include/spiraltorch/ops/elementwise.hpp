@@ -90,4 +90,15 @@ namespace spiraltorch::ops {
 /// Returns the smaller element of each pair, by the same rules.
 [[nodiscard]] SPIRALTORCH_API Tensor minimum(const Tensor& a, const Tensor& b);
 
+// The derivative of these step functions is 0 everywhere.
+
+/// Rounds each element down.
+[[nodiscard]] SPIRALTORCH_API Tensor floor(const Tensor& x);
+/// Rounds each element up.
+[[nodiscard]] SPIRALTORCH_API Tensor ceil(const Tensor& x);
+/// Rounds each element to the nearest integer, and a half to the even one.
+[[nodiscard]] SPIRALTORCH_API Tensor round(const Tensor& x);
+/// Rounds each element toward zero.
+[[nodiscard]] SPIRALTORCH_API Tensor trunc(const Tensor& x);
+
 }  // namespace spiraltorch::ops

@@ -35,10 +35,7 @@ struct Storage {
   std::function<void()> explain;  ///< called by a reader on the host who finds a NaN
   std::atomic<bool> is_of_parameter{false};   ///< whether changes in place keep the mark
   std::shared_ptr<const StateOrigin> origin;  ///< of a tensor of a module's state
-
-  /// Receives a copy of the elements before an outside writer gets them, for comparisons that have
-  /// not read them yet. `lending` guards it.
-  std::weak_ptr<std::optional<Tensor>> before_export;
+  bool is_read_only_copy = false;  ///< Python refuses writes, which would not reach the original
 
   // Copy on write: see `reshaped`.
   std::mutex lending;               ///< guards changes of these members
@@ -98,6 +95,8 @@ class GradientSink {
 struct TensorImpl {
   std::shared_ptr<Storage> storage;
   Shape shape;
+  std::uint8_t ndim = 2;      // see dimensions.hpp
+  bool is_subscript = false;  // the result of `x[key]`, which Python assigns back after `+=`
   bool requires_grad = false;
   std::optional<Tensor> grad;                   // leaves only
   std::shared_ptr<const RowGradient> row_grad;  // the same of few rows; then `grad` is absent

@@ -19,6 +19,8 @@
 namespace spiraltorch {
 
 namespace detail {
+struct IndexAccess;
+
 /// Truth values are no row numbers.
 template <class T>
 concept Integer = std::integral<T> && !std::same_as<T, bool>;
@@ -129,6 +131,7 @@ class SPIRALTORCH_API IndexTensor {
   [[nodiscard]] KernelOperand operand() const;
 
  private:
+  friend struct detail::IndexAccess;
   struct Bounds;
   IndexTensor(std::shared_ptr<Buffer> buffer, Shape shape, ElementType type);
   [[nodiscard]] static IndexTensor narrowest(Shape shape, const std::vector<std::int64_t>& values,
@@ -148,6 +151,7 @@ class SPIRALTORCH_API IndexTensor {
   std::shared_ptr<Bounds> bounds_;  // of memory on a device
   Shape shape_;
   ElementType type_;
+  std::uint8_t ndim_ = 2;  // see dimensions.hpp
 };
 
 }  // namespace spiraltorch

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -16,14 +15,7 @@
 
 namespace spiraltorch {
 
-class Mask;
-
 namespace detail {
-/// Returns a mask of this shape whose values are those of `compute()`. That function runs at the
-/// first read of an element, and what it throws reaches the reader.
-[[nodiscard]] SPIRALTORCH_API Mask deferred_mask(Shape shape, std::function<Mask()> compute);
-/// Runs that function now if it has not run yet. A result on a GPU stays there.
-SPIRALTORCH_API void compute_deferred(const Mask& mask);
 struct MaskAccess;
 }  // namespace detail
 
@@ -75,12 +67,12 @@ class SPIRALTORCH_API Mask {
   [[nodiscard]] Mask operator^(const Mask& other) const;
 
  private:
-  friend Mask detail::deferred_mask(Shape shape, std::function<Mask()> compute);
   friend struct detail::MaskAccess;
   struct Values;
 
   Shape shape_{0, 0};
   std::shared_ptr<Values> values_;
+  std::uint8_t ndim_ = 2;  // see dimensions.hpp
 };
 
 }  // namespace spiraltorch

@@ -46,6 +46,8 @@ HWY_INLINE Lanes fma(Lanes a, Lanes b, Lanes c) { return hn::MulAdd(a.v, b.v, c.
 HWY_INLINE Lanes keep_nan(Lanes, Lanes b) { return b; }  // comparisons did already
 HWY_INLINE Lanes st_div(Lanes a, Lanes b) { return hn::Div(a.v, b.v); }
 HWY_INLINE Lanes st_abs(Lanes a) { return hn::Abs(a.v); }
+HWY_INLINE Lanes st_floor(Lanes a) { return hn::Floor(a.v); }
+HWY_INLINE Lanes st_round(Lanes a) { return hn::Round(a.v); }
 HWY_INLINE Lanes st_exp(Lanes a) { return safe_exp(D(), a.v); }
 HWY_INLINE Lanes st_log(Lanes a) { return safe_log(D(), a.v); }
 

@@ -146,6 +146,15 @@ fn st_abs(x: f32) -> f32 {
   return abs(x);
 }
 
+fn st_floor(x: f32) -> f32 {
+  return floor(x);
+}
+
+// Halves go to the even neighbour.
+fn st_round(x: f32) -> f32 {
+  return round(x);
+}
+
 // Φ from erfc(z) = t·exp(-z² + P(t)), t = 1/(1 + z/2), z = |x|/√2: Press et al., Numerical Recipes in
 // C, 2nd ed., 6.2.
 fn st_cdf(x: f32) -> f32 {
