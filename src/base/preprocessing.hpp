@@ -11,6 +11,10 @@
 #include "base/checksum.hpp"
 #include "base/lazy.hpp"
 
+namespace spiraltorch {
+class Tensor;
+}  // namespace spiraltorch
+
 namespace spiraltorch::detail {
 
 /// An entry of the metadata, which is hashed and parsed once for all modules that share it.
@@ -64,6 +68,24 @@ struct Preprocessing {
   [[nodiscard]] static std::uint64_t hash_of(const Entry& entry) noexcept {
     return entry != nullptr ? entry->hash : 0;
   }
+};
+
+/// The encoding that produced a table's rows. It lets modules check their input without depending
+/// on tables.
+class RowEncoding {
+ public:
+  /// How these rows relate to the table that a model was trained on.
+  enum class Match : std::uint8_t { same, convertible, conflicting, unrelated };
+
+  [[nodiscard]] virtual Match match_with(const Preprocessing& model) const = 0;
+  /// Returns rows that are `convertible` in the model's encoding.
+  [[nodiscard]] virtual Tensor converted(const Tensor& rows, const Preprocessing& model) const = 0;
+
+ protected:
+  RowEncoding() = default;
+  RowEncoding(const RowEncoding&) = default;
+  RowEncoding& operator=(const RowEncoding&) = default;
+  ~RowEncoding() = default;
 };
 
 }  // namespace spiraltorch::detail

@@ -6,6 +6,7 @@
 #include "nn/init.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/linear.hpp"
+#include "tensor/score_marks.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -42,7 +43,7 @@ Tensor Linear::forward(const Tensor& input) { return forward(input, false); }
 Tensor Linear::forward(const Tensor& input, bool relu) const {
   check_columns("Linear", input, weight_.rows());
   Tensor out = ops::linear(input, weight_, bias_ ? &*bias_ : nullptr, relu);
-  return relu ? out : detail::marked(std::move(out), {detail::Content::scores});
+  return relu ? out : detail::marked(std::move(out), {detail::kScores});
 }
 
 std::vector<Parameter*> Linear::kept_parameters() {

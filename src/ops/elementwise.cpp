@@ -11,6 +11,7 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/operand_devices.hpp"
+#include "tensor/score_marks.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -182,13 +183,13 @@ Tensor pow(const Tensor& x, const Tensor& exponent) {
 Tensor exp(const Tensor& x) {
   Tensor out = unary(OpId::exp, x, Keep::result,
                      [](const BackwardContext& c) { return mul(c.gradient, c.saved[0]); });
-  return converted(std::move(out), x, Content::log_probabilities, Content::probabilities);
+  return converted(std::move(out), x, detail::kLogProbabilities, detail::kProbabilities);
 }
 
 Tensor log(const Tensor& x) {
   Tensor out = unary(OpId::log, x, Keep::input,
                      [](const BackwardContext& c) { return div(c.gradient, c.saved[0]); });
-  return converted(std::move(out), x, Content::probabilities, Content::log_probabilities);
+  return converted(std::move(out), x, detail::kProbabilities, detail::kLogProbabilities);
 }
 
 Tensor sin(const Tensor& x) {
@@ -207,7 +208,7 @@ Tensor tanh(const Tensor& x) {
 
 Tensor sigmoid(const Tensor& x) {
   return detail::marked(unary(OpId::sigmoid, x, Keep::result, by_kernel<OpId::sigmoid_grad>),
-                        {Content::probabilities});
+                        {detail::kProbabilities});
 }
 
 Tensor relu(const Tensor& x) {

@@ -6,6 +6,7 @@
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/operand_devices.hpp"
+#include "tensor/score_marks.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -111,11 +112,11 @@ Tensor norm(const Tensor& x, Axis axis) {
 
 Tensor softmax(const Tensor& x) {
   return detail::marked(row_softmax(OpId::softmax, OpId::softmax_grad, x),
-                        {detail::Content::probabilities});
+                        {detail::kProbabilities});
 }
 Tensor log_softmax(const Tensor& x) {
   return detail::marked(row_softmax(OpId::log_softmax, OpId::log_softmax_grad, x),
-                        {detail::Content::log_probabilities});
+                        {detail::kLogProbabilities});
 }
 
 Tensor weighted_sum(const Tensor& x, List<double> weights) {

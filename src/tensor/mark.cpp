@@ -8,6 +8,7 @@
 
 #include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "tensor/score_marks.hpp"
 
 namespace spiraltorch::detail {
 namespace {
@@ -23,11 +24,12 @@ bool is_outside(const RecordedSpace& space, std::span<const float> row) {
 }
 
 bool contradicts(const Mark& mark, std::span<const float> row) {
+  if (mark.content == kLogProbabilities) {
+    return std::ranges::any_of(row, [](float value) { return value > 0.0F; });
+  }
   switch (mark.content) {
-    case Content::probabilities:
+    case detail::kProbabilities:
       return std::ranges::any_of(row, [](float value) { return value < 0.0F || value > 1.0F; });
-    case Content::log_probabilities:
-      return std::ranges::any_of(row, [](float value) { return value > 0.0F; });
     case Content::points:
     case Content::computed_points:
       return is_outside(mark.space, row);

@@ -8,6 +8,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/tensor/mark.hpp"
+#include "tensor/score_marks.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -53,14 +54,9 @@ void check_shares(std::string_view op, std::string_view where, std::int64_t row,
 }  // namespace
 
 Scores marked_scores(const Tensor& outputs) {
-  switch (detail::mark_of(outputs).content) {
-    case detail::Content::probabilities:
-      return Scores::probabilities;
-    case detail::Content::log_probabilities:
-      return Scores::log_probabilities;
-    default:
-      return Scores::logits;
-  }
+  const detail::Content content = detail::mark_of(outputs).content;
+  if (content == detail::kProbabilities) return Scores::probabilities;
+  return content == detail::kLogProbabilities ? Scores::log_probabilities : Scores::logits;
 }
 
 void LogitsSeen::add(const float* scores, std::int64_t rows, std::int64_t cols) {

@@ -21,6 +21,7 @@
 #include "spiraltorch/nn/skip_init.hpp"
 #include "spiraltorch/nn/state_file.hpp"
 #include "spiraltorch/ops/matrix.hpp"
+#include "tensor/score_marks.hpp"
 #include "train/random_stream.hpp"
 #include "train/trainer_state.hpp"
 
@@ -167,7 +168,7 @@ Tensor TableModel::forward(const Tensor& rows) {
   Tensor out = wide_->forward(x);
   if (deep_ != nullptr)
     out = out + (seeded_ != nullptr && training() ? seeded_ : deep_)->forward(x);
-  return mean_ ? out * *deviation_ + *mean_ : detail::marked(out, {detail::Content::scores});
+  return mean_ ? out * *deviation_ + *mean_ : detail::marked(out, {detail::kScores});
 }
 
 TableEncoding TableModel::encoding() const {

@@ -10,13 +10,12 @@
 namespace spiraltorch::detail {
 
 struct Preprocessing;
+class RowEncoding;
 
 /// What a tensor's rows are.
 enum class Content : std::uint8_t {
   unknown,
-  probabilities,
-  log_probabilities,
-  scores,      ///< the outputs of a linear layer
+  softmax,     ///< weights of which many may be subnormal, so that a product flushes them to 0
   table_rows,  ///< the encoded rows of a table
   points,      ///< the points of a parameter, an embedding or a file
   computed_points,
@@ -24,24 +23,6 @@ enum class Content : std::uint8_t {
   /// are concatenated points, points after a dropout, and points of a learnable curvature. Only
   /// layers and losses read the space of such values.
   coordinates,
-};
-
-/// The encoding that produced a table's rows. It lets modules check their input without depending
-/// on tables.
-class RowEncoding {
- public:
-  /// How these rows relate to the table that a model was trained on.
-  enum class Match : std::uint8_t { same, convertible, conflicting, unrelated };
-
-  [[nodiscard]] virtual Match match_with(const Preprocessing& model) const = 0;
-  /// Returns rows that are `convertible` in the model's encoding.
-  [[nodiscard]] virtual Tensor converted(const Tensor& rows, const Preprocessing& model) const = 0;
-
- protected:
-  RowEncoding() = default;
-  RowEncoding(const RowEncoding&) = default;
-  RowEncoding& operator=(const RowEncoding&) = default;
-  ~RowEncoding() = default;
 };
 
 /// Records what a tensor's rows represent. The operation that produces the values sets the mark.
@@ -55,7 +36,9 @@ struct Mark {
   RecordedSpace space{};
   std::shared_ptr<const RowEncoding> encoding{};  ///< of `table_rows`
 
-  [[nodiscard]] bool has_space() const noexcept { return content >= Content::points; }
+  [[nodiscard]] bool has_space() const noexcept {
+    return content >= Content::points && content <= Content::coordinates;
+  }
   /// Returns the mark of these rows joined with rows that have the mark `other`.
   [[nodiscard]] Mark joined(const Mark& other) const noexcept;
 };

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/lazy.hpp"
+#include "base/preprocessing.hpp"
 #include "data/table/columns.hpp"
 #include "data/table/far_dates.hpp"
 #include "data/table/packed.hpp"
