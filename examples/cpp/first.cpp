@@ -8,7 +8,7 @@
 
 int main() {
   spiraltorch::Tensor x(2, 2, {1, 2, 3, 0});
-  x(1, 1) = 4;
+  x.set(1, 1, 4);
   std::cout << x << '\n';
 
   x.requires_grad_();

@@ -113,13 +113,6 @@ Lorentz::Lorentz(double curvature) : curvature_(curvature) {
   check_curvature("Lorentz", curvature);
 }
 
-Lorentz::operator PoincareBall() const {
-  fail(Errc::unsupported, "Lorentz",
-       text("manifold: got ", repr(),
-            ", expected a PoincareBall: add a case for Lorentz to the "
-            "visitor, or convert the points with to_poincare"));
-}
-
 double Lorentz::radius() const noexcept { return 1.0 / std::sqrt(-curvature_); }
 
 std::string Lorentz::repr() const { return text("Lorentz(curvature=", curvature_, ")"); }

@@ -288,10 +288,11 @@ void Module::share_parameter(std::string_view name, const Parameter& parameter) 
   found->part = parameter;
 }
 
-void Module::register_module(std::string_view name, const ModulePtr& module) {
+ModulePtr Module::register_module(std::string_view name, const ModulePtr& module) {
   check_child("register_module", module);
   warn_if_taken("register_module", name, module);
   put("register_module", name, module);
+  return module;
 }
 
 void Module::replace_module(std::string_view name, const ModulePtr& module) {

@@ -39,12 +39,13 @@ Tensor Sequential::forward(const Tensor& input) {
   return x;
 }
 
-void Sequential::append(const ModulePtr& layer) {
+Sequential& Sequential::append(const ModulePtr& layer) {
   check_child("append", layer);
   if (size() > 0) {
     warn_of_other_space(*(*this)[size() - 1], *layer, size());
   }
   register_module(text(size()), layer);
+  return *this;
 }
 
 const ModulePtr& Sequential::operator[](std::size_t i) const {
@@ -88,9 +89,10 @@ Tensor ModuleList::forward(const Tensor& /*input*/) {
        "order)");
 }
 
-void ModuleList::append(const ModulePtr& module) {
+ModuleList& ModuleList::append(const ModulePtr& module) {
   check_child("append", module);
   register_module(text(size()), module);
+  return *this;
 }
 
 ModulePtr ModuleList::at(std::size_t i) const {

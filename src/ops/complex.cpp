@@ -58,8 +58,8 @@ ComplexTensor ComplexTensor::from_tensor(const Tensor& interleaved) {
   return adopt(interleaved.clone());
 }
 
-Tensor ComplexTensor::real() const { return plane(values_, 0); }
-Tensor ComplexTensor::imag() const { return plane(values_, 1); }
+const Tensor ComplexTensor::real() const { return plane(values_, 0); }
+const Tensor ComplexTensor::imag() const { return plane(values_, 1); }
 Tensor ComplexTensor::abs() const { return ops::hypot(real(), imag()); }
 Tensor ComplexTensor::angle() const { return ops::atan2(imag(), real()); }
 Tensor ComplexTensor::to_tensor() const { return values_.clone(); }
@@ -123,7 +123,7 @@ ComplexTensor ComplexTensor::matmul(const ComplexTensor& o) const {
   return from_parts(ops::matmul(a, c) - ops::matmul(b, d), ops::matmul(a, d) + ops::matmul(b, c));
 }
 
-ComplexTensor ComplexTensor::slice(Slice rows, Slice cols) const {
+const ComplexTensor ComplexTensor::slice(Slice rows, Slice cols) const {
   return from_parts(real().slice(rows, cols), imag().slice(rows, cols));
 }
 

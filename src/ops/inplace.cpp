@@ -126,7 +126,7 @@ void Tensor::add_row_inplace(std::span<const double> bias) {
   add_row_inplace(Tensor(1, cols(), bias, {.requires_grad = false, .device = device()}));
 }
 
-void Tensor::copy_(const Tensor& o) {
+Tensor& Tensor::copy_(const Tensor& o) {
   if (detail::gpu_to_follow("copy_", {this, &o})) {
     return copy_(o.to(device()));
   }
@@ -138,17 +138,20 @@ void Tensor::copy_(const Tensor& o) {
   const NoInterrupt whole;
   give_memory(*this);
   copy_bytes(*source.buffer(), 0, *buffer(), 0, static_cast<std::size_t>(size()) * sizeof(float));
-  if (!recorded) return;
-  record_change(*this, "copy_", {o},
-                [](const BackwardContext& c) { return Gradients{c.gradient}; });
+  if (recorded) {
+    record_change(*this, "copy_", {o},
+                  [](const BackwardContext& c) { return Gradients{c.gradient}; });
+  }
+  return *this;
 }
 
-void Tensor::fill_(double value) {
+Tensor& Tensor::fill_(double value) {
   check_change("fill_", *this, Extent::whole);
   const NoInterrupt whole;
   give_memory(*this);
   ops::run(OpId::fill, {}, operand_of(*this), {value});
   if (has_history(*this, nullptr)) record_change(*this, "fill_", {}, {});
+  return *this;
 }
 
 void Tensor::set_element(std::int64_t i, std::int64_t j, double value) {
@@ -207,23 +210,19 @@ void Tensor::assign(Slice rows, Slice cols, const Tensor& value) {
 // Gradients of products read their operands, which are then the tensor as it was.
 Tensor& Tensor::operator+=(const Tensor& o) {
   if (!defined()) return *this = o.clone();
-  copy_(add(o));
-  return *this;
+  return copy_(add(o));
 }
 
 Tensor& Tensor::operator-=(const Tensor& o) {
-  copy_(sub(o));
-  return *this;
+  return copy_(sub(o));
 }
 
 Tensor& Tensor::operator*=(const Tensor& o) {
-  copy_((is_recorded({this, &o}) ? clone() : *this).hadamard(o));
-  return *this;
+  return copy_((is_recorded({this, &o}) ? clone() : *this).hadamard(o));
 }
 
 Tensor& Tensor::operator/=(const Tensor& o) {
-  copy_((is_recorded({this, &o}) ? clone() : *this).div(o));
-  return *this;
+  return copy_((is_recorded({this, &o}) ? clone() : *this).div(o));
 }
 
 Tensor& Tensor::operator+=(double value) {
@@ -233,51 +232,11 @@ Tensor& Tensor::operator+=(double value) {
 Tensor& Tensor::operator-=(double value) { return *this += -value; }
 
 Tensor& Tensor::operator*=(double value) {
-  copy_(scale(value));
-  return *this;
+  return copy_(scale(value));
 }
 
 Tensor& Tensor::operator/=(double value) {
   return *this /= full(1, 1, value, {.requires_grad = false, .device = device()});
-}
-
-Slice detail::slice_to_set(Axis axis, std::int64_t i, Shape shape) {
-  return axis == Axis::rows ? ops::index_slice("set", "row", i, shape.rows)
-                            : ops::index_slice("set", "column", i, shape.cols);
-}
-
-Tensor TensorElement::part() const {
-  const Tensor row = of_.row(i_);
-  return row.slice({}, ops::index_slice("at", "column", j_, of_.cols()));
-}
-
-void TensorElement::put(const Tensor& value) {
-  of_.assign(ops::index_slice("set", "row", i_, of_.rows()),
-             ops::index_slice("set", "column", j_, of_.cols()), value);
-}
-
-TensorElement& TensorElement::assign(const TensorElement& other) {
-  if (!is_recorded({&of_, &other.of_})) return assign(static_cast<double>(other));
-  put(other.part());
-  return *this;
-}
-
-TensorElement& TensorElement::operator+=(double value) {
-  if (!is_recorded({&of_})) return assign(*this + value);
-  put(part() + value);
-  return *this;
-}
-
-TensorElement& TensorElement::operator*=(double value) {
-  if (!is_recorded({&of_})) return assign(*this * value);
-  put(part() * value);
-  return *this;
-}
-
-TensorElement& TensorElement::operator/=(double value) {
-  if (!is_recorded({&of_})) return assign(*this / value);
-  put(part() / value);
-  return *this;
 }
 
 }  // namespace spiraltorch

@@ -23,10 +23,10 @@ Tensor Tensor::clone() const {
   return out;
 }
 Tensor Tensor::to(DeviceId device) const { return ops::to_device(*this, device); }
-Tensor Tensor::transpose() const { return ops::transpose(*this); }
-Tensor Tensor::reshape(std::int64_t r, std::int64_t c) const { return ops::reshape(*this, r, c); }
-Tensor Tensor::slice(Slice r, Slice c) const { return ops::slice(*this, r, c); }
-Tensor Tensor::row(std::int64_t i) const {
+const Tensor Tensor::transpose() const { return ops::transpose(*this); }
+const Tensor Tensor::reshape(std::int64_t r, std::int64_t c) const { return ops::reshape(*this, r, c); }
+const Tensor Tensor::slice(Slice r, Slice c) const { return ops::slice(*this, r, c); }
+const Tensor Tensor::row(std::int64_t i) const {
   return ops::slice(*this, ops::index_slice("row", "row", i, rows()), Slice{});
 }
 

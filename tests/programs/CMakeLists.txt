@@ -21,7 +21,6 @@ endif()
 spiraltorch_program(null_memory.cpp)
 if(SPIRALTORCH_TOOLKIT)
   spiraltorch_program(before_main.cpp)
-  spiraltorch_program(released.cpp)
 endif()
 spiraltorch_program(warning.cpp)
 
@@ -49,7 +48,7 @@ add_test(NAME program.debug_build
 set_tests_properties(program.debug_build PROPERTIES LABELS long-compilers TIMEOUT 600
   PASS_REGULAR_EXPRESSION "^pass")
 
-# These sources are in no build: tests/python/package/test_cpp_traps.py checks the diagnostics of the first two,
+# These sources are in no build: tests/python/package/test_cpp_traps.py checks the diagnostics of the first,
 # and tests/python/nn/test_nn_open.py and test_nn_papers.py run the others.
-set_source_files_properties(traps.cpp released_statements.cpp open_layers.cpp open_recorded.cpp
+set_source_files_properties(traps.cpp open_layers.cpp open_recorded.cpp
   PROPERTIES HEADER_FILE_ONLY ON)

@@ -9,18 +9,19 @@ namespace st = spiraltorch;
 namespace nn = spiraltorch::nn;
 
 void lost_writes(st::Tensor& x, const st::Tensor& y) {
-  x[0] = y[1];                  // warning: assign
-  x[0] = y;                     // warning: assign
-  x.row(0) = y;                 // warning: no effect
-  x.slice({0, 2}, {}) = y + 1;  // warning: no effect
-  x[0] += 1;                    // warning: assign
-  x[0] -= y[1];                 // warning: assign
-  x[0] *= 2.0;                  // warning: assign
-  x[0] /= y;                    // warning: assign
-  x[0].fill_(0);                // warning: assign
-  x[0].copy_(y);                // warning: assign
-  x.detach() = y;               // warning: no effect
-  *x.grad() = y;                // warning: no effect
+  x[0] = y[1];                  // error: const|viable
+  x[0] = y;                     // error: match|viable
+  x.row(0) = y;                 // error: const|viable|match
+  x.slice({0, 2}, {}) = y + 1;  // error: const|viable|match
+  x[0] += 1;                    // error: const|viable
+  x.row(0) -= y[1];             // error: const|viable
+  x.reshape(1, -1) *= 2.0;      // error: const|viable
+  x.transpose() /= y;           // error: const|viable
+  x[0].fill_(0);                // error: const
+  x.row(0).copy_(y);            // error: const
+  x.slice({}, {}).set(0, 0, 1);  // error: const|matching
+  x.detach() = y;               // error: deleted
+  *x.grad() = y;                // error: deleted
 }
 
 st::Tensor correct_writes(st::Tensor& x, const st::Tensor& y, nn::PoincareBatchNorm& norm) {
@@ -30,7 +31,7 @@ st::Tensor correct_writes(st::Tensor& x, const st::Tensor& y, nn::PoincareBatchN
   x.grad()->fill_(0);
   *x.grad() *= 0.5;
   norm.running_mean().copy_(y);
-  x(0, 1) = 3;
+  x.set(0, 1, 3);
   x.assign({0, 1}, {}, y[1]);
 
   auto row = x.row(0);
@@ -44,20 +45,14 @@ st::Tensor correct_writes(st::Tensor& x, const st::Tensor& y, nn::PoincareBatchN
     if (whole) return y;
     return y.row(0);
   };
-  [[maybe_unused]] const auto fill = &st::Tensor::fill_;
   return st::Tensor::cat_rows({either(true), x[0], x.slice({0, 1}, {})});
 }
 
-void named_elements(st::Tensor& x) {
-  auto best = x(0, 0);
-  best = 3.0;       // warning: declare a double
-  best = x(1, 1);   // warning: declare a double
-  best += x(0, 1);  // warning: declare a double
-  best *= 2;        // warning: declare a double
-  x(0, 1) = best;   // warning: declare a double
-  x(0, 0) = x(0, 1) = x(1, 1);
-  x(0, 0) -= x(1, 1);
-  x(1, 0) = best + 1;
+void elements(st::Tensor& x) {
+  static_assert(std::is_same_v<decltype(x(0, 0)), double>);
+  x(0, 1) = 3.0;      // error: lvalue|assignable
+  x(0, 0) -= 1.0;     // error: lvalue|assignable
+  x.set(1, {}, 0.0);  // error: convert|matching
 }
 
 void unnamed_scopes() {
@@ -71,13 +66,13 @@ void unnamed_scopes() {
 }
 
 void ignored_results(const bool& stop) {
-  const st::InterruptScope first([&] { return stop; });               // warning: throw
-  const st::ProgressScope second([&](const auto&) { return stop; });  // warning: throw
+  const st::InterruptScope first([&] { return stop; });               // error: deleted
+  const st::ProgressScope second([&](const auto&) { return stop; });  // error: deleted
   const st::ProgressScope third([](const auto& at) { std::cout << at.done; });
 }
 
 double hyperboloid_as_ball(const st::Lorentz& hyperboloid) {
-  const st::PoincareBall ball = hyperboloid;  // warning: no ball
+  const st::PoincareBall ball = hyperboloid;  // error: conversion
   return ball.rim();
 }
 

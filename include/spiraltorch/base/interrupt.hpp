@@ -52,9 +52,7 @@ class SPIRALTORCH_API InterruptScope {
   [[nodiscard]] explicit InterruptScope(std::function<void()> check,
                                         TimeSpan every = TimeSpan(0.1));
   template <detail::ReturnsBool Check>
-  [[deprecated("the result is ignored; throw to cancel the call")]] explicit InterruptScope(
-      Check check, TimeSpan every = TimeSpan(0.1))
-      : InterruptScope(std::function<void()>(std::move(check)), every) {}
+  explicit InterruptScope(Check, TimeSpan = TimeSpan(0.1)) = delete;  // throw to cancel the call
   ~InterruptScope();
   InterruptScope(const InterruptScope&) = delete;
   InterruptScope& operator=(const InterruptScope&) = delete;

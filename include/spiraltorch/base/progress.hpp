@@ -37,9 +37,7 @@ class SPIRALTORCH_API ProgressScope {
   [[nodiscard]] explicit ProgressScope(std::function<void(const CallProgress&)> report,
                                        TimeSpan every = TimeSpan(0.1));
   template <detail::ReturnsBool<const CallProgress&> Report>
-  [[deprecated("the result is ignored; throw to cancel the call")]] explicit ProgressScope(
-      Report report, TimeSpan every = TimeSpan(0.1))
-      : ProgressScope(std::function<void(const CallProgress&)>(std::move(report)), every) {}
+  explicit ProgressScope(Report, TimeSpan = TimeSpan(0.1)) = delete;  // throw to cancel the call
 
  private:
   std::function<void(const CallProgress&)> report_;

@@ -43,10 +43,6 @@ class SPIRALTORCH_API Lorentz {
   [[nodiscard]] double radius() const noexcept;
   [[nodiscard]] std::string repr() const;
   friend bool operator==(const Lorentz&, const Lorentz&) = default;
-  /// Lets visitors of a `Manifold` that have no case for the hyperboloid compile. Throws
-  /// `Unsupported`.
-  // NOLINTNEXTLINE(google-explicit-constructor)
-  [[deprecated("a hyperboloid is no ball, so this throws")]] operator PoincareBall() const;
 
   /// X with its time recomputed; beyond radius 40/√κ scaled back.
   [[nodiscard]] Tensor project(const Tensor& x) const;

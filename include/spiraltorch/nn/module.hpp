@@ -175,20 +175,18 @@ class SPIRALTORCH_API Module {
   /// numbers: `decoder.share_parameter("linear::weight", encoder.weight())`. `out_of_range` for a
   /// name that this module itself has not; `shape_mismatch`; `curvature_mismatch`.
   void share_parameter(std::string_view name, const Parameter& parameter);
-  /// Registers a module, as `register_parameter` does a parameter.
-  void register_module(std::string_view name, const ModulePtr& module);
+  /// Registers a module, as `register_parameter` does a parameter, and returns its pointer:
+  /// `body_ = register_module("body", sequential({…}));`
+  ModulePtr register_module(std::string_view name, const ModulePtr& module);
+  template <std::derived_from<Module> T>
+  std::shared_ptr<T> register_module(std::string_view name, const std::shared_ptr<T>& module) {
+    register_module(name, ModulePtr(module));
+    return module;
+  }
   template <std::move_constructible T>
   requires std::derived_from<T, Module> std::shared_ptr<T> register_module(std::string_view name,
                                                                            T module) {
-    auto shared = std::make_shared<T>(std::move(module));
-    register_module(name, ModulePtr(shared));
-    return shared;
-  }
-  /// Registers a shared module, and returns it: `body_ = add_module("body", sequential({…}));`
-  template <std::derived_from<Module> T>
-  std::shared_ptr<T> add_module(std::string_view name, std::shared_ptr<T> module) {
-    register_module(name, ModulePtr(module));
-    return module;
+    return register_module(name, std::make_shared<T>(std::move(module)));
   }
   /// Registers a parameter, without a warning if it takes the place of another part. A built-in
   /// layer computes with the new one, which needs the shape and the manifold of the former.

@@ -26,8 +26,8 @@ class SPIRALTORCH_API ModuleList final : public Module {
   explicit ModuleList(std::initializer_list<AnyModule> modules) : ModuleList(modules_of(modules)) {}
 
   Tensor forward(const Tensor& input) override;
-  /// Adds a module at the end.
-  void append(const ModulePtr& module);
+  /// Adds a module at the end, and returns this list.
+  ModuleList& append(const ModulePtr& module);
   /// Appends a module that is given by value or by shared pointer.
   void push_back(const AnyModule& module) { append(module.get()); }
   [[nodiscard]] std::size_t size() const noexcept { return entries().size(); }

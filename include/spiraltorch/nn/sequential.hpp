@@ -21,7 +21,8 @@ class SPIRALTORCH_API Sequential final : public Module {
   explicit Sequential(std::initializer_list<AnyModule> layers) : Sequential(modules_of(layers)) {}
 
   Tensor forward(const Tensor& input) override;
-  void append(const ModulePtr& layer);
+  /// Adds a layer at the end, and returns this container.
+  Sequential& append(const ModulePtr& layer);
   /// Appends anything that the constructor takes: a layer as a value, a shared one, or a function.
   void push_back(const AnyModule& layer) { append(layer.get()); }
   [[nodiscard]] std::size_t size() const noexcept { return entries().size(); }

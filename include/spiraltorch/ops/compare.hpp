@@ -76,7 +76,7 @@ template <class T>
 concept ComparedMatrix = ComparedTensor<T> || std::same_as<T, IndexTensor> ||
     std::same_as<T, ComplexTensor> || std::derived_from<T, Mask>;
 template <class T>
-concept ComparedNumber = std::is_arithmetic_v<T> || std::same_as<T, TensorElement> ||
+concept ComparedNumber = std::is_arithmetic_v<T> ||
     std::same_as<T, std::complex<float>> || std::same_as<T, std::complex<double>>;
 template <class A, class B>
 concept ComparedPair = (ComparedMatrix<A> && (ComparedMatrix<B> || ComparedNumber<B>)) ||
@@ -92,7 +92,7 @@ template <class T>
     return x;
   } else if constexpr (std::integral<T>) {
     return comparable_number(static_cast<std::int64_t>(x));
-  } else if constexpr (std::floating_point<T> || std::same_as<T, TensorElement>) {
+  } else if constexpr (std::floating_point<T>) {
     return comparable_number(static_cast<double>(x));
   } else {
     return comparable_number(std::complex<double>(x));

@@ -41,7 +41,7 @@ class SPIRALTORCH_API ComplexTensor {
   [[nodiscard]] ComplexTensor clone() const;
   [[nodiscard]] ComplexTensor to(DeviceId device) const;
   /// Rows and columns selected as by Python's slices, a copy.
-  [[nodiscard]] ComplexTensor slice(Slice rows, Slice cols) const;
+  [[nodiscard]] const ComplexTensor slice(Slice rows, Slice cols) const;
   /// Replaces the selected elements.
   void assign(Slice rows, Slice cols, const ComplexTensor& value);
 
@@ -66,8 +66,8 @@ class SPIRALTORCH_API ComplexTensor {
   [[nodiscard]] ComplexTensor transpose() const;
   /// Sums over an axis, as `Tensor::sum` does.
   [[nodiscard]] ComplexTensor sum(Axis axis = Axis::all) const;
-  [[nodiscard]] Tensor real() const;
-  [[nodiscard]] Tensor imag() const;
+  [[nodiscard]] const Tensor real() const;
+  [[nodiscard]] const Tensor imag() const;
   /// Moduli (hypot) and arguments (atan2).
   [[nodiscard]] Tensor abs() const;
   [[nodiscard]] Tensor angle() const;

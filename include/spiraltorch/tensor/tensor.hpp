@@ -56,33 +56,8 @@ struct Number {
       : value(static_cast<double>(number)) {}
   double value;
 };
-
-/// Only `{}` and `{0}` convert to this type, and they prefer it to the integer 0.
-using WholeAxis = std::initializer_list<void (*)(Number)>;
-
-/// An index that is passed by value, so that it needs no address: a constant or a bit-field.
-template <class T>
-concept ScalarIndex = std::is_scalar_v<T> && std::convertible_to<T, std::int64_t>;
-
-/// An index that is passed by reference, so that it needs no copy: an element or an atomic.
-template <class T>
-concept ObjectIndex =
-    !std::is_scalar_v<std::remove_cvref_t<T>> && std::convertible_to<T, std::int64_t>;
-
-/// An index of any type. Unlike an integer, it is no better match for braces than a `Slice` is.
-struct Position {
-  // NOLINTBEGIN(google-explicit-constructor,bugprone-forwarding-reference-overload)
-  Position(ScalarIndex auto i) : value(static_cast<std::int64_t>(i)) {}
-  Position(ObjectIndex auto&& i) : value(static_cast<std::int64_t>(i)) {}
-  // NOLINTEND(google-explicit-constructor,bugprone-forwarding-reference-overload)
-  std::int64_t value;
-};
-
-/// Returns the slice of row or column i for `Tensor::set`. Throws `OutOfRange` if there is none.
-[[nodiscard]] SPIRALTORCH_API Slice slice_to_set(Axis axis, std::int64_t i, Shape shape);
 }  // namespace detail
 
-class TensorElement;
 class TensorRow;
 
 /// A two-dimensional, row-major float32 matrix: each row is a point or a sample.
@@ -98,7 +73,7 @@ class TensorRow;
 /// @code
 ///   Tensor x(2, 2, {1, 2, 3, 4});
 ///   Tensor y = x.matmul(x) + x.sum(Axis::rows);
-///   y(0, 1) = 3;
+///   y.set(0, 1, 3);
 ///   std::cout << y;
 /// @endcode
 class SPIRALTORCH_API Tensor {
@@ -161,11 +136,8 @@ class SPIRALTORCH_API Tensor {
   Tensor(Tensor&& other) noexcept = default;
   Tensor& operator=(const Tensor& other) & noexcept;
   Tensor& operator=(Tensor&& other) & noexcept;
-  /// Warns: `=` replaces a handle and copies no elements, so on a temporary it has no effect.
-  [[deprecated("= on a temporary tensor has no effect; use copy_, assign or set_grad")]] Tensor&
-  operator=(const Tensor& other) && noexcept {
-    return *this = other;
-  }
+  /// `=` replaces a handle and copies no elements, so on a temporary it would have no effect.
+  Tensor& operator=(const Tensor& other) && = delete;  // use copy_, assign or set_grad
   ~Tensor();
 
   // --- facts and host access ----------------------------------------------------------------
@@ -220,27 +192,26 @@ class SPIRALTORCH_API Tensor {
   /// Same storage, not tracked.
   [[nodiscard]] Tensor detach() const;
   [[nodiscard]] Tensor to(DeviceId device) const;
-  /// Returns the transposed tensor, as a copy and not a view.
-  [[nodiscard]] Tensor transpose() const;
+  // NumPy and PyTorch return views from the following four. Here they return copies, which are
+  // const so that a lost write such as `x.row(0).fill_(1)` does not compile. `assign` and `set`
+  // write to a part of a tensor.
+  /// Returns the transposed tensor, as a copy.
+  [[nodiscard]] const Tensor transpose() const;
   /// Same elements in another shape (a copy); -1 for one side infers it.
-  [[nodiscard]] Tensor reshape(std::int64_t rows, std::int64_t cols) const;
-  /// Returns a copy of the rows and columns that Python's slices would select. It is no view, so
-  /// `x.slice(…).fill_(0)` leaves x unchanged: write with `assign` or `set`. An empty selection is
-  /// `invalid_shape`.
-  [[nodiscard]] Tensor slice(Slice rows, Slice cols) const;
-  /// Returns a (1, cols) copy of a row; a negative i counts from the end. It is no view, so
-  /// `x.row(0) *= 2` leaves x unchanged: write with `assign` or `set`.
-  [[nodiscard]] Tensor row(std::int64_t i) const;
+  [[nodiscard]] const Tensor reshape(std::int64_t rows, std::int64_t cols) const;
+  /// Returns a copy of the rows and columns that Python's slices would select. An empty selection
+  /// is `invalid_shape`.
+  [[nodiscard]] const Tensor slice(Slice rows, Slice cols) const;
+  /// Returns a (1, cols) copy of a row; a negative i counts from the end.
+  [[nodiscard]] const Tensor row(std::int64_t i) const;
   /// Negative positions count from the end; `out_of_range`.
   [[nodiscard]] double at(std::int64_t i, std::int64_t j) const;
 
-  /// An element to read and to write: x(0, 1) = 3. The number that is read has no gradient, whereas
+  /// Returns an element as a number; `set` writes one. The number has no gradient, whereas
   /// `x.slice({i, i + 1}, {j, j + 1})` has.
-  [[nodiscard]] double operator()(std::int64_t i, std::int64_t j) const& { return at(i, j); }
-  [[nodiscard]] double operator()(std::int64_t i, std::int64_t j) && { return at(i, j); }
-  [[nodiscard]] TensorElement operator()(std::int64_t i, std::int64_t j) &;
+  [[nodiscard]] double operator()(std::int64_t i, std::int64_t j) const { return at(i, j); }
   /// Row i, a copy, of which [j] is an element without a gradient; `slice` keeps the gradient.
-  [[nodiscard]] TensorRow operator[](std::int64_t i) const;
+  [[nodiscard]] const TensorRow operator[](std::int64_t i) const;
 
   // --- arithmetic (broadcasting: (1,c), (r,1), (1,1)) ---------------------------------------
   [[nodiscard]] Tensor add(const Tensor& o) const;
@@ -302,38 +273,20 @@ class SPIRALTORCH_API Tensor {
   void add_row_inplace(const Tensor& bias);
   /// The same from numbers; `length_mismatch` unless there are cols of them.
   void add_row_inplace(std::span<const double> bias);
-  /// Takes over the elements of a tensor of the same shape.
-  void copy_(const Tensor& o);
-  /// Sets every element.
-  void fill_(double value);
+  /// Takes over the elements of a tensor of the same shape, and returns this tensor.
+  Tensor& copy_(const Tensor& o);
+  /// Sets every element, and returns this tensor.
+  Tensor& fill_(double value);
   /// Writes a broadcastable tensor into a part.
   void assign(Slice rows, Slice cols, const Tensor& value);
   /// A part, each element the same, or one row of numbers that is repeated.
   void set(Slice rows, Slice cols, double value);
   void set(Slice rows, Slice cols, std::initializer_list<detail::Number> row);
-  // The other overloads are templates, so that those for slices win every tie.
-  /// One element; `out_of_range`.
-  template <std::same_as<std::int64_t> I, std::same_as<std::int64_t> J>
+  /// One element; `out_of_range`. The types of the indices are deduced, so that braces always mean
+  /// a `Slice`.
+  template <std::convertible_to<std::int64_t> I, std::convertible_to<std::int64_t> J>
   void set(I i, J j, double value) {
-    set_element(i, j, value);
-  }
-  template <int = 0>
-  void set(detail::Position i, detail::Position j, double value) {
-    set_element(i.value, j.value, value);
-  }
-  /// Empty braces stand for a whole axis: `x.set(2, {}, 0.0)` sets row 2, `x.set({}, 2, 0.0)`
-  /// column 2, and `x.set({2}, {}, 0.0)` the rows from 2 on.
-  void set(detail::ScalarIndex auto i, detail::WholeAxis /*cols*/, double value) {
-    set(detail::slice_to_set(Axis::rows, static_cast<std::int64_t>(i), shape()), Slice{}, value);
-  }
-  void set(detail::WholeAxis /*rows*/, detail::ScalarIndex auto j, double value) {
-    set(Slice{}, detail::slice_to_set(Axis::cols, static_cast<std::int64_t>(j), shape()), value);
-  }
-  void set(detail::ObjectIndex auto&& i, detail::WholeAxis cols, double value) {
-    set(static_cast<std::int64_t>(i), cols, value);
-  }
-  void set(detail::WholeAxis rows, detail::ObjectIndex auto&& j, double value) {
-    set(rows, static_cast<std::int64_t>(j), value);
+    set_element(static_cast<std::int64_t>(i), static_cast<std::int64_t>(j), value);
   }
   /// In place, so that other handles see it: x += 1 is x.copy_(x + 1). An undefined tensor becomes
   /// what is added to it.
@@ -387,118 +340,14 @@ class SPIRALTORCH_API Tensor {
   std::shared_ptr<detail::TensorImpl> impl_;
 };
 
-/// What x(i, j) is: a number, and a place to write one. As a number it has no gradient; changes by
-/// += and the like, and the assignment of another element, are part of the graph. It keeps its
-/// tensor and follows its changes: `double v = x(0, 0)` does not. So the compiler warns where an
-/// element in a variable, as `auto v = x(0, 0)` declares it, is written to or assigned from.
-class SPIRALTORCH_API TensorElement {
- public:
-  TensorElement(const TensorElement&) = delete;
-  /// Holds the other's present number apart from its tensor, as a test framework's `CHECK` needs.
-  explicit TensorElement(TensorElement&& other)  // NOLINT(*-noexcept-move-*)
-      : TensorElement(Tensor::full(1, 1, other, kOnHost), 0, 0) {}
-  ~TensorElement() = default;
-  operator double() const { return of_.at(i_, j_); }  // NOLINT(google-explicit-constructor)
-  TensorElement&& operator=(double value) && { return std::move(assign(value)); }
-  TensorElement&& operator=(TensorElement&& other) && { return std::move(assign(other)); }
-  [[deprecated("writes into the tensor; declare a double")]] TensorElement& operator=(double v) & {
-    return assign(v);
-  }
-  [[deprecated("writes into the tensor; declare a double")]] TensorElement& operator=(
-      const TensorElement& other) & {
-    return assign(other);
-  }
-  [[deprecated("a named element follows its tensor; declare a double")]] TensorElement& operator=(
-      const TensorElement& other) && {
-    return assign(other);
-  }
-  TensorElement& operator+=(double value);
-  TensorElement& operator-=(double value) { return operator+=(-value); }
-  TensorElement& operator*=(double value);
-  TensorElement& operator/=(double value);
-
- private:
-  friend class Tensor;
-  TensorElement(Tensor of, std::int64_t i, std::int64_t j) noexcept
-      : of_(std::move(of)), i_(i), j_(j) {}
-  TensorElement& assign(double value) {
-    of_.set(i_, j_, value);
-    return *this;
-  }
-  TensorElement& assign(const TensorElement& other);
-  [[nodiscard]] Tensor part() const;
-  void put(const Tensor& value);
-  Tensor of_;
-  std::int64_t i_;
-  std::int64_t j_;
-};
-
-// These operators take only an element in a variable, and warn.
-template <std::same_as<TensorElement> Named>
-[[deprecated("writes into the tensor; declare a double")]] Named& operator+=(
-    Named& element, const std::convertible_to<double> auto& y) {
-  return element.operator+=(static_cast<double>(y));
-}
-template <std::same_as<TensorElement> Named>
-[[deprecated("writes into the tensor; declare a double")]] Named& operator-=(
-    Named& element, const std::convertible_to<double> auto& y) {
-  return element.operator-=(static_cast<double>(y));
-}
-template <std::same_as<TensorElement> Named>
-[[deprecated("writes into the tensor; declare a double")]] Named& operator*=(
-    Named& element, const std::convertible_to<double> auto& y) {
-  return element.operator*=(static_cast<double>(y));
-}
-template <std::same_as<TensorElement> Named>
-[[deprecated("writes into the tensor; declare a double")]] Named& operator/=(
-    Named& element, const std::convertible_to<double> auto& y) {
-  return element.operator/=(static_cast<double>(y));
-}
-
-inline TensorElement Tensor::operator()(std::int64_t i, std::int64_t j) & { return {*this, i, j}; }
-
 /// What x[i] is: a tensor of one row, whose elements have one number.
 class TensorRow : public Tensor {
  public:
   explicit TensorRow(Tensor row) noexcept : Tensor(std::move(row)) {}
-  TensorRow(const TensorRow&) = default;
-  TensorRow(TensorRow&&) noexcept = default;
-  ~TensorRow() = default;
   [[nodiscard]] double operator[](std::int64_t j) const { return at(0, j); }
-
-  // A row in a variable changes as any tensor does. A write to `x[i]` itself is lost, and warns.
-  TensorRow& operator=(const TensorRow&) & = default;
-  TensorRow& operator=(TensorRow&&) & noexcept = default;
-  [[deprecated("changes a copy; use x.assign")]] Tensor& operator=(const Tensor& y) && noexcept {
-    return Tensor::operator=(y);
-  }
-  void fill_(double value) & { Tensor::fill_(value); }
-  [[deprecated("changes a copy; use x.assign")]] void fill_(double value) && { fill_(value); }
-  void copy_(const Tensor& source) & { Tensor::copy_(source); }
-  [[deprecated("changes a copy; use x.assign")]] void copy_(const Tensor& source) && {
-    copy_(source);
-  }
 };
 
-inline TensorRow Tensor::operator[](std::int64_t i) const { return TensorRow(row(i)); }
-
-// `x[0] += 1` changes a copy and not x. These operators warn, and return the changed copy.
-template <std::same_as<TensorRow> Copy>
-[[deprecated("changes a copy; use x.assign")]] Tensor operator+=(Copy&& copy, const auto& y) {
-  return Tensor(copy) += y;
-}
-template <std::same_as<TensorRow> Copy>
-[[deprecated("changes a copy; use x.assign")]] Tensor operator-=(Copy&& copy, const auto& y) {
-  return Tensor(copy) -= y;
-}
-template <std::same_as<TensorRow> Copy>
-[[deprecated("changes a copy; use x.assign")]] Tensor operator*=(Copy&& copy, const auto& y) {
-  return Tensor(copy) *= y;
-}
-template <std::same_as<TensorRow> Copy>
-[[deprecated("changes a copy; use x.assign")]] Tensor operator/=(Copy&& copy, const auto& y) {
-  return Tensor(copy) /= y;
-}
+inline const TensorRow Tensor::operator[](std::int64_t i) const { return TensorRow(row(i)); }
 
 [[nodiscard]] SPIRALTORCH_API Tensor operator+(const Tensor& a, const Tensor& b);
 [[nodiscard]] SPIRALTORCH_API Tensor operator-(const Tensor& a, const Tensor& b);

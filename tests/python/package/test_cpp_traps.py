@@ -14,12 +14,11 @@ DIAGNOSTIC = re.compile(r"^(.+?):(\d+):\d+: (?:fatal )?(error|warning): (.+)", r
 @pytest.mark.parametrize(
     "compiler", ["g++", pytest.param("clang++", marks=pytest.mark.tier("compilers"))]
 )
-@pytest.mark.parametrize("name", ["traps.cpp", "released_statements.cpp"])
-def test_exactly_the_marked_statements_get_a_diagnostic(root, compiler, name):
+def test_exactly_the_marked_statements_get_a_diagnostic(root, compiler):
     if shutil.which(compiler) is None:
         pytest.skip(f"{compiler} is missing")
     is_clang = b"clang" in subprocess.check_output([compiler, "--version"])
-    source = root / "tests" / "programs" / name
+    source = root / "tests" / "programs" / "traps.cpp"
     expected = {
         (str(source), number, mark[2]): mark[3]
         for number, line in enumerate(source.read_text("utf-8").splitlines(), 1)
@@ -38,7 +37,7 @@ def test_exactly_the_marked_statements_get_a_diagnostic(root, compiler, name):
     ).stderr
     found = {(m[1], int(m[2]), m[3]): m[4] for m in DIAGNOSTIC.finditer(output)}
 
-    assert bool(expected) == (name == "traps.cpp")
+    assert expected
     assert found.keys() == expected.keys(), output
     for place, word in expected.items():
         assert re.search(word, found[place]), place

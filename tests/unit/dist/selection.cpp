@@ -63,8 +63,8 @@ TEST_CASE("dist: a selection over columns has the bytes of one tensor") {
 TEST_CASE("dist: all ranks refuse a selection alike") {
   const int p = world().world_size();
   Tensor x(3, 4);
-  x(2, 0) = std::nan("");
-  if (world().rank() == p - 1) x(1, 3) = std::nan("");
+  x.set(2, 0, std::nan(""));
+  if (world().rank() == p - 1) x.set(1, 3, std::nan(""));
   check_fails(Errc::non_finite, {"row 1, column " + std::to_string(4 * p - 1)},
               [&] { (void)st::distributed::topk(x, 1, {.nan = st::NanPolicy::raise}); });
   check_error(Errc::invalid_value, [&] { (void)st::distributed::midk(x, 4 * p + 1); });

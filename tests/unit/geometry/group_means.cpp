@@ -95,7 +95,7 @@ TEST_CASE("group_means: deterministic for any number of threads; NaN stays in it
   const Tensor all = group_means(x, list(groups), ball);
   const ScopedThreadCount one(1);
   CHECK(all.data() == group_means(x, list(groups), ball).data());
-  x(3999, 0) = std::nanf("");
+  x.set(3999, 0, std::nanf(""));
   const Tensor spoilt = group_means(x, list(groups), ball);
   CHECK(std::isnan(spoilt.at(49, 1)));
   CHECK(spoilt.at(48, 1) == all.at(48, 1));

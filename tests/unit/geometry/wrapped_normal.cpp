@@ -46,7 +46,7 @@ TEST_CASE("WrappedNormal: densities by the formula, and their gradients") {
     Tensor mean = ball.expmap0(Tensor(1, 3, {0.3F, -0.2F, 0.5F}).scale(unit));
     Tensor scale = Tensor(1, 3, {0.4F, 1.1F, 0.7F}).scale(unit);
     Tensor x = ball.expmap0(Tensor::randn(6, 3, 4).scale(unit));
-    for (std::int64_t j = 0; j < 3; ++j) x(0, j) = mean.at(0, j);  // the mean itself
+    for (std::int64_t j = 0; j < 3; ++j) x.set(0, j, mean.at(0, j));  // the mean itself
     for (Tensor* leaf : {&mean, &scale, &x}) leaf->requires_grad_();
     const Tensor got = WrappedNormal(mean, scale, ball).log_prob(x);
     REQUIRE(got.shape() == Shape{6, 1});

@@ -38,8 +38,8 @@ struct SmallDecoder final : Module {
   }
   Tensor forward(const Tensor& x) override { return (*body)((*tokens)(x)); }
 
-  std::shared_ptr<Embedding> tokens = add_module("tokens", std::make_shared<Embedding>(10, 8));
-  std::shared_ptr<Sequential> body = add_module("body", sequential({}));
+  std::shared_ptr<Embedding> tokens = register_module("tokens", std::make_shared<Embedding>(10, 8));
+  std::shared_ptr<Sequential> body = register_module("body", sequential({}));
 };
 
 template <class Work>

@@ -73,7 +73,7 @@ TEST_CASE("values print themselves") {
 
 TEST_CASE("elements, rows and parts are written in place") {
   Tensor x(3, 2);
-  x(0, 1) = 3;
+  x.set(0, 1, 3);
   x.set({1, 3}, {}, 7.0);
   CHECK(x[0].data() == std::vector<float>{0, 3});
   CHECK(x.at(-1, -1) == 7.0);

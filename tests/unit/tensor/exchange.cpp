@@ -128,7 +128,7 @@ TEST_CASE("memory is shared where a tensor can lie there, else copied") {
   auto owner = std::make_shared<std::vector<float>>(std::vector<float>{1, 2, 3, 4});
   Tensor shared = adopt_array({owner->data(), 2, 2}, owner, CopyPolicy::never);
   CHECK(owner.use_count() == 2);
-  shared(0, 0) = 9;
+  shared.set(0, 0, 9);
   CHECK(owner->at(0) == 9.0F);
   Tensor copied = adopt_array({owner->data(), 2, 2}, owner, CopyPolicy::always);
   const float* fixed = owner->data();
@@ -211,7 +211,7 @@ TEST_CASE("a DLPack producer's float32 is shared unless it may be read-only") {
   p.managed.dl_tensor.data = v.data();
   {
     Tensor x = from_dlpack(&p.managed);
-    x(0, 1) = 5;
+    x.set(0, 1, 5);
     CHECK(v[1] == 5.0F);
     CHECK(p.deleted == 0);
   }
@@ -278,7 +278,7 @@ TEST_CASE("a DLPack consumer sees the elements, and may not write what a graph n
 TEST_CASE("DLPack between two tensors shares memory") {
   Tensor x(1, 2, {1, 2});
   Tensor same = from_dlpack(to_dlpack(x));
-  same(0, 0) = 3;
+  same.set(0, 0, 3);
   CHECK(x.at(0, 0) == 3.0);
   const Tensor old = from_dlpack(to_dlpack_unversioned(x), CopyPolicy::never);
   CHECK(old.span().data() == x.span().data());

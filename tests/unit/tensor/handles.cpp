@@ -1,6 +1,5 @@
 #include <doctest/doctest.h>
 
-#include <atomic>
 #include <cmath>
 #include <fstream>
 #include <map>
@@ -72,13 +71,13 @@ TEST_CASE("numbers in braces may be of any type") {
 TEST_CASE("elements are read and written by their place") {
   Tensor x(2, 2, {1, 2, 3, 4});
   const Tensor& same = x;
-  x(0, 1) = 7;
-  x(-1, -1) += 1;
-  x(1, 0) = x(0, 0);
+  x.set(0, 1, 7);
+  x.set(-1, -1, x(-1, -1) + 1);
+  x.set(1, 0, x(0, 0));
   CHECK(same(0, 1) == 7.0);
   CHECK(x.data() == std::vector<float>{1, 7, 1, 5});
   CHECK(x[1].data() == std::vector<float>{1, 5});
-  CHECK_THROWS_AS(x(2, 0) = 1.0, OutOfRange);
+  CHECK_THROWS_AS(x.set(2, 0, 1.0), OutOfRange);
   CHECK_THROWS_AS((void)same(0, 2), OutOfRange);
   CHECK(x[1][1] == 5.0);
   x.set({1, 2}, {}, 0.0);
@@ -87,13 +86,18 @@ TEST_CASE("elements are read and written by their place") {
   CHECK(x.data() == std::vector<float>{7, 2, 0, 0});
 }
 
-TEST_CASE("an element that is moved into another object keeps its number") {
-  Tensor x(1, 2, {1, 2});
-  CHECK(x(0, 1) == 2.0);
-  CHECK(x(0, 0) < x(0, 1));
-  const auto pair = std::make_pair(x(0, 0), 7);
-  x(0, 0) = 5;
-  CHECK(pair.first == 1.0);
+TEST_CASE("an element is a number, which does not follow its tensor") {
+  Tensor x(1, 2, {0.5, 2});
+  const auto pivot = x(0, 0);
+  CHECK((x(0, 0) > 0 ? x(0, 0) : 0) == 0.5);
+  x.set(0, 0, 5);
+  CHECK(pivot == 0.5);
+}
+
+TEST_CASE("fill_ and copy_ return their tensor") {
+  Tensor x(1, 2);
+  CHECK(&x.fill_(3) == &x);
+  CHECK(x.copy_(Tensor(1, 2, {1, 2})).sum().item() == 3.0);
 }
 
 TEST_CASE("a tensor is changed in place, and what is added to none is kept") {
@@ -125,28 +129,16 @@ TEST_CASE("changes in place are part of the graph") {
     return w.grad()->data();
   };
   using Numbers = std::vector<float>;
-  CHECK(gradient_of([](Tensor& y) { y(0, 0) = 5; }) == Numbers{0, 2});
-  CHECK(gradient_of([](Tensor& y) { y(0, 0) += 1; }) == Numbers{2, 2});
-  CHECK(gradient_of([](Tensor& y) { y(0, -1) *= 3; }) == Numbers{2, 6});
-  CHECK(gradient_of([](Tensor& y) { y(0, 0) = y(0, 1); }) == Numbers{0, 4});
+  CHECK(gradient_of([](Tensor& y) { y.set(0, 0, 5); }) == Numbers{0, 2});
   CHECK(gradient_of([&](Tensor& y) { y += w; }) == Numbers{3, 3});
   CHECK(gradient_of([&](Tensor& y) { y *= w; }) == Numbers{12, 16});  // of 2w²
   CHECK(gradient_of([&](Tensor& y) { y /= w; }) == Numbers{0, 0});    // of 2
-  CHECK_THROWS_AS(w(0, 0) = 1.0, Error);                              // a tracked leaf
+  CHECK_THROWS_AS(w.set(0, 0, 1.0), Error);                              // a tracked leaf
   const NoGrad guard;
-  w(0, 0) = 1.0;
+  w.set(0, 0, 1.0);
   w -= Tensor(1, 2, {0, 1});
   CHECK(w.data() == Numbers{1, 3});
   CHECK(w.requires_grad());
-}
-
-TEST_CASE("an element keeps its tensor") {
-  const auto first = [](const Tensor& x) {
-    Tensor y = x * 2.0;
-    return y(0, 0);
-  };
-  const double value = first(Tensor(1, 2, {3, 4}));
-  CHECK(value == 6.0);
 }
 
 TEST_CASE("a span reads in place, another writes") {
@@ -210,44 +202,6 @@ TEST_CASE("within a DeviceScope nothing that names its device changes") {
   CHECK(Tensor(1, 1, kOnHost).device().is_cpu());
 }
 
-TEST_CASE("empty braces stand for a whole axis beside anything that converts to an integer") {
-  enum Column { age, price };
-  Tensor x(2, 2, {1, 2, 3, 4});
-  x.set({}, price, 0.0);
-  CHECK(x.data() == std::vector<float>{1, 0, 3, 0});
-  x.set(Tensor(1, 1, {1}).item(), {}, 5.0);
-  CHECK(x.data() == std::vector<float>{1, 0, 5, 5});
-
-  Tensor y = Tensor::ones(3, 3);
-  y.set({1}, {1}, 0.0);
-  CHECK(y.data() == std::vector<float>{1, 1, 1, 1, 0, 0, 1, 0, 0});
-}
-
-namespace {
-struct Config {
-  static const int kPad = 1;  // It has no definition, and hence no address.
-};
-}  // namespace
-
-TEST_CASE("an index beside empty braces needs neither an address nor a copy") {
-  using Values = std::vector<float>;
-  const auto after = [](const auto& change) {
-    Tensor x = Tensor::ones(2, 2);
-    change(x);
-    return x.data();
-  };
-  const int pad = 1;
-  struct {
-    unsigned label : 4;
-  } record{1};
-  std::atomic<int> counter = 1;
-  CHECK(after([](Tensor& x) { x.set(pad, {}, 0.0); }) == Values{1, 1, 0, 0});
-  CHECK(after([](Tensor& x) { x.set(Config::kPad, {}, 0.0); }) == Values{1, 1, 0, 0});
-  CHECK(after([&](Tensor& x) { x.set({}, record.label, 0.0); }) == Values{1, 0, 1, 0});
-  CHECK(after([&](Tensor& x) { x.set(counter, {}, 0.0); }) == Values{1, 1, 0, 0});
-  CHECK(after([&](Tensor& x) { x.set({}, counter, 0.0); }) == Values{1, 0, 1, 0});
-}
-
 TEST_CASE("an enumerator in braces starts a slice") {
   enum Column { id, price };
   Tensor x = Tensor::ones(2, 3);
@@ -272,15 +226,5 @@ TEST_CASE_TEMPLATE("an index of any type starts a slice in braces, and is an ele
   CHECK(after([](Tensor& x, Index n) { x.set({n}, {}, 0); }) == Values{1, 1, 0, 0, 0, 0});
   CHECK(after([](Tensor& x, Index n) { x.set({}, {n}, 0.0); }) == Values{1, 0, 1, 0, 1, 0});
   CHECK(after([](Tensor& x, Index n) { x.set({.stop = n}, {}, 0.0); }) == Values{0, 0, 1, 1, 1, 1});
-  CHECK(after([](Tensor& x, Index n) { x.set(n, {}, 0.0); }) == Values{1, 1, 0, 0, 1, 1});
-  CHECK(after([](Tensor& x, Index n) { x.set(n, {0}, 0.0); }) == Values{1, 1, 0, 0, 1, 1});
-  CHECK(after([](Tensor& x, Index n) { x.set({0}, n, 0.0); }) == Values{1, 0, 1, 0, 1, 0});
   CHECK(after([](Tensor& x, Index n) { x.set(n, n, 0.0); }) == Values{1, 1, 1, 0, 1, 1});
-}
-
-TEST_CASE("the overload of set for one element has an address") {
-  Tensor x = Tensor::ones(1, 2);
-  void (Tensor::*set)(std::int64_t, std::int64_t, double) = &Tensor::set;
-  (x.*set)(0, 1, 0.0);
-  CHECK(x.data() == std::vector<float>{1, 0});
 }
