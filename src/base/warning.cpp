@@ -124,10 +124,4 @@ void warn_model(std::string_view message) { pass_to_handler(WarningCategory::mod
 void warn_device(std::string_view message) { pass_to_handler(WarningCategory::device, message); }
 void warn(std::string_view message) { pass_to_handler(WarningCategory::other, message); }
 
-bool warn_once(std::string_view message) {
-  if (!PerProcess<MessageSet<>>::get().insert(message)) return false;
-  warn(message);
-  return true;
-}
-
 }  // namespace spiraltorch

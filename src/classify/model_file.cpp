@@ -253,12 +253,6 @@ std::vector<std::byte> PathClassifier::to_bytes() const {
                           classify::metadata_of(options_, model_.get()));
 }
 
-PathClassifier PathClassifier::load(const std::string& path) { return load(path, false); }
-
-PathClassifier PathClassifier::load(const std::string& path, bool mmap) {
-  return load(path, mmap, {});
-}
-
 PathClassifier PathClassifier::load(const std::string& path, bool mmap,
                                     std::optional<SentenceEncoder> encoder) {
   const StoredArrays stored{"load", path, classify::kAModel,

@@ -199,10 +199,6 @@ std::string MeanSquaredError::repr() const {
 }
 
 CrossEntropy::CrossEntropy(std::vector<double> class_weights, double label_smoothing,
-                           std::optional<std::int64_t> ignore_index)
-    : CrossEntropy(std::move(class_weights), label_smoothing, ignore_index, LossReduction::mean) {}
-
-CrossEntropy::CrossEntropy(std::vector<double> class_weights, double label_smoothing,
                            std::optional<std::int64_t> ignore_index, LossReduction reduction)
     : Loss(reduction),
       class_weights_(std::move(class_weights)),

@@ -224,18 +224,16 @@ void scale_gradients(std::span<nn::Parameter> parameters, double factor) {
   for (auto& [p, gradient] : scaled_rows) detail::set_row_gradient(*p, std::move(gradient));
 }
 
-double clip_grad_norm_(std::span<nn::Parameter> parameters, double max_norm) {
+double clip_grad_norm_(List<nn::Parameter> parameters, double max_norm) {
   constexpr std::string_view kName = "clip_grad_norm_";
   check_setting(kName, "max_norm", max_norm, max_norm > 0.0, "> 0");
   const double norm = gradient_norm(parameters);
   check_finite(kName, "norm of the gradients", norm);
-  if (norm > max_norm) scale_gradients(parameters, max_norm / norm);
+  if (norm > max_norm) {
+    std::vector<nn::Parameter> handles(parameters.begin(), parameters.end());
+    scale_gradients(handles, max_norm / norm);
+  }
   return norm;
-}
-
-double clip_grad_norm_(const std::vector<nn::Parameter>& parameters, double max_norm) {
-  std::vector<nn::Parameter> handles = parameters;
-  return clip_grad_norm_(std::span(handles), max_norm);
 }
 
 }  // namespace spiraltorch::optim

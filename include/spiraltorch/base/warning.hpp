@@ -11,7 +11,7 @@ namespace spiraltorch {
 
 /// What a warning is about. Python has a subclass of `SpiralTorchWarning` for each category.
 enum class WarningCategory : std::uint8_t {
-  other,   ///< a warning of `warn` or `warn_once`, which the library does not call
+  other,   ///< a warning of `warn`, which the library does not call
   usage,   ///< an argument or operation has no effect, or another one than it seems to have
   data,    ///< input is left out, rounded or ambiguous, or a file cannot hold all of it
   model,   ///< a model's parts do not fit, or its training or results are impaired
@@ -54,8 +54,5 @@ SPIRALTORCH_API void warn_model(std::string_view message);
 SPIRALTORCH_API void warn_device(std::string_view message);
 /// Passes `message` to the handler, in the category `other`.
 SPIRALTORCH_API void warn(std::string_view message);
-
-/// Calls `warn` only the first time that a process gives this message. Returns whether it did.
-SPIRALTORCH_API bool warn_once(std::string_view message);
 
 }  // namespace spiraltorch

@@ -155,16 +155,12 @@ class SPIRALTORCH_API PathClassifier {
   /// Saves the classifier as safetensors, with vectors in half precision. The loaded classifier
   /// gives bit-identical results.
   void save(const std::string& path) const;
-  /// Reads what `save` wrote.
-  [[nodiscard]] static PathClassifier load(const std::string& path);
   /// Loads a classifier. With `mmap` the file is memory-mapped, so that processes share the
   /// vectors. The file may then be replaced (`save`, `mv`), but overwriting it in place (`cp`) can
   /// crash the process. If no encoder is given, the one that the file records is opened. A
   /// different encoder is refused.
-  [[nodiscard]] static PathClassifier load(const std::string& path, bool mmap,
-                                           std::optional<SentenceEncoder> encoder);
-  /// Reads a file, optionally memory-mapped, and opens the encoder that it records.
-  [[nodiscard]] static PathClassifier load(const std::string& path, bool mmap);
+  [[nodiscard]] static PathClassifier load(const std::string& path, bool mmap = false,
+                                           std::optional<SentenceEncoder> encoder = {});
   /// Returns the contents of the file that `save` writes. An untrained classifier stores only its
   /// options.
   [[nodiscard]] std::vector<std::byte> to_bytes() const;

@@ -224,7 +224,9 @@ struct EmbeddingNeighbours {
 
 /// What `HierarchyEmbedding::save` stores besides names, vectors and training state.
 struct EmbeddingSaveOptions {
-  bool index = false;     ///< the search index
+  /// The search index: `load` then has it at once, and `search::Index::load` maps it. The file is
+  /// about twice as large.
+  bool index = false;
   bool hierarchy = true;  ///< the edges and weights of `HierarchyEmbedding::hierarchy`, if any
 };
 
@@ -466,14 +468,8 @@ class SPIRALTORCH_API HierarchyEmbedding {
 
   /// safetensors with names, model, curvature and training state in the metadata, and the edges of
   /// `hierarchy`; written beside the target and renamed, so a failure leaves a former file.
-  void save(const std::string& path) const;
-  void save(std::ostream& out) const;
-  /// The same with the search index beside the vectors if `index`: `load` has it then at once, and
-  /// `search::Index::load` maps it. The file is about twice as large.
-  void save(const std::string& path, bool index) const;
-  /// The same with a choice of the parts: `save(path, {.hierarchy = false})`.
-  void save(const std::string& path, const EmbeddingSaveOptions& options) const;
-  void save(std::ostream& out, const EmbeddingSaveOptions& options) const;
+  void save(const std::string& path, const EmbeddingSaveOptions& options = {}) const;
+  void save(std::ostream& out, const EmbeddingSaveOptions& options = {}) const;
   [[nodiscard]] static HierarchyEmbedding load(const std::string& path);
   [[nodiscard]] static HierarchyEmbedding load(std::istream& in);
   /// The same in memory, not yet fitted ones included; keeps device, threads and mode as well.

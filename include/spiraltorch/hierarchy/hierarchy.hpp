@@ -155,6 +155,7 @@ struct SimilarOptions {
 /// Options of `Hierarchy::write`.
 struct WriteOptions {
   std::string layout = "edges";  ///< the layout of a table; see `Hierarchy::table`
+  /// For CSV and TSV, puts a single quote before names that spreadsheets would run, such as "=1+1".
   bool guard_formulas = false;
   std::optional<std::string> base_iri{};  ///< For SKOS, the prefix of names that are not IRIs.
   std::optional<std::string> language{};  ///< For SKOS, the language tag of untagged texts.
@@ -200,8 +201,7 @@ class SPIRALTORCH_API Hierarchy {
   /// standard input. The format is detected from the content. Column roles are inferred from the
   /// header, then from the values. Throws `FormatError` if two interpretations are equally
   /// plausible.
-  [[nodiscard]] static Hierarchy read(const std::string& path);
-  [[nodiscard]] static Hierarchy read(const std::string& path, const ReadOptions& options);
+  [[nodiscard]] static Hierarchy read(const std::string& path, const ReadOptions& options = {});
   /// Reads several files as one hierarchy: their edges are joined, and tables of ids and names
   /// ("names.csv") give labels. A folder or an archive is read in the same way.
   [[nodiscard]] static Hierarchy read(List<std::string> paths, const ReadOptions& options = {});
@@ -417,15 +417,11 @@ class SPIRALTORCH_API Hierarchy {
   void write_tsv(const std::string& path) const;
   /// Writes a file for `read` and for other programs. `format` overrides the extension: "csv",
   /// "tsv", "json" ("jsontree" for one tree without weights, else "jsongraph"), "dot", "graphml",
-  /// "newick" or "skos". `guard_formulas`, for csv and tsv, puts a single quote before names that
-  /// spreadsheets would run, such as "=1+1". If the format omits some data, one warning reports how
-  /// much. Throws `InvalidArgument` if the format cannot hold the nodes or edges, and `IoError` if
-  /// the file cannot be written; an existing file is then unchanged.
+  /// "newick" or "skos". If the format omits some data, one warning reports how much. Throws
+  /// `InvalidArgument` if the format cannot hold the nodes or edges, and `IoError` if the file
+  /// cannot be written; an existing file is then unchanged.
   void write(const std::string& path, const std::optional<std::string>& format = {},
-             bool guard_formulas = false) const;
-  void write(const std::string& path, const std::optional<std::string>& format,
-             const WriteOptions& options) const;
-  template <class = void>  // so that `write(path, {})` still means the default format
+             const WriteOptions& options = {}) const;
   void write(const std::string& path, const WriteOptions& options) const {
     write(path, std::nullopt, options);
   }
@@ -435,18 +431,11 @@ class SPIRALTORCH_API Hierarchy {
   /// columns and limits. Except for "edges" and "concepts", it throws `InvalidArgument` if there is
   /// a cycle, and `OutOfMemory` if there are too many rows.
   [[nodiscard]] ResultTable table(std::string_view layout = "edges") const;
-  /// Checks the arguments of `write` without writing. Throws `InvalidArgument` if the format or the
-  /// extension is unknown.
-  static void check_form(const std::string& path, const std::optional<std::string>& format = {},
-                         bool guard_formulas = false);
   /// Writes to a stream in one of the formats of `write`.
-  void write(std::ostream& out, const std::string& format, bool guard_formulas = false) const;
-  void write(std::ostream& out, const std::string& format, const WriteOptions& options) const;
+  void write(std::ostream& out, const std::string& format, const WriteOptions& options = {}) const;
   /// Returns what `write` would write.
   [[nodiscard]] std::string write_text(const std::string& format,
-                                       bool guard_formulas = false) const;
-  [[nodiscard]] std::string write_text(const std::string& format,
-                                       const WriteOptions& options) const;
+                                       const WriteOptions& options = {}) const;
 
   /// Returns a copy of all that `from_parts` needs to restore the hierarchy.
   [[nodiscard]] HierarchyParts parts() const;

@@ -222,11 +222,10 @@ class SPIRALTORCH_API CrossEntropy final : public Loss {
   CrossEntropy() = default;
   /// Finite, >= 0, one a class, not all 0; none: all 1. Smoothing in [0, 1). Rows whose class
   /// number is `ignore_index` are left out of the mean; the loss is 0 if that leaves none.
-  explicit CrossEntropy(std::vector<double> class_weights, double label_smoothing = 0.0,
-                        std::optional<std::int64_t> ignore_index = {});
   /// Without the mean, a row's loss is multiplied by its class' weight, and is 0 if it is ignored.
-  CrossEntropy(std::vector<double> class_weights, double label_smoothing,
-               std::optional<std::int64_t> ignore_index, LossReduction reduction);
+  explicit CrossEntropy(std::vector<double> class_weights, double label_smoothing = 0.0,
+                        std::optional<std::int64_t> ignore_index = {},
+                        LossReduction reduction = LossReduction::mean);
   [[nodiscard]] Tensor forward(const Tensor& prediction, const Tensor& target) const override;
   [[nodiscard]] LossResult value_and_gradient(const Tensor& prediction,
                                               const Tensor& target) const override;

@@ -26,9 +26,6 @@ struct WatchedNorm {
 /// Returns that norm n; if n > max_norm, gradients become ∇·max_norm/n (Pascanu et al. 2013).
 /// A gradient is scaled in place unless it has other handles, which keep their values.
 /// `non_finite` for n; `invalid_value` unless max_norm > 0.
-SPIRALTORCH_API double clip_grad_norm_(std::span<nn::Parameter> parameters, double max_norm);
-/// The same of what `parameters()` of a module gives.
-SPIRALTORCH_API double clip_grad_norm_(const std::vector<nn::Parameter>& parameters,
-                                       double max_norm);
+SPIRALTORCH_API double clip_grad_norm_(List<nn::Parameter> parameters, double max_norm);
 
 }  // namespace spiraltorch::optim

@@ -1,9 +1,7 @@
 // Points in double precision, as the search functions take them.
 #pragma once
 
-#include <concepts>
 #include <cstdint>
-#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -30,23 +28,4 @@ struct SPIRALTORCH_API PointRows {
   }
 };
 
-/// Supports structured bindings: `auto [values, rows] = points`.
-template <std::size_t kMember, class Points>
-requires std::same_as<std::remove_cvref_t<Points>, PointRows>
-auto&& get(Points&& points) noexcept {
-  if constexpr (kMember == 0) {
-    return std::forward<Points>(points).values;
-  } else {
-    return std::forward<Points>(points).rows;
-  }
-}
-
 }  // namespace spiraltorch::search
-
-/// @cond
-template <>
-struct std::tuple_size<spiraltorch::search::PointRows> : std::integral_constant<std::size_t, 2> {};
-template <std::size_t kMember>
-struct std::tuple_element<kMember, spiraltorch::search::PointRows>
-    : std::tuple_element<kMember, std::pair<std::vector<double>, std::int64_t>> {};
-/// @endcond

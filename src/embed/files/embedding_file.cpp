@@ -142,12 +142,6 @@ HierarchyEmbedding::Contents HierarchyEmbedding::contents(const State& state) co
   return out;
 }
 
-void HierarchyEmbedding::save(const std::string& path) const { save(path, EmbeddingSaveOptions{}); }
-
-void HierarchyEmbedding::save(const std::string& path, bool index) const {
-  save(path, EmbeddingSaveOptions{.index = index});
-}
-
 void HierarchyEmbedding::save(const std::string& path, const EmbeddingSaveOptions& options) const {
   EmbeddingState::save(*this, path, options, {});
 }
@@ -170,8 +164,6 @@ void EmbeddingState::save(const HierarchyEmbedding& embedding, const std::string
 void HierarchyEmbedding::save(std::ostream& out, const EmbeddingSaveOptions& options) const {
   save(StreamPath(out), options);
 }
-
-void HierarchyEmbedding::save(std::ostream& out) const { save(StreamPath(out)); }
 
 HierarchyEmbedding HierarchyEmbedding::load(std::istream& in) { return load(StreamPath(in)); }
 

@@ -101,8 +101,6 @@ io::TableOptions read::table_options(const char* op, const ReadOptions& options)
   return out;
 }
 
-Hierarchy Hierarchy::read(const std::string& path) { return read(path, ReadOptions{}); }
-
 Hierarchy Hierarchy::read(const std::string& path, const ReadOptions& options) {
   if (StreamPath::input(path) == nullptr && system::is_folder(path))
     return read::read_folder(path, options);

@@ -18,7 +18,7 @@ namespace spiraltorch::write {
 
 inline constexpr const char* kWrite = "write";  // the operation that errors name
 
-/// Like `Hierarchy::check_form`, but checks all options.
+/// Checks the arguments of `Hierarchy::write` without writing.
 void check_options(const std::string& path, const std::optional<std::string>& format,
                    const WriteOptions& options);
 /// Runs all checks, and returns a function that emits the file's content in chunks.

@@ -218,16 +218,6 @@ bool is_weighted(const Hierarchy& h) noexcept {
 
 }  // namespace write
 
-void Hierarchy::check_form(const std::string& path, const std::optional<std::string>& format,
-                           bool guard_formulas) {
-  write::check_options(path, format, {.guard_formulas = guard_formulas});
-}
-
-void Hierarchy::write(const std::string& path, const std::optional<std::string>& format,
-                      bool guard_formulas) const {
-  write(path, format, WriteOptions{.guard_formulas = guard_formulas});
-}
-
 void Hierarchy::write(const std::string& path, const std::optional<std::string>& format,
                       const WriteOptions& options) const {
   const auto content = write::prepare_content(*this, path, format, options);
@@ -236,17 +226,9 @@ void Hierarchy::write(const std::string& path, const std::optional<std::string>&
   });
 }
 
-void Hierarchy::write(std::ostream& out, const std::string& format, bool guard_formulas) const {
-  write(StreamPath(out), format, guard_formulas);
-}
-
 void Hierarchy::write(std::ostream& out, const std::string& format,
                       const WriteOptions& options) const {
   write(StreamPath(out), format, options);
-}
-
-std::string Hierarchy::write_text(const std::string& format, bool guard_formulas) const {
-  return write_text(format, WriteOptions{.guard_formulas = guard_formulas});
 }
 
 std::string Hierarchy::write_text(const std::string& format, const WriteOptions& options) const {

@@ -17,7 +17,7 @@ X, CLASSES = st.Tensor.randn(4, 2, seed=0), st.Tensor(4, 1, [0, 1, 1, 0])
 
 
 def test_cpp_warns_only_with_a_category():
-    uncategorised = re.compile(r"\b(warn|warn_once|PyErr_Warn\w*)\b *[(),]")
+    uncategorised = re.compile(r"\b(warn|PyErr_Warn\w*)\b *[(),]")
     places, found = 0, []
     for path in [*ROOT.glob("src/**/*.[ch]pp"), *ROOT.glob("python/src/*.[ch]pp")]:
         code = re.sub(r'"(\\.|[^"\\\n])*"|//.*', "", path.read_text(encoding="utf-8"))

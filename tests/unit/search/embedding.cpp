@@ -67,7 +67,7 @@ TEST_CASE("an index over an embedding has its names and answers, and its file") 
     std::int64_t found = 0;
     for (std::int64_t i = 0; i < 500; ++i) found += rows.at(i, 0) == i ? 1 : 0;
     CHECK(found > 450);  // vectors were rounded
-    e.save(folder.file("both"), true);
+    e.save(folder.file("both"), {.index = true});
     e.save(folder.file("alone"));
     CHECK(search::Index::load(folder.file("both")).nearest("7", 20) == e.nearest("7", 20));
     CHECK(HierarchyEmbedding::load(folder.file("both")).nearest("7", 20) == e.nearest("7", 20));
