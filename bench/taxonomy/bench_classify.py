@@ -53,7 +53,7 @@ def ours(data: Split, folder: pathlib.Path, train: Any = None, test: Any = None)
         learnt - began,
         done - learnt,
         answers.confidences,
-        model.predict_many(texts, sure=0.9, features=test).paths,
+        model.predict_many(texts, threshold=0.9, features=test).paths,
         (folder / "model").stat().st_size,
     )
 

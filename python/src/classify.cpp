@@ -29,10 +29,6 @@ using GivenFeatures = Given<"spiraltorch.typing.TensorLike">;
 using MaybeText = std::optional<std::string>;
 using Class = nb::class_<PathClassifier>;
 
-double threshold_of(const std::optional<double>& threshold, double sure) {
-  return either_keyword("threshold", threshold, "sure", sure);
-}
-
 // Calls `f` on a copy of the classifier, without the GIL. The copy lets threads predict while
 // another thread trains.
 template <class F>
@@ -350,9 +346,8 @@ constexpr const char* kPredictPathDoc =
     "Parameters\n----------\n"
     "text : str, sequence or dict\n"
     "    One text, or a row with one for each column.\n"
-    "threshold, sure : float, optional\n"
-    "    The path stops before the first level with a lower confidence. `sure` is the\n"
-    "    former name.\n"
+    "threshold : float, optional\n"
+    "    The path stops before the first level with a lower confidence.\n"
     "features : array, optional\n"
     "    The text's row of numbers, if the training had them.\n\n"
     "Returns\n-------\n"
@@ -363,40 +358,39 @@ constexpr const char* kPredictPathDoc =
 void bind_prediction(Class& c) {
   c.def(
       "predict",
-      [](const PathClassifier& self, GivenRow text, std::optional<double> threshold, double sure,
+      [](const PathClassifier& self, GivenRow text, std::optional<double> threshold,
          GivenFeatures numbers) {
         Inputs in("predict", self);
         const st::TextRow row = in.texts.row(text);
         const auto features = in.features.numbers(numbers);
         return asked(self, [&](auto& copy) {
-          return copy.predict(row, {threshold_of(threshold, sure), features});
+          return copy.predict(row, {features, threshold});
         });
       },
-      "text"_a, nb::kw_only(), "threshold"_a = nb::none(), "sure"_a = 0.0,
+      "text"_a, nb::kw_only(), "threshold"_a = nb::none(),
       "features"_a = nb::none(), kPredictPathDoc);
   c.def(
       "predict_many",
-      [](const PathClassifier& self, GivenRows texts, std::optional<double> threshold, double sure,
+      [](const PathClassifier& self, GivenRows texts, std::optional<double> threshold,
          GivenFeatures numbers) {
         Inputs in("predict_many", self);
         const auto rows = in.texts.rows(texts);
         const auto features = in.features.numbers(numbers);
         const st::PathAnswers all = asked(self, [&](auto& copy) {
-          return copy.predict_many(rows, {threshold_of(threshold, sure), features});
+          return copy.predict_many(rows, {features, threshold});
         });
         return IndexedAnswers{
             all, nb::hasattr(texts, "iloc") ? nb::getattr(texts, "index") : nb::none()};
       },
-      "texts"_a, nb::kw_only(), "threshold"_a = nb::none(), "sure"_a = 0.0,
+      "texts"_a, nb::kw_only(), "threshold"_a = nb::none(),
       "features"_a = nb::none(),
       "Predicts the path of each text, on all threads.\n\n"
       "Parameters\n----------\n"
       "texts : iterable\n"
       "    Strings, or rows with one for each column of text. The columns of a data frame\n"
       "    are matched by name.\n"
-      "threshold, sure : float, optional\n"
-      "    The path stops before the first level with a lower confidence. `sure` is the\n"
-      "    former name.\n"
+      "threshold : float, optional\n"
+      "    The path stops before the first level with a lower confidence.\n"
       "features : array, optional\n"
       "    A row of numbers for each text, if the training had them.\n\n"
       "Returns\n-------\n"
@@ -496,7 +490,7 @@ void bind_label_file(Class& c) {
   c.def(
       "label_file",
       [](const PathClassifier& self, GivenPath path, GivenPath out, std::optional<double> threshold,
-         double sure, std::int64_t top, std::int64_t why, bool guard_formulas, GivenNames text,
+         std::int64_t top, std::int64_t why, bool guard_formulas, GivenNames text,
          GivenNames features, const MaybeText& delimiter, const MaybeText& encoding,
          const MaybeText& part, bool lines, bool header) {
         constexpr const char* kOp = "label_file";
@@ -511,10 +505,10 @@ void bind_label_file(Class& c) {
         return asked(self, [&](auto& copy) {
           return copy.label_file(
               from, to,
-              {threshold_of(threshold, sure), top, why, guard_formulas, columns, threshold});
+              {top, why, guard_formulas, columns, threshold});
         });
       },
-      "path"_a, "out"_a, nb::kw_only(), "threshold"_a = nb::none(), "sure"_a = 0.0, "top"_a = 0,
+      "path"_a, "out"_a, nb::kw_only(), "threshold"_a = nb::none(), "top"_a = 0,
       "why"_a = 0, "guard_formulas"_a = false, "text"_a = nb::none(), "features"_a = nb::none(),
       "delimiter"_a = nb::none(), "encoding"_a = nb::none(), "part"_a = nb::none(),
       "lines"_a = false, "header"_a = true,
@@ -527,9 +521,8 @@ void bind_label_file(Class& c) {
       "out : str or path\n"
       "    The CSV, TSV, Parquet or Feather file to write. The last two are built in\n"
       "    memory, and keep the column types of such an input.\n"
-      "threshold, sure : float, optional\n"
-      "    The path stops before the first level with a lower confidence. `sure` is the\n"
-      "    former name.\n"
+      "threshold : float, optional\n"
+      "    The path stops before the first level with a lower confidence.\n"
       "top : int, default 0\n"
       "    The number of most likely classes, in choice_1, choice_1_confidence and so on.\n"
       "why : int, default 0\n"

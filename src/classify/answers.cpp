@@ -63,10 +63,10 @@ void Answers::visit_row(const NodeScore& best, List<Node> chosen, List<ResultTab
 }
 
 std::vector<Node> label_set(const Model& model, Scorer& scorer, std::size_t item,
-                            std::optional<double> threshold, double sure) {
+                            std::optional<double> threshold) {
   std::vector<Node> out;
   if (!model.multilabel) return out;
-  const double least = threshold.value_or(sure > 0 ? sure : model.threshold);
+  const double least = threshold.value_or(model.threshold);
   for (const NodeScore& label : chosen_labels(model, scorer.top(item, kMostLabels), least))
     out.push_back(label.node);
   return out;

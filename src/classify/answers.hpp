@@ -32,6 +32,6 @@ struct Answers {
 
 /// Returns the nodes of `chosen_labels` for an item, or none for a single-label model.
 [[nodiscard]] std::vector<Node> label_set(const Model& model, Scorer& scorer, std::size_t item,
-                                          std::optional<double> threshold, double sure);
+                                          std::optional<double> threshold);
 
 }  // namespace spiraltorch::classify

@@ -230,10 +230,10 @@ PathReport PathClassifier::evaluate(const TextRows& texts, const TextRows& label
 PathAnswer PathClassifier::predict(const TextRow& text, const PathQuestion& question) const {
   constexpr const char* kOp = "predict";
   const classify::Model& m = model(kOp);
-  check_range(kOp, "threshold", question.threshold.value_or(question.sure), 0.0, 1.0);
+  check_range(kOp, "threshold", question.threshold.value_or(0.0), 0.0, 1.0);
   auto prediction =
       classify::scorer_of(m, classify::item_of(kOp, m, text, question.features)).best(0);
-  prediction.stop_at(m.tree, question.threshold.value_or(question.sure));
+  prediction.stop_at(m.tree, question.threshold.value_or(0.0));
   return classify::answer_of(m, prediction);
 }
 
@@ -241,7 +241,7 @@ PathAnswers PathClassifier::predict_many(const TextRows& texts,
                                          const PathQuestion& question) const {
   constexpr const char* kOp = "predict_many";
   const classify::Model& m = model(kOp);
-  const double least = question.threshold.value_or(question.sure);
+  const double least = question.threshold.value_or(0.0);
   check_range(kOp, "threshold", least, 0.0, 1.0);
   classify::Answers all = classify::Answers::of(m, options_);
   all.predictions.resize(texts.size());
@@ -250,7 +250,7 @@ PathAnswers PathClassifier::predict_many(const TextRows& texts,
     all.predictions[row] = scorer.best(position);
     all.predictions[row].stop_at(m.tree, least);
     if (!m.multilabel) return;
-    all.label_sets[row] = label_set(m, scorer, position, question.threshold, question.sure);
+    all.label_sets[row] = label_set(m, scorer, position, question.threshold);
   };
   classify::score_texts(kOp, m, texts, question.features, answer);
   for (const auto& best : all.predictions) all.add_path(m.tree, best.node, options_.separator);
@@ -268,7 +268,7 @@ std::vector<std::vector<PathAnswer>> PathClassifier::predict_labels(
   const classify::Model& m = model(kOp);
   require(m.multilabel, Errc::invalid_value, kOp,
           "the classifier predicts one label: use predict or top, or train it with multilabel");
-  const double least = question.threshold.value_or(question.sure > 0 ? question.sure : m.threshold);
+  const double least = question.threshold.value_or(m.threshold);
   check_range(kOp, "threshold", least, 0.0, 1.0);
   std::vector<std::vector<PathAnswer>> out(texts.size());
   const auto choose = [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {

@@ -50,7 +50,7 @@ class Labeller {
         style_{delimiter, options.guard_formulas, put_label_text,
                [](double x) { return fixed(x, 4); }},
         top_(std::min(static_cast<std::size_t>(options.top), model.tree.classes())) {
-    check_range(kLabelFile, "threshold", options.threshold.value_or(options.sure), 0.0, 1.0);
+    check_range(kLabelFile, "threshold", options.threshold.value_or(0.0), 0.0, 1.0);
     check_count(kLabelFile, "top", options.top, 0, 100);
     check_count(kLabelFile, "why", options.why, 0, 100);
     if (options.why > 0 && model.vocabulary.columns() == 0) {
@@ -137,7 +137,7 @@ class Labeller {
 
   [[nodiscard]] std::string line_of(std::size_t row, Scorer& scorer, std::size_t position) const {
     NodeScore best = scorer.best(position);
-    best.stop_at(model_.tree, options_.threshold.value_or(options_.sure));
+    best.stop_at(model_.tree, options_.threshold.value_or(0.0));
     ResultTable::Row further;
     if (top_ > 0) {
       for (const NodeScore& choice : scorer.top(position, top_))
@@ -160,7 +160,7 @@ class Labeller {
     cells.resize(width_);
     io::put_row(line, {cells.begin(), cells.end()}, style_);
     line.back() = style_.delimiter;
-    answers_.visit_row(best, label_set(model_, scorer, position, options_.threshold, options_.sure),
+    answers_.visit_row(best, label_set(model_, scorer, position, options_.threshold),
                        further,
                        [&](const ResultTable::Row& own) { io::put_row(line, own, style_); });
     return line;

@@ -1,7 +1,6 @@
 #include "command/parser.hpp"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "base/strings.hpp"
@@ -10,7 +9,6 @@
 #include "command/values.hpp"
 #include "io/number.hpp"
 #include "io/split.hpp"
-#include "io/word_list.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -43,54 +41,21 @@ struct Found {
   std::string name;
 };
 
-// Released names that the help no longer shows.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 3> kFormerNames{
-    {{"learn", "train"}, {"label", "predict"}, {"--sure", "--threshold"}}};
-
-std::string_view former_name_of(std::string_view name) {
-  for (const auto& [former, present] : kFormerNames) {
-    if (present == name) return former;
-  }
-  return {};
-}
-
-// Returns an option's generation: options were added to the program in four rounds. An abbreviation
-// resolves to the oldest generation, so that newer options never change its meaning.
-std::size_t round_of(const CLI::Option& option, std::string_view name) {
-  constexpr std::string_view kThird = "--distances --goal --lengths --only-parents";
-  constexpr std::string_view kFourth =
-      "--infer --pairs --compare --hierarchy --method --no-hierarchy --quiet --threshold";
-  const bool is_released = name == "--hierarchy" && !is_flag(option);  // the classifier's option
-  constexpr std::string_view kClassifiers = "--label-separator --lines --multilabel";
-  const bool is_new = io::is_listed(kClassifiers, name) || option.get_group() == kEncoding ||
-                      option.get_group() == kClassifying;
-  if (is_new || (io::is_listed(kFourth, name) && !is_released)) return 3;
-  if (io::is_listed(kThird, name)) return 2;
-  const std::string& group = option.get_group();
-  return group == kReading || group == kShown || name == "--report" ? 1 : 0;
-}
-
-// Finds an option by its full name, or by a prefix that is unique among the oldest options that
-// match it (see `round_of`).
+// Finds an option by its full name, or by a prefix that only one option has.
 Found find_option(const CLI::App& command, const std::string& name) {
-  std::array<std::vector<Found>, 4> rounds;
+  std::vector<Found> found;
   std::vector<std::string> known;
   for (const CLI::Option* option : command.get_options()) {
     for (const std::string& whole : names_of(*option)) {
       if (whole == name) return {option, whole};
       known.push_back(whole);
-      if (name.size() < 3) continue;
-      if (whole.starts_with(name)) rounds.at(round_of(*option, whole)).push_back({option, whole});
-      if (former_name_of(whole).starts_with(name)) rounds[0].push_back({option, whole});
+      if (name.size() >= 3 && whole.starts_with(name)) found.push_back({option, whole});
     }
   }
-  const auto found = std::find_if(rounds.begin(), rounds.end(), [](auto& r) { return !r.empty(); });
-  if (found == rounds.end()) {
-    throw Usage(text("unknown option ", name, did_you_mean(name, known)));
-  }
-  if (found->size() == 1) return found->front();
+  if (found.empty()) throw Usage(text("unknown option ", name, did_you_mean(name, known)));
+  if (found.size() == 1) return found.front();
   std::vector<std::string> names;
-  for (const Found& one : *found) names.push_back(one.name);
+  for (const Found& one : found) names.push_back(one.name);
   throw Usage(text("got ", name, ", expected one of ", join(names, ", ")));
 }
 
@@ -168,8 +133,7 @@ std::vector<std::string> listed_values(const CLI::Option& option) {
 
 const CLI::App* find_command(const CLI::App& program, const std::string& name) {
   for (const CLI::App* command : program.get_subcommands({})) {
-    const std::string& present = command->get_name();
-    if (present == name || (!name.empty() && former_name_of(present) == name)) return command;
+    if (command->get_name() == name) return command;
   }
   return nullptr;
 }

@@ -28,6 +28,8 @@ Json options_json(EmbeddingOptions options) {
   return options_without(options, detail::kNotInFiles);
 }
 
+std::string stored_mode(const std::string& word) { return word == "hogwild" ? "pools" : word; }
+
 EmbeddingOptions parse_options(const Json& json) {
   EmbeddingOptions out{.mode = "batch"};  // the mode of files that do not name one
   detail::for_each_embedding_option([&](const auto& field) {
@@ -36,6 +38,8 @@ EmbeddingOptions parse_options(const Json& json) {
       FieldReader<>{json}(field.name, out.*field.member);
     }
   });
+  out.mode = stored_mode(out.mode);
+
   // Replace "tiles" with "auto" if equivalent, since "auto" is valid with all other options.
   if (out.mode == "tiles") {
     out.mode = "auto";

@@ -16,5 +16,7 @@ namespace spiraltorch {
 /// The inverse of `options_json`. Throws `JsonError` for an option that is missing or has the wrong
 /// type.
 [[nodiscard]] EmbeddingOptions parse_options(const Json& json);
+/// Returns the mode that a file names. Files may have the word "hogwild" for "pools".
+[[nodiscard]] std::string stored_mode(const std::string& word);
 
 }  // namespace spiraltorch

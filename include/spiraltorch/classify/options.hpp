@@ -80,7 +80,6 @@ struct PathFitOptions {
 
 /// Further inputs of a prediction, besides texts.
 struct PathQuestion {
-  double sure = 0.0;                 ///< the former name of `threshold`
   std::optional<Tensor> features{};  ///< a row for each text, if features were trained on
   /// A predicted path stops before the first level whose confidence is below this.
   std::optional<double> threshold{};
@@ -106,7 +105,6 @@ struct PathColumns {
 
 /// What `label_file` reads and adds.
 struct PathLabelOptions {
-  double sure = 0.0;     ///< the former name of `threshold`
   std::int64_t top = 0;  ///< adds this many best classes
   std::int64_t why = 0;  ///< adds this many influential words
   /// Puts a single quote before cells that a spreadsheet would run as formulas.

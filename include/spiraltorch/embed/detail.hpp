@@ -87,8 +87,8 @@ inline constexpr std::tuple kEmbeddingOptionFields{
     EmbeddingOptionField{"closure", &EmbeddingOptions::closure, kRankingOnly, "",
                          "train on all ancestors, instead of the edges as given"},
     EmbeddingOptionField{"mode", &EmbeddingOptions::mode, kRankingOnly,
-                         "auto|tiles|pools|hogwild|batch",
-                         "auto; tiles, the fastest on the CPU; pools or hogwild, with more epochs; "
+                         "auto|tiles|pools|batch",
+                         "auto; tiles, the fastest on the CPU; pools, with more epochs; "
                          "batch, gradients of a batch against one snapshot"},
     EmbeddingOptionField{
         "objective", &EmbeddingOptions::objective, kRankingOnly, "papers|focused",

@@ -71,7 +71,6 @@ struct EmbeddingMode {
   static constexpr OptionWord automatic{"auto"};
   static constexpr OptionWord tiles{"tiles"};
   static constexpr OptionWord pools{"pools"};
-  static constexpr OptionWord hogwild{"hogwild"};
   static constexpr OptionWord batch{"batch"};
 };
 
@@ -138,8 +137,8 @@ struct EmbeddingOptions {
   bool closure = true;  ///< train on all ancestors; false: on the edges as they are
   /// "auto": "batch" by WebGPU, "pools" by CUDA and HIP, "tiles" or "pools" on the CPU. "tiles": 16
   /// nodes share negatives, and every node takes one step an epoch. "pools": more epochs by default
-  /// and another unit of `lr`; in tiles on the CPU, in a few large batches on a GPU. "hogwild": the
-  /// same, on the CPU only. "batch": gradients of a batch against one snapshot.
+  /// and another unit of `lr`; in tiles on the CPU, in a few large batches on a GPU.
+  /// "batch": gradients of a batch against one snapshot.
   std::string mode = "auto";
   /// The question that the embedding is to answer; it chooses what is left out. "ancestors": a
   /// node's ancestors are its nearest. "parent": its direct parent is, and the other ancestors come

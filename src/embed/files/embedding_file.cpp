@@ -204,7 +204,7 @@ HierarchyEmbedding HierarchyEmbedding::from_bytes(std::span<const std::byte> byt
   if (const std::string device = stored.note("device"); !device.empty()) options.device = device;
   if (const std::string method = stored.note("method"); !method.empty()) options.method = method;
   if (const std::string mode = stored.note("mode"); !mode.empty()) {
-    const std::string began_by = std::exchange(options.mode, mode);
+    const std::string began_by = std::exchange(options.mode, stored_mode(mode));
     // Training resumes in its original mode, even if "auto" now selects a newer mode.
     const TrainingMode now = mode_of(options);
     const bool differs = (began_by == "batch" && now != TrainingMode::batch) ||

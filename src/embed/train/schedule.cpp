@@ -272,7 +272,7 @@ void schedule_tiles(const EmbeddingOptions& o, std::int64_t nodes, Schedule& s) 
 
 TrainingMode mode_of(const EmbeddingOptions& o) {
   if (o.mode == "batch") return TrainingMode::batch;
-  if (o.mode == "pools" || o.mode == "hogwild") return TrainingMode::pools;
+  if (o.mode == "pools") return TrainingMode::pools;
   if (o.mode == "tiles" || has_short_schedule(o)) return TrainingMode::tiles;
   return has_pools(o) ? TrainingMode::pools : TrainingMode::batch;
 }
@@ -342,7 +342,7 @@ void check_embedding_options(const EmbeddingOptions& o) {
   check_choice("manifold", o.manifold, {"poincare", "lorentz", "euclidean"});
   check_choice("dtype", o.dtype, {"float32", "float64"});
   check_choice("init", o.init, {"tree", "uniform"});
-  check_choice("mode", o.mode, {"auto", "tiles", "pools", "hogwild", "batch"});
+  check_choice("mode", o.mode, {"auto", "tiles", "pools", "batch"});
   check_choice("objective", o.objective, {"papers", "focused"});
   check_choice("goal", o.goal, {"ancestors", "parent", "links", "distances"});
   check_method(o);

@@ -11,8 +11,7 @@
 namespace spiraltorch {
 
 /// The training mode, which sets the default number of epochs and the unit of `lr`. The CPU trains
-/// both `tiles` and `pools` in tiles; CUDA and HIP have a kernel for `pools`. "hogwild" is an alias
-/// of "pools".
+/// both `tiles` and `pools` in tiles; CUDA and HIP have a kernel for `pools`.
 enum class TrainingMode : std::uint8_t { tiles, pools, batch };
 
 /// Resolves the options' mode for their device.
