@@ -12,12 +12,10 @@ namespace classify {
 Answers Answers::of(const Model& model, const PathClassifierOptions& options) {
   const bool calibrated = model.calibrated_by > 0;
   const char* between = io::trimmed(options.separator) == ";" ? " | " : "; ";
-  // The tables of single-label n-gram models keep their released columns.
   return {std::ranges::max(model.tree.depths),
           !model.tree.labels.empty(),
           model.multilabel,
           calibrated,
-          !calibrated && (model.encoder || model.multilabel),
           options.label_separator.empty() ? between : options.label_separator};
 }
 
@@ -38,7 +36,7 @@ std::vector<ResultTable::Column> Answers::columns(List<ResultTable::Column> furt
   out.insert(out.end(), further.begin(), further.end());
   if (has_labels) out.push_back({"path_labels"});
   if (multilabel) out.push_back({"labels"});
-  if (marks_calibration) out.push_back({"calibrated", boolean});
+  if (!calibrated) out.push_back({"calibrated", boolean});
   return out;
 }
 
@@ -58,7 +56,7 @@ void Answers::visit_row(const NodeScore& best, List<Node> chosen, List<ResultTab
   for (const Node node : chosen)
     list.append(list.empty() ? "" : label_separator) += paths.at(node).id_text;
   if (multilabel) row.emplace_back(list);
-  if (marks_calibration) row.emplace_back(false);
+  if (!calibrated) row.emplace_back(false);
   visit(row);
 }
 
@@ -92,7 +90,7 @@ std::string PathAnswers::json() const {
     paths.push_back(Json::array({node, path.ids, path.labels, path.id_text, path.label_text}));
   for (const classify::NodeScore& p : a.predictions)
     rows.push_back(Json::array({p.node, p.confidence, p.levels, p.complete}));
-  return Json::array({a.depth, a.has_labels, a.multilabel, a.calibrated, a.marks_calibration,
+  return Json::array({a.depth, a.has_labels, a.multilabel, a.calibrated, !a.calibrated,
                       a.label_separator, paths, rows, a.label_sets})
       .dump();
 }
@@ -101,7 +99,7 @@ PathAnswers PathAnswers::from_json(std::string_view json) try {
   using Names = std::vector<std::string>;
   const Json j = Json::parse(json);
   classify::Answers a{j[0].get<std::uint8_t>(), j[1].get<bool>(), j[2].get<bool>(),
-                      j[3].get<bool>(),         j[4].get<bool>(), j[5].string()};
+                      j[3].get<bool>(), j[5].string()};
   for (const Json& p : j[6])
     a.paths[p[0].get<classify::Node>()] = {p[1].get<Names>(), p[2].get<Names>(), p[3].string(),
                                            p[4].string()};

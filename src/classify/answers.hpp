@@ -23,7 +23,7 @@ struct Answers {
                  const ResultTable::Visitor& visit) const;
 
   std::size_t depth;  ///< the depth of the model's deepest class
-  bool has_labels, multilabel, calibrated, marks_calibration;
+  bool has_labels, multilabel, calibrated;
   std::string label_separator;
   std::unordered_map<Node, Path> paths{};
   std::vector<NodeScore> predictions{};
