@@ -95,10 +95,10 @@ bool changes_loss(const EmbeddingOptions& o) {
          o.local_negatives.value_or(0) > 0;
 }
 
-// Returns whether the shorter default schedule applies. It does not if the caller sets a schedule
-// option, because such programs rely on the former number of epochs and unit of the learning rate.
+// Returns whether the shorter default schedule applies. A burn-in with its own rate and local
+// negatives belong to the longer one.
 bool has_short_schedule(const EmbeddingOptions& o) {
-  const bool is_tuned = o.lr || o.burn_in_factor || o.local_negatives || o.local_from;
+  const bool is_tuned = o.burn_in_factor || o.local_negatives || o.local_from;
   return o.goal == "ancestors" && o.dim >= 3 && o.closure && o.init == "tree" && !is_tuned &&
          o.grouped && o.manifold != "euclidean" && o.sampling_power == 0 && device_of(o) == "cpu";
 }
