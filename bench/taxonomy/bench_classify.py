@@ -40,7 +40,7 @@ def texts_of(rows: list[Row]) -> list[str]:
 
 def ours(data: Split, folder: pathlib.Path, train: Any = None, test: Any = None) -> Outcome:
     importlib.import_module("spiraltorch").set_num_threads(1)
-    model = importlib.import_module("spiraltorch.filing").PathClassifier()
+    model = importlib.import_module("spiraltorch.classify").PathClassifier()
     texts = texts_of(data.test)
     began = time.process_time()
     model.fit(texts_of(data.train), [row.path for row in data.train], features=train)

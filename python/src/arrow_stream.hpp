@@ -1,6 +1,6 @@
 #pragma once
 
-#include <spiraltorch/data/arrow_abi.hpp>
+#include <spiraltorch/base/arrow_abi.hpp>
 
 #include "bind.hpp"
 

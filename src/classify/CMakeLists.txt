@@ -4,7 +4,5 @@ target_sources(spiraltorch
           intake.cpp label_file.cpp labels.cpp model_file.cpp sentences.cpp rehearsal.cpp report.cpp
           scorer.cpp step.cpp synthetic.cpp table_reader.cpp texts.cpp training.cpp words.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
-         FILES ${inc}/../classify.hpp ${inc}/classifier.hpp ${inc}/options.hpp ${inc}/report.hpp ${inc}/texts.hpp
-               ${inc}/../filing/classifier.hpp ${inc}/../filing/options.hpp ${inc}/../filing/report.hpp
-               ${inc}/../filing/texts.hpp)
+         FILES ${inc}/../classify.hpp ${inc}/classifier.hpp ${inc}/options.hpp ${inc}/report.hpp ${inc}/texts.hpp)
 spiraltorch_kernels(classify kernels.cpp)

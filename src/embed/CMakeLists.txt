@@ -4,7 +4,7 @@ target_sources(spiraltorch
           stored_hierarchy.cpp unused_options.cpp wide_points.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/compare.hpp ${inc}/detail.hpp ${inc}/construction.hpp ${inc}/distortion.hpp ${inc}/embedding.hpp ${inc}/growth.hpp ${inc}/guess.hpp
-               ${inc}/hierarchy.hpp ${inc}/points.hpp ${inc}/report.hpp ${inc}/sharded.hpp ${inc}/vectors.hpp ${inc}/view.hpp)
+               ${inc}/points.hpp ${inc}/report.hpp ${inc}/vectors.hpp)
 add_subdirectory(evaluate)
 add_subdirectory(files)
 add_subdirectory(grow)

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 
 import spiraltorch as st
 
-MODULES = (st, st.dataset, st.embed, st.filing, st.geometry, st.nn, st.optim, st.sot)
+MODULES = (st, st.dataset, st.embed, st.classify, st.geometry, st.nn, st.optim, st.sot)
 
 
 @dataclass(frozen=True)

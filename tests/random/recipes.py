@@ -28,8 +28,8 @@ RECIPES: dict[str, list[list[str]]] = {
         ["st.topk(st.Tensor(2, 2, [1, 2, 4, 3]), 2).indices"],
     ],
     "PathClassifier": [
-        ["st.filing.PathClassifier(epochs=2)", "{v}.fit(['a b', 'c', 'd'], ['x > y', 'x', 'z'])"],
-        ["st.filing.PathClassifier(head='tree')", "{v}.fit(['a b', 'c'], ['x > y', 'x'])"],
+        ["st.classify.PathClassifier(epochs=2)", "{v}.fit(['a b', 'c', 'd'], ['x > y', 'x', 'z'])"],
+        ["st.classify.PathClassifier(head='tree')", "{v}.fit(['a b', 'c'], ['x > y', 'x'])"],
     ],
     "PathAnswer": [["{PathClassifier}.predict('a')"]],
     "PathAnswers": [["{PathClassifier}.predict_many(['a', ''])"]],

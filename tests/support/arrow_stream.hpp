@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "spiraltorch/data/arrow_abi.hpp"
+#include "spiraltorch/base/arrow_abi.hpp"
 
 /// A hand-written producer of the Arrow C stream interface, which counts what it has not yet been
 /// given back.

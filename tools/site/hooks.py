@@ -30,7 +30,7 @@ LANGUAGES = {".py": "python", ".cpp": "cpp", ".hpp": "cpp", ".sh": "bash"}
 PICTURES = (".png", ".svg")
 TASKS = {  # the modules of the reference's sections
     "Sessions and training": "nn optim dataset geometry sot dist",
-    "Taxonomies": "hierarchy embed search semantic classify filing serve",
+    "Taxonomies": "hierarchy embed search semantic classify serve",
     "Other libraries": "sklearn torch jax typing",
 }
 # The headings of the top-level page. A name belongs to the first pattern that it matches.

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "spiraltorch/base/api.hpp"
-#include "spiraltorch/data/arrow_abi.hpp"
+#include "spiraltorch/base/arrow_abi.hpp"
 #include "spiraltorch/data/data_loader.hpp"
 #include "spiraltorch/zspace/language_wave_encoder.hpp"
 #include "spiraltorch/zspace/text_encoder.hpp"

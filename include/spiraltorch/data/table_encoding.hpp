@@ -15,7 +15,7 @@
 
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/base/kept.hpp"
-#include "spiraltorch/data/arrow_abi.hpp"
+#include "spiraltorch/base/arrow_abi.hpp"
 #include "spiraltorch/tensor/index_tensor.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 

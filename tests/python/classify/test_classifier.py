@@ -20,7 +20,7 @@ import numpy as np
 import pytest
 
 import spiraltorch as st
-from spiraltorch.filing import PathClassifier
+from spiraltorch.classify import PathClassifier
 
 PROGRAM = (sys.executable, "-m", "spiraltorch")
 HEADS = pytest.mark.parametrize("head", ["flat", "tree"])

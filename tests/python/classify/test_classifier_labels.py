@@ -9,7 +9,7 @@ import re
 import pytest
 
 import spiraltorch as st
-from spiraltorch.filing import PathClassifier
+from spiraltorch.classify import PathClassifier
 from spiraltorch.hierarchy import Hierarchy
 
 pytestmark = pytest.mark.filterwarnings("error")

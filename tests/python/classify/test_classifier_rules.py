@@ -9,7 +9,7 @@ import random
 import pytest
 
 import spiraltorch as st
-from spiraltorch.filing import PathClassifier
+from spiraltorch.classify import PathClassifier
 
 for _library in ("openpyxl", "pandas", "polars", "pyarrow"):
     pytest.importorskip(_library)

@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 import spiraltorch as st
-from spiraltorch.filing import PathClassifier
+from spiraltorch.classify import PathClassifier
 
 
 def words(count, seed=0):

@@ -15,7 +15,6 @@ PARTS = (
     "dataset",
     "dist",
     "embed",
-    "filing",
     "geometry",
     "hierarchy",
     "nn",

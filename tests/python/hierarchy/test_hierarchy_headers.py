@@ -22,7 +22,7 @@ def test_every_reader_finds_the_header_below_title_rows(tmp_path, titles, pad):
     path = write(tmp_path, titles, pad=pad)
     assert set(Hierarchy.read(path).edges_by_name()) == {row[:2] for row in ROWS}
     assert sorted(st.dataset.from_table(path, "parent").classes) == ["parts", "tools"]
-    model = st.filing.PathClassifier()
+    model = st.classify.PathClassifier()
     with pytest.warns(Warning, match=f"header is in line {titles + 1}"):
         model.fit_file(path, "name", "parent")
     assert sorted(model.classes) == [("parts",), ("tools",)]
@@ -73,7 +73,7 @@ READERS = [
     (st.FormatError, lambda path, name: Hierarchy.read(path, columns=("name", name))),
     (IndexError, lambda path, name: st.dataset.from_table(path, name)),
     (IndexError, lambda path, name: st.dataset.from_csv(path, ["size"], [name])),
-    (ValueError, lambda path, name: st.filing.PathClassifier().fit_file(path, "name", name)),
+    (ValueError, lambda path, name: st.classify.PathClassifier().fit_file(path, "name", name)),
 ]
 
 

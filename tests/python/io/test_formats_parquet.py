@@ -7,7 +7,7 @@ import pytest
 
 import spiraltorch as st
 from spiraltorch import _cli, _columnar
-from spiraltorch.filing import PathClassifier
+from spiraltorch.classify import PathClassifier
 from spiraltorch.hierarchy import Hierarchy
 
 pl = pytest.importorskip("polars")

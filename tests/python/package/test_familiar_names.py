@@ -42,7 +42,6 @@ def test_random_state_is_the_seed(root):
 
 @pytest.mark.filterwarnings("ignore")
 def test_threshold_is_sure():
-    assert PathClassifier is st.filing.PathClassifier
     classifier = PathClassifier(dim=32)
     classifier.fit(TEXTS, LABELS * 5)
     whole = classifier.predict("tea or coffee")

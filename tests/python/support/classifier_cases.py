@@ -21,7 +21,7 @@ import yaml
 from table_formats import FILES
 
 import spiraltorch as st
-from spiraltorch.filing import PathClassifier
+from spiraltorch.classify import PathClassifier
 
 
 def heads():

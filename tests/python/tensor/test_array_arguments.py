@@ -337,13 +337,13 @@ FILED = {"texts": ["saw"] * 3, "labels": ["a", "b", "c"]}
 
 
 def classifier(**options):
-    out = st.filing.PathClassifier(**options)
+    out = st.classify.PathClassifier(**options)
     out.fit(**FILED, features=X)
     return out
 
 
 CASES["PathClassifier.fit"] = Case(
-    st.filing.PathClassifier, {"features": X}, FILED, lambda c: c.predict("saw", features=P)
+    st.classify.PathClassifier, {"features": X}, FILED, lambda c: c.predict("saw", features=P)
 )
 CASES["PathClassifier.evaluate"] = Case(classifier, {"features": Y}, FILED)
 CASES["PathClassifier.predict_many"] = Case(classifier, {"features": Y}, {"texts": FILED["texts"]})
@@ -419,9 +419,9 @@ def values(result):
         return values(result.as_dict())
     if isinstance(result, st.SpiralDifferentialTrace):
         return values(resonance(moved(result)))
-    if isinstance(result, st.filing.PathAnswer):
+    if isinstance(result, st.classify.PathAnswer):
         return [result.path, result.confidences]
-    if isinstance(result, st.filing.PathReport):
+    if isinstance(result, st.classify.PathReport):
         return result.text()
     if isinstance(result, st.SparseMatrix):
         return values(result.to_dense())

@@ -6,7 +6,7 @@
 #include "arrow_stream.hpp"
 #include "check_error.hpp"
 #include "spiraltorch/base/format_error.hpp"
-#include "spiraltorch/data/arrow_abi.hpp"
+#include "spiraltorch/base/arrow_abi.hpp"
 #include "spiraltorch/data/sources.hpp"
 
 using namespace spiraltorch;

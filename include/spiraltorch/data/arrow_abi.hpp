@@ -1,3 +1,0 @@
-#pragma once
-
-#include "spiraltorch/base/arrow_abi.hpp"
