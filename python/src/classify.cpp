@@ -363,12 +363,10 @@ void bind_prediction(Class& c) {
         Inputs in("predict", self);
         const st::TextRow row = in.texts.row(text);
         const auto features = in.features.numbers(numbers);
-        return asked(self, [&](auto& copy) {
-          return copy.predict(row, {features, threshold});
-        });
+        return asked(self, [&](auto& copy) { return copy.predict(row, {features, threshold}); });
       },
-      "text"_a, nb::kw_only(), "threshold"_a = nb::none(),
-      "features"_a = nb::none(), kPredictPathDoc);
+      "text"_a, nb::kw_only(), "threshold"_a = nb::none(), "features"_a = nb::none(),
+      kPredictPathDoc);
   c.def(
       "predict_many",
       [](const PathClassifier& self, GivenRows texts, std::optional<double> threshold,
@@ -382,8 +380,7 @@ void bind_prediction(Class& c) {
         return IndexedAnswers{
             all, nb::hasattr(texts, "iloc") ? nb::getattr(texts, "index") : nb::none()};
       },
-      "texts"_a, nb::kw_only(), "threshold"_a = nb::none(),
-      "features"_a = nb::none(),
+      "texts"_a, nb::kw_only(), "threshold"_a = nb::none(), "features"_a = nb::none(),
       "Predicts the path of each text, on all threads.\n\n"
       "Parameters\n----------\n"
       "texts : iterable\n"
@@ -503,13 +500,11 @@ void bind_label_file(Class& c) {
                                       .lines = lines,
                                       .header = header};
         return asked(self, [&](auto& copy) {
-          return copy.label_file(
-              from, to,
-              {top, why, guard_formulas, columns, threshold});
+          return copy.label_file(from, to, {top, why, guard_formulas, columns, threshold});
         });
       },
-      "path"_a, "out"_a, nb::kw_only(), "threshold"_a = nb::none(), "top"_a = 0,
-      "why"_a = 0, "guard_formulas"_a = false, "text"_a = nb::none(), "features"_a = nb::none(),
+      "path"_a, "out"_a, nb::kw_only(), "threshold"_a = nb::none(), "top"_a = 0, "why"_a = 0,
+      "guard_formulas"_a = false, "text"_a = nb::none(), "features"_a = nb::none(),
       "delimiter"_a = nb::none(), "encoding"_a = nb::none(), "part"_a = nb::none(),
       "lines"_a = false, "header"_a = true,
       "Copies a table row by row, and appends the predictions.\n\n"

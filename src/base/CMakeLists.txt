@@ -6,10 +6,10 @@ target_sources(spiraltorch
           safetensors_read.cpp safetensors_reader.cpp safetensors_write.cpp shape.cpp shown.cpp stream_path.cpp
           subnormals.cpp svg.cpp text.cpp unfinished.cpp unicode.cpp unicode_nfc.cpp verified_files.cpp version.cpp warning.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
-         FILES ${inc}/../spiraltorch.hpp ${inc}/api.hpp ${inc}/arrow.hpp ${inc}/arrow_abi.hpp ${inc}/columnar.hpp ${inc}/device.hpp ${inc}/device_caps.hpp ${inc}/error.hpp ${inc}/file_not_found.hpp ${inc}/format_error.hpp ${inc}/half.hpp ${inc}/interrupt.hpp ${inc}/index_cursor.hpp ${inc}/kept.hpp ${inc}/limits.hpp ${inc}/list.hpp
-               ${inc}/escape_xml.hpp ${inc}/progress_line.hpp ${inc}/near_names.hpp ${inc}/one_thread.hpp ${inc}/option_word.hpp
-               ${inc}/philox.hpp ${inc}/print.hpp ${inc}/progress.hpp ${inc}/result_table.hpp ${inc}/safetensors.hpp ${inc}/safetensors_header.hpp ${inc}/shape.hpp ${inc}/shared.hpp ${inc}/text.hpp ${inc}/unicode.hpp ${inc}/version.hpp
-               ${inc}/warning.hpp ${inc}/word_stream.hpp)
+         FILES ${inc}/../spiraltorch.hpp ${inc}/api.hpp ${inc}/arrow_abi.hpp ${inc}/columnar.hpp ${inc}/device.hpp ${inc}/device_caps.hpp ${inc}/error.hpp ${inc}/file_not_found.hpp ${inc}/format_error.hpp ${inc}/interrupt.hpp ${inc}/index_cursor.hpp ${inc}/kept.hpp ${inc}/limits.hpp ${inc}/list.hpp
+               ${inc}/escape_xml.hpp ${inc}/progress_line.hpp ${inc}/one_thread.hpp ${inc}/option_word.hpp
+               ${inc}/philox.hpp ${inc}/print.hpp ${inc}/progress.hpp ${inc}/result_table.hpp ${inc}/shape.hpp ${inc}/shared.hpp ${inc}/text.hpp ${inc}/version.hpp
+               ${inc}/warning.hpp)
 # The headers tell the project's version as macros.
 file(STRINGS ${inc}/version.hpp numbers REGEX "^#define SPIRALTORCH_VERSION_")
 string(REGEX REPLACE "[^0-9;]" "" numbers "${numbers}")

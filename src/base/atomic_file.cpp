@@ -9,11 +9,11 @@
 #include "base/interruptions.hpp"
 #include "base/non_copyable.hpp"
 #include "base/partial_files.hpp"
+#include "base/safetensors.hpp"
 #include "base/stream_path.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/file_not_found.hpp"
 #include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "base/shown.hpp"
-#include "spiraltorch/base/unicode.hpp"
+#include "base/unicode.hpp"
 
 namespace spiraltorch {
 namespace {

@@ -7,10 +7,10 @@
 
 #include "base/checksum.hpp"
 #include "base/shown.hpp"
+#include "base/unicode.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 // Parsing and writing of JSON text. The JSON library parses, and its events are turned into values
 // here. Numbers are written in the library's format.

@@ -6,7 +6,7 @@
 #include <mutex>
 #include <numeric>
 
-#include "spiraltorch/base/word_stream.hpp"
+#include "base/word_stream.hpp"
 #include "system/process.hpp"
 
 namespace spiraltorch {

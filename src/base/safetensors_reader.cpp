@@ -6,12 +6,12 @@
 #include <utility>
 
 #include "base/checksum.hpp"
+#include "base/safetensors_header.hpp"
 #include "base/stream_path.hpp"
 #include "base/verified_files.hpp"
 #include "spiraltorch/base/file_not_found.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/base/safetensors_header.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
 

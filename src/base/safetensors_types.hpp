@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "spiraltorch/base/safetensors.hpp"
+#include "base/safetensors.hpp"
 
 namespace spiraltorch {
 

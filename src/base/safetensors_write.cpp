@@ -5,9 +5,9 @@
 
 #include "base/checksum.hpp"
 #include "base/json.hpp"
+#include "base/safetensors.hpp"
 #include "base/safetensors_types.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/unicode.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch {
 namespace {

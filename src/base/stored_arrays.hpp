@@ -12,8 +12,8 @@
 #include <type_traits>
 #include <vector>
 
+#include "base/safetensors.hpp"
 #include "spiraltorch/base/format_error.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch {

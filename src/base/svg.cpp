@@ -3,10 +3,10 @@
 #include <cmath>
 
 #include "base/checksum.hpp"
+#include "base/safetensors.hpp"
 #include "base/shown.hpp"
 #include "base/text_name.hpp"
 #include "spiraltorch/base/escape_xml.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch {

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "spiraltorch/base/safetensors.hpp"
+#include "base/safetensors.hpp"
 
 namespace spiraltorch {
 

@@ -1,4 +1,4 @@
-#include "spiraltorch/base/unicode.hpp"
+#include "base/unicode.hpp"
 
 #include <algorithm>
 #include <cstring>

@@ -2,7 +2,7 @@
 
 #include <unordered_map>
 
-#include "spiraltorch/base/unicode.hpp"
+#include "base/unicode.hpp"
 
 namespace spiraltorch {
 namespace {

@@ -12,11 +12,8 @@ namespace classify {
 Answers Answers::of(const Model& model, const PathClassifierOptions& options) {
   const bool calibrated = model.calibrated_by > 0;
   const char* between = io::trimmed(options.separator) == ";" ? " | " : "; ";
-  return {std::ranges::max(model.tree.depths),
-          !model.tree.labels.empty(),
-          model.multilabel,
-          calibrated,
-          options.label_separator.empty() ? between : options.label_separator};
+  return {std::ranges::max(model.tree.depths), !model.tree.labels.empty(), model.multilabel,
+          calibrated, options.label_separator.empty() ? between : options.label_separator};
 }
 
 void Answers::add_path(const LabelTree& tree, Node node, std::string_view separator) {

@@ -8,12 +8,12 @@
 #include "base/long_call.hpp"
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
+#include "base/unicode.hpp"
 #include "classify/answers.hpp"
 #include "classify/intake.hpp"
 #include "classify/training.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::classify {
 

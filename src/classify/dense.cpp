@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "spiraltorch/base/half.hpp"
+#include "base/half.hpp"
 
 namespace spiraltorch::classify {
 namespace {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/number_text.hpp"
+#include "base/safetensors.hpp"
 #include "base/shown.hpp"
 #include "classify/answers.hpp"
 #include "classify/intake.hpp"
@@ -12,7 +13,6 @@
 #include "io/columnar.hpp"
 #include "io/csv.hpp"
 #include "io/formats.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/classify/classifier.hpp"
@@ -160,8 +160,7 @@ class Labeller {
     cells.resize(width_);
     io::put_row(line, {cells.begin(), cells.end()}, style_);
     line.back() = style_.delimiter;
-    answers_.visit_row(best, label_set(model_, scorer, position, options_.threshold),
-                       further,
+    answers_.visit_row(best, label_set(model_, scorer, position, options_.threshold), further,
                        [&](const ResultTable::Row& own) { io::put_row(line, own, style_); });
     return line;
   }

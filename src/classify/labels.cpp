@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "base/json.hpp"
+#include "base/near_names.hpp"
 #include "base/shown.hpp"
+#include "base/unicode.hpp"
 #include "base/unicode_nfc.hpp"
 #include "classify/words.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
@@ -18,9 +20,7 @@
 #include "io/split.hpp"
 #include "io/table_head.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::classify {

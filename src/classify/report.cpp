@@ -7,13 +7,13 @@
 #include "base/columns.hpp"
 #include "base/json_fields.hpp"
 #include "base/number_text.hpp"
+#include "base/safetensors.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "base/svg.hpp"
 #include "base/text_name.hpp"
 #include "classify/calibration.hpp"
 #include "classify/labels.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::classify {

@@ -5,10 +5,10 @@
 
 #include "base/long_call.hpp"
 #include "base/shown.hpp"
+#include "base/unicode.hpp"
 #include "semantic/node_texts.hpp"
 #include "semantic/vectors.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 
 namespace spiraltorch::classify {

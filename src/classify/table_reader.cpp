@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/shown.hpp"
+#include "base/unicode.hpp"
 #include "classify/model.hpp"
 #include "io/bytes.hpp"
 #include "io/encoding.hpp"
@@ -18,7 +19,6 @@
 #include "io/unpack.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/classify/classifier.hpp"
 

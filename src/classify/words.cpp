@@ -5,8 +5,8 @@
 #include <iterator>
 
 #include "base/capitals.hpp"
+#include "base/unicode.hpp"
 #include "base/unicode_nfc.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::classify {
 namespace {

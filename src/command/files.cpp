@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/safetensors.hpp"
 #include "command/interrupt.hpp"
 #include "command/outcome.hpp"
 #include "embed/state.hpp"
 #include "io/bytes.hpp"
 #include "search/tree_file.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
 #include "system/file_kinds.hpp"

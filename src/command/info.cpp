@@ -2,6 +2,7 @@
 #include <memory>
 #include <sstream>
 
+#include "base/safetensors.hpp"
 #include "base/shown.hpp"
 #include "base/unfinished.hpp"
 #include "command/commands.hpp"
@@ -15,7 +16,6 @@
 #include "io/table_head.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/command/run.hpp"
 #include "spiraltorch/nn/open.hpp"

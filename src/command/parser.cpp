@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/near_names.hpp"
 #include "base/strings.hpp"
 #include "command/built_in.hpp"
 #include "command/output.hpp"
 #include "command/values.hpp"
 #include "io/number.hpp"
 #include "io/split.hpp"
-#include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/semantic/sentence_encoder.hpp"

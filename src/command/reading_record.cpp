@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/safetensors.hpp"
 #include "base/shown.hpp"
 #include "command/output.hpp"
 #include "embed/state.hpp"
@@ -16,7 +17,6 @@
 #include "io/graph/graph_table.hpp"
 #include "io/unpack.hpp"
 #include "spiraltorch/base/format_error.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
 #include "system/file_kinds.hpp"

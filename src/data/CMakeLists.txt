@@ -4,7 +4,7 @@ target_sources(spiraltorch
           data_loader.cpp file_source.cpp holdout.cpp iterator.cpp jsonl.cpp memory.cpp npy.cpp
           order.cpp parts.cpp records.cpp rounding.cpp text.cpp text_encoding.cpp tokens.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
-         FILES ${inc}/arrow_stream.hpp ${inc}/data_loader.hpp ${inc}/sample.hpp ${inc}/sources.hpp
+         FILES ${inc}/data_loader.hpp ${inc}/sample.hpp ${inc}/sources.hpp
                ${inc}/table.hpp ${inc}/table_encoding.hpp ${inc}/tokens.hpp)
 spiraltorch_apart(csv.cpp npy.cpp text.cpp)
 add_subdirectory(table)

@@ -12,13 +12,13 @@
 #include <vector>
 
 #include "base/json.hpp"
+#include "data/arrow_stream.hpp"
 #include "data/rounding.hpp"
 #include "io/arrow_values.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/data/arrow_stream.hpp"
 #include "spiraltorch/data/sources.hpp"
 
 namespace spiraltorch {

@@ -1,4 +1,4 @@
-#include "spiraltorch/data/arrow_stream.hpp"
+#include "data/arrow_stream.hpp"
 
 #include "io/arrow.hpp"
 #include "io/table_head.hpp"

@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "spiraltorch/base/word_stream.hpp"
+#include "base/word_stream.hpp"
 #include "spiraltorch/data/sample.hpp"
 
 namespace spiraltorch::data {

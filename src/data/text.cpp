@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
+#include "base/unicode.hpp"
 #include "data/file_source.hpp"
 #include "data/records.hpp"
 #include "data/text_encoding.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/data/sources.hpp"
 

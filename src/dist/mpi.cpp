@@ -5,9 +5,9 @@
 
 #include "dist/transport.hpp"
 #include "dist/wait.hpp"
+#include "runtime/library.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/runtime/library.hpp"
 
 namespace spiraltorch::distributed {
 namespace {

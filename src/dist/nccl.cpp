@@ -4,11 +4,11 @@
 
 #include "dist/transport.hpp"
 #include "dist/wait.hpp"
+#include "runtime/library.hpp"
 #include "runtime/side_stream.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/runtime/library.hpp"
 
 namespace spiraltorch::distributed {
 namespace {

@@ -5,13 +5,13 @@
 #include <utility>
 
 #include "base/json.hpp"
+#include "base/near_names.hpp"
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
 #include "embed/state.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch {

@@ -1,4 +1,4 @@
-#include "spiraltorch/geometry/layers.hpp"
+#include "geometry/layers.hpp"
 
 #include <array>
 

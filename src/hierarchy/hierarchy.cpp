@@ -1,10 +1,10 @@
 #include "spiraltorch/hierarchy/hierarchy.hpp"
 
+#include "base/safetensors.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch {

@@ -6,11 +6,11 @@
 #include "base/index.hpp"
 #include "base/large_lists.hpp"
 #include "base/shown.hpp"
+#include "base/unicode.hpp"
 #include "base/unicode_nfc.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch {
 namespace {

@@ -5,10 +5,10 @@
 #include <unordered_map>
 
 #include "base/checksum.hpp"
+#include "base/unicode.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/statements.hpp"
 #include "io/number.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch {
 namespace {

@@ -4,14 +4,14 @@
 #include <unordered_set>
 
 #include "base/capitals.hpp"
+#include "base/near_names.hpp"
 #include "base/shown.hpp"
+#include "base/unicode.hpp"
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch {
 namespace {

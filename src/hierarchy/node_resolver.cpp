@@ -2,6 +2,7 @@
 // resolution goes through this file.
 #include <set>
 
+#include "base/near_names.hpp"
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
@@ -9,7 +10,6 @@
 #include "hierarchy/sort_distinct.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "spiraltorch/base/safetensors.hpp"
+#include "base/safetensors.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"
 
 namespace spiraltorch {

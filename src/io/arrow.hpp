@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
+#include "base/arrow.hpp"
 #include "io/arrow_values.hpp"
 #include "io/table.hpp"
-#include "spiraltorch/base/arrow.hpp"
 
 namespace spiraltorch::io {
 

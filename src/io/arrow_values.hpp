@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/arrow.hpp"
 #include "io/elements.hpp"
-#include "spiraltorch/base/arrow.hpp"
 
 namespace spiraltorch::io {
 

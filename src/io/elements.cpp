@@ -5,7 +5,7 @@
 #include <cstring>
 #include <utility>
 
-#include "spiraltorch/base/half.hpp"
+#include "base/half.hpp"
 
 namespace spiraltorch::io {
 namespace {

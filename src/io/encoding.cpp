@@ -9,9 +9,9 @@
 #include "base/non_copyable.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
+#include "base/unicode.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "system/encoding.hpp"
 
 namespace spiraltorch::io {

@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "base/shown.hpp"
+#include "base/unicode.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 // Valid strings and common numbers are decoded here. All other values go to the JSON library, which
 // validates them and describes their errors.

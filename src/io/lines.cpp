@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "base/shown.hpp"
+#include "base/unicode.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::io {
 namespace {

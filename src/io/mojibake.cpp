@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/unicode.hpp"
 #include "io/encoding.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::io {
 namespace {

@@ -6,10 +6,10 @@
 #include "base/capitals.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
+#include "base/unicode.hpp"
 #include "base/unicode_nfc.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::io {
 

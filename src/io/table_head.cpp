@@ -1,10 +1,10 @@
 #include "io/table_head.hpp"
 
+#include "base/near_names.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/format_error.hpp"
-#include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 

@@ -8,9 +8,9 @@
 
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
+#include "base/unicode.hpp"
 #include "io/xml.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 // The parts, relationships and elements of a workbook are specified in ECMA-376.
 namespace spiraltorch::io {

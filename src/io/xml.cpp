@@ -6,10 +6,10 @@
 #include <new>
 #include <utility>
 
+#include "base/unicode.hpp"
 #include "io/encoding.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::io {
 namespace {

@@ -6,9 +6,9 @@
 #include <new>
 #include <utility>
 
+#include "base/unicode.hpp"
 #include "io/encoding.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 // The record layouts are those of PKWARE's APPNOTE.TXT.
 namespace spiraltorch::io {

@@ -12,7 +12,7 @@ target_sources(spiraltorch
                ${inc}/hyperbolic_loss.hpp ${inc}/learnable_ball.hpp ${inc}/linear.hpp
                ${inc}/loss.hpp ${inc}/module.hpp ${inc}/module_list.hpp ${inc}/parameter.hpp
                ${inc}/poincare_batch_norm.hpp ${inc}/poincare_fc.hpp ${inc}/regularise.hpp
-               ${inc}/sequence.hpp ${inc}/sequential.hpp ${inc}/skip_init.hpp ${inc}/state_file.hpp
+               ${inc}/sequence.hpp ${inc}/sequential.hpp ${inc}/skip_init.hpp
                ${inc}/open.hpp ${inc}/transformer.hpp ${inc}/zspace_projector.hpp
                ${inc}/entailment_cones.hpp ${inc}/graph.hpp ${inc}/learnable_lorentz.hpp ${inc}/lorentz.hpp)
 add_subdirectory(recorded)

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/json.hpp"
-#include "spiraltorch/base/safetensors.hpp"
+#include "base/safetensors.hpp"
 #include "spiraltorch/nn/module.hpp"
 
 namespace spiraltorch::detail {

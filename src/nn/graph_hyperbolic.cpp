@@ -2,13 +2,13 @@
 // curvature only costs rescaling the input and the output.
 #include <utility>
 
+#include "geometry/layers.hpp"
 #include "nn/curvatures.hpp"
 #include "nn/init.hpp"
 #include "ops/launch.hpp"
 #include "ops/sparse_composed.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/geometry/layers.hpp"
 #include "spiraltorch/nn/graph.hpp"
 #include "spiraltorch/nn/regularise.hpp"
 

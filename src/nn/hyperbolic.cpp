@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "geometry/layers.hpp"
 #include "nn/curvatures.hpp"
 #include "nn/hyperplanes.hpp"
 #include "nn/init.hpp"
@@ -11,7 +12,6 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/geometry/layers.hpp"
 #include "spiraltorch/nn/poincare_batch_norm.hpp"
 #include "spiraltorch/nn/poincare_fc.hpp"
 #include "spiraltorch/ops/elementwise.hpp"

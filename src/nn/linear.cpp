@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "nn/init.hpp"
+#include "ops/linear.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/ops/linear.hpp"
 #include "tensor/score_marks.hpp"
 
 namespace spiraltorch::nn {

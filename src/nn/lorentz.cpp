@@ -6,9 +6,9 @@
 #include "nn/hyperplanes.hpp"
 #include "nn/init.hpp"
 #include "ops/launch.hpp"
+#include "ops/linear.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/ops/linear.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/operand_devices.hpp"
 

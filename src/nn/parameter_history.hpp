@@ -8,7 +8,7 @@
 #include <span>
 
 #include "base/preprocessing.hpp"
-#include "spiraltorch/base/safetensors.hpp"
+#include "base/safetensors.hpp"
 #include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/parameter.hpp"
 

@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "nn/init.hpp"
+#include "ops/norm.hpp"
 #include "ops/random.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
-#include "spiraltorch/ops/norm.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
 
 namespace spiraltorch::nn {

@@ -1,4 +1,4 @@
-#include "spiraltorch/nn/state_file.hpp"
+#include "nn/state_file.hpp"
 
 #include <algorithm>
 #include <cmath>

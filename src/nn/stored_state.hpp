@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/safetensors.hpp"
 #include "base/safetensors_reader.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/nn/module.hpp"
 
 namespace spiraltorch::nn {

@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "base/checks.hpp"
+#include "base/word_stream.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/word_stream.hpp"
 
 namespace spiraltorch::ops {
 namespace {

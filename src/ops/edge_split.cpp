@@ -9,12 +9,12 @@
 
 #include "base/checks.hpp"
 #include "base/index.hpp"
+#include "base/word_stream.hpp"
 #include "ops/sparse_pattern.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
-#include "spiraltorch/base/word_stream.hpp"
 #include "spiraltorch/ops/indices.hpp"
 #include "spiraltorch/ops/sparse.hpp"
 

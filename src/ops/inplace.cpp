@@ -213,9 +213,7 @@ Tensor& Tensor::operator+=(const Tensor& o) {
   return copy_(add(o));
 }
 
-Tensor& Tensor::operator-=(const Tensor& o) {
-  return copy_(sub(o));
-}
+Tensor& Tensor::operator-=(const Tensor& o) { return copy_(sub(o)); }
 
 Tensor& Tensor::operator*=(const Tensor& o) {
   return copy_((is_recorded({this, &o}) ? clone() : *this).hadamard(o));
@@ -231,9 +229,7 @@ Tensor& Tensor::operator+=(double value) {
 
 Tensor& Tensor::operator-=(double value) { return *this += -value; }
 
-Tensor& Tensor::operator*=(double value) {
-  return copy_(scale(value));
-}
+Tensor& Tensor::operator*=(double value) { return copy_(scale(value)); }
 
 Tensor& Tensor::operator/=(double value) {
   return *this /= full(1, 1, value, {.requires_grad = false, .device = device()});

@@ -24,7 +24,9 @@ Tensor Tensor::clone() const {
 }
 Tensor Tensor::to(DeviceId device) const { return ops::to_device(*this, device); }
 const Tensor Tensor::transpose() const { return ops::transpose(*this); }
-const Tensor Tensor::reshape(std::int64_t r, std::int64_t c) const { return ops::reshape(*this, r, c); }
+const Tensor Tensor::reshape(std::int64_t r, std::int64_t c) const {
+  return ops::reshape(*this, r, c);
+}
 const Tensor Tensor::slice(Slice r, Slice c) const { return ops::slice(*this, r, c); }
 const Tensor Tensor::row(std::int64_t i) const {
   return ops::slice(*this, ops::index_slice("row", "row", i, rows()), Slice{});

@@ -1,4 +1,4 @@
-#include "spiraltorch/ops/norm.hpp"
+#include "ops/norm.hpp"
 
 #include <array>
 

@@ -7,12 +7,12 @@
 
 #include "ops/launch.hpp"
 #include "ops/rank_device.hpp"
+#include "rank/call.hpp"
 #include "rank/native_layout.hpp"
 #include "runtime/sharing.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/rank_into.hpp"
 #include "spiraltorch/ops/reduce.hpp"
-#include "spiraltorch/rank/call.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/runtime/stream.hpp"
 #include "spiraltorch/tensor/autograd.hpp"

@@ -7,8 +7,8 @@
 #include <system_error>
 
 #include "base/long_call.hpp"
+#include "base/safetensors.hpp"
 #include "ops/rank_device.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/rank.hpp"
 #include "spiraltorch/runtime/backend.hpp"

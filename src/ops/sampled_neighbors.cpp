@@ -5,11 +5,11 @@
 #include <vector>
 
 #include "base/index.hpp"
+#include "base/word_stream.hpp"
 #include "ops/sparse_pattern.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/word_stream.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/sparse.hpp"
 

@@ -3,5 +3,4 @@ target_sources(spiraltorch
   PRIVATE codec.cpp cpu_layout.cpp cpu_rules.cpp dispatch_rules.cpp explain.cpp gpu_rules.cpp
           names.cpp native_rules.cpp plan.cpp tuning.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
-         FILES ${inc}/call.hpp ${inc}/cpu_layout.hpp ${inc}/dispatch_layout.hpp
-         ${inc}/plan.hpp ${inc}/tuning.hpp)
+         FILES ${inc}/plan.hpp ${inc}/tuning.hpp)

@@ -1,4 +1,4 @@
-#include "spiraltorch/rank/cpu_layout.hpp"
+#include "rank/cpu_layout.hpp"
 
 #include <algorithm>
 #include <cmath>

@@ -1,10 +1,10 @@
 #include <algorithm>
 
 #include "base/checks.hpp"
+#include "rank/cpu_layout.hpp"
 #include "rank/rules.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/rank/cpu_layout.hpp"
 
 namespace spiraltorch::ranking {
 namespace {

@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <limits>
 
+#include "rank/dispatch_layout.hpp"
 #include "rank/rules.hpp"
-#include "spiraltorch/rank/dispatch_layout.hpp"
 
 // The launches and the workspace of WebGPU's radix selection.
 namespace spiraltorch {

@@ -1,10 +1,10 @@
 #include <algorithm>
 
+#include "rank/dispatch_layout.hpp"
 #include "rank/native_layout.hpp"
 #include "rank/rules.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/rank/dispatch_layout.hpp"
 
 // CUDA, HIP and WebGPU. The constants are a start, until they are measured on
 // devices.

@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "base/checks.hpp"
+#include "rank/cpu_layout.hpp"
 #include "rank/native_layout.hpp"
 #include "rank/rules.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/rank/cpu_layout.hpp"
 #include "spiraltorch/rank/tuning.hpp"
 
 namespace spiraltorch {

@@ -9,8 +9,8 @@ target_sources(spiraltorch
   PRIVATE buffer.cpp cpu_fallback.cpp empty_operands.cpp hip_runtime.cpp launch_list.cpp library.cpp parallel.cpp
           precision.cpp probe.cpp registry.cpp source_kernels.cpp stream.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
-         FILES ${inc}/backend.hpp ${inc}/buffer.hpp ${inc}/kernel.hpp ${inc}/library.hpp
-               ${inc}/layer_detail.hpp ${inc}/lorentz_op.hpp ${inc}/op_id.hpp ${inc}/parallel.hpp
+         FILES ${inc}/backend.hpp ${inc}/buffer.hpp ${inc}/kernel.hpp
+               ${inc}/layer_detail.hpp ${inc}/op_id.hpp ${inc}/parallel.hpp
                ${inc}/placeholder.hpp ${inc}/precision.hpp ${inc}/probe.hpp
                ${inc}/source_kernel_detail.hpp ${inc}/stream.hpp)
 target_include_directories(spiraltorch PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
+#include "runtime/library.hpp"
 #include "spiraltorch/base/device_caps.hpp"
-#include "spiraltorch/runtime/library.hpp"
 
 namespace spiraltorch::hip {
 

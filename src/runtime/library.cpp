@@ -1,10 +1,9 @@
-#include "spiraltorch/runtime/library.hpp"
+#include "runtime/library.hpp"
 
 #include <algorithm>
 #include <filesystem>
 #include <utility>
 
-#include "runtime/device_fit.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
 #include "system/process.hpp"

@@ -13,11 +13,11 @@
 
 #include "base/strings.hpp"
 #include "runtime/hip_runtime.hpp"
+#include "runtime/library.hpp"
 #include "spiraltorch/base/device_caps.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/backend.hpp"
-#include "spiraltorch/runtime/library.hpp"
 #include "system/file.hpp"
 #include "system/process.hpp"
 

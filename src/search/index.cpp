@@ -8,6 +8,7 @@
 
 #include "base/checks.hpp"
 #include "base/json.hpp"
+#include "base/near_names.hpp"
 #include "base/shown.hpp"
 #include "base/stored_arrays.hpp"
 #include "base/unfinished.hpp"
@@ -16,7 +17,6 @@
 #include "search/tree_file.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/limits.hpp"
-#include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::search {

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "base/non_copyable.hpp"
+#include "base/safetensors.hpp"
 #include "search/segmented_tree.hpp"
 #include "search/space.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/search/index.hpp"
 
 // The internals of `Index`, for the layers above that build one.

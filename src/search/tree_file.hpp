@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "base/safetensors.hpp"
 #include "search/space.hpp"
 #include "search/tree.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 
 namespace spiraltorch::search {
 

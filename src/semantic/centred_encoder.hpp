@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "spiraltorch/base/safetensors.hpp"
+#include "base/safetensors.hpp"
 #include "spiraltorch/semantic/sentence_encoder.hpp"
 
 namespace spiraltorch::semantic {

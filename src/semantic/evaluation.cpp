@@ -3,11 +3,11 @@
 #include <array>
 #include <numeric>
 
+#include "base/word_stream.hpp"
 #include "hierarchy/sort_distinct.hpp"
 #include "semantic/index_state.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/word_stream.hpp"
 
 namespace spiraltorch {
 namespace {

@@ -5,12 +5,12 @@
 #include <numeric>
 
 #include "base/checks.hpp"
+#include "base/word_stream.hpp"
 #include "hierarchy/node_graph.hpp"
 #include "io/table_head.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/word_stream.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 

@@ -6,6 +6,7 @@
 
 #include "base/checksum.hpp"
 #include "base/index.hpp"
+#include "base/safetensors.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "hierarchy/node_graph.hpp"
@@ -18,7 +19,6 @@
 #include "semantic/decisions.hpp"
 #include "semantic/sssom.hpp"
 #include "semantic/tree_space.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/semantic/semantic_index.hpp"

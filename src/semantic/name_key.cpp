@@ -6,8 +6,8 @@
 
 #include "base/capitals.hpp"
 #include "base/checksum.hpp"
+#include "base/unicode.hpp"
 #include "base/unicode_nfc.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::semantic {
 namespace {

@@ -6,11 +6,11 @@
 
 #include "base/json.hpp"
 #include "base/long_call.hpp"
+#include "base/word_stream.hpp"
+#include "ops/linear.hpp"
 #include "semantic/resources.hpp"
 #include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/base/word_stream.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
-#include "spiraltorch/ops/linear.hpp"
 #include "spiraltorch/ops/loss.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/optim/optimizer.hpp"

@@ -5,9 +5,9 @@
 #include "base/base64.hpp"
 #include "base/checksum.hpp"
 #include "base/index.hpp"
+#include "base/unicode.hpp"
 #include "hierarchy/name_table.hpp"
 #include "semantic/tokenizer.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::semantic {
 namespace {

@@ -8,10 +8,10 @@
 #include "base/capitals.hpp"
 #include "base/index.hpp"
 #include "base/per_thread.hpp"
+#include "base/unicode.hpp"
 #include "base/unicode_nfc.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 #include "zspace/letter_hash.hpp"
 

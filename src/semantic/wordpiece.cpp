@@ -4,9 +4,9 @@
 
 #include "base/capitals.hpp"
 #include "base/checksum.hpp"
+#include "base/unicode.hpp"
 #include "semantic/tokenizer.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::semantic {
 namespace {

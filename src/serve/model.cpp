@@ -4,16 +4,16 @@
 #include <filesystem>
 
 #include "base/capitals.hpp"
+#include "base/safetensors.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
+#include "base/unicode.hpp"
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/statements.hpp"
 #include "io/bytes.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/hierarchy/diff.hpp"
 #include "spiraltorch/view/view.hpp"

@@ -5,8 +5,8 @@
 
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
+#include "base/unicode.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/base/version.hpp"
 
 namespace spiraltorch::serve {

@@ -10,6 +10,7 @@
 #include <sstream>
 
 #include "base/json.hpp"
+#include "base/safetensors.hpp"
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
 #include "embed/state.hpp"
@@ -18,7 +19,6 @@
 #include "sharded/state.hpp"
 #include "spiraltorch/base/file_not_found.hpp"
 #include "spiraltorch/base/format_error.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "system/file.hpp"

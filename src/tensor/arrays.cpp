@@ -6,8 +6,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "base/half.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/half.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 #include "spiraltorch/tensor/exchange.hpp"

@@ -15,13 +15,13 @@
 #include <utility>
 
 #include "base/json.hpp"
+#include "base/safetensors.hpp"
+#include "base/safetensors_header.hpp"
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
 #include "base/unfinished.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/base/safetensors.hpp"
-#include "spiraltorch/base/safetensors_header.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/buffer.hpp"

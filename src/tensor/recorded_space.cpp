@@ -5,7 +5,7 @@
 #include <map>
 
 #include "base/json.hpp"
-#include "spiraltorch/base/safetensors.hpp"
+#include "base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/tensor/mark.hpp"

@@ -5,7 +5,7 @@ target_sources(spiraltorch
           update.cpp lost_parameters.cpp pending_gradient.cpp model_encoding.cpp rollback.cpp
           default_step.cpp direction.cpp rate_limit.cpp repeated_epochs.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
-         FILES ${inc}/distribution.hpp ${inc}/epoch_source.hpp ${inc}/fit.hpp ${inc}/metric.hpp ${inc}/outputs.hpp
+         FILES ${inc}/distribution.hpp ${inc}/epoch_source.hpp ${inc}/fit.hpp ${inc}/metric.hpp
                ${inc}/roundtable.hpp ${inc}/stats.hpp ${inc}/trainer.hpp)
 
 # What a trained module says, and how good that is.

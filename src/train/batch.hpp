@@ -4,6 +4,7 @@
 // result of a step on it.
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -11,7 +12,6 @@
 
 #include "spiraltorch/nn/loss.hpp"
 #include "spiraltorch/nn/module.hpp"
-#include "spiraltorch/train/outputs.hpp"
 #include "spiraltorch/train/roundtable.hpp"
 #include "tensor/readout.hpp"
 #include "train/step_policy.hpp"
@@ -41,6 +41,8 @@ struct StepResult {
 [[nodiscard]] Batch beside(const Tensor& output, const Tensor& input, const Batch& batch);
 /// The device of a module's parameters, or nothing.
 [[nodiscard]] std::optional<DeviceId> device_of(const nn::Module& module);
+/// Receives a module's output for a batch; both are on the module's device.
+using VisitOutput = std::function<void(const Tensor& output, const Batch& batch)>;
 /// Runs `each_output` on a device. Without a device, batches are not moved.
 void each_output_on(std::optional<DeviceId> device, nn::Module& module, const EpochSource& batches,
                     const VisitOutput& visit);

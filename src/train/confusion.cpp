@@ -9,11 +9,11 @@
 
 #include "base/checks.hpp"
 #include "base/columns.hpp"
+#include "base/near_names.hpp"
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
 #include "base/svg.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/data/table_encoding.hpp"
 #include "train/metric_inputs.hpp"

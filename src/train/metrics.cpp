@@ -6,11 +6,11 @@
 #include <limits>
 
 #include "base/checks.hpp"
+#include "base/near_names.hpp"
 #include "base/shown.hpp"
 #include "base/strings.hpp"
 #include "base/type.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/data/table_encoding.hpp"

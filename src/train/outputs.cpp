@@ -1,5 +1,5 @@
 // Runs a module over batches in evaluation mode.
-#include "spiraltorch/train/outputs.hpp"
+#include "train/outputs.hpp"
 
 #include <utility>
 
@@ -38,7 +38,7 @@ void train::each_output_on(std::optional<DeviceId> device, nn::Module& module,
 }
 
 void each_output(const nn::ModulePtr& module, const EpochSource& batches,
-                 const VisitOutput& visit) {
+                 const train::VisitOutput& visit) {
   require(module != nullptr, Errc::invalid_value, "each_output", "module is required");
   require(visit != nullptr, Errc::invalid_value, "each_output",
           "visit must be a function, not null");

@@ -7,12 +7,12 @@
 #include <utility>
 #include <vector>
 
+#include "base/safetensors.hpp"
 #include "base/text_name.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/escape_xml.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/hierarchy/diff.hpp"

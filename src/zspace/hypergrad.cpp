@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/checks.hpp"
+#include "base/unicode.hpp"
 #include "runtime/calls/ball.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/geometry/manifold.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"

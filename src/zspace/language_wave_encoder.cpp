@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/checks.hpp"
+#include "base/unicode.hpp"
 #include "spiraltorch/base/limits.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 #include "zspace/checks.hpp"
 #include "zspace/fourier.hpp"

@@ -8,11 +8,11 @@
 
 #include "base/capitals.hpp"
 #include "base/checks.hpp"
+#include "base/unicode.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 #include "zspace/each_text.hpp"
 #include "zspace/letter_hash.hpp"

@@ -4,9 +4,9 @@
 #include <numeric>
 
 #include "base/svg.hpp"
+#include "base/unicode.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/zspace/text_encoder.hpp"
 
 namespace spiraltorch {

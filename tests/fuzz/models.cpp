@@ -6,8 +6,8 @@
 #include <random>
 #include <sstream>
 
+#include "base/safetensors.hpp"
 #include "readers.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/spiraltorch.hpp"
 
 using namespace spiraltorch;

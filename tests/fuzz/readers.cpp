@@ -12,6 +12,7 @@
 #include <optional>
 #include <set>
 
+#include "base/unicode.hpp"
 #include "hierarchy/ancestors.hpp"
 #include "hierarchy/read/multi_table.hpp"
 #include "hierarchy/readers.hpp"
@@ -21,7 +22,6 @@
 #include "pieces.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/hierarchy/concept.hpp"
 #include "spiraltorch/hierarchy/diff.hpp"

@@ -9,19 +9,19 @@ namespace st = spiraltorch;
 namespace nn = spiraltorch::nn;
 
 void lost_writes(st::Tensor& x, const st::Tensor& y) {
-  x[0] = y[1];                  // error: const|viable
-  x[0] = y;                     // error: match|viable
-  x.row(0) = y;                 // error: const|viable|match
-  x.slice({0, 2}, {}) = y + 1;  // error: const|viable|match
-  x[0] += 1;                    // error: const|viable
-  x.row(0) -= y[1];             // error: const|viable
-  x.reshape(1, -1) *= 2.0;      // error: const|viable
-  x.transpose() /= y;           // error: const|viable
-  x[0].fill_(0);                // error: const
-  x.row(0).copy_(y);            // error: const
+  x[0] = y[1];                   // error: const|viable
+  x[0] = y;                      // error: match|viable
+  x.row(0) = y;                  // error: const|viable|match
+  x.slice({0, 2}, {}) = y + 1;   // error: const|viable|match
+  x[0] += 1;                     // error: const|viable
+  x.row(0) -= y[1];              // error: const|viable
+  x.reshape(1, -1) *= 2.0;       // error: const|viable
+  x.transpose() /= y;            // error: const|viable
+  x[0].fill_(0);                 // error: const
+  x.row(0).copy_(y);             // error: const
   x.slice({}, {}).set(0, 0, 1);  // error: const|matching
-  x.detach() = y;               // error: deleted
-  *x.grad() = y;                // error: deleted
+  x.detach() = y;                // error: deleted
+  *x.grad() = y;                 // error: deleted
 }
 
 st::Tensor correct_writes(st::Tensor& x, const st::Tensor& y, nn::PoincareBatchNorm& norm) {

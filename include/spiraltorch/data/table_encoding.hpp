@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "spiraltorch/base/api.hpp"
-#include "spiraltorch/base/kept.hpp"
 #include "spiraltorch/base/arrow_abi.hpp"
+#include "spiraltorch/base/kept.hpp"
 #include "spiraltorch/tensor/index_tensor.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 

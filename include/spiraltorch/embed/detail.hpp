@@ -86,8 +86,7 @@ inline constexpr std::tuple kEmbeddingOptionFields{
         "one step for a node with all its ancestors, instead of one for each pair"},
     EmbeddingOptionField{"closure", &EmbeddingOptions::closure, kRankingOnly, "",
                          "train on all ancestors, instead of the edges as given"},
-    EmbeddingOptionField{"mode", &EmbeddingOptions::mode, kRankingOnly,
-                         "auto|tiles|pools|batch",
+    EmbeddingOptionField{"mode", &EmbeddingOptions::mode, kRankingOnly, "auto|tiles|pools|batch",
                          "auto; tiles, the fastest on the CPU; pools, with more epochs; "
                          "batch, gradients of a batch against one snapshot"},
     EmbeddingOptionField{

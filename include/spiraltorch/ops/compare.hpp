@@ -76,8 +76,8 @@ template <class T>
 concept ComparedMatrix = ComparedTensor<T> || std::same_as<T, IndexTensor> ||
     std::same_as<T, ComplexTensor> || std::derived_from<T, Mask>;
 template <class T>
-concept ComparedNumber = std::is_arithmetic_v<T> ||
-    std::same_as<T, std::complex<float>> || std::same_as<T, std::complex<double>>;
+concept ComparedNumber = std::is_arithmetic_v<T> || std::same_as<T, std::complex<float>> ||
+    std::same_as<T, std::complex<double>>;
 template <class A, class B>
 concept ComparedPair = (ComparedMatrix<A> && (ComparedMatrix<B> || ComparedNumber<B>)) ||
                        (ComparedNumber<A> && ComparedMatrix<B>);

@@ -10,8 +10,8 @@
 
 #include "backend/cpu/simd/select.hpp"
 #include "base/subnormals.hpp"
-#include "spiraltorch/rank/call.hpp"
-#include "spiraltorch/rank/cpu_layout.hpp"
+#include "rank/call.hpp"
+#include "rank/cpu_layout.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 // What the parts of the CPU's rank executor share: one execution's job, its launches, its scratch.

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "backend/gpu/task.hpp"
-#include "spiraltorch/rank/call.hpp"
-#include "spiraltorch/rank/dispatch_layout.hpp"
+#include "rank/call.hpp"
+#include "rank/dispatch_layout.hpp"
 
 namespace spiraltorch::gpu {
 

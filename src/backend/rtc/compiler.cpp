@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/per_process.hpp"
-#include "runtime/device_fit.hpp"
+#include "runtime/library.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::rtc {

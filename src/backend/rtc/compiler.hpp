@@ -7,9 +7,9 @@
 
 #include "backend/rtc/calls.hpp"
 #include "backend/rtc/platform.hpp"
+#include "runtime/library.hpp"
 #include "spiraltorch/base/device.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/runtime/library.hpp"
 
 namespace spiraltorch::rtc {
 

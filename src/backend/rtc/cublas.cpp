@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "backend/rtc/blas.hpp"
-#include "spiraltorch/runtime/library.hpp"
+#include "runtime/library.hpp"
 
 namespace spiraltorch::rtc {
 namespace {

@@ -3,8 +3,8 @@
 #include <array>
 
 #include "backend/rtc/platform.hpp"
+#include "runtime/library.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/runtime/library.hpp"
 
 namespace spiraltorch::rtc {
 namespace {

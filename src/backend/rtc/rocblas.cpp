@@ -2,7 +2,7 @@
 #include <filesystem>
 
 #include "backend/rtc/blas.hpp"
-#include "spiraltorch/runtime/library.hpp"
+#include "runtime/library.hpp"
 #include "system/file.hpp"
 #include "system/process.hpp"
 

@@ -2,8 +2,8 @@
 #include <mutex>
 
 #include "backend/wgpu/native.hpp"
+#include "runtime/library.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/runtime/library.hpp"
 
 namespace spiraltorch::wgpu {
 namespace {

@@ -9,9 +9,9 @@
 #include "backend/gpu/task.hpp"
 #include "backend/gpu/wgsl.hpp"
 #include "base/per_process.hpp"
+#include "base/safetensors.hpp"
 #include "spiraltorch/base/device.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/process.hpp"
 

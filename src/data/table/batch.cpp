@@ -6,10 +6,10 @@
 #include <utility>
 #include <variant>
 
+#include "base/near_names.hpp"
 #include "base/shown.hpp"
 #include "io/number_cell.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch {

@@ -4,12 +4,12 @@
 #include <cmath>
 
 #include "base/shown.hpp"
+#include "base/unicode.hpp"
 #include "data/table/cell_format.hpp"
 #include "data/table/value_counts.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::table {
 

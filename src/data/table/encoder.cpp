@@ -4,13 +4,13 @@
 #include <cstring>
 #include <numbers>
 
+#include "base/near_names.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "data/table/date_cell.hpp"
 #include "data/table/encoding.hpp"
 #include "io/number.hpp"
 #include "io/number_cell.hpp"
-#include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/checksum.hpp"
+#include "base/near_names.hpp"
 #include "base/shown.hpp"
 #include "data/table/batch.hpp"
 #include "data/table/encoding.hpp"
@@ -16,7 +17,6 @@
 #include "io/number_cell.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
-#include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/json.hpp"
+#include "base/safetensors.hpp"
 #include "base/stored_arrays.hpp"
 #include "base/stream_path.hpp"
 #include "base/unfinished.hpp"
@@ -15,7 +16,6 @@
 #include "hierarchy/packed_hierarchy.hpp"
 #include "search/tree_file.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 

@@ -7,7 +7,9 @@
 #include <unordered_set>
 
 #include "base/checks.hpp"
+#include "base/safetensors.hpp"
 #include "base/shown.hpp"
+#include "base/unicode.hpp"
 #include "embed/files/write_records.hpp"
 #include "embed/state.hpp"
 #include "io/columnar.hpp"
@@ -17,9 +19,7 @@
 #include "io/word_list.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 #include "spiraltorch/embed/vectors.hpp"

@@ -11,9 +11,11 @@
 #include <utility>
 
 #include "base/json.hpp"
+#include "base/safetensors.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "base/unfinished.hpp"
+#include "base/unicode.hpp"
 #include "embed/state.hpp"
 #include "io/csv.hpp"
 #include "io/encoding.hpp"
@@ -24,9 +26,7 @@
 #include "search/space.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 #include "spiraltorch/tensor/exchange.hpp"

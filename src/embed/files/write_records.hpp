@@ -7,8 +7,8 @@
 #include <span>
 #include <string>
 
+#include "base/safetensors.hpp"
 #include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 
 namespace spiraltorch {
 

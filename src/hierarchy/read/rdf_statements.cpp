@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "base/index.hpp"
+#include "base/unicode.hpp"
 #include "hierarchy/vocabulary.hpp"
 #include "io/graph/rdf_words.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::read {
 namespace {

@@ -3,6 +3,7 @@
 
 #include "base/index.hpp"
 #include "base/shown.hpp"
+#include "base/unicode.hpp"
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
@@ -13,7 +14,6 @@
 #include "io/spellings.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 // Checks on a hierarchy that was read: names that differ only in white space or Unicode form, a
 // shape that suggests swapped columns, a first edge that may be a header, and parents that no

@@ -2,6 +2,7 @@
 #include <span>
 
 #include "base/index.hpp"
+#include "base/safetensors.hpp"
 #include "base/shown.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
@@ -9,7 +10,6 @@
 #include "io/csv.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 
 // `Hierarchy::write_tsv`: one child and its parent per line. The header is written only if the file

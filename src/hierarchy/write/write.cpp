@@ -3,6 +3,8 @@
 #include <span>
 
 #include "base/index.hpp"
+#include "base/near_names.hpp"
+#include "base/safetensors.hpp"
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
 #include "base/strings.hpp"
@@ -17,8 +19,6 @@
 #include "io/word_list.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/base/near_names.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 

@@ -8,10 +8,10 @@
 
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
+#include "base/unicode.hpp"
 #include "io/number.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::io {
 namespace {

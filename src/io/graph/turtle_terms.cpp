@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "base/shown.hpp"
+#include "base/unicode.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::io {
 namespace {

@@ -5,7 +5,7 @@
 #include <tuple>
 
 #include "runtime/calls/call.hpp"
-#include "spiraltorch/runtime/lorentz_op.hpp"
+#include "runtime/lorentz_op.hpp"
 
 namespace spiraltorch {
 

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "dist/group.hpp"
+#include "nn/state_file.hpp"
 #include "spiraltorch/base/philox.hpp"
-#include "spiraltorch/nn/state_file.hpp"
 #include "spiraltorch/train/distribution.hpp"
 
 namespace spiraltorch::train {

@@ -8,7 +8,7 @@
 
 #include "dist/group.hpp"
 #include "spiraltorch/train/epoch_source.hpp"
-#include "spiraltorch/train/outputs.hpp"
+#include "train/outputs.hpp"
 
 // Assigns batch i to rank i mod ranks. One step of all ranks therefore equals one step with a batch
 // that is that many times as large.

@@ -15,9 +15,9 @@
 #include <string>
 #include <vector>
 
+#include "base/safetensors.hpp"
+#include "base/unicode.hpp"
 #include "check_error.hpp"
-#include "spiraltorch/base/safetensors.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "temporary.hpp"
 
 using namespace spiraltorch;

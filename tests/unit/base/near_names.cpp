@@ -1,4 +1,4 @@
-#include "spiraltorch/base/near_names.hpp"
+#include "base/near_names.hpp"
 
 #include <doctest/doctest.h>
 

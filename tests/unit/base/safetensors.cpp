@@ -1,4 +1,4 @@
-#include "spiraltorch/base/safetensors.hpp"
+#include "base/safetensors.hpp"
 
 #include <doctest/doctest.h>
 
@@ -11,11 +11,11 @@
 #include <string>
 #include <vector>
 
+#include "base/safetensors_header.hpp"
 #include "base/safetensors_reader.hpp"
 #include "base/verified_files.hpp"
 #include "check_error.hpp"
 #include "spiraltorch/base/format_error.hpp"
-#include "spiraltorch/base/safetensors_header.hpp"
 #include "temporary.hpp"
 
 using namespace spiraltorch;

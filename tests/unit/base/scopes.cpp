@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/long_call.hpp"
+#include "base/unicode.hpp"
 #include "spiraltorch/base/device.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -19,7 +20,6 @@
 #include "spiraltorch/base/list.hpp"
 #include "spiraltorch/base/option_word.hpp"
 #include "spiraltorch/base/progress.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/base/version.hpp"
 #include "spiraltorch/base/warning.hpp"
 

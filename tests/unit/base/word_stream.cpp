@@ -1,4 +1,4 @@
-#include "spiraltorch/base/word_stream.hpp"
+#include "base/word_stream.hpp"
 
 #include <doctest/doctest.h>
 

@@ -5,8 +5,8 @@
 
 #include "arrow_stream.hpp"
 #include "check_error.hpp"
-#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/arrow_abi.hpp"
+#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/data/sources.hpp"
 
 using namespace spiraltorch;

@@ -5,8 +5,8 @@
 #include <numeric>
 #include <set>
 
+#include "base/word_stream.hpp"
 #include "check_error.hpp"
-#include "spiraltorch/base/word_stream.hpp"
 #include "spiraltorch/data/data_loader.hpp"
 #include "spiraltorch/data/sources.hpp"
 #include "temporary.hpp"

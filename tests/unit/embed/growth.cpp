@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "base/safetensors.hpp"
 #include "check_error.hpp"
 #include "small_fits.hpp"
 #include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 #include "spiraltorch/embed/report.hpp"
 

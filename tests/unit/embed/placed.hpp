@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "spiraltorch/base/safetensors.hpp"
+#include "base/safetensors.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 #include "temporary.hpp"
 

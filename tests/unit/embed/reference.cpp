@@ -3,10 +3,10 @@
 #include <sstream>
 #include <string>
 
+#include "base/safetensors.hpp"
 #include "check_error.hpp"
 #include "placed.hpp"
 #include "some_points.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/nn/embedding.hpp"
 #include "spiraltorch/optim/optimizer.hpp"
 #include "spiraltorch/runtime/kernel.hpp"

@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "base/safetensors.hpp"
 #include "check_error.hpp"
 #include "embed/train/schedule.hpp"
 #include "small_fits.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 
 using namespace spiraltorch;

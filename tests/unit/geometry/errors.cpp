@@ -4,7 +4,7 @@
 #include <cmath>
 
 #include "check_error.hpp"
-#include "spiraltorch/geometry/layers.hpp"
+#include "geometry/layers.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 

@@ -7,7 +7,7 @@
 
 #include "ball_oracle.hpp"
 #include "check_error.hpp"
-#include "spiraltorch/geometry/layers.hpp"
+#include "geometry/layers.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 
 using namespace spiraltorch;

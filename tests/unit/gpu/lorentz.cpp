@@ -1,6 +1,6 @@
 #include "ball.hpp"
+#include "runtime/lorentz_op.hpp"
 #include "spiraltorch/base/limits.hpp"
-#include "spiraltorch/runtime/lorentz_op.hpp"
 
 using namespace ball_test;
 using spiraltorch::kLorentzOps;

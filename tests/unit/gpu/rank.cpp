@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "conformance.hpp"
+#include "rank/call.hpp"
 #include "rank_data.hpp"
-#include "spiraltorch/rank/call.hpp"
 #include "spiraltorch/runtime/probe.hpp"
 
 // Selections on a card: byte for byte a stable sort's, for every algorithm, variant and layout.

@@ -5,7 +5,7 @@
 
 #include "backend/wgpu/device.hpp"
 #include "conformance.hpp"
-#include "spiraltorch/runtime/library.hpp"
+#include "runtime/library.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
 using namespace conformance;

@@ -4,9 +4,9 @@
 #include <cmath>
 
 #include "check_error.hpp"
+#include "ops/linear.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/ops/gather.hpp"
-#include "spiraltorch/ops/linear.hpp"
 #include "spiraltorch/ops/rank.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 

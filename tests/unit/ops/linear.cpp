@@ -1,4 +1,4 @@
-#include "spiraltorch/ops/linear.hpp"
+#include "ops/linear.hpp"
 
 #include <doctest/doctest.h>
 

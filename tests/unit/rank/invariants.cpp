@@ -4,10 +4,10 @@
 #include <optional>
 #include <string>
 
+#include "rank/cpu_layout.hpp"
 #include "rank_caps.hpp"
 #include "rank_data.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/rank/cpu_layout.hpp"
 #include "spiraltorch/rank/plan.hpp"
 
 // What holds for every plan, over random problems and capabilities.

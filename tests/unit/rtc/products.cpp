@@ -2,7 +2,7 @@
 #include <cmath>
 
 #include "fake_gpu.hpp"
-#include "spiraltorch/ops/linear.hpp"
+#include "ops/linear.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/runtime/precision.hpp"
 

@@ -1,4 +1,4 @@
-#include "spiraltorch/runtime/library.hpp"
+#include "runtime/library.hpp"
 
 #include <doctest/doctest.h>
 

@@ -2,9 +2,9 @@
 
 #include <cstring>
 
+#include "base/safetensors.hpp"
 #include "check_error.hpp"
 #include "some_points.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/search/index.hpp"
 #include "temporary.hpp"
 

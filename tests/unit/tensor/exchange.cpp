@@ -10,8 +10,8 @@
 #include <numeric>
 #include <vector>
 
+#include "base/half.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/half.hpp"
 #include "tensor/dlpack.hpp"
 
 using namespace spiraltorch;

@@ -133,7 +133,7 @@ TEST_CASE("changes in place are part of the graph") {
   CHECK(gradient_of([&](Tensor& y) { y += w; }) == Numbers{3, 3});
   CHECK(gradient_of([&](Tensor& y) { y *= w; }) == Numbers{12, 16});  // of 2w²
   CHECK(gradient_of([&](Tensor& y) { y /= w; }) == Numbers{0, 0});    // of 2
-  CHECK_THROWS_AS(w.set(0, 0, 1.0), Error);                              // a tracked leaf
+  CHECK_THROWS_AS(w.set(0, 0, 1.0), Error);                           // a tracked leaf
   const NoGrad guard;
   w.set(0, 0, 1.0);
   w -= Tensor(1, 2, {0, 1});

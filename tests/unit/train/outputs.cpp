@@ -1,4 +1,4 @@
-#include "spiraltorch/train/outputs.hpp"
+#include "train/outputs.hpp"
 
 #include <memory>
 #include <vector>

@@ -12,10 +12,10 @@
 #include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/train/fit_table.hpp"
-#include "spiraltorch/train/outputs.hpp"
 #include "spiraltorch/train/table_model.hpp"
 #include "support.hpp"
 #include "temporary.hpp"
+#include "train/outputs.hpp"
 
 using namespace train_test;
 using dataset::ColumnBatch;

@@ -4,9 +4,9 @@
 #include <complex>
 #include <cstdint>
 
+#include "base/unicode.hpp"
 #include "check_error.hpp"
 #include "golden.hpp"
-#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 #include "zspace/fourier.hpp"
 

@@ -3,8 +3,8 @@
 #include <array>
 #include <cstdint>
 
+#include "runtime/lorentz_op.hpp"
 #include "spiraltorch/base/limits.hpp"
-#include "spiraltorch/runtime/lorentz_op.hpp"
 
 // Row-wise operations of the hyperboloid and their gradients, in double. A result is a linear
 // combination of the operands, so a block of rows takes three steps: inner products, coefficients

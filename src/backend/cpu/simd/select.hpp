@@ -3,7 +3,7 @@
 #include <bit>
 #include <cstdint>
 
-#include "spiraltorch/rank/cpu_layout.hpp"
+#include "rank/cpu_layout.hpp"
 
 // Vectorised parts of rank selection. A key policy says how elements order: as IEEE floats without
 // NaN, or as integers in which NaN is the largest; flipped for the smallest. Keys that cross a

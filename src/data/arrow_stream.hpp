@@ -2,8 +2,8 @@
 
 #include <cstdint>
 
+#include "base/arrow.hpp"
 #include "spiraltorch/base/api.hpp"
-#include "spiraltorch/base/arrow.hpp"
 #include "spiraltorch/data/sources.hpp"
 
 /// What readers of Arrow streams share.

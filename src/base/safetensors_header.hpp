@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/safetensors.hpp"
 #include "spiraltorch/base/api.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 
 namespace spiraltorch::detail {
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,5 +36,12 @@ struct Library {
 /// Opens a library by name ("libamdhip64", "libnvrtc"). Reads the environment at each call and
 /// throws nothing: what the loader said is the `error`.
 [[nodiscard]] SPIRALTORCH_API Library open_library(std::string_view name);
+
+/// Returns why a library cannot be used, or an empty string if it can.
+using LibraryObjection = std::function<std::string(const Library& library)>;
+
+/// Works like `open_library`, but skips the candidates that `objection` rejects.
+[[nodiscard]] Library open_fitting_library(std::string_view name,
+                                           const LibraryObjection& objection);
 
 }  // namespace spiraltorch

@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/safetensors.hpp"
 #include "spiraltorch/base/api.hpp"
-#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/nn/module.hpp"
 
 namespace spiraltorch::nn {
