@@ -77,7 +77,7 @@ def test_every_option_arrives(tmp_path, mammals):
         "negatives": 5, "burn_in": 0, "burn_in_factor": 0.5, "sampling_power": 0.25,
         "init": "uniform", "init_radius": 0.2, "init_scale": 0.002, "seed": 2**63 + 5,
         "device": "cpu", "threads": 1, "dtype": "float32", "objective": "focused",
-        "loss_power": 1.5, "local_negatives": 2, "local_from": 0.5, "mode": "hogwild",
+        "loss_power": 1.5, "local_negatives": 2, "local_from": 0.5, "mode": "pools",
         "goal": "links", "method": "train",
     }  # fmt: skip
     flags = [x for name, v in options.items() for x in (f"--{name.replace('_', '-')}", v)]

@@ -132,8 +132,8 @@ def test_edges_as_given_predict_held_out_links():
     assert after.map > 3 * before.map and after.mean_rank < before.mean_rank / 3
 
 
-def test_hogwild_is_pools_for_any_number_of_threads():
-    e = fitted(mode="hogwild", epochs=80, threads=2)
+def test_pools_give_one_result_for_any_number_of_threads():
+    e = fitted(mode="pools", epochs=80, threads=2)
     assert e.evaluate(TREE).map > 0.8
     assert e.vectors.tolist() == fitted(mode="pools", epochs=80, threads=1).vectors.tolist()
 

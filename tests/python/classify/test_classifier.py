@@ -85,10 +85,10 @@ def test_only_the_flat_head_damps_scores(root: Path, tmp_path: Path, head: str) 
 
 def test_predict_stops_at_the_last_confident_level(model: PathClassifier) -> None:
     texts = ["aaa xxx", "aaa", ""]
-    answers = model.predict_many(texts, sure=0.9)
+    answers = model.predict_many(texts, threshold=0.9)
     assert answers.paths == [("a", "x"), ("a",), ()]
     assert [a.complete for a in answers] == [True, False, False]
-    assert answers.confidences == [model.predict(text, sure=0.9).confidence for text in texts]
+    assert answers.confidences == [model.predict(text, threshold=0.9).confidence for text in texts]
     assert answers[-2].confidence == pytest.approx(sum(a.confidence for a in model.top("aaa", 3)))
 
 
@@ -106,7 +106,7 @@ def test_a_report_has_the_figures_of_the_answers(model: PathClassifier) -> None:
     assert report.calibration_error == pytest.approx(np.abs(gaps).sum() / 300)
     mixed = collections.Counter(frozenset(pair) for pair in pairs if pair[0] != pair[1])
     assert [c["texts"] for c in report.confusions] == [n for _, n in mixed.most_common(10)]
-    cut = zip(model.predict_many(texts, sure=0.9).paths, labels, strict=True)
+    cut = zip(model.predict_many(texts, threshold=0.9).paths, labels, strict=True)
     assert report.sure[2]["right"] == pytest.approx(
         np.mean([a == b[: len(a)] for a, b in cut if a])
     )
@@ -287,10 +287,10 @@ def test_a_long_table_keeps_its_cells(model: PathClassifier, tmp_path: Path) -> 
     texts = ['aaa, "xxx"\nmore', "#2 bbb", "=1+1", "", "nul\0", *shop(17000)[0]]
     with open(tmp_path / "in.csv", "w", newline="") as file:
         csv.writer(file).writerows([("name", "path"), *((text, "old") for text in texts)])
-    model.label_file(tmp_path / "in.csv", tmp_path / "out.tsv", text="name", sure=0.9)
+    model.label_file(tmp_path / "in.csv", tmp_path / "out.tsv", text="name", threshold=0.9)
     with open(tmp_path / "out.tsv", newline="") as file:
         rows = [(r["name"], r["path"], r["new_path"]) for r in csv.DictReader(file, delimiter="\t")]
-    paths = model.predict_many(texts, sure=0.9).paths
+    paths = model.predict_many(texts, threshold=0.9).paths
     assert rows == [(t, "old", " > ".join(p)) for t, p in zip(texts, paths, strict=True)]
 
 

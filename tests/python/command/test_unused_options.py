@@ -30,7 +30,7 @@ OTHER = {
 PLACEMENT = {"threads", "device"}
 
 MODES = [
-    *({"mode": mode} for mode in ("tiles", "pools", "hogwild", "batch")),
+    *({"mode": mode} for mode in ("tiles", "pools", "batch")),
     *({"goal": goal} for goal in ("ancestors", "parent", "links", "distances")),
     {"mode": "pools", "init": "uniform"},
     {"mode": "pools", "burn_in": 0},

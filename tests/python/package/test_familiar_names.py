@@ -41,13 +41,12 @@ def test_random_state_is_the_seed(root):
 
 
 @pytest.mark.filterwarnings("ignore")
-def test_threshold_is_sure():
+def test_a_threshold_shortens_the_path():
     classifier = PathClassifier(dim=32)
     classifier.fit(TEXTS, LABELS * 5)
     whole = classifier.predict("tea or coffee")
     limit = (whole.confidences[0] + whole.confidences[1]) / 2
     assert classifier.predict("tea or coffee", threshold=limit).path == whole.path[:1]
-    assert classifier.predict("tea or coffee", sure=limit).path == whole.path[:1]
 
 
 def test_layers_as_pytorch_writes_them():
@@ -141,17 +140,13 @@ def test_progress_is_logged_without_a_terminal(root, caplog, capfd):
 def test_commands_and_flags(tmp_path):
     rows = "".join(f"{text},{label}\n" for text, label in zip(TEXTS, LABELS * 5, strict=True))
     (tmp_path / "shop.csv").write_text("name,path\n" + rows)
-    for command in ("train", "learn"):
-        flags = "--text", "name", "--label", "path", "-o", f"{command}.safetensors"
-        assert run(command, "shop.csv", *flags, cwd=tmp_path).returncode == 0
-    forms = ("predict", "--threshold"), ("label", "--sure"), ("label", "--s")
-    tables = {
-        run(c, "train.safetensors", "shop.csv", flag, 1, cwd=tmp_path).stdout for c, flag in forms
-    }
+    flags = "--text", "name", "--label", "path", "-o", "train.safetensors"
+    assert run("train", "shop.csv", *flags, cwd=tmp_path).returncode == 0
+    predict = "predict", "train.safetensors", "shop.csv"
+    tables = {run(*predict, flag, 1, cwd=tmp_path).stdout for flag in ("--threshold", "--thres")}
     assert len(tables) == 1
-    assert tables != {run("predict", "train.safetensors", "shop.csv", cwd=tmp_path).stdout}
-    abbreviated = run("label", "learn.safetensors", "shop.csv", "--thre", 0, cwd=tmp_path)
-    assert "--threads" in abbreviated.stderr
+    assert tables != {run(*predict, cwd=tmp_path).stdout}
+    assert "--threads" in run(*predict, "--thre", 0, cwd=tmp_path).stderr
 
 
 def test_a_short_fit_shows_no_progress_and_quiet_no_notes(tmp_path):

@@ -139,8 +139,8 @@ def make_files(folder):
     embedding.fit(Hierarchy.read(folder / "tree.csv"), lambda progress: progress.epoch < 4)
     embedding.save(folder / "e.safetensors")
     embedding.save(folder / "other.safetensors")
-    learn = ["learn", folder / "shop.csv", "--text", "name", "--label", "type", "--dim", "32"]
-    done = run(*learn, "--hierarchy", folder / "kinds.csv", "--out", folder / "model.safetensors")
+    train = ["train", folder / "shop.csv", "--text", "name", "--label", "type", "--dim", "32"]
+    done = run(*train, "--hierarchy", folder / "kinds.csv", "--out", folder / "model.safetensors")
     assert done.code == 0, done.err
     return folder
 

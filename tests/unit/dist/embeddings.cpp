@@ -40,7 +40,7 @@ TEST_CASE("dist: trained embeddings equal those of one process") {
   for (st::EmbeddingOptions options : std::vector<st::EmbeddingOptions>{
            {},
            {.dim = 3, .dtype = "float64"},
-           {.dim = 2, .manifold = "euclidean", .sampling_power = 0.75, .mode = "hogwild"},
+           {.dim = 2, .manifold = "euclidean", .sampling_power = 0.75, .mode = "pools"},
            {.dtype = "float64", .goal = "parent"}}) {
     options.epochs = options.burn_in = 1;
     options.negatives = 10;

@@ -65,8 +65,8 @@ TEST_CASE("each device has its default training mode") {
     CHECK(mode_of({.device = gpu}) == TrainingMode::pools);
   }
   CHECK(mode_of({.device = "wgpu"}) == TrainingMode::batch);
-  check_fails(Errc::unsupported, {"hogwild", "cuda", "'pools' or 'batch'"},
-              [] { check_embedding_options({.device = "cuda", .mode = "hogwild"}); });
+  check_fails(Errc::unsupported, {"tiles", "cuda", "'pools' or 'batch'"},
+              [] { check_embedding_options({.device = "cuda", .mode = "tiles"}); });
   check_fails(Errc::unsupported, {"dim", "1025", "cuda", "at most 1024"}, [] {
     check_embedding_options({.dim = 1025, .objective = "focused", .device = "cuda"});
   });

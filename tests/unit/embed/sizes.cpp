@@ -43,7 +43,7 @@ TEST_CASE("embeddings of any sizes train, rank and answer") {
     if (draw.coin()) o.local_negatives = draw.up_to(300);
     o.manifold = draw.one_of<std::string>({"poincare", "lorentz", "euclidean"});
     o.objective = draw.one_of<std::string>({"papers", "focused"});
-    o.mode = draw.one_of<std::string>({"pools", "pools", "hogwild", "batch"});
+    o.mode = draw.one_of<std::string>({"pools", "pools", "pools", "batch"});
     if (o.mode == "batch") o.batch = draw.up_to(300);
     o.grouped = draw.coin();
     if (o.mode == "pools" && draw.coin()) o.dtype = "float64";

@@ -55,13 +55,15 @@ TEST_CASE("tiles: what 'auto' means on the CPU, and what they refuse") {
               [] { check_embedding_options({.device = "cuda", .mode = "tiles"}); });
 }
 
-TEST_CASE("tiles: a given rate is converted, except in the mode 'tiles'") {
+TEST_CASE("tiles: a given rate keeps the default schedule, and only the mode 'pools' converts it") {
   using doctest::Approx;
-  CHECK(Schedule({.lr = 0.05}, 1000).rate(0) == Approx(0.05 * 6 * 150 / 350));
-  CHECK(Schedule({.objective = "focused", .epochs = 10, .lr = 0.05}, 1000).rate(0) == Approx(1));
-  CHECK(Schedule({.lr = 0.05, .mode = "tiles"}, 1000).rate(0) == 0.05);
-  for (const char* mode : {"pools", "hogwild"})
-    CHECK(Schedule({.mode = mode}, 1000).total() == 350);
+  CHECK(Schedule({.lr = 0.05, .mode = "pools"}, 1000).rate(0) == Approx(0.05 * 6 * 150 / 350));
+  CHECK(
+      Schedule({.objective = "focused", .epochs = 10, .lr = 0.05, .mode = "pools"}, 1000).rate(0) ==
+      Approx(1));
+  CHECK(Schedule({.lr = 0.05}, 1000).rate(0) == 0.05);
+  CHECK(Schedule({.lr = 0.05}, 1000).total() == Schedule({}, 1000).total());
+  CHECK(Schedule({.mode = "pools"}, 1000).total() == 350);
 }
 
 TEST_CASE("tiles: a pickled training that began in pools by 'auto' keeps their schedule") {
@@ -71,10 +73,15 @@ TEST_CASE("tiles: a pickled training that began in pools by 'auto' keeps their s
   HierarchyEmbedding stopped(o);
   CHECK_FALSE(stopped.fit(h, [](const EmbeddingProgress& p) { return p.epoch < 5; }));
   SafetensorsFile file = parse_safetensors("test", "test", stopped.to_bytes());
-  file.metadata["mode"] = "auto";
-  auto old = HierarchyEmbedding::from_bytes(pack_safetensors("test", file.entries, file.metadata));
-  CHECK(old.resume(h));
-  CHECK(old.vectors().data() == fitted(h, o).vectors().data());
+  std::string& stored = file.metadata["options"];
+  stored.replace(stored.find("pools"), 5, "hogwild");  // its other word in stored files
+  for (const char* mode : {"auto", "hogwild"}) {
+    file.metadata["mode"] = mode;
+    auto old =
+        HierarchyEmbedding::from_bytes(pack_safetensors("test", file.entries, file.metadata));
+    CHECK(old.resume(h));
+    CHECK(old.vectors().data() == fitted(h, o).vectors().data());
+  }
 }
 
 TEST_CASE("tiles: a constant rate, and a reach that rises for three quarters of the run") {

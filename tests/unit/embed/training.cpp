@@ -201,7 +201,7 @@ TEST_CASE("save and load keep every option of the training") {
   o.local_from = 0.125;
   o.negatives = 31;
   o.dtype = "float64";
-  o.mode = "hogwild";
+  o.mode = "pools";
   o.closure = false;
   o.grouped = false;
   o.sampling_power = 0.5;
