@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from types import SimpleNamespace
 from typing import Any
 
 import torch
@@ -162,9 +161,6 @@ class _BatchNorm(Layer):
     def momentum(self, value: float | None) -> None:
         if value is not None and value < 0:
             checked_fraction(self._name, "momentum", value)
-        if "_modules" not in self.__dict__:
-            # A subclass sets it before it calls `__init__`, which replaces this placeholder.
-            self.__dict__["settings"] = SimpleNamespace()
         self.settings.momentum = value
 
     def __setstate__(self, state: dict[str, Any]) -> None:

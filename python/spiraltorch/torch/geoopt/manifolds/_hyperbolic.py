@@ -180,12 +180,11 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
                 self.k: Tensor = logarithm
 
 
-def keep_released_keywords(kind: type, native: type) -> None:
-    """Keeps the keyword arguments of 0.2.0 working. These are the operand names of the class
-    `native`. Every method also accepts `project`, and `dim` if it is the last axis."""
+def check_method_flags(kind: type) -> None:
+    """Makes each public method of a manifold check its Boolean keywords."""
     for name, method in inspect.getmembers(kind, inspect.isfunction):
-        if name[0] != "_" and not hasattr(torch.nn.Module, name):
-            setattr(kind, name, _with_released_keywords(method, getattr(native, name, method)))
+        if name[0] != "_" and not hasattr(torch.nn.Module, name) and _flags_of(method):
+            setattr(kind, name, _with_checked_flags(method))
 
 
 def _flags_of(method: Any) -> list[str]:
@@ -199,23 +198,15 @@ def _check_options(method: Any, flags: list[str], options: dict[str, Any]) -> No
             check_flags(method, **{flag: options[flag]})
 
 
-def _with_released_keywords(method: Any, native: Any) -> Any:
-    spec = inspect.getfullargspec(method)
-    known = (*spec.args, *spec.kwonlyargs)
-    renamed = dict(zip(inspect.getfullargspec(native).args, spec.args, strict=False))
+def _with_checked_flags(method: Any) -> Any:
     flags = _flags_of(method)
 
     @functools.wraps(method)
-    def adapted(*operands: Any, **options: Any) -> Any:
-        for key in [key for key in options if key not in known]:
-            value = options.pop(key)
-            axes = max(getattr(x, "ndim", 0) for x in (*operands, *options.values()))
-            if key != "project" and (key != "dim" or value not in (-1, axes - 1)):
-                options[renamed.get(key, key)] = value
+    def checked(*operands: Any, **options: Any) -> Any:
         _check_options(method, flags, options)
         return method(*operands, **options)
 
-    return method if spec.varkw else adapted
+    return checked
 
 
 def _has_sign(k: float | Tensor, sign: int) -> bool:

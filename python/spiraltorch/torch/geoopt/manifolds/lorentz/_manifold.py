@@ -14,7 +14,7 @@ from .... import _manifolds
 from ...._curvature import constant
 from ...._formulas import is_readable
 from ...._operands import checked
-from .._hyperbolic import Hyperbolic, Operations, keep_released_keywords
+from .._hyperbolic import Hyperbolic, Operations, check_method_flags
 from .._scaling import ScalingRules
 
 
@@ -112,4 +112,4 @@ class Lorentz(HyperboloidOperations, Hyperbolic, _manifolds.Lorentz):
         return self._points(self.expmap0(torch.nn.functional.normalize(noise, dim=-1)))
 
 
-keep_released_keywords(Lorentz, _manifolds.Lorentz)
+check_method_flags(Lorentz)

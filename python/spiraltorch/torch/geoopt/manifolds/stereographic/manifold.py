@@ -20,7 +20,7 @@ from ...._modes import is_transforming
 from ...._operands import checked
 from ...._operations import matvec
 from ..._borrowed import THEIRS, fallback
-from .._hyperbolic import Hyperbolic, Operations, along, keep_released_keywords
+from .._hyperbolic import Hyperbolic, Operations, along, check_method_flags
 from .._scaling import ScalingRules
 
 if TYPE_CHECKING:
@@ -271,7 +271,7 @@ class PoincareBall(BallOperations, Hyperbolic, _manifolds.PoincareBall):
     random = random_normal
 
 
-keep_released_keywords(PoincareBall, _manifolds.PoincareBall)
+check_method_flags(PoincareBall)
 PoincareBall._built_in_methods = dict(inspect.getmembers(PoincareBall, inspect.isfunction))
 if "geoopt" in THEIRS:  # `StereographicProductManifold` checks for it
     THEIRS["geoopt"].Stereographic.register(PoincareBall)
