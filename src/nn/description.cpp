@@ -137,8 +137,7 @@ class Describer {
 
 Json record_as_json(const LayerRecord& record) {
   Json out = Json::object();
-  const bool is_custom = record.is_custom || layer_type_named(record.type)->is_after_first_format;
-  out.set(is_custom ? "custom" : "class", record.type);
+  out.set(record.is_custom ? "custom" : "class", record.type);
   if (!record.settings.empty()) out.set("settings", record.settings);
   if (!record.parameters.empty()) out.set("parameters", record.parameters);
   if (!record.buffers.empty()) out.set("buffers", record.buffers);
@@ -163,6 +162,7 @@ std::vector<std::pair<std::string, std::size_t>> parts_from_json(const Json& par
 LayerRecord record_from_json(const Json& stored, std::size_t position) {
   LayerRecord record;
   const std::string_view key_of_type = stored.contains("custom") ? "custom" : "class";
+  // Stored files may list a built-in layer under "custom", but then with its settings.
   record.is_custom = key_of_type == "custom" && !stored.contains("settings");
   record.type = stored.at(key_of_type).string();
   for (const auto& [key, value] : stored.items()) {

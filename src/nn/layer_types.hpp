@@ -51,9 +51,6 @@ struct LayerType {
   bool is_composite;  ///< whether its constructor creates its submodules
   LayerSettings (*settings)(const Module&);
   ModulePtr (*make)(const LayerArguments&);
-  /// Whether the layer is newer than version 0.8.0. Files list such a layer under "custom", so that
-  /// `load` in version 0.8.0 does not report a class mismatch.
-  bool is_after_first_format = false;
 };
 
 /// Returns null for a module that is not built in.

@@ -128,7 +128,7 @@ def test_every_setting_is_stored_opened_and_pickled(name, change, tmp_path):
     layer, x = layer_and_input(name, change)
     layer.save(path := tmp_path / "model")
     stored = description_of(path)["layers"][-1]
-    assert stored.get("class", stored.get("custom")) == name
+    assert stored["class"] == name
     advice = f"describe {name} and all its settings in src/nn/layer_types.cpp"
     assert "settings" in stored or "class" in stored, advice
     for key, value in change.items():
