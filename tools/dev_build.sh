@@ -74,7 +74,7 @@ prepare_areas() {
 }
 
 # The commit of the last release.
-last_release=71eaa343 # 0.12.0
+last_release=39014faf # 0.13.0
 
 # build TARGET...
 build() { cmake --build --preset dev --target "$@"; }

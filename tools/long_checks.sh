@@ -23,7 +23,7 @@ alone      \.(cpp|hpp)$|^tools/changed_objects
 stack      ^cmake/|CMakeLists|^include/spiraltorch/spiraltorch\.hpp|^examples/cpp/|^tests/consumer/
 workflow   ^\.github/|^tools/rehearse_workflow
 wheels     ^cmake/|^CMakeLists|^pyproject|^src/system/|^tools/(build|check)_wheels|^tools/check_sdist
-released   ^(src|include|python)/.*p[py]$|^tools/(check_last_release|last_release_failures|compare_releases|compare_readings|generated_exports)
+released   ^(src|include|python)/.*p[py]$|^tools/(check_last_release|released_programs|compare_releases|compare_readings|generated_exports)
 bridges    ^python/(spiraltorch|src)/|^src/(tensor|ops|geometry|backend/cpu)/|^tools/check_libraries
 deployment ^python/spiraltorch/torch/|torch_(compilation|deployment|precision|recipes)|accuracy_torch_half|^tools/check_libraries
 oldest     ^python/spiraltorch/torch/|torch_versions|^python/spiraltorch/(jax|sklearn|_columnar)|^tools/check_(oldest|least_versions)
@@ -158,7 +158,7 @@ check_wheels() {
 }
 
 check_released() {
-  say "The last release's own tests and examples, against this build"
+  say "The last release's documented programs and examples, against this build"
   prepare
   build all
   install_wheel

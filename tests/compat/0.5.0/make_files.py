@@ -16,7 +16,6 @@ sys.path += [str(HERE.parent), str(HERE.parents[1] / "python" / "support")]
 
 import stored_objects as examples
 import torch
-from check_api import MODULES
 from files import ANSWERS, FILES, answer, head, training
 
 import spiraltorch as st
@@ -117,7 +116,9 @@ def for_sklearn() -> dict:
 
 
 def public_classes() -> set:
-    modules = [*MODULES, *(f"spiraltorch.{name}" for name in ("jax", "sklearn", "torch", "torch.nn", "torch.geoopt"))]
+    names = """autograd classify dataset dist embed geometry hierarchy nn nn.functional optim search semantic serve sot
+        jax sklearn torch torch.nn torch.geoopt"""
+    modules = ["spiraltorch", *(f"spiraltorch.{name}" for name in names.split())]
     members = [member for name in modules for member in vars(importlib.import_module(name)).values()]
     found = {kind for kind in (*members, *examples.classes()) if isinstance(kind, type) and kind.__module__.startswith("spiraltorch")}
     found = {kind for kind in found if examples.is_pickled(kind) and not issubclass(kind, BaseException)}

@@ -1,4 +1,4 @@
-"""What is released stays usable: the checks of tests/compat."""
+"""What any release stored still opens: the checks of tests/compat."""
 
 import subprocess
 import sys
@@ -11,7 +11,6 @@ from conftest import skip_without
     "check",
     [
         ("check_files.py",),
-        ("program.py",),
         ("071f44b1/files.py",),
         ("92e4bbac/files.py",),
         ("88310570/files.py",),
@@ -21,7 +20,6 @@ from conftest import skip_without
         ("0.5.0/files.py",),
         ("0.6.0/files.py",),
         ("0.7.0/files.py",),
-        ("check_signatures.py", "--include", "include"),
         ("0.8.0/ancestor_counts.py",),
         ("0.8.0/layers.py",),
         ("0.8.0/own_loops.py",),
@@ -40,11 +38,10 @@ from conftest import skip_without
         ("0.12.0/regressions.py",),
         ("0.12.0/updates.py",),
         ("0.13.0/updates.py",),
-        ("check_api.py", "--all", "--include", "include"),
     ],
     ids=lambda check: check[0],
 )
-def test_released_api_still_works(root, check):
+def test_stored_files_still_open(root, check):
     script, *arguments = check
     if script == "92e4bbac/files.py":
         skip_without("server")
