@@ -63,7 +63,7 @@ target_compile_definitions(spiraltorch PRIVATE HWY_IS_DEBUG_BUILD=0)
 target_compile_options(spiraltorch PRIVATE -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 # These are used as headers only: nothing of them is linked or installed.
 target_include_directories(spiraltorch SYSTEM PRIVATE ${SPIRALTORCH_HIGHWAY_INCLUDE}
-  ${SPIRALTORCH_KISSFFT_INCLUDE} ${SPIRALTORCH_JSON_INCLUDE} ${SPIRALTORCH_CLI11_INCLUDE})
+  ${SPIRALTORCH_KISSFFT_INCLUDE} ${SPIRALTORCH_JSON_INCLUDE} ${SPIRALTORCH_XXHASH_INCLUDE} ${SPIRALTORCH_CLI11_INCLUDE})
 target_link_libraries(spiraltorch PUBLIC Threads::Threads PRIVATE ${CMAKE_DL_LIBS})
 include(cmake/compression.cmake)
 add_subdirectory(src)

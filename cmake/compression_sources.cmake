@@ -1,15 +1,15 @@
-# What unpacks and what reads XML and YAML, built from sources of zlib, zstd, liblzma, expat and libyaml.
+# The libraries of compression.cmake, built from their sources.
 enable_language(C)
-set(packages "  apt install zlib1g-dev libzstd-dev liblzma-dev libexpat1-dev libyaml-dev\n  dnf install zlib-static \
-libzstd-static xz-static expat-static libyaml-static\n  brew install zlib zstd xz expat libyaml")
+set(packages "  apt install libminizip-dev zlib1g-dev libzstd-dev liblzma-dev libexpat1-dev libyaml-dev libutf8proc-dev\n\
+  brew install minizip zlib zstd xz expat libyaml utf8proc")
 set(sources "")
 set(SPIRALTORCH_UNPACK_INCLUDES "")
 
 spiraltorch_archive(zlib madler/zlib 51b7f2abdade71cd9bb0e7a373ef2610ec6f9daf "${packages}")  # 1.3.1
-foreach(name IN ITEMS adler32 crc32 inffast inflate inftrees zutil)
+foreach(name IN ITEMS adler32 crc32 inffast inflate inftrees zutil contrib/minizip/ioapi contrib/minizip/unzip)
   list(APPEND sources ${fetched_folder}/${name}.c)
 endforeach()
-list(APPEND SPIRALTORCH_UNPACK_INCLUDES ${fetched_folder})
+list(APPEND SPIRALTORCH_UNPACK_INCLUDES ${fetched_folder} ${fetched_folder}/contrib)
 
 spiraltorch_archive(zstd facebook/zstd 794ea1b0afca0f020f4e57b6732332231fb23c70 "${packages}")  # 1.5.6
 file(GLOB found ${fetched_folder}/lib/common/*.c ${fetched_folder}/lib/decompress/*.c)
@@ -63,6 +63,10 @@ foreach(name IN ITEMS api parser reader scanner)
 endforeach()
 list(APPEND SPIRALTORCH_UNPACK_INCLUDES ${fetched_folder}/include)
 
+spiraltorch_archive(utf8proc JuliaStrings/utf8proc 2cf0bf5ba10c41eb47166e666fd1ad21289397c9 "${packages}")  # 2.11.3
+list(APPEND sources ${fetched_folder}/utf8proc.c)
+list(APPEND SPIRALTORCH_UNPACK_INCLUDES ${fetched_folder})
+
 add_library(spiraltorch_unpack OBJECT ${sources})
 set_target_properties(spiraltorch_unpack PROPERTIES
   POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden C_STANDARD 11
@@ -72,7 +76,7 @@ target_compile_definitions(spiraltorch_unpack PRIVATE
   ZSTD_DISABLE_ASM=1 ZSTD_LEGACY_SUPPORT=0 ZSTDLIB_VISIBLE= ZSTDERRORLIB_VISIBLE=
   HAVE_STDBOOL_H HAVE__BOOL HAVE_STDINT_H HAVE_INTTYPES_H
   HAVE_CHECK_CRC32 HAVE_CHECK_CRC64 HAVE_CHECK_SHA256 HAVE_DECODERS
-  YAML_DECLARE_STATIC YAML_VERSION_MAJOR=0 YAML_VERSION_MINOR=2 YAML_VERSION_PATCH=5 YAML_VERSION_STRING="0.2.5")
+  UTF8PROC_STATIC YAML_DECLARE_STATIC YAML_VERSION_MAJOR=0 YAML_VERSION_MINOR=2 YAML_VERSION_PATCH=5 YAML_VERSION_STRING="0.2.5")
 foreach(filter IN ITEMS LZMA1 LZMA2 DELTA X86 ARM ARMTHUMB ARM64 POWERPC IA64 SPARC RISCV)
   target_compile_definitions(spiraltorch_unpack PRIVATE HAVE_DECODER_${filter})
 endforeach()
@@ -82,5 +86,5 @@ endforeach()
 target_include_directories(spiraltorch_unpack PRIVATE ${lzma}/../common ${expat_settings}
   ${SPIRALTORCH_UNPACK_INCLUDES})
 # Without these Windows looks for the functions in libraries of their own.
-target_compile_definitions(spiraltorch PRIVATE LZMA_API_STATIC XML_STATIC YAML_DECLARE_STATIC)
+target_compile_definitions(spiraltorch PRIVATE LZMA_API_STATIC UTF8PROC_STATIC XML_STATIC YAML_DECLARE_STATIC)
 target_sources(spiraltorch PRIVATE $<TARGET_OBJECTS:spiraltorch_unpack>)

@@ -70,6 +70,9 @@ of a copy's kissfft.hh by -DSPIRALTORCH_KISSFFT_INCLUDE"
 spiraltorch_headers(SPIRALTORCH_JSON_INCLUDE nlohmann/json.hpp
   json nlohmann/json bc889afb4c5bf1c0d8ee29ef35eaaf4c8bef8a5d single_include  # 3.11.2
   "  apt install nlohmann-json3-dev\n  dnf install json-devel\n  brew install nlohmann-json")
+spiraltorch_headers(SPIRALTORCH_XXHASH_INCLUDE xxhash.h
+  xxhash Cyan4973/xxHash bbb27a5efb85b92a0486cf361a8635715a53f6ba .  # 0.8.2
+  "  apt install libxxhash-dev\n  dnf install xxhash-devel\n  brew install xxhash")
 if(SPIRALTORCH_TOOLKIT)
   spiraltorch_headers(SPIRALTORCH_CLI11_INCLUDE CLI/CLI.hpp
     cli11 CLIUtils/CLI11 70f8072f9dd2292fd0b9f9e5f58e279f60483ed3 include  # 2.1.2

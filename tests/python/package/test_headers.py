@@ -15,10 +15,11 @@ COPIES = {  # name in CMake: its header, its place in the repository, a source t
     "HIGHWAY": ("hwy", "", "backend/cpu/simd/level.cpp"),
     "KISSFFT": ("kissfft/kissfft.hh", "", "zspace/fourier.cpp"),
     "JSON": ("nlohmann", "single_include", "base/json.cpp"),
+    "XXHASH": ("xxhash.h", "", "base/checksum.cpp"),
     "CLI11": ("CLI", "include", "command/parser.cpp"),
     "WEBGPU_HEADERS": (None, "", "backend/wgpu/adapters.cpp"),
 }
-LINKED = ("Z", "ZSTD", "LZMA", "EXPAT", "YAML")
+LINKED = ("MINIZIP", "Z", "ZSTD", "LZMA", "EXPAT", "YAML", "UTF8PROC")
 
 
 def configure(root, build, *options):
@@ -65,7 +66,7 @@ def test_fetched_headers_serve_where_the_system_has_none(root, tmp_path, copies)
     done = configure(root, build, *options)
     assert done.returncode == 0, done.stderr
     cache = (build / "CMakeCache.txt").read_text()
-    for name in ("HIGHWAY", "KISSFFT", "JSON", "CLI11", "WEBGPU"):
+    for name in ("HIGHWAY", "KISSFFT", "JSON", "XXHASH", "CLI11", "WEBGPU"):
         found = re.search(rf"^SPIRALTORCH_{name}_INCLUDE:PATH=(.*)$", cache, re.MULTILINE)[1]
         assert found.startswith(str(tmp_path)), found
     objects = [f"CMakeFiles/spiraltorch.dir/src/{source}.o" for _, _, source in COPIES.values()]
