@@ -1,9 +1,9 @@
 // Checksums of stored files.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -20,15 +20,16 @@ namespace spiraltorch {
 class RunningChecksum {
  public:
   explicit RunningChecksum(std::uint64_t seed);
-  /// The size of every piece but the last must be a multiple of 32.
+  ~RunningChecksum();
+  RunningChecksum(const RunningChecksum&) = delete;
+  RunningChecksum& operator=(const RunningChecksum&) = delete;
+
   void add(std::span<const std::byte> piece);
   [[nodiscard]] std::uint64_t value() const;
 
  private:
-  std::uint64_t seed_;
-  std::uint64_t size_ = 0;
-  std::array<std::uint64_t, 4> lanes_;
-  std::array<std::byte, 32> rest_{};
+  struct State;
+  std::unique_ptr<State> state_;
 };
 
 /// Returns the number's lowest `digits` hexadecimal digits, most significant first.
