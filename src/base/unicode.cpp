@@ -1,9 +1,13 @@
 #include "base/unicode.hpp"
 
+#include <utf8proc.h>
+
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <iterator>
 
+#include "base/small_letters.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -21,29 +25,20 @@ bool is_ascii(const char* word) noexcept {
 }  // namespace
 
 std::size_t utf8_length(char lead) noexcept {
-  const auto byte = static_cast<unsigned char>(lead);
-  if (byte < 0x80) return 1;
-  if (byte >= 0xC2 && byte < 0xE0) return 2;
-  if (byte >= 0xE0 && byte < 0xF0) return 3;
-  if (byte >= 0xF0 && byte < 0xF5) return 4;
-  return 0;
+  return static_cast<std::size_t>(utf8proc_utf8class[static_cast<unsigned char>(lead)]);
 }
 
 std::optional<std::uint32_t> first_code_point(std::string_view bytes) noexcept {
-  const std::size_t length = bytes.empty() ? 0 : utf8_length(bytes[0]);
-  if (length == 0 || length > bytes.size()) return {};
-  const auto lead = static_cast<unsigned char>(bytes[0]);
-  std::uint32_t code = length == 1 ? lead : lead & (0xFFU >> (length + 1));
-  for (std::size_t k = 1; k < length; ++k) {
-    const auto next = static_cast<unsigned char>(bytes[k]);
-    if ((next & 0xC0U) != 0x80U) return {};
-    code = code << 6 | (next & 0x3FU);
-  }
-  // Overlong forms, surrogates and numbers past Unicode's end.
-  constexpr std::uint32_t kSmallest[]{0, 0, 0x80, 0x800, 0x10000};
-  const bool surrogate = code >= 0xD800 && code < 0xE000;
-  if (code < kSmallest[length] || code > 0x10FFFF || surrogate) return {};
-  return code;
+  utf8proc_int32_t code = 0;
+  const auto* units = reinterpret_cast<const utf8proc_uint8_t*>(bytes.data());
+  if (utf8proc_iterate(units, std::ssize(bytes), &code) <= 0) return {};
+  return static_cast<std::uint32_t>(code);
+}
+
+std::uint32_t small_code_point(std::uint32_t code) noexcept {
+  if (code < 0x80) return static_cast<std::uint32_t>(small_letter(static_cast<char>(code)));
+  if (code == U'ς') return U'σ';  // both are the lower case of Σ
+  return static_cast<std::uint32_t>(utf8proc_tolower(static_cast<utf8proc_int32_t>(code)));
 }
 
 bool is_white_space(std::uint32_t code) noexcept {
@@ -55,24 +50,10 @@ bool is_white_space(std::uint32_t code) noexcept {
 }
 
 void append_utf8(std::string& out, std::uint32_t code) {
-  const auto more = [&](unsigned shift) {
-    out.push_back(static_cast<char>(0x80U | ((code >> shift) & 0x3FU)));
-  };
-  if (code < 0x80) {
-    out.push_back(static_cast<char>(code));
-  } else if (code < 0x800) {
-    out.push_back(static_cast<char>(0xC0U | code >> 6));
-    more(0);
-  } else if (code < 0x10000) {
-    out.push_back(static_cast<char>(0xE0U | code >> 12));
-    more(6);
-    more(0);
-  } else {
-    out.push_back(static_cast<char>(0xF0U | code >> 18));
-    more(12);
-    more(6);
-    more(0);
-  }
+  std::array<char, 4> bytes{};
+  const auto length = utf8proc_encode_char(static_cast<utf8proc_int32_t>(code),
+                                           reinterpret_cast<utf8proc_uint8_t*>(bytes.data()));
+  out.append(bytes.data(), static_cast<std::size_t>(length));
 }
 
 std::optional<std::size_t> find_invalid_utf8(std::string_view text) {

@@ -17,6 +17,9 @@ namespace spiraltorch {
 [[nodiscard]] SPIRALTORCH_API std::optional<std::uint32_t> first_code_point(
     std::string_view text) noexcept;
 
+/// The lowercase form of a code point, with the final sigma folded to sigma. Stored models depend
+/// on it.
+[[nodiscard]] std::uint32_t small_code_point(std::uint32_t code) noexcept;
 /// White space of Unicode, at which Python's str.split() splits as well.
 [[nodiscard]] SPIRALTORCH_API bool is_white_space(std::uint32_t code) noexcept;
 /// Appends a code point below 0x110000 as UTF-8.

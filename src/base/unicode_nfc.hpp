@@ -1,5 +1,4 @@
-// Canonical composition (Unicode NFC) of letters and combining marks, for the scripts in current
-// use and for Hangul. Names that differ only in this respect mean the same node.
+// Unicode's normalisation form C (NFC). Names that differ only in this respect mean the same node.
 #pragma once
 
 #include <cstdint>
@@ -8,11 +7,11 @@
 
 namespace spiraltorch {
 
-/// Whether a text has marks that `composed` may join with the letter before them.
-[[nodiscard]] bool may_compose(std::string_view text) noexcept;
+/// A quick test that is true for every text that `composed` changes, and false for most others.
+[[nodiscard]] bool may_compose(std::string_view text);
 
-/// Composes the letters and combining marks of UTF-8 text, as Unicode NFC does. macOS writes é as e
-/// plus a mark, and most other systems as one character.
+/// Returns the NFC of a text, or the text itself if it is not valid UTF-8. macOS writes é as e plus
+/// a mark, and most other systems as one character.
 [[nodiscard]] std::string composed(std::string_view text);
 
 /// A Latin or Greek letter without its accents or stroke: e for é, l for ł. Other code points are

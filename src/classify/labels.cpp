@@ -240,7 +240,7 @@ void LabelReader::index_nodes() {
 
 const std::string& LabelReader::key_of(Node parent, std::string_view name) {
   key_ = name;
-  if (may_compose(name) && !find_invalid_utf8(name)) key_ = composed(name);
+  if (may_compose(name)) key_ = composed(name);
   if (!tree_.by_name) key_.append(reinterpret_cast<const char*>(&parent), sizeof parent);
   return key_;
 }

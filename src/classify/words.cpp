@@ -4,7 +4,6 @@
 #include <array>
 #include <iterator>
 
-#include "base/capitals.hpp"
 #include "base/unicode.hpp"
 #include "base/unicode_nfc.hpp"
 

@@ -3,7 +3,6 @@
 #include <queue>
 #include <unordered_set>
 
-#include "base/capitals.hpp"
 #include "base/near_names.hpp"
 #include "base/shown.hpp"
 #include "base/unicode.hpp"

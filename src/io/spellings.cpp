@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <unordered_map>
 
-#include "base/capitals.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "base/unicode.hpp"

@@ -4,7 +4,6 @@
 #include <array>
 #include <span>
 
-#include "base/capitals.hpp"
 #include "base/checksum.hpp"
 #include "base/unicode.hpp"
 #include "base/unicode_nfc.hpp"

@@ -46,7 +46,7 @@ CentredEncoder::CentredEncoder(SentenceEncoder encoder, bool for_queries)
 Tensor CentredEncoder::encode(List<std::string> texts) const {
   std::vector<std::string> all(texts.begin(), texts.end());
   for (std::string& one : all) {  // some tokenizers do not compose letters themselves
-    if (may_compose(one) && !find_invalid_utf8(one)) one = composed(one);
+    if (may_compose(one)) one = composed(one);
   }
   Tensor out = (encoder_.*encode_)(all);
   const Rows rows(out);

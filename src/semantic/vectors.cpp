@@ -5,7 +5,6 @@
 #include <cmath>
 #include <numeric>
 
-#include "base/capitals.hpp"
 #include "base/index.hpp"
 #include "base/per_thread.hpp"
 #include "base/unicode.hpp"

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <unordered_map>
 
-#include "base/capitals.hpp"
 #include "base/checksum.hpp"
 #include "base/unicode.hpp"
 #include "semantic/tokenizer.hpp"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "base/capitals.hpp"
 #include "base/safetensors.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"

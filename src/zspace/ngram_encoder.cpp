@@ -6,7 +6,6 @@
 #include <unordered_map>
 #include <vector>
 
-#include "base/capitals.hpp"
 #include "base/checks.hpp"
 #include "base/unicode.hpp"
 #include "spiraltorch/base/error.hpp"

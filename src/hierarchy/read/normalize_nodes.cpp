@@ -411,13 +411,17 @@ class NodeNormalizer {
     }
   }
 
+  // Merges names with the same NFC: into the composed name if there is one, else into the first.
   void find_compositions() {
     check_interrupt();
+    std::unordered_map<std::string, std::int32_t> first_spelling;
     for (std::int32_t i = 0; i < count(); ++i) {
       if (!may_compose(name(i))) continue;
       const std::string whole = composed(name(i));
-      const std::int32_t other = whole == name(i) ? -1 : builder_.names().find(whole);
-      if (other >= 0) move(i, other);
+      if (whole == name(i)) continue;
+      std::int32_t other = builder_.names().find(whole);
+      if (other < 0) other = first_spelling.try_emplace(whole, i).first->second;
+      if (other != i) move(i, other);
     }
   }
 
