@@ -124,7 +124,6 @@ bool has_parts(const char* op, io::Lookahead& file) {
 
 // Whether a file is one column of texts with a header, even if spaces or commas split it evenly.
 bool is_one_column(std::string_view head, const std::vector<std::string>& texts) {
-  if (head.starts_with(io::kByteOrderMark)) head.remove_prefix(io::kByteOrderMark.size());
   const std::string_view title = io::trimmed(head.substr(0, head.find_first_of("\r\n")));
   return texts.size() == 1 && (title == texts[0] || title == text('"', texts[0], '"'));
 }

@@ -28,7 +28,7 @@ void add_encoder(CLI::App& command, EncoderChoice& into) {
 }
 
 std::vector<std::string> text_lines(const std::string& path) {
-  io::LineReader lines("read", path, io::decoded("read", path, io::open_bytes("read", path), {}));
+  io::LineReader lines("read", path, io::open_text("read", path));
   std::vector<std::string> out;
   while (lines.next()) {
     lines.check_text();

@@ -117,7 +117,7 @@ void add_reading(Parser& parser, CLI::App& command, Reading& into) {
   add("--quotechar", "CHARACTER", "the character that encloses cells (detected by default)",
       into.options.quotechar, delimiter);
   add("--encoding", "NAME",
-      "the text encoding, such as windows-1252 (UTF-8 and UTF-16 are detected)",
+      "the text encoding, such as windows-1252 (by default UTF-8, or what a byte order mark says)",
       into.options.encoding, word);
   command
       .add_flag("--reverse", into.options.reverse,

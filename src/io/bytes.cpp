@@ -145,7 +145,7 @@ std::string_view Lookahead::next() {
 
 std::string_view Lookahead::ahead(std::size_t bytes) {
   while (coming_.size() < bytes) {
-    if (coming_.data() != gathered_.data()) gathered_.assign(coming_);
+    if (coming_.data() != gathered_.data()) coming_ = gathered_.assign(coming_);
     const std::string_view more = from_->next();
     if (gathered_.empty() && more.size() >= bytes) return coming_ = more;
     gathered_.append(more);

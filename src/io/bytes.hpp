@@ -65,6 +65,8 @@ class Lookahead final : public ByteSource {
   std::string_view next() override;
   /// Peeks at `bytes` or more bytes, or fewer near the end. The result is valid until `next`.
   std::string_view ahead(std::size_t bytes);
+  /// Drops bytes that `ahead` has returned.
+  void skip(std::size_t bytes) { coming_.remove_prefix(bytes); }
 
  private:
   std::unique_ptr<ByteSource> from_;

@@ -85,7 +85,7 @@ CsvTable::CsvTable(LineReader lines, const CsvTable& like, bool part)
   if (!part) read_separator();
 }
 
-// Returns the first unread lines, without a byte-order mark.
+// Returns the first unread lines.
 std::string_view CsvTable::head() { return lines_.ahead_lines(kHead); }
 
 void CsvTable::read_separator() {

@@ -1,7 +1,7 @@
-// Decoding of text streams to UTF-8, with built-in tables of single-byte encodings such as Latin-1.
+// Decoding of text streams to UTF-8, by the operating system's converter.
 #pragma once
 
-#include <array>
+#include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,21 +12,23 @@
 
 namespace spiraltorch::io {
 
-/// The UTF-8 text of each byte; empty for an undefined byte.
-using CodePage = std::array<std::string_view, 256>;
+/// Returns the converter's name for an encoding that is spelled as in Python, such as "latin_1".
+[[nodiscard]] std::string converter_name(std::string_view encoding);
 
-/// Looks up a code page by its name, ignoring case, '-', '_' and spaces.
-[[nodiscard]] std::optional<CodePage> code_page(std::string_view encoding);
-
-/// Decodes a stream to UTF-8. Without an `encoding`, UTF-16 is detected by its byte-order mark or
-/// its NULs, and other bytes pass unchanged, to be validated by the line reader. Throws
+/// Decodes a stream to UTF-8 without a byte order mark. The mark says what the encoding is, or else
+/// `encoding` does. UTF-8, the default, passes unchanged, to be validated by the reader. Throws
 /// `invalid_value` for an unknown encoding, and a FormatError with `code` for an invalid byte.
 [[nodiscard]] std::unique_ptr<ByteSource> decoded(const char* op, const std::string& path,
                                                   std::unique_ptr<ByteSource> from,
                                                   const std::optional<std::string>& encoding,
                                                   Errc code = Errc::io);
 
-/// Whether `decoded` would leave a text that begins with `head` unchanged.
-[[nodiscard]] bool is_plain(std::string_view head, const std::optional<std::string>& encoding);
+/// Opens a file, which may be compressed, and decodes it.
+[[nodiscard]] std::unique_ptr<ByteSource> open_text(
+    const char* op, const std::string& path, const std::optional<std::string>& encoding = {});
+
+/// If a text that begins with `head` is UTF-8, returns the number of bytes that `decoded` skips.
+[[nodiscard]] std::optional<std::size_t> utf8_offset(std::string_view head,
+                                                     const std::optional<std::string>& encoding);
 
 }  // namespace spiraltorch::io

@@ -284,7 +284,6 @@ std::string FlatTable::where_is(std::int64_t line) const {
 }
 
 bool has_fasttext_labels(std::string_view head) {
-  if (head.starts_with(kByteOrderMark)) head.remove_prefix(kByteOrderMark.size());
   const std::string_view line = head.substr(0, head.find_first_of("\r\n"));
   if (line.starts_with('{') || line.starts_with("[{")) return false;  // JSON
   const std::size_t at = line.find(kLabelPrefix);

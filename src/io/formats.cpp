@@ -36,7 +36,6 @@ std::unique_ptr<Table> open_json(Opening o) {
 // Returns whether a text begins with a JSON object, or with a list of objects or lists. Other
 // bracketed text, such as "[Term]", belongs to another format.
 bool is_json(std::string_view head) {
-  if (head.starts_with(kByteOrderMark)) head.remove_prefix(kByteOrderMark.size());
   const auto first = [&head] {
     head.remove_prefix(std::min(head.find_first_not_of(" \t\r\n"), head.size()));
     return head.empty() ? '\0' : head[0];
@@ -221,7 +220,6 @@ bool is_written_json(std::string_view head) {
 
 // The first format that matches `head`, which is raw bytes or, with `is_text`, decoded text.
 const Format* by_content(std::string_view head, bool is_text, bool graphs) {
-  if (is_text && head.starts_with(kByteOrderMark)) head.remove_prefix(kByteOrderMark.size());
   if (is_text && has_node_titles(head)) return nullptr;
   if (is_text && head.size() >= kHead) {
     const std::size_t last = head.find_last_of("\r\n");

@@ -96,7 +96,6 @@ int JsonTokenizer::refill(std::size_t at) {
 // the buffer.
 int JsonTokenizer::skip_space() {
   constexpr std::size_t kLeastDropped = std::size_t{1} << 18;
-  if (base_ + at_ == 0) skip_byte_order_mark();
   for (;;) {
     if (!in_record_ && at_ >= kLeastDropped && 2 * at_ >= limit_) {
       limit_ = buffer_.erase(0, at_).size();
@@ -118,7 +117,6 @@ void JsonTokenizer::skip_byte_order_mark() {
   constexpr std::size_t kSize = kByteOrderMark.size();
   if (peek(at_ + kSize - 1) == kEnd || buffer_.compare(at_, kSize, kByteOrderMark) != 0) return;
   at_ += kSize;
-  if (!in_record_) line_begin_ = at_;
 }
 
 void JsonTokenizer::check_length(std::size_t bytes) const {

@@ -73,7 +73,6 @@ std::string_view LineReader::ahead_lines(std::size_t bytes) {
          !finished_) {
     out = ahead(2 * out.size());
   }
-  if (count_ == 0 && out.starts_with(kByteOrderMark)) out.remove_prefix(kByteOrderMark.size());
   return out;
 }
 
@@ -138,10 +137,7 @@ bool LineReader::next() {
     line_.remove_prefix(1);
     ++offset_;
   }
-  if (++count_ == 1 && line_.starts_with(kByteOrderMark)) {
-    line_.remove_prefix(kByteOrderMark.size());
-    offset_ += kByteOrderMark.size();
-  }
+  ++count_;
   return true;
 }
 
@@ -157,37 +153,16 @@ bool LineReader::join() {
   return false;
 }
 
-// Returns whether the text around an invalid byte has more valid non-ASCII UTF-8 than chance would
-// explain. Later lines count only if they are already buffered.
-bool LineReader::mixes_encodings(std::string_view valid_part) const {
-  std::int64_t valid = utf8_lines_ + (is_simple(valid_part) ? 0 : 1);
-  std::int64_t invalid = 1;
-  for (std::string_view rest = rest_; !rest.empty();) {
-    const std::string_view line = rest.substr(0, rest.find(rules_.end));
-    if (!is_simple(line)) {
-      ++(find_invalid_utf8(line) ? invalid : valid);
-    }
-    rest.remove_prefix(std::min(rest.size(), line.size() + 1));
-  }
-  return 5 * valid >= invalid;
-}
-
 void LineReader::check_text(std::size_t from) const {
   const std::string_view checked = line_.substr(from);
   if (is_simple(checked)) return;
-  if (const auto bad = find_invalid_utf8(checked)) {
-    refuse(text(place(), ": got invalid UTF-8 at byte ", offset_ + from + *bad,
-                " of the file, expected UTF-8 text ",
-                mixes_encodings(checked.substr(0, *bad))
-                    ? "as in other lines. The file mixes two encodings, and no option reads both: "
-                      "open it as UTF-8 in an editor, and retype the damaged characters"
-                    : "(the option encoding names another, such as windows-1252)"));
-  }
-  ++utf8_lines_;
-  const std::size_t nul = checked.find('\0');
-  if (nul == std::string_view::npos) return;
-  refuse(text(place(), ": got a NUL at byte ", offset_ + from + nul,
-              " of the file, expected UTF-8 text"));
+  const auto invalid = find_invalid_utf8(checked);
+  const std::size_t bad = invalid ? *invalid : checked.find('\0');
+  if (bad == std::string_view::npos) return;
+  refuse(text(place(), ": got ", invalid ? "invalid UTF-8" : "a NUL", " at byte ",
+              offset_ + from + bad,
+              " of the text, expected UTF-8: name the file's encoding, as in encoding=",
+              invalid ? "\"windows-1252\"" : "\"utf-16\""));
 }
 
 std::string LineReader::where() const { return text(place(), ", '", shown(line_), "'"); }
@@ -196,9 +171,7 @@ void LineReader::refuse(std::string_view message) const {
   throw FormatError(op_, std::string(message), rules_.code);
 }
 
-Characters::Characters(std::unique_ptr<ByteSource> text) : from_(std::move(text)) {
-  (void)take(kByteOrderMark);
-}
+Characters::Characters(std::unique_ptr<ByteSource> text) : from_(std::move(text)) {}
 
 // Drops the consumed bytes and appends the next chunk.
 bool Characters::refill() {

@@ -32,8 +32,7 @@ class LineReader {
   bool next();
   /// Appends a line feed and the next line to the current one; false at the end.
   bool join();
-  /// The current line, without its ending and without a byte-order mark. Valid until `next` or
-  /// `join`.
+  /// The current line, without its ending. Valid until `next` or `join`.
   [[nodiscard]] std::string_view line() const noexcept { return line_; }
   /// The current line's number, counted from 1. For joined lines, that of the first.
   [[nodiscard]] std::int64_t number() const noexcept { return number_; }
@@ -44,8 +43,7 @@ class LineReader {
   /// Peeks at `bytes` or more of the following bytes, or fewer near the end. Valid as long as
   /// `line`.
   std::string_view ahead(std::size_t bytes);
-  /// Like `ahead`, but includes at least one whole line, unless that is too long, and omits the
-  /// text's byte-order mark.
+  /// Like `ahead`, but includes at least one whole line, unless that is too long.
   std::string_view ahead_lines(std::size_t bytes);
   /// Whether `ahead` has reached the end of the text.
   [[nodiscard]] bool at_end() const noexcept { return finished_; }
@@ -71,7 +69,6 @@ class LineReader {
   [[nodiscard]] bool refill();
   void keep(std::string_view part);
   void own_line();
-  [[nodiscard]] bool mixes_encodings(std::string_view valid_part) const;
 
   const char* op_;
   std::string path_;
@@ -83,8 +80,7 @@ class LineReader {
   std::string cut_;        // the storage of joined lines, and of a line that spans chunks
   std::string_view line_;
   std::int64_t number_ = 0;
-  std::int64_t count_ = 0;               // lines read
-  mutable std::int64_t utf8_lines_ = 0;  // checked lines with characters beyond ASCII
+  std::int64_t count_ = 0;  // lines read
   std::uint64_t offset_ = 0;
   std::uint64_t next_offset_ = 0;
 };

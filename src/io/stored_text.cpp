@@ -1,5 +1,6 @@
 #include "io/stored_text.hpp"
 
+#include <algorithm>
 #include <array>
 #include <limits>
 #include <utility>
@@ -26,16 +27,17 @@ StoredText::StoredText(const char* op, std::string path, std::optional<std::stri
     throw FormatError(
         op_, text(path_, ": got ", f.title, ", expected a text: save its table as CSV"), Errc::io);
   }
-  if (!is_packed(path_, head) && is_plain(head, encoding_)) file_ = std::move(file);
+  const auto offset = utf8_offset(head, encoding_);
+  if (is_packed(path_, head) || !offset) return;
+  file_ = std::move(file);
+  offset_ = *offset;
 }
 
-std::unique_ptr<ByteSource> StoredText::stream() const {
-  return decoded(op_, path_, open_bytes(op_, path_), encoding_);
-}
+std::unique_ptr<ByteSource> StoredText::stream() const { return open_text(op_, path_, encoding_); }
 
 std::unique_ptr<ByteSource> StoredText::whole() const {
   const std::lock_guard lock(mutex_);
-  return file_ ? open_range(file_, 0, std::numeric_limits<std::uint64_t>::max()) : stream();
+  return file_ ? open_range(file_, offset_, std::numeric_limits<std::uint64_t>::max()) : stream();
 }
 
 std::unique_ptr<ByteSource> StoredText::part(std::uint64_t begin, std::uint64_t end) const {
@@ -46,7 +48,7 @@ std::unique_ptr<ByteSource> StoredText::part(std::uint64_t begin, std::uint64_t 
     lock.lock();
     if (!file_) file_ = std::move(file);
   }
-  return open_range(file_, begin, end);
+  return open_range(file_, offset_ + begin, std::max(end, offset_ + end));
 }
 
 }  // namespace spiraltorch::io

@@ -34,6 +34,7 @@ class StoredText {
   std::optional<std::string> encoding_;
   mutable ForkMutex mutex_;
   mutable std::shared_ptr<const File> file_;  // the file itself if it is plain UTF-8, else its copy
+  std::uint64_t offset_ = 0;  // where the text begins in `file_`, after a byte order mark
 };
 
 }  // namespace spiraltorch::io

@@ -10,6 +10,7 @@
 #include "io/encoding.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "system/encoding.hpp"
 
 namespace spiraltorch::io {
 namespace {
@@ -32,12 +33,15 @@ std::int64_t byte_index(XML_Parser parser) {
 
 constexpr char kJoint = ' ';  // separates namespace and name, since URIs have no spaces
 
-// Maps the bytes of an encoding that expat does not know.
+// Maps the bytes of a single-byte encoding that expat does not know.
 int map_encoding(void*, const XML_Char* name, XML_Encoding* info) {
-  const auto page = code_page(name);
-  if (!page) return XML_STATUS_ERROR;
-  for (std::size_t byte = 0; byte < page->size(); ++byte) {
-    const auto code = first_code_point((*page)[byte]);
+  system::Encoding converter(converter_name(name));
+  if (!converter.is_known()) return XML_STATUS_ERROR;
+  for (int byte = 0; byte < 256; ++byte) {
+    std::string character;
+    converter.decode(std::string(1, static_cast<char>(byte)), character);
+    converter.finish(character);
+    const auto code = first_code_point(character);
     info->map[byte] = code ? static_cast<int>(*code) : -1;
   }
   info->data = nullptr;

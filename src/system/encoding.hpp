@@ -1,4 +1,4 @@
-// Multi-byte text encodings, through the operating system's converters.
+// Text encodings, through the operating system's converters.
 #pragma once
 
 #include <cstddef>
@@ -8,7 +8,7 @@
 
 namespace spiraltorch::system {
 
-/// A decoder for an encoding such as Shift JIS or GB 18030.
+/// A decoder for an encoding such as Windows-1252, UTF-16LE or Shift JIS.
 class Encoding {
  public:
   explicit Encoding(const std::string& name);
@@ -20,6 +20,8 @@ class Encoding {
   /// Appends UTF-8 to `out`, and returns the number of bytes consumed. It stops before a truncated
   /// or invalid sequence.
   std::size_t decode(std::string_view in, std::string& out);
+  /// Appends a last letter that the converter has held back in case a combining mark follows.
+  void finish(std::string& out);
 
  private:
   struct State;

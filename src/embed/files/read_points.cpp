@@ -164,7 +164,7 @@ std::optional<Counts> parse_counts(std::string_view line) {
 
 // Reads lines of a name and its numbers. If there is a header, names may end with numbers.
 NamedRows read_lines(const std::string& path) {
-  io::LineReader lines(kRead, path, io::open_bytes(kRead, path), {.longest = kLongest});
+  io::LineReader lines(kRead, path, io::open_text(kRead, path), {.longest = kLongest});
   NamedRows out;
   std::optional<Counts> declared;
   std::size_t width = 0;
@@ -236,11 +236,7 @@ NamedRows read_table(const std::string& path, char delimiter) {
   options.comment = "";
   options.longest = kLongest;
   // Avoid `open_table`, which would mistake a first name such as "<a>" for another format.
-  io::CsvTable table({kRead,
-                      path,
-                      io::decoded(kRead, path, io::open_bytes(kRead, path), {}),
-                      {.longest = kLongest}},
-                     options);
+  io::CsvTable table({kRead, path, io::open_text(kRead, path), {.longest = kLongest}}, options);
   NamedRows out;
   if (!table.next()) return out;
   const std::size_t cells = table.size();

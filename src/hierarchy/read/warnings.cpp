@@ -10,7 +10,6 @@
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/sort_distinct.hpp"
 #include "hierarchy/statements.hpp"
-#include "io/mojibake.hpp"
 #include "io/spellings.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -46,35 +45,6 @@ bool has_odd_space(std::string_view name) {
     before = c;
   }
   return blank;
-}
-
-void warn_of_mojibake(HierarchyBuilder& builder) {
-  std::unordered_set<std::string_view> garbled;
-  std::string example;
-  const auto check = [&](std::string_view one) {
-    const auto original = io::repaired_mojibake(one);
-    if (original && garbled.insert(one).second && example.empty()) {
-      example = text("'", shown(one), "' for '", shown(*original), "'");
-    }
-  };
-
-  const NodeNames& names = builder.names();
-  for (std::int32_t node = 0; node < names.size(); ++node) {
-    check_interrupt();
-    check(names[node]);
-    check(names.label(node));
-  }
-  for (const auto& [node, definition] : names.definitions) {
-    check(definition);
-  }
-  std::ranges::for_each(statements_of(names).terms.names(), check);
-
-  if (!garbled.empty()) {
-    builder.add_warning(garbled.size(), garbled.size() == 1 ? " text was" : " texts were",
-                        " decoded twice, such as ", example,
-                        ": UTF-8 was taken for windows-1252. Read the original file as UTF-8; a "
-                        "spreadsheet does so if it was written with byte_order_mark=True");
-  }
 }
 
 void warn_of_look_alikes(const NodeNames& names, HierarchyReport& report) {
@@ -335,7 +305,6 @@ void add_warnings(HierarchyBuilder& builder, std::string_view remedy) {
   warn_of_look_alikes(builder.names(), builder.report());
   if (builder.report().warnings.size() == before) warn_of_spellings(builder);
   warn_of_shape(shape_of(builder), remedy, builder.report());
-  warn_of_mojibake(builder);
 }
 
 }  // namespace spiraltorch::read

@@ -2,6 +2,7 @@
 
 #include <iconv.h>
 
+#include <array>
 #include <bit>
 #include <cerrno>
 #include <cstdint>
@@ -35,6 +36,14 @@ std::size_t Encoding::decode(std::string_view in, std::string& out) {
     if (done == static_cast<std::size_t>(-1) && errno != E2BIG) break;
   }
   return in.size() - left;
+}
+
+void Encoding::finish(std::string& out) {
+  std::array<char, 16> rest{};
+  char* to = rest.data();
+  std::size_t room = rest.size();
+  (void)::iconv(state_->iconv, nullptr, nullptr, &to, &room);
+  out.append(rest.data(), to);
 }
 
 }  // namespace spiraltorch::system

@@ -12,12 +12,17 @@
 namespace spiraltorch::system {
 namespace {
 
+// The Windows API has numbers for UTF-16, but no converter.
+constexpr UINT kUtf16Little = 1200, kUtf16Big = 1201;
+
 using Page = std::pair<std::string_view, UINT>;
 constexpr std::array kPages{
-    Page{"shiftjis", 932},  Page{"sjis", 932},        Page{"gbk", 936},     Page{"gb2312", 936},
-    Page{"gb18030", 54936}, Page{"big5", 950},        Page{"euckr", 949},   Page{"uhc", 949},
-    Page{"eucjp", 20932},   Page{"koi8r", 20866},     Page{"koi8u", 21866}, Page{"johab", 1361},
-    Page{"tis620", 874},    Page{"macintosh", 10000},
+    Page{"shiftjis", 932},      Page{"sjis", 932},        Page{"gbk", 936},
+    Page{"gb2312", 936},        Page{"gb18030", 54936},   Page{"big5", 950},
+    Page{"euckr", 949},         Page{"uhc", 949},         Page{"eucjp", 20932},
+    Page{"koi8r", 20866},       Page{"koi8u", 21866},     Page{"johab", 1361},
+    Page{"tis620", 874},        Page{"macintosh", 10000}, Page{"utf16le", kUtf16Little},
+    Page{"utf16be", kUtf16Big},
 };
 
 // Returns the code page for a name such as "Shift_JIS", "cp932", "windows-1250" or "ISO-8859-2".
@@ -77,6 +82,25 @@ Character first_character(UINT page, std::string_view text) {
   return {};
 }
 
+// Decodes UTF-16 up to the first surrogate without its partner, and returns the bytes consumed.
+std::size_t decode_utf16(std::string_view in, bool is_big_endian, std::string& out) {
+  std::wstring units;
+  for (std::size_t i = 0; i + 2 <= in.size(); i += 2) {
+    const auto first = static_cast<unsigned char>(in[i]);
+    const auto second = static_cast<unsigned char>(in[i + 1]);
+    units += static_cast<wchar_t>(is_big_endian ? first << 8U | second : second << 8U | first);
+  }
+
+  std::size_t valid = 0;
+  while (valid < units.size() && !IS_LOW_SURROGATE(units[valid])) {
+    const bool is_pair = IS_HIGH_SURROGATE(units[valid]);
+    if (is_pair && !IS_LOW_SURROGATE(units[valid + 1])) break;  // a string ends with a NUL
+    valid += is_pair ? 2 : 1;
+  }
+  out += narrow(units.substr(0, valid));
+  return 2 * valid;
+}
+
 }  // namespace
 
 struct Encoding::State {
@@ -86,6 +110,10 @@ struct Encoding::State {
 
 Encoding::Encoding(const std::string& name) {
   const UINT page = page_of(name);
+  if (page == kUtf16Little || page == kUtf16Big) {
+    state_.reset(new State{page, false});
+    return;
+  }
   if (page == 0 || ::IsValidCodePage(page) == 0) return;
   std::string ascii;
   for (char c = ' '; c <= '~'; ++c) ascii += c;
@@ -96,6 +124,9 @@ Encoding::Encoding(const std::string& name) {
 Encoding::~Encoding() = default;
 
 std::size_t Encoding::decode(std::string_view in, std::string& out) {
+  if (state_->page == kUtf16Little || state_->page == kUtf16Big) {
+    return decode_utf16(in, state_->page == kUtf16Big, out);
+  }
   std::size_t at = 0;
   while (at < in.size()) {
     if (state_->keeps_ascii && static_cast<unsigned char>(in[at]) < 0x80) {
@@ -109,5 +140,7 @@ std::size_t Encoding::decode(std::string_view in, std::string& out) {
   }
   return at;
 }
+
+void Encoding::finish(std::string& /*out*/) {}
 
 }  // namespace spiraltorch::system
