@@ -5,6 +5,7 @@ import json
 import pickle
 import subprocess
 import sys
+import unicodedata
 import warnings
 
 import pytest
@@ -123,44 +124,28 @@ def test_the_byte_order_mark_is_an_option(name, layout):
         tools.write("a.ttl", byte_order_mark=True)
 
 
-@pytest.mark.parametrize(
-    "word", ["Wanderführer", "Öl", "Łódź", "čaj", "it’s", "Пилы", "工具", "5 °C"]
-)
-@pytest.mark.parametrize("row", ["b,a,{},x", "b,a,Saws,{}"])
-def test_text_that_was_decoded_twice_gets_a_warning(word, row):
-    garbled = "".join(bytes([b]).decode("cp1252", "ignore") or chr(b) for b in word.encode())
-    with pytest.warns(RuntimeWarning, match=f"1 text was decoded twice.* for '{word}'"):
-        read("id,parent,prefLabel,altLabel\na,,Tools,\n" + row.format(garbled), "t.csv")
+def test_a_code_page_is_refused_until_it_is_named():
+    table = "id,parent,prefLabel\na,,Tools\nb,a,Sägen\nc,a,Dübel für 5 €\n"
+    with pytest.raises(st.FormatError, match='encoding="windows-1252"'):
+        read(table, "t.csv", "cp1252")
+    assert Hierarchy.read("t.csv", encoding="windows-1252").label("c") == "Dübel für 5 €"
+    assert read(table, "t.csv", "utf-16").label("c") == "Dübel für 5 €"
 
 
-def test_correct_text_gets_none():
-    words = [
-        "NESCAFÉ®",
-        "5 Å²",
-        "Fuß“",
-        "SÃO PAULO",
-        "MAÇÃ",
-        "2×½",
-        "2×½×¼×¾ inch",
-        "Ø½",
-        "château",
-        "«é\u00a0»",
-        "Ä–Ö",
+def test_every_canonically_equivalent_spelling_is_one_node():
+    """Python's unicodedata gives each character that has a decomposition in its other forms."""
+    characters = [chr(code) for code in range(0x80, 0x30000) if not 0xAC80 < code < 0xE000]
+    rows = [
+        f"n{i}_{spelling}_,root\n"
+        for i, character in enumerate(characters)
+        if unicodedata.normalize("NFD", character) != character and not character.isspace()
+        for spelling in {character, *(unicodedata.normalize(f, character) for f in ("NFD", "NFC"))}
     ]
-    rows = "".join(f"n{i},a,{word}\n" for i, word in enumerate(words))
-    assert len(read("id,parent,prefLabel\na,,Tools\n" + rows, "t.csv")) == len(words) + 1
-
-
-@pytest.mark.parametrize("order", [1, -1])
-def test_a_file_of_two_encodings_is_not_advised_to_use_one(order):
-    rows = ["b,a,Sägen\n".encode(), "c,a,Dübel\n".encode("cp1252")][::order]
-    with open("t.csv", "wb") as file:
-        file.write(b"id,parent,prefLabel\na,,Tools\n" + b"".join(rows))
-    with pytest.raises(st.FormatError, match="mixes two encodings") as caught:
-        Hierarchy.read("t.csv")
-    assert "windows-1252" not in str(caught.value)
-    with pytest.raises(st.FormatError, match="windows-1252"):
-        read("id,parent,prefLabel\na,,Tools\nb,a,Sägen\nc,a,Dübel\n", "t.csv", "cp1252")
+    distinct = {unicodedata.normalize("NFC", row) for row in rows}
+    assert len(rows) > 2 * 2000
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")  # of the spellings that were merged
+        assert len(read("child,parent\n" + "".join(rows), "t.csv")) == len(distinct) + 1
 
 
 @pytest.mark.parametrize(

@@ -55,12 +55,6 @@ TEST_CASE("lines, whatever the pieces") {
   for (const std::size_t piece : {1U, 2U, 3U, 5U, 100U}) {
     CHECK(lines("a\n\nbcd\r\ne\rf\n\r\nlast", piece) == expected);
     CHECK(lines("a\n\nbcd\r\ne\rf\n\r\nlast\n", piece) == expected);
-    CHECK(lines("\xEF\xBB\xBF"
-                "a\n\xEF\xBB\xBF"
-                "b",
-                piece) == std::vector<std::string>{"a",
-                                                   "\xEF\xBB\xBF"
-                                                   "b"});
   }
   CHECK(lines("").empty());
   CHECK(lines("\n") == std::vector<std::string>{""});
@@ -81,15 +75,14 @@ TEST_CASE("a line has at most 1 MiB, and no more of it is read") {
 }
 
 TEST_CASE("errors for invalid text give its position") {
-  LineReader utf8("test", "",
-                  pieces("\xEF\xBB\xBF"
-                         "ab\r\nc\xC3(\n",
-                         4));
+  LineReader utf8("test", "", pieces("ab\r\nc\xC3(\n", 4));
   CHECK(failure(utf8) ==
-        "[test] line 2: got invalid UTF-8 at byte 8 of the file, expected UTF-8 text (the option "
-        "encoding names another, such as windows-1252)");
+        "[test] line 2: got invalid UTF-8 at byte 5 of the text, expected UTF-8: name the file's "
+        "encoding, as in encoding=\"windows-1252\"");
   LineReader nul("test", "", pieces(std::string("ab\nc\0d", 6), 4));
-  CHECK(failure(nul) == "[test] line 2: got a NUL at byte 4 of the file, expected UTF-8 text");
+  CHECK(failure(nul) ==
+        "[test] line 2: got a NUL at byte 4 of the text, expected UTF-8: name the file's encoding, "
+        "as in encoding=\"utf-16\"");
 }
 
 TEST_CASE("lines end with CR where no LF comes") {
@@ -101,12 +94,11 @@ TEST_CASE("lines end with CR where no LF comes") {
 TEST_CASE("joined lines are one, and have their limit together") {
   for (const std::size_t piece : {1U, 3U, 100U}) {
     LineReader reader("test", "x.csv",
-                      pieces("\xEF\xBB\xBF"
-                             "ab\r\ncd\r\n\nef",
+                      pieces("ab\r\ncd\r\n\nef",
                              piece),
                       {.longest = 7});
     CHECK(reader.next());
-    CHECK(reader.offset() == 3);
+    CHECK(reader.offset() == 0);
     CHECK(reader.join());
     CHECK(reader.line() == "ab\ncd");
     CHECK(reader.join());

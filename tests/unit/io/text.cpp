@@ -33,13 +33,17 @@ std::string decoded(const std::string& bytes, const std::optional<std::string>& 
 
 }  // namespace
 
-TEST_CASE("UTF-16 is known by its mark, or by the NULs of its first letters") {
+TEST_CASE("a byte order mark names the encoding, and is skipped") {
   const std::string text = "a\xC3\xA9\xE6\xBC\xA2\xF0\x9F\x90\x95\n";  // a, é, U+6F22, U+1F415
   const std::string little = "a\0\xE9\0\x22\x6F\x3D\xD8\x15\xDC\n\0"s;
   const std::string big = "\0a\0\xE9\x6F\x22\xD8\x3D\xDC\x15\0\n"s;
-  CHECK(decoded("\xFF\xFE" + little) == "\xEF\xBB\xBF" + text);
-  CHECK(decoded("\xFE\xFF" + big) == "\xEF\xBB\xBF" + text);
-  CHECK(decoded(little) == text);
+  CHECK(decoded("\xFF\xFE" + little) == text);
+  CHECK(decoded("\xFE\xFF" + big) == text);
+  CHECK(decoded("\xEF\xBB\xBF" + text) == text);
+  CHECK(decoded("\xEF\xBB\xBF" + text, "windows-1252") == text);
+  CHECK(decoded("\xFF\xFE\0\0a\0\0\0"s) == "a");
+  CHECK(decoded(little) == little);
+  CHECK(decoded(little, "utf_16") == text);
   CHECK(decoded(big, "UTF-16BE") == text);
   CHECK(decoded(text) == text);
   CHECK_THROWS_AS((void)decoded("\xFF\xFE" + little + "x"), FormatError);
@@ -57,6 +61,10 @@ TEST_CASE("encodings by name") {
   CHECK(decoded("\xC1", "koi8-r") == "\xD0\xB0");
   CHECK(decoded("\xA4", "ISO-8859-15") == "\xE2\x82\xAC");
   CHECK(decoded("\x85", "iso-8859-2") == "\xC2\x85");
+  CHECK(decoded("\xE9", "latin_1") == "\xC3\xA9");
+  CHECK(decoded("\x8E", "Mac Roman") == "\xC3\xA9");
+  CHECK(decoded("\xD5", "IBM_858") == "\xE2\x82\xAC");
+  CHECK(decoded("ba", "windows-1258") == "ba");  // whose converter waits for a combining mark
   check_error(Errc::invalid_value, [] { (void)decoded("a", "utf-seven-and-a-half"); });
   try {
     (void)whole(*io::decoded("test", "t", pieces("a\nb\x81\n"), "windows-1252"));
@@ -124,13 +132,12 @@ TEST_CASE("a stored text gives the same parts, whatever its file is") {
   CHECK(whole(*a.part(6, 12)) == "second");
   CHECK(whole(*a.part(12, 99)) == "\n");
   const io::StoredText b("test", wide);
-  CHECK(whole(*b.part(3, 8)) == "first");
-  CHECK(whole(*b.whole()) ==
-        "\xEF\xBB\xBF"
-        "first\n");
-  CHECK(whole(*b.whole()) ==
-        "\xEF\xBB\xBF"
-        "first\n");
+  const io::StoredText marked("test", folder.write("c.txt", std::string(io::kByteOrderMark) + "first\n"));
+  for (const io::StoredText* text : {&b, &marked}) {
+    CHECK(whole(*text->whole()) == "first\n");
+    CHECK(whole(*text->part(1, 5)) == "irst");
+    CHECK(whole(*text->whole()) == "first\n");
+  }
   check_error(Errc::io, [&] { io::StoredText("test", folder.file("absent")); });
   check_error(Errc::io, [&] { io::StoredText("test", folder.file("")); });
 }
