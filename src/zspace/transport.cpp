@@ -171,6 +171,33 @@ Numbers moved_cells(const TransportCells& cells, const std::vector<const Numbers
   return out;
 }
 
+// The solver treats a cell as a point. Where transport stretches an image, gaps would open between
+// these points, and show as a plaid pattern. So this halves an image's cells along each axis that
+// is stretched, which the exact barycenter of the marginals tells.
+void halve_stretched_cells(std::vector<Region>& supports, const std::vector<const Numbers*>& images,
+                           const Numbers& factors, std::size_t cols) {
+  constexpr double kLeastStretch = 1.3;  // the blur closes narrower gaps
+  const auto concentration = [](const Numbers& shares) {
+    return std::inner_product(shares.begin(), shares.end(), shares.begin(), 0.0);
+  };
+  for (const std::size_t axis : {0U, 1U}) {
+    std::vector<Numbers> marginals;
+    for (const Numbers* image : images) {
+      Numbers& sums = marginals.emplace_back(axis == 0 ? image->size() / cols : cols, 0.0);
+      for (std::size_t i = 0; i < image->size(); ++i) {
+        sums[axis == 0 ? i / cols : i % cols] += (*image)[i];
+      }
+    }
+    const double of_barycenter =
+        concentration(line_barycenter(marginals, factors, factors).density);
+    for (std::size_t u = 0; u < images.size(); ++u) {
+      if (concentration(marginals[u]) > kLeastStretch * of_barycenter) {
+        supports[u] = TransportCells::halved(std::move(supports[u]), axis);
+      }
+    }
+  }
+}
+
 }  // namespace
 
 Transport::Transport(const std::vector<Numbers>& shares, Shape shape,
@@ -209,7 +236,11 @@ std::pair<Numbers, Numbers> Transport::mixed(const Numbers& factors, std::int64_
   Numbers density = image ? moved_cells(*cells_, densities, used, image_cols_) : Numbers();
   if (!density.empty()) return {std::move(density), distances};
 
-  TransportPlan plan(*cells_, densities, used, image ? kMargin : 0, units);
+  std::vector<Region> supports;
+  supports.reserve(densities.size());
+  for (const Numbers* source : densities) supports.push_back(cells_->support(*source));
+  if (image) halve_stretched_cells(supports, densities, used, image_cols_);
+  TransportPlan plan(*cells_, densities, std::move(supports), used, image ? kMargin : 0, units);
   (void)(image ? plan.solve_at(kImageBlur) : plan.solve_exactly());
   const Numbers found = image ? deblurred(*cells_, plan, kImageBlur) : plan.arrived();
 

@@ -23,7 +23,99 @@ constexpr std::size_t kFewCells = 64;
 constexpr double kUneven = 1e-3;
 constexpr double kTail = 1e-10;  // mass that may lie beyond each side of a support's box
 
+// The centres of a cell's halves lie this far from its own.
+constexpr std::array kHalves{-0.25, 0.25};
+
+std::size_t points_along(const Region& region, std::size_t axis) {
+  return static_cast<std::size_t>(region.box[axis].count) * (region.is_halved.at(axis) ? 2 : 1);
+}
+
+// The next two functions are `SoftSums::along` from and to the halves of cells. Each half lies on a
+// shifted grid, and (x + δ − z)² = (x − z)² + 2δ(x − z) + δ², so linear terms replace the shift.
+double shift_term(double scale, double shift, Interval cells, std::size_t i) {
+  return scale * shift *
+         (2.0 * (static_cast<double>(cells.first) + static_cast<double>(i)) + shift);
+}
+
+Numbers along_from_halves(const Numbers& in, Interval from, Interval to, double scale) {
+  const auto cells = static_cast<std::size_t>(from.count);
+  const auto results = static_cast<std::size_t>(to.count);
+  const std::size_t lines = in.size() / (2 * cells);
+  Numbers shifted(in.size());
+  for (std::size_t point = 0; point < 2 * cells; ++point) {
+    const double term = shift_term(scale, kHalves[point % 2], from, point / 2);
+    for (std::size_t k = point * lines; k < (point + 1) * lines; ++k) shifted[k] = in[k] - term;
+  }
+  const Numbers both = soft_sums().along(shifted, from, to, scale);
+
+  // Add the two halves' sums in the log domain.
+  Numbers out(lines * results), gaps(out.size());
+  for (std::size_t z = 0; z < results; ++z) {
+    const double term =
+        2.0 * scale * kHalves[1] * (static_cast<double>(to.first) + static_cast<double>(z));
+    for (std::size_t k = z; k < out.size(); k += results) {
+      const double lower = both[k] - term, upper = both[out.size() + k] + term;
+      out[k] = std::max(lower, upper);
+      gaps[k] = -std::abs(lower - upper);
+    }
+  }
+  gaps = exponentials(std::move(gaps));
+  for (double& ratio : gaps) ratio += 1.0;
+  gaps = logarithms(std::move(gaps));
+  for (std::size_t k = 0; k < out.size(); ++k) out[k] += gaps[k];
+  return out;
+}
+
+Numbers along_to_halves(const Numbers& in, Interval from, Interval to, double scale) {
+  const auto cells = static_cast<std::size_t>(from.count);
+  const auto results = static_cast<std::size_t>(to.count);
+  const std::size_t lines = in.size() / cells;
+  Numbers shifted(2 * in.size());
+  for (std::size_t point = 0; point < 2 * cells; ++point) {
+    const std::size_t cell = point / 2;
+    const double term = 2.0 * scale * kHalves[point % 2] *
+                        (static_cast<double>(from.first) + static_cast<double>(cell));
+    for (std::size_t k = 0; k < lines; ++k)
+      shifted[point * lines + k] = in[cell * lines + k] + term;
+  }
+  const Numbers both = soft_sums().along(shifted, from, to, scale);
+
+  // Interleave the two halves' sums.
+  Numbers out(both.size());
+  for (std::size_t half = 0; half < 2; ++half) {
+    for (std::size_t x = 0; x < results; ++x) {
+      const double term = shift_term(scale, kHalves[half], to, x);
+      for (std::size_t k = x; k < lines * results; k += results) {
+        out[2 * k + half] = both[half * lines * results + k] - term;
+      }
+    }
+  }
+  return out;
+}
+
 }  // namespace
+
+Numbers Region::coordinates(std::size_t axis) const {
+  const std::size_t cols = points_along(*this, 1);
+  Numbers out(cells.size());
+  for (std::size_t i = 0; i < out.size(); ++i) {
+    const auto point = static_cast<double>(axis == 0 ? i / cols : i % cols);
+    out[i] = static_cast<double>(box[axis].first) +
+             (is_halved.at(axis) ? 0.5 * point + kHalves[0] : point);
+  }
+  return out;
+}
+
+Region TransportCells::halved(Region support, std::size_t axis) {
+  const auto run = static_cast<std::ptrdiff_t>(axis == 0 ? points_along(support, 1) : 1);
+  const std::vector<std::size_t> once = std::exchange(support.cells, {});
+  for (auto first = once.begin(); first != once.end(); first += run) {
+    support.cells.insert(support.cells.end(), first, first + run);
+    support.cells.insert(support.cells.end(), first, first + run);
+  }
+  support.is_halved.at(axis) = true;
+  return support;
+}
 
 TransportCells::TransportCells(Shape image, std::size_t densities)
     : axes_{{image.rows, 1.0}, {image.cols, 1.0}},
@@ -207,7 +299,13 @@ Numbers TransportCells::soft_sums(Numbers in, const Region& from, const Region& 
   if (!from.costs.rows.empty()) return sums.to_columns(in, from.costs, scale);
   if (!to.costs.rows.empty()) return sums.to_rows(std::move(in), to.costs, scale);
   for (std::size_t k = 0; k < axes_.size(); ++k) {
-    in = sums.along(in, from.box[k], to.box[k], scale * axes_[k].step * axes_[k].step);
+    const auto is_halved = [k](const Region& r) {
+      return k < r.is_halved.size() && r.is_halved[k];
+    };
+    const auto along = is_halved(from) ? along_from_halves
+                       : is_halved(to) ? along_to_halves
+                                       : sums.along;
+    in = along(in, from.box[k], to.box[k], scale * axes_[k].step * axes_[k].step);
   }
   return in;
 }

@@ -2,6 +2,7 @@
 // arbitrary points.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <memory>
 #include <span>
@@ -19,6 +20,12 @@ struct Region {
   std::vector<Interval> box;       ///< on a grid, its extent along each axis
   CostRows costs;  ///< for a list of cells, their squared distances to the target's cells
   std::shared_ptr<std::vector<Numbers>> storage{};  ///< owns a grid's `costs`
+  /// For an image, the axes along which each cell is two points, the centres of its halves. It is
+  /// then listed once for each point.
+  std::array<bool, 2> is_halved{};
+
+  /// On a grid, the coordinate of each listed point along an axis.
+  [[nodiscard]] Numbers coordinates(std::size_t axis) const;
 };
 
 class TransportCells {
@@ -30,6 +37,8 @@ class TransportCells {
 
   /// The cells with mass; on a grid, the box around them.
   [[nodiscard]] Region support(const Numbers& density) const;
+  /// Divides each cell of an image's support into halves along an axis.
+  [[nodiscard]] static Region halved(Region support, std::size_t axis);
   /// Converts a grid's support from a box to a list of cells, if that is faster. It is faster if so
   /// few cells have mass that summing over their pairs with `target` beats summing along the axes.
   [[nodiscard]] Region listed(Region support, const Numbers& density, const Region& target) const;

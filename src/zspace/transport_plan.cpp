@@ -48,14 +48,10 @@ Numbers on_region(const Numbers& density, const Region& region) {
 }  // namespace
 
 TransportPlan::TransportPlan(const TransportCells& cells,
-                             const std::vector<const Numbers*>& densities, Numbers factors,
-                             std::int64_t margin, std::int64_t units)
+                             const std::vector<const Numbers*>& densities,
+                             std::vector<Region> supports, Numbers factors, std::int64_t margin,
+                             std::int64_t units)
     : cells_(cells), units_(units), factors_(std::move(factors)) {
-  std::vector<Region> supports;
-  supports.reserve(densities.size());
-  for (const Numbers* density : densities) {
-    supports.push_back(cells.support(*density));
-  }
   target_ = cells.between(supports, factors_, margin);
   for (std::size_t u = 0; u < supports.size(); ++u) {
     add_source(std::move(supports[u]), *densities[u], margin > 0);  // `mean_origins` needs boxes
@@ -398,13 +394,8 @@ Numbers TransportPlan::mean_origins(std::size_t axis) const {
   constexpr double kTilt = 1e-3;
   Numbers out(target_.cells.size(), 0.0);
   for (std::size_t u = 0; u < sources_.size(); ++u) {
-    const Region& source = sources_[u].region;
     const Numbers sums = to_source(now_.attractions[u], u);
-    Numbers coordinates;
-    for (std::int64_t x = 0; x < std::ssize(sums); ++x) {
-      const auto [row, col] = std::div(x, source.box[1].count);
-      coordinates.push_back(static_cast<double>(source.box[axis].first + (axis == 0 ? row : col)));
-    }
+    const Numbers coordinates = sources_[u].region.coordinates(axis);
     for (const double tilt : {kTilt, -kTilt}) {
       const Numbers sent = plus(plus(sources_[u].log_masses, -1.0, sums), tilt, coordinates);
       out = plus(std::move(out), 0.5 * factors_[u] / tilt, to_target(sent, u));

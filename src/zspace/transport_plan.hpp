@@ -17,10 +17,11 @@ namespace spiraltorch::zspace {
 /// Peyré 2016), by L-BFGS with Sinkhorn's step as its preconditioner.
 class TransportPlan {
  public:
-  /// Creates plans to the barycenter of `densities`, whose `factors` sum to 1. `margin` leaves room
-  /// for its blur. Solving advances the current `LongCall` by `units`.
+  /// Creates plans to the barycenter of `densities` on `supports`, whose `factors` sum to 1.
+  /// `margin` leaves room for its blur. Solving advances the current `LongCall` by `units`.
   TransportPlan(const TransportCells& cells, const std::vector<const Numbers*>& densities,
-                Numbers factors, std::int64_t margin, std::int64_t units);
+                std::vector<Region> supports, Numbers factors, std::int64_t margin,
+                std::int64_t units);
   /// Creates a plan from one density to another.
   TransportPlan(const TransportCells& cells, const Numbers& from, const Numbers& to,
                 std::int64_t units);

@@ -82,6 +82,19 @@ def test_a_thin_line_between_rows_is_shared_among_them():
     assert error(solve(lines), exact) < 0.005
 
 
+@pytest.mark.parametrize(
+    ("first", "second"), [((2, 8), (8, 2)), ((1.5, 1.5), (7, 7)), ((3, 9), (10, 4))]
+)
+def test_stretched_gaussians_meet_in_their_mean_deviations(first, second):
+    """Agueh and Carlier (2011), section 6.3, for Gaussians with common axes."""
+
+    def gaussian(deviations):
+        return np.outer(*(np.exp(-(((np.arange(64) - 31.5) / s) ** 2) / 2) for s in deviations))
+
+    result = solve([gaussian(first), gaussian(second)])
+    assert error(result, gaussian(np.add(first, second) / 2)) < 0.03
+
+
 def test_rectangles_meet_in_their_mean_corners():
     images = np.zeros((4, 64, 70))
     corners = [(4, 16, 6, 42), (30, 60, 48, 60), (41, 59, 3, 21), (25, 45, 19, 41)]
