@@ -136,7 +136,7 @@ std::optional<std::uint32_t> small_number(std::string_view digits) {
   return value;
 }
 
-// The variables of AMD's "GPU isolation techniques", and one that earlier releases read.
+// The variables of AMD's "GPU isolation techniques", and ROCM_VISIBLE_DEVICES.
 // CUDA_VISIBLE_DEVICES is NVIDIA's as well and says nothing where ROCm isn't installed.
 const char* visible_devices(bool installed) {
   for (const char* name : {"ROCM_VISIBLE_DEVICES", "ROCR_VISIBLE_DEVICES", "HIP_VISIBLE_DEVICES",
