@@ -38,9 +38,9 @@ def language_model(with_projector: bool) -> nn.Module:
     # A block ends with a LayerNorm, whose rows have the norm √DIM: the scale makes it 1.
     ball = st.OpenTopos(-1.0), st.LanguageWaveEncoder(-1.0, 0.5)
     middle = [
-        nn.ZSpaceProjector(*ball, scale=DIM**-0.5),
+        nn.ZSpaceProjector(*ball),
         nn.PoincareLinear(DIM, DIM),
-        nn.ZSpaceProjector(*ball, scale=DIM**-0.5, inverse=True),
+        nn.ZSpaceProjector(*ball, inverse=True),
     ]
     return nn.Packed(nn.Sequential(start + (middle if with_projector else []) + end), padding=0)
 

@@ -184,10 +184,10 @@ void bind_projector(nb::module_& m) {
   c.def(
       "__init__",
       [](ZSpaceProjector* self, const st::OpenTopos& topos, const st::TextEncoder& encoder,
-         double scale, bool inverse) {
+         std::optional<double> scale, bool inverse) {
         new (self) ZSpaceProjector(topos, encoder, {scale, inverse});
       },
-      "topos"_a, "encoder"_a, "scale"_a = 1.0, "inverse"_a = false);
+      "topos"_a, "encoder"_a, "scale"_a = nb::none(), "inverse"_a = false);
   c.def_prop_ro("scale", [](const ZSpaceProjector& p) { return p.options().scale; });
   c.def_prop_ro("inverse", [](const ZSpaceProjector& p) { return p.options().inverse; });
   c.def("curvature", &ZSpaceProjector::curvature, "That of the ball.");

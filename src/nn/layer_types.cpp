@@ -352,7 +352,7 @@ struct BuiltInLayers {
                                 {"topos.max_volume", topos.max_volume()}},
                  .compared = {{"topos.curvature", topos.curvature()},
                               {"topos.saturation", topos.saturation()},
-                              {"scale", layer.options().scale},
+                              {"scale", nn::value_or_null(layer.options().scale)},
                               {"inverse", layer.options().inverse}}};
     nn::store_encoder(layer.text_encoder(), out.uncompared);
     return out;
@@ -361,8 +361,9 @@ struct BuiltInLayers {
     const OpenTopos topos(a.number("topos.curvature"), a.number("topos.tolerance"),
                           a.number("topos.saturation"), a.integer("topos.max_depth"),
                           a.integer("topos.max_volume"));
-    return {
-        topos, *nn::stored_encoder(a), {.scale = a.number("scale"), .inverse = a.flag("inverse")}};
+    return {topos,
+            *nn::stored_encoder(a),
+            {.scale = a.optional<double>("scale"), .inverse = a.flag("inverse")}};
   }
 
   // The curvature is not compared here, because loading checks the ball that the file records for

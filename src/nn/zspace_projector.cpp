@@ -64,7 +64,7 @@ void Canvas::view(const std::string& path) const { write_svg(path, svg()); }
 ZSpaceProjector::ZSpaceProjector(const OpenTopos& topos, const TextEncoder& encoder,
                                  ProjectorOptions options)
     : topos_(topos), encoder_(encoder.clone()), options_(options) {
-  check_positive("ZSpaceProjector", "scale", options.scale);
+  check_positive("ZSpaceProjector", "scale", options.scale.value_or(1.0));
   check_curvature_of("ZSpaceProjector", "encoder", encoder.curvature(), topos.curvature());
 }
 
@@ -84,10 +84,10 @@ Tensor ZSpaceProjector::forward(const Tensor& input) {
   const OpenTopos guard(curvature(), topos_.tolerance(), topos_.saturation(), topos_.max_depth(),
                         std::max(topos_.max_volume(), row_fits ? input.size() : 0));
   guard.guard_tensor("ZSpaceProjector", input);
-  if (!options_.inverse) return project(input);
+  if (!options_.inverse) return project(input, scale_of(input));
   nn::check_space(*this, input);
   warn_of_clipped_rows(input);
-  return PoincareBall(curvature()).logmap0(input) / options_.scale;
+  return PoincareBall(curvature()).logmap0(input) / scale_of(input);
 }
 
 void ZSpaceProjector::warn_of_clipped_rows(const Tensor& points) const {
@@ -99,25 +99,41 @@ void ZSpaceProjector::warn_of_clipped_rows(const Tensor& points) const {
   const std::vector<float> norms = points.detach().norm(Axis::cols).data();
   if (std::ranges::max(norms) < least) return;
 
-  const double longest = radius * std::atanh(kBallMax) / options_.scale;
+  const double longest = radius * std::atanh(kBallMax) / scale_of(points);
   warn_model(
       text("[ZSpaceProjector] some rows are on the boundary of the ball, where their lengths are "
            "lost: with scale=",
-           options_.scale, ", the inverse returns no row longer than ", static_cast<float>(longest),
+           static_cast<float>(scale_of(points)), ", the inverse returns no row longer than ",
+           static_cast<float>(longest),
            ". Normalise the rows before they enter the ball, as RMSNorm does, or lower the scale "
            "of both projectors"));
 }
 
-Tensor ZSpaceProjector::project(const Tensor& x) const {
+double ZSpaceProjector::scale_of(const Tensor& x) const {
+  return options_.scale.value_or(1.0 / std::sqrt(static_cast<double>(x.cols())));
+}
+
+Tensor ZSpaceProjector::project(const Tensor& x, double scale) const {
   const Tensor rows = shortened(topos_, x);
-  return PoincareBall(curvature()).expmap0(options_.scale == 1.0 ? rows : rows * options_.scale);
+  return PoincareBall(curvature()).expmap0(scale == 1.0 ? rows : rows * scale);
+}
+
+// Maps the rows of one figure. They may share a scale that depends on them, unlike a batch's rows.
+Tensor ZSpaceProjector::project_whole(const Tensor& x) const {
+  if (options_.scale) return project(guarded(topos_, x), *options_.scale);
+
+  // A tangent vector of length 2 ends at the distance 4, where float32 still resolves a point well.
+  const double longest_allowed = 2.0 * PoincareBall(curvature()).radius();
+  const Tensor rows = shortened(topos_, guarded(topos_, x));
+  const double longest = rows.detach().norm(Axis::cols).max().item();
+  return project(rows, std::min(scale_of(x), longest_allowed / longest));
 }
 
 Tensor ZSpaceProjector::encode_text(std::string_view text, std::optional<std::int64_t> dim) const {
   Tensor point = encoder_->encode_z_space(text, dim);
   topos_.guard_tensor("encode_text", point);
 
-  // Released programs encode longer texts, so the depth gives a warning and not an error.
+  // A longer text is still encoded whole, so the depth gives a warning and not an error.
   const auto is_first_byte = [](char c) {
     return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U;
   };
@@ -133,7 +149,7 @@ Tensor ZSpaceProjector::encode_text(std::string_view text, std::optional<std::in
 
 Tensor ZSpaceProjector::project_spiral(const SoT3DPlan& plan, std::optional<double> radius) const {
   if (!radius && plan.options().spacing != SpiralSpacing::hyperbolic) {
-    return project(guarded(topos_, plan.as_tensor()));
+    return project_whole(plan.as_tensor());
   }
   const std::array parts{plan.as_points(curvature(), radius), Tensor::zeros(plan.total_steps(), 1)};
   return detail::computed_in(shortened(topos_, guarded(topos_, Tensor::cat_cols(parts))),
@@ -147,15 +163,9 @@ Canvas ZSpaceProjector::canvas(const SoT3DPlan& plan, std::optional<double> radi
 Tensor ZSpaceProjector::reimport_biome(const TensorBiome& biome) const {
   require(!biome.is_empty(), Errc::empty_input, "reimport_biome", "the biome is empty");
   check_curvature_of("reimport_biome", "biome", biome.topos().curvature(), curvature());
-  if (!biome.points()) {
-    const auto are_points = [](const Tensor& shoot) { return detail::space_of(shoot).has_value(); };
-    if (std::ranges::all_of(biome.shoots(), are_points)) {
-      warn_model(
-          "[reimport_biome] all shoots are points of the ball, but the biome takes them for "
-          "tangent "
-          "vectors, so the result lies nearer to the origin. Create the biome with points=True");
-    }
-    return project(guarded(topos_, biome.canopy()));
+  const auto are_points = [](const Tensor& shoot) { return detail::space_of(shoot).has_value(); };
+  if (!biome.points() && !std::ranges::all_of(biome.shoots(), are_points)) {
+    return project_whole(biome.canopy());
   }
   return detail::computed_in(shortened(topos_, guarded(topos_, biome.canopy(CanopyMode::gyro))),
                              {false, curvature()});
@@ -168,7 +178,7 @@ nn::LayerSpaces ZSpaceProjector::layer_spaces() const {
 
 std::string ZSpaceProjector::repr() const {
   return text("ZSpaceProjector(curvature=", curvature(), ", saturation=", topos_.saturation(),
-              options_.scale == 1.0 ? "" : text(", scale=", options_.scale),
+              options_.scale ? text(", scale=", *options_.scale) : "",
               options_.inverse ? ", inverse=True)" : ")");
 }
 

@@ -6,6 +6,7 @@ may open files that an earlier one of its page saves.
 """
 
 import json
+import math
 import os
 import re
 import shutil
@@ -185,6 +186,10 @@ def test_spiral(root, capsys):
         want = json.load(file)["readme_block_5"]
     scope, _ = run(session_program("spiral"))
     assert capsys.readouterr().out.splitlines() == want["printed"]
+    for name in "canvas", "meaning":  # the outermost point is 4 from the origin
+        assert max(math.hypot(*row) for row in scope[name].tolist()) == pytest.approx(math.tanh(2))
+
+    scope, _ = run(session_program("spiral").replace("(topos, encoder)", "(topos, encoder, 1)"))
     for name, rows in (
         ("spiral_tensor", "spiral_rows"),
         ("canvas", "canvas_rows"),

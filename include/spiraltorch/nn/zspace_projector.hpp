@@ -38,9 +38,10 @@ class SPIRALTORCH_API Canvas : public Tensor {
 
 /// Settings of `ZSpaceProjector`.
 struct ProjectorOptions {
-  /// Rows are multiplied by it before the map. After a `LayerNorm` of D columns, 1/√D keeps them
-  /// away from the boundary.
-  double scale = 1.0;
+  /// Rows are multiplied by it before the map. The default is 1/√columns, which keeps normalised
+  /// rows away from the boundary; a spiral or a biome then shrinks further, as a whole, until no
+  /// point is further than 4 from the origin (at curvature −1).
+  std::optional<double> scale{};
   /// Whether `forward` maps points of the ball back instead: logmap0(x)/scale. The layer warns once
   /// if it gets rows on the boundary, whose lengths were lost on the way into the ball.
   bool inverse = false;
@@ -73,20 +74,22 @@ class SPIRALTORCH_API ZSpaceProjector final : public nn::Module {
   /// Warns of a text that reaches the guard's depth.
   [[nodiscard]] Tensor encode_text(std::string_view text,
                                    std::optional<std::int64_t> dim = {}) const;
-  /// (n,3): forward(plan.as_tensor()). For a hyperbolic plan, and with `radius` for every plan,
+  /// (n,3): the map of plan.as_tensor(). For a hyperbolic plan, and with `radius` for every plan,
   /// plan.as_points(curvature(), radius) with a third column of 0.
   [[nodiscard]] Tensor project_spiral(const SoT3DPlan& plan,
                                       std::optional<double> radius = {}) const;
   /// The same points, for drawing.
   [[nodiscard]] Canvas canvas(const SoT3DPlan& plan, std::optional<double> radius = {}) const;
-  /// forward(biome.canopy()), in the shape of one shoot; of a biome of points their hyperbolic
-  /// means, biome.canopy(CanopyMode::gyro).
+  /// The map of biome.canopy(), in the shape of one shoot; if all shoots are points, their
+  /// hyperbolic means, biome.canopy(CanopyMode::gyro).
   [[nodiscard]] Tensor reimport_biome(const TensorBiome& biome) const;
   [[nodiscard]] std::string repr() const override;
   [[nodiscard]] nn::LayerSpaces layer_spaces() const override;
 
  private:
-  [[nodiscard]] Tensor project(const Tensor& x) const;
+  [[nodiscard]] double scale_of(const Tensor& x) const;
+  [[nodiscard]] Tensor project(const Tensor& x, double scale) const;
+  [[nodiscard]] Tensor project_whole(const Tensor& x) const;
   void warn_of_clipped_rows(const Tensor& points) const;
   OpenTopos topos_;
   detail::Kept<const TextEncoder> encoder_;

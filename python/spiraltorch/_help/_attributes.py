@@ -146,7 +146,7 @@ _describe(_core.Residual, module="The module whose result is added to the input.
 _describe(_core.TiedLinear, embedding="The embedding whose table is this layer's weight.")
 _describe(
     _core.ZSpaceProjector,
-    scale="The factor of the rows before they are mapped into the ball.",
+    scale="The factor of the rows before they enter the ball, or None for 1/sqrt(columns).",
     inverse="Whether the layer maps points back to features.",
 )
 

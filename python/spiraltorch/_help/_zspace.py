@@ -519,17 +519,18 @@ topos : OpenTopos
     the batch.
 encoder : TextEncoder
     The encoder of `encode_text`. It must have the same curvature.
-scale : float, default 1.0
-    Multiplies the rows before the map. Rows with a norm far above 1 end up near the boundary, where
-    neighbourhoods are lost. After a `LayerNorm` of D columns, use D ** -0.5.
+scale : float, optional
+    Multiplies the rows before the map. The default is 1/sqrt(columns), which suits normalised rows.
+    Scaled rows with a norm far above 1 end up near the boundary, where neighbourhoods are lost.
 inverse : bool, default False
     Whether the layer maps points back to features. It undoes a projector of the same scale.
 
 Notes
 -----
 For a hyperbolic plan, or with `radius`, `project_spiral` returns the plan's `as_points` with a
-third column of zeros. Otherwise it maps (x, y, height) as tangent vectors, so that distant steps
-are clipped to the rim and lose their radius.
+third column of zeros. Otherwise it maps (x, y, height) as tangent vectors. Without a `scale`, a
+spiral or a biome shrinks as a whole until no point is further than 4 from the origin, at curvature
+-1.
 
 Examples
 --------

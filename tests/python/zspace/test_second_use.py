@@ -51,15 +51,13 @@ def test_each_tensor_outside_the_ball_is_reported(outside, call):
         getattr(trace, call)()
 
 
-def test_a_biome_of_points_needs_its_option():
+def test_a_biome_of_points_is_averaged_as_points():
     projector = nn.ZSpaceProjector(SESSION.topos(), SESSION.encoder())
     point = projector.encode_text("spiral")
     plain, of_points = (st.TensorBiome(SESSION.topos(), points=flag) for flag in (False, True))
     for biome in plain, of_points:
         biome.absorb("text", point)
-    assert projector.reimport_biome(of_points).data() == pytest.approx(point.data(), abs=1e-6)
-    with pytest.warns(st.ModelWarning, match="points=True"):
-        projector.reimport_biome(plain)
+        assert projector.reimport_biome(biome).data() == pytest.approx(point.data(), abs=1e-6)
 
 
 def test_a_biome_warns_of_points_of_another_curvature():

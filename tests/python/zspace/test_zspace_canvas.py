@@ -28,9 +28,10 @@ def assert_shows(pixels, points):
     assert np.abs(pixels - points * pixels.std() / points.std()).max() < 0.05
 
 
-def test_a_scale_keeps_normalised_rows_off_the_boundary():
+@pytest.mark.parametrize("scale", [None, 1 / 8])
+def test_a_scale_keeps_normalised_rows_off_the_boundary(scale):
     x = nn.LayerNorm(64)(st.Tensor.randn(5, 64, seed=1)).detach().requires_grad_()
-    there, back = (nn.ZSpaceProjector(TOPOS, ENCODER, 1 / 8, inverse=i) for i in (False, True))
+    there, back = (nn.ZSpaceProjector(TOPOS, ENCODER, scale, inverse=i) for i in (False, True))
     rows = np.array(x.tolist())
     norms = np.linalg.norm(rows, axis=1, keepdims=True)
     assert np.allclose(there(x).tolist(), np.tanh(norms / 8) * rows / norms, atol=1e-6)
@@ -55,12 +56,13 @@ def test_a_collapsed_canvas_still_shows_the_spiral(tmp_path):
     steps = np.arange(64)
     angles = steps * np.pi * (3 - 5**0.5)
     spiral = np.exp(0.08 * steps)[:, None] * np.stack([np.cos(angles), np.sin(angles)], 1)
-    canvas = nn.ZSpaceProjector(TOPOS, ENCODER).project_spiral(plan)
+    canvas = nn.ZSpaceProjector(TOPOS, ENCODER, scale=1).project_spiral(plan)
     assert isinstance(canvas, st.Tensor) and "43 of 64 points on the boundary" in canvas.svg()
     assert_shows(dots(canvas.svg())[:64], np.array(canvas.tolist())[:, :2])
     assert_shows(dots(canvas.svg())[64:], spiral)
     assert_shows(dots(plan.svg())[:64], spiral)
-    assert "0 of 64" in nn.ZSpaceProjector(TOPOS, ENCODER).project_spiral(plan, 4).svg()
+    for radius in None, 4:
+        assert ": 0 of 64" in nn.ZSpaceProjector(TOPOS, ENCODER).project_spiral(plan, radius).svg()
     for thing in (plan, canvas, plan.grow_biome(TOPOS)):
         thing.view(tmp_path / "image.svg")
         assert (tmp_path / "image.svg").read_text("utf-8") == thing._repr_svg_() == thing.svg()

@@ -28,7 +28,7 @@ ModulePtr curved_layer(const Json& want) {
   if (kind == "ZSpaceProjector") {
     return std::make_shared<ZSpaceProjector>(
         OpenTopos(curvature, 1e-6, config.at("saturation").get<double>()),
-        LanguageWaveEncoder(curvature, 0.5));
+        LanguageWaveEncoder(curvature, 0.5), ProjectorOptions{.scale = 1.0});
   }
   return nullptr;
 }

@@ -20,7 +20,7 @@ TEST_CASE("golden projection of a spiral and a biome") {
       session.trace(Tensor::full(1, 8, 0.2), TracePlanOptions{.steps = 64, .radial_growth = 0.08});
   REQUIRE(trace.sot_plan() != nullptr);
   const SoT3DPlan& plan = *trace.sot_plan();
-  const ZSpaceProjector projector(session.topos(), session.encoder());
+  const ZSpaceProjector projector(session.topos(), session.encoder(), {.scale = 1.0});
   learning::check_rows(plan.as_tensor(), want.at("spiral_rows"));
   const Tensor canvas = projector.project_spiral(plan);
   learning::check_rows(canvas, want.at("canvas_rows"));
@@ -32,6 +32,21 @@ TEST_CASE("golden projection of a spiral and a biome") {
   learning::check_rows(biome.canopy(), want.at("canopy_rows"));
   CHECK(biome.stack().rows() == 384);
   learning::check_rows(projector.reimport_biome(biome), want.at("meaning_rows"));
+}
+
+TEST_CASE("by default a spiral shrinks as a whole, with its height, to the distance 4") {
+  const SoT3DPlan plan(64, {.radial_growth = 0.08});
+  const Tensor spiral = plan.as_tensor();
+  for (const double curvature : {-1.0, -4.0}) {
+    const PoincareBall ball(curvature);
+    const ZSpaceProjector projector{OpenTopos(curvature), LanguageWaveEncoder(curvature, 0.5)};
+    const double factor = 2.0 * ball.radius() / spiral.norm(Axis::cols).max().item();
+    CHECK(ball.logmap0(projector.project_spiral(plan)).allclose(spiral * factor, 1e-4, 1e-6));
+
+    const Tensor mean = projector.reimport_biome(plan.grow_biome(projector.topos()));
+    CHECK(ball.dist(Tensor(1, 3), mean).max().item() ==
+          doctest::Approx(4.0 * ball.radius()).epsilon(1e-4));
+  }
 }
 
 TEST_CASE("a hyperbolic spiral keeps its places through projector and biome") {
