@@ -3,13 +3,15 @@
     python bench/taxonomy/bench_read.py [formats] [growth] [--nodes N ...]
 
 The trees are random recursive ones, in which node i is below a uniform one of 0 … i-1. `formats`
-reads one in every format. `growth` also computes the closure and a split, whose pairs grow faster
-than the nodes. Each run has a process of its own. Times are medians in CPU seconds, and memory is
-the process's peak. With --other, an interpreter that has another version reads the same files.
+reads one in every format, and needs openpyxl. `growth` also computes the closure and a split, whose
+pairs grow faster than the nodes. Each run has a process of its own. Times are medians in CPU
+seconds, and memory is the process's peak. With --other, an interpreter that has another version
+reads the same files.
 """
 
 import argparse
 import gzip
+import importlib
 import json
 import pathlib
 import random
@@ -17,6 +19,7 @@ import statistics
 import subprocess
 import sys
 import tempfile
+import zipfile
 from collections.abc import Callable, Iterable, Iterator
 
 from spiraltorch.embed import Hierarchy
@@ -70,6 +73,9 @@ def obo(parents: list[int]) -> Iterator[str]:
 LINES: dict[str, Callable[[list[int]], Iterable[str]]] = {
     "edges.tsv": edges("{}\t{}"),
     "edges.tsv.gz": edges("{}\t{}"),
+    "edges.zip": edges("{}\t{}"),
+    "cyrillic.csv": edges("узел {},узел {}"),
+    "utf16.csv": edges("node {},node {}"),
     "quoted.csv": edges('"node {}","node {}"'),
     "edges.jsonl": edges('{{"child": "node {}", "parent": "node {}"}}'),
     "arrows.txt": edges("n{} -> n{}"),
@@ -80,11 +86,27 @@ LINES: dict[str, Callable[[list[int]], Iterable[str]]] = {
 }
 
 
+def write_workbook(path: pathlib.Path, parents: list[int]) -> None:
+    book = importlib.import_module("openpyxl").Workbook(write_only=True)
+    sheet = book.create_sheet()
+    for line in edges("node {},node {}")(parents):
+        sheet.append(line.split(","))
+    book.save(path)
+
+
 def write_tree(path: pathlib.Path, parents: list[int]) -> None:
+    if path.suffix == ".xlsx":
+        write_workbook(path, parents)
+        return
     if path.name not in LINES:
         Hierarchy.from_parents(parents).write(path, format=path.suffix[1:])
         return
-    content = "".join(line + "\n" for line in LINES[path.name](parents)).encode()
+    text = "".join(line + "\n" for line in LINES[path.name](parents))
+    content = text.encode("utf-16" if path.stem == "utf16" else "utf-8")
+    if path.suffix == ".zip":
+        with zipfile.ZipFile(path, "w", zipfile.ZIP_DEFLATED) as archive:
+            archive.writestr("edges.tsv", content)
+        return
     path.write_bytes(gzip.compress(content, 6) if path.suffix == ".gz" else content)
 
 
@@ -105,7 +127,7 @@ def main(folder: pathlib.Path) -> None:
     options = parser.parse_args()
 
     cases = {
-        "formats": ([10**5, 10**6], [*LINES, *(f"tree.{form}" for form in WRITTEN)]),
+        "formats": ([10**5, 10**6], [*LINES, "edges.xlsx", *(f"tree.{form}" for form in WRITTEN)]),
         "growth": ([10**5, 10**6, 10**7], ["edges.tsv"]),
     }
     for part in options.parts:

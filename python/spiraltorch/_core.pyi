@@ -502,10 +502,10 @@ class Tensor:
     def add_row_inplace(self, bias: spiraltorch.typing.Numbers) -> None:
         """Every row += bias, a (1, cols) tensor or a sequence."""
 
-    def copy_(self, other: spiraltorch.typing.TensorLike) -> None:
+    def copy_(self, other: spiraltorch.typing.TensorLike) -> Tensor:
         """Copies the elements of another tensor."""
 
-    def fill_(self, value: float) -> None:
+    def fill_(self, value: float) -> Tensor:
         """One value everywhere, in place."""
 
     @property
@@ -6849,17 +6849,18 @@ class ZSpaceProjector(Module):
         the batch.
     encoder : TextEncoder
         The encoder of `encode_text`. It must have the same curvature.
-    scale : float, default 1.0
-        Multiplies the rows before the map. Rows with a norm far above 1 end up near the boundary, where
-        neighbourhoods are lost. After a `LayerNorm` of D columns, use D ** -0.5.
+    scale : float, optional
+        Multiplies the rows before the map. The default is 1/sqrt(columns), which suits normalised rows.
+        Scaled rows with a norm far above 1 end up near the boundary, where neighbourhoods are lost.
     inverse : bool, default False
         Whether the layer maps points back to features. It undoes a projector of the same scale.
 
     Notes
     -----
     For a hyperbolic plan, or with `radius`, `project_spiral` returns the plan's `as_points` with a
-    third column of zeros. Otherwise it maps (x, y, height) as tangent vectors, so that distant steps
-    are clipped to the rim and lose their radius.
+    third column of zeros. Otherwise it maps (x, y, height) as tangent vectors. Without a `scale`, a
+    spiral or a biome shrinks as a whole until no point is further than 4 from the origin, at curvature
+    -1.
 
     Examples
     --------
@@ -6871,11 +6872,13 @@ class ZSpaceProjector(Module):
     (0.46, [3.0, 4.0])
     """
 
-    def __init__(self, topos: OpenTopos, encoder: TextEncoder, scale: float = 1.0, inverse: bool = False) -> None: ...
+    def __init__(self, topos: OpenTopos, encoder: TextEncoder, scale: float | None = None, inverse: bool = False) -> None: ...
 
     @property
-    def scale(self) -> float:
-        """The factor of the rows before they are mapped into the ball."""
+    def scale(self) -> float | None:
+        """
+        The factor of the rows before they enter the ball, or None for 1/sqrt(columns).
+        """
 
     @property
     def inverse(self) -> bool:
@@ -9340,7 +9343,7 @@ class HierarchyEmbedding:
         - `dtype`: float32, or float64, whose points reach twice as far out in about twice the time.
         - `grouped`: one step for a node with all its ancestors, instead of one for each pair.
         - `closure`: train on all ancestors, instead of the edges as given.
-        - `mode`: auto; tiles, the fastest on the CPU; pools or hogwild, with more epochs; batch, gradients of a batch against one snapshot.
+        - `mode`: auto; tiles, the fastest on the CPU; pools, with more epochs; batch, gradients of a batch against one snapshot.
         - `objective`: papers: the loss of Nickel & Kiela (2017); focused: one that ranks ancestors better.
         - `loss_power`: from 1 to 4; the larger, the more weight badly placed pairs get.
         - `local_negatives`: how many of the negatives come from a random ancestor's subtree.
@@ -11880,7 +11883,7 @@ class PathClassifier:
             The scores on held-out texts.
         """
 
-    def predict(self, text: str | Sequence[str | None] | Mapping[str, Any], *, threshold: float | None = None, sure: float = 0.0, features: spiraltorch.typing.TensorLike | None = None) -> PathAnswer:
+    def predict(self, text: str | Sequence[str | None] | Mapping[str, Any], *, threshold: float | None = None, features: spiraltorch.typing.TensorLike | None = None) -> PathAnswer:
         """
         Predicts the path of the most likely class.
 
@@ -11888,9 +11891,8 @@ class PathClassifier:
         ----------
         text : str, sequence or dict
             One text, or a row with one for each column.
-        threshold, sure : float, optional
-            The path stops before the first level with a lower confidence. `sure` is the
-            former name.
+        threshold : float, optional
+            The path stops before the first level with a lower confidence.
         features : array, optional
             The text's row of numbers, if the training had them.
 
@@ -11901,7 +11903,7 @@ class PathClassifier:
             false if the threshold shortened the path.
         """
 
-    def predict_many(self, texts: Iterable[str | int | None | Sequence[str | int | None]], *, threshold: float | None = None, sure: float = 0.0, features: spiraltorch.typing.TensorLike | None = None) -> PathAnswers:
+    def predict_many(self, texts: Iterable[str | int | None | Sequence[str | int | None]], *, threshold: float | None = None, features: spiraltorch.typing.TensorLike | None = None) -> PathAnswers:
         """
         Predicts the path of each text, on all threads.
 
@@ -11910,9 +11912,8 @@ class PathClassifier:
         texts : iterable
             Strings, or rows with one for each column of text. The columns of a data frame
             are matched by name.
-        threshold, sure : float, optional
-            The path stops before the first level with a lower confidence. `sure` is the
-            former name.
+        threshold : float, optional
+            The path stops before the first level with a lower confidence.
         features : array, optional
             A row of numbers for each text, if the training had them.
 
@@ -11983,7 +11984,7 @@ class PathClassifier:
             The scores.
         """
 
-    def label_file(self, path: spiraltorch.typing.AnyPath, out: spiraltorch.typing.AnyPath, *, threshold: float | None = None, sure: float = 0.0, top: int = 0, why: int = 0, guard_formulas: bool = False, text: str | int | Sequence[str | int] | None = None, features: str | int | Sequence[str | int] | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, lines: bool = False, header: bool = True) -> int:
+    def label_file(self, path: spiraltorch.typing.AnyPath, out: spiraltorch.typing.AnyPath, *, threshold: float | None = None, top: int = 0, why: int = 0, guard_formulas: bool = False, text: str | int | Sequence[str | int] | None = None, features: str | int | Sequence[str | int] | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, lines: bool = False, header: bool = True) -> int:
         """
         Copies a table row by row, and appends the predictions.
 
@@ -11997,9 +11998,8 @@ class PathClassifier:
         out : str or path
             The CSV, TSV, Parquet or Feather file to write. The last two are built in
             memory, and keep the column types of such an input.
-        threshold, sure : float, optional
-            The path stops before the first level with a lower confidence. `sure` is the
-            former name.
+        threshold : float, optional
+            The path stops before the first level with a lower confidence.
         top : int, default 0
             The number of most likely classes, in choice_1, choice_1_confidence and so on.
         why : int, default 0

@@ -370,6 +370,6 @@ def test_an_error_names_its_part_and_line(tmp_path: Path) -> None:
 
 
 def test_general_warnings_describe_only_the_joined_hierarchy(tmp_path: Path) -> None:
-    parts = ["id,parent_id,name\n1,,Shop\n2,1,KÃ¤se\n", "id,parent_id,name\n3,1,Bread\n"]
-    with pytest.warns(RuntimeWarning, match="decoded twice"):
+    parts = ["child,parent\nCheese,Shop\nCHEESE,Shop\n", "child,parent\nBread,Shop\n"]
+    with pytest.warns(RuntimeWarning, match="CHEESE"):
         assert len(read(tmp_path, parts).report()["warnings"]) == 1

@@ -438,3 +438,23 @@ def test_what_offices_and_downloads_leave_beside_a_table(tmp_path):
     (tmp_path / "~$animals.xlsx").write_bytes(b"\x03Ann" + bytes(161))  # while Excel has it open
     (tmp_path / "checksums.txt").write_text("d41d8cd98f00b204e9800998ecf8427e  animals.csv\n")
     assert edges(Hierarchy.read(tmp_path)) == sorted(CHAIN)
+
+
+@pytest.mark.parametrize("method", [zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED])
+def test_sizes_and_offsets_in_zip64_fields(tmp_path, monkeypatch, method):
+    monkeypatch.setattr(zipfile, "ZIP64_LIMIT", 10)
+    with zipfile.ZipFile(tmp_path / "a.zip", "w", method) as archive:
+        archive.writestr("nodes.csv", NODES)
+        archive.writestr("names.csv", NAMES)
+    assert b"PK\x06\x06" in (tmp_path / "a.zip").read_bytes()
+    assert labelled(Hierarchy.read(tmp_path / "a.zip")) == ANIMALS
+
+
+def test_a_member_whose_name_is_not_utf8_is_read_and_shown_with_escapes(tmp_path):
+    content = io.BytesIO()
+    with zipfile.ZipFile(content, "w") as archive:
+        archive.writestr("B_ume.csv", "child,parent\ndog,mammal\nmammal,animal\n")
+    path = tmp_path / "a.zip"
+    path.write_bytes(content.getvalue().replace(b"B_ume", "Bäume".encode("cp437")))
+    assert edges(Hierarchy.read(path)) == CHAIN
+    assert r"B\x84ume.csv" in refused(path, part="absent.csv")

@@ -153,7 +153,7 @@ TEST_CASE("the classifier refuses invalid input") {
   check_error(Errc::invalid_value, [&] { model.fit({"a"}, {"\xFF"}); });
   check_error(Errc::invalid_value, [&] { model.fit({"a"}, {Names(256, "x")}); });
   model.fit({"a"}, {"x"});
-  check_error(Errc::invalid_value, [&] { (void)model.predict("a", {.sure = 90}); });
+  check_error(Errc::invalid_value, [&] { (void)model.predict("a", {.threshold = 90}); });
   check_error(Errc::shape_mismatch, [&] { (void)model.why("a", Tensor::ones(1, 2)); });
   check_error(Errc::out_of_range, [&] { (void)model.predict_many({"a"})[1]; });
 }

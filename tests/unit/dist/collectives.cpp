@@ -39,7 +39,7 @@ TEST_CASE("dist: every rank gets the same bytes, and a NaN of any") {
   for (const char* op : {"sum", "max", "min"}) {
     for (const std::int64_t cols : {20, 100'000}) {
       Tensor x = Tensor::randn(1, cols, comm.rank());
-      x(0, comm.rank()) = std::nan("");
+      x.set(0, comm.rank(), std::nan(""));
       x.set(0, -1, comm.rank() == 0 ? -0.0 : 0.0);
       comm.all_reduce(x, op);
       for (int r = 0; r <= comm.world_size(); ++r)

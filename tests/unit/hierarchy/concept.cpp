@@ -90,6 +90,6 @@ TEST_CASE("write takes its options for a text, a stream and a path alone") {
   const std::string path = folder.file("pets.ttl");
   h.write(path, {.base_iri = "urn:pets:"});
   CHECK(Hierarchy::read(path).contains("urn:pets:dog"));
-  h.write(path, {});
+  h.write(path);
   CHECK(!Hierarchy::read(path).contains("urn:pets:dog"));
 }

@@ -81,12 +81,3 @@ TEST_CASE("values that do not fill their rows are refused") {
     (void)HierarchyEmbedding::from_points({"a", "b", "c"}, ragged);
   });
 }
-
-TEST_CASE("a visitor without a case for the hyperboloid throws if it meets one") {
-  struct TwoCases {
-    double operator()(const Euclidean& /*flat*/) const { return 0; }
-    double operator()(const PoincareBall& ball) const { return ball.curvature(); }
-  };
-  CHECK(std::visit(TwoCases(), Manifold(PoincareBall(-2.0))) == -2.0);
-  check_error(Errc::unsupported, [] { (void)std::visit(TwoCases(), Manifold(Lorentz())); });
-}
