@@ -1,10 +1,10 @@
-# minizip, zlib, zstd and liblzma, which unpack files, expat and libyaml, which read XML and YAML, and utf8proc: the static
+# zlib, zstd and liblzma, which unpack files, expat and libyaml, which read XML and YAML, and utf8proc: the static
 # archives of the system, else their sources, fetched as headers.cmake does. Either way the library needs none of them at run
 # time, and programs that link it statically get what it uses along with it. Alone an archive that depends on its address,
 # as Debian 13's of expat does, gives way to the system's shared library.
 set(spiraltorch_archives "")
 set(SPIRALTORCH_UNPACK_INCLUDES "")
-foreach(pair IN ITEMS "MINIZIP minizip/unzip.h" "Z zlib.h" "ZSTD zstd.h" "LZMA lzma.h" "EXPAT expat.h" "YAML yaml.h"
+foreach(pair IN ITEMS "Z zlib.h" "ZSTD zstd.h" "LZMA lzma.h" "EXPAT expat.h" "YAML yaml.h"
     "UTF8PROC utf8proc.h")
   separate_arguments(pair)
   list(POP_FRONT pair name header)
@@ -32,7 +32,7 @@ if(NOT "${spiraltorch_archives};${SPIRALTORCH_UNPACK_INCLUDES}" MATCHES "NOTFOUN
     set(fitting "")
     foreach(archive IN LISTS spiraltorch_archives)
       string(REGEX REPLACE "^.*/lib([a-z0-9]+)\\.a$" "\\1" library ${archive})
-      set(others minizip z zstd lzma expat yaml utf8proc)
+      set(others z zstd lzma expat yaml utf8proc)
       list(REMOVE_ITEM others ${library})
       spiraltorch_try_archives(fits ${archive} ${others})
       if(fits)
@@ -58,7 +58,7 @@ if(SPIRALTORCH_ARCHIVES_FIT)
   endforeach()
   target_link_libraries(spiraltorch PRIVATE ${spiraltorch_shared})
   # Their functions are nobody else's business, and so may be bound to their addresses.
-  target_link_options(spiraltorch PUBLIC LINKER:--exclude-libs,libminizip.a:libz.a:libzstd.a:liblzma.a:libexpat.a:libyaml.a:libutf8proc.a)
+  target_link_options(spiraltorch PUBLIC LINKER:--exclude-libs,libz.a:libzstd.a:liblzma.a:libexpat.a:libyaml.a:libutf8proc.a)
   if(SPIRALTORCH_INSTALL AND NOT BUILD_SHARED_LIBS)
     install(FILES ${spiraltorch_archives} DESTINATION ${CMAKE_INSTALL_LIBDIR}/spiraltorch)
   endif()

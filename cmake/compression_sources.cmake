@@ -1,15 +1,15 @@
 # The libraries of compression.cmake, built from their sources.
 enable_language(C)
-set(packages "  apt install libminizip-dev zlib1g-dev libzstd-dev liblzma-dev libexpat1-dev libyaml-dev libutf8proc-dev\n\
-  brew install minizip zlib zstd xz expat libyaml utf8proc")
+set(packages "  apt install zlib1g-dev libzstd-dev liblzma-dev libexpat1-dev libyaml-dev libutf8proc-dev\n\
+  brew install zlib zstd xz expat libyaml utf8proc")
 set(sources "")
 set(SPIRALTORCH_UNPACK_INCLUDES "")
 
 spiraltorch_archive(zlib madler/zlib 51b7f2abdade71cd9bb0e7a373ef2610ec6f9daf "${packages}")  # 1.3.1
-foreach(name IN ITEMS adler32 crc32 inffast inflate inftrees zutil contrib/minizip/ioapi contrib/minizip/unzip)
+foreach(name IN ITEMS adler32 crc32 inffast inflate inftrees zutil)
   list(APPEND sources ${fetched_folder}/${name}.c)
 endforeach()
-list(APPEND SPIRALTORCH_UNPACK_INCLUDES ${fetched_folder} ${fetched_folder}/contrib)
+list(APPEND SPIRALTORCH_UNPACK_INCLUDES ${fetched_folder})
 
 spiraltorch_archive(zstd facebook/zstd 794ea1b0afca0f020f4e57b6732332231fb23c70 "${packages}")  # 1.5.6
 file(GLOB found ${fetched_folder}/lib/common/*.c ${fetched_folder}/lib/decompress/*.c)

@@ -7,7 +7,7 @@ headers=$PWD/build/arm/syntax
 mkdir -p "$headers"
 # A folder of their own: /usr/include holds this processor's headers too.
 for name in hwy nlohmann CLI zlib.h zconf.h zstd.h zstd_errors.h lzma.h lzma expat.h expat_external.h yaml.h \
-  minizip utf8proc.h xxhash.h; do
+  utf8proc.h xxhash.h; do
   if [ -e "/usr/include/$name" ]; then ln -sfn "/usr/include/$name" "$headers/$name"; fi
 done
 

@@ -3,7 +3,7 @@
 # Builds and runs: compiler, CMake presets, Python with headers, headers of Highway, KISS FFT, JSON, xxHash and
 # CLI11, and what unpacks files, reads XML and YAML, and knows Unicode.
 build_packages="g++ cmake ninja-build python3 python3-venv python3-dev libhwy-dev libkissfft-dev nlohmann-json3-dev
-  libcli11-dev zlib1g-dev libzstd-dev liblzma-dev libexpat1-dev libyaml-dev libminizip-dev libutf8proc-dev libxxhash-dev"
+  libcli11-dev zlib1g-dev libzstd-dev liblzma-dev libexpat1-dev libyaml-dev libutf8proc-dev libxxhash-dev"
 
 # say TITLE: begins a step, with the minutes and seconds since the outermost script began.
 export SPIRALTORCH_STARTED=${SPIRALTORCH_STARTED:-$(date +%s)}

@@ -95,7 +95,7 @@ def report(program: Path, step: str, flags: list[str], standard_libraries: set[s
 def main(torch_folder: str, library: str = str(ROOT / "build/dev/libspiraltorch.a")) -> None:
     torch = Path(torch_folder).resolve()
     ours = ["-DSPIRALTORCH_STATIC", f"-I{ROOT / 'include'}", library, "-Wl,--as-needed"]
-    ours += ["-lminizip", "-lutf8proc", "-lz", "-lzstd", "-llzma", "-lexpat", "-lyaml", "-ldl", "-pthread"]
+    ours += ["-lutf8proc", "-lz", "-lzstd", "-llzma", "-lexpat", "-lyaml", "-ldl", "-pthread"]
     theirs = [f"-I{torch}/include", f"-I{torch}/include/torch/csrc/api/include"]
     theirs += [f"-L{torch}/lib", f"-Wl,-rpath,{torch}/lib", "-ltorch_cpu", "-lc10"]
 

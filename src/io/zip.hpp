@@ -10,7 +10,7 @@
 
 namespace spiraltorch::io {
 
-/// Reads a zip archive through minizip. Members are stored or deflated.
+/// Reads the central directory, including ZIP64. Members are stored or deflated.
 class ZipArchive final : public Archive {
  public:
   static constexpr std::string_view kBeginning{"PK\x03\x04"};
@@ -20,12 +20,19 @@ class ZipArchive final : public Archive {
 
  private:
   struct Entry {
-    std::uint64_t method = 0;
+    unsigned method = 0;
     bool encrypted = false;
+    std::uint32_t checksum = 0;
     std::uint64_t packed = 0;
     std::uint64_t size = 0;
-    std::uint64_t record = 0;  // the offset of its record in the central directory
+    std::uint64_t header = 0;  // offset of the local header
   };
+  struct Directory {
+    std::uint64_t begin = 0;
+    std::uint64_t size = 0;
+  };
+  [[nodiscard]] Directory find_directory() const;
+  std::size_t take_entry(std::string_view directory);
   void check(std::size_t file) const;
 
   std::vector<Entry> entries_;

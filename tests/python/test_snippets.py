@@ -23,7 +23,7 @@ import spiraltorch as st
 
 GOLDEN = {c["fn"]: c for c in load_cases() if c["fn"].startswith("README.")}
 QUESTIONS = "fox 6\n"  # to programs in C++, on the standard input
-LIBRARIES = ["-lminizip", "-lutf8proc", "-lz", "-lzstd", "-llzma", "-lexpat", "-lyaml", "-ldl", "-pthread"]
+LIBRARIES = ["-lutf8proc", "-lz", "-lzstd", "-llzma", "-lexpat", "-lyaml", "-ldl", "-pthread"]
 
 
 @pytest.fixture

@@ -19,7 +19,7 @@ COPIES = {  # name in CMake: its header, its place in the repository, a source t
     "CLI11": ("CLI", "include", "command/parser.cpp"),
     "WEBGPU_HEADERS": (None, "", "backend/wgpu/adapters.cpp"),
 }
-LINKED = ("MINIZIP", "Z", "ZSTD", "LZMA", "EXPAT", "YAML", "UTF8PROC")
+LINKED = ("Z", "ZSTD", "LZMA", "EXPAT", "YAML", "UTF8PROC")
 
 
 def configure(root, build, *options):
