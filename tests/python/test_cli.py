@@ -400,7 +400,7 @@ def test_columns_and_a_second_embedding_in_a_picture(trained, tmp_path, root):
     company = root / "examples" / "company.csv"
     page = tmp_path / "c.html"
     shown = ["--color", "city", "--size", "people", "--link", "page", "--text", "task"]
-    done = command("view", company, "--out", page, *shown, "--t", "Firm")  # --title, as before
+    done = command("view", company, "--out", page, *shown, "--ti", "Firm")
     assert done.returncode == 0, done.stderr
     text = page.read_text(encoding="utf-8")
     assert "<title>Firm</title>" in text and '"colour":["Oslo","Oslo","Turin"' in text

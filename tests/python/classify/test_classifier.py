@@ -1,4 +1,4 @@
-"""PathClassifier, and the commands learn and label."""
+"""PathClassifier, and the commands train and predict."""
 
 import collections
 import copy
@@ -318,19 +318,19 @@ def test_a_list_under_its_title_is_one_column(model: PathClassifier, tmp_path: P
 
 
 def test_commands_give_the_results_of_the_class(model: PathClassifier, table: str) -> None:
-    learnt = run(f"learn {table} --out m --json --report r.json,r.svg")
+    learnt = run(f"train {table} --out m --json --report r.json,r.svg")
     assert json.loads(learnt.stdout) == json.loads(Path("r.json").read_text())
-    out = run("label m - --top 2 --why 1 --guard-formulas", "id,name\n=1,the aaa\n").stdout
+    out = run("predict m - --top 2 --why 1 --guard-formulas", "id,name\n=1,the aaa\n").stdout
     (row,) = csv.DictReader(out.splitlines())
     assert (row["id"], row["level_1"], row["why"]) == ("'=1", "a", "aaa")
     assert row["choice_2_confidence"] == f"{model.top('the aaa')[1].confidence:.4f}"
-    out = run("label m -", "name\n" + "bbb yyy\n" * 99).stdout  # blanks are no delimiters
+    out = run("predict m -", "name\n" + "bbb yyy\n" * 99).stdout  # blanks are no delimiters
     assert [row["path"] for row in csv.DictReader(out.splitlines())] == ["b > y"] * 99
     for command, code, says in (
-        (f"learn {table} --out shop.csv", 1, "for two files"),
-        (f"learn {table} --out n --update m --dim 32", 2, "cannot be used with --update"),
-        ("label m shop.csv --text names --out n", 1, "did you mean 'name'"),
-        ("label m shop.csv --out shop.csv", 1, "another file"),
+        (f"train {table} --out shop.csv", 1, "for two files"),
+        (f"train {table} --out n --update m --dim 32", 2, "cannot be used with --update"),
+        ("predict m shop.csv --text names --out n", 1, "did you mean 'name'"),
+        ("predict m shop.csv --out shop.csv", 1, "another file"),
     ):
         done = run(command)
         assert (done.returncode, says in done.stderr) == (code, True), done.stderr
@@ -341,7 +341,7 @@ def test_a_killed_training_resumes(table: str) -> None:
     def looks() -> int:
         return int(note(Path("kept"), "looks"))
 
-    command = f"learn {table} --epochs 200 --threads 1 --checkpoint kept"
+    command = f"train {table} --epochs 200 --threads 1 --checkpoint kept"
     with subprocess.Popen(
         [*PROGRAM, *f"{command} --checkpoint-seconds 0 --out a".split()]
     ) as child:

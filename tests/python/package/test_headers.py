@@ -83,7 +83,7 @@ def test_without_a_network_the_packages_are_named(root, tmp_path):
 @pytest.mark.parametrize("version", ["0.43.1", "0.54.0"])
 def test_an_untested_cpp_httplib_is_refused(root, tmp_path, version):
     (tmp_path / "httplib.h").write_text(f'#define CPPHTTPLIB_VERSION "{version}"\n')
-    names = ("HIGHWAY", "KISSFFT", "JSON", "CLI11", "HTTPLIB")
+    names = ("HIGHWAY", "KISSFFT", "JSON", "XXHASH", "CLI11", "HTTPLIB")
     options = [f"-DSPIRALTORCH_{name}_INCLUDE={tmp_path}" for name in names]
     done = configure(root, tmp_path / "build", *options)
     assert done.returncode != 0 and "of version 0.43.2 to 0.53.1" in " ".join(done.stderr.split())

@@ -57,7 +57,7 @@ TEST_CASE("batches: a constant rate up to 5,000 nodes, then one that falls to 0"
 
 TEST_CASE("each device has its default training mode") {
   for (const char* device : {"cpu", "cuda", "cuda:1", "hip"}) {
-    CHECK(mode_of({.lr = 0.1, .device = device}) == TrainingMode::pools);
+    CHECK(mode_of({.burn_in_factor = 0.1, .device = device}) == TrainingMode::pools);
     check_embedding_options({.objective = "focused", .device = device, .dtype = "float64"});
     CHECK(mode_of({.device = device, .mode = "batch"}) == TrainingMode::batch);
   }

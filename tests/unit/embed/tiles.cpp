@@ -37,7 +37,6 @@ TEST_CASE("tiles: what 'auto' means on the CPU, and what they refuse") {
                                                           {.manifold = "euclidean"},
                                                           {.sampling_power = 1},
                                                           {.grouped = false},
-                                                          {.lr = 0.1},
                                                           {.burn_in_factor = 0.1},
                                                           {.local_negatives = 2},
                                                           {.local_from = 0.5},
