@@ -82,7 +82,7 @@ void store_description(const Module& model, const NamedParameters& named,
 [[nodiscard]] std::string shown_layer(const Description& layers, std::size_t position);
 
 /// Warns if the settings of `model`'s layers would give different outputs than the settings saved
-/// under `prefix`.
+/// under `prefix`. Throws `invalid_value` for a projector without the scale that the file states.
 void warn_of_other_settings(std::string_view op, const std::string& path,
                             const SafetensorsMetadata& metadata, const Module& model,
                             const NamedParameters& named, std::string_view prefix = {});

@@ -11,6 +11,7 @@
 #include "base/shown.hpp"
 #include "nn/description.hpp"
 #include "nn/layer_types.hpp"
+#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -261,6 +262,14 @@ void warn_of_other_settings(std::string_view op, const std::string& path,
   std::string list;
   std::size_t count = 0;
   for (const auto& [position, difference] : comparison.differences()) {
+    // Stored models had the default scale 1, so this mismatch arises without a change of a program.
+    const LayerRecord& layer = own.layers[position];
+    if (is_built_in(layer, "ZSpaceProjector") && layer.settings.at("scale").is_null() &&
+        difference.find("scale=") != std::string::npos) {
+      fail(Errc::invalid_value, op,
+           text("'", path, "': ", shown_layer(own.layers, position), ' ', difference,
+                ". Create the projector with that scale, or rebuild the module with nn.open"));
+    }
     if (++count > kMostShownDifferences) continue;
     list += text(list.empty() ? "" : "; ", shown_layer(own.layers, position), ' ', difference);
   }

@@ -38,7 +38,7 @@ def make_layer(case):
     if case["layer"] == "ZSpaceProjector":
         curvature = config["curvature"]
         topos = st.OpenTopos(curvature, saturation=config["saturation"])
-        return nn.ZSpaceProjector(topos, nn.LanguageWaveEncoder(curvature, 0.5))
+        return nn.ZSpaceProjector(topos, nn.LanguageWaveEncoder(curvature, 0.5), scale=1)
     return getattr(nn, case["layer"])(**config)
 
 

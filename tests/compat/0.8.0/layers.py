@@ -39,7 +39,7 @@ def catalogue() -> nn.ModuleList:
             nn.ZSpaceProjector(topos, st.NgramEncoder(8, -0.5, ["tea"]), 0.5), nn.PoincareLinear(4, 3, -0.5),
             nn.PoincareBatchNorm(3, -0.5, eps=0.01), nn.PoincareFC(3, 3, -0.5), nn.PoincareMLR(3, 2, -0.5, logit_scale=3),
         ),
-        nn.ZSpaceProjector(topos, st.LanguageWaveEncoder(-0.5, 0.25), inverse=True),
+        nn.ZSpaceProjector(topos, st.LanguageWaveEncoder(-0.5, 0.25), 1.0, inverse=True),
         nn.Sequential(nn.LearnableLorentz(-2.0), nn.LorentzLinear(4, 3, -2.0), nn.LorentzMLR(3, 2, -2.0, logit_scale=3)),
         nn.PoincareEmbedding(10, 2, -0.5, rim=0.999999),
         nn.GraphConv(4, 2, bias=False),

@@ -390,7 +390,7 @@ def test_dropout_is_off_during_a_trace(rows, wrap):
 
 def test_a_trace_through_a_projector_has_the_contributions_of_the_exponential_map():
     session, x = st.SpiralSession("cpu"), st.Tensor.randn(3, 4, seed=0) * 0.5
-    projector = nn.ZSpaceProjector(session.topos(), session.encoder())
+    projector = nn.ZSpaceProjector(session.topos(), session.encoder(), scale=1)
     why = trace(x).via(projector, output=0).resonate()
 
     # Along a ray, output 0 is tanh(t·|x|)·x₀/|x|, and its derivative by xⱼ has a closed form.

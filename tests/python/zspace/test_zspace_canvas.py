@@ -42,6 +42,18 @@ def test_a_scale_keeps_normalised_rows_off_the_boundary(scale):
         nn.ZSpaceProjector(TOPOS, ENCODER, scale=0)
 
 
+def test_a_stored_scale_is_kept_or_its_loading_is_refused(tmp_path):
+    def model(scale):
+        return nn.Sequential(nn.ZSpaceProjector(TOPOS, ENCODER, scale), nn.PoincareMLR(4, 2))
+
+    x, path = st.Tensor.randn(3, 4, seed=0), tmp_path / "model.safetensors"
+    for saved in model(None), model(1):
+        saved.save(path)
+        assert nn.open(path)(x).tolist() == saved(x).tolist()
+    with pytest.raises(st.InvalidArgument, match="saved with scale=1"):
+        model(None).load(path)
+
+
 def test_the_guard_limits_a_row_and_not_the_batch():
     assert nn.ZSpaceProjector(TOPOS, ENCODER)(st.Tensor(4097, 256)).shape() == (4097, 256)
     narrow = nn.ZSpaceProjector(st.OpenTopos(-1.0, max_volume=3), ENCODER)
