@@ -222,7 +222,17 @@ def test_cpp_opens_every_layer_with_equal_output(root, tmp_path):
 
     source, program = root / "tests" / "programs" / "open_layers.cpp", tmp_path / "open_layers"
     flags = ["-std=c++20", "-DSPIRALTORCH_STATIC", f"-I{root / 'include'}"]
-    linked = [library, "-lutf8proc", "-lz", "-lzstd", "-llzma", "-lexpat", "-lyaml", "-ldl", "-pthread"]
+    linked = [
+        library,
+        "-lutf8proc",
+        "-lz",
+        "-lzstd",
+        "-llzma",
+        "-lexpat",
+        "-lyaml",
+        "-ldl",
+        "-pthread",
+    ]
     subprocess.run(["g++", *flags, source, *linked, "-o", program], check=True)
     subprocess.run([program, *stems], check=True)
 

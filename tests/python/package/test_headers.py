@@ -127,7 +127,8 @@ def test_debians_packages_suffice_without_github_and_micromamba(root, tmp_path):
 )
 def test_what_needs_the_toolkit_is_refused_without_it(root, tmp_path, option, message):
     options = [
-        f"-DSPIRALTORCH_{name}_INCLUDE={tmp_path}" for name in ("HIGHWAY", "KISSFFT", "JSON")
+        f"-DSPIRALTORCH_{name}_INCLUDE={tmp_path}"
+        for name in ("HIGHWAY", "KISSFFT", "JSON", "XXHASH")
     ]
     options += ["-DSPIRALTORCH_BACKENDS=cpu", "-DSPIRALTORCH_TOOLKIT=OFF", f"-D{option}=ON"]
     done = configure(root, tmp_path / "build", *options)

@@ -74,7 +74,17 @@ def compile_opener(root, folder):
         pytest.skip("there is no C++ compiler, or the C++ library is not built")
     source, program = root / "tests" / "programs" / "open_recorded.cpp", folder / "open_recorded"
     flags = ["-std=c++20", "-DSPIRALTORCH_STATIC", f"-I{root / 'include'}"]
-    linked = [library, "-lutf8proc", "-lz", "-lzstd", "-llzma", "-lexpat", "-lyaml", "-ldl", "-pthread"]
+    linked = [
+        library,
+        "-lutf8proc",
+        "-lz",
+        "-lzstd",
+        "-llzma",
+        "-lexpat",
+        "-lyaml",
+        "-ldl",
+        "-pthread",
+    ]
     subprocess.run(["g++", *flags, source, *linked, "-o", program], check=True)
     return program
 

@@ -93,10 +93,7 @@ TEST_CASE("lines end with CR where no LF comes") {
 
 TEST_CASE("joined lines are one, and have their limit together") {
   for (const std::size_t piece : {1U, 3U, 100U}) {
-    LineReader reader("test", "x.csv",
-                      pieces("ab\r\ncd\r\n\nef",
-                             piece),
-                      {.longest = 7});
+    LineReader reader("test", "x.csv", pieces("ab\r\ncd\r\n\nef", piece), {.longest = 7});
     CHECK(reader.next());
     CHECK(reader.offset() == 0);
     CHECK(reader.join());

@@ -132,7 +132,8 @@ TEST_CASE("a stored text gives the same parts, whatever its file is") {
   CHECK(whole(*a.part(6, 12)) == "second");
   CHECK(whole(*a.part(12, 99)) == "\n");
   const io::StoredText b("test", wide);
-  const io::StoredText marked("test", folder.write("c.txt", std::string(io::kByteOrderMark) + "first\n"));
+  const io::StoredText marked("test",
+                              folder.write("c.txt", std::string(io::kByteOrderMark) + "first\n"));
   for (const io::StoredText* text : {&b, &marked}) {
     CHECK(whole(*text->whole()) == "first\n");
     CHECK(whole(*text->part(1, 5)) == "irst");
