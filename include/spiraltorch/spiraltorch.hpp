@@ -88,7 +88,6 @@
 #include "spiraltorch/tensor/complex_tensor.hpp"
 #include "spiraltorch/tensor/exchange.hpp"
 #include "spiraltorch/tensor/files.hpp"
-#include "spiraltorch/tensor/gradient_path.hpp"
 #include "spiraltorch/tensor/index_tensor.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/tensor/mask.hpp"

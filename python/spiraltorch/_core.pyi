@@ -7670,7 +7670,7 @@ class EpochStats:
     Examples
     --------
     >>> import spiraltorch as st
-    >>> session = st.SpiralSession("cpu")
+    >>> session = st.SpiralSession("cpu", default_step=False)
     >>> model = session.prepare_module(st.nn.Linear(2, 1, init="zeros"))
     >>> batches = [(st.Tensor(4, 2), st.Tensor.full(4, 1, 3.0))]
     >>> stats = session.train_epoch(session.trainer(), model, st.nn.MeanSquaredError(), batches)
@@ -7971,21 +7971,20 @@ class ModuleTrainer:
     device : str, optional
         Where batches go if the module has no parameter. Otherwise they go to its parameters.
     curvature, hyper_learning_rate : float, default -1.0 and 0.05
-        Those of the session. The trainer makes no tapes with them: `prepare_module` does.
-    fallback_learning_rate : float, default 0.01
-        The learning rate of parameters that have neither a tape nor an optimiser.
+        Those of the session. The rate applies to parameters without a tape, since a tape has its own.
+    fallback_learning_rate : float, optional
+        If given, parameters without a tape take plain SGD steps at this rate. Where they take plain
+        steps for another reason, it is 0.01.
     optimizer : Optimizer, optional
         Updates the parameters. Without one, their tapes do.
     scheduler : Scheduler, optional
         Changes the learning rates of the optimiser, or else of the tapes.
     clip_norm : float, optional
         The largest norm of all gradients together, with those of the optimiser's other parameters.
-    default_step : bool, optional
-        Whether tapes take the default step, which adapts its length, or else plain SGD steps. By
-        default a model with a hyperbolic layer takes it, and so does a network of more than one layer
-        if you gave no learning rate. Writing a rate's default value counts as giving it, and so selects
-        plain SGD; the repr then shows `rate_given=True`. With a `clip_norm`, steps are plain. If
-        you chose none of these, unstable plain steps on `MeanSquaredError` are shortened.
+    default_step : bool, default True
+        Whether parameters take the default step, or else plain SGD steps. The default step adapts its
+        length, and treats the inputs and targets of `Linear` layers as if they were standardised.
+        Steps are also plain with a `clip_norm`, and for a model that is a single table.
 
     Attributes
     ----------
@@ -8021,7 +8020,7 @@ class ModuleTrainer:
     (80, 3.0)
     """
 
-    def __init__(self, device: str | None = None, curvature: float = -1.0, hyper_learning_rate: float = 0.05, fallback_learning_rate: float = 0.01, *, optimizer: Optimizer | None = None, scheduler: Scheduler | None = None, clip_norm: float | None = None, default_step: bool | None = None) -> None: ...
+    def __init__(self, device: str | None = None, curvature: float = -1.0, hyper_learning_rate: float = 0.05, fallback_learning_rate: float | None = None, *, optimizer: Optimizer | None = None, scheduler: Scheduler | None = None, clip_norm: float | None = None, default_step: bool = True) -> None: ...
 
     @property
     def device(self) -> str:
@@ -8037,7 +8036,7 @@ class ModuleTrainer:
 
     @property
     def fallback_learning_rate(self) -> float:
-        """The learning rate of parameters without a tape or an optimizer."""
+        """The learning rate of plain steps of parameters without a tape."""
 
     @property
     def optimizer(self) -> Optimizer | None:
@@ -8052,10 +8051,8 @@ class ModuleTrainer:
         """Bound of the gradient's norm, or None."""
 
     @property
-    def default_step(self) -> bool | None:
-        """
-        Whether tapes take the default step; None if that depends on the model.
-        """
+    def default_step(self) -> bool:
+        """Whether parameters take the default step, or else plain SGD steps."""
 
     @property
     def batches_at_once(self) -> int:
@@ -8608,11 +8605,9 @@ class SpiralSession:
         The negative curvature of the Poincare ball, whose radius is 1 / sqrt(-curvature). Layers do
         not take it from the session, so give them the same one.
     hyper_learning_rate : float, default 0.05
-        The learning rate of tapes. Giving this rate or the next one selects plain SGD for a network
-        without a hyperbolic layer, even if you write the default value. The repr then shows
-        `rate_given=True`. To keep the default step, also pass `default_step=True`.
-    fallback_learning_rate : float, default 0.01
-        The learning rate of parameters that have neither a tape nor an optimiser.
+        The learning rate of tapes. The default step stays within its bound at any rate.
+    fallback_learning_rate : float, optional
+        If given, parameters without a tape take plain SGD steps at this rate.
     entropy_weight : float, default 0.1
         Smooths geometric barycenters, and more so if their weights are small. The barycenter of
         (0.9, 0.1) and itself is then (0.89, 0.11). With 0, the default of `z_space_barycenter`, it is
@@ -8621,7 +8616,7 @@ class SpiralSession:
         The factor of `coupling`.
     topos : OpenTopos, optional
         The guard of tapes and traces. The default one refuses gradients that are not finite, and
-        clips them at 1e6.
+        clips them at 1e6. The tapes of a model that takes the default step are not clipped.
     coupling : Tensor, optional
         Says how much the differences between a barycenter's densities count; see
         `z_space_barycenter`. It changes the density only with `reweight=True`. Differences are then
@@ -8632,10 +8627,8 @@ class SpiralSession:
         without a seed repeat too.
     strict : bool, default False
         Whether a missing device is an error.
-    default_step : bool, optional
-        Whether the tapes of its trainers take the default step, which adapts its length, or else plain
-        SGD steps. By default a model with a hyperbolic layer takes it, and so does a network of more
-        than one layer if you give neither learning rate.
+    default_step : bool, default True
+        Whether its trainers take the default step, which adapts its length, or else plain SGD steps.
 
     Attributes
     ----------
@@ -8650,7 +8643,7 @@ class SpiralSession:
     tapes of their manifold, and ordinary weights get Euclidean ones. Each call makes new tapes, and
     drops the gradients that no step has used yet. To evaluate on another device without disturbing
     the training, build a second model there and call its `load_state_dict`. A copy of a model has no
-    tapes, so prepare it again.
+    tapes.
 
     Examples
     --------
@@ -8665,22 +8658,20 @@ class SpiralSession:
     [0.44, 0.56]
     """
 
-    def __init__(self, device: str | None = None, curvature: float = -1.0, hyper_learning_rate: float = 0.05, fallback_learning_rate: float = 0.01, entropy_weight: float = 0.1, beta_j: float = 0.0, topos: OpenTopos | None = None, coupling: spiraltorch.typing.TensorLike | None = None, seed: int | None = None, strict: bool = False, *, default_step: bool | None = None) -> None:
+    def __init__(self, device: str | None = None, curvature: float = -1.0, hyper_learning_rate: float = 0.05, fallback_learning_rate: float | None = None, entropy_weight: float = 0.1, beta_j: float = 0.0, topos: OpenTopos | None = None, coupling: spiraltorch.typing.TensorLike | None = None, seed: int | None = None, strict: bool = False, *, default_step: bool = True) -> None:
         """
         An absent device becomes the CPU with a warning, or with strict=True an error.
 
         - `device`: 'cpu', 'gpu', 'cuda', 'hip', 'wgpu', or the first usable of them by default.
         - `curvature`: that of the ball, below 0.
         - `hyper_learning_rate`: the learning rate of tapes.
-        - `fallback_learning_rate`: the learning rate of parameters without a tape.
+        - `fallback_learning_rate`: if given, parameters without a tape take plain steps at this rate.
         - `entropy_weight`: how much barycenters are smoothed.
         - `beta_j`: how much the coupling weighs.
         - `topos`: a guard for tapes and traces.
         - `coupling`: the coupling matrix of barycenters.
         - `seed`: calls `manual_seed` once. All sessions share that generator, so the last seed applies.
-        - `default_step`: whether the tapes of its trainers take the default step, or else plain SGD steps. By
-          default a model with a hyperbolic layer takes it, and so does a network of more than one layer if
-          you give no learning rate.
+        - `default_step`: whether its trainers take the default step, or else plain SGD steps.
         """
 
     @property
@@ -8714,13 +8705,11 @@ class SpiralSession:
 
     @property
     def fallback_learning_rate(self) -> float:
-        """The learning rate of parameters without a tape."""
+        """The learning rate of plain steps of parameters without a tape."""
 
     @property
-    def default_step(self) -> bool | None:
-        """
-        Whether tapes take the default step; None if that depends on the model.
-        """
+    def default_step(self) -> bool:
+        """Whether its trainers take the default step, or else plain SGD steps."""
 
     @property
     def entropy_weight(self) -> float:
@@ -8818,7 +8807,7 @@ class SpiralSessionBuilder:
         """The learning rate of tapes."""
 
     def fallback_learning_rate(self, value: float) -> SpiralSessionBuilder:
-        """The learning rate of parameters without a tape."""
+        """Makes parameters without a tape take plain SGD steps at this rate."""
 
     def entropy_weight(self, value: float) -> SpiralSessionBuilder:
         """How much barycenters are smoothed."""
@@ -8832,10 +8821,8 @@ class SpiralSessionBuilder:
     def strict(self, value: bool) -> SpiralSessionBuilder:
         """Whether an absent device is an error instead of the CPU."""
 
-    def default_step(self, value: bool | None) -> SpiralSessionBuilder:
-        """
-        Whether tapes take the default step, or else plain SGD steps. With None, the model decides.
-        """
+    def default_step(self, value: bool) -> SpiralSessionBuilder:
+        """Whether trainers take the default step, or else plain SGD steps."""
 
     def coupling(self, tensor: spiraltorch.typing.TensorLike | None = None) -> SpiralSessionBuilder:
         """The coupling matrix of barycenters, or None."""

@@ -142,16 +142,17 @@ void set_plain(nb::handle self, nb::handle name, nb::handle value) {
 }
 
 // Pickled: as a tensor, then the curvature and the rim of its ball. A curvature of 0 is flat space,
-// and a rim of 1, which no ball has, is the hyperboloid. The count of its steps follows.
+// and a rim of 1, which no ball has, is the hyperboloid. The count of its steps and its
+// standard coordinates follow.
 AnyTuple parameter_state(const Parameter& p) {
   const auto values = p.data();
   return nb::make_tuple(p.rows(), p.cols(), nb::bytes(values.data(), values.size() * sizeof(float)),
                         p.requires_grad(), st::curvature_of(p.manifold()), st::rim_of(p.manifold()),
-                        st::detail::steps_taken(p));
+                        st::detail::steps_taken(p), st::detail::coordinates_text(p));
 }
 
 Parameter restored_parameter(const Tensor& values, const st::Manifold& manifold, bool requires_grad,
-                             std::int64_t steps) {
+                             std::int64_t steps, std::string_view coordinates) {
   Parameter out(values, manifold, requires_grad);
   st::detail::set_steps_taken(out, steps);
 
@@ -160,12 +161,13 @@ Parameter restored_parameter(const Tensor& values, const st::Manifold& manifold,
   if (std::holds_alternative<st::Lorentz>(manifold) && st::detail::is_rounding_of(out, values)) {
     out.copy_(values);
   }
+  st::detail::set_coordinates_text(out, coordinates);
   return out;
 }
 
 void set_parameter_state(Parameter& self, const AnyTuple& state) {
-  st::require(state.size() == 4 || state.size() == 6 || state.size() == 7, st::Errc::invalid_value,
-              "Parameter", "the pickled state is damaged");
+  st::require(state.size() == 4 || (state.size() >= 6 && state.size() <= 8),
+              st::Errc::invalid_value, "Parameter", "the pickled state is damaged");
   const auto bytes = nb::cast<nb::bytes>(state[2]);
   std::vector<float> values(bytes.size() / sizeof(float));
   std::memcpy(values.data(), bytes.data(), values.size() * sizeof(float));
@@ -179,7 +181,9 @@ void set_parameter_state(Parameter& self, const AnyTuple& state) {
   }
   // A pickle without a count may have trained values, so they must not pass for initial ones.
   const std::int64_t steps = state.size() > 6 ? nb::cast<std::int64_t>(state[6]) : 1;
-  new (&self) Parameter(restored_parameter(tensor, manifold, nb::cast<bool>(state[3]), steps));
+  const std::string coordinates = state.size() > 7 ? nb::cast<std::string>(state[7]) : "{}";
+  new (&self)
+      Parameter(restored_parameter(tensor, manifold, nb::cast<bool>(state[3]), steps, coordinates));
 }
 
 void register_part(Module& module, const std::string& name, nb::handle part) {
@@ -315,7 +319,7 @@ void bind_parameter(nb::module_& m) {
           "__deepcopy__",
           [](const Parameter& p, GivenMemo) {
             return restored_parameter(p.detach(), p.manifold(), p.requires_grad(),
-                                      st::detail::steps_taken(p));
+                                      st::detail::steps_taken(p), st::detail::coordinates_text(p));
           },
           "memo"_a)
       .def("__repr__", &Parameter::repr);

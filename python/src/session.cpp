@@ -11,7 +11,6 @@
 #include "arrays.hpp"
 #include "barycenter.hpp"
 #include "device.hpp"
-#include "learning_rates.hpp"
 #include "rank.hpp"
 #include "train.hpp"
 
@@ -33,25 +32,24 @@ constexpr const char* kSessionOptions =
 - `device`: 'cpu', 'gpu', 'cuda', 'hip', 'wgpu', or the first usable of them by default.
 - `curvature`: that of the ball, below 0.
 - `hyper_learning_rate`: the learning rate of tapes.
-- `fallback_learning_rate`: the learning rate of parameters without a tape.
+- `fallback_learning_rate`: if given, parameters without a tape take plain steps at this rate.
 - `entropy_weight`: how much barycenters are smoothed.
 - `beta_j`: how much the coupling weighs.
 - `topos`: a guard for tapes and traces.
 - `coupling`: the coupling matrix of barycenters.
 - `seed`: calls `manual_seed` once. All sessions share that generator, so the last seed applies.
-- `default_step`: whether the tapes of its trainers take the default step, or else plain SGD steps. By
-  default a model with a hyperbolic layer takes it, and so does a network of more than one layer if
-  you give no learning rate.)";
+- `default_step`: whether its trainers take the default step, or else plain SGD steps.)";
 
 void construct(SpiralSession* self, std::optional<std::string> device, double curvature,
-               GivenRate hyper_learning_rate, GivenRate fallback_learning_rate,
+               double hyper_learning_rate, std::optional<double> fallback_learning_rate,
                double entropy_weight, double beta_j, std::optional<st::OpenTopos> topos,
                std::optional<Tensor> coupling, std::optional<std::uint64_t> seed, bool strict,
-               std::optional<bool> default_step) {
+               bool default_step) {
   st::SessionOptions o;
   o.device = device.value_or("auto");
   o.curvature = curvature;
-  set_rates("SpiralSession", o, hyper_learning_rate, fallback_learning_rate);
+  o.hyper_learning_rate = hyper_learning_rate;
+  o.fallback_learning_rate = fallback_learning_rate;
   o.entropy_weight = entropy_weight;
   o.beta_j = beta_j;
   o.topos = topos;
@@ -89,19 +87,22 @@ LazyBarycenter session_barycenter(const SpiralSession& s, GivenTensors densities
       progress);
 }
 
-// The members of `SessionOptions`, in their order. Pickles up to 0.9.0 lack the last two.
+// The members of `SessionOptions` in their order, and whether the fallback rate was given. Pickles
+// up to 0.9.0 lack the last two.
 template <class... Later>
 using BuilderStateWith =
     std::tuple<std::string, double, double, double, double, double, std::optional<st::OpenTopos>,
                std::optional<Tensor>, std::optional<std::uint64_t>, bool, Later...>;
 using BuilderState = BuilderStateWith<std::optional<bool>, bool>;
 
+constexpr double kUsualFallbackRate = 0.01;
+
 BuilderState builder_state(const Builder& builder) {
   const st::SessionOptions& o = builder.options();
   return {o.device,
           o.curvature,
           o.hyper_learning_rate,
-          o.fallback_learning_rate,
+          o.fallback_learning_rate.value_or(kUsualFallbackRate),
           o.entropy_weight,
           o.beta_j,
           o.topos,
@@ -109,13 +110,20 @@ BuilderState builder_state(const Builder& builder) {
           o.seed,
           o.strict,
           o.default_step,
-          o.has_chosen_rate};
+          o.fallback_learning_rate.has_value()};
 }
 
-template <class State>
-void set_builder_state(Builder& self, const State& state) {
-  new (&self)
-      Builder(std::apply([](const auto&... all) { return st::SessionOptions{all...}; }, state));
+void set_builder_state(Builder& self, const BuilderState& state) {
+  const auto& [device, curvature, rate, fallback_rate, entropy_weight, beta_j, topos, coupling,
+               seed, strict, default_step, is_given] = state;
+  const bool has_fallback = is_given || fallback_rate != kUsualFallbackRate;
+  new (&self) Builder(st::SessionOptions{
+      device, curvature, rate, has_fallback ? std::optional(fallback_rate) : std::nullopt,
+      entropy_weight, beta_j, topos, coupling, seed, strict, default_step.value_or(true)});
+}
+
+void set_former_builder_state(Builder& self, const BuilderStateWith<>& state) {
+  set_builder_state(self, std::tuple_cat(state, std::tuple(std::optional<bool>(), false)));
 }
 
 void bind_builder(nb::module_& m) {
@@ -133,7 +141,7 @@ void bind_builder(nb::module_& m) {
       .def("hyper_learning_rate", &Builder::hyper_learning_rate, "value"_a, kSelf,
            "The learning rate of tapes.")
       .def("fallback_learning_rate", &Builder::fallback_learning_rate, "value"_a, kSelf,
-           "The learning rate of parameters without a tape.")
+           "Makes parameters without a tape take plain SGD steps at this rate.")
       .def("entropy_weight", &Builder::entropy_weight, "value"_a, kSelf,
            "How much barycenters are smoothed.")
       .def("beta_j", &Builder::beta_j, "value"_a, kSelf, "How much the coupling weighs.")
@@ -141,9 +149,8 @@ void bind_builder(nb::module_& m) {
            "Makes build call manual_seed. All sessions share that generator.")
       .def("strict", &Builder::strict, "value"_a, kSelf,
            "Whether an absent device is an error instead of the CPU.")
-      .def("default_step", &Builder::default_step, "value"_a.none(), kSelf,
-           "Whether tapes take the default step, or else plain SGD steps. With None, the model "
-           "decides.")
+      .def("default_step", &Builder::default_step, "value"_a, kSelf,
+           "Whether trainers take the default step, or else plain SGD steps.")
       .def("coupling", &Builder::coupling, "tensor"_a = nb::none(), kSelf,
            "The coupling matrix of barycenters, or None.")
       .def("topos", &Builder::topos, "curvature"_a, "tolerance"_a, "saturation"_a, "max_depth"_a,
@@ -151,8 +158,8 @@ void bind_builder(nb::module_& m) {
       .def("topos_guard", &Builder::topos_guard, "topos"_a, kSelf, "The guard of tapes and traces.")
       .def("clear_topos", &Builder::clear_topos, kSelf, "No guard.")
       .def("__getstate__", builder_state)
-      .def("__setstate__", set_builder_state<BuilderState>)
-      .def("__setstate__", set_builder_state<BuilderStateWith<>>)
+      .def("__setstate__", set_builder_state)
+      .def("__setstate__", set_former_builder_state)
       .def("build", &Builder::build, "Checks everything and makes the session.");
 }
 
@@ -214,10 +221,10 @@ void bind_session(nb::module_& m) {
                                      "Holds a device, a curvature and learning rates, and creates "
                                      "barycenters, tapes and traces with them.");
   c.def("__init__", construct, "device"_a = nb::none(), "curvature"_a = -1.0,
-        "hyper_learning_rate"_a = nb::borrow(default_hyper_rate()),
-        "fallback_learning_rate"_a = nb::borrow(default_fallback_rate()), "entropy_weight"_a = 0.1,
-        "beta_j"_a = 0.0, "topos"_a = nb::none(), "coupling"_a = nb::none(), "seed"_a = nb::none(),
-        "strict"_a = false, nb::kw_only(), "default_step"_a = nb::none(), kSessionOptions);
+        "hyper_learning_rate"_a = 0.05, "fallback_learning_rate"_a = nb::none(),
+        "entropy_weight"_a = 0.1, "beta_j"_a = 0.0, "topos"_a = nb::none(),
+        "coupling"_a = nb::none(), "seed"_a = nb::none(), "strict"_a = false, nb::kw_only(),
+        "default_step"_a = true, kSessionOptions);
   c.def_prop_ro(
       "device", [](const SpiralSession& s) -> Result<"spiraltorch._device_name.DeviceName"> {
         const auto name = nb::module_::import_("spiraltorch._device_name").attr("DeviceName");
@@ -258,9 +265,9 @@ void bind_session(nb::module_& m) {
   c.def_prop_ro("hyper_learning_rate", &SpiralSession::hyper_learning_rate,
                 "The learning rate of tapes.");
   c.def_prop_ro("fallback_learning_rate", &SpiralSession::fallback_learning_rate,
-                "The learning rate of parameters without a tape.");
+                "The learning rate of plain steps of parameters without a tape.");
   c.def_prop_ro("default_step", &SpiralSession::default_step,
-                "Whether tapes take the default step; None if that depends on the model.");
+                "Whether its trainers take the default step, or else plain SGD steps.");
   c.def_prop_ro("entropy_weight", &SpiralSession::entropy_weight, "Entropy weight of barycenters.");
   c.def_prop_ro("beta_j", &SpiralSession::beta_j, "Coupling scale of barycenters.");
   c.def_prop_ro("coupling", &SpiralSession::coupling, "Coupling matrix, or None.");

@@ -5,7 +5,6 @@
 
 #include "arrays.hpp"
 #include "dataset.hpp"
-#include "learning_rates.hpp"
 #include "metrics.hpp"
 #include "rank.hpp"
 
@@ -16,17 +15,18 @@ using st::ModuleTrainer;
 namespace {
 
 void construct(ModuleTrainer* self, std::optional<std::string> device, double curvature,
-               GivenRate hyper_learning_rate, GivenRate fallback_learning_rate,
+               double hyper_learning_rate, std::optional<double> fallback_learning_rate,
                std::shared_ptr<st::optim::Optimizer> optimizer,
                std::shared_ptr<st::optim::Scheduler> scheduler, std::optional<double> clip_norm,
-               std::optional<bool> default_step) {
+               bool default_step) {
   st::TrainerOptions options{.device = device.value_or("auto"),
                              .curvature = curvature,
+                             .hyper_learning_rate = hyper_learning_rate,
+                             .fallback_learning_rate = fallback_learning_rate,
                              .optimizer = std::move(optimizer),
                              .scheduler = std::move(scheduler),
                              .clip_norm = clip_norm,
                              .default_step = default_step};
-  set_rates("ModuleTrainer", options, hyper_learning_rate, fallback_learning_rate);
   new (self) ModuleTrainer(std::move(options));
 }
 
@@ -103,14 +103,14 @@ void bind_facts(nb::class_<ModuleTrainer>& c) {
   c.def_prop_ro("hyper_learning_rate", &ModuleTrainer::hyper_learning_rate,
                 "The learning rate of tapes.");
   c.def_prop_ro("fallback_learning_rate", &ModuleTrainer::fallback_learning_rate,
-                "The learning rate of parameters without a tape or an optimizer.");
+                "The learning rate of plain steps of parameters without a tape.");
   c.def_prop_ro("optimizer", &ModuleTrainer::optimizer,
                 nb::sig("def optimizer(self) -> Optimizer | None"), "The optimizer, or None.");
   c.def_prop_ro("scheduler", &ModuleTrainer::scheduler,
                 nb::sig("def scheduler(self) -> Scheduler | None"), "The scheduler, or None.");
   c.def_prop_ro("clip_norm", &ModuleTrainer::clip_norm, "Bound of the gradient's norm, or None.");
   c.def_prop_ro("default_step", &ModuleTrainer::default_step,
-                "Whether tapes take the default step; None if that depends on the model.");
+                "Whether parameters take the default step, or else plain SGD steps.");
   c.def_prop_ro("batches_at_once", &ModuleTrainer::batches_at_once,
                 "What set_batches_at_once has set; at first 1.");
   c.def(
@@ -160,10 +160,9 @@ void bind_trainer(nb::module_& m) {
                               "Trains modules: epochs, fits, evaluation, checkpoints.",
                               nb::type_slots(trainer_slots));
   c.def("__init__", construct, "device"_a = nb::none(), "curvature"_a = -1.0,
-        "hyper_learning_rate"_a = nb::borrow(default_hyper_rate()),
-        "fallback_learning_rate"_a = nb::borrow(default_fallback_rate()), nb::kw_only(),
+        "hyper_learning_rate"_a = 0.05, "fallback_learning_rate"_a = nb::none(), nb::kw_only(),
         "optimizer"_a = nb::none(), "scheduler"_a = nb::none(), "clip_norm"_a = nb::none(),
-        "default_step"_a = nb::none());
+        "default_step"_a = true);
   bind_facts(c);
   bind_trainer_fit(c);
   c.def("train_epoch", train_epoch, "module"_a, "loss"_a, "batches"_a, "schedule"_a = nb::none(),

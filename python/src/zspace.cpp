@@ -222,37 +222,30 @@ void bind_ngram_encoder(nb::module_& m) {
       });
 }
 
-// Curvature, rim (1 on the hyperboloid), base rate, rate, guard, gradient, the three flags of its
-// path, the stages of each target, the count of steps, which pickles of 0.7.0 lack, and the three
+// Curvature, rim (1 on the hyperboloid), base rate, rate, guard, gradient, three flags that are
+// unused, the stages of each target, the count of steps, which pickles of 0.7.0 lack, and the three
 // members of `TapeUse`. Pickles up to 0.9.0 lack all three, and those of 0.10.0 the last.
-using PathFlags = std::tuple<bool, bool, bool>;
+using UnusedFlags = std::tuple<bool, bool, bool>;
 template <class... Later>
-using TapeState = std::tuple<double, double, double, double, st::OpenTopos, st::Tensor, PathFlags,
+using TapeState = std::tuple<double, double, double, double, st::OpenTopos, st::Tensor, UnusedFlags,
                              std::vector<std::vector<st::Tensor>>, Later...>;
 using WholeTapeState = TapeState<std::int64_t, bool, std::int64_t, double>;
-constexpr double kUnknownGradient = std::numeric_limits<double>::infinity();
+constexpr double kNotStored = std::numeric_limits<double>::infinity();
 
 WholeTapeState tape_state(const st::Hypergrad& given) {
   const st::Hypergrad tape = given;  // whose gradient of few rows stays one
-  const st::GradientPath path = tape.gradient_path();
   const st::detail::TapeUse use = st::detail::use_of(tape);
-  return {tape.curvature(),
-          st::rim_of(tape.manifold()),
-          tape.base_rate(),
-          tape.learning_rate(),
-          tape.topos(),
-          tape.buffer().to(st::DeviceId{}),
-          PathFlags{path.has_hyperbolic_layer, path.is_steep, path.is_hidden},
-          tape.targets(),
-          tape.step_count(),
-          use.has_default_rate,
-          use.recent_steps,
-          use.largest_gradient};
+  return {tape.curvature(),  st::rim_of(tape.manifold()),
+          tape.base_rate(),  tape.learning_rate(),
+          tape.topos(),      tape.buffer().to(st::DeviceId{}),
+          UnusedFlags{},     tape.targets(),
+          tape.step_count(), use.is_unsaturated,
+          use.recent_steps,  use.largest_gradient};
 }
 
 void set_tape_state(st::Hypergrad& self, const WholeTapeState& state) {
-  const auto& [curvature, rim, base_rate, rate, topos, gradient, path, targets, count,
-               has_default_rate, recent_steps, largest_gradient] = state;
+  const auto& [curvature, rim, base_rate, rate, topos, gradient, unused, targets, count,
+               is_unsaturated, recent_steps, largest_gradient] = state;
   const auto [rows, cols] = gradient.shape();
   st::Hypergrad tape = curvature == 0.0 ? st::Hypergrad::euclidean(1.0, rows, cols, topos)
                                         : st::Hypergrad(curvature, 1.0, rows, cols, topos);
@@ -262,14 +255,15 @@ void set_tape_state(st::Hypergrad& self, const WholeTapeState& state) {
   }
   tape.schedule_rate(base_rate, rate);
   tape.set_step_count(count);
-  st::detail::set_use(tape, {has_default_rate, recent_steps, largest_gradient});
+  const double usual = st::detail::use_of(tape).largest_gradient;  // for this count
+  st::detail::set_use(tape, {is_unsaturated, recent_steps,
+                             largest_gradient == kNotStored ? usual : largest_gradient});
 
   // A pickle has no device, so the tape follows the first tensor that it gets.
   if (gradient.abs().max().item() != 0) {
     tape.accumulate_wave(gradient);
     st::detail::release_device(tape);
   }
-  tape.set_gradient_path({std::get<0>(path), std::get<1>(path), std::get<2>(path)});
   for (const std::vector<st::Tensor>& densities : targets) {
     std::vector<st::BarycenterIntermediate> stages(densities.size());
     for (std::size_t i = 0; i < stages.size(); ++i) {
@@ -345,15 +339,15 @@ void bind_tape(nb::module_& m) {
       .def("__setstate__", set_tape_state)
       .def("__setstate__",
            [](Hypergrad& self, const TapeState<std::int64_t, bool, std::int64_t>& state) {
-             set_tape_state(self, std::tuple_cat(state, std::tuple(kUnknownGradient)));
+             set_tape_state(self, std::tuple_cat(state, std::tuple(kNotStored)));
            })
       .def("__setstate__",
            [](Hypergrad& self, const TapeState<std::int64_t>& state) {
-             set_tape_state(self, std::tuple_cat(state, std::tuple(false, 0, kUnknownGradient)));
+             set_tape_state(self, std::tuple_cat(state, std::tuple(false, 0, kNotStored)));
            })
       .def("__setstate__",
            [](Hypergrad& self, const TapeState<>& state) {
-             set_tape_state(self, std::tuple_cat(state, std::tuple(0, false, 0, kUnknownGradient)));
+             set_tape_state(self, std::tuple_cat(state, std::tuple(0, false, 0, kNotStored)));
            })
       .def("__copy__", [](const Hypergrad& tape) { return tape; })
       .def(

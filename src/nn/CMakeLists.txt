@@ -6,7 +6,7 @@ target_sources(spiraltorch
           sequence.cpp sequential.cpp state_file.cpp transformer.cpp zspace_projector.cpp
           entailment_cones.cpp graph.cpp graph_hyperbolic.cpp hyperplanes.cpp learnable_lorentz.cpp lorentz.cpp
           description.cpp layer_types.cpp open.cpp other_settings.cpp preprocessing.cpp row_wise.cpp
-          loss_reduction.cpp model_lock.cpp
+          coordinates.cpp loss_reduction.cpp model_lock.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/activation.hpp ${inc}/detail.hpp ${inc}/embedding.hpp ${inc}/hyperbolic.hpp
                ${inc}/hyperbolic_loss.hpp ${inc}/learnable_ball.hpp ${inc}/linear.hpp

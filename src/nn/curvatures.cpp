@@ -12,7 +12,6 @@
 #include "spiraltorch/nn/sequence.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "tensor/deferred_checks.hpp"
-#include "tensor/gradient_marks.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -96,7 +95,7 @@ Tensor hyperbolic_output(const Module& layer, const Tensor& input, Tensor output
   if (const auto space = active_counts != nullptr ? input_space(layer) : std::nullopt) {
     active_counts->add(layer, layer.instance_number(), input, *space);
   }
-  return detail::marked_hyperbolic(std::move(output));
+  return output;
 }
 
 void count_clipped_prediction(const Loss& loss, const Tensor& prediction, const LayerSpace& own) {
@@ -153,15 +152,6 @@ const Module& layer_at_end(const Module& module, bool is_output) {
     return module;
   }
   return layer_at_end(*(*chain)[is_output ? chain->size() - 1 : 0], is_output);
-}
-
-bool has_frozen_hyperbolic_layer(const Module& module) {
-  return std::ranges::any_of(module.named_descendants(), [](const auto& named) {
-    const Module& layer = *named.second;
-    const std::vector<Parameter> own = layer.parameters();
-    return layer.layer_spaces().input && !own.empty() &&
-           std::ranges::none_of(own, [](const Parameter& p) { return p.requires_grad(); });
-  });
 }
 
 void warn_of_other_curvatures(const Module& module, double of_session) {

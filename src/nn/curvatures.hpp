@@ -18,9 +18,8 @@ namespace spiraltorch::nn {
   return {.curvature = ball.curvature(), .rim = ball.rim()};
 }
 
-/// Checks a hyperbolic layer's input against `layer_spaces`, and marks its output as hyperbolic, so
-/// that tapes take the bounded default step. The `forward` of every hyperbolic layer returns
-/// through this function.
+/// Checks a hyperbolic layer's input against `layer_spaces`, counts its clipped rows, and returns
+/// `output`. The `forward` of every hyperbolic layer returns through this function.
 [[nodiscard]] Tensor hyperbolic_output(const Module& layer, const Tensor& input, Tensor output);
 
 /// Counts the clipped rows that each hyperbolic layer gets during an epoch.
@@ -58,9 +57,6 @@ void check_space(const Loss& loss, const Tensor& points, const LayerSpace& own);
 
 /// Returns the first or last layer of a chain of modules, for checks that run before any call.
 [[nodiscard]] const Module& layer_at_end(const Module& module, bool is_output);
-
-/// Whether `module` contains a hyperbolic layer none of whose parameters is trained.
-[[nodiscard]] bool has_frozen_hyperbolic_layer(const Module& module);
 
 /// Warns of each layer in `module` whose fixed curvature is not the session's.
 void warn_of_other_curvatures(const Module& module, double of_session);

@@ -3,13 +3,18 @@
 #include <cmath>
 #include <utility>
 
+#include "nn/coordinates.hpp"
 #include "nn/init.hpp"
+#include "nn/linear_watcher.hpp"
+#include "ops/launch.hpp"
 #include "ops/linear.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "tensor/score_marks.hpp"
 
 namespace spiraltorch::nn {
 namespace {
+
+thread_local LinearWatcher* active_watcher = nullptr;
 
 Tensor initial_weight(std::int64_t in, std::int64_t out, const LinearOptions& options) {
   check_size("Linear", "input_dim", in);
@@ -23,7 +28,16 @@ Tensor initial_weight(std::int64_t in, std::int64_t out, const LinearOptions& op
   return symmetric(in, out, bound);
 }
 
+void mark_as_initial(const Parameter& parameter) {
+  set_coordinates(parameter, {.is_young = !ops::is_placeholder(parameter)});
+}
+
 }  // namespace
+
+LinearWatcher::Scope::Scope(LinearWatcher& watcher) noexcept
+    : outer_(std::exchange(active_watcher, &watcher)) {}
+
+LinearWatcher::Scope::~Scope() { active_watcher = outer_; }
 
 Linear::Linear(std::int64_t input_dim, std::int64_t output_dim, std::string name,
                LinearOptions options)
@@ -31,18 +45,21 @@ Linear::Linear(std::int64_t input_dim, std::int64_t output_dim, std::string name
       options_(options),
       weight_(initial_weight(input_dim, output_dim, options)) {
   register_parameter(name_ + "::weight", weight_);
+  mark_as_initial(weight_);
   if (!options.bias) return;
   bias_.emplace(options.init == Init::kaiming
                     ? symmetric(1, output_dim, 1.0 / std::sqrt(static_cast<double>(input_dim)))
                     : constant_weight(1, output_dim, 0.0));
   register_parameter(name_ + "::bias", *bias_);
+  mark_as_initial(*bias_);
 }
 
 Tensor Linear::forward(const Tensor& input) { return forward(input, false); }
 
 Tensor Linear::forward(const Tensor& input, bool relu) const {
   check_columns("Linear", input, weight_.rows());
-  Tensor out = ops::linear(input, weight_, bias_ ? &*bias_ : nullptr, relu);
+  Tensor out = active_watcher != nullptr ? active_watcher->on_call(*this, input, relu) : Tensor();
+  if (!out.defined()) out = ops::linear(input, weight_, bias_ ? &*bias_ : nullptr, relu);
   return relu ? out : detail::marked(std::move(out), {detail::kScores});
 }
 

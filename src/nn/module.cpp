@@ -17,7 +17,6 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/recording.hpp"
-#include "tensor/gradient_marks.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -174,21 +173,9 @@ Tensor Module::backward(const Tensor& input, const Tensor& grad_output) {
   leaf.requires_grad_();
   const Tensor output = forward(leaf);
   check_same_shape("backward", "grad_output", grad_output.shape(), output.shape());
-
-  // In a chain of such calls, the tapes learn of the later layers as they would in one pass.
-  const std::uint64_t before = detail::hyperbolic_results();
-  GradientPath path = grad_output.impl()->path;
-  if (output.requires_grad()) {
-    (path.has_hyperbolic_layer ? detail::marked_hyperbolic(output) : output)
-        .backward(grad_output.detach());
-  }
-  path.has_hyperbolic_layer |= detail::hyperbolic_results() != before;
-
+  if (output.requires_grad()) output.backward(grad_output.detach());
   const auto gradient = leaf.grad();
-  Tensor out =
-      gradient ? *gradient : Tensor(input.rows(), input.cols(), {.device = input.device()});
-  out.impl()->path = path;
-  return out;
+  return gradient ? *gradient : Tensor(input.rows(), input.cols(), {.device = input.device()});
 }
 
 std::string Module::repr() const {

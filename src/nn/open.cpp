@@ -9,6 +9,7 @@
 
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
+#include "nn/coordinates.hpp"
 #include "nn/description.hpp"
 #include "nn/init.hpp"
 #include "nn/layer_types.hpp"
@@ -244,6 +245,7 @@ void copy_parameter(const Parameter& from, Parameter to) {
   if (!ops::is_placeholder(from)) to.copy_(from.detach());
   to.requires_grad_(from.requires_grad());
   detail::set_steps_taken(to, detail::steps_taken(from));
+  set_coordinates(to, coordinates_of(from));
 }
 
 }  // namespace

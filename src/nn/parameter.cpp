@@ -10,6 +10,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "tensor/checksum.hpp"
 #include "tensor/leaf_gradients.hpp"
 #include "zspace/tape_rows.hpp"
 
@@ -27,8 +28,6 @@ class State final : public detail::GradientSink {
     using detail::TapeRows;
     return [target = tape, before = TapeRows::held(*tape)](const auto& contribution) {
       detail::TapeGradient next = before;
-      next.path = before.is_blank ? GradientPath{} : before.path;
-      next.path.merge(contribution.path);
       if (contribution.dense) {
         next = TapeRows::guarded_sum(*target, next, *contribution.dense);
       }
@@ -59,9 +58,14 @@ class State final : public detail::GradientSink {
 
   Manifold manifold;
   std::shared_ptr<Hypergrad> tape;
-  std::int64_t steps = 0;              // taken so far; a tape counts them while there is one
-  std::uint64_t changes_at_count = 0;  // the storage's changes when the count was last set
+  std::shared_ptr<Hypergrad> hidden_tape;  // see `step_tape`
+  std::int64_t steps = 0;                  // taken so far; a tape counts them while there is one
+  std::uint64_t changes_at_count = 0;      // the storage's changes when the count was last set
   std::optional<std::uint64_t> stores_when_used;  // by the last step of an optimiser
+
+  Coordinates coordinates;
+  std::uint64_t changes_at_coordinates = 0;       // the storage's changes when they were set
+  std::optional<std::uint64_t> initial_checksum;  // of young values on the CPU before any step
 };
 
 // Only parameters have a sink, and theirs is a State.
@@ -75,6 +79,11 @@ Tensor own_copy(const Tensor& tensor, const Manifold& manifold) {
     return hyperboloid->project(tensor);
   const auto* ball = std::get_if<PoincareBall>(&manifold);
   return ball == nullptr ? tensor.clone() : ball->project(tensor);
+}
+
+void set_manifold(Hypergrad& tape, const Manifold& manifold) {
+  if (const auto* ball = std::get_if<PoincareBall>(&manifold)) tape.set_ball(*ball);
+  if (const auto* hyperboloid = std::get_if<Lorentz>(&manifold)) tape.set_hyperboloid(*hyperboloid);
 }
 
 }  // namespace
@@ -104,12 +113,12 @@ void Parameter::attach_tape(std::shared_ptr<Hypergrad> tape) {
     fail(Errc::curvature_mismatch, "attach_tape",
          text("tape: got curvature ", tape->curvature(), ", expected the parameter's, ", own));
   }
-  if (const auto* ball = std::get_if<PoincareBall>(&manifold())) tape->set_ball(*ball);
-  if (const auto* hyperboloid = std::get_if<Lorentz>(&manifold()))
-    tape->set_hyperboloid(*hyperboloid);
+  set_manifold(*tape, manifold());
   impl()->grad.reset();
   impl()->row_grad.reset();
   if (tape->step_count() == 0) tape->set_step_count(detail::steps_taken(*this));
+  const detail::GradientLock lock;
+  state_of(*this).hidden_tape.reset();
   state_of(*this).tape = std::move(tape);
 }
 
@@ -124,6 +133,7 @@ void Parameter::detach_tape() {
 void Parameter::move_to(DeviceId device) {
   const NoGrad guard;
   if (this->device() == device) return;
+  Coordinates coordinates = coordinates_of(*this);
   check_inplace("move_to", *this);
   detail::make_gradient_dense(*this);
   const Tensor moved =
@@ -133,6 +143,7 @@ void Parameter::move_to(DeviceId device) {
   impl()->storage = moved.impl()->storage;
   impl()->storage->is_of_parameter = true;
   impl()->grad = std::move(gradient);
+  set_coordinates(*this, std::move(coordinates));
 }
 
 std::string Parameter::repr() const {
@@ -142,12 +153,61 @@ std::string Parameter::repr() const {
   return text("Parameter(", values, ", ", to_text(manifold()), ")");
 }
 
+std::shared_ptr<Hypergrad> step_tape(const Parameter& parameter) {
+  const detail::GradientLock lock;
+  const State& state = state_of(parameter);
+  return state.tape != nullptr ? state.tape : state.hidden_tape;
+}
+
+Hypergrad& ensure_step_tape(const Parameter& parameter) {
+  State& state = state_of(parameter);
+  if (state.tape != nullptr) return *state.tape;
+  const detail::GradientLock lock;
+  if (state.hidden_tape == nullptr) {
+    const auto [rows, cols] = parameter.shape();
+    const double curvature = curvature_of(state.manifold);
+    Hypergrad tape = curvature == 0.0 ? Hypergrad::euclidean(1.0, rows, cols)
+                                      : Hypergrad(curvature, 1.0, rows, cols);
+    set_manifold(tape, state.manifold);
+    tape.set_step_count(state.steps);
+    state.hidden_tape = std::make_shared<Hypergrad>(std::move(tape));
+  }
+  return *state.hidden_tape;
+}
+
+// The count of changes includes checks that no write followed, and misses writes through memory
+// that NumPy shares. Mistaking trained values for initial ones would ruin them, so there the
+// checksum decides.
+Coordinates coordinates_of(const Parameter& parameter) {
+  const detail::GradientLock lock;
+  State& state = state_of(parameter);
+  const detail::Storage& storage = *parameter.impl()->storage;
+  const bool has_changed = storage.changes != state.changes_at_coordinates;
+  if (state.coordinates.is_young && (has_changed || storage.pinned)) {
+    state.coordinates.is_young =
+        state.initial_checksum ? checksum_of(parameter) == state.initial_checksum : !has_changed;
+  }
+  return state.coordinates;
+}
+
+void set_coordinates(const Parameter& parameter, Coordinates coordinates) {
+  const bool is_initial = coordinates.is_young && detail::steps_taken(parameter) == 0 &&
+                          parameter.device().is_cpu() && !ops::is_placeholder(parameter);
+  const auto checksum = is_initial ? std::optional(checksum_of(parameter)) : std::nullopt;
+  const detail::GradientLock lock;
+  State& state = state_of(parameter);
+  std::swap(state.coordinates, coordinates);  // the former statistics are freed after unlocking
+  state.changes_at_coordinates = parameter.impl()->storage->changes;
+  state.initial_checksum = checksum;
+}
+
 void record_steps(std::span<const Parameter* const> parameters, std::int64_t count) {
   const detail::GradientLock lock;
   for (const Parameter* parameter : parameters) {
     State& state = state_of(*parameter);
     state.stores_when_used = state.stores;
     if (count > 0) {
+      state.coordinates.is_young = false;
       const std::int64_t steps = detail::steps_taken(*parameter) + count;
       detail::set_steps_taken(*parameter, std::min(steps, detail::kMostTapeSteps));
     }
@@ -163,7 +223,7 @@ std::optional<std::int64_t> known_steps(const Parameter& parameter) {
   // One change in place may be an initialiser's, or the step that an optimiser has just counted.
   const std::int64_t steps = detail::steps_taken(parameter);
   const bool is_known =
-      (steps > 0 && parameter.tape() != nullptr) ||
+      (steps > 0 && step_tape(parameter) != nullptr) ||
       parameter.impl()->storage->changes <= state_of(parameter).changes_at_count + 1;
   return is_known ? std::optional(steps) : std::nullopt;
 }
@@ -179,13 +239,13 @@ bool is_untrained(const Module& module) {
 namespace spiraltorch::detail {
 
 std::int64_t steps_taken(const nn::Parameter& parameter) {
-  const auto& tape = parameter.tape();
+  const auto tape = nn::step_tape(parameter);
   return tape != nullptr ? tape->step_count() : nn::state_of(parameter).steps;
 }
 
 void set_steps_taken(const nn::Parameter& parameter, std::int64_t count) {
   nn::state_of(parameter).changes_at_count = parameter.impl()->storage->changes;
-  if (const auto& tape = parameter.tape()) return tape->set_step_count(count);
+  if (const auto tape = nn::step_tape(parameter)) return tape->set_step_count(count);
   if (count < 0 || count > kMostTapeSteps)
     check_count("Parameter", "steps", count, 0, kMostTapeSteps);
   nn::state_of(parameter).steps = count;

@@ -9,6 +9,7 @@
 
 #include "base/preprocessing.hpp"
 #include "base/safetensors.hpp"
+#include "nn/coordinates.hpp"
 #include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/parameter.hpp"
 
@@ -18,11 +19,19 @@ namespace spiraltorch::detail {
 struct StateOrigin {
   std::optional<std::int64_t> steps{};  ///< unset for trained values whose count is unknown
   std::shared_ptr<const Preprocessing> preprocessing{};  ///< shared by the tensors of one state
+  nn::Coordinates coordinates{};
 };
 
 }  // namespace spiraltorch::detail
 
 namespace spiraltorch::nn {
+
+/// Returns the tape that counts a parameter's steps: the attached one, or else a hidden one, or
+/// null. A trainer takes the default step of a parameter without a tape by such a hidden tape,
+/// which gets no gradients from backward passes.
+[[nodiscard]] std::shared_ptr<Hypergrad> step_tape(const Parameter& parameter);
+/// Returns `step_tape`, after making the hidden tape if there is none.
+[[nodiscard]] Hypergrad& ensure_step_tape(const Parameter& parameter);
 
 /// Records that an optimiser took `count` steps with the current gradients, or rejected them if
 /// `count` is 0.

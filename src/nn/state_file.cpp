@@ -191,8 +191,9 @@ using GivenTensors = std::map<std::string_view, const Tensor*>;
 
 std::shared_ptr<const StateOrigin> origin_of(const Tensor& value) {
   const auto parameter = Parameter::of(value);
-  return parameter ? std::make_shared<StateOrigin>(StateOrigin{known_steps(*parameter)})
-                   : value.impl()->storage->valid_origin();
+  if (!parameter) return value.impl()->storage->valid_origin();
+  return std::make_shared<StateOrigin>(
+      StateOrigin{known_steps(*parameter), nullptr, coordinates_of(*parameter)});
 }
 
 // Returns whether tensors without an origin, such as arrays, are initial weights. Each hyperbolic
@@ -227,6 +228,14 @@ std::int64_t steps_after_loading(const Parameter& parameter, const StateOrigin* 
   return std::max(loaded.value_or(own), detail::kStepsToLeastBound);
 }
 
+// Values without an origin, such as an average of weights, keep the parameter's statistics. Trained
+// values in a new parameter are about to be fine-tuned, so new statistics must not change them.
+Coordinates coordinates_after_loading(const Parameter& parameter, const StateOrigin* origin) {
+  if (origin == nullptr) return {.statistics = coordinates_of(parameter).statistics};
+  const bool continues = origin->steps == 0 || detail::steps_taken(parameter) > 0;
+  return {origin->coordinates.is_young && continues, origin->coordinates.statistics};
+}
+
 // Whether the loaded tensors are the caller's, or were read for this call alone.
 enum class Source : std::uint8_t { shared, temporary };
 
@@ -250,6 +259,7 @@ LoadReport load_state(Module& module, const StateDict& state, bool strict, std::
   struct Change {
     Tensor own, value;
     std::int64_t steps = 0;
+    Coordinates coordinates{};
   };
   std::vector<Change> changes;
   std::set<std::shared_ptr<const Preprocessing>> sources;
@@ -262,7 +272,8 @@ LoadReport load_state(Module& module, const StateDict& state, bool strict, std::
     const bool needs_copy = ops::is_placeholder(parameter) && source == Source::shared;
     const bool is_initial = origin == nullptr && are_initial;
     changes.push_back({parameter, needs_copy ? value.clone() : value,
-                       is_initial ? 0 : steps_after_loading(parameter, origin.get())});
+                       is_initial ? 0 : steps_after_loading(parameter, origin.get()),
+                       coordinates_after_loading(parameter, origin.get())});
     sources.insert(origin != nullptr ? origin->preprocessing : nullptr);
   }
   for (const auto& [name, buffer] : module.named_buffers()) {
@@ -278,13 +289,16 @@ LoadReport load_state(Module& module, const StateDict& state, bool strict, std::
   }
 
   const NoInterrupt whole;
-  for (auto& [own, value, steps] : changes) {
+  for (auto& [own, value, steps, coordinates] : changes) {
     if (ops::is_placeholder(own)) {
       own.impl()->storage->buffer = value.buffer();
     } else {
       own.copy_(value);
     }
-    if (const auto parameter = Parameter::of(own)) detail::set_steps_taken(*parameter, steps);
+    if (const auto parameter = Parameter::of(own)) {
+      detail::set_steps_taken(*parameter, steps);
+      set_coordinates(*parameter, std::move(coordinates));
+    }
   }
 
   // Trained weights need the encoding that they were trained with.
@@ -424,8 +438,8 @@ StateDict Module::state_dict() const {
   for (const auto& [name, parameter] : named_parameters()) {
     ops::check_loaded("state_dict", name, parameter);
     out.emplace_back(name, parameter.clone());
-    out.back().second.impl()->storage->origin =
-        std::make_shared<StateOrigin>(StateOrigin{known_steps(parameter), preprocessing});
+    out.back().second.impl()->storage->origin = std::make_shared<StateOrigin>(
+        StateOrigin{known_steps(parameter), preprocessing, coordinates_of(parameter)});
   }
   for (const auto& [name, buffer] : named_buffers()) out.emplace_back(name, buffer.clone());
   return out;
@@ -583,6 +597,7 @@ void Module::save(const std::string& path) const {
   file.hyperboloids = hyperboloids_of(named);
   store_description(*this, named, file.metadata);
   store_steps(named, file.metadata);
+  store_coordinates(named, file.metadata);
   write_state_file("save", path, "state_dict", file);
 }
 
@@ -642,10 +657,12 @@ LoadReport load_stored_state(std::string_view op, const std::string& path,
     return add_entry(op, entry, name, options.cast, state);
   });
   const auto steps = steps_in(op, path, raw);
+  const StoredCoordinates coordinates(op, path, raw.metadata);
   for (const auto& [name, value] : state) {
-    const auto found = steps.find(text(options.prefix, name));
-    value.impl()->storage->origin = std::make_shared<StateOrigin>(
-        found != steps.end() ? StateOrigin{found->second} : StateOrigin{});
+    const std::string stored = text(options.prefix, name);
+    StateOrigin origin{.coordinates = coordinates.of(stored, value.shape())};
+    if (const auto found = steps.find(stored); found != steps.end()) origin.steps = found->second;
+    value.impl()->storage->origin = std::make_shared<StateOrigin>(std::move(origin));
   }
   MetadataByPlace texts =
       json_in<MetadataByPlace>(op, path, raw.metadata, kModules, "texts by module and key");

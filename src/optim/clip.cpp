@@ -115,7 +115,7 @@ GradientNorms::GradientNorms(detail::Readout& readout, std::span<const nn::Param
   const NoGrad guard;
   for (const nn::Parameter& p : parameters) {
     auto& request = requests_.emplace_back();
-    const bool with_sizes = for_tapes && p.tape() != nullptr;
+    const bool with_sizes = for_tapes;
     if (const auto rows = detail::row_gradient(p)) {
       if (rows->empty()) continue;
       request.emplace(readout, p.manifold(), p, rows->values, &rows->rows, with_sizes);

@@ -17,7 +17,7 @@ namespace spiraltorch::optim {
 /// A request for the sums of the gradients of parameters on a GPU.
 class GradientNorms {
  public:
-  /// With `for_tapes`, the sums of a parameter with a tape are complete, as its step needs them.
+  /// With `for_tapes`, the sums are complete, as the step of a tape needs them.
   GradientNorms(detail::Readout& readout, std::span<const nn::Parameter> parameters,
                 bool for_tapes);
 

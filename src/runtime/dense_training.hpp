@@ -39,9 +39,6 @@ struct Training {
   OptimStepCall rule{};  ///< without bias corrections, which follow from `steps_before`
   std::int64_t steps_before = 0;
   std::optional<double> clip_norm{};
-  /// If it is positive, the steps stop before one whose rate·|g|² exceeds this multiple of its
-  /// loss. It cannot be combined with `clip_norm`.
-  double most_ratio = 0.0;
   std::int64_t rows = 0;  ///< rows in every batch
   std::vector<Samples> batches{};
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/checks.hpp"
+#include "nn/coordinates.hpp"
 #include "nn/curvatures.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/philox.hpp"
@@ -25,12 +26,13 @@ constexpr std::int64_t kDefaultSteps = 64;  // of a trace's spiral, whose radius
 
 void check_options(const SessionOptions& o) {
   check_curvature(kName, o.curvature);
+  const double fallback_rate = o.fallback_learning_rate.value_or(train::kFallbackRate);
   check_finite(kName, "hyper_learning_rate", o.hyper_learning_rate);
-  check_finite(kName, "fallback_learning_rate", o.fallback_learning_rate);
+  check_finite(kName, "fallback_learning_rate", fallback_rate);
   check_finite(kName, "entropy_weight", o.entropy_weight);
   check_finite(kName, "beta_j", o.beta_j);
   check_positive(kName, "hyper_learning_rate", o.hyper_learning_rate);
-  check_positive(kName, "fallback_learning_rate", o.fallback_learning_rate);
+  check_positive(kName, "fallback_learning_rate", fallback_rate);
   if (o.coupling) {
     const Shape shape = o.coupling->shape();
     check_same_shape(kName, "coupling", shape, {shape.rows, shape.rows});
@@ -77,11 +79,15 @@ OpenTopos SpiralSession::topos() const {
   return options_.topos ? *options_.topos : OpenTopos(options_.curvature);
 }
 
+double SpiralSession::fallback_learning_rate() const noexcept {
+  return options_.fallback_learning_rate.value_or(train::kFallbackRate);
+}
+
 std::string SpiralSession::repr() const {
   return text("SpiralSession(device=", device(), ", curvature=", options_.curvature,
               ", hyper_lr=", options_.hyper_learning_rate,
-              ", fallback_lr=", options_.fallback_learning_rate,
-              train::step_options_in_repr(options_), ")");
+              ", fallback_lr=", fallback_learning_rate(),
+              options_.default_step ? ")" : ", default_step=False)");
 }
 
 std::optional<Tensor> SpiralSession::coupling() const {
@@ -139,10 +145,9 @@ std::unique_ptr<ModuleTrainer> SpiralSession::trainer(Shared<optim::Optimizer> o
                                                       Shared<optim::Scheduler> scheduler,
                                                       std::optional<double> clip_norm) const {
   check_open("trainer");
-  const std::optional<bool> step = optimizer == nullptr ? options_.default_step : std::nullopt;
   return std::make_unique<ModuleTrainer>(TrainerOptions{
       device(), options_.curvature, options_.hyper_learning_rate, options_.fallback_learning_rate,
-      std::move(optimizer), std::move(scheduler), clip_norm, step, options_.has_chosen_rate});
+      std::move(optimizer), std::move(scheduler), clip_norm, options_.default_step});
 }
 
 RoundtableSchedule SpiralSession::roundtable(std::int64_t rows, std::int64_t cols,
@@ -165,7 +170,11 @@ nn::ModulePtr SpiralSession::prepare_module(const nn::ModulePtr& module) const {
            text("parameter '", name, "': got curvature ", own, ", expected the session's, ",
                 options_.curvature));
     }
-    if (parameter.device() != device_) check_inplace("prepare_module", parameter);
+    if (parameter.device() != device_) {
+      nn::Coordinates coordinates = nn::coordinates_of(parameter);  // the check counts as a write
+      check_inplace("prepare_module", parameter);
+      nn::set_coordinates(parameter, std::move(coordinates));
+    }
     const double rate = options_.hyper_learning_rate;
     tapes.emplace_back(
         parameter,
@@ -176,8 +185,7 @@ nn::ModulePtr SpiralSession::prepare_module(const nn::ModulePtr& module) const {
   nn::warn_of_other_curvatures(*module, options_.curvature);
   for (auto& [parameter, tape] : tapes) {
     parameter.move_to(device_);
-    const bool is_plain = train::has_chosen_rate(options_) || options_.default_step == false;
-    detail::set_use(*tape, {.has_default_rate = !is_plain});
+    detail::set_use(*tape, {.is_unsaturated = options_.default_step});
     parameter.attach_tape(tape);
   }
   module->move_buffers(device_);
@@ -203,7 +211,6 @@ SpiralSessionBuilder& SpiralSessionBuilder::curvature(double value) {
 }
 SpiralSessionBuilder& SpiralSessionBuilder::hyper_learning_rate(double value) {
   options_.hyper_learning_rate = value;
-  options_.has_chosen_rate = true;
   return *this;
 }
 SpiralSessionBuilder& SpiralSessionBuilder::entropy_weight(double value) {
@@ -216,7 +223,6 @@ SpiralSessionBuilder& SpiralSessionBuilder::beta_j(double value) {
 }
 SpiralSessionBuilder& SpiralSessionBuilder::fallback_learning_rate(double value) {
   options_.fallback_learning_rate = value;
-  options_.has_chosen_rate = true;
   return *this;
 }
 SpiralSessionBuilder& SpiralSessionBuilder::topos(double curvature, double tolerance,
@@ -245,7 +251,7 @@ SpiralSessionBuilder& SpiralSessionBuilder::strict(bool value) {
   options_.strict = value;
   return *this;
 }
-SpiralSessionBuilder& SpiralSessionBuilder::default_step(std::optional<bool> value) {
+SpiralSessionBuilder& SpiralSessionBuilder::default_step(bool value) {
   options_.default_step = value;
   return *this;
 }

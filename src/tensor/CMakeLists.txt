@@ -6,7 +6,7 @@ target_sources(spiraltorch
           value_checks.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/autograd.hpp ${inc}/complex_tensor.hpp ${inc}/detail.hpp ${inc}/exchange.hpp ${inc}/files.hpp
-               ${inc}/gradient_path.hpp ${inc}/index_tensor.hpp ${inc}/mark.hpp ${inc}/mask.hpp
+               ${inc}/index_tensor.hpp ${inc}/mark.hpp ${inc}/mask.hpp
                ${inc}/dimensions.hpp ${inc}/joint_backward.hpp
                ${inc}/recorded_space.hpp ${inc}/recording.hpp ${inc}/row_gradient.hpp ${inc}/tensor.hpp)
 # Its conversions between types need the vectoriser, which this folder's unit lacks.

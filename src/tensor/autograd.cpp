@@ -16,7 +16,6 @@
 #include "spiraltorch/tensor/joint_backward.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/early_gradients.hpp"
-#include "tensor/gradient_marks.hpp"
 #include "tensor/gradient_parts.hpp"
 #include "tensor/leaf_gradients.hpp"
 #include "tensor/object_numbers.hpp"
@@ -96,7 +95,6 @@ struct GraphNode : NonCopyable {
   std::vector<SavedForeignMemory> foreign_memory;  // of those saved that others may write
   std::optional<Tensor> as_recorded;     // the result, where others may write its memory unseen
   std::atomic<bool> overwritten{false};  // the result, through another handle of its memory
-  bool is_hyperbolic = false;            // see `marked_hyperbolic`
   static constexpr int kFreed = 1;
   static constexpr int kReader = 2;
   std::atomic<int> state{0};
@@ -111,7 +109,6 @@ using detail::GraphEdge;
 using detail::GraphNode;
 
 thread_local bool recording = true;
-thread_local std::uint64_t hyperbolic_result_count = 0;
 
 void check_defined(std::string_view op, const Tensor& x) {
   require(x.defined(), Errc::empty_input, op,
@@ -188,7 +185,6 @@ class Pass : NonCopyable {
     try {
       find_order(root);
       at_node_.resize(order_.size());
-      find_nodes_behind_hyperbolic_layers();
       at_node_[numbers_.of(root)].add(std::move(gradient));
     } catch (...) {
       leave(false);
@@ -218,7 +214,7 @@ class Pass : NonCopyable {
       for (const GraphEdge& edge : node->edges) {
         if (--readers[edge.leaf.get()] > 0 || !is_taken(edge.leaf)) continue;
         ReachedLeaf& found = at_leaf(edge.leaf);
-        if (!found.sum.empty()) taker.take(Tensor(edge.leaf), found.sum.take_dense(), found.path);
+        if (!found.sum.empty()) taker.take(Tensor(edge.leaf), found.sum.take_dense());
       }
     }
     deliver();
@@ -249,15 +245,9 @@ class Pass : NonCopyable {
   void free_after() { frees_ = true; }
 
  private:
-  // Whether a node's result goes into a hyperbolic layer, and whether it comes from one.
-  struct Sides {
-    bool is_before = false, is_behind = false;
-  };
-
   struct ReachedLeaf {
     Leaf leaf;
     GradientSum sum{};
-    GradientPath path{};
   };
 
   // Nodes reachable from `root`, every node before the nodes of its inputs.
@@ -291,7 +281,6 @@ class Pass : NonCopyable {
     GradientSum& found = at_node_[numbers_.of(&node)];
     if (found.empty()) return;
     check_saved_unchanged(node);
-    pass_path_on(node, needed);
     const GraphEdge& first = node.edges.front();
     if (node.position) {
       auto& gradients = at_results_[first.node.get()];
@@ -343,43 +332,13 @@ class Pass : NonCopyable {
   void deliver() {
     std::vector<detail::FoundGradient> found;
     found.reserve(leaves_.size());
-    for (auto& [leaf, sum, path] : leaves_) {
+    for (auto& [leaf, sum] : leaves_) {
       if (sum.empty()) continue;
-      found.push_back({leaf, std::nullopt, sum.take_rows(), path});
+      found.push_back({leaf, std::nullopt, sum.take_rows()});
       if (!sum.empty()) found.back().dense = sum.take_dense();
     }
     detail::record_pass(found);
     detail::add_to_leaves(found);
-  }
-
-  void find_nodes_behind_hyperbolic_layers() {
-    const auto is_hyperbolic = [](const GraphNode* node) { return node->is_hyperbolic; };
-    const auto is_behind = [this](const GraphEdge& edge) {
-      return edge.node != nullptr && sides_[numbers_.of(edge.node.get())].is_behind;
-    };
-    auto node = std::find_if(order_.rbegin(), order_.rend(), is_hyperbolic);
-    if (node != order_.rend()) sides_.resize(order_.size());
-    for (; node != order_.rend(); ++node) {
-      sides_[numbers_.of(*node)].is_behind =
-          is_hyperbolic(*node) || std::ranges::any_of((*node)->edges, is_behind);
-    }
-  }
-
-  void pass_path_on(const GraphNode& node, const std::vector<bool>& needed) {
-    if (sides_.empty()) return;
-    const Sides sides = sides_[numbers_.of(&node)];
-    if (!sides.is_before && !sides.is_behind) {
-      return;
-    }
-    hyperbolic_result_count += node.is_hyperbolic ? 1 : 0;
-    for (std::size_t i = 0; i < node.edges.size(); ++i) {
-      const GraphEdge& edge = node.edges[i];
-      if (edge.node != nullptr) {
-        sides_[numbers_.of(edge.node.get())].is_before |= sides.is_before || node.is_hyperbolic;
-      } else if (edge.leaf != nullptr && needed[i]) {
-        at_leaf(edge.leaf).path.has_hyperbolic_layer = true;
-      }
-    }
   }
 
   // A joint node lives as long as one of its results can be differentiated.
@@ -408,7 +367,6 @@ class Pass : NonCopyable {
   bool frees_ = false;
   detail::ObjectNumbers numbers_;
   std::vector<GradientSum> at_node_;
-  std::vector<Sides> sides_;  // empty without a hyperbolic layer
   std::map<const GraphNode*, std::vector<std::optional<Tensor>>> at_results_;  // by joint node
   detail::ObjectNumbers leaf_numbers_;
   std::vector<ReachedLeaf> leaves_;
@@ -504,15 +462,6 @@ void detail::add_outside_writer(const Tensor& x) {
   if (result == nullptr || result->node == nullptr || result->node->is_freed()) return;
   if (!result->node->as_recorded) remember(Tensor(result));
 }
-
-Tensor detail::marked_hyperbolic(Tensor result) {
-  if (result.impl()->node != nullptr) {
-    result.impl()->node->is_hyperbolic = true;
-  }
-  return result;
-}
-
-std::uint64_t detail::hyperbolic_results() noexcept { return hyperbolic_result_count; }
 
 bool grad_enabled() noexcept { return recording; }
 void set_grad_enabled(bool enabled) noexcept { recording = enabled; }
@@ -756,7 +705,7 @@ void detail::backward_by_leaf(const Tensor& result, const Tensor& gradient,
   check_unwritten("backward", result);
   const NoGrad guard;
   if (result.is_leaf()) {
-    return taker.wants(result) ? taker.take(result, gradient, {}) : result.backward(gradient);
+    return taker.wants(result) ? taker.take(result, gradient) : result.backward(gradient);
   }
   Pass pass(result.impl()->node.get(), gradient.detach());
   pass.run(taker);

@@ -4,7 +4,6 @@
 
 #include <functional>
 
-#include "spiraltorch/tensor/gradient_path.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch::detail {
@@ -12,7 +11,7 @@ namespace spiraltorch::detail {
 /// A receiver for the gradients of some leaves, which then do not accumulate them.
 struct GradientTaker {
   std::function<bool(const Tensor& leaf)> wants;
-  std::function<void(const Tensor& leaf, const Tensor& gradient, GradientPath path)> take;
+  std::function<void(const Tensor& leaf, const Tensor& gradient)> take;
 };
 
 /// Works like `result.backward(gradient)`, but passes each requested gradient to `taker`, in dense

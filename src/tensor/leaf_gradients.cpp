@@ -19,7 +19,7 @@ struct GradientMutex {
 // A leaf's next gradient, prepared so that storing it cannot fail.
 class Contribution {
  public:
-  explicit Contribution(const FoundGradient& found) : leaf_(found.leaf.get()), path_(found.path) {
+  explicit Contribution(const FoundGradient& found) : leaf_(found.leaf.get()) {
     if (has_sink(*leaf_)) {
       GradientSink::Check check;
       {
@@ -64,7 +64,6 @@ class Contribution {
   void store() {
     if (leaf_->sink != nullptr) ++leaf_->sink->stores;
     if (sink_) return sink_();
-    leaf_->path = before_.dense || before_.rows != nullptr ? path_.merge(leaf_->path) : path_;
     std::swap(leaf_->grad, next_.dense);
     std::swap(leaf_->row_grad, next_.rows);
   }
@@ -81,7 +80,6 @@ class Contribution {
   }
 
   TensorImpl* leaf_;
-  GradientPath path_;
   StoredGradient before_, next_;
   std::function<void()> sink_;
   std::uint64_t stores_ = 0;

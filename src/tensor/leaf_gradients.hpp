@@ -53,7 +53,6 @@ struct FoundGradient {
   std::shared_ptr<TensorImpl> leaf;
   std::optional<Tensor> dense;
   std::vector<RowGradient> rows;
-  GradientPath path{};
 };
 
 /// Accumulates the gradients in all leaves, or in none if it throws.

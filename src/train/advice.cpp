@@ -16,9 +16,6 @@ namespace {
 
 constexpr std::size_t kNamesShown = 3;
 
-// On real tables, most fits with a lower limit miss the R² of least squares by more than 0.1.
-constexpr double kTinyRateFraction = 1e-3;
-
 std::string listed(const std::vector<std::string>& names) {
   std::string out;
   for (std::size_t i = 0; i < names.size() && i < kNamesShown; ++i) {
@@ -158,62 +155,6 @@ std::string advice_on_loss(double first, double now, bool is_bounded) {
       "training diverges. Scale inputs and targets",
       is_bounded ? " to a standard deviation of about 1"
                  : ", lower the learning rate, or set the trainer's clip_norm");
-}
-
-std::string advice_on_tapes(std::string_view op, const nn::Module& module,
-                            const TrainerOptions& options) {
-  std::vector<std::string> names;
-  for (const auto& [name, parameter] : module.named_parameters()) {
-    if (parameter.requires_grad() && parameter.tape() == nullptr) {
-      names.push_back(name);
-    }
-  }
-  return text("[", op, "] ",
-              options.default_step ? "default_step is set, but the model has"
-                                   : "the model has a hyperbolic layer, but",
-              " no tape for ", listed(names),
-              ". Steps without a tape are unbounded, and can ruin it. Call a session's "
-              "prepare_module, also on a copy of a prepared model, or use an optimizer");
-}
-
-void StalledRegression::begin_epoch(std::int64_t epoch, const StepResult& first) {
-  constexpr std::int64_t kEarlyEpochs = 4;  // in which a good fit may still have a high loss
-  is_measuring_ = !has_advised_ && epoch >= kEarlyEpochs && first.rate_fraction < kTinyRateFraction;
-  mass_ = squares_ = 0.0;
-  sums_.clear();
-}
-
-void StalledRegression::add(const Batch& batch, const StepResult& step) {
-  rate_fraction_ = step.rate_fraction;
-  if (!is_measuring_ || !batch.target.defined()) return;
-  const auto targets = batch.target.host();
-  const auto weights = batch.weight ? batch.weight->host() : nullptr;
-  const std::int64_t rows = batch.target.rows(), cols = batch.target.cols();
-  sums_.resize(std::max(sums_.size(), static_cast<std::size_t>(cols)));
-  for (std::int64_t i = 0; i < rows; ++i) {
-    const double weight = weights != nullptr ? weights.get()[i] : 1.0F;
-    if (weight == 0) continue;  // its targets may be NaN
-    mass_ += weight;
-    for (std::int64_t j = 0; j < cols; ++j) {
-      const double target = targets.get()[i * cols + j];
-      sums_.data()[j] += weight * target;
-      squares_ += weight * target * target;
-    }
-  }
-}
-
-std::string StalledRegression::advice(std::string_view op, double loss) {
-  if (!std::exchange(is_measuring_, false) || rate_fraction_ >= kTinyRateFraction) return {};
-  double deviations = squares_;
-  for (const double sum : sums_) deviations -= sum * sum / mass_;
-  const double variance = deviations / (mass_ * static_cast<double>(sums_.size()));
-  has_advised_ = variance > 0 && loss > variance;
-  if (!has_advised_) return {};
-  return text(
-      '[', op,
-      "] the steps are stable only below a thousandth of the learning rate, and the loss is "
-      "still above that of predicting the targets' mean. Scale each input column to a mean "
-      "of 0 and a standard deviation of 1, as dataset.from_table does, and use a new trainer");
 }
 
 void ClassCounts::add(const Tensor& target) {

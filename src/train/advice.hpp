@@ -10,8 +10,6 @@
 #include "spiraltorch/optim/optimizer.hpp"
 #include "spiraltorch/optim/scheduler.hpp"
 #include "spiraltorch/train/stats.hpp"
-#include "spiraltorch/train/trainer.hpp"
-#include "train/batch.hpp"
 
 /// Warnings about training. Each function named `advice` returns its message, or an empty string.
 namespace spiraltorch::train {
@@ -38,30 +36,6 @@ void advise(const std::string& message);
 /// (`is_bounded`), it does not suggest a lower learning rate, which would hardly shorten them, or
 /// `clip_norm`, which would disable the bound.
 [[nodiscard]] std::string advice_on_loss(double first, double now, bool is_bounded);
-
-/// Warns that parameters of a hyperbolic model have no tapes, and so take unbounded steps.
-[[nodiscard]] std::string advice_on_tapes(std::string_view op, const nn::Module& module,
-                                          const TrainerOptions& options);
-
-/// Recognises a regression that fails because its rate limit has become tiny, as it does for
-/// unscaled columns. Its loss does not grow, so `advice_on_loss` misses it.
-class StalledRegression {
- public:
-  /// Begins a trainer's epoch, counted from 0, with the result of its first step.
-  void begin_epoch(std::int64_t epoch, const StepResult& first);
-  void add(const Batch& batch, const StepResult& step);
-  /// Warns, only once, if the epoch's mean loss exceeds the variance of its targets.
-  [[nodiscard]] std::string advice(std::string_view op, double loss);
-
- private:
-  bool has_advised_ = false;
-  bool is_measuring_ = false;   // whether the epoch began with a tiny limit
-  double rate_fraction_ = 1.0;  // of the last step
-  // The weighted sums of the epoch's rows: of 1, of each column, and of all squares.
-  double mass_ = 0.0;
-  std::vector<double> sums_;
-  double squares_ = 0.0;
-};
 
 /// How often each class occurs in targets of one column.
 class ClassCounts {

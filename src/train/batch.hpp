@@ -12,18 +12,15 @@
 
 #include "spiraltorch/nn/loss.hpp"
 #include "spiraltorch/nn/module.hpp"
+#include "spiraltorch/train/epoch_source.hpp"
 #include "spiraltorch/train/roundtable.hpp"
 #include "tensor/readout.hpp"
-#include "train/step_policy.hpp"
 
 namespace spiraltorch::train {
 
 struct StepResult {
   double loss = 0.0;
-  /// The loss whose gradient the step follows, which a roundtable weights. It is 0 if unknown.
-  double objective = 0.0;
-  double norm = 0.0;           ///< the gradient's norm before clipping
-  double rate_fraction = 1.0;  ///< the part of the scheduled rate that a `RateLimit` allowed
+  double norm = 0.0;  ///< the gradient's norm before clipping
   std::optional<BandEnergy> energy{};
   std::int64_t rows = 0;
   double mass = 0.0;           ///< the denominator of the mean loss: see `divisor_of`
@@ -31,7 +28,10 @@ struct StepResult {
   std::int64_t batches = 1;    ///< one per rank
   /// The number of batches that other ranks took from a shared source in this step.
   std::int64_t dealt_to_others = 0;
-  StepChoice choice{};
+  bool is_bounded = false;            ///< whether it was the default step
+  bool has_standard_inputs = false;   ///< whether the model had an entry: see `StandardLayers`
+  bool has_standard_targets = false;  ///< whether it had an exit
+  double unit = 1.0;                  ///< of the loss, which the exit's statistics give
 };
 
 /// Moves a tensor to a device, detached from the graph.

@@ -1,7 +1,7 @@
 // A checkpoint is a state file of kind "checkpoint": tensors model/<name>, optim/<slot>/<name>,
 // best/<name>, other/<name> of parameters that only the optimiser has, and the metadata `trainer`.
 // A pending gradient is tape/<name> in a tape of the module, and otherwise grad/<name>. It may add
-// rows/<name> and path/<name>. A tape with targets adds target/<number>/<stage>/<name>. Several
+// rows/<name>. A tape with targets adds target/<number>/<stage>/<name>. Several
 // ranks add residual/<rank>/<name> and the metadata `generators`.
 #include <algorithm>
 #include <cstdint>
@@ -41,9 +41,6 @@ namespace {
 using train::CheckpointFacts;
 
 constexpr const char* kKind = "checkpoint";
-// Of path/<name>, whose first entry is 1 for the gradient of a hyperbolic model. The others are
-// unused.
-constexpr Shape kPathShape{1, 3};
 
 nn::ModulePtr module_for(std::string_view op, const nn::ModulePtr& given,
                          const nn::ModulePtr& last) {
@@ -127,17 +124,13 @@ optim::OptimizerState optimizer_state(Reader& reader, const CheckpointFacts& fac
   return state;
 }
 
-struct StoredTape {
-  std::shared_ptr<Hypergrad> tape;
-  double rate;
-  detail::TapeUse use;
-};
-
 // What resume will write, gathered and checked before anything changes.
 struct Changes {
   std::vector<std::pair<nn::Parameter, Tensor>> values{};
   std::vector<std::pair<Tensor, Tensor>> buffers{};
-  std::vector<StoredTape> tapes{};
+  std::vector<std::pair<std::shared_ptr<Hypergrad>, double>> rates{};
+  std::vector<std::pair<nn::Parameter, detail::TapeUse>> uses{};
+  std::vector<std::pair<nn::Parameter, nn::Coordinates>> coordinates{};
   std::vector<std::pair<nn::Parameter, std::int64_t>> steps{};
   std::vector<std::pair<nn::Parameter, train::PendingGradient>> gradients{};
   std::vector<std::pair<std::shared_ptr<Hypergrad>, std::vector<BarycenterIntermediate>>> targets{};
@@ -153,17 +146,17 @@ std::string gradient_name(const std::string& name, const CheckpointFacts& facts)
   return text(facts.tape_rates.contains(name) ? "tape/" : "grad/", name);
 }
 
+void store_use(const std::string& name, const Hypergrad& tape, CheckpointFacts& facts) {
+  const detail::TapeUse use = detail::use_of(tape);
+  if (use.recent_steps != tape.step_count()) facts.recent_steps.emplace(name, use.recent_steps);
+  facts.largest_gradients.emplace(name, use.largest_gradient);
+}
+
 void store_tape(const std::string& name, const Hypergrad& tape, nn::StateFile& file,
                 CheckpointFacts& facts) {
   const detail::TapeValues values = detail::TapeRows::values(tape);
   facts.tape_rates.emplace(name, values.learning_rate);
   facts.tape_steps.emplace(name, values.step_count);
-  if (values.use.recent_steps != values.step_count) {
-    facts.recent_steps.emplace(name, values.use.recent_steps);
-  }
-  if (values.use.largest_gradient != detail::kUnknownGradient) {
-    facts.largest_gradients.emplace(name, values.use.largest_gradient);
-  }
   for (std::size_t i = 0; i < values.ways.size(); ++i) {
     for (std::size_t k = 0; k < values.ways[i].size(); ++k) {
       file.tensors.emplace_back(target_name(i, k, name), values.ways[i][k]);
@@ -201,9 +194,6 @@ bool store_gradients(const nn::NamedParameters& all, const CheckpointFacts& fact
     if (gradient->rows) {
       file.tensors.emplace_back("rows/" + name, *gradient->rows);
     }
-    if (gradient->path.has_hyperbolic_layer) {
-      file.tensors.emplace_back("path/" + name, Tensor::eye(kPathShape.rows, kPathShape.cols));
-    }
   }
   return has_any;
 }
@@ -232,9 +222,7 @@ void gather_gradient(Reader& reader, const CheckpointFacts& facts, const std::st
   if (reader.has("rows/" + name)) {
     gradient.rows = reader.take("rows/" + name, {parameter.rows(), 1});
   }
-  if (reader.has("path/" + name)) {
-    gradient.path.has_hyperbolic_layer = reader.take("path/" + name, kPathShape).at(0, 0) != 0;
-  }
+  (void)reader.try_take("path/" + name);  // releases up to 0.13.0 marked hyperbolic gradients
 
   // Earlier releases stored an empty tape as zeros.
   if (!has_tape || gradient.rows || values.squared_l2_norm() > 0) {
@@ -242,12 +230,13 @@ void gather_gradient(Reader& reader, const CheckpointFacts& facts, const std::st
   }
 }
 
-detail::TapeUse stored_use(const std::string& name, const CheckpointFacts& facts) {
+detail::TapeUse stored_use(const std::string& name, std::int64_t steps,
+                           const CheckpointFacts& facts) {
   const auto recent = facts.recent_steps.find(name);
   const auto largest = facts.largest_gradients.find(name);
-  return {facts.has_default_rates,
-          recent != facts.recent_steps.end() ? recent->second : facts.tape_steps.at(name),
-          largest != facts.largest_gradients.end() ? largest->second : detail::kUnknownGradient};
+  const double usual = steps > 0 ? detail::kOrdinaryGradient : 0.0;
+  return {facts.default_step, recent != facts.recent_steps.end() ? recent->second : steps,
+          largest != facts.largest_gradients.end() ? largest->second : usual};
 }
 
 void gather_parameter(Reader& reader, const CheckpointFacts& facts, const std::string& name,
@@ -267,12 +256,17 @@ void gather_parameter(Reader& reader, const CheckpointFacts& facts, const std::s
   if (parameter.tape() == nullptr) {
     const auto own = facts.other_steps.find(name);
     const std::int64_t usual = std::clamp<std::int64_t>(facts.step, 0, detail::kMostTapeSteps);
-    changes.steps.emplace_back(parameter, own != facts.other_steps.end() ? own->second : usual);
+    const std::int64_t steps = own != facts.other_steps.end() ? own->second : usual;
+    changes.steps.emplace_back(parameter, steps);
+    if (facts.largest_gradients.contains(name) || nn::step_tape(parameter) != nullptr) {
+      changes.uses.emplace_back(parameter, stored_use(name, steps, facts));
+    }
     return;
   }
 
   const std::int64_t steps = facts.tape_steps.at(name);
-  changes.tapes.push_back({parameter.tape(), rate->second, stored_use(name, facts)});
+  changes.rates.emplace_back(parameter.tape(), rate->second);
+  changes.uses.emplace_back(parameter, stored_use(name, steps, facts));
   changes.steps.emplace_back(parameter, steps);
   for (std::size_t i = 0; reader.has(target_name(i, 0, name)); ++i) {
     auto& stages = changes.targets.emplace_back(parameter.tape(), 0).second;
@@ -292,8 +286,10 @@ Changes gather(const std::string& path, const nn::StateFile& file, const Checkpo
   nn::check_manifolds("resume", file.manifolds, named, "model/");
   nn::check_hyperboloids("resume", file.hyperboloids, named, "model/");
   nn::check_rims("resume", file.rims, named, "model/");
+  const nn::StoredCoordinates coordinates("resume", path, file.metadata);
   for (const auto& [name, parameter] : named) {
     gather_parameter(reader, facts, name, parameter, changes);
+    changes.coordinates.emplace_back(parameter, coordinates.of(name, parameter.shape()));
   }
   for (const auto& [name, buffer] : module.named_buffers()) {
     const auto value = reader.try_take("model/" + name);
@@ -333,10 +329,18 @@ Changes gather(const std::string& path, const nn::StateFile& file, const Checkpo
 }
 
 void warn_of_other_step(const TrainerOptions& options, const CheckpointFacts& facts) {
-  if (!options.default_step || options.default_step == facts.default_step) return;
+  if (options.default_step || !facts.default_step) return;
   warn_usage(
       "[resume] default_step has no effect: the run continues with the checkpoint's option, which "
       "differs. To change the step, create a new trainer after resuming");
+}
+
+// A resumed run keeps the kind of its steps.
+void restore_options(const CheckpointFacts& facts, TrainerOptions& options) {
+  options.default_step = facts.default_step;
+  options.hyper_learning_rate = facts.hidden_rate.value_or(options.hyper_learning_rate);
+  options.fallback_learning_rate =
+      facts.has_default_rates ? std::nullopt : std::optional(facts.fallback_rate);
 }
 
 void write(const Changes& changes, const CheckpointFacts& facts, ModuleTrainer::State& state) {
@@ -360,13 +364,15 @@ void write(const Changes& changes, const CheckpointFacts& facts, ModuleTrainer::
   }
   for (auto [buffer, value] : changes.buffers) buffer.copy_(value);
   for (const auto& [parameter, count] : changes.steps) detail::set_steps_taken(parameter, count);
-  for (const auto& [tape, rate, use] : changes.tapes) {
+  for (const auto& [parameter, own] : changes.coordinates) nn::set_coordinates(parameter, own);
+  for (const auto& [parameter, use] : changes.uses) {
+    detail::set_use(nn::ensure_step_tape(parameter), use);
+  }
+  for (const auto& [tape, rate] : changes.rates) {
     tape->reset();
     tape->schedule_rate(facts.scheduler ? tape->base_rate() : rate, rate);
-    detail::set_use(*tape, use);
   }
-  state.options.default_step = facts.default_step;
-  state.options.has_chosen_rate = !facts.has_default_rates;
+  restore_options(facts, state.options);
   for (auto [parameter, gradient] : changes.gradients) {
     train::set_pending_gradient(parameter, gradient);
   }
@@ -426,13 +432,16 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   facts.fallback_rate = *state_->fallback_rate;
   facts.has_roundtable = state_->has_roundtable;
   facts.default_step = state_->options.default_step;
-  facts.has_default_rates = train::has_default_rates(state_->options, named);
-  facts.rate_limit = state_->rate_limiter.stored(named);
+  facts.has_default_rates = !state_->options.fallback_learning_rate;
   for (const auto& [name, parameter] : named) {
     file.tensors.emplace_back("model/" + name, parameter);
+    if (const auto tape = nn::step_tape(parameter)) store_use(name, *tape, facts);
     if (parameter.tape() != nullptr) {
       store_tape(name, *parameter.tape(), file, facts);
-    } else if (detail::steps_taken(parameter) != facts.step) {
+      continue;
+    }
+    if (train::uses_hidden_tapes(state_->options)) facts.hidden_rate = hyper_learning_rate();
+    if (detail::steps_taken(parameter) != facts.step) {
       facts.other_steps.emplace(name, detail::steps_taken(parameter));
     }
   }
@@ -442,6 +451,7 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   file.modules = nn::metadata_of(*module);
   nn::store_description(*module, named, file.metadata);
   nn::store_steps(named, file.metadata);
+  nn::store_coordinates(named, file.metadata);
   const auto all = train::all_parameters(*module, state_->options.optimizer.get());
   const bool has_gradients = store_gradients(all, facts, file);
   if (const auto& optimizer = state_->options.optimizer; optimizer != nullptr) {
@@ -496,7 +506,6 @@ void ModuleTrainer::resume(const std::string& path, const nn::ModulePtr& given,
   state_->epoch = facts.epoch;
   state_->step = facts.step;
   state_->has_roundtable = facts.has_roundtable;
-  state_->rate_limiter.restore(facts.rate_limit, module->named_parameters());
   state_->position = facts.position;
   state_->fit.reset();
   if (facts.fit) {

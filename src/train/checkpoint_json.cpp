@@ -79,15 +79,6 @@ struct CheckpointFields {
     visit("cooldown", s.cooldown);
     visit("base_rates", s.base_rates);
   }
-  template <MaybeConst<StoredRateLimit> T, class Visit>
-  static void each(T& s, const Visit& visit) {
-    visit("factor", s.limit.factor);
-    visit("was_long", s.limit.was_long);
-    visit("short_steps", s.limit.short_steps);
-    visit("patience", s.limit.patience);
-    visit("trial_steps", s.limit.trial_steps);
-    visit("parameters", s.parameters);
-  }
 };
 using FactReader = FieldReader<CheckpointFields>;
 using FactWriter = FieldWriter<CheckpointFields>;
@@ -140,17 +131,13 @@ CheckpointFacts facts_of(const Json& j) {
   for (const auto& [name, size] : f.largest_gradients) {
     if (!(size >= 0)) throw JsonError("a tape's largest gradient that is negative");
   }
-  if (const Json* option = j.find("default_step")) f.default_step = option->get<bool>();
+  f.default_step = j.value<bool>("default_step", true);
   f.has_default_rates = j.value<bool>("default_rates", false);
   if (const Json* counts = j.find("optimizer_parameter_steps")) {
     counts->get_to(f.optimizer_parameter_steps);
   }
-  if (const Json* stored = j.find("rate_limit")) FactReader::read(*stored, f.rate_limit);
-  const RateLimit limit = f.rate_limit ? f.rate_limit->limit : RateLimit{};
-  if (!(limit.factor.value_or(1.0) > 0) || limit.short_steps < 0 ||
-      limit.short_steps >= limit.patience) {
-    throw JsonError("a limit of the learning rate that no training gives");
-  }
+  if (const Json* rate = j.find("hidden_rate")) f.hidden_rate = rate->get<double>();
+  if (!(f.hidden_rate.value_or(1.0) > 0)) throw JsonError("a learning rate that is not positive");
   f.has_roundtable = j.value<bool>("roundtable", f.position.sums.energy.has_value());
   FactReader::read(j.at("optimizer_step"), f.optimizer_step);
   FactReader::read(j.at("scheduler"), f.scheduler);
@@ -178,12 +165,12 @@ std::string to_json(const CheckpointFacts& f) {
   if (!f.other_steps.empty()) out.set("other_steps", f.other_steps);
   if (!f.recent_steps.empty()) out.set("recent_steps", f.recent_steps);
   if (!f.largest_gradients.empty()) out.set("largest_gradients", f.largest_gradients);
-  if (f.default_step) out.set("default_step", *f.default_step);
+  if (!f.default_step) out.set("default_step", false);
   if (f.has_default_rates) out.set("default_rates", true);
   if (!f.optimizer_parameter_steps.empty()) {
     out.set("optimizer_parameter_steps", f.optimizer_parameter_steps);
   }
-  if (f.rate_limit) out.set("rate_limit", FactWriter::json_of(*f.rate_limit));
+  if (f.hidden_rate) out.set("hidden_rate", *f.hidden_rate);
   if (f.has_roundtable) out.set("roundtable", true);
   if (f.position.of_other_ranks != 0) out.set("batches_of_other_ranks", f.position.of_other_ranks);
   if (f.position.dealt_to_others != 0)

@@ -10,7 +10,6 @@
 
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/optim/scheduler.hpp"
-#include "train/rate_limit.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch::train {
@@ -26,15 +25,14 @@ struct CheckpointFacts {
   std::map<std::string, std::int64_t> tape_steps{};  ///< of the same parameters
   /// The steps that the parameters without a tape have taken, where they differ from `step`.
   std::map<std::string, std::int64_t> other_steps{};
-  std::optional<bool> default_step{};  ///< the trainer's option
-  /// Whether nobody chose a learning rate. Earlier releases treated all rates as chosen ones.
+  bool default_step = true;  ///< the trainer's option
+  /// Whether the trainer was given no fallback rate. Releases up to 0.9.0 always used one.
   bool has_default_rates = false;
-  /// The tapes' recent steps, where they differ from `tape_steps`.
+  std::optional<double> hidden_rate{};  ///< the base rate of hidden tapes, if there are any
+  /// The recent steps of tapes, also of hidden ones, where they differ from the count of all steps.
   std::map<std::string, std::int64_t> recent_steps{};
-  /// The tapes' largest relative gradients. Releases up to 0.10.0 stored none.
+  /// Their largest relative gradients. Releases up to 0.10.0 stored none.
   std::map<std::string, double> largest_gradients{};
-  /// Releases up to 0.11.0 stored none, and their runs continue without the rule.
-  std::optional<StoredRateLimit> rate_limit{};
   bool has_roundtable = false;
   std::vector<double> group_rates{};
   std::optional<std::int64_t> optimizer_step{};

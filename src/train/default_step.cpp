@@ -4,53 +4,47 @@
 #include <vector>
 
 #include "base/type.hpp"
+#include "nn/parameter_history.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "zspace/tape_step.hpp"
+#include "spiraltorch/nn/linear.hpp"
 
 namespace spiraltorch::train {
 namespace {
 
 constexpr double kLargeValue = 10;  // standardised data hardly reach it
 
-bool has_largest_gradient(const nn::Parameter& parameter) {
-  const auto& tape = parameter.tape();
-  const double largest = tape != nullptr ? detail::use_of(*tape).largest_gradient : 0.0;
-  return largest > 0 && largest != detail::kUnknownGradient;
+// The rows of a table move independently, and far. A bound on their joint step would stop them.
+bool is_single_table(const nn::Module& module, std::span<const nn::Parameter> trained) {
+  const auto is_layer = [](const nn::Module& part) {
+    return exact_type<nn::Linear>(part) != nullptr || part.layer_spaces().input.has_value();
+  };
+  return trained.size() == 1 && trained.front().rows() > 1 && !is_layer(module) &&
+         std::ranges::none_of(module.descendants(), [&](auto& part) { return is_layer(*part); });
 }
 
-// Returns whether the parameters are more than a weight and a bias, or a formula's coefficients.
-// Plain SGD is the faster rule for those, whose loss is usually convex.
-bool are_several_layers(std::span<const nn::Parameter> parameters) {
-  const auto is_matrix = [](const nn::Parameter& p) { return p.rows() > 1; };
-  const auto matrices = std::ranges::count_if(parameters, is_matrix);
-  return matrices > 1 || (matrices == 1 && parameters.size() > 2);
+bool allows_default_step(const TrainerOptions& options) {
+  return options.optimizer == nullptr && options.default_step && !options.clip_norm;
 }
 
 }  // namespace
 
-bool has_default_rates(const TrainerOptions& options, const nn::NamedParameters& parameters) {
-  return !options.has_chosen_rate && std::ranges::all_of(parameters, [](const auto& entry) {
-    const auto& tape = entry.second.tape();
-    return tape == nullptr || detail::use_of(*tape).has_default_rate;
-  });
+bool uses_hidden_tapes(const TrainerOptions& options) {
+  return allows_default_step(options) && !options.fallback_learning_rate;
 }
 
-TapedLayers taped_layers(std::span<const nn::Parameter> trained, const nn::NamedParameters& all) {
-  if (trained.empty()) return TapedLayers::none;
-  if (are_several_layers(trained)) return TapedLayers::several;
-  if (trained.size() == all.size() || std::ranges::none_of(trained, has_largest_gradient)) {
-    return TapedLayers::one;
-  }
-  std::vector<nn::Parameter> layers(trained.begin(), trained.end());
-  for (const auto& [name, parameter] : all) {
-    if (!parameter.requires_grad()) layers.push_back(parameter);
-  }
-  return are_several_layers(layers) ? TapedLayers::rest_of_network : TapedLayers::one;
+double rate_without_tape(const TrainerOptions& options, double fallback_rate) {
+  if (!uses_hidden_tapes(options)) return fallback_rate;
+  return options.hyper_learning_rate * (fallback_rate / kFallbackRate);
+}
+
+bool takes_default_step(const TrainerOptions& options, const nn::Module& module,
+                        std::span<const nn::Parameter> trained) {
+  return allows_default_step(options) && !is_single_table(module, trained);
 }
 
 void forget_recent_steps(const nn::Module& module) {
   for (const nn::Parameter& parameter : module.parameters()) {
-    if (const auto& tape = parameter.tape()) {
+    if (const auto tape = nn::step_tape(parameter)) {
       detail::TapeUse use = detail::use_of(*tape);
       use.recent_steps = 0;
       detail::set_use(*tape, use);
@@ -63,8 +57,9 @@ std::string advice_on_inputs(std::string_view op, const Batch& batch, const Step
   // To first order, a plain step would remove this multiple of the loss. In the networks of
   // first_examples.py, it is below 5 for inputs up to 16, and above 100 for larger ones.
   constexpr double kMostOvershoot = 50;
-  const double removed = TrainerOptions{}.hyper_learning_rate * step.norm * step.norm;
-  if (removed <= kMostOvershoot * std::max(step.loss, 1.0)) return {};
+  const double norm = step.norm / step.unit;
+  const double removed = TrainerOptions{}.hyper_learning_rate * norm * norm;
+  if (removed <= kMostOvershoot * std::max(step.loss / step.unit, 1.0)) return {};
   if (!batch.input.defined() || batch.input.detach().abs().max().item() <= kLargeValue) return {};
   return text('[', op,
               "] the inputs are large, and so is the first gradient: the network may learn no more "

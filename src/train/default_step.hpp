@@ -1,5 +1,4 @@
-// The facts about rates and layers that select the default step, and warnings about data that are
-// too large for it.
+// Which parameters take the default step, and warnings about large data that it cannot standardise.
 #pragma once
 
 #include <optional>
@@ -13,32 +12,17 @@
 
 namespace spiraltorch::train {
 
-/// Returns whether the options of a session or a trainer have a learning rate that somebody chose.
-template <class Options>
-[[nodiscard]] bool has_chosen_rate(const Options& options) {
-  const Options usual;
-  return options.has_chosen_rate || options.hyper_learning_rate != usual.hyper_learning_rate ||
-         options.fallback_learning_rate != usual.fallback_learning_rate;
-}
+/// The rate of plain steps of parameters without a tape, unless the options have one.
+inline constexpr double kFallbackRate = 0.01;
 
-/// Returns the end of a session's or a trainer's repr, with the options that select the step.
-template <class Options>
-[[nodiscard]] std::string step_options_in_repr(const Options& options) {
-  std::string out = has_chosen_rate(options) ? ", rate_given=True" : "";
-  if (options.default_step) {
-    out += *options.default_step ? ", default_step=True" : ", default_step=False";
-  }
-  return out;
-}
-
-/// Returns whether nobody chose a learning rate for the trainer or the tapes of these parameters.
-[[nodiscard]] bool has_default_rates(const TrainerOptions& options,
-                                     const nn::NamedParameters& parameters);
-
-/// Classifies the trained parameters with tapes. They are the rest of a network if they are one
-/// layer, and the others were frozen after it had taken default steps, or had been loaded.
-[[nodiscard]] TapedLayers taped_layers(std::span<const nn::Parameter> trained,
-                                       const nn::NamedParameters& all);
+/// Returns whether parameters without a tape step as if they had one, by `nn::step_tape`.
+[[nodiscard]] bool uses_hidden_tapes(const TrainerOptions& options);
+/// Returns the learning rate of parameters without a tape. A scheduler scales `fallback_rate`,
+/// and that of hidden tapes follows in proportion.
+[[nodiscard]] double rate_without_tape(const TrainerOptions& options, double fallback_rate);
+/// Returns whether tapes take the default step, if these parameters of the module are trained.
+[[nodiscard]] bool takes_default_step(const TrainerOptions& options, const nn::Module& module,
+                                      std::span<const nn::Parameter> trained);
 
 /// Makes the module's tapes count as new, so that trained weights can learn a new task.
 void forget_recent_steps(const nn::Module& module);

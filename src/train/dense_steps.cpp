@@ -98,7 +98,7 @@ std::optional<dense::Training> DenseSteps::outline_for(const Batch& batch) const
 }
 
 std::vector<dense::Figures> DenseSteps::take(std::span<const Batch> batches,
-                                             const Limits& limits) const {
+                                             std::optional<double> clip_norm) const {
   auto outline = outline_for(batches.front());
   if (!outline) return {};
   dense::Training& training = *outline;
@@ -106,9 +106,7 @@ std::vector<dense::Figures> DenseSteps::take(std::span<const Batch> batches,
   optim::FusedStepAccess access(*optimizer_);
   training.rule = access.rule();
   training.steps_before = access.steps();
-  training.rule.rate *= limits.rate_fraction;
-  training.clip_norm = limits.clip_norm;
-  training.most_ratio = limits.most_ratio;
+  training.clip_norm = clip_norm;
   for (std::size_t l = 0; l < layers_.size(); ++l) {
     dense::Layer& layer = training.layers[l];
     const auto& bias = layers_[l].linear->bias();

@@ -25,12 +25,6 @@ namespace spiraltorch::train {
 /// these, so they are checked before each launch.
 class DenseSteps {
  public:
-  struct Limits {
-    std::optional<double> clip_norm{};
-    double rate_fraction = 1.0;  ///< multiplies the optimiser's learning rate
-    double most_ratio = 0.0;     ///< see `dense::Training`
-  };
-
   [[nodiscard]] static std::optional<DenseSteps> find(const nn::Module& module,
                                                       const nn::Loss& loss,
                                                       optim::Optimizer* optimizer, DeviceId device);
@@ -39,7 +33,7 @@ class DenseSteps {
   /// Takes one step for each of the leading batches, possibly none. It stops at an invalid batch
   /// without throwing, so that the ordinary step reports the error.
   [[nodiscard]] std::vector<dense::Figures> take(std::span<const Batch> batches,
-                                                 const Limits& limits) const;
+                                                 std::optional<double> clip_norm) const;
 
  private:
   struct Layer {

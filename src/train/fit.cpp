@@ -255,7 +255,7 @@ class Fit {
     finish(entry, cost);
     looked_ = looked_ || look;
     train::advise(on_direction);
-    state_.advise_on_loss("fit");
+    state_.advise_on_loss();
     if (look) train::advise(train::ClassCounts::advice(here, there));
     return entry;
   }

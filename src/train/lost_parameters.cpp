@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "nn/parameter_history.hpp"
 #include "optim/given_parameters.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/detail.hpp"
@@ -16,7 +17,7 @@ namespace {
 constexpr int kMostOtherSteps = 64;
 
 bool may_be_lost(const nn::Parameter& parameter) {
-  return parameter.requires_grad() && parameter.tape() == nullptr &&
+  return parameter.requires_grad() && nn::step_tape(parameter) == nullptr &&
          !optim::was_given_to_optimizer(parameter);
 }
 

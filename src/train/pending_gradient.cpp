@@ -6,8 +6,6 @@
 #include "nn/parameter_history.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/tensor/row_gradient.hpp"
-#include "tensor/leaf_gradients.hpp"
-#include "train/update.hpp"
 #include "zspace/tape_rows.hpp"
 
 namespace spiraltorch::train {
@@ -34,6 +32,11 @@ IndexTensor rows_in_column(const Tensor& column, DeviceId device) {
 
 }  // namespace
 
+bool has_gradient(const nn::Parameter& parameter) {
+  if (const auto& tape = parameter.tape()) return !detail::TapeRows::is_blank(*tape);
+  return detail::row_gradient(parameter) != nullptr || parameter.grad().has_value();
+}
+
 std::optional<PendingGradient> pending_gradient(const nn::Parameter& parameter) {
   if (parameter.tape() != nullptr && detail::TapeRows::is_blank(*parameter.tape())) {
     return {};
@@ -41,14 +44,13 @@ std::optional<PendingGradient> pending_gradient(const nn::Parameter& parameter) 
   if (nn::is_gradient_used(parameter)) {
     return {};
   }
-  const GradientPath path = pending_path(parameter);
   if (const auto few = detail::row_gradient(parameter)) {
     return PendingGradient{
         detail::dense_gradient({few.get(), 1}, parameter.shape(), few->values.device()),
-        column_of_rows(few->rows, parameter.rows()), path};
+        column_of_rows(few->rows, parameter.rows())};
   }
   if (const auto dense = parameter.grad()) {
-    return PendingGradient{*dense, {}, path};
+    return PendingGradient{*dense};
   }
   return {};
 }
@@ -61,13 +63,6 @@ void set_pending_gradient(nn::Parameter& parameter, const PendingGradient& gradi
     detail::set_row_gradient(parameter, {rows, values});
   } else {
     parameter.set_grad(gradient.values);
-  }
-
-  if (const auto& tape = parameter.tape()) {
-    tape->set_gradient_path(gradient.path);
-  } else {
-    const detail::GradientLock lock;
-    parameter.impl()->path = gradient.path;
   }
 }
 

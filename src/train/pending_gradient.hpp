@@ -4,7 +4,6 @@
 #include <optional>
 
 #include "spiraltorch/nn/parameter.hpp"
-#include "spiraltorch/tensor/gradient_path.hpp"
 
 namespace spiraltorch::train {
 
@@ -13,8 +12,10 @@ struct PendingGradient {
   /// For a sparse gradient, a column with 1 for each of its rows. A lazy optimiser skips the other
   /// rows.
   std::optional<Tensor> rows{};
-  GradientPath path{};
 };
+
+/// Returns whether a backward pass or the user has given the parameter a gradient.
+[[nodiscard]] bool has_gradient(const nn::Parameter& parameter);
 
 /// Returns nothing if the parameter has no gradient, or one that an optimiser has used or refused.
 /// It leaves the gradient as it is.

@@ -12,25 +12,22 @@
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/recording.hpp"
-#include "tensor/gradient_marks.hpp"
 #include "tensor/host_copy.hpp"
 #include "tensor/recent_passes.hpp"
 #include "train/pending_bands.hpp"
 #include "train/ranks/replica.hpp"
 #include "train/table_loss.hpp"
 #include "train/trainer_state.hpp"
-#include "zspace/tape_rows.hpp"
 
 namespace spiraltorch::train {
 
 Step::Step(nn::Module& module, const nn::Loss& loss, const RoundtableSchedule* schedule,
            const TrainerOptions& options, std::shared_ptr<const double> fallback_rate,
-           RateLimiter& limiter, DeviceId device)
+           DeviceId device)
     : module_(module),
       loss_(loss),
       schedule_(schedule),
       options_(options),
-      limiter_(limiter),
       device_(device),
       update_("train_epoch", module, options, std::move(fallback_rate)),
       statistics_(module) {}
@@ -71,14 +68,6 @@ nn::LossResult Step::loss_at(const Tensor& output, const Batch& batch) const {
   return loss_.weighted(output.detach(), batch.target, *batch.weight);
 }
 
-Step::Work Step::with_loss(const Batch& batch, std::int64_t index, const Tensor& output) const {
-  // A hyperbolic layer may belong to the loss, which has a backward pass of its own.
-  const std::uint64_t before = detail::hyperbolic_results();
-  nn::LossResult at = loss_at(output, batch);
-  const bool is_hyperbolic = detail::hyperbolic_results() != before;
-  return {batch, index, is_hyperbolic ? detail::marked_hyperbolic(output) : output, std::move(at)};
-}
-
 double Step::checked_loss(const Work& work) const {
   const double loss = work.at.value.item();
   if (!std::isfinite(loss)) refuse("loss", loss, work, first_bad(work));
@@ -90,22 +79,11 @@ double Step::checked_loss(const Work& work) const {
   return loss;
 }
 
-// A weighted sum of squared errors is half the product of its gradient and the errors.
-std::optional<Tensor> Step::weighted_squares(const Work& work, const Tensor& weighted) const {
-  if (!limit_ || weighted.buffer() == work.at.gradient.buffer()) return {};
-  const Tensor products = weighted * (work.output.detach() - work.batch.target);
-  const Tensor zero(1, 1, {.device = products.device()});
-  return ops::where(products > 0.0, products, zero).sum() * 0.5;  // a row of weight 0 may be NaN
-}
-
 Tensor Step::checked_gradient(const Work& work, StepResult& result) const {
-  result.loss = result.objective = checked_loss(work);
+  result.loss = checked_loss(work);
   if (schedule_ == nullptr) return work.at.gradient;
   const auto weighted = schedule_->weighted(work.at.gradient);
   result.energy = weighted.energy;
-  if (const auto squares = weighted_squares(work, weighted.gradient)) {
-    result.objective = squares->item();
-  }
   return weighted.gradient;
 }
 
@@ -131,8 +109,6 @@ void Step::checked_last(Work& work, detail::DeferredChecks& checks, Gathered* me
   const RequestedDivisor divisor(loss_, work.batch, readout);
   std::optional<PendingBands> bands;
   if (schedule_ != nullptr) bands.emplace(*schedule_, work.at.gradient, readout);
-  const auto squares = bands ? weighted_squares(work, bands->gradient()) : std::nullopt;
-  const std::size_t objective = squares ? readout.add_sums(*squares) : value;
   const std::size_t before_backward = checks.size();
   backward(work, bands ? bands->gradient() : work.at.gradient);
   work.has_gradients = true;
@@ -151,11 +127,8 @@ void Step::checked_last(Work& work, detail::DeferredChecks& checks, Gathered* me
     if (error.code() != Errc::non_finite) throw;
     refuse("gradient", std::nan(""), work, first_bad(work));
   }
-  const auto number = [&readout](std::size_t sums, const Tensor& x) -> double {
-    return readout.sums(sums).is_ordinary ? readout.sums(sums).first : x.item();
-  };
-  result.loss = number(value, work.at.value);
-  result.objective = squares ? number(objective, *squares) : result.loss;
+  const detail::TensorSums& loss = readout.sums(value);
+  result.loss = loss.is_ordinary ? loss.first : work.at.value.item();
   result.mass = divisor.result(readout);
   if (bands) result.energy = bands->energy(readout);
   result.norm = have_changed ? update_.norm() : update_.receive(readout);
@@ -173,28 +146,11 @@ bool Step::takes_several(const Batch& first, const Gathered* metrics) const {
   return !was_declined_ && steps && steps->serves(first);
 }
 
-// The kernel stops before an unstable step, which the single operations then shorten.
-void Step::by_fused_kernel(const DenseSteps& steps, std::span<const Batch> batches,
-                           StepChoice choice) {
-  const double scheduled = update_.scheduled_factor();
-  const double fraction = limit_ ? limit_->fraction_of(scheduled) : 1.0;
-  if (limit_ && fraction < 1.0) {
-    const std::int64_t remaining = limit_->steps_until_doubling();
-    batches = batches.first(std::min(static_cast<std::size_t>(remaining), batches.size()));
-  }
-  const DenseSteps::Limits limits{.clip_norm = options_.clip_norm,
-                                  .rate_fraction = fraction,
-                                  .most_ratio = limit_ ? kUnstableRatio : 0.0};
-  const double rate = update_.optimizer()->learning_rate(0);
+void Step::by_fused_kernel(const DenseSteps& steps, std::span<const Batch> batches) {
   const std::int64_t rows = batches.front().input.rows();
-  for (const auto& [loss, norm] : steps.take(batches, limits)) {
-    results_.push_back({.loss = loss,
-                        .norm = norm,
-                        .rate_fraction = fraction,
-                        .rows = rows,
-                        .mass = static_cast<double>(rows),
-                        .choice = choice});
-    if (limit_) limit_->record({scheduled, rate * norm * norm, loss});
+  for (const auto& [loss, norm] : steps.take(batches, options_.clip_norm)) {
+    results_.push_back(
+        {.loss = loss, .norm = norm, .rows = rows, .mass = static_cast<double>(rows)});
   }
 }
 
@@ -202,19 +158,12 @@ std::span<StepResult> Step::run(std::span<const Batch> batches, std::int64_t ind
                                 Gathered* metrics) {
   results_.clear();
   update_.refresh();
-  StepFacts facts = update_.facts();
-  facts.has_squared_error = find_type<const nn::MeanSquaredError>(&loss_) != nullptr;
-  facts.is_from_older_checkpoint = !limiter_.is_enabled();
-  facts.has_limit = choose_limit(facts).has_limit;
-  const RateLimit former_limit = limiter_.of(update_.parameters());
-  limit_ = facts.has_limit ? std::optional(former_limit) : std::nullopt;
-
   if (was_declined_) batches = batches.first(1);  // each attempt uploads all that it is given
   const auto takes_batch = [this](const Batch& one) {
     return nn::takes_as_given(module_, one.input);
   };
   if (const auto steps = dense(metrics); steps && std::ranges::all_of(batches, takes_batch)) {
-    by_fused_kernel(*steps, batches, choose_step(facts));
+    by_fused_kernel(*steps, batches);
   }
   was_declined_ = results_.empty();
   if (was_declined_) {
@@ -226,14 +175,11 @@ std::span<StepResult> Step::run(std::span<const Batch> batches, std::int64_t ind
       throw;
     }
   }
-  limiter_.set(update_.parameters(), limit_.value_or(former_limit));
   return results_;
 }
 
 StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered* metrics) {
   const Recording recording;
-  std::optional<detail::DelayedSaturation> unsaturated;
-  if (limit_) unsaturated.emplace(update_.euclidean_tapes());
   if (replica_ != nullptr) return with_ranks(batch, index, metrics);
   const NoInterrupt whole;  // or not at all
   std::optional<detail::DeferredChecks> checks;
@@ -261,7 +207,9 @@ StepResult Step::attempt(const Batch& batch, std::int64_t index, Gathered* metri
   const std::uint64_t earlier_passes = detail::recorded_passes();
   const Tensor input = brought_to(batch.input, device_);
   const detail::HostCopy known_input(input, batch.input);
-  Tensor output = module_(input);
+  StandardLayers& layers = update_.layers();
+  layers.begin(batch, loss_);
+  Tensor output = layers.forward(module_, input);
   Batch here = beside(output, input, batch);
   const detail::HostCopy known_target(here.target, batch.target);
 
@@ -269,7 +217,8 @@ StepResult Step::attempt(const Batch& batch, std::int64_t index, Gathered* metri
   const bool only_loss = metrics == nullptr && schedule_ == nullptr;
   const bool keeps_ignored = checks && only_loss && !output.device().is_cpu();
   select_tokens(loss_, output, here, keeps_ignored);
-  Work work = with_loss(here, index, output);
+  Work work{here, index, output, loss_at(output, here)};
+  layers.end_forward(nullptr);
   StepResult result;
   result.rows = batch.input.rows();
   if (checks && detail::DeferredChecks::defers(work.at.value) &&
@@ -283,18 +232,25 @@ StepResult Step::attempt(const Batch& batch, std::int64_t index, Gathered* metri
   checks.reset();  // its handles would keep gradients from being clipped in place
   unlisted_ = detail::take_unlisted_since(earlier_passes, update_.is_listed());
   if (metrics != nullptr) metrics->add(output.detach(), here);
-  update_.apply(result, limit_ ? &*limit_ : nullptr);
+  update_.apply(result);
   return result;
 }
 
 StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* metrics) {
-  const auto forward = [&] {
+  StandardLayers& layers = update_.layers();
+  layers.begin(batch, loss_);
+  const auto forward = [&](bool is_repeated) {
+    if (is_repeated) {
+      update_.clear();
+      statistics_.restore();
+    }
     if (!batch.input.defined()) return Forward{};
     const Tensor input = brought_to(batch.input, device_);
-    Forward out{.output = module_(input), .result = {.rows = input.rows()}};
+    const detail::HostCopy known_input(input, batch.input);
+    Forward out{.output = layers.forward(module_, input), .result = {.rows = input.rows()}};
     out.batch = beside(out.output, input, batch);
     select_tokens(loss_, out.output, out.batch);
-    Work work = with_loss(out.batch, index, out.output);
+    Work work{out.batch, index, out.output, loss_at(out.output, out.batch)};
     out.result.mass = divisor_of(loss_, out.batch);
     // A table's gradient is a mean over the rows, whatever they weigh.
     const bool by_rows = find_type<const TableLoss>(&loss_) != nullptr;
@@ -307,10 +263,10 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
     return out;
   };
   const std::uint64_t earlier_passes = detail::recorded_passes();
-  return replica_->step(forward, metrics, [&](StepResult& result) {
+  return replica_->step(forward, &layers, metrics, [&](StepResult& result) {
     unlisted_ = detail::take_unlisted_since(earlier_passes, update_.is_listed());
     update_.measure(result, text("batch ", index, ", gradient norm of all ranks"));
-    update_.apply(result, limit_ ? &*limit_ : nullptr);
+    update_.apply(result);
   });
 }
 

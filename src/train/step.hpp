@@ -17,7 +17,6 @@
 #include "tensor/deferred_checks.hpp"
 #include "train/batch.hpp"
 #include "train/dense_steps.hpp"
-#include "train/rate_limit.hpp"
 #include "train/rollback.hpp"
 #include "train/update.hpp"
 
@@ -30,8 +29,8 @@ class Replica;
 class Step {
  public:
   Step(nn::Module& module, const nn::Loss& loss, const RoundtableSchedule* schedule,
-       const TrainerOptions& options, std::shared_ptr<const double> fallback_rate,
-       RateLimiter& limiter, DeviceId device);
+       const TrainerOptions& options, std::shared_ptr<const double> fallback_rate, DeviceId device);
+  [[nodiscard]] const nn::NamedParameters& named() const noexcept { return update_.named(); }
   /// Whether it trains parameters of the module and no others.
   [[nodiscard]] bool trains_module() const noexcept { return update_.trains_module(); }
   /// From now on a step is one of all ranks; null: of this process.
@@ -50,7 +49,7 @@ class Step {
  private:
   [[nodiscard]] std::optional<DenseSteps> dense(const Gathered* metrics) const;
   /// Adds the results of the steps that the fused kernel takes, which may be none.
-  void by_fused_kernel(const DenseSteps& steps, std::span<const Batch> batches, StepChoice choice);
+  void by_fused_kernel(const DenseSteps& steps, std::span<const Batch> batches);
   [[nodiscard]] StepResult by_operations(const Batch& batch, std::int64_t index, Gathered* metrics);
   /// One attempt at the step of a single process. It ends `checks`, if they are deferred.
   [[nodiscard]] StepResult attempt(const Batch& batch, std::int64_t index, Gathered* metrics,
@@ -65,15 +64,10 @@ class Step {
     bool has_gradients = false;  ///< whether its backward pass has run, which frees the graph
   };
   [[nodiscard]] nn::LossResult loss_at(const Tensor& output, const Batch& batch) const;
-  [[nodiscard]] Work with_loss(const Batch& batch, std::int64_t index, const Tensor& output) const;
   /// Throws if the loss or its gradient is not finite. Returns the loss.
   double checked_loss(const Work& work) const;
   /// Checks the loss, and returns its gradient as the schedule weights it.
   [[nodiscard]] Tensor checked_gradient(const Work& work, StepResult& result) const;
-  /// Returns the squared error whose gradient is the schedule's `weighted` one. Returns nothing if
-  /// that is the loss itself, or if no rate limit needs it.
-  [[nodiscard]] std::optional<Tensor> weighted_squares(const Work& work,
-                                                       const Tensor& weighted) const;
   /// Loss, gradients and their norm, each checked before the next is made.
   void checked_first(const Work& work, StepResult& result);
   /// Computes the same on a GPU, and checks it last, so that the host waits once.
@@ -91,8 +85,6 @@ class Step {
   const nn::Loss& loss_;
   const RoundtableSchedule* schedule_;
   const TrainerOptions& options_;
-  RateLimiter& limiter_;
-  std::optional<RateLimit> limit_;  ///< of the running step, if the rule applies to it
   DeviceId device_;
   Replica* replica_ = nullptr;
   Update update_;

@@ -41,12 +41,8 @@ void check_rate(std::string_view name, double rate) {
 TrainerOptions checked(TrainerOptions options) {
   check_curvature("ModuleTrainer", options.curvature);
   check_rate("hyper_learning_rate", options.hyper_learning_rate);
-  check_rate("fallback_learning_rate", options.fallback_learning_rate);
+  if (const auto rate = options.fallback_learning_rate) check_rate("fallback_learning_rate", *rate);
   if (options.clip_norm) check_rate("clip_norm", *options.clip_norm);
-  require(options.default_step != true || options.optimizer == nullptr, Errc::invalid_value,
-          "ModuleTrainer",
-          "default_step is a step of tapes, so it cannot be combined with an optimizer");
-  options.has_chosen_rate = train::has_chosen_rate(options);
   return options;
 }
 
@@ -69,7 +65,7 @@ ModuleTrainer::ModuleTrainer(TrainerOptions options) : state_(std::make_unique<S
   state_->options = checked(std::move(options));
   // What is asked for is looked up now; "auto" opens a driver only when it is needed.
   if (state_->options.device != "auto") (void)state_->device();
-  *state_->fallback_rate = state_->options.fallback_learning_rate;
+  *state_->fallback_rate = state_->options.fallback_learning_rate.value_or(train::kFallbackRate);
   if (state_->options.scheduler != nullptr && state_->options.optimizer != nullptr) {
     warn_of_used_scheduler(*state_->options.scheduler, *state_->options.optimizer);
     state_->options.scheduler->attach(state_->options.optimizer);
@@ -103,9 +99,7 @@ const std::shared_ptr<optim::Scheduler>& ModuleTrainer::scheduler() const noexce
 std::optional<double> ModuleTrainer::clip_norm() const noexcept {
   return state_->options.clip_norm;
 }
-std::optional<bool> ModuleTrainer::default_step() const noexcept {
-  return state_->options.default_step;
-}
+bool ModuleTrainer::default_step() const noexcept { return state_->options.default_step; }
 std::int64_t ModuleTrainer::batches_at_once() const noexcept { return state_->batches_at_once; }
 void ModuleTrainer::set_batches_at_once(std::int64_t count) {
   constexpr std::int64_t kMostAtOnce = 1024;
@@ -137,7 +131,7 @@ const std::function<void()>& ModuleTrainer::interrupt_check() const noexcept {
 std::string ModuleTrainer::repr() const {
   return text("ModuleTrainer(curvature=", curvature(), ", hyper_lr=", hyper_learning_rate(),
               ", fallback_lr=", fallback_learning_rate(),
-              train::step_options_in_repr(state_->options), ")");
+              default_step() ? ")" : ", default_step=False)");
 }
 
 void ModuleTrainer::State::advise_on_rate(std::string_view op) {
@@ -165,7 +159,8 @@ void ModuleTrainer::State::advise_on_rate(std::string_view op) {
 
 double ModuleTrainer::State::learning_rate() const {
   if (options.optimizer != nullptr) return options.optimizer->learning_rate(0);
-  return first_tape != nullptr ? first_tape->learning_rate() : *fallback_rate;
+  return first_tape != nullptr ? first_tape->learning_rate()
+                               : train::rate_without_tape(options, *fallback_rate);
 }
 
 void ModuleTrainer::State::attach_scheduler(const nn::Module& target) {
@@ -311,20 +306,16 @@ NextBatch ModuleTrainer::State::begin_epoch(const EpochSource& source, train::Re
 train::StepResult ModuleTrainer::State::take_steps(train::Step& work,
                                                    std::span<const Batch> batches,
                                                    const train::EpochHooks& hooks) {
-  train::StepResult last;
   while (!batches.empty()) {
     const double rate = learning_rate();  // before a scheduler's step
     for (train::StepResult& result : work.run(batches, position.sums.batches, hooks.metrics)) {
-      result.learning_rate = rate * result.rate_fraction;
-      if (position.sums.batches == 0) stalled.begin_epoch(epoch, result);
-      stalled.add(batches.front(), result);
+      result.learning_rate = rate;
       position.sums.add(result);
       position.of_other_ranks += result.batches - 1;
       position.dealt_to_others += result.dealt_to_others;
       ++step;
       LongCall::step();
-      last = result;
-      was_bounded = result.choice.rule != detail::StepRule::plain;
+      last_step = result;
       if (!first_loss) {
         first_loss = result.loss;
         if (fit == nullptr && !loader) repeated.begin_without_loader(batches.front().target);
@@ -333,7 +324,7 @@ train::StepResult ModuleTrainer::State::take_steps(train::Step& work,
       batches = batches.subspan(1);
     }
   }
-  return last;
+  return last_step;
 }
 
 void ModuleTrainer::State::train_with(std::string_view op, const nn::ModulePtr& trained,
@@ -420,7 +411,7 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
   set_training_mode(*trained);
   adopt(hooks.op, trained, trained->named_parameters());
   const InterruptScope interruptible(interrupt_check);
-  train::Step work(*module, loss, schedule, options, fallback_rate, rate_limiter, home_of(*module));
+  train::Step work(*module, loss, schedule, options, fallback_rate, home_of(*module));
   work.clear();
   work.take_with(replica);
   train::DrawnBatches pass(begin_epoch(source, replica), [&](const Batch& first) -> std::int64_t {
@@ -432,7 +423,7 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
   const double before = sums.seconds;
   const train::Stopwatch watch;
   nn::RimCounts rim;
-  bool whole = true, lacks_tapes = false;
+  bool whole = true;
   try {
     while (whole) {
       const auto batches = pass.draw();
@@ -442,9 +433,6 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
       const train::StepResult last = take_steps(work, batches, hooks);
       const std::string on_data = is_first ? examine_data(hooks.op, loss, batches[0], last) : "";
       sums.seconds = before + watch.seconds();
-      const bool reports_tapes = last.choice.lacks_tapes && !std::exchange(lacks_tapes, true);
-      const std::string on_tapes =
-          reports_tapes ? train::advice_on_tapes(hooks.op, *module, options) : "";
       const std::string on_lost = lost.after_step(hooks.op, *trained, work.take_unlisted());
       whole = !hooks.after_batch || hooks.after_batch(last.loss, std::ssize(batches));
       // A callback that moves the module with prepare_module has replaced its tapes.
@@ -454,7 +442,6 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
       train::advise(
           std::exchange(untrained, {}));  // the first batch refuses another network's optimiser
       train::advise(on_data);
-      train::advise(on_tapes);
       train::advise(on_lost);
       if (interrupt_check) interrupt_check();
       check_interrupt();
@@ -464,6 +451,7 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
     publish_stats();
     throw;
   }
+  if (whole && options.optimizer == nullptr) train::end_youth(work.named());
   sums.seconds = before + watch.seconds();
   if (whole && hooks.metrics != nullptr) {
     if (MetricValues values = hooks.metrics->values(); !values.empty()) {
@@ -480,9 +468,11 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
 
 std::string ModuleTrainer::State::examine_data(std::string_view op, const nn::Loss& loss,
                                                const Batch& batch, const train::StepResult& first) {
-  if (first.choice.rule != detail::StepRule::default_of_network) return {};
-  constant_loss = train::constant_loss_of_large_targets(loss, batch);
-  return train::advice_on_inputs(op, batch, first);
+  if (!first.is_bounded) return {};
+  if (!first.has_standard_targets) {
+    constant_loss = train::constant_loss_of_large_targets(loss, batch);
+  }
+  return first.has_standard_inputs ? "" : train::advice_on_inputs(op, batch, first);
 }
 
 void ModuleTrainer::State::publish_stats() {
@@ -510,10 +500,11 @@ void ModuleTrainer::State::end_epoch() {
   ++epoch;
 }
 
-void ModuleTrainer::State::advise_on_loss(std::string_view op) {
-  if (first_loss)
-    train::advise(train::advice_on_loss(*first_loss, last_stats->mean_loss, was_bounded));
-  train::advise(stalled.advice(op, last_stats->mean_loss));
+// Bounded steps on standardised targets do not diverge. Their loss grows if later targets are
+// larger.
+void ModuleTrainer::State::advise_on_loss() {
+  if (!first_loss || last_step.has_standard_targets) return;
+  train::advise(train::advice_on_loss(*first_loss, last_stats->mean_loss, last_step.is_bounded));
 }
 
 EpochStats ModuleTrainer::train_epoch(const nn::ModulePtr& module, const nn::AnyLoss& loss,
@@ -535,7 +526,7 @@ EpochStats ModuleTrainer::train_epoch(const nn::ModulePtr& module, const nn::Any
   if (auto& first = state_->first_loss) {
     first = std::min(*first, state_->repeated.add(*loss, batches, *first));
   }
-  state_->advise_on_loss("train_epoch");
+  state_->advise_on_loss();
   return *state_->last_stats;
 }
 
@@ -553,8 +544,8 @@ train::StepResult ModuleTrainer::State::apply_with_ranks(distributed::Group& gro
       replica.synchronise(nullptr);
     }
     replica.begin_step(true);
-    const auto same_share = [] { return train::Forward{.divisor = 1.0}; };
-    out = replica.step(same_share, nullptr, [&](train::StepResult& result) {
+    const auto same_share = [](bool /*is_repeated*/) { return train::Forward{.divisor = 1.0}; };
+    out = replica.step(same_share, nullptr, nullptr, [&](train::StepResult& result) {
       update.measure(result, "gradient norm of all ranks");
       update.apply(result);
     });
@@ -601,9 +592,6 @@ double ModuleTrainer::apply_step(const nn::ModulePtr& module) {
         "backward() on a loss of this module first";
   }
   train::advise(untrained);
-  if (result.choice.lacks_tapes) {
-    train::advise(train::advice_on_tapes(kOp, *module, state_->options));
-  }
   train::advise(state_->lost.after_step(kOp, *module, unlisted));
   return result.norm;
 }

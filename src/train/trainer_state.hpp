@@ -18,7 +18,6 @@
 #include "train/lost_parameters.hpp"
 #include "train/model_encoding.hpp"
 #include "train/ranks/distribution.hpp"
-#include "train/rate_limit.hpp"
 #include "train/repeated_epochs.hpp"
 
 namespace spiraltorch {
@@ -197,11 +196,9 @@ struct ModuleTrainer::State {
   bool in_epoch = false;               ///< while an epoch runs, validation included
   std::optional<double> first_loss{};  ///< of the running fit, or epoch outside one
   train::RepeatedEpochs repeated{};
-  train::RateLimiter rate_limiter{};
-  train::StalledRegression stalled{};
   /// The loss of a constant, if this trainer began with large targets. Its first fit reads it.
   std::optional<double> constant_loss{};
-  bool was_bounded = false;     ///< whether the last step was the default step
+  train::StepResult last_step{};
   bool has_roundtable = false;  ///< whether the last epoch had a schedule
   /// The parts that the user had in evaluation mode when the model was last seen in training mode,
   /// during this call of `fit` or `train_epoch`.
@@ -235,8 +232,8 @@ struct ModuleTrainer::State {
   /// How many steps so many batches of a source are.
   [[nodiscard]] std::int64_t steps_of(const EpochSource& source, std::int64_t batches) const;
   void end_epoch();
-  /// Warns of divergence or a stall. A warning may throw, so call it once the epoch is recorded.
-  void advise_on_loss(std::string_view op);
+  /// Warns of divergence. A warning may throw, so call it once the epoch is recorded.
+  void advise_on_loss();
   void publish_stats();
   /// The next epoch is a new one, also after a checkpoint.
   void forget_place();

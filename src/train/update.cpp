@@ -5,7 +5,7 @@
 #include <functional>
 #include <utility>
 
-#include "nn/curvatures.hpp"
+#include "nn/parameter_history.hpp"
 #include "runtime/launch_list.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -15,25 +15,10 @@
 #include "tensor/leaf_gradients.hpp"
 #include "train/advice.hpp"
 #include "train/default_step.hpp"
+#include "train/pending_gradient.hpp"
 #include "zspace/tape_rows.hpp"
 
 namespace spiraltorch::train {
-namespace {
-
-bool has_euclidean_tape(const nn::Parameter& parameter) {
-  return parameter.tape() != nullptr && parameter.tape()->curvature() == 0.0;
-}
-
-}  // namespace
-
-GradientPath pending_path(const nn::Parameter& parameter) {
-  if (const auto& tape = parameter.tape()) {
-    return detail::TapeRows::pending_path(*tape);
-  }
-  const detail::GradientLock lock;
-  const detail::TensorImpl& leaf = *parameter.impl();
-  return leaf.grad || leaf.row_grad != nullptr ? leaf.path : GradientPath{};
-}
 
 Update::Update(std::string_view op, const nn::Module& module, const TrainerOptions& options,
                std::shared_ptr<const double> fallback_rate)
@@ -67,15 +52,25 @@ void Update::list_parameters() {
     if (!parameter.requires_grad()) continue;
     parameters_.push_back(parameter);
     identities_.push_back(parameter.identity());
-    if (parameter.tape() != nullptr) {
+    if (parameter.tape() != nullptr || uses_hidden_tapes(options_)) {
       on_tape_.push_back(parameter);
     } else if (options_.optimizer == nullptr) {
       plain.push_back(parameter);
     }
   }
   std::ranges::sort(identities_);
-  has_frozen_hyperbolic_layer_ =
-      parameters_.size() < named_.size() && nn::has_frozen_hyperbolic_layer(module_);
+
+  // The default step rescales raw gradients, which saturation would have distorted.
+  is_bounded_ = !on_tape_.empty() && takes_default_step(options_, module_, parameters_);
+  layers_.list(module_, std::span(on_tape_).first(is_bounded_ ? on_tape_.size() : 0));
+  for (const nn::Parameter& parameter : on_tape_) {
+    if (const auto& tape = parameter.tape()) {
+      detail::TapeUse use = detail::use_of(*tape);
+      if (std::exchange(use.is_unsaturated, is_bounded_) != is_bounded_)
+        detail::set_use(*tape, use);
+    }
+  }
+
   if (options_.optimizer != nullptr) {
     add_foreign_parameters();
   } else if (!plain.empty()) {
@@ -108,52 +103,9 @@ detail::IsListed Update::is_listed() const {
       [this](std::uintptr_t identity) { return std::ranges::binary_search(identities_, identity); };
 }
 
-// Checks each gradient's path, since submodules may have had separate backward passes. Frozen
-// hyperbolic layers get no gradient, so a separate flag covers them.
-bool Update::is_of_hyperbolic_model() const {
-  return has_frozen_hyperbolic_layer_ || std::ranges::any_of(parameters_, [](const auto& p) {
-           return pending_path(p).has_hyperbolic_layer;
-         });
-}
-
-StepFacts Update::facts() const {
-  if (options_.optimizer != nullptr) return {.has_optimizer = true};  // the rest locks each tape
-  const auto is_raised = [](const nn::Parameter& p) {
-    return p.tape() != nullptr && p.tape()->base_rate() > TrainerOptions{}.hyper_learning_rate;
-  };
-  return {.default_step = options_.default_step,
-          .has_clip_norm = options_.clip_norm.has_value(),
-          .has_given_rate = !has_default_rates(options_, named_),
-          .has_raised_rate = std::ranges::any_of(on_tape_, is_raised),
-          .layers = taped_layers(on_tape_, named_),
-          .has_parameters_without_tape = fallback_ != nullptr};
-}
-
-double Update::scheduled_factor() const {
-  double highest =
-      fallback_ != nullptr ? *fallback_rate_ / TrainerOptions{}.fallback_learning_rate : 0.0;
-  for (const nn::Parameter& parameter : on_tape_) {
-    if (const auto& tape = parameter.tape()) {
-      highest = std::max(highest, tape->learning_rate() / TrainerOptions{}.hyper_learning_rate);
-    }
-  }
-  return highest;
-}
-
-std::vector<const Hypergrad*> Update::euclidean_tapes() const {
-  std::vector<const Hypergrad*> out;
-  for (const nn::Parameter& parameter : on_tape_) {
-    if (has_euclidean_tape(parameter)) out.push_back(parameter.tape().get());
-  }
-  return out;
-}
-
 bool Update::has_gradient() const {
   return std::ranges::any_of(parameters_, [](const nn::Parameter& p) {
-    if (const auto& tape = p.tape()) {
-      return !detail::TapeRows::is_blank(*tape) || !tape->targets().empty();
-    }
-    return detail::row_gradient(p) != nullptr || p.grad().has_value();
+    return train::has_gradient(p) || (p.tape() != nullptr && !p.tape()->targets().empty());
   });
 }
 
@@ -178,6 +130,7 @@ std::string Update::bad_gradient() const {
 void Update::request(detail::Readout& readout) {
   forget_measurements();
   norms_.emplace(readout, parameters_, options_.optimizer == nullptr);
+  layers_.request(readout);
   optim::Optimizer* own = optimizer();
   if (own != nullptr && optim::PlannedStep::has_results_to_check(*own)) {
     planned_ = std::make_unique<optim::PlannedStep>(*own, true);
@@ -187,6 +140,7 @@ void Update::request(detail::Readout& readout) {
 
 double Update::receive(const detail::Readout& readout) {
   sums_ = norms_->sums(readout);
+  layers_.receive(readout);
   is_plan_finite_ = planned_ != nullptr && planned_->is_confirmed(readout);
   const std::optional<double> norm = norms_->norm(readout);
   return norm ? *norm : optim::exact_gradient_norm(parameters_);
@@ -195,6 +149,7 @@ double Update::receive(const detail::Readout& readout) {
 void Update::forget_measurements() {
   norms_.reset();
   sums_.clear();
+  layers_.forget_steps();
   planned_.reset();
   is_plan_finite_ = false;
 }
@@ -216,73 +171,15 @@ void Update::measure(StepResult& result, std::string_view what) {
   }
 }
 
-void Update::apply(StepResult& result, RateLimit* limit) {
+void Update::apply(StepResult& result) {
   if (options_.clip_norm && result.norm > *options_.clip_norm) {
     clip(*options_.clip_norm / result.norm);
   }
   if (!std::exchange(reaches_, true)) {
     check_reached();
   }
-
-  StepFacts after = facts();
-  after.is_hyperbolic = is_of_hyperbolic_model();
-  after.has_limit = limit != nullptr;
-  result.choice = choose_step(after);
-  if (limit != nullptr) apply_limit(*limit, after, result);
-  after.has_optimizer ? step_optimizer(*options_.optimizer) : step_tapes(result.choice);
+  options_.optimizer != nullptr ? step_optimizer(*options_.optimizer) : step_tapes(result);
   clear();
-}
-
-void Update::apply_limit(RateLimit& limit, StepFacts facts, StepResult& result) {
-  // A halving takes effect in the step that causes it, so the choice is made again.
-  const double scheduled = scheduled_factor();
-  const double rate_fraction = limit.fraction_of(scheduled);
-  double fraction = 1.0;
-  if (result.choice.is_examined) {
-    fraction = limit.admit({scheduled, first_order_decrease(result.norm), result.objective});
-    facts.has_halved_rate = limit.factor.has_value();
-    result.choice = choose_step(facts);
-  }
-  if (result.choice.rule != detail::StepRule::plain) {
-    if (saturate_tapes(result.norm)) result.norm = norm();
-    return;
-  }
-
-  // The gradient is shortened, and not the rate: a saturated gradient would then learn too slowly.
-  if (fraction < 1.0) clip(fraction);
-  saturate_tapes(fraction * result.norm);
-  result.rate_fraction = rate_fraction;
-}
-
-double Update::first_order_decrease(double norm) const {
-  if (parameters_.empty()) return 0.0;
-  const auto rate_of = [this](const nn::Parameter& p) {
-    return p.tape() != nullptr ? p.tape()->learning_rate() : *fallback_rate_;
-  };
-  if (std::ranges::adjacent_find(parameters_, std::not_equal_to(), rate_of) == parameters_.end()) {
-    return rate_of(parameters_.front()) * norm * norm;
-  }
-
-  double sum = 0.0;
-  for (std::size_t i = 0; i < parameters_.size(); ++i) {
-    const std::optional<detail::RowSums> measured = sums_.empty() ? std::nullopt : sums_[i];
-    const double squares = measured ? measured->squared_length
-                                    : std::pow(optim::exact_gradient_norm({&parameters_[i], 1}), 2);
-    sum += rate_of(parameters_[i]) * squares;
-  }
-  return sum;
-}
-
-bool Update::saturate_tapes(double norm) {
-  constexpr double kMargin = 0.999;  // for the rounding of the norm
-  bool has_any = false;
-  for (const nn::Parameter& parameter : on_tape_) {
-    if (has_euclidean_tape(parameter) && norm > kMargin * parameter.tape()->topos().saturation()) {
-      detail::TapeRows::saturate(*parameter.tape());
-      has_any = true;
-    }
-  }
-  return has_any;
 }
 
 void Update::clip(double factor) {
@@ -302,32 +199,52 @@ void Update::step_optimizer(optim::Optimizer& optimizer) {
   step->take();
 }
 
-// All checks come first, so that either every parameter takes its step, or none does.
-void Update::step_tapes(const StepChoice& choice) {
-  check_own_tapes();
+void Update::fill_hidden_tapes() const {
+  for (const nn::Parameter& parameter : on_tape_) {
+    if (parameter.tape() != nullptr) continue;
+    Hypergrad& tape = nn::ensure_step_tape(parameter);
+    tape.schedule_rate(options_.hyper_learning_rate, rate_without_tape(options_, *fallback_rate_));
+    const auto [dense, rows] = detail::stored_gradient(*parameter.impl());
+    detail::TapeRows::hold(tape, {.buffer = dense.value_or(Tensor()),
+                                  .rows = rows,
+                                  .device = parameter.device(),
+                                  .is_blank = !dense && (rows == nullptr || rows->empty())});
+  }
+}
 
-  // The one layer that is left after freezing must follow changing data as plain steps would.
-  const bool is_rest = choice.reason == StepReason::rest_of_network;
-  detail::TapeStepOptions step_options{.rule = choice.rule, .counts_as_new = is_rest};
+// All checks come first, so that either every parameter takes its step, or none does.
+void Update::step_tapes(StepResult& result) {
+  check_own_tapes();
+  const bool has_hidden_tapes = uses_hidden_tapes(options_);
+  if (has_hidden_tapes) fill_hidden_tapes();
+  result.is_bounded = is_bounded_;
+  detail::TapeStepOptions step_options;
+  if (is_bounded_) step_options.pace = layers_.pace(result);
 
   std::vector<std::pair<Hypergrad*, detail::TapeStep>> steps;
   steps.reserve(on_tape_.size());
   std::size_t at = 0;  // in `parameters_`, which has the same order
   for (const nn::Parameter& parameter : on_tape_) {
     while (parameters_[at].identity() != parameter.identity()) ++at;
-    if (Hypergrad* tape = parameter.tape().get()) {  // a callback may have detached it
-      step_options.sums = sums_.empty() ? std::nullopt : sums_[at];
-      steps.emplace_back(tape, detail::TapeStep(*tape, parameter, step_options));
-    }
+    const bool has_tape = has_hidden_tapes || parameter.tape() != nullptr;  // see `detach_tape`
+    if (!has_tape || layers_.steps(parameter)) continue;
+    Hypergrad& tape = nn::ensure_step_tape(parameter);
+    step_options.sums = sums_.empty() ? std::nullopt : sums_[at];
+    steps.emplace_back(&tape, detail::TapeStep(tape, parameter, step_options));
   }
+  if (is_bounded_) layers_.plan(*step_options.pace);
+
   if (optim::Optimizer* fallback = optimizer()) {
     step_optimizer(*fallback);
   }
-  LaunchList list;
-  for (auto& [tape, step] : steps) {
-    step.take(*tape);
+  {
+    LaunchList list;
+    for (auto& [tape, step] : steps) {
+      step.take(*tape);
+    }
+    list.finish();
   }
-  list.finish();
+  layers_.take(result);
 }
 
 // A tape holds one gradient, so two parameters that shared it would each take the sum of both.

@@ -15,14 +15,10 @@
 #include "spiraltorch/train/trainer.hpp"
 #include "tensor/recent_passes.hpp"
 #include "train/batch.hpp"
-#include "train/rate_limit.hpp"
-#include "train/step_policy.hpp"
+#include "train/standard_layers.hpp"
 #include "zspace/tape_step.hpp"
 
 namespace spiraltorch::train {
-
-/// Returns the path of a parameter's current gradient, whether it is stored in a tape or not.
-[[nodiscard]] GradientPath pending_path(const nn::Parameter& parameter);
 
 /// Updates a module's parameters. The module's structure must not change meanwhile.
 class Update {
@@ -43,16 +39,12 @@ class Update {
   [[nodiscard]] detail::IsListed is_listed() const;
   /// Whether it trains parameters of the module and no others.
   [[nodiscard]] bool trains_module() const noexcept { return !parameters_.empty() && !foreign_; }
-  /// The trainer's optimiser, or else the SGD of the parameters without a tape, or null.
+  /// The trainer's optimiser, or else the SGD of the parameters that no tape steps, or null.
   [[nodiscard]] optim::Optimizer* optimizer() const;
   /// Whether any of the parameters has a gradient.
   [[nodiscard]] bool has_gradient() const;
-  /// Returns the facts that both `choose_limit` and `choose_step` read.
-  [[nodiscard]] StepFacts facts() const;
-  /// Returns the highest learning rate in force, as a multiple of its default.
-  [[nodiscard]] double scheduled_factor() const;
-  /// The tapes whose gradients `apply` saturates if it gets a limit.
-  [[nodiscard]] std::vector<const Hypergrad*> euclidean_tapes() const;
+  /// The layers that step in standard coordinates, which watch the forward pass.
+  [[nodiscard]] StandardLayers& layers() noexcept { return layers_; }
   /// Names the first parameter whose gradient is not finite.
   [[nodiscard]] std::string bad_gradient() const;
 
@@ -68,24 +60,19 @@ class Update {
   /// Returns the gradient's norm, after that readout has been read.
   [[nodiscard]] double receive(const detail::Readout& readout);
   /// Clips the gradients, updates the parameters, and clears the gradients. `result` must hold the
-  /// gradient's finite norm. If this throws, only gradients may have and `limit` may have changed.
-  void apply(StepResult& result, RateLimit* limit = nullptr);
+  /// gradient's finite norm. If this throws, only gradients may have changed.
+  void apply(StepResult& result);
   /// Sets the gradients to zero.
   void clear();
 
  private:
   void list_parameters();
   void add_foreign_parameters();
-  [[nodiscard]] bool is_of_hyperbolic_model() const;
-  /// Lets the limit examine the step, and shortens and saturates the gradients.
-  void apply_limit(RateLimit& limit, StepFacts facts, StepResult& result);
-  /// Returns the sum of rate·|g|² over the parameters, whose gradients have this joint norm.
-  [[nodiscard]] double first_order_decrease(double norm) const;
-  /// Saturates the Euclidean tapes whose bound is below `norm`. Returns whether there were any.
-  bool saturate_tapes(double norm);
   void clip(double factor);
   void step_optimizer(optim::Optimizer& optimizer);
-  void step_tapes(const StepChoice& choice);
+  /// Gives the hidden tapes their parameters' gradients, and their rate.
+  void fill_hidden_tapes() const;
+  void step_tapes(StepResult& result);
   void forget_measurements();
   /// Throws `invalid_value` if two trained parameters share a tape.
   void check_own_tapes() const;
@@ -101,8 +88,9 @@ class Update {
   nn::NamedParameters foreign_named_;  ///< named by their indices in the optimiser
   std::vector<nn::Parameter> parameters_;
   std::vector<std::uintptr_t> identities_;  ///< the sorted identities of `parameters_`
-  std::vector<nn::Parameter> on_tape_;
-  bool has_frozen_hyperbolic_layer_ = false;
+  std::vector<nn::Parameter> on_tape_;      ///< also those with hidden tapes
+  bool is_bounded_ = false;                 ///< whether they take the default step
+  StandardLayers layers_;
   bool foreign_ = false;  ///< whether the optimiser has parameters outside the module
   /// whether the optimiser has any of the module's parameters, or got a gradient from a batch
   bool reaches_ = true;

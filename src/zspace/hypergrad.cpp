@@ -210,16 +210,6 @@ double Hypergrad::base_rate() const noexcept {
   return state_.base_rate;
 }
 
-GradientPath Hypergrad::gradient_path() const noexcept {
-  const GradientLock lock;
-  return state_.gradient.path;
-}
-
-void Hypergrad::set_gradient_path(GradientPath path) noexcept {
-  const GradientLock lock;
-  state_.gradient.path = path;
-}
-
 std::int64_t Hypergrad::step_count() const noexcept {
   const GradientLock lock;
   return state_.step_count;
@@ -241,7 +231,7 @@ void Hypergrad::reset() {
 void Hypergrad::replace_buffer(const Tensor& differential) {
   check_same_shape("accumulate_wave", "wave", differential.shape(), shape());
   topos_.guard_tensor("wave", differential);
-  TapeRows::hold(*this, TapeRows::sum(*this, {.path = gradient_path()}, differential));
+  TapeRows::hold(*this, TapeRows::sum(*this, {}, differential));
 }
 
 const Tensor& Hypergrad::buffer() const noexcept {
@@ -276,13 +266,7 @@ void Hypergrad::scale_learning_rate(double factor) {
   set_learning_rate(rate);
 }
 
-void Hypergrad::set_learning_rate(double rate) {
-  schedule_rate(rate, rate);
-
-  // A run that is under way keeps its step, since a lower rate must not make it diverge.
-  const GradientLock lock;
-  if (state_.use.recent_steps == 0) state_.use.has_default_rate = false;
-}
+void Hypergrad::set_learning_rate(double rate) { schedule_rate(rate, rate); }
 
 void Hypergrad::schedule_rate(double base, double rate) {
   if (!(rate >= 0) || !std::isfinite(rate)) {

@@ -19,12 +19,10 @@ namespace {
 
 constexpr double kLargestFloat = std::numeric_limits<float>::max();
 
-thread_local const DelayedSaturation* innermost_delay = nullptr;
-
 // Returns the guard for the sums that a tape gets now. It always clamps a sum that overflows.
 OpenTopos guard_of_sums(const Hypergrad& tape) {
   const OpenTopos& own = tape.topos();
-  if (!DelayedSaturation::covers(tape)) return own;
+  if (!TapeRows::use(tape).is_unsaturated) return own;
   return OpenTopos(own.curvature(), own.tolerance(), kLargestFloat, own.max_depth(),
                    own.max_volume());
 }
@@ -51,12 +49,8 @@ Tensor plain_sum(const Hypergrad& tape, const TapeGradient& gradient, const Tens
   return before.add(brought_to("add", before.device(), differential.detach()));
 }
 
-TapeGradient dense_tape_gradient(const Tensor& values, GradientPath path) {
-  return {.buffer = values,
-          .device = values.device(),
-          .is_blank = false,
-          .has_home = true,
-          .path = path};
+TapeGradient dense_tape_gradient(const Tensor& values) {
+  return {.buffer = values, .device = values.device(), .is_blank = false, .has_home = true};
 }
 
 // Returns whether one pass shows that a CPU's tensor needs neither a check nor saturation. Its norm
@@ -78,15 +72,6 @@ void saturate_later(const OpenTopos& topos, const Tensor& values, std::function<
 }
 
 }  // namespace
-
-DelayedSaturation::DelayedSaturation(std::vector<const Hypergrad*> tapes)
-    : tapes_(std::move(tapes)), outer_(std::exchange(innermost_delay, this)) {}
-
-DelayedSaturation::~DelayedSaturation() { innermost_delay = outer_; }
-
-bool DelayedSaturation::covers(const Hypergrad& tape) {
-  return innermost_delay != nullptr && std::ranges::count(innermost_delay->tapes_, &tape) > 0;
-}
 
 TapeState::TapeState(const TapeState& other) : TapeValues(independent_copy(other)) {}
 
@@ -126,11 +111,6 @@ bool TapeRows::is_blank(const Hypergrad& tape) {
   return tape.state_.gradient.is_blank;
 }
 
-GradientPath TapeRows::pending_path(const Hypergrad& tape) {
-  const GradientLock lock;
-  return tape.state_.gradient.is_blank ? GradientPath{} : tape.state_.gradient.path;
-}
-
 Tensor TapeRows::whole(const Hypergrad& tape, const TapeGradient& gradient) {
   if (gradient.buffer.defined()) {
     return gradient.buffer;
@@ -152,7 +132,7 @@ Tensor TapeRows::dense(const Hypergrad& tape) {
 
 TapeGradient TapeRows::blank(const Hypergrad& tape, DeviceId device) {
   const GradientLock lock;
-  TapeGradient out{.device = device, .path = tape.state_.gradient.path};
+  TapeGradient out{.device = device};
   if (tape.state_.is_referenced) {  // a caller that holds the gradient must see zeros
     out.buffer = whole(tape, out);
   }
@@ -167,7 +147,7 @@ TapeGradient TapeRows::sum(const Hypergrad& tape, const TapeGradient& gradient,
 
   // The terms are finite, so the sum is never NaN. It may overflow, which the guard clamps.
   const Tensor total = plain_sum(tape, gradient, differential);
-  return dense_tape_gradient(guard_of_sums(tape).rewrite("gradient", total), gradient.path);
+  return dense_tape_gradient(guard_of_sums(tape).rewrite("gradient", total));
 }
 
 TapeGradient TapeRows::guarded_sum(const Hypergrad& tape, const TapeGradient& gradient,
@@ -183,10 +163,10 @@ TapeGradient TapeRows::guarded_sum(const Hypergrad& tape, const TapeGradient& gr
   const Tensor total = !gradient.is_blank           ? plain_sum(tape, gradient, differential)
                        : is_exclusive(differential) ? differential.detach()
                                                     : differential.detach().clone();
-  if (is_confirmed) return dense_tape_gradient(total, gradient.path);
+  if (is_confirmed) return dense_tape_gradient(total);
   saturate_later(topos, total,
                  [topos, given = differential.detach()] { topos.guard_tensor("wave", given); });
-  return dense_tape_gradient(total, gradient.path);
+  return dense_tape_gradient(total);
 }
 
 TapeGradient TapeRows::sum(const Hypergrad& tape, const TapeGradient& gradient,
@@ -206,8 +186,7 @@ TapeGradient TapeRows::sum(const Hypergrad& tape, const TapeGradient& gradient,
     return gradient;
   }
   if (total.values.rows() > tape.shape_.rows) {  // a GPU's padded rows grow with every sum
-    return guarded_sum(tape, {.path = gradient.path},
-                       dense_gradient({&total, 1}, tape.shape_, device));
+    return guarded_sum(tape, {}, dense_gradient({&total, 1}, tape.shape_, device));
   }
 
   const auto check = [topos = tape.topos_, shape = tape.shape_, total, device] {
@@ -224,27 +203,12 @@ TapeGradient TapeRows::sum(const Hypergrad& tape, const TapeGradient& gradient,
   return {.rows = std::make_shared<const RowGradient>(std::move(total)),
           .device = device,
           .is_blank = false,
-          .has_home = true,
-          .path = gradient.path};
+          .has_home = true};
 }
 
 void TapeRows::replace(Hypergrad& tape, const RowGradient& gradient) {
   const TapeGradient none = blank(tape, gradient.values.device());
   hold(tape, gradient.empty() ? none : sum(tape, none, {&gradient, 1}));
-}
-
-void TapeRows::saturate(Hypergrad& tape) {
-  const NoGrad guard;
-  TapeGradient gradient = held(tape);
-  if (gradient.is_blank) return;
-  const double bound = std::min(tape.topos_.saturation(), kLargestFloat);
-  if (const auto few = gradient.rows) {
-    gradient.rows = std::make_shared<const RowGradient>(
-        RowGradient{few->rows, few->values.clamp(-bound, bound)});
-  } else {
-    gradient.buffer = gradient.buffer.clamp(-bound, bound);
-  }
-  hold(tape, std::move(gradient));
 }
 
 void TapeRows::end_step(Hypergrad& tape, TapeGradient emptied, double relative_gradient) {

@@ -4,9 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <span>
-#include <vector>
 
-#include "base/non_copyable.hpp"
 #include "spiraltorch/tensor/row_gradient.hpp"
 #include "spiraltorch/zspace/hypergrad.hpp"
 
@@ -15,20 +13,6 @@ namespace spiraltorch::detail {
 /// The largest step count that can be assigned to a tape. It leaves room for further steps without
 /// overflow.
 inline constexpr std::int64_t kMostTapeSteps = std::int64_t{1} << 62;
-
-/// While it lives, this thread's gradients enter some tapes without being saturated, so that their
-/// true norm can be measured. Its owner then calls `TapeRows::saturate`, or clears the tapes.
-class DelayedSaturation : NonCopyable {
- public:
-  explicit DelayedSaturation(std::vector<const Hypergrad*> tapes);
-  ~DelayedSaturation();
-
-  [[nodiscard]] static bool covers(const Hypergrad& tape);
-
- private:
-  std::vector<const Hypergrad*> tapes_;
-  const DelayedSaturation* outer_;
-};
 
 /// An update reads the gradient with `held`, computes the next one without the lock, and stores it
 /// with `hold`. So updates are atomic for other threads, and a failure changes nothing.
@@ -41,8 +25,6 @@ struct TapeRows {
   [[nodiscard]] static std::shared_ptr<const RowGradient> of(const Hypergrad& tape);
   /// Whether the gradient is certainly zero.
   [[nodiscard]] static bool is_blank(const Hypergrad& tape);
-  /// The path of the gradient that the tape holds now. An empty tape has none.
-  [[nodiscard]] static GradientPath pending_path(const Hypergrad& tape);
   /// Returns a gradient of this tape as a dense matrix.
   [[nodiscard]] static Tensor whole(const Hypergrad& tape, const TapeGradient& gradient);
   /// Makes the tape's gradient dense, since the caller may write into it, and returns it.
@@ -62,8 +44,6 @@ struct TapeRows {
                                         std::span<const RowGradient> parts);
   /// Works like `replace_buffer`, for a sparse gradient.
   static void replace(Hypergrad& tape, const RowGradient& gradient);
-  /// Clamps the tape's finite gradient to its guard's bound, without waiting for a GPU.
-  static void saturate(Hypergrad& tape);
   /// These two implement `use_of` and `set_use`.
   [[nodiscard]] static TapeUse use(const Hypergrad& tape);
   static void set_use(Hypergrad& tape, TapeUse use);

@@ -30,15 +30,6 @@ constexpr double kLeastEntry = 0.05;
 constexpr double kMostExtraGain = 100;
 static_assert(kFirstBound / (1 + kStepsToLeastBound / kStepsToHalfBound) <= kLeastBound);
 
-// A step up to this length cannot make finite weights overflow, even far out on a hyperboloid.
-constexpr double kLongestSafeStep = 1e12;
-
-// Returns the gradient's length as a fraction of the parameter's size.
-double relative_length(const RowSums& sums) {
-  const double size = std::max(std::sqrt(sums.squared_size), kLeastEntry * std::sqrt(sums.entries));
-  return sums.entries == 0 ? 0.0 : std::sqrt(sums.squared_length) / size;
-}
-
 // Hyperbolic space is homogeneous, so points are treated as small parameters wherever they lie.
 RowSums row_sums(const Hypergrad& tape, const Tensor& points, const Tensor& gradient) {
   const std::vector<float> lengths = gradient_lengths(tape.manifold(), points, gradient).data();
@@ -69,7 +60,7 @@ float sum_of_squares(const float* x, std::size_t count, std::index_sequence<Lane
 }
 
 // Computes `row_sums` without launching kernels, which would cost a small Euclidean network a large
-// part of its step. It rounds differently, so hyperbolic models do not use it.
+// part of its step.
 RowSums quick_row_sums(const Hypergrad& tape, const Tensor& points, const Tensor& gradient) {
   if (tape.curvature() != 0.0 || !points.device().is_cpu()) return row_sums(tape, points, gradient);
   const auto values = points.host(), slopes = gradient.host();
@@ -115,26 +106,45 @@ double default_step_factor(std::int64_t count, double gain, double rate, double 
   return gain * (length > 1.0 ? (1.0 + std::log(length)) / length : 1.0);
 }
 
-// Returns the step as a multiple of the plain one, for all back ends.
-double step_factor(StepRule rule, const TapeValues& values, double relative) {
-  if (rule == StepRule::plain) return 1.0;
-  double gain = kShortStepGain;
-  if (const double largest = std::max(values.use.largest_gradient, relative);
-      rule == StepRule::default_of_network && largest > 0) {
-    gain *= std::clamp(kOrdinaryGradient / largest, 1.0, kMostExtraGain);
-  }
-  const double factor = default_step_factor(values.step_count, gain, values.base_rate, relative);
-  if (rule == StepRule::default_of_hyperbolic || values.use.recent_steps >= values.step_count) {
-    return factor;
-  }
-
-  // At their small bound, trained weights would learn a new task more slowly than by plain steps.
-  const double if_new =
-      default_step_factor(values.use.recent_steps, gain, values.base_rate, relative);
-  return std::max(factor, std::min(1.0, if_new));
+// Measures a gradient for a default step. It may rescale the gradient, together with the unit.
+RowSums measured_in_unit(const Hypergrad& tape, const Tensor& points, Tensor& gradient,
+                         double& unit) {
+  if (is_extreme_unit(unit)) gradient = gradient * (1 / std::exchange(unit, 1.0));
+  const RowSums sums = quick_row_sums(tape, points, gradient);
+  if (std::isfinite(sums.squared_length)) return sums;
+  gradient = gradient * kShrinkOfHugeGradient;
+  unit *= kShrinkOfHugeGradient;
+  return quick_row_sums(tape, points, gradient);
 }
 
 }  // namespace
+
+double relative_length(const RowSums& sums) {
+  const double size = std::max(std::sqrt(sums.squared_size), kLeastEntry * std::sqrt(sums.entries));
+  return sums.entries == 0 ? 0.0 : std::sqrt(sums.squared_length) / size;
+}
+
+double default_rate(const TapeValues& values, double relative, const Pace& pace) {
+  double gain = kShortStepGain;
+  if (const double largest = std::max(values.use.largest_gradient, relative); largest > 0) {
+    gain *= std::clamp(kOrdinaryGradient / largest, 1.0, kMostExtraGain);
+  }
+  double factor = default_step_factor(values.step_count, gain, values.base_rate, relative);
+
+  // At their small bound, trained weights would learn a new task more slowly than by plain steps.
+  if (values.use.recent_steps < values.step_count) {
+    const double if_new =
+        default_step_factor(values.use.recent_steps, gain, values.base_rate, relative);
+    factor = std::max(factor, pace.floor * std::min(1.0, if_new));
+  }
+  return pace.share * factor * values.learning_rate;
+}
+
+double TapeStep::rate_of(const TapeValues& values, const TapeStepOptions& options) {
+  if (!options.pace) return values.learning_rate;
+  relative_gradient_ = relative_length(*options.sums) / options.pace->unit;
+  return default_rate(values, relative_gradient_, *options.pace) / options.pace->unit;
+}
 
 TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions options)
     : weights_(weights) {
@@ -143,8 +153,7 @@ TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions
 
   // Rows without a gradient stay as they are, if they are known to lie on the manifold.
   const bool is_parameter = weights.impl()->sink != nullptr;
-  TapeValues values = TapeRows::values(tape);
-  if (options.counts_as_new) values.use.recent_steps = 0;
+  const TapeValues values = TapeRows::values(tape);
   const TapeGradient& held = values.gradient;
   const bool takes_rows = options.may_take_rows && is_parameter && values.ways.empty();
   if (takes_rows && held.is_blank) {
@@ -163,8 +172,10 @@ TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions
     if (rows_) rows_ = rows_->to(weights.device());
   }
   check_inplace("apply", weights);
-  if (options.sums && values.ways.empty() && plan_from_sums(tape, values, gradient, options))
+  if (options.pace && is_extreme_unit(options.pace->unit)) options.sums.reset();
+  if (options.sums && values.ways.empty() && plan_from_sums(tape, values, gradient, options)) {
     return;
+  }
   const Tensor before = rows_ ? listed_rows(weights, *rows_) : weights;
 
   // A Euclidean step keeps bad weights in its result, so they need no pass of their own.
@@ -173,18 +184,14 @@ TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions
     zspace::check_finite("apply", "weights", weights);
   }
 
-  if (options.rule != StepRule::plain) {
-    const auto measure =
-        options.rule == StepRule::default_of_hyperbolic ? row_sums : quick_row_sums;
-    options.sums = measure(tape, before, gradient);
+  if (options.pace) {
+    options.sums = measured_in_unit(tape, before, gradient, options.pace->unit);
     if (is_flat && !rows_ && shows_finite_weights(*options.sums, before) &&
         plan_from_sums(tape, values, gradient, options)) {
       return;
     }
-    relative_gradient_ = relative_length(*options.sums);
   }
-  const double factor = step_factor(options.rule, values, relative_gradient_);
-  next_ = tape.approaching(tape.moved(before, gradient, factor * values.learning_rate), values);
+  next_ = tape.approaching(tape.moved(before, gradient, rate_of(values, options)), values);
   if (ops::first_non_finite(next_) >= 0) {
     zspace::check_finite("apply", "weights", weights);
     zspace::check_finite("apply", rows_ ? "updated rows" : "updated weights", next_);
@@ -195,12 +202,10 @@ TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions
 // check, and so the host does not wait for it.
 bool TapeStep::plan_from_sums(const Hypergrad& tape, const TapeValues& values,
                               const Tensor& gradient, const TapeStepOptions& options) {
-  const double relative = options.rule == StepRule::plain ? 0.0 : relative_length(*options.sums);
-  const double rate = step_factor(options.rule, values, relative) * values.learning_rate;
+  const double rate = rate_of(values, options);
   if (!(rate * std::max(std::sqrt(options.sums->squared_length), 1.0) < kLongestSafeStep)) {
     return false;
   }
-  relative_gradient_ = relative;
   if (tape.curvature() == 0.0) {
     flat_gradient_ = gradient;
     flat_rate_ = rate;

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <limits>
 #include <optional>
 
 #include "spiraltorch/tensor/index_tensor.hpp"
@@ -15,23 +14,32 @@ namespace spiraltorch::detail {
 /// there.
 inline constexpr std::int64_t kStepsToLeastBound = 600;
 
-/// A network's tape takes longer steps while its relative gradients stay below this. An ordinary
+/// A tape takes longer steps while its relative gradients stay below this. An ordinary
 /// first layer has 0.13 to 0.5, and a stalled one at most 0.03. Trained weights start there.
 inline constexpr double kOrdinaryGradient = 0.12;
-/// Stands for the largest gradient of a tape that was stored without one.
-inline constexpr double kUnknownGradient = std::numeric_limits<double>::infinity();
+/// A step up to this length cannot make finite weights overflow, even far out on a hyperboloid.
+inline constexpr double kLongestSafeStep = 1e12;
 
-enum class StepRule : std::uint8_t {
-  plain,
-  default_of_hyperbolic,  ///< the default step
-  default_of_euclidean,   ///< the same, but a new tape's step is not shorter than the plain one
-  default_of_network,     ///< the same, and steps are longer if all gradients have been small
+/// What the default steps of all tapes of a model share.
+struct Pace {
+  double unit = 1.0;   ///< of the loss, by which the gradients are divided
+  double share = 1.0;  ///< multiplies the steps
+  double floor = 1.0;  ///< multiplies the least step of trained weights in a further fit
 };
 
+/// Squares are summed in float32. So a gradient is divided by an extreme unit before it is
+/// measured, and it is shrunk if its squares overflow.
+[[nodiscard]] inline bool is_extreme_unit(double unit) { return unit < 1e-9 || unit > 1e15; }
+inline constexpr double kShrinkOfHugeGradient = 0x1p-66;
+
+/// Returns the gradient's length as a fraction of the parameter's size.
+[[nodiscard]] double relative_length(const RowSums& sums);
+/// Returns the rate of a default step, for a gradient of this relative length in the pace's unit.
+[[nodiscard]] double default_rate(const TapeValues& values, double relative, const Pace& pace);
+
 struct TapeStepOptions {
-  StepRule rule = StepRule::plain;
+  std::optional<Pace> pace{};  ///< of a default step; without it, the step is plain
   bool may_take_rows = true;   ///< whether a sparse gradient updates only its rows
-  bool counts_as_new = false;  ///< whether the tape's recent steps are taken to be none
   /// The sums of the tape's gradient, if a GPU has measured them. The step then needs no wait, and
   /// `next` may be undefined.
   std::optional<RowSums> sums{};
@@ -50,6 +58,8 @@ class TapeStep {
   void take(Hypergrad& tape);
 
  private:
+  /// Sets the relative gradient, and returns the step's rate.
+  [[nodiscard]] double rate_of(const TapeValues& values, const TapeStepOptions& options);
   [[nodiscard]] bool plan_from_sums(const Hypergrad& tape, const TapeValues& values,
                                     const Tensor& gradient, const TapeStepOptions& options);
   void step_in_place();

@@ -201,15 +201,18 @@ def test_spiral(root, capsys):
     assert scope["biome"].total_weight() == pytest.approx(want["biome_weight_after"])
 
 
-def test_training(root, capsys):
+def test_training(capsys):
+    """The initial values count as standard ones. Each column has a mean and a deviation of 0.5."""
     st.manual_seed(0)
-    with open(root / "tests" / "golden" / "learning.json", encoding="utf-8") as file:
-        want = json.load(file)["readme_block_3"]
+    layer, standard = st.nn.Linear(2, 2), st.Tensor([[-1.0, 1.0], [1.0, -1.0]])
+    errors = 0.5 * (layer(standard) - standard).detach()
+
+    st.manual_seed(0)
     scope, _ = run(session_program("training"))
-    assert capsys.readouterr().out.splitlines() == [want["printed"]]
-    energy = scope["stats"].band_energy
-    assert list(energy) == pytest.approx([1.43254054, 0, 0], abs=2e-6)
-    assert scope["stats"].grad_norm == pytest.approx(0.89586837, rel=1e-5)
+    loss = (errors * errors).mean().item()
+    assert capsys.readouterr().out == f"roundtable avg loss {loss:.6f} over 1 batches\n"
+    energy = errors.abs().sum().item() / 2  # of the loss's gradient
+    assert list(scope["stats"].band_energy) == pytest.approx([energy, 0, 0], abs=2e-6)
 
 
 def test_hello_session(root, capsys):

@@ -60,7 +60,7 @@ def bits(module):
 def test_block_3_and_its_variants(golden, variant, kwargs, device):
     want = golden["readme_block_3"][variant]
     st.manual_seed(0)
-    session = st.SpiralSession(device=device, curvature=-1.0, strict=True)
+    session = st.SpiralSession(device=device, curvature=-1.0, strict=True, default_step=False)
     layer = nn.Sequential([nn.Linear(2, 2, name="layer")])
     if kwargs.get("prepared", True):
         session.prepare_module(layer)
@@ -118,6 +118,7 @@ def test_golden_training(golden, device):
             fallback_learning_rate=rate if kind == "fallback" else 0.01,
             optimizer=optimizer,
             clip_norm=spec.get("clip"),
+            default_step=False,
         )
         loader = st.dataset.from_tensors(
             st.Tensor.from_rows(spec["inputs"]), st.Tensor.from_rows(spec["targets"])
@@ -185,10 +186,10 @@ def test_any_callable_is_a_loss_and_any_iterable_gives_batches():
     net, twin = plain(), plain()
     mse = nn.MeanSquaredError()
     batches = [(st.Tensor.randn(3, 4, seed=i), st.Tensor.randn(3, 3, seed=i + 9)) for i in range(4)]
-    first = st.ModuleTrainer()
+    first = st.ModuleTrainer(default_step=False)
     a = first.train_epoch(net, lambda p, t: ((p - t) * (p - t)).mean(), batches)
     assert a.batches == 4 and a.samples == 12
-    b = st.ModuleTrainer().train_epoch(twin, mse, iter(batches))
+    b = st.ModuleTrainer(default_step=False).train_epoch(twin, mse, iter(batches))
     assert a.average_loss == pytest.approx(b.average_loss, rel=1e-6)
     assert bits(net)[0] == pytest.approx(bits(twin)[0], rel=1e-5, abs=1e-7)
     with pytest.raises(TypeError):
@@ -360,7 +361,8 @@ def test_weights_may_be_a_function_of_the_energies():
     before = bits(net)
     schedule = st.RoundtableSchedule(6, 3, top_k=4, bottom_k=4, weights=weights)
     with pytest.warns(RuntimeWarning, match="gradient: got 0 in all 4"):
-        stats = st.ModuleTrainer().train_epoch(net, nn.CrossEntropy(), samples(), schedule)
+        trainer = st.ModuleTrainer(default_step=False)
+        stats = trainer.train_epoch(net, nn.CrossEntropy(), samples(), schedule)
     assert len(seen) == 4 and all(a > 0 for a, _, _ in seen)
     assert stats.grad_norm == 0 and bits(net) == before
     with pytest.raises(ValueError, match="weights"):

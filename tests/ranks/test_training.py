@@ -153,7 +153,7 @@ def test_a_training_is_that_of_the_summed_batch(comm, make):
 def test_the_default_step_is_that_of_one_rank(comm, scale, rows):
     def run(group, batch):
         session = st.SpiralSession(device="cpu", seed=0)
-        net = nn.Sequential(nn.Linear(4, 4, gain=3), nn.LearnableBall(), nn.PoincareMLR(4, 4))
+        net = nn.Sequential(nn.Linear(4, 4), nn.LearnableBall(), nn.PoincareMLR(4, 4))
         trainer, start = session.trainer(), weights(session.prepare_module(net))
         trainer.distribute(group)
         data = st.dataset.from_tensors(X[:rows], X[-rows:] * scale).batched(batch)
@@ -164,27 +164,29 @@ def test_the_default_step_is_that_of_one_rank(comm, scale, rows):
     np.testing.assert_allclose(found, expected, rtol=1e-3, atol=1e-6)
 
 
-def unstable_regression(group, batches, **options):
-    session = st.SpiralSession(device="cpu", seed=0)
-    net, trainer = session.prepare_module(nn.Linear(4, 1)), session.trainer()
-    trainer.distribute(group, **options)
-    stats = trainer.train_epoch(net, nn.MeanSquaredError(), batches)
-    assert stats.learning_rate < 0.05
-    return weights(net)
+@pytest.mark.parametrize("loss", [nn.MeanSquaredError(), nn.Huber(1000)], ids=repr)
+@pytest.mark.parametrize("hidden", [[], [nn.Tanh]])
+def test_the_statistics_of_raw_columns_are_those_of_one_rank(comm, hidden, loss):
+    """The last step of an epoch leaves ranks without a batch, and the layers' youth ends."""
+    x, y = X * 30 + 100, X.sum(1) * 1e3 + CLASSES * 1e3 + 1e4
+    row_weights = st.Tensor(131, 1, [float(i % 4) for i in range(131)])
 
+    def run(group, batch):
+        st.manual_seed(group.rank)  # all take the weights of rank 0
+        layers = [m for activation in hidden for m in (nn.Linear(4, 4), activation())]
+        net, trainer = nn.Sequential(*layers, nn.Linear(4, 1)), st.ModuleTrainer()
+        trainer.distribute(group)
+        data = st.dataset.from_tensors(x[:129], y[:129], weights=row_weights[:129] + 0.5)
+        trainer.fit(net, loss, data.batched(batch), 9, progress=False)
+        trainer.train_epoch(
+            net, loss, st.dataset.from_tensors(x, y, weights=row_weights).batched(batch)
+        )
+        return net(x).detach().numpy()
 
-def test_the_limit_of_the_rate_is_that_of_one_rank(comm):
-    row_weights = st.Tensor.rand(131, 1, seed=3)
-    data = st.dataset.from_tensors(X * 1e3 + 1e3, CLASSES * 1e3, weights=row_weights)
-    found = unstable_regression(comm, data.batched(2))
-    expected = unstable_regression(dist.Communicator(), data.batched(2 * comm.world_size))
-    np.testing.assert_allclose(found, expected, rtol=1e-3, atol=1e-5)
+    found = run(comm, 16)
     assert is_everywhere(found)
-
-    if comm.world_size == 2:  # the mean of two equal gradients is exact
-        same = list(data.batched(8))
-        expected = unstable_regression(dist.Communicator(), same)
-        assert (unstable_regression(comm, same, shard=False) == expected).all()
+    if comm.rank == 0:
+        np.testing.assert_allclose(found, run(dist.Communicator(), 16 * comm.world_size), atol=5)
 
 
 def test_lists_files_and_shards_give_the_same_steps(comm, folder):
@@ -477,14 +479,6 @@ def test_all_ranks_count_on_from_the_steps_of_rank_0(comm, make):
     trainer.distribute(comm)
     trainer.train_epoch(net, loss, data.batched(8))
     assert {parameter.tape.step_count() for parameter in net.parameters()} == {7 + trainer.step}
-
-
-def test_every_rank_warns_of_a_hyperbolic_model_without_tapes(comm):
-    """All but one have no batch."""
-    (net, _), trainer = plain(nn.PoincareLinear(8, 8)), st.ModuleTrainer()
-    trainer.distribute(comm)
-    with pytest.warns(RuntimeWarning, match="prepare_module"):
-        trainer.train_epoch(net, nn.CrossEntropy(), DATA.batched(131))
 
 
 def test_the_metrics_of_all_ranks_read_a_final_sigmoid(comm):

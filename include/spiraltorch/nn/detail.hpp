@@ -3,6 +3,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <string>
+#include <string_view>
 
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/nn/module.hpp"
@@ -27,6 +29,13 @@ struct ModeAccess {
 /// Sets the count that `steps_taken` returns. Throws `InvalidArgument` (`invalid_value`) if it is
 /// negative.
 SPIRALTORCH_API void set_steps_taken(const nn::Parameter& parameter, std::int64_t count);
+
+/// Returns as JSON what the default step knows of the standard coordinates of a `Linear` layer's
+/// parameter, such as the statistics of the layer's inputs.
+[[nodiscard]] SPIRALTORCH_API std::string coordinates_text(const nn::Parameter& parameter);
+/// Gives these coordinates to the parameter's present values. Throws `InvalidArgument`
+/// (`invalid_value`) if they are damaged.
+SPIRALTORCH_API void set_coordinates_text(const nn::Parameter& parameter, std::string_view json);
 
 /// Returns whether `projected` differs from `points` by rounding alone. If so, copies and loaded
 /// models keep the unprojected points, so that their outputs equal those of the original.

@@ -22,21 +22,18 @@ namespace spiraltorch {
 
 /// What a session is made of.
 struct SessionOptions {
-  std::string device = "auto";           ///< as `parse_device` reads it
-  double curvature = -1.0;               ///< of the ball, below 0
-  double hyper_learning_rate = 0.05;     ///< of tapes
-  double fallback_learning_rate = 0.01;  ///< of parameters without a tape
-  double entropy_weight = 0.1;           ///< of barycenters, geometric ones alone
-  double beta_j = 0.0;                   ///< how much the coupling J weighs
-  std::optional<OpenTopos> topos{};      ///< guard of tapes and traces; none by default
-  std::optional<Tensor> coupling{};      ///< J of barycenters
-  std::optional<std::uint64_t> seed{};   ///< calls `manual_seed`, for all sessions
-  bool strict = false;                   ///< an absent device is an error instead of the CPU
-  /// `TrainerOptions::default_step` of the session's trainers that have no optimizer.
-  std::optional<bool> default_step{};
-  /// Whether the learning rates count as chosen although they equal their defaults. The builder
-  /// sets it with either rate.
-  bool has_chosen_rate = false;
+  std::string device = "auto";        ///< as `parse_device` reads it
+  double curvature = -1.0;            ///< of the ball, below 0
+  double hyper_learning_rate = 0.05;  ///< of tapes
+  /// `TrainerOptions::fallback_learning_rate` of the session's trainers.
+  std::optional<double> fallback_learning_rate{};
+  double entropy_weight = 0.1;          ///< of barycenters, geometric ones alone
+  double beta_j = 0.0;                  ///< how much the coupling J weighs
+  std::optional<OpenTopos> topos{};     ///< guard of tapes and traces; none by default
+  std::optional<Tensor> coupling{};     ///< J of barycenters
+  std::optional<std::uint64_t> seed{};  ///< calls `manual_seed`, for all sessions
+  bool strict = false;                  ///< an absent device is an error instead of the CPU
+  bool default_step = true;             ///< that option of the session's trainers
 };
 
 /// Options of a trace's spiral plan.
@@ -87,10 +84,8 @@ class SPIRALTORCH_API SpiralSession {
   }
   [[nodiscard]] double curvature() const noexcept { return options_.curvature; }
   [[nodiscard]] double hyper_learning_rate() const noexcept { return options_.hyper_learning_rate; }
-  [[nodiscard]] double fallback_learning_rate() const noexcept {
-    return options_.fallback_learning_rate;
-  }
-  [[nodiscard]] std::optional<bool> default_step() const noexcept { return options_.default_step; }
+  [[nodiscard]] double fallback_learning_rate() const noexcept;
+  [[nodiscard]] bool default_step() const noexcept { return options_.default_step; }
   [[nodiscard]] double entropy_weight() const noexcept { return options_.entropy_weight; }
   [[nodiscard]] std::optional<Tensor> coupling() const;
   [[nodiscard]] double beta_j() const noexcept { return options_.beta_j; }
@@ -185,7 +180,7 @@ class SPIRALTORCH_API SpiralSessionBuilder {
   /// Sets `SessionOptions::strict`.
   SpiralSessionBuilder& strict(bool value);
   /// Sets `SessionOptions::default_step`.
-  SpiralSessionBuilder& default_step(std::optional<bool> value);
+  SpiralSessionBuilder& default_step(bool value);
   /// Checks everything and makes the session; the builder can go on.
   [[nodiscard]] SpiralSession build() const { return SpiralSession(options_); }
   /// The options as they are set so far.

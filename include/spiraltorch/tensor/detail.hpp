@@ -10,7 +10,6 @@
 #include "spiraltorch/base/shape.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
-#include "spiraltorch/tensor/gradient_path.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
@@ -102,7 +101,6 @@ struct TensorImpl {
   std::shared_ptr<const RowGradient> row_grad;  // the same of few rows; then `grad` is absent
   std::shared_ptr<GradientSink> sink;           // parameters only
   std::shared_ptr<GraphNode> node;              // results of recorded operations only
-  GradientPath path;                            // of `grad`, or of `Module::backward`'s result
   std::uint32_t changes_at_mark = 0;            // the storage's, when the mark was set
   Mark mark;                                    // see `mark_of`
 };

@@ -27,25 +27,24 @@ namespace spiraltorch {
 struct TrainerOptions {
   std::string device = "auto";  ///< of batches where the module has no parameter
   double curvature = -1.0;
-  double hyper_learning_rate = 0.05;     ///< of tapes, for information
-  double fallback_learning_rate = 0.01;  ///< of parameters without tape and optimizer
-  Shared<optim::Optimizer> optimizer{};  ///< by default tapes and the fallback rate
+  /// The base rate of parameters without a tape. A tape has its own, which a session gives it.
+  double hyper_learning_rate = 0.05;
+  /// If it is set, parameters without a tape take plain SGD steps at this rate. Where they take
+  /// plain steps for another reason, its default is 0.01.
+  std::optional<double> fallback_learning_rate{};
+  Shared<optim::Optimizer> optimizer{};  ///< takes its own steps in place of the tapes'
   Shared<optim::Scheduler> scheduler{};  ///< of the learning rate; `fit` steps it
   std::optional<double> clip_norm{};     ///< most norm of all gradients together
-  /// Whether tapes take the default step, or else plain SGD steps. If it is unset and there is no
-  /// `clip_norm`, a model with a hyperbolic layer takes it, and so does a network of more than one
-  /// layer for which no learning rate was chosen. With an optimizer, true is `invalid_value`.
-  std::optional<bool> default_step{};
-  /// Whether the learning rates count as chosen although they equal their defaults.
-  bool has_chosen_rate = false;
+  /// Whether parameters take the default step, or else plain SGD steps. Steps are also plain with
+  /// `clip_norm`, and for a model that is a single table.
+  bool default_step = true;
 };
 
 /// Trains modules. Each batch: prediction, loss and its gradient (weighted by a schedule's bands),
 /// one backward pass, the gradient's norm over all parameters (clipped to clip_norm), then the
-/// update: the optimizer's if there is one; else each parameter's tape applies, and parameters
-/// without tape take an SGD step of the fallback rate on their manifold. The default step of a
-/// tape is bounded by the size of its parameter (src/train/README.md has the formula), and
-/// `TrainerOptions::default_step` says which models take it.
+/// update: the optimizer's if there is one, and otherwise the default step. That step is bounded by
+/// the size of each parameter, and it standardises the inputs and targets of `Linear` layers
+/// internally (src/train/README.md has the formulas).
 ///
 /// A loss, gradient or norm that is not finite is `non_finite` with the batch's number and the
 /// first bad parameter; any exception leaves parameters, optimizer and rates as before its batch
@@ -72,7 +71,7 @@ class SPIRALTORCH_API ModuleTrainer {
       SPIRALTORCH_BOUND;
   [[nodiscard]] std::optional<double> clip_norm() const noexcept;
   /// The option of that name, or after `resume` the checkpoint's.
-  [[nodiscard]] std::optional<bool> default_step() const noexcept;
+  [[nodiscard]] bool default_step() const noexcept;
   /// Lets a GPU train a dense network on up to `count` batches before it returns, 1 to 1024
   /// (`invalid_value`). The bits are the same. These batches are drawn ahead, and callbacks,
   /// progress and interruptions come after the last of them. Other trainings go on batch by batch.

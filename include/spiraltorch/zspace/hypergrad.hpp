@@ -12,7 +12,6 @@
 #include "spiraltorch/base/list.hpp"
 #include "spiraltorch/geometry/manifold.hpp"
 #include "spiraltorch/tensor/complex_tensor.hpp"
-#include "spiraltorch/tensor/gradient_path.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 #include "spiraltorch/zspace/barycenter.hpp"
 #include "spiraltorch/zspace/language_wave_encoder.hpp"
@@ -35,15 +34,13 @@ struct TapeGradient {
   DeviceId device = TensorOptions{}.device;  ///< of these, or of the zeros that stand for nothing
   bool is_blank = true;                      ///< whether it is zero, and nobody has a handle of it
   bool has_home = false;                     ///< whether a tensor that was given chose the device
-  GradientPath path{};
 };
 
-/// What the default step of a model without a hyperbolic layer needs to know of a tape.
+/// What the default step needs to know of a tape.
 struct TapeUse {
-  bool has_default_rate = false;  ///< whether the rate is a session's default, which nobody chose
+  bool is_unsaturated = false;    ///< whether it keeps raw gradients, which that step rescales
   std::int64_t recent_steps = 0;  ///< since the tape, its trainer or its fit was new
   /// The largest relative gradient of its default steps. Tapes with a small one take longer steps.
-  /// It is infinite for a tape that an earlier release stored, which keeps that release's steps.
   double largest_gradient = 0.0;
 };
 [[nodiscard]] SPIRALTORCH_API TapeUse use_of(const Hypergrad& tape);
@@ -126,12 +123,6 @@ class SPIRALTORCH_API Hypergrad {
   /// gradient of few rows becomes the whole matrix; without the memory for that, the result is an
   /// undefined tensor.
   [[nodiscard]] const Tensor& buffer() const noexcept SPIRALTORCH_BOUND;
-  /// Whether that gradient is of a model with a hyperbolic layer, which takes the default step at
-  /// any rate. It stays until a backward pass finds the tape empty, so it also holds for a gradient
-  /// that is assigned.
-  [[nodiscard]] GradientPath gradient_path() const noexcept;
-  /// Replaces it, as a backward pass does.
-  void set_gradient_path(GradientPath path) noexcept;
   /// The number of steps that this tape has taken. The bound of the default step falls with it.
   [[nodiscard]] std::int64_t step_count() const noexcept;
   /// Replaces that number, and forgets the sizes of earlier gradients. Throws `invalid_value`

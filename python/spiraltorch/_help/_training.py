@@ -377,21 +377,20 @@ Parameters
 device : str, optional
     Where batches go if the module has no parameter. Otherwise they go to its parameters.
 curvature, hyper_learning_rate : float, default -1.0 and 0.05
-    Those of the session. The trainer makes no tapes with them: `prepare_module` does.
-fallback_learning_rate : float, default 0.01
-    The learning rate of parameters that have neither a tape nor an optimiser.
+    Those of the session. The rate applies to parameters without a tape, since a tape has its own.
+fallback_learning_rate : float, optional
+    If given, parameters without a tape take plain SGD steps at this rate. Where they take plain
+    steps for another reason, it is 0.01.
 optimizer : Optimizer, optional
     Updates the parameters. Without one, their tapes do.
 scheduler : Scheduler, optional
     Changes the learning rates of the optimiser, or else of the tapes.
 clip_norm : float, optional
     The largest norm of all gradients together, with those of the optimiser's other parameters.
-default_step : bool, optional
-    Whether tapes take the default step, which adapts its length, or else plain SGD steps. By
-    default a model with a hyperbolic layer takes it, and so does a network of more than one layer
-    if you gave no learning rate. Writing a rate's default value counts as giving it, and so selects
-    plain SGD; the repr then shows `rate_given=True`. With a `clip_norm`, steps are plain. If
-    you chose none of these, unstable plain steps on `MeanSquaredError` are shortened.
+default_step : bool, default True
+    Whether parameters take the default step, or else plain SGD steps. The default step adapts its
+    length, and treats the inputs and targets of `Linear` layers as if they were standardised.
+    Steps are also plain with a `clip_norm`, and for a model that is a single table.
 
 Attributes
 ----------
@@ -553,7 +552,7 @@ of weight 0.
 Examples
 --------
 >>> import spiraltorch as st
->>> session = st.SpiralSession("cpu")
+>>> session = st.SpiralSession("cpu", default_step=False)
 >>> model = session.prepare_module(st.nn.Linear(2, 1, init="zeros"))
 >>> batches = [(st.Tensor(4, 2), st.Tensor.full(4, 1, 3.0))]
 >>> stats = session.train_epoch(session.trainer(), model, st.nn.MeanSquaredError(), batches)

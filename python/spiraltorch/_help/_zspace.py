@@ -17,11 +17,9 @@ curvature : float, default -1.0
     The negative curvature of the Poincare ball, whose radius is 1 / sqrt(-curvature). Layers do
     not take it from the session, so give them the same one.
 hyper_learning_rate : float, default 0.05
-    The learning rate of tapes. Giving this rate or the next one selects plain SGD for a network
-    without a hyperbolic layer, even if you write the default value. The repr then shows
-    `rate_given=True`. To keep the default step, also pass `default_step=True`.
-fallback_learning_rate : float, default 0.01
-    The learning rate of parameters that have neither a tape nor an optimiser.
+    The learning rate of tapes. The default step stays within its bound at any rate.
+fallback_learning_rate : float, optional
+    If given, parameters without a tape take plain SGD steps at this rate.
 entropy_weight : float, default 0.1
     Smooths geometric barycenters, and more so if their weights are small. The barycenter of
     (0.9, 0.1) and itself is then (0.89, 0.11). With 0, the default of `z_space_barycenter`, it is
@@ -30,7 +28,7 @@ beta_j : float, default 0.0
     The factor of `coupling`.
 topos : OpenTopos, optional
     The guard of tapes and traces. The default one refuses gradients that are not finite, and
-    clips them at 1e6.
+    clips them at 1e6. The tapes of a model that takes the default step are not clipped.
 coupling : Tensor, optional
     Says how much the differences between a barycenter's densities count; see
     `z_space_barycenter`. It changes the density only with `reweight=True`. Differences are then
@@ -41,10 +39,8 @@ seed : int, optional
     without a seed repeat too.
 strict : bool, default False
     Whether a missing device is an error.
-default_step : bool, optional
-    Whether the tapes of its trainers take the default step, which adapts its length, or else plain
-    SGD steps. By default a model with a hyperbolic layer takes it, and so does a network of more
-    than one layer if you give neither learning rate.
+default_step : bool, default True
+    Whether its trainers take the default step, which adapts its length, or else plain SGD steps.
 
 Attributes
 ----------
@@ -59,7 +55,7 @@ Notes
 tapes of their manifold, and ordinary weights get Euclidean ones. Each call makes new tapes, and
 drops the gradients that no step has used yet. To evaluate on another device without disturbing
 the training, build a second model there and call its `load_state_dict`. A copy of a model has no
-tapes, so prepare it again.
+tapes.
 
 Examples
 --------

@@ -163,7 +163,7 @@ DensePlan plan_dense(const dense::Training& training, std::int64_t multiprocesso
 // These three structs match native/dense_network.cuh.
 struct DenseSettings {
   std::int32_t steps, rows;
-  float rate, decay, beta1, rest1, beta2, rest2, eps, keep, clip, least_loss;
+  float rate, decay, beta1, rest1, beta2, rest2, eps, keep, clip;
 };
 struct DenseBatch {
   const void* input;
@@ -183,8 +183,6 @@ double terms_of_loss(const dense::Training& training) {
 DenseSettings settings_of(const dense::Training& training, std::size_t steps) {
   const OptimStepCall& rule = training.rule;
   const auto single = [](double x) { return static_cast<float>(std::clamp(x, -3e38, 3e38)); };
-  const double least_loss =
-      training.most_ratio > 0 ? rule.rate * terms_of_loss(training) / training.most_ratio : 0.0;
   return {.steps = static_cast<std::int32_t>(steps),
           .rows = static_cast<std::int32_t>(training.rows),
           .rate = single(rule.rate),
@@ -195,8 +193,7 @@ DenseSettings settings_of(const dense::Training& training, std::size_t steps) {
           .rest2 = single(1.0 - rule.beta2),
           .eps = single(rule.narrow_eps()),
           .keep = single(rule.decoupled ? 1.0 - rule.rate * rule.decay : 1.0),
-          .clip = single(training.clip_norm.value_or(0.0)),
-          .least_loss = single(least_loss)};
+          .clip = single(training.clip_norm.value_or(0.0))};
 }
 
 const void* on_gpu(const Buffer* buffer) { return address(gpu::block_of(*buffer), 0); }

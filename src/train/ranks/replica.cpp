@@ -8,6 +8,7 @@
 #include "base/checksum.hpp"
 #include "base/non_copyable.hpp"
 #include "nn/modes.hpp"
+#include "nn/parameter_history.hpp"
 #include "nn/preprocessing.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -17,9 +18,8 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/checksum.hpp"
 #include "tensor/early_gradients.hpp"
-#include "tensor/leaf_gradients.hpp"
 #include "train/batch.hpp"
-#include "train/update.hpp"
+#include "train/default_step.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -70,9 +70,9 @@ std::string settings_of(const ModuleTrainer::State& state) {
            o.optimizer != nullptr ? o.optimizer->repr() : "no optimizer", '\n',
            o.scheduler != nullptr ? portable(o.scheduler->repr()) : "no scheduler", "\nclip_norm ",
            o.clip_norm ? text(*o.clip_norm) : "none", "\nfallback_learning_rate ",
-           *state.fallback_rate, "\ndefault_step ",
-           o.default_step ? (*o.default_step ? "true" : "false") : "unset", "\nbucket_bytes ",
-           d.bucket_bytes, '\n', d.compression ? d.compression->repr() : "no compression", '\n');
+           o.fallback_learning_rate ? text(*state.fallback_rate) : "none", "\ndefault_step ",
+           o.default_step ? "true" : "false", "\nbucket_bytes ", d.bucket_bytes, '\n',
+           d.compression ? d.compression->repr() : "no compression", '\n');
   if (o.optimizer == nullptr) return out;
   for (const optim::ParamGroup& g : o.optimizer->param_groups()) {
     out += text(g.params.size(), " parameters with lr ", g.lr, " and weight_decay ", g.weight_decay,
@@ -137,7 +137,6 @@ bool follows_batches(const nn::PoincareBatchNorm& norm) {
 
 void add_rank(StepResult& sum, const StepResult& one, double share) {
   sum.rows += one.rows;
-  sum.objective += share * one.objective;
   if (!one.energy) return;
   const BandEnergy before = sum.energy.value_or(BandEnergy{});
   sum.energy = {before.above + share * one.energy->above, before.here + share * one.energy->here,
@@ -176,7 +175,6 @@ void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bo
   compresses_ = compresses;
   sent_ = 0;
   for (Bucket& bucket : buckets_) bucket.missing = bucket.end - bucket.first;
-  for (Entry& entry : entries_) entry.path = {};
   std::exception_ptr refusal;  // rethrown after the other ranks have received their buckets
   try {
     tables_.weigh(share);
@@ -197,7 +195,6 @@ void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bo
     if (refusal) std::rethrow_exception(refusal);
     for (const Entry& entry : entries_) {
       own.put(entry.is_present);
-      own.put(entry.path);
       if (entry.parameter.tape() != nullptr || !entry.parameter.grad()) continue;
       fail(Errc::unsupported, "train_epoch",
            text("parameter '", entry.name,
@@ -209,7 +206,6 @@ void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bo
   for (Packet& from : all) {
     for (Entry& entry : entries_) {
       entry.is_present |= from.take<bool>();
-      entry.path.merge(from.take<GradientPath>());
     }
   }
   tables_.sum(all);
@@ -219,10 +215,9 @@ void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bo
 }
 
 // The last bucket is sent without a thread, since no computation is left to overlap with.
-void Buckets::take(const Tensor& leaf, const Tensor& gradient, GradientPath path) {
+void Buckets::take(const Tensor& leaf, const Tensor& gradient) {
   Entry& entry = entries_[by_leaf_.at(leaf.identity())];
   entry.gradient = gradient;
-  entry.path = path;
   --buckets_[entry.bucket].missing;
   for (; sent_ + 1 < buckets_.size() && buckets_[sent_].missing == 0; ++sent_) {
     auto transfer = transfer_of(buckets_[sent_]);
@@ -245,7 +240,6 @@ Tensor Buckets::pack(const Bucket& bucket) {
     const auto add = [&](const Tensor& part) {
       sum = sum.defined() ? sum + brought_to(part, device) : brought_to(part, device);
     };
-    entry.path.merge(pending_path(entry.parameter));
     if (entry.gradient.defined()) add(std::exchange(entry.gradient, {}));
     if (const auto earlier = entry.parameter.grad()) add(earlier->scale(share_));
     if (const auto due = kept_.residuals.find(entry.name); due != kept_.residuals.end()) {
@@ -301,12 +295,9 @@ void Buckets::deliver(Bucket& bucket) {
     const Tensor gradient = piece_of(sum, entry.offset, entry.parameter);
     if (entry.parameter.tape() == nullptr) {
       entry.parameter.set_grad(gradient);
-      const detail::GradientLock lock;
-      entry.parameter.impl()->path = entry.path;
-      continue;
+    } else {
+      entry.parameter.backward(gradient);
     }
-    entry.parameter.backward(gradient);
-    entry.parameter.tape()->set_gradient_path(entry.path);
   }
 }
 
@@ -383,37 +374,39 @@ void Replica::synchronise(const nn::Loss* loss) const {
               to_text(gpu)));
   });
   take_first(all);
-  take_first_step_counts();
-  take_first_rate_limit();
+  take_first_histories();
 }
 
-void Replica::take_first_rate_limit() const {
-  std::vector<nn::Parameter> trained = module_.parameters();
-  std::erase_if(trained, [](const nn::Parameter& p) { return !p.requires_grad(); });
-  Packet own;
-  own.put(state_.rate_limiter.of(trained));
-  state_.rate_limiter.set(trained, group_.gather(own).front().take<RateLimit>());
-}
-
-void Replica::take_first_step_counts() const {
+// Copies what rank 0's steps depend on beside the values.
+void Replica::take_first_histories() const {
+  const auto tape_of = [this](const nn::Parameter& p) {
+    return uses_hidden_tapes(state_.options) ? &nn::ensure_step_tape(p) : p.tape().get();
+  };
   Packet own;
   for (const auto& [name, parameter] : parameters_) {
-    own.put(parameter.tape() != nullptr ? parameter.tape()->step_count() : std::int64_t{0});
-    const detail::TapeUse use =
-        parameter.tape() != nullptr ? detail::use_of(*parameter.tape()) : detail::TapeUse{};
-    own.put(use.has_default_rate);
+    if (group_.rank() > 0) break;
+    const Hypergrad* tape = tape_of(parameter);
+    const detail::TapeUse use = tape != nullptr ? detail::use_of(*tape) : detail::TapeUse{};
+    own.put(tape != nullptr ? tape->step_count() : std::int64_t{0});
     own.put(use.recent_steps);
     own.put(use.largest_gradient);
+    own.put_list(detail::coordinates_text(parameter));
   }
   Packets all = group_.gather(own);
+  if (group_.rank() == 0) return;
+
+  Packet& first = all.front();
   for (const auto& [name, parameter] : parameters_) {
-    const auto count = all.front().take<std::int64_t>();
-    const detail::TapeUse use{all.front().take<bool>(), all.front().take<std::int64_t>(),
-                              all.front().take<double>()};
-    if (parameter.tape() != nullptr) {
-      parameter.tape()->set_step_count(count);
-      detail::set_use(*parameter.tape(), use);
+    const auto count = first.take<std::int64_t>();
+    const detail::TapeUse use{.recent_steps = first.take<std::int64_t>(),
+                              .largest_gradient = first.take<double>()};
+    if (Hypergrad* tape = tape_of(parameter)) {
+      const bool is_unsaturated = detail::use_of(*tape).is_unsaturated;
+      tape->set_step_count(count);
+      detail::set_use(*tape, {is_unsaturated, use.recent_steps, use.largest_gradient});
     }
+    const auto length = first.take<std::uint64_t>();
+    detail::set_coordinates_text(parameter, {first.take<char>(length), length});
   }
 }
 
@@ -509,20 +502,36 @@ NextBatch Replica::next_epoch(const EpochSource& source, std::int64_t done) {
   };
 }
 
-StepResult Replica::step(const std::function<Forward()>& forward, Gathered* metrics,
+Packets Replica::forward_on_all(const std::function<Forward(bool is_repeated)>& forward,
+                                StandardLayers* layers, Forward& own) {
+  const PhiloxState start = rng_state();
+  const bool pools = layers != nullptr && group_.ranks() > 1;
+  const auto pass = [&](bool is_repeated) {
+    return group_.gather_results([&](Packet& figures) {
+      const NoInterrupt whole;
+      if (is_repeated) set_rng_state(start);
+      const OwnRandomNumbers different(group_.rank());
+      own = forward(is_repeated);
+      if (pools && !is_repeated) layers->put(figures);
+      figures.put(start);
+      figures.put(rng_state().block);
+      figures.put(own.divisor);
+      figures.put(own.result);
+    });
+  };
+  Packets all = pass(false);
+  if (pools && layers->pool(all)) all = pass(true);
+  if (layers != nullptr) layers->end_forward(&group_);
+  return all;
+}
+
+StepResult Replica::step(const std::function<Forward(bool is_repeated)>& forward,
+                         StandardLayers* layers, Gathered* metrics,
                          const std::function<void(StepResult&)>& update) {
   std::optional<NoInterrupt> without_waits;
   if (group_.ranks() == 1) without_waits.emplace();
   Forward own;
-  Packets all = group_.gather_results([&](Packet& figures) {
-    const NoInterrupt whole;
-    figures.put(rng_state());
-    const OwnRandomNumbers different(group_.rank());
-    own = forward();
-    figures.put(rng_state().block);
-    figures.put(own.divisor);
-    figures.put(own.result);
-  });
+  Packets all = forward_on_all(forward, layers, own);
   keep_generators_equal(all);
   std::vector<double> shares;
   double total = 0;
@@ -543,7 +552,6 @@ StepResult Replica::step(const std::function<Forward()>& forward, Gathered* metr
   sum.batches = group_.ranks();
   const auto& band = state_.ranks.options.compression;
   const bool compresses = band && state_.step >= band->warmup_steps;
-  if (compresses) sum.objective = 0.0;  // with its residuals, the sum is the gradient of no loss
   buckets_->sum(own.output, own.gradient, shares[static_cast<std::size_t>(group_.rank())],
                 compresses);
   if (metrics != nullptr) {

@@ -14,6 +14,7 @@
 #include "train/ranks/distribution.hpp"
 #include "train/ranks/shares.hpp"
 #include "train/ranks/tables.hpp"
+#include "train/standard_layers.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch::train {
@@ -42,7 +43,6 @@ class Buckets {
     std::size_t bucket, offset;  // in bytes
     Tensor gradient{};           // kept until it is packed
     bool is_present = false;
-    GradientPath path{};
   };
   struct Bucket {
     std::size_t first = 0, end = 0;  // its range of entries
@@ -53,7 +53,7 @@ class Buckets {
     Tensor rest{};
   };
 
-  void take(const Tensor& leaf, const Tensor& gradient, GradientPath path);
+  void take(const Tensor& leaf, const Tensor& gradient);
   [[nodiscard]] Tensor pack(const Bucket& bucket);
   [[nodiscard]] std::function<void()> transfer_of(Bucket& bucket);
   void deliver(Bucket& bucket);
@@ -96,7 +96,7 @@ class Replica {
   Replica(distributed::Group& group, ModuleTrainer::State& state, const nn::Module& module);
 
   /// Checks that module and trainer match those of the other ranks, and copies rank 0's parameters,
-  /// buffers, tape step counts and rate limit. `loss` is null in a custom training loop.
+  /// buffers, counts of steps and statistics. `loss` is null in a custom training loop.
   void synchronise(const nn::Loss* loss) const;
   /// Returns one batch per global step. If this rank has no batch for a step, its tensors are
   /// undefined.
@@ -104,8 +104,10 @@ class Replica {
   /// Compares the ranks' settings before a step. Returns whether any rank has work for the step.
   bool begin_step(bool has_work);
   /// Takes one step on all ranks: `forward` on this rank's batch, the all-reduce of the gradients,
-  /// and `update` with the combined result.
-  [[nodiscard]] StepResult step(const std::function<Forward()>& forward, Gathered* metrics,
+  /// and `update` with the combined result. `layers` may be null. If pooling their statistics has
+  /// changed them, `forward` is repeated.
+  [[nodiscard]] StepResult step(const std::function<Forward(bool is_repeated)>& forward,
+                                StandardLayers* layers, Gathered* metrics,
                                 const std::function<void(StepResult&)>& update);
   /// Checks that the ranks' parameters are equal, and copies rank 0's buffers.
   void end_epoch() const;
@@ -116,8 +118,10 @@ class Replica {
 
  private:
   void take_first(const nn::StateDict& tensors) const;
-  void take_first_step_counts() const;
-  void take_first_rate_limit() const;
+  void take_first_histories() const;
+  /// Returns what the ranks report of their forward passes, of which this rank's goes to `own`.
+  [[nodiscard]] Packets forward_on_all(const std::function<Forward(bool is_repeated)>& forward,
+                                       StandardLayers* layers, Forward& own);
   /// Updates the buckets after callbacks freeze or unfreeze parameters. Returns a line that
   /// describes which are trained.
   [[nodiscard]] std::string follow_freezing();

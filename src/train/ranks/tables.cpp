@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "tensor/leaf_gradients.hpp"
 #include "train/batch.hpp"
-#include "train/update.hpp"
 #include "zspace/tape_rows.hpp"
 
 namespace spiraltorch::train {
@@ -36,15 +34,6 @@ GradientForm form_of(const nn::Parameter& table) {
     return GradientForm::rows;
   }
   return table.tape() != nullptr || table.grad() ? GradientForm::dense : GradientForm::none;
-}
-
-void set_pending_path(const nn::Parameter& table, GradientPath path) {
-  if (const auto& tape = table.tape()) {
-    tape->set_gradient_path(path);
-    return;
-  }
-  const detail::GradientLock lock;
-  table.impl()->path = path;
 }
 
 Tensor whole_gradient(const nn::Parameter& table) {
@@ -104,7 +93,6 @@ void Tables::weigh(double share) {
 void Tables::put(Packet& own) const {
   for (const auto& [name, table] : tables_) {
     const GradientForm form = form_of(table);
-    own.put(pending_path(table));
     own.put(form);
     if (form == GradientForm::rows) {
       const auto rows = detail::row_gradient(table);
@@ -122,9 +110,7 @@ void Tables::sum(Packets& all) {
     nn::Parameter& table = named.second;
     std::vector<RowGradient> parts;
     bool is_dense = false;
-    GradientPath path;
     for (Packet& from : all) {
-      path.merge(from.take<GradientPath>());
       const auto form = from.take<GradientForm>();
       is_dense = is_dense || form == GradientForm::dense;
       if (form == GradientForm::rows) {
@@ -132,7 +118,6 @@ void Tables::sum(Packets& all) {
       }
     }
 
-    set_pending_path(table, path);
     if (is_dense) {
       const Tensor total = brought_to(whole_gradient(table), group_.memory()).clone();
       group_.reduce(total.buffer(), static_cast<std::size_t>(total.size()), distributed::Fold::sum);

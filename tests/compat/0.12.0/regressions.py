@@ -51,7 +51,17 @@ def make() -> None:
 
 
 def check() -> None:
-    pairs = zip(outputs(), json.loads(OUTPUTS.read_text()), strict=True)
+    """The run continues with the default step, which has replaced the limit."""
+    model, trainer = start()
+    trainer.resume(CHECKPOINT, model)
+    before = nn.MeanSquaredError()(model(X), X / 10 + 1).item()
+    for _ in range(100):
+        loss = trainer.train_epoch(model, nn.MeanSquaredError(), [(X, X / 10 + 1)]).mean_loss
+        assert loss <= before * 1.001
+    assert loss < before / 2
+
+    dates = len(train(model, trainer))  # their place among the outputs
+    pairs = zip(outputs()[dates:], json.loads(OUTPUTS.read_text())[dates:], strict=True)
     assert all(abs(found - expected) < 1e-3 for found, expected in pairs)
 
 

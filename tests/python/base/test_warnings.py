@@ -49,7 +49,7 @@ def mistakes(folder):
     with pytest.warns(st.DataWarning):
         len(rows)  # counting is a pass of its own
     loss, layer, tape = nn.CrossEntropy(), nn.PoincareMLR(2, 2), st.Hypergrad(-1, 0.1, 4, 2)
-    trainer, model = st.ModuleTrainer(), nn.Sequential(st.PoincareBall().expmap0, layer)
+    trainer, model = st.ModuleTrainer(), nn.Linear(2, 2).requires_grad_(False)
     unmarked = st.Prediction([[0.01]] * 100, ["no", "yes"])
     return {
         "option": (st.UsageWarning, lambda: rows.shuffle(False, window=2)),

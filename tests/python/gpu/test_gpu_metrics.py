@@ -170,7 +170,7 @@ print(json.dumps([counted(lambda: measure(*case)) for case in cases]))"""
 def test_a_step_raises_the_first_error_and_changes_nothing(
     adapter: str, bad_input: float, bad_target: float, message: str
 ) -> None:
-    x, y = np.ones((8, 3), np.float32), np.zeros((8, 1), np.float32)
+    x, y = np.eye(8, 3, dtype=np.float32), np.zeros((8, 1), np.float32)
     x[6, 0], y[6, 0] = bad_input, bad_target
     session, weights = st.SpiralSession(device=adapter), []
     model = session.prepare_module(st.nn.Linear(3, 1))

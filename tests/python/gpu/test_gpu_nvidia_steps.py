@@ -1,6 +1,6 @@
 """Fused training steps on a real NVIDIA GPU, against the CPU's steps.
 
-The workgroups of one launch wait for each other between steps, and stop before an unstable one.
+The workgroups of one launch wait for each other between steps, and stop before a non-finite one.
 The emulator of test_gpu_emulated.py cannot show a race among them.
 """
 
@@ -10,8 +10,6 @@ from dense_training import Training, batches_of
 from kernel_cache import has_kernel, run_with_cache
 
 import spiraltorch as st
-
-pytestmark = pytest.mark.filterwarnings("ignore:.*the inputs are large")
 
 
 def assert_weights_are_close(training, exact):
@@ -35,9 +33,7 @@ def check_steps(device, sizes, batches, repeats=3):
 
 def test_the_steps_of_these_tests_are_fused(nvidia, tmp_path):
     program = f"""
-import warnings
 from dense_training import Training, batches_of
-warnings.simplefilter("ignore")
 Training({nvidia!r}, (20, 1)).run_epoch(batches_of((20, 1), 4096))
 """
     run_with_cache(tmp_path, program)
@@ -49,19 +45,19 @@ Training({nvidia!r}, (20, 1)).run_epoch(batches_of((20, 1), 4096))
     [((3, 2), 1), ((20, 1), 4096), ((1000, 30), 513), ((300, 256, 64, 2), 700)],
     ids=str,
 )
-def test_fused_steps_stop_before_unstable_ones(nvidia, sizes, rows):
+def test_fused_steps_equal_the_cpus(nvidia, sizes, rows):
     """The smallest batch needs one multiprocessor, and the largest all of them."""
     check_steps(nvidia, sizes, batches_of(sizes, rows))
 
 
 def test_a_long_launch_repeats_exactly(nvidia):
     """In tools/check_gpu.sh, other processes use the GPU at the same time."""
-    check_steps(nvidia, (20, 1), batches_of((20, 1), 1056, 1000, {991: 30}), repeats=20)
+    check_steps(nvidia, (20, 1), batches_of((20, 1), 1056, 1000), repeats=20)
 
 
 @pytest.mark.parametrize(
     "shifts",
-    [{0: np.nan}, {7: np.nan}, {6: 30, 7: np.nan}, {7: np.nan, 8: 30}, {11: np.inf}],
+    [{0: np.nan}, {7: np.nan}, {11: np.inf}],
     ids=str,
 )
 def test_a_batch_that_is_not_finite_keeps_the_steps_before_it(nvidia, shifts):

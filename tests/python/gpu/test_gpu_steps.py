@@ -1,4 +1,4 @@
-"""A training step on a GPU waits once, uploads only its batch, and has the CPU's results."""
+"""A step on a GPU waits once, uploads little beside its batch, and has the CPU's results."""
 
 import numpy as np
 import pytest
@@ -33,10 +33,12 @@ def emulated_steps(gpu):
 @on_cuda
 @one_process
 @pytest.mark.parametrize("name", JOBS)
-def test_a_step_waits_once_and_uploads_only_its_batch(emulated_steps, name):
+def test_a_step_waits_once_and_uploads_only_its_batch_and_statistics(emulated_steps, name):
     step = emulated_steps[name]
-    assert (step["waits"], step["bytes_up"]) == (1, step["batch"])
     options = JOBS[name][1]
+    # A young layer gets three floats for each column, of its former and its new statistics.
+    standard = 0 if {"optimizer", "clip_norm"} & set(options) else 2 * 3 * 4 * (5 + 3)
+    assert step["waits"] == 1 and 0 <= step["bytes_up"] - step["batch"] <= standard
     assert step["first waits"] == 1 + options.get("final waits", len(options.get("metrics", [])))
     assert step["bytes_down"] < 2048
     np.testing.assert_allclose(step["result"], Job(name, "cpu").result(3), 2e-3, 2e-5)
@@ -86,7 +88,7 @@ def test_steps_on_webgpu_equal_the_cpus(wgpu, name):
 
 
 @pytest.mark.parametrize(
-    "name", ["default step", "tapes of a table", "lazy Riemannian Adam", "limited rate"]
+    "name", ["default step", "tapes of a table", "lazy Riemannian Adam", "raw columns"]
 )
 def test_a_run_on_a_gpu_resumes_exactly(wgpu, name, tmp_path):
     job, resumed = Job(name, wgpu), Job(name, wgpu)
@@ -144,7 +146,7 @@ def test_a_gradient_that_goes_wrong_inside_the_model_is_named_as_on_the_cpu(wgpu
 @pytest.mark.filterwarnings("ignore:.*the inputs are large")
 @pytest.mark.parametrize("x", [FEATURES, IDS], ids=["dense", "rows"])
 @pytest.mark.parametrize("scale", [1e9, 1e20, 1e-25])
-def test_huge_gradients_saturate_and_tiny_ones_count_as_on_the_cpu(wgpu, x, scale):
+def test_huge_and_tiny_gradients_count_as_on_the_cpu(wgpu, x, scale):
     def result(device):
         def loss(output, target):
             return nn.CrossEntropy()(output, target) * scale
@@ -186,7 +188,7 @@ def test_a_forward_pass_catches_an_unknown_id_as_on_the_cpu(wgpu):
 
 
 def test_a_step_that_overflows_changes_nothing(wgpu):
-    session = st.SpiralSession(wgpu, hyper_learning_rate=1e38)
+    session = st.SpiralSession(wgpu, hyper_learning_rate=1e38, default_step=False)
     model = session.prepare_module(nn.Sequential(network()))
     before = [p.data() for p in model.parameters()]
     with pytest.raises(ValueError, match="updated weights"):

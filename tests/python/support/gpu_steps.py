@@ -55,16 +55,14 @@ def single_layer():
     return [nn.Linear(5, CLASSES)]
 
 
-# The first gradients exceed the tapes' saturation, and plain steps would diverge.
-UNSTABLE = {"x": FEATURES * 1e3 + 1e3, "y": FEATURES[:, :CLASSES], "loss": nn.MeanSquaredError}
+RAW = {"x": FEATURES * 1e3 + 1e3, "y": FEATURES[:, :CLASSES], "loss": nn.MeanSquaredError}
 
 # Each row has the layers, and the arguments of `Job`.
 JOBS = {
     "default step": (network, {}),
     "default step of 30 parameters": (deep, {}),
-    "plain tapes": (network, {"session": {"hyper_learning_rate": 0.1}}),
+    "plain tapes": (network, {"session": {"hyper_learning_rate": 0.1, "default_step": False}}),
     "clipped tapes": (network, {"clip_norm": 0.01}),
-    "clipped default step": (network, {"clip_norm": 0.01, "session": {"default_step": True}}),
     "hyperbolic tapes": (hyperbolic, {}),
     "tapes on the hyperboloid": (lambda: [HyperboloidTable()], {}),
     "tapes of a table": (table, {"x": IDS}),
@@ -82,10 +80,14 @@ JOBS = {
     ),
     "roundtable": (network, {"roundtable": with_weights(0, 1, 2)}),
     "roundtable of rows": (network, {"roundtable": with_weights(0, 1, 1, by="row")}),
-    "limited rate": (single_layer, UNSTABLE),
-    "limited rate with weights and a roundtable": (
+    "raw columns": (single_layer, RAW),
+    "raw columns with weights and a roundtable": (
         single_layer,
-        UNSTABLE | {"weights": True, "roundtable": with_weights(0, 1, 2)},
+        RAW | {"weights": True, "roundtable": with_weights(0, 1, 2)},
+    ),
+    "head on a frozen body": (
+        lambda: [nn.Linear(5, 5).requires_grad_(False), *single_layer()],
+        RAW,
     ),
     "dropout": (lambda: network(nn.Dropout(0.25)), {}),
     "metrics": (network, {"metrics": ["accuracy", "f1"]}),

@@ -212,8 +212,8 @@ class Life:
         return self.breaks is not None and self.breaks.random() < 0.2
 
     def maybe_continue_with_a_copy(self):
-        # With new tapes, a trained Euclidean network begins a new job, with longer steps.
-        if self.is_time_for_a_break() and (self.geometry, self.rule) != ("flat", "tapes"):
+        # With new tapes, a trained network begins a new job, with longer steps.
+        if self.is_time_for_a_break() and self.rule != "tapes":
             duplicate = self.breaks.choice([copy.deepcopy, lambda x: pickle.loads(pickle.dumps(x))])
             self.model, optimizer = duplicate((self.model, self.optimizer))
             self.new_trainer(optimizer)
@@ -372,6 +372,8 @@ class Life:
         if self.rule == "tapes":
             trainer = session.trainer()
             session.prepare_module(model)
+            # As arrays, the weights count as trained, so that new statistics do not rescale them.
+            model.load_state_dict({name: p.tolist() for name, p in model.named_parameters()}, False)
         else:
             trainer = session.trainer(
                 getattr(optim, RULES[self.rule][0])(model.parameters(), lr=1e-12)

@@ -1,4 +1,4 @@
-"""Which models without a hyperbolic layer take the default step, and how it continues."""
+"""Which options and models select the default step, and how it continues."""
 
 import contextlib
 import pickle
@@ -84,33 +84,33 @@ def values_of(model):
     return [parameter.data() for parameter in model.parameters()]
 
 
+def with_extra_gain(w, g):
+    return default_factor(w, g, 0, 10 * np.clip(0.12 / relative_gradient(w, g), 1, 100))
+
+
 @pytest.mark.parametrize(
-    ("make", "usual"),
-    [
-        (network, default),
-        (without_biases, default),
-        (hyperbolic, default),
-        (with_frozen_body, plain),
-        (one_layer, plain),
-        (Parabola, plain),
-    ],
+    "make", [network, without_biases, hyperbolic, with_frozen_body, one_layer, Parabola]
 )
-@pytest.mark.parametrize("option", [None, True, False])
-def test_the_option_or_else_the_model_decides(make, usual, option, device):
-    expected = {None: usual, True: default, False: plain}[option]
-    session = st.SpiralSession(device, seed=0, default_step=option)
-    with session:
-        model = session.prepare_module(make())
-    assert session.default_step is option and session.trainer().default_step is option
-    if device == "cpu":
-        check_step(model, session.trainer(), expected)
-        check_step(start(make)[0], st.ModuleTrainer(default_step=option), expected)
-    else:
-        twin, trainer = start(make, default_step=option)
-        model.load_state_dict(twin.state_dict())
-        trainer.train_epoch(twin, MSE, BATCHES)
-        session.trainer().train_epoch(model, MSE, BATCHES)
-        np.testing.assert_allclose(sum(values_of(model), []), sum(values_of(twin), []), 1e-3, 1e-5)
+@pytest.mark.parametrize("scale", [1, 1e-3, 1e-5])
+def test_every_model_takes_the_default_step_and_lengthens_it_for_small_gradients(make, scale):
+    check_step(*start(make), with_extra_gain, scale)
+    check_step(make(), st.ModuleTrainer(), with_extra_gain, scale)
+    check_step(*start(make, default_step=False), plain, scale)
+
+
+class Table(nn.Module):
+    def __init__(self):
+        super().__init__()
+        self.rows = nn.Parameter(st.Tensor.randn(8, 3, seed=2))
+
+    def forward(self, x):
+        return self.rows
+
+
+def test_a_single_table_takes_plain_steps():
+    check_step(*start(Table), plain)
+    check_step(Table(), st.ModuleTrainer(), plain)
+    check_step(*start(lambda: nn.Linear(3, 3, bias=False)), with_extra_gain)
 
 
 def by_builder():
@@ -139,23 +139,47 @@ def by_one_tapes_rate():
         lambda: start(fallback_learning_rate=0.01),
         lambda: (start(hyper_learning_rate=0.05)[0], st.ModuleTrainer()),
         lambda: (start()[0], st.ModuleTrainer(hyper_learning_rate=0.05)),
-        lambda: (start()[0], st.SpiralSession("cpu").trainer(clip_norm=1e30)),
         lambda: (start(default_step=False)[0], st.ModuleTrainer()),
         by_builder,
         by_tapes_of_ones_own,
         by_one_tapes_rate,
     ],
 )
-def test_a_chosen_rate_or_clip_norm_keeps_plain_steps_even_if_it_equals_the_default(choose):
-    check_step(*choose(), plain)
+def test_a_given_rate_keeps_the_default_step(choose):
+    check_step(*choose(), default)
+
+
+@pytest.mark.parametrize(
+    ("options", "factor"),
+    [
+        ({"clip_norm": 1e30}, 0.2),
+        ({"default_step": False}, 0.2),
+        ({"fallback_learning_rate": 0.05}, 1),
+    ],
+)
+def test_these_options_give_parameters_without_tapes_plain_steps(options, factor):
+    """That does not depend on the trainer that they had before."""
+    model = network()
+    check_step(model, st.ModuleTrainer(), default)
+    check_step(model, st.ModuleTrainer(**options), lambda w, g: factor)
+
+
+def test_clip_norm_gives_tapes_plain_steps():
+    check_step(start()[0], st.ModuleTrainer(clip_norm=1e30), plain)
+
+
+@pytest.mark.parametrize(("rate", "factor"), [(None, default), (0.01, lambda w, g: 0.2)])
+def test_a_pickled_builder_knows_whether_it_has_a_fallback_rate(rate, factor):
+    builder = st.SpiralSession("cpu", seed=0, fallback_learning_rate=rate).builder()
+    session = pickle.loads(pickle.dumps(builder)).build()
+    check_step(network(), session.trainer(), factor)
+    assert session.fallback_learning_rate == 0.01 and session.default_step is True
 
 
 @pytest.mark.parametrize(
     ("options", "end"),
     [
         ({}, "fallback_lr=0.01)"),
-        ({"hyper_learning_rate": 0.05}, "fallback_lr=0.01, rate_given=True)"),
-        ({"fallback_learning_rate": 0.5}, "fallback_lr=0.5, rate_given=True)"),
         ({"default_step": False}, "fallback_lr=0.01, default_step=False)"),
     ],
 )
@@ -163,30 +187,6 @@ def test_reprs_show_what_selects_the_step(options, end):
     session = st.SpiralSession("cpu", **options)
     for shown in (session, session.trainer(), st.ModuleTrainer(**options)):
         assert repr(shown).endswith(end)
-
-
-def test_a_rate_that_is_set_amid_a_run_keeps_its_step():
-    model, trainer = start()
-    check_step(model, trainer, default)
-    for parameter in model.parameters():
-        parameter.tape.scale_learning_rate(1.0)
-    check_step(model, trainer, lambda w, g: default_factor(w, g, 1))
-
-
-def test_the_option_wins_over_a_chosen_rate():
-    check_step(*start(hyper_learning_rate=0.05, default_step=True), default)
-    builder = pickle.loads(pickle.dumps(st.SpiralSessionBuilder("cpu").default_step(False)))
-    assert builder.build().default_step is False
-
-
-def test_the_option_needs_tapes():
-    model = network()
-    with pytest.raises(ValueError, match="cannot be combined with an optimizer"):
-        st.ModuleTrainer(optimizer=optim.Adam(model.parameters()), default_step=True)
-    session = st.SpiralSession("cpu", default_step=True)
-    assert session.trainer(optim.Adam(model.parameters())).default_step is None
-    with pytest.warns(st.ModelWarning, match="default_step is set, but the model has no tape"):
-        session.trainer().train_epoch(model, MSE, BATCHES)
 
 
 def at_least_plain(count, recent):
@@ -197,9 +197,12 @@ def at_least_plain(count, recent):
 
 
 @pytest.mark.parametrize("new", ["tapes", "trainer", "fit", "nothing"])
-def test_trained_weights_begin_a_new_job_with_at_least_the_plain_step(new):
-    model, trainer = start()
-    trainer.train_epoch(model, MSE, [(X, X)] * 300)
+@pytest.mark.parametrize("make", [network, hyperbolic, one_layer])
+def test_trained_weights_begin_a_new_job_with_at_least_the_plain_step(make, new):
+    model, trainer = start(make)
+    for _ in range(300):
+        MSE(model(X), X * 9).backward()
+        trainer.apply_step(model)
     if new == "tapes":
         st.SpiralSession("cpu").prepare_module(model)
     elif new == "trainer":
@@ -208,13 +211,6 @@ def test_trained_weights_begin_a_new_job_with_at_least_the_plain_step(new):
         trainer.fit(model, MSE, BATCHES, 0, progress=False)
     check_step(model, trainer, at_least_plain(300, 300 if new == "nothing" else 0))
     check_step(model, trainer, at_least_plain(301, 301 if new == "nothing" else 1))
-
-
-def test_a_hyperbolic_model_keeps_its_least_bound_with_new_tapes():
-    model, trainer = start(hyperbolic)
-    for parameter in model.parameters():
-        parameter.tape.set_step_count(600)
-    check_step(model, trainer, lambda w, g: default_factor(w, g, 600))
 
 
 @pytest.mark.parametrize("began", [{}, {"default_step": False}, {"hyper_learning_rate": 0.05}])
@@ -234,20 +230,17 @@ def test_a_checkpoint_continues_by_its_own_rule(began, resumed, tmp_path):
     assert values_of(other) == values_of(model)
 
 
-def remove_fact(path, name):
-    """Rewrites a checkpoint as a release wrote it that did not know this entry."""
-    change_facts(path, lambda facts: facts.pop(name))
+def test_a_resumed_run_keeps_the_options_of_its_checkpoint(tmp_path):
+    model = network()
+    st.ModuleTrainer(fallback_learning_rate=0.05).checkpoint(tmp_path / "run", model)
+    (trainer := st.ModuleTrainer()).resume(tmp_path / "run", model)
+    check_step(model, trainer, plain)
 
-
-def test_a_checkpoint_of_an_earlier_release_continues_with_plain_steps(tmp_path):
-    model, trainer = start()
-    trainer.checkpoint(tmp_path / "run", model)
-    remove_fact(tmp_path / "run", "default_rates")
-
-    model, trainer = start(default_step=True)
+    st.ModuleTrainer().checkpoint(tmp_path / "run", model := network())
+    trainer = st.ModuleTrainer(hyper_learning_rate=0.5, default_step=False)
     with pytest.warns(st.UsageWarning, match="default_step has no effect"):
         trainer.resume(tmp_path / "run", model)
-    check_step(model, trainer, plain)
+    check_step(model, trainer, with_extra_gain)
 
 
 def test_a_pickled_tape_keeps_its_rule():
@@ -255,27 +248,6 @@ def test_a_pickled_tape_keeps_its_rule():
     for parameter in model.parameters():
         parameter.attach_tape(pickle.loads(pickle.dumps(parameter.tape)))
     check_step(model, trainer, default)
-
-
-def with_extra_gain(w, g):
-    return default_factor(w, g, 0, 10 * np.clip(0.12 / relative_gradient(w, g), 1, 100))
-
-
-@pytest.mark.parametrize("scale", [1e-2, 1e-3, 1e-5])
-@pytest.mark.parametrize(
-    ("make", "options", "factor"),
-    [
-        (network, {}, with_extra_gain),
-        (without_biases, {}, with_extra_gain),
-        (network, {"default_step": True}, default),
-        (hyperbolic, {}, default),
-        (one_layer, {}, plain),
-    ],
-)
-def test_only_networks_with_defaults_lengthen_the_steps_of_small_gradients(
-    make, options, factor, scale
-):
-    check_step(*start(make, **options), factor, scale)
 
 
 @pytest.mark.parametrize("then", ["nothing", "trainer", "pickle", "count"])
@@ -312,17 +284,13 @@ def test_a_run_with_small_gradients_resumes_exactly(tmp_path):
     assert values_of(other) == values_of(model)
 
 
-@pytest.mark.parametrize(("make", "factor"), [(network, default), (with_frozen_body, plain)])
-def test_a_checkpoint_without_largest_gradients_keeps_the_steps_of_its_release(
-    make, factor, tmp_path
-):
-    model, trainer = start(make)
+def test_a_checkpoint_without_largest_gradients_takes_no_longer_steps(tmp_path):
+    model, trainer = start()
+    check_step(model, trainer, with_extra_gain, 1e-3)
     trainer.checkpoint(tmp_path / "run", model)
-    remove_fact(tmp_path / "run", "largest_gradients")
-    for _ in range(2):  # a new checkpoint of that run keeps them too
-        trainer.resume(tmp_path / "run", model)
-        trainer.checkpoint(tmp_path / "run", model)
-    check_step(model, trainer, factor, 1e-3)
+    change_facts(tmp_path / "run", lambda facts: facts.pop("largest_gradients"))
+    trainer.resume(tmp_path / "run", model)
+    check_step(model, trainer, lambda w, g: default_factor(w, g, 1), 1e-3)
 
 
 def test_a_network_of_sigmoids_learns_from_a_squared_error():
@@ -337,43 +305,15 @@ def test_a_network_of_sigmoids_learns_from_a_squared_error():
     assert np.mean(model(x[1400:] / 16).numpy().argmax(1) == y[1400:]) > 0.35
 
 
-@pytest.mark.parametrize("between", ["nothing", "trainer", "checkpoint", "file"])
-def test_a_run_keeps_its_step_when_all_but_its_last_layer_is_frozen(between, tmp_path):
-    model, trainer = start()
-    trainer.train_epoch(model, MSE, [(X, X)] * 300)
-    count = 300
-    if between == "trainer":
-        trainer = st.ModuleTrainer()
-    elif between == "checkpoint":
-        trainer.checkpoint(tmp_path / "run")
-        model, trainer = start()
-        trainer.resume(tmp_path / "run", model)
-    elif between == "file":
-        model.save(tmp_path / "model")
-        model, trainer = start(lambda: nn.open(tmp_path / "model"))
-        count = 600
-    model[0].requires_grad_(False)
-    check_step(model, trainer, at_least_plain(count, 0))
-    check_step(model, trainer, at_least_plain(count + 1, 0))
-
-
-def test_a_new_head_on_a_trained_and_frozen_body_keeps_its_plain_steps():
-    body, trainer = start()
-    check_step(body, trainer, default)
-    model, trainer = start(lambda: nn.Sequential(body.requires_grad_(False), one_layer()))
-    for _ in range(3):
-        check_step(model, trainer, plain)
-
-
 def test_a_schedule_belongs_to_its_trainer():
-    model, other = start(one_layer)
-    scheduled = st.ModuleTrainer(scheduler=optim.StepLR(1, 0.5))
+    model, other = start(one_layer, default_step=False)
+    scheduled = st.ModuleTrainer(scheduler=optim.StepLR(1, 0.5), default_step=False)
     scheduled.fit(model, MSE, BATCHES, 3, progress=False)
     check_step(model, other, plain)
     check_step(model, scheduled, lambda w, g: 0.5**3)
 
 
-def test_a_scheduler_is_no_chosen_rate():
+def test_a_scheduler_shortens_the_default_step():
     model, _ = start()
     trainer = st.ModuleTrainer(scheduler=optim.StepLR(1, 0.5))
     trainer.fit(start()[0], MSE, BATCHES, 1, progress=False)
@@ -399,21 +339,32 @@ def test_a_network_learns_targets_in_their_own_units():
     assert trainer.evaluate(model, MSE, batches, metrics="r2").metrics["r2"] > 0.45
 
 
+class Gated(nn.Module):
+    """No `Linear` layer reads its inputs, or returns its prediction."""
+
+    def __init__(self):
+        super().__init__()
+        self.gate = nn.Parameter(st.Tensor.ones(1, 3))
+        self.layers = nn.Sequential(nn.Linear(3, 16), nn.ReLU(), nn.Linear(16, 3))
+
+    def forward(self, x):
+        return self.layers(x * self.gate) * 1.0
+
+
 @pytest.mark.parametrize(
-    ("inputs", "targets", "epochs", "message"),
+    ("inputs", "targets", "message"),
     [
-        (X * 100 + 500, X, 1, "the inputs are large"),
-        (X, X * 1000 + 10000, 3, "above that of predicting the targets' mean"),
-        (X, X * 10 + 100, 300, None),
+        (X * 100 + 500, X, "the inputs are large"),
+        (X, X * 1000 + 10000, "above that of predicting the targets' mean"),
     ],
 )
-def test_data_that_make_plain_steps_diverge_are_learnt_or_reported(
-    inputs, targets, epochs, message
-):
-    model, trainer = start(lambda: nn.Sequential(nn.Linear(3, 16), nn.ReLU(), nn.Linear(16, 3)))
-    with pytest.warns(st.ModelWarning, match=message) if message else contextlib.nullcontext():
-        history = trainer.fit(model, MSE, [(inputs, targets)], epochs, progress=False)
-    assert message or history[-1][0].mean_loss < targets.var(0).mean().item()
+@pytest.mark.filterwarnings("error")
+def test_large_data_are_reported_only_where_no_statistics_apply(inputs, targets, message):
+    model, trainer = start(Gated)
+    with pytest.warns(st.ModelWarning, match=message):
+        trainer.fit(model, MSE, [(inputs, targets)], 3, progress=False)
+    model, trainer = start(lambda: Gated().layers)
+    trainer.fit(model, MSE, [(inputs, targets)], 3, progress=False)
 
 
 HEIGHTS = st.Tensor(15, 1, [float(inches) for inches in range(58, 73)])
@@ -422,7 +373,7 @@ HEIGHTS = st.Tensor(15, 1, [float(inches) for inches in range(58, 73)])
 @pytest.mark.parametrize("holder", ["loader", "new loaders", "tensors", "arrays"])
 def test_a_loss_that_grows_over_epochs_of_one_batch_is_reported(holder):
     """A plain step multiplies the error by about 1 - 2 * 0.05 * 65 ** 2."""
-    model, trainer = start(lambda: nn.Linear(1, 1), hyper_learning_rate=0.05)
+    model, trainer = start(lambda: nn.Linear(1, 1), default_step=False)
     samples = st.dataset.from_tensors(HEIGHTS, HEIGHTS * 2)
     loader = samples.batched(16)
     make = {
@@ -439,6 +390,6 @@ def test_a_loss_that_grows_over_epochs_of_one_batch_is_reported(holder):
 @pytest.mark.parametrize("hold", [lambda x, y: [(x, y)], st.dataset.from_tensors])
 @pytest.mark.filterwarnings("error")
 def test_a_larger_loss_on_other_data_is_no_divergence(hold):
-    model, trainer = start(one_layer)
+    model, trainer = start(one_layer, default_step=False)
     first = trainer.train_epoch(model, MSE, hold(X, X))
     assert trainer.train_epoch(model, MSE, hold(X, X * 1e3)).mean_loss > 1e3 * first.mean_loss

@@ -15,10 +15,6 @@ def with_incomplete_optimizer():
     return model, {"optimizer": optim.Adam(model[0].parameters(), lr=0.05)}
 
 
-def without_tapes():
-    return nn.Sequential(nn.Linear(3, 2), st.PoincareBall().expmap0, nn.PoincareMLR(2, 1)), {}
-
-
 def with_captured_layer():
     captured = nn.Linear(3, 1)
     return nn.Sequential(nn.Linear(3, 3), lambda x: captured(x)), {}
@@ -51,7 +47,7 @@ def set_up(build, interval):
 @pytest.mark.parametrize("interval", ["step", "epoch"])
 @pytest.mark.parametrize(
     "build",
-    [with_incomplete_optimizer, without_tapes, with_captured_layer, with_clipped_rows, diverging],
+    [with_incomplete_optimizer, with_captured_layer, with_clipped_rows, diverging],
 )
 def test_resumed_fit_equals_uninterrupted_fit(build, interval, tmp_path):
     model, trainer, fit = set_up(build, interval)

@@ -173,7 +173,7 @@ def test_clipping_scales_the_rows():
 
 
 def test_the_guard_saturates_rows_and_names_the_one_that_is_not_finite():
-    model = prepared("Embedding")
+    model = st.SpiralSession("cpu", default_step=False).prepare_module(prepared("Embedding"))
     (model([[7]]) * 1e9).sum().backward()
     with pytest.raises(st.InvalidArgument, match=r"at \(40, 0\)"):
         (model([[40]]) * float("inf")).sum().backward()

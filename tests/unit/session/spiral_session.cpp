@@ -104,8 +104,7 @@ TEST_CASE("the builder carries every option and can go on") {
   CHECK(session.hypergrad(2, 2).topos().max_volume() == 128);
   CHECK(session.coupling()->rows() == 2);
   CHECK(session.encoder().curvature() == -2.0);
-  CHECK(session.repr() ==
-        "SpiralSession(device=cpu, curvature=-2, hyper_lr=0.1, fallback_lr=0.2, rate_given=True)");
+  CHECK(session.repr() == "SpiralSession(device=cpu, curvature=-2, hyper_lr=0.1, fallback_lr=0.2)");
   builder.curvature(-1.0);
   check_error(Errc::curvature_mismatch, [&] { (void)builder.build(); });
   builder.clear_topos();

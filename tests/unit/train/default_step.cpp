@@ -18,7 +18,7 @@ class BodyAndHead final : public nn::Module {
  public:
   explicit BodyAndHead(bool is_head_first) {
     manual_seed(0);
-    body_ = std::make_shared<nn::Linear>(3, 3);
+    body_ = std::make_shared<nn::PoincareLinear>(3, 3);
     head_ = std::make_shared<nn::PoincareMLR>(3, 3);
     if (is_head_first) {
       register_module("head", nn::ModulePtr(head_));
@@ -27,14 +27,14 @@ class BodyAndHead final : public nn::Module {
     register_module("head", nn::ModulePtr(head_));
   }
   Tensor forward(const Tensor& x) override {
-    return head_->forward(PoincareBall().expmap0(body_->forward(x)));
+    return head_->forward(body_->forward(PoincareBall().expmap0(x * 0.2)));
   }
   [[nodiscard]] std::vector<nn::Parameter> weight_and_offset() const {
     return {body_->weight(), head_->offset()};
   }
 
  private:
-  std::shared_ptr<nn::Linear> body_;
+  std::shared_ptr<nn::PoincareLinear> body_;
   std::shared_ptr<nn::PoincareMLR> head_;
 };
 
@@ -116,32 +116,34 @@ TEST_CASE("the tape of a table gives its whole gradient, and steps in the rows t
 }
 
 TEST_CASE("a network takes the default step unless its session says otherwise") {
-  // With a tiny loss every step is short, so the default step is ten plain ones. If nothing was
-  // chosen, such small gradients lengthen it by the largest factor, 100.
-  const auto plain_steps = [](const SpiralSession& session) {
+  // With a tiny loss every step is short, so the default step is ten plain ones. Such small
+  // gradients lengthen it by the largest factor, 100.
+  const auto plain_steps = [](const SpiralSession& session, bool is_prepared = true) {
     const auto last = std::make_shared<nn::Linear>(2, 1, "last");
-    const auto model = session.prepare_module(std::make_shared<nn::Sequential>(
-        std::vector<nn::ModulePtr>{std::make_shared<nn::Linear>(2, 2), last}));
+    const auto model = std::make_shared<nn::Sequential>(
+        std::vector<nn::ModulePtr>{std::make_shared<nn::Linear>(2, 2), last});
+    if (is_prepared) session.prepare_module(model);
     const double before = last->bias()->item();
     (model->forward(Tensor::zeros(1, 2)).sum() * 1e-5).backward();
     session.trainer()->apply_step(model);
     return std::round((before - last->bias()->item()) / (0.05 * 1e-5));
   };
-  CHECK(plain_steps(SpiralSession({.device = "cpu"})) == 1000);
+  for (const bool is_prepared : {true, false}) {
+    CHECK(plain_steps(SpiralSession({.device = "cpu"}), is_prepared) == 1000);
+    CHECK(plain_steps(SpiralSession({.device = "cpu", .hyper_learning_rate = 0.025}),
+                      is_prepared) == 500);
+  }
   CHECK(plain_steps(SpiralSession({.device = "cpu", .default_step = false})) == 1);
-  CHECK(plain_steps(SpiralSession({.device = "cpu", .hyper_learning_rate = 0.1})) == 2);
-  auto builder = SpiralSessionBuilder("cpu").hyper_learning_rate(0.05);
-  CHECK(plain_steps(builder.build()) == 1);
-  CHECK(plain_steps(builder.default_step(true).build()) == 10);
+  CHECK(plain_steps(SpiralSession({.device = "cpu", .fallback_learning_rate = 0.1}), false) == 2);
 }
 
-TEST_CASE("an unstable plain step at the default rate ends at the batch's minimum") {
-  const SpiralSession session;
+TEST_CASE("a trainer without options fits a line to raw numbers") {
+  const Tensor years = Tensor::from_fn(40, 1, [](auto i, auto) { return 1980 + i; });
+  const Tensor prices = years * 5000 - 9.7e6;
   const auto model = std::make_shared<nn::Linear>(1, 1);
-  session.prepare_module(model);
-  const Tensor x(1, 1, {100.0}), y(1, 1, {500.0});
-
-  // The curvature is 2·(100² + 1), so a step of 0.05 would multiply the error by −999.
-  session.trainer()->train_epoch(model, nn::MeanSquaredError(), {Batch{x, y}});
-  CHECK(model->forward(x).item() == doctest::Approx(500.0).epsilon(1e-5));
+  ModuleTrainer trainer({.device = "cpu"});
+  (void)trainer.fit(model, nn::MeanSquaredError(), std::vector{Batch{years, prices}}, 100, {},
+                    {.progress = {}});
+  CHECK(model->weight().item() == doctest::Approx(5000).epsilon(1e-2));
+  CHECK(model->bias()->item() == doctest::Approx(-9.7e6).epsilon(1e-2));
 }

@@ -96,7 +96,7 @@ TEST_CASE("callbacks stop a fit after a batch or an epoch") {
 
 TEST_CASE("early stopping waits, and restores the best") {
   const auto layer = std::make_shared<nn::Linear>(2, 2);
-  ModuleTrainer trainer({.device = "cpu"});
+  ModuleTrainer trainer({.device = "cpu", .default_step = false});  // which probes no loss
   FitOptions options = silent();
   options.early_stopping = EarlyStopping{.patience = 2, .min_delta = 0.1};
   std::vector<std::vector<std::vector<float>>> after;
@@ -124,7 +124,7 @@ TEST_CASE("early stopping waits, and restores the best") {
 
 TEST_CASE("a validation that is not finite is refused, and the finished epochs are known") {
   const auto layer = std::make_shared<nn::Linear>(2, 2);
-  ModuleTrainer trainer({.device = "cpu"});
+  ModuleTrainer trainer({.device = "cpu", .default_step = false});  // which probes no loss
   const Scripted loss({1, 0.5, 1, NAN, 1, 0.4});  // training and validation in turn
   const EpochSource validation(one_batch());
   check_error(Errc::non_finite,
@@ -140,7 +140,7 @@ TEST_CASE("early stopping that restores nothing leaves the last epoch's paramete
   };
   const auto keeper = std::make_shared<Keeper>();
   const auto layer = std::make_shared<nn::Linear>(2, 2);
-  ModuleTrainer trainer({.device = "cpu"});
+  ModuleTrainer trainer({.device = "cpu", .default_step = false});  // which probes no loss
   FitOptions options = silent();
   options.callbacks = {keeper};
   options.early_stopping = EarlyStopping{.patience = 1, .restore_best = false};

@@ -1,13 +1,11 @@
-// Tapes beside other threads, their copies, and the trainer's advice on them.
+// Tapes beside other threads, and their copies.
 #include <atomic>
 #include <cmath>
 #include <memory>
 #include <sstream>
-#include <string>
 #include <thread>
 #include <vector>
 
-#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/nn/embedding.hpp"
 #include "spiraltorch/nn/hyperbolic.hpp"
 #include "spiraltorch/nn/loss.hpp"
@@ -105,18 +103,4 @@ TEST_CASE("a checkpoint has the tapes' counts of steps") {
   for (const nn::Parameter& parameter : again->parameters()) {
     CHECK(parameter.tape()->step_count() == 25);
   }
-}
-
-TEST_CASE("the trainer warns in each epoch of a hyperbolic model without tapes") {
-  std::vector<std::string> warnings;
-  const WarningScope scope([&](std::string_view message) {
-    CHECK(warning_category() == WarningCategory::model);
-    warnings.emplace_back(message);
-  });
-  ModuleTrainer trainer({.device = "cpu", .fallback_learning_rate = 1e-9});
-  (void)trainer.fit(table_and_head(), nn::MeanSquaredError(), rows_of_table(101), 2, {},
-                    {.progress = {}});
-  REQUIRE(warnings.size() == 2);
-  CHECK(warnings[0].find("prepare_module") != std::string::npos);
-  CHECK(warnings[1] == warnings[0]);
 }

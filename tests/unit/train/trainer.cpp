@@ -109,7 +109,9 @@ TEST_CASE("golden training") {
       const auto lr = spec.at("rule").at("lr").get<double>();
       SpiralSession({.device = "cpu", .hyper_learning_rate = lr}).prepare_module(model);
     }
-    ModuleTrainer trainer(golden_options(spec, model));
+    TrainerOptions options = golden_options(spec, model);
+    options.default_step = false;
+    ModuleTrainer trainer(options);
     const bool classes = spec.at("loss") == "cross_entropy";
     const nn::CrossEntropy cross;
     const nn::MeanSquaredError square;
@@ -157,7 +159,7 @@ TEST_CASE("a batch that is not finite stops with its number and changes nothing"
     manual_seed(0);
     const auto layer = std::make_shared<nn::Linear>(2, 2, "layer");
     if (tapes) SpiralSession({.device = "cpu"}).prepare_module(layer);
-    ModuleTrainer trainer({.device = "cpu"});
+    ModuleTrainer trainer({.device = "cpu", .default_step = false});
     const float nan = std::numeric_limits<float>::quiet_NaN();
     const Tensor good(1, 2, {1, 2});
     const auto batches = [&](std::int64_t bad, const Tensor& input) {
@@ -173,7 +175,7 @@ TEST_CASE("a batch that is not finite stops with its number and changes nothing"
     const auto reference = [&] {  // the parameters after two good batches
       twin->load_state_dict(layer->state_dict());
       if (tapes) SpiralSession({.device = "cpu"}).prepare_module(twin);
-      ModuleTrainer other({.device = "cpu"});
+      ModuleTrainer other({.device = "cpu", .default_step = false});
       const auto two = [&] {
         return NextBatch([good, i = 0]() mutable -> std::optional<Batch> {
           if (i++ == 2) return {};
@@ -279,8 +281,7 @@ TEST_CASE("evaluation: modes come back, nothing is drawn or changed") {
 
 TEST_CASE("rates, facts and errors of a trainer") {
   ModuleTrainer trainer({.device = "cpu", .fallback_learning_rate = 0.02});
-  CHECK(trainer.repr() ==
-        "ModuleTrainer(curvature=-1, hyper_lr=0.05, fallback_lr=0.02, rate_given=True)");
+  CHECK(trainer.repr() == "ModuleTrainer(curvature=-1, hyper_lr=0.05, fallback_lr=0.02)");
   const auto layer = std::make_shared<nn::Linear>(2, 2);
   const DataLoader one = dataset::from_tensors(Tensor(1, 2), Tensor(1, 2));
   CHECK(trainer.train_epoch(layer, nn::MeanSquaredError(), one).learning_rate == 0.02);

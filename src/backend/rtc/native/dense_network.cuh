@@ -23,7 +23,6 @@ constexpr u32 kWholeWarp = ~0U;
 struct Settings {
   i32 steps, rows;
   f32 rate, decay, beta1, rest1, beta2, rest2, eps, keep, clip;
-  f32 least_loss;  // the least summed loss of a stable step, divided by |g|²; 0 admits every step
 };
 struct Batch {
   const f32* input;
@@ -32,7 +31,7 @@ struct Batch {
 };
 struct Control {
   u32 arrivals;
-  u32 sound_steps;  // number of steps before the first that is unstable or not finite
+  u32 sound_steps;  // number of steps before the first with a non-finite value
 };
 
 // A matrix of COLS columns. If STRIDE is a multiple of four, each row is padded with zeros to a

@@ -106,8 +106,7 @@ struct Totals {
   }
 };
 
-// Runs step n. Returns false in all threads if it is unstable, or if the previous step was not
-// finite.
+// Runs step n. Returns false in all threads if the previous step was not finite.
 DEVICE bool take_step(const Step& step, u32 n, Control* control, GridBarrier& barrier,
                       const Totals& totals) {
   const u32 sound_steps = __ldcg(&control->sound_steps);
@@ -121,14 +120,6 @@ DEVICE bool take_step(const Step& step, u32 n, Control* control, GridBarrier& ba
   const double squares = weight_gradients<0>(step, blockIdx.x);
   // The bounds are low enough that the sums over all threads cannot overflow.
   if (!(loss < 1e30F && squares < 1e60)) atomicMin(&control->sound_steps, n);
-  if (step.settings.least_loss > 0.0F) {
-    totals.add(2 * n + 1, squares);
-    barrier.sync();
-    const double least = step.settings.least_loss * totals.read(2 * n + 1);
-    const bool is_unstable = totals.read(2 * n) < least;
-    if (is_unstable) atomicMin(&control->sound_steps, n);
-    return !is_unstable;
-  }
   if (CLIPS) {
     totals.add(2 * n + 1, squares);
     barrier.sync();

@@ -1,0 +1,203 @@
+#include "zspace/column_moments.hpp"
+
+#include <array>
+#include <cmath>
+#include <iterator>
+#include <limits>
+#include <numeric>
+#include <vector>
+
+#include "spiraltorch/ops/compare.hpp"
+#include "spiraltorch/ops/gather.hpp"
+#include "spiraltorch/tensor/index_tensor.hpp"
+#include "zspace/column_ranges.hpp"
+
+namespace spiraltorch::detail {
+namespace {
+
+using zspace::elements_of;
+
+// An input's scale is so large that the batches can hardly lie further than this from its mean.
+// Otherwise a rare category would get a huge standard value.
+constexpr double kFarthestStandardValue = 3;
+// A smaller deviation, relative to the mean, is the rounding of a constant in float32.
+constexpr double kLeastRelativeDeviation = 1e-6;
+
+// The formulas are written once: for the numbers of one column on the CPU, and for tensors with all
+// columns on a GPU.
+double larger(double a, double b) { return std::max(a, b); }
+double smaller(double a, double b) { return std::min(a, b); }
+double at_least(double x, double least) { return std::max(x, least); }
+double magnitude(double x) { return std::abs(x); }
+double square_root(double x) { return std::sqrt(x); }
+double choose(bool condition, double a, double b) { return condition ? a : b; }
+Tensor larger(const Tensor& a, const Tensor& b) { return a.maximum(b); }
+Tensor smaller(const Tensor& a, const Tensor& b) { return a.minimum(b); }
+Tensor at_least(const Tensor& x, double least) { return x.clamp(least, std::nullopt); }
+Tensor magnitude(const Tensor& x) { return x.abs(); }
+Tensor square_root(const Tensor& x) { return x.sqrt(); }
+Tensor choose(const Mask& mask, const Tensor& a, const Tensor& b) { return ops::where(mask, a, b); }
+
+template <class T>
+struct ColumnMoments {
+  T mean, variance, low, high;
+};
+
+// The update of Chan, Golub and LeVeque (1979). `share` is the added part of the mass.
+template <class T>
+std::array<T, 4> merged_column(const ColumnMoments<T>& known, const ColumnMoments<T>& added,
+                               double share, bool is_first) {
+  const T shift = added.mean - known.mean;
+  const T variance =
+      (known.variance + shift * share * shift) * (1 - share) + added.variance * share;
+  const auto is_finite = variance < double{std::numeric_limits<float>::max()};
+  return {choose(is_finite, known.mean + shift * share, known.mean),
+          choose(is_finite, variance, known.variance),
+          choose(is_finite, is_first ? added.low : smaller(known.low, added.low), known.low),
+          choose(is_finite, is_first ? added.high : larger(known.high, added.high), known.high)};
+}
+
+template <class T>
+std::array<T, 3> frame_of_column(const ColumnMoments<T>& column, bool is_centred, bool is_input) {
+  const T zero = column.mean * 0.0;
+  const T centre = is_centred ? column.mean : zero;
+  const T variance = is_centred ? column.variance : column.variance + column.mean * column.mean;
+  T scale = square_root(variance);
+  if (is_input) {
+    // The variance is at most the product of the distances to the two extremes.
+    const T nearer = smaller(column.high - centre, centre - column.low);
+    const T reach = smaller(variance / at_least(nearer, 1e-30), column.high - column.low);
+    scale = choose(nearer > 0.0, larger(scale, reach * (1 / kFarthestStandardValue)), scale);
+  }
+  const auto varies = scale > magnitude(centre) * kLeastRelativeDeviation;
+  scale = choose(varies, scale, at_least(magnitude(centre), 1.0));
+  return {centre, scale, choose(varies, 1.0 / scale, zero)};
+}
+
+ColumnMoments<double> column_at(const float* values, std::int64_t cols) {
+  return {values[0], values[cols], values[2 * cols], values[3 * cols]};
+}
+
+ColumnMoments<Tensor> all_columns(const Tensor& values) {
+  return {values.row(0), values.row(1), values.row(2), values.row(3)};
+}
+
+// Applies a formula to the columns of two tensors of moments, and returns its results as rows.
+template <class Formula>
+Tensor map_columns(const Tensor& first, const Tensor& second, const Formula& formula) {
+  if (!first.device().is_cpu()) {
+    const auto own = all_columns(first);
+    const auto rows = formula(own, second.is_same(first) ? own : all_columns(second));
+    return Tensor::cat_rows(std::vector<Tensor>(rows.begin(), rows.end()));
+  }
+  using Results = decltype(formula(ColumnMoments<double>{}, ColumnMoments<double>{}));
+  const std::int64_t cols = first.cols();
+  Tensor out = Tensor::empty(std::tuple_size_v<Results>, cols);
+  const float *a = elements_of(first), *b = elements_of(second);
+  float* results = elements_of(out);
+  for (std::int64_t j = 0; j < cols; ++j) {
+    std::int64_t at = j;
+    for (const double result : formula(column_at(a + j, cols), column_at(b + j, cols))) {
+      results[at] = static_cast<float>(result);
+      at += cols;
+    }
+  }
+  return out;
+}
+
+// Differences from the first row keep the digits of a column with a large mean, and are exactly 0
+// for a constant one. The weights are empty, or one for each row.
+Tensor moments_on_cpu(const Tensor& x, std::span<const float> weights, double mass) {
+  const std::int64_t cols = x.cols();
+  Tensor out = Tensor::empty(Moments::kKinds, cols);
+  const float* first = elements_of(x);
+  float* sums = elements_of(out);
+  std::fill_n(sums, 2 * cols, 0.0F);
+  std::copy_n(first, cols, sums + 2 * cols);
+  std::copy_n(first, cols, sums + 3 * cols);
+  const zspace::BatchLoop loop{first, weights.empty() ? nullptr : weights.data(), sums};
+  zspace::for_column_ranges(
+      x.shape(), [&](zspace::ColumnRange range) { zspace::column_loops().add_batch(range, loop); });
+
+  const double per_mass = 1 / mass;
+  for (std::int64_t j = 0; j < cols; ++j) {
+    const double offset = sums[j] * per_mass;
+    sums[j] = static_cast<float>(first[j] + offset);
+    sums[cols + j] = static_cast<float>(std::max(sums[cols + j] * per_mass - offset * offset, 0.0));
+  }
+  return out;
+}
+
+Tensor moments_on_gpu(const Tensor& x, std::span<const float> weights, double mass) {
+  const Tensor column = weights.empty() ? Tensor() : Tensor(x.rows(), 1, weights, kOnHost);
+  const Tensor shares = column.defined() ? (column / mass).to(x.device()) : column;
+  const auto mean = [&](const Tensor& terms) {
+    return shares.defined() ? (terms * shares).sum(Axis::rows) : terms.mean(Axis::rows);
+  };
+  const Tensor first = x.row(0);
+  const Tensor differences = x - first;
+  const Tensor offset = mean(differences);
+  const Tensor centred = differences - offset;
+  return Tensor::cat_rows(std::vector<Tensor>{first + offset, mean(centred * centred),
+                                              x.amin(Axis::rows), x.amax(Axis::rows)});
+}
+
+bool is_positive_weight(float weight) { return weight > 0; }
+
+}  // namespace
+
+Moments Moments::to(DeviceId device) const {
+  return empty() || values.device() == device ? *this : Moments{rows, mass, values.to(device)};
+}
+
+Tensor counted_rows(const Tensor& x, std::span<const float> weights) {
+  if (x.size() == 0) return {};
+  if (std::ssize(weights) != x.rows() || std::ranges::all_of(weights, is_positive_weight)) return x;
+  std::vector<std::int64_t> rows;
+  for (std::size_t i = 0; i < weights.size(); ++i) {
+    if (is_positive_weight(weights[i])) rows.push_back(static_cast<std::int64_t>(i));
+  }
+  if (rows.empty()) return {};
+  return ops::index_select(
+      x, IndexTensor::from_values(1, std::ssize(rows), rows, ElementType::i32, x.device()));
+}
+
+Moments moments_of(const Tensor& x, std::span<const float> weights) {
+  const Tensor rows = counted_rows(x, weights);
+  if (!rows.defined()) return {};
+  std::vector<float> kept;
+  if (std::ssize(weights) == x.rows()) {
+    std::ranges::copy_if(weights, std::back_inserter(kept), is_positive_weight);
+  }
+  const double mass = kept.empty() ? static_cast<double>(rows.rows())
+                                   : std::accumulate(kept.begin(), kept.end(), 0.0);
+  const auto measure = rows.device().is_cpu() ? moments_on_cpu : moments_on_gpu;
+  return {rows.rows(), mass, measure(rows, kept, mass)};
+}
+
+Moments merged(const Moments& known, const Moments& added) {
+  if (added.empty()) return known;
+  const DeviceId device = added.values.device();
+  const Tensor before = known.empty()
+                            ? Tensor(Moments::kKinds, added.values.cols(), {.device = device})
+                            : known.to(device).values;
+  const double mass = known.mass + added.mass;
+  const double share = added.mass / mass;
+  const auto merge = [share, is_first = known.empty()](const auto& a, const auto& b) {
+    return merged_column(a, b, share, is_first);
+  };
+  return {known.rows + added.rows, mass, map_columns(before, added.values, merge)};
+}
+
+Frames frames_of(const Moments& inputs, const Moments& targets, bool is_centred, DeviceId device) {
+  const auto frame = [=](const Moments& moments, bool is_input) {
+    if (moments.empty()) return Tensor();
+    Tensor out = map_columns(moments.values, moments.values, [=](const auto& column, const auto&) {
+      return frame_of_column(column, is_centred, is_input);
+    });
+    return out.device() == device ? out : out.to(device);
+  };
+  return {frame(inputs, true), frame(targets, false)};
+}
+
+}  // namespace spiraltorch::detail
