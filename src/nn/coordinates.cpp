@@ -18,7 +18,7 @@ namespace spiraltorch::nn {
 namespace {
 
 using detail::LayerStatistics;
-using detail::Moments;
+using detail::RunningMoments;
 
 constexpr const char* kCoordinates = "coordinates";
 constexpr const char* kOtherShape = "statistics of a layer of another shape";
@@ -49,11 +49,12 @@ std::int64_t row_count_in(const Json& json) {
   return count;
 }
 
-Moments moments_in(const Json* json) {
+RunningMoments moments_in(const Json* json) {
   if (json == nullptr) return {};
   const auto mass = json->at("mass").get<double>();
   if (!(mass > 0)) throw JsonError("a sum of weights that is not positive");
-  return {row_count_in(json->at("rows")), mass, tensor_in(json->at("values"), Moments::kKinds, 1)};
+  return {row_count_in(json->at("rows")), mass,
+          tensor_in(json->at("values"), RunningMoments::kKinds, 1)};
 }
 
 Json json_of_coordinates(const Coordinates& coordinates) {

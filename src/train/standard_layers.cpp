@@ -20,7 +20,7 @@ namespace spiraltorch::train {
 namespace {
 
 using detail::LayerStatistics;
-using detail::Moments;
+using detail::RunningMoments;
 
 // These constants were chosen on thirty public tables. Statistics of this many rows are settled: a
 // layer's youth ends with the epoch, and a further fit gathers new ones.
@@ -65,18 +65,18 @@ bool is_squared_error(const nn::Loss& loss) {
   return exact_type<nn::MeanSquaredError>(loss) != nullptr;
 }
 
-void put_moments(Packet& own, const Moments& moments) {
+void put_moments(Packet& own, const RunningMoments& moments) {
   own.put(moments.rows);
   own.put(moments.mass);
   put_tensor(own, moments.values);
 }
 
-Moments take_moments(Packet& from) {
+RunningMoments take_moments(Packet& from) {
   return {from.take<std::int64_t>(), from.take<double>(), take_tensor(from)};
 }
 
 // Adds the batch to one side of a layer. A side that got no rows has lost its role.
-Moments continued(Moments& known, const Moments& seen) {
+RunningMoments continued(RunningMoments& known, const RunningMoments& seen) {
   if (seen.empty()) return {};
   known = known.to(seen.values.device());
   return detail::merged(known, seen);
@@ -181,7 +181,7 @@ void StandardLayers::observe(Layer& layer, const Tensor& input) {
   now.input = input;
   now.is_inner = now.is_inner || input.requires_grad();
   if (!now.is_inner) {
-    const Moments own = detail::moments_of(detail::HostCopy::or_same(input), weights_);
+    const RunningMoments own = detail::moments_of(detail::HostCopy::or_same(input), weights_);
     now.seen.inputs = now.seen.inputs.empty() ? own : detail::merged(now.seen.inputs, own);
   }
   now.is_settled = false;
@@ -233,7 +233,8 @@ Tensor StandardLayers::forward(nn::Module& module, const Tensor& input) {
                          output.shape() == batch_->target.shape() && is_regression(layer);
     now.is_settled = now.is_settled && !now.seen.is_no_regression;
     if (is_exit != now.seen.targets.empty()) continue;
-    now.seen.targets = is_exit ? detail::moments_of(batch_->target.detach(), weights_) : Moments{};
+    now.seen.targets =
+        is_exit ? detail::moments_of(batch_->target.detach(), weights_) : RunningMoments{};
     now.is_settled = false;
     if (is_exit && now.stored.is_young) {
       layer.settle();

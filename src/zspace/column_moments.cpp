@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cmath>
+#include <cstring>
 #include <iterator>
 #include <limits>
 #include <numeric>
@@ -19,38 +20,44 @@ using zspace::elements_of;
 
 // An input's scale is so large that the batches can hardly lie further than this from its mean.
 // Otherwise a rare category would get a huge standard value.
-constexpr double kFarthestStandardValue = 3;
+constexpr float kFarthestStandardValue = 3;
 // A smaller deviation, relative to the mean, is the rounding of a constant in float32.
-constexpr double kLeastRelativeDeviation = 1e-6;
+constexpr float kLeastRelativeDeviation = 1e-6F;
 
-// The formulas are written once: for the numbers of one column on the CPU, and for tensors with all
+// The formulas are written once: for a vector of four columns on the CPU, and for tensors with all
 // columns on a GPU.
-double larger(double a, double b) { return std::max(a, b); }
-double smaller(double a, double b) { return std::min(a, b); }
-double at_least(double x, double least) { return std::max(x, least); }
-double magnitude(double x) { return std::abs(x); }
-double square_root(double x) { return std::sqrt(x); }
-double choose(bool condition, double a, double b) { return condition ? a : b; }
+using FourColumns = float __attribute__((vector_size(16)));
+using FourFlags = decltype(FourColumns{} < FourColumns{});
+
+FourColumns choose(FourFlags flags, FourColumns a, FourColumns b) { return flags ? a : b; }
+FourColumns larger(FourColumns a, FourColumns b) { return a > b ? a : b; }
+FourColumns smaller(FourColumns a, FourColumns b) { return a < b ? a : b; }
+FourColumns at_least(FourColumns x, float least) { return larger(x, FourColumns{} + least); }
+FourColumns magnitude(FourColumns x) { return larger(x, -x); }
+FourColumns square_root(FourColumns x) {
+  return FourColumns{std::sqrt(x[0]), std::sqrt(x[1]), std::sqrt(x[2]), std::sqrt(x[3])};
+}
+
 Tensor larger(const Tensor& a, const Tensor& b) { return a.maximum(b); }
 Tensor smaller(const Tensor& a, const Tensor& b) { return a.minimum(b); }
-Tensor at_least(const Tensor& x, double least) { return x.clamp(least, std::nullopt); }
+Tensor at_least(const Tensor& x, float least) { return x.clamp(least, std::nullopt); }
 Tensor magnitude(const Tensor& x) { return x.abs(); }
 Tensor square_root(const Tensor& x) { return x.sqrt(); }
 Tensor choose(const Mask& mask, const Tensor& a, const Tensor& b) { return ops::where(mask, a, b); }
 
 template <class T>
-struct ColumnMoments {
+struct ColumnValues {
   T mean, variance, low, high;
 };
 
 // The update of Chan, Golub and LeVeque (1979). `share` is the added part of the mass.
 template <class T>
-std::array<T, 4> merged_column(const ColumnMoments<T>& known, const ColumnMoments<T>& added,
-                               double share, bool is_first) {
+std::array<T, 4> merged_column(const ColumnValues<T>& known, const ColumnValues<T>& added,
+                               float share, bool is_first) {
   const T shift = added.mean - known.mean;
   const T variance =
       (known.variance + shift * share * shift) * (1 - share) + added.variance * share;
-  const auto is_finite = variance < double{std::numeric_limits<float>::max()};
+  const auto is_finite = variance < std::numeric_limits<float>::max();
   return {choose(is_finite, known.mean + shift * share, known.mean),
           choose(is_finite, variance, known.variance),
           choose(is_finite, is_first ? added.low : smaller(known.low, added.low), known.low),
@@ -58,28 +65,59 @@ std::array<T, 4> merged_column(const ColumnMoments<T>& known, const ColumnMoment
 }
 
 template <class T>
-std::array<T, 3> frame_of_column(const ColumnMoments<T>& column, bool is_centred, bool is_input) {
-  const T zero = column.mean * 0.0;
+std::array<T, 3> frame_of_column(const ColumnValues<T>& column, bool is_centred, bool is_input) {
+  const T zero = column.mean * 0.0F;
   const T centre = is_centred ? column.mean : zero;
   const T variance = is_centred ? column.variance : column.variance + column.mean * column.mean;
   T scale = square_root(variance);
   if (is_input) {
     // The variance is at most the product of the distances to the two extremes.
     const T nearer = smaller(column.high - centre, centre - column.low);
-    const T reach = smaller(variance / at_least(nearer, 1e-30), column.high - column.low);
-    scale = choose(nearer > 0.0, larger(scale, reach * (1 / kFarthestStandardValue)), scale);
+    const T reach = smaller(variance / at_least(nearer, 1e-30F), column.high - column.low);
+    scale = choose(nearer > 0.0F, larger(scale, reach * (1 / kFarthestStandardValue)), scale);
   }
   const auto varies = scale > magnitude(centre) * kLeastRelativeDeviation;
-  scale = choose(varies, scale, at_least(magnitude(centre), 1.0));
-  return {centre, scale, choose(varies, 1.0 / scale, zero)};
+  scale = choose(varies, scale, at_least(magnitude(centre), 1.0F));
+  return {centre, scale, choose(varies, 1.0F / scale, zero)};
 }
 
-ColumnMoments<double> column_at(const float* values, std::int64_t cols) {
-  return {values[0], values[cols], values[2 * cols], values[3 * cols]};
+// Applies a formula to `count` columns, which are four or the last ones.
+template <class Formula>
+inline void map_some_columns(const float* first, const float* second, std::int64_t cols,
+                             std::int64_t count, const Formula& formula, float* out) {
+  const auto bytes = static_cast<std::size_t>(count) * sizeof(float);
+  const auto row_at = [bytes](const float* from) {
+    FourColumns row{};
+    std::memcpy(&row, from, bytes);
+    return row;
+  };
+  const auto columns_at = [&](const float* from) {
+    return ColumnValues<FourColumns>{row_at(from), row_at(from + cols), row_at(from + 2 * cols),
+                                     row_at(from + 3 * cols)};
+  };
+  for (const FourColumns row : formula(columns_at(first), columns_at(second))) {
+    std::memcpy(out, &row, bytes);
+    out += cols;
+  }
 }
 
-ColumnMoments<Tensor> all_columns(const Tensor& values) {
+ColumnValues<Tensor> all_columns(const Tensor& values) {
   return {values.row(0), values.row(1), values.row(2), values.row(3)};
+}
+
+// The formula is inlined, so that its vectors stay in registers.
+template <class Formula>
+[[gnu::flatten]] Tensor map_columns_on_cpu(const Tensor& first, const Tensor& second,
+                                           const Formula& formula) {
+  using Results = decltype(formula(ColumnValues<FourColumns>{}, ColumnValues<FourColumns>{}));
+  const std::int64_t cols = first.cols();
+  Tensor out = Tensor::empty(std::tuple_size_v<Results>, cols);
+  const float *a = elements_of(first), *b = elements_of(second);
+  float* results = elements_of(out);
+  std::int64_t j = 0;
+  for (; j + 4 <= cols; j += 4) map_some_columns(a + j, b + j, cols, 4, formula, results + j);
+  if (j < cols) map_some_columns(a + j, b + j, cols, cols - j, formula, results + j);
+  return out;
 }
 
 // Applies a formula to the columns of two tensors of moments, and returns its results as rows.
@@ -90,26 +128,14 @@ Tensor map_columns(const Tensor& first, const Tensor& second, const Formula& for
     const auto rows = formula(own, second.is_same(first) ? own : all_columns(second));
     return Tensor::cat_rows(std::vector<Tensor>(rows.begin(), rows.end()));
   }
-  using Results = decltype(formula(ColumnMoments<double>{}, ColumnMoments<double>{}));
-  const std::int64_t cols = first.cols();
-  Tensor out = Tensor::empty(std::tuple_size_v<Results>, cols);
-  const float *a = elements_of(first), *b = elements_of(second);
-  float* results = elements_of(out);
-  for (std::int64_t j = 0; j < cols; ++j) {
-    std::int64_t at = j;
-    for (const double result : formula(column_at(a + j, cols), column_at(b + j, cols))) {
-      results[at] = static_cast<float>(result);
-      at += cols;
-    }
-  }
-  return out;
+  return map_columns_on_cpu(first, second, formula);
 }
 
 // Differences from the first row keep the digits of a column with a large mean, and are exactly 0
 // for a constant one. The weights are empty, or one for each row.
 Tensor moments_on_cpu(const Tensor& x, std::span<const float> weights, double mass) {
   const std::int64_t cols = x.cols();
-  Tensor out = Tensor::empty(Moments::kKinds, cols);
+  Tensor out = Tensor::empty(RunningMoments::kKinds, cols);
   const float* first = elements_of(x);
   float* sums = elements_of(out);
   std::fill_n(sums, 2 * cols, 0.0F);
@@ -146,8 +172,9 @@ bool is_positive_weight(float weight) { return weight > 0; }
 
 }  // namespace
 
-Moments Moments::to(DeviceId device) const {
-  return empty() || values.device() == device ? *this : Moments{rows, mass, values.to(device)};
+RunningMoments RunningMoments::to(DeviceId device) const {
+  return empty() || values.device() == device ? *this
+                                              : RunningMoments{rows, mass, values.to(device)};
 }
 
 Tensor counted_rows(const Tensor& x, std::span<const float> weights) {
@@ -162,7 +189,7 @@ Tensor counted_rows(const Tensor& x, std::span<const float> weights) {
       x, IndexTensor::from_values(1, std::ssize(rows), rows, ElementType::i32, x.device()));
 }
 
-Moments moments_of(const Tensor& x, std::span<const float> weights) {
+RunningMoments moments_of(const Tensor& x, std::span<const float> weights) {
   const Tensor rows = counted_rows(x, weights);
   if (!rows.defined()) return {};
   std::vector<float> kept;
@@ -175,22 +202,23 @@ Moments moments_of(const Tensor& x, std::span<const float> weights) {
   return {rows.rows(), mass, measure(rows, kept, mass)};
 }
 
-Moments merged(const Moments& known, const Moments& added) {
+RunningMoments merged(const RunningMoments& known, const RunningMoments& added) {
   if (added.empty()) return known;
   const DeviceId device = added.values.device();
-  const Tensor before = known.empty()
-                            ? Tensor(Moments::kKinds, added.values.cols(), {.device = device})
-                            : known.to(device).values;
+  const Tensor before =
+      known.empty() ? Tensor(RunningMoments::kKinds, added.values.cols(), {.device = device})
+                    : known.to(device).values;
   const double mass = known.mass + added.mass;
-  const double share = added.mass / mass;
+  const auto share = static_cast<float>(added.mass / mass);
   const auto merge = [share, is_first = known.empty()](const auto& a, const auto& b) {
     return merged_column(a, b, share, is_first);
   };
   return {known.rows + added.rows, mass, map_columns(before, added.values, merge)};
 }
 
-Frames frames_of(const Moments& inputs, const Moments& targets, bool is_centred, DeviceId device) {
-  const auto frame = [=](const Moments& moments, bool is_input) {
+Frames frames_of(const RunningMoments& inputs, const RunningMoments& targets, bool is_centred,
+                 DeviceId device) {
+  const auto frame = [=](const RunningMoments& moments, bool is_input) {
     if (moments.empty()) return Tensor();
     Tensor out = map_columns(moments.values, moments.values, [=](const auto& column, const auto&) {
       return frame_of_column(column, is_centred, is_input);

@@ -10,7 +10,7 @@
 namespace spiraltorch::detail {
 
 /// The statistics of some rows. They lie on the device of the batch that was added last.
-struct Moments {
+struct RunningMoments {
   static constexpr std::int64_t kKinds = 4;
 
   std::int64_t rows = 0;
@@ -18,21 +18,21 @@ struct Moments {
   Tensor values{};    ///< rows of the columns' means, variances, least and greatest values
 
   [[nodiscard]] bool empty() const noexcept { return rows == 0; }
-  [[nodiscard]] Moments to(DeviceId device) const;
+  [[nodiscard]] RunningMoments to(DeviceId device) const;
 };
 
 /// Returns the rows of x whose weight is positive, or all if there is not one weight for each row.
 /// The result is undefined if no row is left.
 [[nodiscard]] Tensor counted_rows(const Tensor& x, std::span<const float> weights);
 /// Returns the weighted moments of `counted_rows`, without waiting for a GPU.
-[[nodiscard]] Moments moments_of(const Tensor& x, std::span<const float> weights);
+[[nodiscard]] RunningMoments moments_of(const Tensor& x, std::span<const float> weights);
 /// Returns the moments of both sets of rows. A column skips `added` if that is not finite there.
-[[nodiscard]] Moments merged(const Moments& known, const Moments& added);
+[[nodiscard]] RunningMoments merged(const RunningMoments& known, const RunningMoments& added);
 
 /// What a linear layer has seen. Only an entry has `inputs`, and only the exit has `targets`.
 struct LayerStatistics {
-  Moments inputs{};
-  Moments targets{};
+  RunningMoments inputs{};
+  RunningMoments targets{};
   /// The loss's slope at an error of one deviation, for each target, on the CPU. It is undefined
   /// for the mean squared error, whose slope is that deviation.
   Tensor slopes{};
@@ -51,7 +51,7 @@ struct Frames {
 };
 
 /// Returns the frames on a device. Without a bias to make up for it, nothing can be centred.
-[[nodiscard]] Frames frames_of(const Moments& inputs, const Moments& targets, bool is_centred,
-                               DeviceId device);
+[[nodiscard]] Frames frames_of(const RunningMoments& inputs, const RunningMoments& targets,
+                               bool is_centred, DeviceId device);
 
 }  // namespace spiraltorch::detail
