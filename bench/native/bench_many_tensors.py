@@ -50,12 +50,11 @@ def time_parameters() -> None:
     def epoch(model: nn.Module, trainer: st.ModuleTrainer) -> Call:
         return partial(trainer.train_epoch, model, nn.CrossEntropy(), batches)
 
-    # Tapes take the default step only in a model with a hyperbolic layer.
     bounded, plain = (session.prepare_module(Ensemble(kind)) for kind in (True, False))
     model = Ensemble(is_hyperbolic=True)
     epochs = {
         "tapes with the default step": epoch(bounded, session.trainer()),
-        "tapes with the plain step": epoch(plain, session.trainer()),
+        "tapes with the plain step": epoch(plain, st.ModuleTrainer("cpu", default_step=False)),
         "Adam": epoch(model, session.trainer(optim.Adam(model.parameters()))),
     }
     for name, seconds in zip(epochs, least_times(list(epochs.values()), ROUNDS), strict=True):

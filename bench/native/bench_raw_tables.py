@@ -134,7 +134,7 @@ def table_named(name: str) -> Table:
 def perceptron(table: Table, hidden: list[int], activation: Any, seed: int) -> nn.Module:
     st.manual_seed(seed)
     sizes = [table.x.shape[1], *hidden, table.classes or 1]
-    layers = [nn.Linear(*sizes[:2])]
+    layers = [nn.Linear(sizes[0], sizes[1])]
     for pair in itertools.pairwise(sizes[1:]):
         layers += [activation(), nn.Linear(*pair)]
     return nn.Sequential(layers)

@@ -29,7 +29,7 @@ def microseconds(widths: tuple[int, ...], rows: int) -> list[float]:
     session = st.SpiralSession("cpu", seed=0)
     x = st.Tensor.randn(STEPS * rows, widths[0]) * widths[0] ** -0.5
     is_regression = widths[-1] == 1
-    y = x[:, :1] if is_regression else st.Tensor(np.float32(np.arange(x.rows) % 10)[:, None])
+    y = x[:, :1] if is_regression else st.Tensor(x.rows, 1, [i % 10 for i in range(x.rows)])
     loss = nn.MeanSquaredError() if is_regression else nn.CrossEntropy()
     batches = st.dataset.from_tensors(x, y).batched(rows)
 

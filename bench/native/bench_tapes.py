@@ -42,7 +42,8 @@ def compare_tables(session: st.SpiralSession, rows: int) -> None:
     batches = [(st.Tensor(batch), st.Tensor(32, 32) + 0.1) for batch in ids]
     for kind in nn.Embedding, nn.PoincareEmbedding:
         models = session.prepare_module(kind(rows, 32)), kind(rows, 32)
-        tape, plain = step_times(batches, *((model, session.trainer()) for model in models))
+        trainers = session.trainer(), st.ModuleTrainer(fallback_learning_rate=0.01)
+        tape, plain = step_times(batches, *zip(models, trainers, strict=True))
         print(f"{kind.__name__}: {1e3 * tape:.3f} ms a step, {tape / plain:.2f} times SGD's")
 
 
