@@ -110,26 +110,25 @@ def test_other_trainings_go_batch_by_batch(cuda, arguments, env):
     assert run(cuda, TRAINING + program, **env) == [1, 2]
 
 
-def test_whole_steps_keep_the_limit_of_the_default_rate(cuda, tmp_path):
-    program = """
-def limited(device, at_once):
-    with st.SpiralSession(device=device, seed=1) as session:
+@pytest.mark.parametrize("rate", [None, 0.001])
+def test_a_model_without_tapes_takes_whole_steps_only_with_a_fallback_rate(cuda, rate, tmp_path):
+    program = f"""
+def trained(device, at_once):
+    with st.SpiralSession(device=device, seed=1, fallback_learning_rate={rate}) as session:
         model = st.nn.Linear(3, 2)
     trainer = session.trainer()
     trainer.set_batches_at_once(at_once)
     batch = (st.Tensor.randn(5, 3, seed=1) * 5 + 15, st.Tensor.randn(5, 2, seed=2))
-    stats = trainer.train_epoch(model, st.nn.MeanSquaredError(), [batch] * 12)
-    later = trainer.train_epoch(model, st.nn.MeanSquaredError(), [(batch[0] / 20, batch[1])] * 22)
-    return [stats.learning_rate, later.learning_rate, *model.parameters()[0].data()]
-print(json.dumps([limited(device, 5), limited(device, 1), limited("cpu", 1)]))
+    trainer.train_epoch(model, st.nn.MeanSquaredError(), [batch] * 12)
+    return model.parameters()[0].data()
+print(json.dumps([trained(device, 5), trained(device, 1), trained("cpu", 1)]))
 """
     compiled = tmp_path / "compiled"
     several, single, cpu = run(
         cuda, program, SPIRALTORCH_CACHE_DIR="", FAKE_GPU_COMPILED=str(compiled)
     )
-    assert "dense_steps" in compiled.read_text(encoding="utf-8").split()
+    assert ("dense_steps" in compiled.read_text(encoding="utf-8").split()) == (rate is not None)
     assert several == single == pytest.approx(cpu, abs=1e-4)
-    assert cpu[0] < 0.01 and cpu[1] == 2 * cpu[0]
 
 
 def test_the_time_left_counts_all_batches_of_a_launch(cuda):
