@@ -1,8 +1,8 @@
 #include "train/standard_layers.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
-#include <functional>
 #include <unordered_set>
 #include <utility>
 
