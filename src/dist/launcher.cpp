@@ -133,7 +133,7 @@ std::optional<Endpoint> given_endpoint() {
 std::string token_file(const Endpoint& given) {
   const bool is_secret = !given.token.empty() && given.token != "none";
   const std::string home = system::cache_home();
-  if (is_secret || !is_one_host() || home.empty()) return {};
+  if (is_secret || !is_loopback(given.hosts.front()) || home.empty()) return {};
   const std::string folder = home + "/spiraltorch", host = system::process_space();
   std::error_code ignored;
   std::filesystem::create_directories(system::path_of(folder), ignored);

@@ -285,12 +285,13 @@ def test_rank_0_refuses_connections_without_the_token(gpus):
 
 
 ONE_HOST = {"MASTER_ADDR": "127.0.0.1", "WORLD_SIZE": "2", "LOCAL_WORLD_SIZE": "2"}
+BY_HAND = {"MASTER_ADDR": "127.0.0.1", "WORLD_SIZE": "2"}
 
 
-@pytest.mark.parametrize("run_id", ["", "none"])
-def test_the_default_token_is_a_secret_of_the_user(gpus, tmp_path, run_id):
+@pytest.mark.parametrize(("place", "run_id"), [(ONE_HOST, ""), (ONE_HOST, "none"), (BY_HAND, "")])
+def test_the_default_token_is_a_secret_of_the_user(gpus, tmp_path, place, run_id):
     port = RANKS["free_port"]()
-    job = os.environ | gpus | ONE_HOST | {"MASTER_PORT": str(port), "TORCHELASTIC_RUN_ID": run_id}
+    job = os.environ | gpus | place | {"MASTER_PORT": str(port), "TORCHELASTIC_RUN_ID": run_id}
 
     def start(rank):
         own = job | {"RANK": str(rank), "XDG_CACHE_HOME": str(tmp_path)}
