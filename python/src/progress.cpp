@@ -62,6 +62,18 @@ void make_scope(Scope* self, Given<"collections.abc.Callable[[CallProgress], typ
       Report{keep_alive(nb::borrow<nb::object>(report)), st::TimeSpan(every)})};
 }
 
+// The garbage collector may follow the callback only while no open block shares it.
+int traverse_scope(PyObject* self, visitproc visit, void* arg) {
+  Py_VISIT(Py_TYPE(self));
+  if (!nb::inst_ready(self)) return 0;
+  const auto& report = nb::inst_ptr<Scope>(self)->report;
+  if (report.use_count() == 1) Py_VISIT(report->function->ptr());
+  return 0;
+}
+
+PyType_Slot scope_slots[] = {{Py_tp_traverse, reinterpret_cast<void*>(&traverse_scope)},
+                             {0, nullptr}};
+
 }  // namespace
 
 std::shared_ptr<void> watch_call() {
@@ -83,7 +95,8 @@ void bind_progress(nb::module_& m) {
                     "Within `with`, `report` is called every `every` seconds with the CallProgress "
                     "of this thread's long call. An exception from `report` ends the call.\n\n"
                     "    with ProgressScope(lambda p: print(p.call, p.done, p.total)):\n"
-                    "        embedding.evaluate(tree)")
+                    "        embedding.evaluate(tree)",
+                    nb::type_slots(scope_slots))
       .def("__init__", make_scope, "report"_a, "every"_a = 0.1)
       .def(
           "__enter__", [](nb::handle self) -> Result<"ProgressScope"> {

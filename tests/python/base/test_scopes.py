@@ -1,4 +1,6 @@
+import gc
 import threading
+import weakref
 
 import numpy as np
 import pytest
@@ -100,3 +102,16 @@ def test_a_tensor_in_a_file(tmp_path):
         st.Tensor.load(path)
     with pytest.raises(st.IoError):
         st.Tensor.load(tmp_path / "absent")
+
+
+def test_an_object_with_its_own_progress_scope_is_freed():
+    class Job:
+        def __init__(self):
+            self.scope = st.ProgressScope(self.report)
+
+        def report(self, progress):
+            pass
+
+    job = weakref.ref(Job())
+    gc.collect()
+    assert job() is None
