@@ -1,5 +1,7 @@
 #include "io/table_head.hpp"
 
+#include <unordered_set>
+
 #include "base/near_names.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
@@ -145,21 +147,32 @@ std::optional<std::size_t> find_header(
 }
 
 bool has_titles(const Titles& cells, std::span<const std::string> wanted) {
-  return std::ranges::all_of(wanted, [&](const std::string& name) {
-    return std::find(cells.begin(), cells.end(), name) != cells.end();
-  });
+  const std::unordered_set<std::string_view> titles(cells.begin(), cells.end());
+  return std::ranges::all_of(wanted,
+                             [&](const std::string& name) { return titles.contains(name); });
+}
+
+TitleIndex::TitleIndex(const Titles& titles) {
+  for (std::size_t i = 0; i < titles.size(); ++i) {
+    exact_[titles[i]].push_back(i);
+    small_[small_letters(titles[i])].push_back(i);
+  }
+}
+
+std::span<const std::size_t> TitleIndex::named(const std::string& name) const {
+  const auto found = exact_.find(name);
+  return found != exact_.end() ? found->second : std::span<const std::size_t>();
+}
+
+std::optional<std::size_t> TitleIndex::find(const std::string& name) const {
+  if (const auto exact = named(name); !exact.empty()) return exact.front();
+  const auto like = small_.find(small_letters(name));
+  if (like == small_.end() || like->second.size() > 1) return {};
+  return like->second.front();
 }
 
 std::optional<std::size_t> find_title(const Titles& titles, const std::string& name) {
-  auto found = std::ranges::find(titles, name);
-  const auto is_like = [small = small_letters(name)](const std::string& title) {
-    return small_letters(title) == small;
-  };
-  if (found == titles.end() && std::ranges::count_if(titles, is_like) == 1) {
-    found = std::ranges::find_if(titles, is_like);
-  }
-  if (found == titles.end()) return {};
-  return static_cast<std::size_t>(found - titles.begin());
+  return TitleIndex(titles).find(name);
 }
 
 bool repeats_header(const Table& record, const Titles& titles) {
@@ -182,7 +195,8 @@ FoundHeader read_header(const char* op, Table& table, Titles wanted) {
   };
   FoundHeader first = record(0);
   const auto is_header = [&wanted](std::size_t, const Titles& cells) {
-    return std::ranges::all_of(wanted, [&](auto& name) { return !!find_title(cells, name); });
+    const TitleIndex index(cells);
+    return std::ranges::all_of(wanted, [&](auto& name) { return index.find(name).has_value(); });
   };
   if (is_header(0, first.titles)) return first;
   const auto row = find_header(
@@ -205,12 +219,12 @@ std::size_t ColumnLookup::find(std::string_view what,
   } else {
     const auto& name = std::get<std::string>(column);
     message += text("'", shown(name), "'");
-    if (const auto found = find_title(titles, name)) {
-      const auto at = titles.begin() + static_cast<std::ptrdiff_t>(*found);
-      const auto twin = unique ? std::find(at + 1, titles.end(), name) : titles.end();
-      if (twin == titles.end()) return static_cast<std::size_t>(at - titles.begin());
+    if (!index) index.emplace(titles);
+    if (const auto found = index->find(name)) {
+      const auto twins = index->named(name);
+      if (!unique || twins.size() < 2) return *found;
       fail(Errc::invalid_value, op,
-           text(message, ", which columns ", at - titles.begin(), " and ", twin - titles.begin(),
+           text(message, ", which columns ", twins[0], " and ", twins[1],
                 " are named, expected the number of one"));
     }
     message += titles.empty()

@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -141,6 +142,18 @@ using Titles = std::vector<std::string>;
 /// ignored.
 [[nodiscard]] std::optional<std::size_t> find_title(const Titles& titles, const std::string& name);
 
+/// Does the same for many names, each in constant time.
+class TitleIndex {
+ public:
+  explicit TitleIndex(const Titles& titles);
+  [[nodiscard]] std::optional<std::size_t> find(const std::string& name) const;
+  /// Returns the columns that have exactly this name.
+  [[nodiscard]] std::span<const std::size_t> named(const std::string& name) const;
+
+ private:
+  std::unordered_map<std::string, std::vector<std::size_t>> exact_, small_;
+};
+
 struct FoundHeader {
   Titles titles;
   Titles untrimmed;
@@ -159,6 +172,7 @@ struct ColumnLookup {
   Errc code = Errc::out_of_range;
   bool format_error = false;  ///< whether the error is a FormatError
   bool unique = false;        ///< whether a repeated title is an error; else the first one is taken
+  mutable std::optional<TitleIndex> index{};  ///< made for the first name
 
   /// `what` is the argument's name in messages.
   [[nodiscard]] std::size_t find(std::string_view what,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <unordered_set>
 #include <utility>
 
 #include "base/shown.hpp"
@@ -41,13 +42,15 @@ bool has_unique_values(const io::TableHead& sample, std::size_t row,
     }
     return true;
   };
+  std::unordered_set<std::string_view> values;
   for (std::size_t c = 0; c < sample.columns(); ++c) {
     const std::string_view value = sample.value(row, c);
-    if (value.empty() || (!some.empty() && !some[c])) continue;
-    for (std::size_t r = row + 1; r < sample.rows(); ++r) {
-      for (std::size_t k = 0; k < sample.columns(); ++k) {
-        if (sample.value(r, k) == value && !same(r)) return false;
-      }
+    if (!value.empty() && (some.empty() || some[c])) values.insert(value);
+  }
+  for (std::size_t r = row + 1; r < sample.rows(); ++r) {
+    if (same(r)) continue;
+    for (std::size_t c = 0; c < sample.columns(); ++c) {
+      if (values.contains(sample.value(r, c))) return false;
     }
   }
   return true;

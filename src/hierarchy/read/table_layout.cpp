@@ -28,9 +28,11 @@ bool have_same_roles(const TableLayout& one, const TableLayout& other) {
   return roles(one) == roles(other);
 }
 
+constexpr std::array<std::string_view, 2> kDefinitionTitles{"definition", "description"};
+
 std::optional<std::size_t> TableLayout::definition() const {
   if (given_definition || !(kind == Kind::pairs || kind == Kind::lines)) return given_definition;
-  for (const char* wanted : {"definition", "description"}) {
+  for (const std::string_view wanted : kDefinitionTitles) {
     for (std::size_t c = 0; c < titles.size(); ++c) {
       const bool is_free = c != child && c != label && std::ranges::count(parents, c) == 0;
       if (is_free && small_letters(titles[c]) == wanted) return c;
@@ -40,10 +42,15 @@ std::optional<std::size_t> TableLayout::definition() const {
 }
 
 bool TableLayout::uses(std::size_t column) const {
+  // Only these columns need the search for the definition, which reads all titles.
+  const bool may_define = column < titles.size() &&
+                          std::ranges::count(kDefinitionTitles, small_letters(titles[column])) > 0;
   const auto has_it = [column](const Level& l) { return l.id == column || l.label == column; };
-  const std::array single{
-      label,          parent_label,       alias, id, depth, weight, relation, definition(),
-      label_language, definition_language};
+  const std::array single{label,          parent_label,
+                          alias,          id,
+                          depth,          weight,
+                          relation,       may_define ? definition() : given_definition,
+                          label_language, definition_language};
   return std::ranges::count(single, column) > 0 || std::ranges::count(prefix, column) > 0 ||
          std::ranges::count(concept_columns, column, &ConceptColumn::column) > 0 ||
          std::ranges::count(parents, column) > 0 || std::ranges::count(more_labels, column) > 0 ||
