@@ -34,7 +34,7 @@ coupling : (M, M) tensor, default=None
     symmetric Kullback-Leibler divergence, or for transport the squared Wasserstein distance.
 mode : {'geometric', 'transport'}, default='geometric'
     'geometric' returns prod(p[u] ** (W[u] / (sum(W) + entropy_weight))), normalised, which is 0
-    wherever one density is. It warns if the densities have no cell in common. 'transport' moves
+    wherever one density is. Densities with no cell in common are refused. 'transport' moves
     the mass, and minimises the weighted sum of squared Wasserstein distances.
 positions : (N, d) or (N,) tensor, default=None
     For transport, the coordinates of the cells in row-major order; by default their row and

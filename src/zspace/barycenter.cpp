@@ -279,12 +279,9 @@ std::vector<Stage> geometric_stages(const std::vector<Density>& densities, const
                                     double total, double effective, std::span<const double> alphas,
                                     const Tensor& like) {
   Pooled sums = pooled(densities, weights, total);
-  if (std::ranges::max(sums.means) == 0.0) {
-    warn_model(
-        "[barycenter] no cell has mass in all densities, so their geometric mean is undefined and "
-        "this result is arbitrary. To move mass between cells, use the mode 'transport'");
-    sums = pooled(filled(densities), weights, total);
-  }
+  require(std::ranges::max(sums.means) != 0.0, Errc::invalid_value, "barycenter",
+          "no cell has mass in all densities, so their geometric mean is undefined. To move mass "
+          "between cells, use the mode 'transport'");
   const Numbers start = normalised(std::move(sums.means));
   const Numbers best = normalised_power(sums.logs, total / effective);
   std::vector<Stage> out;

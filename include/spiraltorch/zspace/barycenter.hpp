@@ -80,8 +80,7 @@ struct BarycenterOptions {
 ///
 /// The geometric mode minimises Σ W_u KL(ρ‖ρ̂_u) − γ S(ρ) in closed form, ρ ∝ Π ρ̂_u^(W_u/(W+γ))
 /// (Genest & Zidek 1986; Nielsen & Nock 2009). So ρ is 0 wherever a density of positive weight is.
-/// If no cell is left, it warns, and empty cells count as their density's least share, 1e-12 at
-/// most.
+/// If no cell is left, it throws `invalid_value`.
 ///
 /// `BarycenterMode::transport` minimises Σ W_u W₂²(ρ, ρ̂_u), where W₂² is the least mean squared
 /// distance by which mass must move between cells (Agueh & Carlier 2011): a peak at 12 and one at

@@ -280,8 +280,8 @@ def test_a_barycenter_names_its_bad_density(adapter: str) -> None:
         barycenter([1, 2], [-1, 2])
     with pytest.raises(ValueError, match="mass of density 0: got 0"):
         barycenter([0, 0], [1, 2])
-    with pytest.warns(st.ModelWarning, match="no cell has mass in all densities"):
-        assert barycenter([0, 1], [1, 0]).density.tolist() == [[0.5, 0.5]]
+    with pytest.raises(ValueError, match="no cell has mass in all densities"):
+        barycenter([0, 1], [1, 0])
 
 
 # Counts.

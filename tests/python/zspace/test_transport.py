@@ -137,9 +137,8 @@ def test_red_and_blue_meet_in_purple():
     ends = [pure((1, 0, 0)), pure((0, 0, 1))]
     mixed = session.barycenter(ends, mode="transport", positions=rgb)
     assert mixed.density[0, colors.index((0.5, 0, 0.5))] > 0.9
-    with pytest.warns(RuntimeWarning, match="no cell has mass in all.*'transport'"):
-        old = session.barycenter(ends)
-    assert old.density[0, colors.index((0.5, 0, 0.5))] < 0.01
+    with pytest.raises(st.InvalidArgument, match="no cell has mass in all.*'transport'"):
+        session.barycenter(ends)
 
 
 def test_the_session_s_entropy_weight_is_for_the_geometric_mode():

@@ -112,7 +112,7 @@ TEST_CASE("scaling changes nothing, one density is its own barycenter") {
 
 TEST_CASE("counts are shares, and peaks far apart meet as one between them") {
   const auto counts =
-      z_space_barycenter(std::vector<Tensor>{{1, 2, {1000.0F, 0.0F}}, {1, 2, {0.0F, 1.0F}}});
+      z_space_barycenter(std::vector<Tensor>{{1, 2, {900.0F, 100.0F}}, {1, 2, {0.1F, 0.9F}}});
   CHECK(counts.density.allclose(Tensor(1, 2, {0.5F, 0.5F}), 1e-6, 1e-7));
   // The geometric mean of two normal densities of equal width is one of that width.
   const auto peak = [](double at) {
