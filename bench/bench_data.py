@@ -44,7 +44,7 @@ def main():
     x, y = st.Tensor.rand(ROWS, COLS, seed=1), st.Tensor(ROWS, 1)
     loader = st.dataset.from_tensors(x, y).shuffle(1).batched(BATCH)
     ahead = loader.prefetch(2)
-    mapped = loader.map(lambda a, b: (a, b))
+    mapped = st.dataset.from_tensors(x, y).shuffle(1).map(lambda a, b: (a, b)).batched(BATCH)
     runs = {
         "spiraltorch": lambda: loader,
         "spiraltorch prefetch(2)": lambda: ahead,

@@ -89,6 +89,7 @@ def tail(outputs: int) -> list[nn.Module]:
     return [nn.Linear(32, 32), nn.ReLU(), nn.Linear(32, 32), nn.ReLU(), nn.Linear(32, outputs)]
 
 
+TO_HYPERBOLOID = [nn.ManifoldMap(st.Lorentz(), method) for method in ("lift", "expmap0")]
 MODELS: dict[str, Callable[[int, int], list[nn.Module]]] = {
     "PoincareMLR": in_ball,
     "MLP, PoincareMLR": lambda d, k: [*body(d), ball(), nn.PoincareMLR(HIDDEN, k)],
@@ -97,10 +98,10 @@ MODELS: dict[str, Callable[[int, int], list[nn.Module]]] = {
     "PoincareBatchNorm": lambda d, k: in_ball(
         d, k, nn.PoincareLinear(d, HIDDEN), nn.PoincareBatchNorm(HIDDEN)
     ),
-    "MLP, LorentzMLR": lambda d, k: [*body(d), nn.LearnableLorentz(), nn.LorentzMLR(HIDDEN, k)],
+    "MLP, LorentzMLR": lambda d, k: [*body(d), *TO_HYPERBOLOID, nn.LorentzMLR(HIDDEN, k)],
     "LorentzLinear": lambda d, k: [
         nn.Linear(d, HIDDEN),
-        nn.LearnableLorentz(),
+        *TO_HYPERBOLOID,
         nn.LorentzLinear(HIDDEN, HIDDEN),
         nn.LorentzMLR(HIDDEN, k),
     ],

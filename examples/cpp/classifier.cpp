@@ -17,7 +17,7 @@ int main() {
       {nn::Linear(table.width(), 16), nn::ReLU(), nn::Linear(16, std::ssize(table.classes()))});
   st::ModuleTrainer trainer({.optimizer = st::optim::Adam(net->parameters(), {.lr = 0.01})});
   trainer.fit(net, nn::CrossEntropy(), train.shuffle(0).batched(16), 40, check, {.progress = {}});
-  std::cout << "trained on " << train.size() << " pets\n";
+  std::cout << "trained on " << *train.num_samples() << " pets\n";
   std::cout << st::predict(net, {{"weight", 4.2},
                                  {"hours_asleep", 15},
                                  {"ears", "upright"},

@@ -103,6 +103,7 @@
 #include "spiraltorch/train/metrics.hpp"
 #include "spiraltorch/train/prediction.hpp"
 #include "spiraltorch/train/roundtable.hpp"
+#include "spiraltorch/train/scores.hpp"
 #include "spiraltorch/train/stats.hpp"
 #include "spiraltorch/train/table_model.hpp"
 #include "spiraltorch/train/text_model.hpp"

@@ -462,6 +462,8 @@ class Tensor:
 
     def __array_ufunc__(self, ufunc: Any, method: str, *inputs: Any, **options: Any) -> Any: ...
 
+    def __array_function__(self, function: Any, types: Any, arguments: Any, options: Any, /) -> Any: ...
+
     def __add__(self, other: Tensor | float, /) -> Tensor: ...
 
     def __radd__(self, other: Tensor | float, /) -> Tensor: ...
@@ -2425,7 +2427,7 @@ def z_space_barycenter(densities: Sequence[spiraltorch.typing.TensorLike], weigh
         symmetric Kullback-Leibler divergence, or for transport the squared Wasserstein distance.
     mode : {'geometric', 'transport'}, default='geometric'
         'geometric' returns prod(p[u] ** (W[u] / (sum(W) + entropy_weight))), normalised, which is 0
-        wherever one density is. It warns if the densities have no cell in common. 'transport' moves
+        wherever one density is. Densities with no cell in common are refused. 'transport' moves
         the mass, and minimises the weighted sum of squared Wasserstein distances.
     positions : (N, d) or (N,) tensor, default=None
         For transport, the coordinates of the cells in row-major order; by default their row and
@@ -7014,7 +7016,12 @@ class DataLoader:
 
     def map(self, fn: Callable[[Tensor, Tensor], Sequence[Tensor]]) -> DataLoader:
         """
-        Applies fn(input, target) -> (input, target) when a sample is drawn. A weight stays, unless fn returns one as third.
+        Applies fn(input, target) -> (input, target) when a sample is drawn. A weight stays, unless fn returns one as third. It must precede `batched`.
+        """
+
+    def map_batches(self, fn: Callable[[Tensor, Tensor], Sequence[Tensor]]) -> DataLoader:
+        """
+        Applies fn(inputs, targets) -> (inputs, targets) when a batch is drawn. The weights stay, unless fn returns others as third.
         """
 
     def batched(self, n: int, drop_last: bool = False) -> DataLoader:
@@ -7023,13 +7030,15 @@ class DataLoader:
     def prefetch(self, depth: int) -> DataLoader:
         """A thread makes at most depth + 1 batches ahead; 0: none."""
 
-    def len(self) -> int:
-        """Number of samples; TypeError for a source without a length."""
-
     def __len__(self) -> int: ...
 
+    def num_samples(self) -> int | None:
+        """Number of samples, None for a source without a length."""
+
     def num_batches(self) -> int | None:
-        """Number of batches, None for a source without a length."""
+        """
+        Number of batches, as `len` gives it, but None for a source without a length.
+        """
 
     def known_num_batches(self) -> int | None:
         """The same, but None where that would read a file: for progress."""
@@ -7339,7 +7348,7 @@ class Table:
 
     def __repr__(self) -> str: ...
 
-def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: Mapping[str, str] | None = None, skip: str | Iterable[str] | None = None, weight: str | None = None, task: str | None = None, categories: str = 'indicators', points: Mapping[str, HierarchyEmbedding | tuple[Sequence[str], Tensor]] | None = None, gaps: str | Iterable[str] | None = None, dates: str | None = None, most_columns: int = 4096, delimiter: str | None = None, header: bool | None = None, decimal: str | None = None, encoding: str | None = None, default_gaps: bool | None = None, scale_texts: bool | None = None, repeated_texts: bool | None = None, ignore_rounding: bool | None = None, periods_as_dates: bool | None = None) -> Table:
+def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: Mapping[str, str] | None = None, skip: str | Iterable[str] | None = None, weight: str | None = None, task: str | None = None, categories: str = 'indicators', points: Mapping[str, HierarchyEmbedding | tuple[Sequence[str], Tensor]] | None = None, gaps: str | Iterable[str] | None = None, dates: str | None = None, most_columns: int = 4096, delimiter: str | None = None, header: bool | None = None, decimal: str | None = None, encoding: str | None = None, default_gaps: bool | None = None) -> Table:
     """
     Reads a table, and detects the type of each column from the first 65,536 rows.
 
@@ -7388,20 +7397,6 @@ def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: 
     default_gaps : bool, optional
         Whether 'NA', 'null', '?' and the like are missing among classes, categories
         and texts too. By default they are, unless `gaps` is an empty list.
-    scale_texts : bool, optional
-        Whether the norm of a text's vector is half the number of classes, from 1 to
-        16, and 1 for a numeric target. By default it is 16, which lets a model
-        memorise names.
-    repeated_texts : bool, optional
-        Whether 20 or more distinct values, mostly of five or more words, are texts
-        although they repeat. They keep the norm 16. By default they are categories.
-    ignore_rounding : bool, optional
-        Whether numbers that differ only by the rounding of doubles count as constant.
-        By default their differences are scaled like any others.
-    periods_as_dates : bool, optional
-        Whether pandas' periods from seconds to quarters are the dates on which they
-        start, unless they are inferred to be categories. By default a frame or a
-        Parquet file gives their ordinals, and a dict or records their printed form.
 
     Returns
     -------
@@ -7452,9 +7447,9 @@ class Metric:
 
     def __repr__(self) -> str: ...
 
-def metric_named(name: str) -> Metric:
+def metric_named(name: str, *, scores: str | None = None) -> Metric:
     """
-    A metric by its name: accuracy, balanced_accuracy, f1, precision, recall, auc, log_loss, mean_absolute_error, root_mean_squared_error or r2.
+    A metric by its name: accuracy, balanced_accuracy, f1, precision, recall, auc, log_loss, mean_absolute_error, root_mean_squared_error or r2. `scores` says what the predictions are, as for `Prediction`. A trainer knows that from the module and the loss.
     """
 
 def metric_names() -> list[str]:
@@ -8205,9 +8200,9 @@ class Prediction:
         One row for each sample, and for classes one column for each class.
     names : list of str, optional
         The names of the classes. A data frame gives those of its columns.
-    scores : {'logits', 'probabilities', 'log_probabilities'}, default 'logits'
-        What the outputs are. If it is left out, the result of a tensor's `sigmoid`,
-        `softmax` or `log_softmax` is read as what it is.
+    scores : {'logits', 'independent_logits', 'probabilities', 'log_probabilities'}, optional
+        What the outputs are. Logits get a softmax, and independent logits a sigmoid.
+        By default they are logits, and outputs that could be probabilities are refused.
 
     Examples
     --------
@@ -8215,7 +8210,7 @@ class Prediction:
     ['dog', 'cat']
     """
 
-    def __init__(self, outputs: spiraltorch.typing.ArrayLike, names: Sequence[str] = [], scores: str = 'logits') -> None: ...
+    def __init__(self, outputs: spiraltorch.typing.ArrayLike, names: Sequence[str] = [], scores: str | None = None) -> None: ...
 
     @property
     def outputs(self) -> Tensor:
@@ -8236,7 +8231,7 @@ class Prediction:
     @property
     def probabilities(self) -> Tensor:
         """
-        A column for each class: the softmax of logits, else the outputs' probabilities.
+        A column for each class: the softmax of logits, or the sigmoid of independent ones.
         """
 
     @property
@@ -8409,7 +8404,7 @@ class TableModel(Module):
     def open(path: spiraltorch.typing.AnyPath) -> TableModel:
         """Reads the model that `save` wrote to `path`."""
 
-    def predict(self, rows: spiraltorch.typing.TensorLike | spiraltorch.typing.TableRows, *, encoding: str | None = None, decimal: str | None = None) -> Prediction:
+    def predict(self, rows: Tensor | spiraltorch.typing.TableRows, *, encoding: str | None = None, decimal: str | None = None) -> Prediction:
         """
         Predicts each row, in order and independently of the others.
 
@@ -8419,7 +8414,7 @@ class TableModel(Module):
 
         Parameters
         ----------
-        rows : path, data frame, dict of columns, list of dicts, or encoded rows
+        rows : path, data frame, dict of columns, list of dicts, or an encoded Tensor
             Columns are matched by name, in any order. The header determines a file's
             delimiter. An empty table is an error, so skip empty partitions.
         encoding : str, optional
@@ -8538,7 +8533,7 @@ class TableFit:
 
     def __repr__(self) -> str: ...
 
-def fit_table(rows: Table | spiraltorch.typing.TableRows, target: str | int | None = None, *, holdout: float = 0.2, test_rows: Sequence[int] | None = [], hidden: int | spiraltorch.typing.ListLike[int] | None = (64,), dropout: float = 0.5, epochs: int | None = None, batch_size: int | None = None, lr: float = 0.01, penalty: float = 1.0, balanced: bool = False, seed: int = 0, progress: bool | Callable[[ProgressEvent], Any] = False, random_state: int | None = None, **columns: Any) -> TableFit:
+def fit_table(rows: Table | spiraltorch.typing.TableRows, target: str | int | None = None, *, holdout: float = 0.2, test_rows: Sequence[int] | None = None, hidden: int | spiraltorch.typing.ListLike[int] | None = (64,), dropout: float = 0.5, epochs: int | None = None, batch_size: int | None = None, lr: float = 0.01, penalty: float = 1.0, balanced: bool = False, seed: int = 0, progress: bool | Callable[[ProgressEvent], Any] = False, random_state: int | None = None, **columns: Any) -> TableFit:
     """
     Trains a model on a table, and evaluates it on held-out rows.
 
@@ -8555,7 +8550,7 @@ def fit_table(rows: Table | spiraltorch.typing.TableRows, target: str | int | No
         Preprocessing is fitted on the training rows only.
     test_rows : list of int, optional
         The test rows instead, numbered from 0 among the rows with a target. An empty
-        list leaves them to `holdout`, with a warning.
+        list holds out no rows.
     hidden : int or list of int or None, default (64,)
         The sizes of the layers beside the linear part. None gives logistic or ridge
         regression.
@@ -8578,9 +8573,7 @@ def fit_table(rows: Table | spiraltorch.typing.TableRows, target: str | int | No
     progress : bool or callable, default False
         As in `ModuleTrainer.fit`.
     **columns
-        The options of `dataset.from_table`, such as `kinds` and `skip`. Here
-        `scale_texts`, `repeated_texts`, `ignore_rounding` and `periods_as_dates` are
-        true by default. A `Table` keeps the options that it was read with.
+        The options of `dataset.from_table`, such as `kinds` and `skip`.
 
     Returns
     -------

@@ -139,22 +139,32 @@ PyDataLoader from_vec(const Samples& samples) {
 using SampleFunction =
     Given<"collections.abc.Callable[[Tensor, Tensor], collections.abc.Sequence[Tensor]]">;
 
-PyDataLoader map(const PyDataLoader& d, SampleFunction fn) {
-  if (PyCallable_Check(fn.ptr()) == 0) throw nb::type_error("[map] fn: expected a callable");
+PyDataLoader mapped(const char* op, DataLoader (DataLoader::*adapt)(st::SampleMap) const,
+                    const PyDataLoader& d, nb::handle fn) {
+  if (PyCallable_Check(fn.ptr()) == 0) raise_type_error("[", op, "] fn: expected a callable");
   PyDataLoader out{d.loader, d.functions};
   const CalledObject function(nb::borrow(fn));
   out.functions.push_back(function);
-  out.loader = d.loader.map([slot = function.slot()](Sample sample) {
+  out.loader = (d.loader.*adapt)([op, slot = function.slot()](Sample sample) {
     const Lock lock;
     const nb::object f = nb::borrow(slot->object);
     if (!f.is_valid())
       throw std::runtime_error("[map] the loaders of this function no longer exist");
-    return sample_of("map", f(std::move(sample.input), std::move(sample.target)));
+    return sample_of(op, f(std::move(sample.input), std::move(sample.target)));
   });
   return out;
 }
 
-// Pickled: settings, whether each row of the only sample is one, samples, functions of `map`.
+PyDataLoader map(const PyDataLoader& d, SampleFunction fn) {
+  return mapped("map", &DataLoader::map, d, fn);
+}
+
+PyDataLoader map_batches(const PyDataLoader& d, SampleFunction fn) {
+  return mapped("map_batches", &DataLoader::map_batches, d, fn);
+}
+
+// Pickled: settings, whether each row of the only sample is one, samples, and functions. Those
+// of `map_batches` are wrapped in a tuple.
 using AnyList = nb::typed<nb::list, nb::any>;
 using LoaderState = std::tuple<std::string, bool, AnyList, AnyList>;
 
@@ -166,8 +176,10 @@ LoaderState loader_state(const PyDataLoader& d) {
                             : nb::make_tuple(s.input, s.target));
   }
   nb::list functions;  // the last ones: a source may call others
-  for (std::size_t i = d.functions.size() - parts.maps; i < d.functions.size(); ++i) {
-    functions.append(nb::borrow(d.functions[i].object()));
+  const std::size_t first_of_batches = d.functions.size() - parts.batch_maps;
+  for (std::size_t i = first_of_batches - parts.maps; i < d.functions.size(); ++i) {
+    const nb::object f = nb::borrow(d.functions[i].object());
+    functions.append(i < first_of_batches ? f : nb::object(nb::make_tuple(f)));
   }
   return {parts.settings, parts.by_row, samples, functions};
 }
@@ -177,18 +189,21 @@ void set_loader_state(PyDataLoader& self, const LoaderState& state) {
   st::DataLoader::Parts parts{.by_row = by_row, .settings = settings};
   for (const nb::handle sample : samples) parts.samples.push_back(sample_of("DataLoader", sample));
   const st::DataLoader loader = st::DataLoader::from_parts(parts);
-  auto mapped = std::make_unique<PyDataLoader>(PyDataLoader{loader});
+  auto out = std::make_unique<PyDataLoader>(PyDataLoader{loader.batched(1)});
   for (const nb::handle f : functions) {
-    mapped = std::make_unique<PyDataLoader>(map(*mapped, SampleFunction(f)));
+    out = std::make_unique<PyDataLoader>(nb::isinstance<nb::tuple>(f)
+                                             ? map_batches(*out, SampleFunction(nb::object(f[0])))
+                                             : map(*out, SampleFunction(f)));
   }
-  mapped->loader.set_epoch(static_cast<std::int64_t>(loader.epoch()));
-  new (&self) PyDataLoader(*mapped);
+  out->loader = out->loader.batched(loader.batch_size(), loader.drop_last());
+  out->loader.set_epoch(static_cast<std::int64_t>(loader.epoch()));
+  new (&self) PyDataLoader(*out);
 }
 
 std::int64_t length(const PyDataLoader& d) {
-  const auto samples = unlocked([&] { return d.loader.len(); });
-  if (!samples) throw nb::type_error("[len] the source has no length");
-  return *samples;
+  const auto batches = unlocked([&] { return d.loader.num_batches(); });
+  if (!batches) throw nb::type_error("[len] the source has no length");
+  return *batches;
 }
 
 // The adapted loader, with the functions of the one before.
@@ -221,9 +236,9 @@ void bind_adapters(nb::class_<PyDataLoader>& c) {
   c.def(
       "shuffle",
       [](const PyDataLoader& d, GivenInteger seed, GivenInteger window) {
-        if (seed.ptr() == Py_False) {
-          st::warn_usage(
-              "[shuffle] seed: got False, which is the seed 0. To keep the order, leave out "
+        if (PyBool_Check(seed.ptr())) {
+          throw nb::type_error(
+              "[shuffle] seed: got a bool, expected an integer. To keep the order, leave out "
               "shuffle");
         }
         std::optional<std::int64_t> size;
@@ -270,7 +285,10 @@ void bind_adapters(nb::class_<PyDataLoader>& c) {
   c.def(
       "map", map, "fn"_a,
       "Applies fn(input, target) -> (input, target) when a sample is drawn. A weight stays, unless "
-      "fn returns one as third.");
+      "fn returns one as third. It must precede `batched`.");
+  c.def("map_batches", map_batches, "fn"_a,
+        "Applies fn(inputs, targets) -> (inputs, targets) when a batch is drawn. The weights stay, "
+        "unless fn returns others as third.");
   c.def(
       "batched",
       [](const PyDataLoader& d, GivenInteger n, bool drop_last) {
@@ -288,11 +306,13 @@ void bind_loader(nb::module_& m) {
                                "a new loader that shares the source.",
                                nb::type_slots(slots<PyDataLoader>));
   bind_adapters(c);
-  c.def("len", length, "Number of samples; TypeError for a source without a length.");
   c.def("__len__", length);
   c.def(
+      "num_samples", [](const PyDataLoader& d) { return d.loader.num_samples(); }, Unlocked(),
+      "Number of samples, None for a source without a length.");
+  c.def(
       "num_batches", [](const PyDataLoader& d) { return d.loader.num_batches(); }, Unlocked(),
-      "Number of batches, None for a source without a length.");
+      "Number of batches, as `len` gives it, but None for a source without a length.");
   c.def(
       "known_num_batches", [](const PyDataLoader& d) { return d.loader.known_num_batches(); },
       Unlocked(), "The same, but None where that would read a file: for progress.");

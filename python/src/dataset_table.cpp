@@ -71,21 +71,7 @@ constexpr const char* kFromTableDoc =
     "    next to 85,5 the cell 1.200 is 1200.\n"
     "default_gaps : bool, optional\n"
     "    Whether 'NA', 'null', '?' and the like are missing among classes, categories\n"
-    "    and texts too. By default they are, unless `gaps` is an empty list.\n"
-    "scale_texts : bool, optional\n"
-    "    Whether the norm of a text's vector is half the number of classes, from 1 to\n"
-    "    16, and 1 for a numeric target. By default it is 16, which lets a model\n"
-    "    memorise names.\n"
-    "repeated_texts : bool, optional\n"
-    "    Whether 20 or more distinct values, mostly of five or more words, are texts\n"
-    "    although they repeat. They keep the norm 16. By default they are categories.\n"
-    "ignore_rounding : bool, optional\n"
-    "    Whether numbers that differ only by the rounding of doubles count as constant.\n"
-    "    By default their differences are scaled like any others.\n"
-    "periods_as_dates : bool, optional\n"
-    "    Whether pandas' periods from seconds to quarters are the dates on which they\n"
-    "    start, unless they are inferred to be categories. By default a frame or a\n"
-    "    Parquet file gives their ordinals, and a dict or records their printed form.\n\n"
+    "    and texts too. By default they are, unless `gaps` is an empty list.\n\n"
     "Returns\n-------\n"
     "Table\n"
     "    Print it to see each column's type and the reason. If two readings are equally\n"
@@ -189,9 +175,7 @@ Table from_table(GivenTable rows, GivenColumn target,
                  const std::optional<std::string>& dates, GivenInteger most_columns,
                  const std::optional<std::string>& delimiter, std::optional<bool> header,
                  const std::optional<std::string>& decimal,
-                 const std::optional<std::string>& encoding, std::optional<bool> default_gaps,
-                 std::optional<bool> scale_texts, std::optional<bool> repeated_texts,
-                 std::optional<bool> ignore_rounding, std::optional<bool> periods_as_dates) {
+                 const std::optional<std::string>& encoding, std::optional<bool> default_gaps) {
   const nb::object skipped = is_frame(skip) ? nb::object(skip.attr("columns")) : nb::borrow(skip);
   TableChoices choices{.kinds = kinds ? kinds_of(*kinds) : std::map<std::string, ColumnKind>(),
                        .skip = texts_of("skip", skipped),
@@ -205,11 +189,7 @@ Table from_table(GivenTable rows, GivenColumn target,
                        .delimiter = character(kName, "delimiter", delimiter),
                        .header = header,
                        .decimal = character(kName, "decimal", decimal),
-                       .encoding = encoding,
-                       .scale_texts = scale_texts,
-                       .repeated_texts = repeated_texts,
-                       .ignore_rounding = ignore_rounding,
-                       .periods_as_dates = periods_as_dates};
+                       .encoding = encoding};
   choices.default_gaps = default_gaps.value_or(gaps.is_none() || !choices.gaps.empty());
   const st::dataset::Column column = target_of(rows, target);
   PyRows source = rows_of(kName, rows);
@@ -372,7 +352,5 @@ void bind_dataset_table(nb::module_& m) {
         "categories"_a = "indicators", "points"_a = nb::none(), "gaps"_a = nb::none(),
         "dates"_a = nb::none(), "most_columns"_a = 4096, "delimiter"_a = nb::none(),
         "header"_a = nb::none(), "decimal"_a = nb::none(), "encoding"_a = nb::none(),
-        "default_gaps"_a = nb::none(), "scale_texts"_a = nb::none(),
-        "repeated_texts"_a = nb::none(), "ignore_rounding"_a = nb::none(),
-        "periods_as_dates"_a = nb::none(), kFromTableDoc);
+        "default_gaps"_a = nb::none(), kFromTableDoc);
 }

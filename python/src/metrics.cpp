@@ -221,9 +221,14 @@ std::vector<std::shared_ptr<const Metric>> metrics_from(nb::handle objects) {
 void bind_metrics(nb::module_& m) {
   bind_metric(m);
   m.def(
-      "metric_named", [](const std::string& name) { return st::metric_named(name); }, "name"_a,
+      "metric_named",
+      [](const std::string& name, const std::optional<std::string>& scores) {
+        return st::metric_named(name, scores ? st::scores_named(*scores) : st::Scores::unstated);
+      },
+      "name"_a, nb::kw_only(), "scores"_a = nb::none(),
       "A metric by its name: accuracy, balanced_accuracy, f1, precision, recall, auc, log_loss, "
-      "mean_absolute_error, root_mean_squared_error or r2.");
+      "mean_absolute_error, root_mean_squared_error or r2. `scores` says what the predictions "
+      "are, as for `Prediction`. A trainer knows that from the module and the loss.");
   m.def("metric_names", st::metric_names, "All names that metric_named takes.");
   m.def(
       "class_weights",

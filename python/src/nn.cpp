@@ -350,7 +350,8 @@ LoadReport load_state(Module& module,
 
 TensorDict state_of(const Module& module) {
   nb::dict out;
-  for (const auto& [name, value] : module.state_dict()) out[nb::str(name.c_str())] = value;
+  const st::nn::StateDict state = unlocked([&] { return module.state_dict(); });
+  for (const auto& [name, value] : state) out[nb::str(name.c_str())] = value;
   return out;
 }
 
@@ -402,6 +403,7 @@ Unsupported
 void save_module(nb::handle_t<Module> self, GivenPath path, Given<"typing.Any"> example,
                  Given<"typing.Any"> other_example) {
   const std::string file = path_of(path);
+  const TrainedBy whole(nullptr);  // refuses layers in plain lists, which the file would lack
   if (!example.is_none()) {
     nb::module_::import_("spiraltorch._recording").attr("save")(self, path, example, other_example);
     return;
@@ -636,22 +638,14 @@ nb::object call_module(nb::handle self, const nb::args& args, nb::kwargs kwargs)
     step.emplace(nb::cast<st::KVCache&>(cache), module, module->instance_number());
   }
 
-  // A recording has only `forward`, since an opened model converts rows itself.
-  std::optional<st::detail::ModuleInput> input;
-  nb::tuple inputs = args;
-  if (is_ready && args.size() > 0 && !nb::inst_ptr<Module>(self)->metadata().empty() &&
-      !thread_recorder().is_valid()) {
-    const st::Tensor* rows = tensor_in(args[0]);
-    if (rows != nullptr && &input.emplace(*nb::inst_ptr<Module>(self), *rows).rows() != rows) {
-      nb::list changed(args);
-      changed[0] = nb::cast(st::Tensor(input->rows()));
-      inputs = nb::tuple(changed);
-    }
+  std::optional<st::detail::ModuleInput> checked;
+  if (const st::Tensor* rows = is_ready && args.size() > 0 ? tensor_in(args[0]) : nullptr) {
+    checked.emplace(*nb::inst_ptr<Module>(self), *rows);
   }
   const bool is_nested = is_ready && !step && st::KVCache::active() != nullptr &&
                          dynamic_cast<PyModule*>(nb::inst_ptr<Module>(self)) != nullptr;
   nb::object out =
-      is_nested ? with_active_cache(self, inputs, kwargs) : self.attr("forward")(*inputs, **kwargs);
+      is_nested ? with_active_cache(self, args, kwargs) : self.attr("forward")(*args, **kwargs);
   if (step) step->commit();
   return out;
 }

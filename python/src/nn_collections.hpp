@@ -10,8 +10,8 @@
 
 /// Looks for modules or parameters in plain lists, tuples, sets and dicts among the attributes of
 /// `module` and its submodules. Any that are missing from `named` would silently stay untrained and
-/// unsaved, so this function throws during training and otherwise warns once. Frozen parameters are
-/// allowed.
+/// unsaved, so this function throws during training and saving, and otherwise warns once. Frozen
+/// parameters are allowed.
 void check_collections(const st::nn::Module& module, const st::nn::NamedParameters& named);
 
 /// While this guard exists, `check_collections` on this thread accepts the parameters that the

@@ -424,6 +424,14 @@ void bind_operators(nb::class_<Tensor>& c) {
         return apply_ufunc(self, ufunc, method, inputs, options);
       },
       nb::sig(kArrayUfunc));
+  c.def(
+      "__array_function__",
+      [](nb::handle, nb::handle function, nb::handle, nb::handle arguments, nb::handle options) {
+        return nb::module_::import_("spiraltorch._array_functions")
+            .attr("call")(function, arguments, options);
+      },
+      nb::sig("def __array_function__(self, function: typing.Any, types: typing.Any, arguments: "
+              "typing.Any, options: typing.Any, /) -> typing.Any"));
   def_operator(c, "__add__", "__radd__", st::operator+);
   def_operator(c, "__sub__", "__rsub__", st::operator-);
   def_operator(c, "__mul__", "__rmul__", st::operator*, /*is_product=*/true);

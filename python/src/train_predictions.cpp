@@ -47,13 +47,6 @@ constexpr const char* kPredictDoc =
     "Prediction\n"
     "    The outputs, with classes and probabilities where they apply.";
 
-st::Scores scores_of(const std::string& name) {
-  return parse_option<st::Scores>("Prediction", "scores", name,
-                                  {{"logits", st::Scores::logits},
-                                   {"probabilities", st::Scores::probabilities},
-                                   {"log_probabilities", st::Scores::log_probabilities}});
-}
-
 // Returns (label, probability) pairs. Without class names, the label is the class index.
 Result<"list[list[tuple[str | int, float]]]"> choices_of(const Prediction& prediction,
                                                          std::int64_t count) {
@@ -103,24 +96,20 @@ void bind_prediction(nb::module_& m) {
       "    One row for each sample, and for classes one column for each class.\n"
       "names : list of str, optional\n"
       "    The names of the classes. A data frame gives those of its columns.\n"
-      "scores : {'logits', 'probabilities', 'log_probabilities'}, default 'logits'\n"
-      "    What the outputs are. If it is left out, the result of a tensor's `sigmoid`,\n"
-      "    `softmax` or `log_softmax` is read as what it is.\n\n"
+      "scores : {'logits', 'independent_logits', 'probabilities', 'log_probabilities'}, optional\n"
+      "    What the outputs are. Logits get a softmax, and independent logits a sigmoid.\n"
+      "    By default they are logits, and outputs that could be probabilities are refused.\n\n"
       "Examples\n--------\n"
       ">>> Prediction([[0.0, 2.0], [3.0, 1.0]], [\"cat\", \"dog\"]).labels\n"
       "['dog', 'cat']")
       .def(
           "__init__",
           [](Prediction* self, GivenArray outputs, GivenClassNames names,
-             const Stated<std::string>& scores) {
-            st::Tensor rows = rows_or_column(outputs);
-            if (scores.value) {
-              rows = st::detail::marked(rows.detach(), {});
-            }
-            new (self)
-                Prediction(rows, class_names(names), scores_of(scores.value.value_or("logits")));
+             const std::optional<std::string>& scores) {
+            new (self) Prediction(rows_or_column(outputs), class_names(names),
+                                  scores ? st::scores_named(*scores) : st::Scores::unstated);
           },
-          "outputs"_a, "names"_a = nb::list(), "scores"_a = unstated(std::string("logits")))
+          "outputs"_a, "names"_a = nb::list(), "scores"_a = nb::none())
       .def_prop_ro("outputs", &Prediction::outputs, "The module's raw outputs, on the CPU.")
       .def_prop_ro("names", by_ref(&Prediction::names),
                    "The names of the classes; empty if they are not known.")
@@ -134,7 +123,7 @@ void bind_prediction(nb::module_& m) {
       .def_prop_ro("labels", &Prediction::labels, "The name of each row's most likely class.")
       .def_prop_ro(
           "probabilities", &Prediction::probabilities,
-          "A column for each class: the softmax of logits, else the outputs' probabilities.")
+          "A column for each class: the softmax of logits, or the sigmoid of independent ones.")
       .def_prop_ro(
           "values", values_of,
           "The predicted value of each row: a number for a regression, and for classes that are\n"
@@ -186,7 +175,7 @@ Prediction predicted(const st::nn::ModulePtr& module, nb::handle rows, Predict&&
   // The rows are encoded for the same model that predicts. A load may need the interpreter.
   using st::detail::ModelLock;
   std::optional<ModelLock> lock;
-  unlocked([&] { lock.emplace(*module, ModelLock::Purpose::predict); });
+  unlocked([&] { lock.emplace(*module, ModelLock::Purpose::read); });
   const auto encoded = encoded_input(*module, rows);
   const auto source = encoded ? *encoded : rows_to_predict(rows);
   const Unlock unlock;

@@ -16,14 +16,6 @@ bool is_list(nb::handle object) {
   return nb::isinstance<nb::list>(object) || nb::isinstance<nb::tuple>(object);
 }
 
-bool is_array(nb::handle object) {
-  if (PyObject_CheckBuffer(object.ptr()) != 0 || PyNumber_Check(object.ptr()) != 0) return true;
-  for (const char* protocol : {"__dlpack__", "__array__", "__array_interface__"}) {
-    if (nb::hasattr(object, protocol)) return true;
-  }
-  return false;
-}
-
 const Tensor* input_in(nb::handle item) {
   const nb::object first =
       is_list(item) && nb::len(item) > 0 ? nb::object(item[0]) : nb::borrow(item);
@@ -47,6 +39,14 @@ st::NextBatch pass_over(const std::shared_ptr<nb::object>& iterable) {
 }
 
 }  // namespace
+
+bool is_array(nb::handle object) {
+  if (PyObject_CheckBuffer(object.ptr()) != 0 || PyNumber_Check(object.ptr()) != 0) return true;
+  for (const char* protocol : {"__dlpack__", "__array__", "__array_interface__"}) {
+    if (nb::hasattr(object, protocol)) return true;
+  }
+  return false;
+}
 
 bool is_one_dimensional(nb::handle object) {
   if (nb::isinstance<Tensor>(object)) return false;

@@ -9,6 +9,9 @@
 
 #include "bind.hpp"
 
+/// Whether the object is a number, or exports its elements as an array.
+[[nodiscard]] bool is_array(nb::handle object);
+
 /// Returns whether the object is a 1-D array or a list of numbers. A Tensor never is.
 [[nodiscard]] bool is_one_dimensional(nb::handle object);
 

@@ -1,4 +1,3 @@
-#include <algorithm>
 #include <optional>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/base/warning.hpp>
@@ -40,7 +39,7 @@ constexpr const char* kFitTableDoc =
     "    Preprocessing is fitted on the training rows only.\n"
     "test_rows : list of int, optional\n"
     "    The test rows instead, numbered from 0 among the rows with a target. An empty\n"
-    "    list leaves them to `holdout`, with a warning.\n"
+    "    list holds out no rows.\n"
     "hidden : int or list of int or None, default (64,)\n"
     "    The sizes of the layers beside the linear part. None gives logistic or ridge\n"
     "    regression.\n"
@@ -63,9 +62,7 @@ constexpr const char* kFitTableDoc =
     "progress : bool or callable, default False\n"
     "    As in `ModuleTrainer.fit`.\n"
     "**columns\n"
-    "    The options of `dataset.from_table`, such as `kinds` and `skip`. Here\n"
-    "    `scale_texts`, `repeated_texts`, `ignore_rounding` and `periods_as_dates` are\n"
-    "    true by default. A `Table` keeps the options that it was read with.\n\n"
+    "    The options of `dataset.from_table`, such as `kinds` and `skip`.\n\n"
     "Returns\n-------\n"
     "TableFit\n"
     "    With `model` and `report`.";
@@ -84,25 +81,38 @@ std::vector<std::int64_t> sizes_of(const char* op, nb::handle given) {
 
 using GivenSizes = Given<"int | spiraltorch.typing.ListLike[int]">;
 
-// Whether the object holds encoded rows, as an array or a list of lists, and is not a table.
-bool is_plain_array(nb::handle object) {
-  if (PyList_Check(object.ptr()) != 0) {
-    return nb::len(object) > 0 && PyList_Check(nb::object(object[0]).ptr()) != 0;
+// Whether a list begins with a number, or with a row that is neither a record nor a batch.
+bool is_list_of_numbers(nb::handle list) {
+  if (nb::len(list) == 0) return false;
+  const nb::object first = list[0];
+  if (PyList_Check(first.ptr()) != 0 || PyTuple_Check(first.ptr()) != 0) {
+    return nb::len(first) == 0 || tensor_in(nb::object(first[0])) == nullptr;
   }
-  return nb::hasattr(object, "__dlpack__") && !nb::hasattr(object, "columns") &&
-         !nb::hasattr(object, "__arrow_c_stream__");
+  return tensor_in(first) == nullptr && is_array(first);
 }
 
-Prediction predict(const TableModel& model,
-                   Given<"spiraltorch.typing.TensorLike | spiraltorch.typing.TableRows"> rows,
+// An array could hold the table's raw numbers or encoded rows, and its values cannot tell which.
+void refuse_bare_array(nb::handle object) {
+  if (tensor_in(object) != nullptr) return;
+  const bool is_list = PyList_Check(object.ptr()) != 0 || PyTuple_Check(object.ptr()) != 0;
+  const bool has_names =
+      nb::hasattr(object, "columns") || nb::hasattr(object, "__arrow_c_stream__");
+  if (is_list ? !is_list_of_numbers(object) : has_names || !is_array(object)) return;
+  raise_type_error(
+      "[predict] rows: got an array without the names of its columns, which may hold raw or "
+      "encoded numbers. Pass raw rows as a data frame, a dict of columns or a path, and encoded "
+      "rows as a Tensor");
+}
+
+Prediction predict(const TableModel& model, Given<"Tensor | spiraltorch.typing.TableRows"> rows,
                    const std::optional<std::string>& encoding,
                    const std::optional<std::string>& decimal) {
-  if (tensor_in(rows) != nullptr || is_plain_array(rows)) {
+  refuse_bare_array(rows);
+  if (const st::Tensor* encoded = tensor_in(rows)) {
     if (encoding || decimal) {
       st::warn_usage(st::text("[predict] ", encoding ? "encoding" : "decimal",
                               " has no effect: the rows are encoded already"));
     }
-    const auto encoded = try_tensor_like(rows);
     const Unlock unlock;
     return model.predict(*encoded);
   }
@@ -110,7 +120,7 @@ Prediction predict(const TableModel& model,
   // The rows are encoded for the same weights that predict. A load may need the interpreter.
   using st::detail::ModelLock;
   std::optional<ModelLock> lock;
-  unlocked([&] { lock.emplace(model, ModelLock::Purpose::predict); });
+  unlocked([&] { lock.emplace(model, ModelLock::Purpose::read); });
   const st::Tensor encoded =
       encode_table_rows("predict", model.encoding(), rows, encoding, decimal);
   const Unlock unlock;
@@ -146,7 +156,7 @@ void bind_model(nb::module_& m) {
            "file; trailing empty rows are ignored. Types may differ from the training's: True\n"
            "is 1, and the number 7 matches the category 007 if that is unambiguous.\n\n"
            "Parameters\n----------\n"
-           "rows : path, data frame, dict of columns, list of dicts, or encoded rows\n"
+           "rows : path, data frame, dict of columns, list of dicts, or an encoded Tensor\n"
            "    Columns are matched by name, in any order. The header determines a file's\n"
            "    delimiter. An empty table is an error, so skip empty partitions.\n"
            "encoding : str, optional\n"
@@ -206,21 +216,8 @@ const Table& table_of(nb::handle rows, nb::handle target, const nb::kwargs& colu
     return nb::cast<const Table&>(rows);
   }
   if (target.is_none()) throw nb::type_error("[fit_table] target: got None, expected a column");
-  const nb::dict choices = nb::borrow<nb::dict>(columns.attr("copy")());
-  for (const char* name :
-       {"scale_texts", "repeated_texts", "ignore_rounding", "periods_as_dates"}) {
-    if (choices.get(name, nb::none()).is_none()) choices[name] = true;
-  }
-  const st::detail::ReadingForFit reading;
-  retained = nb::module_::import_("spiraltorch._core").attr("from_table")(rows, target, **choices);
+  retained = nb::module_::import_("spiraltorch._core").attr("from_table")(rows, target, **columns);
   return nb::cast<const Table&>(retained);
-}
-
-// Returns the default of `test_rows`: an empty list that is recognised by identity, so that only an
-// empty list passed by the caller causes a warning.
-nb::handle unset_test_rows() {
-  static const nb::handle unset = nb::list().release();
-  return unset;
 }
 
 using GivenTestRows = Given<"collections.abc.Sequence[int]">;
@@ -241,15 +238,11 @@ TableFit fit_table(Given<"Table | spiraltorch.typing.TableRows"> rows, GivenColu
                           .balanced = balanced,
                           .seed = seed_of(random_state, word("fit_table", "seed", seed)),
                           .progress = fit_progress_of(progress)};
-  if (!test_rows.is_none() && !test_rows.is(unset_test_rows())) {
+  if (!test_rows.is_none()) {
     if (!nb::try_cast(test_rows, options.test_rows)) {
       throw nb::type_error("[fit_table] test_rows: expected a sequence of row numbers");
     }
-    if (options.test_rows.empty() && options.holdout > 0.0) {
-      st::warn_usage(
-          st::text("[fit_table] test_rows has no effect: it is empty, so holdout=", options.holdout,
-                   " draws the test rows. holdout=0 holds out no rows"));
-    }
+    if (options.test_rows.empty()) options.holdout = 0.0;
   }
   nb::object retained;
   const Table& table = table_of(rows, target, columns, retained);
@@ -264,40 +257,22 @@ bool has_columns(nb::handle rows) {
          PyDict_Check(nb::object(rows[0]).ptr()) != 0;
 }
 
-// Whether a frame cannot be the table, but may hold its encoded rows: it has the names of the
-// inputs, or none of the table's. A container or a slice of a model takes it as an array.
-bool is_encoded_frame(nb::handle frame, const TableEncoding& encoding) {
-  std::vector<std::string> names;
-  for (const nb::handle name : frame.attr("columns")) names.emplace_back(nb::str(name).c_str());
-  const auto present = std::ranges::count_if(encoding.columns(), [&](const auto& column) {
-    return std::ranges::find(names, column.name) != names.end();
-  });
-  if (std::ssize(names) != encoding.width() || present == std::ssize(encoding.columns())) {
-    return false;
-  }
-  return present == 0 || names == encoding.names();
-}
-
 }  // namespace
 
 std::optional<st::Tensor> encoded_rows(const st::nn::Module& module, nb::handle object) {
   // A numeric frame is read as a table if the module has a table encoding, otherwise as an array.
-  const bool frame = nb::hasattr(object, "columns") && st::detail::has_table_encoding(module);
-  if (!frame && !has_columns(object)) return {};
-  const TableEncoding encoding = st::table_encoding_of(module);
-  if (frame && st::detail::has_borrowed_encoding(module) && is_encoded_frame(object, encoding)) {
-    return {};
-  }
-  return encode_table_rows("predict", encoding, object, {}, {});
+  const bool has_encoding = st::detail::has_table_encoding(module);
+  if (has_encoding) refuse_bare_array(object);
+  if (!(has_encoding && nb::hasattr(object, "columns")) && !has_columns(object)) return {};
+  return encode_table_rows("predict", st::table_encoding_of(module), object, {}, {});
 }
 
 void bind_train_table(nb::module_& m) {
   bind_model(m);
   bind_report(m);
   m.def("fit_table", fit_table, "rows"_a, "target"_a = nb::none(), nb::kw_only(), "holdout"_a = 0.2,
-        "test_rows"_a.none() = nb::borrow(unset_test_rows()),
-        "hidden"_a.none().sig("(64,)") = nb::make_tuple(64), "dropout"_a = 0.5,
-        "epochs"_a = nb::none(), "batch_size"_a = nb::none(), "lr"_a = 0.01, "penalty"_a = 1.0,
-        "balanced"_a = false, "seed"_a = 0, "progress"_a = false, "random_state"_a = nb::none(),
-        "columns: typing.Any"_a, kFitTableDoc);
+        "test_rows"_a = nb::none(), "hidden"_a.none().sig("(64,)") = nb::make_tuple(64),
+        "dropout"_a = 0.5, "epochs"_a = nb::none(), "batch_size"_a = nb::none(), "lr"_a = 0.01,
+        "penalty"_a = 1.0, "balanced"_a = false, "seed"_a = 0, "progress"_a = false,
+        "random_state"_a = nb::none(), "columns: typing.Any"_a, kFitTableDoc);
 }

@@ -11,10 +11,6 @@
 #include "base/checksum.hpp"
 #include "base/lazy.hpp"
 
-namespace spiraltorch {
-class Tensor;
-}  // namespace spiraltorch
-
 namespace spiraltorch::detail {
 
 /// An entry of the metadata, which is hashed and parsed once for all modules that share it.
@@ -40,8 +36,6 @@ class StoredEntry {
 inline constexpr const char* kTableKey = "table";
 inline constexpr const char* kClassesKey = "classes";
 inline constexpr const char* kTextsKey = "text_encoding";
-inline constexpr const char* kConvertedKey = "converted_rows";
-inline constexpr const char* kConvertedWeightsKey = "converted_weights";
 
 /// How a model gets its inputs, and what its outputs are called. A missing entry is null.
 struct Preprocessing {
@@ -50,19 +44,11 @@ struct Preprocessing {
   Entry table{};    ///< a `TableEncoding` as JSON
   Entry classes{};  ///< a JSON list of names
   Entry texts{};    ///< a `TextEncoding` as JSON
-  /// A second `TableEncoding`, as of the later table that the model was last trained on. A call of
-  /// the model converts rows of that encoding to its own.
-  Entry converted{};
-  /// The checksums of the parameters for which that conversion holds. It needs `converted`.
-  Entry converted_weights{};
-  bool is_of_slice = false;  ///< whether it comes from the model that this one is a slice of
 
-  static constexpr std::array<std::pair<const char*, Entry Preprocessing::*>, 5> kEntries{
+  static constexpr std::array<std::pair<const char*, Entry Preprocessing::*>, 3> kEntries{
       {{kTableKey, &Preprocessing::table},
        {kClassesKey, &Preprocessing::classes},
-       {kTextsKey, &Preprocessing::texts},
-       {kConvertedKey, &Preprocessing::converted},
-       {kConvertedWeightsKey, &Preprocessing::converted_weights}}};
+       {kTextsKey, &Preprocessing::texts}}};
 
   [[nodiscard]] bool has_encoding() const noexcept { return table != nullptr || texts != nullptr; }
   [[nodiscard]] static std::uint64_t hash_of(const Entry& entry) noexcept {
@@ -74,12 +60,8 @@ struct Preprocessing {
 /// on tables.
 class RowEncoding {
  public:
-  /// How these rows relate to the table that a model was trained on.
-  enum class Match : std::uint8_t { same, convertible, conflicting, unrelated };
-
-  [[nodiscard]] virtual Match match_with(const Preprocessing& model) const = 0;
-  /// Returns rows that are `convertible` in the model's encoding.
-  [[nodiscard]] virtual Tensor converted(const Tensor& rows, const Preprocessing& model) const = 0;
+  /// Returns whether the model stores the encoding of a table, and that is not this one.
+  [[nodiscard]] virtual bool differs_from(const Preprocessing& model) const = 0;
 
  protected:
   RowEncoding() = default;

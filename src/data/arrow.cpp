@@ -27,7 +27,7 @@ namespace {
 using data::ArrowOwned;
 using data::check_live;
 using data::kFromArrow;
-using data::place_of;
+using data::places_of;
 using data::Rounding;
 using dataset::ArrowOpen;
 using dataset::Column;
@@ -238,8 +238,7 @@ Columns columns_of(ArrowArrayStream* stream, std::span<const Column> inputs,
     require(!wanted.empty(), Errc::empty_input, kFromArrow,
             text(what, " must name at least one column"));
     std::int64_t width = 0;
-    for (const Column& column : wanted) {
-      const std::int64_t index = place_of(*schema, column, what);
+    for (const std::int64_t index : places_of(*schema, wanted, what)) {
       out.all.emplace_back(*schema->children[index], index);
       width += out.all.back().width();
     }

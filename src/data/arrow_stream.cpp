@@ -12,7 +12,8 @@ ArrowOwned<ArrowSchema> batch_schema(ArrowArrayStream* stream) {
   return io::batch_schema(kFromArrow, stream);
 }
 
-std::int64_t place_of(const ArrowSchema& schema, const dataset::Column& column, const char* what) {
+std::vector<std::int64_t> places_of(const ArrowSchema& schema,
+                                    std::span<const dataset::Column> columns, const char* what) {
   io::Titles titles;
   for (std::int64_t i = 0; i < schema.n_children; ++i) {
     const char* field = schema.children[i]->name;
@@ -20,7 +21,10 @@ std::int64_t place_of(const ArrowSchema& schema, const dataset::Column& column, 
   }
   const io::ColumnLookup lookup{
       .op = kFromArrow, .titles = titles, .width = titles.size(), .unique = true};
-  return static_cast<std::int64_t>(lookup.find(what, column));
+  std::vector<std::int64_t> out;
+  for (const dataset::Column& column : columns)
+    out.push_back(static_cast<std::int64_t>(lookup.find(what, column)));
+  return out;
 }
 
 bool next_batch(ArrowArrayStream* stream, ArrowOwned<ArrowArray>& batch) {

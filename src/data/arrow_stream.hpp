@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
+#include <vector>
 
 #include "base/arrow.hpp"
 #include "spiraltorch/base/api.hpp"
@@ -17,9 +19,8 @@ SPIRALTORCH_API void check_live(const ArrowArrayStream* stream);
 /// The schema of record batches; FormatError for a stream of something else, `io` where it fails.
 [[nodiscard]] SPIRALTORCH_API ArrowOwned<ArrowSchema> batch_schema(ArrowArrayStream* stream);
 /// Number of a column; `out_of_range` for one that the schema lacks. `what` names the argument.
-[[nodiscard]] SPIRALTORCH_API std::int64_t place_of(const ArrowSchema& schema,
-                                                    const dataset::Column& column,
-                                                    const char* what);
+[[nodiscard]] SPIRALTORCH_API std::vector<std::int64_t> places_of(
+    const ArrowSchema& schema, std::span<const dataset::Column> columns, const char* what);
 /// Fetches the next batch; false at the end. FormatError for one that is no struct of rows.
 [[nodiscard]] SPIRALTORCH_API bool next_batch(ArrowArrayStream* stream,
                                               ArrowOwned<ArrowArray>& batch);

@@ -111,4 +111,13 @@ bool repeats_shuffle(const DataLoader& earlier, const DataLoader& next) {
   return x == y && last_shuffle(b.order) != nullptr;
 }
 
+bool are_same(const DataLoader& a, const DataLoader& b) {
+  return &DataLoader::Plan::of(a) == &DataLoader::Plan::of(b);
+}
+
+bool has_fixed_samples(const DataLoader& loader) {
+  const DataLoader::Plan& plan = DataLoader::Plan::of(loader);
+  return !plan.has_maps() && plan.source->sized();
+}
+
 }  // namespace spiraltorch::data

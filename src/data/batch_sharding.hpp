@@ -32,5 +32,9 @@ struct BatchSharding {
 [[nodiscard]] bool repeats_shuffle(const DataLoader& earlier, const DataLoader& next);
 /// Returns whether two loaders draw their samples from one source.
 [[nodiscard]] bool have_same_source(const DataLoader& a, const DataLoader& b);
+/// Returns whether one loader is a copy of the other.
+[[nodiscard]] bool are_same(const DataLoader& a, const DataLoader& b);
+/// Returns whether a further pass gives the same samples: the source has a length, and no `map`.
+[[nodiscard]] bool has_fixed_samples(const DataLoader& loader);
 
 }  // namespace spiraltorch::data

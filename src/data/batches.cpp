@@ -77,6 +77,24 @@ void copy_if_shared(Tensor& x) {
   if (x.impl().use_count() > 1 || storage.use_count() > 1 || storage->writers > 0) x = x.clone();
 }
 
+std::vector<const SampleMap*> in_order(const MapList* last) {
+  std::vector<const SampleMap*> out;
+  for (; last != nullptr; last = last->before.get()) out.push_back(&last->f);
+  std::ranges::reverse(out);
+  return out;
+}
+
+Sample mapped(const char* op, const std::vector<const SampleMap*>& maps, Sample sample) {
+  for (const SampleMap* f : maps) {
+    std::optional<Tensor> weight = sample.weight;
+    sample = (*f)(std::move(sample));
+    if (!sample.weight) sample.weight = std::exchange(weight, std::nullopt);
+    sample = unshared(std::move(sample));
+  }
+  check_weights(op, sample, "");
+  return sample;
+}
+
 // Copies shared samples, because a shuffle buffer holds them while the stream produces more.
 class UnsharedStream final : public SampleStream {
  public:
@@ -156,12 +174,10 @@ Batch SampleJoin::take() {
 }
 
 BatchMaker::BatchMaker(std::shared_ptr<const DataLoader::Plan> plan, std::uint32_t epoch)
-    : plan_(std::move(plan)), epoch_(epoch) {
-  for (const MapList* one = plan_->maps.get(); one != nullptr; one = one->before.get()) {
-    maps_.push_back(&one->f);
-  }
-  std::reverse(maps_.begin(), maps_.end());
-}
+    : plan_(std::move(plan)),
+      epoch_(epoch),
+      maps_(in_order(plan_->maps.get())),
+      batch_maps_(in_order(plan_->batch_maps.get())) {}
 
 void BatchMaker::start() {
   started_ = true;
@@ -188,17 +204,6 @@ void BatchMaker::start() {
   }
 }
 
-Sample BatchMaker::mapped(Sample sample) const {
-  for (const SampleMap* f : maps_) {
-    std::optional<Tensor> weight = sample.weight;
-    sample = (*f)(std::move(sample));
-    if (!sample.weight) sample.weight = std::exchange(weight, std::nullopt);
-    sample = unshared(std::move(sample));
-  }
-  check_weights("map", sample, "");
-  return sample;
-}
-
 std::optional<Sample> BatchMaker::next_sample() {
   if (!started_) start();
   if (stopped_) return {};
@@ -208,7 +213,7 @@ std::optional<Sample> BatchMaker::next_sample() {
   } else if (drawn_ < positions_.count) {
     sample = block_rows_ > 0 ? draw_from_block(1) : unshared(source_->at(positions_.at(drawn_++)));
   }
-  if (sample && !maps_.empty()) sample = mapped(std::move(*sample));
+  if (sample && !maps_.empty()) sample = mapped("map", maps_, std::move(*sample));
   return sample;
 }
 
@@ -224,6 +229,12 @@ bool BatchMaker::pass_over(std::int64_t batches) {
 }
 
 std::optional<Batch> BatchMaker::next() {
+  std::optional<Batch> batch = next_unmapped();
+  if (!batch || batch_maps_.empty()) return batch;
+  return mapped("map_batches", batch_maps_, unshared(*std::move(batch)));
+}
+
+std::optional<Batch> BatchMaker::next_unmapped() {
   const std::int64_t of_others = started_ ? plan_->batch_stride - 1 : plan_->first_batch;
   if (!started_) start();
   if (!pass_over(of_others)) return {};

@@ -18,7 +18,7 @@ namespace data {
 class TextEncoding;
 }
 
-/// The transformations of samples, first to last.
+/// The transformations of samples or of batches, from the last to the first.
 struct MapList {
   SampleMap f;
   std::shared_ptr<const MapList> before;
@@ -28,6 +28,8 @@ struct DataLoader::Plan {
   std::shared_ptr<const SampleSource> source;
   data::OrderList order{};
   std::shared_ptr<const MapList> maps{};
+  std::shared_ptr<const MapList> batch_maps{};
+  bool has_overlaps = false;  ///< whether the samples are windows that share tokens
   std::int64_t batch = 1;
   bool drop_last = false;
   std::int64_t depth = 0;
@@ -44,6 +46,8 @@ struct DataLoader::Plan {
       : source(o.source),
         order(o.order),
         maps(o.maps),
+        batch_maps(o.batch_maps),
+        has_overlaps(o.has_overlaps),
         batch(o.batch),
         drop_last(o.drop_last),
         depth(o.depth),
@@ -52,6 +56,7 @@ struct DataLoader::Plan {
   Plan& operator=(const Plan&) = delete;
   ~Plan() = default;
 
+  [[nodiscard]] bool has_maps() const noexcept { return maps != nullptr || batch_maps != nullptr; }
   /// The number of rows that the order draws from, of a source that has `rows`.
   [[nodiscard]] std::int64_t ordered_rows(std::int64_t rows) const {
     return data::is_part(order) ? data::rows_to_divide(*source, rows) : rows;
@@ -127,11 +132,11 @@ class BatchMaker {
   [[nodiscard]] std::optional<Batch> gathered();
   [[nodiscard]] Batch gather_next(std::int64_t count) const;
   [[nodiscard]] Batch draw_from_block(std::int64_t count);
-  [[nodiscard]] Sample mapped(Sample sample) const;
+  [[nodiscard]] std::optional<Batch> next_unmapped();
 
   std::shared_ptr<const DataLoader::Plan> plan_;
   std::uint32_t epoch_;
-  std::vector<const SampleMap*> maps_;
+  std::vector<const SampleMap*> maps_, batch_maps_;
   SourcePtr source_;  // this epoch's version of the plan's source, which `stream_` refers to
   std::unique_ptr<SampleStream> stream_;
   Positions positions_;

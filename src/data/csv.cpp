@@ -120,7 +120,7 @@ class CsvSource final : public data::RecordSource {
     if (options.header) read_titles(inputs, targets);
     form_.inputs = places_of(inputs, "inputs");
     form_.targets = places_of(targets, "targets");
-    if (options.weights) form_.weights = place_of(*options.weights, "weights");
+    if (options.weights) form_.weights = places_of({&*options.weights, 1}, "weights").front();
     form_.rounded = std::vector<data::Rounding>(form_.width);
     form_.decimal = options.decimal ? io::Decimal{*options.decimal} : find_decimal();
   }
@@ -135,20 +135,19 @@ class CsvSource final : public data::RecordSource {
   [[nodiscard]] Places places_of(std::span<const Column> wanted, const char* what) const {
     require(!wanted.empty(), Errc::empty_input, kName,
             text(what, " must name at least one column"));
+    const auto lookup_in = [this](const io::Titles& titles) {
+      return io::ColumnLookup{.op = kName, .titles = titles, .width = form_.width, .unique = true};
+    };
+    const io::ColumnLookup exact = lookup_in(form_.titles), trimmed = lookup_in(trimmed_titles_);
+    const io::TitleIndex index(form_.titles);
     Places out;
-    for (const Column& column : wanted) out.push_back(place_of(column, what));
+    for (const Column& column : wanted) {
+      // "x, y" names y too, unless another column is " y".
+      const auto* name = std::get_if<std::string>(&column);
+      const bool is_exact = name != nullptr && !index.named(*name).empty();
+      out.push_back((is_exact ? exact : trimmed).find(what, column));
+    }
     return out;
-  }
-
-  [[nodiscard]] std::size_t place_of(const Column& column, const char* what) const {
-    // "x, y" names y too, unless another column is " y".
-    const auto* name = std::get_if<std::string>(&column);
-    const bool exact = name != nullptr && io::has_titles(form_.titles, {name, 1});
-    const io::ColumnLookup lookup{.op = kName,
-                                  .titles = exact ? form_.titles : trimmed_titles_,
-                                  .width = form_.width,
-                                  .unique = true};
-    return lookup.find(what, column);
   }
 
   // The first line is the header, whatever it holds, unless it lacks columns that a later one has.

@@ -27,6 +27,12 @@ void check_sized(const char* op, const Plan& plan, const char* hint) {
   }
 }
 
+void check_disjoint(const char* op, const Plan& plan) {
+  require(!plan.has_overlaps, Errc::invalid_value, op,
+          "the windows overlap, so both parts would have the same tokens. Divide the tokens first, "
+          "and call from_tokens for each part");
+}
+
 std::shared_ptr<const Plan> ordered(const std::shared_ptr<const Plan>& plan, Order order) {
   auto out = std::make_shared<Plan>(*plan);
   order.before = plan->order;
@@ -93,6 +99,7 @@ std::pair<DataLoader, DataLoader> DataLoader::split(double fraction,
   require(data::last_shuffle(plan_->order) == nullptr, Errc::invalid_value, "split",
           "order: got a shuffled loader, whose parts would mix between epochs, expected split "
           "before shuffle");
+  if (seed) check_disjoint("split", *plan_);
   const auto part = [&](Order::Kind kind) {
     return DataLoader(ordered(plan_, {.kind = kind, .seed = seed, .fraction = fraction}));
   };
@@ -106,6 +113,7 @@ std::pair<DataLoader, DataLoader> DataLoader::holdout(double share, std::uint64_
          text("share: got ", share, ", expected a value between 0 and 1, such as 0.2"));
   }
   check_sized("holdout", *plan_, "one with a length, such as a file or tensors");
+  check_disjoint("holdout", *plan_);
   const auto part = [&](std::vector<std::int64_t> places) {
     auto out = std::make_shared<Plan>(*plan_);
     out->order = std::make_shared<const Order>(
@@ -141,6 +149,9 @@ DataLoader DataLoader::shard(std::int64_t rank, std::int64_t world, bool even) c
 
 DataLoader DataLoader::map(SampleMap f) const {
   require(static_cast<bool>(f), Errc::invalid_value, "map", "fn must be a function, not null");
+  require(plan_->batch == 1 && plan_->batch_maps == nullptr, Errc::invalid_value, "map",
+          "the loader is batched already. Call map before batched for a function of single "
+          "samples, or call map_batches for a function of batches");
   auto out = std::make_shared<Plan>(*plan_);
   out->maps = std::make_shared<const MapList>(MapList{std::move(f), plan_->maps});
   out->encoding = nullptr;  // new rows would lack what f does
@@ -155,6 +166,15 @@ DataLoader DataLoader::batched(std::int64_t n, bool drop_last) const {
   return DataLoader(std::shared_ptr<const Plan>(std::move(out)));
 }
 
+DataLoader DataLoader::map_batches(SampleMap f) const {
+  require(static_cast<bool>(f), Errc::invalid_value, "map_batches",
+          "fn must be a function, not null");
+  auto out = std::make_shared<Plan>(*plan_);
+  out->batch_maps = std::make_shared<const MapList>(MapList{std::move(f), plan_->batch_maps});
+  out->encoding = nullptr;
+  return DataLoader(std::shared_ptr<const Plan>(std::move(out)));
+}
+
 DataLoader DataLoader::prefetch(std::int64_t depth) const {
   at_least("prefetch", "depth", depth, 0);
   auto out = std::make_shared<Plan>(*plan_);
@@ -162,12 +182,14 @@ DataLoader DataLoader::prefetch(std::int64_t depth) const {
   return DataLoader(std::shared_ptr<const Plan>(std::move(out)));
 }
 
-std::optional<std::int64_t> DataLoader::len() const {
+std::optional<std::int64_t> DataLoader::num_samples() const {
   if (!plan_->source->sized()) return {};
   return length(plan_->order, plan_->ordered_rows(plan_->source->size()));
 }
 
-std::optional<std::int64_t> DataLoader::num_batches() const { return batches_of(*plan_, len()); }
+std::optional<std::int64_t> DataLoader::num_batches() const {
+  return batches_of(*plan_, num_samples());
+}
 
 std::optional<std::int64_t> DataLoader::known_num_batches() const {
   const auto size = plan_->source->known_size();
@@ -175,14 +197,8 @@ std::optional<std::int64_t> DataLoader::known_num_batches() const {
   return batches_of(*plan_, length(plan_->order, plan_->ordered_rows(*size)));
 }
 
-std::int64_t DataLoader::size() const {
-  const auto samples = len();
-  require(samples.has_value(), Errc::dtype, "size", "this needs a source with a length");
-  return *samples;
-}
-
 bool DataLoader::is_empty() const {
-  const auto samples = len();
+  const auto samples = num_samples();
   require(samples.has_value(), Errc::dtype, "is_empty", "this needs a source with a length");
   return *samples == 0;
 }
@@ -203,8 +219,8 @@ DataLoader DataLoader::with_encoding(std::shared_ptr<const dataset::TableEncodin
 }
 
 std::string DataLoader::repr() const {
-  const auto samples = len();
-  return text("DataLoader(len=", samples ? text(*samples) : std::string("None"),
+  const auto samples = num_samples();
+  return text("DataLoader(num_samples=", samples ? text(*samples) : std::string("None"),
               ", batch_size=", plan_->batch, ")");
 }
 

@@ -5,6 +5,7 @@
 #include <queue>
 #include <unordered_map>
 
+#include "base/index.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -50,7 +51,7 @@ std::string count_targets(const std::shared_ptr<const Plan>& plan, const Positio
     return {};
   };
   std::string bad;
-  if (!plan->maps) {
+  if (!plan->has_maps()) {
     Numbers numbers;
     while (bad.empty() && counter.count() < places.count) {
       check_interrupt();
@@ -155,7 +156,8 @@ Numbers held_of_classes(const Numbers& sizes, std::int64_t held) {
 }
 
 std::pair<Numbers, Numbers> holdout_positions(const std::shared_ptr<const Plan>& plan, double share,
-                                              std::uint64_t seed, std::optional<bool> stratify) {
+                                              std::uint64_t seed, std::optional<bool> stratify,
+                                              const Numbers& first_copies) {
   const Positions places =
       positions(plan->order, rows_to_divide(*plan->source, plan->source->size()), 0);
   const std::int64_t count = places.count;
@@ -168,19 +170,28 @@ std::pair<Numbers, Numbers> holdout_positions(const std::shared_ptr<const Plan>&
   const std::int64_t held = std::clamp<std::int64_t>(rounded, 1, count - 1);
   const auto classes = classes_of(plan, places, stratify);
   Numbers left = classes ? held_of_classes(classes->sizes, held) : Numbers{held};
-  std::vector<bool> is_held(static_cast<std::size_t>(count));
-  for (const std::int64_t position : permutation(count, seed, 0, PhiloxDomain::split)) {
-    const auto i = static_cast<std::size_t>(position);
-    std::int64_t& of_class = left[classes ? static_cast<std::size_t>(classes->of[i]) : 0];
-    if (of_class == 0) continue;
-    --of_class;
-    is_held[i] = true;
+
+  // The first of several copies stands for all. They are held out if their class has room for them,
+  // or if nothing else is.
+  const auto first_of = [&](std::int64_t i) {
+    return first_copies.empty() ? i : first_copies[at(i)];
+  };
+  std::vector<std::int32_t> copies(at(count));
+  for (std::int64_t i = 0; i < count; ++i) ++copies[at(first_of(i))];
+  const auto order = permutation(count, seed, 0, PhiloxDomain::split);
+  std::vector<bool> is_held(at(count));
+  for (const std::int64_t i : order) {
+    std::int64_t& of_class = left[classes ? at(classes->of[at(i)]) : 0];
+    is_held[at(i)] = copies[at(i)] > 0 && copies[at(i)] <= of_class;
+    if (is_held[at(i)]) of_class -= copies[at(i)];
   }
+  if (std::ranges::count(is_held, true) == 0) is_held[at(first_of(order[0]))] = true;
+
   std::pair<Numbers, Numbers> out;
   out.first.reserve(static_cast<std::size_t>(count - held));
   out.second.reserve(static_cast<std::size_t>(held));
   for (std::int64_t i = 0; i < count; ++i) {
-    (is_held[static_cast<std::size_t>(i)] ? out.second : out.first).push_back(places.at(i));
+    (is_held[at(first_of(i))] ? out.second : out.first).push_back(places.at(i));
   }
   return out;
 }

@@ -7,6 +7,7 @@
 
 #include "base/json.hpp"
 #include "data/batches.hpp"
+#include "data/table/reencoding.hpp"
 #include "data/text_encoding.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -31,6 +32,12 @@ Word word_of(const Json& settings, std::string_view key, const std::array<const 
   const auto found = std::find(words.begin(), words.end(), given);
   if (found == words.end()) throw JsonError(text("'", given, "' as ", key));
   return static_cast<Word>(found - words.begin());
+}
+
+std::size_t count_of(const MapList* last) {
+  std::size_t count = 0;
+  for (; last != nullptr; last = last->before.get()) ++count;
+  return count;
 }
 
 Json json_of(const Order& order) {
@@ -80,7 +87,8 @@ DataLoader::Parts DataLoader::parts() const {
   if (!out.by_row) {
     for (const std::int64_t i : numbers) out.samples.push_back(source.at(i));
   }
-  for (const MapList* one = plan_->maps.get(); one != nullptr; one = one->before.get()) ++out.maps;
+  out.maps = count_of(plan_->maps.get());
+  out.batch_maps = count_of(plan_->batch_maps.get());
   Json order = Json::array();
   for (const Order* one = plan_->order.get(); one != nullptr; one = one->before.get()) {
     order.push_back(json_of(*one));
@@ -90,7 +98,9 @@ DataLoader::Parts DataLoader::parts() const {
                 {"drop_last", plan_->drop_last},
                 {"prefetch", plan_->depth},
                 {"epoch", epoch()}};
-  if (plan_->encoding != nullptr) settings.set("encoding", plan_->encoding->to_json());
+  if (plan_->has_overlaps) settings.set("overlaps", true);
+  if (const auto encoding = table::encoding_of_rows(*this))
+    settings.set("encoding", encoding->to_json());
   if (const data::TextEncoding* texts = data::text_encoding_of(*this)) {
     const bool is_stored = !Json::parse(texts->to_json()).contains("custom");
     if (is_stored) settings.set("text_encoding", texts->to_json());
@@ -101,12 +111,6 @@ DataLoader::Parts DataLoader::parts() const {
 
 DataLoader DataLoader::from_parts(const Parts& parts) {
   auto plan = std::make_shared<Plan>();
-  if (parts.by_row) {
-    const Sample& all = parts.samples.at(0);
-    plan->source = dataset::from_tensors(all.input, all.target, all.weight).plan_->source;
-  } else {
-    plan->source = dataset::from_vec(parts.samples).plan_->source;
-  }
   try {
     const Json settings = Json::parse(parts.settings);
     const Json& order = settings.at("order");  // lists the last adapter first
@@ -118,6 +122,7 @@ DataLoader DataLoader::from_parts(const Parts& parts) {
     settings.at("batch").get_to(plan->batch);
     settings.at("drop_last").get_to(plan->drop_last);
     settings.at("prefetch").get_to(plan->depth);
+    plan->has_overlaps = settings.value<bool>("overlaps", false);
     *plan->epoch = settings.at("epoch").get<std::uint32_t>();
     if (const Json* encoding = settings.find("encoding")) {
       plan->encoding = std::make_shared<const dataset::TableEncoding>(
@@ -133,6 +138,13 @@ DataLoader DataLoader::from_parts(const Parts& parts) {
   if (plan->batch < 1 || plan->depth < 0) {
     fail(Errc::invalid_value, "from_parts",
          text("settings: got batches of ", plan->batch, ", expected at least one sample"));
+  }
+  if (parts.by_row) {
+    const Sample& all = parts.samples.at(0);
+    const Tensor inputs = plan->encoding ? table::as_rows_of(plan->encoding, all.input) : all.input;
+    plan->source = dataset::from_tensors(inputs, all.target, all.weight).plan_->source;
+  } else {
+    plan->source = dataset::from_vec(parts.samples).plan_->source;
   }
   return DataLoader(std::shared_ptr<const Plan>(std::move(plan)));
 }

@@ -137,7 +137,7 @@ std::optional<DataLoader> TextEncoding::reencoded(const DataLoader& loader,
 
 const TextEncoding* text_encoding_of(const DataLoader& loader) {
   const DataLoader::Plan& plan = DataLoader::Plan::of(loader);
-  return plan.maps == nullptr ? plan.text_encoding.get() : nullptr;
+  return !plan.has_maps() ? plan.text_encoding.get() : nullptr;
 }
 
 }  // namespace spiraltorch::data

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/checks.hpp"
+#include "data/batches.hpp"
 #include "data/file_source.hpp"
 #include "data/npy.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -52,6 +53,14 @@ class TokenWindows final : public SampleSource {
   std::int64_t seq_len_, stride_;
 };
 
+DataLoader loader_of_windows(std::shared_ptr<const SampleSource> windows, std::int64_t seq_len,
+                             std::optional<std::int64_t> stride) {
+  auto plan = std::make_shared<DataLoader::Plan>();
+  plan->source = std::move(windows);
+  plan->has_overlaps = stride.value_or(seq_len) < seq_len;
+  return DataLoader::Plan::loader(std::move(plan));
+}
+
 }  // namespace
 
 DataLoader dataset::from_tokens(const Tensor& tokens, std::int64_t seq_len,
@@ -64,24 +73,27 @@ DataLoader dataset::from_tokens(const Tensor& tokens, std::int64_t seq_len,
                                                        ElementType::i64, DeviceId());
     return ops::gather(x, is_row ? Axis::cols : Axis::rows, index);
   };
-  return DataLoader(
-      std::make_shared<TokenWindows>(data::ElementSource{tokens.shape(), read}, seq_len, stride));
+  const data::ElementSource elements{tokens.shape(), read};
+  return loader_of_windows(std::make_shared<TokenWindows>(elements, seq_len, stride), seq_len,
+                           stride);
 }
 
 DataLoader dataset::from_tokens(const std::string& path, std::int64_t seq_len,
                                 std::optional<std::int64_t> stride) {
-  return DataLoader(data::follow_files(kFromTokens, {path}, [=](const auto& paths) {
+  auto windows = data::follow_files(kFromTokens, {path}, [=](const auto& paths) {
     return std::make_shared<TokenWindows>(data::npy_elements(kFromTokens, paths[0]), seq_len,
                                           stride);
-  }));
+  });
+  return loader_of_windows(std::move(windows), seq_len, stride);
 }
 
 DataLoader dataset::from_raw_tokens(const std::string& path, const std::string& dtype,
                                     std::int64_t seq_len, std::optional<std::int64_t> stride) {
-  return DataLoader(data::follow_files(kFromTokens, {path}, [=](const auto& paths) {
+  auto windows = data::follow_files(kFromTokens, {path}, [=](const auto& paths) {
     return std::make_shared<TokenWindows>(data::raw_integers(kFromTokens, paths[0], dtype), seq_len,
                                           stride);
-  }));
+  });
+  return loader_of_windows(std::move(windows), seq_len, stride);
 }
 
 }  // namespace spiraltorch

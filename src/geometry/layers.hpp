@@ -1,5 +1,6 @@
 #pragma once
 
+#include "spiraltorch/geometry/lorentz.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 
 namespace spiraltorch::geometry {
@@ -17,5 +18,8 @@ namespace spiraltorch::geometry {
 /// less.
 [[nodiscard]] SPIRALTORCH_API Tensor mobius_affine(const PoincareBall& ball, const Tensor& x,
                                                    const Tensor& m, const Tensor* b);
+
+/// `expmap0` of vectors that are known to be tangent, without the check for which a GPU would wait.
+[[nodiscard]] Tensor expmap0_of_tangents(const Lorentz& hyperboloid, const Tensor& v);
 
 }  // namespace spiraltorch::geometry

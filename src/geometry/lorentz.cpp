@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <vector>
 
 #include "geometry/gradient.hpp"
+#include "geometry/layers.hpp"
 #include "geometry/operands.hpp"
 #include "ops/launch.hpp"
 #include "ops/temporary.hpp"
@@ -19,6 +21,7 @@
 #include "spiraltorch/runtime/kernel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "tensor/deferred_checks.hpp"
 #include "tensor/operand_devices.hpp"
 
 namespace spiraltorch {
@@ -107,6 +110,29 @@ Gradients dist_matrix_gradients(const Tensor& x, const Tensor& y, const Tensor& 
           by_y ? std::optional(gradient_by_second(x, y, g, kappa)) : std::nullopt};
 }
 
+// The first coordinate of such a vector is 0, up to rounding. In a GPU's training step, the check
+// adds no wait.
+void check_tangent_at_origin(const Tensor& v) {
+  constexpr double kTolerance = 1e-3;
+  if (v.size() == 0) return;
+  const Tensor times = v.slice({}, {0, 1});
+  const auto explain = [v, times] {
+    const std::vector<float> all = times.data();
+    for (std::int64_t i = 0; i < v.rows(); ++i) {
+      const double time = std::abs(all[static_cast<std::size_t>(i)]);
+      if (!(time > kTolerance &&
+            time > kTolerance * v.slice({i, i + 1}, {}).norm(Axis::cols).item()))
+        continue;
+      fail(Errc::invalid_value, "expmap0",
+           text("v, row ", i, ": got the first coordinate ", all[static_cast<std::size_t>(i)],
+                ", expected 0, as in every tangent vector at the origin. For features, call "
+                "expmap0(lift(x))"));
+    }
+  };
+  if (!spiraltorch::detail::DeferredChecks::defers(times)) return explain();
+  spiraltorch::detail::DeferredChecks::add(times, kTolerance, explain);
+}
+
 }  // namespace
 
 Lorentz::Lorentz(double curvature) : curvature_(curvature) {
@@ -120,8 +146,13 @@ std::string Lorentz::repr() const { return text("Lorentz(curvature=", curvature_
 Tensor Lorentz::project(const Tensor& x) const {
   return run(LorentzOp::project, -curvature_, {&x});
 }
+Tensor geometry::expmap0_of_tangents(const Lorentz& hyperboloid, const Tensor& v) {
+  return run(LorentzOp::expmap0, -hyperboloid.curvature(), {&v});
+}
 Tensor Lorentz::expmap0(const Tensor& v) const {
-  return run(LorentzOp::expmap0, -curvature_, {&v});
+  Tensor points = geometry::expmap0_of_tangents(*this, v);
+  check_tangent_at_origin(v.detach());
+  return points;
 }
 Tensor Lorentz::logmap0(const Tensor& y) const {
   return run(LorentzOp::logmap0, -curvature_, {&y});

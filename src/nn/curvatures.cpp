@@ -7,10 +7,13 @@
 #include <string_view>
 
 #include "base/type.hpp"
+#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/nn/sequence.hpp"
 #include "spiraltorch/nn/sequential.hpp"
+#include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/zspace/differential_trace.hpp"
 #include "tensor/deferred_checks.hpp"
 
 namespace spiraltorch::nn {
@@ -42,29 +45,45 @@ std::string class_name_of(const Owner& owner) {
   return repr.substr(0, repr.find('('));
 }
 
-bool spaces_agree(const LayerSpace& a, const LayerSpace& b) {
-  return a.is_lorentz == b.is_lorentz &&
-         (a.curvature == 0.0 || b.curvature == 0.0 || curvatures_match(a.curvature, b.curvature));
+// A learnable curvature, which is stored as 0, agrees with no fixed one.
+bool spaces_agree(const LayerSpace& given, const LayerSpace& own) {
+  if (given.is_lorentz != own.is_lorentz) return false;
+  return own.curvature == 0.0 ||
+         (given.curvature != 0.0 && curvatures_match(given.curvature, own.curvature));
 }
 
 std::string points_text(const LayerSpace& space) {
   return text("points of ", space.is_lorentz ? "the hyperboloid" : "the ball",
-              space.curvature == 0.0 ? "" : text(" of curvature ", space.curvature));
+              space.curvature == 0.0 ? " of a learnable curvature"
+                                     : text(" of curvature ", space.curvature));
 }
 
 std::string remedy_for(const LayerSpace& given, const LayerSpace& taken) {
-  return given.is_lorentz == taken.is_lorentz ? text("set its argument `", taken.argument, "`")
-                                              : "convert them with to_lorentz or to_poincare";
+  if (given.is_lorentz != taken.is_lorentz) return "convert them with to_lorentz or to_poincare";
+  if (given.curvature == 0.0) return "convert them with to_unit, for a layer of curvature -1";
+  return text("set its argument `", taken.argument, "`");
 }
 
+// Returns whether the points are marked with a space, and throws if it is not `own`.
 template <class Owner>
-void check_marked_space(const Owner& owner, const Tensor& points, const LayerSpace& own) {
+bool check_marked_space(const Owner& owner, const Tensor& points, const LayerSpace& own) {
   const detail::Mark mark = detail::mark_of(points);
   const LayerSpace given{mark.space.curvature, mark.space.is_lorentz};
-  if (mark.has_space() && !spaces_agree(given, own)) {
-    warn_model(text('[', class_name_of(owner), "] it is made for ", points_text(own), ", but got ",
-                    points_text(given), ": ", remedy_for(given, own)));
-  }
+  if (!mark.has_space() || spaces_agree(given, own)) return mark.has_space();
+  fail(Errc::curvature_mismatch, class_name_of(owner),
+       text("it is made for ", points_text(own), ", but got ", points_text(given), ": ",
+            remedy_for(given, own)));
+}
+
+// Returns for each row a number that is at most 1 for a point of the space.
+Tensor excess_over(const LayerSpace& space, const Tensor& rows) {
+  // Points on the rim are rounded to either side, and half precision keeps three digits of a time.
+  constexpr double kBallTolerance = 1e-4, kTimeTolerance = 1e-2;
+  const double radius = 1.0 / std::sqrt(-space.curvature);
+  if (!space.is_lorentz) return rows.norm(Axis::cols) / (radius * (1.0 + kBallTolerance));
+  const Tensor length = rows.slice({}, {1}).norm(Axis::cols);
+  const Tensor time = (length * length + radius * radius).sqrt();
+  return (rows.slice({}, {0, 1}) / time - 1.0).abs() / kTimeTolerance;
 }
 
 // Warns if a layer's curvature differs from the session's. `path` is empty or ends with a dot.
@@ -87,7 +106,42 @@ void check_against_session(const Module& layer, std::string_view path, double of
 }  // namespace
 
 void check_space(const Module& layer, const Tensor& points) {
-  if (const auto own = input_space(layer)) check_marked_space(layer, points, *own);
+  const auto own = input_space(layer);
+  if (!own) return;
+
+  // Stored models may have been trained on the points of a learnable curvature, and they still
+  // predict. A layer of the hyperboloid loses nothing of such points.
+  const detail::Mark mark = detail::mark_of(points);
+  const bool is_learnable =
+      mark.has_space() && mark.space == detail::RecordedSpace{own->is_lorentz, 0.0};
+  if (is_learnable && !layer.training() ? own->is_lorentz : check_marked_space(layer, points, *own))
+    return;
+
+  // A trace's path is a straight line from a baseline that need not be a point.
+  if (own->curvature == 0.0 || is_tracing()) return;
+  check_inside(class_name_of(layer), "input", points, *own,
+               own->is_lorentz ? "Map features to the hyperboloid with expmap0(lift(x))"
+                               : "Map features into the ball with expmap0");
+}
+
+void check_inside(std::string op, const char* what, const Tensor& points, const LayerSpace& space,
+                  const char* remedy) {
+  if (points.size() == 0) return;
+  const NoGrad guard;
+  const Tensor excess = excess_over(space, points.detach());
+  const auto explain = [op = std::move(op), what, excess, space, remedy] {
+    // A value that is not finite is reported by the checks that are made for it.
+    const std::vector<float> all = excess.data();
+    const auto bad = std::ranges::find_if(all, [](float x) { return x > 1 && std::isfinite(x); });
+    if (bad == all.end()) return;
+    fail(Errc::invalid_value, op,
+         text(what, ", row ", bad - all.begin(), ": got a row ",
+              space.is_lorentz ? "whose time coordinate does not fit the others"
+                               : "outside the ball",
+              ", expected ", points_text(space), ". ", remedy));
+  };
+  if (!detail::DeferredChecks::defers(excess)) return explain();
+  detail::DeferredChecks::add(excess, 1.0, explain);
 }
 
 Tensor hyperbolic_output(const Module& layer, const Tensor& input, Tensor output) {
@@ -140,7 +194,7 @@ void RimCounts::report(std::string_view op) const {
 }
 
 void check_space(const Loss& loss, const Tensor& points, const LayerSpace& own) {
-  check_marked_space(loss, points, own);
+  (void)check_marked_space(loss, points, own);
 }
 
 const Module& layer_at_end(const Module& module, bool is_output) {
@@ -159,18 +213,6 @@ void warn_of_other_curvatures(const Module& module, double of_session) {
   for (const auto& [path, layer] : module.named_descendants()) {
     check_against_session(*layer, path, of_session);
   }
-}
-
-void warn_of_other_space(const Module& first, const Module& second, std::size_t position) {
-  const Module& source = layer_at_end(first, true);
-  const Module& target = layer_at_end(second, false);
-  const auto given = source.layer_spaces().output, taken = input_space(target);
-  if (!given || !taken || spaces_agree(*given, *taken)) {
-    return;
-  }
-  warn_model(text("[Sequential] layer ", position, ", ", class_name_of(target), ", takes ",
-                  points_text(*taken), ", but ", class_name_of(source), " before it returns ",
-                  points_text(*given), ": ", remedy_for(*given, *taken)));
 }
 
 }  // namespace spiraltorch::nn

@@ -1,4 +1,4 @@
-// The spaces of hyperbolic layers, and warnings about layers whose curvatures disagree.
+// The spaces of hyperbolic layers, and the checks of the points that they get.
 #pragma once
 
 #include <cstddef>
@@ -51,18 +51,19 @@ class RimCounts {
 /// Counts the clipped rows of a loss's prediction, as `hyperbolic_output` does for a layer's input.
 void count_clipped_prediction(const Loss& loss, const Tensor& prediction, const LayerSpace& own);
 
-/// Warns if `points` are marked with a different space than the layer or loss expects.
+/// Throws if `points` are marked with a different space than the layer or loss expects. A layer
+/// checks the values of unmarked rows.
 void check_space(const Module& layer, const Tensor& points);
 void check_space(const Loss& loss, const Tensor& points, const LayerSpace& own);
+
+/// Throws if a row is no point of the space. In a GPU's training step, the check adds no wait.
+void check_inside(std::string op, const char* what, const Tensor& points, const LayerSpace& space,
+                  const char* remedy);
 
 /// Returns the first or last layer of a chain of modules, for checks that run before any call.
 [[nodiscard]] const Module& layer_at_end(const Module& module, bool is_output);
 
 /// Warns of each layer in `module` whose fixed curvature is not the session's.
 void warn_of_other_curvatures(const Module& module, double of_session);
-
-/// Warns if `second` expects points of a different space than `first` returns. `position` is the
-/// index of `second` in its `Sequential`.
-void warn_of_other_space(const Module& first, const Module& second, std::size_t position);
 
 }  // namespace spiraltorch::nn

@@ -133,7 +133,14 @@ std::shared_ptr<PoincareEmbedding> PoincareEmbedding::from_pretrained(const Tens
               "), expected points of a ball: convert them with the hyperboloid's to_poincare, and "
               "state their curvature"));
   }
-  detail::warn_of_other_manifold("from_pretrained", points, ball);
+  if (const auto space = detail::space_of(points);
+      space && !curvatures_match(space->curvature, ball.curvature())) {
+    fail(Errc::curvature_mismatch, "from_pretrained",
+         text("points: got those of a ball of curvature ", space->curvature, ", expected ",
+              ball.curvature(), ": leave out the curvature, or convert the points"));
+  }
+  check_inside("from_pretrained", "points", points, space_of_ball(ball),
+               "State the points' curvature, or map features into the ball with expmap0");
 
   return std::shared_ptr<PoincareEmbedding>(
       new PoincareEmbedding(detail::in_space(points.detach(), {}), ball, std::move(name)));

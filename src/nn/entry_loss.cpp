@@ -29,7 +29,6 @@ LossResult huber(const Tensor& prediction, const Tensor& target, const Tensor* w
 void check_binary(const Tensor& prediction, const Tensor& target) {
   check_same_shape("BinaryCrossEntropy", "target", target.shape(), prediction.shape());
   check_unit_labels("BinaryCrossEntropy", target);
-  check_logits("BinaryCrossEntropy", prediction, AppliedFunction::sigmoid);
 }
 
 // Records a loss of the difference, whose gradient by the target is the negative one.

@@ -12,6 +12,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/poincare_batch_norm.hpp"
 #include "spiraltorch/nn/poincare_fc.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
@@ -220,6 +221,7 @@ Tensor PoincareBatchNorm::forward(const Tensor& input) {
   const Tensor vectors = ball_.parallel_transport(mean, bias_, ball_.logmap(mean, input));
   Tensor output = hyperbolic_output(*this, input, ball_.expmap(bias_, ops::mul(vectors, factor)));
   if (uses_batch && !is_tracing()) {
+    const detail::ModelLock lock(*this, detail::ModelLock::Purpose::write);
     follow(mean, variance);
     if (is_frozen) set_metadata(kFollowedVariance, to_text(running_variance().item()));
   }

@@ -61,7 +61,6 @@ ops::LossParts HyperbolicCrossEntropy::evaluate(const Tensor& prediction, const 
                                                 bool gradient) const {
   check_same_shape("HyperbolicCrossEntropy", "target", target.shape(), prediction.shape());
   detail::check_devices("HyperbolicCrossEntropy", {&prediction, &target});
-  check_logits("HyperbolicCrossEntropy", prediction, AppliedFunction::sigmoid);
   check_space(*this, prediction, {curvature_});
   const ops::LogisticOptions options{
       .slope = std::sqrt(-curvature_), .low = epsilon_, .high = 1.0 - epsilon_};
@@ -81,7 +80,6 @@ LossResult HyperbolicCrossEntropy::value_and_gradient(const Tensor& prediction,
 
 LossResult HyperbolicCrossEntropy::weighted(const Tensor& prediction, const Tensor& target,
                                             const Tensor& weight) const {
-  check_logits("HyperbolicCrossEntropy", prediction, AppliedFunction::sigmoid);
   check_space(*this, prediction, {curvature_});
   const ops::LogisticOptions options{
       .slope = std::sqrt(-curvature_), .low = epsilon_, .high = 1.0 - epsilon_};

@@ -49,7 +49,12 @@ Tensor LearnableLorentz::to_poincare_tangent(const Tensor& x, const Tensor& v) c
 }
 
 #define LEARNABLE LearnableLorentz
+#include "geometry/layers.hpp"
 #include "nn/learnable_operations.inc"
 #undef LEARNABLE
+
+Tensor LearnableLorentz::forward(const Tensor& input) {
+  return from_unit(geometry::expmap0_of_tangents(unit_, to_unit(lift(input))));
+}
 
 }  // namespace spiraltorch::nn

@@ -9,7 +9,6 @@
 #include "ops/launch.hpp"
 #include "ops/linear.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "tensor/score_marks.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -59,8 +58,7 @@ Tensor Linear::forward(const Tensor& input) { return forward(input, false); }
 Tensor Linear::forward(const Tensor& input, bool relu) const {
   check_columns("Linear", input, weight_.rows());
   Tensor out = active_watcher != nullptr ? active_watcher->on_call(*this, input, relu) : Tensor();
-  if (!out.defined()) out = ops::linear(input, weight_, bias_ ? &*bias_ : nullptr, relu);
-  return relu ? out : detail::marked(std::move(out), {detail::kScores});
+  return out.defined() ? out : ops::linear(input, weight_, bias_ ? &*bias_ : nullptr, relu);
 }
 
 std::vector<Parameter*> Linear::kept_parameters() {

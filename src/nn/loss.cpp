@@ -281,7 +281,6 @@ void check_token_rows(const CrossEntropy& loss, const TokenRows& rows) {
 Tensor CrossEntropy::forward(const Tensor& prediction, const Tensor& target) const {
   const bool has_probabilities = target.shape() == prediction.shape();
   check_target("CrossEntropy", prediction, target, has_probabilities);
-  check_logits("CrossEntropy", prediction, AppliedFunction::softmax);
   if (!is_mean(*this) || is_recorded({&target}))
     return reduced(*this, row_losses(prediction, target));
   if (!plain() || target.rows() != prediction.rows()) {
@@ -309,7 +308,6 @@ LossResult CrossEntropy::evaluate(const Tensor& prediction, const Tensor& target
           detail::gpu_to_follow("CrossEntropy", {prediction.device(), target.device()})) {
     return evaluate(prediction.to(*gpu), target.to(*gpu), weight);
   }
-  check_logits("CrossEntropy", prediction, AppliedFunction::softmax);
   TokenRows rows{prediction, target, weight != nullptr ? std::optional(*weight) : std::nullopt};
   rows = is_worth_selecting(*this, prediction, target) ? token_rows(*this, std::move(rows))
                                                        : flat_tokens(std::move(rows));

@@ -10,7 +10,6 @@
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/deferred_checks.hpp"
 #include "tensor/operand_devices.hpp"
-#include "tensor/score_marks.hpp"
 #include "tensor/value_checks.hpp"
 
 namespace spiraltorch::nn {
@@ -69,17 +68,6 @@ LossResult weighted_mean(std::string_view op, const Tensor& prediction, const Te
   const Tensor value = (row_losses(leaf) * shares).sum();
   value.backward();
   return {value.detach(), *leaf.grad()};
-}
-
-void check_logits(std::string_view op, const Tensor& prediction, AppliedFunction function) {
-  const detail::Content content = detail::mark_of(prediction).content;
-  const bool is_sigmoid = function == AppliedFunction::sigmoid;
-  const bool is_logarithm = content == detail::kLogProbabilities;
-  if (content == detail::kProbabilities || (is_logarithm && is_sigmoid)) {
-    warn_model(text('[', op, "] it takes logits and applies ", is_sigmoid ? "sigmoid" : "softmax",
-                    " itself, but got ", is_logarithm ? "log-" : "",
-                    "probabilities: leave out the model's last sigmoid or softmax"));
-  }
 }
 
 void check_unit_labels(std::string_view op, const Tensor& target) {

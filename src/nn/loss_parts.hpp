@@ -53,10 +53,4 @@ void check_unit_labels(std::string_view op, const Tensor& target);
 /// Reads sample weights on the host, and throws `invalid_value` for a negative or non-finite one.
 void check_weight_values(std::string_view op, const Tensor& weight);
 
-/// What a loss applies to its logits.
-enum class AppliedFunction : std::uint8_t { sigmoid, softmax };
-/// Warns if `prediction` is marked as probabilities. Log-probabilities are
-/// logits only for a softmax.
-void check_logits(std::string_view op, const Tensor& prediction, AppliedFunction function);
-
 }  // namespace spiraltorch::nn

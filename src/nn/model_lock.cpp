@@ -18,7 +18,7 @@ struct LockRequest {
   const ModelLock* lock;
   const nn::Module* model;
   std::thread::id thread;
-  bool is_load;
+  bool is_write;
   bool is_waiting = true;
 };
 
@@ -38,14 +38,14 @@ class LockRequests {
   [[nodiscard]] static bool survives_fork() { return false; }
 
   // Lists the request if it is new, and grants it unless it must wait. With `is_polite`, it also
-  // waits for loads that are themselves waiting.
+  // waits for writers that are themselves waiting.
   bool try_grant(const LockRequest& request, bool is_polite) {
     const std::lock_guard guard(mutex_);
     auto own = std::ranges::find(requests_, request.lock, &LockRequest::lock);
     if (own == requests_.end()) own = requests_.insert(own, request);
     own->is_waiting = std::ranges::any_of(requests_, [&](const LockRequest& other) {
-      if (other.thread == request.thread || (!request.is_load && !other.is_load)) return false;
-      const bool blocks = other.is_waiting ? is_polite && other.is_load : !is_suspended(other);
+      if (other.thread == request.thread || (!request.is_write && !other.is_write)) return false;
+      const bool blocks = other.is_waiting ? is_polite && other.is_write : !is_suspended(other);
       return blocks && share_a_module(*request.model, *other.model);
     });
     return !own->is_waiting;
@@ -57,11 +57,11 @@ class LockRequests {
   }
 
  private:
-  // Whether a prediction's thread waits for a load of its own, as when `forward` loads a state. Two
+  // Whether a reader's thread waits to write, as when `forward` loads a state. Two
   // such threads would otherwise wait for each other.
   [[nodiscard]] bool is_suspended(const LockRequest& granted) const {
-    return !granted.is_load && std::ranges::any_of(requests_, [&](const LockRequest& other) {
-      return other.thread == granted.thread && other.is_load && other.is_waiting;
+    return !granted.is_write && std::ranges::any_of(requests_, [&](const LockRequest& other) {
+      return other.thread == granted.thread && other.is_write && other.is_waiting;
     });
   }
 
@@ -73,13 +73,13 @@ class LockRequests {
 
 ModelLock::ModelLock(const nn::Module& model, Purpose purpose) {
   using std::chrono::microseconds;
-  const LockRequest request{this, &model, std::this_thread::get_id(), purpose == Purpose::load};
+  const LockRequest request{this, &model, std::this_thread::get_id(), purpose == Purpose::write};
 
-  // A new prediction lets a waiting load go first, or a busy service would never load. It does so
+  // A new reader lets a waiting writer go first, or a busy service would never load. It does so
   // for about a second, because a running prediction may be waiting for it, as for a loader's
   // `map`.
   constexpr microseconds kPause(100);
-  int polite_tries = !request.is_load && own_lock_count == 0 ? 10'000 : 0;
+  int polite_tries = !request.is_write && own_lock_count == 0 ? 10'000 : 0;
   try {
     while (!PerProcess<LockRequests>::get().try_grant(request, polite_tries > 0)) {
       polite_tries = std::max(0, polite_tries - 1);

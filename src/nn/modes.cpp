@@ -21,11 +21,12 @@ void add_modes(Module& module, std::unordered_set<const Module*>& seen,
   modes.push_back({&module, module.training(), detail::ModeAccess::is_default(module)});
 }
 
-// The modules that calls of `in_evaluation` are using, on all threads.
+// The modules that calls of `in_evaluation` are using, on all threads. An overridden `train` may
+// change more than the mode, so only the first of these calls and the last one call it.
 struct Evaluations {
   struct Use {
-    int calls;
-    SavedMode before;
+    int calls = 0;
+    bool is_training = false;  // what `eval` has made of the module's mode
   };
   OneThread door;
   std::unordered_map<const Module*, Use> uses;
@@ -56,8 +57,45 @@ class SkippedModules : NonCopyable {
   const SkippedModules* outer_;
 };
 
-// Restores the modes of the modules that no other call uses. Returns the first exception of an
-// overridden `train`, or null.
+// While it lives, these modules have modes of their own on this thread.
+class ThreadModes : NonCopyable {
+ public:
+  explicit ThreadModes(const std::vector<SavedMode>& modes) : outer_(current) {
+    for (const SavedMode& mode : modes) modes_.emplace(mode.module, mode.is_training);
+    current = this;
+  }
+  ~ThreadModes() { current = outer_; }
+
+  [[nodiscard]] static bool* of(const Module& module) noexcept {
+    for (ThreadModes* scope = current; scope != nullptr; scope = scope->outer_) {
+      const auto found = scope->modes_.find(&module);
+      if (found != scope->modes_.end()) return &found->second;
+    }
+    return nullptr;
+  }
+
+ private:
+  static inline thread_local ThreadModes* current = nullptr;
+  std::unordered_map<const Module*, bool> modes_;
+  ThreadModes* outer_;
+};
+
+// Gives the modules their modes for an evaluation on this thread, which must have the turn.
+void begin_evaluation(Module& model, const std::vector<SavedMode>& modes) {
+  bool has_unused = false;
+  for (const SavedMode& mode : modes) {
+    Evaluations::Use& use = evaluations().uses[mode.module];
+    if (use.calls > 0) *ThreadModes::of(*mode.module) = use.is_training;
+    has_unused = use.calls++ == 0 || has_unused;
+  }
+  if (!has_unused) return;
+  model.eval();
+  for (const SavedMode& mode : modes)
+    evaluations().uses[mode.module].is_training = mode.module->training();
+}
+
+// Calls `train` with the former mode for the modules that no other call uses. Returns the first
+// exception of an overridden `train`, or null.
 std::exception_ptr end_evaluation(const std::vector<SavedMode>& modes) {
   const auto turn = evaluations().door.take_turn();
   std::vector<SavedMode> released;
@@ -68,7 +106,7 @@ std::exception_ptr end_evaluation(const std::vector<SavedMode>& modes) {
       still_used.insert(mode.module);
       continue;
     }
-    released.push_back(use->second.before);
+    released.push_back(mode);
     evaluations().uses.erase(use);
   }
 
@@ -76,7 +114,7 @@ std::exception_ptr end_evaluation(const std::vector<SavedMode>& modes) {
   const SkippedModules skipped(std::move(still_used));
   for (auto mode = released.rbegin(); mode != released.rend(); ++mode) {
     try {
-      mode->restore();
+      mode->module->train(mode->is_training);
     } catch (...) {
       if (failure == nullptr) failure = std::current_exception();
     }
@@ -85,6 +123,8 @@ std::exception_ptr end_evaluation(const std::vector<SavedMode>& modes) {
 }
 
 }  // namespace
+
+bool* mode_of_thread(const Module& module) noexcept { return ThreadModes::of(module); }
 
 bool stays_in_evaluation(const Module& module) { return SkippedModules::has(module); }
 
@@ -146,21 +186,19 @@ void train_all_but(Module& model, const std::vector<ModulePtr>& parts) {
 }  // namespace spiraltorch::nn
 
 void spiraltorch::detail::in_evaluation(nn::Module& model, const std::function<void()>& work) {
-  std::vector<nn::SavedMode> modes;
+  const std::vector<nn::SavedMode> modes = nn::modes_of(model);
+  const nn::ThreadModes of_thread(modes);
+  bool has_begun = false;
   try {
     {
       const auto turn = nn::evaluations().door.take_turn();
-      modes = nn::modes_of(model);
-      bool has_unused = false;
-      for (const nn::SavedMode& mode : modes) {
-        auto& use = nn::evaluations().uses.insert({mode.module, {0, mode}}).first->second;
-        has_unused = use.calls++ == 0 || has_unused;
-      }
-      if (has_unused) model.eval();
+      has_begun = true;
+      nn::begin_evaluation(model, modes);
     }
     work();
   } catch (...) {
-    (void)nn::end_evaluation(modes);  // the caller gets the error that ended the work
+    if (has_begun)
+      (void)nn::end_evaluation(modes);  // the caller gets the error that ended the work
     throw;
   }
   if (const auto failure = nn::end_evaluation(modes)) std::rethrow_exception(failure);

@@ -30,6 +30,10 @@ struct SavedMode {
 /// model becomes a submodule.
 void evaluate_by_default(Module& model);
 
+/// Returns the module's mode in this thread's innermost call of `in_evaluation` that has it, or
+/// null.
+[[nodiscard]] bool* mode_of_thread(const Module& module) noexcept;
+
 /// Returns whether `Module::train` must skip a module, because this thread is ending a call of
 /// `in_evaluation` while another call still uses the module, or is inside `train_all_but`.
 [[nodiscard]] bool stays_in_evaluation(const Module& module);

@@ -90,8 +90,8 @@ Module::Module(Module&& other) noexcept
       metadata_(std::move(other.metadata_)),
       preprocessing_(std::move(other.preprocessing_)),
       fixed_entries_(std::exchange(other.fixed_entries_, 0)),
-      training_(other.training_),
-      is_mode_default_(other.is_mode_default_),
+      training_(other.training_.load()),
+      is_mode_default_(other.is_mode_default_.load()),
       is_moved_from_(std::exchange(other.is_moved_from_, true)),
       instance_number_(other.instance_number_) {}
 
@@ -150,10 +150,19 @@ std::vector<ModulePtr> Module::descendants() const {
   return out;
 }
 
+bool Module::training() const noexcept {
+  const bool* of_thread = mode_of_thread(*this);
+  return of_thread != nullptr ? *of_thread : training_.load();
+}
+
 void Module::train(bool mode) {
   if (stays_in_evaluation(*this)) return;
-  training_ = mode;
-  is_mode_default_ = false;
+  if (bool* of_thread = mode_of_thread(*this)) {
+    *of_thread = mode;
+  } else {
+    training_ = mode;
+    is_mode_default_ = false;
+  }
   for (const ModulePtr& child : children()) {
     if (!stays_in_evaluation(*child)) child->train(mode);
   }
@@ -365,7 +374,6 @@ void Module::set_metadata(std::string_view key, std::string value) {
       changed.*entry =
           value.empty() ? nullptr : std::make_shared<detail::StoredEntry>(std::move(value));
     }
-    changed.is_of_slice = false;
     return PreprocessingAccess::set(*this, std::move(changed));
   }
   if (value.empty()) {
@@ -397,6 +405,5 @@ void spiraltorch::detail::describe_slice(nn::Module& slice, const nn::Module& mo
   if (!takes_input) return;
   Preprocessing inputs = PreprocessingAccess::of(model);
   inputs.classes = nullptr;
-  inputs.is_of_slice = true;
   PreprocessingAccess::set(slice, std::move(inputs));
 }

@@ -25,15 +25,9 @@ using detail::PreprocessingAccess;
 [[nodiscard]] const Preprocessing& input_preprocessing(const Module& module);
 
 /// Replaces the encodings of a module's input, if both it and `source` have any and they differ.
-/// The module then converts rows of its former table. If they agree, it converts what `source`
-/// does.
 void replace_encodings(Module& module, const Preprocessing& source);
 
-/// Records that the module's present weights expect rows in its own encoding. Calls convert a later
-/// table's rows only for these weights, since other training may have used that table's encoding.
-void confirm_conversion(Module& module);
-
-/// Returns whether a call of the module neither converts these rows nor warns about them.
+/// Returns whether a call of the module accepts the encoding of these rows.
 [[nodiscard]] bool takes_as_given(const Module& module, const Tensor& rows);
 
 }  // namespace spiraltorch::nn

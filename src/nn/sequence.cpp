@@ -13,6 +13,7 @@
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "tensor/host_copy.hpp"
+#include "zspace/seed_padding.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -221,7 +222,8 @@ Tensor Packed::forward(const Tensor& input) {
 }
 
 Tensor Packed::without_padding(const Tensor& tokens, std::int64_t length, float padding) {
-  const std::vector<std::int64_t> rows = unpadded_rows(tokens, padding);
+  const std::vector<std::int64_t> rows =
+      zspace::unpadded_tokens(tokens, [&] { return unpadded_rows(tokens, padding); });
   std::vector<std::int64_t> lengths(static_cast<std::size_t>(tokens.rows() / length));
   for (const std::int64_t row : rows) ++lengths[static_cast<std::size_t>(row / length)];
 

@@ -4,7 +4,6 @@
 #include <variant>
 
 #include "base/type.hpp"
-#include "nn/curvatures.hpp"
 #include "nn/repr.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -22,7 +21,7 @@ Sequential::Sequential(const std::vector<ModulePtr>& layers) {
 Tensor Sequential::forward(const Tensor& input) {
   check_not_moved_from();
   const detail::ModuleInput checked(*this, input);
-  Tensor x = checked.rows();
+  Tensor x = input;
   for (std::size_t i = 0; i < size(); ++i) {
     const ModulePtr layer = std::get<ModulePtr>(entries()[i].part);
     const auto* linear = find_type<const Linear>(layer.get());
@@ -41,9 +40,6 @@ Tensor Sequential::forward(const Tensor& input) {
 
 Sequential& Sequential::append(const ModulePtr& layer) {
   check_child("append", layer);
-  if (size() > 0) {
-    warn_of_other_space(*(*this)[size() - 1], *layer, size());
-  }
   register_module(text(size()), layer);
   return *this;
 }

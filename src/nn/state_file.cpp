@@ -433,6 +433,7 @@ std::string LoadReport::repr() const {
 
 StateDict Module::state_dict() const {
   const NoGrad guard;
+  const detail::ModelLock lock(*this, detail::ModelLock::Purpose::read);
   StateDict out;
   const auto preprocessing = std::make_shared<const Preprocessing>(input_preprocessing(*this));
   for (const auto& [name, parameter] : named_parameters()) {
@@ -446,7 +447,7 @@ StateDict Module::state_dict() const {
 }
 
 LoadReport Module::load_state_dict(const StateDict& state, bool strict, std::string_view prefix) {
-  const detail::ModelLock lock(*this, detail::ModelLock::Purpose::load);
+  const detail::ModelLock lock(*this, detail::ModelLock::Purpose::write);
   return load_state(*this, state, strict, prefix, Source::shared);
 }
 
@@ -560,7 +561,6 @@ void set_metadata_of(Module& module, const MetadataByPlace& metadata, std::strin
   const auto take = [&](const std::string& path, Module& part) {
     const auto found = metadata.find(text(prefix, path));
     if (found == metadata.end()) return;
-    if (found->second.contains(detail::kTableKey)) part.set_metadata(detail::kConvertedKey, "");
     for (const auto& [key, value] : found->second) part.set_metadata(key, value);
   };
 
@@ -587,18 +587,32 @@ void store_steps(const NamedParameters& named, SafetensorsMetadata& metadata) {
   if (!counts.empty()) metadata[kSteps] = Json(counts).dump();
 }
 
-void Module::save(const std::string& path) const {
+namespace {
+
+// The values are copied, so that training goes on while the file is written.
+StateFile state_file_of(const Module& module) {
   const NoGrad guard;
-  const NamedParameters named = named_parameters();
+  const detail::ModelLock lock(module, detail::ModelLock::Purpose::read);
+  const NamedParameters named = module.named_parameters();
   StateFile file{.manifolds = manifolds_of(named), .rims = rims_of(named)};
-  for (const auto& [name, parameter] : named) file.tensors.emplace_back(name, parameter);
-  for (const auto& [name, buffer] : named_buffers()) file.tensors.emplace_back(name, buffer);
-  file.modules = metadata_of(*this);
+  const auto add_copy = [&file](const std::string& name, const Tensor& x) {
+    ops::check_loaded("save", name, x);
+    file.tensors.emplace_back(name, x.device().is_cpu() ? x.clone() : x.to({}));
+  };
+  for (const auto& [name, parameter] : named) add_copy(name, parameter);
+  for (const auto& [name, buffer] : module.named_buffers()) add_copy(name, buffer);
+  file.modules = metadata_of(module);
   file.hyperboloids = hyperboloids_of(named);
-  store_description(*this, named, file.metadata);
+  store_description(module, named, file.metadata);
   store_steps(named, file.metadata);
   store_coordinates(named, file.metadata);
-  write_state_file("save", path, "state_dict", file);
+  return file;
+}
+
+}  // namespace
+
+void Module::save(const std::string& path) const {
+  write_state_file("save", path, "state_dict", state_file_of(*this));
 }
 
 void Module::save(std::ostream& out) const { save(StreamPath(out)); }
@@ -668,7 +682,7 @@ LoadReport load_stored_state(std::string_view op, const std::string& path,
       json_in<MetadataByPlace>(op, path, raw.metadata, kModules, "texts by module and key");
   for (auto& [place, kept] : texts) kept.erase(kFollowedVariance);  // only `resume` restores it
   // The file has been read by now, so predictions wait only while the values are copied.
-  const detail::ModelLock lock(module, detail::ModelLock::Purpose::load);
+  const detail::ModelLock lock(module, detail::ModelLock::Purpose::write);
   if (options.compares_settings) {
     warn_of_other_settings(op, path, raw.metadata, module, named, options.prefix);
   }

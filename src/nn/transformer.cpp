@@ -56,9 +56,9 @@ Residual::Residual(const ModulePtr& module) { register_module("module", module);
 
 Tensor Residual::forward(const Tensor& input) {
   const detail::ModuleInput checked(*this, input);
-  const Tensor change = module()->forward(checked.rows());
+  const Tensor change = module()->forward(input);
   check_same_shape("Residual", "the module's output", change.shape(), input.shape());
-  return checked.rows() + change;
+  return input + change;
 }
 
 std::string Residual::repr() const { return text("Residual(", module()->repr(), ")"); }

@@ -163,15 +163,15 @@ std::int64_t count_unknown_pairs(const GraphToSplit& graph, const EdgeEnds& know
   return count;
 }
 
-// Warns if many negatives contain node numbers that no edge uses, since those are too easy to
-// distinguish from edges. A few are normal in a graph with isolated nodes.
-void warn_of_unused_numbers(const GraphToSplit& graph, const EdgeEnds& negatives) {
-  const std::int64_t count = count_unknown_pairs(graph, graph.ends, negatives);
-  if (10 * count <= std::ssize(negatives) / 2) return;
-  warn_data(
-      text("[split_edges] ", count, " of ", negatives.size() / 2,
-           " negatives end at a number that is in no edge, which inflates the score. Number the "
-           "nodes from 0 without gaps, for example with numpy.unique(return_inverse=True)"));
+// Numbers the nodes that occur in edges from 0, in their order. Returns their former numbers.
+std::vector<std::int64_t> close_gaps(GraphToSplit& graph) {
+  std::vector<std::int64_t> numbers = graph.ends;
+  std::ranges::sort(numbers);
+  numbers.erase(std::unique(numbers.begin(), numbers.end()), numbers.end());
+  for (std::int64_t& node : graph.ends)
+    node = std::ranges::lower_bound(numbers, node) - numbers.begin();
+  graph.nodes = std::ssize(numbers);
+  return numbers;
 }
 
 void check_free_pairs(const GraphToSplit& graph, std::int64_t linked, std::int64_t wanted) {
@@ -183,6 +183,17 @@ void check_free_pairs(const GraphToSplit& graph, std::int64_t linked, std::int64
          text("only ", all - linked, " pairs of nodes lack an edge, and ", wanted,
               " negatives are needed: hold out fewer edges"));
   }
+}
+
+// Unless the caller has counted the nodes, a number that is in no edge is no node.
+EdgeEnds negatives_among_nodes(GraphToSplit graph, std::int64_t linked, std::int64_t wanted,
+                               const EdgeSplitOptions& options, WordStream& random) {
+  const auto numbers = options.nodes ? std::vector<std::int64_t>() : close_gaps(graph);
+  check_free_pairs(graph, linked, wanted);
+  EdgeEnds out = draw_negatives(graph, wanted, options.directed, random);
+  if (numbers.empty()) return out;
+  for (std::int64_t& node : out) node = numbers[at(node)];
+  return out;
 }
 
 }  // namespace
@@ -209,16 +220,14 @@ EdgeSplit split_edges(const IndexTensor& edges, const EdgeSplitOptions& options)
 
   // Draw the test and validation negatives together, so that they are distinct.
   const std::int64_t wanted = (std::ssize(test) + std::ssize(validation)) / 2;
-  check_free_pairs(graph, std::ssize(pairs), wanted);
-  const EdgeEnds negatives = draw_negatives(graph, wanted, options.directed, random);
+  const EdgeEnds negatives =
+      negatives_among_nodes(graph, std::ssize(pairs), wanted, options, random);
   const auto middle = negatives.begin() + std::ssize(test);
   if (!options.targets && (has_two_kinds(graph, false) || has_two_kinds(graph, true))) {
     warn_data(
         "[split_edges] the graph is bipartite, and negatives that join two nodes of one "
         "kind inflate the score. Number each kind from 0, and pass nodes=(sources, targets), or "
         "`targets` in C++");
-  } else {
-    warn_of_unused_numbers(graph, negatives);
   }
 
   // Count the held-out edges with a node that has no training edge.

@@ -11,7 +11,6 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/operand_devices.hpp"
-#include "tensor/score_marks.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -30,14 +29,6 @@ Tensor unary(OpId op, const Tensor& x, Keep keep, Tensor (*gradient)(const Backw
   const Tensor saved = keep == Keep::input ? x : out;
   return record(std::move(out), op_info(op).name, {x}, {saved},
                 [gradient](const BackwardContext& c) { return Gradients{gradient(c)}; });
-}
-
-using detail::Content;
-
-// Marks a result as `to`, if its operand is marked as `from`.
-Tensor converted(Tensor result, const Tensor& operand, Content from, Content to) {
-  const bool is_converted = detail::mark_of(operand).content == from;
-  return is_converted ? detail::marked(std::move(result), {to}) : std::move(result);
 }
 
 // The gradient that a kernel computes from the saved tensor and the incoming gradient.
@@ -181,15 +172,13 @@ Tensor pow(const Tensor& x, const Tensor& exponent) {
 }
 
 Tensor exp(const Tensor& x) {
-  Tensor out = unary(OpId::exp, x, Keep::result,
-                     [](const BackwardContext& c) { return mul(c.gradient, c.saved[0]); });
-  return converted(std::move(out), x, detail::kLogProbabilities, detail::kProbabilities);
+  return unary(OpId::exp, x, Keep::result,
+               [](const BackwardContext& c) { return mul(c.gradient, c.saved[0]); });
 }
 
 Tensor log(const Tensor& x) {
-  Tensor out = unary(OpId::log, x, Keep::input,
-                     [](const BackwardContext& c) { return div(c.gradient, c.saved[0]); });
-  return converted(std::move(out), x, detail::kProbabilities, detail::kLogProbabilities);
+  return unary(OpId::log, x, Keep::input,
+               [](const BackwardContext& c) { return div(c.gradient, c.saved[0]); });
 }
 
 Tensor sin(const Tensor& x) {
@@ -207,8 +196,7 @@ Tensor tanh(const Tensor& x) {
 }
 
 Tensor sigmoid(const Tensor& x) {
-  return detail::marked(unary(OpId::sigmoid, x, Keep::result, by_kernel<OpId::sigmoid_grad>),
-                        {detail::kProbabilities});
+  return unary(OpId::sigmoid, x, Keep::result, by_kernel<OpId::sigmoid_grad>);
 }
 
 Tensor relu(const Tensor& x) {

@@ -11,7 +11,6 @@
 #include "spiraltorch/tensor/mark.hpp"
 #include "tensor/gradient_parts.hpp"
 #include "tensor/operand_devices.hpp"
-#include "tensor/score_marks.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -42,7 +41,7 @@ std::vector<Tensor> parts_on(std::string_view op, DeviceId gpu, List<Tensor> par
 
 // A sharp softmax has many subnormal weights, which are slow and negligible beside its others.
 Tensor forward_product(const Tensor& a, const Tensor& b, bool transpose_a, bool transpose_b) {
-  const bool has_weights = detail::mark_of(a).content == detail::kProbabilities;
+  const bool has_weights = detail::mark_of(a).content == detail::Content::softmax;
   if (!has_weights || !a.device().is_cpu()) return run_matmul(a, b, transpose_a, transpose_b);
   const SubnormalScope flush(SubnormalMode::flush);
   return run_matmul(a, b, transpose_a, transpose_b);

@@ -6,7 +6,6 @@
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/operand_devices.hpp"
-#include "tensor/score_marks.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -112,11 +111,10 @@ Tensor norm(const Tensor& x, Axis axis) {
 
 Tensor softmax(const Tensor& x) {
   return detail::marked(row_softmax(OpId::softmax, OpId::softmax_grad, x),
-                        {detail::kProbabilities});
+                        {detail::Content::softmax});
 }
 Tensor log_softmax(const Tensor& x) {
-  return detail::marked(row_softmax(OpId::log_softmax, OpId::log_softmax_grad, x),
-                        {detail::kLogProbabilities});
+  return row_softmax(OpId::log_softmax, OpId::log_softmax_grad, x);
 }
 
 Tensor weighted_sum(const Tensor& x, List<double> weights) {

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "geometry/layers.hpp"
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/gather.hpp"
@@ -51,8 +52,8 @@ std::vector<Tensor> stepped_state(const Lorentz& hyperboloid, const OptimStepCal
 
   // AdamW first moves the point towards the origin, and transports its tangent vectors with it.
   if (rule.decay != 0.0 && rule.decoupled) {
-    const Tensor nearer =
-        hyperboloid.expmap0(hyperboloid.logmap0(x) * (1.0 - rule.rate * rule.decay));
+    const Tensor nearer = geometry::expmap0_of_tangents(
+        hyperboloid, hyperboloid.logmap0(x) * (1.0 - rule.rate * rule.decay));
     direction = hyperboloid.parallel_transport(x, nearer, direction);
     state[1] = hyperboloid.parallel_transport(x, nearer, state[1]);
     x = nearer;

@@ -3,6 +3,7 @@
 #include <cstring>
 #include <utility>
 
+#include "runtime/allocated.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/backend.hpp"
@@ -38,7 +39,14 @@ void detail::refuse_placeholder(std::string_view op, std::string_view what) {
             "load all of it first, or create its layer outside skip_init (C++: SkipInit)"));
 }
 
+namespace {
+thread_local std::uint64_t allocated_bytes = 0;
+}  // namespace
+
+std::uint64_t detail::bytes_allocated_here() noexcept { return allocated_bytes; }
+
 std::shared_ptr<Buffer> Buffer::allocate(DeviceId device, std::size_t bytes) {
+  allocated_bytes += bytes;
   return adopt_native(device, driver_of(device).allocate(device.index, bytes), bytes);
 }
 

@@ -8,7 +8,6 @@
 
 #include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/tensor/detail.hpp"
-#include "tensor/score_marks.hpp"
 
 namespace spiraltorch::detail {
 namespace {
@@ -23,33 +22,19 @@ bool is_outside(const RecordedSpace& space, std::span<const float> row) {
   return std::abs(2.0 * time - squares - 1.0) > kTolerance * time;
 }
 
-bool contradicts(const Mark& mark, std::span<const float> row) {
-  if (mark.content == kLogProbabilities) {
-    return std::ranges::any_of(row, [](float value) { return value > 0.0F; });
-  }
-  switch (mark.content) {
-    case detail::kProbabilities:
-      return std::ranges::any_of(row, [](float value) { return value < 0.0F || value > 1.0F; });
-    case Content::points:
-    case Content::computed_points:
-      return is_outside(mark.space, row);
-    default:
-      return false;
-  }
-}
-
-// Checks only some rows, because selecting a batch from a large tensor also reads its mark. Of a
-// long row, only points need all values.
+// Checks only some rows, because selecting a batch from a large tensor also reads its mark.
 bool has_contradicting_row(const Tensor& x, const Mark& mark) {
   constexpr std::int64_t kMostRows = 64, kValuesChecked = 1024;
-  if (x.size() == 0 || mark.content == Content::table_rows) return false;
-  const std::int64_t width = mark.has_space() ? x.cols() : std::min(x.cols(), kValuesChecked);
+  const bool are_points =
+      mark.content == Content::points || mark.content == Content::computed_points;
+  if (x.size() == 0 || !are_points) return false;
+  const std::int64_t width = x.cols();
   const std::int64_t count =
       std::clamp(kValuesChecked / width, std::int64_t{1}, std::min(x.rows(), kMostRows));
   const auto* values = static_cast<const float*>(host_view(*x.buffer()));
   for (std::int64_t i = 0; i < count; ++i) {
     const float* row = values + (2 * i + 1) * x.rows() / (2 * count) * x.cols();
-    if (contradicts(mark, {row, row + width})) return true;
+    if (is_outside(mark.space, {row, row + width})) return true;
   }
   return false;
 }

@@ -117,7 +117,7 @@ std::string advice_on_schedule(const optim::Scheduler& scheduler, std::int64_t d
   return text("[fit] scheduler: got ", scheduler.repr(), ", which takes ", *length,
               " steps, for a fit that ends after ", done, " of them. ",
               each_batch ? "A step is a batch" : "A step is an epoch", ", and an epoch has ",
-              batches, " batches; a loader's len counts rows");
+              batches, " batches");
 }
 
 std::string advice_on_ranks(const optim::Scheduler& scheduler, std::int64_t done,

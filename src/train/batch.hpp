@@ -15,6 +15,7 @@
 #include "spiraltorch/train/epoch_source.hpp"
 #include "spiraltorch/train/roundtable.hpp"
 #include "tensor/readout.hpp"
+#include "train/sample_weights.hpp"
 
 namespace spiraltorch::train {
 
@@ -23,7 +24,8 @@ struct StepResult {
   double norm = 0.0;  ///< the gradient's norm before clipping
   std::optional<BandEnergy> energy{};
   std::int64_t rows = 0;
-  double mass = 0.0;           ///< the denominator of the mean loss: see `divisor_of`
+  double mass = 0.0;  ///< the denominator of the mean loss: see `divisor_of`
+  BatchWeights weights{};
   double learning_rate = 0.0;  ///< the trainer sets it
   std::int64_t batches = 1;    ///< one per rank
   /// The number of batches that other ranks took from a shared source in this step.

@@ -431,6 +431,7 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   facts.position = state_->position_in(loader ? loader : state_->loader);
   facts.fallback_rate = *state_->fallback_rate;
   facts.has_roundtable = state_->has_roundtable;
+  facts.trained_weights = state_->sample_weights.trained;
   facts.default_step = state_->options.default_step;
   facts.has_default_rates = !state_->options.fallback_learning_rate;
   for (const auto& [name, parameter] : named) {
@@ -493,6 +494,7 @@ void ModuleTrainer::resume(const std::string& path, const nn::ModulePtr& given,
   Changes changes = gather(path, file, facts, *module, state_->options);
   nn::warn_of_other_settings("resume", path, file.metadata, *module, module->named_parameters());
   warn_of_other_step(state_->options, facts);
+  const detail::ModelLock lock(*module, detail::ModelLock::Purpose::write);
   state_->module = module;
   state_->attach_scheduler(*module);
   write(changes, facts, *state_);
@@ -506,6 +508,7 @@ void ModuleTrainer::resume(const std::string& path, const nn::ModulePtr& given,
   state_->epoch = facts.epoch;
   state_->step = facts.step;
   state_->has_roundtable = facts.has_roundtable;
+  state_->sample_weights.trained = facts.trained_weights;
   state_->position = facts.position;
   state_->fit.reset();
   if (facts.fit) {

@@ -139,6 +139,10 @@ CheckpointFacts facts_of(const Json& j) {
   if (const Json* rate = j.find("hidden_rate")) f.hidden_rate = rate->get<double>();
   if (!(f.hidden_rate.value_or(1.0) > 0)) throw JsonError("a learning rate that is not positive");
   f.has_roundtable = j.value<bool>("roundtable", f.position.sums.energy.has_value());
+  f.trained_weights = {j.value<double>("weight_sum", 0.0),
+                       j.value<std::int64_t>("weighted_rows", 0)};
+  if (!(f.trained_weights.sum >= 0) || f.trained_weights.rows < 0)
+    throw JsonError("a negative weight");
   FactReader::read(j.at("optimizer_step"), f.optimizer_step);
   FactReader::read(j.at("scheduler"), f.scheduler);
   FactReader::read(j.at("fit"), f.fit);
@@ -172,6 +176,10 @@ std::string to_json(const CheckpointFacts& f) {
   }
   if (f.hidden_rate) out.set("hidden_rate", *f.hidden_rate);
   if (f.has_roundtable) out.set("roundtable", true);
+  if (f.trained_weights.rows > 0) {
+    out.set("weight_sum", f.trained_weights.sum);
+    out.set("weighted_rows", f.trained_weights.rows);
+  }
   if (f.position.of_other_ranks != 0) out.set("batches_of_other_ranks", f.position.of_other_ranks);
   if (f.position.dealt_to_others != 0)
     out.set("batches_dealt_to_others", f.position.dealt_to_others);

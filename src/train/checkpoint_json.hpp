@@ -34,6 +34,7 @@ struct CheckpointFacts {
   /// Their largest relative gradients. Releases up to 0.10.0 stored none.
   std::map<std::string, double> largest_gradients{};
   bool has_roundtable = false;
+  WeightSum trained_weights{};  ///< see `SampleWeights`
   std::vector<double> group_rates{};
   std::optional<std::int64_t> optimizer_step{};
   /// Adam's counts by parameter, if `optimizer_step` does not imply them.

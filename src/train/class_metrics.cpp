@@ -39,9 +39,6 @@ class Counted final : public ClassMetric {
   Counted(std::string name, double (*of_classes)(const std::vector<Tally>&))
       : ClassMetric(std::move(name)), value_(of_classes) {}
 
-  [[nodiscard]] std::unique_ptr<Metric> fresh() const override {
-    return std::make_unique<Counted>(name(), value_);
-  }
   [[nodiscard]] double score() const override {
     return tallies_.empty() ? kNone : value_(tallies_);
   }
@@ -118,9 +115,6 @@ class LogLoss final : public ClassMetric {
  public:
   LogLoss() : ClassMetric("log_loss") {}
   [[nodiscard]] bool higher_is_better() const override { return false; }
-  [[nodiscard]] std::unique_ptr<Metric> fresh() const override {
-    return std::make_unique<LogLoss>();
-  }
   [[nodiscard]] double score() const override { return weight_ > 0 ? loss_ / weight_ : kNone; }
 
  protected:
@@ -147,7 +141,6 @@ class LogLoss final : public ClassMetric {
 class Auc final : public ClassMetric {
  public:
   Auc() : ClassMetric("auc") {}
-  [[nodiscard]] std::unique_ptr<Metric> fresh() const override { return std::make_unique<Auc>(); }
 
   [[nodiscard]] double score() const override {
     if (truth_.empty()) return kNone;
@@ -261,9 +254,8 @@ void check_class_batch(const std::string& name, std::int64_t number, const Metri
 
 // Returns the words of each row's `ScoredRow`. Inside a training step, a GPU's check is deferred.
 Tensor scored_rows(const std::string& name, std::int64_t number, const Tensor& prediction,
-                   const Batch& batch, bool is_doubtful) {
+                   const Batch& batch, Scores scores, bool is_doubtful) {
   const MetricOperands given(prediction, batch);
-  const Scores scores = marked_scores(prediction);
   const auto explain = [=] { check_class_batch(name, number, given, scores); };
   const std::int64_t rows = prediction.rows(), cols = batch.target.cols();
   if ((cols != 1 && cols != std::max<std::int64_t>(prediction.cols(), 2)) ||
@@ -292,6 +284,12 @@ void check_merge(const Metric& into, const Metric& from, bool same) {
        text("metric: got ", from.name(), ", expected another ", into.name()));
 }
 
+std::unique_ptr<Metric> ClassMetric::fresh() const {
+  std::unique_ptr<ClassMetric> out = class_metric(name_);
+  out->scores_ = scores_;
+  return out;
+}
+
 void ClassMetric::update(const Tensor& prediction, const Batch& batch) {
   const std::int64_t classes = std::max<std::int64_t>(prediction.cols(), 2);
   if (classes_ != 0 && (classes != classes_ || prediction.cols() != cols_)) {
@@ -308,15 +306,18 @@ void ClassMetric::update(const Tensor& prediction, const Batch& batch) {
   // Mistaking probabilities for logits changes neither the argmax nor the AUC of two classes.
   const std::int64_t cols = prediction.cols();
   const bool needs_logits = name_ == "auc" ? cols > 2 : cols == 1 || name_ == "log_loss";
-  const bool is_doubtful = needs_logits && !has_known_scores(prediction);
-  const Tensor records = scored_rows(name_, batches_, prediction, batch, is_doubtful);
+  const bool is_doubtful = needs_logits && scores_ == Scores::unstated;
+  const Tensor records = scored_rows(name_, batches_, prediction, batch, scores_, is_doubtful);
   classes_ = classes;
   cols_ = cols;
   detail::DeferredChecks::if_passed(records, [this] { ++batches_; });
 
   unread_.add(records, [this, is_doubtful](std::span<const std::byte> bytes) {
     const auto rows = records_in<ScoredRow>(bytes);
-    if (is_doubtful) seen_.add(rows);
+    if (is_doubtful && !rows.empty()) {
+      is_like_probabilities_ = is_like_probabilities_.value_or(true) &&
+                               std::ranges::all_of(rows, &ScoredRow::is_like_probabilities);
+    }
     take(rows);
   });
   if (needs_scores()) add_scores_of(prediction);
@@ -324,9 +325,8 @@ void ClassMetric::update(const Tensor& prediction, const Batch& batch) {
 
 // Log-probabilities of several classes are logits already.
 void ClassMetric::add_scores_of(const Tensor& prediction) {
-  const Scores scores = marked_scores(prediction);
-  const bool is_one_log = scores == Scores::log_probabilities && cols_ == 1;
-  const bool converts = is_one_log || scores == Scores::probabilities;
+  const bool is_one_log = scores_ == Scores::log_probabilities && cols_ == 1;
+  const bool converts = is_one_log || scores_ == Scores::probabilities;
   Tensor own = prediction.detach();
   if (is_one_log || !own.device().is_cpu()) own = is_one_log ? own.exp() : own.clone();
   unread_.add(own, [this, converts](std::span<const std::byte> bytes) {
@@ -352,11 +352,13 @@ void ClassMetric::merge(const Metric& other) {
   classes_ = same->classes_;
   cols_ = same->cols_;
   batches_ += same->batches_;
-  seen_.merge(same->seen_);
+  if (same->is_like_probabilities_) {
+    is_like_probabilities_ = is_like_probabilities_.value_or(true) && *same->is_like_probabilities_;
+  }
   take_over(*same);
 }
 
-std::unique_ptr<Metric> class_metric(std::string_view name) {
+std::unique_ptr<ClassMetric> class_metric(std::string_view name) {
   const auto counted = [name](double (*value)(const std::vector<Tally>&)) {
     return std::make_unique<Counted>(std::string(name), value);
   };

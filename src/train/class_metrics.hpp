@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -23,11 +24,16 @@ class ClassMetric : public Metric {
   explicit ClassMetric(std::string name) : name_(std::move(name)) {}
   [[nodiscard]] std::string name() const final { return name_; }
   [[nodiscard]] bool states_direction() const final { return true; }
+  [[nodiscard]] std::unique_ptr<Metric> fresh() const final;
+  /// Says what the predictions are, unless that has been said.
+  void state_scores(Scores scores) noexcept {
+    if (scores_ == Scores::unstated) scores_ = scores;
+  }
   void update(const Tensor& prediction, const Batch& batch) final;
   void merge(const Metric& other) final;
   [[nodiscard]] double value() const final {
     unread_.read();
-    seen_.report();
+    if (is_like_probabilities_.value_or(false)) refuse_unstated_scores(name_);
     return score();
   }
   [[nodiscard]] virtual double score() const = 0;
@@ -46,8 +52,9 @@ class ClassMetric : public Metric {
 
   std::string name_;
   UnreadBatches unread_;
-  LogitsSeen seen_;
-  std::int64_t classes_ = 0;  // 0 before the first batch
+  Scores scores_ = Scores::unstated;
+  std::optional<bool> is_like_probabilities_;  // of all rows so far, if their kind is in doubt
+  std::int64_t classes_ = 0;                   // 0 before the first batch
   std::int64_t cols_ = 0;
   std::int64_t batches_ = 0;
 };
@@ -57,7 +64,7 @@ class ClassMetric : public Metric {
 void check_merge(const Metric& into, const Metric& from, bool same);
 
 /// The classification metric with this name, or null.
-[[nodiscard]] std::unique_ptr<Metric> class_metric(std::string_view name);
+[[nodiscard]] std::unique_ptr<ClassMetric> class_metric(std::string_view name);
 /// The regression metric with this name, or null.
 [[nodiscard]] std::unique_ptr<Metric> number_metric(std::string_view name);
 [[nodiscard]] bool is_number_metric(const Metric& metric);

@@ -351,7 +351,7 @@ ConfusionMatrix confusion_matrix(const Prediction& prediction, const DataLoader&
   while (const auto batch = pass.next()) {
     const Tensor& given = batch->target;
     const bool has_tokens =
-        given.cols() > 1 && targets.len() && targets.size() * given.cols() == std::ssize(said);
+        given.cols() > 1 && targets.num_samples().value_or(0) * given.cols() == std::ssize(said);
     const auto part = train::classes_in(kConfusion, text("batch ", number++, ", targets, "),
                                         has_tokens ? given.reshape(-1, 1) : given, classes,
                                         by_name ? std::nullopt : std::optional(ignore_index));

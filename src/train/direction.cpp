@@ -13,6 +13,7 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/hyperbolic_loss.hpp"
+#include "train/loss_scores.hpp"
 #include "train/metric_inputs.hpp"
 
 namespace spiraltorch::train {
@@ -32,21 +33,14 @@ std::optional<Tensor> targets_shaped_like(const Tensor& output, const Tensor& ta
   return Tensor::from_fn(output.rows(), output.cols(), is_class).to(output.device());
 }
 
-bool takes_logits(const nn::Loss& loss) {
-  return find_type<const nn::CrossEntropy>(&loss) != nullptr ||
-         find_type<const nn::BinaryCrossEntropy>(&loss) != nullptr ||
-         find_type<const nn::HyperbolicCrossEntropy>(&loss) != nullptr;
-}
-
 // Returns the output with which the model would be right for every row, if that is known.
 std::optional<Tensor> perfect_output(const nn::Loss& loss, const Tensor& output,
-                                     const Tensor& target) {
+                                     const Tensor& target, Scores scores) {
   constexpr double kSureLogit = 16;  // its probability is 1 − 10⁻⁷, which float32 can tell from 1
   auto out = targets_shaped_like(output, target);
   if (!out) return {};
-  const Scores scores = marked_scores(output);
   if ((takes_logits(loss) || target.shape() != output.shape()) && scores != Scores::probabilities) {
-    out = (scores == Scores::logits ? *out * 2.0 - 1.0 : *out - 1.0) * kSureLogit;
+    out = (scores == Scores::log_probabilities ? *out - 1.0 : *out * 2.0 - 1.0) * kSureLogit;
   }
 
   // Other losses may read the output as a distance or a variance, so they must confirm it.
@@ -85,10 +79,10 @@ Direction::Direction(const FitOptions& options, const nn::Loss& loss) : loss_(lo
   }
 }
 
-void Direction::add(const Tensor& output, const Batch& batch) {
+void Direction::add(const Tensor& output, const Batch& batch, Scores scores) {
   if (perfect_ == nullptr) return;
   std::optional<Tensor> perfect;
-  succeeds([&] { perfect = perfect_output(loss_, output, batch.target); });
+  succeeds([&] { perfect = perfect_output(loss_, output, batch.target, scores); });
   if (!perfect) {
     doubt_ = "it states no direction, and the perfect prediction for this loss is unknown";
   }

@@ -7,6 +7,7 @@
 
 #include "spiraltorch/nn/loss.hpp"
 #include "spiraltorch/train/fit.hpp"
+#include "spiraltorch/train/scores.hpp"
 
 namespace spiraltorch::train {
 
@@ -19,7 +20,7 @@ class Direction {
 
   [[nodiscard]] bool is_known() const noexcept { return kind_ != Kind::unknown; }
   /// Gives the metric a perfect prediction for a batch, shaped like the model's `output`.
-  void add(const Tensor& output, const Batch& batch);
+  void add(const Tensor& output, const Batch& batch, Scores scores);
   /// Decides by the batches added, for which the model has reached `value`. Returns the text of a
   /// warning if the direction is doubtful, and otherwise an empty text. The value 0 decides
   /// nothing, so the batches of the next epoch are examined.

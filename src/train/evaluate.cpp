@@ -37,7 +37,8 @@ EvalStats ModuleTrainer::State::evaluate(const nn::ModulePtr& evaluated, const n
                                          const train::EvalHooks& hooks) {
   const InterruptScope interruptible(interrupt_check);
   const train::Stopwatch watch;
-  train::Gathered gathered(metrics, loss, hooks.direction);
+  train::Gathered gathered(metrics, loss, train::scores_under(hooks.op, *evaluated, loss),
+                           hooks.direction);
   train::Sums sums;
   std::string bad;  // describes the first non-finite value
   const auto measure = [&](Tensor output, Batch batch) {

@@ -14,6 +14,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "train/default_step.hpp"
@@ -230,7 +231,9 @@ class Fit {
     const bool look = validation_ && !group_ && !looked_ && entropy && !entropy->ignore_index();
     train::ClassCounts here;
     train::ClassCounts there;
-    train::Gathered metrics(options_.metrics, loss_, validation_ ? nullptr : &direction_);
+    train::Gathered metrics(options_.metrics, loss_,
+                            train::scores_under("fit", *seen_.module, loss_),
+                            validation_ ? nullptr : &direction_);
     const train::EpochHooks hooks{
         "fit", [this](double loss, std::int64_t batches) { return after_batch(loss, batches); },
         options_.metrics.empty() ? nullptr : &metrics, look ? &here : nullptr, steps_each_batch()};
@@ -239,7 +242,6 @@ class Fit {
       return {};
     }
     HistoryEntry entry{*state_.last_stats};
-    nn::confirm_conversion(*seen_.module);  // for validation, callbacks and their checkpoints
     // Before the epoch's end: an interrupted validation is made anew after a resume.
     if (validation_) {
       entry.validation =
@@ -358,6 +360,7 @@ class Fit {
   void restore() {
     const NoGrad guard;
     const NoInterrupt whole;
+    const detail::ModelLock lock(*state_.module, detail::ModelLock::Purpose::write);
     const std::map<std::string, Tensor> best(progress_->best_values.begin(),
                                              progress_->best_values.end());
     for (auto& [name, value] : changing()) {

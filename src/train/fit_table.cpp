@@ -117,7 +117,7 @@ std::vector<optim::ParamGroup> groups_of(const TableModel& model, const FitTable
 
 History teach(const std::shared_ptr<TableModel>& model, const Loaders& loaders,
               const nn::Loss& loss, const FitTableOptions& o) {
-  const std::int64_t rows = *loaders.first.len();
+  const std::int64_t rows = *loaders.first.num_samples();
   const std::int64_t ranks = distributed::current().world_size();  // the ranks split each batch
   const std::int64_t size = (o.batch_size.value_or(batch_size_for(rows)) - 1) / ranks + 1;
   const std::int64_t steps = ((rows + size - 1) / size + ranks - 1) / ranks;
@@ -136,10 +136,11 @@ void examine(const std::shared_ptr<TableModel>& model, const DataLoader& rows,
   const std::vector<std::string> classes = model->classes();
   std::vector<const char*> names{"accuracy", "balanced_accuracy", "f1", "log_loss"};
   if (classes.empty()) names = {"r2", "mean_absolute_error", "root_mean_squared_error"};
-  if (classes.empty() && rows.len() == 1) names.erase(names.begin());  // R² needs more than one row
+  if (classes.empty() && rows.num_samples() == 1)
+    names.erase(names.begin());  // R² needs more than one row
   std::vector<std::unique_ptr<Metric>> metrics;
   metrics.reserve(names.size());
-  for (const char* name : names) metrics.push_back(metric_named(name));
+  for (const char* name : names) metrics.push_back(metric_named(name, Scores::logits));
   std::vector<std::int64_t> truth;
   std::vector<std::int64_t> said;
   std::vector<float> weights;
@@ -148,7 +149,8 @@ void examine(const std::shared_ptr<TableModel>& model, const DataLoader& rows,
     report.tested += output.rows();
     if (classes.empty()) return;
     for (const float value : batch.target.data()) truth.push_back(static_cast<std::int64_t>(value));
-    for (const std::int64_t best : Prediction(output, classes).classes()) said.push_back(best);
+    for (const std::int64_t best : Prediction(output, classes, Scores::logits).classes())
+      said.push_back(best);
     if (!batch.weight) return;
     for (const float weight : batch.weight->data()) weights.push_back(weight);
   });
@@ -220,10 +222,10 @@ TableFit fit_table(const Table& table, const FitTableOptions& options) {
   TableFit out{seeded.model(), {}};
   out.report.weight = table.weight();
   out.report.table = table.repr();
-  out.report.trained = *loaders.first.len();
+  out.report.trained = *loaders.first.num_samples();
   const std::vector<double> weights = train::weight_by_class(loaders.first, classes.size());
   out.report.untrained_classes = without_weight(classes, weights);
-  const train::TableLoss loss(encoding.target(), weights, out.report.trained, options.balanced);
+  const train::TableLoss loss(encoding.target(), weights, options.balanced);
   out.report.history = teach(out.model, loaders, loss, options);
   if (loaders.second) examine(out.model, *loaders.second, out.report);
   out.report.untested_classes = classes;
@@ -236,16 +238,7 @@ TableFit fit_table(const Table& table, const FitTableOptions& options) {
 TableFit fit_table(const std::string& path, const dataset::Column& target,
                    const FitTableOptions& options, const dataset::TableChoices& choices) {
   check(options);  // before a long file is read
-  dataset::TableChoices own = choices;
-  for (auto* choice :
-       {&own.scale_texts, &own.repeated_texts, &own.ignore_rounding, &own.periods_as_dates}) {
-    *choice = choice->value_or(true);
-  }
-  const Table table = [&] {
-    const detail::ReadingForFit reading;
-    return dataset::from_table(path, target, own);
-  }();
-  return fit_table(table, options);
+  return fit_table(dataset::from_table(path, target, choices), options);
 }
 
 double TableReport::metric(const std::string& name) const {

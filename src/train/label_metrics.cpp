@@ -66,7 +66,7 @@ void LabelMetric::update_labels(const Tensor& prediction, const Batch& batch) {
       Tensor::ones(batch.target.rows(), batch.target.cols(), {.device = batch.target.device()});
   Batch labels{batch.input, (ones * (batch.target >= 0.5)).reshape(-1, 1)};
   if (batch.weight) labels.weight = (ones * *batch.weight).reshape(-1, 1);
-  labels_->update(detail::marked(scores.reshape(-1, 1), detail::mark_of(prediction)), labels);
+  labels_->update(scores.reshape(-1, 1), labels);
 }
 
 void LabelMetric::merge(const Metric& other) {

@@ -6,9 +6,6 @@
 
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/warning.hpp"
-#include "spiraltorch/tensor/mark.hpp"
-#include "tensor/score_marks.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -53,44 +50,11 @@ void check_shares(std::string_view op, std::string_view where, std::int64_t row,
 
 }  // namespace
 
-Scores marked_scores(const Tensor& outputs) {
-  const detail::Content content = detail::mark_of(outputs).content;
-  if (content == detail::kProbabilities) return Scores::probabilities;
-  return content == detail::kLogProbabilities ? Scores::log_probabilities : Scores::logits;
-}
-
-void LogitsSeen::add(const float* scores, std::int64_t rows, std::int64_t cols) {
-  constexpr float kNear = 0.05F;  // a trained model's probabilities get this close to 0 or 1
-  for (std::int64_t i = 0; i < rows && like_probabilities_; ++i) {
-    const float* row = scores + i * cols;
-    like_probabilities_ = cols == 1 ? *row >= 0 && *row <= 1 : are_shares(row, cols);
-    is_distinct_ = is_distinct_ || cols > 1 || *row <= kNear || *row >= 1.0F - kNear;
-  }
-  rows_ += rows;
-}
-
-void LogitsSeen::add(std::span<const ScoredRow> rows) {
-  for (const ScoredRow& row : rows) {
-    if (!like_probabilities_) break;
-    like_probabilities_ = row.is_like_probabilities != 0;
-    is_distinct_ = is_distinct_ || row.is_distinct != 0;
-  }
-  rows_ += std::ssize(rows);
-}
-
-void LogitsSeen::merge(const LogitsSeen& other) {
-  like_probabilities_ = like_probabilities_ && other.like_probabilities_;
-  is_distinct_ = is_distinct_ || other.is_distinct_;
-  rows_ += other.rows_;
-}
-
-void LogitsSeen::report() const {
-  constexpr std::int64_t kEnough = 100;
-  if (!like_probabilities_ || !is_distinct_ || rows_ < kEnough) return;
-  warn_model(
-      "outputs: got probabilities, or logits that all lie between 0 and 1, and took them for "
-      "logits. For probabilities, make sigmoid or softmax the module's last operation, or give "
-      "them to a Prediction whose scores are probabilities");
+void refuse_unstated_scores(std::string_view op) {
+  fail(Errc::invalid_value, op,
+       "the outputs lie between 0 and 1, so they may be probabilities or logits. Say which: by "
+       "module.set_metadata(\"scores\", \"probabilities\") or \"logits\", or by the argument "
+       "scores of Prediction or metric_named");
 }
 
 std::int64_t largest(const float* row, std::int64_t count) {

@@ -9,7 +9,6 @@
 
 #include "runtime/calls/metrics.hpp"
 #include "spiraltorch/data/sample.hpp"
-#include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 #include "spiraltorch/train/prediction.hpp"
 
@@ -33,13 +32,8 @@ namespace spiraltorch::train {
 /// Throws `non_finite` with the row and column of a value that is not finite.
 void check_numbers(std::string_view op, std::string_view where, const Tensor& x);
 
-/// Returns the kind of scores that the outputs are marked with. Unmarked outputs are logits.
-[[nodiscard]] Scores marked_scores(const Tensor& outputs);
-
-/// Returns whether the library knows what outputs are, as it does for those of a linear layer.
-[[nodiscard]] inline bool has_known_scores(const Tensor& outputs) {
-  return detail::mark_of(outputs).content != detail::Content::unknown;
-}
+/// Throws for outputs that could be probabilities, although nothing says that they are.
+[[noreturn]] void refuse_unstated_scores(std::string_view op);
 
 /// Returns the index of the first invalid score, or -1. Among the logits or log-probabilities of
 /// several classes, −∞ masks a class, if the row has a finite number too.
@@ -47,22 +41,6 @@ void check_numbers(std::string_view op, std::string_view where, const Tensor& x)
 /// Throws `non_finite` with the row and column of the first invalid score.
 void check_class_scores(std::string_view op, std::string_view where, const Tensor& outputs,
                         Scores scores);
-
-/// Detects unmarked probabilities, such as a clamped sigmoid or a mean of several sigmoids. If one
-/// such column were read as logits, every row would be predicted as class 1.
-class LogitsSeen {
- public:
-  void add(const float* scores, std::int64_t rows, std::int64_t cols);
-  void add(std::span<const ScoredRow> rows);
-  void merge(const LogitsSeen& other);
-  /// Warns if there were a hundred rows or more, and all of them can be probabilities.
-  void report() const;
-
- private:
-  bool like_probabilities_ = true;
-  bool is_distinct_ = false;  // whether some row is unlike the logits of an untrained model
-  std::int64_t rows_ = 0;
-};
 
 /// The argmax of a row; the first one for ties.
 [[nodiscard]] std::int64_t largest(const float* row, std::int64_t count);

@@ -125,8 +125,11 @@ class ClassCounts {
 
 std::vector<std::string> metric_names() { return {kMetrics.begin(), kMetrics.end()}; }
 
-std::unique_ptr<Metric> metric_named(std::string_view name) {
-  if (auto found = train::class_metric(name)) return found;
+std::unique_ptr<Metric> metric_named(std::string_view name, Scores scores) {
+  if (auto found = train::class_metric(name)) {
+    found->state_scores(scores);
+    return found;
+  }
   if (auto found = train::number_metric(name)) return found;
   const std::vector<std::string> names = metric_names();
   fail(Errc::invalid_value, "metric_named",
@@ -149,7 +152,7 @@ std::vector<double> class_weights(const Tensor& targets, std::optional<std::int6
 
 std::vector<double> class_weights(const DataLoader& loader, std::optional<std::int64_t> classes,
                                   std::int64_t ignore_index) {
-  require(loader.len().has_value(), Errc::unsupported, "class_weights",
+  require(loader.num_samples().has_value(), Errc::unsupported, "class_weights",
           "the loader has no length, and this needs one that can be read again");
   const auto& encoding = loader.encoding();
   if (encoding != nullptr && !encoding->classes().empty() &&

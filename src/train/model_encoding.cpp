@@ -80,28 +80,32 @@ EpochSource in_encoding_of(std::string_view op, const nn::Module& module,
   const table::Reencoding own = both ? table::reencoded(*batches.loader(), both->of_module, targets)
                                      : reencoded_texts(module, *batches.loader());
   if (own.loader) return *own.loader;
-  warn_data(
-      text("[", op,
-           "] the loader has another encoding than the module was trained with, so its results "
-           "are not valid. Its rows cannot be given in the module's encoding, because it has ",
-           own.obstacle));
-  return batches;
+  fail(Errc::invalid_value, op,
+       text("the loader has another encoding than the module was trained with. Its rows cannot be "
+            "given in the module's encoding, because it has ",
+            own.obstacle));
 }
 
-// Warns of what keeps training from continuing in the module's encoding.
-void warn_of_reencoding(std::string_view op, const table::Reencoding& rows) {
-  if (rows.loader && rows.out_of_range.empty()) return;
-  warn_data(
-      rows.loader
-          ? text("[", op, "] most values of ", shown_names(rows.out_of_range),
+// Throws if training cannot continue in the module's encoding, and warns if it may learn little.
+void check_reencoding(std::string_view op, const table::Reencoding& rows) {
+  constexpr const char* kRemedy =
+      "To take the loader's encoding, fit with new_encoding=True (C++: FitOptions::new_encoding)";
+  if (!rows.loader) {
+    fail(Errc::invalid_value, op,
+         text("the rows cannot be given in the module's encoding, because the loader has ",
+              rows.obstacle, ". ", kRemedy));
+  }
+  if (rows.out_of_range.empty()) return;
+  warn_data(text("[", op, "] most values of ", shown_names(rows.out_of_range),
                  " lie outside the range or the categories of the module's encoding, so it may not "
-                 "learn from them. To take the loader's encoding, fit with new_encoding=True (C++: "
-                 "FitOptions::new_encoding)")
-          : text("[", op,
-                 "] the module is trained in the loader's encoding, not in its own, "
-                 "because the loader has ",
-                 rows.obstacle,
-                 ". So its weights get inputs and targets in another order and scale than before"));
+                 "learn from them. ",
+                 kRemedy));
+}
+
+// Other threads may be saving the module, or predicting with it.
+void store_encoding(nn::Module& module, const TableEncoding& encoding) {
+  const detail::ModelLock lock(module, detail::ModelLock::Purpose::write);
+  describe_table(module, encoding);
 }
 
 // Returns the module's number of outputs for a batch of the loader, or nothing if the module
@@ -128,13 +132,11 @@ bool is_head_for(std::optional<std::int64_t> outputs, const TableEncoding& encod
 
 // Rejects a table with more classes than the module has outputs. Otherwise training would fail only
 // after some steps.
-void check_room_for_classes(std::string_view op, nn::Module& module, const Encodings& both,
-                            const DataLoader& loader, const std::string& obstacle) {
+void check_room_for_classes(std::string_view op, const Encodings& both,
+                            std::optional<std::int64_t> outputs, const std::string& obstacle) {
   const std::size_t known = both.of_module.classes().size(),
                     given = both.of_loader.classes().size();
-  if (known == 0 || given <= known || loader.encoding() == nullptr) return;
-  const auto inputs = table::reencoded(loader, both.of_module, table::Targets::unchanged).loader;
-  if (!inputs || !is_head_for(outputs_for(module, *inputs), both.of_module)) return;
+  if (given <= known || !is_head_for(outputs, both.of_module)) return;
   fail(Errc::shape_mismatch, op,
        text("the loader has ", obstacle, ", and the module has outputs for only ", known,
             " classes. Leave out those rows, or give the module a head for ", given, " classes"));
@@ -144,30 +146,30 @@ void check_room_for_classes(std::string_view op, nn::Module& module, const Encod
 std::optional<DataLoader> to_continue(std::string_view op, nn::Module& module,
                                       const Encodings& both, const DataLoader& given) {
   if (both.of_loader.agrees_with(both.of_module)) return given;
-  const table::Reencoding rows = table::reencoded(given, both.of_module, table::Targets::encoded);
-  const std::optional<DataLoader>& loader = rows.loader;
-  if (!loader) {
-    check_room_for_classes(op, module, both, given, rows.obstacle);
-    warn_of_reencoding(op, rows);
-    return {};
-  }
+  table::Reencoding rows = table::reencoded(given, both.of_module, table::Targets::encoded);
 
   // The module's first or last layer may have been replaced to fit the new table. A loader with a
   // `map` is not probed, since its function may draw random numbers.
   const bool has_same_sizes = both.of_module.width() == both.of_loader.width() &&
                               both.of_module.classes().size() == both.of_loader.classes().size();
-  const bool is_probed = !has_same_sizes && given.encoding() != nullptr;
-  const auto outputs = is_probed ? outputs_for(module, *loader) : std::nullopt;
-  if (is_probed && !outputs) return {};
-  warn_of_reencoding(op, rows);
-  module.set_metadata(detail::kConvertedKey, both.of_loader.to_json());
-  if (both.of_module.classes().empty() || is_head_for(outputs, both.of_module) ||
-      !is_head_for(outputs, both.of_loader)) {
-    return loader;
+  std::optional<std::int64_t> outputs;
+  if (!has_same_sizes && given.encoding() != nullptr) {
+    const auto inputs =
+        rows.loader ? rows.loader
+                    : table::reencoded(given, both.of_module, table::Targets::unchanged).loader;
+    if (inputs) outputs = outputs_for(module, *inputs);
+    if (inputs && !outputs) return {};
   }
+  if (!rows.loader) check_room_for_classes(op, both, outputs, rows.obstacle);
+
+  const bool has_new_head = !both.of_module.classes().empty() &&
+                            !is_head_for(outputs, both.of_module) &&
+                            is_head_for(outputs, both.of_loader);
   const TableEncoding with_new_head = table::with_target_of(both.of_module, both.of_loader);
-  describe_table(module, with_new_head);
-  return table::reencoded(given, with_new_head, table::Targets::encoded).loader;
+  if (has_new_head) rows = table::reencoded(given, with_new_head, table::Targets::encoded);
+  check_reencoding(op, rows);
+  if (has_new_head) store_encoding(module, with_new_head);
+  return rows.loader;
 }
 
 // Returns the texts in the module's encoding, unless the user chose another kind of encoder, or the
@@ -179,7 +181,7 @@ std::optional<DataLoader> to_continue_texts(std::string_view op, nn::Module& mod
   if (own == nullptr || !own->has_settings_of(of_loader)) return {};
   if (own->width() != of_loader.width() && outputs_for(module, given)) return {};
   const table::Reencoding rows = reencoded_texts(module, given);
-  warn_of_reencoding(op, rows);
+  check_reencoding(op, rows);
   return rows.loader;
 }
 
@@ -208,7 +210,7 @@ EpochSource to_train(std::string_view op, nn::Module& module, const EpochSource&
     if (const auto loader = to_continue(op, module, *both, *batches.loader())) {
       // The encoding may come from a submodule, or from the model that this one is a slice of.
       if (nn::PreprocessingAccess::of(module).classes == nullptr) {
-        describe_table(module, both->of_module);
+        store_encoding(module, both->of_module);
       }
       return *loader;
     }
@@ -218,9 +220,11 @@ EpochSource to_train(std::string_view op, nn::Module& module, const EpochSource&
   }
 
   // Begin a new task.
-  if (texts != nullptr) module.set_metadata(detail::kTextsKey, texts->to_json());
-  if (encoding != nullptr) describe_table(module, *encoding);
-  module.set_metadata(detail::kConvertedKey, "");
+  if (texts != nullptr) {
+    const detail::ModelLock lock(module, detail::ModelLock::Purpose::write);
+    module.set_metadata(detail::kTextsKey, texts->to_json());
+  }
+  if (encoding != nullptr) store_encoding(module, *encoding);
   return batches;
 }
 

@@ -11,8 +11,7 @@
 
 namespace spiraltorch::train {
 
-/// Returns the batches in the module's encoding. If that is impossible, it warns and returns them
-/// as they are.
+/// Returns the batches in the module's encoding. Throws if that is impossible.
 [[nodiscard]] EpochSource to_evaluate(std::string_view op, const nn::Module& module,
                                       const EpochSource& batches);
 /// Works like `to_evaluate`, but encodes only the inputs.

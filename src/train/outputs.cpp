@@ -1,10 +1,7 @@
 // Runs a module over batches in evaluation mode.
 #include "train/outputs.hpp"
 
-#include <utility>
-
 #include "base/long_call.hpp"
-#include "data/table/reencoding.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/nn/detail.hpp"
@@ -22,13 +19,10 @@ std::int64_t train::known_batches(const EpochSource& batches) {
 void train::each_output_on(std::optional<DeviceId> device, nn::Module& module,
                            const EpochSource& batches, const VisitOutput& visit) {
   const NoGrad guard;
-  // The callers have compared the encoding of a table's loader, so its rows lose their mark.
-  const bool is_checked = batches.loader() && table::encoding_of_rows(*batches.loader());
   detail::in_evaluation(module, [&] {
     const NextBatch next = batches.for_evaluation();
     while (const auto batch = next()) {
-      Tensor input = brought_to(batch->input, device.value_or(batch->input.device()));
-      if (is_checked) input = detail::marked(std::move(input), {});
+      const Tensor input = brought_to(batch->input, device.value_or(batch->input.device()));
       const Tensor output = module(input);
       visit(output, beside(output, input, *batch));
       LongCall::step();

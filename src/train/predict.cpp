@@ -9,12 +9,11 @@
 #include "base/long_call.hpp"
 #include "base/shown.hpp"
 #include "base/type.hpp"
-#include "data/table/raw_numbers.hpp"
-#include "data/table/reencoding.hpp"
 #include "nn/preprocessing.hpp"
+#include "runtime/allocated.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/nn/activation.hpp"
 #include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/sequence.hpp"
@@ -27,7 +26,9 @@
 namespace spiraltorch {
 namespace {
 
-constexpr std::int64_t kRowsAtOnce = 4096;  // bounds the memory of the layers' activations
+// These bound the memory of the layers' activations.
+constexpr std::int64_t kRowsAtOnce = 4096, kFewestAtOnce = 32;
+constexpr std::uint64_t kBytesAtOnce = std::uint64_t{32} << 20;
 
 // The first layer of a container, if the others only turn its logits into probabilities; else null.
 const nn::Module* wrapped_classifier(const nn::Module& module) {
@@ -58,6 +59,22 @@ std::vector<std::string> class_names_of(const nn::Module& module) {
   }
 }
 
+// Returns how many rows fit into the memory of one batch, judged by a call with a few of them.
+std::int64_t rows_that_fit(const nn::ModulePtr& module, const Tensor& rows) try {
+  if (rows.rows() <= 8 * kFewestAtOnce) return kRowsAtOnce;
+  const Batch few{rows.detach().slice({0, kFewestAtOnce}, {}), Tensor(1, 1, kOnHost)};
+  const std::uint64_t before = detail::bytes_allocated_here();
+  train::each_output_on(train::device_of(*module), *module, {few},
+                        [](const Tensor&, const Batch&) {});
+  const std::uint64_t bytes = std::max<std::uint64_t>(detail::bytes_allocated_here() - before, 1);
+  const auto times = static_cast<std::int64_t>(kBytesAtOnce / bytes);
+  return std::clamp(times * kFewestAtOnce, kFewestAtOnce, kRowsAtOnce);
+} catch (const Interrupted&) {
+  throw;
+} catch (const Error&) {
+  return kRowsAtOnce;  // the module may need all rows, as one with a graph of its own does
+}
+
 // The batch size for prediction: whole sequences, or all rows if their lengths are unknown.
 std::int64_t rows_at_once(const nn::ModulePtr& module, const Tensor& rows) {
   if (const auto* packed = find_type<const nn::Packed>(module.get())) {
@@ -72,23 +89,10 @@ std::int64_t rows_at_once(const nn::ModulePtr& module, const Tensor& rows) {
     return find_type<const nn::SequenceModule>(part.get()) != nullptr ||
            exact_type<nn::Packed>(*part) != nullptr;
   });
-  return mixes_rows ? rows.rows() : kRowsAtOnce;
-}
-
-// Warns if the module expects standardised numbers, and rows without a mark are clearly unscaled.
-void warn_of_raw_numbers(const nn::Module& module, const Tensor& rows) {
-  const auto* encoding = table::stored_encoding(nn::input_preprocessing(module).table);
-  if (encoding == nullptr || detail::mark_of(rows).content == detail::Content::table_rows) return;
-  const auto column = table::column_of_raw_numbers(*encoding, rows);
-  if (!column) return;
-  warn_data(text("[predict] rows: got numbers on the scale of the raw table, as in the column '",
-                 spiraltorch::shown(*column),
-                 "', but the module takes an array as standardised rows. Pass a data ",
-                 "frame, a dict of columns or a path (C++: a ColumnBatch), which it encodes"));
+  return mixes_rows ? rows.rows() : rows_that_fit(module, rows);
 }
 
 EpochSource batches_to_predict(const nn::ModulePtr& module, const Tensor& rows) {
-  warn_of_raw_numbers(*module, rows);
   return EpochSource([rows, most = rows_at_once(module, rows)]() -> NextBatch {
     return [rows, most, begin = std::int64_t{0}]() mutable -> std::optional<Batch> {
       if (begin >= rows.rows()) return {};
@@ -104,8 +108,9 @@ EpochSource batches_to_predict(const nn::ModulePtr& module, const Tensor& rows) 
 
 Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
-  const detail::ModelLock lock(*module, detail::ModelLock::Purpose::predict);
+  const detail::ModelLock lock(*module, detail::ModelLock::Purpose::read);
   std::vector<std::string> names = class_names_of(*module);
+  const Scores scores = scores_of(*module);
   const EpochSource source = train::to_predict("predict", *module, batches);
   std::vector<Tensor> outputs;
   const LongCall predicting("predict", train::known_batches(batches));
@@ -118,12 +123,13 @@ Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
                           outputs.push_back(is_input ? here.clone() : here);
                         });
   require(!outputs.empty(), Errc::empty_input, "predict", "rows must not be empty");
-  return Prediction(outputs.size() == 1 ? outputs[0] : Tensor::cat_rows(outputs), std::move(names));
+  return Prediction(outputs.size() == 1 ? outputs[0] : Tensor::cat_rows(outputs), std::move(names),
+                    scores);
 }
 
 Prediction predict(const nn::ModulePtr& module, const Tensor& rows) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
-  const detail::ModelLock lock(*module, detail::ModelLock::Purpose::predict);
+  const detail::ModelLock lock(*module, detail::ModelLock::Purpose::read);
   return predict(module, batches_to_predict(module, rows));
 }
 

@@ -36,13 +36,20 @@ std::string table_of(const Prediction& p, const std::vector<std::vector<std::str
   return out;
 }
 
+bool is_ambiguous(const Tensor& outputs, Scores scores) {
+  if (scores != Scores::unstated || outputs.size() == 0) return false;
+  const auto values = outputs.host();
+  return std::all_of(values.get(), values.get() + outputs.size(),
+                     [](float value) { return value >= 0 && value <= 1; });
+}
+
 void check_scores(std::string_view op, const Tensor& outputs, Scores scores) {
   train::check_class_scores(op, "outputs, ", outputs, scores);
-  if (scores == Scores::logits && !train::has_known_scores(outputs)) {
-    train::LogitsSeen seen;
-    seen.add(outputs.host().get(), outputs.rows(), outputs.cols());
-    seen.report();
-  }
+  if (is_ambiguous(outputs, scores)) train::refuse_unstated_scores(op);
+}
+
+bool are_logits(Scores scores) {
+  return scores != Scores::probabilities && scores != Scores::log_probabilities;
 }
 
 // Returns the integer that a name spells, unless a double would round it.
@@ -82,7 +89,7 @@ std::vector<double> values_of_classes(const std::vector<std::string>& names) {
 Prediction::Prediction(const Tensor& outputs, std::vector<std::string> names, Scores scores)
     : outputs_(outputs.device().is_cpu() ? outputs.detach().clone() : outputs.detach().to({})),
       names_(std::move(names)),
-      scores_(scores == Scores::logits ? train::marked_scores(outputs) : scores) {
+      scores_(scores) {
   const std::int64_t cols = outputs_.cols();
   const auto count = static_cast<std::int64_t>(names_.size());
   if (count == 1) {
@@ -117,7 +124,7 @@ std::vector<std::int64_t> Prediction::classes() const {
     train::check_class_scores("classes", "outputs, ", outputs_, scores_);
   }
   const auto scores = outputs_.host();
-  const float half = scores_ == Scores::logits          ? 0.0F
+  const float half = are_logits(scores_)                ? 0.0F
                      : scores_ == Scores::probabilities ? 0.5F
                                                         : std::log(0.5F);
   std::vector<std::int64_t> out(at(rows()));
@@ -146,11 +153,15 @@ std::vector<double> Prediction::shares(std::int64_t row) const {
   const auto scores = outputs_.host();
   const float* z = scores.get() + row * cols;
   std::vector<double> out(z, z + cols);
-  if (cols == 1 && scores_ != Scores::logits) {
+  if (cols == 1 && !are_logits(scores_)) {
     const double share = scores_ == Scores::probabilities ? out[0] : std::exp(out[0]);
     return {1.0 - share, share};
   }
   if (scores_ == Scores::probabilities) return out;
+  if (scores_ == Scores::independent_logits && cols > 1) {
+    for (double& value : out) value = 1.0 / (1.0 + std::exp(-value));
+    return out;
+  }
   if (cols == 1) out = {0.0, out[0]};
   const double top = *std::max_element(out.begin(), out.end());
   double sum = 0.0;
@@ -216,9 +227,11 @@ std::vector<double> Prediction::values() const {
 
 std::string Prediction::repr() const {
   const std::int64_t seen = std::min(rows(), kMostShownRows);
-  const Prediction first(outputs_.slice({0, seen}, {}), names_, scores_);
+  const bool is_unknown = is_ambiguous(outputs_, scores_);
+  const Prediction first(outputs_.slice({0, seen}, {}), names_,
+                         scores_ == Scores::unstated ? Scores::logits : scores_);
   const auto numbers = first.outputs_.data();
-  const bool is_valid = train::first_invalid_score(first.outputs_, scores_) < 0;
+  const bool is_valid = !is_unknown && train::first_invalid_score(first.outputs_, scores_) < 0;
   std::vector<std::vector<std::string>> cells;
   if (is_valid && (!names_.empty() || outputs_.cols() > 1)) {
     cells.push_back({"row", names_.empty() ? "class" : "label", "probability"});

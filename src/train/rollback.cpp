@@ -2,6 +2,7 @@
 
 #include "base/type.hpp"
 #include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/poincare_batch_norm.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
@@ -15,11 +16,13 @@ SavedSettings::SavedSettings(nn::ModulePtr module)
 }
 
 void SavedSettings::restore() const {
+  const NoInterrupt whole;
+  const detail::ModelLock lock(*modules_.back(), detail::ModelLock::Purpose::write);
   nn::PreprocessingAccess::set(*modules_.back(), preprocessing_);
   for (auto mode = modes_.rbegin(); mode != modes_.rend(); ++mode) mode->restore();
 }
 
-SavedStatistics::SavedStatistics(nn::Module& module) {
+SavedStatistics::SavedStatistics(nn::Module& module) : module_(module) {
   std::vector<nn::ModulePtr> parts = module.descendants();
   parts.emplace_back(nn::ModulePtr(), &module);  // it outlives this object
   for (const nn::ModulePtr& part : parts) {
@@ -42,8 +45,10 @@ void SavedStatistics::save() {
 // Skips statistics that an autograd graph holds. They are unchanged, because a layer saves them for
 // its backward pass only if it does not update them.
 void SavedStatistics::restore() {
+  if (followed_.empty()) return;
   const NoGrad guard;
   const NoInterrupt whole;
+  const detail::ModelLock lock(module_, detail::ModelLock::Purpose::write);
   for (auto& [buffer, saved] : buffers_) {
     if (!saved.defined() || buffer.is_kept_by_graph()) continue;
     buffer.copy_(saved);

@@ -33,6 +33,7 @@ class SavedStatistics {
   void restore();
 
  private:
+  const nn::Module& module_;
   std::vector<std::pair<Tensor, Tensor>> buffers_;               // each with its saved values
   std::vector<std::pair<nn::ModulePtr, std::string>> followed_;  // see `kFollowedVariance`
 };

@@ -84,10 +84,11 @@ EpochStats train::Sums::stats() const {
 }
 
 train::Gathered::Gathered(const std::vector<std::shared_ptr<const Metric>>& metrics,
-                          const nn::Loss& loss, Direction* direction)
-    : loss_(loss), direction_(direction) {
+                          const nn::Loss& loss, Scores scores, Direction* direction)
+    : loss_(loss), scores_(scores), direction_(direction) {
   for (const auto& metric : metrics) {
     std::unique_ptr<Metric> own = metric->fresh();
+    if (auto* of_classes = dynamic_cast<ClassMetric*>(own.get())) of_classes->state_scores(scores);
     if (is_class_metric(*own) && has_label_for_each_output(loss)) {
       own = std::make_unique<LabelMetric>(*own);
     }
@@ -110,7 +111,7 @@ void train::Gathered::add(const Tensor& output, const Batch& batch) {
   const bool lacks_built_in = !std::exchange(has_added_built_in_, false);
   if (lacks_built_in && ignores(batch)) return;
   any_ = true;
-  if (direction_ != nullptr) direction_->add(output, batch);
+  if (direction_ != nullptr) direction_->add(output, batch, scores_);
   update(output, batch, lacks_built_in, true);
 }
 

@@ -9,6 +9,7 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/recording.hpp"
@@ -23,11 +24,12 @@ namespace spiraltorch::train {
 
 Step::Step(nn::Module& module, const nn::Loss& loss, const RoundtableSchedule* schedule,
            const TrainerOptions& options, std::shared_ptr<const double> fallback_rate,
-           DeviceId device)
+           const SampleWeights& weights, DeviceId device)
     : module_(module),
       loss_(loss),
       schedule_(schedule),
       options_(options),
+      weights_(weights),
       device_(device),
       update_("train_epoch", module, options, std::move(fallback_rate)),
       statistics_(module) {}
@@ -148,6 +150,7 @@ bool Step::takes_several(const Batch& first, const Gathered* metrics) const {
 
 void Step::by_fused_kernel(const DenseSteps& steps, std::span<const Batch> batches) {
   const std::int64_t rows = batches.front().input.rows();
+  const detail::ModelLock lock(module_, detail::ModelLock::Purpose::write);
   for (const auto& [loss, norm] : steps.take(batches, options_.clip_norm)) {
     results_.push_back(
         {.loss = loss, .norm = norm, .rows = rows, .mass = static_cast<double>(rows)});
@@ -205,6 +208,7 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
 StepResult Step::attempt(const Batch& batch, std::int64_t index, Gathered* metrics,
                          std::optional<detail::DeferredChecks>& checks) {
   const std::uint64_t earlier_passes = detail::recorded_passes();
+  StepResult result{.rows = batch.input.rows(), .weights = weights_.of(batch)};
   const Tensor input = brought_to(batch.input, device_);
   const detail::HostCopy known_input(input, batch.input);
   StandardLayers& layers = update_.layers();
@@ -218,9 +222,10 @@ StepResult Step::attempt(const Batch& batch, std::int64_t index, Gathered* metri
   const bool keeps_ignored = checks && only_loss && !output.device().is_cpu();
   select_tokens(loss_, output, here, keeps_ignored);
   Work work{here, index, output, loss_at(output, here)};
+  if (const double factor = weights_.factor(result.weights); factor != 1.0) {
+    work.at.gradient = work.at.gradient * factor;
+  }
   layers.end_forward(nullptr);
-  StepResult result;
-  result.rows = batch.input.rows();
   if (checks && detail::DeferredChecks::defers(work.at.value) &&
       detail::DeferredChecks::defers(work.at.gradient) &&
       (schedule_ == nullptr || PendingBands::serves(*schedule_))) {
@@ -247,14 +252,15 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
     if (!batch.input.defined()) return Forward{};
     const Tensor input = brought_to(batch.input, device_);
     const detail::HostCopy known_input(input, batch.input);
-    Forward out{.output = layers.forward(module_, input), .result = {.rows = input.rows()}};
+    Forward out{.output = layers.forward(module_, input),
+                .result = {.rows = input.rows(), .weights = weights_.of(batch)}};
     out.batch = beside(out.output, input, batch);
     select_tokens(loss_, out.output, out.batch);
     Work work{out.batch, index, out.output, loss_at(out.output, out.batch)};
     out.result.mass = divisor_of(loss_, out.batch);
-    // A table's gradient is a mean over the rows, whatever they weigh.
+    // A table's gradient is a mean over the rows, whatever their classes weigh.
     const bool by_rows = find_type<const TableLoss>(&loss_) != nullptr;
-    out.divisor = by_rows ? static_cast<double>(input.rows()) : out.result.mass;
+    out.divisor = by_rows ? mass_of(loss_, out.batch) : out.result.mass;
     if (const auto other = out.divisor > 0 ? std::nullopt : as_mean_over_rows(loss_, out.batch)) {
       work.at = loss_at(out.output, *other);
       out.result.mass = mass_of(loss_, out.batch);

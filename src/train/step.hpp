@@ -29,7 +29,8 @@ class Replica;
 class Step {
  public:
   Step(nn::Module& module, const nn::Loss& loss, const RoundtableSchedule* schedule,
-       const TrainerOptions& options, std::shared_ptr<const double> fallback_rate, DeviceId device);
+       const TrainerOptions& options, std::shared_ptr<const double> fallback_rate,
+       const SampleWeights& weights, DeviceId device);
   [[nodiscard]] const nn::NamedParameters& named() const noexcept { return update_.named(); }
   /// Whether it trains parameters of the module and no others.
   [[nodiscard]] bool trains_module() const noexcept { return update_.trains_module(); }
@@ -40,7 +41,7 @@ class Step {
   /// Whether a card may take this batch's step and further ones in one launch.
   [[nodiscard]] bool takes_several(const Batch& first, const Gathered* metrics) const;
   /// The steps of the first batches, at least of one. `index` names the first in errors. When it
-  /// throws, only gradients and `metrics` may have changed.
+  /// throws, only gradients, `metrics` and the random generator may have changed.
   [[nodiscard]] std::span<StepResult> run(std::span<const Batch> batches, std::int64_t index,
                                           Gathered* metrics);
   /// The parameters that the last `run` reached, and that neither module nor optimiser lists.
@@ -85,6 +86,7 @@ class Step {
   const nn::Loss& loss_;
   const RoundtableSchedule* schedule_;
   const TrainerOptions& options_;
+  const SampleWeights& weights_;
   DeviceId device_;
   Replica* replica_ = nullptr;
   Update update_;

@@ -22,9 +22,9 @@ std::vector<double> weight_by_class(const DataLoader& rows, std::size_t classes)
 }
 
 TableLoss::TableLoss(const dataset::EncodedTarget& target, const std::vector<double>& weights,
-                     std::int64_t rows, bool balanced)
-    : mean_weight_(std::reduce(weights.begin(), weights.end()) / static_cast<double>(rows)) {
-  require(mean_weight_ > 0, Errc::invalid_value, "fit_table",
+                     bool balanced) {
+  const double total = std::reduce(weights.begin(), weights.end());
+  require(total > 0, Errc::invalid_value, "fit_table",
           "the weights of the training rows must not all be 0");
   if (target.classes.empty()) {
     inner_ = std::make_unique<nn::MeanSquaredError>();
@@ -33,7 +33,7 @@ TableLoss::TableLoss(const dataset::EncodedTarget& target, const std::vector<dou
   }
   if (balanced) {  // balanced class weights do not change the mean weight
     const auto present = std::ranges::count_if(weights, [](auto w) { return w > 0; });
-    const double each = mean_weight_ * static_cast<double>(rows) / static_cast<double>(present);
+    const double each = total / static_cast<double>(present);
     for (const double weight : weights) class_weights_.push_back(weight > 0 ? each / weight : 1.0);
   }
   inner_ = std::make_unique<nn::CrossEntropy>(class_weights_);
@@ -42,15 +42,15 @@ TableLoss::TableLoss(const dataset::EncodedTarget& target, const std::vector<dou
 nn::LossResult TableLoss::rescaled(nn::LossResult result, const Tensor& target,
                                    const Tensor* weight) const {
   double factor = unit_;
-  if (weight != nullptr || !class_weights_.empty()) {
+  if (!class_weights_.empty()) {
     const std::vector<float> targets = detail::HostCopy::or_same(target).data();
     const auto weights = weight != nullptr ? weight->data() : std::vector(targets.size(), 1.0F);
-    double sum = 0.0;
+    double sum = 0.0, with_classes = 0.0;
     for (std::size_t i = 0; i < targets.size(); ++i) {
-      const bool plain = class_weights_.empty();
-      sum += weights[i] * (plain ? 1.0 : class_weights_[static_cast<std::size_t>(targets[i])]);
+      sum += double{weights[i]};
+      with_classes += double{weights[i]} * class_weights_[static_cast<std::size_t>(targets[i])];
     }
-    factor *= sum / (static_cast<double>(targets.size()) * mean_weight_);
+    if (sum > 0) factor *= with_classes / sum;
   }
   if (factor != 1.0) result.gradient = result.gradient * factor;
   return result;

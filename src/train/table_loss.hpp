@@ -1,7 +1,7 @@
 // The loss of `fit_table`, with class and sample weights.
 #pragma once
 
-#include <cstdint>
+#include <cstddef>
 #include <memory>
 #include <string>
 #include <vector>
@@ -19,15 +19,15 @@ namespace spiraltorch::train {
 /// The loss of `fit_table`: cross-entropy, or squared errors in units of the target's deviation, so
 /// that the learning rate means the same in any unit.
 ///
-/// The loss's value is a batch's weighted mean. Its gradient is that of Σw·ℓ/(rows·w̄), for row
-/// weights w, row losses ℓ, and the mean weight w̄ of all training rows. Dividing by the batch's
-/// own sum of weights would cancel the weight of a rare heavy row.
+/// The loss's value is a batch's weighted mean. Its gradient is that of Σw·c·ℓ/Σw, for sample
+/// weights w, class weights c and row losses ℓ. Dividing by Σw·c would cancel the weight of a rare
+/// class.
 class TableLoss final : public nn::Loss {
  public:
-  /// `weights` is `weight_by_class` of the `rows` training rows. With `balanced`, all classes count
+  /// `weights` is `weight_by_class` of the training rows. With `balanced`, all classes count
   /// equally.
   TableLoss(const dataset::EncodedTarget& target, const std::vector<double>& weights,
-            std::int64_t rows, bool balanced);
+            bool balanced);
 
   [[nodiscard]] Tensor forward(const Tensor& prediction, const Tensor& target) const override {
     return inner_->forward(scaled(prediction), scaled(target));
@@ -51,8 +51,7 @@ class TableLoss final : public nn::Loss {
                                         const Tensor* weight) const;
 
   std::unique_ptr<nn::Loss> inner_;
-  double unit_ = 1.0;  // the scale factor for predictions and targets
-  double mean_weight_;
+  double unit_ = 1.0;                  // the scale factor for predictions and targets
   std::vector<double> class_weights_;  // empty unless balanced
 };
 

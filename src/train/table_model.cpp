@@ -21,7 +21,6 @@
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/nn/skip_init.hpp"
 #include "spiraltorch/ops/matrix.hpp"
-#include "tensor/score_marks.hpp"
 #include "train/random_stream.hpp"
 #include "train/trainer_state.hpp"
 
@@ -148,9 +147,8 @@ std::int64_t TableModel::add_pieces(train::RandomStream* random) {
   return inputs;
 }
 
-Tensor TableModel::forward(const Tensor& rows) {
-  const detail::ModuleInput checked(*this, rows);
-  const Tensor& input = checked.rows();
+Tensor TableModel::forward(const Tensor& input) {
+  const detail::ModuleInput checked(*this, input);
   if (input.cols() != encoding_.width()) {
     fail(Errc::shape_mismatch, "TableModel",
          text("input: got ", to_text(input.shape()), ", expected ", encoding_.width(),
@@ -168,7 +166,7 @@ Tensor TableModel::forward(const Tensor& rows) {
   Tensor out = wide_->forward(x);
   if (deep_ != nullptr)
     out = out + (seeded_ != nullptr && training() ? seeded_ : deep_)->forward(x);
-  return mean_ ? out * *deviation_ + *mean_ : detail::marked(out, {detail::kScores});
+  return mean_ ? out * *deviation_ + *mean_ : out;
 }
 
 TableEncoding TableModel::encoding() const {
@@ -218,15 +216,15 @@ Prediction TableModel::predict(const Tensor& rows) const {
 
 // The lock makes the rows' encoding that of the weights which predict.
 Prediction TableModel::predict(const std::string& path) const {
-  const detail::ModelLock lock(*this, detail::ModelLock::Purpose::predict);
+  const detail::ModelLock lock(*this, detail::ModelLock::Purpose::read);
   return predict(encoding().encode(path));
 }
 Prediction TableModel::predict(const dataset::ColumnBatch& rows) const {
-  const detail::ModelLock lock(*this, detail::ModelLock::Purpose::predict);
+  const detail::ModelLock lock(*this, detail::ModelLock::Purpose::read);
   return predict(encoding().encode(rows));
 }
 Prediction TableModel::predict(ArrowArrayStream* rows) const {
-  const detail::ModelLock lock(*this, detail::ModelLock::Purpose::predict);
+  const detail::ModelLock lock(*this, detail::ModelLock::Purpose::read);
   return predict(encoding().encode(rows));
 }
 
@@ -253,12 +251,12 @@ TableEncoding table_encoding_of(const nn::Module& module) {
 
 Prediction predict(const nn::ModulePtr& module, const std::string& path) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
-  const detail::ModelLock lock(*module, detail::ModelLock::Purpose::predict);
+  const detail::ModelLock lock(*module, detail::ModelLock::Purpose::read);
   return predict(module, table_encoding_of(*module).encode(path));
 }
 Prediction predict(const nn::ModulePtr& module, const dataset::ColumnBatch& rows) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
-  const detail::ModelLock lock(*module, detail::ModelLock::Purpose::predict);
+  const detail::ModelLock lock(*module, detail::ModelLock::Purpose::read);
   return predict(module, table_encoding_of(*module).encode(rows));
 }
 

@@ -16,7 +16,7 @@ Tensor encode_texts(const nn::Module& module, List<std::string> texts) {
 
 Prediction predict_texts(const nn::ModulePtr& module, List<std::string> texts) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
-  const detail::ModelLock lock(*module, detail::ModelLock::Purpose::predict);
+  const detail::ModelLock lock(*module, detail::ModelLock::Purpose::read);
   return predict(module, encode_texts(*module, texts));
 }
 

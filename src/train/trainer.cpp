@@ -197,7 +197,10 @@ void ModuleTrainer::State::attach_scheduler(const nn::Module& target) {
 
 void ModuleTrainer::State::adopt(std::string_view op, const nn::ModulePtr& trained,
                                  const nn::NamedParameters& named) {
-  if (module != trained) repeated = {};
+  if (module != trained) {
+    repeated = {};
+    sample_weights = {};
+  }
   module = trained;
   const std::shared_ptr<Hypergrad> former_tape = std::exchange(first_tape, nullptr);
   for (const auto& [name, parameter] : named) {
@@ -234,7 +237,7 @@ void train::Position::convert_to(const DataLoader& loader) {
   const std::int64_t size = loader.batch_size();
   if (!in_epoch || batch_size == 0 || batch_size == size) return;
   const std::int64_t samples = (sums.batches + of_other_ranks) * batch_size;
-  const bool is_complete = loader.known_num_batches() && loader.size() == sums.samples;
+  const bool is_complete = loader.known_num_batches() && loader.num_samples() == sums.samples;
   if (samples % size != 0 && !is_complete) {
     fail(Errc::invalid_value, "train_epoch",
          text("batch size: got ", size, ", expected one that divides the ", samples,
@@ -308,9 +311,11 @@ train::StepResult ModuleTrainer::State::take_steps(train::Step& work,
                                                    const train::EpochHooks& hooks) {
   while (!batches.empty()) {
     const double rate = learning_rate();  // before a scheduler's step
+    sample_weights.prepare(loader, batches.front());
     for (train::StepResult& result : work.run(batches, position.sums.batches, hooks.metrics)) {
       result.learning_rate = rate;
       position.sums.add(result);
+      if (result.weights.of_loader.rows == 0) sample_weights.trained += result.weights.own;
       position.of_other_ranks += result.batches - 1;
       position.dealt_to_others += result.dealt_to_others;
       ++step;
@@ -336,10 +341,9 @@ void ModuleTrainer::State::train_with(std::string_view op, const nn::ModulePtr& 
   try {
     train(train::to_train(op, *trained, batches, is_new_encoding));
   } catch (...) {
-    step == first_step ? before.restore() : nn::confirm_conversion(*trained);
+    if (step == first_step) before.restore();
     throw;
   }
-  if (step != first_step) nn::confirm_conversion(*trained);
 }
 
 // A callback may leave the whole model in evaluation mode, which says nothing about its parts.
@@ -356,6 +360,7 @@ void ModuleTrainer::State::set_training_mode(nn::Module& trained) {
 bool ModuleTrainer::State::run_epoch(const nn::ModulePtr& trained, const nn::Loss& loss,
                                      const EpochSource& source, const RoundtableSchedule* schedule,
                                      const train::EpochHooks& hooks) {
+  train::store_scores(hooks.op, *trained, loss);
   if (module != nullptr && module != trained) ranks.residuals.clear();
   const auto group = ranks.group();
   if (!group) return run_batches(trained, loss, source, schedule, hooks, nullptr);
@@ -411,7 +416,8 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
   set_training_mode(*trained);
   adopt(hooks.op, trained, trained->named_parameters());
   const InterruptScope interruptible(interrupt_check);
-  train::Step work(*module, loss, schedule, options, fallback_rate, home_of(*module));
+  train::Step work(*module, loss, schedule, options, fallback_rate, sample_weights,
+                   home_of(*module));
   work.clear();
   work.take_with(replica);
   train::DrawnBatches pass(begin_epoch(source, replica), [&](const Batch& first) -> std::int64_t {
@@ -424,8 +430,10 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
   const train::Stopwatch watch;
   nn::RimCounts rim;
   bool whole = true;
+  std::pair<std::int64_t, PhiloxState> before_batch{step, rng_state()};
   try {
     while (whole) {
+      before_batch = {step, rng_state()};
       const auto batches = pass.draw();
       if (batches.empty()) break;
       const nn::RimCounts::Scope counting(rim, sums.batches);
@@ -447,6 +455,9 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
       check_interrupt();
     }
   } catch (...) {
+    // A batch that has failed gives its random numbers back, so that a checkpoint repeats it
+    // exactly.
+    if (step == before_batch.first) set_rng_state(before_batch.second);
     work.clear();
     publish_stats();
     throw;

@@ -15,6 +15,7 @@
 #include "spiraltorch/train/trainer.hpp"
 #include "train/advice.hpp"
 #include "train/batch.hpp"
+#include "train/loss_scores.hpp"
 #include "train/lost_parameters.hpp"
 #include "train/model_encoding.hpp"
 #include "train/ranks/distribution.hpp"
@@ -70,7 +71,7 @@ class Gathered {
  public:
   /// A batch whose targets `loss` all ignores is left out. `direction` gets the batches too.
   Gathered(const std::vector<std::shared_ptr<const Metric>>& metrics, const nn::Loss& loss,
-           Direction* direction = nullptr);
+           Scores scores, Direction* direction = nullptr);
   void add(const Tensor& output, const Batch& batch);
   /// Does the built-in metrics' part of the next `add` now, so that a step can defer their checks.
   void add_built_in(const Tensor& output, const Batch& batch);
@@ -86,6 +87,7 @@ class Gathered {
   void update(const Tensor& output, const Batch& batch, bool built_in, bool others);
 
   const nn::Loss& loss_;
+  Scores scores_;
   Direction* direction_;
   bool any_ = false;
   bool has_added_built_in_ = false;
@@ -205,6 +207,7 @@ struct ModuleTrainer::State {
   std::vector<std::weak_ptr<nn::Module>> evaluated_parts{};
   std::int64_t single_epochs = 0;  ///< by `train_epoch`
   train::LostParameters lost{};
+  train::SampleWeights sample_weights{};
   std::vector<std::shared_ptr<Hypergrad>> scheduled_tapes{};
   std::vector<optim::RateHandle> scheduled{};  ///< theirs, then the fallback rate
 

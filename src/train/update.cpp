@@ -9,6 +9,7 @@
 #include "runtime/launch_list.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/optim/clip.hpp"
 #include "spiraltorch/tensor/row_gradient.hpp"
@@ -178,6 +179,7 @@ void Update::apply(StepResult& result) {
   if (!std::exchange(reaches_, true)) {
     check_reached();
   }
+  const detail::ModelLock lock(module_, detail::ModelLock::Purpose::write);
   options_.optimizer != nullptr ? step_optimizer(*options_.optimizer) : step_tapes(result);
   clear();
 }

@@ -118,10 +118,9 @@ SpiralDifferentialTrace& SpiralDifferentialTrace::via_function(Function model,
 }
 
 void SpiralDifferentialTrace::via_layers(Function model, std::function<std::int64_t()> width,
-                                         Conversion conversion,
-                                         std::optional<std::int64_t> output) {
+                                         RowCheck check, std::optional<std::int64_t> output) {
   via_function(TracedLayers{std::move(model), std::move(width)}, output);
-  if (model_.size() == 1) conversion_ = std::move(conversion);
+  if (model_.size() == 1) check_rows_ = std::move(check);
 }
 
 // Returns the length of the model's widest row, or 0 unless it is known to treat each row alone.
@@ -295,6 +294,10 @@ Tensor SpiralDifferentialTrace::answer(const Tensor& x) const {
 
 // Runs work that calls the model, and leaves the modules' buffers as they were.
 void SpiralDifferentialTrace::while_tracing(const std::function<void()>& work) const {
+  if (check_rows_ != nullptr) {
+    check_rows_(seed_);
+    if (reference_) check_rows_(*reference_);
+  }
   const NoGrad guard;
   const Tracing tracing;
   std::vector<std::pair<Tensor, Tensor>> saved;
@@ -312,11 +315,7 @@ void SpiralDifferentialTrace::while_tracing(const std::function<void()>& work) c
 
 DifferentialResonance SpiralDifferentialTrace::resonate() const {
   DifferentialResonance out(seed_);
-  while_tracing([&] {
-    const auto converted = in_model_encoding();
-    out = converted ? converted->evaluate() : evaluate();
-    warn_of_hidden_conversion();
-  });
+  while_tracing([&] { out = evaluate(); });
   return out;
 }
 

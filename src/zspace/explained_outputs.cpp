@@ -10,6 +10,7 @@
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/recording.hpp"
+#include "zspace/seed_padding.hpp"
 
 namespace spiraltorch::zspace {
 namespace {
@@ -46,7 +47,7 @@ void each_batch_of_rows(const Tensor& x, std::span<const std::int64_t> rows, std
 ExplainedOutputs::ExplainedOutputs(TensorFunction model, const Tensor& seed,
                                    std::optional<std::int64_t> output, std::string_view op,
                                    std::int64_t row_wise_width)
-    : model_(std::move(model)), op_(op) {
+    : model_(with_first_padding(std::move(model))), op_(op) {
   const Tensor answer = model_(seed.clone());
   require(answer.size() > 0, Errc::empty_input, op_,
           "model: got an output without elements, expected some");

@@ -301,10 +301,7 @@ void Hypergrad::accumulate_pair(const Tensor& prediction, const Tensor& target) 
   topos_.guard_tensor("prediction", prediction);
   zspace::check_finite("accumulate_pair", "target", target);
   Tensor goal = target.detach();
-  if (goal.shape() != shape()) {
-    warn_of_single_row(
-        "accumulate_pair", "target", goal.cols(), shape(),
-        "all rows but the first get the target 0. Pass a target of the tape's shape");
+  if (goal.cols() != shape().cols) {
     Tensor restricted(1, shape().size(), {.requires_grad = false, .device = goal.device()});
     const std::int64_t used = std::min(goal.cols(), shape().size());
     restricted.assign({}, {.start = 0, .stop = used}, goal.slice({}, {.start = 0, .stop = used}));

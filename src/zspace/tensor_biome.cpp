@@ -54,6 +54,9 @@ void check_inside(std::string_view op, std::string_view label, const Tensor& ten
 
 void TensorBiome::absorb_weighted(std::string_view label, const Tensor& tensor, double weight) {
   check_positive("absorb_weighted", "weight", weight);
+  require(!is_recorded({&tensor}), Errc::unsupported, "absorb",
+          "tensor: got a tracked tensor, expected a constant: its gradient would be lost (detach() "
+          "it)");
   if (!shoots_.empty()) {
     check_same_shape("absorb_weighted", text("'", label, "'"), tensor.shape(),
                      shoots_.front().shape());

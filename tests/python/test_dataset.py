@@ -78,8 +78,8 @@ def test_golden_permutations_and_windows(golden):
 
 def test_facts():
     loader = numbered(64).batched(8)
-    assert repr(loader) == "DataLoader(len=64, batch_size=8)"
-    assert len(loader) == loader.len() == 64
+    assert repr(loader) == "DataLoader(num_samples=64, batch_size=8)"
+    assert (len(loader), loader.num_samples()) == (8, 64)
     assert loader.num_batches() == 8 and not loader.is_empty()
     assert not loader.drop_last and loader.prefetch_depth == 0 and loader.epoch == 0
     assert dataset.from_vec([]).is_empty() and list(dataset.from_vec([])) == []
@@ -99,7 +99,7 @@ def test_rows_held_out_stay_and_keep_their_classes():
     x, y = (st.Tensor.from_array(a.astype("f4")) for a in (rows, classes[:, None]))
     rest, held = dataset.from_tensors(x, y).shuffle(1).batched(16).holdout(0.2, seed=3)
     first = {i.item() for i, _ in held.batched(1)}
-    assert len(rest) == 80 and len(first) == 20
+    assert rest.num_samples() == 80 and len(first) == 20
     assert np.bincount([int(c) for _, b in held for (c,) in b.tolist()]).tolist() == [10, 6, 4]
     for _ in range(3):
         assert {i.item() for i, _ in held.batched(1)} == first
@@ -115,7 +115,7 @@ def test_rows_held_out_stay_and_keep_their_classes():
 def test_weighted_rows_come_as_triples():
     x, w = st.Tensor(4, 1, [0, 1, 2, 3]), st.Tensor(4, 1, [1, 0, 0.5, 2])
     loader = dataset.from_tensors(x, x, weights=w).batched(2)
-    for one in (loader, loader.prefetch(2), loader.map(lambda a, b: (a, b))):
+    for one in (loader, loader.prefetch(2), loader.map_batches(lambda a, b: (a, b))):
         assert [[t.tolist() for t in batch] for batch in one] == [
             [[[0], [1]], [[0], [1]], [[1], [0]]],
             [[[2], [3]], [[2], [3]], [[0.5], [2]]],

@@ -71,7 +71,7 @@ def test_a_new_stream_each_epoch(depth):
         lambda d: d,
         lambda d: d.shuffle(5, window=4),
         lambda d: d.skip(3).shard(1, 3).take(4),
-        lambda d: d.map(doubled),
+        lambda d: d.map_batches(doubled),
     ):
         got, want = adapt(loader), adapt(twin.batched(3))
         assert listed(got) == listed(want)
@@ -79,7 +79,10 @@ def test_a_new_stream_each_epoch(depth):
         len(loader)
     with pytest.raises(TypeError, match="length"):
         loader.is_empty()
-    assert loader.num_batches() is None and repr(loader) == "DataLoader(len=None, batch_size=3)"
+    assert (
+        loader.num_batches() is None
+        and repr(loader) == "DataLoader(num_samples=None, batch_size=3)"
+    )
     with pytest.raises(ValueError, match="window"):
         loader.shuffle(1)
     with pytest.raises(ValueError, match="length"):

@@ -235,7 +235,7 @@ def test_a_large_file_needs_little_memory(tmp_path):
     before = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
     loader = dataset.from_csv(path, ["x"], ["y"]).batched(1000)
     assert sum(x.shape()[0] for x, _ in loader.take(20000).prefetch(2)) == 20000
-    assert len(loader) == 100000
+    assert loader.num_samples() == 100000
     assert sum(x.shape()[0] for x, _ in loader.shuffle(1).take(2000)) == 2000
     assert resource.getrusage(resource.RUSAGE_SELF).ru_maxrss - before < 20000  # KiB
 

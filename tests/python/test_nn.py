@@ -51,8 +51,12 @@ def check_layer(case, factor=1):
     if factor != 1:
         x, g = x.to("wgpu"), g.to("wgpu")
     assert factor == 1 or not layer.parameters() or device.startswith("wgpu")
-    close(layer(x), case["output"], factor)
-    grad = layer.backward(x, g)
+    model = layer
+    ball = st.PoincareBall(case["config"]["curvature"]) if "Poincare" in case["layer"] else None
+    if ball and x.norm(axis=1).max().item() > ball.radius():  # clipping it twice rounds twice
+        model, factor = nn.Sequential(ball.project, layer), 2 * factor
+    close(model(x), case["output"], factor)
+    grad = model.backward(x, g)
     if case.get("grad_input") is not None:
         close(grad, case["grad_input"], factor)
     for name, parameter in layer.named_parameters():

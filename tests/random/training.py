@@ -101,6 +101,7 @@ class Run:
         self.checks = st.dataset.from_tensors(x * 1.1, y).batched(4)
         layers = [nn.Linear(3, 5, name="first"), nn.Tanh()]
         layers += [nn.Dropout(0.3)] if o.dropout else []
+        layers += [nn.ManifoldMap(st.PoincareBall(), "expmap0")] if o.ball else []
         layers += [nn.PoincareMLR(5, 3, name="head") if o.ball else nn.Linear(5, 3, name="head")]
         self.net = nn.Sequential(layers)
         if o.rule == "tapes":

@@ -10,9 +10,6 @@ import pytest
 import spiraltorch as st
 from spiraltorch import dist, nn, optim
 
-# `with_tapes` gives plain features to a hyperbolic layer.
-pytestmark = pytest.mark.filterwarnings("ignore:.*clipped at the rim")
-
 X = st.Tensor.randn(131, 4, seed=1)
 CLASSES = st.Tensor(131, 1, [float(np.argmax(row[:3])) for row in X.tolist()])
 DATA = st.dataset.from_tensors(X, CLASSES)
@@ -51,7 +48,7 @@ def with_a_class_that_does_not_count():  # most batches hold no other, but smoot
 
 def with_tapes():
     st.manual_seed(1)
-    net, _ = plain(nn.PoincareLinear(8, 8))
+    net, _ = plain(st.PoincareBall().expmap0, nn.PoincareLinear(8, 8))
     session = st.SpiralSession(device="cpu")
     session.prepare_module(net)
     return net, session.trainer(), nn.CrossEntropy(), DATA
@@ -153,7 +150,8 @@ def test_a_training_is_that_of_the_summed_batch(comm, make):
 def test_the_default_step_is_that_of_one_rank(comm, scale, rows):
     def run(group, batch):
         session = st.SpiralSession(device="cpu", seed=0)
-        net = nn.Sequential(nn.Linear(4, 4), nn.LearnableBall(), nn.PoincareMLR(4, 4))
+        ball = nn.LearnableBall()
+        net = nn.Sequential(nn.Linear(4, 4), ball, ball.to_unit, nn.PoincareMLR(4, 4))
         trainer, start = session.trainer(), weights(session.prepare_module(net))
         trainer.distribute(group)
         data = st.dataset.from_tensors(X[:rows], X[-rows:] * scale).batched(batch)
@@ -216,15 +214,11 @@ def test_an_epoch_has_the_samples_of_one_process_and_a_rank_makes_its_own_alone(
         seen[0, int(number.item())] += 1
         return x, st.Tensor(1, 1)
 
-    data = (
-        st.dataset.from_tensors(X, st.Tensor(131, 1, range(131)))
-        .shuffle(5)
-        .batched(7, drop_last=True)
-    )
+    data = st.dataset.from_tensors(X, st.Tensor(131, 1, range(131))).shuffle(5)
     net, trainer = plain()
-    trainer.train_epoch(net, nn.CrossEntropy(), data.map(count))
+    trainer.train_epoch(net, nn.CrossEntropy(), data.map(count).batched(7, drop_last=True))
     comm.all_reduce(seen)
-    expected = [int(n) for _, numbers in data for n in numbers.data()]
+    expected = [int(n) for _, numbers in data.batched(7, drop_last=True) for n in numbers.data()]
     assert (seen[0] == np.bincount(expected, minlength=131)).all()
 
 
@@ -482,7 +476,7 @@ def test_all_ranks_count_on_from_the_steps_of_rank_0(comm, make):
 
 
 def test_the_metrics_of_all_ranks_read_a_final_sigmoid(comm):
-    net, labels = nn.Sequential(nn.Linear(4, 1), st.Tensor.sigmoid), st.where(X[:, :1] > 0, 1, 0)
+    net, labels = nn.Sequential(nn.Linear(4, 1), nn.Sigmoid()), st.where(X[:, :1] > 0, 1, 0)
     net.load_state_dict({"linear::weight": [[9.0], [0], [0], [0]], "linear::bias": [[0.0]]})
     trainer, data = (
         st.ModuleTrainer(fallback_learning_rate=1e-9),
@@ -579,7 +573,7 @@ SCHEDULES = {
 
 
 @pytest.mark.parametrize("name", SCHEDULES)
-@pytest.mark.filterwarnings("ignore:.*a loader's len counts rows")
+@pytest.mark.filterwarnings("ignore:.*for a fit that ends after")
 def test_the_trainer_says_how_a_schedule_in_epochs_ends_as_in_one_process(comm, name):
     loader = DATA.batched(4)
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
@@ -72,10 +73,12 @@ class SPIRALTORCH_API DataLoader {
 
   /// Position i ← permutation(len, seed, epoch)[i]. With a window of w samples: a buffer of w,
   /// where each next sample takes a random slot whose old sample leaves. `take` and `skip` behind
-  /// it keep the samples of epoch 0 in every epoch, each in an order of its own. The first
-  /// argument is the seed, so `shuffle(false)` shuffles too.
+  /// it keep the samples of epoch 0 in every epoch, each in an order of its own.
   [[nodiscard]] DataLoader shuffle(std::uint64_t seed,
                                    std::optional<std::int64_t> window = {}) const;
+  /// The argument is a seed, and no switch. To keep the order, leave out `shuffle`.
+  template <std::same_as<bool> Flag>
+  DataLoader shuffle(Flag, std::optional<std::int64_t> = {}) const = delete;
   [[nodiscard]] DataLoader take(std::int64_t n) const;
   [[nodiscard]] DataLoader skip(std::int64_t n) const;
   /// The first fraction·len samples, half to even, and the rest; with a seed after a permutation.
@@ -83,25 +86,27 @@ class SPIRALTORCH_API DataLoader {
   [[nodiscard]] std::pair<DataLoader, DataLoader> split(
       double fraction, std::optional<std::uint64_t> seed = {}) const;
   /// The rest, and round(share·len) samples drawn by `seed` for validation: the same in every
-  /// epoch, at least one on either side. `stratify` keeps the shares of the classes, which targets
-  /// of one column name; by default it does so where these are whole numbers, few of them unique.
+  /// epoch, at least one on either side. `invalid_value` for windows that overlap. `stratify` keeps
+  /// the shares of the classes, which targets of one column name; by default it does so where these
+  /// are whole numbers, few of them unique.
   [[nodiscard]] std::pair<DataLoader, DataLoader> holdout(double share, std::uint64_t seed = 0,
                                                           std::optional<bool> stratify = {}) const;
   /// Positions rank, rank + world, …; even: of the first ⌊len/world⌋·world.
   [[nodiscard]] DataLoader shard(std::int64_t rank, std::int64_t world, bool even = false) const;
-  /// Applies f to each sample when it is drawn.
+  /// Applies f to each sample when it is drawn. `invalid_value` after `batched`: use `map_batches`.
   [[nodiscard]] DataLoader map(SampleMap f) const;
   [[nodiscard]] DataLoader batched(std::int64_t n, bool drop_last = false) const;
+  /// Applies f to each batch when it is drawn.
+  [[nodiscard]] DataLoader map_batches(SampleMap f) const;
   /// At most depth + 1 batches are made ahead of the consumer; 0: none.
   [[nodiscard]] DataLoader prefetch(std::int64_t depth) const;
 
-  /// Samples; nothing for a source without a length.
-  [[nodiscard]] std::optional<std::int64_t> len() const;
+  /// Returns the number of samples, or nothing for a source without a length.
+  [[nodiscard]] std::optional<std::int64_t> num_samples() const;
+  /// Returns the number of batches that a loop yields, or nothing for such a source.
   [[nodiscard]] std::optional<std::int64_t> num_batches() const;
   /// The same, but nothing where that would read a file: for progress.
   [[nodiscard]] std::optional<std::int64_t> known_num_batches() const;
-  /// Samples as a number; `dtype` for a source without a length.
-  [[nodiscard]] std::int64_t size() const;
   /// `dtype` for a source without a length.
   [[nodiscard]] bool is_empty() const;
   [[nodiscard]] std::int64_t batch_size() const noexcept;
@@ -110,7 +115,7 @@ class SPIRALTORCH_API DataLoader {
   /// The epoch that the next `iter` will take.
   [[nodiscard]] std::uint64_t epoch() const noexcept;
   /// How the rows of a table became these samples; null for other sources. Adapters but
-  /// `map` keep it.
+  /// `map` and `map_batches` keep it.
   [[nodiscard]] const std::shared_ptr<const dataset::TableEncoding>& encoding() const noexcept
       SPIRALTORCH_BOUND;
   /// The same loader, which knows how a table's rows became its samples.
@@ -158,6 +163,7 @@ class SPIRALTORCH_API DataLoader {
     bool by_row = false;            ///< whether each row of the only one is a sample
     std::string settings{};         ///< order, batches and epoch, as JSON
     std::size_t maps = 0;           ///< functions of `map`, which are not among the parts
+    std::size_t batch_maps = 0;     ///< the same for `map_batches`
   };
   /// Reads all samples into memory. `unsupported` for a source without a length.
   [[nodiscard]] Parts parts() const;
@@ -172,9 +178,3 @@ class SPIRALTORCH_API DataLoader {
 };
 
 }  // namespace spiraltorch
-
-/// @cond
-// A loader has samples and gives batches: its size is not that of the range.
-template <>
-inline constexpr bool std::ranges::disable_sized_range<spiraltorch::DataLoader> = true;
-/// @endcond

@@ -43,20 +43,6 @@ struct TableChoices {
   /// Whether "NA", "null", "?" and the like are missing values in columns of classes, categories
   /// and texts. In columns of numbers and dates, they always count as missing.
   bool default_gaps = true;
-  // The next four are true by default for `fit_table` with a path. For `from_table` they are
-  // false, since a network's stored weights may need the rows that it gave without them.
-  /// Whether the norm of a text's vector is half the number of classes, from 1 to 16, and 1 for a
-  /// numeric target. With the norm 1, a text weighs as much as one number. Otherwise it is 16.
-  std::optional<bool> scale_texts{};
-  /// Whether 20 or more distinct values, mostly of five or more words, are texts although they
-  /// repeat. They keep the norm 16. Otherwise they are categories.
-  std::optional<bool> repeated_texts{};
-  /// Whether numbers that differ only by the rounding of doubles count as constant.
-  std::optional<bool> ignore_rounding{};
-  /// Whether pandas' periods from seconds to quarters are the dates on which they start, unless
-  /// they are inferred to be categories. Otherwise Arrow and Parquet give their ordinals, and other
-  /// sources their printed form.
-  std::optional<bool> periods_as_dates{};
 };
 
 /// The inferred type of a column, and its statistics.
@@ -97,7 +83,7 @@ class SPIRALTORCH_API Table {
   [[nodiscard]] DataLoader loader() const;
   /// Splits into training rows and round(share·rows) validation rows, drawn by `seed` as in
   /// `DataLoader::holdout`. `stratify` preserves the class proportions, and is the default for
-  /// classes. The encoding is fitted to the training rows alone.
+  /// classes. Copies of a row stay on one side. The encoding is fitted to the training rows alone.
   [[nodiscard]] std::pair<DataLoader, DataLoader> holdout(double share, std::uint64_t seed = 0,
                                                           std::optional<bool> stratify = {}) const;
   /// Splits into the given rows and all others. The encoding is fitted to the given rows.
@@ -131,19 +117,3 @@ class SPIRALTORCH_API Table {
                                                const TableChoices& choices = {});
 
 }  // namespace spiraltorch::dataset
-
-namespace spiraltorch::detail {
-
-/// While it lives, `from_table` on this thread reads rows for a model that `fit_table` makes. The
-/// rules that apply then change the number of inputs, which a caller's own network depends on.
-class SPIRALTORCH_API ReadingForFit {
- public:
-  ReadingForFit() noexcept;
-  ~ReadingForFit();
-  ReadingForFit(const ReadingForFit&) = delete;
-  ReadingForFit& operator=(const ReadingForFit&) = delete;
-
-  [[nodiscard]] static bool is_active() noexcept;
-};
-
-}  // namespace spiraltorch::detail

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <initializer_list>
 #include <map>
 #include <memory>
@@ -91,6 +92,7 @@ class SPIRALTORCH_API ColumnBatch {
  private:
   friend struct detail::TimeColumns;
   std::vector<std::string> names_;
+  std::map<std::string, std::size_t, std::less<>> places_;  // of `names_`
   std::vector<Values> values_;
   std::vector<std::vector<bool>> numbers_;
   std::map<std::string, std::string> time_types_;
@@ -103,7 +105,8 @@ struct EncodedColumn {
   ColumnKind kind = ColumnKind::number;
   std::int64_t first = 0;  ///< index of its first input column
   std::int64_t width = 0;
-  /// The categories of a categorical column, most frequent first.
+  /// The categories of a categorical column, most frequent first. If they were inferred from few
+  /// integers, the last input column holds the standardised integer.
   std::vector<std::string> categories{};
   /// Whether the encoding is one input column that holds the category's number, from 1, or 0 for
   /// any other value. It suits an `Embedding` with categories + 1 rows.

@@ -54,7 +54,7 @@ class SPIRALTORCH_API Lorentz {
   [[nodiscard]] Tensor expmap(const Tensor& x, const Tensor& v) const;
   /// The tangent vector at X whose exponential is Y; 0 where Y = X.
   [[nodiscard]] Tensor logmap(const Tensor& x, const Tensor& y) const;
-  /// `expmap` at the origin (1/√κ, 0, …).
+  /// `expmap` at the origin (1/√κ, 0, …). Throws `InvalidArgument` unless column 0 of v is 0.
   [[nodiscard]] Tensor expmap0(const Tensor& v) const;
   /// `logmap` at the origin.
   [[nodiscard]] Tensor logmap0(const Tensor& y) const;

@@ -46,15 +46,15 @@ SPIRALTORCH_API void set_coordinates_text(const nn::Parameter& parameter, std::s
 /// Returns the buffers that are registered in this module itself.
 [[nodiscard]] SPIRALTORCH_API nn::StateDict own_buffers(const nn::Module& module);
 
-/// Runs `work` with the model in evaluation mode. Each module gets its mode back when the last such
-/// call that uses it ends, on any thread.
+/// Runs `work` with the model in evaluation mode on this thread. Other threads see no change.
 SPIRALTORCH_API void in_evaluation(nn::Module& model, const std::function<void()>& work);
 
-/// Makes loading and predicting wait for each other, if their models share a module. Any number of
-/// threads may predict at once, and a thread never waits for itself. The wait can be interrupted.
+/// Makes a thread that writes a model's state, as loading and a trainer's update do, wait for all
+/// others that hold a lock on a model with a common module. Any number of threads may read at once,
+/// to predict or to copy the state. A thread never waits for itself. The wait can be interrupted.
 class SPIRALTORCH_API ModelLock {
  public:
-  enum class Purpose : std::uint8_t { predict, load };
+  enum class Purpose : std::uint8_t { read, write };
   [[nodiscard]] ModelLock(const nn::Module& model, Purpose purpose);
   ~ModelLock();
   ModelLock(const ModelLock&) = delete;
@@ -68,7 +68,5 @@ SPIRALTORCH_API void describe_slice(nn::Module& slice, const nn::Module& model, 
 /// `has_text_encoding` checks for an encoding of texts.
 [[nodiscard]] SPIRALTORCH_API bool has_table_encoding(const nn::Module& module);
 [[nodiscard]] SPIRALTORCH_API bool has_text_encoding(const nn::Module& module);
-/// Returns whether a module has a table's encoding only as a container or a slice of a model.
-[[nodiscard]] SPIRALTORCH_API bool has_borrowed_encoding(const nn::Module& module);
 
 }  // namespace spiraltorch::detail

@@ -103,7 +103,8 @@ class SPIRALTORCH_API PoincareEmbedding final : public Module {
   /// ball that the points carry (see `Parameter`), or else into that of curvature −1. Throws
   /// `InvalidArgument` if a coordinate is not finite or the points carry a hyperboloid.
   [[nodiscard]] static std::shared_ptr<PoincareEmbedding> from_pretrained(const Tensor& points);
-  /// The same with a stated curvature. It warns if the points carry another one.
+  /// The same with a stated curvature. It throws if the points carry another one, or lie outside
+  /// the ball.
   [[nodiscard]] static std::shared_ptr<PoincareEmbedding> from_pretrained(
       const Tensor& points, double curvature, std::string name = "poincare_embedding");
   /// The same in a ball whose rim may lie farther out.

@@ -20,7 +20,7 @@ class SPIRALTORCH_API LearnableLorentz final : public Module {
   /// Creates the hyperboloid with the initial `curvature`. Throws `InvalidArgument` (`curvature`)
   /// if `Lorentz` would reject that value.
   explicit LearnableLorentz(double curvature = -1.0, std::string name = "lorentz");
-  Tensor forward(const Tensor& input) override { return expmap0(lift(input)); }
+  Tensor forward(const Tensor& input) override;
   [[nodiscard]] const Parameter& log_curvature() const noexcept SPIRALTORCH_BOUND {
     return log_curvature_;
   }

@@ -151,8 +151,7 @@ class AnyLoss {
 };
 
 /// Why a module and a loss hardly learn together, as `CrossEntropy` does with a `Softmax` before
-/// it; empty where nothing speaks against them. It sees only built-in layers, whereas the loss
-/// itself warns of any probabilities that it gets.
+/// it; empty where nothing speaks against them. It sees only built-in layers.
 [[nodiscard]] SPIRALTORCH_API std::string doubtful(const Module& module, const Loss& loss);
 
 /// Σ(p - t)²/N.

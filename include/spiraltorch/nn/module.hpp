@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <concepts>
 #include <cstdint>
 #include <functional>
@@ -30,22 +31,17 @@ struct ModeAccess;
 struct ModuleParts;
 struct PreprocessingAccess;
 
-/// The input of one call of a module. Rows of the table that the module was last trained on are
-/// converted to the module's encoding, and rows with other scales or categories cause a warning.
+/// Checks the input of one call of a module: rows of a table must have the module's encoding.
 /// While this object lives, the module's parts do not check the same rows again.
 class SPIRALTORCH_API ModuleInput {
  public:
-  ModuleInput(nn::Module& module, const Tensor& rows);
+  [[nodiscard]] ModuleInput(const nn::Module& module, const Tensor& rows);
   ModuleInput(const ModuleInput&) = delete;
   ModuleInput& operator=(const ModuleInput&) = delete;
   ~ModuleInput();
 
-  [[nodiscard]] const Tensor& rows() const noexcept { return converted_ ? *converted_ : *given_; }
-
  private:
-  const Tensor* given_;
-  std::optional<Tensor> converted_;
-  const RowEncoding* encoding_ = nullptr;  // of `rows()`; null if they are not marked
+  const RowEncoding* encoding_ = nullptr;  // of the rows; null if they are not marked
   const ModuleInput* outer_;               // the last one that checked rows on this thread
 };
 }  // namespace spiraltorch::detail
@@ -111,7 +107,8 @@ class SPIRALTORCH_API Module {
   Tensor operator()(const Tensor& input) {
     check_not_moved_from();
     if (preprocessing_ == nullptr) return forward(input);
-    return forward(detail::ModuleInput(*this, input).rows());
+    const detail::ModuleInput checked(*this, input);
+    return forward(input);
   }
 
   [[nodiscard]] std::vector<Parameter> parameters() const;
@@ -124,7 +121,8 @@ class SPIRALTORCH_API Module {
   /// keep a part in evaluation mode, is heard by trainers as well.
   virtual void train(bool mode = true);
   void eval() { train(false); }
-  [[nodiscard]] bool training() const noexcept { return training_; }
+  /// Inside `predict` and `evaluate` it returns the mode of that call, which no other thread sees.
+  [[nodiscard]] bool training() const noexcept;
   void zero_grad();
   /// Sets whether the parameters here and below are trained. With false they are frozen.
   void requires_grad_(bool requires_grad = true);
@@ -132,7 +130,8 @@ class SPIRALTORCH_API Module {
   [[nodiscard]] std::uint64_t instance_number() const noexcept { return instance_number_; }
 
   /// Copies of the parameters, then of the buffers. A parameter's copy records its count of steps
-  /// and the module's encoding, until its values change.
+  /// and the module's encoding, until its values change. Another thread's trainer or load changes
+  /// no value meanwhile, and neither during `save`.
   [[nodiscard]] StateDict state_dict() const;
   /// Copies values in by name, projected to the ball where a parameter lives on one; with `strict`
   /// names that are missing or unexpected are errors, without it one name must fit. A state without
@@ -252,8 +251,9 @@ class SPIRALTORCH_API Module {
   std::map<std::string, std::string> metadata_;
   std::shared_ptr<const detail::Preprocessing> preprocessing_;  // some entries of `metadata_`
   std::size_t fixed_entries_ = 0;  // the first ones, whose modules cannot be replaced
-  bool training_ = true;
-  bool is_mode_default_ = false;  // whether the library chose the evaluation mode, not the user
+  std::atomic<bool> training_ = true;
+  std::atomic<bool> is_mode_default_ =
+      false;  // whether the library chose the evaluation mode, not the user
   bool is_moved_from_ = false;
   std::uint64_t instance_number_ = next_instance_number();
 };

@@ -16,6 +16,7 @@
 #include "spiraltorch/data/data_loader.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 #include "spiraltorch/train/metric.hpp"
+#include "spiraltorch/train/scores.hpp"
 
 namespace spiraltorch {
 
@@ -28,9 +29,9 @@ namespace spiraltorch {
 /// curve over all rows (it stores 8 bytes per row and class), which is the one-vs-rest mean for
 /// more than two classes; and "log_loss", as CrossEntropy computes it. A prediction has a column of
 /// scores for each class, and the largest score wins (the first, on a tie). It may instead have one
-/// column of logits, where >= 0 means class 1. The result of `sigmoid`, `softmax` or `log_softmax`
-/// is recognised as probabilities or log-probabilities. Targets are class numbers, or rows of
-/// probabilities, each with sum 1 ± 10⁻⁴.
+/// column of logits, where >= 0 means class 1. `scores` says if predictions are probabilities
+/// instead; a trainer knows that from the module and the loss. Targets are class numbers, or rows
+/// of probabilities, each with sum 1 ± 10⁻⁴.
 ///
 /// For regression: "mean_absolute_error", "root_mean_squared_error", and "r2", which is averaged
 /// over the columns.
@@ -43,7 +44,8 @@ namespace spiraltorch {
 ///   f1->update(prediction, {input, target});
 ///   f1->value();
 /// @endcode
-[[nodiscard]] SPIRALTORCH_API std::unique_ptr<Metric> metric_named(std::string_view name);
+[[nodiscard]] SPIRALTORCH_API std::unique_ptr<Metric> metric_named(
+    std::string_view name, Scores scores = Scores::unstated);
 /// Returns the names that `metric_named` accepts.
 [[nodiscard]] SPIRALTORCH_API std::vector<std::string> metric_names();
 

@@ -11,11 +11,9 @@
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 #include "spiraltorch/train/epoch_source.hpp"
+#include "spiraltorch/train/scores.hpp"
 
 namespace spiraltorch {
-
-/// How a module's outputs are to be read.
-enum class Scores : std::uint8_t { logits, probabilities, log_probabilities };
 
 /// A candidate class for a row, with its probability.
 struct Choice {
@@ -38,10 +36,9 @@ class SPIRALTORCH_API Prediction {
  public:
   /// Wraps a module's outputs, with the class names if they are known. Throws `InvalidArgument`
   /// (`shape_mismatch`) if there is a single name, or if there is neither a column for each class
-  /// nor one column for two classes. With the default `scores`, the result of `sigmoid`, `softmax`
-  /// or `log_softmax` is recognised as probabilities or log-probabilities.
+  /// nor one column for two classes.
   explicit Prediction(const Tensor& outputs, std::vector<std::string> names = {},
-                      Scores scores = Scores::logits);
+                      Scores scores = Scores::unstated);
 
   /// Returns the module's raw outputs, on the CPU.
   [[nodiscard]] const Tensor& outputs() const noexcept SPIRALTORCH_BOUND { return outputs_; }
@@ -55,7 +52,8 @@ class SPIRALTORCH_API Prediction {
   /// Returns the name of each row's most likely class. Throws `Unsupported` if the classes have no
   /// names.
   [[nodiscard]] std::vector<std::string> labels() const;
-  /// Returns the probabilities, with a column for each class. Logits are converted by a softmax.
+  /// Returns the probabilities, with a column for each class. Logits are converted by a softmax,
+  /// and independent logits by a sigmoid.
   [[nodiscard]] Tensor probabilities() const;
   /// Returns the `count` most likely classes of each row, the most likely first; all if there are
   /// fewer.
@@ -79,9 +77,8 @@ class SPIRALTORCH_API Prediction {
 };
 
 /// Predicts for each row, in evaluation mode and without gradients. It needs no trainer. Class
-/// names come from the module's metadata "classes", a JSON list. Outputs of a final sigmoid,
-/// softmax or log-softmax are recognised as probabilities or log-probabilities, whichever way the
-/// model applies that function. Throws `InvalidArgument` (`empty_input`) if there is no row.
+/// names come from the module's metadata "classes", a JSON list. `scores_of` says what the outputs
+/// are. Throws `InvalidArgument` (`empty_input`) if there is no row.
 [[nodiscard]] SPIRALTORCH_API Prediction predict(const nn::ModulePtr& module, const Tensor& rows);
 /// Predicts for the inputs of batches (a loader's epoch 0); targets are ignored.
 [[nodiscard]] SPIRALTORCH_API Prediction predict(const nn::ModulePtr& module,

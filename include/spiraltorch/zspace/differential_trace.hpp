@@ -32,10 +32,8 @@ namespace detail {
 /// Returns the length of a module's widest row, if it has only built-in layers that treat each row
 /// alone during a trace. Otherwise it returns 0.
 [[nodiscard]] SPIRALTORCH_API std::int64_t row_wise_width(const nn::Module& module);
-/// Returns rows of a later table as a call of the module would convert them, or nothing if it would
-/// take them as they are.
-[[nodiscard]] SPIRALTORCH_API std::optional<Tensor> converted_rows(const nn::Module& module,
-                                                                   const Tensor& rows);
+/// Throws if the rows come from a table, in another encoding than the module stores.
+SPIRALTORCH_API void check_encoding(const nn::Module& module, const Tensor& rows);
 }  // namespace detail
 
 /// What a trace takes from its session.
@@ -95,8 +93,8 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   }
   /// Appends a module, anything with a `forward`. Its parameters' gradients, its buffers and its
   /// mode stay as they are, but dropout is off. It runs on the device of its
-  /// parameters, and the results are on the seed's. If the first module converts the rows of a
-  /// later table, the results are in its encoding.
+  /// parameters, and the results are on the seed's. A `Packed` finds its padding in the seed, and
+  /// keeps it along the whole path.
   template <class M>
   requires requires(M& module, const Tensor& x) {
     { module.forward(x) } -> std::convertible_to<Tensor>;
@@ -116,7 +114,7 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
     if constexpr (std::is_convertible_v<M*, const nn::Module*>) {
       via_layers(
           forward, [module] { return detail::row_wise_width(*module); },
-          [module](const Tensor& rows) { return detail::converted_rows(*module, rows); }, output);
+          [module](const Tensor& rows) { detail::check_encoding(*module, rows); }, output);
     } else {
       via_function(forward, output);
     }
@@ -184,16 +182,14 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   };
   using Function = std::function<Tensor(const Tensor&)>;
   using Buffers = std::vector<std::pair<std::string, Tensor>>;
-  using Conversion = std::function<std::optional<Tensor>(const Tensor&)>;
+  using RowCheck = std::function<void(const Tensor&)>;
   struct Path;
-  [[nodiscard]] std::optional<SpiralDifferentialTrace> in_model_encoding() const;
-  void warn_of_hidden_conversion() const;
   void while_tracing(const std::function<void()>& work) const;
   [[nodiscard]] DifferentialResonance evaluate() const;
   [[nodiscard]] Tensor flow_end(const Tensor& seed) const;
   [[nodiscard]] Tensor output_gradient(const Tensor& at, double weight) const;
   SpiralDifferentialTrace& via_function(Function model, std::optional<std::int64_t> output);
-  void via_layers(Function model, std::function<std::int64_t()> width, Conversion conversion,
+  void via_layers(Function model, std::function<std::int64_t()> width, RowCheck check,
                   std::optional<std::int64_t> output);
   [[nodiscard]] std::int64_t row_wise_width() const;
   [[nodiscard]] Tensor checked_copy(std::string_view op, std::string_view what,
@@ -216,7 +212,7 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   std::vector<Deformation> deformations_;
   std::vector<std::variant<Tensor, Function>> model_;  // neighbouring kernels as their product
   std::vector<std::function<Buffers()>> buffers_;      // of the modules
-  Conversion conversion_;                              // of the first part, if that is a module
+  RowCheck check_rows_;                                // of the first part, if that is a module
   std::optional<std::int64_t> output_;
   std::optional<Tensor> source_;
   std::optional<Tensor> reference_;

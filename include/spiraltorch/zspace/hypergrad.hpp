@@ -150,8 +150,9 @@ class SPIRALTORCH_API Hypergrad {
   void accumulate_wave(const Tensor& tensor);
   /// The same with a wave (r, c) on a tape (r, 2c).
   void accumulate_complex_wave(const ComplexTensor& wave);
-  /// G ← sat(G + prediction − target), the gradient of ½‖prediction − target‖²; a target of one row
-  /// and another length is restricted to the tape's coordinates.
+  /// G ← sat(G + prediction − target), the gradient of ½‖prediction − target‖². A target of one row
+  /// applies to each row. If it has another length than those, it is restricted to the tape's
+  /// coordinates.
   void accumulate_pair(const Tensor& prediction, const Tensor& target);
   /// `apply` moves the weights towards the next stage, by its learning rate's share of the way that
   /// is left and at most to there. Weights that are not on the path head straight for the

@@ -92,7 +92,6 @@ double loss_of(Row z, Row target, std::int32_t truth) {
 }
 
 void score_rows(const KernelArgs& args, std::int64_t begin, std::int64_t end) {
-  constexpr float kNear = 0.05F;  // a trained model's probabilities get this close to 0 or 1
   const auto call = read_call<ScoredRowsCall>(args);
   const auto cols = static_cast<std::size_t>(args.in[0].cols);
   const auto target_cols = static_cast<std::size_t>(args.in[1].cols);
@@ -125,7 +124,6 @@ void score_rows(const KernelArgs& args, std::int64_t begin, std::int64_t end) {
     if (!call.wants_likeness) continue;
     out.is_like_probabilities =
         cols == 1 ? std::clamp(z[0], 0.0F, 1.0F) == z[0] : are_probabilities(z);
-    out.is_distinct = cols > 1 || std::min(z[0] - kNear, (1.0F - kNear) - z[0]) <= 0;
   }
 }
 

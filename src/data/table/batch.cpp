@@ -129,6 +129,7 @@ ColumnBatch& ColumnBatch::add(std::string name, Values values) {
   }
   values_.push_back(std::move(values));
   numbers_.emplace_back();
+  places_.emplace(name, names_.size());
   names_.push_back(std::move(name));
   rows_ = rows;
   return *this;
@@ -146,18 +147,16 @@ ColumnBatch& ColumnBatch::add(std::string name, std::vector<std::string> texts,
   return *this;
 }
 
-bool ColumnBatch::contains(std::string_view name) const noexcept {
-  return std::find(names_.begin(), names_.end(), name) != names_.end();
-}
+bool ColumnBatch::contains(std::string_view name) const noexcept { return places_.contains(name); }
 
 const ColumnBatch::Values& ColumnBatch::operator[](std::string_view name) const {
-  const auto found = std::find(names_.begin(), names_.end(), name);
-  if (found == names_.end()) {
+  const auto found = places_.find(name);
+  if (found == places_.end()) {
     fail(Errc::out_of_range, "ColumnBatch",
          text("name: got '", shown(name), "', expected one of ", shown_names(names_),
               did_you_mean(name, names_)));
   }
-  return values_[static_cast<std::size_t>(found - names_.begin())];
+  return values_[found->second];
 }
 
 }  // namespace dataset

@@ -123,7 +123,7 @@ void ColumnProfile::profile_dates(DateOrder month_first) {
       dated += count;
     } else if (value.find_first_of("0123456789") == std::string_view::npos) {
       ++words;
-    } else if (detail::ReadingForFit::is_active() && is_impossible_date(value)) {
+    } else if (is_impossible_date(value)) {
       impossible.push_back(value);
       if (20 * impossible.size() > values_.size()) return;
     } else {
@@ -137,6 +137,19 @@ void ColumnProfile::profile_dates(DateOrder month_first) {
   if (!dates_) return;
   if (!impossible.empty()) impossible_date_ = impossible.front();
   for (const auto& [value, count] : values_) order_.add(value, count);
+}
+
+bool ColumnProfile::rare_dates() const {
+  if (dates_) return false;
+  std::size_t dated = 0, words = 0;
+  for (const auto& [value, count] : values_) {
+    if (is_date(in_usual_form(value))) {
+      dated += count;
+    } else if (std::ranges::any_of(value, io::is_digit) || ++words > kMostWords) {
+      return false;
+    }
+  }
+  return dated > 0 && 10 * dated >= 8 * filled_;
 }
 
 std::optional<double> ColumnProfile::number(std::string_view value, char decimal) const {

@@ -34,8 +34,10 @@ class ColumnProfile {
 
   /// Whether all values but a few words are dates.
   [[nodiscard]] bool dates() const noexcept { return dates_; }
+  /// Whether that is so only with the forms of `in_usual_form`.
+  [[nodiscard]] bool rare_dates() const;
   /// The first value among the dates that names no day, such as "0000-00-00"; empty if there is
-  /// none. Such values are accepted only in rows that `fit_table` reads.
+  /// none.
   [[nodiscard]] std::string_view impossible_date() const noexcept { return impossible_date_; }
   [[nodiscard]] const DateEvidence& order() const noexcept { return order_; }
 

@@ -9,6 +9,8 @@
 #include "base/small_letters.hpp"
 #include "data/table/column_profile.hpp"
 #include "data/table/year_window.hpp"
+#include "io/number.hpp"
+#include "io/table_head.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -60,6 +62,7 @@ class Finder {
   void settle_date(FoundColumn& column) const;
   void settle_short_years(FoundColumn& column) const;
   [[nodiscard]] bool settle_detected_dates(FoundColumn& column) const;
+  void settle_rare_dates(FoundColumn& column) const;
   [[nodiscard]] DateEvidence admit_rare_dates(FoundColumn& column) const;
   [[noreturn]] void refuse_order(const FoundColumn& column, std::string_view cell) const;
   template <class F>
@@ -81,7 +84,6 @@ FoundColumn Finder::begin(std::size_t place) const {
   FoundColumn out{.name = rows_.names()[place], .place = place, .format = {}};
   out.format.missing_values = choices_.gaps;
   out.format.signs = looks_[place].signs();
-  out.compresses_far_dates = detail::ReadingForFit::is_active();
   constexpr std::size_t kExamples = 3;
   for (const auto& [value, count] : looks_[place].values()) {
     if (out.examples.size() == kExamples) break;
@@ -190,8 +192,8 @@ void Finder::refuse_order(const FoundColumn& column, std::string_view cell) cons
                     "dates=\"mdy\" with it"));
 }
 
-// Lets a column that `kinds` declares as dates have the forms that are not detected, if it needs
-// them. Returns what its cells say about the order of day and month.
+// Lets a column of dates have the forms of `in_usual_form`, if it needs them. Returns what its
+// cells say about the order of day and month.
 DateEvidence Finder::admit_rare_dates(FoundColumn& column) const {
   const ColumnProfile& look = looks_[column.place];
   if (look.dates()) return look.order();
@@ -238,7 +240,7 @@ void Finder::settle_date(FoundColumn& column) const {
     const CellFormat& format = column.format;
     return format.moment_of(value) || (format.has_impossible_dates && is_impossible_date(value));
   });
-  if (detail::ReadingForFit::is_active()) settle_short_years(column);
+  settle_short_years(column);
 }
 
 void Finder::settle_short_years(FoundColumn& column) const {
@@ -278,17 +280,15 @@ bool names_ids(std::string_view name) {
 
 // Returns whether a column name is a common name for row identifiers.
 bool names_rows(std::string_view name) {
-  constexpr std::array<std::string_view, 10> kNames{
-      "", "index", "no", "nr", "row", "rowid", "rownames", "row names", "obs", "unnamed: 0"};
+  constexpr std::array<std::string_view, 12> kNames{
+      "",         "index",     "no",        "nr",        "row", "rowid",
+      "rownames", "row names", "row.names", "row_names", "obs", "unnamed: 0"};
   const std::string small = small_letters(name);
   constexpr std::array<std::string_view, 7> kEnds{"nr.", "nummer", " nr", "_nr",
                                                   " no", "_no",    "no."};
   const auto ends = [&](std::string_view end) {
     return small.size() > end.size() && small.ends_with(end);
   };
-  if (detail::ReadingForFit::is_active() && (small == "row.names" || small == "row_names")) {
-    return true;
-  }
   return std::find(kNames.begin(), kNames.end(), small) != kNames.end() || names_ids(name) ||
          name.ends_with("Id") || name.ends_with("ID") || small.starts_with("column ") ||
          std::any_of(kEnds.begin(), kEnds.end(), ends);
@@ -309,6 +309,17 @@ bool Finder::settle_detected_dates(FoundColumn& column) const {
   return true;
 }
 
+void Finder::settle_rare_dates(FoundColumn& column) const {
+  for (const auto& [value, count] : looks_[column.place].values()) {
+    if (std::ranges::count_if(value, io::is_digit) != 2 || !is_date(in_usual_form(value))) continue;
+    rows_.refuse(text("column '", shown(column.name), "': got '", shown(value),
+                      "', whose number is a day or a year. For years, pass kinds={\"",
+                      shown(column.name), "\": \"date\"}, and otherwise the kind \"category\""));
+  }
+  column.why = "dates";
+  settle(column, ColumnKind::date);
+}
+
 void Finder::find_out(FoundColumn& column) const {
   const ColumnProfile& look = looks_[column.place];
   const std::size_t different = look.values().size();
@@ -327,6 +338,7 @@ void Finder::find_out(FoundColumn& column) const {
   }
   const bool all_differ = different == look.filled() && different >= kFewest;
   if (look.dates() && settle_detected_dates(column)) return;
+  if (look.rare_dates()) return settle_rare_dates(column);
   if (!look.mostly_numbers()) {
     find_out_text(column);
     column.why += look.describe_misfit();
@@ -350,6 +362,7 @@ void Finder::find_out(FoundColumn& column) const {
       look.filled() >= kFewestEach * different) {
     column.why = text(different, " different integers");
     column.provisional = !rows_.complete();
+    column.may_be_amounts = true;
     return settle(column, ColumnKind::category);
   }
   column.why = "numbers";
@@ -370,11 +383,11 @@ void Finder::find_out_text(FoundColumn& column) const {
     column.why = "mostly different texts";
     return settle(column, ColumnKind::text);
   }
-  if (choices_.repeated_texts.value_or(false) && different >= kFewest && look.long_texts()) {
+  if (different >= kFewest && look.long_texts()) {
     column.why = text(different, " different texts of five words or more");
     column.has_repeated_texts = true;
     // N-grams alone cannot separate names that share their words.
-    column.format.has_indicators = detail::ReadingForFit::is_active();
+    column.format.has_indicators = true;
     return settle(column, ColumnKind::text);
   }
   column.why = text(different, different == 1 ? " text" : " different texts");
@@ -383,7 +396,7 @@ void Finder::find_out_text(FoundColumn& column) const {
 
 // Categories stay, because each of them may have an effect that no trend or season explains.
 void Finder::prefer_dates_for_periods(FoundColumn& column) const {
-  if (choices_.periods_as_dates != true || !rows_.declared(column.place).time.has_dates()) return;
+  if (!rows_.declared(column.place).time.has_dates()) return;
   if (column.format.kind == ColumnKind::category || looks_[column.place].filled() == 0) return;
   column = begin(column.place);
   column.why = "dates";
@@ -394,7 +407,7 @@ void Finder::prefer_dates_for_periods(FoundColumn& column) const {
 // printed form.
 void Finder::print_periods(FoundColumn& column) const {
   const TimeType time = rows_.declared(column.place).time;
-  if (choices_.periods_as_dates != true || !time.has_ordinals) return;
+  if (!time.has_ordinals) return;
   const ColumnKind kind = column.format.kind;
   column.prints_periods =
       kind == ColumnKind::category || (kind == ColumnKind::number && !time.has_dates());
@@ -465,8 +478,9 @@ void check_names(const NamedRows& rows, const TableChoices& choices) {
                      "', expected a name of its own for each: skip=[\"", shown(name),
                      "\"] leaves them out"));
   }
+  const io::ColumnLookup lookup{rows.op(), rows.names()};
   const auto check = [&](const std::string& name, const char* what) {
-    (void)place_of(rows, name, what);
+    (void)lookup.find(what, name);
   };
   for (const auto& [name, kind] : choices.kinds) check(name, "kinds");
   for (const auto& [name, points] : choices.points) check(name, "points");

@@ -29,8 +29,8 @@ struct FoundColumn {
   bool has_repeated_texts = false;
   /// a declared text may repeat, so that a model may have indicators for it
   bool may_repeat = false;
-  bool compresses_far_dates = false;  ///< as in the rows that `fit_table` reads
-  bool prints_periods = false;        ///< the ordinals of periods are read as pandas prints them
+  bool may_be_amounts = false;  ///< the categories are few integers, which may be codes or amounts
+  bool prints_periods = false;  ///< the ordinals of periods are read as pandas prints them
 };
 
 struct FoundTable {

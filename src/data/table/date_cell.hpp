@@ -54,7 +54,7 @@ struct Moment {
 /// Returns whether a text begins like "12-01-06", in which the year may be first or last.
 [[nodiscard]] bool has_short_year_and_hyphens(std::string_view text);
 
-/// Rewrites forms that are dates only if a caller says so, for `read_date`: "Jan-03", "01/1970",
+/// Rewrites the rarer forms of dates for `read_date`: "Jan-03", "01/1970",
 /// "12-01-06", "20141013T000000" and a leading weekday. Other texts stay.
 [[nodiscard]] std::string in_usual_form(std::string_view text);
 

@@ -9,8 +9,10 @@
 #include "base/small_letters.hpp"
 #include "data/table/date_cell.hpp"
 #include "data/table/encoding.hpp"
+#include "data/table/rows.hpp"
 #include "io/number.hpp"
 #include "io/number_cell.hpp"
+#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 
@@ -18,6 +20,7 @@ namespace spiraltorch::table {
 namespace {
 
 constexpr double kYear = 365.2425 * kDay;  // the mean Gregorian year
+constexpr std::int32_t kMissingName = -2;  // a missing value's position; an unknown name's is −1
 
 float* put_cycle(double turns, bool missing, float* to) {
   const double angle = 2.0 * std::numbers::pi * (turns - std::floor(turns));
@@ -26,19 +29,16 @@ float* put_cycle(double turns, bool missing, float* to) {
   return to;
 }
 
-void warn_of_other_zones(const LearntColumn& column, const Field& field) {
-  if (!column.zones) {
-    warn_of_mixed_zones("encode", field);
-    return;
-  }
+void check_zones(const LearntColumn& column, const Field& field) {
+  if (!column.zones) return check_zones_agree("encode", field);
   const std::int64_t others = *column.zones ? field.without_zone : field.with_zone;
   if (others == 0) return;
-  warn_data(text(
-      "[encode] column '", shown(column.name), "': got ", others, others == 1 ? " time" : " times",
-      *column.zones ? " without a zone, but the training's had zones. They are read as UTC: "
-                      "add their zone (in pandas, by dt.tz_localize)"
-                    : " with a zone, but the training's had none. They are converted to UTC: "
-                      "pass the training's clock times (in pandas, by dt.tz_localize(None))"));
+  fail(Errc::invalid_value, "encode",
+       text("column '", shown(column.name), "': got ", others, others == 1 ? " time" : " times",
+            *column.zones ? " without a zone, but the training's had zones: add their zone (in "
+                            "pandas, by dt.tz_localize)"
+                          : " with a zone, but the training's had none: pass the training's clock "
+                            "times (in pandas, by dt.tz_localize(None))"));
 }
 
 // Earlier releases gave a model nanoseconds for NumPy's times, and ordinals for a frame's years.
@@ -83,6 +83,42 @@ std::string other_name_of_time(const TimeType& type, const std::string& name) {
   if (type.is_period()) return type.printed(name);
   const bool has_nanoseconds = type.is_duration && std::abs(*number) * kNanoseconds < 0x1p63;
   return has_nanoseconds ? text(std::llround(*number * kNanoseconds)) : name;
+}
+
+std::string loose_name(const std::string& name) {
+  return std::string(io::trimmed(name_as_in_file(name)));
+}
+
+// Writes a column's inputs for a number, or for a date in seconds.
+void encode_number(const LearntColumn& column, double value, float* to) {
+  const bool missing = std::isnan(value);
+  if (column.deviation > 0.0) {
+    *to++ = static_cast<float>(column.standardised(missing ? column.median : value));
+  }
+  if (column.missing_values) *to++ = missing ? 1.0F : 0.0F;
+  if (column.format.kind != ColumnKind::date) return;
+  if (column.years) to = put_cycle(value / kYear, missing, to);
+  if (column.weeks) to = put_cycle(value / (7.0 * kDay), missing, to);
+  if (column.days) put_cycle(value / kDay, missing, to);
+}
+
+// Writes a column's inputs for the position of a category or a point.
+void encode_name(const LearntColumn& column, std::int32_t position, float* to) {
+  const std::int64_t width = column.points || column.indices ? column.width() : column.indicators();
+  std::fill_n(to, width, 0.0F);
+  if (column.points) {
+    if (position >= 0) {
+      std::copy_n(column.points->points.host().get() + position * width, width, to);
+    }
+  } else if (column.indices) {
+    *to = static_cast<float>(std::max(position + 1, 0));
+  } else if (position >= 0) {
+    to[position] = 1.0F;
+  } else if (position == kMissingName) {
+    if (column.missing_values) to[width - 1] = 1.0F;
+  } else if (column.others) {
+    to[column.categories.size()] = 1.0F;
+  }
 }
 
 }  // namespace
@@ -130,11 +166,22 @@ std::string Places::loose(const std::string& name) const {
   return small_letters(by_value_ ? name : plain_numeral(name));
 }
 
-void warn_of_mixed_zones(std::string_view op, const Field& field) {
+void ColumnIndex::add(const std::string& name) {
+  exact_.emplace(name, size_);
+  loose_.emplace(loose_name(name), size_++);
+}
+
+std::optional<std::size_t> ColumnIndex::find(const std::string& name) const {
+  if (const auto found = exact_.find(name); found != exact_.end()) return found->second;
+  const auto found = loose_.find(loose_name(name));
+  return found != loose_.end() ? std::optional(found->second) : std::nullopt;
+}
+
+void check_zones_agree(std::string_view op, const Field& field) {
   if (field.with_zone == 0 || field.without_zone == 0) return;
-  warn_data(text("[", op, "] column '", shown(field.name), "': got a zone for ", field.with_zone,
-                 " of ", field.with_zone + field.without_zone,
-                 " times. The others are read as UTC: give all of them a zone, or none"));
+  fail(Errc::invalid_value, op,
+       text("column '", shown(field.name), "': got a zone for ", field.with_zone, " of ",
+            field.with_zone + field.without_zone, " times: give all of them a zone, or none"));
 }
 
 std::string point_meant(const std::string& text, const dataset::NamedPoints& points) {
@@ -151,7 +198,7 @@ std::int64_t LearntColumn::width() const {
     case ColumnKind::date:
       return marks + (deviation > 0.0 ? 1 : 0) + (years ? 2 : 0) + (weeks ? 2 : 0) + (days ? 2 : 0);
     case ColumnKind::category:
-      return indices ? 1 : indicators();
+      return indices ? 1 : indicators() + (deviation > 0.0 ? 1 : 0);
     case ColumnKind::text:
       return kTextWidth + (format.has_indicators ? indicators() : 0);
     case ColumnKind::points:
@@ -182,50 +229,15 @@ double LearntColumn::raw(double standardised) const {
   return spread > 0.0 ? centre + spread * std::sinh(x) : x;
 }
 
-void encode_number(const LearntColumn& column, double value, float* to) {
-  const bool missing = std::isnan(value);
-  if (column.deviation > 0.0) {
-    *to++ = static_cast<float>(column.standardised(missing ? column.median : value));
-  }
-  if (column.missing_values) *to++ = missing ? 1.0F : 0.0F;
-  if (column.format.kind != ColumnKind::date) return;
-  if (column.years) to = put_cycle(value / kYear, missing, to);
-  if (column.weeks) to = put_cycle(value / (7.0 * kDay), missing, to);
-  if (column.days) put_cycle(value / kDay, missing, to);
-}
-
-void encode_name(const LearntColumn& column, std::int32_t position, float* to) {
-  const std::int64_t width = column.format.has_indicators ? column.indicators() : column.width();
-  std::fill_n(to, width, 0.0F);
-  if (column.points) {
-    if (position >= 0) {
-      std::copy_n(column.points->points.host().get() + position * width, width, to);
-    }
-  } else if (column.indices) {
-    *to = static_cast<float>(std::max(position + 1, 0));
-  } else if (position >= 0) {
-    to[position] = 1.0F;
-  } else if (position == kMissingName) {
-    if (column.missing_values) to[width - 1] = 1.0F;
-  } else if (column.others) {
-    to[column.categories.size()] = 1.0F;
-  }
-}
-
-void encode_text(const LearntColumn& column, const float* from, float norm, float* to) {
-  const float factor = column.text_norm() / norm;
-  std::transform(from, from + kTextWidth, to, [factor](float x) { return factor * x; });
-}
-
 Encoder::Encoder(std::shared_ptr<const dataset::TableEncoding::State> encoding,
                  std::span<const Field> fields)
     : encoding_(std::move(encoding)) {
+  const ColumnIndex index(fields);
   for (const LearntColumn& column : encoding_->learnt) {
-    const auto field = std::ranges::find(fields, column.name, &Field::name);
-    if (field->has_short_years) column.encoded_years->has_short = true;
-    if (field->has_full_years) column.encoded_years->has_full = true;
-    Step& step =
-        steps_.emplace_back(Step{&column, field->offset, field->name_offset(), field->time});
+    const std::size_t number = index.find(column.name).value();
+    const Field* field = &fields[number];
+    Step& step = steps_.emplace_back(
+        Step{&column, number, field->offset, field->name_offset(), field->time});
     if (!column.format.has_names() && !column.format.has_indicators) continue;
     const bool may_be_time =
         column.unit != TimeUnit::seconds && (column.format.numeric || step.time.is_period());
@@ -234,6 +246,16 @@ Encoder::Encoder(std::shared_ptr<const dataset::TableEncoding::State> encoding,
       if (place < 0 && may_be_time) {
         place = column.places().find(other_name_of_time(step.time, name));
       }
+      if (!(column.deviation > 0.0)) continue;
+
+      // An unknown time may have another unit than the categories.
+      const bool is_time = step.time.is_duration || step.time.is_period();
+      const std::string& known =
+          place < 0 ? name : column.categories[static_cast<std::size_t>(place)];
+      const auto amount = place < 0 && is_time && may_be_time
+                              ? std::nullopt
+                              : read_number(known, column.format.decimal);
+      step.amounts.push_back(amount ? static_cast<float>(column.standardised(*amount)) : 0.0F);
     }
   }
 }
@@ -249,11 +271,19 @@ std::int32_t Encoder::Step::position(const char* record) const {
   return name < 0 ? -1 : places[static_cast<std::size_t>(name)];
 }
 
+float Encoder::Step::amount(const char* record) const {
+  const auto name = load<std::int32_t>(record + name_offset);
+  return name < 0 ? 0.0F : amounts[static_cast<std::size_t>(name)];
+}
+
 // A much smaller unit leaves the numbers near the mean, but makes them indistinguishable.
 bool Encoder::Step::is_out_of_range(const char* record) const {
   constexpr double kMostDeviations = 10.0, kMostShrinking = 1000.0;
-  if (column->format.kind == ColumnKind::category) return position(record) == -1;
-  if (!(column->deviation > 0.0)) return false;
+  if (!(column->deviation > 0.0)) {
+    return column->format.kind == ColumnKind::category && position(record) == -1;
+  }
+  if (column->format.kind == ColumnKind::category)
+    return std::abs(amount(record)) > kMostDeviations;
   const double x = number(record);
   return std::abs(column->standardised(x)) > kMostDeviations ||
          (x != 0.0 && kMostShrinking * std::abs(x) < std::abs(column->median));
@@ -275,21 +305,20 @@ std::vector<std::string> Encoder::columns_out_of_range(const RecordStore& record
   return out;
 }
 
-void Encoder::warn_of_unknown(std::span<const Field> fields) const {
+void Encoder::check_unknown(std::span<const Field> fields) const {
   for (const Step& step : steps_) {
     const LearntColumn& column = *step.column;
-    if (column.format.kind == ColumnKind::date) {
-      warn_of_other_zones(column, *std::ranges::find(fields, column.name, &Field::name));
-    }
+    if (column.format.kind == ColumnKind::date) check_zones(column, fields[step.field]);
+    if (column.deviation > 0.0) continue;
+
     // Warn of unseen numeric categories too, since users may expect the model to interpolate.
     const bool counts =
         column.format.numeric && (!column.others || column.categories.size() <= kMostCodes);
     if (column.format.kind != ColumnKind::points && !counts) continue;
     const auto unknown = std::count(step.places.begin(), step.places.end(), -1);
     if (unknown == 0) continue;
-    const auto field = std::ranges::find(fields, column.name, &Field::name);
     const auto at = std::find(step.places.begin(), step.places.end(), -1) - step.places.begin();
-    const std::string& first = field->names.texts()[static_cast<std::size_t>(at)];
+    const std::string& first = fields[step.field].names.texts()[static_cast<std::size_t>(at)];
     warn_data(text(
         "[encode] column '", shown(column.name), "': got '", shown(first), "'",
         unknown > 1 ? text(" and ", unknown - 1, " more") : "",
@@ -309,9 +338,11 @@ void Encoder::encode(const char* record, float* row) const {
     float* to = row + encoding_->columns[j].first;
     if (step.column->format.has_names()) {
       encode_name(*step.column, step.position(record), to);
+      if (step.column->deviation > 0.0) to[step.column->indicators()] = step.amount(record);
     } else if (step.column->format.kind == ColumnKind::text) {
       std::memcpy(to, record + step.offset, kTextBytes);
-      encode_text(*step.column, to, kPackedTextNorm, to);
+      const float factor = step.column->text_norm() / kPackedTextNorm;
+      std::transform(to, to + kTextWidth, to, [factor](float x) { return factor * x; });
       if (step.column->format.has_indicators) {
         encode_name(*step.column, step.position(record), to + kTextWidth);
       }

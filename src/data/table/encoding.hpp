@@ -2,7 +2,6 @@
 #pragma once
 
 #include <algorithm>
-#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -42,15 +41,10 @@ class Places {
   std::unordered_map<std::string, std::int32_t> exact_, small_;
 };
 
-/// The forms of the years in all dates that a column has encoded. Encoded rows do not show them.
-struct EncodedYears {
-  std::atomic<bool> has_short = false;
-  std::atomic<bool> has_full = false;
-};
-
 /// The fitted encoding of one column. A missing number is imputed, and each number x is
 /// standardised to mean 0 and deviation 1. If `spread` is set, asinh((x − centre)/spread) is
-/// standardised instead.
+/// standardised instead. Categories with a deviation are integers, whose number follows their
+/// indicators.
 struct LearntColumn {
   std::string name;
   CellFormat format{};
@@ -63,7 +57,7 @@ struct LearntColumn {
   bool years = false;                   ///< adds sine and cosine of the day of the year
   bool weeks = false;                   ///< adds sine and cosine of the day of the week
   bool days = false;                    ///< adds sine and cosine of the time of day
-  std::optional<FarDates> far_dates{};  ///< compresses a date before it is standardised
+  std::optional<FarDates> far_dates{};  ///< in stored encodings, compresses a date first
   /// Whether the training dates had time zones. It is unset if only some did, and in encodings from
   /// before version 0.9.0.
   std::optional<bool> zones{};
@@ -72,13 +66,11 @@ struct LearntColumn {
   std::vector<std::string> categories{};
   bool others = false;       ///< an input column flags values outside the categories
   bool indices = false;      ///< a single input column holds the category's index, counted from 1
-  double scaled_norm = 0.0;  ///< the norm of a text's inputs under `scale_texts`, and otherwise 0
+  double scaled_norm = 0.0;  ///< the norm of a text's inputs; 0 stands for the packed norm
   std::shared_ptr<const dataset::NamedPoints> points{};
   // These maps are built on first use, and copies of the column share them.
   std::shared_ptr<Lazy<Places>> lazy_places = std::make_shared<Lazy<Places>>();
   std::shared_ptr<Lazy<Spellings>> lazy_spellings = std::make_shared<Lazy<Spellings>>();
-  /// Each `Encoder` adds its rows' years, for a conversion to another window. They are not stored.
-  std::shared_ptr<EncodedYears> encoded_years = std::make_shared<EncodedYears>();
 
   [[nodiscard]] std::int64_t width() const;
   /// Returns the number of indicators: of the categories, of other values and of missing ones.
@@ -98,36 +90,31 @@ struct LearntColumn {
 /// 'pug'?", or an empty string.
 [[nodiscard]] std::string point_meant(const std::string& text, const dataset::NamedPoints& points);
 
-/// Warns if some of a field's times have a zone and others have none.
-void warn_of_mixed_zones(std::string_view op, const Field& field);
-
-/// The position of a missing value. That of an unknown name is −1.
-inline constexpr std::int32_t kMissingName = -2;
-
-/// Writes a column's inputs for a number, or for a date in seconds.
-void encode_number(const LearntColumn& column, double value, float* to);
-/// Writes a column's inputs for the position of a category or a point.
-void encode_name(const LearntColumn& column, std::int32_t position, float* to);
-/// Writes a column's inputs for a text's vector of the given norm. `from` may equal `to`.
-void encode_text(const LearntColumn& column, const float* from, float norm, float* to);
+/// Throws if some of a field's times have a zone and others have none.
+void check_zones_agree(std::string_view op, const Field& field);
 
 /// Returns whether the numbers in [least, most] differ only by the rounding of a few operations.
 [[nodiscard]] bool is_rounding_noise(double least, double most);
 
-/// Returns whether two names are equal, apart from what a data frame changes in a file's names:
-/// surrounding spaces, and the name of a column without a title.
-[[nodiscard]] bool is_like(const std::string& a, const std::string& b);
-
-/// Finds a column by its name, or else by a name that is like it.
-template <class Column>
-const Column* column_named(const std::vector<Column>& columns, const std::string& name) {
-  auto found = std::ranges::find(columns, name, &Column::name);
-  if (found == columns.end()) {
-    found =
-        std::ranges::find_if(columns, [&](const Column& one) { return is_like(one.name, name); });
+/// Finds a column by its name, or else by one that differs only in what a data frame changes in a
+/// file's names: surrounding spaces, and the name of a column without a title.
+class ColumnIndex {
+ public:
+  explicit ColumnIndex(const std::vector<std::string>& names) {
+    for (const std::string& name : names) add(name);
   }
-  return found != columns.end() ? &*found : nullptr;
-}
+  template <class Columns>
+  explicit ColumnIndex(const Columns& columns) {
+    for (const auto& column : columns) add(column.name);
+  }
+  [[nodiscard]] std::optional<std::size_t> find(const std::string& name) const;
+
+ private:
+  void add(const std::string& name);
+
+  std::unordered_map<std::string, std::size_t> exact_, loose_;
+  std::size_t size_ = 0;
+};
 
 /// Encodes packed records as rows of model input.
 class Encoder {
@@ -137,22 +124,25 @@ class Encoder {
           std::span<const Field> fields);
   /// Encodes one record into `row`, which must have room for the encoding's width.
   void encode(const char* record, float* row) const;
-  /// Warns of values not seen in training: unknown point names, numbers that match no category, and
-  /// times that have a zone when the training times had none, or vice versa.
-  void warn_of_unknown(std::span<const Field> fields) const;
+  /// Throws for times that have a zone when the training times had none, or vice versa. Warns of
+  /// unknown point names, and of numbers that match no category.
+  void check_unknown(std::span<const Field> fields) const;
   /// Returns the columns in which most records lie outside what the encoding was fitted to.
   [[nodiscard]] std::vector<std::string> columns_out_of_range(const RecordStore& records) const;
 
  private:
   struct Step {
     const LearntColumn* column;
+    std::size_t field;
     std::size_t offset;
     std::size_t name_offset;
     TimeType time;
     std::vector<std::int32_t> places{};  // the category or point index of each of the field's names
+    std::vector<float> amounts{};  // the standardised number of each name, if the column has one
 
     [[nodiscard]] double number(const char* record) const;
     [[nodiscard]] std::int32_t position(const char* record) const;
+    [[nodiscard]] float amount(const char* record) const;
     [[nodiscard]] bool is_out_of_range(const char* record) const;
   };
 
@@ -199,9 +189,7 @@ struct TableEncoding::State final : detail::RowEncoding {
 
   /// Fills `columns`, `width` and `hash`.
   void count();
-  [[nodiscard]] Match match_with(const detail::Preprocessing& model) const override;
-  [[nodiscard]] Tensor converted(const Tensor& rows,
-                                 const detail::Preprocessing& model) const override;
+  [[nodiscard]] bool differs_from(const detail::Preprocessing& model) const override;
 };
 
 }  // namespace spiraltorch::dataset

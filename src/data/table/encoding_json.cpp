@@ -14,10 +14,14 @@ namespace table {
 namespace {
 
 using dataset::NamedPoints;
-// Version 3 adds the norms of texts, version 4 their indicators, and version 5 further rules for
-// dates. Earlier readers would misread these, so an encoding is written in the earliest version
-// that has what it needs.
-constexpr int kVersion = 5;
+// Version 3 adds the norms of texts, version 4 their indicators, version 5 further rules for dates,
+// and version 6 the numbers of categories. Earlier readers would misread these, so an encoding is
+// written in the earliest version that has what it needs.
+constexpr int kVersion = 6;
+
+bool has_number_of_category(const LearntColumn& column) {
+  return column.format.kind == ColumnKind::category && column.deviation > 0.0;
+}
 
 bool has_own_date_rules(const LearntColumn& column) {
   return column.format.first_year != kUsualFirstYear || column.far_dates;
@@ -25,6 +29,7 @@ bool has_own_date_rules(const LearntColumn& column) {
 
 int version_of(const dataset::TableEncoding::State& encoding) {
   const auto has_indicators = [](const LearntColumn& c) { return c.format.has_indicators; };
+  if (std::ranges::any_of(encoding.learnt, has_number_of_category)) return 6;
   if (std::ranges::any_of(encoding.learnt, has_own_date_rules)) return 5;
   if (std::ranges::any_of(encoding.learnt, has_indicators)) return 4;
   if (std::ranges::any_of(encoding.learnt, &LearntColumn::is_scaled_text)) return 3;
@@ -164,6 +169,10 @@ LearntColumn column_of(const Json& json, bool first_version) {
   }
   if (out.format.has_indicators && (out.format.kind != ColumnKind::text || out.indices)) {
     throw JsonError("indicators for a column that is no text");
+  }
+  const bool has_names = out.format.has_names() || out.format.has_indicators;
+  if (has_names && out.deviation > 0.0 && (!has_number_of_category(out) || out.indices)) {
+    throw JsonError("a deviation for a column that has no number");
   }
   if (out.format.kind == ColumnKind::points) out.points = points_of(json.at("points"));
   if (first_version) estimate_range(out);

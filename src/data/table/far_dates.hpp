@@ -1,9 +1,6 @@
-// Dates that lie centuries from all others, such as the 9999-12-31 of an open end. On a linear
-// scale they would make the other dates indistinguishable.
+// The compression of dates that lie centuries from all others, as stored encodings of format
+// version 5 define it.
 #pragma once
-
-#include <optional>
-#include <vector>
 
 namespace spiraltorch::table {
 
@@ -13,10 +10,6 @@ struct FarDates {
   double latest = 0.0;     ///< of the same dates
   double deviation = 0.0;  ///< of the same dates
 
-  /// Finds the ordinary dates among those of the training, which are connected to the median by
-  /// gaps below two centuries. Returns nothing unless `least` or `most` of the table is far.
-  [[nodiscard]] static std::optional<FarDates> find(std::vector<double> dates, double least,
-                                                    double most);
   /// Returns a date as it is, unless it lies two centuries outside the ordinary ones.
   [[nodiscard]] double compressed(double date) const;
 };

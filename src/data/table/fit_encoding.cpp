@@ -7,6 +7,7 @@
 #include <numeric>
 
 #include "data/table/encoding.hpp"
+#include "io/number_cell.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 
 namespace spiraltorch::table {
@@ -105,54 +106,77 @@ void accumulate(const Field& field, const char* record, bool sampled, ColumnStat
   }
 }
 
-// Applies an asinh transform to numbers that span several orders of magnitude. A few outliers do
-// not trigger it, since the transform would then make a linear model worse.
-void fit_heavy_tail(ColumnStatistics& statistics, LearntColumn& out) {
-  // deviation / spread is 1.5 for normal data, and 4 or 60 for log-normal data with σ = 1 or 2.
-  constexpr double kFar = 8.0;
+// Returns the median distance of the other values from `centre`.
+double spread_of(const std::vector<double>& values, double centre) {
   std::vector<double> apart;
-  for (const double x : statistics.sample) {
-    if (x != out.median) apart.push_back(std::abs(x - out.median));
+  for (const double x : values) {
+    if (x != centre) apart.push_back(std::abs(x - centre));
   }
-  const double spread = median_of(apart);
-  if (spread == 0.0 || out.deviation <= kFar * spread) return;
-  out.centre = out.median;
+  return median_of(apart);
+}
+
+void fit_asinh(const std::vector<double>& sample, double centre, double spread, LearntColumn& out) {
+  out.centre = centre;
   out.spread = spread;
   Moments scaled;
-  for (const double x : statistics.sample) scaled.add(std::asinh((x - out.centre) / out.spread));
+  for (const double x : sample) scaled.add(std::asinh((x - centre) / spread));
   out.mean = scaled.mean();
   out.deviation = scaled.deviation();
 }
 
-// Replaces the moments by those of the compressed dates, if the table has far ones. Held-out rows
-// count here, since a rare placeholder may occur only in them.
-void fit_far_dates(const Field& field, ColumnStatistics& statistics, LearntColumn& out) {
-  out.far_dates = FarDates::find(statistics.sample, field.least, field.most);
-  if (!out.far_dates) return;
-  statistics.moments = {};
-  for (const double date : statistics.sample)
-    statistics.moments.add(out.far_dates->compressed(date));
+// Applies an asinh transform to numbers that span several orders of magnitude. A few outliers do
+// not trigger it, since the transform would then make a linear model worse.
+void fit_number(const ColumnStatistics& statistics, LearntColumn& out) {
+  // deviation / spread is 1.5 for normal data, and 4 or 60 for log-normal data with σ = 1 or 2.
+  constexpr double kFar = 8.0;
+  if (is_rounding_noise(statistics.moments.least, statistics.moments.most)) out.deviation = 0.0;
+  const double spread = spread_of(statistics.sample, out.median);
+  if (spread > 0.0 && out.deviation > kFar * spread) {
+    fit_asinh(statistics.sample, out.median, spread, out);
+  }
 }
 
-void fit_numeric(ColumnStatistics& statistics, bool ignores_rounding, LearntColumn& out) {
-  out.median = median_of(statistics.sample);
-  out.mean = statistics.moments.mean();
-  out.deviation = statistics.moments.deviation();
-  out.missing_values = statistics.missing_values > 0 && statistics.moments.count > 0;
-  if (out.format.kind == ColumnKind::number) {
-    if (ignores_rounding && is_rounding_noise(statistics.moments.least, statistics.moments.most)) {
-      out.deviation = 0.0;
-    }
-    return fit_heavy_tail(statistics, out);
+// Applies that transform if any date of the table lies far from the others. Such a date is a
+// placeholder, as 1900-01-01 is, which may occur in most rows or only in held-out ones.
+void fit_date(const Field& field, const ColumnStatistics& statistics, LearntColumn& out) {
+  // Evenly spaced dates lie within 2 spreads of their median, and normal ones within 8.
+  constexpr double kFar = 16.0;
+  std::vector<double> dates = statistics.sample;
+  std::ranges::sort(dates);
+  dates.erase(std::unique(dates.begin(), dates.end()), dates.end());
+  const double centre = median_of(dates), spread = spread_of(dates, centre);
+  double span = statistics.moments.most - statistics.moments.least;
+  if (spread > 0.0 && std::max(field.most - centre, centre - field.least) > kFar * spread) {
+    fit_asinh(statistics.sample, centre, spread, out);
+    span = 4 * spread;
   }
 
   // A short range of dates gets no seasonal features, which would not generalise.
-  const double span = out.far_dates ? out.far_dates->latest - out.far_dates->earliest
-                                    : statistics.moments.most - statistics.moments.least;
   constexpr double kFewestWeeks = 2.0, kFewestDays = 60.0;
   out.years = span >= kFewestDays * kDay;
   out.weeks = span >= kFewestWeeks * 7.0 * kDay;
   out.days = statistics.hours && out.deviation > 0.0;
+}
+
+void fit_numeric(const Field& field, ColumnStatistics& statistics, LearntColumn& out) {
+  out.median = median_of(statistics.sample);
+  out.mean = statistics.moments.mean();
+  out.deviation = statistics.moments.deviation();
+  out.missing_values = statistics.missing_values > 0 && statistics.moments.count > 0;
+  if (out.format.kind == ColumnKind::number) return fit_number(statistics, out);
+  fit_date(field, statistics, out);
+}
+
+// Standardises the integers that name the categories, so that a model can extrapolate to others.
+void fit_amounts(const Field& field, const ColumnStatistics& statistics, LearntColumn& out) {
+  Moments moments;
+  for (std::size_t i = 0; i < statistics.counts.size(); ++i) {
+    const auto number = read_number(field.names.texts()[i], field.format.decimal);
+    if (!number || statistics.counts[i] == 0) continue;
+    moments.add(*number, static_cast<double>(statistics.counts[i]));
+  }
+  out.mean = moments.mean();
+  out.deviation = moments.deviation();
 }
 
 // Selects the frequent categories. Rare ones cannot be learnt, and too many would make the input
@@ -243,17 +267,16 @@ std::vector<LearntColumn> fit_encoding(const RecordStore& records, std::span<con
     switch (column.format.kind) {
       case ColumnKind::number:
       case ColumnKind::date:
-        if (column.format.kind == ColumnKind::date && fields[f].compresses_far_dates) {
-          fit_far_dates(fields[f], statistics[f], column);
-        }
-        fit_numeric(statistics[f], choices.ignore_rounding.value_or(false), column);
+        fit_numeric(fields[f], statistics[f], column);
         break;
       case ColumnKind::category:
         column.indices = choices.categories == "indices";
         fit_categories(fields[f], statistics[f], training.size(), column);
+        if (fields[f].may_be_amounts && !column.indices)
+          fit_amounts(fields[f], statistics[f], column);
         break;
       case ColumnKind::text:
-        if (choices.scale_texts == true) column.scaled_norm = scaled_norm_of(fields[f], classes);
+        column.scaled_norm = scaled_norm_of(fields[f], classes);
         if (column.format.has_indicators) {
           fit_categories(fields[f], statistics[f], training.size(), column);
         }

@@ -59,7 +59,7 @@ struct Field {
   std::size_t place = 0;  ///< the column's index in the table
   CellFormat format{};
   bool has_repeated_texts = false;
-  bool compresses_far_dates = false;
+  bool may_be_amounts = false;  ///< see `FoundColumn`
   bool prints_periods = false;  ///< see `FoundColumn`
   TimeType time{};
   std::size_t offset = 0;

@@ -29,7 +29,6 @@ bool is_chosen_otherwise(const dataset::TableChoices& choices, const LearntColum
   }
   const auto given = choices.kinds.find(column.name);
   if (given != choices.kinds.end() && given->second != kind) return true;
-  if (kind == ColumnKind::text) return choices.scale_texts == !column.is_scaled_text();
   return kind == ColumnKind::category && choices.categories == "indices" && !column.indices;
 }
 
@@ -98,8 +97,9 @@ class TableConversion {
   /// Returns the converted table, or null if the rows cannot be converted.
   [[nodiscard]] std::shared_ptr<const Table::State> run() {
     const Table::State& table = *source_.table;
+    const ColumnIndex inputs(table.inputs), spellings(table.as_names);
     for (const LearntColumn& column : encoding_.learnt) {
-      if (!add_input(column)) return nullptr;
+      if (!add_input(column, inputs.find(column.name), spellings.find(column.name))) return nullptr;
     }
     if (!add_target()) return nullptr;
     if (table.weight && !add(*table.weight, table.weight->format, {})) return nullptr;
@@ -131,16 +131,17 @@ class TableConversion {
     return true;
   }
 
-  bool add_input(const LearntColumn& column) {
-    const Field* field = column_named(source_.table->inputs, column.name);
-    if (field == nullptr) {
+  bool add_input(const LearntColumn& column, std::optional<std::size_t> input,
+                 std::optional<std::size_t> spelling) {
+    if (!input) {
       obstacle_ = text("no column '", shown(column.name), "'");
       return false;
     }
 
     // Prefer the field with the cells' original text. For dates, prefer the parsed field, since
     // only it records time zones. So do declared texts, which then need not be encoded again.
-    const Field* spelt = column_named(source_.table->as_names, column.name);
+    const Field* field = &source_.table->inputs[*input];
+    const Field* spelt = spelling ? &source_.table->as_names[*spelling] : nullptr;
     std::array fields{spelt != nullptr && !spelt->has_too_many_names() ? spelt : nullptr, field};
     const bool is_declared_text = column.format.kind == ColumnKind::text &&
                                   source_.table->choices.kinds.contains(field->name);
@@ -194,6 +195,11 @@ class TableConversion {
 
 }  // namespace
 
+Tensor as_rows_of(const std::shared_ptr<const TableEncoding>& encoding, const Tensor& rows) {
+  const std::shared_ptr<const TableEncoding::State> state(encoding, &encoding->state());
+  return detail::marked(rows.detach(), {detail::Content::table_rows, {}, state});
+}
+
 std::optional<TableEncoding> encoding_of_rows(const DataLoader& loader) {
   if (loader.encoding() != nullptr) return *loader.encoding();
   const auto rows = rows_in(*DataLoader::Plan::of(loader).source);
@@ -206,9 +212,9 @@ bool has_same_task(const DataLoader& loader, const TableEncoding& encoding) {
   if (io::trimmed(own.target().name) != io::trimmed(known.target.name)) return false;
 
   // An unknown input may have been constant in training: the encoding counts it but omits its name.
-  const bool has_new_input = std::ranges::any_of(own.state().learnt, [&](const LearntColumn& one) {
-    return column_named(known.learnt, one.name) == nullptr;
-  });
+  const ColumnIndex known_inputs(known.learnt);
+  const bool has_new_input = std::ranges::any_of(
+      own.state().learnt, [&](const LearntColumn& one) { return !known_inputs.find(one.name); });
   if (has_new_input && own.state().table_width != known.table_width) return false;
 
   const auto rows = rows_in(*DataLoader::Plan::of(loader).source);
@@ -216,9 +222,9 @@ bool has_same_task(const DataLoader& loader, const TableEncoding& encoding) {
   const dataset::TableChoices& choices = rows->table->choices;
   const bool is_target_chosen = choices.task || choices.kinds.contains(own.target().name);
   if (is_target_chosen && own.classes().empty() != encoding.classes().empty()) return false;
+  const ColumnIndex inputs(rows->table->inputs);
   return std::ranges::all_of(known.learnt, [&](const LearntColumn& column) {
-    return column_named(rows->table->inputs, column.name) != nullptr &&
-           !is_chosen_otherwise(choices, column);
+    return inputs.find(column.name) && !is_chosen_otherwise(choices, column);
   });
 }
 
@@ -237,11 +243,11 @@ Reencoding reencoded(const DataLoader& loader, const TableEncoding& encoding, Ta
   const auto table = conversion.run();
   if (table == nullptr) return {.obstacle = conversion.obstacle()};
   const Encoder encoder(state, table->inputs);
-  encoder.warn_of_unknown(table->inputs);
+  encoder.check_unknown(table->inputs);
 
   auto plan = std::make_shared<DataLoader::Plan>(given);
   plan->source = source_of(table, state, nullptr);
-  if (plan->maps == nullptr) plan->encoding = std::make_shared<const TableEncoding>(encoding);
+  if (!plan->has_maps()) plan->encoding = std::make_shared<const TableEncoding>(encoding);
   plan->epoch = given.epoch;
   return {DataLoader::Plan::loader(std::move(plan)), "",
           encoder.columns_out_of_range(*table->records)};

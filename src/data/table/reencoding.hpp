@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -28,6 +29,10 @@ struct Reencoding {
 [[nodiscard]] const dataset::TableEncoding* stored_encoding(
     const detail::Preprocessing::Entry& entry);
 
+/// Returns the rows, marked with their encoding so that a model can compare it with its own.
+[[nodiscard]] Tensor as_rows_of(const std::shared_ptr<const dataset::TableEncoding>& encoding,
+                                const Tensor& rows);
+
 /// Returns the encoding that a loader applies to its table, even if the loader has a `map`.
 [[nodiscard]] std::optional<dataset::TableEncoding> encoding_of_rows(const DataLoader& loader);
 
@@ -40,7 +45,7 @@ struct Reencoding {
                                                     const dataset::TableEncoding& other);
 
 /// Returns a loader with the same rows, order and batches in the given encoding. It shares its
-/// epoch counter with `loader`, and warns of unknown values as `TableEncoding::encode` does.
+/// epoch counter with `loader`, and checks unknown values as `TableEncoding::encode` does.
 [[nodiscard]] Reencoding reencoded(const DataLoader& loader, const dataset::TableEncoding& encoding,
                                    Targets targets);
 

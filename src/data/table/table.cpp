@@ -12,6 +12,7 @@
 #include "data/batches.hpp"
 #include "data/holdout.hpp"
 #include "data/table/batch.hpp"
+#include "data/table/copies.hpp"
 #include "data/table/encoding.hpp"
 #include "data/table/source.hpp"
 #include "io/number_cell.hpp"
@@ -29,8 +30,6 @@ using dataset::TableChoices;
 using dataset::TableColumn;
 using dataset::TableEncoding;
 constexpr const char* kName = "from_table";
-
-thread_local int readings_for_fit = 0;
 
 void check_choices(const TableChoices& choices) {
   if (choices.task) check_word(kName, "task", *choices.task, {"classes", "number"});
@@ -93,8 +92,8 @@ void describe(Table::State& state) {
       out.kind = ColumnKind::skip;
       out.why = "the same in every row";
     }
-    if (out.kind == ColumnKind::number && state.choices.ignore_rounding.value_or(false) &&
-        field.missing_values == 0 && is_rounding_noise(field.least, field.most)) {
+    if (out.kind == ColumnKind::number && field.missing_values == 0 &&
+        is_rounding_noise(field.least, field.most)) {
       out.kind = ColumnKind::skip;
       out.why = "the same in every row, up to rounding";
     }
@@ -126,7 +125,7 @@ Field field_of(const FoundColumn& found) {
           .place = found.place,
           .format = found.format,
           .has_repeated_texts = found.has_repeated_texts,
-          .compresses_far_dates = found.compresses_far_dates,
+          .may_be_amounts = found.may_be_amounts,
           .prints_periods = found.prints_periods};
 }
 
@@ -156,6 +155,7 @@ void revise(FoundColumn& found, Field& field, Field trial) {
     found.why = text(different, " different integers");
   } else if (trial.unread > 0) {
     found.why = text(different, " different numbers and texts");
+    field.may_be_amounts = false;
     warn_data(text("[from_table] column '", shown(found.name),
                    "' is a category by its first rows, but has ", found.why,
                    ": name its kind in kinds"));
@@ -306,16 +306,12 @@ Table read_table(std::unique_ptr<io::Table> opened, const std::string& path,
   if (state->target.format.kind == ColumnKind::category) sort_classes(*state);
   describe(*state);
   warn_of_spellings(*state);
-  for (const Field& field : state->inputs) warn_of_mixed_zones(kName, field);
+  for (const Field& field : state->inputs) check_zones_agree(kName, field);
   warn_of_unused_choices(*state, rows);
   return Table(std::move(state));
 }
 
 }  // namespace table
-
-detail::ReadingForFit::ReadingForFit() noexcept { ++table::readings_for_fit; }
-detail::ReadingForFit::~ReadingForFit() { --table::readings_for_fit; }
-bool detail::ReadingForFit::is_active() noexcept { return table::readings_for_fit > 0; }
 
 namespace dataset {
 
@@ -342,7 +338,8 @@ std::pair<DataLoader, DataLoader> Table::holdout(double share, std::uint64_t see
   // The split does not depend on the encoding, so an empty encoding is enough.
   auto plan = std::make_shared<DataLoader::Plan>();
   plan->source = table::source_of(state_, std::make_shared<TableEncoding::State>(), nullptr);
-  auto [first, second] = data::holdout_positions(plan, share, seed, stratify);
+  auto [first, second] =
+      data::holdout_positions(plan, share, seed, stratify, table::first_copies(*state_));
   return table::loaders_of(state_, std::move(first), std::move(second));
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 #include <string_view>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include "base/shown.hpp"
 #include "data/table/batch.hpp"
 #include "data/table/encoding.hpp"
+#include "data/table/reencoding.hpp"
 #include "data/table/rows.hpp"
 #include "io/bytes.hpp"
 #include "io/delimiter.hpp"
@@ -44,18 +46,19 @@ Lines first_lines(std::string_view head, char line_end) {
   return out;
 }
 
-// Returns whether a cell of the line equals `name`. If `delimiter` is 0, the line is one cell.
-bool line_has(std::string_view line, char delimiter, std::string_view name) {
+// Returns the cells of a line. If `delimiter` is 0, the line is one cell.
+std::unordered_set<std::string_view> cells_in(std::string_view line, char delimiter) {
+  std::unordered_set<std::string_view> out;
   for (std::size_t begin = 0; begin <= line.size();) {
     const std::size_t end = std::min(line.find(delimiter, begin), line.size());
     std::string_view cell = io::trimmed(line.substr(begin, end - begin));
     if (cell.size() > 1 && cell.front() == '"' && cell.back() == '"') {
       cell = cell.substr(1, cell.size() - 2);
     }
-    if (cell == io::trimmed(name)) return true;
+    out.insert(cell);
     begin = end + 1;
   }
-  return false;
+  return out;
 }
 
 io::Layout layout_by(std::string_view line, char delimiter) {
@@ -66,8 +69,9 @@ io::Layout by_header(const TableEncoding::State& encoding, const Lines& lines,
                      const io::Layout& found) {
   for (const std::string_view line : lines) {
     for (const char delimiter : {'\0', found.delimiter, encoding.delimiter, '\t', ',', ';', '|'}) {
+      const auto cells = cells_in(line, delimiter);
       const auto is_there = [&](const LearntColumn& column) {
-        return line_has(line, delimiter, column.name);
+        return cells.contains(io::trimmed(column.name));
       };
       if (!std::all_of(encoding.learnt.begin(), encoding.learnt.end(), is_there)) continue;
       const io::Layout own = layout_by(line, delimiter);
@@ -124,9 +128,11 @@ Spellings spellings_of(const LearntColumn& column) {
 
 // Warns of ambiguous numbers whose assumed decimal mark the other cells do not confirm.
 void warn_of_decimals(const std::vector<Field>& fields) {
-  const auto needed = [&fields](char mark) {
-    return std::any_of(fields.begin(), fields.end(),
-                       [mark](const Field& field) { return field.notes.needs(mark); });
+  const auto is_needed = [&fields](char mark) {
+    return std::ranges::any_of(fields, [mark](const Field& one) { return one.notes.needs(mark); });
+  };
+  const auto needed = [point = is_needed('.'), comma = is_needed(',')](char mark) {
+    return mark == '.' ? point : comma;
   };
   for (const Field& field : fields) {
     const char own = field.format.decimal, other = field.format.other_decimal();
@@ -141,18 +147,6 @@ void warn_of_decimals(const std::vector<Field>& fields) {
     if (!notes.kept.empty() && doubted) tell(notes.kept, own, other);
     if (!notes.changed.empty() && !needed(other)) tell(notes.changed, other, own);
   }
-}
-
-// Finds a column by its name, or else by a name that is like it.
-std::optional<std::size_t> index_of_learnt(const NamedRows& rows, const std::string& name) {
-  const auto& names = rows.names();
-  auto found = std::find(names.begin(), names.end(), name);
-  if (found == names.end()) {
-    found = std::ranges::find_if(names, [&](const std::string& one) { return is_like(one, name); });
-  }
-  if (found != names.end()) return static_cast<std::size_t>(found - names.begin());
-  if (rows.sparse()) return names.size();  // sparse rows omit columns of zeros
-  return {};
 }
 
 [[noreturn]] void refuse_columns(const NamedRows& rows, const std::vector<std::string>& missing,
@@ -186,15 +180,16 @@ std::vector<Field> find_fields(NamedRows& rows, const TableEncoding::State& enco
          text("rows: got ", rows.names().size(), " columns, expected ", encoding.table_width,
               ", or ", encoding.table_width - 1, " without the target"));
   }
+  const ColumnIndex index(rows.names());
   std::vector<std::string> missing;
   for (Field& field : out) {
     if (by_place) {
       field.place = static_cast<std::size_t>(std::stoull(field.name));
       if (lacks_target && field.place > encoding.target_index) --field.place;
     } else {
-      const auto place = index_of_learnt(rows, field.name);
-      if (!place) missing.push_back(field.name);
-      field.place = place.value_or(0);
+      const auto place = index.find(field.name);
+      if (!place && !rows.sparse()) missing.push_back(field.name);
+      field.place = place.value_or(rows.names().size());  // sparse rows omit columns of zeros
     }
   }
   if (!missing.empty()) refuse_columns(rows, missing, encoding);
@@ -214,6 +209,7 @@ void add_names(const LearntColumn& column, std::vector<std::string>& out) {
       for (const std::string& category : column.categories) add("=", category);
       if (column.others) add(" is another");
       if (column.missing_values) add(" is a gap");
+      if (column.deviation > 0.0) add();
       return;
     case ColumnKind::points:
       for (std::int64_t i = 0; i < column.width(); ++i) add("[", i, "]");
@@ -248,20 +244,18 @@ std::uint64_t hash_of(const LearntColumn& c, std::uint64_t seed) {
 
 }  // namespace
 
-bool is_like(const std::string& a, const std::string& b) {
-  if (io::trimmed(a) == io::trimmed(b)) return true;
-  return (a.starts_with("Unnamed") || b.starts_with("Unnamed")) &&
-         name_as_in_file(a) == name_as_in_file(b);
+const TableEncoding* stored_encoding(const detail::Preprocessing::Entry& entry) try {
+  return entry != nullptr ? &entry->parsed<TableEncoding>() : nullptr;
+} catch (const FormatError&) {
+  return nullptr;  // the user stores something else under this key
 }
 
 Tensor encode_rows(const std::shared_ptr<const TableEncoding::State>& encoding,
                    std::unique_ptr<io::Table> opened, const std::string& path) {
   // The limit on sparse columns can be high, since columns that are not requested are skipped.
   constexpr std::int64_t kMostColumns = std::int64_t{1} << 20;
-  select_columns(*opened, [&](const std::string& name) {
-    return std::any_of(encoding->learnt.begin(), encoding->learnt.end(),
-                       [&](const LearntColumn& column) { return is_like(column.name, name); });
-  });
+  const ColumnIndex learnt(encoding->learnt);
+  select_columns(*opened, [&](const std::string& name) { return learnt.find(name).has_value(); });
   NamedRows rows(kEncode, path, std::move(opened), kMostColumns);
   require(rows.seen() > 0, Errc::empty_input, kEncode, "rows must not be empty");
   std::vector<Field> fields = find_fields(rows, *encoding);
@@ -271,7 +265,7 @@ Tensor encode_rows(const std::shared_ptr<const TableEncoding::State>& encoding,
   const Encoder encoder(encoding, fields);
   rows.warn_of_skipped();
   warn_of_decimals(fields);
-  encoder.warn_of_unknown(fields);
+  encoder.check_unknown(fields);
   Tensor out = Tensor::empty(records.rows(), encoding->width);
   auto* to = static_cast<float*>(host_view(*out.buffer()));
   for (std::int64_t row = 0; row < records.rows(); ++row, to += encoding->width) {
@@ -312,6 +306,11 @@ void TableEncoding::State::count() {
     width += column.width();
     hash = table::hash_of(column, hash);
   }
+}
+
+bool TableEncoding::State::differs_from(const detail::Preprocessing& model) const {
+  const TableEncoding* stored = table::stored_encoding(model.table);
+  return stored != nullptr && stored->state().hash != hash;
 }
 
 TableEncoding::TableEncoding(std::shared_ptr<const State> state) noexcept

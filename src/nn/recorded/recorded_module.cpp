@@ -65,8 +65,7 @@ std::vector<AnyTensor> call_layer(nn::Module& layer, std::vector<AnyTensor> inpu
     // As in a call with one input, the first one may hold rows of a table.
     std::optional<ModuleInput> checked;
     const Tensor* first = inputs.empty() ? nullptr : std::get_if<Tensor>(inputs.data());
-    const Tensor given = first != nullptr ? *first : Tensor();
-    if (first != nullptr) inputs[0] = checked.emplace(layer, given).rows();
+    if (first != nullptr) checked.emplace(layer, *first);
     return program_to_run(*recorded).run(recorded->class_name(), layer, std::move(inputs));
   }
 

@@ -36,10 +36,7 @@ struct ScoredRow {
   float weight = 0.0F;
   std::int32_t truth = 0;
   std::int32_t said = 0;
-  /// Whether the scores could be probabilities, and whether they also differ from the logits of an
-  /// untrained model.
-  std::uint16_t is_like_probabilities = 0;
-  std::uint16_t is_distinct = 0;
+  std::uint32_t is_like_probabilities = 0;  ///< whether the scores could be probabilities
 };
 static_assert(sizeof(ScoredRow) == 24, "wgsl/metric_rows.wgsl writes six words");
 

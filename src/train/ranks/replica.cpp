@@ -12,6 +12,7 @@
 #include "nn/preprocessing.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/poincare_batch_norm.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/rank.hpp"
@@ -431,6 +432,7 @@ void Replica::take_first(const nn::StateDict& tensors) const {
     if (group_.rank() > 0) changes.emplace_back(x, brought_to(first, x.device()));
   }
   const NoInterrupt whole;
+  const detail::ModelLock lock(module_, detail::ModelLock::Purpose::write);
   for (auto& [x, first] : changes) x.copy_(first);
   for (const auto& norm : norms) {
     const bool follows = all.front().take<bool>();
@@ -541,11 +543,14 @@ StepResult Replica::step(const std::function<Forward(bool is_repeated)>& forward
   for (std::size_t r = 0; r < all.size(); ++r) {
     results.push_back(all[r].take<StepResult>());
     if (shares[r] > 0) sum.mass += results[r].mass;
+    sum.weights.own += results[r].weights.own;
+    sum.weights.of_loader += results[r].weights.of_loader;
   }
+  const double factor = state_.sample_weights.factor(sum.weights);
   for (std::size_t r = 0; r < all.size(); ++r) {
     const StepResult& one = results[r];
     if (sum.mass > 0) sum.loss += one.mass / sum.mass * one.loss;
-    if (total > 0) shares[r] = (shares[r] > 0 ? shares[r] : one.mass) / total;
+    if (total > 0) shares[r] = (shares[r] > 0 ? shares[r] : one.mass) / total * factor;
     add_rank(sum, one, shares[r]);
     if (is_sharded_ && r > 0 && one.rows > 0) ++sum.dealt_to_others;
   }

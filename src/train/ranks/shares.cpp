@@ -61,7 +61,7 @@ void Share::compare_data(const std::optional<Sample>& first) const {
       text(first ? checksum_of(first->input) : 0, loader ? data::describe_order(*loader) : ""));
   // Send the source's length, or -1 if it is unknown, as for a file before its first pass.
   own.put<std::int64_t>(!loader                       ? source_.num_batches().value_or(-1)
-                        : loader->known_num_batches() ? loader->size()
+                        : loader->known_num_batches() ? loader->num_samples().value()
                                                       : -1);
   std::set<std::string> kinds;
   std::set<std::int64_t> lengths;

@@ -31,14 +31,14 @@ def network() -> nn.Sequential:
 def fit(trainer: st.ModuleTrainer, model: nn.Module, shift: int = 0) -> list[float]:
     """Trains for an epoch, and returns the outputs for that table's own rows."""
     trainer.fit(model, nn.CrossEntropy(), table(shift), 1, progress=False)
-    return model.eval()(next(iter(table(shift)))[0]).data()
+    return st.predict(model.eval(), table(shift)).outputs.data()
 
 
 def make() -> None:
     st.manual_seed(0)
     outputs = {}
 
-    # The model converts the rows of its second table, and its frozen batch norm follows batches.
+    # The model has the encoding of its second table too, and its frozen batch norm follows batches.
     norm = nn.PoincareBatchNorm(2).requires_grad_(False)
     model = nn.Sequential(nn.Linear(1, 2), st.PoincareBall().expmap0, norm, nn.PoincareMLR(2, 2))
     trainer = st.ModuleTrainer(optimizer=st.optim.Adam(model.parameters()))
@@ -55,7 +55,7 @@ def make() -> None:
         trainer.checkpoint(FILES / f"step-{name}.safetensors")
         outputs[name] = fit(trainer, net)
 
-    encoding = from_table(NOTES, "y", scale_texts=True).loader().encoding
+    encoding = from_table(NOTES, "y").loader().encoding
     outputs["texts"] = encoding.encode({"note": ["a late parcel"]}).data()
     tape = st.Hypergrad(-1.0, 0.05, 1, 2)
     tape.set_step_count(7)
@@ -71,7 +71,7 @@ def check_outputs(found: list[float], name: str) -> None:
 
 def check() -> None:
     model = nn.open(FILES / "fitted-twice.safetensors")
-    check_outputs(model.eval()(next(iter(table(5)))[0]).data(), "fitted twice")
+    check_outputs(st.predict(model, table(5)).outputs.data(), "fitted twice")
 
     for name, rule in RULES.items():
         session = st.SpiralSession(device="cpu")

@@ -5,7 +5,6 @@ Exit 0 only if all hold. `--make NAME...` wrote the files, once, and "unknown" w
 
 import pathlib
 import sys
-import warnings
 
 import spiraltorch as st
 
@@ -25,19 +24,20 @@ def make(name: str) -> None:
     fit.model.save(FILES / f"zones-{name}.safetensors")
 
 
-def warns(name: str, zone: str) -> bool:
-    """The prediction is the hour in UTC, with or without a warning."""
+def refuses(name: str, zone: str) -> bool:
+    """Otherwise the prediction is the hour in UTC."""
     model = st.TableModel.open(FILES / f"zones-{name}.safetensors")
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
+    try:
         found = model.predict({"time": times(zone)}).values
+    except st.InvalidArgument as error:
+        return "zone" in str(error)
     assert max(abs(value - hour - 0.5) for value, hour in zip(found, HOURS, strict=True)) < 0.5
-    return any("zone" in str(warning.message) for warning in caught)
+    return False
 
 
 if __name__ == "__main__":
     for wanted in sys.argv[2:] if sys.argv[1:2] == ["--make"] else ():
         make(wanted)
-    assert [warns(name, "Z") for name in ZONES] == [False, True, False]
-    assert [warns(name, "") for name in ZONES] == [True, False, False]
+    assert [refuses(name, "Z") for name in ZONES] == [False, True, False]
+    assert [refuses(name, "") for name in ZONES] == [True, False, False]
     print("3 models with times: 0 failures")

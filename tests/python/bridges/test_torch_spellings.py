@@ -24,7 +24,6 @@ ABSTRACT = {"optim.Optimizer", "fixed(nn.ModuleList())()"}  # PyTorch cannot run
 
 # The call of each row of the table, and the spellings that differ for that row's reason.
 COVERED = {
-    "len(loader)": r"len\(loader",
     "len(vector)": r"len\(vector",
     "x[0][0] = 7": r"x\[0\]\[0\] =",
     "z = x; z += 1": r"z = x",

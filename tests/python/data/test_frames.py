@@ -2,7 +2,6 @@
 
 import datetime
 import io
-import json
 import warnings
 
 import numpy as np
@@ -268,20 +267,17 @@ def test_times_with_and_without_a_zone_are_not_mixed_silently(first, later):
         encoding = st.dataset.TableEncoding.from_json(encoding.to_json())
         expected = encoding.encode(TIMES[first](trained)).tolist()
         assert encoding.encode(TIMES[later](same)).tolist() == expected
-        with pytest.warns(RuntimeWarning, match=f"column 't': got {words}"):
+        with pytest.raises(st.InvalidArgument, match=f"column 't': got {words}"):
             encoding.encode(TIMES[later](other))
 
 
-def test_a_column_that_mixes_zones_warns():
+def test_a_column_that_mixes_zones_is_refused():
     rows = {
         "t": ["2023-01-01 10:00+02:00", "2023-01-02 11:00", "2023-01-03 09:00"],
         "y": [1.5, 2, 4],
     }
-    with pytest.warns(RuntimeWarning, match="column 't': got a zone for 1 of 3 times"):
-        encoding = from_table(rows, "y").loader().encoding
-    assert "zones" not in json.loads(encoding.to_json())["columns"][0]
-    with pytest.warns(RuntimeWarning, match="got a zone for 1 of 3 times"):
-        encoding.encode(rows)
+    with pytest.raises(st.InvalidArgument, match="column 't': got a zone for 1 of 3 times"):
+        from_table(rows, "y")
 
 
 def holders_of(frame, folder):
@@ -308,7 +304,7 @@ def test_periods_mean_the_same_in_every_holder(unit, tmp_path):
     expected = rows_of(frame.assign(t=plain))
     holders = holders_of(frame, tmp_path)
     for first in holders:
-        np.testing.assert_allclose(rows_of(first, periods_as_dates=True), expected, atol=1e-5)
+        np.testing.assert_allclose(rows_of(first), expected, atol=1e-5)
         encoding = st.fit_table(first, "y", epochs=1, holdout=0).model.encoding
         for later in holders:
             np.testing.assert_allclose(encoding.encode(later).tolist(), expected, atol=1e-5)
@@ -324,20 +320,8 @@ def test_periods_that_are_categories_stay_so_unless_their_kind_is_given(unit):
     )
     expected = rows_of(frame.assign(t=frame.t.dt.start_time))
     for rows in frame, dict(frame):
-        assert from_table(rows, "y", periods_as_dates=True).columns[0].kind == "category"
+        assert from_table(rows, "y").columns[0].kind == "category"
         np.testing.assert_allclose(rows_of(rows, kinds={"t": "date"}), expected, atol=1e-5)
-
-
-@pytest.mark.parametrize("distinct", [4, 20])
-@pytest.mark.parametrize("unit", ["Y", "Q", "M", "W", "D", "h"])
-def test_from_table_reads_periods_as_ordinals_or_texts_by_default(unit, distinct, tmp_path):
-    ordinals = 45 + np.arange(200) * 7 % distinct
-    frame = pd.DataFrame(
-        {"t": pd.PeriodIndex.from_ordinals(ordinals, freq=unit), "y": np.arange(200) / 3}
-    )
-    _, columns, records, path = holders_of(frame, tmp_path)
-    assert rows_of(frame) == rows_of(path) == rows_of(frame.assign(t=ordinals))
-    assert rows_of(columns) == rows_of(records) == rows_of(frame.astype({"t": str}))
 
 
 @pytest.mark.parametrize("distinct", [4, 1100])
@@ -348,7 +332,7 @@ def test_a_model_that_was_trained_on_the_ordinals_of_periods_still_gets_them(uni
         {"t": pd.PeriodIndex.from_ordinals(ordinals, freq=unit), "y": np.arange(1100) / 3}
     )
     encoding = from_table(frame.assign(t=ordinals), "y").loader().encoding
-    table = from_table(frame, "y", periods_as_dates=True)
+    table = from_table(frame, "y")
     [(x, _)] = table.loader().encoded_as(encoding).batched(1100)
     assert x.tolist() == encoding.encode(frame).tolist() == rows_of(frame.assign(t=ordinals))
 
@@ -374,9 +358,9 @@ def test_years_and_few_periods_mean_the_same_in_every_holder(
     frame.to_csv(tmp_path / "rows.csv", index=False)
     holders = frame, dict(frame), frame.to_dict("records"), tmp_path / "rows.csv"
     for first in holders[:2]:
-        encoding = from_table(first, "y", periods_as_dates=True).loader().encoding
+        encoding = from_table(first, "y").loader().encoding
         assert set(encoding.columns[0].categories) <= set(periods.astype(str))
-        expected = rows_of(first, periods_as_dates=True)
+        expected = rows_of(first)
         for later in holders:
             np.testing.assert_allclose(encoding.encode(later).tolist(), expected, atol=1e-5)
             [(x, _)] = from_table(later, "y").loader().encoded_as(encoding).batched(120)

@@ -119,9 +119,9 @@ def test_ids_beyond_double_precision_are_categories_by_default():
         assert len(from_table({"x": range(90), "y": ids}, "y", gaps=[ids[1]]).classes) == 29
 
 
-def test_a_count_that_training_did_not_have_gives_a_warning():
-    rooms = [1 + i % 6 for i in range(120)]
-    encoding = from_table({"rooms": rooms, "y": [*"ab"] * 60}, "y").loader().encoding
+def test_a_numeric_category_that_training_did_not_have_gives_a_warning():
+    rows = {"rooms": [1 + i % 6 for i in range(120)], "y": [*"ab"] * 60}
+    encoding = from_table(rows, "y", kinds={"rooms": "category"}).loader().encoding
     assert encoding.encode({"rooms": [6, 1.0, None]}).rows == 3
     with pytest.warns(RuntimeWarning, match="""'rooms': got '7'.*"rooms": "number"""):
         encoding.encode({"rooms": [6, 7]})
@@ -218,9 +218,9 @@ def test_whole_numbers_printed_as_floats_are_named_as_integers(write, style):
     rows = "".join(f"{style % (i % 3 * 6)},{style % (i % 2 * 11 - 1)}\n" for i in range(60))
     encoding = from_table(write("k,y\n" + rows), "y").loader().encoding
     assert encoding.classes == ["-1", "10"]
-    assert sorted(encoding.names()) == ["k=0", "k=12", "k=6"]
-    new = encoding.encode({"k": [12, "12", "12.00", style % 12]}).tolist()
-    assert new == [[name == "k=12" for name in encoding.names()]] * 4
+    assert sorted(encoding.names()) == ["k", "k=0", "k=12", "k=6"]
+    new = encoding.encode({"k": [12, "12", "12.00", style % 12]})[:, :3].tolist()
+    assert new == [[name == "k=12" for name in encoding.names()[:3]]] * 4
 
 
 def test_codes_that_differ_in_their_last_zeros_stay_apart():
@@ -302,7 +302,6 @@ def test_rare_forms_of_dates_are_read_if_they_are_declared(form, dates):
     rows = {"day": list(DAYS.strftime(form)), "y": [*"ab"] * 30}
     times = pd.to_datetime(rows["day"], format=form)
     expected = scaled((times - times[0]).total_seconds())
-    assert from_table(rows, "y").columns[0].kind != "date"
     table = from_table(rows, "y", kinds={"day": "date"}, dates=dates)
     for x in inputs_of(table), stored_again(table.loader().encoding).encode(rows).numpy():
         np.testing.assert_allclose(x[:, 0], expected, atol=1e-5)
@@ -331,7 +330,6 @@ def test_fit_table_takes_an_impossible_date_as_missing(form, cell):
     assert found.columns[0].kind == "date"
     later = found.encode({"x": [days[0], cell, "2019-02-30"], "z": [1] * 3})
     assert later.tolist() == expected.encode({"x": [days[0], None, None], "z": [1] * 3}).tolist()
-    assert from_table({"x": [*days, cell], "y": [*"ab"] * 30}, "y").columns[0].kind != "date"
 
 
 def test_codes_that_resemble_dates_stay_categories():

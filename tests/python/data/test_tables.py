@@ -157,7 +157,7 @@ def test_texts_become_character_ngrams():
     texts = [f"{text}, {i}" for i, text in enumerate(texts)]
     x, _ = whole(from_table({"text": texts, "y": [i % 2 for i in range(100)]}, "y").loader())
     expected = np.array([st.NgramEncoder(256).encode(text).tolist()[0] for text in texts])
-    np.testing.assert_allclose(x, 16 * expected, atol=1e-5)
+    np.testing.assert_allclose(x, expected, atol=1e-5)
 
 
 def test_weights_go_along_with_the_rows():

@@ -29,7 +29,8 @@ def update(metric: Any, device: str, batch: list[Any], ending: str = "clone") ->
 
 def measured(name: str, device: str, arrays: list[Any], ending: str = "clone") -> float:
     """The rows go into two metrics in three batches, and the metrics are merged."""
-    first, second = st.metric_named(name), st.metric_named(name)
+    scores = "probabilities" if ending in ("sigmoid", "softmax") else None
+    first, second = (st.metric_named(name, scores=scores) for _ in range(2))
     for metric, rows in ((first, slice(7)), (first, slice(7, 30)), (second, slice(30, None))):
         update(metric, device, [array[rows] for array in arrays], ending)
     first.merge(second)
@@ -140,9 +141,9 @@ def test_a_bad_batch_has_the_cpus_error_and_changes_nothing(
     assert messages[0] == messages[1]
 
 
-def test_probabilities_that_are_taken_for_logits_warn(adapter: str) -> None:
+def test_outputs_that_may_be_probabilities_are_refused(adapter: str) -> None:
     shares = np.linspace(0, 1, 120)[:, None]
-    with pytest.warns(st.ModelWarning, match="took them for logits"):
+    with pytest.raises(st.InvalidArgument, match="may be probabilities or logits"):
         measured("accuracy", adapter, [shares, shares.round()])
 
 

@@ -232,7 +232,7 @@ def test_in_strict_mode_numpy_gets_no_copy(wgpu, strict):
         "x + a.tolist()",
         "np.exp(x)",
         "np.mean(x)",
-        "np.concatenate([x, a])",
+        "np.concatenate([x.detach(), a])",
         "st.Tensor(x)",
         "st.Tensor(2, 1, x)",
     ],

@@ -12,14 +12,11 @@ from spiraltorch import nn
 EDGES = np.random.default_rng(0).integers(100, size=(900, 2))
 
 
-@pytest.mark.parametrize("is_bipartite", [False, True])
-def test_gaps_in_the_node_numbers_are_reported(is_bipartite):
-    st.split_edges(EDGES, nodes=(100, 100) if is_bipartite else None, seed=0)
-    with pytest.warns(st.DataWarning, match="in no edge") as caught:
-        split = st.split_edges(2 * EDGES, nodes=(199, 199) if is_bipartite else None, seed=0)
-    negatives = np.vstack([split.validation_negatives.numpy(), split.test_negatives.numpy()])
-    odd = (negatives % 2).any(axis=1).sum()
-    assert f"{odd} of {len(negatives)} negatives" in str(caught[0].message)
+def test_negatives_join_only_numbers_that_are_nodes():
+    dense, gapped = (st.split_edges(factor * EDGES, seed=0) for factor in (1, 2))
+    np.testing.assert_array_equal(gapped.test_negatives, 2 * dense.test_negatives.numpy())
+    counted = st.split_edges(2 * EDGES, nodes=199, seed=0)
+    assert (counted.test_negatives.numpy() % 2).any()
 
 
 class Weighted(nn.Module):

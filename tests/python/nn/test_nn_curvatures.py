@@ -1,4 +1,4 @@
-"""No layer or loss disagrees in silence with its session, its neighbour or its points."""
+"""No layer or loss disagrees in silence with its session or its points."""
 
 import inspect
 import re
@@ -93,51 +93,7 @@ def giving(space):
     return [make for name in names for make in makers_of(name).values()]
 
 
-def taking(space):
-    return [MAKERS[name] for name, row in FIXED.items() if row.takes == space]
-
-
 GIVE_BALL = giving("ball")
-TAKE_BALL = [*taking("ball"), lambda c: projector(c, inverse=True)]
-PAIRS = [(a, b) for a in GIVE_BALL for b in TAKE_BALL]
-PAIRS += [(a, b) for a in giving("hyperboloid") for b in taking("hyperboloid")]
-CHAINS = [
-    lambda a, b: nn.Sequential(a, b),
-    lambda a, b: nn.Sequential(a).append(b),
-    lambda a, b: nn.Sequential(nn.Sequential(nn.Tanh(), a), nn.Packed(nn.Sequential(b))),
-]
-
-
-@pytest.mark.filterwarnings("error")
-@pytest.mark.parametrize("chain", CHAINS)
-def test_neighbours_of_different_curvatures_get_a_warning(chain):
-    for first, second in PAIRS:
-        chain(first(-0.5), second(-0.5))
-        with pytest.warns(RuntimeWarning, match="layer 1, .* curvature -1, but .* curvature -0.5"):
-            chain(first(-0.5), second(-1.0))
-
-
-@pytest.mark.filterwarnings("error")
-def test_neighbours_of_different_models_get_a_warning():
-    with pytest.warns(RuntimeWarning, match="of the hyperboloid .* of the ball .* to_lorentz"):
-        nn.Sequential(projector(-1.0), MAKERS["LorentzMLR"](-1.0))
-    nn.Sequential(projector(-1.0, inverse=True), projector(-0.5))  # through the tangent space
-
-
-def test_a_learnable_space_must_be_of_the_next_layers_kind():
-    with pytest.warns(RuntimeWarning, match="convert them with to_lorentz"):
-        nn.Sequential(nn.LearnableBall(), nn.LorentzMLR(DIM, DIM))
-
-
-def test_a_learnable_curvature_is_compared_only_if_it_is_frozen():
-    """Training changes it, and the copy of a trained model is built again."""
-    ball = nn.LearnableBall(-0.1)
-    nn.Sequential(ball, nn.PoincareMLR(DIM, DIM))
-    ball.log_curvature.requires_grad_(False)
-    with pytest.warns(RuntimeWarning, match="set its argument `curvature`"):
-        nn.Sequential(ball, nn.PoincareMLR(DIM, DIM))
-
-
 ROWS = st.Tensor.randn(4, DIM, seed=0) * 0.1
 LOOPS = st.SparseMatrix.from_edges([(i, i) for i in range(4)], 4)
 
@@ -192,35 +148,33 @@ def test_every_layer_and_loss_with_a_curvature_is_given_points():
 
 
 def points_of(space, columns):
-    return space.expmap0(st.Tensor.randn(4, columns, seed=1) * 0.1)
-
-
-def messages_of(action, *arguments):
-    with warnings.catch_warnings(record=True) as seen:
-        warnings.simplefilter("default")
-        warnings.filterwarnings("ignore", ".*on the boundary of the ball")
-        for _ in range(2):
-            action(*arguments)
-    return [str(warning.message) for warning in seen]
+    vectors = st.Tensor.randn(4, columns, seed=1) * 0.1
+    is_ball = isinstance(space, st.PoincareBall | nn.LearnableBall)
+    return space.expmap0(vectors if is_ball else space.lift(vectors[:, 1:]))
 
 
 @pytest.mark.parametrize("name", TAKERS)
-def test_points_of_another_space_get_one_warning(name):
+def test_points_of_another_space_are_refused(name):
     make, columns, uses = TAKERS[name]
     spaces = [(st.PoincareBall, nn.LearnableBall), (st.Lorentz, nn.LearnableLorentz)]
     own, other = spaces[:: -1 if name.startswith("Lorentz") else 1]
+    refused = {
+        rf"\[{name}\] .* curvature -0.5, but .* curvature -2: set its argu": [own[0](-2.0)],
+        "to_unit": [own[1](-0.5)],
+        "convert them with to_lorentz or to_poincare": [kind(-0.5) for kind in other],
+    }
     for use in uses:
-        for points in points_of(own[0](-0.5), columns), points_of(own[1](-2.0), columns):
-            assert messages_of(use, make(-0.5), points) == []
-        assert messages_of(use, make(-0.5), points_of(own[0](-2.0), columns) * 1) == []
+        use(make(-0.5), points_of(own[0](-0.5), columns))
+        for message, wrong in refused.items():
+            for space in wrong:
+                with pytest.raises(st.InvalidArgument, match=message):
+                    use(make(-0.5), points_of(space, columns))
 
-        (message,) = messages_of(use, make(-0.5), points_of(own[0](-2.0), columns))
-        assert re.match(
-            rf"\[{name}\] .* curvature -0.5, but .* curvature -2: set its argu", message
-        )
-        for kind in other:
-            (message,) = messages_of(use, make(-0.5), points_of(kind(-0.5), columns))
-            assert "convert them with to_lorentz or to_poincare" in message
+
+def check_marked(take, taker_of_the_space, other_taker):
+    take(taker_of_the_space)
+    with pytest.raises(st.InvalidArgument, match="it is made for points"):
+        take(other_taker)
 
 
 def output_of(layer):
@@ -234,31 +188,31 @@ def output_of(layer):
 @pytest.mark.parametrize("make", GIVE_BALL)
 def test_every_layer_marks_its_points(make, between):
     points = between(output_of(make(-0.5)))
-    assert messages_of(nn.PoincareMLR(DIM, 2, -0.5), points) == []
-    assert len(messages_of(nn.PoincareMLR(DIM, 2), points)) == 1
+    check_marked(lambda layer: layer(points), nn.PoincareMLR(DIM, 2, -0.5), nn.PoincareMLR(DIM, 2))
 
 
 def test_the_pairs_of_a_table_have_its_curvature():
     pairs, targets = nn.PoincareEmbedding(5, DIM, -0.5)([[0, 1]]), st.Tensor(1, 1)
-    assert messages_of(nn.EntailmentConeLoss(-0.5), pairs, targets) == []
-    assert len(messages_of(nn.EntailmentConeLoss(), pairs, targets)) == 1
+    losses = nn.EntailmentConeLoss(-0.5), nn.EntailmentConeLoss()
+    check_marked(lambda loss: loss(pairs, targets), *losses)
 
 
 def test_a_layer_with_a_learnable_ball_takes_any_curvature():
     layer = nn.HyperbolicGraphConv(DIM, DIM, nn.LearnableBall())
-    assert messages_of(on_graph, layer, points_of(st.PoincareBall(-3.0), DIM)) == []
-    assert messages_of(nn.PoincareMLR(DIM, 2, -3.0), on_graph(layer, ROWS)) == []
-    assert len(messages_of(on_graph, layer, points_of(st.Lorentz(), DIM))) == 1
+    check_marked(
+        lambda space: on_graph(layer, points_of(space, DIM)), st.PoincareBall(-3.0), st.Lorentz()
+    )
 
 
-@pytest.mark.parametrize("first", [projector(-0.5), st.PoincareBall(-0.5).expmap0])
-def test_a_chain_warns_when_it_is_built_if_it_can_and_when_it_is_called(first):
-    with pytest.warns(RuntimeWarning, match="curvature -1, but .* curvature -0.5") as seen:
-        nn.Sequential(first, nn.PoincareMLR(DIM, 2))(ROWS)
-    assert len(seen) == 1 + isinstance(first, nn.ZSpaceProjector)
+def test_a_stored_model_of_a_learnable_curvature_predicts_inside_the_ball():
+    model = nn.Sequential(nn.LearnableBall(-0.25), nn.PoincareMLR(DIM, 2)).eval()
+    assert model(ROWS).tolist() == model[1](1 * model[0](ROWS)).tolist()
+    with pytest.raises(st.InvalidArgument, match="outside the ball"):
+        model(100 * ROWS)
 
 
 def test_a_loss_sees_the_curvature_of_a_loaders_targets():
     batches = st.dataset.from_tensors(ROWS, points_of(st.PoincareBall(-0.1), DIM)).shuffle(0)
     arguments = nn.Linear(DIM, DIM), nn.PoincareDistanceLoss(), batches.batched(2)
-    assert len(messages_of(st.ModuleTrainer().train_epoch, *arguments)) == 1
+    with pytest.raises(st.InvalidArgument, match="curvature -0.1"):
+        st.ModuleTrainer().train_epoch(*arguments)

@@ -174,8 +174,9 @@ def test_a_plain_collection_of_modules_warns_and_is_not_trained(name, tmp_path):
     message = rf"'{name}': got a \w+ with a .* expected nn.ModuleList"
     with pytest.warns(RuntimeWarning, match=message):
         known = net.parameters()
-    with pytest.warns(RuntimeWarning, match=message):
+    with pytest.raises(ValueError, match=message):
         net.save(tmp_path / "net")
+    assert not (tmp_path / "net").exists()
     assert len(known) == 2
     with pytest.raises(ValueError, match=message):
         st.ModuleTrainer().train_epoch(net, nn.MeanSquaredError(), [])

@@ -106,6 +106,8 @@ def layer_and_input(name, change):
     width += LAYERS[name].takes == "hyperboloid"
     x = st.Tensor.randn(6, width, seed=1) * 0.2
     x[1, 2] = 0.0  # padding
+    if LAYERS[name].takes == "hyperboloid":
+        x = st.Lorentz(arguments.get("curvature", -1.0)).project(x)
     return layer, x
 
 
@@ -147,7 +149,8 @@ def test_every_setting_is_stored_opened_and_pickled(name, change, tmp_path):
 def test_loading_warns_exactly_if_the_same_weights_give_other_outputs(name, change, tmp_path):
     saved, x = layer_and_input(name, change)
     saved.save(tmp_path / "model")
-    layer, _ = layer_and_input(name, {})
+    layer, own_x = layer_and_input(name, {})
+    own_x = own_x if "curvature" in change else x
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
         try:
@@ -155,7 +158,7 @@ def test_loading_warns_exactly_if_the_same_weights_give_other_outputs(name, chan
         except st.InvalidArgument:  # names, shapes or curvatures of the weights
             assert change
             return
-    differs = output_of(layer, x).tolist() != output_of(saved, x).tolist()
+    differs = output_of(layer, own_x).tolist() != output_of(saved, x).tolist()
     assert len(caught) == differs, [str(w.message) for w in caught]
 
 
@@ -172,7 +175,7 @@ def shared_models():
     second.set_metadata("classes", "a b")
     norm, x = nn.PoincareBatchNorm(4), st.Tensor.randn(5, 4, seed=0)
     norm(st.PoincareBall().expmap0(x))
-    yield nn.Sequential(first, nn.Dropout(), second, nn.LearnableBall(), norm), x
+    yield nn.Sequential(first, nn.Dropout(), second, st.PoincareBall().expmap0, norm), x
 
     inner, outer = nn.LearnableBall(-0.5, "inner"), nn.LearnableBall(-2.0, "outer")
     inner.load_state_dict({"inner::log_curvature": [[0.3]]})

@@ -155,3 +155,85 @@ def test_fit_never_switches_a_served_body_to_training():
 
     st.ModuleTrainer().fit(nn.Sequential(body, Head()), nn.MSELoss(), [(X, X)], 3, progress=False)
     assert modes and not any(modes)
+
+
+@pytest.mark.parametrize("use", ["predict", "evaluate"])
+def test_an_evaluation_on_another_thread_leaves_a_fits_dropout_on(use):
+    inside, done, kept = threading.Event(), threading.Event(), []
+
+    class Watched(nn.Module):
+        def __init__(self):
+            super().__init__()
+            self.dropout, self.layer = nn.Dropout(0.5), nn.Linear(2, 2)
+
+        def forward(self, x):
+            kept.append((self.dropout(st.Tensor.ones(1, 64)) == 1).all())
+            if threading.current_thread() is not threading.main_thread():
+                inside.set()
+                done.wait(60)
+            return self.layer(x)
+
+    def before_the_forward_pass():
+        if use == "predict":
+            calls.append(pool.submit(st.predict, model, X))
+        else:
+            calls.append(pool.submit(st.ModuleTrainer().evaluate, model, nn.MSELoss(), [(X, X)]))
+        inside.wait(60)
+        yield X, X
+
+    def loss(prediction, target):
+        done.set()
+        return nn.MSELoss()(prediction, target)
+
+    model, calls = Watched(), []
+    with ThreadPoolExecutor(1) as pool:
+        st.ModuleTrainer().train_epoch(model, loss, before_the_forward_pass())
+        calls[0].result()
+    assert kept == [True, False]
+    assert model.training
+
+
+def test_a_loader_and_a_loss_may_predict_with_the_trained_parts():
+    body = nn.Linear(2, 2).requires_grad_(False)
+    student, teacher = (nn.Sequential(body, nn.Linear(2, 2)) for _ in range(2))
+
+    def with_own_targets(inputs, _):
+        return inputs, st.predict(student, inputs).outputs + 1
+
+    def loss(prediction, target):
+        taught = pool.submit(st.predict, teacher, X[: prediction.rows]).result(60).outputs
+        return nn.MSELoss()(prediction, target + taught)
+
+    loader = st.dataset.from_tensors(X, X).map(with_own_targets).batched(2).prefetch(2)
+    with ThreadPoolExecutor(1) as pool:
+        assert len(st.ModuleTrainer().fit(student, loss, loader, 3, progress=False)) == 3
+
+
+@pytest.mark.parametrize("uses_optimizer", [False, True])
+def test_a_save_beside_a_fit_holds_the_weights_of_one_step(uses_optimizer, tmp_path):
+    class Twins(nn.Module):
+        """Equal layers get equal gradients, so they are equal after each step."""
+
+        def __init__(self):
+            super().__init__()
+            self.first, self.second = (nn.Linear(128, 128, init="zeros") for _ in range(2))
+
+        def forward(self, x):
+            return self.first(x) + self.second(x)
+
+    model, batches = Twins(), [(st.randn(4, 128), st.randn(4, 128)) for _ in range(20)]
+    optimizer = st.optim.Adam(model.parameters()) if uses_optimizer else None
+    trainer, opened = st.ModuleTrainer(optimizer=optimizer), Twins()
+
+    def autosave():
+        for _ in range(40):
+            model.save(tmp_path / "model")
+            opened.load(tmp_path / "model")
+            assert np.array_equal(opened.first.weight.detach(), opened.second.weight.detach())
+
+    trainer.train_epoch(model, nn.MSELoss(), batches)
+    with ThreadPoolExecutor(1) as pool:
+        saves = pool.submit(autosave)
+        while not saves.done():
+            trainer.train_epoch(model, nn.MSELoss(), batches)
+    saves.result()

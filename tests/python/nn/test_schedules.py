@@ -183,14 +183,6 @@ def test_a_rate_that_was_set_amid_a_schedule_is_resumed(tmp_path):
     assert again.learning_rate(0) == optimizer.learning_rate(0) < 0.2
 
 
-def test_a_softmax_too_many_warns_in_each_step():
-    net = nn.Sequential([nn.Linear(1, 2), nn.Softmax()])
-    data = st.dataset.from_tensors(st.Tensor(2, 1), st.Tensor(2, 1)).batched(2)
-    with pytest.warns(RuntimeWarning, match="softmax itself") as caught:
-        st.ModuleTrainer().fit(net, nn.CrossEntropy(), data, 3, progress=False)
-    assert sum("softmax itself" in str(w.message) for w in caught) == 3
-
-
 @pytest.mark.parametrize("seed", range(20))
 def test_any_order_of_schedules_steps_states_and_rates_by_hand(seed):
     """The rate is always base·f(t), f by its formula, until somebody sets another."""

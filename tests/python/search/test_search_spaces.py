@@ -157,10 +157,11 @@ def test_a_stated_curvature_is_used_with_one_warning(stated: float, tmp_path: Pa
             first_distance(Index(table, curvature=stated)),
             first_distance(from_points(["0", "1"], table, curvature=stated)),
             first_distance(read_points(tmp_path / "table", curvature=stated)),
-            nn.PoincareEmbedding.from_pretrained(table, stated).distance(0, 1),
         ]
-    assert found == [distance_at(stated)] * 4
-    assert len(seen) == 4
+    assert found == [distance_at(stated)] * 3
+    assert len(seen) == 3
+    with pytest.raises(st.InvalidArgument, match="a ball of curvature -4, expected"):
+        nn.PoincareEmbedding.from_pretrained(table, stated)
     assert first_distance(Index(table, manifold="poincare", curvature=-4)) == distance_at(-4)
 
 

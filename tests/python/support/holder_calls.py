@@ -309,6 +309,9 @@ EXAMPLES = {
     "Lambda.forward": {"self": lambda: nn.Sequential(st.Tensor.tanh)[0]},
     "Loss.weighted": {"weight": COLUMN},
     "filtered_ranks": {"score": lambda: lambda queries: tensor()[queries.data()]},
+    **for_each(
+        "Lorentz.expmap0 LearnableLorentz.expmap0", v=[[0.0, 0.5, -0.25], [0.0, 0.125, 1.0]]
+    ),
     **for_each("Lorentz.mobius_matvec LearnableLorentz.mobius_matvec", m=MATRIX[:3]),
     **for_each(
         "geometry.group_means PoincareBall.group_means LearnableBall.group_means",

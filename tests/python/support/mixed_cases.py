@@ -5,6 +5,7 @@ The places of a call name one device for each operand. A layer with tensors is t
 
 import numpy as np
 from launch_cases import CASES, CHECKING
+from native_layers import LAYERS
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -38,10 +39,12 @@ def mixed_places(name, gpu):
     return sorted(found)
 
 
-def placed(x, device, random):
+def placed(x, device, random, is_on_hyperboloid):
     """A tracked tensor gets distinct values, and is a leaf on its device."""
     if getattr(x, "requires_grad", False):
         values = random.uniform(0.1, 0.4, (x.rows, x.cols))
+        if is_on_hyperboloid:
+            values[:, 0] = np.sqrt(1 + (values[:, 1:] ** 2).sum(axis=1))
         return st.Tensor(values, device=device, requires_grad=True)
     return x.to(device)
 
@@ -53,8 +56,10 @@ def outcome(name, places):
         call = CASES[name](ROWS)
     is_layer = has_state(call.func)
     devices, random = iter(places[is_layer:]), np.random.default_rng(0)
+    takes_points = getattr(LAYERS.get(name.removeprefix("nn.")), "takes", None) == "hyperboloid"
     operands = [
-        placed(x, next(devices), random) if isinstance(x, MOVABLE) else x for x in call.args
+        placed(x, next(devices), random, takes_points) if isinstance(x, MOVABLE) else x
+        for x in call.args
     ]
 
     result = call.func(*operands, **call.keywords)

@@ -181,4 +181,5 @@ def input_of(name, x):
     """Converts small features to the layer's kind of input."""
     if LAYERS[name].takes == "indices":
         return st.Tensor(x.rows, 1, [2 * row % 3 for row in range(x.rows)])
-    return st.Lorentz().lift(x) if LAYERS[name].takes == "hyperboloid" else x
+    space = st.Lorentz()
+    return space.project(space.lift(x)) if LAYERS[name].takes == "hyperboloid" else x

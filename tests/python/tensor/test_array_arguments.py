@@ -253,6 +253,7 @@ for name in [
     *("geodesic", "dist", "dist_matrix"),
 ]:
     CASES[f"LearnableBall.{name}"] = Case(lambda: st.nn.LearnableBall(-0.5), POINTS)
+CASES["Lorentz.expmap0"] = Case(lambda: lorentz, {"v": lorentz.lift(V).tolist()})
 CASES["PoincareBall.group_means"] = Case(lambda: ball, {"x": X}, {"groups": [0, 1, 0]})
 
 # A learnable manifold has the operations of the fixed one.
@@ -327,7 +328,6 @@ CASES["Canvas.__init__"] = Case(
     lambda: st, {"points": X, "spiral": Y}, {"curvature": -1.0}, lambda canvas: canvas.svg()
 )
 CASES["TableModel.forward"] = Case(table_model, {"input": T})
-CASES["TableModel.predict"] = Case(table_model, {"rows": T})
 for name in ("forward", "__call__", "backward", "weighted"):
     CASES[f"Loss.{name}"] = Case(
         st.nn.MeanSquaredError, {"prediction": X, "target": Y, "weight": T}

@@ -108,11 +108,6 @@ def test_in_finds_an_element():
     assert not any(other in X for other in (3, 1e300, float("nan"), None, "5"))
 
 
-def test_shuffle_warns_of_false():
-    with pytest.warns(RuntimeWarning, match="got False, which is the seed 0"):
-        st.dataset.from_tensors(X, X).shuffle(False)
-
-
 def test_import_star_hides_no_function_of_python_or_numpy():
     scope = {}
     exec("from spiraltorch import *", scope)

@@ -1,4 +1,4 @@
-"""A result records that it holds probabilities or points, and whole rows keep that mark."""
+"""A result records that it holds points, and whole rows keep that mark."""
 
 import copy
 import inspect
@@ -15,12 +15,6 @@ VECTORS = st.Tensor.randn(4, 3, seed=0) * 0.2
 BALL, HYPERBOLOID = st.PoincareBall(-0.25), st.Lorentz(-0.25)
 
 
-def are_probabilities(x):
-    """Logits would go through a softmax."""
-    found = st.Prediction(x, ["no", "yes"] if x.cols == 1 else []).probabilities
-    return found[:, -x.cols :].tolist() == x.tolist()
-
-
 def space_of(x):
     """An index of another space names it in a warning."""
     with warnings.catch_warnings(record=True) as seen:
@@ -32,12 +26,6 @@ def space_of(x):
         else None
     )
     return found and (found[1], float(found[2]))
-
-
-KINDS = {
-    "probabilities": (lambda: VECTORS.softmax(), are_probabilities),
-    "points": (lambda: BALL.expmap0(VECTORS), lambda x: space_of(x) == ("poincare", -0.25)),
-}
 
 
 def through_loader(make):
@@ -84,11 +72,10 @@ CLEARING = {
 }
 
 
-@pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("name", KEEPING | CLEARING)
-def test_only_operations_on_whole_rows_keep_the_mark(name, kind):
-    make, is_marked = KINDS[kind]
-    assert is_marked((KEEPING | CLEARING)[name](make())) == (name in KEEPING)
+def test_only_operations_on_whole_rows_keep_the_mark(name):
+    result = (KEEPING | CLEARING)[name](BALL.expmap0(VECTORS))
+    assert space_of(result) == (("poincare", -0.25) if name in KEEPING else None)
 
 
 @pytest.mark.parametrize(
@@ -97,7 +84,8 @@ def test_only_operations_on_whole_rows_keep_the_mark(name, kind):
 @pytest.mark.parametrize("shape", [(1, 3), (1000, 8)])
 def test_points_that_an_array_moves_out_of_their_space_lose_the_mark(name, space, shape):
     vectors = st.Tensor.randn(*shape, seed=0).numpy()
-    points = space.expmap0(st.Tensor(0.5 * vectors / np.linalg.norm(vectors, axis=1)[:, None]))
+    vectors = st.Tensor(0.5 * vectors / np.linalg.norm(vectors, axis=1)[:, None])
+    points = space.expmap0(space.lift(vectors) if name == "lorentz" else vectors)
     array = points.numpy()
     assert st.search.Index(points).curvature == -4
 
@@ -111,14 +99,14 @@ def test_no_other_method_keeps_a_mark():
     for name, method in inspect.getmembers(st.Tensor, callable):
         for arguments in (), (1,), (VECTORS * 0,):
             try:
-                result = method(VECTORS.softmax(), *arguments) if name[0] != "_" else None
+                result = method(BALL.expmap0(VECTORS), *arguments) if name[0] != "_" else None
             except (TypeError, st.Error):
                 continue
             is_finite = isinstance(result, st.Tensor) and np.isfinite(result.numpy()).all()
-            if is_finite and result.cols > 1 and are_probabilities(result):
+            if is_finite and result.cols > 1 and space_of(result) == ("poincare", -0.25):
                 found.add(name)
     copies = {"cat_rows", "clone", "cpu", "detach", "float", "requires_grad_"}
-    assert found == copies | {"sigmoid", "softmax"}
+    assert found == copies
 
 
 def operations(space, x):

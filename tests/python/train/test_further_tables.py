@@ -4,7 +4,6 @@ import copy
 import json
 import pickle
 import random
-import warnings
 
 import numpy as np
 import pytest
@@ -115,7 +114,7 @@ def test_every_entrance_gives_the_rows_that_prediction_gives(name, categories):
     loader, loss = table.loader().batched(1000), nn.CrossEntropy()
     for call in (
         lambda: fit(model, loader),
-        lambda: fit(model, loader.map(lambda x, y: (x, y))),
+        lambda: fit(model, loader.map_batches(lambda x, y: (x, y))),
         lambda: fit(model, loader, validation=loader),
         lambda: st.ModuleTrainer().train_epoch(model, loss, loader),
         lambda: st.ModuleTrainer().evaluate(model, loss, loader),
@@ -229,20 +228,31 @@ def test_a_column_that_was_constant_is_no_new_task():
 def test_an_unknown_class_is_named():
     model = trained(FIRST)
     loader = from_table(rows_with(WORDS[:3] * 8, ("a", "b", "zebra")), "y").loader().batched(100)
-    with pytest.raises(st.InvalidArgument, match="unknown class 'zebra'"):
-        loader.encoded_as(encoding_of(model))
-    with pytest.warns(RuntimeWarning, match="not valid.*unknown class 'zebra'"):
-        st.ModuleTrainer().evaluate(model, nn.CrossEntropy(), loader)
+    for call in (
+        lambda: loader.encoded_as(encoding_of(model)),
+        lambda: st.ModuleTrainer().evaluate(model, nn.CrossEntropy(), loader),
+        lambda: fit(model, loader),
+    ):
+        with pytest.raises(st.InvalidArgument, match="unknown class 'zebra'"):
+            call()
     st.predict(model, loader)  # it needs no target
-    with pytest.warns(RuntimeWarning, match="unknown class 'zebra'"):
-        fit(model, loader)
+    fit(model, loader, new_encoding=True)
     assert json.loads(model.metadata()["classes"]) == ["a", "b", "zebra"]
 
 
-def test_a_loader_without_its_table_is_reported():
+def test_a_new_head_for_more_classes_keeps_the_inputs():
+    model, rows = nn.Sequential(Recorder(5, 4), nn.Linear(4, 3)), LATER | {"y": [*"abcd"] * 6}
+    fit(model, from_table(FIRST, "y").loader().batched(240))
+    expected = encoding_of(model).encode(rows).tolist()
+    model[1] = nn.Linear(4, 4)
+    fit(model, from_table(rows, "y").loader().batched(100))
+    assert (model[0].seen[-1], encoding_of(model).classes) == (expected, ["a", "b", "c", "d"])
+
+
+def test_a_loader_without_its_table_is_refused():
     model = trained(FIRST)
     loader = pickle.loads(pickle.dumps(from_table(LATER, "y").loader().batched(100)))
-    with pytest.warns(RuntimeWarning, match="after pickling"):
+    with pytest.raises(st.InvalidArgument, match="after pickling.*new_encoding"):
         fit(model, loader)
 
 
@@ -350,15 +360,15 @@ CALLS = {
 
 @pytest.mark.parametrize("make", MODELS)
 @pytest.mark.parametrize("call", CALLS.values(), ids=CALLS)
-def test_rows_in_a_later_tables_own_encoding_cause_a_warning(make, call):
+def test_rows_in_a_later_tables_own_encoding_are_refused(make, call):
     first, later = (rows_with(list(np.arange(60.0) + shift)) for shift in (0.5, 100.5))
     loader, other = (from_table(rows, "y").loader() for rows in (first, later))
     model = make(loader.encoding.width)
     fit(model, loader)
-    with pytest.warns(st.DataWarning, match="encoded with other scales or categories"):
+    with pytest.raises(st.InvalidArgument, match="encoded with other scales or categories"):
         call(model, other, later)
 
-    # Both remedies of the warning work.
+    # Both remedies of the message work.
     call(model, other.encoded_as(encoding_of(model)), later)
     fit(model, other, new_encoding=True)
     call(model, other, later)
@@ -391,10 +401,10 @@ def assert_same_outputs(found, expected):
 
 @pytest.mark.parametrize("categories", ["indicators", "indices"])
 @pytest.mark.parametrize("make", [*MODELS[:2], lambda width: Wrapper(nn.Linear(width, 3))])
-def test_the_rows_of_the_second_fit_give_the_outputs_of_their_table(make, categories, tmp_path):
+def test_every_copy_of_a_model_takes_only_rows_in_its_encoding(make, categories, tmp_path):
     model, later, in_own_encoding = fitted_twice(make, categories=categories)
     [(x, _)], expected = later, model(in_own_encoding).detach()
-    model.save(tmp_path / "model", example=x)
+    model.save(tmp_path / "model", example=in_own_encoding)
     for one in (
         model,
         copy.deepcopy(model),
@@ -404,146 +414,9 @@ def test_the_rows_of_the_second_fit_give_the_outputs_of_their_table(make, catego
         nn.Sequential([model])[:1],
         Wrapper(model),
     ):
-        assert_same_outputs(one(x), expected)
-        assert_same_outputs(one(x[3:9]), expected[3:9])
-        assert_same_outputs(st.predict(one, x).outputs, expected)
-
-
-def test_the_forward_of_a_recorded_model_converts_them_too(tmp_path):
-    model, later, in_own_encoding = fitted_twice(lambda width: Wrapper(nn.Linear(width, 3)))
-    [(x, _)] = later
-    model.save(tmp_path / "model", example=x)
-    assert_same_outputs(nn.open(tmp_path / "model").forward(x), model(in_own_encoding))
-
-
-def own_steps(model, loader, change, function=None):
-    optimizer = optim.SGD(model.parameters(), lr=1e-3)
-    for x, y in [*loader] * 2:
-        optimizer.zero_grad()
-        nn.CrossEntropy()((function or model)(change(x)), y).backward()
-        optimizer.step()
-
-
-def two_layers(width):
-    return nn.Sequential(nn.Linear(width, 4), nn.Tanh(), nn.Linear(4, 3))
-
-
-def assert_takes_rows_as_they_are(function, x):
-    with pytest.warns(st.DataWarning, match="encoded with other scales"):
-        assert function(x).tolist() == function(st.Tensor(x.tolist())).tolist()
-
-
-OTHER_TRAINING = {
-    "the model": own_steps,
-    "its layers": lambda model, *data: own_steps(
-        model, *data, lambda x: model[2](model[1](model[0](x)))
-    ),
-    "a slice": lambda model, *data: own_steps(model, *data, lambda x: model[2](model[:2](x))),
-    "its first layer": lambda model, *data: own_steps(model[0], *data, model),
-    "a fit on a list": lambda model, loader, change: fit(
-        model, [(change(x), y) for x, y in loader] * 2
-    ),
-}
-
-
-@pytest.mark.parametrize("change", [lambda x: x, lambda x: x + 0])
-@pytest.mark.parametrize("train", OTHER_TRAINING.values(), ids=OTHER_TRAINING)
-def test_training_outside_a_fit_on_a_table_ends_the_conversion(train, change, tmp_path):
-    model, later, in_own_encoding = fitted_twice(two_layers)
-    [(x, _)] = later
-    model(change(x))
-    model.load_state_dict(model.state_dict())
-    assert_same_outputs(model(x), model(in_own_encoding))
-
-    # After such a loop, an array of the rows gives the same outputs as the rows themselves.
-    with warnings.catch_warnings():
-        warnings.filterwarnings("ignore", ".*encoded with other scales")
-        train(model, later, change)
-    model.save(tmp_path / "model")
-    for one in copy.deepcopy(model), nn.open(tmp_path / "model"), model:
-        with st.no_grad():
-            assert_takes_rows_as_they_are(one, x)
-
-    fit(model, later)
-    assert_same_outputs(model(x), model(in_own_encoding))
-
-
-def write_through_an_array(weight):
-    np.from_dlpack(weight.detach())[0, 0] += 1
-
-
-def write_in_place(weight):
-    with st.no_grad():
-        weight.copy_(weight + 1)
-
-
-def step_with(optimizer):
-    def step(weight):
-        weight.sum().backward()
-        optimizer([weight], lr=0.1).step()
-
-    return step
-
-
-@pytest.mark.parametrize(
-    "write", [write_through_an_array, write_in_place, step_with(optim.SGD), step_with(optim.Adam)]
-)
-def test_a_change_of_one_weight_between_two_calls_ends_the_conversion(write):
-    model, [(x, _)], in_own_encoding = fitted_twice(two_layers)
-    assert_same_outputs(model(x), model(in_own_encoding))
-    write(model[0].weight)
-    assert_takes_rows_as_they_are(model, x)
-
-
-def test_a_slice_or_another_head_takes_the_rows_as_they_are():
-    model, [(x, _)], _ = fitted_twice(two_layers)
-    assert_takes_rows_as_they_are(model[:2], x)
-    assert_takes_rows_as_they_are(nn.Sequential(model, nn.Linear(3, 2)), x)
-
-
-def test_the_conversion_holds_after_each_epoch_and_for_the_restored_best_weights():
-    model, later, in_own_encoding = fitted_twice(two_layers)
-    [(x, _)], epochs = later, []
-
-    def age(prediction, target):  # makes the first epoch the best one
-        return len(epochs)
-
-    class Check:
-        def on_epoch_end(self, state):
-            assert_same_outputs(model(x), model(in_own_encoding))
-            epochs.append(model(x).tolist())
-
-    trainer = st.ModuleTrainer(optimizer=optim.SGD(model.parameters(), lr=1e-3))
-    options = {
-        "metrics": [age],
-        "early_stopping": st.EarlyStopping(patience=2, monitor="age", mode="min"),
-    }
-    trainer.fit(model, nn.CrossEntropy(), later, 9, callbacks=[Check()], progress=False, **options)
-    assert model(x).tolist() == epochs[0] != epochs[-1]
-
-
-def test_the_state_of_a_copy_that_no_longer_converts_them_ends_the_conversion():
-    model, later, _ = fitted_twice()
-    [(x, _)], twin = later, copy.deepcopy(model)
-    own_steps(twin, later, lambda x: x + 0)
-    model.load_state_dict(twin.state_dict())
-    with pytest.warns(st.DataWarning, match="encoded with other scales"):
-        assert model(x).tolist() == twin(x + 0).tolist()
-
-
-def test_rows_that_cannot_be_converted_cause_a_warning():
-    model, later, _ = fitted_twice()
-    [(x, _)] = later
-    with pytest.warns(st.DataWarning, match="encoded with other scales"):
-        model(x.requires_grad_()).sum().backward()
-    assert x.grad is not None
-
-    # Their targets would be numbered in another way than the model's outputs.
-    model = trained(FIRST)
-    loader = from_table(rows_with(WORDS[:3] * 8, ("b", "c"), seed=1), "y").loader().batched(24)
-    fit(model, loader)
-    with pytest.warns(st.DataWarning, match="encoded with other scales"):
-        model(next(iter(loader))[0])
+        assert_same_outputs(st.predict(one, later).outputs, expected)
+        with pytest.raises(st.InvalidArgument, match="encoded with other scales"):
+            one(x[3:9])
 
 
 AMOUNTS = 50 + np.arange(60) / 7
@@ -585,39 +458,17 @@ def test_a_whole_state_brings_the_encoding_of_its_weights():
 
     model.load_state_dict(copy.deepcopy(state))
     assert st.predict(model, LATER).outputs.tolist() == st.predict(other, LATER).outputs.tolist()
-    former_rows = TableEncoding.from_json(first["table"]).encode(FIRST)
-    assert_same_outputs(model(former_rows), st.predict(other, FIRST).outputs)
 
     model.set_metadata("classes", '["x", "y", "z"]')
     model.load_state_dict(state)
     assert st.predict(model, LATER).names == ["x", "y", "z"]
 
 
-def test_rows_of_an_equal_table_or_of_another_task_cause_no_warning():
+def test_rows_of_an_equal_table_are_taken():
     rows = rows_with(list(np.arange(60.0) + 0.5))
     model = pickle.loads(pickle.dumps(trained(rows)))
-    model(from_table(rows, "y").loader().encoding.encode(rows))
-
-    shifted = rows_with(list(np.arange(60.0) + 100.5))
-    shifted["z"] = shifted.pop("y")
-    model(from_table(shifted, "z").loader().encoding.encode(shifted))
-
-
-def test_a_container_takes_a_frame_of_encoded_rows_as_an_array():
-    pandas = pytest.importorskip("pandas")
-    rows = rows_with(WORDS[:3] * 20)
-    model, predict = trained(rows), st.ModuleTrainer().predict
-    x = encoding_of(model).encode(rows)
-    named = pandas.DataFrame(x.numpy(), columns=encoding_of(model).names())
-    for frame in pandas.DataFrame(x.numpy()), named, pandas.DataFrame(rows):
-        assert predict(nn.Sequential(model), frame).outputs.tolist() == model(x).tolist()
-    chain = nn.Sequential(nn.Linear(x.cols, 3), nn.Tanh())
-    fit(chain, from_table(rows, "y").loader())
-    assert predict(chain[:1], named).outputs.tolist() == chain[0](x).tolist()
-    with pytest.raises(st.OutOfRange, match="got no column"):
-        predict(chain, named)
-    with pytest.raises(st.OutOfRange, match="got no column"):
-        predict(nn.Sequential(model), named.rename(columns={"size": "Size"}))
+    found = model(from_table(rows, "y").loader().encoding.encode(rows))
+    assert_same_outputs(found, st.predict(model, rows).outputs)
 
 
 @pytest.mark.parametrize("distinct", [4, 60])

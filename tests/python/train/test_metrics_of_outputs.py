@@ -1,7 +1,5 @@
 """Metrics, predictions and losses read a model's output in the same way."""
 
-import contextlib
-
 import numpy as np
 import pytest
 
@@ -23,20 +21,17 @@ def sigmoid(z):
     return 1 / (1 + np.exp(-z))
 
 
-def score(name, prediction, target):
-    metric = st.metric_named(name)
+def score(name, prediction, target, scores=None):
+    metric = st.metric_named(name, scores=scores)
     metric.update(prediction, target)
     return metric.value()
 
 
-@pytest.mark.parametrize("mode", [contextlib.nullcontext, st.no_grad])
-@pytest.mark.parametrize("make", [st.Tensor, lambda z: nn.Parameter(st.Tensor(z))])
-def test_update_reads_the_mark_with_and_without_a_gradient(make, mode):
-    with mode():
-        one, several = make(Z[:, :1]).sigmoid(), make(Z).softmax()
-        found = score("accuracy", one, LABELS), score("log_loss", several, CLASSES)
-    expected = np.mean((Z[:, :1] > 0) == LABELS), sklearn_metrics.log_loss(CLASSES, softmax(Z))
-    assert found == pytest.approx(expected, abs=1e-5)
+def test_a_metric_takes_stated_probabilities():
+    accuracy = score("accuracy", sigmoid(Z[:, :1]), LABELS, "probabilities")
+    assert accuracy == pytest.approx(np.mean((Z[:, :1] > 0) == LABELS))
+    expected = sklearn_metrics.log_loss(CLASSES, softmax(Z))
+    assert score("log_loss", softmax(Z), CLASSES, "probabilities") == pytest.approx(expected, 1e-5)
 
 
 @pytest.mark.parametrize(
@@ -68,13 +63,12 @@ def test_the_trainers_metrics_read_the_logits_of_the_loss(loss, output):
     [(sigmoid(Z[:, :1] - 4), LABELS), (sigmoid(Z[:, :1] + 4), LABELS), (softmax(Z / 9), CLASSES)],
     ids=["rare", "frequent", "classes"],
 )
-def test_probabilities_without_a_mark_are_reported_each_time(scores, target):
+def test_unstated_probabilities_are_refused(scores, target):
     names = ["a", "b", "c"][: max(scores.shape[1], 2)]
-    for _ in range(2):
-        with pytest.warns(st.ModelWarning, match="took them for logits"):
-            score("log_loss", scores, target)
-        with pytest.warns(st.ModelWarning, match="took them for logits"):
-            st.Prediction(scores, names).top(1)
+    with pytest.raises(st.InvalidArgument, match="probabilities or logits"):
+        score("log_loss", scores, target)
+    with pytest.raises(st.InvalidArgument, match="probabilities or logits"):
+        st.Prediction(scores, names).top(1)
 
 
 def test_one_late_logit_shows_that_the_scores_are_no_probabilities():
@@ -82,20 +76,6 @@ def test_one_late_logit_shows_that_the_scores_are_no_probabilities():
     metric.update(sigmoid(Z[:, :1] - 4), np.ones((200, 1)))
     metric.update([[-1.0]], [[0.0]])
     assert metric.value() == 1
-
-
-@pytest.mark.parametrize("row", [0, 1])
-def test_a_change_through_an_array_keeps_the_mark(row):
-    scores = st.Tensor(Z[:2]).softmax()
-    np.asarray(scores)[row] = [0, 0, 1]
-    found = np.asarray(st.Prediction(scores).probabilities)
-    np.testing.assert_allclose(found[1 - row], softmax(Z[:2])[1 - row], atol=1e-6)
-
-
-def test_probabilities_that_an_array_turns_into_logits_are_read_as_logits():
-    scores = st.Tensor(Z).softmax()
-    np.log(np.asarray(scores), out=np.asarray(scores))
-    np.testing.assert_allclose(st.Prediction(scores).probabilities, softmax(Z), atol=1e-6)
 
 
 def test_log_probabilities_with_priors_are_normalised():
@@ -111,11 +91,11 @@ def test_the_auc_of_one_column_is_the_same_for_probabilities():
     assert score("auc", sigmoid(Z[:, :1] - 4), LABELS) == pytest.approx(expected)
 
 
-def test_the_auc_of_several_classes_reports_probabilities_without_a_mark():
-    with pytest.warns(st.ModelWarning, match="took them for logits"):
+def test_the_auc_of_several_classes_needs_to_know_of_probabilities():
+    with pytest.raises(st.InvalidArgument, match="probabilities or logits"):
         score("auc", softmax(Z), CLASSES)
     expected = sklearn_metrics.roc_auc_score(CLASSES, softmax(Z), multi_class="ovr")
-    assert score("auc", st.Tensor(Z).softmax(), CLASSES) == pytest.approx(expected, abs=1e-4)
+    assert score("auc", softmax(Z), CLASSES, "probabilities") == pytest.approx(expected, abs=1e-4)
 
 
 def test_the_auc_of_two_classes_is_the_same_for_probabilities():
@@ -125,7 +105,7 @@ def test_the_auc_of_two_classes_is_the_same_for_probabilities():
 
 @pytest.mark.filterwarnings("error")
 @pytest.mark.parametrize(
-    "wrap", [lambda layer: layer, lambda layer: nn.Sequential(layer, nn.Dropout(0.1))]
+    "wrap", [lambda layer: layer, lambda layer: nn.Sequential(nn.Dropout(0.1), layer)]
 )
 def test_the_outputs_of_a_linear_layer_are_not_called_probabilities(wrap):
     layer, x = nn.Linear(1, 1, bias=False), np.linspace(0.01, 0.9, 200, dtype="f4")[:, None]

@@ -1,9 +1,6 @@
-"""A model's last sigmoid or softmax is read as such, however it is written."""
+"""A model says whether its outputs are logits or probabilities, whatever operations came last."""
 
 import pickle
-import subprocess
-import sys
-import warnings
 
 import numpy as np
 import pytest
@@ -11,11 +8,10 @@ import pytest
 import spiraltorch as st
 from spiraltorch import nn
 
-MSE = nn.MeanSquaredError()
-ENDINGS = {  # the layer, the function, and the columns
-    "sigmoid": (nn.Sigmoid, st.Tensor.sigmoid, 1),
-    "softmax": (nn.Softmax, st.Tensor.softmax, 2),
-    "log_softmax": (nn.LogSoftmax, st.Tensor.log_softmax, 2),
+ENDINGS = {  # the layer, the function, the columns, and what they return
+    "sigmoid": (nn.Sigmoid, st.Tensor.sigmoid, 1, "probabilities"),
+    "softmax": (nn.Softmax, st.Tensor.softmax, 2, "probabilities"),
+    "log_softmax": (nn.LogSoftmax, st.Tensor.log_softmax, 2, "log_probabilities"),
 }
 
 
@@ -28,17 +24,23 @@ class Own(nn.Module):
         return self.function(x)
 
 
+def stating(model, scores):
+    model.set_metadata("scores", scores)
+    return model
+
+
 WAYS = {
-    "layer": lambda layer, function: nn.Sequential(layer()),
-    "function": lambda layer, function: nn.Sequential(function),
-    "forward": lambda layer, function: Own(function),
-    "layer in forward": lambda layer, function: Own(layer()),
-    "before an idle dropout": lambda layer, function: nn.Sequential(Own(function), nn.Dropout(0.5)),
-    "joined rows": lambda layer, function: Own(
-        lambda x: st.Tensor.cat_rows([function(x)[:1], function(x)[1:]]).reshape(-1, x.cols)
-    ),
-    "padded": lambda layer, function: nn.Packed(Own(function), seq_len=1, padding=99),
+    "layer": lambda layer, function, scores: nn.Sequential(layer()),
+    "padded": lambda layer, function, scores: nn.Packed(layer(), seq_len=1, padding=99),
+    "function": lambda layer, function, scores: stating(nn.Sequential(function), scores),
+    "forward": lambda layer, function, scores: stating(Own(lambda x: 1 * function(x)), scores),
+    "last part": lambda layer, function, scores: nn.Sequential(stating(Own(function), scores)),
 }
+
+
+def model_of(ending, way):
+    layer, function, _, scores = ENDINGS[ending]
+    return WAYS[way](layer, function, scores)
 
 
 def rows_of(count, columns):
@@ -63,12 +65,12 @@ def with_names(model):
 @pytest.mark.parametrize("way", WAYS)
 @pytest.mark.parametrize("ending", ENDINGS)
 def test_every_way_gives_the_same_prediction(ending, way, count):
-    *parts, columns = ENDINGS[ending]
-    (rows, yes), model = rows_of(count, columns), with_names(WAYS[way](*parts))
+    *_, columns, scores = ENDINGS[ending]
+    (rows, yes), model = rows_of(count, columns), with_names(model_of(ending, way))
     for prediction in (
         st.predict(model, rows),
         pickle.loads(pickle.dumps(st.predict(model, rows))),
-        st.Prediction(model.eval()(st.Tensor(rows)), ["no", "yes"]),
+        st.Prediction(model.eval()(st.Tensor(rows)), ["no", "yes"], scores),
     ):
         check_prediction(prediction, yes)
 
@@ -76,8 +78,8 @@ def test_every_way_gives_the_same_prediction(ending, way, count):
 @pytest.mark.parametrize("way", WAYS)
 @pytest.mark.parametrize("ending", ENDINGS)
 def test_every_way_gives_the_same_metrics_and_explanation(ending, way):
-    *parts, columns = ENDINGS[ending]
-    (rows, yes), model = rows_of(20, columns), WAYS[way](*parts).eval()
+    _, function, columns, _ = ENDINGS[ending]
+    (rows, yes), model = rows_of(20, columns), model_of(ending, way).eval()
     truth = np.arange(20) >= 12
     expected = {
         "accuracy": np.mean((yes > 0.5) == truth),
@@ -92,110 +94,102 @@ def test_every_way_gives_the_same_metrics_and_explanation(ending, way):
     # A trace explains the output as it is, and its contributions add up to the change.
     session, row = st.SpiralSession(device="cpu"), st.Tensor(rows[-1:])
     contributions = session.trace(row).via(model, output=columns - 1).resonate().contributions()
-    change = (parts[1](row) - parts[1](0 * row))[0, columns - 1]
+    change = (function(row) - function(0 * row))[0, columns - 1]
     assert contributions.sum().item() == pytest.approx(change, abs=1e-3)
 
 
-@pytest.mark.parametrize(
-    ("function", "columns"),
-    [
-        (lambda x: x.sigmoid().log(), 1),
-        (lambda x: x.softmax().log(), 2),
-        (lambda x: x.log_softmax().exp(), 2),
-    ],
-)
-def test_logarithm_and_exponential_convert_probabilities(function, columns):
-    (rows, yes), model = rows_of(20, columns), with_names(Own(function))
-    check_prediction(st.predict(model, rows), yes)
-    batches = [(rows, np.float32(yes > 0.5)[:, None])]
-    assert st.ModuleTrainer().evaluate(
-        model, lambda p, t: p.mean(), batches, metrics="accuracy"
-    ).metrics == {"accuracy": 1}
-
-
-UNMARKED = """
-import spiraltorch as st
-from spiraltorch import nn
-x = st.Tensor(200, 1, [i / 10 - 10 for i in range(200)])
-model, y = nn.Sequential(lambda x: {ending}), st.where(x > 0, 1, 0)
-model.set_metadata("classes", '["no", "yes"]')
-batches = st.dataset.from_tensors(x, y).batched(10)
-for _ in range(2): {use}
-"""
-
-
-@pytest.mark.parametrize(
-    "use",
-    [
-        "st.predict(model, x).labels",
-        "st.predict(model, x).probabilities",
-        "st.ModuleTrainer().evaluate(model, nn.Huber(), batches, metrics='accuracy')",
-    ],
-)
-@pytest.mark.parametrize(
-    ("ending", "count"),
-    [
-        ("x.sigmoid().clamp(1e-6, 1 - 1e-6)", 1),
-        ("st.Tensor.cat_cols([-x, x]).softmax()[:, 1:]", 1),
-        ("(x.sigmoid() + (2 * x).sigmoid()) / 2", 1),
-        ("x.sigmoid()", 0),
-        ("x", 0),
-    ],
-)
-def test_probabilities_without_a_mark_are_pointed_out(ending, count, use):
-    """As logits they would all mean "yes". Each of the two uses warns."""
-    command = [sys.executable, "-W", "always", "-c", UNMARKED.format(ending=ending, use=use)]
-    done = subprocess.run(command, capture_output=True, text=True, check=True)
-    assert done.stderr.count("took them for logits") == 2 * count
-
-
-def test_stated_scores_count_more_than_the_mark():
-    half = st.Tensor([[0.0]]).sigmoid()
-    for scores, yes in ("logits", 0.62246), ("probabilities", 0.5), ("log_probabilities", 1.64872):
-        found = st.Prediction(half, ["no", "yes"], scores).probabilities[0, 1]
-        assert found == pytest.approx(yes, abs=1e-5)
-    assert st.Prediction(half, ["no", "yes"]).probabilities[0, 1] == 0.5
-
-
-X, CLASSES = st.Tensor.randn(4, 2, seed=0), st.Tensor(4, 1, [0, 1, 1, 0])
-LABELS = st.Tensor.cat_cols([CLASSES, 1 - CLASSES])
-LOSSES = {
-    "CrossEntropy": nn.CrossEntropy,
-    "CrossEntropy with options": lambda: nn.CrossEntropy([1, 2], 0.1),
-    "BinaryCrossEntropy": nn.BinaryCrossEntropy,
-    "HyperbolicCrossEntropy": nn.HyperbolicCrossEntropy,
-}
 USES = {
-    "call": lambda trainer, model, loss: loss(model(X), LABELS),
-    "backward": lambda trainer, model, loss: loss.backward(model(X), LABELS),
-    "weighted": lambda trainer, model, loss: loss.weighted(model(X), LABELS, st.Tensor.ones(4, 1)),
-    "trainer": lambda trainer, model, loss: trainer.train_epoch(model, loss, [(X, LABELS)]),
-    "in a function": lambda trainer, model, loss: trainer.evaluate(
-        model, lambda p, t: loss(p, t), [(X, LABELS)]
+    "labels": lambda model, x: st.predict(model, x).probabilities,
+    "top": lambda model, x: st.predict(model, x).top(1),
+    "by hand": lambda model, x: st.Prediction(model(x), ["no", "yes"]).probabilities,
+    "metric": lambda model, x: st.ModuleTrainer().evaluate(
+        model, lambda p, t: p.mean(), [(x, st.where(x > 0, 1, 0))], metrics="log_loss"
     ),
 }
 
 
 @pytest.mark.parametrize("use", USES)
-@pytest.mark.parametrize("way", ["layer", "function", "forward"])
+@pytest.mark.parametrize("count", [1, 200])
+@pytest.mark.parametrize(
+    "ending",
+    [
+        st.Tensor.sigmoid,
+        lambda x: x.sigmoid().clamp(1e-6, 1 - 1e-6),
+        lambda x: st.Tensor.cat_cols([-x, x]).softmax(),
+        lambda x: st.Tensor.cat_cols([-x, x]).softmax() * 1,
+    ],
+)
+def test_unstated_outputs_that_may_be_probabilities_are_refused(ending, count, use):
+    with pytest.raises(st.InvalidArgument, match="may be probabilities or logits"):
+        USES[use](with_names(Own(ending)), st.Tensor(rows_of(count, 1)[0]))
+
+
+def test_other_unstated_outputs_are_logits():
+    rows, yes = rows_of(20, 1)
+    check_prediction(st.predict(with_names(Own(lambda x: 1 * x)), rows), yes)
+
+
+def test_the_largest_output_needs_no_statement():
+    prediction = st.predict(Own(st.Tensor.softmax), st.Tensor([[0.0, 1.0], [2.0, 1.0]]))
+    assert prediction.classes == [1, 0]
+    assert "outputs" in repr(prediction)
+
+
+def test_stated_scores_decide():
+    for scores, yes in ("logits", 0.62246), ("probabilities", 0.5), ("log_probabilities", 1.64872):
+        found = st.Prediction([[0.5]], ["no", "yes"], scores).probabilities[0, 1]
+        assert found == pytest.approx(yes, abs=1e-5)
+    metric = st.metric_named("log_loss", scores="probabilities")
+    metric.update([[0.25]], [[1]])
+    assert metric.value() == pytest.approx(np.log(4))
+    with pytest.raises(st.InvalidArgument, match="scores: got 'odds'"):
+        st.predict(stating(Own(abs), "odds"), X)
+
+
+class Scaled(nn.Module):
+    def __init__(self):
+        super().__init__()
+        self.linear = nn.Linear(2, 2)
+
+    def forward(self, x):
+        return 2 * self.linear(x)
+
+
+X, CLASSES = st.Tensor.randn(4, 2, seed=0), st.Tensor(4, 1, [0, 1, 1, 0])
+LABELS = st.Tensor.cat_cols([CLASSES, CLASSES])
+
+
+@pytest.mark.parametrize(
+    "make", [lambda: nn.Linear(2, 2), lambda: nn.Sequential(nn.Linear(2, 2)), Scaled]
+)
+def test_the_loss_decides_between_sigmoid_and_softmax(make, tmp_path):
+    model, path = make(), tmp_path / "model.safetensors"
+    for loss, target in (nn.BinaryCrossEntropy(), LABELS), (nn.CrossEntropy(), CLASSES):
+        st.ModuleTrainer().train_epoch(model, loss, [(X, target)])
+        odds = np.exp(np.array(model(X).tolist()))
+        expected = odds / (1 + odds if target is LABELS else odds.sum(1, keepdims=True))
+        model.save(path, example=X if make is Scaled else None)
+        for same in model, nn.open(path), nn.Sequential(model):
+            np.testing.assert_allclose(st.predict(same, X).probabilities, expected, rtol=1e-5)
+
+
+def test_a_sigmoid_after_training_is_applied_once():
+    model = nn.Sequential(nn.Linear(2, 2))
+    st.ModuleTrainer().train_epoch(model, nn.BinaryCrossEntropy(), [(X, LABELS)])
+    expected = st.predict(model, X).probabilities
+    model.append(nn.Sigmoid())
+    np.testing.assert_allclose(st.predict(model, X).probabilities, expected, rtol=1e-5)
+
+
+@pytest.mark.parametrize("way", ["layer", "forward"])
 @pytest.mark.parametrize("ending", ENDINGS)
-@pytest.mark.parametrize("name", LOSSES)
-def test_a_loss_that_takes_logits_warns_once_of_probabilities(name, ending, way, use):
-    model, loss = nn.Sequential(nn.Linear(2, 2), WAYS[way](*ENDINGS[ending][:2])), LOSSES[name]()
-    trainer = st.ModuleTrainer()
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("default")
-        for _ in range(2):
-            USES[use](trainer, model, loss)
-    is_harmless = ending == "log_softmax" and name.startswith("CrossEntropy")
-    assert [" itself" in str(warning.message) for warning in caught] == [True] * (not is_harmless)
-
-
-def test_every_cross_entropy_has_a_row():
-    assert {name for name in nn.__all__ if name.endswith("CrossEntropy")} <= set(LOSSES)
-
-
-def test_probabilities_may_be_targets_and_may_go_to_other_losses():
-    nn.CrossEntropy()(X, X.softmax())
-    nn.BinaryCrossEntropy()(X, X.sigmoid())
-    MSE(X.sigmoid(), LABELS)
+@pytest.mark.parametrize("name", [name for name in nn.__all__ if name.endswith("CrossEntropy")])
+def test_a_trainer_refuses_probabilities_for_a_loss_that_takes_logits(name, ending, way):
+    model, loss = nn.Sequential(nn.Linear(2, 2), model_of(ending, way)), getattr(nn, name)()
+    batches = [(X, CLASSES if name == "CrossEntropy" else LABELS)]
+    for use in st.ModuleTrainer().train_epoch, st.ModuleTrainer().evaluate:
+        if ending == "log_softmax" and name == "CrossEntropy":  # a softmax leaves them as they are
+            assert use(model, loss, batches).batches == 1
+            continue
+        with pytest.raises(st.InvalidArgument, match="leave out its last sigmoid or softmax"):
+            use(model, loss, batches)

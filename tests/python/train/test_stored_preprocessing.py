@@ -3,7 +3,6 @@
 import json
 import pickle
 import random
-import warnings
 
 import numpy as np
 import pytest
@@ -117,9 +116,9 @@ def test_texts_that_cannot_be_encoded_are_reported():
         st.predict(model, ["green tea", None])
 
     other = pickle.loads(pickle.dumps(text_loader(st.NgramEncoder(32))))
-    with pytest.warns(RuntimeWarning, match=r"\[predict\].*not valid.*after pickling"):
+    with pytest.raises(st.InvalidArgument, match=r"\[predict\].*after pickling"):
         st.predict(model, other)
-    with pytest.warns(RuntimeWarning, match="trained in the loader's encoding"):
+    with pytest.raises(st.InvalidArgument, match="new_encoding=True"):
         fitted(model, other)
 
     stored = json.loads(model.metadata()["text_encoding"])
@@ -162,32 +161,3 @@ def test_a_changed_encoding_takes_effect_at_once():
     st.predict(model, rows)
     model.set_metadata("table", other.metadata()["table"])
     assert st.predict(model, rows).outputs.tolist() == model(encoding.encode(rows)).tolist()
-
-
-@pytest.mark.parametrize(("mean", "deviation"), [(4000, 300), (6, 1), (0, 50)])
-@pytest.mark.parametrize("wrap", [lambda m: m, lambda m: nn.Sequential(m, nn.Softmax())])
-def test_raw_numbers_in_an_array_get_one_warning(mean, deviation, wrap, tmp_path):
-    rows = measurements(mean, deviation)
-    model, encoding = table_model(rows)
-    model = shipped(wrap(model), tmp_path)
-    raw, encoded = np.array([rows["mass"], rows["length"]]).T, encoding.encode(rows)
-    with warnings.catch_warnings():
-        warnings.simplefilter("error")
-        for given in encoded, *encoded, rows, {"mass": [1e6], "length": [-1e6]}:
-            st.predict(model, given)
-    with pytest.warns(RuntimeWarning, match="scale of the raw table") as caught:
-        for _ in range(2):
-            st.predict(model, raw)
-    assert len({str(one.message) for one in caught}) == 1
-
-
-def test_rows_that_the_model_encodes_itself_are_never_taken_for_raw():
-    """Far beyond the training rows, an encoded day is a number that could be a raw one."""
-    table = {"day": list(range(200)), "sales": [2.0 * day for day in range(200)]}
-    model, later = st.fit_table(table, "sales", epochs=2).model, {"day": [900, 901]}
-    with warnings.catch_warnings():
-        warnings.simplefilter("error")
-        assert model.predict(later).values == st.predict(model, later).values
-        assert model.predict(later).values == model.predict(model.encoding.encode(later)).values
-    with pytest.warns(RuntimeWarning, match="column 'day'"):
-        model.predict(np.array([[100.0], [150.0]]))

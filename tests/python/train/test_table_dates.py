@@ -76,61 +76,39 @@ def test_a_later_loader_is_converted_to_the_models_window(count, full_years):
     assert inputs.tolist() == encoding.encode(rows).tolist()
 
 
-def trained_further(rows):
-    """Returns a model with years from 1925 that was last trained on `rows`, and their loader."""
-    model = st.fit_table(table((1950, 2000), "%m/%d/%y"), "y", epochs=1, holdout=0).model
-    loader = st.dataset.from_table(rows, "y").loader().batched(len(rows["y"]))
-    trainer = st.ModuleTrainer(optimizer=st.optim.Adam(model.parameters(), lr=1e-4))
-    trainer.fit(model, st.nn.MeanSquaredError(), loader, 1, progress=False)
-    return model.eval(), loader
-
-
-@pytest.mark.filterwarnings("error")
-@pytest.mark.parametrize(
-    "form, edges",
-    [("%m/%d/%y", ["01/01/25", "12/31/24", "01/01/69", "12/31/68"]), ("%Y-%m-%d", ["2030-06-15"])],
-)
-def test_a_call_reads_a_later_loaders_years_in_the_models_window(form, edges):
-    rows = table((1950, 2000), form, 200)
-    rows["day"][: len(edges) + 1] = [*edges, ""]
-    model, loader = trained_further(rows)
-    ((inputs, _),) = loader
-    expected = model(model.encoding.encode(rows)).detach().numpy()
-    np.testing.assert_allclose(model(inputs).detach().numpy(), expected, atol=0.01 * expected.std())
-
-
-@pytest.mark.parametrize("source", ["loader", "encode", "encoded_as"])
-def test_a_call_warns_of_rows_that_may_mix_short_and_full_years(source):
-    short, mixed = (table((1950, 2000), "%m/%d/%y", 100) for _ in range(2))
-    mixed["day"][0] = "06/15/2030"
-    model, loader = trained_further(mixed if source == "loader" else short)
-    if source == "encoded_as":
-        loader = st.dataset.from_table(mixed, "y").loader().encoded_as(loader.encoding).batched(100)
-    inputs = loader.encoding.encode(mixed) if source == "encode" else next(iter(loader))[0]
-    with pytest.warns(st.DataWarning, match="encoded with other scales"):
-        model(inputs)
-
-
-@pytest.mark.parametrize("placeholder, sign", [("9999-12-31", 1), ("0001-01-01", -1)])
+@pytest.mark.parametrize("placeholder", ["9999-12-31", "0001-01-01", "1900-01-01"])
 @pytest.mark.parametrize("count", [2, 200])
-def test_a_placeholder_lies_just_beyond_the_other_dates(placeholder, sign, count):
+def test_a_placeholder_leaves_the_other_dates_apart(placeholder, count):
     rows = table((2015, 2023), "%Y-%m-%d")
     rows["day"][:count] = [placeholder] * count
+    days = np.array(rows["day"], "datetime64[D]").astype(float)
+    centre = np.median(np.unique(days))
+    spread = np.median([abs(day - centre) for day in np.unique(days) if day != centre])
     found = times(encoding_of(rows), rows["day"])
-    ordinary = found[count:]
-    assert standardised(ordinary) == pytest.approx(standardised(rows["y"][count:]), abs=1e-4)
-    assert 1 < (sign * found[0] - (sign * ordinary).max()) / ordinary.std() < 6
+    assert found == pytest.approx(standardised(np.arcsinh((days - centre) / spread)), abs=1e-4)
+    assert found[count:].std() > 0.15
 
 
 def test_a_placeholder_in_the_held_out_rows_alone_is_compressed():
     rows = table((2015, 2023), "%Y-%m-%d")
     rows["day"][0] = "9999-12-31"
     encoding = st.fit_table(rows, "y", epochs=1, test_rows=range(50)).model.encoding
-    assert 2 < times(encoding, ["9999-12-31"])[0] < 8
+    assert 2 < times(encoding, ["9999-12-31"])[0] < 12
 
 
-def test_dates_of_many_centuries_stay_linear():
-    rows = table((2000, 2020), "%Y-%m-%d")
-    old = table((1400, 2000), "%Y-%m-%d", 30)
-    rows = {name: rows[name] + old[name] for name in rows}
+@pytest.mark.parametrize("form", ["%Y%m%dT%H%M%S", "%a, %d %b %Y", "%A %Y-%m-%d"])
+def test_rare_forms_are_detected(form):
+    rows = table((2000, 2020), form)
     assert times(encoding_of(rows), rows["day"]) == pytest.approx(standardised(rows["y"]), abs=1e-4)
+
+
+@pytest.mark.parametrize(
+    "form, option, options",
+    [("%d-%m-%y", "dates=", {"dates": "dmy"}), ("%b-%y", "kinds=", {"kinds": {"day": "date"}})],
+)
+def test_an_ambiguous_form_is_refused(form, option, options):
+    rows = table((2000, 2020), form)
+    with pytest.raises(st.FormatError, match=option):
+        encoding_of(rows)
+    found = times(encoding_of(rows, **options), rows["day"])
+    assert found == pytest.approx(standardised(rows["y"]), abs=0.01)

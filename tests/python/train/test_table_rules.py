@@ -45,7 +45,7 @@ def heard():
 
 
 def inputs_of(loader):
-    return next(iter(loader.batched(len(loader))))[0].tolist()
+    return next(iter(loader.batched(loader.num_samples())))[0].tolist()
 
 
 def test_every_readable_format_has_a_form():
@@ -368,7 +368,7 @@ OTHER_VALUES = {
     "decimal": [","],
     "encoding": ["utf-16"],
     "holdout": [0.5, 0],
-    "test_rows": [[0, 3, 4], []],
+    "test_rows": [[0, 3, 4]],
     "hidden": [3],
     "dropout": [0.1],
     "epochs": [3],
@@ -401,12 +401,10 @@ def outcome(rows, options):
     return tensors, fit.report.trained, fit.model.encoding.names(), encoding["target"]
 
 
-# `fit_table` sets these for every table, whichever columns it has.
-READINGS = ("scale_texts", "repeated_texts", "ignore_rounding", "periods_as_dates")
 OPTIONS = keywords_of(from_table) + keywords_of(st.fit_table)
 
 
-@pytest.mark.parametrize("option", [option for option in OPTIONS if option not in READINGS])
+@pytest.mark.parametrize("option", OPTIONS)
 @pytest.mark.filterwarnings("ignore:.*1 of 24 rows is left out")
 def test_an_option_without_effect_warns(option, tmp_path):
     cases = [(NUMBERS, mode) for mode in MODES if option not in mode]

@@ -1,4 +1,4 @@
-"""What `fit_table` reads otherwise than `from_table`, and the values of its classes."""
+"""Texts and rounding noise in tables, and the values of their classes."""
 
 import json
 import pathlib
@@ -35,54 +35,41 @@ def test_names_do_not_spoil_a_table():
     )
 
 
-@pytest.mark.parametrize("option", [None, True, False])
-def test_the_norm_of_texts_is_an_option_that_is_stored(option):
-    rows = guests(40)
-    own = from_table(rows, "y", scale_texts=option).loader().encoding
-    fitted = st.fit_table(rows, "y", epochs=1, scale_texts=option).model.encoding
-    for encoding, norm in (own, 1 if option else 16), (fitted, 16 if option is False else 1):
-        stored = TableEncoding.from_json(encoding.to_json())
-        np.testing.assert_allclose(text_norms(stored, rows), norm, rtol=1e-5)
-    assert own.agrees_with(from_table(rows, "y").loader().encoding) == (not option)
-
-
 @pytest.mark.parametrize(("classes", "norm"), [(2, 1), (5, 2.5), (40, 16), (None, 1)])
 def test_the_norm_of_texts_is_half_the_number_of_classes(classes, norm):
     rows = guests(64)
     rows["y"] = [f"class {i % classes}" for i in range(64)] if classes else rows.pop("size")
-    encoding = from_table(rows, "y", scale_texts=True).loader().encoding
+    encoding = from_table(rows, "y").loader().encoding
     stored = TableEncoding.from_json(encoding.to_json())
     np.testing.assert_allclose(text_norms(stored, rows), norm, rtol=1e-5)
 
 
 @pytest.mark.parametrize("norm", [-1, 0.5, 1e300])
 def test_a_stored_norm_out_of_range_is_refused(norm):
-    stored = json.loads(from_table(guests(40), "y", scale_texts=True).loader().encoding.to_json())
+    stored = json.loads(from_table(guests(40), "y").loader().encoding.to_json())
     stored["columns"][0]["text norm"] = norm
     with pytest.raises(st.Error, match="norm of texts"):
         TableEncoding.from_json(json.dumps(stored))
 
 
-def test_short_texts_of_many_classes_are_learnt_as_well_as_without_scaling():
+def test_short_texts_of_many_classes_are_learnt():
     frame = pd.read_csv(ROOT / "examples/products.csv")[["name", "segment"]]
-    scaled, unscaled = (
-        st.fit_table(frame, "segment", scale_texts=option).report.metrics
-        for option in (None, False)
-    )
-    assert scaled["accuracy"] > unscaled["accuracy"] - 0.01
-    assert scaled["log_loss"] < unscaled["log_loss"]
+    report = st.fit_table(frame, "segment").report
+    assert report.metrics["accuracy"] > 2 * report.baseline
 
 
 def test_a_model_gets_a_later_tables_texts_with_its_own_norm():
     rows = guests(40)
-    model, later = (
-        st.fit_table(rows, "y", epochs=1).model,
-        from_table(rows, "y").loader().batched(40),
-    )
+    later = from_table(rows, "y").loader().batched(40)
+    stored = json.loads(later.encoding.to_json())
+    del stored["columns"][0]["text norm"]  # as in the earliest files, whose norm is 16
+    model = st.TableModel(TableEncoding.from_json(json.dumps(stored)))
+    own = later.encoded_as(model.encoding)
+    st.ModuleTrainer().fit(model, nn.CrossEntropy(), own, 1, progress=False)
     st.ModuleTrainer().fit(model, nn.CrossEntropy(), later, 1, progress=False)
     expected = model.predict(rows).outputs.numpy()
     np.testing.assert_allclose(st.predict(model, later).outputs, expected, atol=1e-5)
-    np.testing.assert_allclose(model.eval()(next(iter(later))[0]).detach(), expected, atol=1e-5)
+    np.testing.assert_allclose(text_norms(model.encoding, rows), 16, rtol=1e-5)
 
 
 @pytest.mark.parametrize(
@@ -98,8 +85,6 @@ def test_long_texts_that_repeat_are_texts(wording, different, is_text):
     rows = {"note": [wording.format(i % different) for i in range(200)], "y": [0, 1] * 100}
     kind = "text" if is_text else "category"
     assert st.fit_table(rows, "y", epochs=1).model.encoding.columns[0].kind == kind
-    assert from_table(rows, "y", repeated_texts=True).columns[0].kind == kind
-    assert from_table(rows, "y").columns[0].kind == "category"
 
 
 def test_long_names_of_categories_are_learnt_as_well_as_categories():
@@ -109,7 +94,7 @@ def test_long_names_of_categories_are_learnt_as_well_as_categories():
         "clinic": [f"Clinic of the northern district number {i}" for i in clinics],
         "y": effects[clinics] + draw.normal(0, 0.2, 600),
     }
-    as_categories = st.fit_table(rows, "y", repeated_texts=False).report.metrics["r2"]
+    as_categories = st.fit_table(rows, "y", kinds={"clinic": "category"}).report.metrics["r2"]
     assert st.fit_table(rows, "y").report.metrics["r2"] > as_categories - 0.05
 
 
@@ -132,19 +117,20 @@ def test_long_names_that_share_their_words_are_told_apart():
     assert st.fit_table(rows, "y", epochs=60).report.metrics["r2"] > best - 0.1
 
 
-def test_repeated_texts_have_ngrams_and_indicators_only_if_fit_table_reads_them():
+def test_repeated_texts_have_ngrams_and_indicators():
     rows, _ = survey()
     rows["item"][0] = None
     model = st.fit_table(rows, "y", epochs=1, holdout=0).model
     encoding = TableEncoding.from_json(model.encoding.to_json())
-    parts = [from_table(rows, "y", repeated_texts=it).loader().encoding for it in (True, False)]
+    kinds = [{"item": kind} for kind in ("text", "category")]
+    parts = [from_table(rows, "y", kinds=one).loader().encoding for one in kinds]
     assert parts[0].width == 256 and encoding.names() == parts[0].names() + parts[1].names()
 
     later = {"item": [*rows["item"][:200], "On Sundays I feel calm at home"], "y": rows["y"][:201]}
-    expected = np.hstack([part.encode(later).numpy() for part in parts])
+    expected = np.hstack([16 * parts[0].encode(later).numpy(), parts[1].encode(later).numpy()])
     np.testing.assert_array_equal(encoding.encode(later).numpy(), expected)
-    for is_text in True, False:
-        loader = from_table(later, "y", repeated_texts=is_text).loader()
+    for one in None, kinds[1]:
+        loader = from_table(later, "y", kinds=one).loader()
         [(x, _)] = loader.encoded_as(encoding).batched(201)
         np.testing.assert_array_equal(x.numpy(), expected)
 
@@ -155,8 +141,7 @@ def test_rounding_noise_is_no_feature_but_tiny_units_and_timestamps_are():
     rows = {"total": a + b + c, "tiny": a * 1e-30, "time": 1.7e9 + b * 1e-3, "y": a}
     assert np.ptp(rows["total"]) > 0
     assert st.fit_table(rows, "y", epochs=1).model.encoding.names() == ["tiny", "time"]
-    assert from_table(rows, "y", ignore_rounding=True).columns[0].kind == "skip"
-    assert from_table(rows, "y").loader().encoding.width == 3
+    assert from_table(rows, "y").columns[0].kind == "skip"
 
 
 def test_the_path_of_a_table_gets_the_same_readings(tmp_path):

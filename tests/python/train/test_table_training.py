@@ -55,17 +55,14 @@ def test_the_penalty_is_scikit_learns(classes):
 
 
 @pytest.mark.filterwarnings("error")
-def test_an_empty_list_of_test_rows_warns_that_holdout_decides():
+def test_an_empty_list_of_test_rows_holds_out_nothing():
     columns = {"x": range(40), "y": [*"ab"] * 20}
 
     def tested(**options):
         return st.fit_table(columns, "y", epochs=1, **options).report.tested
 
-    assert (tested(), tested(test_rows=None), tested(test_rows=[], holdout=0)) == (8, 8, 0)
+    assert (tested(), tested(test_rows=None), tested(test_rows=[])) == (8, 8, 0)
     assert tested(test_rows=np.array([3, 4])) == 2
-    for options, count in (({}, 8), ({"holdout": 0.5}, 20)):
-        with pytest.warns(RuntimeWarning, match="test_rows has no effect.*holdout=0 holds out no"):
-            assert tested(test_rows=[], **options) == count
     with pytest.raises(TypeError, match="test_rows"):
         tested(test_rows="12")
 

@@ -138,7 +138,6 @@ def barycenter(mode, densities, weights=None, **more):
     return result["density"].numpy().ravel(), result["kl_energy"]
 
 
-@pytest.mark.filterwarnings("ignore:.*no cell has mass in all")  # of the geometric mean at 1e-8
 @pytest.mark.parametrize("mode", MODES)
 @pytest.mark.parametrize("place", range(3))
 @pytest.mark.parametrize("weight", [0, 1e-8])
@@ -147,6 +146,10 @@ def test_a_density_of_weight_0_changes_nothing(mode, place, weight):
     density, energy = barycenter(mode, densities, weights)
     densities.insert(place, 1.0 * (CELLS == 21))
     weights.insert(place, weight)
+    if mode == "geometric" and weight > 0:  # however light, it has no cell in common with them
+        with pytest.raises(st.InvalidArgument, match="no cell has mass"):
+            barycenter(mode, densities, weights)
+        return
     got = barycenter(mode, densities, weights)
     tolerance = 0.02 if weight == 0 else 0.1
     assert np.abs(got[0] - density).sum() < tolerance

@@ -164,7 +164,7 @@ def test_buffers_come_back_with_the_best_epoch(tmp_path):
     net, trainer, _ = run()
     trainer.resume(path, net)
     assert go(net, trainer, ()) == want
-    assert len(source) == 30
+    assert source.num_samples() == 30
 
 
 def test_own_loops_over_a_table_know_its_columns():

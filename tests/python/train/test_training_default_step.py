@@ -19,11 +19,12 @@ NUMBERS = st.Tensor.randn(ROWS, DIM, seed=2)
 
 
 def in_ball(layer):
-    return nn.Sequential(nn.LearnableBall(), layer)
+    return nn.Sequential(nn.ManifoldMap(st.PoincareBall(), "expmap0"), layer)
 
 
 def on_hyperboloid(*layers):
-    return nn.Sequential(nn.LearnableLorentz(), *layers)
+    maps = [nn.ManifoldMap(st.Lorentz(), method) for method in ("lift", "expmap0")]
+    return nn.Sequential(nn.Sequential(maps), *layers)
 
 
 def on_its_space(name):
@@ -463,7 +464,7 @@ def test_tapes_fit_a_regression_on_skewed_features(scale, has_linear_head, loss,
     y, session = scale * x.sum(1), st.SpiralSession(device="cpu", seed=seed)
     linear_head = [nn.PoincareLinear(16, 16), nn.Linear(16, 1)]
     model = nn.Sequential(
-        nn.LearnableBall(), *(linear_head if has_linear_head else [nn.PoincareMLR(16, 1)])
+        st.PoincareBall().expmap0, *(linear_head if has_linear_head else [nn.PoincareMLR(16, 1)])
     )
     batches = st.dataset.from_tensors(x[:750], y[:750]).shuffle(seed).batched(32)
     session.prepare_module(model)

@@ -27,8 +27,14 @@ def in_ball(*layers):
     return [projector(), *layers, nn.PoincareMLR(DIM, CLASSES)]
 
 
+def learnable(kind):
+    """Maps features to a space of learnable curvature, and rescales it for fixed layers."""
+    space = kind()
+    return nn.Sequential(space, nn.ManifoldMap(space, "to_unit"))
+
+
 def on_hyperboloid(*layers):
-    return [nn.LearnableLorentz(), *layers, nn.LorentzMLR(DIM, CLASSES)]
+    return [learnable(nn.LearnableLorentz), *layers, nn.LorentzMLR(DIM, CLASSES)]
 
 
 def of_tokens(*layers):
@@ -55,7 +61,7 @@ def activations():
 
 def model_around(name):
     """Puts a layer between a map to the space that it takes and a classifier of its output."""
-    entrances = {"ball": [projector], "hyperboloid": [nn.LearnableLorentz]}
+    entrances = {"ball": [projector], "hyperboloid": [lambda: learnable(nn.LearnableLorentz)]}
     heads = {"features": nn.Linear, "ball": nn.PoincareMLR, "hyperboloid": nn.LorentzMLR}
     row, layer = LAYERS[name], make_unary(name, DIM, DIM, {"count": 3 * CLASSES})
     entrance = [make() for make in entrances.get(row.takes, [])]
@@ -74,7 +80,7 @@ MODELS = {
     "LayerNorm": lambda: flat(nn.LayerNorm(DIM), nn.Dropout(0.1)),
     "PoincareMLR": in_ball,
     "PoincareMLR after Linear": lambda: [nn.Linear(DIM, DIM), *in_ball()],
-    "LearnableBall": lambda: [nn.LearnableBall(), nn.PoincareMLR(DIM, CLASSES)],
+    "LearnableBall": lambda: [learnable(nn.LearnableBall), nn.PoincareMLR(DIM, CLASSES)],
     "ManifoldMap": lambda: [nn.ManifoldMap(st.PoincareBall(), "expmap0"), *in_ball()[1:]],
     "RecordedModule": lambda: [recorded(nn.Sequential(in_ball()))],
     "LorentzMLR": on_hyperboloid,
@@ -133,8 +139,6 @@ def test_every_layer_has_a_model():
 @pytest.mark.parametrize(("with_adam", "scale"), [(False, 1), (False, 0.4), (True, 0.4)])
 @pytest.mark.parametrize("name", MODELS)
 def test_a_layer_trains_as_well_as_linear(name, with_adam, scale):
-    if name == "LearnableBall":  # which may outgrow the fixed ball of the head
-        warnings.filterwarnings("ignore", ".*clipped at the rim")
     for seed in range(3):
         x, y = blobs(seed)
         x *= scale
@@ -172,6 +176,7 @@ def test_tapes_find_a_rare_class_as_well_as_adam(seed):
 @pytest.mark.parametrize(("kind", "columns"), [(nn.PoincareMLR, 3), (nn.LorentzMLR, 4)])
 def test_logit_scale_keeps_the_first_logits_and_multiplies_stored_ones(kind, columns):
     x = st.Tensor.rand(5, columns, seed=1) * 0.5
+    x = st.Lorentz().project(x) if kind is nn.LorentzMLR else x
     st.manual_seed(0)
     plain = kind(3, 2)
     st.manual_seed(0)

@@ -142,7 +142,7 @@ def test_validation_data_without_a_class_warns(table):
 
 def test_a_schedule_that_counts_rows_warns(table):
     batches = loader(table)
-    schedule = optim.CosineLR(10 * len(batches), interval="step")
+    schedule = optim.CosineLR(10 * batches.num_samples(), interval="step")
     net, trainer = net_and_trainer(scheduler=schedule)
     with pytest.warns(RuntimeWarning, match="1000 steps, for a fit that ends after 50") as seen:
         fit(net, trainer, batches, 10)

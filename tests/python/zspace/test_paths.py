@@ -110,7 +110,6 @@ def test_a_gradient_is_balanced_against_the_barycenter(mode):
 @pytest.mark.parametrize(
     "add",
     [
-        lambda tape: tape.accumulate_pair(st.Tensor(*tape.shape()), st.Tensor.ones(1, 8)),
         lambda tape: tape.approach_text(st.NgramEncoder(8), "green tea"),
         lambda tape: tape.absorb_text(st.NgramEncoder(8), "green tea"),
     ],
@@ -156,3 +155,9 @@ def test_an_unpickled_tape_follows_its_weights_to_their_device(device):
     tape.accumulate_wave(st.Tensor(1, 2, [1, 2], device=device))
     pickle.loads(pickle.dumps(tape)).apply(weights)
     assert weights.data() == [-0.5, -1]
+
+
+def test_one_target_row_applies_to_each_row_of_a_tape():
+    tape, prediction = st.Hypergrad(-1.0, 0.1, 2, 2), st.Tensor([[0.5, 0.25], [0.0, 0.125]])
+    tape.accumulate_pair(prediction, st.Tensor([[0.25, -0.5]]))
+    assert st.Tensor(tape.gradient()).data() == [0.25, 0.75, -0.25, 0.625]

@@ -166,7 +166,7 @@ def test_rows_are_made_on_the_sessions_device(device):
 
 def test_the_points_of_a_stream_record_their_space():
     points = LanguageWaveEncoder(-2.0, 0.5).encode_stream(NAMES, 4, 4)
-    with pytest.warns(st.ModelWarning, match="curvature"):
+    with pytest.raises(st.InvalidArgument, match="curvature"):
         st.nn.PoincareMLR(8, 2)(points)
 
 

@@ -422,25 +422,17 @@ def twice_trained():
     return model, loaders[0].encoding, later, loaders[1].encoding
 
 
-@pytest.mark.parametrize("baseline", [None, lambda x: x.mean(0), lambda x: x[1:2]])
-def test_rows_of_a_later_table_are_explained_in_the_models_encoding(twice_trained, baseline):
+def test_rows_in_another_encoding_than_the_models_are_refused(twice_trained):
     model, own_encoding, rows, encoding = twice_trained
-    given, own = encoding.encode(rows), own_encoding.encode(rows)
-    path = trace(given).via(model, output=0)
-    why = (path.compared_with(baseline(given)) if baseline else path).resonate()
-
-    change = (own - baseline(own) if baseline else own).numpy()
-    expected = change * model.parameters()[0].detach().numpy()[:, 0]
-    assert why.contributions().numpy() == pytest.approx(expected, abs=1e-4)
-    ends = why.path_answers().numpy()[-1]
-    assert ends == pytest.approx(model(given).detach().numpy()[:, 0], abs=1e-4)
-
-
-def test_a_function_that_converts_a_later_table_warns(twice_trained):
-    model, own_encoding, rows, encoding = twice_trained
-    with pytest.warns(st.DataWarning, match="the function converts the seed"):
-        trace(encoding.encode(rows)).via(lambda x: model(x)).resonate()
-    assert trace(own_encoding.encode(rows)).via(lambda x: model(x)).resonate().unexplained() < 1e-3
+    own, other = own_encoding.encode(rows), encoding.encode(rows)
+    for path in (
+        trace(other).via(model),
+        trace(other).via(lambda x: model(x)),
+        trace(own).compared_with(other[1:2]).via(model),
+    ):
+        with pytest.raises(st.InvalidArgument, match="encoded with other scales"):
+            path.resonate()
+    assert trace(own).via(model).resonate().unexplained() < 1e-3
 
 
 def test_a_flow_and_a_matrix_need_no_barycenter():

@@ -29,9 +29,9 @@ def test_the_geometric_barycenter_keeps_zeros(session):
     assert unweighted.density.tolist() == [[0.25, 0.75]]
 
 
-def test_densities_without_a_common_cell_warn(session):
-    with pytest.warns(RuntimeWarning, match="use the mode 'transport'"):
-        assert session.barycenter([row(1, 0), row(0, 1)]).density.tolist() == [[0.5, 0.5]]
+def test_densities_without_a_common_cell_are_refused(session):
+    with pytest.raises(st.InvalidArgument, match="use the mode 'transport'"):
+        session.barycenter([row(1, 0), row(0, 1)])
 
 
 def test_targets_on_a_tape_count_alike_in_any_order():

@@ -128,7 +128,7 @@ TEST_CASE("an Arrow stream: columns, batches of any size, adapters, prefetch") {
   stream = counted({3, 0, 1, 6});
   const DataLoader once = dataset::from_arrow(&stream, both, named({"x"}));
   CHECK((stream.release == nullptr));
-  CHECK_FALSE(once.len());
+  CHECK_FALSE(once.num_samples());
   CHECK_FALSE(once.num_batches());
   check_error(Errc::dtype, [&] { (void)once.is_empty(); });
   check_error(Errc::invalid_value, [&] { (void)once.shuffle(1); });

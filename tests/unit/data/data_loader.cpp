@@ -128,9 +128,9 @@ TEST_CASE("a window gives the golden orders, by number and by stream") {
 TEST_CASE("a source without a length streams") {
   const DataLoader loader(std::make_shared<Counted>(11));
   const DataLoader twin = numbered(11);
-  CHECK_FALSE(loader.len());
+  CHECK_FALSE(loader.num_samples());
   CHECK_FALSE(loader.num_batches());
-  CHECK(loader.repr() == "DataLoader(len=None, batch_size=1)");
+  CHECK(loader.repr() == "DataLoader(num_samples=None, batch_size=1)");
   check_error(Errc::dtype, [&] { (void)loader.is_empty(); });
   check_error(Errc::invalid_value, [&] { (void)loader.shuffle(1); });
   check_error(Errc::invalid_value, [&] { (void)loader.split(0.5); });
@@ -162,7 +162,7 @@ TEST_CASE("shards are disjoint and complete") {
         for (const auto& b : drained(loader.shard(rank, world).at_epoch(epoch))) {
           all.insert(all.end(), b.begin(), b.end());
         }
-        CHECK(loader.shard(rank, world, true).len() == 23 / world);
+        CHECK(loader.shard(rank, world, true).num_samples() == 23 / world);
         for (const auto& b : drained(loader.shard(rank, world, true).at_epoch(epoch))) {
           even.insert(even.end(), b.begin(), b.end());
         }
@@ -180,15 +180,15 @@ TEST_CASE("shards are disjoint and complete") {
 
 TEST_CASE("counts, representation and the epoch counter") {
   const DataLoader loader = numbered(64).batched(8);
-  CHECK(loader.repr() == "DataLoader(len=64, batch_size=8)");
+  CHECK(loader.repr() == "DataLoader(num_samples=64, batch_size=8)");
   CHECK(loader.batched(7).num_batches() == 10);
   CHECK(loader.batched(7, true).num_batches() == 9);
   CHECK_FALSE(loader.is_empty());
   CHECK(loader.take(0).is_empty());
-  CHECK(loader.split(0.5).second.len() == 32);
-  CHECK(numbered(10).split(0.25).first.len() == 2);
-  CHECK(numbered(10).split(0.35).first.len() == 4);
-  CHECK(numbered(10).split(1.0).second.len() == 0);
+  CHECK(loader.split(0.5).second.num_samples() == 32);
+  CHECK(numbered(10).split(0.25).first.num_samples() == 2);
+  CHECK(numbered(10).split(0.35).first.num_samples() == 4);
+  CHECK(numbered(10).split(1.0).second.num_samples() == 0);
   CHECK(loader.epoch() == 0);
   const DataLoader copy = loader;
   (void)loader.iter();

@@ -61,7 +61,7 @@ TEST_CASE("the golden table, streamed, counted and by number") {
     CHECK(batch->input.tolist() == rows_of(c.at("input")));
     CHECK(batch->target.tolist() == rows_of(c.at("target")));
   }
-  CHECK(loader.len() == 3);
+  CHECK(loader.num_samples() == 3);
 }
 
 TEST_CASE("tables: line ends in quotes, byte-order mark, empty lines, tabs, no header") {
@@ -69,7 +69,7 @@ TEST_CASE("tables: line ends in quotes, byte-order mark, empty lines, tabs, no h
   const auto path =
       folder.write("a.tsv", "\xEF\xBB\xBF\"x\ny\"\tx\ty\r\n\r\n\"a\n\"\"b\"\t+1\t 2 \n\nc\t3\t4");
   const DataLoader loader = dataset::from_csv(path, kX, kY);
-  CHECK(loader.len() == 2);
+  CHECK(loader.num_samples() == 2);
   const auto batch = loader.skip(0).batched(2).iter().next();
   CHECK(batch->input.data() == std::vector<float>{1, 3});
   CHECK(batch->target.data() == std::vector<float>{2, 4});
@@ -163,10 +163,10 @@ TEST_CASE("objects, one a line") {
   }
   const auto more = dataset::from_jsonl(
       folder.write("b.jsonl", " \r\n{\"a\": [[1], [2]], \"b\": 3}\r\n  \n"), "a", "b");
-  CHECK(more.len() == 1);
+  CHECK(more.num_samples() == 1);
   const auto list = dataset::from_jsonl(
       folder.write("c.json", "[{\"a\": 1, \"b\": 2},\n {\"a\": 3, \"b\": 4}]\n"), "a", "b");
-  CHECK(list.len() == 2);
+  CHECK(list.num_samples() == 2);
   CHECK(list.skip(1).iter().next()->target.item() == 4.0F);
   CHECK(more.skip(0).iter().next()->input.shape() == Shape{2, 1});
   const auto with = [&](const std::string& line) {
@@ -242,7 +242,7 @@ TEST_CASE("texts in memory and in a file") {
   const std::vector<Tensor> targets{Tensor(1, 1, {5}), Tensor(1, 1, {6})};
   const auto file = dataset::from_text_file(
       folder.write("a.txt", texts[0] + "\r\n" + texts[1] + "\n"), encoder, 12, targets);
-  CHECK(file.len() == 2);
+  CHECK(file.num_samples() == 2);
   for (const DataLoader& one : {file, file.skip(0)}) {
     const auto same = one.batched(2).iter().next();
     CHECK(same->input.data() == batch->input.data());
@@ -250,12 +250,13 @@ TEST_CASE("texts in memory and in a file") {
   }
   const auto gap = folder.write("b.txt", "a\n\nb\n\n");
   const auto both = dataset::from_text_file(gap, encoder, 4);
-  CHECK(both.len() == 2);
+  CHECK(both.num_samples() == 2);
   for (const DataLoader& one : {both, both.skip(0)}) {
     CHECK(one.batched(9).iter().next()->input.rows() == 2);
   }
   check_malformed(dataset::from_text_file(gap, encoder, 4, targets), "b.txt, line 2, column 1");
-  check_error(Errc::io, [&] { (void)dataset::from_text_file(gap, encoder, 4, targets).len(); });
+  check_error(Errc::io,
+              [&] { (void)dataset::from_text_file(gap, encoder, 4, targets).num_samples(); });
   check_malformed(dataset::from_text_file(folder.write("c.txt", "a\nb\xFF"), encoder, 4),
                   "c.txt, line 2, column 2");
   check_error(Errc::invalid_value, [&] { (void)dataset::from_text({"\xFF"}, encoder); });

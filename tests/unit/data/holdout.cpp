@@ -54,7 +54,7 @@ TEST_CASE("rows held out are disjoint from the rest, complete and the same in ev
   for (std::size_t i = 0; i < targets.size(); ++i) targets[i] = static_cast<float>(i) / 2;
   const DataLoader loader = labelled(targets).batched(7);
   const auto [rest, held] = loader.holdout(0.2, 3);
-  CHECK(held.len() == 20);
+  CHECK(held.num_samples() == 20);
   CHECK(rest.batch_size() == 7);
   Numbers all = rows_of(rest);
   const Numbers out = rows_of(held);
@@ -129,29 +129,29 @@ TEST_CASE("classes of two rows stand on both sides where the share allows") {
     const auto all = static_cast<double>(classes.size());
     const std::int64_t pairs =
         std::count_if(sizes.begin(), sizes.end(), [](const auto& s) { return s.second > 1; });
-    REQUIRE(held.len() == std::clamp(std::nearbyint(share * all), 1.0, all - 1));
-    REQUIRE(*held.len() + *rest.len() == std::ssize(classes));
+    REQUIRE(held.num_samples() == std::clamp(std::nearbyint(share * all), 1.0, all - 1));
+    REQUIRE(*held.num_samples() + *rest.num_samples() == std::ssize(classes));
     for (const auto& [name, size] : sizes) {
       REQUIRE(out[name] + left[name] == size);
       if (size < 2) continue;
-      if (*held.len() >= pairs) REQUIRE(out[name] > 0);
-      if (*rest.len() >= pairs) REQUIRE(left[name] > 0);
+      if (*held.num_samples() >= pairs) REQUIRE(out[name] > 0);
+      if (*rest.num_samples() >= pairs) REQUIRE(left[name] > 0);
     }
   }
 }
 
 TEST_CASE("holdout stratifies only class targets by default") {
   const DataLoader once = labelled({0, 0, 0, 1});
-  CHECK(once.holdout(0.5).second.len() == 2);
+  CHECK(once.holdout(0.5).second.num_samples() == 2);
   CHECK(counts_of(once.holdout(0.5, 0, true).second)[0] >= 1);
   const DataLoader numbers = labelled({0, 1, 0.5, 1});
-  CHECK(numbers.holdout(0.5).second.len() == 2);
+  CHECK(numbers.holdout(0.5).second.num_samples() == 2);
   CHECK_THROWS_WITH(
       (void)numbers.holdout(0.5, 0, true),
       "[holdout] stratify: got target 0.5 in sample 2, expected a class, one integer");
   const DataLoader uneven =
       dataset::from_vec({{Tensor(1, 1), Tensor(1, 2)}, {Tensor(2, 3), Tensor(2, 1)}});
-  CHECK(uneven.holdout(0.5).first.len() == 1);
+  CHECK(uneven.holdout(0.5).first.num_samples() == 1);
 }
 
 TEST_CASE("classes are those of the mapped targets") {

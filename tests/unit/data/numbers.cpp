@@ -144,7 +144,7 @@ TEST_CASE("bad rows are skipped and counted where that is asked for") {
   const auto loader = dataset::from_csv(path, x, y, {.bad_rows = dataset::BadRows::skip});
   CHECK_FALSE(loader.known_num_batches());
   CHECK(inputs_of(loader) == Rows{{1}, {2}, {6}});
-  CHECK(loader.len() == 3);
+  CHECK(loader.num_samples() == 3);
   CHECK(loader.known_num_batches() == 3);
   CHECK(inputs_of(loader.skip(1)) == Rows{{2}, {6}});
   CHECK(inputs_of(loader.shard(1, 2)) == Rows{{2}});
@@ -212,6 +212,6 @@ TEST_CASE("a file that ends in a lone CR reads the same by number") {
     CAPTURE(content);
     const auto loader = dataset::from_csv(folder.write("cr.csv", content), first, first);
     CHECK(inputs_of(loader) == Rows{{1}, {2}});
-    CHECK(loader.len() == 2);
+    CHECK(loader.num_samples() == 2);
   }
 }

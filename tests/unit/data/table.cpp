@@ -21,7 +21,7 @@ using dataset::Table;
 namespace {
 
 Batch whole(const DataLoader& loader) {
-  auto batches = loader.batched(*loader.len()).iter();
+  auto batches = loader.batched(*loader.num_samples()).iter();
   return *batches.next();
 }
 
@@ -83,8 +83,8 @@ TEST_CASE("an encoding is fitted on the training part alone") {
   rows.add("x", x).add("y", y);
   const Table table = from_table(rows, std::string("y"));
   const auto [train, check] = table.holdout(0.2, 3);
-  CHECK(train.len() == 160);
-  CHECK(check.len() == 40);
+  CHECK(train.num_samples() == 160);
+  CHECK(check.num_samples() == 40);
   const std::vector<double> first = column(whole(train).input, 0);
   CHECK(std::abs(std::accumulate(first.begin(), first.end(), 0.0)) < 1e-3);
   const auto held = whole(check).target.data();
@@ -96,7 +96,7 @@ TEST_CASE("an encoding is fitted on the training part alone") {
   const std::vector<std::int64_t> chosen{5, 1, 9};
   const auto [three, rest] = table.parts(chosen);
   check_close(column(whole(three).input, 0), scaled({25, 1, 81}));
-  CHECK(rest.len() == 197);
+  CHECK(rest.num_samples() == 197);
   check_error(Errc::out_of_range, [&] { (void)table.parts(std::vector<std::int64_t>{200}); });
   check_error(Errc::empty_input, [&] { (void)table.parts({}); });
   check_error(Errc::invalid_value, [&] { (void)table.holdout(1.0); });

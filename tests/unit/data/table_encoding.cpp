@@ -147,11 +147,6 @@ TEST_CASE("a scaled text has half the number of classes as its norm") {
   ColumnBatch rows;
   rows.add("note", Texts{"late", "lost", "torn", "fine"}).add("kind", Texts{"a", "b", "c", "d"});
   dataset::TableChoices choices{.kinds = {{"note", dataset::ColumnKind::text}}};
-  for (const bool is_scaled : {false, true}) {
-    choices.scale_texts = is_scaled;
-    const Tensor input = from_table(rows, "kind", choices).loader().batched(1).iter().next()->input;
-    double squares = 0;
-    for (const float x : input.data()) squares += x * x;
-    CHECK(std::sqrt(squares) == doctest::Approx(is_scaled ? 2 : 16));
-  }
+  const Tensor input = from_table(rows, "kind", choices).loader().batched(1).iter().next()->input;
+  CHECK(input.squared_l2_norm() == doctest::Approx(2 * 2));
 }

@@ -226,7 +226,7 @@ struct Case {
 const std::vector<Case>& cases() {
   static const std::vector<Case> list{
       {"project", "p", [](auto& h, auto& x) { return h.project(x[0]); }},
-      {"expmap0", "v", [](auto& h, auto& x) { return h.expmap0(x[0]); }},
+      {"expmap0", "v", [](auto& h, auto& x) { return h.expmap0(h.lift(h.drop(x[0]))); }},
       {"logmap0", "p", [](auto& h, auto& x) { return h.logmap0(x[0]); }},
       {"expmap", "pv", [](auto& h, auto& x) { return h.expmap(x[0], x[1]); }},
       {"logmap", "pp", [](auto& h, auto& x) { return h.logmap(x[0], x[1]); }},

@@ -149,7 +149,7 @@ TEST_CASE("PoincareMLR agrees with the hyperplane form, and with flat space for 
 TEST_CASE("PoincareMLR is 0 where a normal is 0, which has a gradient, and finite on the rim") {
   PoincareMLR layer(2, 2);
   set(layer.weight(), Tensor(2, 2, {0, 1, 0, 2}));
-  const Tensor x(2, 2, {0.3F, 0.4F, 3, 4});
+  const Tensor x(2, 2, {0.3F, 0.4F, 0.6F, 0.8F});
   CHECK(layer.forward(x).at(0, 0) == 0);
   const Tensor gradient = layer.backward(x, Tensor::ones(2, 2));
   CHECK(layer.offset().grad()->at(0, 0) == 0);

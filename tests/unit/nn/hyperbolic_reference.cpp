@@ -140,7 +140,7 @@ void check_against(const Reference& reference, Module& layer, Tensor input,
     }
     return sum;
   };
-  const Tensor y = layer.forward(input);
+  const Tensor y = layer.forward(nn_test::taken_as_points(layer, input));
   const Rows want = reference(operands);
   for (std::size_t i = 0; i < want.size(); ++i) {
     for (std::size_t k = 0; k < want[i].size(); ++k) {
@@ -235,7 +235,7 @@ TEST_CASE("PoincareMLR where a point lies towards a hyperplane's ideal point, an
                         rows_of(layer.offset())},
                        -static_cast<Real>(curvature));
         const Tensor x(2, 2, {float(0.6 * s), float(0.8 * s), float(-0.6 * s), float(-0.8 * s)});
-        const Tensor y = layer.forward(x);
+        const Tensor y = layer.forward(nn_test::taken_as_points(layer, x));
         for (std::int64_t i = 0; i < 2; ++i) {
           for (std::int64_t k = 0; k < 3; ++k) {
             check_near(y.at(i, k), want[std::size_t(i)][std::size_t(k)], {2e-7, 1e-9});
@@ -257,7 +257,7 @@ TEST_CASE("PoincareMLR: NaN stays in its row, a normal of 0 has a finite gradien
   set(layer.offset(), Tensor(1, 3, {300, -300, 45}));
   const float nan = std::nanf("");
   const Tensor x(3, 2, {0.3F, 0.4F, nan, 0.1F, 3, 4});
-  const Tensor y = layer.forward(x);
+  const Tensor y = layer.forward(nn_test::taken_as_points(layer, x));
   const Tensor g = layer.backward(x, Tensor(3, 3, {1, 2, 3, 4, 5, 6, 7, 8, 9}));
   for (std::int64_t k = 0; k < 3; ++k) {
     CHECK(std::isfinite(y.at(0, k)));
@@ -270,7 +270,7 @@ TEST_CASE("PoincareMLR: NaN stays in its row, a normal of 0 has a finite gradien
     CHECK(std::isnan(g.at(1, j)));
     CHECK(std::isfinite(g.at(2, j)));
   }
-  const Tensor good(2, 2, {0.3F, 0.4F, 3, 4});
+  const Tensor good(2, 2, {0.3F, 0.4F, 0.6F, 0.8F});
   PoincareMLR zero(2, 1);
   set(zero.weight(), Tensor(2, 1));
   set(zero.offset(), Tensor(1, 1, {300}));

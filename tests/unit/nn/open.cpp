@@ -9,6 +9,7 @@
 #include "check_error.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/nn/embedding.hpp"
+#include "spiraltorch/nn/manifold_map.hpp"
 #include "spiraltorch/nn/poincare_batch_norm.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/nn/skip_init.hpp"
@@ -26,8 +27,9 @@ struct Multiplied final : Module {
 
 std::shared_ptr<Sequential> tied_model() {
   const auto tokens = std::make_shared<Embedding>(6, 4, "embedding", 0.1);
-  return sequential(
-      {tokens, TransformerBlock(4, 2), PoincareBatchNorm(4), Dropout(), TiedLinear(tokens)});
+  return sequential({tokens, TransformerBlock(4, 2),
+                     sequential({ManifoldMap(PoincareBall(), "expmap0"), PoincareBatchNorm(4)}),
+                     Dropout(), TiedLinear(tokens)});
 }
 
 }  // namespace

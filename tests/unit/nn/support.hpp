@@ -36,6 +36,13 @@ inline void check_all(const Tensor& got, const Json& want) {
 inline std::string local_name(const std::string& name) { return name.substr(name.rfind("::") + 2); }
 
 /// Output and gradients of one golden case.
+/// Marks rows as belonging to the layer's ball, as a dropout does. It then clips those outside.
+inline Tensor taken_as_points(const nn::Module& layer, const Tensor& rows) {
+  const auto space = layer.layer_spaces().input;
+  if (!space) return rows;
+  return detail::marked(rows, {detail::Content::coordinates, {false, space->curvature}});
+}
+
 inline void check_layer(nn::Module& layer, const Json& want) {
   CAPTURE(layer.repr());
   for (auto& [name, parameter] : layer.named_parameters()) {
@@ -43,7 +50,7 @@ inline void check_layer(nn::Module& layer, const Json& want) {
     nn::Parameter p = parameter;
     p.copy_(tensor(want.at("params").at(local_name(name))));
   }
-  const Tensor input = tensor(want.at("input"));
+  const Tensor input = taken_as_points(layer, tensor(want.at("input")));
   check_all(layer.forward(input), want.at("output"));
   const Tensor gradient = layer.backward(input, tensor(want.at("grad_output")));
   if (want.contains("grad_input") && !want.at("grad_input").is_null()) {

@@ -88,7 +88,7 @@ TEST_CASE("a tensor is stored and read again") {
 TEST_CASE("columns of a file are named in braces, and a loader is gone through") {
   std::istringstream file("a,b,label\n1,2,0\n3,4,1\n5,6,0\n");
   const auto loader = dataset::from_csv(file, {"a", "b"}, "label").batched(2);
-  CHECK(loader.size() == 3);
+  CHECK(loader.num_samples() == 3);
   double sum = 0;
   for (const auto& [input, target] : loader) sum += input.sum().item() + target.sum().item();
   CHECK(sum == 22.0);

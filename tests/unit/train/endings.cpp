@@ -1,10 +1,9 @@
-// What a result records: the ending of a model, and the space of points.
+// What a model says of its outputs, and what points say of their space.
 #include <cmath>
 #include <functional>
 #include <string>
 #include <vector>
 
-#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/nn/hyperbolic_loss.hpp"
 #include "spiraltorch/train/confusion.hpp"
 #include "spiraltorch/train/metrics.hpp"
@@ -26,18 +25,21 @@ struct EndingCase {
   nn::AnyModule layer;
   Ending function;
   std::int64_t columns;
+  const char* scores;
 };
 
 }  // namespace
 
 TEST_CASE("a final sigmoid, softmax or log-softmax gives one prediction, however it is written") {
-  for (const auto& [layer, function, columns] :
-       {EndingCase{nn::Sigmoid(), &Tensor::sigmoid, 1},
-        EndingCase{nn::Softmax(), &Tensor::softmax, 2},
-        EndingCase{nn::LogSoftmax(), &Tensor::log_softmax, 2}}) {
+  for (const auto& [layer, function, columns, scores] :
+       {EndingCase{nn::Sigmoid(), &Tensor::sigmoid, 1, "probabilities"},
+        EndingCase{nn::Softmax(), &Tensor::softmax, 2, "probabilities"},
+        EndingCase{nn::LogSoftmax(), &Tensor::log_softmax, 2, "log_probabilities"}}) {
     for (const nn::ModulePtr& model :
          std::vector<nn::ModulePtr>{nn::sequential({layer}), nn::sequential({function}),
                                     std::make_shared<EndsInFunction>(function)}) {
+      if (scores_of(*model) == Scores::unstated) model->set_metadata("scores", scores);
+      CHECK(scores_of(*model) == scores_named(scores));
       model->set_metadata("classes", R"(["no", "yes"])");
       for (const std::int64_t count : {1, 5000}) {
         const auto logit = [](auto i, auto) { return static_cast<double>(i % 9) - 6.5; };
@@ -52,7 +54,7 @@ TEST_CASE("a final sigmoid, softmax or log-softmax gives one prediction, however
         const Tensor truth =
             Tensor::from_fn(count, 1, [&](auto i, auto j) { return logit(i, j) > 0; });
         CHECK(confusion_matrix(found, truth).accuracy() == 1);
-        const auto accuracy = metric_named("accuracy");
+        const auto accuracy = metric_named("accuracy", scores_of(*model));
         accuracy->update(model->forward(rows), {rows, truth});
         CHECK(accuracy->value() == 1);
       }
@@ -60,21 +62,20 @@ TEST_CASE("a final sigmoid, softmax or log-softmax gives one prediction, however
   }
 }
 
-TEST_CASE("a layer or a loss warns in each call of what its input is marked as") {
-  std::vector<std::string> warnings;
-  const WarningScope scope([&](std::string_view message) { warnings.emplace_back(message); });
+TEST_CASE("a model that was trained on independent labels predicts their sigmoids") {
+  const auto model = nn::sequential({nn::Linear(2, 2)});
+  const Tensor x = Tensor::randn(3, 2, 0);
+  (void)ModuleTrainer().train_epoch(model, nn::BinaryCrossEntropy(),
+                                    {Batch{x, Tensor::ones(3, 2)}});
+  CHECK(predict(model, x).probabilities().allclose(1.0 /
+                                                   (1.0 + (-model->forward(x).detach()).exp())));
+}
+
+TEST_CASE("a layer or a loss refuses points of another curvature, and a layer rows outside") {
   const Tensor points = PoincareBall(-0.25).expmap0(Tensor::full(2, 2, 0.1));
   nn::PoincareMLR own(2, 2, -0.25), other(2, 2);
-  const nn::PoincareDistanceLoss distance;
-  const nn::CrossEntropy entropy;
-  for (int turn = 0; turn < 2; ++turn) {
-    (void)entropy(own(points).log_softmax(), Tensor(2, 1));
-    (void)other(points);
-    (void)distance(points, points);
-    (void)entropy(own(points).softmax(), Tensor(2, 1));
-  }
-  REQUIRE(warnings.size() == 8);  // the distance checks its prediction and its target
-  CHECK(warnings[0].starts_with("[PoincareMLR]"));
-  CHECK(warnings[1].starts_with("[PoincareDistanceLoss]"));
-  CHECK(warnings[3].starts_with("[CrossEntropy]"));
+  CHECK(own(points).rows() == 2);
+  CHECK_THROWS_AS(other(points), InvalidArgument);
+  CHECK_THROWS_AS((void)nn::PoincareDistanceLoss()(points, points), InvalidArgument);
+  CHECK_THROWS_AS(own(Tensor::full(2, 2, 1.5)), InvalidArgument);
 }

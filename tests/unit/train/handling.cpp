@@ -46,7 +46,7 @@ TEST_CASE("a function is a loss, and pairs in a list are batches") {
 TEST_CASE("a loader is a range, each pass its next epoch") {
   const auto loader =
       dataset::from_tensors(Tensor(4, 1, {0, 1, 2, 3}), Tensor(4, 1)).batched(2).shuffle(1);
-  CHECK(loader.size() == 4);
+  CHECK(loader.num_samples() == 4);
   double sum = 0.0;
   int batches = 0;
   for (const auto& [input, target] : loader) {
@@ -58,7 +58,7 @@ TEST_CASE("a loader is a range, each pass its next epoch") {
   CHECK(loader.epoch() == 1);
   auto other = loader;
   const auto moved = std::move(other);
-  CHECK(other.size() == 4);  // NOLINT(bugprone-use-after-move)
+  CHECK(other.num_samples() == 4);  // NOLINT(bugprone-use-after-move)
 }
 
 TEST_CASE("tables and lines come from streams") {
@@ -70,7 +70,7 @@ TEST_CASE("tables and lines come from streams") {
     CHECK(batch->target.data() == std::vector<float>{3, 6});
   }
   std::istringstream lines(R"({"input": [1, 2], "target": 3})");
-  CHECK(dataset::from_jsonl(lines).size() == 1);
+  CHECK(dataset::from_jsonl(lines).num_samples() == 1);
 }
 
 TEST_CASE("a checkpoint goes through a stream") {

@@ -14,6 +14,7 @@
 #include "spiraltorch/nn/embedding.hpp"
 #include "spiraltorch/nn/hyperbolic.hpp"
 #include "spiraltorch/nn/linear.hpp"
+#include "spiraltorch/nn/manifold_map.hpp"
 #include "spiraltorch/nn/regularise.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/optim/optimizer.hpp"
@@ -59,7 +60,8 @@ inline nn::ModulePtr mixed_model() {
   manual_seed(3);
   return std::make_shared<nn::Sequential>(
       std::vector<nn::ModulePtr>{std::make_shared<nn::Linear>(4, 6, "first"),
-                                 std::make_shared<nn::Tanh>(), std::make_shared<nn::Dropout>(0.25),
+                                 std::make_shared<nn::ManifoldMap>(PoincareBall(), "expmap0"),
+                                 std::make_shared<nn::Dropout>(0.25),
                                  std::make_shared<nn::PoincareLinear>(6, 3, -1.0, "second"),
                                  std::make_shared<nn::PoincareMLR>(3, 3, -1.0, "head")});
 }

@@ -129,7 +129,7 @@ TEST_CASE("every predict that begins during a load uses the loaded encoding and 
   // Holding the lock stands for a slow load.
   std::vector<std::future<Prediction>> answers;
   {
-    const detail::ModelLock loading(*live, detail::ModelLock::Purpose::load);
+    const detail::ModelLock loading(*live, detail::ModelLock::Purpose::write);
     for (const auto& call : calls) answers.push_back(std::async(std::launch::async, call));
     CHECK(answers.front().wait_for(std::chrono::milliseconds(100)) == std::future_status::timeout);
     (void)live->load(second);
@@ -294,8 +294,7 @@ TEST_CASE("a model keeps its encoding for a later table, unless a new one is ask
   CHECK(table_encoding_of(*model).agrees_with(*later.encoding()));
 }
 
-TEST_CASE(
-    "each way to call a model converts the rows of its last table, and warns once of others") {
+TEST_CASE("each way to call a model refuses rows in another encoding") {
   const DataLoader first = from_table(clouds(90), "kind").loader().batched(90);
   const DataLoader later = from_table(clouds(40, 2), "kind").loader().batched(40);
   const Tensor others = from_table(clouds(40, 3), "kind").loader().encoding()->encode(clouds(9));
@@ -307,19 +306,17 @@ TEST_CASE(
     trainer.fit(model, nn::CrossEntropy(), first, 1, {}, {.progress = {}});
     trainer.fit(model, nn::CrossEntropy(), later, 1, {}, {.progress = {}});
     model->eval();
-    const Tensor expected = (*model)(first.encoding()->encode(clouds(40, 2)));
+    const Tensor own = first.encoding()->encode(clouds(40, 2)),
+                 expected = predict(model, later).outputs();
     const auto wrapper = nn::sequential({model});
     const std::vector<std::function<Tensor(const Tensor&)>> calls{
         [&](const Tensor& x) { return (*model)(x); },
         [&](const Tensor& x) { return model->forward(x); },
         [&](const Tensor& x) { return wrapper->forward(x); }};
     for (const auto& call : calls) {
-      int warnings = 0;
-      const WarningScope scope([&](std::string_view) { ++warnings; });
-      CHECK(call(later.iter().next()->input).allclose(expected, 1e-4, 1e-5));
-      CHECK(warnings == 0);
-      call(others);
-      CHECK(warnings == 1);
+      CHECK(call(own).allclose(expected, 1e-4, 1e-5));
+      CHECK_THROWS_AS(call(later.iter().next()->input), InvalidArgument);
+      CHECK_THROWS_AS(call(others), InvalidArgument);
     }
   }
 }
@@ -332,7 +329,7 @@ TEST_CASE("fit_table reads a file's repeated texts as texts, and predicts the cl
   }
   const TemporaryFolder folder;
   const std::string path = folder.write("notes.csv", csv);
-  CHECK(from_table(path, "size").columns()[0].kind == dataset::ColumnKind::category);
+  CHECK(from_table(path, "size").columns()[0].kind == dataset::ColumnKind::text);
 
   const auto model = fit_table(path, "size", {.epochs = 20}).model;
   ColumnBatch later;

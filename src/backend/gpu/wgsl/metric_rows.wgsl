@@ -15,7 +15,6 @@ struct Params {
 
 const LEAST_PROBABILITY: f32 = 0x1p-126f;
 const LAST_GAP: f32 = 0x1p-25f;  // a probability of 1 counts as 1 minus this
-const NEAR: f32 = 0.05;          // a trained model's probabilities get this close to 0 or 1
 
 // The kinds of numbers that a row has.
 const HAS_FINITE: u32 = 1u;
@@ -150,10 +149,9 @@ fn run(group: u32, tid: u32) {
   let is_binary = p.cols == 1u;
   var is_like = p.are_probabilities == 0u && sums_to_one(scores);
   if (is_binary) { is_like = z >= 0.0 && z <= 1.0; }
-  let is_distinct = !is_binary || z <= NEAR || z >= 1.0 - NEAR;
   store_double(6u * row, loss, 0);
   records[6u * row + 2u] = bitcast<u32>(weight_of(row));
   records[6u * row + 3u] = truth;
   records[6u * row + 4u] = select(scores.place, select(1u, 0u, is_negative(z)), is_binary);
-  records[6u * row + 5u] = select(0u, 1u, is_like) | select(0u, 0x10000u, is_distinct);
+  records[6u * row + 5u] = select(0u, 1u, is_like);
 }

@@ -1,0 +1,106 @@
+// Finds and stores what the outputs of a module are.
+#include "spiraltorch/train/scores.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "base/shown.hpp"
+#include "base/type.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/activation.hpp"
+#include "spiraltorch/nn/detail.hpp"
+#include "spiraltorch/nn/hyperbolic.hpp"
+#include "spiraltorch/nn/hyperbolic_loss.hpp"
+#include "spiraltorch/nn/linear.hpp"
+#include "spiraltorch/nn/lorentz.hpp"
+#include "spiraltorch/nn/sequence.hpp"
+#include "spiraltorch/nn/sequential.hpp"
+#include "spiraltorch/train/table_model.hpp"
+#include "train/label_metrics.hpp"
+#include "train/loss_scores.hpp"
+
+namespace spiraltorch {
+namespace {
+
+constexpr const char* kScoresKey = "scores";
+// By the values of `Scores`.
+constexpr std::array<std::string_view, 4> kScoresNames{"logits", "probabilities",
+                                                       "log_probabilities", "independent_logits"};
+
+// Returns a module, and after each container the part whose output it returns.
+template <class Module>
+std::vector<Module*> path_to_last_layer(Module& module) {
+  std::vector<Module*> out{&module};
+  for (;;) {
+    const auto* packed = find_type<const nn::Packed>(out.back());
+    const auto* chain = find_type<const nn::Sequential>(out.back());
+    if (packed == nullptr && (chain == nullptr || chain->size() == 0)) return out;
+    out.push_back(packed != nullptr ? packed->module().get() : (*chain)[chain->size() - 1].get());
+  }
+}
+
+template <class... Layers>
+bool is_layer_of(const nn::Module& layer) {
+  return ((find_type<const Layers>(&layer) != nullptr) || ...);
+}
+
+}  // namespace
+
+Scores scores_named(std::string_view name) {
+  const auto* found = std::ranges::find(kScoresNames, name);
+  if (found != kScoresNames.end()) return static_cast<Scores>(found - kScoresNames.begin());
+  fail(Errc::invalid_value, "Prediction",
+       text("scores: got '", shown(name),
+            "', expected 'logits', 'probabilities', 'log_probabilities' or 'independent_logits'"));
+}
+
+Scores scores_of(const nn::Module& module) {
+  const std::vector<const nn::Module*> path = path_to_last_layer(module);
+  const nn::Module& last = *path.back();
+  if (is_layer_of<nn::Sigmoid, nn::Softmax>(last)) return Scores::probabilities;
+  if (is_layer_of<nn::LogSoftmax>(last)) return Scores::log_probabilities;
+  for (const nn::Module* part : path) {
+    const auto stated = part->metadata().find(kScoresKey);
+    if (stated != part->metadata().end()) return scores_named(stated->second);
+  }
+  const bool is_linear = is_layer_of<nn::Linear, nn::PoincareMLR, nn::LorentzMLR, TableModel>(last);
+  return is_linear ? Scores::logits : Scores::unstated;
+}
+
+bool train::takes_logits(const nn::Loss& loss) {
+  return find_type<const nn::CrossEntropy>(&loss) != nullptr || has_label_for_each_output(loss);
+}
+
+Scores train::scores_under(std::string_view op, const nn::Module& module, const nn::Loss& loss) {
+  if (find_type<const nn::FermiDiracLoss>(&loss) != nullptr) return Scores::logits;  // converted
+  const Scores stated = scores_of(module);
+  if (!takes_logits(loss)) return stated;
+
+  // Log-probabilities are logits only for a softmax.
+  const bool has_labels = has_label_for_each_output(loss);
+  if (stated == Scores::probabilities || (stated == Scores::log_probabilities && has_labels)) {
+    fail(Errc::invalid_value, op,
+         text(loss.repr(), " takes logits and applies ", has_labels ? "sigmoid" : "softmax",
+              " itself, but the module returns ", stated == Scores::probabilities ? "" : "log-",
+              "probabilities: leave out its last sigmoid or softmax"));
+  }
+  if (stated == Scores::log_probabilities) return stated;
+  return has_labels ? Scores::independent_logits : Scores::logits;
+}
+
+void train::store_scores(std::string_view op, nn::Module& module, const nn::Loss& loss) {
+  if (!takes_logits(loss)) return;
+  const Scores scores = scores_under(op, module, loss);
+  if (scores == scores_of(module)) return;
+  const detail::ModelLock lock(module, detail::ModelLock::Purpose::write);
+  const std::vector<nn::Module*> path = path_to_last_layer(module);
+  for (nn::Module* part : path) part->set_metadata(kScoresKey, "");
+  path.back()->set_metadata(kScoresKey,
+                            std::string(kScoresNames[static_cast<std::size_t>(scores)]));
+}
+
+}  // namespace spiraltorch
