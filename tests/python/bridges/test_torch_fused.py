@@ -160,8 +160,9 @@ def test_float32_agrees_with_float64(name, width, path):
     layer, x = layer_and_input(name, width, learnable=width != 16)
     with path():
         found = results(layer, x)
+    share = 4e-5 if name == "attention" else 2e-5  # its scores' rounding varies with the processor
     for ours, expected in zip(found, results(layer, x.double()), strict=True):
-        assert_close(ours.double(), expected, rtol=2e-4, atol=2e-5 * (1 + expected.abs().max()))
+        assert_close(ours.double(), expected, rtol=2e-4, atol=share * (1 + expected.abs().max()))
 
 
 @pytest.mark.parametrize("name", LAYERS)
