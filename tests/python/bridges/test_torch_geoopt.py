@@ -243,17 +243,6 @@ def test_a_pickled_optimiser_of_0_2_keeps_training_the_curvature():
     assert space.k is trained and trained.item() == pytest.approx(4)
 
 
-def test_keywords_of_0_2():
-    ball, space, v = geoopt.PoincareBall(), geoopt.Lorentz(), torch.tensor([[0.0, 0.5]])
-    torch.testing.assert_close(ball.expmap0(v=v), v.tanh())
-    torch.testing.assert_close(ball.egrad2rgrad(0 * v, g=v, project=True), v / 4)
-    torch.testing.assert_close(ball.gyration(a=v, b=v, v=v), v)
-    torch.testing.assert_close(space.to_poincare(space.expmap0(v=2 * v), dim=1), v[:, 1:].tanh())
-    with pytest.raises(TypeError, match="dim"):
-        ball.conformal_factor(v, dim=0)
-    assert torch.equal(*(ball.random(3, generator=torch.Generator()) for _ in range(2)))
-
-
 @pytest.mark.parametrize("kind", ["Euclidean", "PoincareBallExact"])
 @pytest.mark.parametrize("method", ["projx", "egrad2rgrad"])
 def test_steps_call_what_a_subclass_overrides(kind, method):

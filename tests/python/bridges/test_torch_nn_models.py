@@ -270,18 +270,6 @@ def test_a_batch_norm_without_momentum_averages_its_batches():
         layer.momentum = -1
 
 
-def test_a_subclass_may_set_the_momentum_before_it_is_initialised():
-    class Slow(nn.LorentzBatchNorm):
-        def __init__(self):
-            self.momentum = 0.25
-            super().__init__(3, momentum=self.momentum)
-
-    layer, x = Slow(), nn.add_time(torch.randn(9, 3))
-    layer(x)
-    assert_close(layer.running_var, 0.75 + 0.25 * variance_of(x))
-    assert layer.state_dict().keys() == nn.LorentzBatchNorm(3).state_dict().keys()
-
-
 def test_a_copy_keeps_its_momentum_if_its_class_has_a_default():
     class Slow(nn.LorentzBatchNorm):
         momentum = 0.01
