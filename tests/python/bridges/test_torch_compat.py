@@ -19,6 +19,7 @@ import pytest
         ("0.11.0/batch_norm.py",),
         ("0.12.0/ball_layers.py",),
         ("0.13.0/ball_layers.py",),
+        ("0.14.0/units.py",),
     ],
     ids=lambda check: check[0],
 )

@@ -46,6 +46,7 @@ RADII = {
     GEOOPT: (3, 5),
     ATTENTION: (2, 3.5),
     INNER: (2, 5),
+    "`HyperbolicBatchNorm` in training": (1, 3),
     TRAINING: (1, 3),
     TRAINING_IN_BALL: (1, 3),
 }

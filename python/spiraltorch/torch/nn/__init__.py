@@ -5,7 +5,9 @@ Points are along the last axis, on the hyperboloid with the time coordinate firs
 """
 
 from ._attention import LorentzMultiheadAttention, lorentz_attention
+from ._batch_norm import HyperbolicBatchNorm
 from ._convolution import (
+    HyperbolicConv2d,
     LorentzAvgPool1d,
     LorentzAvgPool2d,
     LorentzConv1d,
@@ -16,7 +18,7 @@ from ._convolution import (
     PoincareGlobalAvgPool2d,
 )
 from ._head import HyperbolicHead
-from ._hyperplanes import LorentzMLR, PoincareFC, PoincareMLR
+from ._hyperplanes import HyperbolicMLR, LorentzMLR, PoincareFC, PoincareMLR
 from ._linear import LorentzLinear
 from ._losses import EntailmentConeLoss, HyperbolicContrastiveLoss
 from ._normalization import LorentzBatchNorm, LorentzLayerNorm, PoincareBatchNorm
@@ -36,8 +38,11 @@ __all__ = [
     "ChangeCurvature",
     "ClippedExpmap0",
     "EntailmentConeLoss",
+    "HyperbolicBatchNorm",
     "HyperbolicContrastiveLoss",
+    "HyperbolicConv2d",
     "HyperbolicHead",
+    "HyperbolicMLR",
     "LorentzActivation",
     "LorentzAvgPool1d",
     "LorentzAvgPool2d",

@@ -23,8 +23,10 @@ from .._fused.route import Route
 from .._fused.windows import Windows
 from .._internals import is_exporting
 from .._manifolds import Lorentz, Manifold, PoincareBall
+from .._modes import is_eager
 from ._hyperplanes import fully_connected, through_hyperplanes
 from ._layer import Layer, checked_positive, checked_size
+from ._units import coordinate_unit
 
 Sizes = int | tuple[int, ...]
 
@@ -33,10 +35,10 @@ class _Windows(Layer):
     """A layer that operates on sliding windows over a grid of points."""
 
     _axes: int  # the number of grid axes
-    _kind: type[Manifold] = Lorentz
+    _kinds: tuple[type[Manifold], ...] = (Lorentz,)
 
     def __init__(self, manifold: Any, size: Any, stride: Any, padding: Any, dilation: Any) -> None:
-        super().__init__(manifold, self._kind)
+        super().__init__(manifold, *self._kinds)
         self.kernel_size = self._sizes("kernel_size", size)
         self.stride = self._sizes("stride", stride)
         self.padding = self._sizes("padding", padding, least=0)
@@ -74,6 +76,24 @@ class _Windows(Layer):
         return text if set(self.dilation) == {1} else f"{text}, dilation={self.dilation}"
 
 
+def _set_to_zero(*parameters: Tensor | None) -> None:
+    for parameter in parameters:
+        if parameter is not None:
+            torch.nn.init.zeros_(parameter)
+
+
+def _draw_on_hyperboloid(weight: Tensor) -> None:
+    torch.nn.init.kaiming_uniform_(weight, 5**0.5)
+
+
+def _for_gradient(weight: Tensor) -> Tensor:
+    """Returns a view whose gradient gets the weight's strides. Autograd ignores those of axes of
+    size 1, but `DistributedDataParallel` compares them."""
+    if 1 in weight.shape and weight.requires_grad and is_eager():
+        return weight.as_strided(weight.shape, weight.stride())
+    return weight
+
+
 class _Convolution(_Windows):
     def __init__(
         self,
@@ -102,14 +122,12 @@ class _Convolution(_Windows):
 
     def reset_parameters(self) -> None:
         """Draws the weight as PyTorch's convolutions do, and sets the other parameters to 0."""
-        torch.nn.init.kaiming_uniform_(self.weight, 5**0.5)
-        torch.nn.init.zeros_(self.time_weight)
-        if self.bias is not None:
-            torch.nn.init.zeros_(self.bias)
+        _draw_on_hyperboloid(self.weight)
+        _set_to_zero(self.time_weight, self.bias)
 
     def forward(self, x: Tensor) -> Tensor:
         points, route = self._grids(x, self.in_channels)
-        parameters = self.weight, self.bias, self.time_weight
+        parameters = _for_gradient(self.weight), self.bias, self.time_weight
         result = apply(CONVOLUTION, route, points, *parameters, self._windows())
         return self._batched_like(x, result)
 
@@ -123,6 +141,8 @@ class LorentzConv2d(_Convolution):
     Maps points (…, height, width, in_channels + 1) to (…, height', width', out_channels + 1).
     Channels are last: make an input with `add_time(images.movedim(1, -1))`. Each result is a
     `LorentzLinear` of the `lorentz_cat` of a window, and has that layer's accuracy.
+
+    For a deep network, use `HyperbolicConv2d`, or follow the advice of `PoincareConv2d`.
 
     Parameters
     ----------
@@ -172,6 +192,35 @@ def _log_beta(dim: int) -> float:
     return math.lgamma(dim / 2) - math.lgamma((dim + 1) / 2)
 
 
+def _beta_ratio_of(in_channels: int, kernel_size: tuple[int, ...]) -> float:
+    """Returns the factor of the tangent vectors that a window concatenates."""
+    return math.exp(_log_beta(in_channels * math.prod(kernel_size)) - _log_beta(in_channels))
+
+
+def _draw_in_ball(weight: Tensor, beta_ratio: float, gain: float = 1.0) -> None:
+    """Draws the normals as `PoincareFC` does, and undoes the concatenation's scale in them."""
+    unit, (outputs, inputs, rows, columns) = gain / (2 * beta_ratio), weight.shape
+    bound = unit * (inputs * rows * columns) ** -0.5
+    torch.nn.init.uniform_(weight, -bound, bound)
+    if inputs == outputs:
+        weight.detach().mul_(0.1)[..., rows // 2, columns // 2].diagonal().add_(unit)
+
+
+def _convolved_in_ball(layer: Any, points: Tensor, offset: Tensor | None, route: Route) -> Tensor:
+    ball, windows, weight = layer._manifold(), layer._windows(), _for_gradient(layer.weight)
+    planes = fully_connected(ball, points.dtype, weight, layer.compute_dtype)
+    if layer.kernel_size == (1, 1):
+        joined = unfolded(points, windows)
+    else:
+        vectors = ball.logmap0(points)
+        if suits_kernels(points, weight, offset, route, windows) and (rims := rims_of(ball)):
+            settings = Convolution(windows, layer._beta_ratio, rims, planes)
+            if not needs_float64(vectors, offset, route, settings):
+                return convolved(vectors, weight, offset, route, settings)
+        joined = ball.expmap0(unfolded(vectors * layer._beta_ratio, windows))
+    return through_hyperplanes(joined, weight.movedim(1, -1).flatten(1), offset, route, planes)
+
+
 class PoincareConv2d(_Windows):
     """A convolution of images in the Poincaré ball (Shimizu et al. 2021).
 
@@ -182,7 +231,7 @@ class PoincareConv2d(_Windows):
     near the identity (van Spengler et al. 2023).
 
     A deep network of these layers can diverge with SGD. Give its ball a curvature of −0.1, and clip
-    the gradient's norm to 1.
+    the gradient's norm to 1, or use `HyperbolicConv2d`, which needs neither.
 
     Parameters
     ----------
@@ -215,7 +264,7 @@ class PoincareConv2d(_Windows):
     """
 
     _axes = 2
-    _kind = PoincareBall
+    _kinds = (PoincareBall,)
 
     def __init__(
         self,
@@ -239,8 +288,7 @@ class PoincareConv2d(_Windows):
         self.out_channels = checked_size(self._name, "out_channels", out_channels)
         self.gain = checked_positive(self._name, "gain", gain)
         self.compute_dtype = checked_compute_dtype(self._name, compute_dtype)
-        joined = self.in_channels * math.prod(self.kernel_size)
-        self._beta_ratio = math.exp(_log_beta(joined) - _log_beta(self.in_channels))
+        self._beta_ratio = _beta_ratio_of(self.in_channels, self.kernel_size)
         shape = out_channels, in_channels, *self.kernel_size
         weight = torch.empty(shape, device=device, dtype=dtype)
         self.weight = torch.nn.Parameter(weight)
@@ -249,33 +297,113 @@ class PoincareConv2d(_Windows):
 
     def reset_parameters(self) -> None:
         """Draws the normals as `PoincareFC` does, and undoes the concatenation's scale in them."""
-        unit, (rows, columns) = self.gain / (2 * self._beta_ratio), self.kernel_size
-        bound = unit * (self.in_channels * rows * columns) ** -0.5
-        torch.nn.init.uniform_(self.weight, -bound, bound)
-        if self.in_channels == self.out_channels:
-            self.weight.detach().mul_(0.1)[..., rows // 2, columns // 2].diagonal().add_(unit)
-        if self.offset is not None:
-            torch.nn.init.zeros_(self.offset)
+        _draw_in_ball(self.weight, self._beta_ratio, self.gain)
+        _set_to_zero(self.offset)
 
     def forward(self, x: Tensor) -> Tensor:
-        return self._batched_like(x, self._convolved(*self._grids(x, self.in_channels)))
-
-    def _convolved(self, points: Tensor, route: Route) -> Tensor:
-        ball, windows, weight, offset = self._manifold(), self._windows(), self.weight, self.offset
-        planes = fully_connected(ball, points.dtype, weight, self.compute_dtype)
-        if self.kernel_size == (1, 1):
-            joined = unfolded(points, windows)
-        else:
-            vectors = ball.logmap0(points)
-            if suits_kernels(points, weight, offset, route, windows) and (rims := rims_of(ball)):
-                settings = Convolution(windows, self._beta_ratio, rims, planes)
-                if not needs_float64(vectors, offset, route, settings):
-                    return convolved(vectors, weight, offset, route, settings)
-            joined = ball.expmap0(unfolded(vectors * self._beta_ratio, windows))
-        return through_hyperplanes(joined, weight.movedim(1, -1).flatten(1), offset, route, planes)
+        points, route = self._grids(x, self.in_channels)
+        return self._batched_like(x, _convolved_in_ball(self, points, self.offset, route))
 
     def extra_repr(self) -> str:
         return f"{self.in_channels}, {self.out_channels}, {super().extra_repr()}"
+
+
+class HyperbolicConv2d(_Windows):
+    """A convolution of images of points, in the place of `torch.nn.Conv2d`.
+
+    Maps points x (…, height, width, in_channels) of the ball, or such points of the hyperboloid
+    with their time coordinate, to points with `out_channels`. Channels are last. It computes
+    `PoincareConv2d` or `LorentzConv2d`, but stores the bias in the units of `HyperbolicBatchNorm`.
+    So a deep network learns with the optimiser and the learning rate of its Euclidean twin.
+
+    Parameters
+    ----------
+    in_channels, out_channels : int
+        The numbers of spatial coordinates.
+    kernel_size, stride, padding, dilation : int or pair of int
+        As in `torch.nn.Conv2d`. The padding consists of copies of the origin.
+    groups : int, default=1
+        It must be 1.
+    bias : bool, default=True
+        Whether to add a trained bias.
+    manifold : Lorentz or PoincareBall, default=None
+        None means the hyperboloid of curvature −1.
+    device, dtype : default=None
+        Those of the parameters.
+
+    Attributes
+    ----------
+    weight : Parameter of shape (out_channels, in_channels, *kernel_size)
+        As in the convolution of its manifold.
+    bias : Parameter of shape (out_channels,) or None
+        Near the origin, a bias of 1 moves a result by one unit.
+    time_weight : Parameter of shape (out_channels,) or None
+        On the hyperboloid, that of `LorentzConv2d` in units.
+
+    Raises
+    ------
+    InvalidArgument
+        For a wrong size or shape, an image smaller than a window, or a point off the manifold.
+    """
+
+    _axes = 2
+    _kinds = Lorentz, PoincareBall
+    compute_dtype = None
+
+    def __init__(
+        self,
+        in_channels: int,
+        out_channels: int,
+        kernel_size: Sizes,
+        stride: Sizes = 1,
+        padding: Sizes = 0,
+        dilation: Sizes = 1,
+        groups: int = 1,
+        bias: bool = True,
+        *,
+        manifold: Manifold | None = None,
+        device: Any = None,
+        dtype: Any = None,
+    ) -> None:
+        super().__init__(manifold, kernel_size, stride, padding, dilation)
+        check_flags(type(self), bias=bias)
+        if checked_size(self._name, "groups", groups) != 1:
+            raise InvalidArgument(f"[{self._name}] groups: got {groups}, expected 1")
+        self.in_channels = checked_size(self._name, "in_channels", in_channels)
+        self.out_channels = checked_size(self._name, "out_channels", out_channels)
+        self._beta_ratio = _beta_ratio_of(self.in_channels, self.kernel_size)
+        self._unit = coordinate_unit(self.out_channels, self.manifold)
+
+        shape = out_channels, in_channels, *self.kernel_size
+        weight = torch.empty(shape, device=device, dtype=dtype)
+        has_time = isinstance(self.manifold, Lorentz)
+        self.weight = torch.nn.Parameter(weight)
+        self.time_weight = torch.nn.Parameter(weight.new_empty(out_channels)) if has_time else None
+        self.bias = torch.nn.Parameter(weight.new_empty(out_channels)) if bias else None
+        self.reset_parameters()
+
+    def reset_parameters(self) -> None:
+        """Draws the weight as the convolution of its manifold does, and sets the others to 0."""
+        if self.time_weight is None:
+            _draw_in_ball(self.weight, self._beta_ratio)
+        else:
+            _draw_on_hyperboloid(self.weight)
+        _set_to_zero(self.time_weight, self.bias)
+
+    def forward(self, x: Tensor) -> Tensor:
+        points, route = self._grids(x, self.in_channels)
+        bias, time_weight, unit = self.bias, self.time_weight, self._unit
+        if time_weight is None:  # a hyperplane's offset lowers its coordinate
+            result = _convolved_in_ball(self, points, None if bias is None else bias * -unit, route)
+        else:
+            scaled = None if bias is None else bias * unit, time_weight * unit
+            weight = _for_gradient(self.weight)
+            result = apply(CONVOLUTION, route, points, weight, *scaled, self._windows())
+        return self._batched_like(x, result)
+
+    def extra_repr(self) -> str:
+        text = f"{self.in_channels}, {self.out_channels}, {super().extra_repr()}"
+        return text + (", bias=False" if self.bias is None else "")
 
 
 class _AveragePool(_Windows):
@@ -390,7 +518,7 @@ class PoincareAvgPool2d(_AveragePool):
     """
 
     _axes = 2
-    _kind = PoincareBall
+    _kinds = (PoincareBall,)
 
     def forward(self, x: Tensor) -> Tensor:
         points, route = self._grids(x)

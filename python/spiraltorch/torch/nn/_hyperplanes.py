@@ -20,6 +20,7 @@ from .._fused.route import Route
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._operations import rim_for
 from ._layer import Layer, checked_positive, checked_size
+from ._units import distance_unit
 
 
 def rim_of(ball: Manifold, dtype: torch.dtype) -> float:
@@ -160,7 +161,7 @@ class LorentzMLR(_MLR):
     logit_scale : float, default=1.0
         Multiplies the logits and divides the initial normals. Distances are much smaller than
         Euclidean features, so with 1 the layer learns several times more slowly than a `Linear`
-        layer. Use 10 for a new model, or `HyperbolicHead` for Euclidean features. It is not
+        layer. Use 10 for a new model, or else `HyperbolicMLR` or `HyperbolicHead`. It is not
         part of the `state_dict`.
     compute_dtype : torch.dtype, default=None
         None computes in float64 where float32 would lose digits, also under autocast, and is
@@ -185,6 +186,60 @@ class PoincareMLR(_MLR):
     """
 
     _kinds = (PoincareBall,)
+
+
+class HyperbolicMLR(_Hyperplanes):
+    """A classifier of points, in the place of a network's last `torch.nn.Linear`.
+
+    Maps points x (…, in_features) of the ball, or such points of the hyperboloid with their time
+    coordinate, to logits (…, out_features). A logit is the signed distance from a class's
+    hyperplane in the units of `HyperbolicBatchNorm`, times the norm of its normal. So it learns as
+    `Linear` does after a Euclidean batch norm. For Euclidean features, use `HyperbolicHead`.
+
+    Parameters
+    ----------
+    in_features, out_features : int
+        The numbers of spatial coordinates and of logits.
+    bias : bool, default=True
+        Whether the hyperplanes have a trained `offset`; otherwise they contain the origin.
+    manifold : Lorentz or PoincareBall, default=None
+        None means the hyperboloid of curvature −1.
+    compute_dtype, device, dtype
+        As in `LorentzMLR`, whose accuracy it has.
+
+    Attributes
+    ----------
+    weight : Parameter of shape (out_features, in_features)
+        The normals of the hyperplanes, drawn as the weight of `Linear` is.
+    offset : Parameter of shape (out_features,) or None
+        Their distances from the origin, in units. A larger offset lowers the logit.
+    """
+
+    _kinds = Lorentz, PoincareBall
+
+    def __init__(
+        self,
+        in_features: int,
+        out_features: int,
+        bias: bool = True,
+        *,
+        manifold: Manifold | None = None,
+        compute_dtype: torch.dtype | None = None,
+        device: Any = None,
+        dtype: Any = None,
+    ) -> None:
+        check_flags(type(self), bias=bias)
+        outputs = checked_size(type(self).__name__, "out_features", out_features)
+        options = {"compute_dtype": compute_dtype, "device": device, "dtype": dtype}
+        super().__init__(in_features, outputs, manifold, 1.0, bias=bias, **options)
+        self.out_features = outputs
+
+    def _settings(self, manifold: Manifold, dtype: torch.dtype) -> Settings:
+        unit = distance_unit(self.in_features)
+        return super()._settings(manifold, dtype)._replace(offset_unit=unit, gain=1 / unit)
+
+    def extra_repr(self) -> str:
+        return super().extra_repr() + (", bias=False" if self.offset is None else "")
 
 
 class PoincareFC(_Hyperplanes):

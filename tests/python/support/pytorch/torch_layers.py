@@ -153,6 +153,25 @@ LAYERS = {
     ),
     f"{CONTRASTIVE} batches": layer(CONTRASTIVE, "point:bl point:bl", 0.5, space=PoincareBall),
     f"{CONTRASTIVE} targets": layer(CONTRASTIVE, "point:b point:l indices:b", 0.5),
+    "HyperbolicBatchNorm": layer(
+        "HyperbolicBatchNorm", "point:bl", WIDTH, calls=Calls((22, 27), (21, 28))
+    ),
+    "HyperbolicBatchNorm in training": layer(
+        "HyperbolicBatchNorm", "point:bl", WIDTH, is_training=True
+    ),
+    "HyperbolicBatchNorm in training in the ball": layer(
+        "HyperbolicBatchNorm", "point:bl", WIDTH, space=PoincareBall, is_training=True
+    ),
+    "HyperbolicConv2d": layer(
+        "HyperbolicConv2d", "point:bl5", WIDTH, 3, (3, 2), 2, 1, calls=Calls((22, 25), (52, 65))
+    ),
+    "HyperbolicConv2d ball": layer(
+        "HyperbolicConv2d", "point:bl5", WIDTH, 3, (3, 2), 2, 1, space=PoincareBall
+    ),
+    "HyperbolicMLR": layer(
+        "HyperbolicMLR", "point:bl", WIDTH, 3, calls=Calls((18, 20), (81, 106), True)
+    ),
+    "HyperbolicMLR ball": layer("HyperbolicMLR", "point:b", WIDTH, 3, False, space=PoincareBall),
     "HyperbolicEmbedding": Row(embedding_layer, "indices:bl"),
     "HyperbolicHead": layer(
         "HyperbolicHead", "features:bl", WIDTH, 3, calls=Calls((16, 18), (121, 176), is_fused=True)
@@ -297,7 +316,7 @@ LAYERS = {
         "point:bl",
         WIDTH,
         space=PoincareBall,
-        calls=Calls((15, 17), (536, 621), is_fused=True),
+        calls=Calls((18, 20), (536, 621), is_fused=True),
     ),
     "PoincareBatchNorm in training": layer(
         "PoincareBatchNorm", "point:bl", WIDTH, space=PoincareBall, is_training=True
