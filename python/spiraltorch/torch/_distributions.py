@@ -17,6 +17,7 @@ from ._fused.ball import rims_of
 from ._fused.curvature import curvature_of
 from ._manifolds import Lorentz, Manifold, PoincareBall
 from ._operands import can_wait_for, check_devices, last_sizes
+from ._operations import rim_for
 from .nn._layer import (
     check_broadcast,
     checked_manifold,
@@ -58,11 +59,10 @@ class WrappedNormal(Distribution):
     exponential map. Samples and densities are differentiable with respect to `loc`, `scale` and the
     curvature. `arg_constraints` and `has_rsample` are as in `Normal`.
 
-    The ball clips samples at its rim, and `log_prob` is wrong for them. So keep the radius of `loc`
-    plus the length of the vector, which is about `scale` · √n, below 12.2 at curvature −1. A
-    trained scale can seek the rim, and a negative estimate of the KL divergence is the sign of
-    that. Then keep the distributions on `Lorentz`, and pass `to_poincare(samples)` to the ball's
-    layers.
+    The ball clips samples at its rim, where `log_prob` would be wrong. So `rsample` refuses if, for
+    most of the batch, the radius of `loc` plus the norm of `scale` passes the rim, which is at 12.2
+    for curvature −1. Then keep the distributions on `Lorentz`, and pass `to_poincare(samples)` to
+    the ball's layers.
 
     Parameters
     ----------
@@ -76,6 +76,7 @@ class WrappedNormal(Distribution):
     validate_args : bool, default=None
         Whether to check the values of points and scales, which waits for a GPU. None means
         PyTorch's default. Compiled, exported and captured calls check only shapes and types.
+        Only False turns off the check of the rim in `rsample`.
 
     Raises
     ------
@@ -86,6 +87,7 @@ class WrappedNormal(Distribution):
     arg_constraints: ClassVar[Any] = {"loc": constraints.real_vector, "scale": constraints.positive}
     has_rsample = True
     _validate_args: bool
+    _checks_reach = True
 
     def __init__(
         self,
@@ -101,6 +103,7 @@ class WrappedNormal(Distribution):
         self._has_time = isinstance(manifold, Lorentz)
         is_validated = self._validate_args if validate_args is None else validate_args
         self._validate_args = is_validated
+        self._checks_reach = validate_args is not False  # torch.compile turns the default off
 
         # Give both parameters the whole batch shape.
         loc = self._points("loc", loc)
@@ -157,12 +160,14 @@ class WrappedNormal(Distribution):
         new: WrappedNormal = self._get_checked_instance(WrappedNormal, _instance)
         loc, scale = (x.expand(*batch_shape, -1) for x in (self.loc, self.scale))
         WrappedNormal.__init__(new, loc, scale, self.manifold, validate_args=False)
-        new._validate_args = self._validate_args
+        new._validate_args, new._checks_reach = self._validate_args, self._checks_reach
         return new
 
     def rsample(self, sample_shape: Any = ()) -> Tensor:
         """Draws differentiable points of shape (*sample_shape, *batch_shape, coordinates)."""
         scale, manifold = self.scale, self.manifold
+        if self._checks_reach and isinstance(manifold, PoincareBall) and can_wait_for(scale):
+            self._check_reach()
         shape = *sample_shape, *scale.shape
         normal = torch.randn(shape, dtype=scale.dtype, device=scale.device) * scale
         vectors = functional.pad(normal, (1, 0)) if self._has_time else normal / 2
@@ -171,6 +176,20 @@ class WrappedNormal(Distribution):
         if isinstance(manifold, PoincareBall) and rims_of(manifold) is not None:
             return Manifold.expmap(manifold, self.loc, moved)  # geoopt's would clip at radius 6.2
         return manifold.expmap(self.loc, moved)
+
+    def _check_reach(self) -> None:
+        """Refuses distributions whose typical samples the ball would clip."""
+        with torch.no_grad():
+            root = curvature_of(self.manifold).like(self.scale).root
+            rim: Any = rim_for(self.manifold._rim, self.loc.dtype is torch.float64)
+            radii = 2 * (self.loc.norm(dim=-1) * root).clamp_max(rim).atanh()
+            is_beyond = radii + self.scale.norm(dim=-1) * root > 2 * math.atanh(rim)
+            if 2 * is_beyond.sum() > is_beyond.numel():
+                raise InvalidArgument(
+                    f"[{_NAME}] the radius of loc plus the norm of scale passes the ball's rim at "
+                    f"{float(2 * math.atanh(rim) / root):.3g}, where samples are clipped: keep the "
+                    "distributions on Lorentz, and pass to_poincare(samples) to the ball's layers"
+                )
 
     def log_prob(self, value: Tensor) -> Tensor:
         """Returns the log-density at the points `value`, with respect to the hyperbolic volume."""

@@ -7,7 +7,9 @@ that is safe. Tests replace `current_stream` and `dispatch_modes`, so do not imp
 from __future__ import annotations
 
 import contextlib
+import importlib
 import operator
+from collections.abc import Callable
 from typing import Any
 
 import torch
@@ -47,6 +49,16 @@ def is_observed() -> bool:
     call. None of them would see a kernel."""
     is_followed = is_tracing() or are_transforms_active() or dispatch_modes()
     return bool(is_followed or getattr(forward_ad, "_current_level", 0) >= 0)
+
+
+_transformations = _private("_C._functorch.get_interpreter_stack", lambda: None)
+
+
+def nested_derivatives() -> int:
+    """The number of differentiating transformations of `torch.func` around an uncompiled call."""
+    if torch.compiler.is_compiling() or not are_transforms_active():
+        return 0
+    return sum(level.key().name in ("Grad", "Jvp") for level in _transformations() or ())
 
 
 def is_exporting() -> bool:
@@ -132,6 +144,19 @@ def stored_values(x: Tensor) -> Tensor:
 BatchNormBase = _private("nn.modules.batchnorm._BatchNorm", torch.nn.BatchNorm1d)
 NamedMemberAccessor = _private("nn.utils._named_member_accessor.NamedMemberAccessor", None)
 LIBRARY_FILE = _private("_C.__file__", None)  # it is linked to PyTorch's OpenMP runtime
+
+
+def before_sharding(check: Callable[[str, Tensor], None]) -> None:
+    """Makes FSDP's `fully_shard` call `check` with each parameter that it is going to shard."""
+    with contextlib.suppress(ImportError, AttributeError):
+        module: Any = importlib.import_module("torch.distributed.fsdp._fully_shard._fsdp_init")
+        verify = module._verify_managed_param
+
+        def check_and_verify(name: str, parameter: Tensor) -> None:
+            check(name, parameter)
+            verify(name, parameter)
+
+        module._verify_managed_param = check_and_verify
 
 
 def load_as_plain_module(module: Any, *arguments: Any) -> None:

@@ -10,11 +10,13 @@ from typing import Any, ClassVar
 import torch
 
 from .. import _bridge, _core
+from .._core import InvalidArgument
 from .._flags import check_flags
+from . import _internals
 from ._formulas import LEAST_NORM
 from ._means import means_of_sets
 from ._mix_ups import is_native_manifold, refuse_native
-from ._operands import checked
+from ._operands import can_wait_for, checked
 from ._operations import Rim, all_distances, matvec, operate
 from ._stored_curvature import StoredCurvature
 from ._wrappers import wrap_for_manifolds
@@ -343,6 +345,20 @@ class PoincareBall(Manifold):
 PoincareBall._built_in_methods = dict(inspect.getmembers(PoincareBall, inspect.isfunction))
 
 
+def _check_tangent_at_origin(v: torch.Tensor) -> None:
+    """Refuses a first coordinate beyond the rounding errors of half precision."""
+    first = v[..., 0]
+    if not first.any():
+        return
+    is_off = first.abs() > 0.02 * torch.linalg.vector_norm(v, dim=-1) + 1e-4
+    if is_off.any():
+        raise InvalidArgument(
+            f"[expmap0] v: got the first coordinate {first[is_off][0]:.4g}, expected 0 for a "
+            "tangent vector at the origin: map features with "
+            "torch.nn.functional.pad(features, (1, 0)), or with nn.ClippedExpmap0"
+        )
+
+
 class Lorentz(Manifold):
     """The hyperboloid: (…, n + 1) tensors of points, time first.
 
@@ -351,14 +367,20 @@ class Lorentz(Manifold):
     """
 
     name: ClassVar[str] = "Lorentz"
+    _has_checked = False  # whether `expmap0` has waited for a GPU
 
     def expmap0(self, v: torch.Tensor) -> torch.Tensor:
         """The exponential map of the tangent vectors v (…, n + 1) at the origin.
 
-        The first coordinate of such a vector is 0, and is not read. To map n Euclidean features,
-        pass `torch.nn.functional.pad(features, (1, 0))`, or use `nn.ClippedExpmap0`.
+        The first coordinate of such a vector is 0, and others are refused; on a GPU that is checked
+        in the first call. To map n Euclidean features, pass
+        `torch.nn.functional.pad(features, (1, 0))`, or use `nn.ClippedExpmap0`.
         """
-        return self._rows("expmap0", v)
+        points = self._rows("expmap0", v)
+        if can_wait_for(v) and not _internals.is_observed() and (v.is_cpu or not self._has_checked):
+            _check_tangent_at_origin(v.detach())
+            self._has_checked = self._has_checked or not v.is_cpu
+        return points
 
     def from_poincare(self, p: torch.Tensor) -> torch.Tensor:
         """Converts the (…, n) points p of the ball to points of the hyperboloid."""

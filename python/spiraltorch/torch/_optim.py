@@ -15,7 +15,7 @@ from ._launch.calls import has_kernel, run
 from ._launch.gpu import fits_a_launch, is_beside, kappa_from
 from ._manifolds import PoincareBall
 from ._native import dense, gpu_of
-from ._operands import checked
+from ._operands import can_wait_for, checked
 from ._operations import operate, rim_for
 from ._parameters import GEOOPT_ERROR, ManifoldParameter
 
@@ -61,8 +61,18 @@ class _Riemannian(torch.optim.Optimizer):
             _check_gradient(gradient)
             _check_options(group, x.manifold, gradient)
         self._prepare(found)
+        in_balls = [x for _, x, _ in held if _is_on_learnable_ball(x) and can_wait_for(x)]
+        curvatures = [(k, k.detach().clone()) for x in in_balls for k in _curvatures_of(x.manifold)]
         if len(held) < len(found):
             self._step_euclidean(held)
+        if any(map(_is_outside_its_ball, in_balls)):
+            for curvature, former in curvatures:
+                curvature.detach().copy_(former)
+            raise InvalidArgument(
+                f"[{type(self).__name__}] the learnable curvature's step would leave points of a "
+                "ManifoldParameter outside the ball, so neither has moved. Train tangent vectors "
+                "in a plain Parameter, and call expmap0 on them in forward"
+            )
         with torch.no_grad():
             for group, x, gradient in held:
                 self._move(group, x, -gradient if group["maximize"] else gradient)
@@ -92,14 +102,6 @@ class _Riemannian(torch.optim.Optimizer):
                     f"[{type(self).__name__}] a parameter on {parameter.manifold} belongs to "
                     "another library: use a spiraltorch.torch.ManifoldParameter"
                 )
-        if any(_is_on_learnable_ball(parameter) for parameter in group["params"]):
-            warn(
-                f"[{type(self).__name__}] a ManifoldParameter lies in a ball whose curvature is "
-                "learnable. When the curvature grows, the ball shrinks, and its points get stuck "
-                "at the boundary. Train tangent vectors in a plain Parameter, and call expmap0 on "
-                "them in forward",
-                ModelWarning,
-            )
 
     def load_state_dict(self, state_dict: dict[str, Any]) -> None:
         """Loads `state_dict`, also one from 0.2.0, where a fixed curvature was never a
@@ -173,8 +175,19 @@ def _is_on_learnable_ball(parameter: torch.Tensor) -> bool:
     manifold: Any = getattr(parameter, "manifold", None)
     if not isinstance(manifold, PoincareBall) and getattr(manifold, "name", "") != "Poincare ball":
         return False
-    curvatures = *manifold.parameters(), getattr(manifold, "given_curvature", None)
-    return any(x is not None and x.requires_grad for x in curvatures)
+    return bool(_curvatures_of(manifold))
+
+
+def _curvatures_of(manifold: Any) -> list[torch.Tensor]:
+    """Returns the trained tensors that determine a manifold's curvature."""
+    tensors = *manifold.parameters(), getattr(manifold, "given_curvature", None)
+    return [x for x in tensors if x is not None and x.requires_grad]
+
+
+def _is_outside_its_ball(x: Any) -> bool:
+    with torch.no_grad():
+        kappa = x.manifold.c if hasattr(x.manifold, "c") else -x.manifold.curvature
+        return bool((x.square().sum(-1) * kappa >= 1).any())
 
 
 def _check_gradient(gradient: torch.Tensor) -> None:

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import functools
 import math
 import weakref
 from typing import Any
@@ -82,12 +83,15 @@ class StoredCurvature(Loadable):
         self._own_buffer = torch.full_like(like, self._value, device=device)
         self._buffers[FIXED_CURVATURE] = self._own_buffer
 
-    def _apply(self, *arguments: Any, **options: Any) -> Any:
-        """`to`, `half` and `to_empty` replace the buffer, but do not change the curvature."""
+    def _apply(self, fn: Any, *arguments: Any, **options: Any) -> Any:
+        """`to`, `half` and `to_empty` replace the buffer, but do not change the curvature. A
+        learnable one stays in float32, since rounding it would move the rim past points."""
+        if not self._is_fixed():
+            fn = functools.partial(_without_half_precision, fn)
         before = self._buffers.get(FIXED_CURVATURE)
         if before is not None and before is not self._own_buffer and not before.is_meta:
             self._set_fixed(before)
-        super()._apply(*arguments, **options)
+        super()._apply(fn, *arguments, **options)
         after = self._buffers.get(FIXED_CURVATURE)
         if after is not None and after is not self._own_buffer:
             self._renew_buffer(after, after.device)
@@ -212,6 +216,12 @@ class StoredCurvature(Loadable):
         if not all(lacking):
             excused = {key for keys in lacking for key in keys}
             missing[:] = [key for key in missing if key not in excused]
+
+
+def _without_half_precision(convert: Any, x: torch.Tensor) -> torch.Tensor:
+    converted: torch.Tensor = convert(x)
+    is_rounded = converted.dtype in (torch.float16, torch.bfloat16) and converted.dtype != x.dtype
+    return x.to(converted.device, torch.float32) if is_rounded else converted
 
 
 def _warn_of_another_curvature(seen: dict[str, Any], name: str, key: str, stored: Any) -> None:

@@ -14,6 +14,7 @@ import torch
 from torch import Tensor
 from torch.optim.swa_utils import AveragedModel
 
+from .._core import Unsupported
 from . import _internals
 from ._curvature import FIXED_CURVATURE
 from ._loading import Loadable
@@ -65,7 +66,8 @@ def _let_calls_restore_shared_modules(accessor_class: Any) -> None:
 
 def _let_averages_follow() -> None:
     """Makes `update_parameters` also copy the state that is no tensor: fixed curvatures, and the
-    modes of residual connections. A module with such a state has the method `_follow`."""
+    modes of residual connections. A module with such a state has the method `_follow`. Averaged
+    points are projected, since a mean of coordinates leaves the hyperboloid."""
     update = AveragedModel.update_parameters
 
     def followers(model: Any) -> list[Any]:
@@ -79,6 +81,12 @@ def _let_averages_follow() -> None:
         for module, source in zip(own, followers(model) if own else (), strict=False):
             module._follow(source)
         update(self, model)
+
+        for x in self.parameters():
+            manifold: Any = getattr(x, "manifold", None)
+            if isinstance(manifold, Loadable) and hasattr(manifold, "project"):
+                with torch.no_grad():
+                    x.copy_(manifold.project(x))
 
     AveragedModel.update_parameters = update_parameters  # type: ignore[method-assign, unused-ignore]
 
@@ -148,3 +156,18 @@ def wrap_for_points(points_class: type) -> None:
         method = getattr(torch.nn.Module, name)
         if not hasattr(method, "keeps_points"):
             setattr(torch.nn.Module, name, _keeping_points(method, points_class))
+    _refuse_to_shard(points_class)
+
+
+@functools.cache
+def _refuse_to_shard(points_class: type) -> None:
+    """FSDP replaces a parameter by a plain one, and never puts the original back."""
+
+    def check(name: str, parameter: Tensor) -> None:
+        if isinstance(parameter, points_class):
+            raise Unsupported(
+                f"[fully_shard] {name!r} is a ManifoldParameter, and would lose its manifold: "
+                "exclude it with ignored_params"
+            )
+
+    _internals.before_sharding(check)

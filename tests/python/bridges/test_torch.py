@@ -342,6 +342,8 @@ def test_a_compiled_model_is_one_graph(kind, learnable):
     matrix = points(4, 3 if kind is PoincareBall else 2, seed=2)
 
     def loss(v, w):
+        if kind is not PoincareBall:
+            v, w = (torch.nn.functional.pad(u[:, 1:], (1, 0)) for u in (v, w))
         x, y = space.expmap0(v), space.expmap0(w)
         moved = space.mobius_matvec(matrix, space.geodesic(x, y[0], 0.3))
         return space.dist_matrix(moved).sum() + space.dist(space.gyromidpoint(x), y).sum()

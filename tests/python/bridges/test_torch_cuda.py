@@ -175,7 +175,6 @@ def model_and_step(kind, learnable=False):
     return [points, *layer.parameters(), *space.parameters()], loss
 
 
-@pytest.mark.filterwarnings("ignore:.*lies in a ball whose curvature is learnable")
 @pytest.mark.parametrize("kind", [hyperbolic.PoincareBall, hyperbolic.Lorentz])
 @pytest.mark.parametrize("learnable", [False, True])
 def test_a_training_step_waits_for_nothing(kind, learnable):

@@ -138,7 +138,7 @@ def test_the_guide_has_this_table(root):
         for title, cell in zip(QUICK, cells, strict=True)
         if not cell.startswith("yes")
     }
-    assert refused == {(name.removesuffix(" by midpoints"), title) for name, title in REFUSED}
+    assert refused == {(re.sub("(?<=in training).*", "", name), title) for name, title in REFUSED}
 
     script = (root / "tools" / "check_oldest.sh").read_text(encoding="utf-8")
     assert re.findall(r"^with_pytorch (\S+)", script, re.MULTILINE) == [OLDEST, OLDEST_COMPILER]
@@ -298,7 +298,10 @@ ON_A_RAY = torch.tensor([0, 0.3, 0.6, 2.0])[:, None] * torch.tensor([1.0, 0, 0])
 CLUSTER = 1000 * torch.ones(3) + torch.linspace(0, 0.01, 12).reshape(4, 3)  # at radius 8
 EDGES = {
     "the origin and a point beyond the rim": (BALL.project, ON_A_RAY),
-    "maps at the origin": (lambda v: SPACE.logmap0(SPACE.expmap0(v.flip(-1))), ON_A_RAY),
+    "maps at the origin": (
+        lambda v: SPACE.logmap0(SPACE.expmap0(torch.nn.functional.pad(v, (1, 0)))),
+        ON_A_RAY,
+    ),
     "equal and close points": (lambda x: SPACE.dist_matrix(nn.add_time(x)), CLUSTER),
     "children on the parent's ray": (
         lambda x: CONES.energy(nn.add_time(x[:, None]), nn.add_time(x)),

@@ -1,9 +1,9 @@
 """The bridge without TorchScript and beside a broken geoopt, and the optimisers' advice."""
 
+import contextlib
 import math
 import subprocess
 import sys
-import warnings
 
 import pytest
 
@@ -167,17 +167,24 @@ SPACES = {
 }
 
 
+def kappa_of(space):
+    return space.c if hasattr(space, "c") else -space.curvature
+
+
 @pytest.mark.parametrize("kind", OPTIMISERS)
 @pytest.mark.parametrize("name", SPACES)
-def test_an_optimiser_warns_of_points_in_a_ball_that_can_shrink(kind, name):
-    make, is_warned = SPACES[name]
+def test_an_optimiser_refuses_to_shrink_a_ball_past_its_points(kind, name):
+    make, is_refused = SPACES[name]
     space = make()
-    points = [ManifoldParameter(torch.zeros(2, 3), space) for _ in range(2)]
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
-        kind([*points, *space.parameters()], lr=0.1)
-    ours = [one for one in caught if "call expmap0" in str(one.message)]
-    assert [one.filename for one in ours] == [__file__] * is_warned
+    points = ManifoldParameter(space.expmap0(torch.tensor([0.0, 3.0])).detach(), space)
+    trained = [*space.parameters(), getattr(space, "given_curvature", None)]
+    optimizer = kind([points, *(x for x in trained if x is not None)], lr=0.1)
+    (0 * points.sum() - kappa_of(space)).backward()
+
+    refusal = pytest.raises(st.InvalidArgument, match="call expmap0")
+    with refusal if is_refused else contextlib.nullcontext():
+        optimizer.step()
+    assert isinstance(space, Lorentz) or points.square().sum() * kappa_of(space) < 1
 
 
 @pytest.mark.parametrize("remedy", ["sparse=False", "SparseRiemannianAdam"])

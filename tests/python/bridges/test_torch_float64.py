@@ -16,6 +16,13 @@ OF_MATRICES = ("dist_matrix", "gyromidpoint", "mobius_matvec")
 ROW_WISE = [case for case in CASES if case[1] not in OF_MATRICES]
 
 
+def tangent_to(space, v):
+    """At the hyperboloid's origin, a tangent vector's first coordinate is 0."""
+    return (
+        torch.nn.functional.pad(v[..., 1:], (1, 0)) if isinstance(space, hyperbolic.Lorentz) else v
+    )
+
+
 @pytest.mark.parametrize(("kind", "name"), CASES)
 def test_the_formulas_and_the_kernels_agree(kind, name):
     """In values, and in gradients by the operands and the curvature."""
@@ -50,7 +57,7 @@ def test_the_float64_kernels_follow_the_formulas(name, monkeypatch):
 def test_second_derivatives_and_forward_mode(kind):
     def distance(v, curvature):
         space = kind(curvature)
-        x = space.expmap0(v)
+        x = space.expmap0(tangent_to(space, v))
         return space.dist(x, space.expmap(x, v[0].flip(0)))
 
     inputs = [torch.tensor(x).double().requires_grad_() for x in ([[0.1, 0.2, 0.4]] * 2, -0.7)]
@@ -69,7 +76,7 @@ def test_no_precision_is_lost(kind):
     """Geodesics have unit speed, transport is an isometry, and logmap inverts expmap."""
     torch.manual_seed(0)
     space = kind(-0.7)
-    x, y = (space.expmap0(torch.randn(50, 4, dtype=torch.float64) / 2) for _ in "xy")
+    x, y = (space.expmap0(tangent_to(space, v / 2)) for v in torch.randn(2, 50, 4).double())
     v, distance = space.logmap(x, y), space.dist(x, y)
     for found, expected in (
         (space.expmap(x, v), y),

@@ -41,30 +41,30 @@ def cells(run, count, *always):
 # Attention's plan for each kind of call, in the columns of `PLANNED_MODES`. A cell has the bits of
 # the type, and those of a branch after "|". Without a suffix, `sdpa` computes it. "waits" means
 # that the sizes decide.
-PLANNED_MODES = "eager", "captured", "compiled", "old compiler", "portable", "onnx"
+PLANNED_MODES = "eager", "captured", "compiled", "old compiler", "portable"
 SUFFIXES = {"sdpa": "", "blocks": "b", "half_kernels": "k", "half_formula": "f"}
 F16, BF16, F32, F64 = torch.float16, torch.bfloat16, torch.float32, torch.float64
 PLANS = [
-    ("other", {}, "waits 64 32|64 64 64 32"),
-    ("other", {"autocast": F16}, "waits 64 32|64 64 64 32"),
-    ("other", {"autocast": BF16}, "waits 32 32 32 64 32"),
-    ("other", {"dtype": F64}, "waits 64 64 64 64 64"),
-    ("other", {"compute_dtype": F16}, "16f 16f 16f 16f 32 32"),
-    ("other", {"compute_dtype": F64}, "64 64 64 64 64 64"),
-    ("mps", {}, "waits 32 32 32 32 32"),
-    ("mps", {"autocast": BF16}, "waits 32 32 32 32 32"),
-    ("mps", {"compute_dtype": F16}, "16f 16f 16f 16f 32 32"),
-    ("cuda", {}, "waits 64b 32|64 64 64 32"),
-    ("cuda", {"is_forward_mode": True}, "waits 64 32|64 64 64 32"),
-    ("cuda", {"autocast": F16}, "waits 64b 32|64 64 64 32"),
-    ("cuda", {"autocast": BF16}, "waits 32 16f|32 32 64 32"),
-    ("cuda", {"autocast": BF16, "has_dropout": True}, "waits 32 32 32 64 32"),
-    ("cuda", {"autocast": BF16, "half_module": None}, "waits 32 32 32 64 32"),
-    ("cuda", {"autocast": BF16, "dtype": F64}, "waits 64b 64 64 64 64"),
-    ("cuda", {"compute_dtype": F16}, "16k 16k 16f 16f 32 32"),
-    ("cuda", {"compute_dtype": F16, "half_module": None}, "32 32 32 32 32 32"),
-    ("cuda", {"compute_dtype": F32, "dtype": F64}, "32 32 32 32 32 32"),
-    ("cuda", {"compute_dtype": F64}, "64b 64b 64 64 64 64"),
+    ("other", {}, "waits 64 32|64 64 64"),
+    ("other", {"autocast": F16}, "waits 64 32|64 64 64"),
+    ("other", {"autocast": BF16}, "waits 32 32 32 64"),
+    ("other", {"dtype": F64}, "waits 64 64 64 64"),
+    ("other", {"compute_dtype": F16}, "16f 16f 16f 16f 32"),
+    ("other", {"compute_dtype": F64}, "64 64 64 64 64"),
+    ("mps", {}, "waits 32 32 32 32"),
+    ("mps", {"autocast": BF16}, "waits 32 32 32 32"),
+    ("mps", {"compute_dtype": F16}, "16f 16f 16f 16f 32"),
+    ("cuda", {}, "waits 64b 32|64 64 64"),
+    ("cuda", {"is_forward_mode": True}, "waits 64 32|64 64 64"),
+    ("cuda", {"autocast": F16}, "waits 64b 32|64 64 64"),
+    ("cuda", {"autocast": BF16}, "waits 32 16f|32 32 64"),
+    ("cuda", {"autocast": BF16, "has_dropout": True}, "waits 32 32 32 64"),
+    ("cuda", {"autocast": BF16, "half_module": None}, "waits 32 32 32 64"),
+    ("cuda", {"autocast": BF16, "dtype": F64}, "waits 64b 64 64 64"),
+    ("cuda", {"compute_dtype": F16}, "16k 16k 16f 16f 32"),
+    ("cuda", {"compute_dtype": F16, "half_module": None}, "32 32 32 32 32"),
+    ("cuda", {"compute_dtype": F32, "dtype": F64}, "32 32 32 32 32"),
+    ("cuda", {"compute_dtype": F64}, "64b 64b 64 64 64"),
 ]
 # The plans of eager calls, by their amplification.
 AMPLIFICATIONS = 190, 390, 1900, 95_000, 105_000

@@ -133,7 +133,8 @@ _NORMALIZE_TO_FLOAT32 = Fused(
 _LARGEST_FLOAT32_TIME = 32.0
 
 
-def _weighted_sums(weights: Tensor, points: Tensor) -> Tensor:
+def _weighted_sums(weights: Tensor, points: Tensor, is_point: Tensor | None) -> Tensor:
+    points = points if is_point is None else points * is_point[..., None]
     weights = cast(weights, points.dtype)
     with without_autocast(points):
         is_dense = weights.layout is torch.strided
@@ -141,18 +142,18 @@ def _weighted_sums(weights: Tensor, points: Tensor) -> Tensor:
     return sums
 
 
-def matrix_centroids(x: Tensor, weights: Tensor, route: Route) -> Tensor:
+def matrix_centroids(x: Tensor, weights: Tensor, route: Route, is_point: Tensor | None) -> Tensor:
     """Returns a centroid of checked points (…, points, n + 1) for each row of dense or sparse
-    weights (…, rows, points)."""
+    weights (…, rows, points). Rows of x where `is_point` is False are left out."""
     if route.reads_on_gpu(x):
-        sums = _weighted_sums(weights, apply(_WIDEN, route, private(x), None))
+        sums = _weighted_sums(weights, apply(_WIDEN, route, private(x), None), is_point)
         result: Tensor = apply(_NORMALIZE_TO_FLOAT32, route, sums, None)
         return result
 
     kappa = route.curvature.value if route.reads(x) else None
     is_near = kappa is not None and x.detach()[..., 0].max() * kappa**0.5 <= _LARGEST_FLOAT32_TIME
     points = lift(x[..., 1:] if is_near else widened(x[..., 1:]), route, is_private=True)
-    return cast(normalize(_weighted_sums(weights, points), route), x.dtype)
+    return cast(normalize(_weighted_sums(weights, points, is_point), route), x.dtype)
 
 
 # Windows of grids, and whole sets

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import functools
 from typing import Any, NamedTuple
 
 import torch
 from torch import Tensor
 
+from .._internals import nested_derivatives
 from .._launch.calls import run
+from .._recomputation import with_second_derivative
 from .curvature import Curvature
 from .lift import lift_formula, new_points
 from .operation import Fused, Wanted, empty_like
@@ -22,11 +25,23 @@ class NormSettings(NamedTuple):
     padded_type: torch.dtype | None = None  # if set, points give the rows of `Padded` in this type
 
 
+def _written_out(eps: float, space: Tensor, weight: Any, bias: Any) -> Tensor:
+    """The third derivatives of PyTorch's own layer norm are wrong, but it is six times as fast."""
+    centred = space - space.mean(-1, keepdim=True)
+    result = centred * (centred.square().mean(-1, keepdim=True) + eps).rsqrt()
+    result = result if weight is None else result * weight
+    return result if bias is None else result + bias
+
+
 def normalized_space(x: Tensor, weight: Any, bias: Any, settings: NormSettings) -> Tensor:
     """The spatial coordinates of the result."""
     space = x if x.shape[-1] == settings.width else x[..., 1:]
     weight, bias = (p if p is None else cast(p, space.dtype) for p in (weight, bias))
-    return torch.nn.functional.layer_norm(space, (settings.width,), weight, bias, settings.eps)
+    written_out = functools.partial(_written_out, settings.eps)
+    if nested_derivatives() > 1:
+        return written_out(space, weight, bias)
+    result = torch.nn.functional.layer_norm(space, (settings.width,), weight, bias, settings.eps)
+    return with_second_derivative(result, written_out, space, weight, bias)
 
 
 def _formula(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import Any
 
 import torch
@@ -124,6 +125,13 @@ def _with_unused_tensors(settings: torch.nn.Module) -> torch.nn.Module:
     return settings
 
 
+def _is_synchronised(settings: Any) -> bool:
+    """Whether a batch norm shares its statistics with other processes."""
+    if not (isinstance(settings, torch.nn.SyncBatchNorm) and distributed.is_initialized()):
+        return False
+    return bool(distributed.get_world_size(settings.process_group) > 1)
+
+
 class _BatchNorm(Layer):
     """The parameters, the running statistics and the modes of a batch norm."""
 
@@ -202,7 +210,8 @@ class _BatchNorm(Layer):
                 f"[{self._name}] torch.func cannot update the running statistics: call eval() on "
                 f"this layer{', or use LorentzLayerNorm' if self._kind is Lorentz else ''}"
             )
-        if is_training and x.numel() < 2 * x.shape[-1]:
+        is_shared = is_training and _is_synchronised(settings)
+        if is_training and not is_shared and x.numel() < 2 * x.shape[-1]:
             raise InvalidArgument(
                 f"[{self._name}] x: got shape {tuple(x.shape)}, expected at least 2 points in "
                 "training mode"
@@ -211,18 +220,17 @@ class _BatchNorm(Layer):
         # The backward pass reads copies, because a later call may change the buffers.
         running = self.running_mean, self.running_var
         copies = [y.clone() if is_training else private(y) for y in running]
-        is_shared = is_training and isinstance(settings, torch.nn.SyncBatchNorm)
-        over_processes = (
-            self._over_processes if is_shared and distributed.is_initialized() else None
-        )
+        over_processes = self._over_processes if is_shared else None
         momentum = self._next_momentum() if is_training else None
         statistics = Statistics(self.eps, copies[0], copies[1], momentum, over_processes)
 
         result = self._normalized(x, route, statistics)
         if is_training:
+            # An overflow would spoil all later averages. It always shows in the variance.
             with torch.no_grad():
-                running[0].copy_(statistics.mean)
-                running[1].copy_(statistics.variance)
+                is_finite = statistics.variance < math.inf
+                running[0].copy_(torch.where(is_finite, statistics.mean, running[0]))
+                running[1].copy_(torch.where(is_finite, statistics.variance, running[1]))
         return result
 
     def _normalized(self, x: Tensor, route: Route, statistics: Statistics) -> Tensor:
@@ -258,7 +266,8 @@ class LorentzBatchNorm(_BatchNorm):
     `torch.optim.swa_utils.update_bn` recomputes the statistics, and after
     `torch.nn.SyncBatchNorm.convert_sync_batchnorm` they are those of all processes.
 
-    It computes in float64, also under autocast, and is accurate up to radius 10.
+    It computes in float64, also under autocast, and is accurate up to radius 10. For a deep
+    network, use `HyperbolicBatchNorm`, or follow the advice of `PoincareConv2d`.
 
     Parameters
     ----------
@@ -278,6 +287,12 @@ class LorentzBatchNorm(_BatchNorm):
     _kind = Lorentz
 
     def _normalized(self, x: Tensor, route: Route, statistics: Statistics) -> Tensor:
+        is_tracked = statistics.mean.requires_grad or statistics.variance.requires_grad
+        if is_tracked and torch.is_grad_enabled():
+            raise Unsupported(
+                f"[{self._name}] the running statistics have no gradient: detach them, or "
+                "differentiate in training mode, where the batch's statistics have one"
+            )
         weight, bias = self.weight, self.bias
         if route.reads_on_gpu(x):  # like the formula, allow a step before backward
             weight, bias = private(weight), private(bias)

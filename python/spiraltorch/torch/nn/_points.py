@@ -97,8 +97,7 @@ def lorentz_centroid(
     Parameters
     ----------
     x : Tensor of shape (…, points, n + 1)
-        The sets. A row of zeros counts as the origin, so `x * mask` does not leave out padding:
-        pass the mask as `weights`.
+        The sets. A row of zeros is padding, and has no weight.
     weights : Tensor of shape (…, points) or (…, rows, points), default=None
         Not negative; a boolean mask counts as 0 and 1. Where all are 0 the result is the
         origin. Weights with as many axes as x are matrices, which give a centroid for each row,
@@ -117,12 +116,17 @@ def lorentz_centroid(
     space = checked_manifold(name, manifold, Lorentz)
     route = route_of(x, curvature_of(space))
     x = checked_points(name, "x", checked_tensor(name, "x", x, 2), space, route)
-    if weights is None:
-        return centroids(x, route)
-    refuse_native(name, weights)
-    _check_weights(name, weights, x)
-    if weights.ndim == x.ndim:
-        return matrix_centroids(x, weights, route)
+    if weights is not None:
+        refuse_native(name, weights)
+        _check_weights(name, weights, x)
+
+    # Only the CPU can see at no cost that there is no padding.
+    time = x.detach()[..., 0]
+    is_point = None if x.is_cpu and route.may_wait and time.all() else time != 0
+    if weights is not None and weights.ndim == x.ndim:
+        return matrix_centroids(x, weights, route, is_point)
+    if is_point is not None:
+        weights = is_point if weights is None else weights * is_point
     return centroids(x, route, weights=weights)
 
 

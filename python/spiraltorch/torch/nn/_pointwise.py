@@ -15,7 +15,7 @@ from .._fused.expmap import CLIPPED_EXPMAP
 from .._fused.lift import lift, rectify
 from .._fused.operation import apply
 from .._fused.route import route_of
-from .._internals import is_exporting
+from .._internals import is_exporting, is_plain
 from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._mix_ups import refuse_native
@@ -32,6 +32,12 @@ from ._linear import for_activation, is_relu
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+
+
+def _keeps_its_input(function: Any) -> bool:
+    """Whether this is one of the built-in functions, which change nothing in place."""
+    is_dropout = is_plain(function, torch.nn.Dropout) and not function.inplace
+    return is_dropout or function is functional.gelu
 
 
 class LorentzActivation(Layer):
@@ -74,7 +80,7 @@ class LorentzActivation(Layer):
                 space.relu() if rectifies else function(space), axis, route.curvature
             )
         space = for_activation(x[..., 1:], function)
-        if getattr(function, "inplace", False):  # in place, x would get a wrong time coordinate
+        if not _keeps_its_input(function):  # in place, x would get a wrong time coordinate
             space = space.clone()
         return lift(function(space), route)
 

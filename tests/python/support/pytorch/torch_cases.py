@@ -34,6 +34,8 @@ def operands_of(kind, name, rows=7):
     space = getattr(hyperbolic, kind)(-0.7)
     cols = 3 if kind == "PoincareBall" else 4
     u, w, p = (torch.randn(rows, n, generator=generator) * 0.4 for n in (cols, cols, 3))
+    if kind == "Lorentz":
+        u[:, 0] = w[:, 0] = 0
     x, y = space.expmap0(u), space.expmap0(w)
     named = {
         "x": x,

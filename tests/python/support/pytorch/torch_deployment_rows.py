@@ -18,7 +18,8 @@ class Model(torch.nn.Module):
         self.space = row.space(-curvature if is_geoopt else curvature, learnable=learnable)
         self.part, self.kinds = row.make(self.space), [kind for kind, _ in row.roles()]
         for name, value in (*self.named_parameters(), *self.named_buffers()):
-            if not name.startswith("space."):  # initial zeros would hide terms
+            # Initial zeros would hide terms.
+            if not name.startswith("space.") and value.is_floating_point():
                 value.detach().add_(torch.rand_like(value) / 5 * ("fixed_curvature" not in name))
         self.train(row.is_training)
 
@@ -115,6 +116,9 @@ OPERATIONS = {
     for name in operations_of(kind)
     if name in METHODS
 }
+OPERATIONS["Lorentz.expmap0"] = Row(
+    lambda space: lambda x: space.expmap0(torch.nn.functional.pad(x[..., 1:], (1, 0))), ONE
+)
 for kind in Lorentz, PoincareBall:
     of_matrices = OPERATIONS[f"{kind.__name__}.dist_matrix"]
     OPERATIONS[f"{kind.__name__}.dist_matrix batches"] = of_matrices._replace(

@@ -19,7 +19,7 @@ from ..._functions import is_compiling
 from ..._internals import is_forward_mode
 from ..._launch.calls import run
 from ..._launch.gpu import fits_a_launch
-from ..._modes import is_by_hand, is_eager, is_exporting_to_onnx, is_portable
+from ..._modes import is_by_hand, is_eager, is_portable
 from ..._recomputation import with_second_derivative
 from ..precision import at_least_float32, can_branch, cast, in_branch, largest
 from ..products import Padded, padded_formula
@@ -67,7 +67,7 @@ def attend(
 def _recorded_mode() -> Mode:
     """Returns the mode of a call that a compiler, an export or a transformation records."""
     if is_portable():
-        return "onnx" if is_exporting_to_onnx() else "portable"
+        return "portable"
     return "compiled" if can_branch() else "old compiler"
 
 

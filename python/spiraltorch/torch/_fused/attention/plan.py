@@ -17,7 +17,7 @@ from .options import Limits, Sizes
 
 # Only an eager call may wait for values, and only a compiled one may branch on them. A portable
 # call is exported, traced or transformed. Compilers before PyTorch 2.9 have no branches.
-Mode = Literal["eager", "captured", "compiled", "old compiler", "portable", "onnx"]
+Mode = Literal["eager", "captured", "compiled", "old compiler", "portable"]
 Module = Literal["sdpa", "blocks", "half_kernels", "half_formula"]
 
 
@@ -60,7 +60,7 @@ def plan_of(facts: Facts) -> Plan | None:
         return None
 
     # There is nothing to choose from, or no way to choose.
-    if facts.dtype is torch.float64 or facts.device == "mps" or facts.mode == "onnx":
+    if facts.dtype is torch.float64 or facts.device == "mps":
         return _plain(facts.dtype, facts, "there is no wider type")
     needs_float64 = not facts.limits.has_bfloat16_error
     if facts.mode == "portable" or (needs_float64 and facts.mode != "compiled"):
