@@ -20,15 +20,15 @@ from spiraltorch.torch import nn
 def lorentz_network() -> torch.nn.Module:
     """Takes points (batch, height, width, 2)."""
     return torch.nn.Sequential(
-        nn.LorentzConv2d(1, 16, 3, padding=1),
-        nn.LorentzBatchNorm(16),
+        nn.HyperbolicConv2d(1, 16, 3, padding=1),
+        nn.HyperbolicBatchNorm(16),
         nn.LorentzActivation("relu"),
         nn.LorentzAvgPool2d(2),
-        nn.LorentzConv2d(16, 32, 3, padding=1),
-        nn.LorentzBatchNorm(32),
+        nn.HyperbolicConv2d(16, 32, 3, padding=1),
+        nn.HyperbolicBatchNorm(32),
         nn.LorentzActivation("relu"),
         nn.LorentzGlobalAvgPool2d(),
-        nn.LorentzMLR(32, 10, logit_scale=10),
+        nn.HyperbolicMLR(32, 10),
     )
 
 

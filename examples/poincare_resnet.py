@@ -1,4 +1,4 @@
-"""A small Poincaré ResNet (van Spengler et al. 2023) in PyTorch, beside its Euclidean twin.
+"""A small residual network in the Poincaré ball in PyTorch, beside its Euclidean twin.
 
 Both classify scikit-learn's digits. Prints the accuracy on 497 held-out images, also that of the
 nearest training image.
@@ -22,9 +22,8 @@ from spiraltorch.torch import PoincareBall, nn
 class Poincare:
     """The parts of a network whose pixels are points of the ball, with channels last."""
 
-    def __init__(self, use_midpoint: bool = True) -> None:
-        # A nearly flat ball and a clipped gradient keep deep networks from diverging.
-        self.ball, self.use_midpoint = PoincareBall(-0.1), use_midpoint
+    def __init__(self) -> None:
+        self.ball = PoincareBall()
         self.relu = nn.PoincareActivation("relu", manifold=self.ball)
         self.pool = nn.PoincareGlobalAvgPool2d(manifold=self.ball)
 
@@ -33,15 +32,15 @@ class Poincare:
 
     def convolution(self, inputs: int, outputs: int, size: int, stride: int) -> torch.nn.Module:
         return torch.nn.Sequential(
-            nn.PoincareConv2d(inputs, outputs, size, stride, size // 2, manifold=self.ball),
-            nn.PoincareBatchNorm(outputs, use_midpoint=self.use_midpoint, manifold=self.ball),
+            nn.HyperbolicConv2d(inputs, outputs, size, stride, size // 2, manifold=self.ball),
+            nn.HyperbolicBatchNorm(outputs, manifold=self.ball),
         )
 
     def add(self, x: Tensor, y: Tensor) -> Tensor:
         return self.ball.mobius_add(x, y)
 
     def head(self, inputs: int) -> torch.nn.Module:
-        return nn.PoincareMLR(inputs, 10, logit_scale=10, manifold=self.ball)
+        return nn.HyperbolicMLR(inputs, 10, manifold=self.ball)
 
 
 class Euclidean:
@@ -103,7 +102,6 @@ def trained(model: torch.nn.Module, images: Tensor, labels: Tensor, epochs: int)
         for batch in torch.randperm(len(images)).split(50):
             optimizer.zero_grad()
             torch.nn.functional.cross_entropy(model(images[batch]), labels[batch]).backward()
-            torch.nn.utils.clip_grad_norm_(model.parameters(), 1.0)
             optimizer.step()
         schedule.step()
     return model.eval()

@@ -21,8 +21,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 MAMMALS = "data/wordnet_mammals.tsv"
 
 ONLY_HELP = """ball_gpu gpu rank embedding_tables default_step dimensions graph graph_example
-    graph_nodes loading raw_tables torch_baselines torch_heads torch_recipe torch_scores classify
-    compression networks prepare_data published search semantic semantic_scale serve text"""
+    graph_nodes loading raw_tables torch_baselines torch_heads torch_scores classify
+    compression networks prepare_data published search semantic semantic_scale serve text
+    accuracy_torch_resnet"""
 ONLY_IMPORTED = ("train_device",)  # it needs a GPU, and has no --help
 REHEARSED = "generation gpu_training tapes torch_cuda torch_modes torch_nn"
 ARGUMENTS = {

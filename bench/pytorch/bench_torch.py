@@ -110,6 +110,7 @@ def pair_rows(options: argparse.Namespace) -> Iterator[str]:
     steps = [lambda x, space=space: space.dist(x[:, None], x) for space in (peer.double(), ours)]
     for count, dim in (300, 2), (200, 16):
         vectors = torch.randn(count, dim + options.hyperboloid, dtype=torch.float64) * 0.3
+        vectors[:, : options.hyperboloid] = 0
         operands = [ours.expmap0(vectors).requires_grad_(not options.forward)]
         runs = [partial(step, operation, operands) for operation in (*steps, ours.dist_matrix)]
         theirs, *own = medians(*runs, repeats=1, rounds=options.rounds)

@@ -59,13 +59,13 @@ def step(model: ResNet20, optimizer: torch.optim.Optimizer, images: Tensor, labe
 
 
 def networks(options: argparse.Namespace) -> None:
-    print("| width, batch | twin | Lorentz | ball, midpoint | ball, Fréchet mean |")
-    print("|---|--:|--:|--:|--:|")
+    print("| width, batch | twin | hyperboloid | ball |")
+    print("|---|--:|--:|--:|")
     for width, cpu_batch in NETWORKS:
         batch = cpu_batch if options.device == "cpu" else 128
         images, labels = torch.rand(batch, 3, 32, 32), torch.randint(10, (batch,))
         steps: list[Callable[[], Any]] = []
-        for parts in Twin(), Hyperboloid(), Ball(use_midpoint=True), Ball():
+        for parts in Twin(), Hyperboloid(), Ball():
             model = ResNet20(parts, 3, width)
             optimizer = torch.optim.Adam(model.parameters(), fused=True)
             steps.append(functools.partial(step, model, optimizer, images, labels))

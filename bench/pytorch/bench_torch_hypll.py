@@ -1,6 +1,6 @@
 """A Poincaré ResNet beside the same in HypLL: python bench/pytorch/bench_torch_hypll.py
 
-It needs `pip install hypll`. The network is that of examples/poincare_resnet.py, with either mean
+It needs `pip install hypll`. The network is like examples/poincare_resnet.py, with either mean
 in its batch norms. Both libraries get the same weights, and the program fails if the logits differ.
 A step is both passes and Adam's update. Times are medians of steps that take turns: CPU time of one
 thread, or with `--device cuda` the wall time.
@@ -23,6 +23,7 @@ from hypll.manifolds.poincare_ball import Curvature, PoincareBall
 from hypll.tensors import TangentTensor
 from torch import Tensor
 
+import spiraltorch.torch
 from spiraltorch.torch import nn
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -34,8 +35,26 @@ SHAPES = [(50, 1, 8, 8), (32, 3, 32, 32)]  # the example's batches, and such as 
 TOLERANCE = 0.01
 
 
+class Papers(Poincare):
+    """The example's parts with the layers of van Spengler et al. (2023), which HypLL has too."""
+
+    def __init__(self, use_midpoint: bool) -> None:
+        self.ball, self.use_midpoint = spiraltorch.torch.PoincareBall(-0.1), use_midpoint
+        self.relu = nn.PoincareActivation("relu", manifold=self.ball)
+        self.pool = nn.PoincareGlobalAvgPool2d(manifold=self.ball)
+
+    def convolution(self, inputs: int, outputs: int, size: int, stride: int) -> torch.nn.Module:
+        return torch.nn.Sequential(
+            nn.PoincareConv2d(inputs, outputs, size, stride, size // 2, manifold=self.ball),
+            nn.PoincareBatchNorm(outputs, use_midpoint=self.use_midpoint, manifold=self.ball),
+        )
+
+    def head(self, inputs: int) -> torch.nn.Module:
+        return nn.PoincareMLR(inputs, 10, logit_scale=10, manifold=self.ball)
+
+
 class Head(torch.nn.Module):
-    """HypLL's hyperplanes, with the example's `logit_scale`."""
+    """HypLL's hyperplanes, with the same `logit_scale`."""
 
     def __init__(self, inputs: int, ball: Any) -> None:
         super().__init__()
@@ -91,7 +110,7 @@ def compare(shape: tuple[int, ...], use_midpoint: bool, rounds: int) -> bool:
     """Prints a row of the table, and returns whether the logits agree."""
     torch.manual_seed(0)
     images, labels = torch.rand(shape), torch.randint(10, shape[:1])
-    kinds = Poincare(use_midpoint), Hypll(use_midpoint), Euclidean()
+    kinds = Papers(use_midpoint), Hypll(use_midpoint), Euclidean()
     ours, theirs, twin = (ResNet(parts, shape[1]) for parts in kinds)
     with torch.no_grad():
         copy_weights(ours, theirs)

@@ -16,13 +16,16 @@ from spiraltorch.torch import Lorentz, PoincareBall, nn
 class Twin:
     """PyTorch's layers, with channels last in memory, which is their fastest layout."""
 
+    has_biases = True
     relu = staticmethod(torch.relu)
 
     def pixels(self, images: Tensor) -> Tensor:
         return images.contiguous(memory_format=torch.channels_last)
 
     def convolution(self, inputs: int, outputs: int, size: int, stride: int) -> torch.nn.Module:
-        convolution = torch.nn.Conv2d(inputs, outputs, size, stride, size // 2)
+        convolution = torch.nn.Conv2d(
+            inputs, outputs, size, stride, size // 2, bias=self.has_biases
+        )
         return torch.nn.Sequential(convolution, torch.nn.BatchNorm2d(outputs))
 
     def residual(self) -> Any:
@@ -33,52 +36,48 @@ class Twin:
         return torch.nn.Sequential(pool, torch.nn.Flatten(), torch.nn.Linear(inputs, 10))
 
 
-class Hyperboloid:
-    def __init__(self, curvature: float = -1.0) -> None:
-        self.space = Lorentz(curvature)
+class Hyperbolic:
+    """The layers that serve both manifolds."""
+
+    has_biases = True
+    space: Any
+    pool: torch.nn.Module
+
+    def convolution(self, inputs: int, outputs: int, size: int, stride: int) -> torch.nn.Module:
+        options = {"bias": self.has_biases, "manifold": self.space}
+        return torch.nn.Sequential(
+            nn.HyperbolicConv2d(inputs, outputs, size, stride, size // 2, **options),
+            nn.HyperbolicBatchNorm(outputs, manifold=self.space),
+        )
+
+    def head(self, inputs: int) -> torch.nn.Module:
+        return torch.nn.Sequential(self.pool, nn.HyperbolicMLR(inputs, 10, manifold=self.space))
+
+
+class Hyperboloid(Hyperbolic):
+    def __init__(self, curvature: float = -1.0, learnable: bool = False) -> None:
+        self.space = Lorentz(curvature, learnable=learnable)
         self.relu = nn.LorentzActivation(manifold=self.space)
+        self.pool = nn.LorentzGlobalAvgPool2d(manifold=self.space)
 
     def pixels(self, images: Tensor) -> Tensor:
         return nn.add_time(images.movedim(1, -1), self.space)
 
-    def convolution(self, inputs: int, outputs: int, size: int, stride: int) -> torch.nn.Module:
-        return torch.nn.Sequential(
-            nn.LorentzConv2d(inputs, outputs, size, stride, size // 2, manifold=self.space),
-            nn.LorentzBatchNorm(outputs, manifold=self.space),
-        )
-
     def residual(self) -> Any:
         return nn.LorentzResidual(mode="sum", manifold=self.space)
 
-    def head(self, inputs: int) -> torch.nn.Module:
-        return torch.nn.Sequential(
-            nn.LorentzGlobalAvgPool2d(manifold=self.space),
-            nn.LorentzMLR(inputs, 10, logit_scale=10, manifold=self.space),
-        )
 
+class Ball(Hyperbolic):
+    def __init__(self, curvature: float = -1.0, learnable: bool = False) -> None:
+        self.space = PoincareBall(curvature, learnable=learnable)
+        self.relu = nn.PoincareActivation(manifold=self.space)
+        self.pool = nn.PoincareGlobalAvgPool2d(manifold=self.space)
 
-class Ball:
-    def __init__(self, curvature: float = -1.0, use_midpoint: bool = False) -> None:
-        self.ball, self.use_midpoint = PoincareBall(curvature), use_midpoint
-        self.relu = nn.PoincareActivation(manifold=self.ball)
-
-    def pixels(self, images: Tensor) -> Tensor:
-        return self.ball.expmap0(images.movedim(1, -1))
-
-    def convolution(self, inputs: int, outputs: int, size: int, stride: int) -> torch.nn.Module:
-        return torch.nn.Sequential(
-            nn.PoincareConv2d(inputs, outputs, size, stride, size // 2, manifold=self.ball),
-            nn.PoincareBatchNorm(outputs, use_midpoint=self.use_midpoint, manifold=self.ball),
-        )
+    def pixels(self, images: Tensor) -> Any:
+        return self.space.expmap0(images.movedim(1, -1))
 
     def residual(self) -> Any:
-        return self.ball.mobius_add
-
-    def head(self, inputs: int) -> torch.nn.Module:
-        return torch.nn.Sequential(
-            nn.PoincareGlobalAvgPool2d(manifold=self.ball),
-            nn.PoincareMLR(inputs, 10, logit_scale=10, manifold=self.ball),
-        )
+        return self.space.mobius_add
 
 
 class Block(torch.nn.Module):
@@ -97,11 +96,14 @@ class Block(torch.nn.Module):
 
 
 class ResNet20(torch.nn.Module):
-    """Maps images (batch, channels, height, width) to the logits of 10 classes."""
+    """Maps images (batch, channels, height, width) to the logits of 10 classes.
 
-    def __init__(self, parts: Any, channels: int, width: int = 16) -> None:
+    Another number of `layers`, such as 56, gives each of the three stages more blocks.
+    """
+
+    def __init__(self, parts: Any, channels: int, width: int = 16, layers: int = 20) -> None:
         super().__init__()
-        widths = [width] + [width << stage for stage in range(3) for _ in range(3)]
+        widths = [width] + [width << stage for stage in range(3) for _ in range(layers // 6)]
         self.parts, self.stem = parts, parts.convolution(channels, width, 3, 1)
         blocks = (Block(parts, *pair) for pair in itertools.pairwise(widths))
         self.blocks, self.head = torch.nn.Sequential(*blocks), parts.head(widths[-1])
