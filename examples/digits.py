@@ -73,7 +73,7 @@ def split(seed, data, classes):
 def nearest_neighbour(seed, data, classes):
     """The accuracy of a baseline without training: the class of the nearest training image."""
     (known, labels), (x, t) = (next(iter(p.batched(len(p)))) for p in split(seed, data, classes))
-    nearest = (2 * x @ known.T - (known * known).sum(axis=1).T).argmax(axis=1)
+    nearest = (2 * x @ known.T - (known * known).sum(axis=1)).argmax(axis=1)
     return sum(a == b for a, b in zip(labels[nearest].data(), t.data(), strict=True)) / len(t)
 
 

@@ -47,7 +47,7 @@ def sole_root(tree: st.Hierarchy) -> int:
 
 def energies_above(points: Tensor, node: int) -> NDArray[np.float32]:
     """The energy of each node as an ancestor of this one."""
-    return nn.entailment_energy(points, points.index_select([node] * len(points))).numpy()[:, 0]
+    return nn.entailment_energy(points, points.index_select([node] * len(points))).numpy()
 
 
 def split(tree: st.Hierarchy, draw: np.random.Generator) -> tuple[Pairs, Pairs, Pairs, Keys]:
@@ -82,7 +82,7 @@ def batches(train: Pairs, nodes: int, draw: np.random.Generator) -> Iterator[tup
     known = np.sort(keys(train))
     for true in np.array_split(train[draw.permutation(len(train))], 1 + len(train) // BATCH):
         pairs, is_true = with_negatives(true, known, nodes, draw)
-        yield Tensor(pairs.astype(np.float32)), Tensor(is_true.astype(np.float32)[:, None])
+        yield Tensor(pairs.astype(np.float32)), Tensor(is_true)
 
 
 def hierarchy_of(pairs: Pairs) -> st.Hierarchy:
@@ -109,7 +109,7 @@ def trained_start(train: Pairs, nodes: int, seed: int) -> nn.PoincareEmbedding:
 def f1_scores(table: nn.PoincareEmbedding, labelled: Labelled, thresholds: Any = None) -> Any:
     """Rows (F1, threshold of the energy). By default the thresholds are 301 quantiles."""
     (pairs, is_true), at = labelled, table.weight.detach().index_select
-    energy = nn.entailment_energy(at(pairs[:, 0]), at(pairs[:, 1])).numpy()[:, 0]
+    energy = nn.entailment_energy(at(pairs[:, 0]), at(pairs[:, 1])).numpy()
     if thresholds is None:
         thresholds = np.quantile(energy, np.linspace(0, 0.3, 301))
     hits, predicted = (

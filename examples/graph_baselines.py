@@ -47,18 +47,18 @@ def feature_baseline(
     the neighbours in `adjacency`, which is normalised by rows."""
     pairs = st.IndexTensor(edges.tolist() + negatives.tolist())
     first, second = pairs[:, 0], pairs[:, 1]
-    products, squares = st.Tensor(pairs.rows, 1), st.Tensor(features.rows, 1)
+    products, squares = st.zeros(pairs.rows), st.zeros(features.rows)
     for begin in range(0, features.cols, BLOCK):
         columns = range(begin, min(begin + BLOCK, features.cols))
         ones, shape = [1] * len(columns), (features.cols, len(columns))
         block = st.SparseMatrix.from_coo([*columns], [*range(len(columns))], ones, shape).to_dense()
         x = features @ block
         x = adjacency @ (adjacency @ (x - x.mean(axis=0)))
-        products += (x.index_select(first) * x.index_select(second)).sum(axis=1)
+        products += (x[first] * x[second]).sum(axis=1)
         squares += (x * x).sum(axis=1)
 
     norms = squares.sqrt() + 1e-15
-    cosines = (products / norms.index_select(first) / norms.index_select(second)).data()
+    cosines = (products / norms[first] / norms[second]).data()
     return area_under_curve(cosines[: edges.rows], cosines[edges.rows :])
 
 

@@ -115,9 +115,8 @@ class LinkPredictor(nn.Module):
         return self.layer(self.encoder(), self.encoder.adjacency)
 
     def forward(self, pairs: st.Tensor) -> st.Tensor:
-        points, ends = self.points(), st.IndexTensor(pairs)
-        first, second = points.index_select(ends[:, 0]), points.index_select(ends[:, 1])
-        return squared_distances(first, second, self.encoder.ball)
+        points, ends = self.points(), pairs.long()
+        return squared_distances(points[ends[:, 0]], points[ends[:, 1]], self.encoder.ball)
 
 
 class NodeClassifier(nn.Module):
@@ -312,10 +311,10 @@ def answer(options: argparse.Namespace) -> None:
     names, sources, points = facts["names"], facts["sources"], tensors["points"]
     node = number_of(options.query, names, "node")
     if "logits" in tensors:
-        print("class:", facts["classes"][tensors["logits"][[node]].argmax(axis=1).item()])
+        print("class:", facts["classes"][tensors["logits"][node].argmax().item()])
 
     ball = None if facts["curvature"] is None else st.PoincareBall(facts["curvature"])
-    scores = nn.fermi_dirac(squared_distances(points, points[[node]], ball)).data()
+    scores = nn.fermi_dirac(squared_distances(points, points[node], ball)).data()
     linked = {int(end) for edge in tensors["edges"].tolist() if node in edge for end in edge}
     others = range(sources, len(names)) if node < sources else range(sources or len(names))
     for i in sorted(set(others) - linked - {node}, key=lambda i: -scores[i])[:10]:

@@ -129,7 +129,7 @@ def flat_prototypes(distances, epochs=400):
 
 def flat_distances(a, b):
     products = a.matmul(b.transpose()).scale(-2.0)
-    squares = products + (a * a).sum(1) + (b * b).sum(1).transpose()
+    squares = products + (a * a).sum(1, keepdim=True) + (b * b).sum(1)
     return (squares.clamp(0.0, None) + 1e-6).sqrt()
 
 

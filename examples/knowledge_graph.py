@@ -79,21 +79,22 @@ class RotH(nn.Module):
 
     def squared_dist(self, x: Tensor, root: Tensor, dots: Tensor, norms: Tensor) -> Tensor:
         """From x to expmap0(√c·v), given x·v and ‖v‖²."""
-        xx, length = (x * x).sum(axis=1), (norms + 1e-30).sqrt()
+        xx, length = (x * x).sum(1, keepdim=True), (norms + 1e-30).sqrt()
         y = (length * root).tanh().clamp(0, 1 - 1e-5)
         gap = (xx + y * (y - 2 * dots / length)).maximum(1e-20)
         return (gap / ((1 - y * y) * (1 - xx))).sqrt().asinh() ** 2 * (4 / root**2)
 
     def forward(self, batch: Tensor) -> Tensor:
         """Scores the candidates of rows (head, relation, candidate, candidate, ...)."""
-        heads, relations, tails = map(IndexTensor, np.hsplit(batch.numpy().astype(int), [1, 2]))
+        ids = batch.long()
+        heads, relations, tails = ids[:, 0], ids[:, 1], ids[:, 2:]
         x, root = self.query(heads, relations)
         squared = self.squared_dist(x, root, *st.sampled_products(x, self.entity, tails))
-        return self.tail_bias[tails].reshape(len(x), -1) + self.head_bias[heads] - squared
+        return self.tail_bias[:, 0][tails] + self.head_bias[heads] - squared
 
     def score_all(self, queries: IndexTensor) -> Tensor:
-        x, root = self.query(queries[:, :1], queries[:, 1:])
-        norms = (self.entity**2).sum(axis=1).T
+        x, root = self.query(queries[:, 0], queries[:, 1])
+        norms = (self.entity**2).sum(1)[None, :]
         return self.tail_bias.T - self.squared_dist(x, root, x @ self.entity.T, norms)
 
 
@@ -104,7 +105,7 @@ class RotE(RotH):
         return self.rotate(self.entity[heads], relations) + self.after[relations], Tensor(1, 1)
 
     def squared_dist(self, x: Tensor, root: Tensor, dots: Tensor, norms: Tensor) -> Tensor:
-        return (x * x).sum(axis=1) - 2 * dots + norms
+        return (x * x).sum(1, keepdim=True) - 2 * dots + norms
 
 
 def read_triples(path: pathlib.Path) -> Iterator[Sequence[str]]:

@@ -42,8 +42,8 @@ class Ratings(NamedTuple):
 def recall(score: Score, held_out: Pairs, known: Pairs) -> float:
     """The known items do not compete, but a user's other held-out items do."""
     ranks, users = st.filtered_ranks(score, held_out, np.r_[known, held_out]), held_out[:, 0]
-    order = np.lexsort((ranks.numpy()[:, 0], users))
-    users, ranks_in_order = users[order], ranks.numpy()[order, 0]
+    order = np.lexsort((ranks.numpy(), users))
+    users, ranks_in_order = users[order], ranks.numpy()[order]
     places = ranks_in_order + np.arange(len(users)) - users.searchsorted(users)
     tested = np.unique(users)
     return float(np.mean(np.bincount(users, places <= 10)[tested] / np.bincount(users)[tested]))
@@ -58,8 +58,8 @@ def baselines(ratings: Ratings, dim: int) -> dict[str, Score]:
     matrix = scipy.sparse.csr_array((ones, tuple(ratings.train.T)), shape)
     left, values, right = scipy.sparse.linalg.svds(matrix, min(dim, min(shape) - 1), random_state=0)
     return {
-        "popularity": lambda users: np.tile(matrix.sum(axis=0), (users.rows, 1)),
-        "truncated SVD": lambda users: left[users.numpy()[:, 0]] * values @ right,
+        "popularity": lambda users: np.tile(matrix.sum(axis=0), (len(users), 1)),
+        "truncated SVD": lambda users: left[users.numpy()] * values @ right,
     }
 
 
@@ -67,7 +67,7 @@ def nearest_items(points: st.Tensor, users: int, space: st.PoincareBall | nn.Euc
     items = points[users:]
     if isinstance(space, st.PoincareBall):
         return lambda some: -space.dist_matrix(points[some], items)
-    return lambda some: 2 * points[some] @ items.T - (items**2).sum(axis=1).T
+    return lambda some: 2 * points[some] @ items.T - (items**2).sum(axis=1)
 
 
 def fit(
@@ -96,7 +96,7 @@ def fit(
             optimizer.zero_grad()
             x = points()
             distances = st.geometry.sampled_dist(x[batch[:, 0]], x, rows, space, squared=True)
-            nn.CrossEntropy()(-distances, st.Tensor(len(batch), 1)).backward()
+            nn.CrossEntropy()(-distances, st.zeros(len(batch))).backward()
             optimizer.step()
         if (options.epochs - epoch) % max(1, options.epochs // VALIDATIONS) == 0:
             states.append(nearest_items(points().detach().clone(), users, space))

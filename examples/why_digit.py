@@ -83,7 +83,7 @@ def main(picture: str = "why_digit.svg") -> None:
         return sorted(range(64), key=shares[i].__getitem__)[-STRONGEST:]
 
     draw = random.Random(0)
-    rows, middle = images.tolist(), mean.tolist()[0]
+    rows, middle = images.tolist(), mean.tolist()
     fewer = without(rows, middle, strongest)
     others = without(rows, middle, lambda _: draw.sample(range(64), STRONGEST))
     print(

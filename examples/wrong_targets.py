@@ -75,7 +75,7 @@ def cross_entropies(prediction: st.Tensor, shares: st.Tensor) -> st.Tensor:
 
 def huber(prediction: st.Tensor, target: st.Tensor) -> st.Tensor:
     """(p - t)²/2 up to a difference of 1, then a straight line."""
-    difference = prediction.sub(target)
+    difference = prediction.flatten() - target.flatten()
     near = difference.clamp(-1, 1)
     return near.hadamard(difference.sub(near.scale(0.5))).mean()
 
@@ -92,12 +92,11 @@ def trimmed(share: float) -> Loss:
 
     def loss(prediction: st.Tensor, target: st.Tensor) -> st.Tensor:
         if prediction.cols == 1:
-            difference = prediction.sub(target)
-            losses = difference.hadamard(difference)
+            losses = (prediction.flatten() - target.flatten()) ** 2
         else:
             losses = cross_entropies(prediction, one_hot(target))
-        kept = losses.rows - round(share * losses.rows)
-        return st.bottomk(losses.transpose(), kept).values.mean()
+        kept = len(losses) - round(share * len(losses))
+        return st.bottomk(losses, kept).values.mean()
 
     return loss
 

@@ -43,7 +43,7 @@ def svd_reconstruction(hierarchy: st.Hierarchy, dim: int) -> graph_baselines.Ran
     sample = np.random.default_rng(0).permutation(np.unique(pairs[:, 0]))[:SAMPLE]
     asked = pairs[np.isin(pairs[:, 0], sample)]
     known = np.r_[asked, np.c_[sample, sample]]
-    ranks = st.filtered_ranks(lambda some: left[some.numpy()[:, 0]] @ right, asked, known).data()
+    ranks = st.filtered_ranks(lambda some: left[some.numpy()] @ right, asked, known).data()
     return graph_baselines.ranking_of(list(zip(asked[:, 0].tolist(), ranks, strict=True)))
 
 

@@ -1,6 +1,6 @@
 """The frequent names of PyTorch that do not exist here, each with what to write instead.
 
-A name is missing if its meaning would differ in silence, as that of `view` would, or if it is rare.
+A name is missing if its meaning would differ in silence, or if it is rare.
 `tests/python/tensor/test_advice.py` runs all the code that stands in backticks.
 """
 
@@ -13,15 +13,10 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from typing import Any, NoReturn
 
-_TWO_DIMENSIONS = (
-    "a tensor always has two dimensions, and a vector is a row. If `x.shape` is what you need, "
-    "leave the call out. Otherwise write `x.T` or `x.reshape(-1, 1)` for a column"
-)
 _TYPES = "every Tensor is float32, and `st.IndexTensor([1, 2])` or `x.long()` holds integers"
 _DEVICES = 'devices are names, as in `x.to("cpu")`, and `st.devices()` lists them'
 _BY_NUMPY = "compute it with NumPy on `x.numpy()`, and convert the result by `st.tensor(array)`"
-_AS_FLOATS = "convert it first, as in `indices.float()`, or compute with `indices.numpy()`"
-_EXTREMA = "write `x.amax(1), x.argmax(1)` for values and indices, or `x.amin(1), x.argmin(1)`"
+_SORT = "write `values, indices = st.bottomk(x, x.shape[-1])`, which sorts a vector or each row"
 _IN_PYTORCH = "it exists only in PyTorch, for which spiraltorch.torch has the hyperbolic layers"
 _INITIALISE = "copy the values in, as in `layer.weight.data.copy_(st.randn(3, 3) * 0.02)`"
 LOADERS = "write `st.dataset.from_tensors(x, y).shuffle(0).batched(32)`"
@@ -29,10 +24,7 @@ LOADERS = "write `st.dataset.from_tensors(x, y).shuffle(0).batched(32)`"
 # The owners are classes and the names of modules. Names that share their advice stand together.
 ADVICE: dict[type | str, dict[str, str]] = {
     Tensor: {
-        "view view_as": "write `x.reshape(-1, 3)`, which gives a copy with two dimensions",
-        "flatten ravel": "write `x.reshape(1, -1)`, which gives a copy with one row",
-        "squeeze unsqueeze": _TWO_DIMENSIONS,
-        "dim": "write `x.ndim`, which is always 2",
+        "view_as reshape_as": "write `x.reshape(x.shape)`, with the shape of the other tensor",
         "t permute": "write `x.T`",
         "contiguous": "every tensor is contiguous, so leave the call out; `x.clone()` copies",
         "expand expand_as repeat": "operands broadcast; for copies, write `st.cat([x] * 2)`",
@@ -41,46 +33,47 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "cuda is_cuda": _DEVICES,
         "nelement": "write `x.numel()`",
         "mm": "write the operator, as in `x @ layer.weight`",
-        "dot": "write `(x * x).sum()`",
         "mul div neg square": "write the operator, as in `x * x`, `x / 2` or `-x`",
         "gt ge lt le": "write the operator, as in `x > 0`",
         "any all": "compare first, as in `(x != 0).any()`",
         "masked_fill masked_fill_": "write `x = st.where(mask, 0.0, x)`",
-        "values indices": _EXTREMA,
+        "values indices": "write `values, indices = x.max(dim=1)`",
         "topk": "write `values, indices = st.topk(x, 2)`",
-        "sort argsort": "write `values, indices = st.bottomk(x, x.cols)`, which sorts each row",
-        "add_ sub_": "write `x.add_scaled_inplace(x * x, -0.1)`",
-        "mul_ div_ clamp_ relu_": "copy the result in, as in `x.copy_(x.clamp(0, 1))`",
-        "zero_": "write `x.fill_(0)`, or `x.zero_grad()` for its gradient",
+        "sort argsort": _SORT,
+        "relu_ exp_ sqrt_": "copy the result in, as in `x.copy_(x.relu())`",
         "normal_ uniform_": _INITIALISE,
         "new_zeros new_ones": "write `st.zeros(2, 3, device=x.device)`",
         "retain_grad register_hook": (
             "only leaves get a gradient, so cut the graph by `h = x.detach().requires_grad_()`"
         ),
-        "round floor ceil sign prod median mode unique nonzero isnan scatter scatter_": _BY_NUMPY,
-        "diag diagonal": "write `(layer.weight * st.eye(3)).sum(0)` for a square matrix",
+        "sign": "write `(x > 0).float() - (x < 0).float()`",
+        "isnan": "write `x != x`",
+        "median": "write `st.midk(x, 1).values`",
+        "nonzero": "for a vector, write `st.arange(len(x[0]))[x[0] != 0]`",
+        "scatter scatter_": "assign to pairs of indices, as in `x[[0, 1], [2, 0]] = 1`",
+        "prod mode unique": _BY_NUMPY,
+        "diag diagonal": "write `layer.weight[st.arange(3), st.arange(3)]`",
         "logsumexp": "write `x.amax(1) - x.log_softmax(1).amax(1)` for each row",
-        "outer": "write `x[0].T @ x[1]` for two vectors",
         "__rpow__": "for a positive base, write `(x * math.log(2)).exp()`",
-        "__mod__ __floordiv__": _BY_NUMPY,
+        "__mod__ __floordiv__": "write `(x / 2).floor()`, or `x - 2 * (x / 2).floor()`",
         "__invert__": "a Tensor holds numbers, so write `x == 0` for a mask, or `1 - x`",
     },
     IndexTensor: {
-        "view view_as reshape flatten squeeze unsqueeze t": "write `indices.T` for a row or column",
+        "view_as t": "write `indices.reshape(-1, 1)` for a column",
         "ne": "write `indices != 0`",
         "detach clone": "indices have no gradient and cannot change, so write `indices` itself",
         "int type": _TYPES,
         "cuda": _DEVICES,
-        "max min sum mean unique bincount": _AS_FLOATS,
-        "__add__ __radd__ __sub__ __rsub__ __mul__ __rmul__ __truediv__": _AS_FLOATS,
-        "__mod__ __floordiv__": _AS_FLOATS,
+        "max min sum mean": "convert it first, as in `indices.float().max()`",
+        "bincount": "count three classes by `st.eye(3)[indices].sum(0)`",
+        "unique": "write `sorted(set(indices.data()))`",
+        "__mod__ __floordiv__": "write `(indices / 2).floor().long()` for the quotient",
     },
     Mask: {
         "int double type to astype": "write `mask.float()` or `mask.long()`",
         "cpu": "a mask is always on the CPU, so write `mask` itself",
-        "view squeeze unsqueeze t": "write `mask.T` for a row or column",
-        "nonzero": "select with the mask itself, as in `x[mask]`, or take `mask.numpy().nonzero()`",
-        "__add__ __radd__ __sub__ __rsub__ __mul__ __rmul__": "write `mask.float()` for numbers",
+        "t": "write `mask.T`",
+        "nonzero": "select with the mask itself, as in `x[mask]`, or from `st.arange(3)`",
     },
     Module: {
         "to cuda cpu": (
@@ -98,29 +91,28 @@ ADVICE: dict[type | str, dict[str, str]] = {
     },
     "spiraltorch": {
         "FloatTensor as_tensor": "write `st.tensor([[1.0, 2.0]])`",
-        "LongTensor long int int32 int64 bool float double float16 float64": _TYPES,
+        "LongTensor int int32 bool float double float16 float64": _TYPES,
         "device cuda": _DEVICES,
         "empty": "write `st.zeros(2, 3)`",
-        "full full_like": "write `st.Tensor.full(2, 3, 0.5)`",
+        "full_like": "write `st.full(x.shape, 0.5)`",
         "rand_like": "write `st.rand(x.shape)`",
         "normal": "write `0.5 + 2 * st.randn(2, 3)`",
-        "arange linspace randint randperm": "take NumPy's, as in `st.tensor(np.arange(4))`",
         "vstack hstack concat": "write `st.cat([x, x])`, or `st.cat([x, x], dim=1)`",
-        "stack": (
-            "a vector is a row, so join single numbers by `st.cat([loss, loss], dim=1)`, and "
-            "vectors by `st.cat([x[0], x[1]])`"
-        ),
         "logsumexp": "write `x.amax(1) - x.log_softmax(1).amax(1)` for each row",
-        "outer": "write `x[0].T @ x[1]` for two vectors",
-        "max min": _EXTREMA,
-        "argmin norm std var pow maximum minimum": "call the method, as in `x.argmin(1)`",
-        "sort argsort": "write `values, indices = st.bottomk(x, x.cols)`, which sorts each row",
+        "std var pow maximum minimum": "call the method, as in `x.std(1)`",
+        "sort argsort": _SORT,
         "mm": "write the operator, as in `x @ layer.weight`",
-        "dot": "write `(x * x).sum()`",
         "add sub mul div eq": "write the operator, as in `x * x` or `x == 0`",
         "equal all any": "write `(x == x).all()`",
-        "reshape flatten transpose squeeze unsqueeze": _TWO_DIMENSIONS,
-        "round floor sign isnan unique nonzero tril triu diag einsum bincount mode": _BY_NUMPY,
+        "reshape transpose squeeze unsqueeze": "call the method, as in `x.reshape(-1)`",
+        "sign": "write `(x > 0).float() - (x < 0).float()`",
+        "isnan": "write `x != x`",
+        "nonzero": "for a vector, write `st.arange(len(x[0]))[x[0] != 0]`",
+        "tril triu": "multiply by a mask, such as `st.arange(3)[:, None] >= st.arange(3)[None, :]`",
+        "diag": "write `st.eye(3) * x[0]`, or `layer.weight[st.arange(3), st.arange(3)]`",
+        "bincount": "count three classes by `st.eye(3)[indices].sum(0)`",
+        "einsum": "write products and sums, as in `x @ x.T` or `(x * x).sum(1)`",
+        "unique mode": _BY_NUMPY,
         "bmm": "it needs the three dimensions of PyTorch; for attention, see `st.attention`",
         "cdist": "write `nn.Euclidean.dist_matrix(x, x)`",
         "is_tensor": "write `isinstance(x, st.Tensor)`",
@@ -153,7 +145,7 @@ ADVICE: dict[type | str, dict[str, str]] = {
             "write `x @ weight.T + bias`. A Linear layer's own weight is already transposed, so "
             "it needs `x @ layer.weight + layer.bias`"
         ),
-        "normalize": "write `x / x.norm(dim=1)`",
+        "normalize": "write `x / x.norm(dim=1, keepdim=True)`",
         "one_hot": "write `st.eye(3)[indices]`",
         "nll_loss": "write `nn.functional.cross_entropy(x.log_softmax(1), y)`",
         "smooth_l1_loss huber_loss": "write `nn.Huber(1.0)(x, x)`",

@@ -94,8 +94,9 @@ def result_shape(name: str, operands: Sequence[Any]) -> tuple[int, int]:
 def run(space: Space, name: str, operands: Sequence[Tensor]) -> Tensor:
     if name == "squared_dist":
         x, y = operands
-        return space.dist(x, y, squared=True)
-    result: Tensor = getattr(space, name)(*operands)
+        return space.dist(x, y, squared=True, keepdim=True)
+    options = {"keepdim": True} if OPERATIONS[name].is_number else {}
+    result: Tensor = getattr(space, name)(*operands, **options)
     return result
 
 

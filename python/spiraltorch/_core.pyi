@@ -20,7 +20,6 @@ from spiraltorch._copies import (
     _reduce_parameter as __reduce_ex__
 )
 import spiraltorch._device_name
-from spiraltorch._element import TrackedNumber
 from spiraltorch._pytorch_names import Size
 from spiraltorch._shape import ShapeAttribute
 from spiraltorch._table_model import Load
@@ -28,7 +27,7 @@ import spiraltorch.hierarchy
 import spiraltorch.semantic
 import spiraltorch.torch
 import spiraltorch.typing
-from spiraltorch.typing import HasForward, Key, P, Selection, T_co
+from spiraltorch.typing import HasForward, P, T_co
 
 
 __version__: str
@@ -203,20 +202,20 @@ def hip_probe() -> dict[str, Any]:
 
 class Tensor:
     """
-    A float32 matrix with automatic differentiation.
+    A float32 number, vector or matrix with automatic differentiation.
 
-    A tensor always has two dimensions, and each row is a point or a sample. `Tensor(rows, cols)` is a
-    matrix of zeros, `Tensor(rows, cols, data)` copies a flat sequence, and `Tensor(data)` converts an
-    array or a list of rows. Axes of length 1 broadcast as in NumPy.
+    `Tensor(data)` converts a number, a list or an array. `Tensor(rows, cols)` is a matrix of zeros, and
+    `Tensor(rows, cols, data)` copies a flat sequence. Each row of a matrix is a point or a sample.
+    Shapes follow NumPy, except that a vector (n,) beside a column (n, 1) is refused.
 
     Parameters
     ----------
     rows, cols : int
         The shape. Both must be positive, although a selection may be empty.
     data : sequence or array, optional
-        With a shape, rows * cols numbers in row-major order. Without one, a list of rows, or an array
-        that supports DLPack, the buffer protocol or NumPy's array interface. A one-dimensional array
-        becomes a row, and the masked elements of a masked array become NaN.
+        With a shape, rows * cols numbers in row-major order. Without one, a number, a list, or an
+        array that supports DLPack, the buffer protocol or NumPy's array interface. The masked elements
+        of a masked array become NaN.
     copy : bool, optional
         By default a writable, aligned, C-contiguous float32 array is shared, and any other is copied.
         True always copies, and False raises an error instead of copying.
@@ -228,7 +227,7 @@ class Tensor:
     Attributes
     ----------
     shape : tuple of int
-        (rows, cols). `shape()` returns the same.
+        (), (n,) or (rows, cols). `shape()` returns the same.
     grad : Tensor or None
         The sum of the gradients of all backward passes since `zero_grad()`.
     T : Tensor
@@ -236,14 +235,14 @@ class Tensor:
 
     Notes
     -----
-    Slices, `T` and `reshape` behave as copies, so write `x[0, 0] = 7` and not `x[0][0] = 7`.
+    Slices, `T` and `reshape` behave as copies, so write `x[0, 0] = 7`; `x[0][0] = 7` is refused.
     `clone()` copies a tensor, whereas `copy.copy` shares its memory.
 
-    `max` and `min` return only values, and give the gradient to the first of equal elements. `amax`
-    and `amin` share it among them. The sum and the norm of an empty tensor are 0, and its mean is NaN.
+    With `dim`, `max` and `min` return values and indices, and with NumPy's `axis` only values. They
+    give the gradient to the first of equal elements, whereas `amax` and `amin` share it. The sum and
+    the norm of an empty tensor are 0, and its mean is NaN.
 
-    If the tensor is tracked, the float `x[i, j]` is differentiable too, and keeps its graph alive
-    until a backward pass. Use `float(x[i, j])` for logging.
+    An element `x[i, j]` is a float, unless it is tracked. Use `x[i, j].item()` for logging.
 
     Examples
     --------
@@ -317,19 +316,17 @@ class Tensor:
     def data(self) -> list[float]:
         """Flat row-major list."""
 
-    def tolist(self) -> list[list[float]]:
-        """List of rows."""
+    def tolist(self) -> Any:
+        """A list of rows, a flat list or a number, by the dimensions."""
 
     def item(self) -> float:
-        """The element of a (1, 1) tensor."""
+        """The only element."""
 
     def __float__(self) -> float: ...
 
     def __int__(self) -> int: ...
 
     def __bool__(self) -> bool: ...
-
-    def __iter__(self) -> Iterator[Tensor]: ...
 
     def __contains__(self, element: object | None) -> bool:
         """Whether any element equals a number."""
@@ -360,18 +357,39 @@ class Tensor:
 
     @overload
     def transpose(self) -> Tensor:
-        """The transposed tensor."""
+        """The transposed matrix."""
 
     @overload
     def transpose(self, dim0: int, dim1: int, /) -> Tensor:
         """The same, with PyTorch's two axes `dim0` and `dim1`."""
 
+    @overload
+    def reshape(self, rows: int, cols: int) -> Tensor:
+        """A copy as a matrix of `rows` and `cols`; -1 for one of them infers it."""
+
+    @overload
+    def reshape(self, *shape: int | Sequence[int]) -> Tensor:
+        """
+        A copy in a `shape` of up to two axes, as in `x.reshape(-1)` or `x.reshape(y.shape)`.
+        """
+
+    def view(self, *shape: int | Sequence[int]) -> Tensor:
+        """A read-only copy in another `shape`, as `reshape` takes it."""
+
+    def flatten(self, start_dim: int = 0) -> Tensor:
+        """A copy as a vector. With `start_dim` 1, a matrix keeps its shape."""
+
+    def squeeze(self, dim: int | None = None) -> Tensor:
+        """
+        A copy without the axis `dim` if its length is 1, or by default without all such axes.
+        """
+
+    def unsqueeze(self, dim: int) -> Tensor:
+        """A copy with a new axis of length 1 at `dim`."""
+
     @property
     def T(self) -> Tensor:
-        """The transposed tensor."""
-
-    def reshape(self, rows: int, cols: int) -> Tensor:
-        """Same elements in another shape; -1 for one side infers it."""
+        """The transposed matrix, a copy."""
 
     def add(self, other: spiraltorch.typing.TensorLike | float) -> Tensor:
         """Elementwise sum with a tensor or a number."""
@@ -395,7 +413,7 @@ class Tensor:
         """Every element times a number."""
 
     def matmul(self, other: spiraltorch.typing.TensorLike) -> Tensor:
-        """Matrix product."""
+        """The matrix product, with NumPy's rules for vectors."""
 
     def exp(self) -> Tensor:
         """Elementwise exponential."""
@@ -460,6 +478,20 @@ class Tensor:
     def leaky_relu(self, negative_slope: float = 0.01) -> Tensor:
         """x where x > 0, and negative_slope·x elsewhere."""
 
+    def floor(self) -> Tensor:
+        """Rounds each element down."""
+
+    def ceil(self) -> Tensor:
+        """Rounds each element up."""
+
+    def round(self) -> Tensor:
+        """
+        Rounds each element to the nearest integer, and a half to the even one.
+        """
+
+    def trunc(self) -> Tensor:
+        """Rounds each element toward zero."""
+
     def __array_ufunc__(self, ufunc: Any, method: str, *inputs: Any, **options: Any) -> Any: ...
 
     def __array_function__(self, function: Any, types: Any, arguments: Any, options: Any, /) -> Any: ...
@@ -498,17 +530,37 @@ class Tensor:
 
     def __pow__(self, exponent: Tensor | float) -> Tensor: ...
 
+    def __iadd__(self, other: Tensor | float, /) -> Self: ...
+
+    def __isub__(self, other: Tensor | float, /) -> Self: ...
+
+    def __imul__(self, other: Tensor | float, /) -> Self: ...
+
+    def __itruediv__(self, other: Tensor | float, /) -> Self: ...
+
+    def add_(self, other: spiraltorch.typing.TensorLike | float, *, alpha: float = 1.0) -> Self:
+        """Adds `alpha` times `other` in place, and returns the tensor."""
+
+    def sub_(self, other: spiraltorch.typing.TensorLike | float, *, alpha: float = 1.0) -> Self:
+        """Subtracts `alpha` times `other` in place, and returns the tensor."""
+
+    def mul_(self, other: spiraltorch.typing.TensorLike | float) -> Self:
+        """Multiplies by `other` in place, and returns the tensor."""
+
+    def div_(self, other: spiraltorch.typing.TensorLike | float) -> Self:
+        """Divides by `other` in place, and returns the tensor."""
+
     def add_scaled_inplace(self, other: spiraltorch.typing.TensorLike, scale: float) -> None:
         """self += scale·other."""
 
     def add_row_inplace(self, bias: spiraltorch.typing.Numbers) -> None:
-        """Every row += bias, a (1, cols) tensor or a sequence."""
+        """Every row += bias, a vector, a (1, cols) tensor or a sequence."""
 
-    def copy_(self, other: spiraltorch.typing.TensorLike) -> Tensor:
-        """Copies the elements of another tensor."""
+    def copy_(self, other: spiraltorch.typing.TensorLike) -> Self:
+        """Copies the elements of `other`, and returns the tensor."""
 
-    def fill_(self, value: float) -> Tensor:
-        """One value everywhere, in place."""
+    def fill_(self, value: float) -> Self:
+        """Sets every element to `value`, and returns the tensor."""
 
     @property
     def requires_grad(self) -> bool:
@@ -540,17 +592,17 @@ class Tensor:
         """
 
     @overload
-    def sum(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
+    def sum(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
         The sum of the elements.
 
         Parameters
         ----------
         axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
-            cols), and 1 each row to (rows, 1).
-        keepdim : True
-            Results always have two axes.
+            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
+            a vector with an element for each column, and 1 for each row.
+        keepdim, keepdims : bool, default False
+            Whether the reduced axes stay, with the length 1.
         """
 
     @overload
@@ -561,17 +613,17 @@ class Tensor:
         """
 
     @overload
-    def mean(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
+    def mean(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
         The mean of the elements.
 
         Parameters
         ----------
         axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
-            cols), and 1 each row to (rows, 1).
-        keepdim : True
-            Results always have two axes.
+            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
+            a vector with an element for each column, and 1 for each row.
+        keepdim, keepdims : bool, default False
+            Whether the reduced axes stay, with the length 1.
         """
 
     @overload
@@ -582,20 +634,23 @@ class Tensor:
         """
 
     @overload
-    def max(self, dim: int, /, *, keepdim: bool = True) -> Tensor: ...
+    def max(self, dim: int, *, keepdim: bool = False, keepdims: bool = False) -> spiraltorch.typing.Extrema: ...
 
     @overload
-    def max(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
+    def max(self, *, axis: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
         The largest element, or NaN if there is one.
+
+        `max(1)` and `max(dim=1)` return values and indices, as in PyTorch, and
+        `max(axis=1)` the values.
 
         Parameters
         ----------
         axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
-            cols), and 1 each row to (rows, 1).
-        keepdim : True
-            Results always have two axes.
+            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
+            a vector with an element for each column, and 1 for each row.
+        keepdim, keepdims : bool, default False
+            Whether the reduced axes stay, with the length 1.
         """
 
     @overload
@@ -606,20 +661,20 @@ class Tensor:
         """
 
     @overload
-    def min(self, dim: int, /, *, keepdim: bool = True) -> Tensor: ...
+    def min(self, dim: int, *, keepdim: bool = False, keepdims: bool = False) -> spiraltorch.typing.Extrema: ...
 
     @overload
-    def min(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
+    def min(self, *, axis: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
-        The smallest element, or NaN if there is one.
+        The smallest element, or NaN if there is one. It is called like `max`.
 
         Parameters
         ----------
         axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
-            cols), and 1 each row to (rows, 1).
-        keepdim : True
-            Results always have two axes.
+            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
+            a vector with an element for each column, and 1 for each row.
+        keepdim, keepdims : bool, default False
+            Whether the reduced axes stay, with the length 1.
         """
 
     @overload
@@ -629,59 +684,65 @@ class Tensor:
         other `options` are NumPy's.
         """
 
-    def amax(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
+    def amax(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
         The values of `max`; equal elements share the gradient.
 
         Parameters
         ----------
         axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
-            cols), and 1 each row to (rows, 1).
-        keepdim : True
-            Results always have two axes.
+            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
+            a vector with an element for each column, and 1 for each row.
+        keepdim, keepdims : bool, default False
+            Whether the reduced axes stay, with the length 1.
         """
 
-    def amin(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
+    def amin(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
         The values of `min`; equal elements share the gradient.
 
         Parameters
         ----------
         axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
-            cols), and 1 each row to (rows, 1).
-        keepdim : True
-            Results always have two axes.
+            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
+            a vector with an element for each column, and 1 for each row.
+        keepdim, keepdims : bool, default False
+            Whether the reduced axes stay, with the length 1.
         """
 
-    def norm(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
+    @overload
+    def norm(self, p: float, /, dim: int | None = None, *, axis: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor: ...
+
+    @overload
+    def norm(self, *, p: float = 2.0, dim: int | None = None, axis: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
-        The Euclidean norm.
+        The norm of the elements.
 
         Parameters
         ----------
         axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
-            cols), and 1 each row to (rows, 1).
-        keepdim : True
-            Results always have two axes.
+            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
+            a vector with an element for each column, and 1 for each row.
+        keepdim, keepdims : bool, default False
+            Whether the reduced axes stay, with the length 1.
+        p : {2, 1, inf}, default 2
+            The order. 2 is the Euclidean norm.
         """
 
     @overload
-    def var(self, axis: int | None = None, *, ddof: float = 0.0, dim: int | None = None, keepdim: bool = True) -> Tensor:
+    def var(self, axis: int | None = None, *, ddof: float = 0.0, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
         The variance of the elements.
 
         Parameters
         ----------
         axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
-            cols), and 1 each row to (rows, 1).
+            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
+            a vector with an element for each column, and 1 for each row.
+        keepdim, keepdims : bool, default False
+            Whether the reduced axes stay, with the length 1.
         ddof : float, default 0
             The sum of n squares is divided by n - ddof. PyTorch's default is 1.
-        keepdim : True
-            Results always have two axes.
         """
 
     @overload
@@ -692,19 +753,19 @@ class Tensor:
         """
 
     @overload
-    def std(self, axis: int | None = None, *, ddof: float = 0.0, dim: int | None = None, keepdim: bool = True) -> Tensor:
+    def std(self, axis: int | None = None, *, ddof: float = 0.0, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
         The standard deviation of the elements.
 
         Parameters
         ----------
         axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
-            cols), and 1 each row to (rows, 1).
+            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
+            a vector with an element for each column, and 1 for each row.
+        keepdim, keepdims : bool, default False
+            Whether the reduced axes stay, with the length 1.
         ddof : float, default 0
             The sum of n squares is divided by n - ddof. PyTorch's default is 1.
-        keepdim : True
-            Results always have two axes.
         """
 
     @overload
@@ -715,22 +776,17 @@ class Tensor:
         """
 
     @overload
-    def argmax(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> IndexTensor:
+    def argmax(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> IndexTensor:
         """
-        The position of the largest element, or of the first of equal ones.
+        The position of the first largest element, as an IndexTensor.
 
         Parameters
         ----------
         axis, dim : {None, 0, 1}
-            Give one of the two. None gives the flattened index, 0 the row in each column,
-            and 1 the column in each row.
-        keepdim : True
-            Results always have two axes.
-
-        Returns
-        -------
-        IndexTensor
-            The positions.
+            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
+            a vector with an element for each column, and 1 for each row.
+        keepdim, keepdims : bool, default False
+            Whether the reduced axes stay, with the length 1.
         """
 
     @overload
@@ -741,9 +797,17 @@ class Tensor:
         """
 
     @overload
-    def argmin(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> IndexTensor:
+    def argmin(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> IndexTensor:
         """
-        The position of the smallest element. `axis`, `dim` and `keepdim` are as in `argmax`.
+        The position of the first smallest element, as an IndexTensor.
+
+        Parameters
+        ----------
+        axis, dim : {None, 0, 1}
+            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
+            a vector with an element for each column, and 1 for each row.
+        keepdim, keepdims : bool, default False
+            Whether the reduced axes stay, with the length 1.
         """
 
     @overload
@@ -815,36 +879,34 @@ class Tensor:
 
         Returns
         -------
-        IndexTensor of shape (rows, num_samples)
+        IndexTensor of shape (rows, num_samples), or (num_samples,) for a vector
             The columns, in the order in which they were drawn.
         """
 
     def eq(self, other: spiraltorch.typing.TensorLike | float) -> Mask:
         """
         The Mask of the elements that equal `other`, which is a tensor, an array or a
-        number. Unlike ==, it broadcasts a column against a row.
+        number.
         """
 
     def ne(self, other: spiraltorch.typing.TensorLike | float) -> Mask:
         """The Mask of the elements that differ from `other`; see `eq`."""
 
     @overload
-    def __getitem__(self, key: tuple[int, int]) -> TrackedNumber: ...
+    def __getitem__(self, key: int | tuple[int, int]) -> Any: ...
 
     @overload
-    def __getitem__(self, key: Key | tuple[Key, Selection] | tuple[Selection, int]) -> Tensor: ...
+    def __getitem__(self, key: spiraltorch.typing.Subscript) -> Tensor: ...
 
-    def __setitem__(self, key: spiraltorch.typing.Key | tuple[spiraltorch.typing.Key, spiraltorch.typing.Key], value: spiraltorch.typing.ArrayLike) -> None: ...
+    def __iter__(self) -> Iterator[Any]: ...
+
+    def __setitem__(self, key: spiraltorch.typing.Subscript | None, value: spiraltorch.typing.TensorLike | float) -> None: ...
 
     def index_select(self, rows: spiraltorch.typing.Indices) -> Tensor:
-        """
-        The rows that an IndexTensor, (1, m) or (m, 1), or an array or list of integers names.
-        """
+        """The `rows` of a matrix, or elements of a vector, that integers list."""
 
     def index_add(self, rows: spiraltorch.typing.Indices, source: spiraltorch.typing.TensorLike) -> Tensor:
-        """
-        A copy with row i of source added to row rows[i], for every i ascending.
-        """
+        """A copy with source[i] added to self[rows[i]], for every i ascending."""
 
     def __dlpack__(self, **options: Any) -> Any: ...
 
@@ -859,15 +921,15 @@ class Tensor:
 
     @property
     def rows(self) -> int:
-        """Number of rows."""
+        """The number of rows of a matrix."""
 
     @property
     def cols(self) -> int:
-        """Number of columns."""
+        """The number of columns of a matrix."""
 
     @ShapeAttribute
-    def shape(self) -> tuple[int, int]:
-        """(rows, cols), also as shape()."""
+    def shape(self) -> tuple[int, ...]:
+        """The length of each axis, also as shape()."""
 
     def __len__(self) -> int: ...
 
@@ -875,7 +937,7 @@ class Tensor:
 
     @property
     def ndim(self) -> int:
-        """Two."""
+        """The number of axes: 0, 1 or 2."""
 
     def numpy(self) -> spiraltorch.typing.Float32Array:
         """
@@ -892,12 +954,16 @@ class Tensor:
     @staticmethod
     def load(path: spiraltorch.typing.AnyPath) -> Tensor:
         """
-        The tensor of such a file, or of any that holds one matrix; other number types are rounded to float32.
+        The tensor of such a file, or of any that holds one tensor; other number types are rounded to float32.
         """
 
-    def __getstate__(self) -> tuple[int, int, bytes, bool]: ...
+    def __getstate__(self) -> tuple[Any, ...]: ...
 
+    @overload
     def __setstate__(self, arg: tuple[int, int, bytes, bool], /) -> None: ...
+
+    @overload
+    def __setstate__(self, arg: tuple[tuple[int, int, bytes, bool], int], /) -> None: ...
 
     def __copy__(self) -> Tensor: ...
 
@@ -916,8 +982,26 @@ class Tensor:
     def numel(self) -> int:
         """Returns the number of elements."""
 
+    def dim(self) -> int:
+        """Returns `ndim`."""
+
+    def ravel(self) -> Tensor:
+        """Returns `flatten()`."""
+
+    def dot(self, other: spiraltorch.typing.TensorLike) -> Tensor:
+        """Returns the inner product of this vector and the vector `other`."""
+
+    def outer(self, other: spiraltorch.typing.TensorLike) -> Tensor:
+        """Returns the products of all pairs of this vector's elements and those of `other`."""
+
+    def zero_(self) -> Tensor:
+        """Sets every element to 0, and returns the tensor."""
+
+    def clamp_(self, min: float | None = None, max: float | None = None) -> Tensor:
+        """Cuts the elements to [`min`, `max`] in place, and returns the tensor."""
+
     def long(self) -> IndexTensor:
-        """Returns the elements as an IndexTensor. They must be whole numbers."""
+        """Returns the elements as an IndexTensor, rounded toward zero."""
 
     def __round__(self, digits: int | None = None) -> Any: ...
 
@@ -934,11 +1018,11 @@ class Tensor:
 
 class Mask:
     """
-    A two-dimensional Boolean matrix, the result of comparing tensors.
+    Truth values in zero, one or two dimensions, the result of comparing tensors.
 
     >>> x = Tensor(1, 3, [1.0, -2.0, 3.0])
     >>> x[x > 0].tolist()
-    [[1.0, 3.0]]
+    [1.0, 3.0]
     """
 
     @property
@@ -950,10 +1034,8 @@ class Mask:
         """Whether any element is true."""
 
     @overload
-    def any(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Mask:
-        """
-        The same for each column if `axis` or `dim` is 0, or for each row if it is 1. `keepdim` is always true.
-        """
+    def any(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Mask:
+        """The same along `axis` or `dim`, which `keepdim` or `keepdims` keeps."""
 
     @overload
     def any(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
@@ -967,8 +1049,8 @@ class Mask:
         """Whether all elements are true."""
 
     @overload
-    def all(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Mask:
-        """The same along `axis` or `dim`, with `keepdim`, as in `any`."""
+    def all(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Mask:
+        """The same along `axis` or `dim`, which `keepdim` or `keepdims` keeps."""
 
     @overload
     def all(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
@@ -978,13 +1060,13 @@ class Mask:
         """
 
     @overload
-    def sum(self) -> int:
+    def sum(self) -> spiraltorch.typing.Whole:
         """The number of true elements."""
 
     @overload
-    def sum(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
+    def sum(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
-        The counts along `axis` or `dim` as a Tensor, with `keepdim`, as in `any`.
+        The counts along `axis` or `dim` as a Tensor. `keepdim` or `keepdims` keeps that axis.
         """
 
     @overload
@@ -995,7 +1077,7 @@ class Mask:
         """
 
     @overload
-    def mean(self) -> float:
+    def mean(self) -> spiraltorch.typing.Number:
         """The fraction of true elements."""
 
     @overload
@@ -1005,29 +1087,53 @@ class Mask:
         other `options` are NumPy's.
         """
 
+    @overload
+    def reshape(self, rows: int, cols: int) -> Mask:
+        """A copy as a matrix of `rows` and `cols`; -1 for one of them infers it."""
+
+    @overload
+    def reshape(self, *shape: int | Sequence[int]) -> Mask:
+        """
+        A copy in a `shape` of up to two axes, as in `x.reshape(-1)` or `x.reshape(y.shape)`.
+        """
+
+    def view(self, *shape: int | Sequence[int]) -> Mask:
+        """A read-only copy in another `shape`, as `reshape` takes it."""
+
+    def flatten(self, start_dim: int = 0) -> Mask:
+        """A copy as a vector. With `start_dim` 1, a matrix keeps its shape."""
+
+    def squeeze(self, dim: int | None = None) -> Mask:
+        """
+        A copy without the axis `dim` if its length is 1, or by default without all such axes.
+        """
+
+    def unsqueeze(self, dim: int) -> Mask:
+        """A copy with a new axis of length 1 at `dim`."""
+
     @property
     def T(self) -> Mask:
-        """The transposed mask."""
+        """The transposed matrix, a copy."""
 
     def __array_ufunc__(self, ufunc: Any, method: str, *inputs: Any, **options: Any) -> Any: ...
 
     def count(self) -> int:
         """The number of true elements."""
 
-    def tolist(self) -> list[list[bool]]:
-        """List of rows."""
+    def tolist(self) -> Any:
+        """A list of rows, a flat list or a bool, by the dimensions."""
 
     @property
     def rows(self) -> int:
-        """Number of rows."""
+        """The number of rows of a matrix."""
 
     @property
     def cols(self) -> int:
-        """Number of columns."""
+        """The number of columns of a matrix."""
 
     @ShapeAttribute
-    def shape(self) -> tuple[int, int]:
-        """(rows, cols), also as shape()."""
+    def shape(self) -> tuple[int, ...]:
+        """The length of each axis, also as shape()."""
 
     def __len__(self) -> int: ...
 
@@ -1035,7 +1141,7 @@ class Mask:
 
     @property
     def ndim(self) -> int:
-        """Two."""
+        """The number of axes: 0, 1 or 2."""
 
     def numpy(self) -> spiraltorch.typing.BoolArray:
         """The mask as a read-only NumPy array."""
@@ -1046,16 +1152,20 @@ class Mask:
         """1 for true and 0 for false."""
 
     @overload
-    def __getitem__(self, key: tuple[int, int]) -> bool: ...  # type: ignore[overload-overlap]
+    def __getitem__(self, key: int | tuple[int, int]) -> Any: ...
 
     @overload
-    def __getitem__(self, key: spiraltorch.typing.Indices) -> Mask: ...
+    def __getitem__(self, key: spiraltorch.typing.Subscript) -> Mask: ...
 
-    def __iter__(self) -> Iterator[list[bool]]: ...
+    def __iter__(self) -> Iterator[Any]: ...
 
-    def __getstate__(self) -> tuple[int, int, bytes]: ...
+    def __getstate__(self) -> tuple[Any, ...]: ...
 
+    @overload
     def __setstate__(self, arg: tuple[int, int, bytes], /) -> None: ...
+
+    @overload
+    def __setstate__(self, arg: tuple[tuple[int, int, bytes], int], /) -> None: ...
 
     def __copy__(self) -> Mask: ...
 
@@ -1088,13 +1198,35 @@ class Mask:
     def numel(self) -> int:
         """Returns the number of elements."""
 
+    def dim(self) -> int:
+        """Returns `ndim`."""
+
+    def ravel(self) -> Mask:
+        """Returns `flatten()`."""
+
+    def __add__(self, other: IndexTensor | float, /) -> Tensor: ...
+
+    def __radd__(self, other: float, /) -> Tensor: ...
+
+    def __sub__(self, other: IndexTensor | float, /) -> Tensor: ...
+
+    def __rsub__(self, other: float, /) -> Tensor: ...
+
+    def __mul__(self, other: IndexTensor | float, /) -> Tensor: ...
+
+    def __rmul__(self, other: float, /) -> Tensor: ...
+
+    def __truediv__(self, other: IndexTensor | float, /) -> Tensor: ...
+
+    def __rtruediv__(self, other: float, /) -> Tensor: ...
+
     def long(self) -> IndexTensor:
-        """Returns the elements as an IndexTensor. They must be whole numbers."""
+        """Returns the elements as an IndexTensor, rounded toward zero."""
 
     def __round__(self, digits: int | None = None) -> int: ...
 
     def item(self) -> bool:
-        """Returns the element of a (1, 1) mask."""
+        """Returns the only element."""
 
     def float(self) -> Tensor:
         """Returns the elements as a float32 Tensor, which may be this one."""
@@ -1106,7 +1238,7 @@ def where(mask: Mask | spiraltorch.typing.ListLike[bool], a: spiraltorch.typing.
     Parameters
     ----------
     mask : Mask or array of bool
-        The condition. A one-dimensional mask selects rows.
+        The condition.
     a, b : Tensor, array or float
         The values where it is true, and where it is false.
 
@@ -1137,7 +1269,7 @@ class ComplexTensor:
     Attributes
     ----------
     shape : tuple of int
-        (rows, cols). `shape()` returns the same.
+        (), (n,) or (rows, cols). `shape()` returns the same.
 
     Examples
     --------
@@ -1276,15 +1408,15 @@ class ComplexTensor:
 
     @property
     def rows(self) -> int:
-        """Number of rows."""
+        """The number of rows of a matrix."""
 
     @property
     def cols(self) -> int:
-        """Number of columns."""
+        """The number of columns of a matrix."""
 
     @ShapeAttribute
-    def shape(self) -> tuple[int, int]:
-        """(rows, cols), also as shape()."""
+    def shape(self) -> tuple[int, ...]:
+        """The length of each axis, also as shape()."""
 
     def __len__(self) -> int: ...
 
@@ -1292,7 +1424,7 @@ class ComplexTensor:
 
     @property
     def ndim(self) -> int:
-        """Two."""
+        """The number of axes: 0, 1 or 2."""
 
     def numpy(self) -> spiraltorch.typing.ComplexArray:
         """
@@ -1406,7 +1538,7 @@ class PoincareBall:
         ----------
         x, y : Tensor
             Points, one in each row. A single row is repeated.
-        t : float or Tensor of shape (r, 1)
+        t : float or Tensor of shape (r,)
             The position: 0 gives `x`, 0.5 the midpoint, and 1 gives `y`.
 
         Returns
@@ -1415,7 +1547,7 @@ class PoincareBall:
             One point for each row.
         """
 
-    def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False) -> Tensor:
+    def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False, *, keepdim: bool = False) -> Tensor:
         """
         The geodesic distances of corresponding rows.
 
@@ -1425,11 +1557,13 @@ class PoincareBall:
             Points, one in each of r rows. A single row is repeated.
         squared : bool, default False
             Whether to return the squares.
+        keepdim : bool, default False
+            Whether to return a column.
 
         Returns
         -------
-        Tensor of shape (r, 1)
-            The distances.
+        Tensor of shape (r,)
+            The distances, or a number for two vectors.
         """
 
     def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
@@ -1489,7 +1623,7 @@ class PoincareBall:
 
         Parameters
         ----------
-        t : float or Tensor of shape (r, 1)
+        t : float or Tensor of shape (r,)
             The factor, for all rows or for each.
         x : Tensor
             Points, one in each of r rows.
@@ -1595,8 +1729,10 @@ class PoincareBall:
             The root of the sum of the rows' squared distances. It has no gradient.
         """
 
-    def conformal_factor(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """Returns 2/(1 - κ‖x‖²) for the r points of `x`, as an (r, 1) tensor."""
+    def conformal_factor(self, x: spiraltorch.typing.TensorLike, *, keepdim: bool = False) -> Tensor:
+        """
+        Returns 2/(1 - κ‖x‖²) for the r points of `x`: a vector, or with `keepdim` a column.
+        """
 
     def to_lorentz(self, x: spiraltorch.typing.TensorLike) -> Tensor:
         """
@@ -1666,7 +1802,7 @@ class WrappedNormal:
 
     def log_prob(self, x: spiraltorch.typing.TensorLike) -> Tensor:
         """
-        (r, 1): the logarithm of the density at each row, by the ball's own volume.
+        A vector: the logarithm of the density at each row, by the ball's own volume.
         """
 
     @property
@@ -1781,7 +1917,7 @@ class Lorentz:
         ----------
         x, y : Tensor
             Points, one in each row. A single row is repeated.
-        t : float or Tensor of shape (r, 1)
+        t : float or Tensor of shape (r,)
             The position: 0 gives `x`, 0.5 the midpoint, and 1 gives `y`.
 
         Returns
@@ -1790,7 +1926,7 @@ class Lorentz:
             One point for each row.
         """
 
-    def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False) -> Tensor:
+    def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False, *, keepdim: bool = False) -> Tensor:
         """
         The geodesic distances of corresponding rows.
 
@@ -1800,11 +1936,13 @@ class Lorentz:
             Points, one in each of r rows. A single row is repeated.
         squared : bool, default False
             Whether to return the squares.
+        keepdim : bool, default False
+            Whether to return a column.
 
         Returns
         -------
-        Tensor of shape (r, 1)
-            The distances.
+        Tensor of shape (r,)
+            The distances, or a number for two vectors.
         """
 
     def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
@@ -1864,7 +2002,7 @@ class Lorentz:
 
         Parameters
         ----------
-        t : float or Tensor of shape (r, 1)
+        t : float or Tensor of shape (r,)
             The factor, for all rows or for each.
         x : Tensor
             Points, one in each of r rows.
@@ -1980,10 +2118,10 @@ class Lorentz:
     def gyration(self, a: spiraltorch.typing.TensorLike, b: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
         """The rotation gyr[a, b]v of the ball's points."""
 
-    def conformal_factor(self, x: spiraltorch.typing.TensorLike) -> Tensor:
+    def conformal_factor(self, x: spiraltorch.typing.TensorLike, *, keepdim: bool = False) -> Tensor:
         """
-        Returns 1 + √κx₀ for the r points of `x`: the (r, 1) conformal factors in the
-        ball.
+        Returns 1 + √κx₀ for the r points of `x`: the conformal factors in the ball, as a
+        vector, or with `keepdim` as a column.
         """
 
 class OpenTopos:
@@ -2544,8 +2682,8 @@ class Hypergrad:
         """Step size."""
 
     @ShapeAttribute
-    def shape(self) -> tuple[int, int]:
-        """(rows, cols), also as shape()."""
+    def shape(self) -> tuple[int, ...]:
+        """The length of each axis, also as shape()."""
 
     def gradient(self) -> list[float]:
         """Flat row-major copy of the buffer."""
@@ -3121,12 +3259,12 @@ def plan_topk(rows: int, cols: int, k: int, device: str | None = None) -> RankPl
 
 class IndexTensor:
     """
-    A two-dimensional, row-major matrix of integers: rows to select, edges, or the columns that top-k selection found.
+    Integers in zero, one or two dimensions: rows to select, edges, or the columns that top-k selection found.
     """
 
-    def __init__(self, data: Tensor | spiraltorch.typing.RowNumbers, *, device: str | None = None) -> None:
+    def __init__(self, data: Tensor | spiraltorch.typing.RowNumbers | int, *, device: str | None = None) -> None:
         """
-        Copies an integer array, a list, a list of rows, or a Tensor of whole numbers. One axis becomes one row.
+        Copies an integer, an integer array, a list, a list of rows, or a Tensor of whole numbers.
         """
 
     def to_tensor(self) -> Tensor:
@@ -3143,15 +3281,39 @@ class IndexTensor:
     def data(self) -> list[int]:
         """Flat row-major list."""
 
-    def tolist(self) -> list[list[int]]:
-        """List of rows."""
+    def tolist(self) -> Any:
+        """A list of rows, a flat list or a number, by the dimensions."""
 
     def item(self) -> int:
-        """The element of a (1, 1) tensor."""
+        """The only element."""
+
+    @overload
+    def reshape(self, rows: int, cols: int) -> IndexTensor:
+        """A copy as a matrix of `rows` and `cols`; -1 for one of them infers it."""
+
+    @overload
+    def reshape(self, *shape: int | Sequence[int]) -> IndexTensor:
+        """
+        A copy in a `shape` of up to two axes, as in `x.reshape(-1)` or `x.reshape(y.shape)`.
+        """
+
+    def view(self, *shape: int | Sequence[int]) -> IndexTensor:
+        """A read-only copy in another `shape`, as `reshape` takes it."""
+
+    def flatten(self, start_dim: int = 0) -> IndexTensor:
+        """A copy as a vector. With `start_dim` 1, a matrix keeps its shape."""
+
+    def squeeze(self, dim: int | None = None) -> IndexTensor:
+        """
+        A copy without the axis `dim` if its length is 1, or by default without all such axes.
+        """
+
+    def unsqueeze(self, dim: int) -> IndexTensor:
+        """A copy with a new axis of length 1 at `dim`."""
 
     @property
     def T(self) -> IndexTensor:
-        """The transposed indices, a copy."""
+        """The transposed matrix, a copy."""
 
     def __array_ufunc__(self, ufunc: Any, method: str, *inputs: Any, **options: Any) -> Any: ...
 
@@ -3166,13 +3328,13 @@ class IndexTensor:
     def __contains__(self, element: object | None) -> bool:
         """Whether any element equals a number."""
 
-    def __iter__(self) -> Iterator[list[int]]: ...
+    @overload
+    def __getitem__(self, key: int | tuple[int, int]) -> Any: ...
 
     @overload
-    def __getitem__(self, key: tuple[int, int]) -> int: ...  # type: ignore[overload-overlap]
+    def __getitem__(self, key: spiraltorch.typing.Subscript) -> IndexTensor: ...
 
-    @overload
-    def __getitem__(self, key: int | slice | tuple[int | slice, slice] | tuple[slice, int] | spiraltorch.typing.Indices) -> IndexTensor: ...
+    def __iter__(self) -> Iterator[Any]: ...
 
     def to(self, device: str) -> IndexTensor:
         """The same tensor on a device."""
@@ -3186,15 +3348,15 @@ class IndexTensor:
 
     @property
     def rows(self) -> int:
-        """Number of rows."""
+        """The number of rows of a matrix."""
 
     @property
     def cols(self) -> int:
-        """Number of columns."""
+        """The number of columns of a matrix."""
 
     @ShapeAttribute
-    def shape(self) -> tuple[int, int]:
-        """(rows, cols), also as shape()."""
+    def shape(self) -> tuple[int, ...]:
+        """The length of each axis, also as shape()."""
 
     def __len__(self) -> int: ...
 
@@ -3202,7 +3364,7 @@ class IndexTensor:
 
     @property
     def ndim(self) -> int:
-        """Two."""
+        """The number of axes: 0, 1 or 2."""
 
     def numpy(self) -> spiraltorch.typing.IntArray:
         """
@@ -3213,9 +3375,13 @@ class IndexTensor:
 
     def __jax_array__(self) -> Any: ...
 
-    def __getstate__(self) -> tuple[int, int, list[int], bool]: ...
+    def __getstate__(self) -> tuple[Any, ...]: ...
 
+    @overload
     def __setstate__(self, arg: tuple[int, int, Sequence[int], bool], /) -> None: ...
+
+    @overload
+    def __setstate__(self, arg: tuple[tuple[int, int, Sequence[int], bool], int], /) -> None: ...
 
     def __eq__(self, other: object, /) -> Mask: ...  # type: ignore[override]
 
@@ -3230,8 +3396,30 @@ class IndexTensor:
     def numel(self) -> int:
         """Returns the number of elements."""
 
+    def dim(self) -> int:
+        """Returns `ndim`."""
+
+    def ravel(self) -> IndexTensor:
+        """Returns `flatten()`."""
+
+    def __add__(self, other: IndexTensor | float, /) -> Tensor: ...
+
+    def __radd__(self, other: float, /) -> Tensor: ...
+
+    def __sub__(self, other: IndexTensor | float, /) -> Tensor: ...
+
+    def __rsub__(self, other: float, /) -> Tensor: ...
+
+    def __mul__(self, other: IndexTensor | float, /) -> Tensor: ...
+
+    def __rmul__(self, other: float, /) -> Tensor: ...
+
+    def __truediv__(self, other: IndexTensor | float, /) -> Tensor: ...
+
+    def __rtruediv__(self, other: float, /) -> Tensor: ...
+
     def long(self) -> IndexTensor:
-        """Returns the elements as an IndexTensor. They must be whole numbers."""
+        """Returns the elements as an IndexTensor, rounded toward zero."""
 
     def __round__(self, digits: int | None = None) -> int: ...
 
@@ -3369,7 +3557,7 @@ def multinomial(input: spiraltorch.typing.TensorLike, num_samples: int = 1, repl
 
     Returns
     -------
-    IndexTensor of shape (rows, num_samples)
+    IndexTensor of shape (rows, num_samples), or (num_samples,) for a vector
         The columns, in the order in which they were drawn.
     """
 
@@ -3395,7 +3583,7 @@ def sample_logits(logits: spiraltorch.typing.TensorLike, *, temperature: float =
 
     Returns
     -------
-    IndexTensor of shape (rows, 1)
+    IndexTensor of shape (rows, 1), or (1,) for a vector
         The tokens.
 
     Examples
@@ -3409,7 +3597,7 @@ def load_safetensors(path: spiraltorch.typing.AnyPath, *, prefix: str = '') -> d
     Reads a safetensors file as a dictionary of tensors.
 
     Floating-point numbers of 8 to 64 bits, integers and Booleans become float32, with a warning
-    if that changes an integer. The last axis gives the columns, and all others together the rows.
+    if that changes an integer. Of more than two axes, the last gives the columns, and all others the rows.
     `load_safetensors_header` has the original shapes and types.
 
     Parameters
@@ -3438,8 +3626,8 @@ def save_safetensors(tensors: Mapping[str, spiraltorch.typing.TensorLike], path:
     metadata : dict of str to str, optional
         Texts for the file's header.
     shapes : dict of str to sequence of int, optional
-        The axes of some tensors, such as those of `load_safetensors_header`. The others are stored
-        as matrices. The first axes of a shape must multiply to the tensor's rows, and the others to
+        The axes of some tensors, such as those of `load_safetensors_header`. The others keep their
+        shapes. The first axes of a shape must multiply to the tensor's rows, and the others to
         its columns.
     """
 
@@ -3695,8 +3883,8 @@ class SparseMatrix:
         """Number of columns."""
 
     @ShapeAttribute
-    def shape(self) -> tuple[int, int]:
-        """(rows, cols), also as shape()."""
+    def shape(self) -> tuple[int, ...]:
+        """The length of each axis, also as shape()."""
 
     @property
     def nnz(self) -> int:
@@ -3710,10 +3898,10 @@ class SparseMatrix:
         """The (nnz, 1) values, sorted by row and then by column."""
 
     def row_indices(self) -> IndexTensor:
-        """The (1, nnz) row of each entry."""
+        """A vector with the row of each entry."""
 
     def col_indices(self) -> IndexTensor:
-        """The (1, nnz) column of each entry."""
+        """A vector with the column of each entry."""
 
     def __repr__(self) -> str: ...
 
@@ -3818,9 +4006,9 @@ class Euclidean:
     def __init__(self) -> None: ...
 
     @staticmethod
-    def dist(x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False) -> Tensor:
+    def dist(x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False, *, keepdim: bool = False) -> Tensor:
         """
-        The distances of corresponding rows of `x` and `y`, or if `squared` their squares.
+        The distances of corresponding rows of `x` and `y`, or if `squared` their squares: a vector, or with `keepdim` a column.
         """
 
     @staticmethod
@@ -4014,7 +4202,7 @@ class Module:
         """Drops all gradients; empties tapes."""
 
     def state_dict(self) -> dict[str, Tensor]:
-        """Copies of the parameters and buffers by name."""
+        """Read-only copies of the parameters and buffers by name."""
 
     def load_state_dict(self, state: Mapping[str, spiraltorch.typing.TensorLike], strict: bool = True, *, prefix: str = '') -> LoadReport:
         """
@@ -4217,8 +4405,8 @@ class Sequential(Module):
         The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
         """
 
-    def append(self, layer: spiraltorch.typing.Layer) -> None:
-        """Adds a layer at the end."""
+    def append(self, layer: spiraltorch.typing.Layer) -> Self:
+        """Adds a layer at the end, and returns the container."""
 
     def __len__(self) -> int: ...
 
@@ -4241,8 +4429,8 @@ class ModuleList(Module):
 
     def __init__(self, modules: Iterable[Module] | Module = (), *more: Module) -> None: ...
 
-    def append(self, module: Module) -> None:
-        """Adds a layer at the end."""
+    def append(self, module: Module) -> Self:
+        """Adds a layer at the end, and returns the container."""
 
     def __len__(self) -> int: ...
 
@@ -4355,7 +4543,7 @@ class Embedding(Module):
 
     def __init__(self, count: int, dim: int, name: str = 'embedding', *, std: float = 1.0) -> None: ...
 
-    def forward(self, input: Tensor | spiraltorch.typing.RowNumbers) -> Tensor:
+    def forward(self, input: Tensor | spiraltorch.typing.RowNumbers | int) -> Tensor:
         """
         Rows by number, from a Tensor of integers, an IndexTensor or a sequence; the vectors of a row's L indices are concatenated.
         """
@@ -4391,7 +4579,7 @@ class PoincareEmbedding(Module):
         curvature that differs from it gets a warning.
         """
 
-    def forward(self, input: Tensor | spiraltorch.typing.RowNumbers) -> Tensor:
+    def forward(self, input: Tensor | spiraltorch.typing.RowNumbers | int) -> Tensor:
         """
         Rows by number, from a Tensor of integers, an IndexTensor or a sequence; the vectors of a row's L indices are concatenated.
         """
@@ -4508,10 +4696,12 @@ class LearnableBall(Module):
         """The parameter p of the curvature -exp(p)."""
 
     def curvature(self) -> Tensor:
-        """The current curvature, as a (1, 1) tensor with a gradient."""
+        """
+        The current curvature, as a tensor without dimensions that has a gradient.
+        """
 
     def radius(self) -> Tensor:
-        """1/√κ, as a (1, 1) tensor with a gradient."""
+        """1/√κ, as a tensor without dimensions that has a gradient."""
 
     def frozen(self) -> PoincareBall:
         """The manifold of the current curvature, as a constant."""
@@ -4599,7 +4789,7 @@ class LearnableBall(Module):
         ----------
         x, y : Tensor
             Points, one in each row. A single row is repeated.
-        t : float or Tensor of shape (r, 1)
+        t : float or Tensor of shape (r,)
             The position: 0 gives `x`, 0.5 the midpoint, and 1 gives `y`.
 
         Returns
@@ -4608,7 +4798,7 @@ class LearnableBall(Module):
             One point for each row.
         """
 
-    def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False) -> Tensor:
+    def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False, *, keepdim: bool = False) -> Tensor:
         """
         The geodesic distances of corresponding rows.
 
@@ -4618,11 +4808,13 @@ class LearnableBall(Module):
             Points, one in each of r rows. A single row is repeated.
         squared : bool, default False
             Whether to return the squares.
+        keepdim : bool, default False
+            Whether to return a column.
 
         Returns
         -------
-        Tensor of shape (r, 1)
-            The distances.
+        Tensor of shape (r,)
+            The distances, or a number for two vectors.
         """
 
     def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
@@ -4682,7 +4874,7 @@ class LearnableBall(Module):
 
         Parameters
         ----------
-        t : float or Tensor of shape (r, 1)
+        t : float or Tensor of shape (r,)
             The factor, for all rows or for each.
         x : Tensor
             Points, one in each of r rows.
@@ -4788,8 +4980,10 @@ class LearnableBall(Module):
             The root of the sum of the rows' squared distances. It has no gradient.
         """
 
-    def conformal_factor(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """Returns 2/(1 - κ‖x‖²) for the r points of `x`, as an (r, 1) tensor."""
+    def conformal_factor(self, x: spiraltorch.typing.TensorLike, *, keepdim: bool = False) -> Tensor:
+        """
+        Returns 2/(1 - κ‖x‖²) for the r points of `x`: a vector, or with `keepdim` a column.
+        """
 
     def to_lorentz(self, x: spiraltorch.typing.TensorLike) -> Tensor:
         """
@@ -5020,7 +5214,8 @@ class MultiheadAttention(Module):
     """
     Attention between an input and an output projection, on (tokens, dim) tensors.
 
-    `layer(x)` is self-attention, and `layer(query, key, value)` attends to other sequences.
+    `layer(x)` is self-attention, and `out, _ = layer(query, key, value)` attends to other
+    sequences.
 
     Parameters
     ----------
@@ -5047,9 +5242,9 @@ class MultiheadAttention(Module):
         """
 
     @overload
-    def forward(self, query: spiraltorch.typing.TensorLike, key: spiraltorch.typing.TensorLike, value: spiraltorch.typing.TensorLike, *, lengths: Iterable[int] | int | None = None, key_lengths: Iterable[int] | int | None = None) -> Tensor:
+    def forward(self, query: spiraltorch.typing.TensorLike, key: spiraltorch.typing.TensorLike, value: spiraltorch.typing.TensorLike, *, lengths: Iterable[int] | int | None = None, key_lengths: Iterable[int] | int | None = None) -> tuple[Tensor, None]:
         """
-        Attends from `query` to `key` and `value`, such as an encoder's output. For several sequences, `lengths` splits the rows of `query`, and `key_lengths` those of `key` and `value`.
+        Attends from `query` to `key` and `value`, such as an encoder's output. For several sequences, `lengths` splits the rows of `query`, and `key_lengths` those of `key` and `value`. It returns the output and None, as PyTorch does with `need_weights=False`.
         """
 
 class GatedFeedForward(Module):
@@ -5302,19 +5497,19 @@ class LastTokenPooling(Module):
 class Loss:
     """A differentiable number that is to be made small."""
 
-    def forward(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike) -> Tensor:
+    def forward(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike | float) -> Tensor:
         """
-        The loss, which is (1, 1) unless the reduction is 'none'. If that gives a column, `losses * weights` pairs it with a one-dimensional array of weights.
+        The loss, a tensor without dimensions. With the reduction 'none', it is a vector of the samples' losses, or a matrix if the target has one for each element.
         """
 
-    def __call__(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike) -> Tensor: ...
+    def __call__(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike | float) -> Tensor: ...
 
-    def backward(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike) -> Tensor:
+    def backward(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike | float) -> Tensor:
         """The derivative by the prediction."""
 
-    def weighted(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike, weight: spiraltorch.typing.TensorLike) -> tuple[Tensor, Tensor]:
+    def weighted(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike | float, weight: spiraltorch.typing.TensorLike) -> tuple[Tensor, Tensor]:
         """
-        The loss where row i counts weight i, a column, and its derivative by the prediction.
+        The loss where row i counts weight i, and its derivative by the prediction.
         """
 
     def __repr__(self) -> str: ...
@@ -5329,7 +5524,7 @@ class MeanSquaredError(Loss):
     The mean of (prediction - target) ** 2 over all elements.
 
     This is the usual loss for regression, and `nn.MSELoss` is another name for it. Call it with a
-    prediction and a target of one shape, or pass it to a trainer. The result has the shape (1, 1). If
+    prediction and a target of one shape, or pass it to a trainer. The result has no axes. If
     some targets are outliers, use `nn.Huber`.
 
     Parameters
@@ -5351,7 +5546,7 @@ class MeanSquaredError(Loss):
 
 class CrossEntropy(Loss):
     """
-    Of softmax(prediction) and a column of class numbers, or rows of probabilities. Rows of the class ignore_index are left out.
+    Of softmax(prediction) and class numbers, or rows of probabilities. Rows of the class ignore_index are left out.
 
     `class_weights` has a weight for each class. A pandas Series, such as
     `1 / y.value_counts()`, is read by label if its labels are the class numbers, and
@@ -5428,10 +5623,12 @@ class LearnableLorentz(Module):
         """The parameter p of the curvature -exp(p)."""
 
     def curvature(self) -> Tensor:
-        """The current curvature, as a (1, 1) tensor with a gradient."""
+        """
+        The current curvature, as a tensor without dimensions that has a gradient.
+        """
 
     def radius(self) -> Tensor:
-        """1/√κ, as a (1, 1) tensor with a gradient."""
+        """1/√κ, as a tensor without dimensions that has a gradient."""
 
     def frozen(self) -> Lorentz:
         """The manifold of the current curvature, as a constant."""
@@ -5516,7 +5713,7 @@ class LearnableLorentz(Module):
         ----------
         x, y : Tensor
             Points, one in each row. A single row is repeated.
-        t : float or Tensor of shape (r, 1)
+        t : float or Tensor of shape (r,)
             The position: 0 gives `x`, 0.5 the midpoint, and 1 gives `y`.
 
         Returns
@@ -5525,7 +5722,7 @@ class LearnableLorentz(Module):
             One point for each row.
         """
 
-    def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False) -> Tensor:
+    def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False, *, keepdim: bool = False) -> Tensor:
         """
         The geodesic distances of corresponding rows.
 
@@ -5535,11 +5732,13 @@ class LearnableLorentz(Module):
             Points, one in each of r rows. A single row is repeated.
         squared : bool, default False
             Whether to return the squares.
+        keepdim : bool, default False
+            Whether to return a column.
 
         Returns
         -------
-        Tensor of shape (r, 1)
-            The distances.
+        Tensor of shape (r,)
+            The distances, or a number for two vectors.
         """
 
     def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
@@ -5599,7 +5798,7 @@ class LearnableLorentz(Module):
 
         Parameters
         ----------
-        t : float or Tensor of shape (r, 1)
+        t : float or Tensor of shape (r,)
             The factor, for all rows or for each.
         x : Tensor
             Points, one in each of r rows.
@@ -5715,10 +5914,10 @@ class LearnableLorentz(Module):
     def gyration(self, a: spiraltorch.typing.TensorLike, b: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
         """The rotation gyr[a, b]v of the ball's points."""
 
-    def conformal_factor(self, x: spiraltorch.typing.TensorLike) -> Tensor:
+    def conformal_factor(self, x: spiraltorch.typing.TensorLike, *, keepdim: bool = False) -> Tensor:
         """
-        Returns 1 + √κx₀ for the r points of `x`: the (r, 1) conformal factors in the
-        ball.
+        Returns 1 + √κx₀ for the r points of `x`: the conformal factors in the ball, as a
+        vector, or with `keepdim` as a column.
         """
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
@@ -6096,7 +6295,7 @@ def entailment_energy(parent: spiraltorch.typing.TensorLike, child: spiraltorch.
 
     Returns
     -------
-    Tensor of shape (r, 1)
+    Tensor of shape (r,)
         The angles, in radians.
     """
 
@@ -6237,6 +6436,7 @@ def filtered_ranks(score: Callable[[IndexTensor], spiraltorch.typing.TensorLike]
     ----------
     score : callable
         Maps an IndexTensor of b queries, (b, m), to the (b, N) scores of all rows. Higher is better.
+        If the examples are pairs, the queries are a vector.
         It is called without recording gradients. A Tensor is float32, but the scores of a float64
         array on the CPU are compared in float64.
     examples : integers of shape (n, m + 1)
@@ -6248,7 +6448,7 @@ def filtered_ranks(score: Callable[[IndexTensor], spiraltorch.typing.TensorLike]
 
     Returns
     -------
-    Tensor of shape (n, 1)
+    Tensor of shape (n,)
         Ranks from 1. Rows that tie with the true one count half.
 
     Raises
@@ -6723,7 +6923,7 @@ class SoT3DPlan:
     >>> plan = st.sot.generate_plan(100, base_radius=3.0, spacing="hyperbolic")
     >>> radii = st.PoincareBall().dist(plan.as_points(), st.Tensor(1, 2))
     >>> radii.shape, round(radii.max().item(), 1)
-    ((100, 1), 3.0)
+    ((100,), 3.0)
     """
 
     @property
@@ -6833,7 +7033,7 @@ class Canvas(Tensor):
         An SVG image of the points in the ball, beside the spiral before the projection.
         """
 
-    def view(self, path: spiraltorch.typing.AnyPath) -> None:
+    def view(self, path: spiraltorch.typing.AnyPath) -> None:  # type: ignore[override]
         """Writes the image of svg() to the file at `path`."""
 
 class ZSpaceProjector(Module):
@@ -7097,7 +7297,7 @@ def from_vec(samples: Iterable[Sequence[Tensor]]) -> DataLoader:
 
 def from_tensors(inputs: spiraltorch.typing.TensorLike, targets: spiraltorch.typing.TensorLike, *, weights: spiraltorch.typing.TensorLike | None = None) -> DataLoader:
     """
-    A loader whose sample i is row i of each. weights, a column of numbers >= 0: how much each row counts in the loss.
+    A loader whose sample i is row i of each. A vector has a number for each sample. weights, numbers >= 0: how much each row counts in the loss.
     """
 
 def from_csv(path: spiraltorch.typing.AnyPath, inputs: spiraltorch.typing.Columns, targets: spiraltorch.typing.Columns, delimiter: str | None = None, header: bool = True, decimal: str | None = None, encoding: str | None = None, *, weights: str | int | None = None, bad_rows: str = 'raise') -> DataLoader:

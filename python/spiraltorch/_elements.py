@@ -1,17 +1,32 @@
-"""The lists and numbers that masks and index tensors give to Python's built-in functions."""
+"""The elements of tensors as Python's numbers, and the pair that `max` and `min` return."""
 
 from __future__ import annotations
 
-import numbers
-import operator
-from collections.abc import Callable, Iterator
-from typing import Any, NoReturn
+from ._core import Tensor
 
-from ._core import IndexTensor, InvalidArgument, Mask, Tensor
+TYPE_CHECKING = False  # importing typing is slow
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from typing import Any, NoReturn
+
+    from ._core import IndexTensor
 
 
-class Count(int):
-    """The result of `(a == b).sum()`: an int with the methods that PyTorch's users call."""
+class Number(float):
+    """An element of a tensor that is not tracked: a float that also has `item()`."""
+
+    __slots__ = ()
+
+    def item(self) -> float:
+        """Returns the plain float."""
+        return float(self)
+
+    def __reduce__(self) -> tuple[type[float], tuple[float]]:
+        return float, (float(self),)
+
+
+class Whole(int):
+    """An element of an index tensor, or a count: an int with the methods that PyTorch's have."""
 
     __slots__ = ()
 
@@ -19,78 +34,43 @@ class Count(int):
         """Returns the plain int."""
         return int(self)
 
+    def __truediv__(self, other: Any) -> Any:
+        quotient = int.__truediv__(self, other)
+        return Number(quotient) if type(other) is int else quotient  # as in `(hits / n).item()`
+
     def float(self) -> Tensor:
-        """Returns the count as a (1, 1) tensor."""
-        return Tensor.full(1, 1, self)
+        """Returns the number as a tensor without dimensions."""
+        return Tensor(self + 0.0)
 
     def __reduce__(self) -> tuple[type[int], tuple[int]]:
         return int, (int(self),)
 
 
-class Row(list[Any]):
-    """A row of a Mask or an IndexTensor. It is a list, and stands for its element if it has one.
+class Extrema:
+    """The result of `x.max(dim)` or `x.min(dim)`, which unpacks as `values, indices`.
 
-    So `any(x[:, 0] > 0)` and `p == 2 for p in x.argmax(1)` mean what they do in PyTorch.
+    It is no tuple, so that arithmetic does not read it as two rows.
     """
 
-    __slots__ = ()
+    __slots__ = ("indices", "values")
+    __array_ufunc__ = None
 
-    def item(self) -> Any:
-        """Returns the only element."""
-        if len(self) != 1:
-            raise InvalidArgument(
-                f"[row] got a row of {len(self)} elements, expected one. Python's loops, any, all "
-                "and sum see the rows of a matrix, and a vector is one row. Write `mask.any()`, "
-                "`mask.all()` or `mask.sum()`, or loop over the column `x.T`"
-            )
-        return self[0]
+    def __init__(self, values: Tensor, indices: IndexTensor) -> None:
+        self.values = values
+        """The largest or smallest elements."""
+        self.indices = indices
+        """Their positions along the axis."""
 
-    def __bool__(self) -> bool:
-        if len(self) > 1 and not isinstance(self[0], bool):
-            return bool(IndexTensor(self, device="cpu"))  # true, with a warning
-        return len(self) > 0 and bool(self.item())
+    def __iter__(self) -> Iterator[Any]:
+        return iter((self.values, self.indices))
 
-    def __int__(self) -> int:
-        return int(self.item())
+    def __getitem__(self, index: int) -> Any:
+        return (self.values, self.indices)[index]
 
-    def __float__(self) -> float:
-        return float(self.item())
+    def __len__(self) -> NoReturn:
+        raise TypeError(
+            "got values and indices, expected a tensor: write `.values`, or call amax or amin"
+        )
 
-    def __index__(self) -> NoReturn:
-        # NumPy would prefer a number to the list, and so drop an axis of `array[row]`. It ignores
-        # this error, whereas a Python sequence shows it.
-        raise TypeError("[row] a row of indices is a list, so write `names[row.item()]`")
-
-    def __hash__(self) -> int:  # type: ignore[override]
-        return hash(self[0] if len(self) == 1 else list(self))
-
-    def __radd__(self, other: Any) -> Any:
-        return other + self.item() if isinstance(other, int | float) else NotImplemented
-
-    def __format__(self, specification: str) -> str:
-        return format(self.item(), specification) if specification else str(self)
-
-    def __reduce_ex__(self, protocol: Any) -> tuple[type[list[Any]], tuple[list[Any]]]:
-        return list, (list(self),)
-
-
-def _comparison(name: str) -> Callable[[Row, Any], Any]:
-    of_lists, of_elements = getattr(list, name), getattr(operator, name)
-
-    def compare(row: Row, other: Any) -> Any:
-        is_element = len(row) == 1 and not isinstance(other, list | tuple)
-        if is_element or isinstance(other, numbers.Number):
-            return of_elements(row.item(), other)
-        return of_lists(row, other)
-
-    return compare
-
-
-for _name in ("__eq__", "__ne__", "__lt__", "__le__", "__gt__", "__ge__"):
-    setattr(Row, _name, _comparison(_name))
-
-
-def rows_of(matrix: IndexTensor | Mask) -> Iterator[list[Any]]:
-    """Returns an iterator over the rows. A matrix of indices that is no vector has plain lists."""
-    is_plain = isinstance(matrix, IndexTensor) and min(matrix.shape) > 1
-    return iter(matrix.tolist()) if is_plain else map(Row, matrix.tolist())
+    def __repr__(self) -> str:
+        return f"Extrema(values={self.values!r}, indices={self.indices!r})"

@@ -19,7 +19,6 @@ OPERATIONS: dict[str, dict[str, list[str]]] = json.loads(_native._operations())
 
 # The prefix of each class's operation names. Free functions are listed under "".
 PREFIXES = {"": "", "Tensor": "", "IndexTensor": "indices.", "Mask": "mask."}
-PREFIXES |= {"_Comparison": "mask."}
 PREFIXES |= {"SparseMatrix": "sparse.", "Euclidean": "manifold."}
 PREFIXES |= dict.fromkeys(
     ("PoincareBall", "Lorentz", "LearnableBall", "LearnableLorentz"), "manifold."
@@ -28,7 +27,13 @@ PREFIXES |= dict.fromkeys(
 # Python's other names for operations. The methods in `REFLECTED` swap their operands.
 REFLECTED = {"Tensor.__radd__", "Tensor.__rsub__", "Tensor.__rmul__", "Tensor.__rtruediv__"}
 REFLECTED |= {"Tensor.__rmatmul__"}
+# Operations that change their first operand. A recording gives it a new value instead.
+IN_PLACE = {"__iadd__": "add", "__isub__": "sub", "__imul__": "mul", "__itruediv__": "div"}
+IN_PLACE |= {"add_": "add", "sub_": "sub", "mul_": "mul", "div_": "div"}
 _SPELLINGS = {
+    **IN_PLACE,
+    **dict.fromkeys(("view", "flatten", "squeeze", "unsqueeze"), "reshape"),
+    **{"_cat": "cat_rows", "_stack": "cat_rows", "_arange": "arange", "_item": "index"},
     **{"__add__": "add", "__sub__": "sub", "__mul__": "mul", "__truediv__": "div"},
     **{"__radd__": "add", "__rsub__": "sub", "__rmul__": "mul", "__rtruediv__": "div"},
     **{"__matmul__": "matmul", "__pow__": "pow", "__neg__": "neg", "__abs__": "abs"},
@@ -46,10 +51,10 @@ _EQUALITIES = {"__eq__": "equal", "__ne__": "not_equal"}
 
 SIZES = {"rows", "cols", "shape", "__len__"}
 # Calls that do not change any value. A loaded model keeps all its tensors on one device.
-ALIASES = {"to", "__copy__"}
-# Calls that neither read nor compute tensor values. `x += y` delegates to `x + y`.
+ALIASES = {"to", "__copy__", "_set_ndim"}
+# Calls that neither read nor compute tensor values.
 FACTS = {"device", "dtype", "ndim", "requires_grad", "is_leaf", "manifold", "rim", "log_curvature"}
-FACTS |= {"__repr__", "__eq__", "__ne__", "__iadd__", "__isub__", "__imul__", "__itruediv__"}
+FACTS |= {"__repr__", "__eq__", "__ne__"}
 
 READS_VALUES = (
     "reads a tensor's values into Python, so what follows may depend on them. Compute with "
@@ -57,7 +62,7 @@ READS_VALUES = (
 )
 READS_ELEMENT = (
     "reads one of a tensor's values into Python, so what follows may depend on it. Take a slice "
-    "instead, as in w[:1, i : i + 1], which is a tensor"
+    "instead, as in ids[i : i + 1], which is a tensor"
 )
 LEAVES_LIBRARY = (
     "passes a tensor to NumPy or another library, whose work cannot be recorded. Use the methods "
@@ -68,7 +73,7 @@ CATCHES = (
     "an example for which the call succeeds"
 )
 LOOPS = "loops over the rows of a tensor. Compute with all rows at once"
-WRITES = "changes a tensor in place. Compute a new one, as with st.where or Tensor.cat_cols"
+WRITES = "changes a tensor in place. Compute a new one, as with st.where or st.cat"
 DRAWS = "draws random numbers. Draw them only in training mode, or outside the model"
 SHARES = (
     "shares a tensor between a layer of a Sequential, Residual or Packed and the code around that "
@@ -82,7 +87,7 @@ HAS_NO_OPERATION = "is not among the operations that a file can store. Call it o
 
 _REFUSED_NAMES = {
     READS_VALUES: "item tolist data sum_axis0 squared_l2_norm allclose hyperbolic_distance nnz "
-    "product_dist frozen distance state_dict count Mask.mean Mask.__getitem__ band_split "
+    "product_dist frozen distance state_dict count Mask.mean band_split "
     "__bool__ __int__ __float__ __index__ __contains__ __getstate__ __deepcopy__ "
     "__reduce_ex__",
     LEAVES_LIBRARY: "numpy to_scipy __array__ __array_interface__ __array_ufunc__ __jax_array__ "
@@ -90,7 +95,7 @@ _REFUSED_NAMES = {
     LOOPS: "__iter__",
     WRITES: "__setitem__ add_row_inplace add_scaled_inplace copy_ fill_",
     DRAWS: "rand randn multinomial sample_logits sample_neighbors sample_negative_edges "
-    "split_edges",
+    "split_edges _randint _randperm",
     "builds a sparse matrix from the model's tensors. Give the matrix to forward as an input, or "
     "use with_values of a fixed one": "from_coo from_csr from_edges from_edge_index "
     "from_hierarchy from_scipy",
@@ -100,7 +105,8 @@ _REFUSED_NAMES = {
     "zero_grad attach_tape detach_tape tape",
     "is an autograd.Function, whose backward is Python code. Write it with the methods of Tensor, "
     "and stop gradients with detach()": "_record_function",
-    HAS_NO_OPERATION: "save load view rank compact_range filtered_ranks __setstate__",
+    HAS_NO_OPERATION: "save load LearnableBall.view PoincareBall.view rank compact_range "
+    "filtered_ranks __setstate__",
 }
 _REFUSALS = {name: why for why, names in _REFUSED_NAMES.items() for name in names.split()}
 
@@ -114,6 +120,8 @@ def operation_of(owner: str, name: str) -> str | None:
     """Returns a function's name in the core's table of operations, or None."""
     if owner in _COMPARED and name in _EQUALITIES:
         return _EQUALITIES[name]
+    if owner == "Mask" and _SPELLINGS.get(name) == "index":  # as a tensor, too
+        return "index"
     if owner not in PREFIXES:
         return None
     found = PREFIXES[owner] + _SPELLINGS.get(f"{owner}.{name}", _SPELLINGS.get(name, name))

@@ -18,8 +18,10 @@ from . import _core
 from . import _recorded_calls as calls
 from ._autograd import set_grad_enabled
 from ._core import IndexTensor, Mask, Module, SparseMatrix, Tensor, Unsupported
+from ._elements import Extrema
 from ._functions_as_layers import manifold_map
-from ._recorded_modules import OUTER_MEMBER, flattened, key_of
+from ._recorded_modules import OUTER_MEMBER, flattened, key_of, stored_sides
+from ._recorded_vectors import MatrixSteps
 from ._traces import Event, Formula, Size, Trace, refusal, user_instruction, user_line
 
 _native: Any = _core
@@ -76,7 +78,7 @@ def _layout(x: Any, operand_of: Callable[[Any], Any]) -> Any:
     """Describes how values are nested in tuples, lists and dictionaries."""
     if isinstance(x, dict) and all(isinstance(key, str) for key in x):
         return {"dict": {key: _layout(item, operand_of) for key, item in x.items()}}
-    if isinstance(x, list | tuple | _core.RankResult):
+    if isinstance(x, list | tuple | _core.RankResult | Extrema):
         return {"list" if isinstance(x, list) else "tuple": [_layout(i, operand_of) for i in x]}
     return operand_of(x)
 
@@ -114,6 +116,7 @@ class _Value(NamedTuple):
     # If it depends only on sizes and constants, the steps that would make it a constant.
     size_checks: frozenset[Formula] | None = None
     step: Any = None  # the arguments of `_add_step`, to compute it again if it is cached
+    is_changed: bool = False  # in place, so that the object no longer stands for its earlier values
 
 
 def _look_up(values: dict[object, _Value], x: object) -> _Value | None:
@@ -144,6 +147,10 @@ class Recorder:
         self._constants: dict[str, str] = earlier._constants if earlier else {}
         self._has_gradients = True  # the mode in which the model was called
         self._trace = Trace(None)
+
+    @property
+    def _steps(self) -> MatrixSteps:
+        return MatrixSteps(self._add_step, self._sides_of)
 
     def record(self, arguments: tuple[Any, ...]) -> None:
         """Adds the traces of one call of the model."""
@@ -221,7 +228,7 @@ class Recorder:
             self._refuse(calls.DRAWS)
         if is_of_module and operation is None:
             return self._call_of_module(function, name, args, kwargs)
-        is_fact = name in calls.FACTS and operation is None and owner != "_TensorData"
+        is_fact = name in calls.FACTS and operation is None
         if is_fact or not (has_sizes or any(map(self._is_followed, given))):
             return function(*args, **kwargs)
         if operation is not None:
@@ -232,7 +239,7 @@ class Recorder:
         enclosing, self._trace = self._trace, Trace(module)
         try:
             for x in leaves(arguments):
-                self._trace.inputs.append((str(type_of(x)), x.rows, x.cols))
+                self._trace.inputs.append((str(type_of(x)), *stored_sides(x), len(x.shape)))
                 self._add_value(x)
             for name, x in zip(_argument_names(module, len(arguments)), arguments, strict=True):
                 self._trace.arguments[name] = _layout(x, self._followed)
@@ -254,10 +261,11 @@ class Recorder:
     ) -> Any:
         if "out" in kwargs:  # as `numpy.sum(x)` calls it
             self._refuse(calls.LEAVES_LIBRARY)
+        owner, name = called
+        before = self._before_change(args[0]) if name in calls.IN_PLACE else None
         result = function(*args, **kwargs)
         if result is NotImplemented:
             return result
-        owner, name = called
         if isinstance(result, numbers.Number):
             self._make_constant(given := [*leaves([args, kwargs])])
             if not any(map(self._is_followed, given)):
@@ -265,11 +273,11 @@ class Recorder:
             self._refuse(calls.READS_ELEMENT if name == "__getitem__" else calls.READS_VALUES)
 
         # Reorder and rename the arguments to match the table of operations.
-        results = [result] if type_of(result) else result
+        results = [result] if type_of(result) else [*result] if type(result) is Extrema else result
         if name == "__init__":
             results, args = args[:1], args[1:]
-        elif name == "__getitem__" and isinstance(args[1], tuple):
-            args = [args[0], *args[1]]
+        elif before is not None:
+            args = [before, *args[1:]]
         elif owner == "Euclidean":
             args = [_core.Euclidean(), *args]
         elif f"{owner}.{name}" in calls.REFLECTED:
@@ -277,14 +285,25 @@ class Recorder:
         if not isinstance(results, list | tuple | _core.RankResult):
             self._refuse(calls.LEAVES_LIBRARY)
         named = {"axis" if k == "dim" else k: x for k, x in kwargs.items() if x is not None}
-        named.pop("keepdim", None)  # always true
+        named.pop("keepdim", None)  # the steps keep all axes
+        named.pop("keepdims", None)
         named.pop("device", None)  # a loaded model keeps all its tensors on one device
         named.pop("requires_grad", None)  # the gradient of a new tensor cannot be read
         if isinstance(result, _core.RankResult):
             named.pop("axis", None)  # always the last axis
 
-        self._add_step(operation, args, named, results)
+        self._steps.add(name, operation, args, named, results)
+        if before is not None:
+            self._values[id(result)] = self._values[id(result)]._replace(is_changed=True)
         return result
+
+    def _before_change(self, target: Tensor) -> Tensor:
+        """Returns the operand for a tensor that is about to change. It must be the call's own."""
+        value = self._value_of(target)
+        is_own = value and value.trace is self._trace and value.step and value.step[0] != "detach"
+        if self._is_followed(target) and not is_own:
+            self._refuse(calls.WRITES)
+        return target if value else target.clone()
 
     def _call_of_module(self, function: Any, name: str, args: Any, kwargs: Any) -> Any:
         if name == "forward":
@@ -304,15 +323,18 @@ class Recorder:
         return function(*args, **kwargs)
 
     def _call_of_layer(self, function: Any, args: Any, kwargs: Any) -> Any:
-        result = function(*args, **kwargs)
+        layer, *inputs = args
+        returned = function(*args, **kwargs)
+        is_pair = isinstance(layer, _core.MultiheadAttention) and isinstance(returned, tuple)
+        result = returned[0] if is_pair else returned
         if not isinstance(result, Tensor):
             self._refuse(
                 "calls an opened model whose result is not one Tensor. Ship that one apart"
             )
 
-        layer, *inputs = args
         if isinstance(layer, _core.RecordedModule):
-            self._add_step("call", [layer, flattened(layer, tuple(inputs), kwargs)], {}, [result])
+            inputs = [*map(self._steps.with_dimensions, flattened(layer, tuple(inputs), kwargs))]
+            self._steps.add("forward", "call", [layer, inputs], {}, [result])
             return result
 
         named = {key: x for key, x in kwargs.items() if key.endswith("lengths") and x is not None}
@@ -324,8 +346,10 @@ class Recorder:
         if isinstance(inputs[0], Mask):
             mask, inputs[0] = inputs[0], inputs[0].to_tensor()
             self._add_step("mask.to_tensor", [mask], {}, inputs[:1])
-        self._add_step("call", [layer, inputs], named, [result])
-        return result
+        if len(inputs) == 1:
+            inputs = [self._steps.with_dimensions(inputs[0])]
+        self._steps.add("forward", "call", [layer, inputs], named, [result])
+        return returned
 
     def _other_call(self, function: Any, called: tuple[str, str], args: Any, kwargs: Any) -> Any:
         owner, name = called
@@ -352,11 +376,7 @@ class Recorder:
             )
         if value is None or not value.depends_on_input:
             return size
-        trace = value.trace
-        sides = [
-            Size(side, trace, ("size.of", value.number, axis))
-            for axis, side in enumerate(value.kept.shape())
-        ]
+        trace, sides = value.trace, self._sides_of(value.kept)[2 - len(value.kept.shape) :]
         if name == "__len__":
             read = [trace.add_size(sides[0].formula), size]
             trace.events.append(Event("len", read, user_line(), instruction=user_instruction()))
@@ -364,6 +384,13 @@ class Recorder:
             trace.hides_sizes = True
             return size
         return tuple(sides) if name == "shape" else sides[name == "cols"]
+
+    def _sides_of(self, x: Any) -> list[Any]:
+        """Returns the stored rows and columns, as sizes if they depend on the input."""
+        value, sides = self._value_of(x), stored_sides(x)
+        if value is None or not value.depends_on_input:
+            return [*sides]
+        return [Size(n, value.trace, ("size.of", value.number, i)) for i, n in enumerate(sides)]
 
     # Values and steps.
 
@@ -424,7 +451,9 @@ class Recorder:
             "step": (operation, args, named, results),
         }
         tensors = list(results)
-        step = Event(operation, arguments, user_line(), tensors[0].shape(), user_instruction())
+        step = Event(
+            operation, arguments, user_line(), stored_sides(tensors[0]), user_instruction()
+        )
         self._trace.events.append(step)
         if operation == "detach" and "value" in arguments[0]:
             self._trace.detached[self._trace.value_count] = arguments[0]["value"]
@@ -452,7 +481,7 @@ class Recorder:
                 self._refuse("returns constant indices, masks or matrices. Leave them out", end)
             result, stored = result.clone(), result
             self._add_step("clone", [stored], {}, [result])
-        return self._followed(result)
+        return self._followed(self._steps.with_dimensions(result))
 
     # Operands.
 
@@ -504,14 +533,12 @@ class Recorder:
 
         first = next(leaves(x.tolist() if hasattr(x, "tolist") else x), None)
         if "mask" in types and isinstance(first, bool):
-            flags = Tensor(x) > 0
-            is_flat = not hasattr(next(iter(x)), "__len__")  # a 1-D mask selects rows
-            return self._constant(Tensor(x).T > 0 if is_flat else flags)
+            return self._constant(Tensor(x) > 0)
         if "indices" in types and isinstance(first, int):
             return self._constant(IndexTensor(x))
         tensor = Tensor.full(1, 1, float(x)) if is_scalar else Tensor(x)
-        is_column = "number" in types and tensor.rows == 1  # one number for each row
-        return self._constant(tensor.T if is_column else tensor)
+        is_column = "number" in types and stored_sides(tensor)[0] == 1  # a number for each row
+        return self._constant(tensor.reshape(-1, 1) if is_column else tensor)
 
     def _constant(self, x: Any) -> dict[str, str]:
         stored = _native._constant_json(x)
@@ -542,7 +569,7 @@ class Recorder:
             value = _look_up(self._earlier, x)
             if value is None or value.number in steps or self._is_of_this_trace(x):
                 continue
-            if value.step is None:
+            if value.step is None or value.is_changed:
                 self._refuse(calls.KEEPS_INPUT)
 
             # A `detach` at the end only keeps the graph out of the cache.

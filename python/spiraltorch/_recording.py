@@ -26,6 +26,7 @@ from ._core import (
     Tensor,
     Unsupported,
 )
+from ._elements import Extrema
 from ._functions_as_layers import Lambda, manifold_map, recorded_modules
 from ._recorded_modules import OUTER_MEMBER, holds_inputs
 from ._recorder import Recorder, is_built_in, leaves, type_of
@@ -173,15 +174,22 @@ def _other_values(x: Tensor) -> Tensor:
     if not all(value.is_integer() for value in values):
         return x * 0.75
     halves = [value // 2 for value in values]
-    return Tensor(*x.shape(), halves if any(values) else [1] * len(values), device=x.device)
+    return Tensor(halves if any(values) else [1] * len(values), device=x.device).reshape(x.shape)
 
 
 def _doubled(x: Any, row_counts: set[int], changes_values: bool, keeps_squares: bool) -> Any:
-    """An input with each row twice. A graph becomes two copies that share no node."""
+    """An input with each row twice. A graph becomes two copies that share no node.
+
+    With `keeps_squares`, a vector is one point, and so keeps its length.
+    """
+    if len(x.shape) == 0 or (keeps_squares and len(x.shape) == 1):
+        return (
+            _other_values(x) if changes_values and isinstance(x, Tensor) else _native._new_input(x)
+        )
     if keeps_squares and isinstance(x, Tensor) and x.rows == x.cols:  # as a dense graph is
         zeros = Tensor.zeros(*x.shape(), device=x.device)
         return Tensor.cat_rows([Tensor.cat_cols([x, zeros]), Tensor.cat_cols([zeros, x])])
-    rows = [*range(x.rows)] * 2
+    rows = [*range(x.shape[0])] * 2
     if isinstance(x, SparseMatrix):
         if x.cols not in row_counts:  # its columns are features
             return x.index_select(rows)
@@ -192,7 +200,8 @@ def _doubled(x: Any, row_counts: set[int], changes_values: bool, keeps_squares: 
     if not changes_values or isinstance(x, Mask):
         return x[rows]
     if isinstance(x, IndexTensor):
-        return IndexTensor([[n // 2 for n in row] for row in x[rows].tolist()], device=x.device)
+        halves = IndexTensor([n // 2 for n in x[rows].data()], device=x.device)
+        return halves.reshape(len(rows), *x.shape[1:])
     return _other_values(x[rows])
 
 
@@ -209,7 +218,7 @@ def _recorded(
 ) -> tuple[Recorder, Arguments]:
     """Records the example and a second input. Without `others`, it derives one with twice as many
     rows and, if the model takes them, other values."""
-    row_counts = {x.rows for x in leaves(first)}
+    row_counts = {x.shape[0] for x in leaves(first) if x.shape}
     failure: Exception | None = None
     for keeps_squares, changes_values in itertools.product((False, True), (True, False)):
         recorder = Recorder(warm_up.model, warm_up)
@@ -269,7 +278,9 @@ def _recordings(recorder: Recorder) -> dict[int, Module]:
 
 def _parts(result: Any) -> list[Any]:
     """The single outputs in what `forward` returns."""
-    return [x for y in leaves(result) for x in (y if isinstance(y, _core.RankResult) else [y])]
+    return [
+        x for y in leaves(result) for x in (y if isinstance(y, _core.RankResult | Extrema) else [y])
+    ]
 
 
 def _check_outputs(model: Module, opened: Module, inputs: tuple[Arguments, ...]) -> None:

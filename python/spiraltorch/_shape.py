@@ -9,13 +9,13 @@ if TYPE_CHECKING:
     from typing import Any, overload
 
 
-class Shape(tuple[int, int]):
-    """(rows, cols). Calling it returns the plain tuple."""
+class Shape(tuple[int, ...]):
+    """The length of each axis. Calling it returns the plain tuple."""
 
     __slots__ = ()
 
-    def __call__(self) -> tuple[int, int]:
-        return self[0], self[1]
+    def __call__(self) -> tuple[int, ...]:
+        return self[:]
 
     def __reduce__(self) -> tuple[Any, ...]:
         return tuple, (self(),)
@@ -24,14 +24,14 @@ class Shape(tuple[int, int]):
 class ShapeAttribute:
     """A `Shape` on instances, and the method that it wraps on the class."""
 
-    def __init__(self, method: Callable[[Any], tuple[int, int]]) -> None:
+    def __init__(self, method: Callable[[Any], tuple[int, ...]]) -> None:
         self.method = method
         self.__doc__ = method.__doc__
 
     if TYPE_CHECKING:
 
         @overload
-        def __get__(self, instance: None, owner: type) -> Callable[[Any], tuple[int, int]]: ...
+        def __get__(self, instance: None, owner: type) -> Callable[[Any], tuple[int, ...]]: ...
         @overload
         def __get__(self, instance: object, owner: type) -> Shape: ...
         def __get__(self, instance: Any, owner: type) -> Any: ...

@@ -69,7 +69,8 @@ class Trace:
 
     module: Any
     arguments: dict[str, Any] = dataclasses.field(default_factory=dict)  # layouts, by name
-    inputs: list[tuple[str, int, int]] = dataclasses.field(default_factory=list)
+    # The type, the stored rows and columns, and the dimensions of each input.
+    inputs: list[tuple[str, int, int, int]] = dataclasses.field(default_factory=list)
     events: list[Event] = dataclasses.field(default_factory=list)
     # The value that holds each formula of a size.
     sizes: dict[Formula, int] = dataclasses.field(default_factory=dict)
@@ -198,6 +199,9 @@ _OTHER_CONSTANT = (
     "state or comes from outside the model. Compute it from the input with the methods of Tensor, "
     "or make it an input"
 )
+_OTHER_DIMENSIONS = (
+    "gets inputs with other numbers of dimensions. Give it matrices in every call, or vectors"
+)
 _OTHER_CALLS = (
     "makes other calls for another input, as a loop over the rows does. Compute with all rows at "
     "once"
@@ -304,9 +308,13 @@ def _common_inputs(traces: list[Trace]) -> list[dict[str, Any]]:
     hides_sizes = any(trace.hides_sizes for trace in traces)
     inputs = []
     for seen in zip(*(trace.inputs for trace in traces), strict=True):
-        types, rows, cols = map(set, zip(*seen, strict=True))
+        types, rows, cols, ndims = map(set, zip(*seen, strict=True))
         fixed = [sizes.pop() if hides_sizes and len(sizes) == 1 else None for sizes in (rows, cols)]
         inputs.append({"type": types.pop(), "rows": fixed[0], "cols": fixed[1]})
+        if len(ndims) > 1:
+            raise refusal(f"the start of {type(traces[0].module).__name__}", _OTHER_DIMENSIONS)
+        if ndims != {2}:
+            inputs[-1]["ndim"] = ndims.pop()
     return inputs
 
 

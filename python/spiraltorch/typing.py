@@ -6,7 +6,13 @@ import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, ParamSpec, Protocol, SupportsFloat, TypeAlias, TypeVar
 
+from ._elements import Extrema as Extrema
+from ._elements import Number as Number
+from ._elements import Whole as Whole
+
 if TYPE_CHECKING:
+    from types import EllipsisType
+
     import numpy
     import numpy.typing
 
@@ -176,6 +182,9 @@ Selection: TypeAlias = "slice | Mask | IndexTensor | list[int] | list[bool] | Su
 
 Key: TypeAlias = "int | Selection"
 """The same, or one number."""
+
+Subscript: TypeAlias = "Key | EllipsisType | None | tuple[Key | EllipsisType | None, ...]"
+"""What stands in a tensor's square brackets."""
 
 Indices: TypeAlias = "IndexTensor | ListLike[int]"
 """Numbers of rows."""

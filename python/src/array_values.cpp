@@ -10,11 +10,6 @@
 
 namespace {
 
-PyTypeObject* tracked_type = nullptr;  // set when the first TrackedNumber is created
-bool is_tracked_number(nb::handle object) {
-  return tracked_type != nullptr && Py_TYPE(object.ptr()) == tracked_type;
-}
-
 // Looks at the object's class, because a data frame also exposes its columns as attributes.
 bool has_method(nb::handle object, const char* name) {
   return nb::hasattr(object, name) && nb::hasattr(object.type(), name);
@@ -56,9 +51,7 @@ void check_untracked(const char* op, nb::handle object) {
 
 st::ArrayView layout_of(const char* op, const nb::ndarray<nb::ro>& array) {
   const std::size_t axes = array.ndim();
-  if (axes > 2) {
-    st::fail(st::Errc::invalid_shape, op, st::text("axes: got ", axes, ", expected at most 2"));
-  }
+  if (axes > 2) fail_axes(op, axes);
   const nb::dlpack::dtype dtype = array.dtype();
   const auto type = st::number_type(dtype.code, dtype.bits, dtype.lanes);
   if (!type) {
@@ -116,21 +109,6 @@ CopyPolicy copy_policy(nb::handle copy) {
   return nb::cast<bool>(copy) ? CopyPolicy::always : CopyPolicy::never;
 }
 
-nb::object make_tracked_number(const st::Tensor& x, std::int64_t i, std::int64_t j) {
-  const st::Tensor element = x.slice({.start = i, .stop = i + 1}, {.start = j, .stop = j + 1});
-  const nb::object type = nb::module_::import_("spiraltorch._element").attr("TrackedNumber");
-  tracked_type = reinterpret_cast<PyTypeObject*>(type.ptr());
-  nb::dict parts;  // repeated reads of a leaf's element share one key
-  const std::uintptr_t from = x.is_leaf() ? x.identity() : element.identity();
-  parts[nb::make_tuple(from, i, j)] = nb::make_tuple(element, 1.0);
-  return type(element.item(), parts);
-}
-
-std::optional<st::Tensor> tracked_number(nb::handle object) {
-  if (!is_tracked_number(object)) return {};
-  return nb::cast<st::Tensor>(object.attr("tensor"));
-}
-
 bool warn_of_constant(nb::handle number) {
   if (PyFloat_CheckExact(number.ptr()) != 0 || PyLong_CheckExact(number.ptr()) != 0) return true;
   const st::Tensor* tensor = tensor_in(number);
@@ -139,7 +117,7 @@ bool warn_of_constant(nb::handle number) {
       st::warn_usage(
           "a tensor with a tangent of forward mode is used as a plain number here: "
           "the tangent is lost (detach() it if that is meant)");
-    } else if (is_tracked_number(number) || (tensor != nullptr && st::is_recorded({tensor}))) {
+    } else if (tensor != nullptr && st::is_recorded({tensor})) {
       st::warn_usage(
           "a tracked tensor, or an element of one, is taken for a plain number here: its "
           "gradient stays behind (float() it if that is meant)");
@@ -156,4 +134,19 @@ st::Tensor* tensor_in(nb::handle object) {
   if (nb::try_cast(object, tensor, false)) return tensor;
   PyErr_Clear();
   return nullptr;
+}
+
+std::int64_t integer(const char* op, const char* what, nb::handle object) {
+  // Before NumPy 2.3, its Booleans have `__index__`.
+  const bool is_numpy_bool =
+      PyLong_Check(object.ptr()) == 0 && class_name(object).starts_with("bool");
+  if (PyIndex_Check(object.ptr()) == 0 || is_numpy_bool) fail_type(op, object, "an integer", what);
+  const nb::object number = owned(PyNumber_Index(object.ptr()));
+  int overflow = 0;
+  const long long value = PyLong_AsLongLongAndOverflow(number.ptr(), &overflow);
+  if (overflow != 0) {
+    st::fail(st::Errc::invalid_value, op,
+             st::text(what, ": got ", nb::str(number).c_str(), ", expected 0 to 4294967295"));
+  }
+  return value;
 }

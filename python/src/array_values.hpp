@@ -43,10 +43,6 @@ using st::CopyPolicy;
 /// Returns the Tensor that a Python object wraps, or null for other objects.
 [[nodiscard]] st::Tensor* tensor_in(nb::handle object);
 
-/// The (1, 1) tensor of an element that was read from a tracked tensor (_element.py).
-[[nodiscard]] std::optional<st::Tensor> tracked_number(nb::handle object);
-[[nodiscard]] nb::object make_tracked_number(const st::Tensor& x, std::int64_t i, std::int64_t j);
-
 /// Whether it is a dual tensor of PyTorch's forward-mode differentiation.
 [[nodiscard]] bool is_dual(nb::handle object);
 /// Throws `graph` for a dual tensor, whose tangent would be lost.
@@ -61,3 +57,6 @@ void refuse_sparse(const char* op, nb::handle object);
 /// `no_copy` if the policy forbids the copy.
 [[nodiscard]] nb::object written_out(nb::handle object,
                                      st::CopyPolicy copy = st::CopyPolicy::if_needed);
+
+/// An integer argument; TypeError for other objects, `invalid_value` beyond 64 bits.
+[[nodiscard]] std::int64_t integer(const char* op, const char* what, nb::handle object);

@@ -13,6 +13,7 @@
 #include <string>
 #include <utility>
 
+#include "dimensions.hpp"
 #include "dlpack.hpp"
 #include "objects.hpp"
 #include "observer.hpp"
@@ -46,6 +47,7 @@ auto copied(const ArrayView& view, F copy) {
 // The array interface (version 3) of objects that offer neither DLPack nor a buffer.
 struct InterfaceArray {
   ArrayView view;
+  std::size_t axes;
   std::shared_ptr<Py_buffer> buffer{};  ///< where the elements are, unless they have an address
 };
 
@@ -74,9 +76,7 @@ std::optional<InterfaceArray> try_interface(const char* op, nb::handle object) {
   const auto name = nb::cast<std::string>(d["typestr"]);
   const nb::tuple shape = nb::cast<nb::tuple>(d["shape"]);
   const std::size_t axes = shape.size();
-  if (axes > 2) {
-    st::fail(st::Errc::invalid_shape, op, st::text("axes: got ", axes, ", expected at most 2"));
-  }
+  if (axes > 2) fail_axes(op, axes);
   const auto type = type_of(name);
   if (!type) {
     const bool is_real =
@@ -98,14 +98,14 @@ std::optional<InterfaceArray> try_interface(const char* op, nb::handle object) {
     const auto* address = reinterpret_cast<const void*>(nb::cast<std::uintptr_t>(data[0]));
     ArrayView view(address, *type, rows, cols, row_stride, col_stride);
     view.writable = !nb::cast<bool>(data[1]);
-    return InterfaceArray{view};
+    return InterfaceArray{view, axes};
   }
   auto buffer = buffer_of(data.is_none() ? object : nb::handle(data));  // another's, or its own
   const std::span memory(static_cast<const std::byte*>(buffer->buf),
                          static_cast<std::size_t>(buffer->len));
   const auto offset = nb::cast<std::int64_t>(d.get("offset", nb::int_(0)));
   const ArrayView matrix(nullptr, *type, rows, cols, row_stride, col_stride);
-  return InterfaceArray{matrix.within(memory, offset), buffer};
+  return InterfaceArray{matrix.within(memory, offset), axes, buffer};
 }
 
 // Whether an array may be written as far as its library says. DLPack before 1.0 had no word for
@@ -152,7 +152,7 @@ nb::object host_copy_of(nb::handle object) {
     if (x.device().is_cpu()) return nb::object();
     observe_export(object.ptr());
     const st::NoGrad guard;
-    return nb::cast(unlocked([&] { return x.to(st::DeviceId{}); }));
+    return nb::cast(unlocked([&] { return moved(x, {}); }));
   };
   if (!nb::inst_check(object)) return {};
   if (const st::Tensor* tensor = tensor_in(object)) return copy_of(*tensor);
@@ -165,7 +165,7 @@ st::Tensor from_webgpu(nb::handle object, const st::Tensor& x, CopyPolicy copy) 
   observe_export(object.ptr());
   const bool is_read_only = x.requires_grad() || x.is_kept_by_graph();
   if (is_read_only && copy == CopyPolicy::never) fail_no_copy("a read-only tensor");
-  return is_read_only || copy == CopyPolicy::always ? x.detach().clone() : x.detach();
+  return like(is_read_only || copy == CopyPolicy::always ? x.detach().clone() : x.detach(), x);
 }
 
 // An array whose elements are read; nothing for lists and other objects.
@@ -188,12 +188,13 @@ std::optional<ReadOnly> try_read(const char* op, nb::handle object) {
 
 // What `view` shows of memory that `owner` keeps.
 template <class Owner>
-st::Tensor taken(const ArrayView& view, Owner&& owner, CopyPolicy copy) {
+st::Tensor taken(const ArrayView& view, std::size_t axes, Owner&& owner, CopyPolicy copy) {
+  const auto ndim = static_cast<int>(axes);
   if (copy != CopyPolicy::always && view.is_shareable()) {
-    return st::adopt_array(view, keep_alive(std::forward<Owner>(owner)));
+    return with_ndim(st::adopt_array(view, keep_alive(std::forward<Owner>(owner))), ndim);
   }
   if (copy == CopyPolicy::never) fail_no_copy("another type, layout or read-only memory");
-  return copied(view, [&] { return st::from_array(view, st::kOnHost); });
+  return with_ndim(copied(view, [&] { return st::from_array(view, st::kOnHost); }), ndim);
 }
 
 // Any object that has a buffer or speaks DLPack.
@@ -203,10 +204,12 @@ std::optional<st::Tensor> try_array(nb::handle object, CopyPolicy copy) {
     ArrayView view = view_of("from_array", ReadOnly(array));
     view.writable = true;
     view.writable = view.is_shareable() && is_writable(object);
-    return taken(view, array, copy);
+    return taken(view, array.ndim(), array, copy);
   }
   ReadOnly fixed;
-  if (nb::try_cast(object, fixed, false)) return taken(view_of("from_array", fixed), fixed, copy);
+  if (nb::try_cast(object, fixed, false)) {
+    return taken(view_of("from_array", fixed), fixed.ndim(), fixed, copy);
+  }
   PyErr_Clear();
   return {};
 }
@@ -214,36 +217,38 @@ std::optional<st::Tensor> try_array(nb::handle object, CopyPolicy copy) {
 st::Tensor from_sequence(nb::handle object) {
   if (PyFloat_Check(object.ptr()) || PyLong_Check(object.ptr())) {
     const double value = number("from_array", object);
-    return {1, 1, std::span<const double>(&value, 1)};
+    return with_ndim(st::Tensor(1, 1, std::span<const double>(&value, 1)), 0);
   }
   refuse_sparse("from_array", object);
   if (!is_sequence(object)) fail_type("from_array", object, "an array or a sequence of numbers");
   const auto count = static_cast<std::int64_t>(nb::len(object));
-  if (count > 0 && is_sequence(object[0])) {
+  if (count > 0 && is_row_of_numbers(object[0])) {
+    if (const nb::object row = object[0]; nb::len(row) > 0 && is_row_of_numbers(*row.begin())) {
+      fail_axes("from_array", 3);
+    }
     std::vector<std::vector<double>> rows;
     for (nb::handle row : object) rows.push_back(numbers("from_array", row));
     return st::Tensor::from_rows(rows);
   }
   const auto flat = numbers("from_array", object);
-  return {1, count, std::span<const double>(flat)};
+  return with_ndim(st::Tensor(1, count, std::span<const double>(flat)), 1);
 }
 
 }  // namespace
 
 st::Tensor import_placed(nb::handle object, bool only_read) {
   const st::Tensor x = import_array(object, CopyPolicy::if_needed, false, only_read);
-  return x.device().is_cpu() ? x.to(st::default_device()) : x;
+  return x.device().is_cpu() ? moved(x, st::default_device()) : x;
 }
 
 st::Tensor import_array(nb::handle object, CopyPolicy copy, bool only_dlpack, bool only_read) {
   if (only_dlpack && !nb::hasattr(object, "__dlpack__")) {
     fail_type("from_dlpack", object, "an object with __dlpack__");
   }
-  if (const auto element = tracked_number(object)) return element->clone();
   st::Tensor* own = tensor_in(object);
   if (own != nullptr && st::is_recorded({own})) {
     if (copy == CopyPolicy::never) fail_no_copy("a tracked tensor");
-    return own->clone();  // with its gradient
+    return like(own->clone(), *own);  // with its gradient
   }
   if (own != nullptr && own->device().type == st::DeviceType::wgpu) {
     return from_webgpu(object, *own, copy);
@@ -256,7 +261,7 @@ st::Tensor import_array(nb::handle object, CopyPolicy copy, bool only_dlpack, bo
   if (auto found = try_gpu_array(object, copy, only_read)) return *std::move(found);
   if (auto found = try_array(object, copy)) return *std::move(found);
   if (const auto found = try_interface("from_array", object)) {
-    return taken(found->view, nb::borrow(object), copy);
+    return taken(found->view, found->axes, nb::borrow(object), copy);
   }
   if (copy == CopyPolicy::never) fail_no_copy("a sequence");
   if (nb::hasattr(object, "tolist") && nb::hasattr(object, "__array_interface__")) {

@@ -17,7 +17,7 @@
 
 /// Python's numbers, sequences, buffers and foreign arrays as tensors.
 
-/// Any array, buffer or (nested) sequence: 0-D → (1,1), 1-D → (1,n). `only_dlpack` refuses the
+/// Any array, buffer or (nested) sequence, with its dimensions. `only_dlpack` refuses the
 /// rest. `only_read`: the caller neither changes nor retains it, so an immutable GPU array is
 /// shared.
 [[nodiscard]] st::Tensor import_array(nb::handle object, CopyPolicy copy, bool only_dlpack = false,
@@ -44,11 +44,11 @@
 [[nodiscard]] bool is_array_like(nb::handle object);
 /// A Tensor as it is, what `is_array_like` as from_array makes it; nothing for other objects.
 [[nodiscard]] std::optional<st::Tensor> try_tensor_like(nb::handle object);
-/// The same, and a number as (1,1), all on the device of `beside`.
+/// The same, and a number without dimensions, all on the device of `beside`.
 [[nodiscard]] std::optional<st::Tensor> try_any_operand(nb::handle object,
                                                         const st::Tensor& beside);
 
-/// A Tensor as it is, a number as (1,1); nothing for other objects.
+/// A Tensor as it is, a number without dimensions; nothing for other objects.
 [[nodiscard]] std::optional<st::Tensor> try_operand(nb::handle object, const st::Tensor& beside);
 
 /// A str or path-like object as the operating system's name.
@@ -60,7 +60,7 @@
 /// One number; anything else is `dtype`.
 [[nodiscard]] double number(const char* op, nb::handle object);
 
-/// None, a sequence or an (r,1) tensor.
+/// None, a sequence, a vector or an (r,1) tensor.
 [[nodiscard]] st::Weights weights_of(nb::handle object);
 [[nodiscard]] std::optional<std::vector<double>> optional_numbers(const char* op,
                                                                   nb::handle object);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "array_values.hpp"
+#include "dimensions.hpp"
 #include "tensor_parts.hpp"
 
 using st::Tensor;
@@ -28,6 +29,21 @@ void note_collection(std::string_view phase, const nb::dict& info) {
   operations_to_follow = is_full ? std::numeric_limits<std::size_t>::max() : kNearOperations;
 }
 
+std::vector<Dims> dims_of_each(const std::vector<Tensor>& tensors) {
+  std::vector<Dims> out;
+  out.reserve(tensors.size());
+  for (const Tensor& x : tensors) out.push_back(dims_of(x));
+  return out;
+}
+
+// Gives the matrices that C++ has made of Python's tensors their dimensions again.
+std::vector<Tensor> with_dims(std::vector<Tensor> tensors, const std::vector<Dims>& shapes) {
+  for (std::size_t i = 0; i < tensors.size(); ++i) {
+    tensors[i] = st::detail::relabelled(std::move(tensors[i]), shapes[i].sides, shapes[i].ndim);
+  }
+  return tensors;
+}
+
 // Records results that Python has computed. `backward` takes their gradients and the saved tensors.
 std::vector<Tensor> record_function(const std::string& name, const std::vector<Tensor>& results,
                                     const std::vector<Tensor>& inputs,
@@ -39,25 +55,27 @@ std::vector<Tensor> record_function(const std::string& name, const std::vector<T
         kept = saved;
         return results;
       },
-      [held = keep_alive(backward)](std::vector<Tensor> gradients,
-                                    const std::vector<Tensor>& kept) {
+      [held = keep_alive(backward), of_results = dims_of_each(results),
+       of_saved = dims_of_each(saved)](std::vector<Tensor> gradients,
+                                       const std::vector<Tensor>& kept) {
         // Other operations may share a gradient, so the user's function gets a copy.
         for (Tensor& gradient : gradients) gradient = gradient.clone();
         const Lock lock;
-        return nb::cast<st::autograd::Gradients>((*held)(gradients, kept));
+        return nb::cast<st::autograd::Gradients>(
+            (*held)(with_dims(std::move(gradients), of_results), with_dims(kept, of_saved)));
       },
       backward.ptr()};
   if (!std::exchange(has_functions, true)) {
     nb::module_::import_("gc").attr("callbacks").attr("append")(nb::cpp_function(note_collection));
   }
-  return function(inputs);
+  return with_dims(function(inputs), dims_of_each(results));
 }
 
 bool check_gradients(const nb::callable& function, const std::vector<Tensor>& inputs, double eps,
                      double atol, double rtol, bool raise_exception) {
-  const auto call = [&function](const std::vector<Tensor>& tensors) {
+  const auto call = [&function, shapes = dims_of_each(inputs)](const std::vector<Tensor>& tensors) {
     const Lock lock;
-    return Tensor(nb::cast<const Tensor&>(function(tensors)));
+    return Tensor(nb::cast<const Tensor&>(function(with_dims(tensors, shapes))));
   };
   const Unlock unlock;
   return st::autograd::gradcheck(call, inputs, {eps, atol, rtol, raise_exception});

@@ -93,7 +93,7 @@ inline constexpr const char* kBallMeanDoc =
 inline constexpr const char* kBallScalarDoc =
     "Multiplies the distance of each point from the origin: t ⊗ x.\n\n"
     "Parameters\n----------\n"
-    "t : float or Tensor of shape (r, 1)\n"
+    "t : float or Tensor of shape (r,)\n"
     "    The factor, for all rows or for each.\n"
     "x : Tensor\n"
     "    Points, one in each of r rows.\n\n"
@@ -135,9 +135,9 @@ void def_ball_operations(nb::class_<Space, Bases...>& c) {
                 "Tensor of shape (r, c)\n"
                 "    Points at the distance 2‖v‖ from the origin, clipped to the rim.");
   def_model(c, {kBallScalarDoc, kBallMidpointDoc, kBallMeanDoc});
-  c.def("project", &Space::project, "x"_a, Unlocked(),
+  c.def("project", of_points(&Space::project), "x"_a,
         "Returns `x`, with each row that lies beyond `rim` scaled back to that radius.");
-  c.def("mobius_add", &Space::mobius_add, "x"_a, "y"_a, Unlocked(),
+  c.def("mobius_add", of_points(&Space::mobius_add), "x"_a, "y"_a,
         "Möbius addition x ⊕ y, which moves y as the origin moves to x.\n\n"
         "Parameters\n----------\n"
         "x, y : Tensor\n"
@@ -145,8 +145,8 @@ void def_ball_operations(nb::class_<Space, Bases...>& c) {
         "Returns\n-------\n"
         "Tensor\n"
         "    Points.");
-  c.def("mobius_matvec", &Space::mobius_matvec, "m"_a, "x"_a, Unlocked(), kBallMatvecDoc);
-  c.def("gyration", &Space::gyration, "a"_a, "b"_a, "v"_a, Unlocked(),
+  c.def("mobius_matvec", mapped_points<Space>, "m"_a, "x"_a, Unlocked(), kBallMatvecDoc);
+  c.def("gyration", of_points(&Space::gyration), "a"_a, "b"_a, "v"_a,
         "Rotates the rows of `v` by gyr[a, b], for the points in the rows of `a` and `b`.");
   c.def("product_dist", &Space::product_dist, "x"_a, "y"_a, Unlocked(),
         "The distance in a product of balls, with one ball for each row.\n\n"
@@ -156,9 +156,10 @@ void def_ball_operations(nb::class_<Space, Bases...>& c) {
         "Returns\n-------\n"
         "float\n"
         "    The root of the sum of the rows' squared distances. It has no gradient.");
-  c.def("conformal_factor", &Space::conformal_factor, "x"_a, Unlocked(),
-        "Returns 2/(1 - κ‖x‖²) for the r points of `x`, as an (r, 1) tensor.");
-  c.def("to_lorentz", &Space::to_lorentz, "x"_a, Unlocked(),
+  c.def("conformal_factor", conformal_factors<Space>, "x"_a, nb::kw_only(), "keepdim"_a = false,
+        Unlocked(),
+        "Returns 2/(1 - κ‖x‖²) for the r points of `x`: a vector, or with `keepdim` a column.");
+  c.def("to_lorentz", of_points(&Space::to_lorentz), "x"_a,
         "Converts the (r, c) points `x` to (r, c + 1) points of the hyperboloid, time\n"
         "first.");
   c.def(

@@ -43,6 +43,7 @@ void bind_runtime(nb::module_& m);
 void bind_progress(nb::module_& m);
 void bind_device(nb::module_& m);
 void bind_tensor(nb::module_& m);
+void bind_creation(nb::module_& m);
 void bind_autograd(nb::module_& m);
 void bind_sampling(nb::module_& m);
 void bind_tensor_files(nb::module_& m);
@@ -128,8 +129,8 @@ class Lock : NonCopyable {
   Free free_{false};
 };
 
-/// Warns where an element that was read from a tracked tensor (_element.py) is taken for a plain
-/// number, as its gradient stays behind; false where warnings are errors, with that error set.
+/// Warns where a tracked tensor is taken for a plain number, as its gradient stays behind; false
+/// where warnings are errors, with that error set.
 [[nodiscard]] bool warn_of_constant(nb::handle number);
 
 /// The same conversion as nanobind's, with that warning.

@@ -4,9 +4,10 @@
 #include <utility>
 
 #include "bind.hpp"
+#include "dimensions.hpp"
 #include "observer.hpp"
 
-/// What one export by the buffer protocol says: a two-dimensional, C-contiguous matrix.
+/// What one export by the buffer protocol says: a C-contiguous matrix, or its only row or element.
 struct BufferLayout {
   void* data;
   Py_ssize_t rows;
@@ -14,6 +15,7 @@ struct BufferLayout {
   Py_ssize_t item_size;
   char* format;  ///< static storage
   bool read_only;
+  int ndim = 2;
 };
 
 /// What a consumer holds: a handle that keeps the memory, and the arrays that Py_buffer points to.
@@ -58,10 +60,11 @@ int export_buffer(PyObject* self, Py_buffer* view, int flags, Handle handle,
   view->len = layout.rows * layout.cols * layout.item_size;
   view->itemsize = layout.item_size;
   view->readonly = layout.read_only ? 1 : 0;
-  view->ndim = wants(PyBUF_ND) ? 2 : 1;
+  view->ndim = wants(PyBUF_ND) ? layout.ndim : 1;
   view->format = (flags & PyBUF_FORMAT) != 0 ? layout.format : nullptr;
-  view->shape = wants(PyBUF_ND) ? exported->shape : nullptr;
-  view->strides = wants(PyBUF_STRIDES) ? exported->strides : nullptr;
+  const int first = 2 - layout.ndim;
+  view->shape = wants(PyBUF_ND) && layout.ndim > 0 ? exported->shape + first : nullptr;
+  view->strides = wants(PyBUF_STRIDES) && layout.ndim > 0 ? exported->strides + first : nullptr;
   view->suboffsets = nullptr;
   view->internal = exported.release();
   view->obj = Py_NewRef(self);
@@ -93,13 +96,13 @@ inline void* host_memory(const st::Buffer& buffer) {
 
 /// NumPy's `__array_interface__` of a C-contiguous matrix. One on a GPU lacks the attribute, so
 /// that NumPy calls `__array__`.
-inline AnyDict interface_of(const st::Buffer& buffer, st::Shape shape, const char* type,
+inline AnyDict interface_of(const st::Buffer& buffer, Dims shape, const char* type,
                             bool read_only) {
   if (!buffer.device().is_cpu()) {
     throw nb::attribute_error("a tensor on a GPU has no __array_interface__: call numpy()");
   }
   nb::dict d;
-  d["shape"] = nb::make_tuple(shape.rows, shape.cols);
+  d["shape"] = shape_tuple(shape);
   d["typestr"] = type;
   d["data"] = nb::make_tuple(reinterpret_cast<std::uintptr_t>(host_memory(buffer)), read_only);
   d["strides"] = nb::none();

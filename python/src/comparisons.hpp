@@ -3,5 +3,5 @@
 
 #include "bind.hpp"
 
-/// Binds the operators and the class of their result. Call it once the four classes are bound.
-void bind_comparisons(nb::module_& m);
+/// Binds the operators. Call it once the four classes are bound.
+void bind_comparisons();

@@ -108,7 +108,7 @@ nb::object export_array(const ComplexTensor& z) {
 }
 
 AnyDict array_interface(const ComplexTensor& z) {
-  return interface_of(*z.storage().buffer(), z.shape(), "<c8", false);
+  return interface_of(*z.storage().buffer(), dims_of(z), "<c8", false);
 }
 
 using State = std::tuple<std::int64_t, std::int64_t, nb::bytes>;

@@ -29,21 +29,6 @@ nb::class_<DataAlias<Matrix>, Matrix> bind_alias(nb::module_& m, const char* nam
   return c;
 }
 
-// Unlike those of Tensor, these operators work in place, so that `w.data -= step` trains w.
-void def_in_place(nb::class_<TensorData, st::Tensor>& c, const char* name,
-                  st::Tensor& (st::Tensor::*change)(const st::Tensor&)) {
-  c.def(
-      name,
-      [change](nb::pointer_and_handle<TensorData> self, nb::handle other) {
-        const auto operand = try_any_operand(other, *self.p);
-        if (!operand) return not_implemented();
-        const st::NoGrad guard;
-        (self.p->*change)(*operand);
-        return nb::borrow(self.h);
-      },
-      nb::is_operator());
-}
-
 // A descriptor that Python treats as a method, so that `x.data()` makes no alias and stays quick.
 struct DataAttribute {
   PyObject head;
@@ -98,13 +83,9 @@ nb::object make_attribute_type() {
 }  // namespace
 
 void bind_data_aliases(nb::module_& m) {
-  auto c = bind_alias<st::Tensor>(m, "_TensorData");
-  def_in_place(c, "__iadd__", &st::Tensor::operator+=);
-  def_in_place(c, "__isub__", &st::Tensor::operator-=);
-  def_in_place(c, "__imul__", &st::Tensor::operator*=);
-  def_in_place(c, "__itruediv__", &st::Tensor::operator/=);
+  bind_alias<st::Tensor>(m, "_TensorData");
   class_of<st::Tensor>().def("_data_alias",
-                             [](const st::Tensor& x) { return TensorData{x.detach()}; });
+                             [](const st::Tensor& x) { return TensorData{like(x.detach(), x)}; });
 
   bind_alias<st::IndexTensor>(m, "_IndexData");
   class_of<st::IndexTensor>().def(

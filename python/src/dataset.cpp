@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "dimensions.hpp"
 #include "rank.hpp"
 #include "train_rows.hpp"
 
@@ -47,7 +48,7 @@ class PyDataIterator : NonCopyable {
     if (!batch) throw nb::stop_iteration();
     if (!batch->weight) return nb::make_tuple(std::move(batch->input), std::move(batch->target));
     return nb::make_tuple(std::move(batch->input), std::move(batch->target),
-                          std::move(*batch->weight));
+                          weights_for_python(*batch->weight));
   }
 
   [[nodiscard]] std::vector<CalledObject>& functions() { return functions_; }
@@ -121,10 +122,15 @@ Sample sample_of(const char* op, nb::handle object) {
   }
   const auto part = [op](nb::handle x) {
     return is_array_like(x) ? *try_tensor_like(x)
-                            : st::Tensor::full(1, 1, number(op, x), st::kOnHost);
+                            : with_ndim(st::Tensor::full(1, 1, number(op, x), st::kOnHost), 0);
   };
-  Sample out{part(object[0]), part(object[1])};
-  if (size == 3) out.weight = part(object[2]);
+
+  // A number is a flat target, and so is a vector with a number for each row of a matrix.
+  const Tensor input = part(object[0]), target = part(object[1]);
+  const bool is_flat = ndim_of(target) == 0 || (ndim_of(target) == 1 && ndim_of(input) == 2 &&
+                                                target.size() == input.rows());
+  Sample out{as_rows(input), with_ndim(target, is_flat ? kFlatColumn : 2)};
+  if (size == 3) out.weight = as_samples(part(object[2]));
   return out;
 }
 
@@ -364,10 +370,11 @@ void bind_dataset(nb::module_& m) {
       [](GivenTensor inputs, GivenTensor targets, GivenTensor weights) {
         std::optional<Tensor> counts;
         if (!weights.is_none()) counts = samples_in("from_tensors", weights);
-        return PyDataLoader{st::dataset::from_tensors(samples_in("from_tensors", inputs),
+        return PyDataLoader{st::dataset::from_tensors(inputs_in("from_tensors", inputs),
                                                       samples_in("from_tensors", targets), counts)};
       },
       "inputs"_a, "targets"_a, nb::kw_only(), "weights"_a = nb::none(),
-      "A loader whose sample i is row i of each. weights, a column of numbers >= 0: how much each "
+      "A loader whose sample i is row i of each. A vector has a number for each sample. weights, "
+      "numbers >= 0: how much each "
       "row counts in the loss.");
 }

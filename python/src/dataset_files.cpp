@@ -10,6 +10,7 @@
 
 #include "arrow_stream.hpp"
 #include "dataset.hpp"
+#include "dimensions.hpp"
 #include "frames.hpp"
 #include "objects.hpp"
 #include "rank.hpp"
@@ -79,9 +80,10 @@ std::optional<std::vector<Tensor>> targets_of(nb::handle given) {
     return out;
   }
   for (nb::handle item : nb::cast<nb::iterable>(targets)) {
-    const bool is_tensor = nb::isinstance<Tensor>(item);
-    out.push_back(is_tensor ? nb::cast<Tensor>(item)
-                            : Tensor::full(1, 1, number("from_text", item)));
+    const Tensor* tensor = tensor_in(item);
+    out.push_back(tensor != nullptr && ndim_of(*tensor) > 0
+                      ? as_rows(*tensor)
+                      : with_ndim(Tensor::full(1, 1, number("from_text", item)), kFlatColumn));
   }
   return out;
 }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "array_values.hpp"
+#include "dimensions.hpp"
 
 namespace {
 
@@ -77,7 +78,7 @@ nb::object exported(Matrix x, const nb::kwargs& options) {
   const nb::object wanted = option(options, "dl_device");
   const auto is_wanted = [&](st::DeviceId id) { return wanted.equal(nb::cast(dlpack_device(id))); };
   if (!wanted.is_none() && !x.device().is_cpu() && is_wanted({}) && copy != CopyPolicy::never) {
-    x = x.to(st::DeviceId{});
+    x = moved(x, {});
   }
   if (!wanted.is_none() && !is_wanted(x.device())) {
     throw nb::buffer_error(
@@ -122,7 +123,8 @@ st::Tensor adopted(const AnyArray& array, bool writable, CopyPolicy copy) {
               "the array is not on the CPU or a CUDA or HIP device: copy it to the CPU first");
   st::ArrayView view = layout_of("from_array", array);
   view.writable = writable;
-  return st::adopt_array(view, *device, keep_alive(array), copy);
+  return with_ndim(st::adopt_array(view, *device, keep_alive(array), copy),
+                   static_cast<int>(array.ndim()));
 }
 
 AnyArray opened(nb::handle capsule) {
@@ -136,7 +138,7 @@ AnyArray opened(nb::handle capsule) {
 // Wraps an operand from another library's autograd graph. That library already guards it against
 // in-place changes.
 st::Tensor guarded_operand(const AnyArray& array) {
-  st::Tensor x = adopted(array, true, CopyPolicy::if_needed);
+  st::Tensor x = as_rows(adopted(array, true, CopyPolicy::if_needed));
   x.impl()->storage->writers = 0;
   return x;
 }

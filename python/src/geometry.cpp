@@ -37,8 +37,13 @@ void bind_wrapped_normal(nb::module_& m) {
       .def("sample", &WrappedNormal::sample, "rows"_a = nb::none(), "seed"_a = nb::none(),
            Unlocked(),
            "Points, by default one for each mean; without a seed from the process-wide generator.")
-      .def("log_prob", &WrappedNormal::log_prob, "x"_a, Unlocked(),
-           "(r, 1): the logarithm of the density at each row, by the ball's own volume.")
+      .def(
+          "log_prob",
+          [](const WrappedNormal& n, const Tensor& x) {
+            return one_for_each(n.log_prob(x), ndim_of_all(x, n.mean()));
+          },
+          "x"_a, Unlocked(),
+          "A vector: the logarithm of the density at each row, by the ball's own volume.")
       .def_prop_ro("mean", &WrappedNormal::mean, "The mean point, or points.")
       .def_prop_ro("scale", &WrappedNormal::scale, "The deviations, as a tensor.")
       .def_prop_ro("ball", &WrappedNormal::ball, "The manifold of its points.")

@@ -20,7 +20,7 @@ bool has_other_type(nb::handle object) {
 st::IndexTensor integers_in_sequence(const char* op, const char* what, nb::handle sequence) {
   const auto rows = static_cast<std::int64_t>(nb::len(sequence));
   const nb::object first = rows > 0 ? nb::borrow(*sequence.begin()) : nb::none();
-  const bool nested = is_sequence(first);
+  const bool nested = is_row_of_numbers(first);
   const auto cols = nested ? static_cast<std::int64_t>(nb::len(first)) : rows;
   st::check_axes(op, nested ? rows : 1, cols);
   std::vector<std::int64_t> values;
@@ -36,7 +36,8 @@ st::IndexTensor integers_in_sequence(const char* op, const char* what, nb::handl
   }
   st::require(std::ssize(values) == (nested ? rows * cols : cols), st::Errc::length_mismatch, op,
               "the sequence changed while it was read");
-  return st::ops::to_indices({values.data(), nested ? rows : 1, cols}, {});
+  return with_ndim(st::ops::to_indices({values.data(), nested ? rows : 1, cols}, {}),
+                   nested ? 2 : 1);
 }
 
 }  // namespace
@@ -61,12 +62,15 @@ std::optional<st::IndexTensor> try_integer_array(const char* op, nb::handle obje
       code == nb::dlpack::dtype_code::Int || code == nb::dlpack::dtype_code::UInt;
   if (!is_integer || array.ndim() == 0 || !is_in_host_memory(array)) return {};
   const st::ArrayView view = layout_of(op, array);
-  return unlocked([&view] { return st::ops::to_indices(view, {}); });
+  return with_ndim(unlocked([&view] { return st::ops::to_indices(view, {}); }),
+                   static_cast<int>(array.ndim()));
 }
 
 st::IndexTensor index_tensor_of(const char* op, const char* what, nb::handle object) {
   if (nb::isinstance<st::IndexTensor>(object)) return nb::cast<const st::IndexTensor&>(object);
-  if (const st::Tensor* tensor = tensor_in(object)) return st::ops::to_indices(*tensor);
+  if (const st::Tensor* tensor = tensor_in(object)) {
+    return like(st::ops::to_indices(*tensor), *tensor);
+  }
   if (auto array = try_integer_array(op, object)) return *std::move(array);
 
   refuse_sparse(op, object);

@@ -6,7 +6,7 @@
 
 #include "bind.hpp"
 
-/// Copies a host array of integers through its buffer, as one row if it has one axis. Returns
+/// Copies a host array of integers through its buffer, with its dimensions. Returns
 /// nullopt for all other objects, which the caller reads item by item.
 [[nodiscard]] std::optional<st::IndexTensor> try_integer_array(const char* op, nb::handle object);
 

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "bind.hpp"
+#include "dimensions.hpp"
 
 /// Builds Python lists of numbers. It polls for signals, because no Python code runs meanwhile.
 template <class Number>
@@ -31,6 +32,13 @@ class NumberLists {
       out.append(flat(values.subspan(static_cast<std::size_t>(i) * cols, cols)));
     }
     return out;
+  }
+
+  /// Returns a list of rows, a flat list or a number, as NumPy's `tolist` does.
+  template <class T>
+  AnyResult nested(std::span<const T> values, Dims shape) {
+    if (shape.ndim == 2) return nb::object(rows(values, shape.sides.rows));
+    return shape.ndim == 1 ? nb::object(flat(values)) : nb::cast(values[0]);
   }
 
  private:

@@ -21,7 +21,7 @@ inline constexpr const char* kLorentzMeanDoc =
 inline constexpr const char* kLorentzScalarDoc =
     "Multiplies the distance of each point from the origin: t ⊗ x.\n\n"
     "Parameters\n----------\n"
-    "t : float or Tensor of shape (r, 1)\n"
+    "t : float or Tensor of shape (r,)\n"
     "    The factor, for all rows or for each.\n"
     "x : Tensor\n"
     "    Points, one in each of r rows.\n\n"
@@ -51,24 +51,24 @@ void def_lorentz_operations(nb::class_<Space, Bases...>& c) {
                 "Tensor of shape (r, c + 1)\n"
                 "    Points at the distance ‖v‖ from the origin.");
   def_model(c, {kLorentzScalarDoc, kLorentzMidpointDoc, kLorentzMeanDoc});
-  c.def("project", &Space::project, "x"_a, Unlocked(),
+  c.def("project", of_points(&Space::project), "x"_a,
         "Returns `x` with its time coordinate recomputed. Points beyond the radius 40/√κ\n"
         "are scaled back.");
-  c.def("lift", &Space::lift, "t"_a, Unlocked(),
+  c.def("lift", of_points(&Space::lift), "t"_a,
         "Returns `t` with a column of zeros in front: tangent vectors at the origin.");
-  c.def("drop", &Space::drop, "t"_a, Unlocked(),
+  c.def("drop", of_points(&Space::drop), "t"_a,
         "Returns `t` without its time coordinate, which is column 0.");
-  c.def("from_poincare", &Space::from_poincare, "p"_a, Unlocked(),
+  c.def("from_poincare", of_points(&Space::from_poincare), "p"_a,
         "Converts the (r, c) points `p` of the ball to (r, c + 1) points of the\n"
         "hyperboloid.");
-  c.def("to_poincare", &Space::to_poincare, "x"_a, Unlocked(),
+  c.def("to_poincare", of_points(&Space::to_poincare), "x"_a,
         "Converts the (r, c + 1) points `x` of the hyperboloid to (r, c) points of the\n"
         "ball.");
-  c.def("from_poincare_tangent", &Space::from_poincare_tangent, "p"_a, "w"_a, Unlocked(),
+  c.def("from_poincare_tangent", of_points(&Space::from_poincare_tangent), "p"_a, "w"_a,
         "Tangent vectors w at points p of the ball, carried to the hyperboloid.");
-  c.def("to_poincare_tangent", &Space::to_poincare_tangent, "x"_a, "v"_a, Unlocked(),
+  c.def("to_poincare_tangent", of_points(&Space::to_poincare_tangent), "x"_a, "v"_a,
         "Tangent vectors v at x, carried to the ball.");
-  c.def("mobius_add", &Space::mobius_add, "x"_a, "y"_a, Unlocked(),
+  c.def("mobius_add", of_points(&Space::mobius_add), "x"_a, "y"_a,
         "Möbius addition x ⊕ y, which moves y as the origin moves to x.\n\n"
         "Parameters\n----------\n"
         "x, y : Tensor\n"
@@ -76,7 +76,7 @@ void def_lorentz_operations(nb::class_<Space, Bases...>& c) {
         "Returns\n-------\n"
         "Tensor\n"
         "    Points.");
-  c.def("mobius_matvec", &Space::mobius_matvec, "m"_a, "x"_a, Unlocked(),
+  c.def("mobius_matvec", mapped_points<Space>, "m"_a, "x"_a, Unlocked(),
         "A linear map in the tangent space at the origin.\n\n"
         "Parameters\n----------\n"
         "m : Tensor of shape (c, q)\n"
@@ -86,9 +86,10 @@ void def_lorentz_operations(nb::class_<Space, Bases...>& c) {
         "Returns\n-------\n"
         "Tensor of shape (r, q + 1)\n"
         "    Points.");
-  c.def("gyration", &Space::gyration, "a"_a, "b"_a, "v"_a, Unlocked(),
+  c.def("gyration", of_points(&Space::gyration), "a"_a, "b"_a, "v"_a,
         "The rotation gyr[a, b]v of the ball's points.");
-  c.def("conformal_factor", &Space::conformal_factor, "x"_a, Unlocked(),
-        "Returns 1 + √κx₀ for the r points of `x`: the (r, 1) conformal factors in the\n"
-        "ball.");
+  c.def("conformal_factor", conformal_factors<Space>, "x"_a, nb::kw_only(), "keepdim"_a = false,
+        Unlocked(),
+        "Returns 1 + √κx₀ for the r points of `x`: the conformal factors in the ball, as a\n"
+        "vector, or with `keepdim` as a column.");
 }

@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "arrays.hpp"
+#include "points.hpp"
 #include "scalars.hpp"
 
 // The bindings that PoincareBall, Lorentz and their learnable versions share.
@@ -22,8 +23,8 @@ inline constexpr const char* kExpmapDoc =
 /// The maps between points and tangent vectors, geodesics and distances.
 template <class Space, class... Bases>
 void def_geodesics(nb::class_<Space, Bases...>& c, const char* expmap0) {
-  c.def("expmap0", &Space::expmap0, "v"_a, Unlocked(), expmap0);
-  c.def("logmap0", &Space::logmap0, "y"_a, Unlocked(),
+  c.def("expmap0", of_points(&Space::expmap0), "v"_a, expmap0);
+  c.def("logmap0", of_points(&Space::logmap0), "y"_a,
         "The logarithmic map at the origin, which inverts `expmap0`.\n\n"
         "Parameters\n----------\n"
         "y : Tensor\n"
@@ -31,8 +32,8 @@ void def_geodesics(nb::class_<Space, Bases...>& c, const char* expmap0) {
         "Returns\n-------\n"
         "Tensor\n"
         "    Tangent vectors at the origin, of the shape of `y`.");
-  c.def("expmap", &Space::expmap, "x"_a, "v"_a, Unlocked(), kExpmapDoc);
-  c.def("logmap", &Space::logmap, "x"_a, "y"_a, Unlocked(),
+  c.def("expmap", of_points(&Space::expmap), "x"_a, "v"_a, kExpmapDoc);
+  c.def("logmap", of_points(&Space::logmap), "x"_a, "y"_a,
         "The logarithmic map, which inverts `expmap`.\n\n"
         "Parameters\n----------\n"
         "x, y : Tensor\n"
@@ -47,29 +48,33 @@ void def_geodesics(nb::class_<Space, Bases...>& c, const char* expmap0) {
         st::require(x.cols() > 1 || y.cols() == 1, st::Errc::shape_mismatch, "geodesic",
                     "x: got one column, expected points as in y. The position comes last: "
                     "geodesic(x, y, t)");
+        const int ndim = std::max(ndim_of_all(x, y), ndim_of_points(t));
         const Unlock unlock;
-        return space.geodesic(x, y, at);
+        return with_ndim(space.geodesic(x, y, at), ndim);
       },
       "x"_a, "y"_a, "t"_a,
       "A point of the geodesic through two points.\n\n"
       "Parameters\n----------\n"
       "x, y : Tensor\n"
       "    Points, one in each row. A single row is repeated.\n"
-      "t : float or Tensor of shape (r, 1)\n"
+      "t : float or Tensor of shape (r,)\n"
       "    The position: 0 gives `x`, 0.5 the midpoint, and 1 gives `y`.\n\n"
       "Returns\n-------\n"
       "Tensor\n"
       "    One point for each row.");
-  c.def("dist", &Space::dist, "x"_a, "y"_a, "squared"_a = false, Unlocked(),
+  c.def("dist", distances<Space>, "x"_a, "y"_a, "squared"_a = false, nb::kw_only(),
+        "keepdim"_a = false, Unlocked(),
         "The geodesic distances of corresponding rows.\n\n"
         "Parameters\n----------\n"
         "x, y : Tensor\n"
         "    Points, one in each of r rows. A single row is repeated.\n"
         "squared : bool, default False\n"
-        "    Whether to return the squares.\n\n"
+        "    Whether to return the squares.\n"
+        "keepdim : bool, default False\n"
+        "    Whether to return a column.\n\n"
         "Returns\n-------\n"
-        "Tensor of shape (r, 1)\n"
-        "    The distances.");
+        "Tensor of shape (r,)\n"
+        "    The distances, or a number for two vectors.");
   c.def("dist_matrix", &Space::dist_matrix, "x"_a, "y"_a = nb::none(), Unlocked(),
         "The geodesic distances of all pairs of rows.\n\n"
         "Parameters\n----------\n"
@@ -104,7 +109,7 @@ void def_value(nb::class_<Space>& c) {
 /// The other operations that both models have.
 template <class Space, class... Bases>
 void def_model(nb::class_<Space, Bases...>& c, const ModelDocs& docs) {
-  c.def("parallel_transport", &Space::parallel_transport, "x"_a, "y"_a, "v"_a, Unlocked(),
+  c.def("parallel_transport", of_points(&Space::parallel_transport), "x"_a, "y"_a, "v"_a,
         "Moves tangent vectors along geodesics, and keeps their lengths and angles.\n\n"
         "Parameters\n----------\n"
         "x, y : Tensor\n"
@@ -114,7 +119,7 @@ void def_model(nb::class_<Space, Bases...>& c, const ModelDocs& docs) {
         "Returns\n-------\n"
         "Tensor\n"
         "    Tangent vectors at `y`.");
-  c.def("egrad2rgrad", &Space::egrad2rgrad, "x"_a, "g"_a, Unlocked(),
+  c.def("egrad2rgrad", of_points(&Space::egrad2rgrad), "x"_a, "g"_a,
         "Converts Euclidean gradients to Riemannian ones.\n\n"
         "Parameters\n----------\n"
         "x : Tensor\n"
@@ -128,8 +133,9 @@ void def_model(nb::class_<Space, Bases...>& c, const ModelDocs& docs) {
       "mobius_scalar",
       [](const Space& space, GivenOperand t, const st::Tensor& x) {
         const st::Scalars factor = scalars_of("mobius_scalar", t);
+        const int ndim = std::max(ndim_of_all(x), ndim_of_points(t));
         const Unlock unlock;
-        return space.mobius_scalar(factor, x);
+        return with_ndim(space.mobius_scalar(factor, x), ndim);
       },
       "t"_a, "x"_a, docs.mobius_scalar);
   c.def(

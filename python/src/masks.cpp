@@ -6,7 +6,6 @@
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/ops/compare.hpp>
-#include <spiraltorch/tensor/dimensions.hpp>
 #include <tuple>
 #include <utility>
 
@@ -14,10 +13,10 @@
 #include "axes.hpp"
 #include "buffer.hpp"
 #include "integer_arrays.hpp"
+#include "lists.hpp"
 #include "numpy_calls.hpp"
 #include "objects.hpp"
 #include "rank.hpp"
-#include "sample_losses.hpp"
 #include "tensor_parts.hpp"
 
 using st::Mask;
@@ -28,25 +27,20 @@ namespace {
 int get_buffer(const Mask& mask, PyObject* self, Py_buffer* view, int flags) {
   if ((flags & PyBUF_WRITABLE) != 0) return refuse_buffer(view, "masks are read-only");
   try {
-    (void)mask.span();  // computes a deferred comparison; no exception may leave this function
+    (void)mask.span();  // it may read a GPU, and no exception may leave this function
   } catch (const std::exception& error) {
     return refuse_buffer(view, error.what());
   }
   static char format[] = "?";
-  return export_buffer(
-      self, view, flags, mask,
-      {const_cast<std::uint8_t*>(mask.span().data()), mask.rows(), mask.cols(), 1, format, true});
+  return export_buffer(self, view, flags, mask,
+                       {const_cast<std::uint8_t*>(mask.span().data()), mask.rows(), mask.cols(), 1,
+                        format, true, ndim_of(mask)});
 }
 
-nb::typed<nb::list, nb::typed<nb::list, bool>> lists_of(const Mask& mask) {
-  nb::list out;
-  const std::uint8_t* next = mask.span().data();
-  for (std::int64_t i = 0; i < mask.rows(); ++i) {
-    nb::list row;
-    for (std::int64_t j = 0; j < mask.cols(); ++j) row.append(nb::bool_(*next++ != 0));
-    out.append(row);
-  }
-  return out;
+AnyResult nested_flags(const Mask& mask) {
+  // Every element is 0 or 1, which is how a bool is stored.
+  const std::span flags(reinterpret_cast<const bool*>(mask.span().data()), mask.span().size());
+  return NumberLists<bool>().nested(flags, dims_of(mask));
 }
 
 using MaskState = std::tuple<std::int64_t, std::int64_t, nb::bytes>;
@@ -55,98 +49,80 @@ MaskState mask_state(const Mask& x) {
   return {x.rows(), x.cols(), nb::bytes(x.span().data(), x.span().size())};
 }
 
-void set_mask_state(Mask& self, const MaskState& state) {
+Mask mask_from_state(const MaskState& state) {
   const auto& [rows, cols, bytes] = state;
   const auto* first = static_cast<const std::uint8_t*>(bytes.data());
-  new (&self) Mask(rows, cols, {first, first + bytes.size()});
+  return {rows, cols, {first, first + bytes.size()}};
 }
 
-Mask mask_rows(const Mask& x, Given<"spiraltorch.typing.Indices | Mask"> key) {
-  if (!lists_rows(key)) fail_type("index", key, "two numbers, or a list of rows");
-  const std::vector<std::int64_t> rows = rows_named_by("index", "rows", key, x.rows()).data();
-  std::vector<std::uint8_t> values;
-  for (const std::int64_t row : rows) {
-    for (std::int64_t j = 0; j < x.cols(); ++j) values.push_back(x.at(row, j) ? 1 : 0);
-  }
-  return {std::ssize(rows), x.cols(), std::move(values)};
-}
-
-// Binds a reduction along the axis that `axis` or `dim` names.
-template <class Out>
-void def_along_axis(nb::class_<Mask>& c, const char* name, Out (*reduce)(const Mask&, st::Axis),
-                    const char* doc) {
-  c.def(
-      name,
-      [name, reduce](const Mask& x, GivenInteger axis, GivenInteger dim, bool keepdim) {
-        check_keepdim(name, keepdim);
-        return reduce(x, axis_in(name, axis, dim));
-      },
-      "axis"_a = nb::none(), nb::kw_only(), "dim"_a = nb::none(), "keepdim"_a = true, doc);
-}
+Tensor numbers_of_mask(const Mask& x) { return like(x.to_tensor(st::default_device()), x); }
 
 void bind_reductions(nb::class_<Mask>& c) {
   c.def("any", &Mask::any, "Whether any element is true.");
   c.def("all", &Mask::all, "Whether all elements are true.");
-  c.def("sum", &Mask::count, "The number of true elements.");
+  c.def(
+      "sum", [](const Mask& x) { return element_object(x.count()); },
+      "The number of true elements.");
   c.def(
       "mean",
-      [](const Mask& x) { return static_cast<double>(x.count()) / static_cast<double>(x.size()); },
+      [](const Mask& x) {
+        return element_object(static_cast<double>(x.count()) / static_cast<double>(x.size()));
+      },
       "The fraction of true elements.");
 
-  def_along_axis(c, "any", st::ops::any_along,
-                 "The same for each column if `axis` or `dim` is 0, or for each row if it is 1. "
-                 "`keepdim` is always true.");
-  def_along_axis(c, "all", st::ops::all_along,
-                 "The same along `axis` or `dim`, with `keepdim`, as in `any`.");
-  def_along_axis<Tensor>(
-      c, "sum",
-      [](const Mask& x, st::Axis axis) { return x.to_tensor(st::default_device()).sum(axis); },
-      "The counts along `axis` or `dim` as a Tensor, with `keepdim`, as in `any`.");
+  def_reduction(c, "any", st::ops::any_along,
+                "The same along `axis` or `dim`, which `keepdim` or `keepdims` keeps.");
+  def_reduction(c, "all", st::ops::all_along,
+                "The same along `axis` or `dim`, which `keepdim` or `keepdims` keeps.");
+  def_reduction(
+      c, "sum", [](const Mask& x, st::Axis axis) { return numbers_of_mask(x).sum(axis); },
+      "The counts along `axis` or `dim` as a Tensor. `keepdim` or `keepdims` keeps that axis.");
   for (const char* name : {"any", "all", "sum", "mean"}) def_numpy_call(c, name);
 }
 
+void def_logical(nb::class_<Mask>& c, const char* name, const char* sign,
+                 Mask (Mask::*combine)(const Mask&) const) {
+  c.def(
+      name,
+      [sign, combine](const Mask& a, const Mask& b) {
+        using st::detail::broadcast_beside;
+        const int ndim = broadcast_dims(sign, dims_of(a), dims_of(b)).ndim;
+        return with_ndim((broadcast_beside(a, b).*combine)(broadcast_beside(b, a)), ndim);
+      },
+      nb::is_operator(), nb::sig(st::text("def ", name, "(self, other: Mask, /) -> Mask").c_str()));
+}
+
 void bind_mask(nb::module_& m) {
-  nb::class_<Mask> c(m, "Mask", nb::type_slots(buffer_slots<Mask, Mask, get_buffer>),
-                     "A two-dimensional Boolean matrix, the result of comparing tensors.\n\n"
-                     ">>> x = Tensor(1, 3, [1.0, -2.0, 3.0])\n>>> x[x > 0].tolist()\n[[1.0, 3.0]]");
+  nb::class_<Mask> c(
+      m, "Mask", nb::type_slots(buffer_slots<Mask, Mask, get_buffer>),
+      "Truth values in zero, one or two dimensions, the result of comparing tensors.\n\n"
+      ">>> x = Tensor(1, 3, [1.0, -2.0, 3.0])\n>>> x[x > 0].tolist()\n[1.0, 3.0]");
   c.def_prop_ro(
       "dtype",
       [](const Mask&) -> Result<"spiraltorch.typing.BoolType"> { return numpy_type("bool"); },
       "The NumPy dtype bool.");
   bind_reductions(c);
-  c.def_prop_ro("T", &Mask::transpose, "The transposed mask.");
+  def_reshaping(c);
   c.def("__array_ufunc__", apply_ufunc, nb::sig(kArrayUfunc));
   c.def("count", &Mask::count, "The number of true elements.");
-  c.def("tolist", lists_of, "List of rows.");
+  c.def("tolist", nested_flags, "A list of rows, a flat list or a bool, by the dimensions.");
   def_array(c, "BoolArray", "The mask as a read-only NumPy array.");
-  c.def(
-      "to_tensor", [](const Mask& x) { return x.to_tensor(st::default_device()); },
-      "1 for true and 0 for false.");
-  c.def(
-      "__getitem__",
-      [](const Mask& x, const ElementKey& key) {
-        const auto [row, col] = element_of(key);
-        return x.at(row, col);
-      },
-      "key"_a);
-  c.def("__getitem__", mask_rows, "key"_a);
-  def_list_iterator<Mask, bool>(c);
-  c.def("__getstate__", mask_state);
-  c.def("__setstate__", set_mask_state);
+  c.def("to_tensor", numbers_of_mask, "1 for true and 0 for false.");
+  def_selection(c);
+  def_pickling<Mask*>(c, mask_state, mask_from_state);
   c.def("__copy__", [](const Mask& x) { return x; });
   c.def(
       "__deepcopy__", [](const Mask& x, GivenMemo) { return x; }, "memo"_a);  // a Mask is immutable
-  c.def("__bool__", &Mask::operator bool);
+  c.def("__bool__", [](const Mask& x) {
+    check_truth(dims_of(x));
+    return x.all();
+  });
   c.def("__int__", [](const Mask& x) { return x ? 1 : 0; });
   c.def("__float__", [](const Mask& x) { return x ? 1.0 : 0.0; });
-  c.def("__invert__", [](const Mask& x) { return ~x; });
-  const auto def = [&c](const char* name, Mask (Mask::*f)(const Mask&) const) {
-    c.def(name, f, nb::is_operator(),
-          nb::sig(st::text("def ", name, "(self, other: Mask, /) -> Mask").c_str()));
-  };
-  def("__and__", &Mask::operator&);
-  def("__or__", &Mask::operator|);
-  def("__xor__", &Mask::operator^);
+  c.def("__invert__", [](const Mask& x) { return like(~x, x); });
+  def_logical(c, "__and__", "&", &Mask::operator&);
+  def_logical(c, "__or__", "|", &Mask::operator|);
+  def_logical(c, "__xor__", "^", &Mask::operator^);
 }
 
 // Reads a Python or NumPy Boolean. Returns nullopt for other objects.
@@ -166,12 +142,11 @@ std::optional<Mask> mask_of_array(nb::handle object) {
   if (array.dtype().code != static_cast<std::uint8_t>(nb::dlpack::dtype_code::Bool)) return {};
   const std::vector<double> numbers = ::numbers("index", object);
   const std::vector<std::uint8_t> values(numbers.begin(), numbers.end());
-  const auto rows = array.ndim() == 0 ? 1 : static_cast<std::int64_t>(array.shape(0));
-  const auto cols = array.ndim() == 2 ? static_cast<std::int64_t>(array.shape(1)) : 1;
-  return Mask(rows, cols, values);
+  const st::ArrayView layout = layout_of("index", array);
+  return with_ndim(Mask(layout.rows, layout.cols, values), static_cast<int>(array.ndim()));
 }
 
-// Converts a list of Booleans, one for each row, or a list of rows of Booleans to a mask.
+// Converts a list of Booleans or a list of rows of Booleans to a mask.
 std::optional<Mask> mask_of_list(nb::handle object) {
   const auto count = static_cast<std::int64_t>(nb::len(object));
   const nb::object first = count > 0 ? nb::object(object[0]) : nb::none();
@@ -194,7 +169,7 @@ std::optional<Mask> mask_of_list(nb::handle object) {
     }
   }
   if (values.empty()) return {};
-  return Mask(count, cols, std::move(values));
+  return with_ndim(Mask(count, cols, std::move(values)), nested ? 2 : 1);
 }
 
 // Also accepts an array of dtype `object` with Python Booleans, as a pandas merge produces.
@@ -221,9 +196,8 @@ std::vector<std::int64_t> true_ones(const char* op, const Mask& mask, const char
                                     std::int64_t length) {
   if (mask.size() != length || (mask.rows() != 1 && mask.cols() != 1)) {
     st::fail(st::Errc::shape_mismatch, op,
-             st::text(axis, ": got a mask of shape ", st::to_text(mask.shape()), " for an axis of ",
-                      length, ", expected as many truth values",
-                      length == 1 ? ". A vector is a row, so write `x[:, mask]`" : ""));
+             st::text(axis, ": got a mask of shape ", shape_text(dims_of(mask)), " for an axis of ",
+                      length, ", expected as many truth values"));
   }
   return mask.positions().data();
 }
@@ -231,11 +205,7 @@ std::vector<std::int64_t> true_ones(const char* op, const Mask& mask, const char
 }  // namespace
 
 std::optional<Mask> try_mask(nb::handle object) {
-  if (nb::isinstance<Mask>(object)) {
-    const auto& mask = nb::cast<const Mask&>(object);
-    st::detail::compute_deferred(mask);  // it reports its own error before its shape is used
-    return mask;
-  }
+  if (nb::isinstance<Mask>(object)) return nb::cast<const Mask&>(object);
   if (PyList_Check(object.ptr()) != 0) return mask_of_list(object);
   if (auto mask = mask_of_any_array(object)) return mask;
   // Convert frames and their columns. An object with a buffer has been checked already.
@@ -259,26 +229,33 @@ st::IndexTensor rows_named_by(const char* op, const char* what, nb::handle objec
   return st::IndexTensor::from_values(1, std::ssize(rows), rows, st::ElementType::i64, {});
 }
 
-std::vector<std::int64_t> positions_in(nb::handle key, const char* axis, std::int64_t length) {
-  if (const auto mask = try_mask(key)) return true_ones("index", *mask, axis, length);
-  std::vector<std::int64_t> out;
-  if (nb::isinstance<st::IndexTensor>(key)) {
-    out = nb::cast<const st::IndexTensor&>(key).data();
-  } else if (tensor_in(key) != nullptr || !is_array_like(key)) {
+ListedPositions positions_in(nb::handle key, const char* axis, std::int64_t length) {
+  if (const auto mask = try_mask(key)) {
+    if (ndim_of(*mask) != 1) {
+      st::fail(
+          st::Errc::shape_mismatch, "index",
+          st::text(axis, ": got a mask of shape ", shape_text(dims_of(*mask)),
+                   ", expected a vector, such as `mask.flatten()`, or a mask of all elements"));
+    }
+    std::vector<std::int64_t> found = true_ones("index", *mask, axis, length);
+    const Dims shape{1, {1, std::ssize(found)}};
+    return {std::move(found), shape};
+  }
+  if (tensor_in(key) != nullptr || !is_array_like(key)) {
     fail_type("index", key,
               "numbers, a slice, a list of numbers or a mask. Convert a Tensor of row numbers by "
               "`rows.long()`, and one of truth values by `flags != 0`");
-  } else if (const auto array = try_integer_array("index", key); array && axes_of(key) != 2U) {
-    out = array->data();
-  } else {
-    if (PyList_Check(key.ptr()) == 0) return positions_in(items_of(unframed(key)), axis, length);
-    for (const nb::handle item : key) out.push_back(integer("index", axis, item));
   }
-  for (std::int64_t& i : out) {
+
+  const bool is_listed = PyList_Check(key.ptr()) != 0 || nb::isinstance<st::IndexTensor>(key);
+  const auto listed =
+      is_listed ? index_tensor_of("index", axis, key) : try_integer_array("index", key);
+  if (!listed) return positions_in(items_of(unframed(key)), axis, length);
+  ListedPositions out{listed->data(), dims_of(*listed)};
+  for (std::int64_t& i : out.positions) {
     if (i < -length || i >= length) {
       st::fail(st::Errc::out_of_range, "index",
-               st::text(axis, ": got ", i, ", expected one of an axis of ", length,
-                        length == 1 ? ". A vector is a row, so write `x[:, rows]`" : ""));
+               st::text(axis, ": got ", i, ", expected one of an axis of ", length));
     }
     if (i < 0) i += length;
   }
@@ -294,14 +271,15 @@ void bind_masks(nb::module_& m, nb::class_<Tensor>& c) {
         [name, f](const Tensor& t, GivenOperand other) {
           const auto operand = try_any_operand(other, t);
           if (!operand) fail_type(name, other, "a Tensor, an array or a number");
+          const int ndim = broadcast_dims(name, dims_of(t), dims_of(*operand)).ndim;
           const Unlock unlock;
-          return f(t, *operand);
+          return with_ndim(f(t, *operand), ndim);
         },
         "other"_a, doc);
   };
   def("eq", st::ops::equal,
       "The Mask of the elements that equal `other`, which is a tensor, an array or a\n"
-      "number. Unlike ==, it broadcasts a column against a row.");
+      "number.");
   def("ne", st::ops::not_equal, "The Mask of the elements that differ from `other`; see `eq`.");
   m.def(
       "where",
@@ -314,14 +292,17 @@ void bind_masks(nb::module_& m, nb::class_<Tensor>& c) {
         const auto no = try_any_operand(b, home);
         if (!yes) fail_type("where", a, "a Tensor, an array or a number");
         if (!no) fail_type("where", b, "a Tensor, an array or a number");
-        const Tensor out = unlocked([&] { return st::ops::where(*holds, *yes, *no); });
-        return like_sample_losses(*yes, like_sample_losses(*no, out));
+        (void)broadcast_dims("where", dims_of(*holds), dims_of(*yes));
+        (void)broadcast_dims("where", dims_of(*holds), dims_of(*no));
+        const int ndim = broadcast_dims("where", dims_of(*yes), dims_of(*no)).ndim;
+        const Unlock unlock;
+        return with_ndim(st::ops::where(*holds, *yes, *no), std::max(ndim, ndim_of(*holds)));
       },
       "mask"_a, "a"_a, "b"_a,
       "Selects each element from one of two operands, with their gradients.\n\n"
       "Parameters\n----------\n"
       "mask : Mask or array of bool\n"
-      "    The condition. A one-dimensional mask selects rows.\n"
+      "    The condition.\n"
       "a, b : Tensor, array or float\n"
       "    The values where it is true, and where it is false.\n\n"
       "Returns\n-------\n"

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "bind.hpp"
+#include "dimensions.hpp"
 
 /// Returns a Mask as it is, and converts a Boolean array, frame or list; nullopt for other objects.
-/// A one-dimensional input selects rows.
 [[nodiscard]] std::optional<st::Mask> try_mask(nb::handle object);
 
 /// Returns the rows that `object` selects, by their indices or by one Boolean for each of `length`
@@ -18,8 +18,13 @@
 [[nodiscard]] st::IndexTensor rows_named_by(const char* op, const char* what, nb::handle object,
                                             std::int64_t length);
 
+/// Positions on an axis, row by row, and the shape of their list.
+struct ListedPositions {
+  std::vector<std::int64_t> positions;
+  Dims shape;
+};
+
 /// Returns the indices that one part of a subscript selects on an axis of size `length`. The key
 /// holds integers (negative ones count from the end) or Booleans. Throws `out_of_range` or
 /// TypeError.
-[[nodiscard]] std::vector<std::int64_t> positions_in(nb::handle key, const char* axis,
-                                                     std::int64_t length);
+[[nodiscard]] ListedPositions positions_in(nb::handle key, const char* axis, std::int64_t length);

@@ -80,7 +80,8 @@ class PyMetric final : public Metric {
   void update(const Tensor& prediction, const st::Batch& batch) override {
     const Lock lock;
     const nb::object call = nb_trampoline.base().attr("update");
-    batch.weight ? call(prediction, batch.target, *batch.weight) : call(prediction, batch.target);
+    batch.weight ? call(prediction, batch.target, weights_for_python(*batch.weight))
+                 : call(prediction, batch.target);
   }
   void merge(const Metric& other) override {
     const Lock lock;

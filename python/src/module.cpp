@@ -8,7 +8,6 @@
 #include "dlpack.hpp"
 #include "nn_recorded.hpp"
 #include "observer.hpp"
-#include "paired_results.hpp"
 #include "sampled.hpp"
 
 namespace {
@@ -47,9 +46,10 @@ NB_MODULE(_core, m) {
   bind_zspace(m);
   bind_trace(m);
   bind_rank(m);
-  bind_comparisons(m);
+  bind_comparisons();
   bind_data_aliases(m);
   bind_sampling(m);
+  bind_creation(m);
   bind_tensor_files(m);
   bind_sparse(m);
   bind_nn(m);
@@ -57,7 +57,6 @@ NB_MODULE(_core, m) {
   bind_nn_layers(m);
   bind_nn_ball(m);
   bind_nn_sequences(m);
-  bind_paired_attention();
   bind_nn_losses(m);
   bind_nn_lorentz(m);
   bind_nn_graph(m);

@@ -13,6 +13,7 @@
 #include <spiraltorch/nn/sequence.hpp>
 #include <spiraltorch/nn/sequential.hpp>
 #include <spiraltorch/nn/skip_init.hpp>
+#include <spiraltorch/nn/vectors.hpp>
 #include <spiraltorch/ops/kv_cache.hpp>
 #include <spiraltorch/tensor/autograd.hpp>
 #include <string>
@@ -22,6 +23,7 @@
 #include "nn_collections.hpp"
 #include "objects.hpp"
 #include "observer.hpp"
+#include "points.hpp"
 #include "rank.hpp"
 
 using st::Tensor;
@@ -52,19 +54,24 @@ nb::object with_active_cache(nb::handle self, const nb::tuple& args, const nb::d
 }
 
 // A module whose forward is written in Python.
-class PyModule final : public Module, public st::detail::HasEquivalentLayer {
+class PyModule final : public Module,
+                       public st::detail::HasEquivalentLayer,
+                       public st::detail::TakesVectors {
  public:
   NB_TRAMPOLINE(Module);
 
   Tensor forward(const Tensor& input) override {
     const Lock lock;
     const nb::handle self = nb_trampoline.base(), recorder = thread_recorder();
-    const nb::object out = recorder.is_valid() ? recorder.attr("on_layer")(self, input)
-                           : st::KVCache::active() == nullptr
-                               ? self.attr("forward")(input)
-                               : with_active_cache(self, nb::make_tuple(input), {});
-    if (const Tensor* tensor = tensor_in(out)) return *tensor;
-    throw nb::type_error("[forward] result: expected a Tensor");
+    nb::object out = recorder.is_valid() ? recorder.attr("on_layer")(self, input)
+                     : st::KVCache::active() == nullptr
+                         ? self.attr("forward")(input)
+                         : with_active_cache(self, nb::make_tuple(input), {});
+    const Tensor* tensor = tensor_in(out);
+    if (tensor == nullptr) throw nb::type_error("[forward] result: expected a Tensor");
+    Tensor result = *tensor;
+    out.reset();  // without another handle, a vector becomes a column in place
+    return as_samples(std::move(result));
   }
 
   void train(bool mode) override {
@@ -143,12 +150,14 @@ void set_plain(nb::handle self, nb::handle name, nb::handle value) {
 
 // Pickled: as a tensor, then the curvature and the rim of its ball. A curvature of 0 is flat space,
 // and a rim of 1, which no ball has, is the hyperboloid. The count of its steps and its
-// standard coordinates follow.
+// standard coordinates follow, and then the dimensions of a vector or a number.
 AnyTuple parameter_state(const Parameter& p) {
   const auto values = p.data();
-  return nb::make_tuple(p.rows(), p.cols(), nb::bytes(values.data(), values.size() * sizeof(float)),
-                        p.requires_grad(), st::curvature_of(p.manifold()), st::rim_of(p.manifold()),
-                        st::detail::steps_taken(p), st::detail::coordinates_text(p));
+  const nb::tuple state =
+      nb::make_tuple(p.rows(), p.cols(), nb::bytes(values.data(), values.size() * sizeof(float)),
+                     p.requires_grad(), st::curvature_of(p.manifold()), st::rim_of(p.manifold()),
+                     st::detail::steps_taken(p), st::detail::coordinates_text(p));
+  return ndim_of(p) == 2 ? state : nb::tuple(state + nb::make_tuple(ndim_of(p)));
 }
 
 Parameter restored_parameter(const Tensor& values, const st::Manifold& manifold, bool requires_grad,
@@ -166,13 +175,14 @@ Parameter restored_parameter(const Tensor& values, const st::Manifold& manifold,
 }
 
 void set_parameter_state(Parameter& self, const AnyTuple& state) {
-  st::require(state.size() == 4 || (state.size() >= 6 && state.size() <= 8),
+  st::require(state.size() == 4 || (state.size() >= 6 && state.size() <= 9),
               st::Errc::invalid_value, "Parameter", "the pickled state is damaged");
   const auto bytes = nb::cast<nb::bytes>(state[2]);
   std::vector<float> values(bytes.size() / sizeof(float));
   std::memcpy(values.data(), bytes.data(), values.size() * sizeof(float));
-  const Tensor tensor(nb::cast<std::int64_t>(state[0]), nb::cast<std::int64_t>(state[1]),
-                      std::span<const float>(values));
+  Tensor tensor(nb::cast<std::int64_t>(state[0]), nb::cast<std::int64_t>(state[1]),
+                std::span<const float>(values));
+  if (state.size() == 9) tensor = with_stored_ndim(tensor, nb::cast<int>(state[8]));
   st::Manifold manifold;
   if (state.size() > 4 && nb::cast<double>(state[4]) != 0.0) {
     const auto curvature = nb::cast<double>(state[4]);
@@ -203,7 +213,7 @@ bool has_buffer(const Module& module, const std::string& name) {
 }
 
 // A tensor that is another buffer already, as in `self.before = self.now`, is copied: each has
-// values of its own.
+// values of its own. So is a read-only selection, because loading writes to a buffer.
 nb::object own_buffer(const Module& module, const std::string& name, nb::handle value) {
   const auto buffers = module.named_buffers();
   const auto& tensor = nb::cast<const Tensor&>(value);
@@ -211,7 +221,8 @@ nb::object own_buffer(const Module& module, const std::string& name, nb::handle 
     return own.first != name && own.first.find('.') == std::string::npos &&
            own.second.identity() == tensor.identity();
   });
-  return taken ? nb::cast(tensor.clone()) : nb::borrow(value);
+  const bool is_read_only = tensor.impl()->storage->is_read_only_copy;
+  return taken || is_read_only ? nb::cast(like(tensor.clone(), tensor)) : nb::borrow(value);
 }
 
 // Parameters and modules among a Python class' attributes register themselves, and so does a tensor
@@ -234,6 +245,7 @@ void set_attribute(nb::handle self, GivenText name, Given<"typing.Any"> given) {
                                 ? nb::getattr(self, name, nb::none())
                                 : nb::none();
   if (nb::isinstance<Parameter>(weight)) {
+    if (weight.is(value)) return;  // as after `layer.weight -= step`
     throw nb::attribute_error(
         st::text("[Module] ", key,
                  ": a built-in layer's parameter cannot be replaced. Copy values ",
@@ -286,13 +298,22 @@ void bind_parameter(nb::module_& m) {
   nb::class_<st::Euclidean>(m, "Euclidean", "Euclidean space, as a parameter's manifold.")
       .def(nb::init<>())
       .def_static(
-          "dist", &st::Euclidean::dist, "x"_a, "y"_a, "squared"_a = false, Unlocked(),
-          "The distances of corresponding rows of `x` and `y`, or if `squared` their squares.")
+          "dist",
+          [](const Tensor& x, const Tensor& y, bool squared, bool keepdim) {
+            return distances(st::Euclidean(), x, y, squared, keepdim);
+          },
+          "x"_a, "y"_a, "squared"_a = false, nb::kw_only(), "keepdim"_a = false, Unlocked(),
+          "The distances of corresponding rows of `x` and `y`, or if `squared` their squares: a "
+          "vector, or with `keepdim` a column.")
       .def_static(
           "dist_matrix", &st::Euclidean::dist_matrix, "x"_a, "y"_a = nb::none(), Unlocked(),
           "The distances of all pairs of a row of `x` and one of `y`, which is `x` by default.")
-      .def_static("expmap0", &st::Euclidean::expmap0, "v"_a, Unlocked(), "A copy of `v`.")
-      .def_static("logmap0", &st::Euclidean::logmap0, "y"_a, Unlocked(), "A copy of `y`.")
+      .def_static(
+          "expmap0", [](const Tensor& v) { return like(st::Euclidean::expmap0(v), v); }, "v"_a,
+          Unlocked(), "A copy of `v`.")
+      .def_static(
+          "logmap0", [](const Tensor& y) { return like(st::Euclidean::logmap0(y), y); }, "y"_a,
+          Unlocked(), "A copy of `y`.")
       .def("__repr__", [](const st::Euclidean& e) { return st::to_text(st::Manifold(e)); })
       .def(
           "__eq__", [](const st::Euclidean&, const st::Euclidean&) { return true; },
@@ -318,7 +339,7 @@ void bind_parameter(nb::module_& m) {
       .def(
           "__deepcopy__",
           [](const Parameter& p, GivenMemo) {
-            return restored_parameter(p.detach(), p.manifold(), p.requires_grad(),
+            return restored_parameter(like(p.detach(), p), p.manifold(), p.requires_grad(),
                                       st::detail::steps_taken(p), st::detail::coordinates_text(p));
           },
           "memo"_a)
@@ -350,8 +371,10 @@ LoadReport load_state(Module& module,
 
 TensorDict state_of(const Module& module) {
   nb::dict out;
-  const st::nn::StateDict state = unlocked([&] { return module.state_dict(); });
-  for (const auto& [name, value] : state) out[nb::str(name.c_str())] = value;
+  for (const auto& [name, value] : unlocked([&] { return module.state_dict(); })) {
+    value.impl()->storage->is_read_only_copy = true;
+    out[nb::str(name.c_str())] = value;
+  }
   return out;
 }
 
@@ -367,7 +390,7 @@ Tensor forward(Module& module, const Tensor& input) {
   st::require(dynamic_cast<PyModule*>(&module) == nullptr, st::Errc::unsupported, "forward",
               "the class must define forward(input)");
   const Unlock unlock;
-  return module(input);
+  return ndim_of(input) == 2 ? module(input) : st::detail::forward_of(module, input);
 }
 
 // Whether the `forward` of a Python class takes the keyword `cache`.
@@ -422,7 +445,7 @@ void bind_parts(nb::class_<Module, PyModule>& c) {
   c.def("modules", all_modules, "This module and all below it.");
   c.def_prop_ro("training", &Module::training, "Whether in training mode.");
   c.def("zero_grad", &Module::zero_grad, "Drops all gradients; empties tapes.");
-  c.def("state_dict", state_of, "Copies of the parameters and buffers by name.");
+  c.def("state_dict", state_of, "Read-only copies of the parameters and buffers by name.");
   c.def("load_state_dict", load_state, "state"_a, "strict"_a = true, nb::kw_only(), "prefix"_a = "",
         "Copies values in by name, after all checks; strict wants exactly the own names. Returns "
         "the names left out.");
@@ -483,9 +506,14 @@ void bind_module_class(nb::module_& m) {
       "requires_grad"_a = true,
       "Sets requires_grad of the parameters here and below; False freezes them. Returns the "
       "module.");
-  c.def("backward", &Module::backward, "input"_a, "grad_output"_a, Unlocked(),
-        "Forward, then the vector-Jacobian product: accumulates the parameters' gradients, returns "
-        "the input's.");
+  c.def(
+      "backward",
+      [](Module& module, const Tensor& input, const Tensor& grad_output) {
+        return like(module.backward(input, grad_output), input);
+      },
+      "input"_a, "grad_output"_a, Unlocked(),
+      "Forward, then the vector-Jacobian product: accumulates the parameters' gradients, returns "
+      "the input's.");
   c.def("__repr__", [](const Module& module) {
     const auto* own = dynamic_cast<const PyModule*>(&module);
     return own == nullptr ? module.repr() : own->own_repr();
@@ -615,11 +643,11 @@ std::optional<st::Sequences> sequences_of(nb::handle lengths, std::int64_t rows)
 
 st::Tensor forward_with_lengths(st::nn::Module& module, const st::Tensor& input,
                                 GivenLengths lengths) {
-  const auto sequences = sequences_of(lengths, input.rows());
+  const auto sequences = sequences_of(lengths, ndim_of(input) == 2 ? input.rows() : input.size());
   if (sequences) warn_if_packed_ignores(*sequences, module, input);
   const st::SequenceScope scope(sequences);
   const Unlock unlock;
-  return module.forward(input);
+  return st::detail::forward_of(module, input);
 }
 
 nb::object call_module(nb::handle self, const nb::args& args, nb::kwargs kwargs) {

@@ -4,6 +4,7 @@
 
 #include "nn.hpp"
 #include "objects.hpp"
+#include "points.hpp"
 
 using st::nn::AnyBall;
 using st::nn::GraphAttention;
@@ -119,10 +120,11 @@ void bind_entailment_cones(nb::module_& m) {
          double aperture) {
         const AnyBall ball = given.value_or(st::PoincareBall());
         const Unlock unlock;
-        return ball.index() == 0
-                   ? st::nn::entailment_energy(parent, child, std::get<0>(ball), aperture)
-                   : st::nn::learnable_entailment_energy(parent, child, *std::get<1>(ball),
-                                                         aperture);
+        return one_for_each(
+            ball.index() == 0
+                ? st::nn::entailment_energy(parent, child, std::get<0>(ball), aperture)
+                : st::nn::learnable_entailment_energy(parent, child, *std::get<1>(ball), aperture),
+            ndim_of_all(parent, child));
       },
       "parent"_a, "child"_a, "ball"_a = nb::none(), "aperture"_a = 0.1,
       "The angle by which each child lies outside its parent's cone, and 0 inside it.\n\n"
@@ -134,7 +136,7 @@ void bind_entailment_cones(nb::module_& m) {
       "aperture : float, default 0.1\n"
       "    The constant K of the half aperture asin(K(1 - κ‖x‖²)/(√κ‖x‖)).\n\n"
       "Returns\n-------\n"
-      "Tensor of shape (r, 1)\n"
+      "Tensor of shape (r,)\n"
       "    The angles, in radians.");
 }
 

@@ -8,8 +8,10 @@
 #include <spiraltorch/nn/module_list.hpp>
 #include <spiraltorch/nn/regularise.hpp>
 #include <spiraltorch/nn/sequential.hpp>
+#include <spiraltorch/nn/vectors.hpp>
 
 #include "axes.hpp"
+#include "dimensions.hpp"
 #include "integer_arrays.hpp"
 #include "nn.hpp"
 #include "numpy_calls.hpp"
@@ -131,11 +133,12 @@ void bind_list(nb::module_& m, const char* name, const char* parameter, const ch
                                                         : "more: Module"))
       .def(
           "append",
-          [name](List& list, GivenLayer<List> layer) {
-            list.append(checked_layer<List>(name, layer));
+          [name](nb::pointer_and_handle<List> self, GivenLayer<List> layer) -> SelfResult {
+            self.p->append(checked_layer<List>(name, layer));
+            return nb::borrow(self.h);
           },
           nb::arg(parameter == std::string("layers") ? "layer" : "module"),
-          "Adds a layer at the end.")
+          "Adds a layer at the end, and returns the container.")
       .def("__len__", &List::size)
       .def("__bool__", [](const List&) { return true; })
       .def("__getitem__", item<List>, "key"_a, nb::sig("def __getitem__(self, key: int) -> Module"))
@@ -219,10 +222,13 @@ void bind_regularisers(nb::module_& m) {
       .def_prop_ro("weight", &RMSNorm::weight);
 }
 
-// A (nested) sequence of integers: one row, or rows of equal length.
+// A (nested) sequence of integers: a vector, or rows of equal length.
 st::IndexTensor integers_of(nb::handle given, std::int64_t rows) {
   const nb::object object = unframed(given);
   if (auto array = try_integer_array("Embedding", object)) return *std::move(array);
+  if (PyIndex_Check(object.ptr()) != 0 && !is_row_of_numbers(object)) {
+    return with_ndim(integers_of(nb::make_tuple(object), rows), 0);
+  }
   if (PySequence_Check(object.ptr()) == 0 || PyUnicode_Check(object.ptr())) {
     throw nb::type_error(
         "[Embedding] input: expected a Tensor, an IndexTensor or a sequence of integers");
@@ -234,10 +240,11 @@ st::IndexTensor integers_of(nb::handle given, std::int64_t rows) {
     }
   };
   const auto length = nb::len(object);
-  const bool nested = length > 0 && PySequence_Check(first_item(object).ptr()) != 0;
+  const bool nested = length > 0 && is_row_of_numbers(first_item(object));
   if (!nested) {
     take(object);
-    return st::IndexTensor::from_values(1, std::ssize(values), values, st::ElementType::i64);
+    return with_ndim(
+        st::IndexTensor::from_values(1, std::ssize(values), values, st::ElementType::i64), 1);
   }
   const auto width = nb::len(first_item(object));
   for (nb::handle row : object) {
@@ -254,17 +261,17 @@ st::IndexTensor integers_of(nb::handle given, std::int64_t rows) {
 }
 
 template <class Layer>
-st::Tensor look_up(Layer& layer, Given<"Tensor | spiraltorch.typing.RowNumbers"> input) {
+st::Tensor look_up(Layer& layer, Given<"Tensor | spiraltorch.typing.RowNumbers | int"> input) {
   if (nb::isinstance<st::Tensor>(input)) {
     const auto& numbers = nb::cast<const st::Tensor&>(input);
     const Unlock unlock;
-    return layer.forward(numbers);
+    return st::detail::forward_of(layer, numbers);
   }
   const st::IndexTensor numbers = nb::isinstance<st::IndexTensor>(input)
                                       ? nb::cast<const st::IndexTensor&>(input)
                                       : integers_of(unframed(input), layer.weight().rows());
   const Unlock unlock;
-  return layer.forward(numbers);
+  return with_ndim(layer.forward(as_samples(numbers)), ndim_of(numbers) == 0 ? 1 : 2);
 }
 
 std::shared_ptr<st::nn::PoincareEmbedding> pretrained_table(GivenTensor given,

@@ -1,12 +1,15 @@
 #include <optional>
+#include <spiraltorch/nn/entailment_cones.hpp>
 #include <spiraltorch/nn/hyperbolic_loss.hpp>
 #include <spiraltorch/nn/loss.hpp>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "arrays.hpp"
+#include "dimensions.hpp"
 #include "nn.hpp"
-#include "sample_losses.hpp"
+#include "objects.hpp"
 #include "sequences.hpp"
 #include "train_rows.hpp"
 
@@ -14,21 +17,56 @@ using st::nn::Loss;
 
 namespace {
 
-// Of a prediction and a target, where an array of one axis has a number for each row.
-template <st::Tensor (Loss::*function)(const st::Tensor&, const st::Tensor&) const>
-st::Tensor of_samples(const Loss& loss, GivenTensor prediction, GivenTensor target) {
-  const st::Tensor x = samples_in("Loss", prediction);
-  const st::Tensor y = samples_in("Loss", target);
-  const Unlock unlock;
-  return (loss.*function)(x, y);
+// A prediction and a target, with a sample in each row.
+struct LossOperands {
+  st::Tensor prediction, target;
+  Dims shape;  // of the prediction as it was given
+  bool is_one_row;
+  bool is_by_row;  // whether the loss compares whole rows, and not elements
+
+  [[nodiscard]] st::Tensor like_prediction(st::Tensor gradient) const {
+    return st::detail::relabelled(std::move(gradient), shape.sides, shape.ndim);
+  }
+};
+
+// A vector has a number for each sample, but it is one sample's row of logits or coordinates.
+LossOperands loss_operands(const Loss& loss, nb::handle prediction, nb::handle target) {
+  const auto x = try_tensor_like(prediction);
+  if (!x) fail_type("Loss", prediction, "a Tensor or an array");
+  const auto y = is_array_like(target) ? try_tensor_like(target) : try_operand(target, *x);
+  if (!y) fail_type("Loss", target, "a Tensor or an array");
+  const bool is_by_row = dynamic_cast<const st::nn::CrossEntropy*>(&loss) != nullptr ||
+                         dynamic_cast<const st::nn::PoincareDistanceLoss*>(&loss) != nullptr ||
+                         dynamic_cast<const st::nn::EntailmentConeLoss*>(&loss) != nullptr;
+  if (is_by_row && ndim_of(*x) == 1) return {*x, *y, dims_of(*x), true, true};
+  return {as_samples(*x), as_samples(*y), dims_of(*x), false, is_by_row};
 }
 
-st::Tensor value_of_loss(const Loss& loss, GivenTensor prediction, GivenTensor target) {
-  st::Tensor out = of_samples<&Loss::forward>(loss, prediction, target);
-  if (loss.reduction() == st::nn::LossReduction::none) {
-    mark_sample_losses(out, is_one_dimensional(target) ? Pairing::always : Pairing::in_products);
+st::Tensor value_of_loss(const Loss& loss, GivenTensor prediction, GivenOperand target) {
+  const LossOperands given = loss_operands(loss, prediction, target);
+  const Unlock unlock;
+  st::Tensor out = loss.forward(given.prediction, given.target);
+  if (loss.reduction() != st::nn::LossReduction::none || given.is_one_row) {
+    return with_ndim(std::move(out), 0);
   }
-  return out;
+  const int fewest = std::min(given.shape.ndim, std::max(ndim_of(given.target), 1));
+  const int ndim = given.is_by_row && out.cols() == 1 ? 1 : fewest;
+  return with_ndim(std::move(out), ndim);
+}
+
+st::Tensor gradient_of_loss(const Loss& loss, GivenTensor prediction, GivenOperand target) {
+  const LossOperands given = loss_operands(loss, prediction, target);
+  const Unlock unlock;
+  return given.like_prediction(loss.backward(given.prediction, given.target));
+}
+
+std::pair<st::Tensor, st::Tensor> weighted_loss(const Loss& loss, GivenTensor prediction,
+                                                GivenOperand target, GivenTensor weight) {
+  const LossOperands given = loss_operands(loss, prediction, target);
+  const st::Tensor weights = samples_in("Loss", weight);
+  const Unlock unlock;
+  const auto result = loss.weighted(given.prediction, given.target, weights);
+  return {with_ndim(result.value, 0), given.like_prediction(result.gradient)};
 }
 
 st::nn::LossReduction reduction_named(const std::string& name) {
@@ -57,23 +95,13 @@ void bind_reduced_loss(nb::module_& m, const char* name, const char* doc) {
 void bind_nn_losses(nb::module_& m) {
   nb::class_<Loss>(m, "Loss", "A differentiable number that is to be made small.")
       .def("forward", value_of_loss, "prediction"_a, "target"_a,
-           "The loss, which is (1, 1) unless the reduction is 'none'. If that gives a column, "
-           "`losses * weights` pairs it with a one-dimensional array of weights.")
+           "The loss, a tensor without dimensions. With the reduction 'none', it is a vector of "
+           "the samples' losses, or a matrix if the target has one for each element.")
       .def("__call__", value_of_loss, "prediction"_a, "target"_a)
-      .def("backward", of_samples<&Loss::backward>, "prediction"_a, "target"_a,
+      .def("backward", gradient_of_loss, "prediction"_a, "target"_a,
            "The derivative by the prediction.")
-      .def(
-          "weighted",
-          [](const Loss& loss, GivenTensor prediction, GivenTensor target, GivenTensor weight) {
-            const st::Tensor x = samples_in("Loss", prediction);
-            const st::Tensor y = samples_in("Loss", target);
-            const st::Tensor w = samples_in("Loss", weight);
-            const Unlock unlock;
-            const auto result = loss.weighted(x, y, w);
-            return std::pair(result.value, result.gradient);
-          },
-          "prediction"_a, "target"_a, "weight"_a,
-          "The loss where row i counts weight i, a column, and its derivative by the prediction.")
+      .def("weighted", weighted_loss, "prediction"_a, "target"_a, "weight"_a,
+           "The loss where row i counts weight i, and its derivative by the prediction.")
       .def("__repr__", &Loss::repr);
   m.def("doubtful", st::nn::doubtful, "module"_a, "loss"_a,
         "A reason why a module and a loss will hardly train together; empty if there is none.");
@@ -81,7 +109,7 @@ void bind_nn_losses(nb::module_& m) {
                                               "Mean of (prediction - target)².");
   nb::class_<st::nn::CrossEntropy, Loss>(
       m, "CrossEntropy", nb::is_final(),
-      "Of softmax(prediction) and a column of class numbers, or rows of probabilities. Rows of the "
+      "Of softmax(prediction) and class numbers, or rows of probabilities. Rows of the "
       "class ignore_index are left out.\n\n"
       "`class_weights` has a weight for each class. A pandas Series, such as\n"
       "`1 / y.value_counts()`, is read by label if its labels are the class numbers, and\n"
@@ -119,6 +147,11 @@ void bind_nn_losses(nb::module_& m) {
       m, "FermiDiracLoss", nb::is_final(),
       "Cross-entropy of fermi_dirac(distance) and edge labels.")
       .def(nb::init<double, double>(), "radius"_a = 2.0, "temperature"_a = 1.0);
-  m.def("fermi_dirac", st::nn::fermi_dirac, "distance"_a, "radius"_a = 2.0, "temperature"_a = 1.0,
-        Unlocked(), "1/(1 + exp((distance - radius)/temperature)).");
+  m.def(
+      "fermi_dirac",
+      [](const st::Tensor& distance, double radius, double temperature) {
+        return like(st::nn::fermi_dirac(distance, radius, temperature), distance);
+      },
+      "distance"_a, "radius"_a = 2.0, "temperature"_a = 1.0, Unlocked(),
+      "1/(1 + exp((distance - radius)/temperature)).");
 }

@@ -5,6 +5,7 @@
 #include <spiraltorch/nn/recorded_module.hpp>
 
 #include "arrays.hpp"
+#include "dimensions.hpp"
 #include "objects.hpp"
 
 using st::detail::Recordings;
@@ -68,7 +69,13 @@ AnyTensor input_of(nb::handle object) {
 }
 
 nb::object object_of(const AnyTensor& value) {
-  return std::visit([](const auto& x) { return nb::cast(x, nb::rv_policy::copy); }, value);
+  const auto cast = []<class T>(const T& x) {
+    if constexpr (!std::is_same_v<T, st::SparseMatrix>) {
+      if (st::detail::is_flat_column(x)) return nb::cast(with_ndim(x, 1));
+    }
+    return nb::cast(x, nb::rv_policy::copy);
+  };
+  return std::visit(cast, value);
 }
 
 nb::object helper(const char* name) {

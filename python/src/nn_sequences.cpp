@@ -6,6 +6,7 @@
 #include <spiraltorch/nn/transformer.hpp>
 #include <spiraltorch/ops/kv_cache.hpp>
 
+#include "dimensions.hpp"
 #include "integer_arrays.hpp"
 #include "nn.hpp"
 #include "rank.hpp"
@@ -53,13 +54,16 @@ void bind_packed(nb::module_& m) {
       .def_prop_ro("padding", [](const Packed& p) { return p.options().padding; });
 }
 
-Tensor cross_attention(const st::nn::MultiheadAttention& layer, const Tensor& query,
-                       const Tensor& key, const Tensor& value, GivenLengths lengths,
-                       GivenLengths key_lengths) {
+// The second result stands for the weights that PyTorch returns, which are never computed here.
+Result<"tuple[Tensor, None]"> cross_attention(const st::nn::MultiheadAttention& layer,
+                                              const Tensor& query, const Tensor& key,
+                                              const Tensor& value, GivenLengths lengths,
+                                              GivenLengths key_lengths) {
   const st::SequenceScope scope(sequences_of(lengths, query.rows()));
   const auto keys = sequences_of(key_lengths, key.rows());
-  const Unlock unlock;
-  return layer.cross_attention(query, key, value, keys);
+  Tensor out =
+      unlocked([&] { return like(layer.cross_attention(query, key, value, keys), query); });
+  return nb::object(nb::make_tuple(std::move(out), nb::none()));
 }
 
 constexpr const char* kCacheDoc =
@@ -226,7 +230,8 @@ constexpr const char* kAttentionDoc =
 
 constexpr const char* kMultiheadDoc =
     "Attention between an input and an output projection, on (tokens, dim) tensors.\n\n"
-    "`layer(x)` is self-attention, and `layer(query, key, value)` attends to other sequences.\n\n"
+    "`layer(x)` is self-attention, and `out, _ = layer(query, key, value)` attends to other\n"
+    "sequences.\n\n"
     "Parameters\n----------\n"
     "dim : int\n"
     "    The columns of a token.\n"
@@ -362,7 +367,7 @@ void bind_attention(nb::module_& m) {
            "lengths"_a.none() = nb::none(), "key_lengths"_a.none() = nb::none(),
            "Attends from `query` to `key` and `value`, such as an encoder's output. For several "
            "sequences, `lengths` splits the rows of `query`, and `key_lengths` those of `key` and "
-           "`value`.");
+           "`value`. It returns the output and None, as PyTorch does with `need_weights=False`.");
 }
 
 void bind_blocks(nb::module_& m) {

@@ -12,6 +12,7 @@
 
 #include "arrays.hpp"
 #include "bind.hpp"
+#include "dimensions.hpp"
 
 /// NumPy's dtype of that name, or the name itself if NumPy is not installed.
 [[nodiscard]] inline nb::object numpy_type(const char* name) {
@@ -47,11 +48,19 @@ template <class Class>
     if (Class* x = nullptr; nb::try_cast(self, x, false) && x != nullptr && !x->device().is_cpu()) {
       check_copy_for_numpy(x->device(), copy);
       const st::NoGrad guard;
-      const nb::object on_host = nb::cast(unlocked([x] { return x->to(st::DeviceId{}); }));
+      const nb::object on_host = nb::cast(unlocked([x] { return moved(*x, {}); }));
       return owned(PyMemoryView_FromObject(on_host.ptr())).attr("toreadonly")();
     }
   }
   return owned(PyMemoryView_FromObject(self.ptr()));
+}
+
+/// Returns the length of the first axis. Raises a TypeError for a number.
+[[nodiscard]] inline std::int64_t length_of(Dims x) {
+  if (x.ndim == 0) {
+    throw nb::type_error("a tensor without dimensions has no length and no items: call item()");
+  }
+  return x.ndim == 2 ? x.sides.rows : x.sides.cols;
 }
 
 /// Binds the shape, `numpy()` and `__array__` of a matrix with a buffer. Without `__array__`,
@@ -61,20 +70,27 @@ void def_array(nb::class_<Class>& c, const char* array, const char* doc) {
   const auto signature = [array](const char* call) {
     return st::text("def ", call, " -> spiraltorch.typing.", array);
   };
-  c.def_prop_ro("rows", &Class::rows, "Number of rows.");
-  c.def_prop_ro("cols", &Class::cols, "Number of columns.");
+  const auto def_side = [&c](const char* name, std::int64_t st::Shape::*side, const char* what) {
+    const auto get = [name, side](const Class& x) {
+      check_matrix(name, dims_of(x));
+      return x.shape().*side;
+    };
+    c.def_prop_ro(name, get, what);
+  };
+  def_side("rows", &st::Shape::rows, "The number of rows of a matrix.");
+  def_side("cols", &st::Shape::cols, "The number of columns of a matrix.");
   c.def(
-      "shape", [](const Class& x) { return std::pair(x.rows(), x.cols()); }, "(rows, cols).");
-  c.def("__len__", &Class::rows);
+      "shape", [](const Class& x) { return shape_tuple(dims_of(x)); }, "The length of each axis.");
+  c.def("__len__", [](const Class& x) { return length_of(dims_of(x)); });
   c.def("__repr__", &Class::repr);
   c.def_prop_ro(
-      "ndim", [](const Class&) { return 2; }, "Two.");
+      "ndim", [](const Class& x) { return dims_of(x).ndim; }, "The number of axes: 0, 1 or 2.");
   c.def(
       "numpy",
       [](const Class& x) {
         const nb::object asarray = nb::module_::import_("numpy").attr("asarray");
         if constexpr (requires { x.device(); }) {
-          return asarray(x.to(st::DeviceId{}));
+          return asarray(moved(x, {}));
         } else {
           return asarray(x);
         }
@@ -136,25 +152,26 @@ void def_precedence_over_frames(nb::class_<Class>& c) {
   c.attr("__pandas_priority__") = 5000;  // a DataFrame has 4000
 }
 
+/// Refuses an elementwise NumPy function of a vector and a column of its length.
+inline void check_ufunc_operands(nb::handle ufunc, nb::handle method, const nb::args& inputs) {
+  if (inputs.size() != 2 || !nb::str("__call__").equal(method)) return;
+  try {
+    check_no_vector_beside_column("numpy", inputs[0], inputs[1]);
+  } catch (const st::Error&) {
+    if (ufunc.attr("signature").is_none()) throw;  // a matrix product has a signature
+  }
+}
+
 /// Applies a NumPy ufunc by `spiraltorch._ufuncs`, with the arguments of `__array_ufunc__`.
 inline nb::object apply_ufunc(nb::handle /*self*/, nb::handle ufunc, nb::handle method,
                               const nb::args& inputs, const nb::kwargs& options) {
+  check_ufunc_operands(ufunc, method, inputs);
   return nb::module_::import_("spiraltorch._ufuncs").attr("apply")(ufunc, method, inputs, options);
 }
 
 constexpr const char* kArrayUfunc =
     "def __array_ufunc__(self, ufunc: typing.Any, method: str, *inputs: typing.Any, "
     "**options: typing.Any) -> typing.Any";
-
-/// Binds `__iter__` over the rows as lists, of which one with a single element also stands for that
-/// element.
-template <class Class, class Element>
-void def_list_iterator(nb::class_<Class>& c) {
-  c.def("__iter__", [](nb::handle self) {
-    const nb::object rows = nb::module_::import_("spiraltorch._elements").attr("rows_of");
-    return nb::cast<nb::typed<nb::iterator, nb::typed<nb::list, Element>>>(rows(self));
-  });
-}
 
 /// A frame's values as an array; any other object is returned unchanged. Iterating over a frame
 /// would give its labels or columns instead.

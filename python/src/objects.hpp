@@ -36,6 +36,20 @@
          !PyBytes_Check(object.ptr()) && !PyDict_Check(object.ptr());
 }
 
+/// Whether an item of a list is a row, and not a number. An array without axes is a number.
+[[nodiscard]] inline bool is_row_of_numbers(nb::handle item) {
+  if (PyList_Check(item.ptr()) != 0 || PyTuple_Check(item.ptr()) != 0) return true;
+  return is_sequence(item) && !nb::int_(0).equal(nb::getattr(item, "ndim", nb::none()));
+}
+
+[[noreturn]] inline void fail_axes(const char* op, std::size_t count) {
+  st::fail(st::Errc::invalid_shape, op,
+           st::text("axes: got ", count,
+                    ", expected at most 2. Store each image as a row, as in `images.reshape(len("
+                    "images), -1)`. Store each token of a sequence as a row, as in `tokens.reshape("
+                    "-1, dim)`, and give the layers their `lengths`"));
+}
+
 /// Returns a str as UTF-8. `what` is the argument's name, for the error about a lone surrogate.
 [[nodiscard]] inline std::string utf8_bytes(const char* op, const char* what, nb::handle text) {
   Py_ssize_t size = 0;

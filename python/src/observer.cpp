@@ -107,8 +107,7 @@ void add_hooks(nb::module_& m) {
   };
 
   // A module's `__call__` is not hooked: it only calls `forward`, which may be Python code.
-  const nb::object calls[]{m.attr("Module").attr("__call__"),
-                           m.attr("MultiheadAttention").attr("__call__")};
+  const nb::object call = m.attr("Module").attr("__call__");
   const nb::str getter("fget"), setter("fset");
   for (const nb::handle thing : nb::borrow<nb::dict>(m.attr("__dict__")).values()) {
     hook(thing);
@@ -117,7 +116,7 @@ void add_hooks(nb::module_& m) {
       if (member.type().ptr() == reinterpret_cast<PyObject*>(&PyProperty_Type)) {
         hook(member.attr(getter));
         hook(member.attr(setter));
-      } else if (!member.is(calls[0]) && !member.is(calls[1])) {
+      } else if (!member.is(call)) {
         hook(member);
       }
     }

@@ -9,18 +9,19 @@
 #include <vector>
 
 #include "arrays.hpp"
+#include "dimensions.hpp"
 #include "objects.hpp"
 
 std::optional<st::Tensor> try_operand(nb::handle object, const st::Tensor& beside) {
   if (const st::Tensor* tensor = tensor_in(object)) return *tensor;
-  if (auto element = tracked_number(object)) return element;
   if (PyComplex_Check(object.ptr()) || PyUnicode_Check(object.ptr())) return {};
   if (PyFloat_Check(object.ptr()) == 0 && PyLong_Check(object.ptr()) == 0 &&
       !(nb::hasattr(object, "__float__") && !nb::hasattr(object, "__len__"))) {
     return {};
   }
   const double value = number("operand", object);
-  return st::Tensor::full(1, 1, value, {.requires_grad = false, .device = beside.device()});
+  return with_ndim(
+      st::Tensor::full(1, 1, value, {.requires_grad = false, .device = beside.device()}), 0);
 }
 
 bool is_array_like(nb::handle object) {
@@ -49,7 +50,7 @@ std::optional<st::Tensor> try_tensor_like(nb::handle object) {
 std::optional<st::Tensor> try_any_operand(nb::handle object, const st::Tensor& beside) {
   if (auto operand = try_operand(object, beside)) return operand;
   if (!is_array_like(object)) return {};
-  return import_array(object, CopyPolicy::if_needed).to(beside.device());
+  return moved(import_array(object, CopyPolicy::if_needed), beside.device());
 }
 
 std::unique_ptr<ImportedTensor> import_argument(nb::handle object) noexcept {
@@ -66,6 +67,13 @@ std::unique_ptr<ImportedTensor> import_argument(nb::handle object) noexcept {
   } catch (...) {
     return nullptr;  // out of memory
   }
+}
+
+std::optional<nb::handle> vector_object(const st::Tensor& x) noexcept try {
+  if (!st::detail::is_flat_column(x)) return {};
+  return nb::cast(with_ndim(x, 1)).release();
+} catch (...) {
+  return nb::handle(PyErr_NoMemory());
 }
 
 st::Tensor& changed_argument(ImportedTensor& argument) {
@@ -89,7 +97,7 @@ st::Tensor& changed_argument(ImportedTensor& argument) {
 
 st::Weights weights_of(nb::handle object) {
   if (object.is_none()) return {};
-  if (const st::Tensor* tensor = tensor_in(object)) return *tensor;
+  if (const st::Tensor* tensor = tensor_in(object)) return as_samples(*tensor);
   return numbers("weights", object);
 }
 

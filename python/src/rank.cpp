@@ -54,6 +54,13 @@ st::RankOptions options_of(const char* op, const Options& o) {
   return out;
 }
 
+st::RankResult selected_from(const Tensor& x, st::RankResult found) {
+  if (ndim_of(x) == 2) return found;
+  found.values = with_ndim(std::move(found.values), 1);
+  found.indices = with_ndim(std::move(found.indices), 1);
+  return found;
+}
+
 using Select = st::RankResult (*)(const Tensor&, std::int64_t, const st::RankOptions&);
 
 template <Select select>
@@ -66,12 +73,13 @@ void def_select(nb::module_& m, const char* name, const char* doc) {
         if (axis && dim != -1) {
           raise_type_error("[", name, "] axis: got dim as well, expected one of them");
         }
-        check_last_dim(name, axis.value_or(dim), axis ? "axis" : "dim");
         const Tensor x = tensor_of(name, tensor);
+        const bool is_only_axis = ndim_of(x) == 1 && axis.value_or(dim) == 0;
+        if (!is_only_axis) check_last_dim(name, axis.value_or(dim), axis ? "axis" : "dim");
         const std::int64_t count = integer(name, "k", k);
         const st::RankOptions options = options_of(name, {device, plan, sorted, nan});
         const Unlock unlock;
-        return select(x, count, options);
+        return selected_from(x, select(x, count, options));
       },
       "tensor"_a, "k"_a, nb::kw_only(), "device"_a = nb::none(), "sorted"_a = true,
       "nan"_a = "last", "plan"_a = nb::none(), "dim"_a = -1, "axis"_a = nb::none(), doc);
@@ -85,10 +93,11 @@ nb::object part_of(const st::RankResult& r, Py_ssize_t i) {
 }
 
 void bind_results(nb::module_& m) {
-  nb::class_<st::RankResult> r(m, "RankResult",
-                               "Unpacks as (values, indices), each of shape (rows, k). Slots that "
-                               "no element fills hold NaN and index -1.",
-                               nb::sig("class RankResult(tuple[Tensor, IndexTensor])"));
+  nb::class_<st::RankResult> r(
+      m, "RankResult",
+      "Unpacks as (values, indices), each of shape (rows, k), or (k,) for a vector. Slots that "
+      "no element fills hold NaN and index -1.",
+      nb::sig("class RankResult(tuple[Tensor, IndexTensor])"));
   r.def_ro("values", &st::RankResult::values, "The input's elements.");
   r.def_ro("indices", &st::RankResult::indices, "Their columns.");
   r.def_prop_ro(
@@ -121,21 +130,6 @@ std::optional<char> character(const char* op, const char* what,
   if (!given) return {};
   if (given->size() == 1) return (*given)[0];
   st::fail(st::Errc::invalid_value, op, st::text(what, " must be one ASCII character"));
-}
-
-std::int64_t integer(const char* op, const char* what, nb::handle object) {
-  // Before NumPy 2.3, its Booleans have `__index__`.
-  const bool is_numpy_bool =
-      PyLong_Check(object.ptr()) == 0 && class_name(object).starts_with("bool");
-  if (PyIndex_Check(object.ptr()) == 0 || is_numpy_bool) fail_type(op, object, "an integer", what);
-  const nb::object number = owned(PyNumber_Index(object.ptr()));
-  int overflow = 0;
-  const long long value = PyLong_AsLongLongAndOverflow(number.ptr(), &overflow);
-  if (overflow != 0) {
-    st::fail(st::Errc::invalid_value, op,
-             st::text(what, ": got ", nb::str(number).c_str(), ", expected 0 to 4294967295"));
-  }
-  return value;
 }
 
 std::int64_t row_number(const char* op, nb::handle object, std::int64_t position,
@@ -177,7 +171,7 @@ void bind_rank(nb::module_& m) {
         const Tensor x = tensor_of("rank", tensor);
         const st::NanPolicy policy = st::parse_nan_policy("rank", nan);
         const Unlock unlock;
-        return st::rank(plan.plan, x, sorted, policy);
+        return selected_from(x, st::rank(plan.plan, x, sorted, policy));
       },
       "plan"_a, "tensor"_a, nb::kw_only(), "sorted"_a = true, "nan"_a = "last",
       "Executes a plan; kind and k are the plan's.");

@@ -15,8 +15,6 @@ struct PyRankPlan {
   st::SharedPlan plan;
 };
 
-/// An integer argument; TypeError for other objects, `invalid_value` beyond 64 bits.
-[[nodiscard]] std::int64_t integer(const char* op, const char* what, nb::handle object);
 /// A delimiter or a decimal mark, where one is given; `invalid_value` for longer texts.
 [[nodiscard]] std::optional<char> character(const char* op, const char* what,
                                             const std::optional<std::string>& given);

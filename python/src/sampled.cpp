@@ -10,6 +10,7 @@
 #include <spiraltorch/geometry/sampled_dist.hpp>
 #include <spiraltorch/ops/indices.hpp>
 #include <spiraltorch/ops/sampled.hpp>
+#include <spiraltorch/tensor/dimensions.hpp>
 #include <utility>
 #include <vector>
 
@@ -90,6 +91,7 @@ Parameters
 ----------
 score : callable
     Maps an IndexTensor of b queries, (b, m), to the (b, N) scores of all rows. Higher is better.
+    If the examples are pairs, the queries are a vector.
     It is called without recording gradients. A Tensor is float32, but the scores of a float64
     array on the CPU are compared in float64.
 examples : integers of shape (n, m + 1)
@@ -101,7 +103,7 @@ batch_size : int, default=64
 
 Returns
 -------
-Tensor of shape (n, 1)
+Tensor of shape (n,)
     Ranks from 1. Rows that tie with the true one count half.
 
 Raises
@@ -177,10 +179,11 @@ st::Tensor ranks_of_rows(GivenScore score, GivenRows examples, GivenRows known,
     const auto true_rows =
         st::ops::slice_indices(tests, {first, done}, {tests.cols() - 1, tests.cols()}).data();
     const Lock lock;
-    return comparable_scores(score(nb::cast(queries, nb::rv_policy::copy)), true_rows);
+    return comparable_scores(score(st::detail::with_ndim(queries, queries.cols() == 1 ? 1 : 2)),
+                             true_rows);
   };
   const Unlock unlock;
-  return st::ops::filtered_ranks(call, tests, filter, batch_size);
+  return st::detail::with_ndim(st::ops::filtered_ranks(call, tests, filter, batch_size), 1);
 }
 
 }  // namespace

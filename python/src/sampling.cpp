@@ -42,7 +42,7 @@ seed : int, optional
 
 Returns
 -------
-IndexTensor of shape (rows, num_samples)
+IndexTensor of shape (rows, num_samples), or (num_samples,) for a vector
     The columns, in the order in which they were drawn.)";
 
 constexpr const char* kSampleLogitsDoc =
@@ -66,7 +66,7 @@ seed : int, optional
 
 Returns
 -------
-IndexTensor of shape (rows, 1)
+IndexTensor of shape (rows, 1), or (1,) for a vector
     The tokens.
 
 Examples
@@ -77,16 +77,29 @@ Examples
 using GivenIndex = Given<"Tensor | spiraltorch.typing.RowNumbers">;
 
 Tensor running_sums(const Tensor& x, GivenInteger dim, GivenInteger axis) {
-  const st::Axis along = axis_in("cumsum", axis, dim);
+  const st::Axis along = axis_in("cumsum", axis, dim, ndim_of(x));
   const Unlock unlock;
-  return st::ops::cumsum(x, along);
+  return like(st::ops::cumsum(x, ndim_of(x) < 2 ? st::Axis::cols : along), x);
 }
 
 Tensor gathered(const Tensor& x, GivenInteger dim, GivenIndex index) {
-  const st::Axis along = axis_in("gather", nb::none(), dim);
+  const st::Axis along = axis_in("gather", nb::none(), dim, ndim_of(x));
   const st::IndexTensor positions = index_tensor_of("gather", "index", index);
+  if (ndim_of(positions) != ndim_of(x)) {
+    st::fail(
+        st::Errc::shape_mismatch, "gather",
+        st::text("index: got shape ", shape_text(dims_of(positions)), " for a tensor of ",
+                 shape_text(dims_of(x)),
+                 ", expected as many axes. For one element of each row, write `index[:, None]`"));
+  }
   const Unlock unlock;
-  return st::ops::gather(x, along, positions);
+  return like(st::ops::gather(x, along, positions), x);
+}
+
+st::IndexTensor drawn_columns(const Tensor& weights, std::int64_t count, bool replacement,
+                              Seed seed) {
+  return with_ndim(st::ops::multinomial(weights, count, replacement, seed),
+                   std::max(ndim_of(weights), 1));
 }
 
 // Binds the operations as methods of a class or, if `input` names a first argument, as functions.
@@ -100,9 +113,8 @@ void def_row_operations(Scope& scope, const Input&... input) {
       [](const Tensor& x, GivenIndex index, GivenInteger axis) { return gathered(x, axis, index); },
       input..., "index"_a, nb::kw_only(), "axis"_a,
       "Gathers the elements at `index` along `axis`, which is NumPy's name for `dim`.");
-  scope.def("multinomial", st::ops::multinomial, input..., "num_samples"_a = 1,
-            "replacement"_a = false, nb::kw_only(), "seed"_a = nb::none(), Unlocked(),
-            kMultinomialDoc);
+  scope.def("multinomial", drawn_columns, input..., "num_samples"_a = 1, "replacement"_a = false,
+            nb::kw_only(), "seed"_a = nb::none(), Unlocked(), kMultinomialDoc);
 }
 
 }  // namespace
@@ -118,7 +130,7 @@ void bind_sampling(nb::module_& m) {
       "sample_logits",
       [](const Tensor& logits, double temperature, std::optional<std::int64_t> top_k, double top_p,
          Seed seed) {
-        return st::ops::sample_logits(logits, {temperature, top_k, top_p, seed});
+        return like(st::ops::sample_logits(logits, {temperature, top_k, top_p, seed}), logits);
       },
       "logits"_a, nb::kw_only(), "temperature"_a = 1.0, "top_k"_a = nb::none(), "top_p"_a = 1.0,
       "seed"_a = nb::none(), Unlocked(), kSampleLogitsDoc);

@@ -11,6 +11,7 @@
 #include "arrays.hpp"
 #include "barycenter.hpp"
 #include "device.hpp"
+#include "dimensions.hpp"
 #include "rank.hpp"
 #include "train.hpp"
 
@@ -60,8 +61,9 @@ void construct(SpiralSession* self, std::optional<std::string> device, double cu
   new (self) SpiralSession(std::move(o));
 }
 
-st::SpiralDifferentialTrace trace(const SpiralSession& s, const Tensor& seed,
+st::SpiralDifferentialTrace trace(const SpiralSession& s, const Tensor& given,
                                   const std::optional<std::variant<AnyDict, st::SoT3DPlan>>& sot) {
+  const Tensor seed = as_rows(given);
   if (!sot) return s.trace(seed);
   if (const auto* options = std::get_if<AnyDict>(&*sot)) {
     return s.trace(seed, trace_plan_options(*options));

@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "arrays.hpp"
+#include "dimensions.hpp"
 #include "integer_arrays.hpp"
 #include "masks.hpp"
 #include "numpy_calls.hpp"
@@ -122,7 +123,7 @@ std::pair<IndexTensor, std::vector<SparseMatrix>> sample_neighbors(
   const IndexTensor nodes = rows_named_by("sample_neighbors", "targets", targets, a.rows());
   const Unlock unlock;
   st::SampledBlocks out = a.sample_neighbors(nodes, fanouts, seed);
-  return {std::move(out.nodes), std::move(out.blocks)};
+  return {with_ndim(std::move(out.nodes), 1), std::move(out.blocks)};
 }
 
 SparseMatrix selected_rows(const SparseMatrix& a, GivenSelection rows) {
@@ -235,21 +236,30 @@ void bind_sparse_constructors(nb::class_<SparseMatrix>& c) {
   c.def_static("from_scipy", from_scipy, "matrix"_a, "A copy of a SciPy sparse matrix or array.");
 }
 
+Tensor sparse_product(const SparseMatrix& a, const Tensor& x) {
+  return product_with(2, x, [&a](const Tensor& right) { return a.matmul(right); });
+}
+
 void bind_sparse_operations(nb::class_<SparseMatrix>& c) {
-  c.def("matmul", &SparseMatrix::matmul, "x"_a, Unlocked(),
+  c.def("matmul", sparse_product, "x"_a, Unlocked(),
         "The (rows, k) product with the dense (cols, k) tensor `x`, also written `a @ x`.\n"
         "It is differentiable with respect to `x` and the values.");
-  c.def("__matmul__", &SparseMatrix::matmul, "x"_a, Unlocked());
+  c.def("__matmul__", sparse_product, "x"_a, Unlocked());
   c.def(
       "__rmatmul__",
       [](const SparseMatrix& a, const Tensor& x) {
         st::check_same_shape("matmul", "tensor", x.shape(), {x.rows(), a.rows()});
-        return a.transpose().matmul(x.transpose()).transpose();
+        return like(Tensor(a.transpose().matmul(x.transpose()).transpose()), x);
       },
       "x"_a, Unlocked());
   c.attr("__array_ufunc__") = nb::none();  // makes NumPy defer `array @ matrix`
-  c.def("with_values", &SparseMatrix::with_values, "values"_a,
-        "A matrix with this sparsity pattern and new (nnz, 1) values, such as attention scores.");
+  c.def(
+      "with_values",
+      [](const SparseMatrix& a, const Tensor& values) {
+        return a.with_values(ndim_of(values) == 1 ? with_ndim(as_samples(values), 2) : values);
+      },
+      "values"_a,
+      "A matrix with this sparsity pattern and new (nnz, 1) values, such as attention scores.");
   c.def("with_self_loops", &SparseMatrix::with_self_loops, Unlocked(),
         "The matrix with a 1 at each place of the diagonal that has no entry.");
   c.def(
@@ -386,8 +396,12 @@ void bind_sparse(nb::module_& m) {
       "device", [](const SparseMatrix& a) { return st::to_text(a.device()); },
       "The device that holds the matrix.");
   c.def("values", &SparseMatrix::values, "The (nnz, 1) values, sorted by row and then by column.");
-  c.def("row_indices", &SparseMatrix::row_indices, "The (1, nnz) row of each entry.");
-  c.def("col_indices", &SparseMatrix::col_indices, "The (1, nnz) column of each entry.");
+  c.def(
+      "row_indices", [](const SparseMatrix& a) { return with_ndim(a.row_indices(), 1); },
+      "A vector with the row of each entry.");
+  c.def(
+      "col_indices", [](const SparseMatrix& a) { return with_ndim(a.col_indices(), 1); },
+      "A vector with the column of each entry.");
   c.def("__repr__", &SparseMatrix::repr);
 
   c.def(

@@ -1,10 +1,9 @@
 #include <algorithm>
 #include <cmath>
+#include <functional>
 #include <limits>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
-#include <spiraltorch/base/warning.hpp>
-#include <spiraltorch/nn/parameter.hpp>
 #include <spiraltorch/ops/compare.hpp>
 #include <spiraltorch/ops/elementwise.hpp>
 #include <spiraltorch/runtime/backend.hpp>
@@ -17,8 +16,6 @@
 #include "arrays.hpp"
 #include "lists.hpp"
 #include "numpy_calls.hpp"
-#include "paired_results.hpp"
-#include "sample_losses.hpp"
 #include "tensor_parts.hpp"
 
 using st::Tensor;
@@ -56,9 +53,9 @@ void construct(NewTensor self, std::int64_t rows, std::int64_t cols, GivenNumber
 Tensor imported(GivenArray object, Given<"bool"> copy, bool requires_grad,
                 const std::optional<std::string>& device) {
   Tensor out = import_array(object, copy_policy(copy));
-  if (device || out.device().is_cpu()) out = out.to(new_device("Tensor", device));
+  if (device || out.device().is_cpu()) out = moved(out, new_device("Tensor", device));
   if (!requires_grad) return out;
-  if (!out.is_leaf()) out = out.detach();
+  if (!out.is_leaf()) out = like(out.detach(), out);
   out.requires_grad_();
   return out;
 }
@@ -106,6 +103,10 @@ void def_factory(nb::class_<Tensor>& c, const char* name, const char* doc, const
 template <auto concatenate>
 Tensor concatenated(GivenTensors list) {
   const auto parts = tensors_of(list);
+  st::require(std::ranges::none_of(parts, [](const Tensor& x) { return ndim_of(x) == 1; }),
+              st::Errc::invalid_shape, "cat",
+              "tensors: got a vector, expected matrices. `st.stack` makes rows or columns of "
+              "vectors, and `st.cat` joins them end to end");
   const Unlock unlock;
   return concatenate(parts);
 }
@@ -154,10 +155,27 @@ void bind_constructors(nb::class_<Tensor>& c) {
                "Tensors beside each other.");
 }
 
+// Calls a method without the interpreter lock. Its result has the dimensions of the tensor.
+template <class... Arguments>
+auto of_each_element(Tensor (Tensor::*method)(Arguments...) const) {
+  return [method](const Tensor& t, Arguments... arguments) {
+    const Unlock unlock;
+    return like((t.*method)(arguments...), t);
+  };
+}
+
+auto of_each_element(Tensor (*function)(const Tensor&)) {
+  return [function](const Tensor& t) {
+    const Unlock unlock;
+    return like(function(t), t);
+  };
+}
+
 // Anything but a number is looked for among the rows.
 bool has_element(nb::handle_t<Tensor> self, Given<"object"> element) {
   double number = 0;
-  if (nb::isinstance<Tensor>(element) || !nb::try_cast(element, number)) {
+  const Tensor* tensor = tensor_in(element);
+  if ((tensor != nullptr && ndim_of(*tensor) > 0) || !nb::try_cast(element, number)) {
     return nb::cast<bool>(nb::list(nb::iter(self)).attr("__contains__")(element));
   }
   const std::vector<float> values = nb::cast<const Tensor&>(self).data();
@@ -181,80 +199,87 @@ void bind_facts(nb::class_<Tensor>& c) {
       [](const Tensor& t) {
         const auto values = t.host();
         const std::span all(values.get(), static_cast<std::size_t>(t.size()));
-        return NumberLists<double>().rows(all, t.rows());
+        return NumberLists<double>().nested(all, dims_of(t));
       },
-      "List of rows.");
-  c.def("item", &Tensor::item, "The element of a (1, 1) tensor.");
+      "A list of rows, a flat list or a number, by the dimensions.");
+  c.def("item", &Tensor::item, "The only element.");
   c.def("__float__", &Tensor::item);
   c.def("__int__", [](const Tensor& t) { return nb::int_(nb::float_(t.item())); });
-  c.def("__bool__", [](const Tensor& t) { return t.item() != 0.0; });
-  c.def("__iter__", iterate_rows);
+  c.def("__bool__", [](const Tensor& t) {
+    check_truth(dims_of(t));
+    return t.item() != 0.0;
+  });
   c.def("__contains__", has_element, "element"_a.none(), "Whether any element equals a number.");
   c.def("sum_axis0", &Tensor::sum_axis0, "Column sums as a list.");
   c.def("squared_l2_norm", &Tensor::squared_l2_norm, Unlocked(), "Sum of squares as a number.");
   c.def("allclose", &Tensor::allclose, "other"_a, "rtol"_a = 1e-5, "atol"_a = 1e-8,
         "equal_nan"_a = false, Unlocked(), "Whether all |a - b| <= atol + rtol·|b|.");
-  c.def("project_to_poincare", &Tensor::project_to_poincare, "curvature"_a, Unlocked(),
+  c.def("project_to_poincare", of_each_element(&Tensor::project_to_poincare), "curvature"_a,
         "Row-wise exponential map at the origin of the ball.");
   c.def("hyperbolic_distance", &Tensor::hyperbolic_distance, "other"_a, "curvature"_a, Unlocked(),
         "Distance in the product of balls, one a row.");
 }
 
-// A tracked (1, 1) tensor, or an element of a tracked one.
+// Returns a tracked tensor of one element.
 std::optional<Tensor> tracked_factor(const char* op, nb::handle object) {
   refuse_dual(op, object);
-  if (const auto element = tracked_number(object)) return element;
   const Tensor* tensor = tensor_in(object);
   if (tensor != nullptr && tensor->size() == 1 && st::is_recorded({tensor})) return *tensor;
   return {};
 }
 
-// Calls an elementwise method without the interpreter lock. The losses of samples stay marked.
-template <class... Arguments>
-auto of_each_element(Tensor (Tensor::*method)(Arguments...) const) {
-  return [method](const Tensor& t, Arguments... arguments) {
-    return like_sample_losses(t, unlocked([&] { return (t.*method)(arguments...); }));
+// Returns a function of two tensors that broadcast, whose result has NumPy's dimensions.
+template <class F>
+auto broadcasting(const char* op, F f) {
+  return [op, f](const Tensor& a, const Tensor& b) {
+    const int ndim = broadcast_dims(op, dims_of(a), dims_of(b)).ndim;
+    return with_ndim(std::invoke(f, a, b), ndim);
   };
+}
+
+Tensor product(const Tensor& a, const Tensor& b) {
+  return product_with(ndim_of(a), b, [&a](const Tensor& right) { return a.matmul(right); });
+}
+
+Tensor transposed(const Tensor& t) {
+  check_matrix("transpose", dims_of(t));
+  const Unlock unlock;
+  return t.transpose();
 }
 
 void bind_functions(nb::class_<Tensor>& c) {
   c.def("clone", of_each_element(&Tensor::clone), "A copy with its own storage.");
-  c.def("detach", &Tensor::detach, "The same storage, not tracked.");
   c.def(
-      "to",
-      [](const Tensor& t, const char* d) {
-        return like_sample_losses(t, t.to(st::resolve_device("to", d)));
-      },
+      "detach", [](const Tensor& t) { return like(t.detach(), t); },
+      "The same storage, not tracked.");
+  c.def(
+      "to", [](const Tensor& t, const char* d) { return moved(t, st::resolve_device("to", d)); },
       "device"_a, "The tensor itself if it is there already, else a copy on the device.");
-  c.def("transpose", &Tensor::transpose, Unlocked(), "The transposed tensor.");
+  c.def("transpose", transposed, "The transposed matrix.");
   c.def(
       "transpose",
       [](const Tensor& t, std::int64_t dim0, std::int64_t dim1) {
         if (std::min(dim0, dim1) < -2 || std::max(dim0, dim1) > 1 || (dim0 - dim1) % 2 == 0) {
           st::fail(st::Errc::out_of_range, "transpose",
                    st::text("dim1: got ", dim1, " beside ", dim0,
-                            ", expected 0 and 1, because a tensor has two dimensions"));
+                            ", expected 0 and 1, because a matrix has two axes"));
         }
-        const Unlock unlock;
-        return t.transpose();
+        return transposed(t);
       },
       nb::arg(), nb::arg(), nb::sig("def transpose(self, dim0: int, dim1: int, /) -> Tensor"),
       "The same, with PyTorch's two axes `dim0` and `dim1`.");
-  c.def_prop_ro("T", &Tensor::transpose, Unlocked(), "The transposed tensor.");
-  c.def("reshape", &Tensor::reshape, "rows"_a, "cols"_a, Unlocked(),
-        "Same elements in another shape; -1 for one side infers it.");
+  def_reshaping(c);
   const auto named = [&c](const char* name, Tensor (Tensor::*f)(const Tensor&) const,
                           const char* doc) {
     c.def(
         name,
         [name, f](const Tensor& t, GivenOperand other) {
-          auto operand = column_beside_losses(t, other, f == &Tensor::hadamard);
-          if (!operand) operand = try_any_operand(other, t);
+          const auto operand = try_any_operand(other, t);
           if (!operand) {
             raise_type_error("[", name, "] other: expected a Tensor, an array or a number");
           }
-          const Tensor out = unlocked([&] { return (t.*f)(*operand); });
-          return like_sample_losses(t, like_sample_losses(*operand, out));
+          const Unlock unlock;
+          return broadcasting(name, f)(t, *operand);
         },
         "other"_a, doc);
   };
@@ -268,12 +293,13 @@ void bind_functions(nb::class_<Tensor>& c) {
       "scale",
       [](const Tensor& t, GivenFactor value) {
         if (const auto factor = tracked_factor("scale", value)) {
-          return like_sample_losses(t, t * *factor);
+          return like(t * *factor, t);
         }
         return of_each_element(&Tensor::scale)(t, nb::cast<double>(value));
       },
       "value"_a, "Every element times a number.");
-  c.def("matmul", &Tensor::matmul, "other"_a, Unlocked(), "Matrix product.");
+  c.def("matmul", product, "other"_a, Unlocked(),
+        "The matrix product, with NumPy's rules for vectors.");
   c.def("exp", of_each_element(&Tensor::exp), "Elementwise exponential.");
   c.def("log", of_each_element(&Tensor::log), "Elementwise natural logarithm.");
   c.def("tanh", of_each_element(&Tensor::tanh), "Elementwise hyperbolic tangent.");
@@ -303,6 +329,11 @@ void bind_special_functions(nb::class_<Tensor>& c) {
         "Elementwise log(1 + exp(x)), without overflow.");
   c.def("leaky_relu", of_each_element(&Tensor::leaky_relu), "negative_slope"_a = 0.01,
         "x where x > 0, and negative_slope·x elsewhere.");
+  c.def("floor", of_each_element(st::ops::floor), "Rounds each element down.");
+  c.def("ceil", of_each_element(st::ops::ceil), "Rounds each element up.");
+  c.def("round", of_each_element(st::ops::round),
+        "Rounds each element to the nearest integer, and a half to the even one.");
+  c.def("trunc", of_each_element(st::ops::trunc), "Rounds each element toward zero.");
 }
 
 // An array of NumPy's own, which asks __array_ufunc__.
@@ -315,6 +346,9 @@ bool is_ndarray(nb::handle object) {
 nb::object answer_of(const Tensor& self, nb::handle other, const char* reflected) {
   if (takes_arrays(other, reflected)) {
     if (st::is_recorded({&self})) return not_implemented();
+    if (!std::string_view(reflected).ends_with("matmul__")) {
+      check_no_vector_beside_column("operator", nb::cast(self), other);
+    }
     return answer_to_array(nb::cast(self), other, reflected);
   }
   const nb::object method = nb::getattr(other.type(), reflected, nb::none());
@@ -338,22 +372,7 @@ nb::object binary(const Tensor& self, nb::handle other, F f, const char* reflect
   return nb::cast(std::move(out));
 }
 
-// The same for an elementwise operator, which pairs the losses of samples with a vector's numbers.
-template <class F>
-nb::object elementwise(const Tensor& self, nb::handle other, F f, const char* reflected,
-                       bool is_product = false) {
-  const std::optional<Tensor> column = column_beside_losses(self, other, is_product);
-  nb::object out = column ? nb::cast(unlocked([&] { return f(self, *column); }))
-                          : binary(self, other, f, reflected);
-  if (const Tensor* result = tensor_in(out); result != nullptr && result->cols() == 1) {
-    mark_sample_losses(*result, pairing_of(self));
-    if (const Tensor* operand = tensor_in(other)) mark_sample_losses(*result, pairing_of(*operand));
-  }
-  return out;
-}
-
-// The operands of a NumPy function with arrays for tensors, unless a tensor is tracked or holds
-// the losses of samples.
+// The operands of a NumPy function with arrays for tensors, unless a tensor is tracked.
 std::optional<nb::args> constants(const nb::args& operands) {
   nb::list out;
   for (nb::handle x : operands) {
@@ -362,54 +381,45 @@ std::optional<nb::args> constants(const nb::args& operands) {
       out.append(x);
       continue;
     }
-    if (st::is_recorded({tensor}) || pairing_of(*tensor) != Pairing::never) return {};
+    if (st::is_recorded({tensor})) return {};
     out.append(nb::module_::import_("numpy").attr("asarray")(x));
   }
   return nb::borrow<nb::args>(nb::tuple(out));
 }
 
-// Whether the ufunc may be == or != and the tensor is a column, which `_ufuncs.apply` checks.
-bool compares_column(nb::handle self, nb::handle ufunc) {
-  const Tensor* tensor = tensor_in(self);
-  return tensor != nullptr && tensor->cols() == 1 &&
-         std::string_view(nb::str(nb::getattr(ufunc, "__name__")).c_str()).ends_with("equal");
-}
-
 // An operator with the tensor on either side. What stands on its left was asked already: only
 // pandas has left the answer to the tensor, and is asked again.
-void def_operator(nb::class_<Tensor>& c, const char* name, const char* reflected,
-                  Tensor (*f)(const Tensor&, const Tensor&), bool is_product = false) {
+void def_operator(nb::class_<Tensor>& c, const char* op, const char* name, const char* reflected,
+                  Tensor (*compute)(const Tensor&, const Tensor&)) {
   const auto signature = [](const char* method) {
     return st::text("def ", method, "(self, other: Tensor | float, /) -> Tensor");
   };
+  const auto f = broadcasting(op, compute);
   c.def(
-      name,
-      [=](const Tensor& a, nb::handle b) { return elementwise(a, b, f, reflected, is_product); },
+      name, [=](const Tensor& a, nb::handle b) { return binary(a, b, f, reflected); },
       nb::is_operator(), nb::sig(signature(name).c_str()));
   c.def(
       reflected,
       [=](const Tensor& a, nb::handle b) {
         const auto turned = [f](const Tensor& x, const Tensor& y) { return f(y, x); };
-        return elementwise(a, b, turned, is_of_pandas(b) ? name : nullptr, is_product);
+        return binary(a, b, turned, is_of_pandas(b) ? name : nullptr);
       },
       nb::is_operator(), nb::sig(signature(reflected).c_str()));
 }
 
-// Python's `p -= step` makes a new tensor, so a manual step under `no_grad`, or one of a frozen
-// parameter, would be lost silently.
-void def_augmented_operators(nb::class_<Tensor>& c) {
-  const auto warn_of_lost_step = [](nb::pointer_and_handle<Tensor> x, nb::handle /*other*/) {
-    const bool is_trained = x.p->is_leaf() && x.p->requires_grad();
-    if (is_trained ? !st::grad_enabled() : nb::isinstance<st::nn::Parameter>(x.h)) {
-      st::warn_usage(
-          "-=, +=, *= and /= make a new tensor and do not train the parameter: call "
-          "p.add_scaled_inplace(p.grad, -lr) or p.copy_(…), or use an optimiser");
-    }
-    return not_implemented();  // Python then calls the plain operator
-  };
-  for (const char* name : {"__iadd__", "__isub__", "__imul__", "__itruediv__"}) {
-    c.def(name, warn_of_lost_step, nb::is_operator());
+nb::object power(const Tensor& t, GivenFactor exponent) {
+  const Tensor* tensor = tensor_in(exponent);
+  if (tensor != nullptr && tensor->size() != 1) {
+    raise_type_error("[pow] exponent: got a tensor of the shape ", shape_text(dims_of(*tensor)),
+                     ", expected one number. For positive x, write `(y * x.log()).exp()`");
   }
+  const int ndim = std::max(ndim_of(t), tensor != nullptr ? ndim_of(*tensor) : 0);
+  if (const auto tracked = tracked_factor("pow", exponent)) {
+    return nb::cast(with_ndim(st::ops::pow(t, *tracked), ndim));
+  }
+  double number = 0.0;
+  if (!nb::try_cast(exponent, number)) return not_implemented();
+  return nb::cast(unlocked([&] { return with_ndim(t.pow(number), ndim); }));
 }
 
 void bind_operators(nb::class_<Tensor>& c) {
@@ -418,8 +428,11 @@ void bind_operators(nb::class_<Tensor>& c) {
       [](nb::handle self, nb::handle ufunc, nb::handle method, const nb::args& inputs,
          const nb::kwargs& options) -> nb::object {
         if (options.size() == 0 && PyUnicode_Check(method.ptr()) != 0 &&
-            nb::str("__call__").equal(method) && !compares_column(self, ufunc)) {
-          if (const auto arrays = constants(inputs)) return ufunc(**arrays);
+            nb::str("__call__").equal(method)) {
+          if (const auto arrays = constants(inputs)) {
+            check_ufunc_operands(ufunc, method, inputs);
+            return ufunc(**arrays);
+          }
         }
         return apply_ufunc(self, ufunc, method, inputs, options);
       },
@@ -432,15 +445,15 @@ void bind_operators(nb::class_<Tensor>& c) {
       },
       nb::sig("def __array_function__(self, function: typing.Any, types: typing.Any, arguments: "
               "typing.Any, options: typing.Any, /) -> typing.Any"));
-  def_operator(c, "__add__", "__radd__", st::operator+);
-  def_operator(c, "__sub__", "__rsub__", st::operator-);
-  def_operator(c, "__mul__", "__rmul__", st::operator*, /*is_product=*/true);
-  def_operator(c, "__truediv__", "__rtruediv__", st::operator/);
+  def_operator(c, "add", "__add__", "__radd__", st::operator+);
+  def_operator(c, "sub", "__sub__", "__rsub__", st::operator-);
+  def_operator(c, "mul", "__mul__", "__rmul__", st::operator*);
+  def_operator(c, "div", "__truediv__", "__rtruediv__", st::operator/);
   def_precedence_over_frames(c);
   c.def("__neg__", of_each_element(&Tensor::neg));
   c.def("__abs__", of_each_element(&Tensor::abs));
-  const auto product = [&c](const char* name, Tensor (*f)(const Tensor&, const Tensor&),
-                            const char* reflected = nullptr) {
+  const auto def_product = [&c](const char* name, Tensor (*f)(const Tensor&, const Tensor&),
+                                const char* reflected = nullptr) {
     const std::string signature = st::text("def ", name, "(self, other: Tensor, /) -> Tensor");
     c.def(
         name,
@@ -450,90 +463,72 @@ void bind_operators(nb::class_<Tensor>& c) {
         },
         nb::is_operator(), nb::sig(signature.c_str()));
   };
-  product(
-      "__matmul__", [](const Tensor& a, const Tensor& b) { return a.matmul(b); }, "__rmatmul__");
-  product("__rmatmul__", [](const Tensor& a, const Tensor& b) { return b.matmul(a); });
-  const auto compare = [&c](const char* name, st::Mask (*f)(const Tensor&, const Tensor&),
-                            const char* reflected) {
+  def_product("__matmul__", product, "__rmatmul__");
+  def_product("__rmatmul__", [](const Tensor& a, const Tensor& b) { return product(b, a); });
+  const auto compare = [&c](const char* op, const char* name,
+                            st::Mask (*f)(const Tensor&, const Tensor&), const char* reflected) {
     const std::string signature =
         st::text("def ", name, "(self, other: Tensor | float, /) -> Mask");
     c.def(
         name,
-        [f, reflected](const Tensor& a, nb::handle b) { return elementwise(a, b, f, reflected); },
+        [=](const Tensor& a, nb::handle b) { return binary(a, b, broadcasting(op, f), reflected); },
         nb::is_operator(), nb::sig(signature.c_str()));
   };
-  compare("__lt__", st::ops::less, "__gt__");
-  compare("__le__", st::ops::less_equal, "__ge__");
-  compare("__gt__", st::ops::greater, "__lt__");
-  compare("__ge__", st::ops::greater_equal, "__le__");
+  compare("less", "__lt__", st::ops::less, "__gt__");
+  compare("less_equal", "__le__", st::ops::less_equal, "__ge__");
+  compare("greater", "__gt__", st::ops::greater, "__lt__");
+  compare("greater_equal", "__ge__", st::ops::greater_equal, "__le__");
   c.def(
-      "__pow__", [](const Tensor& t, GivenFactor exponent) -> Result<"Tensor"> {
-        if (const auto tracked = tracked_factor("pow", exponent)) {
-          return nb::cast(like_sample_losses(t, st::ops::pow(t, *tracked)));
-        }
-        if (const Tensor* many = tensor_in(exponent); many != nullptr && many->size() != 1) {
-          raise_type_error("[pow] exponent: got a tensor of the shape ", st::to_text(many->shape()),
-                           ", expected one number. For positive x, write `(y * x.log()).exp()`");
-        }
-        double power = 0.0;
-        if (!nb::try_cast(exponent, power)) return nb::borrow(nb::handle(Py_NotImplemented));
-        return nb::cast(like_sample_losses(t, unlocked([&] { return t.pow(power); })));
-      },
+      "__pow__",
+      [](const Tensor& t, GivenFactor exponent) -> Result<"Tensor"> { return power(t, exponent); },
       "exponent"_a, nb::is_operator());
+}
+
+// A selection that is given a gradient is a tensor of its own, which steps may change.
+void set_requires_grad(Tensor& t, bool flag) {
+  const bool becomes_leaf = flag && !t.requires_grad();
+  t.requires_grad_(flag);
+  if (becomes_leaf) t.impl()->is_subscript = t.impl()->storage->is_read_only_copy = false;
+}
+
+std::optional<Tensor> gradient_of(const Tensor& t) {
+  std::optional<Tensor> gradient = t.grad();
+  if (!gradient) return {};
+  return st::detail::relabelled(*std::move(gradient), t.shape(), ndim_of(t));
+}
+
+void set_gradient(Tensor& t, const std::optional<Tensor>& gradient) {
+  const bool is_read_only = gradient && gradient->impl()->storage->is_read_only_copy;
+  t.set_grad(is_read_only ? gradient->clone() : gradient);
 }
 
 }  // namespace
 
-// The number of _element.py as a tensor: its derivative by tensor i is slope i.
-Tensor tracked_value(double value, const std::vector<Tensor>& from, std::vector<double> slopes) {
-  const Tensor out = Tensor::full(1, 1, value, {.device = from.at(0).device()});
-  return st::record(out, "element", from, {},
-                    [slopes = std::move(slopes)](const st::BackwardContext& c) {
-                      std::vector<std::optional<Tensor>> parts;
-                      for (const double slope : slopes) parts.emplace_back(c.gradient * slope);
-                      return parts;
-                    });
-}
-
 void bind_tensor(nb::module_& m) {
-  m.def("_tracked_value", tracked_value);
-  m.def("_column_beside_losses", column_beside_losses);
-  m.def("_has_live_graph", &st::has_live_graph);
-  auto c =
-      nb::class_<Tensor>(m, "Tensor", tensor_slots(),
-                         "A two-dimensional, row-major float32 matrix; each row is a point.\n\n"
-                         ">>> Tensor(1, 2, [0.5, 0.25]) + 1\nTensor([[1.5, 1.25]])");
+  auto c = nb::class_<Tensor>(
+      m, "Tensor", tensor_slots(),
+      "A number, a vector or a matrix of float32; each row of a matrix is a point.\n\n"
+      ">>> Tensor(1, 2, [0.5, 0.25]) + 1\nTensor([[1.5, 1.25]])");
   bind_constructors(c);
   bind_facts(c);
   bind_functions(c);
   bind_special_functions(c);
   bind_operators(c);
-  def_augmented_operators(c);
-  c.def("add_scaled_inplace", &Tensor::add_scaled_inplace, "other"_a, "scale"_a, Unlocked(),
-        "self += scale·other.");
-  c.def(
-      "add_row_inplace",
-      [](Tensor& t, GivenNumbers bias) {
-        if (const Tensor* row = tensor_in(bias)) return t.add_row_inplace(*row);
-        const auto values = numbers("add_row_inplace", bias);
-        t.add_row_inplace(std::span<const double>(values));
-      },
-      "bias"_a, "Every row += bias, a (1, cols) tensor or a sequence.");
-  c.def("copy_", &Tensor::copy_, "other"_a, Unlocked(), "Copies the elements of another tensor.");
-  c.def("fill_", &Tensor::fill_, "value"_a, Unlocked(), "One value everywhere, in place.");
+  bind_tensor_writes(c);
   c.def_prop_rw(
-      "requires_grad", &Tensor::requires_grad, [](Tensor& t, bool flag) { t.requires_grad_(flag); },
-      nb::for_setter("flag"_a), "Whether operations on this tensor are recorded.");
+      "requires_grad", &Tensor::requires_grad,
+      [](Tensor& t, bool flag) { set_requires_grad(t, flag); }, nb::for_setter("flag"_a),
+      "Whether operations on this tensor are recorded.");
   c.def(
       "requires_grad_",
       [](Tensor& t, bool flag) {
-        t.requires_grad_(flag);
+        set_requires_grad(t, flag);
         return t;
       },
       "flag"_a = true, "Sets requires_grad; returns the tensor.");
   c.def_prop_ro("is_leaf", &Tensor::is_leaf, "Whether no recorded operation made this tensor.");
   c.def_prop_rw(
-      "grad", &Tensor::grad, [](Tensor& t, std::optional<Tensor> g) { t.set_grad(std::move(g)); },
+      "grad", gradient_of, [](Tensor& t, const std::optional<Tensor>& g) { set_gradient(t, g); },
       nb::for_setter(nb::arg("grad").none()), "Gradient accumulated by backward, or None.");
   c.def("zero_grad", &Tensor::zero_grad, "Sets grad to None.");
   c.def("backward", &Tensor::backward, "gradient"_a = nb::none(), "retain_graph"_a = false,

@@ -24,6 +24,10 @@ struct ImportedTensor {
 /// array's memory.
 [[nodiscard]] spiraltorch::Tensor& changed_argument(ImportedTensor& argument);
 
+/// Returns a flat column (tensor/dimensions.hpp) as a new Python vector. For any other tensor it
+/// returns nothing, and after an error a null handle.
+[[nodiscard]] std::optional<nanobind::handle> vector_object(const spiraltorch::Tensor& x) noexcept;
+
 /// A tensor argument that the function modifies in place.
 struct ChangedTensor {
   spiraltorch::Tensor& tensor;
@@ -73,6 +77,9 @@ struct nanobind::detail::type_caster<spiraltorch::Tensor> : type_caster_base_tag
   }
   template <class T>
   static handle from_cpp(T&& value, rv_policy policy, cleanup_list* cleanup) noexcept {
+    if constexpr (!is_pointer_v<T>) {
+      if (const auto vector = vector_object(value)) return *vector;
+    }
     return Base::from_cpp(std::forward<T>(value), policy, cleanup);
   }
   template <class T>

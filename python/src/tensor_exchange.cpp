@@ -44,14 +44,14 @@ int get_buffer(const Tensor& t, PyObject* self, Py_buffer* view, int flags) {
   }
   static char format[] = "f";
   return export_buffer(self, view, flags, Export(t, !frozen),
-                       {data, t.rows(), t.cols(), sizeof(float), format, frozen});
+                       {data, t.rows(), t.cols(), sizeof(float), format, frozen, ndim_of(t)});
 }
 
 AnyDict array_interface(const Tensor& t) {
   st::detail::pin(t);
   // Nothing tells when its consumer lets go.
   if (!is_frozen(t)) st::detail::add_outside_writer(t);
-  return interface_of(*t.buffer(), t.shape(), "<f4", is_frozen(t));
+  return interface_of(*t.buffer(), dims_of(t), "<f4", is_frozen(t));
 }
 
 // Pickled: shape, little-endian float32 bytes and, for leaves, requires_grad.
@@ -63,17 +63,17 @@ State get_state(const Tensor& t) {
           t.is_leaf() && t.requires_grad()};
 }
 
-void set_state(NewTensor self, const State& state) {
+Tensor tensor_from_state(const State& state) {
   const auto& [rows, cols, bytes, requires_grad] = state;
   std::vector<float> values(bytes.size() / sizeof(float));
   if (values.empty() && (rows == 0 || cols == 0)) {
-    new (self.place) Tensor(Tensor::empty(rows, cols));
-    self.place->requires_grad_(requires_grad);
-    return;
+    Tensor out = Tensor::empty(rows, cols);
+    out.requires_grad_(requires_grad);
+    return out;
   }
   std::memcpy(values.data(), bytes.data(), values.size() * sizeof(float));
-  new (self.place) Tensor(rows, cols, std::span<const float>(values),
-                          {.requires_grad = requires_grad, .device = {}});
+  return {
+      rows, cols, std::span<const float>(values), {.requires_grad = requires_grad, .device = {}}};
 }
 
 }  // namespace
@@ -102,16 +102,15 @@ void bind_tensor_exchange(nb::class_<Tensor>& c) {
         "Writes a safetensors file that holds the elements as 'tensor', replaced whole or not at "
         "all.");
   c.def_static(
-      "load", on_file(&Tensor::load), "path"_a,
-      "The tensor of such a file, or of any that holds one matrix; other number types are rounded "
+      "load", on_file(st::detail::load_with_dimensions), "path"_a,
+      "The tensor of such a file, or of any that holds one tensor; other number types are rounded "
       "to float32.");
-  c.def("__getstate__", get_state);
-  c.def("__setstate__", set_state);
+  def_pickling<NewTensor>(c, get_state, tensor_from_state);
   c.def("__copy__", [](const Tensor& t) { return t; });
   c.def(
       "__deepcopy__",
       [](const Tensor& t, GivenMemo) {
-        Tensor out = t.detach().clone();
+        Tensor out = like(t.detach().clone(), t);
         if (t.is_leaf() && t.requires_grad()) out.requires_grad_();
         return out;
       },

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "arrays.hpp"
+#include "dimensions.hpp"
 #include "embed.hpp"
 #include "stored.hpp"
 
@@ -16,7 +17,7 @@ namespace {
 constexpr const char* kLoadSafetensorsDoc = R"(Reads a safetensors file as a dictionary of tensors.
 
 Floating-point numbers of 8 to 64 bits, integers and Booleans become float32, with a warning
-if that changes an integer. The last axis gives the columns, and all others together the rows.
+if that changes an integer. Of more than two axes, the last gives the columns, and all others the rows.
 `load_safetensors_header` has the original shapes and types.
 
 Parameters
@@ -42,8 +43,8 @@ path : str or path
 metadata : dict of str to str, optional
     Texts for the file's header.
 shapes : dict of str to sequence of int, optional
-    The axes of some tensors, such as those of `load_safetensors_header`. The others are stored
-    as matrices. The first axes of a shape must multiply to the tensor's rows, and the others to
+    The axes of some tensors, such as those of `load_safetensors_header`. The others keep their
+    shapes. The first axes of a shape must multiply to the tensor's rows, and the others to
     its columns.)";
 
 constexpr const char* kLoadHeaderDoc =
@@ -157,7 +158,7 @@ void bind_tensor_files(nb::module_& m) {
       [](GivenPath path, const std::string& prefix) {
         const std::string file = path_of(path);
         const Unlock unlock;
-        return st::load_safetensors(file, prefix);
+        return st::detail::load_all_with_dimensions(file, prefix);
       },
       "path"_a, nb::kw_only(), "prefix"_a = "", kLoadSafetensorsDoc);
   m.def("save_safetensors", save_tensors, "tensors"_a, "path"_a, "metadata"_a = nb::none(),

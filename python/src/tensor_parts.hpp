@@ -7,6 +7,7 @@
 
 /// The parts of Tensor's binding that stand in files of their own.
 void bind_tensor_index(nb::class_<st::Tensor>& c);
+void bind_tensor_writes(nb::class_<st::Tensor>& c);
 void bind_tensor_exchange(nb::class_<st::Tensor>& c);
 void bind_tensor_reductions(nb::class_<st::Tensor>& c);
 void bind_tensor_sampling(nb::class_<st::Tensor>& c);
@@ -22,17 +23,9 @@ struct AxisIndex {
   st::Slice slice;
   bool is_number = false;
 };
-/// A tuple of two numbers selects an element, and a list or an array selects rows.
-using ElementKey = nb::typed<nb::tuple, std::int64_t, std::int64_t>;
-/// Passes on to the next overload for another tuple.
-inline std::pair<std::int64_t, std::int64_t> element_of(const ElementKey& key) {
-  std::pair<std::int64_t, std::int64_t> out;
-  if (!nb::try_cast(key, out)) throw nb::next_overload();
-  return out;
-}
-inline bool lists_rows(nb::handle key) {
-  const bool is_array = nb::hasattr(key, "shape") && nb::len(nb::object(key.attr("shape"))) > 0;
-  return is_array || nb::isinstance<nb::list>(key) || nb::isinstance<st::IndexTensor>(key);
-}
-/// Reads `t[key]`'s key as (rows, columns); TypeError for other keys, `out_of_range` for numbers.
+/// Reads the key of a complex tensor; TypeError for other keys, `out_of_range` for numbers.
 std::pair<AxisIndex, AxisIndex> read_key(nb::handle key, st::Shape shape);
+
+/// Binds `x[key]` and loops, for a tensor, an index tensor or a mask.
+template <class T>
+void def_selection(nb::class_<T>& c);

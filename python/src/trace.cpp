@@ -1,5 +1,6 @@
 #include <spiraltorch/nn/module.hpp>
 #include <spiraltorch/sot/plan.hpp>
+#include <spiraltorch/tensor/dimensions.hpp>
 #include <spiraltorch/zspace/differential_trace.hpp>
 
 #include "arrays.hpp"
@@ -54,12 +55,14 @@ Result<"SpiralDifferentialTrace"> copy_of(const Trace& trace) {
   return copy;
 }
 
-// Any Python function of a tensor.
+// Any Python function of a tensor. A vector that it returns may have a number for each row.
 Tensor call(nb::handle function, const Tensor& x) {
   const Lock lock;
   const nb::object out = function(x);
-  if (const Tensor* tensor = tensor_in(out)) return *tensor;
-  throw nb::type_error("[via] the module must return a Tensor");
+  const Tensor* tensor = tensor_in(out);
+  if (tensor == nullptr) throw nb::type_error("[via] the module must return a Tensor");
+  const bool is_by_row = tensor->size() == x.rows();
+  return st::detail::with_ndim(is_by_row ? st::detail::as_samples(*tensor) : *tensor, 2);
 }
 
 Trace& via_module(Trace& trace, Given<"Module | collections.abc.Callable[[Tensor], Tensor]"> module,

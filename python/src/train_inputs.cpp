@@ -7,6 +7,8 @@
 
 #include "arrays.hpp"
 #include "dataset.hpp"
+#include "dimensions.hpp"
+#include "objects.hpp"
 #include "train.hpp"
 #include "train_rows.hpp"
 
@@ -32,8 +34,8 @@ std::string type_of(nb::handle object) { return nb::type_name(object.type()).c_s
 Tensor number_in(const nb::object& out) {
   const Tensor* tensor = tensor_in(out);
   if (tensor != nullptr && tensor->size() == 1) return *tensor;
-  const std::string got = tensor != nullptr ? st::to_text(tensor->shape()) : type_of(out);
-  raise_type_error("[loss] result: got ", got, ", expected a (1, 1) Tensor");
+  const std::string got = tensor != nullptr ? shape_text(dims_of(*tensor)) : type_of(out);
+  raise_type_error("[loss] result: got ", got, ", expected a Tensor of one element");
 }
 
 void check_takes_weights(const Held& function) {
@@ -63,13 +65,13 @@ std::shared_ptr<const st::nn::Loss> function_loss(nb::handle object) {
     const Lock lock;
     if (!known) check_takes_weights(function);
     known = true;
-    return call(prediction, target, weight);
+    return call(prediction, target, weights_for_python(weight));
   };
   return std::make_shared<st::nn::FunctionLoss>(call, weighted);
 }
 
 st::Batch batch_of(nb::handle object) {
-  const std::size_t parts = PySequence_Check(object.ptr()) == 0 ? 0 : nb::len(object);
+  const std::size_t parts = !is_row_of_numbers(object) ? 0 : nb::len(object);
   // A tensor of two rows, or an array, is a sequence of two, too.
   const bool pair = PyTuple_Check(object.ptr()) != 0 || PyList_Check(object.ptr()) != 0;
   bool fits = (parts == 2 || parts == 3) && !nb::isinstance<Tensor>(object);
@@ -83,7 +85,7 @@ st::Batch batch_of(nb::handle object) {
                      ", expected tensors (input, target) or (input, target, weight)", kMakeBatches);
   }
   const auto part = [&](int i) { return samples_in("train", nb::object(object[i])); };
-  st::Batch batch{part(0), part(1)};
+  st::Batch batch{inputs_in("train", nb::object(object[0])), part(1)};
   if (parts == 3 && !object[2].is_none()) batch.weight = part(2);
   return batch;
 }

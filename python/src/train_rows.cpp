@@ -5,8 +5,8 @@
 
 #include "arrays.hpp"
 #include "data_loader.hpp"
+#include "dimensions.hpp"
 #include "objects.hpp"
-#include "sequences.hpp"
 
 using st::Tensor;
 
@@ -32,7 +32,7 @@ st::NextBatch pass_over(const std::shared_ptr<nb::object>& iterable) {
       if (PyErr_Occurred() != nullptr) nb::raise_python_error();
       return {};
     }
-    if (const Tensor* input = input_in(item)) return st::Batch{*input, Tensor(1, 1)};
+    if (const Tensor* input = input_in(item)) return st::Batch{as_rows(*input), Tensor(1, 1)};
     raise_type_error("[predict] batch: got a ", nb::type_name(item.type()).c_str(),
                      ", expected a Tensor or a tuple that begins with one");
   };
@@ -48,42 +48,33 @@ bool is_array(nb::handle object) {
   return false;
 }
 
-bool is_one_dimensional(nb::handle object) {
-  if (nb::isinstance<Tensor>(object)) return false;
-  if (nb::hasattr(object, "ndim")) return nb::int_(1).equal(object.attr("ndim"));
-  const nb::object shape = nb::getattr(object, "shape", nb::none());
-  if (PyTuple_Check(shape.ptr()) != 0) return nb::len(shape) == 1;
-  if (const auto axes = axes_of(object)) return *axes == 1;
-  if (PySequence_Check(object.ptr()) == 0 || nb::len(object) == 0) return false;
-  return !is_list(object[0]) && !nb::hasattr(object[0], "__len__");
-}
-
 Tensor rows_or_column(nb::handle object) {
-  if (const Tensor* tensor = tensor_in(object)) return *tensor;  // keeps its manifold
-  const bool flat = is_one_dimensional(object);
-  Tensor out = import_array(object, CopyPolicy::if_needed);
-  // A column whose items are vectors also looks one-dimensional, but must not be reshaped.
-  const bool is_row = flat && out.rows() == 1 && out.cols() > 1 && length_or_zero(object) != 1;
-  return is_row ? out.reshape(out.cols(), 1) : out;
+  const Tensor* tensor = tensor_in(object);  // it keeps its manifold
+  return as_samples(tensor != nullptr ? *tensor : import_array(object, CopyPolicy::if_needed));
 }
 
 Tensor samples_in(const char* op, nb::handle object) {
-  if (const Tensor* tensor = tensor_in(object)) return *tensor;
-  if (!is_array_like(object)) fail_type(op, object, "a Tensor or an array");
-  const Tensor rows = rows_or_column(object);
-  return rows.device().is_cpu() ? rows.to(st::default_device()) : rows;
+  auto tensor = try_tensor_like(object);
+  if (!tensor) fail_type(op, object, "a Tensor or an array");
+  return as_samples(*std::move(tensor));
+}
+
+Tensor inputs_in(const char* op, nb::handle object) { return with_ndim(samples_in(op, object), 2); }
+
+Tensor weights_for_python(const Tensor& column) {
+  return column.cols() == 1 ? with_ndim(column, 1) : column;
 }
 
 std::variant<Tensor, st::EpochSource> rows_to_predict(nb::handle object) {
   if (nb::isinstance<PyDataLoader>(object)) {
     return st::EpochSource(nb::cast<const PyDataLoader&>(object).loader);
   }
-  if (Tensor* tensor = tensor_in(object)) return *tensor;
+  if (Tensor* tensor = tensor_in(object)) return as_rows(*tensor);
   st::require(!is_list(object) || nb::len(object) > 0, st::Errc::empty_input, "predict",
               "rows must not be empty");
   const bool batches = is_list(object) && input_in(object[0]) != nullptr;
   if (!batches && (is_list(object) || is_array(object))) {
-    return import_array(object, CopyPolicy::if_needed);
+    return as_rows(import_array(object, CopyPolicy::if_needed));
   }
   if (PyUnicode_Check(object.ptr()) != 0 || PyDict_Check(object.ptr()) != 0 ||
       PyType_GetSlot(Py_TYPE(object.ptr()), Py_tp_iter) == nullptr) {

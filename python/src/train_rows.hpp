@@ -12,15 +12,17 @@
 /// Whether the object is a number, or exports its elements as an array.
 [[nodiscard]] bool is_array(nb::handle object);
 
-/// Returns whether the object is a 1-D array or a list of numbers. A Tensor never is.
-[[nodiscard]] bool is_one_dimensional(nb::handle object);
-
-/// Converts anything that `from_array` takes. A one-dimensional input becomes a column.
+/// Converts anything that `from_array` takes. A vector becomes a flat column.
 [[nodiscard]] st::Tensor rows_or_column(nb::handle object);
 
-/// A Tensor unchanged, or an array as by `rows_or_column`. A host array moves to the default
+/// A Tensor or an array as by `rows_or_column`. A host array moves to the default
 /// device, and a GPU array stays on its GPU. TypeError for other objects.
 [[nodiscard]] st::Tensor samples_in(const char* op, nb::handle object);
+/// The same for a model's inputs, which are always a matrix.
+[[nodiscard]] st::Tensor inputs_in(const char* op, nb::handle object);
+
+/// Returns the weights of a batch as a vector.
+[[nodiscard]] st::Tensor weights_for_python(const st::Tensor& column);
 
 /// The input of `predict`: a Tensor or array of rows, or else batches from a loader or an iterable
 /// of tensors or tuples.

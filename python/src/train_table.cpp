@@ -8,6 +8,7 @@
 
 #include "aliases.hpp"
 #include "arrays.hpp"
+#include "dimensions.hpp"
 #include "metrics.hpp"
 #include "nn.hpp"
 #include "rank.hpp"
@@ -114,7 +115,7 @@ Prediction predict(const TableModel& model, Given<"Tensor | spiraltorch.typing.T
                               " has no effect: the rows are encoded already"));
     }
     const Unlock unlock;
-    return model.predict(*encoded);
+    return model.predict(as_rows(*encoded));
   }
 
   // The rows are encoded for the same weights that predict. A load may need the interpreter.

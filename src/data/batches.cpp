@@ -11,6 +11,7 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 
 namespace spiraltorch {
@@ -55,7 +56,7 @@ Tensor joined(std::span<const Sample> samples, const char* name, Side side) {
                 static_cast<std::size_t>(part.size()) * sizeof(float));
     to += part.size();
   }
-  return detail::marked(std::move(out), mark);
+  return detail::marked(detail::flat_like(std::move(out), side(samples[0])), mark);
 }
 
 std::optional<Tensor> joined_weights(std::span<const Sample> samples) {
@@ -287,7 +288,7 @@ Batch BatchMaker::draw_from_block(std::int64_t count) {
     const auto values = x.host();
     const std::span part(values.get() + first * x.cols(),
                          static_cast<std::size_t>(count * x.cols()));
-    return Tensor(count, x.cols(), part, kOnHost);
+    return detail::flat_like(Tensor(count, x.cols(), part, kOnHost), x);
   };
   return {rows_of(block_->input), rows_of(block_->target)};
 }

@@ -9,6 +9,7 @@
 #include "io/json_tokenizer.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/data/sources.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -65,7 +66,8 @@ class JsonPass final : public data::RecordPass {
     std::vector<float> out;
     if (!value->is_array()) {
       add(*value, key, out);
-      return {1, 1, std::span<const float>(out), kOnHost};
+      const int ndim = &key == &keys_.target ? detail::kFlatColumn : 2;
+      return detail::with_ndim(Tensor(1, 1, std::span<const float>(out), kOnHost), ndim);
     }
     if (value->empty() || !value->at(std::size_t{0}).is_array()) {
       add_row(*value, key, out);

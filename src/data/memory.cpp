@@ -9,6 +9,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/data/sources.hpp"
 #include "spiraltorch/ops/gather.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 
 namespace spiraltorch {
@@ -31,7 +32,7 @@ Tensor rows_of(const Tensor& x, std::span<const std::int64_t> numbers) {
     std::memcpy(to, from + number * cols, bytes);
     to += cols;
   }
-  return detail::marked(std::move(out), detail::mark_of(x));
+  return detail::marked(detail::flat_like(std::move(out), x), detail::mark_of(x));
 }
 
 class VectorSource final : public SampleSource {

@@ -16,6 +16,7 @@
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/data/sources.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -109,6 +110,7 @@ class Array {
 
   std::int64_t rows = 0;
   std::int64_t cols = 1;
+  bool is_flat = false;
 
  private:
   [[nodiscard]] static std::size_t count_near(std::span<const WantedRow> wanted,
@@ -261,6 +263,7 @@ class Array {
     }
     if (axes.empty()) bad(file_, "got no axis, expected rows");
     rows = axes[0];
+    is_flat = axes.size() == 1;
     for (std::size_t i = 1; i < axes.size(); ++i) {
       if (axes[i] == 0 || cols > kMaxElements / axes[i]) {
         bad(file_, text("got an axis of ", axes[i], ", expected 1 to 2**40 elements a row"));
@@ -304,7 +307,8 @@ class NpySource final : public data::BlockSource {
   [[nodiscard]] Sample at(std::int64_t i) const override { return gather({&i, 1}); }
   [[nodiscard]] Batch gather(std::span<const std::int64_t> numbers) const override {
     const std::vector<WantedRow> wanted = in_file_order(numbers);
-    return {inputs_.gather(wanted), targets_.gather(wanted)};
+    return {inputs_.gather(wanted),
+            detail::with_ndim(targets_.gather(wanted), targets_.is_flat ? detail::kFlatColumn : 2)};
   }
   [[nodiscard]] std::optional<Tensor> targets(
       std::span<const std::int64_t> numbers) const override {

@@ -6,13 +6,13 @@ target_sources(spiraltorch
           sequence.cpp sequential.cpp state_file.cpp transformer.cpp zspace_projector.cpp
           entailment_cones.cpp graph.cpp graph_hyperbolic.cpp hyperplanes.cpp learnable_lorentz.cpp lorentz.cpp
           description.cpp layer_types.cpp open.cpp other_settings.cpp preprocessing.cpp row_wise.cpp
-          coordinates.cpp loss_reduction.cpp model_lock.cpp
+          coordinates.cpp loss_reduction.cpp model_lock.cpp vectors.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/activation.hpp ${inc}/detail.hpp ${inc}/embedding.hpp ${inc}/hyperbolic.hpp
                ${inc}/hyperbolic_loss.hpp ${inc}/learnable_ball.hpp ${inc}/linear.hpp
                ${inc}/loss.hpp ${inc}/module.hpp ${inc}/module_list.hpp ${inc}/parameter.hpp
                ${inc}/poincare_batch_norm.hpp ${inc}/poincare_fc.hpp ${inc}/regularise.hpp
                ${inc}/sequence.hpp ${inc}/sequential.hpp ${inc}/skip_init.hpp
-               ${inc}/open.hpp ${inc}/transformer.hpp ${inc}/zspace_projector.hpp
+               ${inc}/open.hpp ${inc}/transformer.hpp ${inc}/vectors.hpp ${inc}/zspace_projector.hpp
                ${inc}/entailment_cones.hpp ${inc}/graph.hpp ${inc}/learnable_lorentz.hpp ${inc}/lorentz.hpp)
 add_subdirectory(recorded)

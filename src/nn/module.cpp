@@ -14,8 +14,10 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/nn/detail.hpp"
+#include "spiraltorch/nn/vectors.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 
 namespace spiraltorch::nn {
@@ -178,9 +180,12 @@ void Module::requires_grad_(bool requires_grad) {
 
 Tensor Module::backward(const Tensor& input, const Tensor& grad_output) {
   const Recording recording;
-  Tensor leaf = input.detach();
+  Tensor leaf = detail::like(input.detach(), input);
   leaf.requires_grad_();
-  const Tensor output = forward(leaf);
+  Tensor output = detail::forward_of(*this, leaf);
+  if (detail::ndim_of(grad_output) == 1 && detail::is_flat_column(output)) {
+    output = detail::with_ndim(std::move(output), 1);
+  }
   check_same_shape("backward", "grad_output", grad_output.shape(), output.shape());
   if (output.requires_grad()) output.backward(grad_output.detach());
   const auto gradient = leaf.grad();

@@ -10,6 +10,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/checksum.hpp"
 #include "tensor/leaf_gradients.hpp"
 #include "zspace/tape_rows.hpp"
@@ -90,6 +91,7 @@ void set_manifold(Hypergrad& tape, const Manifold& manifold) {
 
 Parameter::Parameter(const Tensor& tensor, const Manifold& manifold, bool requires_grad)
     : Tensor(detail::in_space(own_copy(tensor, manifold), detail::record_of(manifold))) {
+  impl()->ndim = static_cast<std::uint8_t>(std::min(detail::stored_ndim(tensor), 2));
   impl()->sink = std::make_shared<State>(manifold);
   impl()->storage->is_of_parameter = true;
   requires_grad_(requires_grad);

@@ -10,6 +10,8 @@
 #include "spiraltorch/nn/activation.hpp"
 #include "spiraltorch/nn/linear.hpp"
 #include "spiraltorch/nn/module_list.hpp"
+#include "spiraltorch/nn/vectors.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::nn {
 
@@ -25,8 +27,8 @@ Tensor Sequential::forward(const Tensor& input) {
   for (std::size_t i = 0; i < size(); ++i) {
     const ModulePtr layer = std::get<ModulePtr>(entries()[i].part);
     const auto* linear = find_type<const Linear>(layer.get());
-    if (linear == nullptr) {
-      x = layer->forward(x);
+    if (linear == nullptr || detail::ndim_of(x) < 2) {
+      x = detail::forward_of(*layer, x);
       continue;
     }
     const bool relu =
@@ -35,7 +37,7 @@ Tensor Sequential::forward(const Tensor& input) {
     x = linear->forward(x, relu);
     if (relu) ++i;
   }
-  return x;
+  return detail::as_samples(std::move(x));
 }
 
 Sequential& Sequential::append(const ModulePtr& layer) {

@@ -33,6 +33,7 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/stored_numbers.hpp"
 #include "zspace/tape_step.hpp"
 
@@ -438,11 +439,13 @@ StateDict Module::state_dict() const {
   const auto preprocessing = std::make_shared<const Preprocessing>(input_preprocessing(*this));
   for (const auto& [name, parameter] : named_parameters()) {
     ops::check_loaded("state_dict", name, parameter);
-    out.emplace_back(name, parameter.clone());
+    out.emplace_back(name, detail::like(parameter.clone(), parameter));
     out.back().second.impl()->storage->origin = std::make_shared<StateOrigin>(
         StateOrigin{known_steps(parameter), preprocessing, coordinates_of(parameter)});
   }
-  for (const auto& [name, buffer] : named_buffers()) out.emplace_back(name, buffer.clone());
+  for (const auto& [name, buffer] : named_buffers()) {
+    out.emplace_back(name, detail::like(buffer.clone(), buffer));
+  }
   return out;
 }
 

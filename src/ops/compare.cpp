@@ -12,6 +12,7 @@
 #include "spiraltorch/ops/rank.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/device_mask.hpp"
 #include "tensor/index_ranges.hpp"
 #include "tensor/operand_devices.hpp"
@@ -103,10 +104,7 @@ Mask not_equal(const Tensor& a, const Tensor& b) {
   return compared("not_equal", a, b, Relation::not_equal, std::not_equal_to<float>());
 }
 
-Mask any_along(const Mask& mask, Axis axis) {
-  const std::optional<Tensor> flags = detail::gpu_flags(mask);
-  return sum(flags ? *flags : mask.to_tensor(), axis) > 0;
-}
+Mask any_along(const Mask& mask, Axis axis) { return sum(detail::flags_of(mask), axis) > 0; }
 
 Mask all_along(const Mask& mask, Axis axis) { return ~any_along(~mask, axis); }
 

@@ -15,7 +15,6 @@
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/indices.hpp"
 #include "spiraltorch/tensor/detail.hpp"
-#include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/device_mask.hpp"
 #include "tensor/index_ranges.hpp"
 
@@ -43,8 +42,8 @@ void check_shapes(Shape a, Shape b, bool is_equal) {
        text("shapes: got ", to_text(a), " and ", to_text(b),
             ", expected one that broadcasts to the other",
             is_crossed ? text(". To pair a column with a row, write `a ", sign,
-                              " b.T` (C++: b.transpose()). For all pairs of two Tensors, write `a.",
-                              is_equal ? "eq" : "ne", "(b)`")
+                              " b.transpose()`. For all pairs, call ops::",
+                              is_equal ? "equal" : "not_equal")
                        : std::string()));
 }
 
@@ -144,51 +143,6 @@ std::optional<Mask> compare_if_on_gpu(const Comparable& a, const Comparable& b, 
   return (is_equal ? ops::equal : ops::not_equal)(there(*left), there(*right));
 }
 
-// Returns null for index tensors and masks, which cannot be changed.
-Storage* storage_of(const Comparable& x) {
-  if (const auto* complex = std::get_if<ComplexTensor>(&x)) {
-    return complex->storage().impl()->storage.get();
-  }
-  const auto* tensor = std::get_if<Tensor>(&x);
-  return tensor != nullptr ? tensor->impl()->storage.get() : nullptr;
-}
-
-std::uint64_t change_count(const Comparable& x) {
-  const Storage* storage = storage_of(x);
-  return storage != nullptr ? storage->changes.load() : 0;
-}
-
-// Changes through another library's array are not counted.
-bool may_change_unseen(const Comparable& x) {
-  const Storage* storage = storage_of(x);
-  return storage != nullptr && storage->writers > 0;
-}
-
-bool is_on_gpu(const Comparable& x) {
-  const auto is_elsewhere = [](const auto& matrix) {
-    if constexpr (requires { matrix.device(); }) {
-      return !matrix.device().is_cpu();
-    } else {
-      return false;
-    }
-  };
-  return std::visit(is_elsewhere, x);
-}
-
-// Programs search lists for parameters, and reading a GPU would make them wait for it.
-bool is_worth_deferring(const Comparable& x) {
-  const Storage* storage = storage_of(x);
-  const auto* tensor = std::get_if<Tensor>(&x);
-  const bool is_trained = tensor != nullptr && tensor->is_leaf() && tensor->requires_grad();
-  return is_trained || (storage != nullptr && storage->is_of_parameter) || is_on_gpu(x);
-}
-
-// A deferred comparison must not keep a graph alive.
-Comparable without_graph(const Comparable& x) {
-  const auto* tensor = std::get_if<Tensor>(&x);
-  return tensor != nullptr && !tensor->is_leaf() ? Comparable(tensor->detach()) : x;
-}
-
 }  // namespace
 
 Comparable comparable_number(std::int64_t value) {
@@ -212,25 +166,6 @@ Mask compare_elements(const Comparable& a, const Comparable& b, bool is_equal) {
   };
   return broadcasts_to(shape_of(a), shape_of(b)) ? std::visit(compare, b, a)
                                                  : std::visit(compare, a, b);
-}
-
-Mask compare_elements_later(const Comparable& a, const Comparable& b, bool is_equal) {
-  const Shape shape = larger_shape(shape_of(a), shape_of(b));
-  const bool fit = broadcasts_to(shape_of(a), shape) && broadcasts_to(shape_of(b), shape);
-  const bool is_deferred = (is_worth_deferring(a) || is_worth_deferring(b)) &&
-                           !may_change_unseen(a) && !may_change_unseen(b);
-  if (fit && !is_deferred) return compare_elements(a, b, is_equal);
-
-  const std::uint64_t changes = change_count(a) + change_count(b);
-  return deferred_mask(shape, [x = without_graph(a), y = without_graph(b), changes, is_equal] {
-    check_shapes(shape_of(x), shape_of(y), is_equal);
-    if (change_count(x) + change_count(y) != changes) {
-      fail(Errc::invalid_value, sign_of(is_equal),
-           text("an operand was changed in place before the mask was first used. Write `a.",
-                is_equal ? "eq" : "ne", "(b)`, which compares at once"));
-    }
-    return compare_elements(x, y, is_equal);
-  });
 }
 
 }  // namespace spiraltorch::detail

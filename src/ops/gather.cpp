@@ -8,6 +8,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 #include "tensor/gradient_parts.hpp"
 #include "tensor/operand_devices.hpp"
@@ -40,7 +41,7 @@ Tensor index_select(const Tensor& x, const IndexTensor& rows) {
   if (const auto gpu = detail::gpu_to_follow("index_select", {x.device(), rows.device()})) {
     return index_select(x.to(*gpu), rows.to(*gpu));
   }
-  Tensor out = detail::marked(gathered(x, rows), detail::mark_of(x));
+  Tensor out = detail::marked(detail::flat_like(gathered(x, rows), x), detail::mark_of(x));
   if (!is_recorded({&x})) return out;
   auto backward = [rows, length = x.rows()](const BackwardContext& c) {
     (void)checked("index_select", rows, length);  // the indices may have changed since

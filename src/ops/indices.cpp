@@ -76,10 +76,6 @@ std::optional<IndexTensor> integers_on_gpu(const Tensor& x) {
 std::vector<std::int64_t> resolved_rows(const IndexTensor& x, const IndexTensor& rows) {
   std::vector<std::int64_t> out = rows.data();
   for (std::int64_t& row : out) {
-    if (x.rows() == 1 && x.cols() > 1 && row != 0 && row != -1) {
-      fail(Errc::out_of_range, "index",
-           text("rows: got ", row, ", expected 0. A vector is a row, so write x.T[rows]"));
-    }
     row = element_index("at", x.shape(), row, 0).first;
   }
   return out;

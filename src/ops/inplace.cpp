@@ -59,6 +59,23 @@ void give_memory(const Tensor& target) {
   }
 }
 
+// Writes op(target, other) into the target without a temporary, unless a graph, another device or
+// an error is involved. Returns whether it did.
+bool changes_directly(OpId op, const Tensor& target, const Tensor& other) {
+  const std::string_view name = op_info(op).name;
+  if (target.size() == 0 || other.size() == 0 || target.device() != other.device() ||
+      is_recorded({&target}) || has_history(target, &other) ||
+      broadcast_shape(name, target.shape(), other.shape()) != target.shape()) {
+    return false;
+  }
+  check_change(name, target, Extent::whole);
+  const Tensor source = apart_from(target, other);
+  const KernelOperand self = operand_of(target);
+  const NoInterrupt whole;
+  ops::run(op, {self, operand_of(source, target.shape())}, self);
+  return true;
+}
+
 }  // namespace
 
 Tensor ops::placeholder(Shape shape, DeviceId device) {
@@ -210,16 +227,20 @@ void Tensor::assign(Slice rows, Slice cols, const Tensor& value) {
 // Gradients of products read their operands, which are then the tensor as it was.
 Tensor& Tensor::operator+=(const Tensor& o) {
   if (!defined()) return *this = o.clone();
-  return copy_(add(o));
+  return changes_directly(OpId::add, *this, o) ? *this : copy_(add(o));
 }
 
-Tensor& Tensor::operator-=(const Tensor& o) { return copy_(sub(o)); }
+Tensor& Tensor::operator-=(const Tensor& o) {
+  return changes_directly(OpId::sub, *this, o) ? *this : copy_(sub(o));
+}
 
 Tensor& Tensor::operator*=(const Tensor& o) {
+  if (changes_directly(OpId::mul, *this, o)) return *this;
   return copy_((is_recorded({this, &o}) ? clone() : *this).hadamard(o));
 }
 
 Tensor& Tensor::operator/=(const Tensor& o) {
+  if (changes_directly(OpId::div, *this, o)) return *this;
   return copy_((is_recorded({this, &o}) ? clone() : *this).div(o));
 }
 

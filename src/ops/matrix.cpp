@@ -8,6 +8,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 #include "tensor/gradient_parts.hpp"
 #include "tensor/operand_devices.hpp"
@@ -95,8 +96,7 @@ Tensor matmul(const Tensor& a, const Tensor& b, bool transpose_a, bool transpose
          text("cannot multiply ", to_text(a.shape()), transpose_a ? " transposed" : "", " by ",
               to_text(b.shape()), transpose_b ? " transposed" : "", ": a has ", inner_a,
               inner_a == 1 ? " column" : " columns", ", b has ", inner_b,
-              inner_b == 1 ? " row" : " rows",
-              inner_b == 1 && b.size() == inner_a ? ". A vector is a row, so write a @ b.T" : ""));
+              inner_b == 1 ? " row" : " rows"));
   }
   const bool ta = transpose_a;
   const bool tb = transpose_b;
@@ -126,22 +126,29 @@ Tensor transpose(const Tensor& x) {
                 [](const BackwardContext& c) { return Gradients{transpose(c.gradient)}; });
 }
 
-Tensor reshape(const Tensor& x, std::int64_t rows, std::int64_t cols) {
+Shape inferred_shape(std::int64_t size, Shape sides) {
+  const auto [rows, cols] = sides;
   const auto refuse = [&] {
     fail(Errc::shape_mismatch, "reshape",
-         text("shape: got (", rows, ", ", cols, "), expected ", x.size(), " elements in all"));
+         text("shape: got ", to_text(sides), ", expected ", size, " elements in all"));
   };
-  Shape shape{rows, cols};
+  Shape shape = sides;
   if (rows == -1 && cols == -1) refuse();
-  if (rows == -1 && cols > 0) shape.rows = x.size() / cols;
-  if (cols == -1 && rows > 0) shape.cols = x.size() / rows;
-  if (x.size() > 0) check_shape("reshape", shape.rows, shape.cols);
+  if (rows == -1 && cols > 0) shape.rows = size / cols;
+  if (cols == -1 && rows > 0) shape.cols = size / rows;
+  if (size > 0) check_shape("reshape", shape.rows, shape.cols);
   check_axes("reshape", shape.rows, shape.cols);
-  if (shape.size() != x.size()) refuse();
+  if (shape.size() != size) refuse();
+  return shape;
+}
+
+Tensor reshape(const Tensor& x, std::int64_t rows, std::int64_t cols) {
+  const Shape shape = inferred_shape(x.size(), {rows, cols});
   const detail::Mark mark = shape == x.shape() ? detail::mark_of(x) : detail::Mark{};
   if (!is_recorded({&x})) {  // constants are often exported or written, so sharing would not last
     Tensor out = detail::marked(x.detach().clone(), mark);
     out.impl()->shape = shape;
+    out.impl()->ndim = 2;
     return out;
   }
   const Shape before = x.shape();
@@ -157,8 +164,8 @@ Tensor slice(const Tensor& x, Slice rows, Slice cols) {
   const Range r = resolve("slice", rows, x.rows());
   const Range k = resolve("slice", cols, x.cols());
   const bool has_whole_rows = k.length == x.cols() && k.step == 1;
-  Tensor out =
-      detail::marked(select(x, r, k), has_whole_rows ? detail::mark_of(x) : detail::Mark{});
+  Tensor out = detail::marked(detail::flat_like(select(x, r, k), x),
+                              has_whole_rows ? detail::mark_of(x) : detail::Mark{});
   if (!is_recorded({&x})) return out;
   return detail::record_parts(std::move(out), "slice", {x}, {block_of(r, k)}, {},
                               [](const BackwardContext& c) { return Gradients{c.gradient}; });
@@ -198,7 +205,7 @@ Tensor cat(List<Tensor> parts, Axis axis) {
   for (std::size_t i = 1; i < parts.size() && mark.content != detail::Content::unknown; ++i) {
     mark = mark.joined(detail::mark_of(parts[i]));
   }
-  out = detail::marked(std::move(out), mark);
+  out = detail::marked(detail::flat_like(std::move(out), parts[0]), mark);
   return record(std::move(out), name, {parts.begin(), parts.end()}, {},
                 [ranges, down, shape](const BackwardContext& c) {
                   Gradients gradients(ranges.size());
@@ -212,7 +219,7 @@ Tensor cat(List<Tensor> parts, Axis axis) {
 }
 
 Tensor clone(const Tensor& x) {
-  Tensor out = Tensor::empty(x.rows(), x.cols(), x.device());
+  Tensor out = detail::flat_like(Tensor::empty(x.rows(), x.cols(), x.device()), x);
   copy_bytes(*x.buffer(), 0, *out.buffer(), 0, static_cast<std::size_t>(x.size()) * sizeof(float));
   return record(detail::marked(std::move(out), detail::mark_of(x)), "clone", {x}, {},
                 [](const BackwardContext& c) { return Gradients{c.gradient}; });
@@ -221,7 +228,8 @@ Tensor clone(const Tensor& x) {
 Tensor to_device(const Tensor& x, DeviceId device) {
   if (x.device() == device) return x;
   const auto values = x.host();
-  Tensor out = detail::marked(Tensor::empty(x.rows(), x.cols(), device), detail::mark_of(x));
+  Tensor out = detail::marked(detail::flat_like(Tensor::empty(x.rows(), x.cols(), device), x),
+                              detail::mark_of(x));
   upload(*out.buffer(), 0, values.get(), static_cast<std::size_t>(x.size()) * sizeof(float));
   const DeviceId home = x.device();
   return record(std::move(out), "to", {x}, {}, [home](const BackwardContext& c) {

@@ -23,4 +23,7 @@ struct Range {
 /// Writes x, whose sides of length 1 repeat, there.
 void put(const Tensor& x, const Tensor& to, const Range& rows, const Range& cols);
 
+/// Returns the shape of `size` elements with these sides, of which one may be -1.
+[[nodiscard]] Shape inferred_shape(std::int64_t size, Shape sides);
+
 }  // namespace spiraltorch::ops

@@ -13,6 +13,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "spiraltorch/tensor/joint_backward.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/early_gradients.hpp"
@@ -93,6 +94,7 @@ struct GraphNode : NonCopyable {
   std::vector<std::weak_ptr<GraphNode>> results;   // of a joint node
   std::optional<std::size_t> position;             // among them
   std::vector<SavedForeignMemory> foreign_memory;  // of those saved that others may write
+  std::optional<Shape> computed_shape;             // of the result, if it has another one now
   std::optional<Tensor> as_recorded;     // the result, where others may write its memory unseen
   std::atomic<bool> overwritten{false};  // the result, through another handle of its memory
   static constexpr int kFreed = 1;
@@ -176,6 +178,11 @@ void accept_gradient(const GraphNode& node, std::vector<std::optional<Tensor>>& 
   const std::string what = text("gradient that backward returned for tensor input ", i);
   check_same_shape(node.op, what, part->shape(), edge.shape);
   part = detail::brought_to(node.op, edge.device, *part);
+}
+
+Tensor gradient_of_result(const GraphNode& node, GradientSum& found) {
+  if (!node.computed_shape) return found.take_dense();
+  return detail::relabelled(found.take_dense(), *node.computed_shape, 2);
 }
 
 // Gradients found by one backward pass, added to the leaves only when all of it succeeded.
@@ -285,7 +292,7 @@ class Pass : NonCopyable {
     if (node.position) {
       auto& gradients = at_results_[first.node.get()];
       gradients.resize(first.node->results.size());
-      gradients[*node.position] = found.take_dense();
+      gradients[*node.position] = gradient_of_result(node, found);
       GradientSum& joint = sum_at(first);  // any term marks the joint node as reached
       if (joint.empty()) joint.add(*gradients[*node.position]);
       return;
@@ -295,9 +302,9 @@ class Pass : NonCopyable {
     std::optional<detail::RowGradient> rows;
     const bool offered = needed[0] && (first.node != nullptr || first.leaf != nullptr);
     auto parts =
-        node.joint
-            ? node.joint->function(std::exchange(at_results_[&node], {}), node.saved, needed)
-            : node.backward({found.take_dense(), node.saved, needed, offered ? &rows : nullptr});
+        node.joint ? node.joint->function(std::exchange(at_results_[&node], {}), node.saved, needed)
+                   : node.backward({gradient_of_result(node, found), node.saved, needed,
+                                    offered ? &rows : nullptr});
     if (node.joint) found = {};
 
     if (rows) add_part(first, std::move(rows->values), detail::ListedRows{rows->rows});
@@ -463,6 +470,14 @@ void detail::add_outside_writer(const Tensor& x) {
   if (!result->node->as_recorded) remember(Tensor(result));
 }
 
+bool detail::relabel_result(const Tensor& result, Shape shape) {
+  const std::shared_ptr<GraphNode>& node = result.impl()->node;
+  if (node.use_count() != 1) return false;
+  node->computed_shape = node->computed_shape.value_or(result.shape());
+  result.impl()->shape = shape;
+  return true;
+}
+
 bool grad_enabled() noexcept { return recording; }
 void set_grad_enabled(bool enabled) noexcept { recording = enabled; }
 
@@ -561,6 +576,9 @@ void check_change(std::string_view op, const Tensor& target, Extent extent) {
            ". A result that was computed from it still exists, and needs it for backward. Compute "
            "results that you keep under no_grad (C++: NoGrad), or keep their detach() instead");
   }
+  require(!target.impl()->storage->is_read_only_copy, Errc::invalid_value, op,
+          "a selection, a loop's row or a value of a state_dict is a read-only copy. Write to the "
+          "original, as in `x[i, j] = 7` or `x[i] += 1`, or change a `clone()`");
   if (target.impl()->requires_grad && recording) refuse("a tracked leaf outside no_grad");
   detail::unshare(target);
   target.impl()->storage->changes.fetch_add(1, std::memory_order_relaxed);
@@ -674,7 +692,7 @@ void Tensor::backward(const std::optional<Tensor>& gradient, bool retain_graph) 
   if (!gradient && size() != 1) {
     fail(Errc::shape_mismatch, "backward",
          text("the tensor has shape ", to_text(shape()),
-              ": pass a gradient of that shape, or reduce it to (1, 1) first"));
+              ": pass a gradient of that shape, or reduce it to one element first"));
   }
   if (gradient) {
     check_same_shape("backward", "gradient", gradient->shape(), shape());

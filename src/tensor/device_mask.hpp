@@ -12,7 +12,7 @@ namespace spiraltorch::detail {
 /// Compares two tensors of one GPU, which broadcast to the shape. The shape must not be empty.
 [[nodiscard]] Mask compare_on_gpu(const Tensor& a, const Tensor& b, Shape shape, Relation relation);
 
-/// Returns the flags of a mask that a GPU has computed. It computes a deferred mask first.
+/// Returns the flags of a mask that a GPU has computed.
 [[nodiscard]] std::optional<Tensor> gpu_flags(const Mask& mask);
 
 /// Returns any mask's flags on a device, without a copy if they are there already.

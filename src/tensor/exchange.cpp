@@ -1,5 +1,6 @@
 #include "spiraltorch/tensor/exchange.hpp"
 
+#include <algorithm>
 #include <array>
 
 #include "runtime/sharing.hpp"
@@ -7,6 +8,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/stream.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/dlpack.hpp"
 
 namespace spiraltorch {
@@ -75,8 +77,9 @@ struct Export {
   Managed managed{};
 };
 
-template <class Managed>
-Export<Managed>* exported(const std::shared_ptr<Buffer>& buffer, Shape shape, DLDataType type) {
+template <class Managed, class Matrix>
+Export<Managed>* exported(const std::shared_ptr<Buffer>& buffer, const Matrix& x, DLDataType type) {
+  const Shape shape = x.shape();
   const DeviceId device = buffer->device();
   const auto [device_type, index] = dlpack_device(device);
   if (!device.is_cpu()) sharing_of("to_dlpack", device).mark_exported(*buffer);
@@ -86,10 +89,10 @@ Export<Managed>* exported(const std::shared_ptr<Buffer>& buffer, Shape shape, DL
   DLTensor& t = out->managed.dl_tensor;
   t.data = address_of(*buffer);
   t.device = {static_cast<DLDeviceType>(device_type), index};
-  t.ndim = 2;
+  t.ndim = std::min(detail::stored_ndim(x), 2);
   t.dtype = type;
-  t.shape = out->shape.data();
-  t.strides = out->strides.data();
+  t.shape = out->shape.data() + (t.ndim < 2 ? 1 : 0);
+  t.strides = out->strides.data() + (t.ndim < 2 ? 1 : 0);
   out->managed.manager_ctx = out.get();
   out->managed.deleter = [](Managed* self) {
     delete static_cast<Export<Managed>*>(self->manager_ctx);
@@ -100,7 +103,7 @@ Export<Managed>* exported(const std::shared_ptr<Buffer>& buffer, Shape shape, DL
 template <class Managed>
 Managed* exported(const Tensor& x, bool read_only) {
   detail::pin(x);
-  std::unique_ptr<Export<Managed>> out(exported<Managed>(x.buffer(), x.shape(), {kDLFloat, 32, 1}));
+  std::unique_ptr<Export<Managed>> out(exported<Managed>(x.buffer(), x, {kDLFloat, 32, 1}));
   if (!read_only) out->writer.emplace(x);
   return &out.release()->managed;
 }
@@ -113,7 +116,7 @@ Managed* exported(const IndexTensor& x, bool copies) {
     copy_bytes(*x.buffer(), 0, *buffer, 0, buffer->bytes());
   }
   const auto bits = static_cast<std::uint8_t>(8 * size_of(x.type()));
-  return &exported<Managed>(buffer, x.shape(), {kDLInt, bits, 1})->managed;
+  return &exported<Managed>(buffer, x, {kDLInt, bits, 1})->managed;
 }
 
 // Tracked tensors, and storage that a live graph will read, are shared read-only.

@@ -25,6 +25,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "spiraltorch/tensor/exchange.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/tensor/recorded_space.hpp"
@@ -125,7 +126,8 @@ Tensor tensor_for(std::string_view op, const std::string& path, const Safetensor
     shape = {shape.size(), side};
     check_axes(op, shape.rows, shape.cols);
   }
-  return Tensor::empty(shape.rows, shape.cols, default_device());
+  const auto ndim = static_cast<int>(std::min<std::size_t>(entry.shape.size(), 2));
+  return detail::with_ndim(Tensor::empty(shape.rows, shape.cols, default_device()), ndim);
 }
 
 // Reads the entries for which `is_wanted` holds.
@@ -208,6 +210,13 @@ std::string SafetensorsHeader::repr() const {
 }
 
 std::map<std::string, Tensor> load_safetensors(const std::string& path, std::string_view prefix) {
+  std::map<std::string, Tensor> out = detail::load_all_with_dimensions(path, prefix);
+  for (auto& [name, tensor] : out) tensor = detail::as_rows(std::move(tensor));
+  return out;
+}
+
+std::map<std::string, Tensor> detail::load_all_with_dimensions(const std::string& path,
+                                                               std::string_view prefix) {
   constexpr std::string_view kOp = "load_safetensors";
   SafetensorsReader reader(kOp, path);
   std::vector<std::string> names;
@@ -255,8 +264,7 @@ void save_safetensors_with_shapes(const std::map<std::string, Tensor>& tensors,
   for (const auto& [name, tensor] : tensors) {
     values.push_back(tensor.host());
     const std::span numbers(values.back().get(), static_cast<std::size_t>(tensor.size()));
-    const auto axes =
-        shapes.contains(name) ? shapes.at(name) : std::vector{tensor.rows(), tensor.cols()};
+    const auto axes = shapes.contains(name) ? shapes.at(name) : detail::stored_axes(tensor);
     entries.push_back({name, "F32", axes, std::as_bytes(numbers)});
 
     // Only stored points record their space. Loading rejects a mismatched space, and computed
@@ -293,14 +301,16 @@ void Tensor::save(const std::string& path) const {
 
   const auto values = host();
   write_safetensors("save", path,
-                    {{kName,
-                      "F32",
-                      {rows(), cols()},
+                    {{kName, "F32", detail::stored_axes(*this),
                       std::as_bytes(std::span(values.get(), static_cast<std::size_t>(size())))}},
                     metadata);
 }
 
 Tensor Tensor::load(const std::string& path) {
+  return detail::as_rows(detail::load_with_dimensions(path));
+}
+
+Tensor detail::load_with_dimensions(const std::string& path) {
   SafetensorsReader reader("load", path);
   const SafetensorsFile& file = reader.header();
 

@@ -263,7 +263,10 @@ std::pair<std::int64_t, std::int64_t> IndexTensor::bounds() const {
 }
 
 std::string IndexTensor::repr() const {
-  return text("IndexTensor(", list_text(tolist()), ", dtype=", dtype(), ")");
+  const std::string values = ndim_ == 0   ? text(item())
+                             : ndim_ == 1 ? list_text(data())
+                                          : list_text(tolist());
+  return text("IndexTensor(", values, ", dtype=", dtype(), ")");
 }
 
 KernelOperand IndexTensor::operand() const { return spiraltorch::operand(*buffer_, shape_, type_); }

@@ -33,27 +33,13 @@ std::int64_t place(std::string_view axis, std::int64_t i, std::int64_t length) {
 struct Mask::Values {
   std::vector<std::uint8_t> elements;
   std::optional<Tensor> flags;          // the elements on a GPU
-  std::atomic<bool> is_pending{false};  // whether `compute` has yet to give elements or flags
   std::atomic<bool> is_unread{false};   // whether only the flags have the elements
   std::atomic<std::int64_t> count{-1};  // of the true flags, once it is known
-  std::function<Mask()> compute;
-  std::mutex computing;
-
-  void compute_pending() {
-    if (!is_pending) return;
-    const std::lock_guard lock(computing);
-    if (!is_pending) return;
-    const Mask computed = compute();
-    flags = detail::gpu_flags(computed);
-    if (!flags) elements.assign(computed.span().begin(), computed.span().end());
-    compute = nullptr;  // releases the operands
-    is_unread = flags.has_value();
-    is_pending = false;
-  }
+  std::mutex reading;
 
   void read_flags() {
     if (!is_unread) return;
-    const std::lock_guard lock(computing);
+    const std::lock_guard lock(reading);
     if (!is_unread || !flags) return;
     const std::vector<float> numbers = flags->data();
     elements.resize(numbers.size());
@@ -72,19 +58,19 @@ struct detail::MaskAccess {
     return out;
   }
 
-  static Mask deferred(Shape shape, std::function<Mask()> compute) {
-    Mask out;
-    out.shape_ = shape;
-    out.values_ = std::make_shared<Mask::Values>();
-    out.values_->compute = std::move(compute);
-    out.values_->is_pending = true;
-    return out;
+  static std::optional<Tensor> flags_of(const Mask& mask) {
+    return mask.values_ != nullptr ? mask.values_->flags : std::nullopt;
   }
 
-  static std::optional<Tensor> flags_of(const Mask& mask) {
-    if (mask.values_ == nullptr) return {};
-    mask.values_->compute_pending();
-    return mask.values_->flags;
+  static int ndim(const Mask& mask) noexcept { return mask.ndim_; }
+
+  static Mask relabelled(Mask mask, Shape shape, int ndim) {
+    if (const auto flags = shape != mask.shape_ ? flags_of(mask) : std::nullopt) {
+      mask = of_flags(detail::relabelled(*flags, shape, 2));
+    }
+    mask.shape_ = shape;
+    mask.ndim_ = static_cast<std::uint8_t>(ndim);
+    return mask;
   }
 };
 
@@ -148,10 +134,10 @@ Tensor detail::flags_on(const Mask& mask, DeviceId device) {
   return flags && flags->device() == device ? flags->detach() : mask.to_tensor(device);
 }
 
-void detail::compute_deferred(const Mask& mask) { (void)gpu_flags(mask); }
+int detail::stored_ndim(const Mask& x) noexcept { return MaskAccess::ndim(x); }
 
-Mask detail::deferred_mask(Shape shape, std::function<Mask()> compute) {
-  return MaskAccess::deferred(shape, std::move(compute));
+Mask detail::relabelled(Mask x, Shape shape, int ndim) {
+  return MaskAccess::relabelled(std::move(x), shape, ndim);
 }
 
 Mask::Mask(std::int64_t rows, std::int64_t cols, std::vector<std::uint8_t> values)
@@ -168,7 +154,6 @@ Mask::Mask(std::int64_t rows, std::int64_t cols, std::vector<std::uint8_t> value
 
 std::span<const std::uint8_t> Mask::span() const& {
   if (values_ == nullptr) return {};
-  values_->compute_pending();
   values_->read_flags();
   return values_->elements;
 }
@@ -228,7 +213,7 @@ Mask Mask::transpose() const {
 }
 
 std::string Mask::repr() const {
-  const std::string numbers = to_tensor().repr();
+  const std::string numbers = detail::like(to_tensor(), *this).repr();
   return "Mask" + numbers.substr(numbers.find('('));
 }
 

@@ -2,6 +2,7 @@
 
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/complex_tensor.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch {
@@ -12,7 +13,8 @@ constexpr std::int64_t kShownEnds = 3;
 
 // [[…], …] of any element printer; "..." stands where indices are left out.
 template <class Print>
-std::string nested(Shape shape, Print&& print) {
+std::string nested(Shape shape, int ndim, Print&& print) {
+  if (ndim == 0) return print(0, 0);
   const auto join = [&](std::int64_t length, auto&& item) {
     std::string out = "[";
     for (std::int64_t i = 0; i < length; ++i) {
@@ -25,14 +27,17 @@ std::string nested(Shape shape, Print&& print) {
     }
     return out + "]";
   };
-  return join(shape.rows, [&](std::int64_t i) {
+  const auto row = [&](std::int64_t i) {
     return join(shape.cols, [&](std::int64_t j) { return print(i, j); });
-  });
+  };
+  return ndim == 1 ? row(0) : join(shape.rows, row);
 }
 
-std::string tail(Shape shape, bool requires_grad, DeviceId device) {
+std::string tail(Shape shape, int ndim, bool requires_grad, DeviceId device) {
   std::string out;
-  if (shape.rows > kShownWhole || shape.cols > kShownWhole) out += text(", shape=", to_text(shape));
+  if (shape.rows > kShownWhole || shape.cols > kShownWhole) {
+    out += ndim == 1 ? text(", shape=(", shape.cols, ",)") : text(", shape=", to_text(shape));
+  }
   if (requires_grad) out += ", requires_grad=True";
   if (!device.is_cpu()) out += text(", device='", to_text(device), "'");
   return out + ")";
@@ -51,7 +56,8 @@ std::string Tensor::repr() const {
   const auto print = [&](std::int64_t i, std::int64_t j) {
     return to_text(values.get()[i * cols() + j]);
   };
-  return "Tensor(" + nested(shape(), print) + tail(shape(), requires_grad(), device());
+  const int ndim = detail::stored_ndim(*this);
+  return "Tensor(" + nested(shape(), ndim, print) + tail(shape(), ndim, requires_grad(), device());
 }
 
 std::string ComplexTensor::repr() const {
@@ -60,7 +66,7 @@ std::string ComplexTensor::repr() const {
     const float* z = values.get() + (i * cols() + j) * 2;
     return complex_text(z[0], z[1]);
   };
-  return "ComplexTensor(" + nested(shape(), print) + tail(shape(), false, device());
+  return "ComplexTensor(" + nested(shape(), 2, print) + tail(shape(), 2, false, device());
 }
 
 }  // namespace spiraltorch

@@ -12,6 +12,7 @@
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -299,7 +300,7 @@ Tensor Tensor::detach() const {
   alias->shape = impl()->shape;
   alias->mark = impl()->mark;
   alias->changes_at_mark = impl()->changes_at_mark;
-  return Tensor(std::move(alias));
+  return detail::flat_like(Tensor(std::move(alias)), *this);
 }
 
 }  // namespace spiraltorch

@@ -16,6 +16,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "train/metric_inputs.hpp"
 
 namespace spiraltorch {
@@ -87,7 +88,8 @@ std::vector<double> values_of_classes(const std::vector<std::string>& names) {
 }  // namespace
 
 Prediction::Prediction(const Tensor& outputs, std::vector<std::string> names, Scores scores)
-    : outputs_(outputs.device().is_cpu() ? outputs.detach().clone() : outputs.detach().to({})),
+    : outputs_(detail::with_ndim(
+          outputs.device().is_cpu() ? outputs.detach().clone() : outputs.detach().to({}), 2)),
       names_(std::move(names)),
       scores_(scores) {
   const std::int64_t cols = outputs_.cols();

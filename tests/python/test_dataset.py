@@ -117,8 +117,8 @@ def test_weighted_rows_come_as_triples():
     loader = dataset.from_tensors(x, x, weights=w).batched(2)
     for one in (loader, loader.prefetch(2), loader.map_batches(lambda a, b: (a, b))):
         assert [[t.tolist() for t in batch] for batch in one] == [
-            [[[0], [1]], [[0], [1]], [[1], [0]]],
-            [[[2], [3]], [[2], [3]], [[0.5], [2]]],
+            [[[0], [1]], [[0], [1]], [1, 0]],
+            [[[2], [3]], [[2], [3]], [0.5, 2]],
         ]
     assert [c.item() for _, _, c in loader.batched(1).map(lambda a, b: (a, b, a + 1))] == [
         1,

@@ -45,8 +45,8 @@ def test_other_arrays_are_converted():
     a = np.arange(12, dtype=np.float32).reshape(3, 4)
     assert Tensor.from_array(a[::2, ::-1]).tolist() == a[::2, ::-1].tolist()
     assert Tensor.from_array(a.T).tolist() == a.T.tolist()
-    assert Tensor.from_array(np.float32(3)).shape() == (1, 1)
-    assert Tensor.from_array(a[0]).shape() == (1, 4)
+    assert Tensor.from_array(np.float32(3)).shape() == ()
+    assert Tensor.from_array(a[0]).shape() == (4,)
     assert Tensor(3, 4, a).tolist() == a.tolist()
 
 
@@ -63,8 +63,8 @@ def test_every_number_type_in_every_layout(dtype):
         for copy in (None, True):
             for given in (x, Interface(np.asarray(x))):
                 t = Tensor.from_array(given, copy=copy)
-                assert t.shape() == expected.shape
-                np.testing.assert_array_equal(np.asarray(t), expected)
+                assert t.shape() == x.shape
+                np.testing.assert_array_equal(np.asarray(t), x.astype(np.float32))
         if x.size > 0:
             assert Tensor(*expected.shape, x).tolist() == expected.tolist()
             assert Tensor(x.size, 1, x).data() == expected.ravel().tolist()
@@ -111,7 +111,7 @@ def test_refused_arrays():
 def test_buffers_without_numpy():
     a = array.array("f", [1, 2, 3])
     t = Tensor.from_array(a)
-    t[0, 0] = 7
+    t[0] = 7
     assert a[0] == 7
     assert Tensor.from_array(array.array("d", [1, 2])).data() == [1, 2]
     view = memoryview(Tensor(2, 2, [1, 2, 3, 4]))
@@ -162,7 +162,7 @@ def test_pinned_host_memory(device_type):
     x = Tensor.from_dlpack(pinned([[1, 2]], np.float32))
     assert (x.device, x.tolist()) == ("cpu", [[1, 2]])
     assert Tensor(2, 1, pinned([1, 2], np.float64)).tolist() == [[1], [2]]
-    assert st.IndexTensor(pinned([2**40 + 1], np.int64)).tolist() == [[2**40 + 1]]
+    assert st.IndexTensor(pinned([2**40 + 1], np.int64)).tolist() == [2**40 + 1]
     assert st.ComplexTensor.from_array(pinned([1j], np.complex64)).tolist() == [[1j]]
 
 
@@ -195,7 +195,7 @@ def test_frames_and_their_columns():
     pd = pytest.importorskip("pandas")
     frame = pd.DataFrame({"a": [1.5, 2], "b": [3, 4]}, index=["x", "y"])
     assert Tensor.from_array(frame).tolist() == [[1.5, 3], [2, 4]]
-    assert Tensor.from_array(frame["b"]).tolist() == [[3, 4]]
+    assert Tensor.from_array(frame["b"]).tolist() == [3, 4]
     assert Tensor.from_array(frame.astype(object)).tolist() == [[1.5, 3], [2, 4]]
     copied = Tensor.from_array(frame.astype("float32"))
     copied[0, 0] = 9
@@ -241,7 +241,7 @@ def test_dlpack_keywords():
 @pytest.mark.parametrize("copy", [False, True])
 def test_dlpack_keywords_decide_on_a_copy(x, copy):
     exported = np.from_dlpack(x, copy=copy)
-    assert exported.tolist() == [[1, 2]]
+    assert exported.tolist() == x.tolist()
     assert np.shares_memory(exported, np.asarray(x)) != copy
 
 

@@ -15,7 +15,7 @@ def test_gradients_flow_through_distances():
     for i in range(2):
         # Its Riemannian norm is 1: |gradient|/λ.
         norm = math.hypot(*w.grad.tolist()[i])
-        factor = ball.conformal_factor(w.detach()).tolist()[i][0]
+        factor = ball.conformal_factor(w.detach())[i]
         assert norm / factor == pytest.approx(1, abs=1e-5)
 
 

@@ -191,10 +191,6 @@ def wave(i):
     return {"re": w.real().data(), "im": w.imag().data()}
 
 
-def squeeze(tensor):
-    return [row[0] for row in tensor.tolist()]
-
-
 FUNCTIONS = {
     "Hypergrad.absorb_text": lambda i: after(tape(i), absorb_text=(encoder(i), i["text"])),
     "Hypergrad.accumulate_barycenter_path": path,
@@ -208,7 +204,7 @@ FUNCTIONS = {
     "LanguageWaveEncoder.encode_z_space": lambda i: (
         encoder(i).encode_z_space(i["text"], i.get("dim")).tolist()
     ),
-    "Lorentz.dist": lambda i: squeeze(hyperboloid(i).dist(rows(i["x"]), rows(i["y"]))),
+    "Lorentz.dist": lambda i: hyperboloid(i).dist(rows(i["x"]), rows(i["y"])).tolist(),
     "Lorentz.egrad2rgrad": lambda i: (
         hyperboloid(i).egrad2rgrad(rows(i["x"]), rows(i["g"])).tolist()
     ),
@@ -225,8 +221,8 @@ FUNCTIONS = {
     "OpenTopos.guard_tensor": lambda i: topos(i).guard_tensor("x", rows(i["value"])),
     "OpenTopos.saturate_scalar": lambda i: topos(i).saturate_scalar(number(i["value"])),
     "OpenTopos.saturate_tensor": saturate,
-    "PoincareBall.conformal_factor": lambda i: squeeze(ball(i).conformal_factor(rows(i["x"]))),
-    "PoincareBall.dist": lambda i: squeeze(ball(i).dist(rows(i["x"]), rows(i["y"]))),
+    "PoincareBall.conformal_factor": lambda i: ball(i).conformal_factor(rows(i["x"])).tolist(),
+    "PoincareBall.dist": lambda i: ball(i).dist(rows(i["x"]), rows(i["y"])).tolist(),
     "PoincareBall.dist_matrix": lambda i: (
         ball(i).dist_matrix(rows(i["x"]), rows(i["y"]) if "y" in i else None).tolist()
     ),

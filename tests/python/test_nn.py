@@ -126,7 +126,7 @@ def test_embeddings_take_numbers_in_many_forms():
     want = [table[3] + table[0], table[1] + table[1]]
     for numbers in ([[3, 0], [1, 1]], st.Tensor(2, 2, [3, 0, 1, 1]), ((3, 0), (1, 1))):
         assert layer(numbers).tolist() == want
-    assert layer([2, 0]).tolist() == [table[2] + table[0]]
+    assert layer([2, 0]).tolist() == [table[2], table[0]] and layer(3).tolist() == table[3]
     net = nn.Sequential([layer, nn.Linear(4, 1)])
     assert net(st.Tensor(2, 2, [3, 0, 1, 1])).shape() == (2, 1)
     with pytest.raises(IndexError):
@@ -135,7 +135,7 @@ def test_embeddings_take_numbers_in_many_forms():
         layer([[1, 2], [3]])
     with pytest.raises(ValueError):
         layer(st.Tensor(1, 1, [0.5]))
-    for bad in ("ab", 3, [0.5]):
+    for bad in ("ab", 0.5, [0.5]):
         with pytest.raises(TypeError):
             layer(bad)
     points = nn.PoincareEmbedding(3, 2, curvature=-2.0, init_radius=0.1)

@@ -126,8 +126,7 @@ def test_everything_public_is_documented():
 def docstrings():
     """Of everything in the core and of what Python adds to it."""
     core = vars(importlib.import_module("spiraltorch._core"))
-    element = type(st.Tensor(1, 1, requires_grad=True)[0, 0])
-    added = {"no_grad": st.no_grad, "TrackedNumber": element, "Function": st.autograd.Function}
+    added = {"no_grad": st.no_grad, "Function": st.autograd.Function}
     added |= {"set_grad_enabled": st.set_grad_enabled, "Lambda": st.nn.Lambda}
     for name, thing in {**core, **added}.items():
         if name.startswith("_"):

@@ -165,7 +165,7 @@ def test_radii_and_biomes_on_demand():
     projector = ZSpaceProjector(topos, LanguageWaveEncoder(-1.0, 0.5))
     points = projector.project_spiral(vogel, radius=3.0)
     far = st.PoincareBall().dist(st.Tensor(1, 3), points).tolist()
-    assert far[-1][0] == pytest.approx(3.0, rel=1e-5)
+    assert far[-1] == pytest.approx(3.0, rel=1e-5)
     assert vogel.grow_biome(topos, only_points=True).labels() == ["sot_positions"]
     even = sot.generate_plan(20, spacing="hyperbolic")
     assert len(even.grow_biome(topos, only_points=False)) == 5

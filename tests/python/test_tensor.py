@@ -52,10 +52,10 @@ def test_operators_with_tensors_and_numbers():
 def test_reductions_take_none_or_an_axis():
     t = Tensor(2, 2, [1, 2, 3, 4])
     assert t.sum().item() == 10
-    assert t.sum(axis=0).tolist() == [[4, 6]]
-    assert t.mean(1).tolist() == [[1.5], [3.5]]
-    assert t.max().item() == 4 and t.min(0).data() == [1, 2]
-    assert t.norm(1).shape() == (2, 1)
+    assert t.sum(axis=0).tolist() == [4, 6]
+    assert t.mean(1).tolist() == [1.5, 3.5]
+    assert t.max().item() == 4 and t.min(axis=0).data() == [1, 2]
+    assert t.norm(dim=1).shape() == (2,)
     assert t.sum_axis0() == [4, 6]
     assert t.squared_l2_norm() == 30
     with pytest.raises(IndexError):
@@ -66,11 +66,11 @@ def test_reductions_take_none_or_an_axis():
 
 def test_indexing_copies():
     t = Tensor(3, 3, range(9))
-    assert t[1].tolist() == [[3, 4, 5]]
+    assert t[1].tolist() == [3, 4, 5]
     assert t[-1, -1] == 8
     assert t[::2, 1:].tolist() == [[1, 2], [7, 8]]
-    assert t[1, :2].tolist() == [[3, 4]]
-    assert t[:, 0].shape() == (3, 1)
+    assert t[1, :2].tolist() == [3, 4]
+    assert t[:, 0].shape() == (3,)
     t[0] = 7
     t[1:, :1] = Tensor(2, 1, [8, 9])
     t[2, 2] = [[5]]
@@ -83,7 +83,7 @@ def test_indexing_copies():
     assert t[1:1].shape() == (0, 3)
     with pytest.raises(TypeError):
         t["a"]
-    with pytest.raises(TypeError):
+    with pytest.raises(IndexError):
         t[0, 0, 0]
 
 

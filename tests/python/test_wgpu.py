@@ -50,8 +50,8 @@ def numbers(text):
 
 
 def close(a, b, tolerance):
-    flat_a = [x for row in a.tolist() for x in row]
-    flat_b = [x for row in b.tolist() for x in row]
+    flat_a = a.data()
+    flat_b = b.data()
     assert flat_a == pytest.approx(flat_b, rel=tolerance, abs=tolerance)
 
 

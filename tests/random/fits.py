@@ -96,7 +96,7 @@ def spied(losses: list, most: float = math.inf):
         if weight is None:
             value = nn.CrossEntropy()(p, t)
         else:
-            rows = (p - t @ st.Tensor.ones(1, 3)) ** 2 @ st.Tensor.ones(3, 1)
+            rows = ((p - t.reshape(-1, 1)) ** 2).sum(1)
             value = (rows * weight).sum() / weight.sum().item()
         if p.requires_grad:  # with weights the gradient is made in an evaluation, too
             losses.append(value.item())

@@ -104,7 +104,7 @@ def operand(value: object) -> Cells:
 
 
 def _part(key: object, shape: tuple[int, ...]) -> tuple[slice, slice]:
-    """Rows and columns as slices, since a tensor keeps both axes."""
+    """Rows and columns as slices, which keep both axes."""
     keys = key if isinstance(key, tuple) else (key, slice(None))
     made = [
         k if isinstance(k, slice) else slice(k % size, k % size + 1)
@@ -186,14 +186,8 @@ class Tensor:
             return
         part.put(Cells(*(np.broadcast_to(x, part.shape) for x in vars(new).values())))
 
-    def __getitem__(self, key: object) -> Tensor | float:
+    def __getitem__(self, key: object) -> Tensor:
         part = self.read().view(_part(key, self.memory.shape))
-        if (
-            isinstance(key, tuple)
-            and not any(isinstance(k, slice) for k in key)
-            and not self.tracked
-        ):
-            return float(part.value.real[0, 0])
         part.slack[...] = 0
         return Tensor.made(part, self)
 
@@ -330,7 +324,9 @@ def _define_operations() -> None:
         setattr(Tensor, name, of_pairs)
     for name in ("sum", "mean", "max", "min", "norm"):
 
-        def reduction(a: Tensor, axis: int | None = None, name: str = name) -> Tensor:
+        def reduction(
+            a: Tensor, axis: int | None = None, keepdim: bool = True, name: str = name
+        ) -> Tensor:
             return Tensor.made(c.reduced(name, a.read(), axis), a)
 
         setattr(Tensor, name, reduction)
@@ -349,7 +345,7 @@ class Ball:
     """In the place of PoincareBall()."""
 
     def __getattr__(self, name: str) -> Callable[..., Tensor]:
-        return lambda *x: Tensor.made(rows.rowwise(getattr(rows, name), *map(operand, x)), *x)
+        return lambda *x, **_: Tensor.made(rows.rowwise(getattr(rows, name), *map(operand, x)), *x)
 
 
 class Layers:

@@ -1,4 +1,4 @@
-"""Chooses the next step of a program of tensors, by what there is."""
+"""Chooses the next step of a program of tensors, by what there is. All of them are matrices."""
 
 import random
 import re
@@ -11,7 +11,7 @@ import spiraltorch as st
 NUMBERS = ["2.0", "0.5", "-1.5", "3", "np.float32(0.5)", "np.float64(-2.0)", "np.int64(2)"]
 # {x}: any tensor, {g}: a tracked one, {h}: one whose memory an array shares, {y}: one that repeats
 # to the shape of {x} or the other way round, {s}: of the same shape, {m}: that {x} may be
-# multiplied with, {e}: an element with a gradient, {a}: an array that is to be written, {A}: any
+# multiplied with, {e}: a tracked (1, 1) tensor, {a}: an array that is to be written, {A}: any
 # array, {n}: a number, {o}: an operator, {f}: a reduction, {k}: a key of {x}, {K}: of the array,
 # {r}: rows of {x}
 MAKE = [
@@ -70,13 +70,12 @@ USE = [
         "{e} ** 2.0",
     ),
     *("abs({e})", "{x}.scale({e})", "{e}.exp()", "{e} {o} {A}", "{A} {o} {e}"),
-    *(
-        f"st.PoincareBall().{f}({{x}})"
-        for f in ("project", "expmap0", "logmap0", "conformal_factor")
-    ),
-    *(f"st.PoincareBall().{f}({{x}}, {{s}})" for f in ("mobius_add", "dist")),
+    *(f"st.PoincareBall().{f}({{x}})" for f in ("project", "expmap0", "logmap0")),
+    "st.PoincareBall().conformal_factor({x}, keepdim=True)",
+    "st.PoincareBall().mobius_add({x}, {s})",
+    "st.PoincareBall().dist({x}, {s}, keepdim=True)",
     *("st.nn.Gelu('tanh')({x})", "(lambda x: st.nn.LayerNorm(x.cols, affine=False)(x))({x})"),
-    "st.nn.MeanSquaredError()({x}, {s})",
+    "st.nn.MeanSquaredError()({x}, {s}).reshape(1, 1)",
     *("copy.deepcopy({x})", "copy.copy({x})", "pickle.loads(pickle.dumps({x}))"),
 ]
 CHANGE = [
@@ -167,7 +166,7 @@ class Chooser:
             rows, cols = self.size()
             return str([eval(self.numbers(cols)) for _ in range(rows)])
         if name == "e":
-            names = [n for n in self.twin.names() if hasattr(self.twin.real[n], "tensor")]
+            names = [n for n, x in tensors.items() if x.requires_grad and x.numel() == 1]
             return rng.choice(names) if names else None
         if name == "n":
             return rng.choice(NUMBERS)
@@ -175,7 +174,8 @@ class Chooser:
             return rng.choice("+-*/")
         if name == "f":
             function = rng.choice(("sum", "mean", "max", "min", "norm"))
-            return f"{function}({rng.choice(('', '0', '1'))})"
+            axis = rng.choice((None, 0, 1))
+            return f"{function}(axis={axis}, keepdim=True)"
         if name in "aA":
             names = self.arrays()
             results = {n for n, x in tensors.items() if x.requires_grad}
@@ -200,7 +200,7 @@ class Chooser:
             return chosen
         if name == "K":
             shape = self.array.shape if self.array is not None else self.last.shape()
-            return ", ".join(self.part(size, False) for size in shape)
+            return ", ".join(self.part(size) for size in shape)
         assert self.first is not None
         rows, cols = self.first.shape()
         if name == "k":
@@ -222,10 +222,10 @@ class Chooser:
         names = [n for n, x in tensors.items() if fits(*x.shape())]
         return rng.choice(names) if names else None
 
-    def part(self, size: int, numbers: bool = True) -> str:
-        """An index or a slice, forwards or backwards, of an axis."""
+    def part(self, size: int) -> str:
+        """A slice of an axis, forwards or backwards."""
         if size == 0:
             return ":"
         i = self.rng.randrange(size)
         slices = (":", ":", f"{i}:", f":{i + 1}", "::-1", "::2", f"{i}:{i}")
-        return self.rng.choice((*slices, str(i), str(i - size)) if numbers else slices)
+        return self.rng.choice((*slices, f"{i}:{i + 1}", f"{i - size}:{i + 1}"))

@@ -34,12 +34,10 @@ class Done:
     shares: bool
     rounded: dict[str, np.ndarray] = field(default_factory=dict)
     arrays: list[str] = field(default_factory=list)
-    numbers: list[str] = field(default_factory=list)
 
 
 def elements(x: object) -> np.ndarray:
     """The values of a tensor, array or number of the library's program."""
-    x = getattr(x, "tensor", x)  # of an element with a gradient
     if isinstance(x, st.Tensor):
         # Not by np.asarray: the library takes care of memory that others hold, and would all of it.
         return np.array(x.data(), float).reshape(x.shape())
@@ -142,15 +140,12 @@ class Twin:
             if name not in self.ours:
                 continue
             x, y = self.real[name], self.ours[name]
-            if type(x) is float and isinstance(y, model.Tensor) and self._was_freed():
-                done.numbers.append(name)  # made of an element that is a plain number by now
-                y = float(y.memory.value.real[0, 0])
             got, store = elements(x), memory(y)
             expected = store.value.real if store else np.array(y, float)
             slack = store.slack if store else np.zeros(expected.shape)
             if isinstance(x, np.ndarray) and isinstance(y, model.Tensor) and not y.tracked:
                 done.arrays.append(name)  # docs/tensors.md: with constants NumPy gives arrays
-            elif isinstance(y, model.Tensor) and not isinstance(getattr(x, "tensor", x), st.Tensor):
+            elif isinstance(y, model.Tensor) and not isinstance(x, st.Tensor):
                 raise Wrong(f"{what}: {name} is an {type(x).__name__}, expected a Tensor")
             if got.shape != expected.shape:
                 raise Wrong(f"{what}: {name} has shape {got.shape}, expected {expected.shape}")
@@ -169,15 +164,10 @@ class Twin:
             if store := memory(self.ours.get(name)):
                 store.slack[...] = 0
 
-    def _was_freed(self) -> bool:
-        return any(".backward()" in done.text for done in self.done)
-
     def _follow(self, done: Done) -> None:
         """From here on both programs go on with float32's numbers, so errors don't add up."""
         for name in done.arrays:
             self.ours[name] = model.Array(self.ours[name].memory)  # type: ignore[attr-defined]
-        for name in done.numbers:
-            self.ours[name] = float(self.ours[name].memory.value.real[0, 0])  # type: ignore[attr-defined]
         for name, values in done.rounded.items():
             if store := memory(self.ours[name]):
                 store.value.real[...] = values

@@ -166,7 +166,7 @@ def test_the_default_step_is_that_of_one_rank(comm, scale, rows):
 @pytest.mark.parametrize("hidden", [[], [nn.Tanh]])
 def test_the_statistics_of_raw_columns_are_those_of_one_rank(comm, hidden, loss):
     """The last step of an epoch leaves ranks without a batch, and the layers' youth ends."""
-    x, y = X * 30 + 100, X.sum(1) * 1e3 + CLASSES * 1e3 + 1e4
+    x, y = X * 30 + 100, X.sum(1, keepdim=True) * 1e3 + CLASSES * 1e3 + 1e4
     row_weights = st.Tensor(131, 1, [float(i % 4) for i in range(131)])
 
     def run(group, batch):

@@ -22,7 +22,7 @@ def tensors() -> st.Tensor:
     x[1:] = first
     (3 * w[1, 0] ** 2).backward()
     with st.no_grad():
-        print(first.tolist()[0][0] + x[0, 0], w.grad.clone().shape()[0], float(loss), len(x))
+        print(first.tolist()[0] + x[0, 0], w.grad.clone().shape()[0], float(loss), len(x))
     x.save(here / "x.safetensors")
     z = st.ComplexTensor(1, 2, [1 + 2j, 3]) * 2j
     print((z @ z.conj().to_tensor().reshape(2, 2)).abs().tolist(), z[0, 1].real, z[:, 0].angle())
@@ -119,7 +119,7 @@ def far_off(prediction: st.Tensor, target: st.Tensor) -> float:
 
 
 def training(x: st.Tensor) -> st.Prediction:
-    y = x.sum(axis=1).relu() @ st.Tensor.ones(1, 2)
+    y = x.sum(axis=1, keepdim=True).relu() @ st.Tensor.ones(1, 2)
     train, check = dataset.from_tensors(x, y).shuffle(7).holdout(0.25)
     batches = train.map(lambda a, b: (a * 2, b)).batched(2).prefetch(1)
     net = nn.Sequential([Block(3), nn.Linear(2, 2, bias=False)])
@@ -157,11 +157,11 @@ def tables() -> str:
 
 def ranks(scores: st.Tensor) -> list[list[int]]:
     values, columns = st.topk(scores, 2)
-    plan = st.plan("bottomk", *scores.shape(), 1)
+    plan = st.plan("bottomk", scores.rows, scores.cols, 1)
     print(
         values + 1, st.rank(plan, scores).values.tolist(), plan["choice"]["workgroup"], dict(plan)
     )
-    return columns.tolist()
+    return list(columns.tolist())
 
 
 def z_space() -> st.Tensor:

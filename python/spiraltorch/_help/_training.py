@@ -2,20 +2,20 @@
 
 from .. import _core
 
-_core.Tensor.__doc__ = """A float32 matrix with automatic differentiation.
+_core.Tensor.__doc__ = """A float32 number, vector or matrix with automatic differentiation.
 
-A tensor always has two dimensions, and each row is a point or a sample. `Tensor(rows, cols)` is a
-matrix of zeros, `Tensor(rows, cols, data)` copies a flat sequence, and `Tensor(data)` converts an
-array or a list of rows. Axes of length 1 broadcast as in NumPy.
+`Tensor(data)` converts a number, a list or an array. `Tensor(rows, cols)` is a matrix of zeros, and
+`Tensor(rows, cols, data)` copies a flat sequence. Each row of a matrix is a point or a sample.
+Shapes follow NumPy, except that a vector (n,) beside a column (n, 1) is refused.
 
 Parameters
 ----------
 rows, cols : int
     The shape. Both must be positive, although a selection may be empty.
 data : sequence or array, optional
-    With a shape, rows * cols numbers in row-major order. Without one, a list of rows, or an array
-    that supports DLPack, the buffer protocol or NumPy's array interface. A one-dimensional array
-    becomes a row, and the masked elements of a masked array become NaN.
+    With a shape, rows * cols numbers in row-major order. Without one, a number, a list, or an
+    array that supports DLPack, the buffer protocol or NumPy's array interface. The masked elements
+    of a masked array become NaN.
 copy : bool, optional
     By default a writable, aligned, C-contiguous float32 array is shared, and any other is copied.
     True always copies, and False raises an error instead of copying.
@@ -27,7 +27,7 @@ device : str, optional
 Attributes
 ----------
 shape : tuple of int
-    (rows, cols). `shape()` returns the same.
+    (), (n,) or (rows, cols). `shape()` returns the same.
 grad : Tensor or None
     The sum of the gradients of all backward passes since `zero_grad()`.
 T : Tensor
@@ -35,14 +35,14 @@ T : Tensor
 
 Notes
 -----
-Slices, `T` and `reshape` behave as copies, so write `x[0, 0] = 7` and not `x[0][0] = 7`.
+Slices, `T` and `reshape` behave as copies, so write `x[0, 0] = 7`; `x[0][0] = 7` is refused.
 `clone()` copies a tensor, whereas `copy.copy` shares its memory.
 
-`max` and `min` return only values, and give the gradient to the first of equal elements. `amax`
-and `amin` share it among them. The sum and the norm of an empty tensor are 0, and its mean is NaN.
+With `dim`, `max` and `min` return values and indices, and with NumPy's `axis` only values. They
+give the gradient to the first of equal elements, whereas `amax` and `amin` share it. The sum and
+the norm of an empty tensor are 0, and its mean is NaN.
 
-If the tensor is tracked, the float `x[i, j]` is differentiable too, and keeps its graph alive
-until a backward pass. Use `float(x[i, j])` for logging.
+An element `x[i, j]` is a float, unless it is tracked. Use `x[i, j].item()` for logging.
 
 Examples
 --------
@@ -72,7 +72,7 @@ device : str, optional
 Attributes
 ----------
 shape : tuple of int
-    (rows, cols). `shape()` returns the same.
+    (), (n,) or (rows, cols). `shape()` returns the same.
 
 Examples
 --------
@@ -216,7 +216,7 @@ Examples
 _core.MeanSquaredError.__doc__ = """The mean of (prediction - target) ** 2 over all elements.
 
 This is the usual loss for regression, and `nn.MSELoss` is another name for it. Call it with a
-prediction and a target of one shape, or pass it to a trainer. The result has the shape (1, 1). If
+prediction and a target of one shape, or pass it to a trainer. The result has no axes. If
 some targets are outliers, use `nn.Huber`.
 
 Parameters

@@ -456,7 +456,7 @@ Examples
 >>> plan = st.sot.generate_plan(100, base_radius=3.0, spacing="hyperbolic")
 >>> radii = st.PoincareBall().dist(plan.as_points(), st.Tensor(1, 2))
 >>> radii.shape, round(radii.max().item(), 1)
-((100, 1), 3.0)
+((100,), 3.0)
 """
 
 _core.SoT3DStep.__doc__ = """One step of a spiral plan, as `SoT3DPlan.steps()` returns it.

@@ -5,6 +5,7 @@
 
 #include "base/non_copyable.hpp"
 #include "base/type.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::table {
 namespace {
@@ -80,11 +81,12 @@ class TableSource final : public SampleSource {
   }
   [[nodiscard]] Tensor target(const Records& records) const {
     const std::size_t offset = state_->target.offset;
-    return column(records, [&](const char* record) {
+    Tensor out = column(records, [&](const char* record) {
       if (state_->classes.empty()) return load<double>(record + offset);
       const auto name = load<std::int32_t>(record + offset);
       return static_cast<double>(state_->class_of[static_cast<std::size_t>(name)]);
     });
+    return detail::with_ndim(std::move(out), state_->classes.empty() ? 2 : detail::kFlatColumn);
   }
 
   std::shared_ptr<const Table::State> state_;

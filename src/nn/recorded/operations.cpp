@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <functional>
 #include <string>
 #include <type_traits>
 
@@ -15,7 +16,9 @@
 #include "spiraltorch/nn/entailment_cones.hpp"
 #include "spiraltorch/nn/hyperbolic_loss.hpp"
 #include "spiraltorch/nn/sequence.hpp"
+#include "spiraltorch/nn/vectors.hpp"
 #include "spiraltorch/ops/compare.hpp"
+#include "spiraltorch/ops/creation.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/indices.hpp"
@@ -26,6 +29,7 @@
 #include "spiraltorch/ops/sampling.hpp"
 #include "spiraltorch/ops/statistics.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::detail {
 namespace {
@@ -211,6 +215,23 @@ Tensor with_factor(const StepCall& c) {
                                                       : by_number(c.tensor(0), factor.item());
 }
 
+template <class T>
+T reshaped_by(const StepCall& c, const T& x) {
+  return reshaped_copy(x, {integer_at(c, 1), integer_at(c, 2)}, 2);
+}
+
+// Steps compute with matrices. Only a layer's input and an output are given fewer dimensions.
+template <class T>
+T as_vector_or_number(const StepCall& c, const T& x) {
+  return integer_at(c, 1) == 0 ? reshaped_copy(x, {1, 1}, 0)
+                               : reshaped_copy(x, {-1, 1}, kFlatColumn);
+}
+
+template <class Operator>
+Mask combined_masks(const StepCall& c) {
+  return Operator()(broadcast_beside(c.mask(0), c.mask(1)), broadcast_beside(c.mask(1), c.mask(0)));
+}
+
 Tensor filled(const StepCall& c, double value) {
   return Tensor::full(integer_at(c, 0), integer_at(c, 1), value, {.device = c.device()});
 }
@@ -277,7 +298,7 @@ Normalization normalization_at(const StepCall& c, std::size_t i) {
 Tensor layer_output(const StepCall& c) {
   const std::vector<Operand>& given = c[1].items;
   if (given.size() == 1 && given[0].types.front() == "tensor" && c.is(2, "null")) {
-    return c.layer(0).forward(c.tensor(given[0]));
+    return forward_of(c.layer(0), c.tensor(given[0]));
   }
 
   std::vector<AnyTensor> inputs;
@@ -335,6 +356,7 @@ Operation operation_of(std::string_view signature, AnyTensor (*run)(StepCall&)) 
 #define ROW(name, signature, ...) \
   table.emplace(name, operation_of(signature, [](StepCall& c) -> AnyTensor { return __VA_ARGS__; }))
 #define UNARY(name) ROW(#name, "input", c.tensor(0).name())
+#define ROUNDING(name) ROW(#name, "input", ops::name(c.tensor(0)))
 #define BINARY(name) ROW(#name, "input other", ops::name(c.tensor(0), c.tensor(1)))
 #define COMPARISON(name) ROW(#name, "input other -> mask", ops::name(c.tensor(0), c.tensor(1)))
 #define REDUCTION(name, result) \
@@ -353,20 +375,24 @@ void add_elementwise(OperationTable& table) {
   UNARY(asin);
   UNARY(asinh);
   UNARY(atanh);
+  ROUNDING(ceil);
   UNARY(cos);
   UNARY(cosh);
   UNARY(exp);
   UNARY(expm1);
+  ROUNDING(floor);
   UNARY(log);
   UNARY(log1p);
   UNARY(neg);
   UNARY(relu);
+  ROUNDING(round);
   UNARY(sigmoid);
   UNARY(sin);
   UNARY(sinh);
   UNARY(softplus);
   UNARY(sqrt);
   UNARY(tanh);
+  ROUNDING(trunc);
   BINARY(add);
   BINARY(atan2);
   BINARY(div);
@@ -425,8 +451,10 @@ void add_rearrangements(OperationTable& table) {
   ROW("index_add", "input rows:indices source",
       ops::index_add(c.tensor(0), c.indices(1), c.tensor(2)));
   ROW("index_select", "input rows:indices", ops::index_select(c.tensor(0), c.indices(1)));
-  ROW("reshape", "input rows:int|indices cols:int|indices",
-      c.tensor(0).reshape(integer_at(c, 1), integer_at(c, 2)));
+  ROW("reshape", "input rows:int|indices cols:int|indices", reshaped_by(c, c.tensor(0)));
+  ROW("with_ndim", "input ndim:int", as_vector_or_number(c, c.tensor(0)));
+  ROW("arange", "start:int stop:int step:int -> indices",
+      ops::arange(integer_at(c, 0), integer_at(c, 1), integer_at(c, 2), c.device()));
   ROW("eye", "n:int cols:int|null",
       Tensor::eye(integer_at(c, 0), c.integer(c[1]), {.device = c.device()}));
   ROW("full", "rows:int cols:int value:number", filled(c, real_at(c, 2)));
@@ -452,18 +480,24 @@ void add_rearrangements(OperationTable& table) {
   ROW("indices.from", "data:indices|tensor -> indices", c.indices(0));
   ROW("indices.index", "input:indices rows:int|slice|indices cols:int|slice|null -> indices",
       indexed_indices(c));
+  ROW("indices.reshape", "input:indices rows:int cols:int -> indices",
+      reshaped_by(c, c.indices(0)));
+  ROW("indices.with_ndim", "input:indices ndim:int -> indices",
+      as_vector_or_number(c, c.indices(0)));
   ROW("indices.to_tensor", "input:indices", ops::to_tensor(c.indices(0)));
   ROW("indices.transpose", "input:indices -> indices", c.indices(0).transpose());
 
   ROW("mask.all", "input:mask axis:int|null -> mask", ops::all_along(c.mask(0), axis_at(c, 1)));
   ROW("mask.any", "input:mask axis:int|null -> mask", ops::any_along(c.mask(0), axis_at(c, 1)));
-  ROW("mask.and", "input:mask other:mask -> mask", c.mask(0) & c.mask(1));
+  ROW("mask.and", "input:mask other:mask -> mask", combined_masks<std::bit_and<>>(c));
   ROW("mask.not", "input:mask -> mask", ~c.mask(0));
-  ROW("mask.or", "input:mask other:mask -> mask", c.mask(0) | c.mask(1));
+  ROW("mask.or", "input:mask other:mask -> mask", combined_masks<std::bit_or<>>(c));
+  ROW("mask.reshape", "input:mask rows:int cols:int -> mask", reshaped_by(c, c.mask(0)));
+  ROW("mask.with_ndim", "input:mask ndim:int -> mask", as_vector_or_number(c, c.mask(0)));
   ROW("mask.sum", "input:mask axis:int|null", c.mask(0).to_tensor(c.device()).sum(axis_at(c, 1)));
   ROW("mask.to_tensor", "input:mask", c.mask(0).to_tensor(c.device()));
   ROW("mask.transpose", "input:mask -> mask", c.mask(0).transpose());
-  ROW("mask.xor", "input:mask other:mask -> mask", c.mask(0) ^ c.mask(1));
+  ROW("mask.xor", "input:mask other:mask -> mask", combined_masks<std::bit_xor<>>(c));
 }
 
 void add_sparse(OperationTable& table) {
@@ -560,6 +594,7 @@ void add_manifolds(OperationTable& table) {
 #undef REDUCTION
 #undef COMPARISON
 #undef BINARY
+#undef ROUNDING
 #undef UNARY
 #undef ROW
 

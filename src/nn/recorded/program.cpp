@@ -114,12 +114,14 @@ class Program::Reader {
   Reader(Program& program, const nn::Module& owner) : program_(program), owner_(owner) {}
 
   void add_input(const Json& stored) {
-    check_members(stored, {"type", "rows", "cols"});
+    check_members(stored, {"type", "rows", "cols", "ndim"});
+    const int ndim = stored.value("ndim", 2);
+    if (ndim < 0 || ndim > 2) throw JsonError("an input of other dimensions");
     const auto* const type = std::ranges::find(kTensorTypes, stored.at("type").string());
     if (type == kTensorTypes.end()) throw JsonError("an input of an unknown type");
     program_.inputs_.push_back({static_cast<std::size_t>(type - kTensorTypes.begin()),
                                 integer_or_null(stored.at("rows")),
-                                integer_or_null(stored.at("cols"))});
+                                integer_or_null(stored.at("cols")), ndim});
     add_value(*type);
   }
 

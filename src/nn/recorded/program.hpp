@@ -90,6 +90,7 @@ class Program {
   struct Input {
     std::size_t type;                        // an index into kTensorTypes
     std::optional<std::int64_t> rows, cols;  // set if the steps are valid only for this size
+    int ndim = 2;                            // of the example
   };
   struct Step {
     const Operation* operation;
@@ -97,7 +98,8 @@ class Program {
     std::vector<std::size_t> released{};  // the values that no later step reads
   };
 
-  void check_inputs(std::string_view name, std::vector<AnyTensor>& inputs) const;
+  /// Returns whether a vector was read as one row of a matrix.
+  [[nodiscard]] bool check_inputs(std::string_view name, std::vector<AnyTensor>& inputs) const;
   void run_steps(StepCall& call, std::vector<AnyTensor>& values) const;
   [[nodiscard]] const std::vector<AnyTensor>& constants_on(DeviceId device) const;
 

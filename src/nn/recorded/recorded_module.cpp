@@ -14,7 +14,9 @@
 #include "spiraltorch/nn/embedding.hpp"
 #include "spiraltorch/nn/graph.hpp"
 #include "spiraltorch/nn/transformer.hpp"
+#include "spiraltorch/nn/vectors.hpp"
 #include "spiraltorch/ops/indices.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::detail {
 namespace {
@@ -32,7 +34,7 @@ const Program& program_to_run(const nn::RecordedModule& module) {
 Tensor looked_up(nn::Module& layer, const IndexTensor& rows) {
   if (auto* table = find_type<nn::Embedding>(&layer)) return table->forward(rows);
   if (auto* table = find_type<nn::PoincareEmbedding>(&layer)) return table->forward(rows);
-  return layer(ops::to_tensor(rows));
+  return forward_of(layer, like(ops::to_tensor(rows), rows));
 }
 
 std::size_t count_operations(const nn::Module& module, std::size_t most,
@@ -79,7 +81,7 @@ std::vector<AnyTensor> call_layer(nn::Module& layer, std::vector<AnyTensor> inpu
   const auto dense = [&inputs](std::size_t i) { return std::get<Tensor>(inputs[i]); };
   const auto sparse = [&inputs](std::size_t i) { return std::get<SparseMatrix>(inputs[i]); };
 
-  if (has(kDense)) return {layer(dense(0))};
+  if (has(kDense)) return {ndim_of(dense(0)) == 2 ? layer(dense(0)) : forward_of(layer, dense(0))};
   if (has(std::type_identity<IndexTensor>())) {
     return {looked_up(layer, std::get<IndexTensor>(inputs[0]))};
   }
@@ -179,6 +181,7 @@ nn::LayerSettings RecordedLayers::settings(const nn::Module& module) {
       continue;
     }
     Json stored{{"name", name}, {"shape", Json::array({tensor->rows(), tensor->cols()})}};
+    if (stored_ndim(*tensor) < 2) stored.set("ndim", stored_ndim(*tensor));
     if (const auto parameter = nn::Parameter::of(*tensor)) {
       stored.set("manifold", manifold_as_json(parameter->manifold()));
     }
@@ -206,7 +209,11 @@ nn::ModulePtr RecordedLayers::from_settings(const nn::LayerArguments& a) {
     }
     const auto [rows, cols] = stored.at("shape").get<std::array<std::int64_t, 2>>();
     check_shape("open", rows, cols);
-    Tensor tensor = ops::placeholder({rows, cols}, default_device());
+    const int ndim = stored.value("ndim", 2);
+    if (ndim != 2 && (rows != 1 || (ndim != 1 && (ndim != 0 || cols != 1)))) {
+      throw JsonError("a member of other dimensions");
+    }
+    Tensor tensor = with_ndim(ops::placeholder({rows, cols}, default_device()), ndim);
     if (const Json* manifold = stored.find("manifold")) {
       tensor = nn::Parameter(tensor, manifold_from_json(*manifold));
     }

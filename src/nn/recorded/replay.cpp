@@ -12,6 +12,7 @@
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/indices.hpp"
 #include "spiraltorch/ops/kv_cache.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::detail {
 namespace {
@@ -32,6 +33,36 @@ void convert(AnyTensor& input, std::size_t type) {
   } else if (input.index() == 1 && type == 0) {
     input = ops::to_tensor(std::get<IndexTensor>(input));
   }
+}
+
+// Calls a function that changes a tensor, an index tensor or a mask.
+template <class Change>
+void change_dense(AnyTensor& value, const Change& change) {
+  std::visit(
+      [&]<class T>(T& x) {
+        if constexpr (!std::is_same_v<T, SparseMatrix>) change(x);
+      },
+      value);
+}
+
+// Returns a row for a program whose example was a vector. C++ gives a row or a column for one.
+template <class T>
+T row_of_vector(std::string_view name, std::size_t place, T x, int ndim) {
+  const Shape row{1, x.size()};
+  if (ndim == 0 ? x.size() != 1 : x.rows() != 1 && x.cols() != 1) {
+    fail(
+        Errc::shape_mismatch, name,
+        text("input ", place, ": got shape ", to_text(x.shape()), ", expected a ",
+             ndim == 0 ? "number" : "vector", ", as in the example that the model was saved with"));
+  }
+  return relabelled(std::move(x), row, 2);
+}
+
+// A model that read a vector as one row returns its one row as a vector, as any layer does.
+void return_as_vector(AnyTensor& output) {
+  change_dense(output, [](auto& x) {
+    if (x.rows() == 1 && ndim_of(x) == 2) x = with_ndim(std::move(x), kFlatColumn);
+  });
 }
 
 // Returns the device for constants: that of the model's weights, or else of its input.
@@ -147,7 +178,7 @@ const std::vector<AnyTensor>& Program::constants_on(DeviceId device) const {
   return uploaded_.emplace_back(device, std::move(copies)).second;
 }
 
-void Program::check_inputs(std::string_view name, std::vector<AnyTensor>& inputs) const {
+bool Program::check_inputs(std::string_view name, std::vector<AnyTensor>& inputs) const {
   if (inputs.size() != inputs_.size()) {
     fail(Errc::invalid_value, name,
          text("inputs: got ", inputs.size(), ", expected ", inputs_.size()));
@@ -156,9 +187,14 @@ void Program::check_inputs(std::string_view name, std::vector<AnyTensor>& inputs
           "its forward has a parameter `cache`, and was recorded without a cache. Remove that "
           "parameter and save the model again: layers and nn.positions find the cache themselves");
 
+  bool is_one_row = false;
   for (std::size_t i = 0; i < inputs.size(); ++i) {
-    const auto& [type, rows, cols] = inputs_[i];
+    const auto& [type, rows, cols, ndim] = inputs_[i];
     AnyTensor& input = inputs[i];
+    change_dense(input, [&, expected = ndim](auto& x) {
+      is_one_row = is_one_row || (expected == 2 && ndim_of(x) == 1);
+      x = expected == 2 ? as_rows(std::move(x)) : row_of_vector(name, i, std::move(x), expected);
+    });
     convert(input, type);
     if (input.index() != type) {
       fail(Errc::invalid_value, name,
@@ -174,6 +210,7 @@ void Program::check_inputs(std::string_view name, std::vector<AnyTensor>& inputs
          text("input ", i, ": got shape ", to_text(shape), ", expected ", to_text(expected),
               ", because forward reads the shape of a tensor and was recorded with this size"));
   }
+  return is_one_row;
 }
 
 void Program::run_steps(StepCall& call, std::vector<AnyTensor>& values) const {
@@ -187,7 +224,7 @@ void Program::run_steps(StepCall& call, std::vector<AnyTensor>& values) const {
 
 std::vector<AnyTensor> Program::run(std::string_view name, const nn::Module& owner,
                                     std::vector<AnyTensor> values) const {
-  check_inputs(name, values);
+  const bool is_one_row = check_inputs(name, values);
   values.reserve(value_count_);
   StepCall call(*this, owner, values);
   run_steps(call, values);
@@ -195,6 +232,7 @@ std::vector<AnyTensor> Program::run(std::string_view name, const nn::Module& own
   std::vector<AnyTensor> out;
   out.reserve(outputs_.size());
   for (const Operand& output : outputs_) out.push_back(values[output.index]);
+  if (is_one_row) std::ranges::for_each(out, return_as_vector);
   return out;
 }
 
@@ -208,10 +246,12 @@ Tensor Program::forward(std::string_view name, const nn::Module& owner, const Te
   std::vector<AnyTensor> values;
   values.reserve(value_count_);
   values.emplace_back(input);
-  check_inputs(name, values);
+  const bool is_one_row = check_inputs(name, values);
   StepCall call(*this, owner, values);
   run_steps(call, values);
-  return std::get<Tensor>(std::move(values[outputs_[0].index]));
+  AnyTensor& output = values[outputs_[0].index];
+  if (is_one_row) return_as_vector(output);
+  return std::get<Tensor>(std::move(output));
 }
 
 }  // namespace spiraltorch::detail

@@ -25,9 +25,9 @@ class Sizes(nn.Module):
         made = st.Tensor.zeros(n, 4) + st.Tensor.ones(n, 4)
         made = made + st.Tensor.full(n, 4, (1 / n + 0.5) * 2.0 - 0.1)
         large = x > 0.5
-        masks = [large.all(1), large.any(1), large.sum(1), large.T, x == x.relu()]
+        masks = [large.all(1)[:, None], large.any(1)[:, None], large.sum(1)[:, None], large.T, x == x.relu()]
         scaled = st.Tensor.eye(n) @ (x + made) * n**-0.5
-        return {"scaled": [scaled, others[0][: n - 1]], "masks": [*masks, x.argmax(1).T]}
+        return {"scaled": [scaled, others[0][: n - 1]], "masks": [*masks, x.argmax(1)[None]]}
 
 
 def inputs(rows: int) -> tuple[dict[str, st.Tensor], list[st.Tensor]]:

@@ -89,7 +89,7 @@ def native_result(x: object) -> object:
     if isinstance(x, st.semantic.HierarchyMapping):
         return x.to_columns()
     if isinstance(x, st.SparseMatrix):
-        return x.to_dense().sum(0)
+        return x.to_dense().sum(0, keepdim=True)
     if isinstance(x, st.nn.PoincareMLR | st.nn.LorentzMLR):
         points = st.Tensor.ones(1, next(iter(x.state_dict().values())).rows) / 50
         return x(st.Lorentz().expmap0(st.Lorentz().lift(points)) if isinstance(x, st.nn.LorentzMLR) else points)

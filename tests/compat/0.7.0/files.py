@@ -41,7 +41,7 @@ def step_of_that_release(net: nn.Sequential) -> None:
         for parameter in layer.parameters():
             gradient, size = parameter.grad, parameter.detach().norm().item()
             if isinstance(parameter.manifold, st.PoincareBall):
-                gradient, size = gradient / parameter.manifold.conformal_factor(parameter.detach()), 0
+                gradient, size = gradient / parameter.manifold.conformal_factor(parameter.detach())[:, None], 0
             entries = gradient.cols * sum(any(row) for row in gradient.tolist())
             q = 0.05 * gradient.norm().item() / (0.01 * max(size, 0.05 * entries**0.5))
             parameter.tape.scale_learning_rate(length(q) / q if q > 1 else 1)

@@ -56,7 +56,7 @@ class Everything(nn.Module):
         q, v, of_space = of_a_manifold(space, h, x, m)
         return {
             "unary": [getattr(h, name)() for name in UNARY.split()],
-            "reductions": [getattr(h, name)(1) for name in REDUCTIONS.split()],
+            "reductions": [getattr(h, name)(axis=1) for name in REDUCTIONS.split()],
             "arithmetic": (
                 (h + 1).acosh(), -h, h - x, h / x, h.maximum(x), h.minimum(0.2), h.atan2(x), h ** 0.3, h.scale(3), h @ m,
                 h.clamp(0.1, float("inf")), (h - 0.2).leaky_relu(0.3), h.project_to_poincare(-0.5), h.std(0, ddof=1),
@@ -73,7 +73,7 @@ class Everything(nn.Module):
                 g.index_select([1, 0]), g.with_values(2 * g.values()), g.row_indices(), g.col_indices(),
             ],
             "functions": [
-                self.body(x), self.attention(h, x, x), nn.Gelu("tanh")(h), st.attention(h, x, h, heads=2, causal=True),
+                self.body(x), self.attention(h, x, x)[0], nn.Gelu("tanh")(h), st.attention(h, x, h, heads=2, causal=True),
                 nn.positions(h), nn.fermi_dirac(h, 1, 0.5), nn.entailment_energy(h, x, ball, 0.05),
                 *st.sampled_products(h, m, i), st.geometry.sampled_dist(h, m / 9, i, st.PoincareBall(), True),
             ],
@@ -92,7 +92,7 @@ def numbers(model: nn.Module) -> list[float]:
     """The outputs for another number of rows than the example had."""
     outputs = [x for group in model.eval()(*inputs(5)).values() for x in group]
     dense = [x.to_dense() if isinstance(x, st.SparseMatrix) else x for x in outputs]
-    return [float(number) for x in dense for row in x.tolist() for number in row]
+    return [float(number) for x in dense for number in x.flatten().tolist()]
 
 
 def make() -> None:

@@ -49,13 +49,12 @@ def variables(library, folder):
 
 
 def plain(value):
-    """Nested lists without axes of length 1, because a vector may be a row or a column here."""
+    """Nested lists of numbers."""
     if isinstance(value, torch.Tensor):
         value = value.detach()
     value = value.tolist() if hasattr(value, "tolist") else value
-    if not isinstance(value, tuple | list):
-        return value
-    return plain(value[0]) if len(value) == 1 else [plain(item) for item in value]
+    is_sequence = isinstance(value, tuple | list) or hasattr(value, "indices")
+    return [plain(item) for item in value] if is_sequence else value
 
 
 def is_same(a, b):

@@ -24,23 +24,18 @@ ABSTRACT = {"optim.Optimizer", "fixed(nn.ModuleList())()"}  # PyTorch cannot run
 
 # The call of each row of the table, and the spellings that differ for that row's reason.
 COVERED = {
-    "len(vector)": r"len\(vector",
-    "x[0][0] = 7": r"x\[0\]\[0\] =",
-    "z = x; z += 1": r"z = x",
-    "m - m.sum(1)": r"m [-*] m",
-    "bool(one.requires_grad_() == one.clone())": r"bool\(one\.requires",
-    "table(rows)": r"table\(rows",
+    "z = x[:2]; z *= 0": r"z = x\[",
+    "z = x; z **= 2": r"z = x;",
     "tensor([1, 2]).dtype": r"tensor\(\[1",
-    'f"{one.sum()}"': r'f"',
-    "x.max(dim=1)": r"x\.(max|min)\((dim=)?1",
     "x.max()": r"x\.(max|min)\(\)",
-    "x.norm(1)": r"x\.norm\(1",
     "x.std()": r"x\.(std|var)\(",
-    "x.fill_(0.5)": r"x\.(fill_|copy_)\(|.*\.append\(",
     "layer.weight": r"layer\.parameters\(|(layer|fixed\(nn\.Linear.*)\.weight$",
+    "layer.bias": r"(layer|fixed\(nn\..*)\.(bias|weight|\w+_bias)$",
+    "table(columns)": r"table\(columns",
     "layer.state_dict()": r"layer\.(state_dict|named_parameters)\(",
     "layer.load_state_dict(layer.state_dict())": r"layer\.load_state_dict\(",
     "attention(x, y, y)": r"fixed\(nn\.MultiheadAttention\(4, 2\)\)\(",
+    "nn.CrossEntropyLoss(y[0], False)": r"nn\.CrossEntropyLoss\(y\[0\], False",
     "optim.SGD([w])": r"optim\.SGD\((params=)?\[w\](?!, (lr=)?0\.1\b)",
     "optim.SGD([w], 0.1, 0.5, 0.25)": r"optim\.SGD\(\[w\], 0\.1, 0\.5, 0\.25",
     "optim.ConstantLR(optimizer=sgd)": r"optim\.ConstantLR\(",
@@ -58,7 +53,9 @@ COVERED = {
 
 # An error shows our spelling by the whole call, or by the name of our parameter. Python's own
 # errors of the functions for PyTorch name the argument that is not ours.
-OUR_SPELLING = re.compile(r"Call it as |^\[\w+\] \w+(, position \d+)?: got |geodesic\(x, y, t\)")
+OUR_SPELLING = re.compile(
+    r"Call it as |^\[\w+\] \w+(, position \d+)?: got |geodesic\(x, y, t\)|norm\(p=1"
+)
 OF_PYTHON = re.compile(r"unexpected keyword|multiple values|positional argument")
 
 
@@ -120,10 +117,16 @@ def test_each_row_is_true(sides, call, instead):
         assert outcome(sides[0], call, instead) == ("same", "")
 
 
-@pytest.mark.parametrize("pair", ["x.max(1)", "x.min(dim=1, keepdim=True)", "attention(x, y, y)"])
-@pytest.mark.parametrize("part", ["{}[0]", "{}[1]", "[b for _, b in [{}]]"])
-def test_taking_a_pair_apart_is_never_silent(pair, part):
-    assert outcome("native", part.format(pair))[0] in ("warns", "raises")
+@pytest.mark.parametrize(
+    "call",
+    [
+        *("x.max(1)[1]", "x.min(dim=1, keepdim=True).values", "attention(x, y, y)[0]"),
+        *("len(vector)", "vector[1:]", "z = x; z += 1", "table(rows)", "x.fill_(0.5)"),
+        *("bool(one.requires_grad_() == one.clone())", 'f"{one.sum()}"'),
+    ],
+)
+def test_habits_have_the_same_result(call):
+    assert outcome("native", call) == ("same", "")
 
 
 BALL = bridge.PoincareBall()

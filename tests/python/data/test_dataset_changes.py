@@ -51,7 +51,7 @@ def numbered(count, first=0):
 
 def rows_of(loader):
     batches = loader.batched(4)
-    return sorted(x + y for b in batches for x, y in zip(b[0].tolist(), b[1].tolist(), strict=True))
+    return sorted(row for b in batches for row in np.column_stack(b[:2]).tolist())
 
 
 SIZED = ["csv", "gzip", "jsonl", "npy"]

@@ -166,7 +166,7 @@ def test_an_index_takes_a_column_of_names(hold):
 def test_a_column_of_vectors_is_a_matrix(hold, count):
     vectors = [[1.0, 2.0], [3.0, 4.0], [5.0, 6.0]][:count]
     loader = st.dataset.from_tensors(hold(vectors), hold([0.5] * count)).batched(count)
-    assert [part.tolist() for part in next(iter(loader))] == [vectors, [[0.5]] * count]
+    assert [part.tolist() for part in next(iter(loader))] == [vectors, [0.5] * count]
 
 
 def test_an_array_of_objects_is_read_like_its_list():

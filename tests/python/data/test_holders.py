@@ -103,7 +103,7 @@ def in_a_folder(tmp_path_factory):
 def test_the_search_finds_sequences_masks_and_tables():
     found = set(map(str, PARAMETERS))
     assert found > {"HierarchyEmbedding.from_points-names", "Index.within-rows", "fit_table-rows"}
-    assert found > BY_LABEL | {"Adam.__init__-betas", "geometry.dist-x", "Tensor.__getitem__-key"}
+    assert found > BY_LABEL | {"Adam.__init__-betas", "geometry.dist-x"}
     assert len(found) > 500
 
 

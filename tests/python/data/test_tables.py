@@ -16,7 +16,7 @@ from spiraltorch.dataset import TableEncoding, from_table
 def whole(loader):
     """All inputs and targets."""
     batch = next(iter(loader.batched(len(loader))))
-    return np.array(batch[0].tolist()), np.array(batch[1].tolist())[:, 0]
+    return np.array(batch[0].tolist()), np.ravel(batch[1])
 
 
 def scaled(*values):
@@ -163,7 +163,7 @@ def test_texts_become_character_ngrams():
 def test_weights_go_along_with_the_rows():
     table = from_table({"x": [1, 2, 3], "w": [1, 0.5, 2], "y": ["a", "b", "a"]}, "y", weight="w")
     _, _, weight = next(iter(table.loader().batched(3)))
-    assert weight.tolist() == [[1], [0.5], [2]]
+    assert weight.tolist() == [1, 0.5, 2]
     with pytest.raises(st.Error, match="weight: got -1"):
         from_table({"x": [1, 2], "w": [1, -1], "y": ["a", "b"]}, "y", weight="w")
 

@@ -11,10 +11,10 @@ from spiraltorch import dataset
 TEXTS, ENCODER = ["ab", "cd", "ef"], st.NgramEncoder(8)
 COLUMN, ROWS = [[1], [2], [3]], [[0, 1], [2, 3], [4, 5]]
 TARGETS = {
-    "numbers": ([1, 2, 3], COLUMN),
-    "a range": (range(1, 4), COLUMN),
-    "a buffer": (array.array("d", [1, 2, 3]), COLUMN),
-    "one axis": (np.arange(1, 4), COLUMN),
+    "numbers": ([1, 2, 3], [1, 2, 3]),
+    "a range": (range(1, 4), [1, 2, 3]),
+    "a buffer": (array.array("d", [1, 2, 3]), [1, 2, 3]),
+    "one axis": (np.arange(1, 4), [1, 2, 3]),
     "one column": (np.array(COLUMN), COLUMN),
     "two axes": (np.array(ROWS, "f4"), ROWS),
     "lists": (ROWS, ROWS),

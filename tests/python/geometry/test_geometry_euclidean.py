@@ -26,8 +26,8 @@ def test_distances_and_their_gradients(scale, dim):
     np.testing.assert_allclose(found.detach().numpy(), expected, rtol=2e-5)
     np.testing.assert_allclose(x.grad.numpy(), pulls.sum(1), atol=1e-3)
     np.testing.assert_allclose(y.grad.numpy(), -pulls.sum(0), atol=1e-3)
-    np.testing.assert_allclose(FLAT.dist(a, b[:1]).numpy(), expected[:, :1], rtol=1e-5)
-    np.testing.assert_allclose(FLAT.dist(a, b[:1], True).numpy(), expected[:, :1] ** 2, rtol=1e-5)
+    np.testing.assert_allclose(FLAT.dist(a, b[:1]).numpy(), expected[:, 0], rtol=1e-5)
+    np.testing.assert_allclose(FLAT.dist(a, b[:1], True).numpy(), expected[:, 0] ** 2, rtol=1e-5)
     assert not FLAT.dist_matrix(a).numpy().diagonal().any()
 
 
@@ -40,7 +40,7 @@ def test_one_program_trains_in_both_spaces(space):
         optimizer.zero_grad()
         ((space.dist_matrix(points) - wanted) ** 2).mean().backward()
         optimizer.step()
-    assert space.dist(points[:1], points).allclose(wanted[:, :1], atol=0.02)
+    assert space.dist(points[:1], points).allclose(wanted[:, 0], atol=0.02)
     assert space.expmap0(space.logmap0(points)).allclose(points, atol=1e-6)
 
 

@@ -99,9 +99,9 @@ def test_distances_of_points_beyond_the_margin():
     y = st.Tensor.from_rows([[0, 3e20, 4e20], [0, 6e20, 8e20], [0, 0, 0], [0, -8e30, 6e30]])
     right = [0, 0, 40, 80 - math.log(2)]
     for d in (h.dist(x, y), h.dist(y, x)):
-        assert [row[0] for row in d.tolist()] == pytest.approx(right, rel=1e-6)
+        assert d.tolist() == pytest.approx(right, rel=1e-6)
     many = st.Tensor.randn(100, 4, 1) * 1e20
-    assert h.dist(many, many).tolist() == [[0.0]] * 100
+    assert h.dist(many, many).tolist() == [0.0] * 100
 
 
 @pytest.mark.parametrize(("rows", "columns"), [(3, 70), (300, 3), (70, 65)])

@@ -181,7 +181,7 @@ def test_a_learnable_manifold_has_every_operation_with_its_gradient(fixed, learn
         found = getattr(space, name)(*given)
         assert_close(found, getattr(fixed, name)(*given))
 
-        g = st.Tensor.randn(*found.shape, seed=4)
+        g = st.randn(found.shape, seed=4)
         found.backward(g)
         ends = (getattr(type(fixed)(-0.5 * np.exp(step)), name)(*given) for step in (5e-3, -5e-3))
         slope = ((next(ends) - next(ends)) * g).sum().item() / 1e-2

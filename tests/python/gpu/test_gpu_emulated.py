@@ -32,7 +32,7 @@ print(json.dumps([x.device, x.grad.tolist(), st.midk(x, 1).indices.tolist(),
     assert found[1] == [[2, 11, 6], [8, 4, 13]]
     assert found[2] == [[2], [0]]
     norms = [math.hypot(0.1, 0.5, 0.3), math.hypot(0.4, 0.2, 0.6)]
-    assert found[3] == [pytest.approx([2 * math.atanh(norm)]) for norm in norms]
+    assert found[3] == pytest.approx([2 * math.atanh(norm) for norm in norms])
 
 
 def test_an_embedding_trains_there(gpu):

@@ -54,13 +54,13 @@ values = np.random.default_rng(0).integers(-100, 100, (5, 7))
 for dtype in ("float32", "float64", "int8", "uint16", "int64", "bool"):
     x = on_device(values.astype(dtype))
     for view in (x, x.T, x[::-2, 1:], x[1], x[:0]):
-        assert np.array_equal(st.Tensor(Array(view)).numpy(), np.atleast_2d(view).astype("float32"))
+        assert np.array_equal(st.Tensor(Array(view)).numpy(), view.astype("float32"))
 bits = on_device(np.arange(2**16, dtype="uint16"))
 for array, expected in (
     (Array(bits.view("float16")), bits.view("float16")),
     (Array(bits, type_code=4), (bits.astype("uint32") << 16).view("float32")),
 ):
-    assert np.array_equal(st.Tensor(array).numpy()[0], expected, equal_nan=True)
+    assert np.array_equal(st.Tensor(array).numpy(), expected, equal_nan=True)
 """,
     )
 

@@ -40,7 +40,7 @@ def uniform(rows, cols, low=-1.0, high=1.0, seed=0, **options):
 
 
 def weighted_sum(x):
-    return (x * uniform(*x.shape, seed=9)).sum()
+    return (x * uniform(1, x.numel(), seed=9).reshape(x.shape)).sum()
 
 
 def adjacency(**options):
@@ -166,7 +166,7 @@ def test_graph_layers_train_on_sampled_blocks_with_sparse_features(gpu, name):
         layer = GRAPH_LAYERS[name]()
         matrix = adjacency(self_loops=True, normalize="row")
         nodes, (block,) = matrix.sample_neighbors([0, 7, 7, NODES - 1], [3], seed=0)
-        rows = list(range(nodes.cols))
+        rows = list(range(len(nodes)))
         features = st.SparseMatrix.from_coo(
             rows, [row % 5 for row in rows], uniform(len(rows), 1, 0.2, 1), (len(rows), 5)
         )
@@ -239,7 +239,8 @@ def test_generation_and_cross_attention(gpu):
             logits.append(model([[token] for token in drawn.data()], 1, cache=cache))
 
         x, memory = uniform(3, 8, requires_grad=True), uniform(40, 8, seed=1, requires_grad=True)
-        mixed = nn.MultiheadAttention(8, 2)(x, memory, memory, lengths=[1, 2], key_lengths=[35, 5])
+        attention = nn.MultiheadAttention(8, 2)
+        mixed, _ = attention(x, memory, memory, lengths=[1, 2], key_lengths=[35, 5])
         picked = mixed.cumsum(1).gather(1, st.multinomial(x.detach().abs(), 3))
         weighted_sum(nn.Euclidean.dist_matrix(picked)).backward()
         return *logits, picked, x.grad, memory.grad
@@ -254,15 +255,15 @@ def test_a_modern_decoder_with_gradients_and_a_cache(gpu):
         block = nn.TransformerBlock(24, 6, activation="silu", causal=True, bias=False, **options)
         cross, memory = nn.MultiheadAttention(24, 6, kv_heads=3), uniform(9, 24, seed=1)
         x, cache = uniform(40, 24, requires_grad=True), nn.KVCache()
-        whole = cross(block(x), memory, memory)
+        whole, _ = cross(block(x), memory, memory)
         weighted_sum(whole).backward()
         gradients = [p.grad for p in (x, *block.parameters(), *cross.parameters())]
 
-        model = nn.Sequential(block, lambda y: cross(y, memory, memory))
+        model = nn.Sequential(block, lambda y: cross(y, memory, memory)[0])
         model(x.detach(), cache=cache)
         fork = cache.copy()
         fork.truncate(37)
-        tokens = [model(x[i].detach(), cache=fork) for i in (37, 38, 39)]
+        tokens = [model(x[i : i + 1].detach(), cache=fork) for i in (37, 38, 39)]
         assert st.Tensor.cat_rows(tokens).allclose(whole[37:].detach(), atol=1e-4)
         return whole.detach(), *tokens, *gradients
 

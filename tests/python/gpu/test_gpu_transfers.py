@@ -152,7 +152,7 @@ def test_bad_values_are_refused_at_once_by_their_position(device):
         "got -2, expected distances": lambda: nn.FermiDiracLoss().weighted(bad, ones, first_only),
         "position 2: got 3, expected a value in": lambda: table(x),
         "Embedding. input, position 0: got 0.5": lambda: table(x / 2),
-        "IndexTensor. input, position 0: got 0.5": lambda: (x / 2).long(),
+        "IndexTensor. input, position 0: got 0.5": lambda: st.IndexTensor(x / 2),
         r"index \(0, 1\): got 2": lambda: x.gather(1, x.long()),
         "weights: got -2": lambda: bad.T.multinomial(1),
         "points: got inf": lambda: nn.Euclidean().dist_matrix(x, x * INF),
@@ -186,8 +186,8 @@ def test_a_mask_of_a_gpu_behaves_like_one_of_the_host(wgpu):
     assert mask.sum() == wanted.sum()
     assert (mask & (on_host < 1)).tolist() == (wanted & (values < 1)).tolist()
     assert x[mask].data() == on_host[mask].data() == values[wanted].tolist()
-    assert x[x[:, :1] > 0].tolist() == values[wanted[:, 0]].tolist()
-    assert x[x[:, :1] > 9].shape == (0, 9)
+    assert x[x[:, 0] > 0].tolist() == values[wanted[:, 0]].tolist()
+    assert x[x[:, 0] > 9].shape == (0, 9)
 
     x[mask] = -x[mask]
     assert x.tolist() == (-abs(values)).tolist()

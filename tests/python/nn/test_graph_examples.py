@@ -313,5 +313,5 @@ def test_recall_counts_the_held_out_items_among_the_ten_best_unseen_ones(importe
     """Item i has the place i + 1, less one for the known item 0."""
     held_out = np.array([(0, i) for i in range(6, 14)] + [(1, 10)])
     recall = imported("recommender").recall
-    found = recall(lambda users: -np.tile(np.arange(20.0), (users.rows, 1)), held_out, [[0, 0]])
+    found = recall(lambda users: -np.tile(np.arange(20.0), (len(users), 1)), held_out, [[0, 0]])
     assert found == pytest.approx((5 / 8 + 0) / 2)

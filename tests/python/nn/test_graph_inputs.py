@@ -188,7 +188,7 @@ def test_blocks_of_all_neighbours_give_the_rows_of_the_whole_graph(name):
     targets = [5, 17, 5, 0]
     nodes, blocks = whole.sample_neighbors(targets, [-1, 100])
     assert nodes.data()[:4] == targets
-    assert nodes.cols < 60
+    assert len(nodes) < 60
     sampled = layers[1](layers[0](x.index_select(nodes), blocks[0]), blocks[1])
     found = values_and_gradients(layers, sampled)
     expected = values_and_gradients(layers, layers[1](layers[0](x, whole), whole)[targets])

@@ -11,7 +11,7 @@ HOLDERS = {
     "array": np.asarray,
     "list": lambda x: x.tolist(),
     "objects": lambda x: x.astype(object),
-    "mask": lambda x: st.Tensor(x[:, None].astype("f4")) > 0,
+    "mask": lambda x: st.Tensor(x.astype("f4")) > 0,
 }
 
 

@@ -1,6 +1,5 @@
 """The losses with `reduction="sum"` and `"none"`, beside PyTorch's formulas in float64."""
 
-import itertools
 import operator
 import pickle
 
@@ -42,7 +41,7 @@ def test_values_and_gradients(kind, options, target, formula, reduction, device)
     logits = st.Tensor(LOGITS, device=device, requires_grad=True)
     value = loss(logits, st.Tensor(target, device=device))
     expected = formula(LOGITS, target, **options)
-    expected = expected if reduction == "none" else expected.sum(keepdims=True)
+    expected = expected.squeeze() if reduction == "none" else expected.sum()
     assert value.shape == expected.shape
     np.testing.assert_allclose(value.tolist(), expected, rtol=1e-5, atol=1e-6)
 
@@ -66,10 +65,10 @@ def test_a_masked_logit_and_padded_sequences():
     np.testing.assert_allclose(losses.tolist(), np.log([[2, 3], [3, 1]]), rtol=1e-6)
 
 
-def test_the_losses_of_a_row_of_classes_are_a_row():
+def test_the_losses_of_a_vector_of_classes_are_a_vector():
     classes = st.tensor(CLASSES[:, 0])
     found = nn.CrossEntropy(reduction="none")(LOGITS, classes) * (classes != 0).float()
-    np.testing.assert_allclose(found.tolist(), entropy(LOGITS, CLASSES, ignore_index=0).T, 1e-5)
+    np.testing.assert_allclose(found.tolist(), entropy(LOGITS, CLASSES, ignore_index=0)[:, 0], 1e-5)
 
 
 def test_an_ignored_row_has_no_gradient_whatever_its_logits():
@@ -109,7 +108,6 @@ PRODUCTS = [
     lambda losses, w: np.multiply(losses, w),
     lambda losses, w: losses.detach() * w,
     lambda losses, w: -(0.5 * -losses) * np.full(6, 2) * w,
-    lambda losses, w: losses * np.asarray(w)[:, None],
 ]
 
 
@@ -117,8 +115,8 @@ PRODUCTS = [
 @pytest.mark.parametrize("kind, prediction, target, formula", OF_VECTORS)
 def test_losses_of_a_vector_take_one_weight_each(kind, prediction, target, formula, is_tracked):
     series = pytest.importorskip("pandas").Series
-    expected = formula(prediction, target) * SAMPLE_WEIGHTS[:, None]
-    for holder in (np.array, list, series):
+    expected = formula(prediction, target)[:, 0] * SAMPLE_WEIGHTS
+    for holder in (np.array, list, series, st.tensor):
         p = st.Tensor(prediction, requires_grad=is_tracked)
         losses = kind(reduction="none")(p, holder(target[:, 0]))
         for product in PRODUCTS:
@@ -141,10 +139,10 @@ def test_losses_of_a_vector_take_one_weight_each(kind, prediction, target, formu
 def test_functions_and_selections_of_losses_take_one_weight_each(function, formula):
     p = st.Tensor(LOGITS, requires_grad=True)
     losses = nn.CrossEntropyLoss(reduction="none")(p, CLASSES[:, 0])
-    expected = formula(entropy(LOGITS, CLASSES))
+    expected = formula(entropy(LOGITS, CLASSES)[:, 0])
     weights = SAMPLE_WEIGHTS[: len(expected)]
     found = (function(losses) * weights).detach().numpy()
-    assert found == pytest.approx(expected * weights[:, None], rel=1e-4, abs=1e-6)
+    assert found == pytest.approx(expected * weights, rel=1e-4, abs=1e-6)
 
 
 @pytest.mark.filterwarnings("error")
@@ -155,8 +153,8 @@ def test_losses_are_compared_with_one_number_each_from_either_side(name, is_trac
     p = st.Tensor([[1.0], [2.0], [3.0]], requires_grad=is_tracked)
     losses = nn.MSELoss(reduction="none")(p, np.zeros(3))
     squares, limits = np.array([1.0, 4.0, 9.0]), np.array([2.0, 4.0, 5.0])
-    assert compare(losses, limits).tolist() == compare(squares, limits)[:, None].tolist()
-    assert compare(limits, losses).tolist() == compare(limits, squares)[:, None].tolist()
+    assert compare(losses, limits).tolist() == compare(squares, limits).tolist()
+    assert compare(limits, losses).tolist() == compare(limits, squares).tolist()
 
 
 def test_a_sample_of_weight_zero_has_no_gradient():
@@ -166,52 +164,17 @@ def test_a_sample_of_weight_zero_has_no_gradient():
     assert p.grad.numpy() == pytest.approx(errors * SAMPLE_WEIGHTS[:, None], abs=1e-5)
 
 
-OF_MATRICES = [
-    *OF_VECTORS,
-    (nn.CrossEntropyLoss, LOGITS, np.eye(3)[CLASSES[:, 0]], entropy),
-    (nn.CrossEntropyLoss, LOGITS, LABELS / LABELS.sum(1, keepdims=True), entropy),
-]
+@pytest.mark.parametrize("target", [CLASSES, np.eye(3)[CLASSES[:, 0]]])
+def test_the_entropies_of_any_targets_are_a_vector(target):
+    losses = nn.CrossEntropyLoss(reduction="none")(LOGITS, target)
+    assert losses.numpy() == pytest.approx(entropy(LOGITS, CLASSES)[:, 0], rel=1e-5, abs=1e-6)
 
 
-@pytest.mark.parametrize("is_tracked", [True, False])
-@pytest.mark.parametrize("kind, prediction, target, formula", OF_MATRICES)
-def test_losses_of_a_matrix_take_one_weight_each(kind, prediction, target, formula, is_tracked):
-    series = pytest.importorskip("pandas").Series
-    expected = formula(prediction, target) * SAMPLE_WEIGHTS[:, None]
-    p = st.Tensor(prediction, requires_grad=is_tracked)
-    ((_, of_loader),) = st.dataset.from_tensors(prediction, target).batched(6)
-    for targets in (target, of_loader):
-        losses = kind(reduction="none")(p, targets)
-        for holder, product in itertools.product((np.array, list, series), PRODUCTS):
-            found = product(losses, holder(SAMPLE_WEIGHTS))
-            assert np.array(found.tolist()) == pytest.approx(expected, rel=1e-5, abs=1e-6)
-
-
-@pytest.mark.parametrize("is_tracked", [True, False])
-@pytest.mark.parametrize("name", ["add", "sub", "truediv", "lt", "ge"])
-def test_other_operators_give_all_pairs_for_the_losses_of_a_matrix(name, is_tracked):
-    function = getattr(operator, name)
-    p = st.Tensor([[1.0], [2.0], [3.0]], requires_grad=is_tracked)
-    losses = nn.MSELoss(reduction="none")(p, np.zeros((3, 1))) * np.ones(3)
-    squares, numbers = np.array([[1.0], [4.0], [9.0]]), np.array([2.0, 4.0, 5.0])
-    np.testing.assert_allclose(function(losses, numbers).tolist(), function(squares, numbers), 1e-6)
-    np.testing.assert_allclose(function(numbers, losses).tolist(), function(numbers, squares), 1e-6)
-
-
-@pytest.mark.parametrize("target", [CLASSES, CLASSES[:, 0]])
-def test_a_tensor_or_mask_of_one_row_multiplies_all_pairs(target):
-    losses, row = nn.CrossEntropyLoss(reduction="none")(LOGITS, target), st.tensor(SAMPLE_WEIGHTS)
-    for weights in (row, row > 0):
-        expected = entropy(LOGITS, CLASSES) * np.asarray(weights)
-        assert (losses * weights).numpy() == pytest.approx(expected, rel=1e-5, abs=1e-6)
-
-
-def test_other_columns_and_other_lengths_still_broadcast():
-    loss = nn.CrossEntropyLoss(reduction="none")
-    assert (st.Tensor(CLASSES) * list(SAMPLE_WEIGHTS)).shape() == (6, 6)
-    assert (loss(LOGITS, CLASSES) * np.array([1, 2j])).shape == (6, 2)
-    assert (loss(LOGITS, CLASSES[:, 0]) * [1, 2]).shape() == (6, 2)
-    assert (loss(LOGITS, CLASSES[:, 0]) * [list(SAMPLE_WEIGHTS)]).shape() == (6, 6)
+@pytest.mark.parametrize("name", ["mul", "add", "sub", "truediv", "lt", "ge"])
+def test_a_column_of_losses_beside_a_vector_is_refused(name):
+    losses = nn.MSELoss(reduction="none")(LOGITS[:, :1], LABELS[:, :1])
+    with pytest.raises(st.InvalidArgument, match="ambiguous"):
+        getattr(operator, name)(losses, SAMPLE_WEIGHTS)
 
 
 def huber(p, t):

@@ -106,7 +106,7 @@ def test_values_and_gradients(loss, p, t, formula):
 
 def test_distances_in_the_ball_are_weighted():
     p, t = (tensor(0.2 * rng.normal(size=(5, 2))) for _ in range(2))
-    d = np.array(st.PoincareBall().dist(p, t).tolist())[:, 0] ** 2
+    d = np.array(st.PoincareBall().dist(p, t).tolist()) ** 2
     w = np.array([1, 0, 2, 0.5, 3])
     value, gradient = nn.PoincareDistanceLoss().weighted(p, t, tensor(w[:, None]))
     assert value.item() == pytest.approx((w * d).sum() / w.sum(), rel=1e-5)

@@ -68,7 +68,7 @@ def test_an_inverse_projector_warns_once_of_rows_that_were_clipped(scale, curvat
     longest = math.atanh(1 - 1e-5) / math.sqrt(-curvature) / scale
     there, back = projectors(scale, curvature)
     rows = st.Tensor.randn(50, 576, seed=0)
-    rows = rows / rows.norm(dim=1) * longest
+    rows = rows / rows.norm(dim=1, keepdim=True) * longest
     assert back(there(0.97 * rows)).allclose(0.97 * rows, rtol=1e-2)
 
     mixed = st.Tensor.cat_rows([0.5 * rows[:2], 1.01 * rows, 100 * rows])

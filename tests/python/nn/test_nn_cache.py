@@ -343,7 +343,7 @@ class Decoder(nn.Module):
         self.key_lengths = None
 
     def forward(self, x):
-        return self.cross(x, self.key, self.value, key_lengths=self.key_lengths)
+        return self.cross(x, self.key, self.value, key_lengths=self.key_lengths)[0]
 
 
 CHANGES = {

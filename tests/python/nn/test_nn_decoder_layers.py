@@ -71,7 +71,7 @@ class Cross(nn.Module):
 
     def forward(self, x):
         key = x[:9]
-        return self.layer(x, key, key if self.has_one_source else x[9:18], key_lengths=[4, 2, 3])
+        return self.layer(x, key, key if self.has_one_source else x[9:18], key_lengths=[4, 2, 3])[0]
 
 
 def cross(x, qkv, bias, out, out_bias, has_one_source):

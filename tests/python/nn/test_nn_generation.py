@@ -85,7 +85,7 @@ def test_multihead_attention_attends_to_another_sequence():
     w, b, out, out_bias = state.values()
     parts = zip((x, keys, values), np.split(w, 3, 1), np.split(b, 3, 1), strict=True)
     mixed = attention_formula(*(a @ m + c for a, m, c in parts), 3, [2, 3], [8, 1], False)
-    found = layer(x, keys, values, lengths=[2, 3], key_lengths=[8, 1])
+    found, _ = layer(x, keys, values, lengths=[2, 3], key_lengths=[8, 1])
     np.testing.assert_allclose(found.detach().numpy(), mixed @ out + out_bias, atol=1e-4)
     found.sum().backward()
     assert all(p.grad.abs().sum().item() > 0 for p in layer.parameters())
@@ -129,7 +129,7 @@ class ThreeTimes(nn.Module):
         self.attention = nn.MultiheadAttention(DIM, 2, causal=True)
 
     def forward(self, x):
-        return x + self.attention(x, x, x)
+        return x + self.attention(x, x, x)[0]
 
 
 class WithMemory(nn.Module):
@@ -142,7 +142,7 @@ class WithMemory(nn.Module):
 
     def forward(self, x):
         memory = st.Tensor.cat_rows([self.memory] * self.sequences)
-        return x + self.cross(x, memory, memory, key_lengths=3)
+        return x + self.cross(x, memory, memory, key_lengths=3)[0]
 
 
 def with_hyperbolic_head(_):

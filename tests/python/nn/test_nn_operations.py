@@ -56,7 +56,7 @@ def test_every_public_operation_is_in_the_table_or_is_refused_by_name():
 
 UNARY = "abs acos asin asinh atanh cos cosh exp expm1 log log1p relu sigmoid sin sinh softplus sqrt"
 UNARY += " tanh clone detach transpose leaky_relu softmax log_softmax"
-REDUCTIONS = "sum mean max min amax amin norm var std argmax argmin"
+REDUCTIONS = "sum mean max min amax amin var std argmax argmin"
 BINARY = "add sub hadamard maximum minimum atan2 eq ne"
 
 # x is the (r, 4) input and h = x * m.w, both in (0, 0.45). i has (r, 2) indices, and g is a graph.
@@ -67,6 +67,14 @@ CASES = [
     *(f"h {sign} {other}" for sign in ("+", "-", "*", "/", "<", "<=", ">", ">=") for other in "x3"),
     *(f"0.3 {sign} h" for sign in ("+", "-", "*", "/", "<")),
     *"""
+    h.norm(); h.norm(dim=0); h.norm(p=1); h.norm(2, 1, keepdim=True); h.norm(float('inf'), dim=1)
+    h[0] @ m.m; h @ m.w[0]; h[0] @ h[1]; h[0].dot(x[0]); h[:, 0].outer(h[0]); h * x[0, 0]
+    h - h.sum(1)[:, None]; h[0][None]; h[..., 0]; h[0].sum(0); h[0].cumsum(0); h[:, 0].softmax(0)
+    h.flatten(); h.view(-1); h[:, :1].squeeze(1); h[0].unsqueeze(1); h[0].unsqueeze(0)
+    st.stack([h[0], x[1]]); st.stack([h[0], x[1]], 1); st.cat([h[0], x[:, 0]]); h[0][i]; g @ h[:, 0]
+    st.stack([h.sum(), x.mean()]); h[st.arange(x.rows), i[:, 0]]; h[:, 0].index_select([1, 0])
+    (9 * h).floor(); (9 * h).ceil(); (9 * h).round(); (9 * h).long(); h.sum(1).argmax()
+    st.topk(h[0], 2); st.where(h[0] > 0.1, h, 0); h.clone().add_(x); h.clone().mul_(2); i.flatten()
     (h + 1).acosh(); -h; abs(h); h.T; h ** 2; h ** 0.3; h ** m.s; h.scale(0.1); h.scale(m.s)
     h * np.sqrt(2); h * np.float32(0.1); h.add(np.ones((1, 4))); h.to('cpu'); copy.copy(h)
     h @ m.m; h.matmul(m.m); [[1.0, 2.0, 3.0, 4.0]] @ m.m; h.leaky_relu(0.3); h.leaky_relu(2)
@@ -88,15 +96,16 @@ CASES = [
     st.Tensor.full(x.rows, 1, -(1.5 - 0.3 * x.rows)); h[:, : int(x.cols / 2)]
     st.Tensor.cat_cols([h, x]); st.Tensor.cat_rows((h, m.w, [[1, 2, 3, 4]]))
     h[0]; h[-1]; h[1:]; h[::-1]; h[:, 1]; h[:, -2:]; h[0, 1:]; h[[1, -1]]; h[:, [3, 0]]
-    h[[0, 1], [2, 3]]; h[[1, 0], 1:]; h[1:, np.array([3, -1])]; m.m[i]; h[:, i[0]]; h[h > 0.05]
-    h[h[:, :1] > 0]; h[m.w > 0]; h[:, [True, False, True, True]]; m.m[[True, False, True, True]]
+    h[[0, 1], [2, 3]]; h[[1, 0], 1:]; h[1:, np.array([3, -1])]; m.m[i.flatten()]
+    h[:, i[0]]; h[h > 0.05]; h[h[:, 0] > 0]; i[:, 0] == 1
+    h[:, m.w[0] > 0]; h[:, [True, False, True, True]]; m.m[[True, False, True, True]]
     m.m.index_select(i[:, 0]); h.index_select([1, 0]); m.m.index_add(i[:, :1], h)
     st.where(h > 0.1, h, 0); st.where(h > 0.1, float('-inf'), h); st.where([[True] * 4], h, x)
     st.topk(h, 2); st.topk(h, 2).values; st.bottomk(h, k=3, sorted=False)[1]; st.midk(h, 2, dim=1)
     st.topk(h, 1, nan='largest').indices; h.gather(1, st.topk(x, 2).indices)
     st.IndexTensor(i.to_tensor()); st.IndexTensor(i); i[1:]; i[:, -1]; i[[1, 0]]; i.to('cpu')
     ~(h > 0.1); (h > 0.1) & (x < 0.3); (h > 0.1) | (x < 0.3); (h > 0.1) ^ (x < 0.3)
-    h == x; h != 0.25; 1 == i; i != i[:, :1]; (h > 0.1) == (x < 0.3); h[i[:, :1] == 1]; i < 2; i.T
+    h == x; h != 0.25; 1 == i; i != i[:, :1]; (h > 0.1) == (x < 0.3); h[i[:, 0] == 1]; i < 2; i.T
     (i == 1) & (i != 2); (i == 1) | (i > 2); h * (x != 0); (h > 0.1).T; (h > 0.1).sum(1); h.data
     (h > 0.1).any(dim=0); (h > 0.1).all(1); (h > 0.1).float(); i.long(); i.data; h.pow(2); +h
     h.transpose(0, 1); h.reshape(x.size(0), -1); h.reshape(x.numel(), 1); st.cat([h, x], dim=1)
@@ -173,7 +182,7 @@ def gradients(model, outputs):
     tracked = [x.values() if isinstance(x, st.SparseMatrix) else x for x in flat(outputs)]
     for x in tracked:
         if isinstance(x, st.Tensor) and x.requires_grad:
-            x.backward(st.Tensor.rand(*x.shape(), seed=0), retain_graph=True)
+            x.backward(st.rand(x.shape, seed=0), retain_graph=True)
     return [None if p.grad is None else bits(p.grad) for p in model.parameters()]
 
 
@@ -246,7 +255,7 @@ def causal_mean(m, x):
         (lambda m, x: x / len(x[-3:]), 3, 2, "got 2, expected == 3"),
         (lambda m, x: x / np.sqrt(x[-3:].rows), 3, 2, "got 2, expected == 3"),
         (lambda m, x: x * np.sum(st.Tensor.eye(x[-3:].rows).numpy()), 3, 2, "expected == 3"),
-        (lambda m, x: x * st.Tensor.ones(x[-3:].rows, 1).cumsum(0)[-1, 0], 3, 2, "expected == 3"),
+        (lambda m, x: x * st.ones(x[-3:].rows).sum().item(), 3, 2, "expected == 3"),
         (lambda m, x: x if 1 / x.rows < 0.5 else -x, 3, 2, "got 0.5, expected < 0.5"),
         (causal_mean, 3, 2, "got 2, expected == 3"),
     ],

@@ -61,10 +61,10 @@ def graph_isomorphism_network():
     """GIN (Xu et al. 2019): a learnt weight of the node itself, and a sum of each layer's nodes."""
 
     def forward(m, h, graph):
-        readouts = [h.sum(axis=0)]
+        readouts = [h.sum(axis=0, keepdim=True)]
         for k, layer in enumerate(m.layers):
             h = layer((1 + m.epsilon[k]) * h + graph @ h)
-            readouts.append(h.sum(axis=0))
+            readouts.append(h.sum(axis=0, keepdim=True))
         return m.head(cat(readouts))
 
     layers = nn.ModuleList(mlp(4, 4, 4) for _ in range(3))
@@ -79,7 +79,7 @@ def multi_relational_poincare():
         head, relation, tail = (st.IndexTensor(triples[:, i]) for i in range(3))
         stretched = BALL.expmap0(BALL.logmap0(m.points[head]) * m.diagonal[relation])
         moved = BALL.mobius_add(m.points[tail], m.shift[relation])
-        return m.bias[head] + m.bias[tail] - BALL.dist(stretched, moved) ** 2
+        return m.bias[head, 0] + m.bias[tail, 0] - BALL.dist(stretched, moved) ** 2
 
     points, shift = (nn.Parameter(0.1 * st.Tensor.randn(6, 4), BALL) for _ in range(2))
     model = Model(forward, points=points, shift=shift, diagonal=weights(6, 4), bias=weights(6, 1))
@@ -109,8 +109,8 @@ def sparsely_gated_experts():
     def forward(m, x):
         logits = m.gate(x)
         values, chosen = st.topk(logits, 2)
-        gates = st.where(logits >= values[:, -1], logits, -math.inf).softmax()
-        return sum(gates[:, i] * expert(x) for i, expert in enumerate(m.experts)), chosen
+        gates = st.where(logits >= values[:, -1:], logits, -math.inf).softmax()
+        return sum(gates[:, i, None] * expert(x) for i, expert in enumerate(m.experts)), chosen
 
     experts = nn.ModuleList(mlp(4, 6, 2) for _ in range(4))
     return Model(forward, gate=Linear(4, 4), experts=experts), lambda n: (features(n),)
@@ -136,7 +136,7 @@ def feature_tokenizer_transformer():
     """FT-Transformer (Gorishniy et al. 2021): a token for each feature, behind a class token."""
 
     def forward(m, x):
-        tokens = [x[:, j] * m.weight[j] + m.bias[j] for j in range(x.shape[1])]
+        tokens = [x[:, j, None] * m.weight[j, None] + m.bias[j] for j in range(x.shape[1])]
         first = 0 * tokens[0] + m.class_token
         rows = cat([first, *tokens]).reshape(x.rows * (len(tokens) + 1), -1)
         hidden = m.block(rows, lengths=len(tokens) + 1).reshape(x.rows, -1)[:, :8]
@@ -195,7 +195,8 @@ def test_cpp_computes_what_python_does(make, opener, tmp_path):
     model, inputs = make()
     model.save(path := tmp_path / "model", example=inputs(4))
     for rows in 3, 40:
-        expected = [dense(x) for x in flat(model.eval()(*inputs(rows)))]
+        outputs = map(dense, flat(model.eval()(*inputs(rows))))
+        expected = [x if x.ndim == 2 else x.reshape(-1, 1) for x in outputs]
         assert bits(outputs_in_cpp(opener, path, inputs(rows))) == bits(expected)
     assert (tmp_path / "model.copy").read_bytes() == path.read_bytes()
 

@@ -162,7 +162,7 @@ MODELS = {
     ),
     "attention": (
         lambda: Model(
-            lambda m, x, y: m.a(x, y, y) + m.a(x, lengths=1) + m.a(x, 1),
+            lambda m, x, y: m.a(x, y, y)[0] + m.a(x, lengths=1) + m.a(x, 1),
             a=nn.MultiheadAttention(4, 2),
         ),
         lambda rows: (features(rows), features(rows + 2)),
@@ -322,11 +322,11 @@ class Cube(st.autograd.Function):
 REFUSED = [
     (lambda m, x: m.a(x) if x.sum().item() > 0 else x, "x.sum().item()", "values.*st.where"),
     (lambda m, x: m.a(x) if x.max() > 1e9 else x, "x.max() > 1e9", "values.*st.where"),
-    (lambda m, x: x * x[0, 0], "x[0, 0]", "values.*Take a slice"),
+    (lambda m, x: x * x.argmax(1)[0], "x.argmax(1)[0]", "values.*Take a slice"),
     (lambda m, x: x * float(m.a.bias.sum()), "float(m.a.bias", "values"),
     (lambda m, x: x[:, : x.argmax()], "x.argmax()", "values"),
     (lambda m, x: x.clamp(x.mean()), "x.clamp", "only a constant"),
-    (lambda m, x: x / x[x > -9].cols, "x[x > -9]", "what a mask has selected"),
+    (lambda m, x: x / x[x > -9].size(0), "x[x > -9]", "what a mask has selected"),
     (lambda m, x: st.Tensor.cat_rows([m.a(row) for row in x]), "for row in x", "loops over"),
     (lambda m, x: sum(x[i] for i in range(x.rows)), "range(x.rows)", "number of rows.*loop"),
     (lambda m, x: sum(x[i] for i in range(len(x))), "range(len(x))", "loop over the rows"),
@@ -353,6 +353,7 @@ REFUSED = [
     (lambda m, x: nn.Sequential(m.a)(x), "nn.Sequential(m.a)", "no part of the model"),
     (lambda m, x: None, "end of Model", "returns a NoneType"),
     (write_in_place, "h[:, :1] = 0.0", "in place"),
+    (lambda m, x: x.mul_(2), "x.mul_(2)", "in place"),
     (catch_the_error, "x.max().item()", "values"),
     (count_calls, "x * m.calls", "state"),
     (replace_a_buffer, "m.mean = ", "replaces a parameter or a buffer"),
@@ -396,7 +397,6 @@ def test_a_recording_is_compared_with_the_model(tmp_path):
 @pytest.mark.parametrize(
     ("function", "said"),
     [
-        (lambda m, x: m.a(x - x.mean(axis=1)), "other outputs for the example's arrays"),
         (lambda m, x: m.a(x / 255 if isinstance(x, np.ndarray) else x), "example's arrays"),
     ],
 )
@@ -415,6 +415,7 @@ def test_a_comparison_is_recorded_but_a_branch_on_it_is_refused(tmp_path):
 
 
 def scale_in_place(m, x):
+    x = x + 1
     x /= 3
     return m.a(x), x.sum(axis=1)
 
@@ -720,11 +721,12 @@ def test_a_method_of_a_manifold_is_a_layer_that_needs_no_example(make, method, t
     if "Lorentz" in type(manifold).__name__ and method not in ("lift", "from_poincare"):
         x = manifold.lift(x) if method == "expmap0" else manifold.expmap0(manifold.lift(x))
     function = getattr(manifold, method)
+    expected = function(x, keepdim=True) if method == "conformal_factor" else function(x)
     for model in nn.Sequential(function), nn.Sequential(nn.ManifoldMap(manifold, method)):
         model.save(path)
         for other in nn.open(path), copy.deepcopy(nn.open(path)):
             assert other[0].method == method and repr(other[0].manifold) == repr(manifold)
-            assert bits(other(x)) == bits(function(x))
+            assert bits(other(x)) == bits(expected)
             assert list(other.state_dict()) == list(model.state_dict())
         model.load(path)
 

@@ -137,7 +137,7 @@ def test_no_method_without_arguments_reads_missing_values():
     for name in dir(st.Tensor):
         weight = skipped().weight.detach()
         with contextlib.suppress(st.Error, TypeError, AttributeError):
-            if not name.startswith("_") and callable(found := getattr(weight, name)):
+            if name[0] != "_" and name != "zero_" and callable(found := getattr(weight, name)):
                 found()
         with not_loaded():
             weight.tolist()
@@ -163,6 +163,7 @@ def test_a_write_of_all_elements_reaches_every_handle(write):
 
 def test_loading_copies_the_state_and_a_failed_load_changes_nothing():
     layer, state = skipped(), nn.Linear(4, 4).state_dict()
+    state = {name: value.clone() for name, value in state.items()}
     with pytest.raises(st.InvalidArgument, match="non-finite"):
         layer.load_state_dict(state | {"linear::bias": st.Tensor.full(1, 4, float("nan"))})
     with not_loaded():

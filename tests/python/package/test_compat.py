@@ -40,6 +40,7 @@ from conftest import skip_without
         ("0.13.0/updates.py",),
         ("0.14.0/raw_columns.py",),
         ("0.14.0/tables.py",),
+        ("0.14.0/vectors.py",),
     ],
     ids=lambda check: check[0],
 )

@@ -21,7 +21,7 @@ def test_reductions(none):
     assert (none.shape(), none.device) == ((1, 0), none.sum().device)
     assert (none.sum().item(), none.norm().item(), none.squared_l2_norm()) == (0, 0, 0)
     assert math.isnan(none.mean().item())
-    assert none.sum(1).tolist() == [[0]] and none.sum(0).shape() == (1, 0)
+    assert none.sum(1).tolist() == [0] and none.sum(0).shape() == (0,)
     for f in (none.max, none.min):
         with pytest.raises(st.InvalidArgument, match="needs at least one element"):
             f()
@@ -33,7 +33,7 @@ def test_copies_and_arithmetic(none):
     for x in (none * 2, none + none, none.exp(), none.clone(), copy.deepcopy(none), none.T.T):
         assert x.shape() == (1, 0)
     assert (none.data(), none.tolist(), len(none), repr(none)[:10]) == ([], [[]], 1, "Tensor([[]")
-    assert [row.shape() for row in none] == [(1, 0)]
+    assert [row.shape() for row in none] == [(0,)]
     assert none.T.shape() == (0, 1) and list(none.T) == []
     assert pickle.loads(pickle.dumps(none)).shape() == (1, 0)
 

@@ -296,6 +296,7 @@ INSTANCES = {
 EXAMPLES = {
     "Tensor.__init__": {"rows": 2, "cols": 2, "data": NUMBERS},
     "Tensor.backward": {"self": lambda: LEAF.requires_grad_() * 2, "then": taken_gradient},
+    **for_each("Tensor.dot Tensor.outer", self=lambda: st.Tensor(NUMBERS), other=NUMBERS),
     "Tensor.__getitem__": {"key": MASK},
     "Tensor.__setitem__": {"key": ROWS, "value": MATRIX},
     "ComplexTensor.__init__": {"rows": 2, "cols": 2, "data": [1j, 2 + 0j, 3 + 0j, 4j]},

@@ -10,7 +10,8 @@ def call(name, operands, device="cpu"):
     rows = [st.Tensor.from_rows(list(column), device=device) for column in operands]
     for x in rows:
         x.requires_grad = True
-    return getattr(h, name)(*rows), rows
+    options = {"keepdim": True} if name == "dist" else {}
+    return getattr(h, name)(*rows, **options), rows
 
 
 def error(got, right):

@@ -65,7 +65,14 @@ def outcome(name, places):
     result = call.func(*operands, **call.keywords)
     if not getattr(result, "requires_grad", False):
         return result, []
-    result.backward(st.Tensor(random.normal(size=(result.rows, result.cols)), device=result.device))
+    result.backward(
+        st.Tensor(
+            random.normal(
+                size=result.shape if isinstance(result, st.Tensor) else (result.rows, result.cols)
+            ),
+            device=result.device,
+        )
+    )
     tensors = [*operands, *(call.func.parameters() if is_layer else ())]
     return result, [x for x in tensors if getattr(x, "requires_grad", False)]
 

@@ -46,7 +46,7 @@ def ring(nodes):
 def flat(result):
     if isinstance(result, dict):
         result = list(result.values())
-    if isinstance(result, list | tuple | st.RankResult):
+    if isinstance(result, list | tuple | st.RankResult) or hasattr(result, "indices"):
         return [x for item in result for x in flat(item)]
     return [result]
 

@@ -32,6 +32,7 @@ VALUES = {
     "num_samples": "2", "replacement": "True", "force": "True", "source": "y", "input": "x",
     "k": "2", "largest": "False", "sorted": "True", "condition": "x > y",
     "exponent": "2", "tensors": "[x, y]", "ndarray": "array",
+    "dot.other": "vector", "outer.other": "vector",
     "index_select.dim": "0", "index_select.index": "rows", "index_add.dim": "0",
     "index_add.index": "rows", "multinomial.input": "weights", "matmul.other": "y.T",
     # Modules
@@ -47,7 +48,7 @@ VALUES = {
     "persistent": "False", "query": "x", "key": "y", "key_padding_mask": "None",
     "need_weights": "False", "attn_mask": "None", "average_attn_weights": "False",
     "is_causal": "False", "Dropout.p": "0.75", "Softmax.dim": "0", "LogSoftmax.dim": "0",
-    "Embedding.input": "columns", "target": "y.softmax(1)",
+    "Embedding.input": "rows", "target": "y.softmax(1)",
     "size_average": "False", "reduce": "False",
     "reduction": "'sum'", "weight": "y[0]", "pos_weight": "y[0]", "ignore_index": "1",
     "label_smoothing": "0.25",
@@ -87,6 +88,9 @@ PARAMETERS = {
     "multinomial": "num_samples replacement", "requires_grad_": "requires_grad",
     "reshape": "shape|k dim0", "to": "device", "transpose": "dim0 dim1",
     "topk": "k dim largest sorted", "where": "condition input other", "size": "dim",
+    "add_": "other alpha", "sub_": "other alpha", "mul_": "other", "div_": "other",
+    "clamp_": "min max", "squeeze": "dim", "unsqueeze": "dim", "view": "shape",
+    "dot": "other", "outer": "other", "stack": "tensors dim", "arange": "dim k|k",
     "pow": "exponent", "cat": "tensors dim", "tensor": "data", "from_numpy": "ndarray",
     "zeros": "shape requires_grad|k dim", "ones": "shape requires_grad|k dim", "eye": "k dim",
 }  # fmt: skip
@@ -94,6 +98,7 @@ FUNCTIONS = ["cumsum", "gather", "multinomial", "topk", "ones_like", "zeros_like
 FUNCTIONS += ["abs", "allclose", "argmax", "clamp", "cos", "exp", "log", "log_softmax", "matmul"]
 FUNCTIONS += ["mean", "relu", "sigmoid", "sin", "softmax", "sqrt", "sum", "tanh"]
 OTHER_FUNCTIONS = ["cat", "eye", "from_numpy", "ones", "tensor", "where", "zeros"]
+OTHER_FUNCTIONS += ["arange", "stack"]
 OPERATORS = [f"x {sign} y" for sign in ("+", "-", "*", "/", "<", "<=", ">", ">=", "==", "!=")]
 OPERATORS += ["x @ y.T", "x ** 2", "-x", "abs(x)", "len(x)", "list(x)", "x[1]", "x[:, 1]", "x[1:]"]
 OPERATORS += ["x[1, 2]", "x[rows]", "x[x > y]", "m - m.sum(1)", "m * m[:, 1]"]
@@ -284,7 +289,13 @@ def spellings(side):
 
     found |= members(side, "x", "Tensor")
     found |= {expression: [expression] for expression in OPERATORS}
-    for name, subject in (("item", "one"), ("backward", "square"), ("multinomial", "weights")):
+    for name, subject in (
+        ("item", "one"),
+        ("backward", "square"),
+        ("multinomial", "weights"),
+        ("dot", "vector"),
+        ("outer", "vector"),
+    ):
         found[f"x.{name}"] = [one.replace("x", subject, 1) for one in found[f"x.{name}"]]
     found |= members(side, "layer", "Module")
     found |= members(side, "sgd", "Optimizer")
@@ -309,9 +320,8 @@ def behaviour_of_layer(layer, scope):
         return layer(scope.tensor(np.ones((20, 20)))).max()
     with_fixed_weights(layer)
     if kind == "MultiheadAttention":
-        out = layer(scope["x"], scope["y"], scope["y"])
-        return out if scope.is_native else out[0]
-    return layer(scope["columns" if kind == "Embedding" else "x"])
+        return layer(scope["x"], scope["y"], scope["y"])[0]
+    return layer(scope["rows" if kind == "Embedding" else "x"])
 
 
 def behaviour_of_optimiser(step, scope):
@@ -324,11 +334,13 @@ def behaviour_of_optimiser(step, scope):
 
 
 def facts(value, scope):
-    """What a program can see of a value, in plain lists and arrays without axes of length 1."""
+    """What a program can see of a value, in plain lists and arrays."""
     if isinstance(value, torch.Tensor | st.Tensor):
         value = value.detach()
     if hasattr(value, "__array__") or isinstance(value, int | float):
-        return np.asarray(value, np.float64).squeeze()
+        return np.asarray(value, np.float64)
+    if type(value).__name__ == "Extrema":
+        return facts(list(value), scope)
     if isinstance(value, st.RankResult | list | tuple | types.GeneratorType) or hasattr(
         value, "__next__"
     ):
@@ -354,7 +366,7 @@ def observed(side, expression, is_tracked=False):
     """The value, and afterwards the variables that it may have changed; or else its gradient."""
     scope = Scope(side, expression, is_tracked)
     torch.manual_seed(0)
-    value = (exec if " = " in expression else eval)(expression, {}, scope)
+    value = (exec if re.search(" [*+]*= ", expression) else eval)(expression, {}, scope)
     if is_tracked:
         (value * value).sum().backward()
         return facts(scope["x"].grad, scope)

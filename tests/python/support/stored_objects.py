@@ -177,9 +177,12 @@ def constructed(kind, size):
     return make_layer(kind.__name__, size, 4) if kind.__name__ in LAYERS else None
 
 
+OF_MATRICES = "T", "mT", "rows", "cols"
+
+
 def properties(thing):
     for name, member in inspect.getmembers(type(thing), inspect.isdatadescriptor):
-        if isinstance(member, property) and not name.startswith("_") and name not in ("T", "mT"):
+        if isinstance(member, property) and not name.startswith("_") and name not in OF_MATRICES:
             with contextlib.suppress(st.Unsupported):  # a prediction has classes or values
                 yield name, getattr(thing, name)
 

@@ -72,11 +72,12 @@ def test_each_piece_of_advice_runs(advice, tmp_path):
     ("owner", "name", "piece", "formula"),
     [
         ("spiraltorch.nn.functional", "linear", 0, "np.einsum('ni,oi->no', x, weight) + bias"),
-        ("spiraltorch", "stack", 0, "[[650, 650]]"),
-        ("spiraltorch", "stack", 1, "np.stack([x[0], x[1]])"),
-        ("spiraltorch", "logsumexp", 0, "np.log(np.exp(x).sum(1, keepdims=True))"),
-        ("spiraltorch", "outer", 0, "np.outer(x[0], x[1])"),
-        (st.Tensor, "diag", 0, "[np.diag(layer.weight.detach().numpy())]"),
+        ("spiraltorch", "logsumexp", 0, "np.log(np.exp(x).sum(1))"),
+        ("spiraltorch", "tril", 0, "np.tril(np.ones((3, 3)))"),
+        ("spiraltorch", "bincount", 0, "np.bincount(indices)"),
+        ("spiraltorch.nn.functional", "normalize", 0, "x / np.linalg.norm(x, axis=1)[:, None]"),
+        (st.Tensor, "diag", 0, "np.diag(layer.weight.detach().numpy())"),
+        (st.Tensor, "__mod__", 1, "x % 2"),
     ],
 )
 def test_the_advised_line_has_the_result_of_the_missing_name(owner, name, piece, formula, scope):
@@ -86,16 +87,6 @@ def test_the_advised_line_has_the_result_of_the_missing_name(owner, name, piece,
     expected = np.array(eval(formula, scope | arrays))
     assert found.shape == expected.shape
     np.testing.assert_allclose(found.tolist(), expected, rtol=1e-6)
-
-
-@pytest.mark.parametrize("key", [st.IndexTensor([2]), st.Tensor([0.0, 0, 1, 0]) > 0])
-def test_the_advice_for_a_vectors_elements_also_assigns(key):
-    counts = st.zeros(1, 4)
-    with pytest.raises(st.Error) as refusal:
-        counts[key.T] += 1
-    advised = re.search("`(.+?)`", str(refusal.value))[1]
-    exec(f"{advised} += 1", {"x": counts, "rows": key, "mask": key})
-    assert counts.tolist() == [[0, 0, 1, 0]]
 
 
 def test_no_advice_hides_a_member_of_the_core():
@@ -133,7 +124,7 @@ def test_other_names_get_pythons_own_message():
 @pytest.mark.parametrize("sign", [operator.add, operator.sub, operator.mul])
 def test_arithmetic_with_an_array_or_a_tensor_needs_no_advice(sign, scope):
     for own in (scope["indices"], scope["mask"]):
-        for other in (np.float64(2), np.ones((4, 1)), st.Tensor.ones(4, 1)):
+        for other in (2, 0.5, np.float64(2), np.ones(own.shape), st.ones(own.shape)):
             expected = sign(own.numpy().astype(float), np.asarray(other))
             assert np.array_equal(sign(own, other), expected)
 
@@ -148,19 +139,22 @@ def test_arithmetic_with_an_array_or_a_tensor_needs_no_advice(sign, scope):
         ("st.ModuleTrainer().fit(model, nn.MSELoss(), (x.numpy(), y), 3)", "from_tensors"),
         ("history['loss']", 'to_columns()["loss"]'),
         ("st.optim.SGD([x])", "nn.Parameter(x)"),
-        ("st.zeros(3)", "st.zeros(n, 1)"),
+        ("st.zeros(2, 3, 4)", "as a row"),
         ("st.zeros(2, 3, dtype=np.int64)", "st.IndexTensor"),
-        ("x[0][1]", "v[0, 1]"),
-        ("x[:, None]", "v.T"),
-        ("x[..., 0]", "x[:, 0]"),
-        ("x @ x[0]", "a @ b.T"),
+        ("st.tensor(np.ones((2, 3, 4)))", "images.reshape(len(images), -1)"),
+        ("x[:, None]", "tokens.reshape(-1, dim)"),
+        ("x[0][0, 1]", "v[j]"),
+        ("x[0].T", "v[:, None]"),
+        ("x / x.sum(1)", "keepdim=True"),
+        ("x[:, :1] - x[:, 0]", "column.squeeze(1)"),
+        ("x[0][0] = 7", "x[i, j] = 7"),
+        ("st.Tensor.cat_rows([x[0], x[1]])", "st.stack"),
+        ("x.gather(1, indices)", "index[:, None]"),
+        ("x[indices[:, None]]", "indices.flatten()"),
+        ("x[x[:, :1] > 0]", "mask.flatten()"),
         ("x ** x", "x.log()"),
-        ("x[indices.T > 0]", "x[mask.T]"),
-        ("indices.T[[2, 0]]", "x.T[rows]"),
-        ("x[0][[2, 0]]", "x[:, rows]"),
         ("from spiraltorch import utils", "from_tensors"),
         ("x[st.tensor([0, 1])]", "rows.long()"),
-        ("st.ComplexTensor(2, 2)[st.ComplexTensor(2, 2) == 0]", "x.numpy()"),
         ("layer.weight = nn.Parameter(x)", "layer.weight.data.copy_(values)"),
         ("w.data = x", "x.data.copy_(values)"),
         ("f'{x:.2f}'", "x.tolist()"),

@@ -106,7 +106,11 @@ def test_the_context_is_freed_with_the_graph():
 @pytest.mark.parametrize(
     ("backward", "error", "message"),
     [
-        (lambda ctx, g: g.T, st.InvalidArgument, r"\[Mine\].*got \(2, 1\), expected \(1, 2\)"),
+        (
+            lambda ctx, g: g.reshape(2, 1),
+            st.InvalidArgument,
+            r"\[Mine\].*got \(2, 1\), expected \(1, 2\)",
+        ),
         (lambda ctx, g: (g, g), st.InvalidArgument, "returned 2 gradients for 1 arguments"),
         (lambda ctx, g: (), st.InvalidArgument, "returned 0 gradients for 1 arguments"),
         (lambda ctx, g: g.numpy(), TypeError, "backward returned ndarray, expected a Tensor"),

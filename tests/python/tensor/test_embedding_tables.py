@@ -171,7 +171,7 @@ def test_filtered_ranks_equal_a_count_over_all_scores(batch_size):
     for head, relation, tail in examples:
         true = known[(known[:, :2] == (head, relation)).all(1), 2]
         others, own = np.delete(scores[head, relation], [*true, tail]), scores[head, relation, tail]
-        expected.append([1 + (others > own).sum() + (others == own).sum() / 2])
+        expected.append(1 + (others > own).sum() + (others == own).sum() / 2)
     assert st.filtered_ranks(score, examples, known, batch_size).tolist() == expected
     assert max(sizes) == min(batch_size, 40)
 
@@ -194,7 +194,7 @@ def test_filtered_ranks_record_nothing_and_need_no_filter():
     table = tracked([[3], [1], [2], [-np.inf]])
 
     def score(queries):
-        scores = table.T + queries.to_tensor()
+        scores = table.T + queries.float()[:, None]
         assert not scores.requires_grad
         return scores
 

@@ -105,11 +105,11 @@ def test_truth_values_in_lists_and_frames():
     mask = x > 2
     columns = {"a": [False, True], "b": [False, True]}
     for same in (mask.tolist(), pandas.DataFrame(columns), polars.DataFrame(columns)):
-        assert x[same].tolist() == x[mask].tolist() == [[3, 4]]
+        assert x[same].tolist() == x[mask].tolist() == [3, 4]
         assert st.where(same, x, 0).tolist() == [[0, 0], [3, 4]]
     for rows in ([False, True], pandas.Series([False, True]), polars.Series([False, True])):
-        assert st.where(rows, x, 0).tolist() == [[0, 0], [3, 4]]
-    with pytest.raises(TypeError):
+        assert x[rows].tolist() == [[3, 4]] and st.where(rows, x, 0).tolist() == [[0, 2], [0, 4]]
+    with pytest.raises(st.InvalidArgument, match="row 1"):
         x[[[True, False], [True]]]
 
 
@@ -185,7 +185,7 @@ def test_a_frame_gives_its_rows_and_not_its_labels_or_columns(name, library):
 def test_labels_of_a_frame_select_no_rows():
     x, frame = st.Tensor(A), pytest.importorskip("pandas").DataFrame([[1, 1], [1, 1]])
     for select in (x.index_select, x.__getitem__):
-        with pytest.raises(TypeError):
+        with pytest.raises((TypeError, st.InvalidArgument)):
             select(frame)
 
 
@@ -204,8 +204,8 @@ def test_missing_elements_are_nan():
 def test_masks_and_indices_go_everywhere():
     mask = st.Tensor(A) > 2
     for same in (pickle.loads(pickle.dumps(mask)), copy.copy(mask), copy.deepcopy(mask)):
-        assert same.tolist() == list(mask) == [[False, False], [True, True]]
-    assert list(st.topk(st.Tensor(A), 2).indices) == [[1, 0], [1, 0]]
+        assert same.tolist() == [list(row) for row in mask] == [[False, False], [True, True]]
+    assert [list(row) for row in st.topk(st.Tensor(A), 2).indices] == [[1, 0], [1, 0]]
     numpy = pytest.importorskip("jax.numpy")
     indices = st.topk(st.Tensor(A), 2).indices
     assert numpy.asarray(indices).tolist() == [[1, 0], [1, 0]]

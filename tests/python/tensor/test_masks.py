@@ -63,9 +63,9 @@ def test_selections(shape, seed):
         np.testing.assert_array_equal(x[key].numpy(), a[rows])
         np.testing.assert_array_equal(x[key, 1:].numpy(), a[rows, 1:])
         np.testing.assert_array_equal(x[:, make(cols.tolist())].numpy(), a[:, cols])
-        np.testing.assert_array_equal(x[key, make(cols.tolist())].numpy()[0], a[rows, cols])
+        np.testing.assert_array_equal(x[key, make(cols.tolist())].numpy(), a[rows, cols])
         np.testing.assert_array_equal(x[make(which.tolist())].numpy(), a[which])
-        np.testing.assert_array_equal(x[make(which.tolist()), 0].numpy()[:, 0], a[which, 0])
+        np.testing.assert_array_equal(x[make(which.tolist()), 0].numpy(), a[which, 0])
     np.testing.assert_array_equal(np.ravel(x[elements].numpy()), a[elements])
     np.testing.assert_array_equal(np.ravel(x[x > 0].numpy()), a[a > 0])
 
@@ -94,14 +94,14 @@ def test_changes_of_selections(shape, seed):
         check(which, rng.random(which.sum(), np.float32))
 
 
-def test_masks_of_one_row_select_columns():
+def test_a_vector_of_truth_values_selects_along_its_axis():
     a = np.arange(9, dtype=np.float32).reshape(3, 3)
     x = st.Tensor(a, copy=True)
-    assert x[x.max(axis=0) > 6].tolist() == a[:, 1:].tolist()
+    assert x[:, x.max(axis=0) > 6].tolist() == a[:, 1:].tolist()
     assert x[x.max(axis=1) > 4].tolist() == a[1:].tolist()
-    x[x.max(axis=0) > 6] = 0
+    x[:, x.max(axis=0) > 6] = 0
     assert x.tolist() == [[0, 0, 0], [3, 0, 0], [6, 0, 0]]
-    with pytest.raises(st.InvalidArgument, match=r"mask: got \(1, 2\)"):
+    with pytest.raises(st.InvalidArgument, match=r"mask of shape \(1, 2\)"):
         x[x[:1, :2] > 0]
 
 
@@ -122,7 +122,7 @@ def test_invalid_index_keys_are_refused():
             x[key]
         with pytest.raises(error):
             x[key] = 1
-    with pytest.raises(st.InvalidArgument, match="expected one for each"):
+    with pytest.raises(st.InvalidArgument, match=r"broadcasts to \(2, 2\)"):
         x[[0, 1]] = np.ones((3, 2))
     assert x.tolist() == [[0, 1], [2, 3], [4, 5]]
     assert x[[]].shape() == (0, 2)
@@ -192,7 +192,7 @@ def test_functions_of_numpy():
 def test_tensors_of_arrays_and_lists():
     a = np.arange(6, dtype=np.float32).reshape(2, 3)
     assert st.Tensor(a).tolist() == st.Tensor(a.tolist()).tolist() == a.tolist()
-    assert st.Tensor([1, 2]).shape() == (1, 2)
+    assert st.Tensor([1, 2]).shape() == (2,)
     assert st.Tensor(data=a.astype(np.int8)).numpy().tolist() == a.tolist()
     assert np.shares_memory(st.Tensor(a).numpy(), a)
     assert not np.shares_memory(st.Tensor(a, copy=True).numpy(), a)
@@ -280,7 +280,7 @@ def test_losses_and_loaders_take_one_number_a_row():
     assert loss(logits, labels).item() == loss(st.Tensor(logits), column).item()
     loader = st.dataset.from_tensors(logits, labels).batched(3)
     assert [[part.tolist() for part in batch] for batch in loader] == [
-        [logits.tolist(), column.tolist()]
+        [logits.tolist(), labels.tolist()]
     ]
     model = st.nn.Linear(2, 2)
     trainer = st.ModuleTrainer(optimizer=st.optim.SGD(model.parameters(), lr=0.1))

@@ -11,44 +11,46 @@ from spiraltorch import nn
 pytestmark = pytest.mark.filterwarnings("error")
 ROWS = [[1.0, 5.0, 5.0], [4.0, 2.0, 6.0]]
 X = st.Tensor(ROWS)
-PAIRS = {
-    "amax": lambda: X.max(dim=-1, keepdim=True),
-    "amin": lambda: X.min(1),
-    "output alone": lambda: nn.MultiheadAttention(3, 1)(X, X, X),
-}
 
 
-@pytest.mark.parametrize("advice", PAIRS)
-def test_taking_such_a_result_apart_warns_and_selects_rows_as_before(advice):
-    result = PAIRS[advice]()
-    for index in (0, 1):
-        with pytest.warns(RuntimeWarning, match=rf"^\[{index}\] selects a row, .*{advice}"):
-            assert result[index].tolist() == [result.tolist()[index]]
-    with pytest.warns(RuntimeWarning, match=f"^unpacking gives rows, .*{advice}"):
-        first, second = result
-    assert first.tolist() + second.tolist() == result.tolist()
+@pytest.mark.parametrize("name", ["max", "min"])
+def test_an_extremum_along_dim_has_values_and_indices(name):
+    expected = getattr(np, name)(ROWS, 1).tolist(), getattr(np, f"arg{name}")(ROWS, 1).tolist()
+    for pair in (getattr(X, name)(1), getattr(X, name)(dim=-1), getattr(st, name)(X, 1)):
+        for values, indices in (pair, (pair[0], pair[1]), (pair.values, pair.indices)):
+            assert (values.tolist(), indices.tolist()) == expected
+    assert getattr(X, name)(axis=1).tolist() == expected[0]
 
 
-@pytest.mark.parametrize("advice", PAIRS)
-def test_other_uses_of_it_are_quiet(advice):
-    result = PAIRS[advice]()
-    rows = result.tolist()
-    assert type(result) is st.Tensor
-    assert [row.tolist()[0] for row in result] == rows
-    assert result[0, 0] == rows[0][0] and result[:1].tolist() == rows[:1]
-    assert result.detach()[0].tolist() == (result + 0)[0].tolist() == rows[:1]
+@pytest.mark.parametrize("x", [X.T, nn.Parameter(X.T), X.T.numpy(), 1.0])
+def test_values_and_indices_are_no_operand(x):
+    with pytest.raises(TypeError):
+        x - X.max(1)
 
 
-def test_what_means_a_row_in_every_library_is_quiet():
-    assert X.max(axis=1)[0].item() == X.amax(dim=1)[0].item() == 5
-    assert X.max(dim=0)[0].tolist() == [[4, 5, 6]]  # as in PyTorch
-    assert nn.MultiheadAttention(3, 1)(X)[0].shape == (1, 3)
+def test_attention_to_other_tokens_returns_a_pair():
+    attention = nn.MultiheadAttention(3, 1)
+    out, weights = attention(X, X, X)
+    assert weights is None and out.allclose(attention(X), atol=1e-6)
 
 
-def test_a_new_tensor_does_not_inherit_the_warning_of_a_deleted_one():
-    for _ in range(20):
-        X.max(dim=1)
-        assert X.sum(dim=1)[0].item() == 11
+def test_the_first_argument_of_norm_is_its_order():
+    for order in (1, 2, np.inf):
+        assert X.norm(order, 1).tolist() == pytest.approx(np.linalg.norm(ROWS, order, 1))
+    assert (X.norm(p=1).item(), X.norm(2).item()) == pytest.approx((23, np.linalg.norm(ROWS)))
+    for order in (1, 0, -1):
+        with pytest.raises(st.InvalidArgument, match=r"`norm\(dim="):
+            X.norm(order)
+
+
+def test_methods_that_change_their_object_return_it():
+    x, layers = X.clone(), nn.Sequential()
+    assert (
+        x.fill_(1) is x.copy_(X) is x.add_(X, alpha=2) is x.mul_(2) is x.div_(3) is x.sub_(1) is x
+    )
+    assert x.tolist() == (2 * np.array(ROWS) - 1).tolist()
+    assert x.clamp_(2, 8).tolist() == [[2, 8, 8], [7, 3, 8]] and x.zero_() is x
+    assert layers.append(nn.Tanh()) is layers and len(nn.ModuleList().append(nn.Tanh())) == 1
 
 
 def test_an_axis_is_given_once():
@@ -73,7 +75,7 @@ def test_equal_extrema_share_the_gradient(name, axis, device):
     values = np.array([[1.0, 5.0, 5.0], [1.0, 1.0, 5.0]], np.float32)
     x = st.Tensor(values, requires_grad=True, device=device)
     expected = getattr(np, name)(values, axis, keepdims=True)
-    found = getattr(x, name)(dim=axis)
+    found = getattr(x, name)(dim=axis, keepdim=True)
     assert found.tolist() == expected.tolist()
     (found * found).sum().backward()
     ties = values == expected
@@ -122,7 +124,7 @@ def test_tensors_are_made_as_in_pytorch(device):
     on_device = X.to(device)
     assert st.zeros_like(on_device).device == st.randn_like(on_device).device == on_device.device
     assert st.ones_like(X).tolist() == st.ones(2, 3).tolist() and X.dtype == st.float32
-    assert st.eye(2, 3).tolist() == np.eye(2, 3).tolist() and st.tensor(2).tolist() == [[2]]
+    assert st.eye(2, 3).tolist() == np.eye(2, 3).tolist() and st.tensor(2).tolist() == 2
     assert st.cat((X, X)).tolist() == ROWS + ROWS
     assert st.cat([X, X], dim=-1).tolist() == np.hstack([ROWS, ROWS]).tolist()
 
@@ -147,7 +149,7 @@ def test_size_is_numpys_number_and_pytorchs_method(x):
     assert (x.size(), x.size(0), x.size(-1)) == ((2, 3), 2, 3)
     assert x.T.tolist() == x.numpy().T.tolist()
     assert x.float().tolist() == x.long().tolist() == x.tolist()
-    with pytest.raises(IndexError, match="two dimensions"):
+    with pytest.raises(IndexError, match=r"shape \(2, 3\)"):
         x.size(2)
 
 
@@ -155,7 +157,7 @@ def test_transpose_takes_two_axes():
     assert X.transpose(0, 1).tolist() == X.transpose(-1, -2).tolist() == X.T.tolist()
     assert type(np.transpose(X, (1, 0))) is np.ndarray
     for axes in ((0, 0), (1, -1), (1, 2)):
-        with pytest.raises(IndexError, match="two dimensions"):
+        with pytest.raises(IndexError, match="two axes"):
             X.transpose(*axes)
 
 
@@ -179,11 +181,15 @@ def test_data_is_a_detached_tensor_and_still_a_method():
     assert w.tolist() == [[0, 0, 0], [8, 4, 12]] and w.is_leaf
 
 
-def test_an_update_that_a_frozen_parameter_would_lose_warns():
-    frozen, trained = nn.Parameter(X, requires_grad=False), nn.Parameter(X)
-    with pytest.warns(st.UsageWarning, match="make a new tensor"):
-        frozen *= 0.99
-    trained += X  # as in `h = self.bias; h += y`
+def test_an_update_changes_a_parameter_in_place():
+    frozen, layer = nn.Parameter(X, requires_grad=False), nn.Linear(1, 1, init="zeros")
+    for p in [frozen]:
+        p *= 2
+    with st.no_grad():
+        layer.weight -= 3
+    assert frozen.tolist() == (2 * X).tolist() and layer.weight.item() == -3
+    with pytest.raises(st.InvalidArgument, match="tracked leaf outside no_grad"):
+        layer.weight += 1
 
 
 def test_a_shape_may_stand_before_a_list_of_rows():
@@ -195,7 +201,7 @@ def test_a_shape_may_stand_before_a_list_of_rows():
 @pytest.mark.parametrize("targets", [[2, 3], [2.0, 3.0], np.array([2, 3]), np.float32([2, 3])])
 def test_a_samples_target_may_be_a_number(targets):
     loader = st.dataset.from_vec(zip(ROWS, targets, strict=True)).batched(2)
-    assert [part.tolist() for part in next(iter(loader))] == [ROWS, [[2], [3]]]
+    assert [part.tolist() for part in next(iter(loader))] == [ROWS, [2, 3]]
 
 
 def test_a_trace_takes_a_plan_in_the_place_of_its_options():

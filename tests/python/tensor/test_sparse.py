@@ -40,9 +40,9 @@ def test_an_index_tensor_is_made_from_arrays_lists_and_tensors():
     for given in (rows, np.array(rows), st.Tensor(rows), st.IndexTensor(rows)):
         made = st.IndexTensor(given)
         assert (made.tolist(), made.dtype) == (rows, "int32")
-    assert st.IndexTensor(range(3)).tolist() == [[0, 1, 2]]
+    assert st.IndexTensor(range(3)).tolist() == [0, 1, 2]
     assert st.IndexTensor([2**40]).dtype == "int64"
-    assert st.IndexTensor(rows)[::-1, 0].tolist() == [[3], [1]]
+    assert st.IndexTensor(rows)[::-1, 0].tolist() == [3, 1]
     assert st.IndexTensor(rows).to_tensor().tolist() == rows
 
 

@@ -55,7 +55,7 @@ def test_values_and_gradients_are_right_to_the_ends_of_the_domain(name):
     exact = arguments.astype(np.float32).astype(float)
     x = st.Tensor(exact, requires_grad=True)
     y = getattr(x, name)()
-    y.backward(st.Tensor.ones(*y.shape))
+    y.backward(st.ones(y.shape))
     assert_rounded(y, function(exact))
     assert_rounded(x.grad, slope(exact))
 

@@ -21,7 +21,7 @@ def test_every_type_and_number_of_axes_is_read(tmp_path, dtype):
     }
     save_file(arrays, tmp_path / "a.safetensors")
     found = st.load_safetensors(tmp_path / "a.safetensors")
-    assert [x.shape for x in found.values()] == [(1100, 1000), (6, 4), (0, 2), (1, 3), (1, 1)]
+    assert [x.shape for x in found.values()] == [(1100, 1000), (6, 4), (0, 2), (3,), ()]
     for name, array in arrays.items():
         assert (found[name].numpy().ravel() == array.ravel().astype("f4")).all()
     assert list(st.load_safetensors(tmp_path / "a.safetensors", prefix="a.")) == ["matrix", "é"]
@@ -35,7 +35,7 @@ def raw_file(path, dtype, shape, data):
 
 def test_bfloat16_is_the_upper_half_of_float32(tmp_path):
     path = raw_file(tmp_path / "a", "BF16", [3], struct.pack("<3H", 0x3F80, 0xC049, 0x7F80))
-    assert st.load_safetensors(path)["x"].tolist() == [[1.0, -3.140625, np.inf]]
+    assert st.load_safetensors(path)["x"].tolist() == [1.0, -3.140625, np.inf]
 
 
 def test_written_files_are_read_by_both_libraries(tmp_path):

@@ -103,9 +103,14 @@ def test_no_other_method_keeps_a_mark():
             except (TypeError, st.Error):
                 continue
             is_finite = isinstance(result, st.Tensor) and np.isfinite(result.numpy()).all()
-            if is_finite and result.cols > 1 and space_of(result) == ("poincare", -0.25):
+            if (
+                is_finite
+                and result.ndim == 2
+                and result.cols > 1
+                and space_of(result) == ("poincare", -0.25)
+            ):
                 found.add(name)
-    copies = {"cat_rows", "clone", "cpu", "detach", "float", "requires_grad_"}
+    copies = {"clone", "cpu", "detach", "float", "requires_grad_", "squeeze", "flatten"}
     assert found == copies
 
 

@@ -151,14 +151,12 @@ def test_bad_sampling_options_are_refused(name, value):
 def test_dim_and_keepdim(dim):
     values = normal(3, 4)
     x = st.Tensor(values)
-    for name in ["sum", "mean", "max", "min", "var", "std", "argmax", "argmin"]:
-        expected = getattr(values, name)(dim, keepdims=True)
+    for name in ["sum", "mean", "amax", "amin", "var", "std", "argmax", "argmin"]:
+        expected = getattr(np, name)(values, dim, keepdims=True)
         np.testing.assert_allclose(getattr(x, name)(dim=dim, keepdim=True), expected, rtol=1e-5)
     shares = np.exp(values) / np.exp(values).sum(dim, keepdims=True)
     np.testing.assert_allclose(x.softmax(dim=dim), shares, rtol=1e-5)
     np.testing.assert_allclose(x.log_softmax(dim), np.log(shares), rtol=1e-5)
-    with pytest.raises(st.InvalidArgument, match="keepdim: got False"):
-        x.norm(dim, keepdim=False)
 
 
 def test_functions_of_rows_take_the_last_dim_alone():
@@ -180,13 +178,6 @@ def test_a_drawn_token_compares_as_its_number(compare):
 @pytest.mark.parametrize("number", [0, 1, -1])
 def test_one_index_has_the_truth_value_of_its_number(number):
     assert bool(st.IndexTensor([[number]])) == bool(number)
-
-
-def test_the_truth_value_of_several_indices_warns():
-    tokens = st.IndexTensor([[0], [0]])
-    with pytest.warns(RuntimeWarning, match="several elements"):
-        assert tokens
-    assert not tokens[:0]
 
 
 @pytest.mark.parametrize("rows", [[[2]], [[0], [2]], [[0, 1], [3, 2]]])

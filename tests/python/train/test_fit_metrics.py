@@ -89,12 +89,12 @@ def test_weights_are_the_third_member_of_a_batch(rows):
     seen = []
 
     def loss(p, t, weight):
-        seen.append((weight.rows, weight.cols))
-        return ((p - t) ** 2 @ st.Tensor.ones(3, 1) * weight).sum() / weight.sum().item()
+        seen.append(weight.shape)
+        return (((p - t) ** 2).sum(1) * weight).sum() / weight.sum().item()
 
     targets = [(a, a @ st.Tensor.ones(4, 3), c) for a, _, c in batches]
     trainer.train_epoch(net, loss, targets)
-    assert seen == [(40, 1)] * 3 + [(30, 1)]
+    assert seen == [(40,)] * 3 + [(30,)]
     with pytest.raises(TypeError, match=r"expected one of \(prediction, target, weight\)"):
         trainer.train_epoch(net, lambda p, t: (p - t).mean(), targets)
     trainer.train_epoch(net, lambda p, t: ((p - t) ** 2).mean(), [(a, b) for a, b, _ in targets])

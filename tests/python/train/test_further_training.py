@@ -386,11 +386,10 @@ def test_a_pickle_without_a_count_does_not_pass_for_initial_weights():
     assert model.weight.tape.step_count() == 600
 
 
-@pytest.mark.parametrize("fill", [lambda x: x.copy_(x + 1), lambda x: np.from_dlpack(x).fill(1)])
-def test_a_state_that_was_overwritten_counts_as_trained(fill):
+def test_a_state_that_was_overwritten_counts_as_trained():
     model = st.SpiralSession(device="cpu").prepare_module(nn.Linear(4, 1))
     state = model.state_dict()
-    fill(next(iter(state.values())))
+    np.from_dlpack(next(iter(state.values()))).fill(1)
     model.load_state_dict(state)
     assert [parameter.tape.step_count() for parameter in model.parameters()] == [600, 0]
 

@@ -69,7 +69,7 @@ def test_a_checkpoint_after_an_error_resumes_exactly(source: str, tmp_path: Path
             calls.append(None)
             if len(calls) == error_at:
                 raise MemoryError
-            return ((outputs - targets) ** 2 * weights).sum() / weights.sum()
+            return ((outputs.flatten() - targets.flatten()) ** 2 * weights).sum() / weights.sum()
 
         calls: list[None] = []
         if resumes:

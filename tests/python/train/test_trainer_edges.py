@@ -241,8 +241,8 @@ def test_batches_and_losses_of_the_wrong_type():
     for loss, source, message in (
         (nn.MeanSquaredError(), (two, two), r"batch: got \S*Tensor, expected"),
         (nn.CrossEntropy, batches(), r"got the class CrossEntropy, expected .* CrossEntropy\(\)"),
-        (lambda p, t: 1.0, batches(), r"result: got float, expected a \(1, 1\) Tensor"),
-        (lambda p, t: p, batches(), r"result: got \(10, 3\), expected a \(1, 1\) Tensor"),
+        (lambda p, t: 1.0, batches(), r"result: got float, expected a Tensor of one element"),
+        (lambda p, t: p, batches(), r"result: got \(10, 3\), expected a Tensor of one element"),
     ):
         with pytest.raises(TypeError, match=message):
             trainer.train_epoch(net, loss, source)

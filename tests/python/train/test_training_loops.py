@@ -59,22 +59,21 @@ class Owner:
 
 
 @pytest.mark.parametrize("change", [operator.isub, operator.iadd, operator.imul, operator.itruediv])
-def test_a_lost_manual_step_names_the_method_that_works(change: Any) -> None:
+def test_a_manual_step_changes_the_parameter(change: Any) -> None:
     for p in (nn.Parameter(st.Tensor.ones(1, 2)), st.Tensor.ones(1, 2, requires_grad=True)):
         p.sum().backward()
         assert p.grad is not None
         with st.no_grad():
-            with pytest.warns(RuntimeWarning, match=r"p\.add_scaled_inplace\(p\.grad, -lr\)"):
-                result = change(p, 0.5 * p.grad)
-            assert (result[0, 0], p[0, 0]) == (change(1.0, 0.5), 1.0)
-            p.add_scaled_inplace(p.grad, -0.5)
-        assert p.tolist() == [[0.5, 0.5]]
+            assert change(p, 0.5 * p.grad) is p
+        assert p.tolist() == [[change(1.0, 0.5)] * 2]
 
 
-def test_other_augmented_assignments_are_silent() -> None:
+def test_a_parameter_changes_only_without_gradients() -> None:
     p = nn.Parameter(st.Tensor.ones(1, 2))
     total: st.Tensor = p
-    total += 1
+    with pytest.raises(st.InvalidArgument, match=r"\[\+=\] .* `a = a \+ b`"):
+        total += 1
+    total = total + 1
     with st.no_grad():
         total -= p
         total *= np.full((1, 2), 3.0)

@@ -254,4 +254,4 @@ def test_a_refused_state_leaves_a_graph_usable():
     with pytest.raises(st.InvalidArgument, match="bias"):
         layer.load_state_dict({**layer.state_dict(), "linear::bias": st.zeros(1, 3)})
     total.backward()
-    assert x.grad[0].allclose(layer.weight.detach().sum(1).T)
+    assert x.grad[0].allclose(layer.weight.detach().sum(1))

@@ -43,7 +43,7 @@ def test_targets_on_a_tape_count_alike_in_any_order():
         for text in order:
             tape.approach_text(encoder, text)
         tape.apply(point)
-        assert np.asarray(point) == pytest.approx(exact, abs=1e-5)
+        assert np.asarray(point[0]) == pytest.approx(exact, abs=1e-5)
 
 
 def test_barycenter_paths_in_any_order_and_as_dicts(session):
