@@ -23,7 +23,7 @@ double median(std::vector<double>& v) {
 
 void bench(const std::string& name, nn::Module& layer, std::int64_t batch, std::int64_t in,
            std::int64_t out) {
-  Tensor x = Tensor::randn(batch, in, 1).scale(0.05);
+  Tensor x = PoincareBall().expmap0(Tensor::randn(batch, in, 1).scale(0.05));
   x.requires_grad_();
   const Tensor g = Tensor::randn(batch, out, 2);
   auto parameters = layer.parameters();
