@@ -26,6 +26,7 @@ struct StepResult {
   std::int64_t rows = 0;
   double mass = 0.0;  ///< the denominator of the mean loss: see `divisor_of`
   BatchWeights weights{};
+  double weight_factor = 1.0;  ///< by which these have multiplied the gradient
   double learning_rate = 0.0;  ///< the trainer sets it
   std::int64_t batches = 1;    ///< one per rank
   /// The number of batches that other ranks took from a shared source in this step.

@@ -363,7 +363,7 @@ void StandardLayers::receive(const detail::Readout& readout) {
 
 detail::Pace StandardLayers::pace(StepResult& result) {
   prepare_steps();
-  detail::Pace out;
+  detail::Pace out{.weight = result.weight_factor};
   if (batch_ != nullptr) out.floor = std::min(1.0, double(result.rows) / kRowsOfFullFloor);
   for (Layer& layer : layers_) {
     Progress& now = layer.now;

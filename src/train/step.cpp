@@ -222,9 +222,8 @@ StepResult Step::attempt(const Batch& batch, std::int64_t index, Gathered* metri
   const bool keeps_ignored = checks && only_loss && !output.device().is_cpu();
   select_tokens(loss_, output, here, keeps_ignored);
   Work work{here, index, output, loss_at(output, here)};
-  if (const double factor = weights_.factor(result.weights); factor != 1.0) {
-    work.at.gradient = work.at.gradient * factor;
-  }
+  result.weight_factor = weights_.factor(result.weights);
+  if (result.weight_factor != 1.0) work.at.gradient = work.at.gradient * result.weight_factor;
   layers.end_forward(nullptr);
   if (checks && detail::DeferredChecks::defers(work.at.value) &&
       detail::DeferredChecks::defers(work.at.gradient) &&

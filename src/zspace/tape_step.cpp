@@ -19,6 +19,9 @@
 namespace spiraltorch::detail {
 namespace {
 
+// A batch's sample weights lengthen its step by up to this factor, and only slowly beyond.
+constexpr double kMostWeight = 32;
+
 // The constants of the default step (see src/train/README.md). With a larger initial bound,
 // ReLUs die on raw inputs in bench_default_step.py. Small parameters, such as biases that
 // start at 0, are treated as if their entries had a minimum size.
@@ -125,6 +128,7 @@ double relative_length(const RowSums& sums) {
 }
 
 double default_rate(const TapeValues& values, double relative, const Pace& pace) {
+  if (pace.weight > 0) relative /= std::min(pace.weight, kMostWeight);
   double gain = kShortStepGain;
   if (const double largest = std::max(values.use.largest_gradient, relative); largest > 0) {
     gain *= std::clamp(kOrdinaryGradient / largest, 1.0, kMostExtraGain);

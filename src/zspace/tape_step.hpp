@@ -25,6 +25,9 @@ struct Pace {
   double unit = 1.0;   ///< of the loss, by which the gradients are divided
   double share = 1.0;  ///< multiplies the steps
   double floor = 1.0;  ///< multiplies the least step of trained weights in a further fit
+  /// The factor that sample weights gave the gradients. It multiplies the steps too, so the rule
+  /// that shortens long steps does not count it.
+  double weight = 1.0;
 };
 
 /// Squares are summed in float32. So a gradient is divided by an extreme unit before it is

@@ -546,11 +546,11 @@ StepResult Replica::step(const std::function<Forward(bool is_repeated)>& forward
     sum.weights.own += results[r].weights.own;
     sum.weights.of_loader += results[r].weights.of_loader;
   }
-  const double factor = state_.sample_weights.factor(sum.weights);
+  sum.weight_factor = state_.sample_weights.factor(sum.weights);
   for (std::size_t r = 0; r < all.size(); ++r) {
     const StepResult& one = results[r];
     if (sum.mass > 0) sum.loss += one.mass / sum.mass * one.loss;
-    if (total > 0) shares[r] = (shares[r] > 0 ? shares[r] : one.mass) / total * factor;
+    if (total > 0) shares[r] = (shares[r] > 0 ? shares[r] : one.mass) / total * sum.weight_factor;
     add_rank(sum, one, shares[r]);
     if (is_sharded_ && r > 0 && one.rows > 0) ++sum.dealt_to_others;
   }

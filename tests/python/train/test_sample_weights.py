@@ -55,6 +55,19 @@ def test_a_constant_learns_the_weighted_mean(batch: int, source: str) -> None:
     assert bias(model) == pytest.approx(MEAN, abs=0.015)
 
 
+@pytest.mark.parametrize("batch", [1, 8, 40])
+def test_the_default_step_keeps_the_weight_of_rare_rows(batch: int) -> None:
+    """It shortens long steps, so it only nears the weighted mean. The plain mean is 0.02."""
+    st.manual_seed(0)
+    x, model, trainer = st.randn(ROWS, 1), nn.Linear(1, 1), st.ModuleTrainer()
+    batches = st.dataset.from_tensors(x, TARGETS, weights=WEIGHTS).shuffle(0).batched(batch)
+    means = []
+    for _ in range(60):
+        trainer.train_epoch(model, nn.MeanSquaredError(), batches)
+        means.append(np.average(model(x).detach().numpy(), weights=WEIGHTS))
+    assert np.mean(means[20:]) == pytest.approx(MEAN, abs=0.3)
+
+
 @pytest.mark.parametrize("source", SOURCES)
 def test_a_checkpoint_after_an_error_resumes_exactly(source: str, tmp_path: Path) -> None:
     """The failed batch has drawn masks, and earlier batches have given a mean weight."""
