@@ -65,7 +65,8 @@ Json json_of_coordinates(const Coordinates& coordinates) {
 
   const LayerStatistics& known = *coordinates.statistics;
   for (const auto& [name, moments] :
-       {std::pair("inputs", known.inputs), std::pair("targets", known.targets)}) {
+       {std::pair("inputs", known.inputs), std::pair("targets", known.targets),
+        std::pair("earlier_inputs", known.earlier_inputs)}) {
     if (moments.empty()) continue;
     out.set(name, Json{{"rows", moments.rows},
                        {"mass", moments.mass},
@@ -83,7 +84,8 @@ Coordinates coordinates_in(const Json& json) {
   if (!json.is_object()) throw JsonError(text(json.type_name(), " instead of object"));
   LayerStatistics known{.inputs = moments_in(json.find("inputs")),
                         .targets = moments_in(json.find("targets")),
-                        .is_no_regression = json.value<bool>("is_no_regression", false)};
+                        .is_no_regression = json.value<bool>("is_no_regression", false),
+                        .earlier_inputs = moments_in(json.find("earlier_inputs"))};
   if (const Json* slopes = json.find("slopes")) {
     known.slopes = tensor_in(*slopes, 1, 0);
     known.probed_at = row_count_in(json.at("probed_at"));
@@ -102,6 +104,7 @@ bool fits_weight(const Coordinates& coordinates, Shape shape) {
   const auto& known = coordinates.statistics;
   return known == nullptr ||
          (has_width(known->inputs.values, shape.rows) &&
+          has_width(known->earlier_inputs.values, shape.rows) &&
           has_width(known->targets.values, shape.cols) && has_width(known->slopes, shape.cols));
 }
 

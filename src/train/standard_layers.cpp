@@ -9,6 +9,7 @@
 #include "base/type.hpp"
 #include "nn/parameter_history.hpp"
 #include "ops/linear.hpp"
+#include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/host_copy.hpp"
@@ -90,8 +91,15 @@ detail::LinearValues StandardLayers::Layer::parameters() const {
 
 LayerStatistics StandardLayers::Layer::known() const {
   const auto& stored = now.stored.statistics;
-  if (stored == nullptr || (now.is_new_fit && stored->rows() >= kSettledRows)) return {};
-  return now.is_new_fit ? LayerStatistics{stored->inputs, stored->targets} : *stored;
+  if (stored == nullptr) return {};
+  if (!now.is_new_fit) return *stored;
+  if (detail::steps_taken(weight) == 0) return {};  // the count was reset, for a new task
+  if (stored->rows() < kSettledRows) {
+    return {.inputs = stored->inputs,
+            .targets = stored->targets,
+            .earlier_inputs = stored->earlier_inputs};
+  }
+  return {.earlier_inputs = detail::merged(stored->earlier_inputs, stored->inputs)};
 }
 
 void StandardLayers::Layer::settle() {
@@ -100,12 +108,15 @@ void StandardLayers::Layer::settle() {
   LayerStatistics& after = now.statistics;
   after = {continued(before.inputs, now.seen.inputs), continued(before.targets, now.seen.targets)};
   after.is_no_regression = now.seen.is_no_regression;
+  if (!after.inputs.empty()) {
+    after.earlier_inputs = before.earlier_inputs.to(after.inputs.values.device());
+  }
   if (!after.targets.empty()) {
     after.slopes = before.slopes;
     after.probed_at = before.probed_at;
   }
   const DeviceId device = weight.device();
-  now.frames = detail::frames_of(after.inputs, after.targets, steps_bias, device);
+  now.frames = detail::frames_of(after, steps_bias, device);
 
   // Values that were trained in one role have no standard coordinates in another.
   const bool is_initial = now.stored.statistics == nullptr || now.stored.statistics->rows() == 0;
@@ -113,7 +124,7 @@ void StandardLayers::Layer::settle() {
                            before.targets.empty() == after.targets.empty();
   now.rebased = {};
   if (now.stored.is_young && after.rows() > 0 && (is_initial || keeps_roles)) {
-    const auto former = detail::frames_of(before.inputs, before.targets, steps_bias, device);
+    const auto former = detail::frames_of(before, steps_bias, device);
     now.rebased = detail::rebased(parameters(), former, now.frames);
   }
 }
@@ -320,8 +331,7 @@ void StandardLayers::prepare_steps() {
     const DeviceId device = layer.weight.device();
     if (now.calls == 0 && now.stored.statistics != nullptr) {
       now.statistics = *now.stored.statistics;
-      now.frames = detail::frames_of(now.statistics.inputs, now.statistics.targets,
-                                     layer.steps_bias, device);
+      now.frames = detail::frames_of(now.statistics, layer.steps_bias, device);
     }
 
     // A tape with a target to approach takes its ordinary step.

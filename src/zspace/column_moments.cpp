@@ -216,16 +216,19 @@ RunningMoments merged(const RunningMoments& known, const RunningMoments& added) 
   return {known.rows + added.rows, mass, map_columns(before, added.values, merge)};
 }
 
-Frames frames_of(const RunningMoments& inputs, const RunningMoments& targets, bool is_centred,
-                 DeviceId device) {
-  const auto frame = [=](const RunningMoments& moments, bool is_input) {
-    if (moments.empty()) return Tensor();
-    Tensor out = map_columns(moments.values, moments.values, [=](const auto& column, const auto&) {
+Frames frames_of(const LayerStatistics& statistics, bool is_centred, DeviceId device) {
+  const auto frame = [=](const RunningMoments& own, const RunningMoments& earlier, bool is_input) {
+    if (own.empty()) return Tensor();
+    const bool has_earlier = !earlier.empty();
+    const Tensor others = has_earlier ? earlier.to(own.values.device()).values : own.values;
+    Tensor out = map_columns(own.values, others, [=](auto column, const auto& other) {
+      if (has_earlier) column.variance = larger(column.variance, other.variance);
       return frame_of_column(column, is_centred, is_input);
     });
     return out.device() == device ? out : out.to(device);
   };
-  return {frame(inputs, true), frame(targets, false)};
+  return {frame(statistics.inputs, statistics.earlier_inputs, true),
+          frame(statistics.targets, {}, false)};
 }
 
 }  // namespace spiraltorch::detail

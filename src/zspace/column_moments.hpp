@@ -38,6 +38,10 @@ struct LayerStatistics {
   Tensor slopes{};
   std::int64_t probed_at = 0;     ///< the rows of `targets` when the slopes were measured
   bool is_no_regression = false;  ///< whether the layer's result went to another kind of loss
+  /// The inputs of earlier fits, whose variances are the least that `inputs` count as having. An
+  /// update may cover a sliver of a column's range, such as one day of a date, and a step on that
+  /// scale would ruin the column's weights.
+  RunningMoments earlier_inputs{};
 
   [[nodiscard]] std::int64_t rows() const noexcept { return std::max(inputs.rows, targets.rows); }
 };
@@ -51,7 +55,6 @@ struct Frames {
 };
 
 /// Returns the frames on a device. Without a bias to make up for it, nothing can be centred.
-[[nodiscard]] Frames frames_of(const RunningMoments& inputs, const RunningMoments& targets,
-                               bool is_centred, DeviceId device);
+[[nodiscard]] Frames frames_of(const LayerStatistics& statistics, bool is_centred, DeviceId device);
 
 }  // namespace spiraltorch::detail

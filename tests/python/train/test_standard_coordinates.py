@@ -297,7 +297,7 @@ def test_a_first_batch_without_weight_leaves_the_initial_values_initial():
 
 def test_a_roundtable_trims_raw_targets():
     y = Y + np.float32(1e6 * (np.arange(600) % 30 == 0)).reshape(-1, 1)
-    x = X[:, :4]  # trimming would also drop the rows of the rare category
+    x = X[:, :4]  # a rare category's rows can be trimmed for good, as the manual says
     model, trainer = start(lambda: nn.Linear(4, 1))
     schedule = st.SpiralSession("cpu").roundtable(60, 1, top_k=6, weights=(0, 1, 1), by="row")
     trainer.fit(model, MSE, batches_of(x, y, 60), 40, schedule=schedule, progress=False)
@@ -398,6 +398,41 @@ def test_a_short_update_of_a_reopened_model_keeps_its_score(make, rows, batch, t
     model = fitted(make)
     loader = batches_of(*houses(rows, seed=2), batch)
     assert r2(fitted(lambda: through_file(model, tmp_path / "model"), loader, 1)) > r2(model) - 0.05
+
+
+def sliver(seed):
+    """Rows whose second column covers a thousandth of its range, like one day of a date."""
+    x, y = houses(300, seed)
+    narrow = 4000 + (x[:, 1:2] - 3000) / 1000
+    return np.c_[x[:, :1], narrow, x[:, 2:]], y + 25 * (narrow - x[:, 1:2])
+
+
+@pytest.mark.parametrize("make", [line, network])
+@pytest.mark.parametrize("epochs", [1, 5])
+@pytest.mark.parametrize("way", COPIES)
+def test_updates_with_a_sliver_of_a_column_keep_the_score(make, epochs, way, tmp_path):
+    model = fitted(make)
+    for day in range(2, 14):
+        model, trainer = start(lambda model=model: COPIES[way](model, tmp_path / "model"))
+        trainer.fit(model, MSE, batches_of(*sliver(day)), epochs, progress=False)
+        assert r2(model) > 0.8
+
+
+def test_a_gpu_takes_the_update_of_the_cpu(wgpu):
+    def run(device):
+        model = fitted(line)
+        x, y = (st.Tensor(part).to(device) for part in sliver(2))
+        return outputs(fitted(lambda: model, batches_of(x, y, 100), 2, device=device))
+
+    np.testing.assert_allclose(run(wgpu), run("cpu"), atol=2e-3 * Y.std())
+
+
+def test_a_reset_count_of_steps_forgets_the_former_scales():
+    model, trainer = start(lambda: fitted(line))
+    for parameter in model.parameters():
+        parameter.tape.set_step_count(0)
+    trainer.fit(model, MSE, batches_of(X / 1000), 15, progress=False)
+    assert r2(model, TEST[0] / 1000) > 0.85
 
 
 def test_other_statistics_do_not_change_a_reopened_model_that_saw_few_rows(tmp_path):
