@@ -176,7 +176,7 @@ def compare_cross_attention(device: str, turns: int) -> None:
     )
 
     def ours() -> None:
-        layer(query, memory, memory, cache=cache)[0, 0]
+        layer(query, memory, memory, cache=cache)[0][0, 0]
 
     def theirs() -> None:
         q = to_query(x).view(1, heads, 1, -1)

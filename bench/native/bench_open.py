@@ -31,7 +31,7 @@ class Towers(nn.Module):
 
     def forward(self, x: st.Tensor, y: st.Tensor) -> st.Tensor:
         a, b = self.ball.expmap0(self.first(x)), self.ball.expmap0(self.second(y))
-        return self.ball.dist(a, b) * self.scale
+        return self.ball.dist(a, b, keepdim=True) * self.scale
 
 
 def time_a_row_of_a_table() -> None:

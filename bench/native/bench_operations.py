@@ -70,7 +70,7 @@ def reduction(name: str, axis: int) -> tuple[Operation, Operation]:
     peer = "amax" if name == "max" else name
     return (
         lambda a: getattr(a.x, name)(axis=axis),
-        lambda a: getattr(a.x, peer)(dim=axis, keepdim=True),
+        lambda a: getattr(a.x, peer)(dim=axis),
     )
 
 
@@ -134,7 +134,7 @@ OPTIMISERS: dict[str, dict[str, float]] = {"SGD": {"momentum": 0.9}, "Adam": {},
 def both_passes(operation: Operation, operands: Operands) -> Run:
     result = operation(operands)
     is_peer = isinstance(result, torch.Tensor)
-    gradient = torch.rand(result.shape) if is_peer else st.Tensor.rand(*result.shape)
+    gradient = torch.rand(result.shape) if is_peer else st.rand(result.shape)
 
     def run() -> None:
         operation(operands).backward(gradient)

@@ -218,7 +218,10 @@ def randn_like(input: Tensor) -> Tensor:
 
 def _joined(join: Callable[..., Tensor], parts: Any, dim: int) -> Any:
     """Joins tensors. Indices stay indices, and masks stay masks, if all parts are of that kind."""
-    if not isinstance(parts, list | tuple) or {*map(type, parts)} <= {Tensor}:
+    for x in parts if isinstance(parts, (list, tuple)) else ():
+        if type(x) is not Tensor:
+            break
+    else:
         return join(parts, dim)
     joined = join([_as_tensor(x) for x in parts], dim)
     if all(isinstance(x, Mask | bool) for x in parts):

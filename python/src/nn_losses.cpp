@@ -31,15 +31,18 @@ struct LossOperands {
 
 // A vector has a number for each sample, but it is one sample's row of logits or coordinates.
 LossOperands loss_operands(const Loss& loss, nb::handle prediction, nb::handle target) {
-  const auto x = try_tensor_like(prediction);
+  auto x = try_tensor_like(prediction);
   if (!x) fail_type("Loss", prediction, "a Tensor or an array");
-  const auto y = is_array_like(target) ? try_tensor_like(target) : try_operand(target, *x);
+  auto y = tensor_in(target) != nullptr || is_array_like(target) ? try_tensor_like(target)
+                                                                 : try_operand(target, *x);
   if (!y) fail_type("Loss", target, "a Tensor or an array");
-  const bool is_by_row = dynamic_cast<const st::nn::CrossEntropy*>(&loss) != nullptr ||
-                         dynamic_cast<const st::nn::PoincareDistanceLoss*>(&loss) != nullptr ||
-                         dynamic_cast<const st::nn::EntailmentConeLoss*>(&loss) != nullptr;
+  const std::type_info& kind = typeid(loss);
+  const bool is_by_row = kind == typeid(st::nn::CrossEntropy) ||
+                         kind == typeid(st::nn::PoincareDistanceLoss) ||
+                         kind == typeid(st::nn::EntailmentConeLoss);
   if (is_by_row && ndim_of(*x) == 1) return {*x, *y, dims_of(*x), true, true};
-  return {as_samples(*x), as_samples(*y), dims_of(*x), false, is_by_row};
+  const Dims shape = dims_of(*x);
+  return {as_samples(*std::move(x)), as_samples(*std::move(y)), shape, false, is_by_row};
 }
 
 st::Tensor value_of_loss(const Loss& loss, GivenTensor prediction, GivenOperand target) {

@@ -45,7 +45,7 @@ def test_operations_are_those_of_the_core():
     for name in ("expmap0", "logmap0", "project", "to_lorentz"):
         assert np.array_equal(getattr(ball, name)(X), getattr(core, name)(a)), name
     assert np.array_equal(ball.dist_matrix(X, Y), core.dist_matrix(a, b))
-    assert np.array_equal(ball.conformal_factor(X)[:, None], core.conformal_factor(a))
+    assert np.array_equal(ball.conformal_factor(X), core.conformal_factor(a))
     carried = core.parallel_transport(a, b, v)
     assert np.array_equal(ball.parallel_transport(X, Y, X - Y), carried)
 
