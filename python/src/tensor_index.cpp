@@ -231,23 +231,25 @@ T selected(const T& x, const Selection& key) {
 
 // Selects along the first axis of a GPU's tensor by a vector of that GPU, without reading it on the
 // host. Returns nullopt for other keys, which include negative and invalid indices.
-std::optional<Tensor> rows_on_gpu(const Tensor& t, nb::handle key) {
+template <class T>
+std::optional<T> rows_on_gpu(const T& t, nb::handle key) {
   if (t.device().is_cpu() || ndim_of(t) == 0) return {};
   const auto select_by = [&t](const auto& select) {
     const Unlock unlock;
     return with_ndim(select(ndim_of(t) == 1 ? element_rows(t) : t), ndim_of(t));
   };
-  if (nb::isinstance<st::Mask>(key)) {
-    const auto& mask = nb::cast<const st::Mask&>(key);
-    if (ndim_of(mask) != 1 || mask.size() != length_of(dims_of(t))) return {};
-    return select_by(
-        [&](const Tensor& x) { return st::ops::masked_select(x, element_rows(mask)); });
+  if constexpr (std::is_same_v<T, Tensor>) {
+    if (nb::isinstance<st::Mask>(key)) {
+      const auto& mask = nb::cast<const st::Mask&>(key);
+      if (ndim_of(mask) != 1 || mask.size() != length_of(dims_of(t))) return {};
+      return select_by([&](const T& x) { return st::ops::masked_select(x, element_rows(mask)); });
+    }
   }
   if (!nb::isinstance<IndexTensor>(key)) return {};
   const auto& rows = nb::cast<const IndexTensor&>(key);
   if (rows.device() != t.device() || ndim_of(rows) != 1) return {};
   try {
-    return select_by([&](const Tensor& x) { return rows_at(x, rows); });
+    return select_by([&](const T& x) { return rows_at(x, rows); });
   } catch (const st::Error& error) {
     if (error.code() != st::Errc::out_of_range) throw;
     return {};
@@ -258,7 +260,7 @@ std::optional<Tensor> rows_on_gpu(const Tensor& t, nb::handle key) {
 template <class T, bool is_subscript>
 AnyResult get(const T& x, nb::handle given) {
   constexpr bool kIsTensor = std::is_same_v<T, Tensor>;
-  if constexpr (kIsTensor) {
+  if constexpr (!std::is_same_v<T, st::Mask>) {
     if (auto rows = rows_on_gpu(x, given)) return nb::cast(*std::move(rows));
   }
   const Selection key = read_selection(given, dims_of(x));

@@ -16,7 +16,8 @@ OTHERS = {
     st.Tensor: "T add_row_inplace add_scaled_inplace allclose backward cols copy_ data detach "
     "device dtype eye fill_ from_array from_dlpack from_rows full grad hyperbolic_distance is_leaf "
     "item load ndim numpy ones rand randn requires_grad requires_grad_ rows save shape to tolist "
-    "zero_grad zeros cpu float long numel pow size",
+    "zero_grad zeros cpu float long numel pow size dim dot outer flatten ravel squeeze unsqueeze "
+    "view add_ sub_ mul_ div_ clamp_ zero_",
     st.PoincareBall: "curvature frechet_mean group_means radius rim view",
     st.Lorentz: "curvature frechet_mean radius",
 }

@@ -67,7 +67,7 @@ def add(name, function, kinds):
 TENSOR = {
     "x": "abs acos acosh amax amin argmax argmin asin asinh atanh clone cos cosh exp expm1 "
     "leaky_relu log log1p log_softmax max mean min norm relu sigmoid sin sinh softmax softplus "
-    "sqrt squared_l2_norm std sum sum_axis0 tanh transpose var",
+    "sqrt squared_l2_norm std sum sum_axis0 tanh transpose var ceil floor round trunc",
     "xx": "add atan2 eq hadamard maximum minimum ne sub",
     "xm": "matmul",
     "x2": "scale",

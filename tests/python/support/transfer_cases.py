@@ -29,7 +29,7 @@ EXACT = {
     "st.randn(7, 9)": (1, 0),
     "nn.Linear(33, 9).weight.detach()": (4, 0),
     "nn.PoincareLinear(6, 6).weight.detach()": (12, 0),
-    "ids.long()": (2, 1),
+    "ids.long()": (3, 1),
     "across[::-2, 1:].T.float()": (3, 0),
     "across[rows]": (1, 0),
     "c.gather(1, across)": (2, 0),
