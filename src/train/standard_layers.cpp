@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <functional>
+#include <numeric>
 #include <unordered_set>
 #include <utility>
 
@@ -169,13 +171,14 @@ void StandardLayers::begin(const Batch& batch, const nn::Loss& loss) {
   batch_ = &batch;
   loss_ = &loss;
   is_pooled_ = has_steps_ = false;
+  frozen_unit_ = 0.0;
   weights_ = batch.weight && !layers_.empty() ? batch.weight->data() : std::vector<float>();
   read_coordinates();
 }
 
 Tensor StandardLayers::on_call(const nn::Linear& linear, const Tensor& input, bool relu) {
   const auto found = by_parameter_.find(linear.weight().identity());
-  if (found == by_parameter_.end()) return {};
+  if (found == by_parameter_.end()) return on_frozen_call(linear, input, relu);
   Layer& layer = layers_[found->second];
   const auto& bias = linear.bias();
   if (bias ? !layer.bias || !layer.bias->is_same(*bias) : layer.bias.has_value()) return {};
@@ -185,6 +188,31 @@ Tensor StandardLayers::on_call(const nn::Linear& linear, const Tensor& input, bo
   Tensor out = layer.product(input, relu);
   layer.now.result = relu ? nullptr : out.impl()->node;
   return out;
+}
+
+Tensor StandardLayers::on_frozen_call(const nn::Linear& linear, const Tensor& input, bool relu) {
+  if (relu || !input.requires_grad() || linear.weight().requires_grad()) return {};
+  auto known = nn::coordinates_of(linear.weight()).statistics;
+  if (known == nullptr || known->targets.empty()) return {};
+
+  const Tensor bias = linear.bias() ? Tensor(*linear.bias()) : Tensor();
+  Tensor out = ops::linear(input, linear.weight(), bias.defined() ? &bias : nullptr, false);
+  frozen_ = {std::move(known), out.impl()->node, bias.defined()};
+  return out;
+}
+
+// Returns the unit of the loss that a frozen exit has kept from its training, or 0.
+double StandardLayers::unit_of_frozen_exit(const Tensor& output) {
+  const auto [known, result, has_bias] = std::exchange(frozen_, {});
+  const bool is_exit = result != nullptr && result == output.impl()->node &&
+                       output.shape() == batch_->target.shape();
+  if (!is_exit || !(is_squared_error(*loss_) || known->slopes.defined())) return 0.0;
+
+  const auto scales = detail::frames_of(*known, has_bias, output.device()).targets.row(1).data();
+  const auto slopes = is_squared_error(*loss_) ? scales : known->slopes.data();
+  const double products = std::transform_reduce(scales.begin(), scales.end(), slopes.begin(), 0.0,
+                                                std::plus(), std::multiplies<double>());
+  return products / static_cast<double>(scales.size());
 }
 
 void StandardLayers::observe(Layer& layer, const Tensor& input) {
@@ -233,7 +261,9 @@ Tensor StandardLayers::forward(nn::Module& module, const Tensor& input) {
     const Scope watching(*this);
     return module(input);
   }();
+  const double frozen_unit = unit_of_frozen_exit(output);
   if (is_pooled_) return output;
+  frozen_unit_ = frozen_unit;
 
   // Only now is it known which layer returned the prediction, and which were called again.
   for (Layer& layer : layers_) {
@@ -256,6 +286,7 @@ Tensor StandardLayers::forward(nn::Module& module, const Tensor& input) {
 }
 
 void StandardLayers::put(Packet& own) const {
+  own.put(frozen_unit_);
   for (const Layer& layer : layers_) {
     own.put(layer.now.calls);
     put_moments(own, layer.now.seen.inputs);
@@ -265,6 +296,7 @@ void StandardLayers::put(Packet& own) const {
 
 bool StandardLayers::pool(Packets& all) {
   is_pooled_ = true;
+  for (Packet& from : all) frozen_unit_ = std::max(frozen_unit_, from.take<double>());
   bool has_changed = false;
   for (Layer& layer : layers_) {
     Progress& now = layer.now;
@@ -375,6 +407,10 @@ detail::Pace StandardLayers::pace(StepResult& result) {
   prepare_steps();
   detail::Pace out{.weight = result.weight_factor};
   if (batch_ != nullptr) out.floor = std::min(1.0, double(result.rows) / kRowsOfFullFloor);
+  if (frozen_unit_ > 0) {
+    out.unit = result.unit = frozen_unit_;
+    result.has_standard_targets = true;
+  }
   for (Layer& layer : layers_) {
     Progress& now = layer.now;
     if (!now.step) continue;
@@ -434,6 +470,7 @@ void StandardLayers::take(const StepResult& result) {
     now = {};
   }
   batch_ = nullptr;
+  frozen_unit_ = 0.0;
 }
 
 void end_youth(const nn::NamedParameters& parameters) {

@@ -69,6 +69,12 @@ class StandardLayers final : private nn::LinearWatcher {
     detail::LinearValues rebased{};  ///< undefined unless the layer stays young
     std::optional<detail::StandardStep> step{};
   };
+  /// The latest call of a frozen layer that was an exit when it was trained.
+  struct FrozenCall {
+    std::shared_ptr<const detail::LayerStatistics> statistics{};
+    std::shared_ptr<detail::GraphNode> result{};
+    bool has_bias = false;
+  };
   struct Layer {
     nn::Parameter weight;
     std::optional<nn::Parameter> bias;
@@ -82,6 +88,8 @@ class StandardLayers final : private nn::LinearWatcher {
   };
 
   [[nodiscard]] Tensor on_call(const nn::Linear& linear, const Tensor& input, bool relu) override;
+  [[nodiscard]] Tensor on_frozen_call(const nn::Linear& linear, const Tensor& input, bool relu);
+  [[nodiscard]] double unit_of_frozen_exit(const Tensor& output);
   void observe(Layer& layer, const Tensor& input);
   [[nodiscard]] bool is_regression(Layer& layer) const;
   [[nodiscard]] Tensor counted_targets(DeviceId device) const;
@@ -96,6 +104,8 @@ class StandardLayers final : private nn::LinearWatcher {
   const Batch* batch_ = nullptr;
   const nn::Loss* loss_ = nullptr;
   std::vector<float> weights_;  // of the batch's rows
+  FrozenCall frozen_{};
+  double frozen_unit_ = 0.0;  // 0 unless the exit is frozen
   bool is_pooled_ = false;
   bool has_steps_ = false;
 };

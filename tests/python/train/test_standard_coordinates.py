@@ -228,6 +228,17 @@ def test_a_body_that_is_unfrozen_or_frozen_within_a_fit_causes_no_jump():
         assert r2(model) > before - 0.05
 
 
+@pytest.mark.parametrize("loss", [MSE, nn.Huber()], ids=["squared", "Huber"])
+def test_a_frozen_exit_still_gives_the_unit_of_the_loss(loss):
+    model = fitted(network, loss=loss)
+    before = r2(model)
+    model[2].requires_grad_(False)
+    st.SpiralSession("cpu").trainer().fit(
+        model, loss, batches_of(*houses(600, 2)), 1, progress=False
+    )
+    assert r2(model) > before - 0.03
+
+
 class Twins(nn.Module):
     """Calls one layer on two sets of columns."""
 
