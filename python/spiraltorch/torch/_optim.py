@@ -22,6 +22,7 @@ from ._parameters import GEOOPT_ERROR, ManifoldParameter
 Group = dict[str, Any]
 _FLAGS = ["nesterov", "amsgrad", "maximize", "decoupled_weight_decay"]
 _FLAGS += ["foreach", "fused", "capturable", "differentiable"]
+_BALL_NAMES = ("Poincare ball", "PoincareBall", "PoincareBallExact")
 _MOVES = ("expmap", "expmap_transp", "projx", "retr", "retr_transp", "transp")
 _STEP_METHODS = ("egrad2rgrad", "inner", "component_inner", "parallel_transport", *_MOVES)
 
@@ -60,27 +61,45 @@ class _Riemannian(torch.optim.Optimizer):
         for group, x, gradient in held:
             _check_gradient(gradient)
             _check_options(group, x.manifold, gradient)
-        self._prepare(found)
-        in_balls = [x for _, x, _ in held if _is_on_learnable_ball(x) and can_wait_for(x)]
-        curvatures = [(k, k.detach().clone()) for x in in_balls for k in _curvatures_of(x.manifold)]
-        if len(held) < len(found):
-            self._step_euclidean(held)
-        if any(map(_is_outside_its_ball, in_balls)):
-            for curvature, former in curvatures:
-                curvature.detach().copy_(former)
-            raise InvalidArgument(
-                f"[{type(self).__name__}] the learnable curvature's step would leave points of a "
-                "ManifoldParameter outside the ball, so neither has moved. Train tangent vectors "
-                "in a plain Parameter, and call expmap0 on them in forward"
-            )
+        moved = self._step_curvatures(found)
+        rest = [(group, x) for group, x in found if id(x) not in moved]
+        self._prepare(rest)
+        if len(held) < len(rest):
+            self._step_euclidean([x for _, x in found if id(x) in moved or self._is_curved(x)])
         with torch.no_grad():
             for group, x, gradient in held:
                 self._move(group, x, -gradient if group["maximize"] else gradient)
             self._finish()
         return loss
 
-    def _step_euclidean(self, held: list[Any]) -> None:
-        for _, parameter, _ in held:
+    def _step_curvatures(self, found: list[tuple[Group, Any]]) -> set[int]:
+        """Moves the curvatures of the balls that hold points, and returns their ids. They move
+        before all other parameters, so that a refused step changes nothing."""
+        parameters = (x for group in self.param_groups for x in group["params"])
+        points = [x for x in parameters if _is_on_learnable_ball(x) and can_wait_for(x)]
+        ids = {id(k) for x in points for k in _curvatures_of(x.manifold)}
+        curvatures = [(group, k) for group, k in found if id(k) in ids]
+        former = [(k, k.detach().clone(), _copied(self.state.get(k, {}))) for _, k in curvatures]
+        if curvatures:
+            self._prepare(curvatures)
+            self._step_euclidean([x for _, x in found if id(x) not in ids])
+        if not any(map(_is_outside_its_ball, points)):
+            return ids
+
+        for curvature, value, state in former:
+            curvature.detach().copy_(value)
+            self.state.pop(curvature, None)
+            if state:
+                self.state[curvature] = state
+        raise InvalidArgument(
+            f"[{type(self).__name__}] the learnable curvature's step would leave points of a "
+            "ManifoldParameter outside the ball, so nothing has changed. Train tangent vectors "
+            "in a plain Parameter, and call expmap0 on them in forward"
+        )
+
+    def _step_euclidean(self, skipped: list[torch.Tensor]) -> None:
+        gradients = [parameter.grad for parameter in skipped]
+        for parameter in skipped:
             parameter.grad = None
         flat = super().step.__func__  # type: ignore[attr-defined,unused-ignore]
         if getattr(flat, "hooked", False):  # the hooks already run around our own `step`
@@ -88,7 +107,7 @@ class _Riemannian(torch.optim.Optimizer):
         try:
             flat(self)
         finally:
-            for _, parameter, gradient in held:
+            for parameter, gradient in zip(skipped, gradients, strict=True):
                 parameter.grad = gradient
 
     def add_param_group(self, param_group: Group) -> None:
@@ -169,11 +188,15 @@ class _Riemannian(torch.optim.Optimizer):
         raise NotImplementedError
 
 
+def _copied(state: dict[str, Any]) -> dict[str, Any]:
+    return {name: x.clone() if isinstance(x, torch.Tensor) else x for name, x in state.items()}
+
+
 def _is_on_learnable_ball(parameter: torch.Tensor) -> bool:
     """Returns whether the parameter lies on a ball with a learnable curvature. The ball may come
     from `spiraltorch.torch`, its geoopt interface, or geoopt itself."""
     manifold: Any = getattr(parameter, "manifold", None)
-    if not isinstance(manifold, PoincareBall) and getattr(manifold, "name", "") != "Poincare ball":
+    if not isinstance(manifold, PoincareBall) and getattr(manifold, "name", "") not in _BALL_NAMES:
         return False
     return bool(_curvatures_of(manifold))
 

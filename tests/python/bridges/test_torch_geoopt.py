@@ -439,3 +439,14 @@ def test_stabilize_projects_points_without_a_gradient(rule):
 def test_a_point_needs_an_axis(kind, method):
     with pytest.raises(ValueError, match="at least 1 axes"):
         getattr(getattr(geoopt, kind)(), method)(())
+
+
+@pytest.mark.parametrize("kind", ["PoincareBall", "PoincareBallExact"])
+def test_a_growing_curvature_leaves_no_point_outside_either_librarys_ball(kind):
+    for library in geoopt, peer:
+        ball = getattr(library, kind)(1.0, learnable=True)
+        points = library.ManifoldParameter(torch.tensor([0.99, 0.0]), manifold=ball)
+        optimizer = geoopt.optim.RiemannianSGD([points, *ball.parameters()], lr=0.5)
+        (0.01 * points.sum() - ball.c).backward()
+        with pytest.raises(st.InvalidArgument, match="outside the ball"):
+            optimizer.step()

@@ -1,5 +1,6 @@
 """Uses of the bridge that give the right result or an error, and never a silent wrong one."""
 
+import copy
 import datetime
 import math
 from concurrent.futures import ThreadPoolExecutor
@@ -18,6 +19,7 @@ from spiraltorch.torch import (  # noqa: E402
     Lorentz,
     ManifoldParameter,
     PoincareBall,
+    RiemannianAdam,
     RiemannianSGD,
     WrappedNormal,
     nn,
@@ -159,12 +161,44 @@ def test_a_curvature_may_grow_while_the_points_stay_in_the_ball(norm, is_refused
     before = ball.curvature.item(), points.tolist()
 
     if is_refused:
-        with pytest.raises(st.InvalidArgument, match="outside the ball, so neither has moved"):
+        with pytest.raises(st.InvalidArgument, match="outside the ball, so nothing has changed"):
             optimizer.step()
         assert (ball.curvature.item(), points.tolist()) == before
     else:
         optimizer.step()
         assert ball.curvature < -1.1
+
+
+@pytest.mark.parametrize("has_gradient", [True, False])
+@pytest.mark.parametrize("steps_before", [0, 1])
+def test_a_refused_step_changes_nothing(has_gradient, steps_before):
+    ball, weight = PoincareBall(learnable=True), torch.nn.Parameter(torch.ones(2))
+    points = ManifoldParameter(torch.tensor([0.95, 0.0]), ball)
+    parameters = [weight, points, *ball.parameters()]
+    optimizer = RiemannianAdam(parameters, lr=0.001)
+    (ball.curvature + weight.sum() + (points.sum() if has_gradient else 0)).backward()
+    for _ in range(steps_before):
+        optimizer.step()
+    before = copy.deepcopy(([x.tolist() for x in parameters], optimizer.state_dict()["state"]))
+
+    optimizer.param_groups[0]["lr"] = 0.5
+    with pytest.raises(st.InvalidArgument, match="outside the ball"):
+        optimizer.step()
+    after = [x.tolist() for x in parameters], optimizer.state_dict()["state"]
+    assert_close(after, before, rtol=0, atol=0)
+
+
+def test_a_curvature_takes_pytorchs_step():
+    ball, weight = PoincareBall(learnable=True), torch.nn.Parameter(torch.ones(2))
+    plain = [weight, ball.log_curvature]
+    twins = [torch.nn.Parameter(x.detach().clone()) for x in plain]
+    points = ManifoldParameter(torch.zeros(2), ball)
+    for optimizer in RiemannianAdam([points, *plain], lr=0.1), torch.optim.Adam(twins, lr=0.1):
+        for gradient in 1.0, -3.0, 2.0:
+            for x in optimizer.param_groups[0]["params"]:
+                x.grad = torch.full_like(x, gradient)
+            optimizer.step()
+    assert_close(plain, twins)
 
 
 def test_samples_beyond_the_rim_are_refused():
