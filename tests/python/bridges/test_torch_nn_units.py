@@ -122,3 +122,18 @@ def test_gradients_have_the_strides_that_ddp_expects(make, kind, channels, size)
     layer = make(channels, 6, size, manifold=space)
     layer(points_of(torch.randn(2, 5, 5, channels) / 5, space)).sum().backward()
     assert layer.weight.grad.stride() == layer.weight.stride()
+
+
+@SPACES
+@pytest.mark.parametrize("padding", ["same", "valid"])
+def test_a_named_padding_gives_pytorchs_grid(kind, padding):
+    options = {"kernel_size": (3, 2), "padding": padding, "dilation": (3, 2)}
+    space, v = kind(), torch.randn(2, 9, 8, 3) / 3
+    found = nn.HyperbolicConv2d(3, 4, **options, manifold=space)(points_of(v, space))
+    assert found.shape[1:3] == torch.nn.Conv2d(3, 4, **options)(v.movedim(-1, 1)).shape[2:]
+
+
+@pytest.mark.parametrize("options", [{"kernel_size": 2}, {"kernel_size": 3, "stride": 2}], ids=str)
+def test_the_same_grid_needs_a_centred_window_and_no_stride(options):
+    with pytest.raises(st.InvalidArgument, match="padding: got 'same'"):
+        nn.HyperbolicConv2d(3, 4, padding="same", **options)

@@ -321,7 +321,8 @@ class HyperbolicConv2d(_Windows):
     in_channels, out_channels : int
         The numbers of spatial coordinates.
     kernel_size, stride, padding, dilation : int or pair of int
-        As in `torch.nn.Conv2d`. The padding consists of copies of the origin.
+        As in `torch.nn.Conv2d`. The padding consists of copies of the origin. It may also be
+        "valid", or "same" for a stride of 1 and a window of odd extent.
     groups : int, default=1
         It must be 1.
     bias : bool, default=True
@@ -356,7 +357,7 @@ class HyperbolicConv2d(_Windows):
         out_channels: int,
         kernel_size: Sizes,
         stride: Sizes = 1,
-        padding: Sizes = 0,
+        padding: Sizes | str = 0,
         dilation: Sizes = 1,
         groups: int = 1,
         bias: bool = True,
@@ -365,7 +366,10 @@ class HyperbolicConv2d(_Windows):
         device: Any = None,
         dtype: Any = None,
     ) -> None:
-        super().__init__(manifold, kernel_size, stride, padding, dilation)
+        is_named = isinstance(padding, str) and padding in ("same", "valid")
+        super().__init__(manifold, kernel_size, stride, 0 if is_named else padding, dilation)
+        if is_named and padding == "same":
+            self.padding = self._same_padding()
         check_flags(type(self), bias=bias)
         if checked_size(self._name, "groups", groups) != 1:
             raise InvalidArgument(f"[{self._name}] groups: got {groups}, expected 1")
@@ -381,6 +385,15 @@ class HyperbolicConv2d(_Windows):
         self.time_weight = torch.nn.Parameter(weight.new_empty(out_channels)) if has_time else None
         self.bias = torch.nn.Parameter(weight.new_empty(out_channels)) if bias else None
         self.reset_parameters()
+
+    def _same_padding(self) -> tuple[int, ...]:
+        totals = [d * (k - 1) for k, d in zip(self.kernel_size, self.dilation, strict=True)]
+        if set(self.stride) != {1} or any(total % 2 for total in totals):
+            raise InvalidArgument(
+                f"[{self._name}] padding: got 'same', which needs a stride of 1 and a window of "
+                "odd extent: pass a number"
+            )
+        return tuple(total // 2 for total in totals)
 
     def reset_parameters(self) -> None:
         """Draws the weight as the convolution of its manifold does, and sets the others to 0."""
