@@ -59,16 +59,29 @@ std::vector<std::string> class_names_of(const nn::Module& module) {
   }
 }
 
+// Returns the module's output for the rows from `begin` to `kFewestAtOnce`.
+Tensor output_for_few(nn::Module& module, const Tensor& rows, std::int64_t begin) {
+  const Batch few{rows.detach().slice({begin, kFewestAtOnce}, {}), Tensor(1, 1, kOnHost)};
+  Tensor out;
+  train::each_output_on(train::device_of(module), module, {few},
+                        [&](const Tensor& output, const Batch&) { out = output; });
+  return out;
+}
+
 // Returns how many rows fit into the memory of one batch, judged by a call with a few of them.
 std::int64_t rows_that_fit(const nn::ModulePtr& module, const Tensor& rows) try {
   if (rows.rows() <= 8 * kFewestAtOnce) return kRowsAtOnce;
-  const Batch few{rows.detach().slice({0, kFewestAtOnce}, {}), Tensor(1, 1, kOnHost)};
   const std::uint64_t before = detail::bytes_allocated_here();
-  train::each_output_on(train::device_of(*module), *module, {few},
-                        [](const Tensor&, const Batch&) {});
+  const Tensor output = output_for_few(*module, rows, 0);
   const std::uint64_t bytes = std::max<std::uint64_t>(detail::bytes_allocated_here() - before, 1);
   const auto times = static_cast<std::int64_t>(kBytesAtOnce / bytes);
-  return std::clamp(times * kFewestAtOnce, kFewestAtOnce, kRowsAtOnce);
+  const std::int64_t fitting = std::max(times * kFewestAtOnce, kFewestAtOnce);
+  if (fitting >= std::min(rows.rows(), kRowsAtOnce)) return kRowsAtOnce;
+
+  // Smaller batches would change the result of a module whose rows depend on each other.
+  const Tensor alone = output_for_few(*module, rows, kFewestAtOnce / 2);
+  const Tensor together = output.slice({output.rows() / 2}, {});
+  return alone.allclose(together, 1e-4, 1e-4) ? fitting : kRowsAtOnce;
 } catch (const Interrupted&) {
   throw;
 } catch (const Error&) {

@@ -22,3 +22,9 @@ def test_a_batch_of_activations_fits_the_budget(width: int) -> None:
     assert 4 * width * max(sizes) <= BUDGET
     assert (max(sizes) == 1000) == (width == 16)
     np.testing.assert_allclose(outputs[-3:].numpy(), last(first(x[-3:])).detach(), atol=1e-4)
+
+
+def test_a_model_that_mixes_rows_gets_them_together() -> None:
+    model = nn.Sequential(nn.Linear(8, 25_088), lambda h: h - h.mean(0), nn.Linear(25_088, 2))
+    x = st.randn(300, 8)
+    np.testing.assert_allclose(st.predict(model, x).outputs.numpy(), model(x).detach(), atol=1e-4)
