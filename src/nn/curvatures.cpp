@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/type.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -86,6 +87,19 @@ Tensor excess_over(const LayerSpace& space, const Tensor& rows) {
   return (rows.slice({}, {0, 1}) / time - 1.0).abs() / kTimeTolerance;
 }
 
+// Returns the first row that is no point. Rows of zeros pass, because `Packed` pads with them, and
+// a value that is not finite is reported by the checks that are made for it.
+std::optional<std::int64_t> first_outside(const Tensor& rows, const Tensor& excess) {
+  const std::vector<float> all = excess.data();
+  std::vector<float> norms;
+  for (std::size_t row = 0; row < all.size(); ++row) {
+    if (all[row] <= 1 || !std::isfinite(all[row])) continue;
+    if (norms.empty()) norms = rows.norm(Axis::cols).data();
+    if (norms[row] != 0) return static_cast<std::int64_t>(row);
+  }
+  return std::nullopt;
+}
+
 // Warns if a layer's curvature differs from the session's. `path` is empty or ends with a dot.
 void check_against_session(const Module& layer, std::string_view path, double of_session) {
   auto [input, output, takes_features] = layer.layer_spaces();
@@ -128,14 +142,13 @@ void check_inside(std::string op, const char* what, const Tensor& points, const 
                   const char* remedy) {
   if (points.size() == 0) return;
   const NoGrad guard;
-  const Tensor excess = excess_over(space, points.detach());
-  const auto explain = [op = std::move(op), what, excess, space, remedy] {
-    // A value that is not finite is reported by the checks that are made for it.
-    const std::vector<float> all = excess.data();
-    const auto bad = std::ranges::find_if(all, [](float x) { return x > 1 && std::isfinite(x); });
-    if (bad == all.end()) return;
+  const Tensor rows = points.detach();
+  const Tensor excess = excess_over(space, rows);
+  const auto explain = [op = std::move(op), what, rows, excess, space, remedy] {
+    const std::optional<std::int64_t> bad = first_outside(rows, excess);
+    if (!bad) return;
     fail(Errc::invalid_value, op,
-         text(what, ", row ", bad - all.begin(), ": got a row ",
+         text(what, ", row ", *bad, ": got a row ",
               space.is_lorentz ? "whose time coordinate does not fit the others"
                                : "outside the ball",
               ", expected ", points_text(space), ". ", remedy));

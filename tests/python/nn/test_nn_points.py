@@ -86,3 +86,13 @@ def test_from_pretrained_moves_no_point():
         nn.PoincareEmbedding.from_pretrained(unmarked(points))
     kept = nn.PoincareEmbedding.from_pretrained(unmarked(points), curvature=-0.1)
     assert kept.weight.tolist() == points.tolist()
+
+
+@pytest.mark.parametrize("name", OF_THE_HYPERBOLOID)
+def test_the_padding_of_packed_sequences_counts_as_the_origin(name):
+    packed = nn.Packed(nn.Sequential(nn.Embedding(3, 2), HYPERBOLOID.lift), padding=0)
+    layer, padding = OF_THE_HYPERBOLOID[name](), packed(st.Tensor([[2, 0]]))[1:]
+    assert padding.tolist() == [[0, 0, 0]]
+    assert layer(padding).tolist() == layer(st.Tensor([[1.0, 0.0, 0.0]])).tolist()
+    with pytest.raises(st.InvalidArgument, match="row 1: got a row whose time coordinate"):
+        layer(st.Tensor([[0.0, 0.0, 0.0], [0.0, 0.0, 1.0]]))
