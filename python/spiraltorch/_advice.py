@@ -48,7 +48,10 @@ ADVICE: dict[type | str, dict[str, str]] = {
         ),
         "sign": "write `(x > 0).float() - (x < 0).float()`",
         "isnan": "write `x != x`",
-        "median": "write `st.midk(x, 1).values`",
+        "median": (
+            "write `st.midk(x.flatten(), 1).values`, or `st.midk(x, 1).values` for each row"
+        ),
+        "flip": "write `x[::-1]`, or `x[:, ::-1]` for the columns",
         "nonzero": "for a vector, write `st.arange(len(x[0]))[x[0] != 0]`",
         "scatter scatter_": "assign to pairs of indices, as in `x[[0, 1], [2, 0]] = 1`",
         "prod mode unique": _BY_NUMPY,
@@ -67,7 +70,8 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "max min sum mean": "convert it first, as in `indices.float().max()`",
         "bincount": "count three classes by `st.eye(3)[indices].sum(0)`",
         "unique": "write `sorted(set(indices.data()))`",
-        "__mod__ __floordiv__": "write `(indices / 2).floor().long()` for the quotient",
+        "__floordiv__": "write `(indices / 2).floor().long()`",
+        "__mod__": "write `(indices - 2 * (indices / 2).floor()).long()`",
     },
     Mask: {
         "int double type to astype": "write `mask.float()` or `mask.long()`",

@@ -78,6 +78,11 @@ def test_each_piece_of_advice_runs(advice, tmp_path):
         ("spiraltorch.nn.functional", "normalize", 0, "x / np.linalg.norm(x, axis=1)[:, None]"),
         (st.Tensor, "diag", 0, "np.diag(layer.weight.detach().numpy())"),
         (st.Tensor, "__mod__", 1, "x % 2"),
+        (st.IndexTensor, "__floordiv__", 0, "indices.numpy() // 2"),
+        (st.IndexTensor, "__mod__", 0, "indices.numpy() % 2"),
+        (st.Tensor, "median", 0, "np.quantile(x, [0.5], method='lower')"),
+        (st.Tensor, "median", 1, "np.median(x, axis=1, keepdims=True)"),
+        (st.Tensor, "flip", 0, "np.flip(x, 0)"),
     ],
 )
 def test_the_advised_line_has_the_result_of_the_missing_name(owner, name, piece, formula, scope):
