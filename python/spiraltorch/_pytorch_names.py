@@ -461,6 +461,30 @@ def _by_floats(name: str) -> Callable[[Any, Any], Any]:
     return method
 
 
+def _exactly(name: str) -> Callable[[Any, Any], Any]:
+    """Returns a sum, difference or product of indices that refuses to round integers."""
+    by_floats = _by_floats(name)
+
+    def method(self: IndexTensor, other: Any) -> Any:
+        result = by_floats(self, other)
+        if result is NotImplemented or isinstance(other, float):
+            return result
+
+        # The conversion checks the range, and unlike a comparison it can be recorded.
+        try:
+            IndexTensor(result.abs() + 2)
+            if isinstance(other, int):
+                IndexTensor([int(other)]).to_tensor()
+        except InvalidArgument:
+            raise InvalidArgument(
+                "[IndexTensor] its arithmetic is in float32, which rounds integers from 2^24 on: "
+                "use NumPy for such numbers, or call float() first to accept the rounding"
+            ) from None
+        return result
+
+    return method
+
+
 def install() -> None:
     """Adds the members to the core's classes."""
     shared = {"size": property(_size), "numel": _numel, "float": _float, "long": _long}
@@ -468,11 +492,12 @@ def install() -> None:
     shared |= {"__format__": _format, "__round__": _round, "__str__": _str}
     signs = ["add", "radd", "sub", "rsub", "mul", "rmul", "truediv", "rtruediv"]
     arithmetic = {f"__{name}__": _by_floats(f"__{name}__") for name in signs}
+    exact = {f"__{name}__": _exactly(f"__{name}__") for name in signs if "div" not in name}
     orderings = {f"__{name}__": _by_floats(f"__{name}__") for name in ("lt", "le", "gt", "ge")}
     of_floats = {"pow": _pow, "dot": _dot, "outer": _outer, "zero_": _zero_, "clamp_": _clamp_}
     members: dict[type, dict[str, Any]] = {
         Tensor: {**shared, **of_floats, "cpu": _cpu, "__pos__": _float},
-        IndexTensor: {**shared, **arithmetic, **orderings, "cpu": _cpu, "eq": _eq},
+        IndexTensor: {**shared, **arithmetic, **exact, **orderings, "cpu": _cpu, "eq": _eq},
         Mask: {**shared, **arithmetic, "item": _item},
         Linear: {
             "in_features": property(lambda x: x.weight.rows, doc="The width of the inputs."),

@@ -286,3 +286,13 @@ def test_a_stored_row_loads_into_a_vector(tmp_path):
     former.save(tmp_path / "model")
     model.load(tmp_path / "model")
     assert [x.tolist() for x in model.state_dict().values()] == [[1, 2, 3], 1]
+
+
+@pytest.mark.parametrize(
+    "compute",
+    [lambda i: i * 4099, lambda i: i * i, lambda i: 2**24 - 4098 + i, lambda i: i - (2**24 + 1)],
+)
+def test_arithmetic_on_indices_is_exact_or_refused(compute):
+    assert (st.IndexTensor([4095]) * 4096 + 1).tolist() == [4095 * 4096 + 1]
+    with pytest.raises(st.InvalidArgument, match="use NumPy"):
+        compute(st.IndexTensor([4099]))
