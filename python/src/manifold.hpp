@@ -20,6 +20,33 @@ inline constexpr const char* kExpmapDoc =
     "Tensor\n"
     "    The points that are reached.";
 
+template <class Space, class... Bases>
+void def_distances(nb::class_<Space, Bases...>& c) {
+  c.def("dist", distances<Space>, "x"_a, "y"_a, "squared"_a = false, nb::kw_only(),
+        "keepdim"_a = false, Unlocked(),
+        "The geodesic distances of corresponding rows.\n\n"
+        "Parameters\n----------\n"
+        "x, y : Tensor\n"
+        "    Points, one in each of r rows. A single row is repeated.\n"
+        "squared : bool, default False\n"
+        "    Whether to return the squares.\n"
+        "keepdim : bool, default False\n"
+        "    Whether to return a column.\n\n"
+        "Returns\n-------\n"
+        "Tensor of shape (r,)\n"
+        "    The distances, or a number for two vectors.");
+  c.def("dist_matrix", &Space::dist_matrix, "x"_a, "y"_a = nb::none(), Unlocked(),
+        "The geodesic distances of all pairs of rows.\n\n"
+        "Parameters\n----------\n"
+        "x : Tensor\n"
+        "    Points, one in each of r rows.\n"
+        "y : Tensor, optional\n"
+        "    Points, one in each of s rows; `x` by default.\n\n"
+        "Returns\n-------\n"
+        "Tensor of shape (r, s)\n"
+        "    The distances.");
+}
+
 /// The maps between points and tangent vectors, geodesics and distances.
 template <class Space, class... Bases>
 void def_geodesics(nb::class_<Space, Bases...>& c, const char* expmap0) {
@@ -62,29 +89,7 @@ void def_geodesics(nb::class_<Space, Bases...>& c, const char* expmap0) {
       "Returns\n-------\n"
       "Tensor\n"
       "    One point for each row.");
-  c.def("dist", distances<Space>, "x"_a, "y"_a, "squared"_a = false, nb::kw_only(),
-        "keepdim"_a = false, Unlocked(),
-        "The geodesic distances of corresponding rows.\n\n"
-        "Parameters\n----------\n"
-        "x, y : Tensor\n"
-        "    Points, one in each of r rows. A single row is repeated.\n"
-        "squared : bool, default False\n"
-        "    Whether to return the squares.\n"
-        "keepdim : bool, default False\n"
-        "    Whether to return a column.\n\n"
-        "Returns\n-------\n"
-        "Tensor of shape (r,)\n"
-        "    The distances, or a number for two vectors.");
-  c.def("dist_matrix", &Space::dist_matrix, "x"_a, "y"_a = nb::none(), Unlocked(),
-        "The geodesic distances of all pairs of rows.\n\n"
-        "Parameters\n----------\n"
-        "x : Tensor\n"
-        "    Points, one in each of r rows.\n"
-        "y : Tensor, optional\n"
-        "    Points, one in each of s rows; `x` by default.\n\n"
-        "Returns\n-------\n"
-        "Tensor of shape (r, s)\n"
-        "    The distances.");
+  def_distances(c);
 }
 
 /// The docstrings that differ between the ball and the hyperboloid.

@@ -277,6 +277,9 @@ void bind_sparse_operations(nb::class_<SparseMatrix>& c) {
   c.def("softmax", &SparseMatrix::softmax, Unlocked(), "The softmax of each row's stored entries.");
   c.def("transpose", &SparseMatrix::transpose, Unlocked(), "The transposed matrix.");
   c.def_prop_ro("T", &SparseMatrix::transpose, Unlocked(), "The transposed matrix.");
+}
+
+void bind_sparse_sampling(nb::class_<SparseMatrix>& c) {
   c.def("sample_negative_edges", &SparseMatrix::sample_negative_edges, "count"_a,
         "seed"_a = nb::none(), Unlocked(),
         "Draws positions without an entry, uniformly and with replacement.\n\n"
@@ -385,6 +388,7 @@ void bind_sparse(nb::module_& m) {
       ">>> (a @ Tensor(3, 1, [1, 2, 4])).data()\n[2.0, 2.5, 2.0]");
   bind_sparse_constructors(c);
   bind_sparse_operations(c);
+  bind_sparse_sampling(c);
 
   c.def_prop_ro("rows", &SparseMatrix::rows, "Number of rows.");
   c.def_prop_ro("cols", &SparseMatrix::cols, "Number of columns.");

@@ -127,17 +127,18 @@ void check_last_dim(const char* op, std::int64_t dim, const char* name) {
   }
 }
 
+static std::string with_axes(const char* summary, const char* more = "") {
+  return std::string(summary) +
+         "\n\nParameters\n----------\n"
+         "axis, dim : {None, 0, 1}\n"
+         "    Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives\n"
+         "    a vector with an element for each column, and 1 for each row.\n"
+         "keepdim, keepdims : bool, default False\n"
+         "    Whether the reduced axes stay, with the length 1." +
+         more;
+}
+
 void bind_tensor_reductions(nb::class_<Tensor>& c) {
-  const auto with_axes = [](const char* summary, const char* more = "") {
-    return std::string(summary) +
-           "\n\nParameters\n----------\n"
-           "axis, dim : {None, 0, 1}\n"
-           "    Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives\n"
-           "    a vector with an element for each column, and 1 for each row.\n"
-           "keepdim, keepdims : bool, default False\n"
-           "    Whether the reduced axes stay, with the length 1." +
-           more;
-  };
   def_reduction(c, "sum", st::ops::sum, with_axes("The sum of the elements.").c_str());
   def_reduction(c, "mean", st::ops::mean, with_axes("The mean of the elements.").c_str());
   def_extremum(c, "max", st::ops::max, st::ops::argmax,

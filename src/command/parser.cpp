@@ -55,6 +55,7 @@ Found find_option(const CLI::App& command, const std::string& name) {
   if (found.empty()) throw Usage(text("unknown option ", name, did_you_mean(name, known)));
   if (found.size() == 1) return found.front();
   std::vector<std::string> names;
+  names.reserve(found.size());
   for (const Found& one : found) names.push_back(one.name);
   throw Usage(text("got ", name, ", expected one of ", join(names, ", ")));
 }

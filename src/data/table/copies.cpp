@@ -20,7 +20,7 @@ struct HashedRow {
   std::int64_t row = 0;
   std::uint64_t target = 0;
 
-  friend auto operator<=>(const HashedRow&, const HashedRow&) = default;
+  auto operator<=>(const HashedRow&) const = default;  // NOLINT(modernize-use-nullptr)
 };
 
 std::uint64_t hash_of_cell(const Field& field, const char* record, std::uint64_t seed) {
