@@ -93,7 +93,7 @@ def test_the_density_in_the_ball_is_the_native_one():
     loc, x = random_points(2, 6, 4, size=0.5).detach().float()
     scale, native = torch.rand(6, 4) + 0.2, st.Tensor.from_array
     theirs = st.geometry.WrappedNormal(native(loc), native(scale), st.PoincareBall(-0.6))
-    expected = torch.from_dlpack(theirs.log_prob(native(x)))[:, 0]
+    expected = torch.from_dlpack(theirs.log_prob(native(x)))
     assert_close(WrappedNormal(loc, scale, PoincareBall(-0.6)).log_prob(x), expected)
 
 

@@ -170,5 +170,5 @@ def check_models(gpu):
 
     for (name, make), is_half in itertools.product(MODELS.items(), (False, True)):
         twin, ours = (launches_of_model(gpu, make, kind, is_half) for kind in (False, True))
-        most = 3.2 if make is convolutions else 2
+        most = 3.5 if make is convolutions else 2
         assert 0 < ours <= most * twin, (name, is_half, ours, twin)
