@@ -21,6 +21,7 @@ from torch_deployment_rows import (  # noqa: E402
     Function,
     Model,
     as_function,
+    as_in_onnx,
     loss_of,
     open_sizes,
     operations_of,
@@ -192,7 +193,7 @@ def test_an_exported_program_takes_other_sizes_and_converts_to_onnx(row, learnab
     needs_package = any("spiraltorch" in str(node.target) for node in program.graph.nodes)
     assert needs_package == (row is ROWS["topk"])  # as the guide says
     if not needs_package:
-        assert_serves_other_sizes(to_onnx(program), model, row)
+        assert_serves_other_sizes(to_onnx(program), as_in_onnx(model), row)
 
 
 @needs_compiler
@@ -200,7 +201,8 @@ def test_an_exported_program_takes_other_sizes_and_converts_to_onnx(row, learnab
 def test_onnx_runtime_takes_other_sizes(row, learnable):
     model, example = Model(row, learnable), row.inputs_of(*EXAMPLE)
     sizes = open_sizes(row, is_named=EXPORTS_SIZE_1)
-    assert_serves_other_sizes(to_onnx(model, (example,), dynamic_shapes=sizes), model, row)
+    exported = to_onnx(model, (example,), dynamic_shapes=sizes)
+    assert_serves_other_sizes(exported, as_in_onnx(model), row)
 
 
 LOADER = """

@@ -18,7 +18,7 @@ torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 pytest.importorskip("onnxscript")
 pytest.importorskip("onnxruntime")
 
-from torch_deployment_rows import ROWS, Function, Model, open_sizes, table_of_guide  # noqa: E402
+from torch_deployment_rows import ROWS, Function, Model, as_in_onnx, open_sizes, table_of_guide  # noqa: E402
 from torch_layers import WIDTH  # noqa: E402
 from torch_nn_cases import point_sets, spread  # noqa: E402
 from torch_precisions import in_float16, in_openvino, without_float64  # noqa: E402
@@ -138,6 +138,7 @@ def test_both_columns_are_within_their_error(name, way):
     row, is_program = ROWS[name], way != "module"
     model = Model(row, learnable=is_program)
     graph = graph_of(model, row.inputs_of(3, 6), open_sizes(row, is_named=False), is_program)
+    model = as_in_onnx(model)
     runners = [in_float16], [without_float64, *[in_openvino] * HAS_OPENVINO]
 
     failures = {}

@@ -49,6 +49,11 @@ class Function(torch.nn.Module):
         return (self.function(*inputs),)
 
 
+def as_in_onnx(model):
+    """PyTorch exports its own batch norm with the running statistics, also in training mode."""
+    return model.eval() if isinstance(model.part, nn.HyperbolicBatchNorm) else model
+
+
 def open_sizes(row, is_named=True):
     """Named sizes make the export fail if it would hold for only some of their values. PyTorch's
     own convolutions have conditions on the length, so that is left to the exporter."""
