@@ -94,7 +94,20 @@ def _for_gradient(weight: Tensor) -> Tensor:
     return weight
 
 
-class _Convolution(_Windows):
+class _WeightedWindows(_Windows):
+    """The channels and the weight, which the convolutions of both manifolds have."""
+
+    def _add_weight(self, in_channels: int, out_channels: int, device: Any, dtype: Any) -> None:
+        self.in_channels = checked_size(self._name, "in_channels", in_channels)
+        self.out_channels = checked_size(self._name, "out_channels", out_channels)
+        shape = out_channels, in_channels, *self.kernel_size
+        self.weight = torch.nn.Parameter(torch.empty(shape, device=device, dtype=dtype))
+
+    def extra_repr(self) -> str:
+        return f"{self.in_channels}, {self.out_channels}, {super().extra_repr()}"
+
+
+class _Convolution(_WeightedWindows):
     def __init__(
         self,
         in_channels: int,
@@ -111,13 +124,9 @@ class _Convolution(_Windows):
     ) -> None:
         super().__init__(manifold, kernel_size, stride, padding, dilation)
         check_flags(type(self), bias=bias)
-        self.in_channels = checked_size(self._name, "in_channels", in_channels)
-        self.out_channels = checked_size(self._name, "out_channels", out_channels)
-        shape = out_channels, in_channels, *self.kernel_size
-        weight = torch.empty(shape, device=device, dtype=dtype)
-        self.weight = torch.nn.Parameter(weight)
-        self.time_weight = torch.nn.Parameter(weight.new_empty(out_channels))
-        self.bias = torch.nn.Parameter(weight.new_empty(out_channels)) if bias else None
+        self._add_weight(in_channels, out_channels, device, dtype)
+        self.time_weight = torch.nn.Parameter(self.weight.new_empty(out_channels))
+        self.bias = torch.nn.Parameter(self.weight.new_empty(out_channels)) if bias else None
         self.reset_parameters()
 
     def reset_parameters(self) -> None:
@@ -130,9 +139,6 @@ class _Convolution(_Windows):
         parameters = _for_gradient(self.weight), self.bias, self.time_weight
         result = apply(CONVOLUTION, route, points, *parameters, self._windows())
         return self._batched_like(x, result)
-
-    def extra_repr(self) -> str:
-        return f"{self.in_channels}, {self.out_channels}, {super().extra_repr()}"
 
 
 class LorentzConv2d(_Convolution):
@@ -221,7 +227,7 @@ def _convolved_in_ball(layer: Any, points: Tensor, offset: Tensor | None, route:
     return through_hyperplanes(joined, weight.movedim(1, -1).flatten(1), offset, route, planes)
 
 
-class PoincareConv2d(_Windows):
+class PoincareConv2d(_WeightedWindows):
     """A convolution of images in the Poincaré ball (Shimizu et al. 2021).
 
     Maps points x (…, height, width, in_channels) to (…, height', width', out_channels), channels
@@ -284,15 +290,11 @@ class PoincareConv2d(_Windows):
     ) -> None:
         super().__init__(manifold, kernel_size, stride, padding, dilation)
         check_flags(type(self), bias=bias)
-        self.in_channels = checked_size(self._name, "in_channels", in_channels)
-        self.out_channels = checked_size(self._name, "out_channels", out_channels)
+        self._add_weight(in_channels, out_channels, device, dtype)
         self.gain = checked_positive(self._name, "gain", gain)
         self.compute_dtype = checked_compute_dtype(self._name, compute_dtype)
         self._beta_ratio = _beta_ratio_of(self.in_channels, self.kernel_size)
-        shape = out_channels, in_channels, *self.kernel_size
-        weight = torch.empty(shape, device=device, dtype=dtype)
-        self.weight = torch.nn.Parameter(weight)
-        self.offset = torch.nn.Parameter(weight.new_empty(out_channels)) if bias else None
+        self.offset = torch.nn.Parameter(self.weight.new_empty(out_channels)) if bias else None
         self.reset_parameters()
 
     def reset_parameters(self) -> None:
@@ -304,11 +306,8 @@ class PoincareConv2d(_Windows):
         points, route = self._grids(x, self.in_channels)
         return self._batched_like(x, _convolved_in_ball(self, points, self.offset, route))
 
-    def extra_repr(self) -> str:
-        return f"{self.in_channels}, {self.out_channels}, {super().extra_repr()}"
 
-
-class HyperbolicConv2d(_Windows):
+class HyperbolicConv2d(_WeightedWindows):
     """A convolution of images of points, in the place of `torch.nn.Conv2d`.
 
     Maps points x (…, height, width, in_channels) of the ball, or such points of the hyperboloid
@@ -373,17 +372,15 @@ class HyperbolicConv2d(_Windows):
         check_flags(type(self), bias=bias)
         if checked_size(self._name, "groups", groups) != 1:
             raise InvalidArgument(f"[{self._name}] groups: got {groups}, expected 1")
-        self.in_channels = checked_size(self._name, "in_channels", in_channels)
-        self.out_channels = checked_size(self._name, "out_channels", out_channels)
+        self._add_weight(in_channels, out_channels, device, dtype)
         self._beta_ratio = _beta_ratio_of(self.in_channels, self.kernel_size)
         self._unit = coordinate_unit(self.out_channels, self.manifold)
 
-        shape = out_channels, in_channels, *self.kernel_size
-        weight = torch.empty(shape, device=device, dtype=dtype)
         has_time = isinstance(self.manifold, Lorentz)
-        self.weight = torch.nn.Parameter(weight)
-        self.time_weight = torch.nn.Parameter(weight.new_empty(out_channels)) if has_time else None
-        self.bias = torch.nn.Parameter(weight.new_empty(out_channels)) if bias else None
+        self.time_weight = (
+            torch.nn.Parameter(self.weight.new_empty(out_channels)) if has_time else None
+        )
+        self.bias = torch.nn.Parameter(self.weight.new_empty(out_channels)) if bias else None
         self.reset_parameters()
 
     def _same_padding(self) -> tuple[int, ...]:
@@ -415,8 +412,7 @@ class HyperbolicConv2d(_Windows):
         return self._batched_like(x, result)
 
     def extra_repr(self) -> str:
-        text = f"{self.in_channels}, {self.out_channels}, {super().extra_repr()}"
-        return text + (", bias=False" if self.bias is None else "")
+        return super().extra_repr() + (", bias=False" if self.bias is None else "")
 
 
 class _AveragePool(_Windows):
