@@ -111,6 +111,18 @@ void def_softmax(nb::class_<Tensor>& c, const char* name, Tensor (Tensor::*f)() 
       "dim"_a = nb::none(), nb::kw_only(), "axis"_a = nb::none(), doc);
 }
 
+// Returns a reduction's docstring.
+std::string with_axes(const char* summary, const char* more = "") {
+  return std::string(summary) +
+         "\n\nParameters\n----------\n"
+         "axis, dim : {None, 0, 1}\n"
+         "    Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives\n"
+         "    a vector with an element for each column, and 1 for each row.\n"
+         "keepdim, keepdims : bool, default False\n"
+         "    Whether the reduced axes stay, with the length 1." +
+         more;
+}
+
 }  // namespace
 
 // `dim` is PyTorch's name for `axis`.
@@ -125,17 +137,6 @@ void check_last_dim(const char* op, std::int64_t dim, const char* name) {
     raise_type_error("[", op, "] ", name, ": got ", dim,
                      ", expected 1 or -1: transpose the tensor for its columns");
   }
-}
-
-static std::string with_axes(const char* summary, const char* more = "") {
-  return std::string(summary) +
-         "\n\nParameters\n----------\n"
-         "axis, dim : {None, 0, 1}\n"
-         "    Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives\n"
-         "    a vector with an element for each column, and 1 for each row.\n"
-         "keepdim, keepdims : bool, default False\n"
-         "    Whether the reduced axes stay, with the length 1." +
-         more;
 }
 
 void bind_tensor_reductions(nb::class_<Tensor>& c) {

@@ -592,7 +592,7 @@ void store_steps(const NamedParameters& named, SafetensorsMetadata& metadata) {
 
 namespace {
 
-// The values are copied, so that training goes on while the file is written.
+// The values are copied, so that training can continue while the file is written.
 StateFile state_file_of(const Module& module) {
   const NoGrad guard;
   const detail::ModelLock lock(module, detail::ModelLock::Purpose::read);
