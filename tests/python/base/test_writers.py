@@ -90,7 +90,8 @@ def test_devices_are_written_to(tmp_path):
     master, terminal = os.openpty()
     name = os.ttyname(terminal)
     tree.write_tsv(name)
-    assert os.read(master, 100) == b"a\tb\r\n"  # as terminals have it
+    with open(master, "rb", closefd=False) as screen:  # a terminal may deliver a line in pieces
+        assert screen.readline() == b"a\tb\r\n"
     assert stat.S_ISCHR(os.stat(name).st_mode)
     os.close(master)
     os.close(terminal)
