@@ -138,6 +138,9 @@ HierarchyBuilder TreeRows::finish() {
   for (const auto& [node, alias] : aliases_) names.add_alias(ids[at(node)], alias);
   for (const auto& [node, meaning] : definitions_)
     names.definitions.emplace(ids[at(node)], meaning);
+  builder_.trace().amounts.resize(amounts_.empty() ? 0 : names.size());
+  for (std::size_t i = 0; i < amounts_.size(); ++i)
+    builder_.trace().amounts[at(ids[i])] += amounts_[i];
   finish_statements(ids);
   return std::move(builder_);
 }
@@ -150,6 +153,9 @@ void LevelRows::take(const io::Table& record) {
   if (node == TreeNames::kNoParent) return;
   if (const std::string_view title = label(record); !title.empty()) nodes_.set_label(node, title);
   describe(node, record);
+  if (has_path || layout_.titles.size() <= layout_.levels.size()) return;
+  amounts_.resize(std::max(amounts_.size(), at(node) + 1));
+  amounts_[at(node)] += io::number_of(record.text(record.size() - 1)).value_or(0.0);
 }
 
 std::int32_t LevelRows::follow_path(const io::Table& record) {

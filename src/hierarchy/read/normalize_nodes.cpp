@@ -10,6 +10,7 @@
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/statements.hpp"
+#include "hierarchy/totals.hpp"
 #include "io/split.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -291,6 +292,7 @@ class NodeNormalizer {
         totals.push_back(i);
     }
     if (totals.empty()) return;
+    if (levels) totals = confirmed_totals(builder_, builder_.trace().amounts, totals);
     std::vector<bool> parents(at(count()), false), children(parents);
     for (const Edge& e : builder_.edges()) parents[at(e.parent)] = children[at(e.child)] = true;
     std::int64_t dropped = 0;

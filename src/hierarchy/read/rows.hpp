@@ -88,6 +88,7 @@ class TreeRows : public Rows {
 
   TreeNames nodes_;
   std::vector<Edge> further_edges_;  // edges to additional parents
+  std::vector<double> amounts_;      // by node; see `RecordTrace`
 
  private:
   std::vector<std::pair<std::int32_t, std::string>> aliases_, definitions_;
