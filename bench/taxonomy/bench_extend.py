@@ -9,6 +9,8 @@ real time of an `add`, the least of --runs equal ones, the MAP of all ancestors 
 taxonomy beside that of a training on all of it, and whether the old points are the same to the bit.
 With --refine also what one `extend` by all nodes gives, with each refinement, and what refinement
 makes of the training on all nodes. Each is measured for both objectives and for the construction.
+
+Without TAXONOMY it times one `extend` that adds a quarter to generated trees of --sizes nodes.
 """
 
 import argparse
@@ -93,15 +95,33 @@ def measure(whole: Hierarchy, held: list[str], runs: int, refine: bool, **option
         )
 
 
+def scale(sizes: list[int], runs: int) -> None:
+    def tree(size: int) -> Hierarchy:
+        return Hierarchy.from_edges([(f"n{i}", f"n{(i - 1) // 8}") for i in range(1, size)])
+
+    for size in sizes:
+        first, later, times = tree(size).embed(threads=1), tree(size + size // 4), []
+        for _ in range(runs):
+            embedding, start = copy.copy(first), time.process_time()
+            embedding.extend(later)
+            times.append(time.process_time() - start)
+        score = embedding.evaluate(sample=1000).map
+        print(f"{size} + {size // 4} nodes: {min(times):.3f} CPU s, MAP {score:.4f}", flush=True)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("taxonomy")
+    parser.add_argument("taxonomy", nargs="?")
+    parser.add_argument("--sizes", type=int, nargs="+", default=[10_000, 100_000, 1_000_000])
     parser.add_argument("--held", type=int, default=560)
     parser.add_argument("--dims", type=int, nargs="+", default=[5, 10])
     parser.add_argument("--seed", type=int, default=0)
     parser.add_argument("--runs", type=int, default=5)
     parser.add_argument("--refine", action="store_true")
     arguments = parser.parse_args()
+    if arguments.taxonomy is None:
+        scale(arguments.sizes, arguments.runs)
+        return
 
     whole = Hierarchy.read(arguments.taxonomy)
     held = random.Random(arguments.seed).sample(whole.nodes, arguments.held)

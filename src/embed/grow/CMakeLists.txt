@@ -1,3 +1,3 @@
 target_sources(spiraltorch
-  PRIVATE extend.cpp fixed_points.cpp growing_table.cpp insertion.cpp node_placer.cpp
+  PRIVATE cap_finder.cpp extend.cpp fixed_points.cpp growing_table.cpp insertion.cpp node_placer.cpp
           with_node.cpp)

@@ -4,10 +4,12 @@
 #include <array>
 #include <limits>
 #include <numeric>
+#include <utility>
 
 #include "base/index.hpp"
 #include "base/long_call.hpp"
 #include "construct/constraints.hpp"
+#include "embed/grow/cap_finder.hpp"
 #include "embed/grow/growing_table.hpp"
 
 namespace spiraltorch::construct {
@@ -18,7 +20,7 @@ namespace {
 // nodes.
 constexpr std::array kOutwards{0.0, 0.0, 0.1, 0.2, 0.35, 0.5, 0.7, 0.9};
 constexpr std::array kBetween{0.5, 0.25, 0.75, 0.1, 0.9, 0.03};
-constexpr int kScans = 4;                 // scans of all caps per radius
+constexpr int kScans = 4;                 // searches for nearby caps per radius
 constexpr std::int64_t kMostNear = 4096;  // the most unrelated caps that constrain a node
 
 enum class Relation : std::uint8_t { none, ancestor, descendant, self };
@@ -38,7 +40,6 @@ class GrowingCaps {
     const Tensor host = former.narrow.to({});
     const auto narrow = host.host();
     for (std::int64_t row = 0; row < size_; ++row) {
-      caps_.inner(row) = CapBlocks::kNever;
       const std::int64_t first = before[at(row)] * dim_;
       if (first < 0) continue;
       former.wide.empty() ? std::copy_n(narrow.get() + first, dim_, point(row))
@@ -120,6 +121,7 @@ class GrowingCaps {
     for (std::int64_t k = 0; k < dim_; ++k) x_[at(k)] = static_cast<float>(p[k] * scale);
     caps_.set_centre(row, x_.data());
     caps_.inner(row) = cap_size(norm);
+    finder_.add(static_cast<std::int32_t>(row));
   }
 
   void store(std::int64_t row, double norm) {
@@ -136,12 +138,13 @@ class GrowingCaps {
   template <class F>
   void for_each_near(std::int64_t row, const F& visit) {
     caps_.get_centre(row, x_.data());
-    caps_.find(0, size_, x_.data(), caps_.inner(row) + 2e-6F, visit);
+    std::ranges::for_each(finder_.find(x_.data(), caps_.inner(row) + 2e-6F), visit);
   }
 
   // Lists the node's relatives that have a point.
   void relate(std::int32_t node) {
-    std::ranges::fill(relations_, Relation::none);
+    for (const std::int32_t row : relatives_) relations_[at(row)] = Relation::none;
+    relations_[at(std::exchange(node_, node))] = Relation::none;
     relations_[at(node)] = Relation::self;
     relatives_.clear();
     const auto add = [&](std::int64_t row, Relation relation) {
@@ -177,10 +180,10 @@ class GrowingCaps {
     for (int scan = 0; scan < kScans; ++scan) {
       const std::vector<float> scanned_at = x_;
       constraints.truncate(related);
-      caps_.find(0, size_, x_.data(), size + 2 * margin, [&](std::int64_t row) {
-        if (relations_[at(row)] != Relation::none || norms_[at(row)] == 0) return;
+      for (const std::int32_t row : finder_.find(x_.data(), size + 2 * margin)) {
+        if (relations_[at(row)] != Relation::none || norms_[at(row)] == 0) continue;
         constraints.add_unrelated(caps_.centre(row), norms_[at(row)]);
-      });
+      }
       violation = constraints.project(x_, scan == 0 ? margin : 0);
       if (chord_between(x_, scanned_at) <= 1.5F * margin) return violation;
     }
@@ -196,6 +199,8 @@ class GrowingCaps {
   std::vector<double> points_;
   std::vector<double> norms_;  // −1 for a node without a point
   CapBlocks caps_{dim_, size_};
+  CapFinder finder_{caps_, size_};
+  std::int32_t node_ = 0;  // the node whose relatives are listed
   std::vector<Relation> relations_;
   std::vector<std::int32_t> relatives_;
   std::vector<float> x_ = std::vector<float>(at(dim_));

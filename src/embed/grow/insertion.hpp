@@ -1,7 +1,6 @@
 // Inserts nodes into a constructed embedding without moving its other points. A node gets a
 // direction within the caps of its ancestors, and a cap that contains only its descendants. No such
-// position may exist for an ancestor of old nodes, or for a node with several parents. Each node
-// costs a scan of all caps.
+// position may exist for an ancestor of old nodes, or for a node with several parents.
 #pragma once
 
 #include <cstdint>
