@@ -419,11 +419,24 @@ class HttpListener final : public Listener, httplib::Server {
     return body;
   }
 
+  // A request that has to wait is dropped once its client has left. A client that has only stopped
+  // sending looks the same, so it is told to try again.
+  std::shared_ptr<void> wait_for_core() {
+    std::shared_ptr<void> core = cores_.take(Seconds(0));
+    while (!core) {
+      core = cores_.take(Seconds(kIdlePoll));
+      if (!net::is_socket_alive(current->socket())) {
+        throw HttpError(503, "the client closed its connection while the server was busy");
+      }
+    }
+    return core;
+  }
+
   void answer(const httplib::Request& in, httplib::Response& out,
               const httplib::ContentReader* reader) {
     std::shared_ptr<void> core;
     const auto take_turn = [&] {
-      while (!core) core = cores_.take(Seconds(1));
+      if (!core) core = wait_for_core();
     };
     const auto body = [&] {
       std::string bytes = read_body(in, out, reader);
@@ -433,7 +446,7 @@ class HttpListener final : public Listener, httplib::Server {
     const auto header = [&in](const char* name) { return in.get_header_value(name); };
     Response response;
     try {
-      if (!current->slot) throw HttpError(503, reason(503));
+      if (!current->slot && in.path != "/healthz") throw HttpError(503, reason(503));
       callbacks_.answer(
           {in.method, in.path, {in.params.begin(), in.params.end()}, header, body, take_turn},
           response);
@@ -462,7 +475,7 @@ class HttpListener final : public Listener, httplib::Server {
     current->status = out.status;
     out.set_header("X-Content-Type-Options", "nosniff");
     if (out.status == 503) out.set_header("Retry-After", "1");
-    current->is_last = stopping_ || out.status >= 400 || current->has_unread_body;
+    current->is_last = stopping_ || !current->slot || out.status >= 400 || current->has_unread_body;
     if (current->is_last && out.headers.erase("Keep-Alive") > 0)
       out.set_header("Connection", "close");
     callbacks_.record({in.remote_addr, in.method, in.path, out.status, current->elapsed()});

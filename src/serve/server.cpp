@@ -17,6 +17,8 @@
 #include "serve/metrics.hpp"
 #include "serve/route.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/file_not_found.hpp"
+#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/backend.hpp"
@@ -50,6 +52,28 @@ void release(std::shared_ptr<const Model> former) {
   former.reset();
   free_unused_memory({});
 }
+
+// Schedules the attempts to load one version of the files, in intervals of the watcher. A fault of
+// their content, or a missing file, ends the attempts. After any other failure, the pause doubles.
+class Retry {
+ public:
+  [[nodiscard]] bool is_due() { return !has_ended_ && ++waited_ >= pause_; }
+  // Returns whether the error differs from the previous one.
+  bool postpone(const std::exception& error) {
+    constexpr int kLongestPause = 64;
+    has_ended_ = dynamic_cast<const FormatError*>(&error) != nullptr ||
+                 dynamic_cast<const InvalidArgument*>(&error) != nullptr ||
+                 dynamic_cast<const FileNotFound*>(&error) != nullptr;
+    pause_ = std::clamp(2 * pause_, 1, kLongestPause);
+    waited_ = 0;
+    return std::exchange(message_, error.what()) != error.what();
+  }
+
+ private:
+  int pause_ = 0, waited_ = 0;
+  bool has_ended_ = false;
+  std::string message_;
+};
 
 // Strips the function prefix of a message such as "[index] unknown node", which clients don't need.
 std::string for_client(std::string_view message) {
@@ -123,20 +147,23 @@ struct Server::State {
       if (stopping) throw Interrupted();
     });
     const std::chrono::duration<double> interval(options.reload_interval);
-    std::string seen, failed = "none";
+    std::string seen;
+    serve::Retry retry;
     std::unique_lock lock(mutex);
     while (!stopped.wait_for(lock, interval, [this] { return stopping.load(); })) {
       const std::string served = stamp;
       lock.unlock();
       const std::string former = std::exchange(seen, files.stamp());
+      if (seen != former) retry = {};
       try {
-        if (seen == former && seen != served && seen != failed) {
+        if (seen == former && seen != served && retry.is_due()) {
           reload(true);
           log("reloaded: " + current()->taxonomy->hierarchy.summary());
         }
       } catch (const std::exception& error) {
-        failed = seen;
-        if (!stopping) log(text("cannot reload, so the former model is served: ", error.what()));
+        if (retry.postpone(error) && !stopping) {
+          log(text("cannot reload, so the former model is served: ", error.what()));
+        }
       }
       lock.lock();
     }

@@ -335,3 +335,26 @@ def test_the_log_holds_no_control_characters_and_no_texts(capfd):
     lines = capfd.readouterr().err.splitlines()
     assert len(lines) == 3 and all(line.isprintable() for line in lines)
     assert lines[1].startswith('spiraltorch: 127.0.0.1 GET "/find" 200 ')
+
+
+def test_a_full_server_is_alive():
+    request = head("GET", "/roots")
+    with (
+        Server(SHOP, port=0, max_connections=1, timeout=600) as server,
+        connect(server, request + request[:5]) as link,
+    ):
+        assert reply_on(link).status == 200
+        assert (get(server, "/roots").status, get(server, "/healthz").status) == (503, 200)
+
+
+def test_a_waiting_request_is_dropped_when_its_client_leaves(wide):
+    env = os.environ | {"SPIRALTORCH_NUM_THREADS": "1"}
+    dropped = 'spiraltorch_requests_total{route="/classify/batch",status="503"}'
+    with command(wide, "--timeout", 600, env=env) as process:
+        # The requests of a single core run one after the other, so most of these have to wait.
+        def sends_and_leaves():
+            for link in [connect(process, batch_of(1000)) for _ in range(8)]:
+                link.close()
+            return metric(process, dropped) > 0
+
+        wait_until(sends_and_leaves)

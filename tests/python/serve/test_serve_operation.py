@@ -269,3 +269,25 @@ def test_prometheus_reads_the_metrics():
 
 def test_an_ipv6_address_may_have_brackets():
     assert Server(SHOP, host="[::1]", port=1234).url == "http://[::1]:1234"
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="limits the descriptors")
+def test_a_reload_that_failed_in_passing_is_tried_again(tmp_path):
+    (tmp_path / "tree.csv").write_text("child,parent\na,Old\nb,Old\n")
+    (tmp_path / "next.csv").write_text("child,parent\na,New\nb,New\n")
+    source = f"""if True:
+        import os, resource, urllib.request
+        from spiraltorch.serve import Server
+        os.chdir({str(tmp_path)!r})
+        log, end = os.pipe()
+        os.dup2(end, 2)
+        with Server("tree.csv", port=0, reload_interval=0.005) as server, open(log) as lines:
+            limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+            resource.setrlimit(resource.RLIMIT_NOFILE, (3, limits[1]))
+            os.replace("next.csv", "tree.csv")
+            next(line for line in lines if "cannot reload" in line)
+            resource.setrlimit(resource.RLIMIT_NOFILE, limits)
+            next(line for line in lines if "reloaded" in line)
+            print(urllib.request.urlopen(server.url + "/roots").read())
+    """
+    assert "New" in run_program(source, os.environ).stdout
