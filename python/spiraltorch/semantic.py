@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
 import importlib
+import os
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
@@ -72,7 +74,14 @@ def _download(name: str, revision: str, patterns: list[str]) -> tuple[str, str]:
     except ImportError:
         return "", "install huggingface_hub (the extra `text`), or pass the model's folder"
     try:
-        return hub.snapshot_download(name, revision=revision, allow_patterns=patterns), ""
+        folder = hub.snapshot_download(name, revision=revision, allow_patterns=patterns)
+
+        # Only a request for a single file lets the cache record that the model does not have it.
+        for file in patterns:
+            if "*" not in file and not os.path.exists(os.path.join(folder, file)):
+                with contextlib.suppress(hub.errors.EntryNotFoundError):
+                    hub.hf_hub_download(name, file, revision=os.path.basename(folder))
+        return folder, ""
     except Exception as error:  # the HTTP client's errors have no common base class
         reason = str(error).strip().partition("\n")[0]
         return "", f"{reason} Check the name and the connection, or pass the model's folder"

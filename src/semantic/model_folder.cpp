@@ -32,6 +32,10 @@ constexpr const char* kMultilingual = "sentence-transformers/paraphrase-multilin
 constexpr const char* kMultilingualRevision = "e8f8c211226b894fcb81acc59f3b34ba3efd5f42";
 constexpr const char* kWeightsFile = "model.safetensors";
 constexpr const char* kModelCard = "README.md";
+// The optional files without which a model would silently give other vectors. The last two count
+// only beside the first.
+constexpr std::array kSettings{"modules.json", "tokenizer_config.json", "sentence_bert_config.json",
+                               "config_sentence_transformers.json"};
 
 std::string hub_cache() {
   using system::variable;
@@ -95,20 +99,49 @@ ModelFolder::ModelFolder(const std::string& name_or_folder,
       io::is_regular(ref) ? std::string(io::stripped(whole_file(ref))) : revision_;
   path_ = repository + "/snapshots/" + commit;
   const ModelDownloader download = model_downloader;
-  // Other programs cache only the files they need, so check for modules.json (the pooling) too.
-  const bool is_cached = has(kWeightsFile) && has("config.json");
-  if (download != nullptr && !(is_cached && has("modules.json"))) {
+  if (download != nullptr && !(has(kWeightsFile) && missing_file().empty())) {
     std::vector<std::string> patterns{"*.json", "vocab.txt"};
     if (names_e5(name_)) patterns.emplace_back(kModelCard);  // it identifies a copy as E5
+    patterns.insert(patterns.end(), kSettings.begin(), kSettings.end());
     path_ = download(name_, revision_, patterns);
-  } else if (!is_cached) {
-    throw FileNotFound(Errc::io,
-                       text("[", kEncoderOp, "] the model '", name_, "' is not in ", hub_cache(),
-                            ". Download it with `hf download ", name_, " --revision ", revision_,
-                            " --include '*.json' --include vocab.txt --include ", kWeightsFile,
-                            "`, or pass its folder"));
+  }
+  const std::string missing =
+      download == nullptr && !has(kWeightsFile) ? kWeightsFile : missing_file();
+  if (!missing.empty()) {
+    const bool is_partial = system::is_folder(path_);
+    throw FileNotFound(
+        Errc::io,
+        text("[", kEncoderOp, "] the model '", name_,
+             is_partial ? "' lacks " + missing : "' is not", " in ", hub_cache(),
+             ". Download it with `hf download ", name_, " --revision ", revision_,
+             " --include '*.json' --include vocab.txt --include ", kWeightsFile,
+             "`, or pass its folder", is_partial ? " if it has no such file: " + path_ : ""));
   }
   revision_ = system::text_of(system::path_of(path_).filename());
+}
+
+// The cache records this by an empty file in ".no_exist", or in a list of the revision's files.
+bool ModelFolder::is_known_absent(const std::string& file) const {
+  const std::string commit = system::text_of(system::path_of(path_).filename());
+  const Json listing = json(text("../../trees/", commit, ".json"));
+  return has(text("../../.no_exist/", commit, '/', file)) ||
+         (listing.contains("files") && !listing["files"].contains(file));
+}
+
+// Other programs cache only the files that they need.
+std::string ModelFolder::missing_file() const {
+  std::vector<std::string> needed{"config.json", kSettings[0], kSettings[1]};
+  if (has("modules.json")) {
+    needed.insert(needed.end(), kSettings.begin() + 2, kSettings.end());
+    for (const Json& module : json("modules.json")) {
+      if (setting_or<std::string>(module, "type", "").ends_with(".Pooling"))
+        needed.push_back(setting_or<std::string>(module, "path", "") + "/config.json");
+    }
+  }
+  for (const std::string& file : needed) {
+    if (!has(file) && !is_known_absent(file)) return file;
+  }
+  return {};
 }
 
 bool ModelFolder::has(const std::string& file) const { return io::is_regular(path_ + '/' + file); }

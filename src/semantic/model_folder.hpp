@@ -28,7 +28,8 @@ template <class T>
 
 class ModelFolder {
  public:
-  /// Downloads the configuration and vocabulary of a named model that is not cached.
+  /// Downloads the configuration and vocabulary of a named model that is not wholly cached, and
+  /// throws `FileNotFound` if that is impossible.
   ModelFolder(const std::string& name_or_folder, const std::optional<std::string>& revision);
 
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
@@ -49,6 +50,10 @@ class ModelFolder {
   void expect(const Json& settings, const char* key, const Json& supported) const;
 
  private:
+  [[nodiscard]] bool is_known_absent(const std::string& file) const;
+  /// Returns a file of settings that the cache lacks, although the model may have it, or "".
+  [[nodiscard]] std::string missing_file() const;
+
   std::string name_, revision_, path_;
 };
 

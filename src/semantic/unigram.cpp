@@ -129,7 +129,13 @@ class Unigram final : public Tokenizer {
   Unigram(const ModelFolder& folder, const Json& tokenizer) {
     folder.expect(folder.json("sentence_bert_config.json"), "do_lower_case", false);
     folder.expect(tokenizer.at("model"), "byte_fallback", false);
-    read_steps(folder, tokenizer);
+    read_normalizer(folder, tokenizer);
+    const Json* spaces = tokenizer.find("piece_normalizer");
+    if (spaces != nullptr && !spaces->is_null()) {
+      read_piece_normalizer(folder, *spaces, tokenizer.at("pre_tokenizer"));
+    } else {
+      read_pre_tokenizer(folder, tokenizer);
+    }
     read_pieces(tokenizer.at("model"));
     read_special_tokens(folder, tokenizer);
     for (const char* part : {"normalizer", "pre_tokenizer", "post_processor", "added_tokens"})
@@ -163,20 +169,43 @@ class Unigram final : public Tokenizer {
     bool strips;  // whether the token absorbs the white space before it
   };
 
-  void read_steps(const ModelFolder& folder, const Json& tokenizer) {
+  void read_normalizer(const ModelFolder& folder, const Json& tokenizer) {
     std::string types;
     for (const Json& step : steps_of(tokenizer.at("normalizer"), "normalizers")) {
       const std::string& type = step.at("type").string();
       types += type + ' ';
       if (type == "Precompiled")
         map_ = CharacterMap(decode_base64(step.at("precompiled_charsmap").string()));
-      folder.expect(step, "pattern", {{"Regex", " {2,}"}});
+      const Json* pattern = step.find("pattern");
+      if (const Json* regex = pattern != nullptr ? pattern->find("Regex") : nullptr;
+          regex != nullptr && regex->contains("pattern")) {
+        folder.expect(*regex, "pattern", " {2,}");
+      } else {
+        folder.expect(step, "pattern", {{"Regex", " {2,}"}});
+      }
       folder.expect(step, "content", " ");
     }
     merges_spaces_ = types == "Precompiled Replace ";
     folder.require_supported(merges_spaces_ || types == "Precompiled " || types.empty(),
                              "normalizer", types, "Precompiled");
-    types.clear();
+  }
+
+  // Version 2.0 of the format marks the spaces in a step of its own, and then splits at the marks.
+  void read_piece_normalizer(const ModelFolder& folder, const Json& spaces, const Json& split) {
+    folder.expect(spaces, "type", "Metaspace");
+    folder.expect(spaces, "replacement", "\xE2\x96\x81");
+    folder.expect(spaces, "prepend", "always");
+    drops_spaces_ = spaces.at("whitespace_match").string() == "any_unicode";
+    if (!drops_spaces_) folder.expect(spaces, "whitespace_match", "only_space");
+    folder.require_supported(split.contains("pattern"), "pre_tokenizer", split.dump(), "Split");
+    folder.expect(split, "pattern", {{"String", "\xE2\x96\x81"}});
+    folder.expect(split, "behavior", "MergedWithNext");
+    folder.expect(split, "invert", false);
+    checksum_ = checksum_of(spaces.dump({.sorted = true}));
+  }
+
+  void read_pre_tokenizer(const ModelFolder& folder, const Json& tokenizer) {
+    std::string types;
     for (const Json& step : steps_of(tokenizer.at("pre_tokenizer"), "pretokenizers")) {
       types += step.at("type").string() + ' ';
       folder.expect(step, "replacement", "\xE2\x96\x81");
@@ -211,8 +240,12 @@ class Unigram final : public Tokenizer {
                              "post_processor", wrapper.dump(),
                              "a template with a special token before and after the text");
     const auto id_at = [&](std::size_t position) {
-      const std::string& name = wrapper["single"][position].at("SpecialToken").at("id").string();
-      return wrapper.at("special_tokens").at(name).at("ids").at(0).get<std::uint32_t>();
+      const Json& piece = wrapper["single"][position];  // it has its ids from version 2.0 on
+      const Json& token =
+          piece.contains("ids")
+              ? piece
+              : wrapper.at("special_tokens").at(piece.at("SpecialToken").at("id").string());
+      return token.at("ids").at(0).get<std::uint32_t>();
     };
     first_ = id_at(0);
     last_ = id_at(2);

@@ -128,6 +128,7 @@ class WordPiece final : public Tokenizer {
       const auto type = given.value<std::string>("type", given.is_null() ? "none" : supported);
       folder.require_supported(type == supported, "tokenizer", type, "BERT's WordPiece or Unigram");
     }
+    folder.expect(tokenizer, "piece_normalizer", Json());
     folder.expect(tokenizer.at("model"), "continuing_subword_prefix", "##");
     folder.expect(tokenizer.at("model"), "max_input_chars_per_word", kLongestWord);
     for (const JsonMember& token : tokenizer.at("model").at("vocab").items()) {

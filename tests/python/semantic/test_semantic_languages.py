@@ -305,3 +305,28 @@ def test_the_multilingual_model(root):
     np.testing.assert_allclose(ours.encode(texts).numpy(), expected, atol=1e-5)
     done = run("search", str(root / "examples/shop.csv"), "--encoder", "multilingual", "Stühle")
     assert done.out.splitlines()[0].count("Chairs") == 1
+
+
+@pytest.mark.parametrize("splits", [True, False])
+def test_version_2_of_the_format_gives_the_same_tokens(tmp_path, splits):
+    """The parts are as tokenizers 1.0.1 saves them."""
+    theirs, _ = unigram_model(tmp_path, splits)
+    spec = json.loads(theirs.to_str())
+    first, last = theirs.encode("").ids
+    spaces = {"type": "Metaspace", "prepend": "always", "replacement": "▁"}
+    spec["piece_normalizer"] = spaces | {
+        "whitespace_match": "any_unicode" if splits else "only_space"
+    }
+    spec["pre_tokenizer"] = {
+        "type": "Split",
+        "behavior": "MergedWithNext",
+        "pattern": {"String": "▁"},
+    }
+    spec["post_processor"] = {"single": [{"ids": [first]}, {"seq": "A"}, {"ids": [last]}]}
+    for step in spec["normalizer"].get("normalizers", [])[1:]:
+        step["pattern"] = {"Regex": {"pattern": " {2,}", "syntax": "oniguruma"}}
+    older = SentenceEncoder(tmp_path)
+    write_settings(tmp_path, tokenizer=spec | {"version": "2.0"})
+    newer = SentenceEncoder(tmp_path)
+    for text in mixed_texts(300):
+        assert newer.tokenize(text) == older.tokenize(text)

@@ -20,6 +20,7 @@ import spiraltorch as st
 from spiraltorch.semantic import SentenceEncoder
 
 TEXTS = ["laptop", "Crème brûlée", "a longer sentence, with 3 commas, 東京, and 🙂", "x", "[SEP]"]
+SETTINGS = ["modules", "tokenizer_config", "sentence_bert_config", "config_sentence_transformers"]
 
 
 @pytest.fixture(scope="module")
@@ -55,8 +56,13 @@ def add_modules(path, pooling, *more):
     kinds = {"": "Transformer", "1_Pooling": "Pooling"} | {f"2_{kind}": kind for kind in more}
     modules = [{"path": at, "type": f"sentence_transformers.models.{k}"} for at, k in kinds.items()]
     (path / "modules.json").write_text(json.dumps(modules))
-    (path / "1_Pooling").mkdir()
+    (path / "1_Pooling").mkdir(exist_ok=True)
     (path / "1_Pooling" / "config.json").write_text(json.dumps({f"pooling_mode_{pooling}": True}))
+
+
+def add_all_settings(path):
+    add_modules(path, "mean_tokens")
+    write_settings(path, **dict.fromkeys(SETTINGS[1:], {}))
 
 
 def test_older_names_of_weights_and_null_settings(tmp_path, folder):
@@ -190,7 +196,7 @@ def test_the_cache_is_that_of_huggingface_hub(variables, cache, tmp_path, folder
     model = tmp_path / cache / "models--acme--tiny"
     (model / "snapshots" / "abc").mkdir(parents=True)
     tiny_model(model / "snapshots" / "abc", folder / "vocab.txt")
-    add_modules(model / "snapshots" / "abc", "mean_tokens")
+    add_all_settings(model / "snapshots" / "abc")
     for name in ("HF_HUB_CACHE", "HUGGINGFACE_HUB_CACHE", "HF_HOME", "XDG_CACHE_HOME"):
         monkeypatch.delenv(name, raising=False)
     for name, value in {"HOME": str(tmp_path), **variables}.items():
@@ -206,9 +212,9 @@ def test_downloads_happen_once_and_weights_come_last(tmp_path, folder, monkeypat
         calls.append((name, revision, allow_patterns))
         snapshot.mkdir(parents=True, exist_ok=True)
         tiny_model(snapshot, folder / "vocab.txt", model_type="t5" if revision == "t5" else "bert")
+        add_all_settings(snapshot)
         if allow_patterns != ["model.safetensors"]:
-            return (snapshot / "model.safetensors").unlink() or str(snapshot)
-        add_modules(snapshot, "mean_tokens")
+            (snapshot / "model.safetensors").unlink()
         return str(snapshot)
 
     monkeypatch.setenv("HF_HUB_CACHE", str(tmp_path))
@@ -222,12 +228,50 @@ def test_downloads_happen_once_and_weights_come_last(tmp_path, folder, monkeypat
         SentenceEncoder("acme/tiny", revision="t5")
     assert SentenceEncoder("acme/tiny").revision == "abc"
     SentenceEncoder("acme/tiny", revision="abc")
-    small = ["*.json", "vocab.txt"]
+    small = ["*.json", "vocab.txt", *(f"{name}.json" for name in SETTINGS)]
     assert [call[1:] for call in calls] == [
         ("t5", small),
         ("main", small),
         ("abc", ["model.safetensors"]),
     ]
+
+
+@pytest.mark.parametrize("file", [*SETTINGS, "1_Pooling/config"])
+def test_a_partial_cache_is_completed_or_refused(file, tmp_path, folder, monkeypatch):
+    model, file = tmp_path / "models--acme--tiny", f"{file}.json"
+    snapshot = model / "snapshots" / "abc"
+    snapshot.mkdir(parents=True)
+    tiny_model(snapshot, folder / "vocab.txt")
+    add_all_settings(snapshot)
+    (snapshot / file).unlink()
+
+    # Without a connection, the hub's client returns the folder as it is.
+    hub = types.SimpleNamespace(
+        snapshot_download=lambda *_, **__: str(snapshot),
+        hf_hub_download=lambda *_, **__: (snapshot / "absent").read_text(),
+        errors=types.SimpleNamespace(EntryNotFoundError=FileNotFoundError),
+    )
+    monkeypatch.setenv("HF_HUB_CACHE", str(tmp_path))
+    monkeypatch.setitem(sys.modules, "huggingface_hub", hub)
+    with pytest.raises(FileNotFoundError, match=f"lacks {file}"):
+        SentenceEncoder("acme/tiny", revision="abc")
+
+    hub.snapshot_download = lambda *_, **__: add_all_settings(snapshot) or str(snapshot)
+    SentenceEncoder("acme/tiny", revision="abc")
+    assert (snapshot / file).exists()
+
+
+@pytest.mark.parametrize("record", [".no_exist/abc/modules.json", "trees/abc.json"])
+def test_the_cache_may_record_that_a_model_is_plain(record, tmp_path, folder, monkeypatch):
+    model = tmp_path / "models--acme--tiny"
+    for path in (model / "snapshots", (model / record).parent):
+        path.mkdir(parents=True)
+    tiny_model(model / "snapshots" / "abc", folder / "vocab.txt")
+    write_settings(model / "snapshots" / "abc", tokenizer_config={})
+    (model / record).write_text(json.dumps({"files": {"config.json": {}}}))
+    monkeypatch.setenv("HF_HUB_CACHE", str(tmp_path))
+    monkeypatch.setitem(sys.modules, "huggingface_hub", None)
+    assert SentenceEncoder("acme/tiny", revision="abc").revision == "abc"
 
 
 def test_it_is_a_text_encoder(sentence_encoder):
