@@ -12,7 +12,7 @@
 
 // One-to-one equivalences of two hierarchies. As in LogMap (Jiménez-Ruiz & Cuenca Grau 2011) and
 // AML (Faria et al. 2013), names propose pairs, neighbours support them, and conflicts are removed.
-// Only equal names are exact; all other pairs are close.
+// Only equal names in agreeing branches are exact; all other pairs are close.
 namespace spiraltorch::semantic {
 namespace {
 
@@ -59,7 +59,9 @@ struct NameList {
     for (std::int32_t row = 0; row < given.names; ++row) {
       stems.push_back(stems_of(given.texts.texts[at(row)]));
       for (const std::u32string& stem : stems.back()) ++counts[stem];
-      const std::size_t least = has_acronym(given.texts.texts[at(row)]) ? 2 : 3;
+      const bool has_capitals = has_acronym(given.texts.texts[at(row)]);
+      in_capitals += has_capitals ? 1 : 0;
+      const std::size_t least = has_capitals ? 2 : 3;
       if (joined(stems.back()).size() < least) continue;
       for (const bool is_sorted : {false, true})
         by_spelling[spelling_of(stems.back(), is_sorted)].push_back(row);
@@ -73,6 +75,11 @@ struct NameList {
     const Tree& tree = side.space.tree;
     return tree[v].parent > 0 && stems[at(tree[v].id)] == stems[at(tree[tree[v].parent].id)];
   }
+  // Whether a name is a single word in capitals, in a hierarchy that does not write most names so.
+  [[nodiscard]] bool is_acronym(std::int32_t row) const {
+    return stems[at(row)].size() == 1 && has_acronym(side.texts.texts[at(row)]) &&
+           2 * in_capitals <= side.names;
+  }
   // Whether a stem names the domain rather than a node, like "conference" in "conference chair".
   [[nodiscard]] bool is_common(const std::u32string& stem) const {
     const auto found = counts.find(stem);
@@ -82,6 +89,7 @@ struct NameList {
 
   const MatchSide& side;
   std::vector<Stems> stems;  // by row
+  std::int64_t in_capitals = 0;
   std::unordered_map<std::u32string, std::size_t> counts;
   std::unordered_map<std::u32string, std::vector<std::int32_t>> by_spelling;
 };
@@ -137,6 +145,18 @@ std::vector<std::int32_t> sole_namesakes(const NameList& from, const NameList& t
 
 /// The reason for which a pair is assigned early. Pairs of higher precedence are assigned first.
 enum class Precedence : std::uint8_t { none, unique_name, unique_label, confirmed };
+
+/// Why two names with one key may still mean different things, from most to least doubtful.
+enum class Doubt : std::uint8_t { ending, acronym, none };
+
+// "News" is not "New", "IT" is not "It", and the synonym "MS" stands for many things.
+Doubt doubt_of(const NameList& ours, std::int32_t a, const NameList& theirs, std::int32_t b,
+               Shared kind) {
+  const std::string_view one = ours.side.texts.texts[at(a)], other = theirs.side.texts.texts[at(b)];
+  if (one != other && differ_in_ending(one, other)) return Doubt::ending;
+  const bool are_alike = kind == Shared::label && has_acronym(one) == has_acronym(other);
+  return !are_alike && (ours.is_acronym(a) || theirs.is_acronym(b)) ? Doubt::acronym : Doubt::none;
+}
 
 class Aligner {
  public:
@@ -200,6 +220,7 @@ class Aligner {
     float names = 0;            // the score from the names alone
     float score = 0;
     Shared shared = Shared::nothing;
+    Doubt doubt = Doubt::ending;  // the least among the shared labels and synonyms
     Precedence precedence = Precedence::none;
     bool is_contradicted = false;  // the names conflict, which context cannot outweigh
   };
@@ -253,6 +274,8 @@ class Aligner {
         const Shared kind = equal_names(ours.side, a, theirs.side, b);
         const bool is_same = kind != Shared::nothing;
         pair.shared = std::max(pair.shared, kind);
+        if (kind >= Shared::synonym)
+          pair.doubt = std::max(pair.doubt, doubt_of(ours, a, theirs, b, kind));
         if (!is_same && std::min(i, j) >= kLeadingNames) continue;
         const float s = name_similarity(ours.side.vectors, a, theirs.side.vectors, b);
         if (s > pair.names) offer(pair, s, ours.stems[at(a)], theirs.stems[at(b)], is_same);
@@ -370,8 +393,8 @@ class Aligner {
     return {pair.precedence, pair.score};
   }
 
-  // Grades a pair. A match on a name that several nodes share is exact only if the context does not
-  // contradict it.
+  // Grades a pair. A match on a name that several nodes share is exact only if the context
+  // supports it.
   [[nodiscard]] Equivalence graded(const Pair& pair) const {
     const auto result = [&](bool is_exact, const char* reason) {
       return Equivalence{target_[pair.y].id, pair.score, is_exact, reason};
@@ -381,6 +404,10 @@ class Aligner {
     if (pair.shared == Shared::related_synonym) return result(false, "related synonym");
     if (pair.precedence == Precedence::none && pair.score < kEqualNames)
       return result(false, "ambiguous name");
+    if (pair.doubt == Doubt::ending) return result(false, "other ending");
+    if (pair.doubt == Doubt::acronym) return result(false, "acronym");
+    if (changes_branch(source_[pair.v].parent, target_[pair.y].parent))
+      return result(false, "other branch");
     return result(true, pair.shared == Shared::label ? "same label" : "same synonym");
   }
 

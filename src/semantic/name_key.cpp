@@ -139,10 +139,10 @@ std::u32string joined(const Stems& stems) {
   return out;
 }
 
-NameKey name_key(std::string_view name) {
+NameKey name_key(std::string_view name, bool is_english) {
   Stems stems;
   std::ptrdiff_t next = 0;  // what follows "of" moves to the front
-  for (std::u32string& token : name_tokens(name)) {
+  for (std::u32string& token : name_tokens(name, is_english)) {
     if (token == U"of") {
       next = 0;
     } else {
@@ -154,7 +154,7 @@ NameKey name_key(std::string_view name) {
 }
 
 bool differ_in_ending(std::string_view a, std::string_view b) {
-  return joined(name_tokens(a, false)) != joined(name_tokens(b, false));
+  return name_key(a, false) != name_key(b, false);
 }
 
 bool contradict(const Stems& a, const Stems& b) {

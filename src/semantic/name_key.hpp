@@ -21,9 +21,9 @@ using Stems = std::vector<std::u32string>;
 [[nodiscard]] std::u32string joined(const Stems& stems);
 
 /// A hash that equal names share. It hashes the joined stems, with "X of Y" read as "Y X". A name
-/// without stems has the key 0, and equals no other name.
+/// without stems has the key 0, and equals no other name. Only English names lose plural endings.
 using NameKey = std::uint64_t;
-[[nodiscard]] NameKey name_key(std::string_view name);
+[[nodiscard]] NameKey name_key(std::string_view name, bool is_english = true);
 /// Whether two names with the same key differ without English plural stemming: "Mais" is not "Mai".
 [[nodiscard]] bool differ_in_ending(std::string_view a, std::string_view b);
 

@@ -91,7 +91,7 @@ def test_files_of_equivalences(tmp_path, monkeypatch):
     table, sssom = pd.read_csv("m.csv"), pd.read_csv("m.sssom.tsv", sep="\t", comment="#")
     assert set(table.source[table.target.isna()]) == {"Kayaks", "Sport"}
     assert set(table.target[table.source.isna()]) == {"violin", "music"}
-    assert list(sssom.predicate_id) == ["skos:exactMatch"] * 3
+    assert list(sssom.predicate_id) == ["skos:closeMatch", "skos:exactMatch", "skos:closeMatch"]
     for confirmed in ("m.csv", "m.sssom.tsv", table):
         assert pairs(OURS, THEIRS, confirmed=confirmed, threshold=1) == pairs(OURS, THEIRS)
 
@@ -193,3 +193,36 @@ def test_a_broad_match_confirms_no_equivalence(tmp_path):
     path.write_text("subject_id\tpredicate_id\tobject_id\nKayaks\tskos:broadMatch\tmusic\n")
     with pytest.warns(RuntimeWarning, match="broadMatch"):
         assert "Kayaks" not in pairs(OURS, THEIRS, confirmed=path)
+
+
+def grade(ours, theirs, node):
+    mapping = SemanticIndex(ours).match(theirs, equivalent=True)
+    return mapping.tier(node), mapping.reason(node)
+
+
+@pytest.mark.parametrize(
+    ("ours", "theirs", "expected"),
+    [
+        ("News", "New", ("close", "other ending")),
+        ("AIDS", "Aid", ("close", "other ending")),
+        ("WHO", "Who", ("close", "acronym")),
+        ("DVD", "DVD", ("exact", "same label")),
+        ("Tables", "tables", ("exact", "same label")),
+        ("Head of state", "State head", ("exact", "same label")),
+    ],
+)
+def test_only_names_that_mean_the_same_are_exact(ours, theirs, expected):
+    both = [("Chairs", "Topics"), ("Kayaks", "Topics")]
+    assert grade([*both, (ours, "Topics")], [*both, (theirs, "Topics")], ours) == expected
+
+
+def test_capitals_throughout_are_no_acronyms():
+    shouted = [(child.upper(), parent.upper()) for child, parent in OURS]
+    assert grade(OURS, shouted, "Chairs") == ("exact", "same label")
+
+
+def test_a_homonym_in_another_branch_is_close():
+    both = [("Fruit", "All"), ("Pear", "Fruit"), ("Firms", "All"), ("Nokia", "Firms")]
+    sides = [*both, ("Apple", "Fruit")], [*both, ("Apple", "Firms")]
+    assert grade(*sides, "Apple") == ("close", "other branch")
+    assert grade(*sides, "Pear") == ("exact", "same label")

@@ -30,12 +30,12 @@ def among_siblings(ours: str, theirs: str) -> HierarchyMapping:
     ("ours", "theirs"),
     [
         ("type 1 diabetes", "Type I diabetes"),
-        ("Louis XIV chairs", "Louis 14 chair"),
-        ("T-shirts", "T shirt"),
+        ("Louis XIV chairs", "Louis 14 chairs"),
+        ("T-shirts", "T shirts"),
         ("Head of department", "Department head"),
         ("Note books", "Notebooks"),
         ("Salt & pepper", "Salt and Pepper"),
-        ("Men\u2019s shoes", "Mens shoes"),
+        ("Men\u2019s shoes", "men's shoes"),
         ("Freezer \u221220 C", "freezer -20 C"),
         ("Vitamin B12", "Vitamin B-12"),
     ],
@@ -93,7 +93,7 @@ def test_only_proper_synonyms_are_exact(tmp_path: Path, scope: str, grade: tuple
     others = "".join(f'synonym: "kind {letter * 3}" EXACT []\n' for letter in "abcdefghij")
     path = tmp_path / "a.obo"
     path.write_text(f'[Term]\nid: sofa\nis_a: seat\n{others}synonym: "couch" {scope} []\n')
-    mapping = SemanticIndex(path).match([("Couches", "Goods")], equivalent=True)
+    mapping = SemanticIndex(path).match([("Couch", "Goods")], equivalent=True)
     assert (mapping.tier("sofa"), mapping.reason("sofa")) == grade
 
 
@@ -348,8 +348,8 @@ def thesaurus(folder: Path, name: str, header: str, cells: str) -> Hierarchy:
             ("prefLabel@en,altLabel@de-AT", "Toxin,Gift"),
             True,
         ),
-        (("prefLabel@en,altLabel@en", "Poison,Toxin"), ("label", "Toxins"), True),
-        (("label", "Benches No. 5"), ("label", "bench no 5"), True),
+        (("prefLabel@en,altLabel@en", "Poison,Toxin"), ("label", "toxin"), True),
+        (("label", "Benches No. 5"), ("label", "benches no 5"), True),
     ],
 )
 def test_an_exact_match_needs_the_same_name_in_the_same_language(
