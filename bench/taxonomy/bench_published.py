@@ -1,7 +1,7 @@
 """Published benchmarks of matching, placement and classes: bench_published.py FOLDER [PART …]
 
-Parts: ontologies, languages, versions, expansion, intents, documents. Tables are tab-separated
-with a header.
+Parts: ontologies, languages, versions, expansion, intents, documents, new_classes. Tables are
+tab-separated with a header.
 
     conference/, materials/    NAME.owl.gz, and reference.tsv.gz (left, right, source, target)
     products.tsv.gz            id, parent, and the name in each of LANGUAGES and English
@@ -23,6 +23,7 @@ Needs scikit-learn. Times are CPU seconds on one thread.
 # mypy: disable-error-code="import-untyped,import-not-found"
 
 import argparse
+import copy
 import itertools
 import json
 import random
@@ -247,11 +248,40 @@ def intents(folder: Path) -> None:
         compare(f"Banking77 {split}", splits[split], splits["test"])
 
 
-def documents(folder: Path) -> None:
-    def read(path: Path) -> Examples:
-        files = sorted(path.glob("*/*"))
-        return [file.read_text("latin1") for file in files], [file.parent.name for file in files]
+def read(path: Path, classes: str = "*", most: int | None = None) -> Examples:
+    files = [file for own in sorted(path.glob(classes)) for file in sorted(own.iterdir())[:most]]
+    return [file.read_text("latin1") for file in files], [file.parent.name for file in files]
 
+
+def joined(parts: list[Examples]) -> Examples:
+    return [text for part in parts for text in part[0]], [
+        name for part in parts for name in part[1]
+    ]
+
+
+def new_classes(folder: Path) -> None:
+    """Adds one class to a model with 100 documents of each other class, except two."""
+    for name in ("ohsumed", "20ng"):
+        train, test = folder / name / "train", folder / name / "test"
+        examples = {own.name: read(train, own.name, 100) for own in sorted(train.iterdir())}
+        late = random.Random(2).sample([c for c in examples if len(examples[c][0]) == 100], 3)
+        known = [c for c in examples if c not in late]
+        model = PathClassifier()
+        model.fit(*joined([examples[c] for c in known]))
+        for new, size in itertools.product(late, (20, 100)):
+            parts = [read(test, c, 50) for c in (*known, new)]
+            tests = joined(parts)
+            updated = copy.copy(model)
+            updated.fit(examples[new][0][:size], [new] * size, update=True)
+            cells = {
+                "before": model.evaluate(*tests),
+                "update": updated.evaluate(*tests),
+                "recall": updated.evaluate(*parts[-1]),
+            }
+            report(f"{name} + {size} of {new}", {k: f"{r.accuracy:.3f}" for k, r in cells.items()})
+
+
+def documents(folder: Path) -> None:
     for name in ("ohsumed", "20ng"):
         compare(name, read(folder / name / "train"), read(folder / name / "test"))
 
@@ -259,7 +289,7 @@ def documents(folder: Path) -> None:
 def main() -> None:
     parts = {
         part.__name__: part
-        for part in (ontologies, languages, versions, expansion, intents, documents)
+        for part in (ontologies, languages, versions, expansion, intents, documents, new_classes)
     }
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("folder", type=Path)

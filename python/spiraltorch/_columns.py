@@ -117,15 +117,14 @@ class ColumnMatcher:
         if not self._required:
             return list(names)
         others = [name for name in names if name not in trained]
-        if len(others) == len(missing):
-            stand_ins = dict(zip(missing, others, strict=True))
-            order = [stand_ins.get(name, name) for name in self._trained]
-        elif self._what == "features" and len(others) > len(missing):
+        if len(others) == len(missing) == 1:
+            order = [others[0] if name in missing else name for name in self._trained]
+        elif self._what == "features" and len(missing) == 1 and others:
             order = list(names)  # in a file, one column may hold a list of features
         else:
             raise InvalidArgument(
                 f"[{self._op}] {self._what}: got columns without {_shown(missing)}, expected those "
-                f"of the training: {_shown(self._trained)}"
+                f"of the training: {_shown(self._trained)}. Rename the columns"
             )
         warn(
             f"{self._op}: {self._what} lack the trained columns {_shown(missing)}; "

@@ -5,17 +5,13 @@
 #include <cmath>
 #include <map>
 #include <set>
-#include <unordered_map>
 #include <utility>
 
 #include "base/long_call.hpp"
 #include "base/shown.hpp"
 #include "classify/scorer.hpp"
-#include "io/number.hpp"
-#include "io/split.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::classify {
 namespace {
@@ -380,23 +376,6 @@ float least_evidence(const Model& model, const Corpus& corpus) {
   // The threshold is a fraction of the first percentile of the evidence. The fraction is smaller
   // for training texts, which have more evidence than new ones.
   return all[all.size() / 100] * (is_held ? 0.75F : 0.25F);
-}
-
-void warn_of_comma_lists(const char* op, const LabelTree& tree) {
-  std::unordered_map<std::string_view, int> uses;
-  for (const std::string_view name :
-       std::set<std::string_view>(tree.names.begin() + 1, tree.names.end())) {
-    for (const std::string_view part : io::split(name, ",")) ++uses[io::trimmed(part)];
-  }
-  const auto is_unique = [&](std::string_view part) { return uses[io::trimmed(part)] < 2; };
-  for (const std::string& name : tree.names) {
-    const std::vector<std::string_view> parts = io::split(name, ",");
-    if (parts.size() < 2 || std::ranges::any_of(parts, is_unique)) continue;
-    warn_data(text(op, ": '", shown(name),
-                   "' is read as one label; if commas separate labels, pass label_separator=',' "
-                   "(--label-separator)"));
-    return;
-  }
 }
 
 PathReport evaluate_labels(const Model& model, const LabelTree& tree, const Corpus& corpus) {

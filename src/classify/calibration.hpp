@@ -36,9 +36,6 @@ void calibrate(const Corpus& corpus, Model& model, bool is_update);
 /// Returns a threshold of `Scorer::evidence` that nearly all labelled texts clearly exceed.
 [[nodiscard]] float least_evidence(const Model& model, const Corpus& corpus);
 
-/// Warns of a class such as "Sport, Money" whose parts all occur in other classes.
-void warn_of_comma_lists(const char* op, const LabelTree& tree);
-
 /// Computes precision and recall on the held-out texts. `tree` is as in `evaluate_model`.
 [[nodiscard]] PathReport evaluate_labels(const Model& model, const LabelTree& tree,
                                          const Corpus& corpus);

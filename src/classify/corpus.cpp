@@ -138,10 +138,12 @@ Corpus::Corpus(const char* op, const Next& next, std::size_t in_memory) {
   if (packer.fill(in_memory)) file_ = std::make_unique<io::File>(op, packer);
 }
 
-void Corpus::hold_out(double share, std::vector<Lot> spared) {
+void Corpus::hold_out(double share, std::vector<Lot> spared, bool is_random) {
   share_ = share;
   spared_lots_ = std::move(spared);
-  for (const auto& [label, own] : classes_) spared_lots_.push_back(own.highest);
+  for (const auto& [label, own] : classes_) {
+    if (!is_random || own.texts == 0) spared_lots_.push_back(own.highest);
+  }
   if (share >= 1.0) spared_lots_.clear();
   std::sort(spared_lots_.begin(), spared_lots_.end());
   held_ = 0;

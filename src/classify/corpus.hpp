@@ -38,7 +38,7 @@ struct Record {
   [[nodiscard]] bool is_synthetic() const { return packed == nullptr; }
 };
 
-/// Statistics of one class's items. The items with the class's highest hash are never held out.
+/// Statistics of one class's items. The items with its highest hash stay if it must keep any.
 struct ClassTexts {
   Lot lowest = std::numeric_limits<Lot>::max(), highest = 0;
   std::size_t texts = 0;  ///< its real texts, not counting its name
@@ -55,9 +55,9 @@ class Corpus {
   /// Reads all items. If they exceed `in_memory` bytes, the whole corpus goes to a temporary file.
   Corpus(const char* op, const Next& next, std::size_t in_memory = std::size_t{1} << 26);
 
-  /// Holds out about this fraction of the texts, but none whose hash is in `spared`, and never a
-  /// whole class, unless the fraction is 1.
-  void hold_out(double share, std::vector<Lot> spared);
+  /// Holds out about this fraction of the texts, but none whose hash is in `spared`. A class keeps
+  /// an item, unless the fraction is 1, or the choice `is_random` and the class has real texts.
+  void hold_out(double share, std::vector<Lot> spared, bool is_random = false);
   /// Makes shuffles read the records of a multi-label text together. This changes their order.
   void keep_texts_whole() { runs_ = text_runs_; }
   /// Returns the hashes that fall within the held-out fraction, but whose texts are trained on.

@@ -12,7 +12,7 @@
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
-#include "classify/calibration.hpp"
+#include "classify/label_checks.hpp"
 #include "classify/sentences.hpp"
 #include "io/number.hpp"
 #include "io/word_list.hpp"
@@ -70,12 +70,19 @@ class IndicatorReader {
     if (!buffer_indicators()) return;
     if (task.options.multilabel) {
       name_columns(buffered_[0].label.size());
-    } else {
-      warn_data(
-          text(task.op,
-               ": the label columns hold only 0 and 1, and are read as levels; for an indicator "
-               "matrix, pass multilabel=True (--multilabel)"));
+      return;
     }
+
+    // A hierarchy or a trained classifier may have the ids 0 and 1.
+    const auto is_indicator = [](const std::string& name) {
+      return !name.empty() && indicator_of(name);
+    };
+    require(
+        task.fit.hierarchy ||
+            (task.before != nullptr && std::ranges::any_of(task.before->tree.names, is_indicator)),
+        Errc::invalid_value, task.op,
+        "the label columns hold only 0 and 1: for an indicator matrix, pass multilabel=True "
+        "(--multilabel); if they are levels, join them into one column of paths, such as '0 > 1'");
   }
 
   /// Returns false at the end. The example's texts are valid until the next call.
@@ -187,6 +194,7 @@ class ExampleReader {
         examples_(task),
         labels_(task.op, tree, task.options.separator),
         is_training_(is_training) {
+    if (is_training) check_label_columns(task);
     check_count(task.op, "suspects", task.fit.suspects, 0, kMostCount);
     if (task.fit.hierarchy) leaves_ = labels_.add(*task.fit.hierarchy);
     // The classes of an indicator matrix have the order of its columns.
@@ -217,9 +225,10 @@ class ExampleReader {
     labels_.warn_of_labels();
     if (task_.before == nullptr && out.classes().size() == out.classes().count(kTop))
       warn_data(text(task_.op, ": the indicator matrix holds only zeros, so no label is learnt"));
-    if (task_.options.multilabel && task_.options.label_separator.empty() && !tree_.by_name) {
-      warn_of_comma_lists(task_.op, tree_);
+    if (has_plain_commas_ && task_.options.label_separator.empty() && !tree_.by_name) {
+      check_comma_lists(task_, tree_);
     }
+    if (is_training_ && task_.before != nullptr) check_upper_levels(task_, tree_);
     if (unlabelled_ > 0) {
       warn_data(text(task_.op, ": left out rows without a label: ", unlabelled_,
                      " (the first is row ", first_unlabelled_, ", counted from 0)"));
@@ -262,6 +271,7 @@ class ExampleReader {
         check_range(task_.op, text("weight of row ", row), example_.weight, 0.0, 1e30);
       }
       if (task_.options.multilabel) {
+        has_plain_commas_ |= std::ranges::any_of(example_.label, has_plain_comma);
         pending_ = labels_.nodes_of(example_.label, task_.options.label_separator, row);
       }
       facts = {
@@ -340,7 +350,7 @@ class ExampleReader {
   std::size_t leaf_ = 0;
   std::int64_t rows_ = 0, unlabelled_ = 0, first_unlabelled_ = 0;
   double mean_weight_ = 0.0;
-  bool has_rows_ = true;
+  bool has_rows_ = true, has_plain_commas_ = false;
 };
 
 }  // namespace

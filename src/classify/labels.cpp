@@ -199,6 +199,10 @@ std::string shown_node(const NodeLabels& labels, const std::string& name) {
   return label_and_name(labelled_path(labels, {name})[0], name);
 }
 
+bool has_plain_comma(std::string_view cell) {
+  return cell.find(',') != cell.npos && !parsed_list(io::trimmed(cell));
+}
+
 std::size_t LabelTree::classes() const {
   return static_cast<std::size_t>(std::count(is_class.begin() + 1, is_class.end(), 1));
 }
@@ -304,28 +308,14 @@ void LabelReader::follow_derived_names(const Hierarchy& given) {
   }
 }
 
-// An update keeps the classes that its hierarchy lacks, so they must still be found.
-Hierarchy LabelReader::with_former_nodes(const Hierarchy& given) {
-  const Hierarchy& former = *tree_.hierarchy;
-  HierarchyBuilder builder(op_);
-  builder.begin_with(given, [](const Edge&) { return true; });
-  builder.trust_names();
-  builder.root(0);
-  std::unordered_map<std::string, std::int32_t> ids;
-  for (std::int32_t i = 0; i < given.size(); ++i) ids[key_of(kTop, given.nodes()[at(i)])] = i;
-  NodeIds added(former.nodes().size(), -1);
-  for (const std::int32_t i : graph_of(former).order) {
-    const std::string &name = former.nodes()[at(i)], key = key_of(kTop, name);
-    const auto known = nodes_.find(key);
-    if (ids.contains(key) || known == nodes_.end()) continue;
-    if (tree_.is_class[known->second] != 0) retired_.push_back(shown(name));
-    const std::int32_t node = added[at(i)] = ids[key] = builder.node(name);
-    if (former.label(i) != name) builder.names().set_label(node, former.label(i));
-    const auto parent = ids.find(key_of(kTop, tree_.names[tree_.parents[known->second]]));
-    if (parent != ids.end()) builder.distinct_edge(node, parent->second);
+std::vector<bool> LabelReader::nodes_in(const Hierarchy& hierarchy) {
+  follow_derived_names(hierarchy);
+  std::vector<bool> out(tree_.size(), false);
+  for (const std::string& name : hierarchy.nodes()) {
+    if (const auto known = nodes_.find(key_of(kTop, name)); known != nodes_.end())
+      out[known->second] = true;
   }
-  builder.add_further_texts(former.parts(), added);
-  return builder.finish();
+  return out;
 }
 
 std::vector<std::pair<Node, std::string>> LabelReader::add(const Hierarchy& hierarchy) {
@@ -335,7 +325,7 @@ std::vector<std::pair<Node, std::string>> LabelReader::add(const Hierarchy& hier
   tree_.by_name = true;
   if (tree_.hierarchy) follow_derived_names(hierarchy);
   const NodeLabels former_labels = tree_.labels;
-  tree_.hierarchy = tree_.hierarchy ? with_former_nodes(hierarchy) : hierarchy;
+  tree_.hierarchy = hierarchy;
   const NodeGraph& graph = graph_of(hierarchy);
   NodeIds order(depths.size());
   std::iota(order.begin(), order.end(), 0);
@@ -439,13 +429,6 @@ Node LabelReader::descend(Node parent, std::string_view level) {
 }
 
 void LabelReader::warn_of_changed_classes() const {
-  if (!retired_.empty()) {
-    warn_data(
-        text(op_, ": the hierarchy lacks ", retired_.size(),
-             " of the classifier's classes, such as '", first_three(retired_, "', '"),
-             "', which are kept and can still be predicted. To retire them, relabel their texts "
-             "with match and train again without update"));
-  }
   if (!relabelled_.empty()) {
     warn_data(
         text('[', op_, "] the hierarchy changes the label of ", relabelled_.size(),

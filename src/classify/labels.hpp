@@ -30,6 +30,9 @@ using NodeLabels = std::map<std::string, std::string>;
 /// Formats a node for messages: label and name, as in "Saws (2)", or the name alone.
 [[nodiscard]] std::string shown_node(const NodeLabels& labels, const std::string& name);
 
+/// Whether a cell has a comma, and is not written as a list.
+[[nodiscard]] bool has_plain_comma(std::string_view cell);
+
 /// The tree of classes. Nodes keep their indices while it grows, and parents come first.
 struct LabelTree {
   std::vector<std::string> names{""};
@@ -57,6 +60,8 @@ class LabelReader {
   LabelReader(const char* op, LabelTree& tree, std::string separator);
   /// Adds the hierarchy's nodes, and returns the leaves with their display names.
   std::vector<std::pair<Node, std::string>> add(const Hierarchy& hierarchy);
+  /// Returns for each node of a tree that was built from a hierarchy whether this version has it.
+  [[nodiscard]] std::vector<bool> nodes_in(const Hierarchy& hierarchy);
   /// Returns the nodes that have children in the hierarchy, adding those that `add` left out.
   [[nodiscard]] std::vector<Node> inner_nodes(const Hierarchy& hierarchy);
   /// Returns the node of a label, skipping empty levels. A label without levels gives kTop.
@@ -66,7 +71,7 @@ class LabelReader {
   [[nodiscard]] std::vector<Node> nodes_of(std::span<const std::string_view> cells,
                                            std::string_view between, std::int64_t row);
   /// Warns of labels that are spelled in two ways, of paths that were not split, of ids that may
-  /// have been meant as labels, and of classes that the hierarchy of an update lacks or labels
+  /// have been meant as labels, and of classes that the hierarchy of an update labels
   /// differently.
   void warn_of_labels() const;
 
@@ -80,7 +85,6 @@ class LabelReader {
   void index_nodes();
   void follow_derived_names(const Hierarchy& given);
   void warn_of_changed_classes() const;
-  Hierarchy with_former_nodes(const Hierarchy& given);
 
   const char* op_;
   LabelTree& tree_;
@@ -90,7 +94,6 @@ class LabelReader {
   std::unordered_map<std::string, Node> resolved_;  // keyed by the label as written
   // Examples for a warning: a cell that is both an id and a label, and a cell that is only a label.
   std::string id_and_label_, label_alone_;
-  std::vector<std::string> retired_;     // classes that an update's hierarchy lacks, for messages
   std::vector<std::string> relabelled_;  // classes that an update's hierarchy relabels
 };
 

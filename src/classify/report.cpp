@@ -51,8 +51,7 @@ std::string scope_of(const PathReport& r) {
   }
   if (r.single_text_classes > 0) {
     out += text(counted(r.single_text_classes, "class", "classes"),
-                " with a single text, never held out: ", r.f1 ? "F1" : "accuracy",
-                " does not cover their ", decimals(100.0 * r.single_text_share, 1), " % of the ",
+                " with a single text: ", decimals(100.0 * r.single_text_share, 1), " % of the ",
                 r.f1 ? "labels\n" : "texts\n");
   }
   if (r.unknown_labels > 0) {

@@ -16,6 +16,7 @@
 #include "classify/encoder.hpp"
 #include "classify/intake.hpp"
 #include "classify/rehearsal.hpp"
+#include "classify/removed_classes.hpp"
 #include "classify/sentences.hpp"
 #include "classify/step.hpp"
 #include "io/table_head.hpp"
@@ -33,12 +34,47 @@ constexpr std::size_t kFewTexts = 20000;  // smaller corpora hold out more than 
 // Texts with more words than kDocumentWords are documents. Dropout leaves about half that many
 // words of a document in each pass. Tuned on Ohsumed.
 constexpr double kDocumentWords = 40, kMostDropout = 0.9;
+constexpr float kMostStiffness = 50;  // see `stiffness_of`; chosen on 20 Newsgroups
 // Sigmoids need their threshold calibrated. With fewer held-out labels, a softmax does as well, and
 // seldom leaves a text without a label.
 constexpr std::size_t kLeastHeldForSigmoids = 100;
 // The label odds of a softmax that has too few texts to calibrate. Without a weight for the largest
 // output, the best labels of all texts would be equally confident.
 constexpr LabelOdds kUncalibratedSoftmax{{2.0F, 0.25F, 2.0F}};
+
+// Texts that are alone in their class stand for the classes that new texts will have and the model
+// lacks (Good 1953). Above the first fraction, a hold-out that spares them overrates the accuracy.
+// Above the second, no temperature makes the confidences reliable.
+constexpr double kNegligibleSingles = 0.01, kMostSinglesToCalibrate = 0.1;
+
+struct SingleTexts {
+  std::int64_t classes = 0;
+  double share = 0.0;  // of the labelled texts
+};
+
+// Counts the classes with one distinct text. An update counts only its new classes, and relates
+// them to all texts so far.
+SingleTexts single_texts(const Task& task, const Corpus& corpus) {
+  SingleTexts out;
+  auto labelled = static_cast<double>(task.before == nullptr ? 0 : task.before->texts);
+  for (const auto& [label, own] : corpus.classes()) {
+    if (label == kTop || task.options.encoder) continue;
+    labelled += static_cast<double>(own.texts);
+    const bool is_known = task.before != nullptr && task.before->tree.has_class(label);
+    if (is_known || own.texts == 0 || own.lowest != own.highest) continue;
+    ++out.classes;
+    out.share += static_cast<double>(own.texts);
+  }
+  out.share /= std::max(labelled, 1.0);
+  return out;
+}
+
+// Whether the model is trained again with the held-out texts. With an encoder that is cheap, since
+// only the output layer is trained. Where many classes have one text, some are held out whole.
+bool deserves_second_training(const Task& task, const Corpus& corpus) {
+  return task.options.encoder || corpus.size() < kFewTexts ||
+         single_texts(task, corpus).share > kNegligibleSingles;
+}
 
 // An update never holds out a text that the model was already trained on.
 void hold_out(const Task& task, Corpus& corpus, Model& model) {
@@ -47,7 +83,10 @@ void hold_out(const Task& task, Corpus& corpus, Model& model) {
       task.options.hold.value_or(std::min(std::clamp(1000.0 / all, 0.05, 0.15), 10000.0 / all));
   model.held_share = task.before == nullptr ? wanted : std::min(wanted, model.held_share);
   const bool are_few = !task.options.hold && model.held_share * all < 30.0;
-  corpus.hold_out(are_few ? 0.0 : model.held_share, model.learnt_lots);
+  const double share = are_few ? 0.0 : model.held_share;
+  corpus.hold_out(share, model.learnt_lots,
+                  !model.encoder && deserves_second_training(task, corpus));
+  if (corpus.held() == corpus.size()) corpus.hold_out(share, model.learnt_lots);
   model.learnt_lots = corpus.learnt_lots(model.held_share);
 }
 
@@ -95,7 +134,21 @@ void start_sigmoids(std::size_t dim, Layer& outputs) {
   for (std::size_t row = 0; row < count; ++row) outputs.rows[row * dim] = bias;
 }
 
-Layers first_layers(const Task& task, const Model& model) {
+// Calls f(former layer, its row, grown layer, its row) for each row that an update keeps.
+template <class F>
+void each_former_row(const Model& before, const Model& model, Layers& layers, const F& f) {
+  const std::size_t features = before.vocabulary.features();
+  for (std::size_t row = 0; row < features; ++row) f(before.inputs, row, layers.inputs, row);
+  for (std::size_t i = 0; i < before.vocabulary.ngrams; ++i) {
+    const std::uint32_t now = model.vocabulary.index.find(before.vocabulary.index.keys()[i]);
+    if (now != KeyIndex::kAbsent) f(before.inputs, features + i, layers.inputs, features + now);
+  }
+  for (std::size_t row = 0; row < before.head.choices.size(); ++row) {
+    f(before.outputs, row, layers.outputs, model.head.row_of(before.head.choices[row]));
+  }
+}
+
+Layers first_layers(const Task& task, const Model& model, float stiffness) {
   const std::size_t dim = model.dim, inputs = model.vocabulary.learnt();
   const std::size_t outputs = model.head.choices.size();
   const std::size_t bytes = (inputs + outputs) * dim * (sizeof(float) + sizeof(Half));
@@ -108,22 +161,30 @@ Layers first_layers(const Task& task, const Model& model) {
              {Numbers(outputs * dim), std::vector<float>(outputs)}};
   if (model.has_sigmoids) start_sigmoids(dim, out.outputs);
   if (task.before == nullptr) return out;
-  const Model& before = *task.before;
-  const auto keep = [dim](const StoredLayer& from, std::size_t row, Layer& to,
-                          std::size_t position) {
-    widen(from.rows.subspan(row * dim, dim), &to.rows[position * dim]);
-    to.squares[position] = from.squares[row];
-  };
-  const std::size_t features = before.vocabulary.features();
-  for (std::size_t row = 0; row < features; ++row) keep(before.inputs, row, out.inputs, row);
-  for (std::size_t i = 0; i < before.vocabulary.ngrams; ++i) {
-    const std::uint32_t now = model.vocabulary.index.find(before.vocabulary.index.keys()[i]);
-    if (now != KeyIndex::kAbsent) keep(before.inputs, features + i, out.inputs, features + now);
-  }
-  for (std::size_t row = 0; row < before.head.choices.size(); ++row) {
-    keep(before.outputs, row, out.outputs, model.head.row_of(before.head.choices[row]));
-  }
+  each_former_row(*task.before, model, out,
+                  [&](const StoredLayer& from, std::size_t row, Layer& to, std::size_t position) {
+                    widen(from.rows.subspan(row * dim, dim), &to.rows[position * dim]);
+                    to.squares[position] = from.squares[row] * stiffness;
+                  });
   return out;
+}
+
+// The factor of the former rows' sums of squared gradients during an update. Documents of new
+// classes share most words with the former ones, whose rows they would otherwise drag along.
+float stiffness_of(const Task& task, const Corpus& corpus) {
+  if (task.before == nullptr) return 1.0F;
+  const auto documents = static_cast<float>(new_documents(*task.before, corpus));
+  return std::pow(kMostStiffness, documents / static_cast<float>(corpus.size()));
+}
+
+// Takes that factor out again, so that it does not slow later updates.
+void relax_former_rows(const Model& before, const Model& model, float stiffness, Layers& layers) {
+  each_former_row(before, model, layers,
+                  [&](const StoredLayer& from, std::size_t row, Layer& to, std::size_t position) {
+                    const float former = from.squares[row];
+                    to.squares[position] =
+                        std::max(to.squares[position] - (stiffness - 1) * former, former);
+                  });
 }
 
 // Small data sets get more epochs, to reach a few hundred steps in total. So does the tree head,
@@ -158,7 +219,8 @@ double fraction_left(std::size_t done, std::size_t all) {
 }
 
 Layers descend(const Task& task, const Model& model, const Corpus& corpus, Checkpoint& checkpoint) {
-  Layers layers = first_layers(task, model);
+  const float stiffness = stiffness_of(task, corpus);
+  Layers layers = first_layers(task, model, stiffness);
   if (model.encoder) start_at_prototypes(model, corpus, task.fit.unlabelled, layers.outputs);
   if (model.encoder && corpus.names() == corpus.size()) return layers;
   const PathClassifierOptions options = adapted_options(task, model, corpus);
@@ -206,6 +268,7 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
     throw;
   }
   checkpoint.save(layers, looks);
+  if (stiffness > 1) relax_former_rows(*task.before, model, stiffness, layers);
   return layers;
 }
 
@@ -271,19 +334,6 @@ void warn_of_idle_options(const Task& task, const Model& model) {
   idle(columns == 0 && given.ngrams != usual.ngrams, "ngrams", "without text columns");
 }
 
-void count_single_texts(const Corpus& corpus, PathReport& report) {
-  std::size_t texts = 0, labelled = 0;
-  for (const auto& [label, own] : corpus.classes()) {
-    if (label == kTop) continue;
-    labelled += own.texts;
-    if (own.texts == 0 || own.lowest != own.highest) continue;
-    ++report.single_text_classes;
-    texts += own.texts;
-  }
-  if (texts == 0) return;
-  report.single_text_share = static_cast<double>(texts) / static_cast<double>(labelled);
-}
-
 PathReport report_on(const Model& model, const LabelTree& tree, const Corpus& corpus,
                      const Task& task) {
   return model.multilabel ? evaluate_labels(model, tree, corpus)
@@ -329,9 +379,22 @@ void train_on_all(const Task& task, Corpus& corpus, Vocabulary vocabulary, const
   model.learnt_lots = corpus.learnt_lots(model.held_share);
 }
 
-}  // namespace
+PathReport training_report(const Task& task, const Intake& intake, const Model& model) {
+  PathReport out = report_on(model, model.tree, intake.corpus, task);
+  out.learnt = intake.texts - out.tested;
+  for (const auto& one : intake.corpus.classes()) out.from_names += one.second.texts == 0 ? 1 : 0;
+  if (task.before != nullptr) {
+    out.added_classes = out.classes - static_cast<std::int64_t>(task.before->tree.classes());
+  }
+  out.skipped = intake.skipped;
+  out.weighted_training = intake.is_weighted;
+  const SingleTexts singles = single_texts(task, intake.corpus);
+  out.single_text_classes = singles.classes;
+  out.single_text_share = singles.share;
+  return out;
+}
 
-Trained train(const Task& task) {
+Trained train_model(const Task& task) {
   const PathClassifierOptions& options = task.options;
   check_range(task.op, "checkpoint_seconds", task.fit.checkpoint_seconds, 0.0, 1e9);
   const auto made = std::make_shared<Model>(task.before == nullptr ? Model() : *task.before);
@@ -360,8 +423,7 @@ Trained train(const Task& task) {
   model.head = {model.tree, model.head.flat};
   if (model.has_sigmoids) corpus.keep_texts_whole();
   warn_of_idle_options(task, model);
-  // With an encoder, only the output layer is trained, so a second training is cheap.
-  const bool trains_twice = corpus.held() > 0 && (model.encoder || corpus.size() < kFewTexts);
+  const bool trains_twice = corpus.held() > 0 && deserves_second_training(task, corpus);
   Vocabulary first = trains_twice ? model.vocabulary : Vocabulary();
   if (!model.encoder)
     add_ngrams(trains_twice ? nullptr : task.op, corpus, at(options.ngrams), model);
@@ -373,19 +435,24 @@ Trained train(const Task& task) {
   train_layers(task, corpus, checkpoint, model);
   model.multilabel ? calibrate_multilabel(task, corpus, model)
                    : calibrate(corpus, model, task.before != nullptr);
-  PathReport report = report_on(model, model.tree, corpus, task);
-  report.learnt = intake.texts - report.tested;
-  for (const auto& one : corpus.classes()) report.from_names += one.second.texts == 0 ? 1 : 0;
-  if (task.before != nullptr) {
-    report.added_classes = report.classes - static_cast<std::int64_t>(task.before->tree.classes());
-  }
-  report.skipped = intake.skipped;
-  report.weighted_training = intake.is_weighted;
-  if (!model.encoder) count_single_texts(corpus, report);
+  PathReport report = training_report(task, intake, model);
+  if (!model.multilabel && report.single_text_share > kMostSinglesToCalibrate)
+    model.calibrated_by = 0;
   if (trains_twice) train_on_all(task, corpus, std::move(first), checkpoint.format(), model);
   store_names(task, model);
   if (CheckpointHold::count == 0) checkpoint.remove();
   return {made, std::move(report)};
+}
+
+}  // namespace
+
+Trained train(const Task& task) {
+  Task rest = task;
+  const auto smaller = task.before != nullptr && task.fit.hierarchy
+                           ? without_removed_classes(task.op, *task.before, *task.fit.hierarchy)
+                           : std::nullopt;
+  if (smaller) rest.before = &*smaller;
+  return train_model(rest);
 }
 
 PathReport evaluate(const Task& task) {

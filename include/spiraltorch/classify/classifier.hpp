@@ -137,14 +137,14 @@ class SPIRALTORCH_API PathClassifier {
   void set_reject_off_topic(bool reject);
   /// Returns the paths of all classes.
   [[nodiscard]] std::vector<std::vector<std::string>> classes() const;
-  /// Returns the hierarchy of the last training, if any. After an update it also includes the
-  /// classes that the update's hierarchy lacked.
+  /// Returns the hierarchy of the last training, if any.
   [[nodiscard]] std::optional<Hierarchy> hierarchy() const;
   /// Returns the columns that the classifier was trained on, if they had names.
   [[nodiscard]] PathColumnNames column_names() const;
   /// Returns the calibration temperature that divides the scores, fitted to the held-out texts.
   [[nodiscard]] double temperature() const;
-  /// Returns whether enough texts were held out to calibrate the confidences.
+  /// Returns whether the confidences are calibrated. That needs enough held-out texts, and at most
+  /// a tenth of the texts alone in their class.
   [[nodiscard]] bool is_calibrated() const noexcept;
   /// Returns the confidence threshold of a multi-label classifier, or nullopt for other
   /// classifiers.

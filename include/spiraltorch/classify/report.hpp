@@ -57,10 +57,10 @@ struct SPIRALTORCH_API PathReport {
   std::vector<Node> nodes{};  ///< in pre-order: each before its descendants
 
   std::int64_t untested_classes = 0;  ///< the number of classes without a tested text
-  /// The number of classes with only one distinct text in this training. Such a text is never held
-  /// out.
+  /// The number of classes with only one distinct text in this training. An update counts only
+  /// new classes.
   std::int64_t single_text_classes = 0;
-  double single_text_share = 0.0;  ///< fraction of the training's texts in those classes
+  double single_text_share = 0.0;  ///< the fraction of all texts so far that is in those classes
   std::int64_t from_names = 0;     ///< leaves trained on their names; not counted in `learnt`
   /// The number of tested texts whose label is not a class. They count as errors.
   std::int64_t unknown_labels = 0;

@@ -107,15 +107,3 @@ def test_one_warning_about_labels_hides_no_other():
         st.PathClassifier().fit(["rug", "mat", "lamp"], labels)
     spellings, lists, paths = (str(one.message) for one in caught)
     assert "Rugs" in spellings and "join its levels by ' > '" in lists and "separator=" in paths
-
-
-def test_an_update_warns_of_the_classes_that_its_hierarchy_lacks():
-    def shop(*leaves):
-        return st.Hierarchy.from_edges([(leaf, "shop") for leaf in leaves])
-
-    model = st.PathClassifier()
-    model.fit(["aa", "bb", "cc", "dd", "ee"], list("abcde"), hierarchy=shop(*"abcde"))
-    model.fit(["ff"], ["f"], hierarchy=shop(*"abcdef"), update=True)
-    with pytest.warns(RuntimeWarning, match="lacks 4 of .* such as 'b', 'c', 'd', which are kept"):
-        model.fit(["gg"], ["g"], hierarchy=shop(*"afg"), update=True)
-    assert len(model.classes) == 7

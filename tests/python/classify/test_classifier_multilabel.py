@@ -242,7 +242,7 @@ def test_what_only_resembles_an_indicator_matrix():
         fitted(["x"], np.array([[0.5, 1]]))
     with pytest.raises(ValueError, match="need names"):
         fitted(TEXTS, LABELS).evaluate(TEXTS, MATRIX)
-    with pytest.warns(RuntimeWarning, match="indicator matrix, pass multilabel=True"):
+    with pytest.raises(ValueError, match="indicator matrix, pass multilabel=True"):
         PathClassifier().fit(TEXTS, MATRIX)
 
 
@@ -265,7 +265,7 @@ def test_a_matrix_is_matched_to_the_trained_classes():
 
 def test_lists_that_are_joined_by_commas():
     joined = [", ".join(row) for row in LABELS]
-    with pytest.warns(RuntimeWarning, match="label_separator=','"):
+    with pytest.raises(ValueError, match="label_separator=','"):
         fitted(TEXTS, joined)
     assert len(fitted(TEXTS, joined, label_separator=",").classes) == len(TAGS)
     assert len(fitted(["x", "y"], ["Food, Beverages & Tobacco", "Food"]).classes) == 2

@@ -23,7 +23,7 @@ def test_a_pattern_of_features_skips_text_label_and_weight(tmp_path):
     assert classifier.column_names["features"] == ["e0"]
     assert report.accuracy < 0.55  # three random classes
     assert classifier.label_file(path, tmp_path / "out.csv", features="e*") == 600
-    with pytest.warns(RuntimeWarning, match="'expense' is both an input and a label"):
+    with pytest.raises(ValueError, match="'expense' is both an input and a label"):
         classifier.fit_file(path, "entry", "expense", features="expense")
 
 
