@@ -92,7 +92,7 @@ constexpr const char* kClassifierDoc =
     "    Whether a text may have several labels.\n"
     "label_separator : str, optional\n"
     "    Separates the labels in one string; by default ';' or '|'. Labels that look like\n"
-    "    lists with commas cause a warning.\n"
+    "    lists with commas are refused unless it is given.\n"
     "reject_off_topic : bool, default True\n"
     "    With `multilabel`, whether to give no label to a text that is empty, or of\n"
     "    which much less is recognised than of the labelled texts. Empty columns do not\n"
@@ -162,13 +162,13 @@ void bind_properties(Class& c) {
       },
       "The columns of `text`, `label` and `features` that it was trained on, if they had names.");
   c.def_prop_ro("hierarchy", &PathClassifier::hierarchy,
-                "The hierarchy that it was last trained with, or None. It includes the classes "
-                "that an update's hierarchy lacked.");
+                "The hierarchy that it was last trained with, or None.");
   c.def_prop_ro("is_fitted", &PathClassifier::is_fitted, "Whether the classifier is trained.");
   c.def_prop_ro("temperature", &PathClassifier::temperature,
                 "The divisor of the scores that calibrates confidences on held-out texts.");
   c.def_prop_ro("is_calibrated", &PathClassifier::is_calibrated,
-                "Whether enough texts were held out to calibrate the confidences.");
+                "Whether the confidences are calibrated. That needs enough held-out texts, and at "
+                "most a tenth of the texts alone in their class.");
   c.def_prop_ro("threshold", &PathClassifier::threshold,
                 "The lowest confidence at which a multi-label classifier predicts a label.");
   c.def_prop_rw(
@@ -185,7 +185,7 @@ constexpr const char* kClassifierFitDoc =
     "texts : iterable\n"
     "    Strings, or rows with one for each column. The first 65,536 bytes are used.\n"
     "    Column names are stored, and later input is matched by them: extra columns are\n"
-    "    ignored, and a renamed one replaces the missing one with a warning.\n"
+    "    ignored, and a single renamed one replaces the missing one with a warning.\n"
     "labels : iterable\n"
     "    For each text, the names of its path's levels, or one string with separators.\n"
     "    Empty levels are dropped. Codes remain text, so 007 and 7 differ, and floats\n"
@@ -200,7 +200,8 @@ constexpr const char* kClassifierFitDoc =
     "hierarchy : Hierarchy, optional\n"
     "    The taxonomy, which is stored in the model. A label then names a node by id,\n"
     "    label or path, and '/' separates levels too. A leaf without texts is trained\n"
-    "    on its name, and is predicted less readily.\n"
+    "    on its name, and is predicted less readily. An update removes the classes that\n"
+    "    it lacks.\n"
     "update : bool, default False\n"
     "    Whether to continue the training, with new words and classes. It reports only\n"
     "    on its own texts, and never holds out one that was trained on. It recalibrates\n"
@@ -275,6 +276,8 @@ constexpr const char* kFitFileDoc =
     "    As in `Hierarchy.read`; detected by default.\n"
     "header : bool, default True\n"
     "    Whether the table has a header. If not, give columns by position, from 0.\n"
+    "guard_formulas : bool, default True\n"
+    "    As in `Hierarchy.read`.\n"
     "hierarchy, update, checkpoint, checkpoint_seconds, suspects, unlabelled, inner_nodes\n"
     "    As in `fit`.\n\n"
     "Returns\n-------\n"
@@ -286,16 +289,17 @@ void bind_files(Class& c) {
   c.def(
       "evaluate_file",
       [](const PathClassifier& self, GivenPath path, GivenNames text, GivenNames label,
-         std::int64_t suspects, bool header) {
+         std::int64_t suspects, bool header, bool guard_formulas) {
         const st::PathColumns columns{.text = column_names("evaluate_file", "text", text),
                                       .label = column_names("evaluate_file", "label", label),
-                                      .header = header};
+                                      .header = header,
+                                      .guard_formulas = guard_formulas};
         return asked(self, [&, file = path_of(path)](auto& copy) {
           return copy.evaluate_file(file, columns, suspects);
         });
       },
       "path"_a, "text"_a = nb::none(), "label"_a = nb::none(), nb::kw_only(), "suspects"_a = 20,
-      "header"_a = true,
+      "header"_a = true, "guard_formulas"_a = true,
       "Compares predictions with the labels of a table, as `evaluate` does.\n\n"
       "Parameters\n----------\n"
       "path : str or path\n"
@@ -304,6 +308,8 @@ void bind_files(Class& c) {
       "    The table's columns; by default those used in training.\n"
       "header : bool, default True\n"
       "    Whether the table has a header. If not, give columns by position, from 0.\n"
+      "guard_formulas : bool, default True\n"
+      "    As in `Hierarchy.read`.\n"
       "suspects : int, default 20\n"
       "    The maximum number of suspected label errors in the report.");
   c.def(
@@ -313,7 +319,7 @@ void bind_files(Class& c) {
          const MaybeText& encoding, const MaybeText& part,
          const std::optional<st::Hierarchy>& hierarchy, bool update, GivenPath checkpoint,
          double checkpoint_seconds, std::int64_t suspects, GivenRows unlabelled,
-         std::optional<bool> inner_nodes, bool header) {
+         std::optional<bool> inner_nodes, bool header, bool guard_formulas) {
         constexpr const char* kOp = "fit_file";
         const std::string file = path_of(path);
         const st::PathColumns columns{.text = column_names(kOp, "text", text),
@@ -323,7 +329,8 @@ void bind_files(Class& c) {
                                       .delimiter = character(kOp, "delimiter", delimiter),
                                       .encoding = encoding,
                                       .part = part,
-                                      .header = header};
+                                      .header = header,
+                                      .guard_formulas = guard_formulas};
         st::PathFitOptions options{
             {}, {}, hierarchy, update, optional_path(checkpoint), checkpoint_seconds, suspects};
         Inputs in(kOp, PathClassifier());
@@ -338,7 +345,8 @@ void bind_files(Class& c) {
       "encoding"_a = nb::none(), "part"_a = nb::none(), "hierarchy"_a = nb::none(),
       "update"_a = false, "checkpoint"_a = nb::none(),
       "checkpoint_seconds"_a = usual.checkpoint_seconds, "suspects"_a = usual.suspects,
-      "unlabelled"_a = nb::none(), "inner_nodes"_a = nb::none(), "header"_a = true, kFitFileDoc);
+      "unlabelled"_a = nb::none(), "inner_nodes"_a = nb::none(), "header"_a = true,
+      "guard_formulas"_a = true, kFitFileDoc);
 }
 
 constexpr const char* kPredictPathDoc =
@@ -504,7 +512,7 @@ void bind_label_file(Class& c) {
         });
       },
       "path"_a, "out"_a, nb::kw_only(), "threshold"_a = nb::none(), "top"_a = 0, "why"_a = 0,
-      "guard_formulas"_a = false, "text"_a = nb::none(), "features"_a = nb::none(),
+      "guard_formulas"_a = true, "text"_a = nb::none(), "features"_a = nb::none(),
       "delimiter"_a = nb::none(), "encoding"_a = nb::none(), "part"_a = nb::none(),
       "lines"_a = false, "header"_a = true,
       "Copies a table row by row, and appends the predictions.\n\n"
@@ -522,8 +530,8 @@ void bind_label_file(Class& c) {
       "    The number of most likely classes, in choice_1, choice_1_confidence and so on.\n"
       "why : int, default 0\n"
       "    The number of most influential words, in the column why.\n"
-      "guard_formulas : bool, default False\n"
-      "    As in `Hierarchy.write`.\n"
+      "guard_formulas : bool, default True\n"
+      "    As in `Hierarchy.read` and `Hierarchy.write`.\n"
       "text, features : str or list of str, optional\n"
       "    The columns to read; by default those of the training.\n"
       "delimiter, encoding, part : str, optional\n"

@@ -84,7 +84,9 @@ constexpr const char* kReadPointsDoc =
     "    The model in which the points are given.\n"
     "curvature : float, default -1.0\n"
     "    The curvature, which is negative. A space that the file records replaces both defaults.\n"
-    "    An explicit value that differs from it causes a warning.";
+    "    An explicit value that differs from it causes a warning.\n"
+    "guard_formulas : bool, default True\n"
+    "    As in `Hierarchy.read`.";
 
 constexpr const char* kExportVectorsDoc =
     "Writes the points for a vector database.\n\n"
@@ -129,14 +131,14 @@ void bind_embed_points(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
   c.def_static(
       "read_points",
       [](GivenPath path, std::optional<std::vector<std::string>> names,
-         const Stated<std::string>& manifold, Stated<double> curvature) {
+         const Stated<std::string>& manifold, Stated<double> curvature, bool guard_formulas) {
         const std::string file = path_of(path);
         const Unlock unlock;
         return st::detail::read_points(file, names ? *std::move(names) : std::vector<std::string>(),
-                                       {manifold.value, curvature.value});
+                                       {manifold.value, curvature.value}, guard_formulas);
       },
       "path"_a, "names"_a = nb::none(), "manifold"_a = unstated("poincare"),
-      "curvature"_a = unstated(-1.0), kReadPointsDoc);
+      "curvature"_a = unstated(-1.0), nb::kw_only(), "guard_formulas"_a = true, kReadPointsDoc);
   c.def_static("from_gensim", from_gensim, "model"_a,
                "An embedding of the points of `model`, a PoincareModel of gensim.");
   c.def(
@@ -147,14 +149,14 @@ void bind_embed_points(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
         const Unlock unlock;
         st::export_table(e, file, format, guard_formulas);
       },
-      "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false,
+      "path"_a, "format"_a = nb::none(), "guard_formulas"_a = true,
       "Writes a table with the columns id, label if there are labels, and x0, x1, …\n\n"
       "Parameters\n----------\n"
       "path : str or path\n"
       "    The file. Text has as many digits as the precision of the points needs.\n"
       "format : {'csv', 'tsv', 'parquet', 'feather'}, optional\n"
       "    By default the extension selects it.\n"
-      "guard_formulas : bool, default False\n"
+      "guard_formulas : bool, default True\n"
       "    As in `Hierarchy.write`.");
   c.def(
       "export_vectors",

@@ -338,7 +338,7 @@ void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
   bind_forms(c);
   c.def("to_json", &Diff::json, Unlocked(), "`to_dict` as JSON.");
   def_table(c, "A data frame with the rows and columns of `to_csv`.");
-  c.def("to_csv", &Diff::csv, "guard_formulas"_a = false, Unlocked(),
+  c.def("to_csv", &Diff::csv, "guard_formulas"_a = true, Unlocked(),
         "CSV text with a row for each change. guard_formulas is as for `Hierarchy.write`.");
   c.def(
       "view",

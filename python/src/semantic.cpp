@@ -333,8 +333,8 @@ constexpr const char* kWriteMappingDoc =
     "    By default it follows from the extension, which for SSSOM is .sssom.tsv.\n"
     "    'sssom' identifies a node without an id by its path, and 'sssom-names' by its\n"
     "    name.\n"
-    "guard_formulas : bool, default False\n"
-    "    As in `Hierarchy.write`.";
+    "guard_formulas : bool, default True\n"
+    "    As in `Hierarchy.write`. SSSOM always has exact cells.";
 
 void bind_mapping(nb::module_& m) {
   const auto keys = [](const HierarchyMapping& mapping) {
@@ -378,7 +378,7 @@ void bind_mapping(nb::module_& m) {
              const std::optional<std::string>& format, bool guard_formulas) {
             unlocked([&, file = path_of(path)] { mapping.write(file, format, guard_formulas); });
           },
-          "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false, kWriteMappingDoc)
+          "path"_a, "format"_a = nb::none(), "guard_formulas"_a = true, kWriteMappingDoc)
       .def("__repr__", [](const HierarchyMapping& mapping) {
         return st::text("HierarchyMapping(", mapping.source.size(), " nodes to ",
                         mapping.target.size(), ")");

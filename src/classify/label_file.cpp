@@ -64,7 +64,9 @@ class Labeller {
   }
 
   std::int64_t run(const std::string& path, const std::function<void(std::string_view)>& put) {
-    TableReader reader(kLabelFile, path, options_.columns, &model_, TableReader::Labels::none);
+    PathColumns columns = options_.columns;
+    columns.guard_formulas = columns.guard_formulas && options_.guard_formulas;
+    TableReader reader(kLabelFile, path, columns, &model_, TableReader::Labels::none);
     rows_ = 0;
     bool has_more = read_chunk(reader);
     width_ = reader.names().size();
@@ -80,6 +82,7 @@ class Labeller {
   /// Writes a Parquet or Feather file, which is built in memory.
   std::int64_t run(const std::string& path, const std::string& out, std::string_view format) {
     io::require_columnar_codec(kLabelFile);
+    style_.guard_formulas = false;
     std::string csv;
     (void)run(path, [&csv](std::string_view piece) { csv += piece; });
     ColumnarTable table{format, csv};

@@ -137,7 +137,8 @@ std::unique_ptr<io::Table> opened(const char* op, const std::string& path,
                            .comment = "",  // a text may begin with "#", as "#2 pencils" does
                            .of_samples = is_predicting,
                            .longest = std::size_t{1} << 26,
-                           .check_text = false};  // the check would reject NUL
+                           .check_text = false,  // the check would reject NUL
+                           .guard_formulas = columns.guard_formulas};
   auto bytes = std::make_unique<io::Lookahead>(io::open_file(op, path));
   if (columns.part && !has_parts(op, *bytes)) {
     warn_usage(text(op, ": part has no effect: the file is neither a workbook nor an archive"));
@@ -269,10 +270,6 @@ void TableReader::warn_of_columns() const {
       if (std::count(names().begin(), names().end(), name) > 1) {
         warn_data(
             text(op_, ": several columns are named '", shown(name), "'; the first one is read"));
-      }
-      if (list != &columns_.label && io::has_titles(columns_.label, {&name, 1})) {
-        warn_data(text(op_, ": '", shown(name),
-                       "' is both an input and a label, so the reported accuracy is too high"));
       }
     }
   }

@@ -1,6 +1,5 @@
 #include <memory>
 #include <optional>
-#include <set>
 
 #include "base/shown.hpp"
 #include "classify/checkpoint.hpp"
@@ -18,8 +17,6 @@
 #include "spiraltorch/classify/classifier.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
-#include "system/file.hpp"
-#include "system/process.hpp"
 
 // `spiraltorch train` and `spiraltorch predict`: hierarchical text classification.
 namespace spiraltorch::command {
@@ -91,22 +88,6 @@ void check_learning(LearnArguments& a) {
     warn_if_given(*a.command, "--feature-weight", "without --features");
 }
 
-// Guards against labels that lack their upper levels, which give each class a twin at the top.
-void check_replacement(const PathClassifier& updated, const std::string& path,
-                       const std::vector<std::vector<std::string>>& former) {
-  std::set<std::vector<std::string>> endings, known(former.begin(), former.end());
-  for (const auto& old : former) {
-    for (auto level = old.begin(); level != old.end(); ++level) endings.emplace(level, old.end());
-  }
-  auto added = updated.classes();
-  std::erase_if(added, [&](const auto& one) { return known.contains(one); });
-  const auto twins = std::ranges::count_if(added, [&](auto& one) { return endings.contains(one); });
-  if (twins < 2 || 2 * twins <= std::ssize(added)) return;
-  throw Failure(text("'", path, "' is unchanged, because ", twins, " of the ", added.size(),
-                     " new classes are known ones without their upper levels. Give the whole paths "
-                     "with --label, or name the output file with --out to add these classes"));
-}
-
 // A reader's error may advise an option, but those of `train` apply only to its tables of texts.
 Hierarchy read_taxonomy(const std::string& path) {
   try {
@@ -119,7 +100,6 @@ Hierarchy read_taxonomy(const std::string& path) {
 }
 
 int learn_table(LearnArguments& a) {
-  const bool replaces_by_default = a.update && a.out.empty();
   check_learning(a);
   const ScopedThreadCount count(a.threads);
   a.options.encoder = a.encoder.open();
@@ -135,7 +115,6 @@ int learn_table(LearnArguments& a) {
   }
   if (a.hierarchy) a.fit.hierarchy = read_taxonomy(*a.hierarchy);
   a.fit.update = a.update.has_value();
-  const auto former = replaces_by_default ? classifier.classes() : decltype(classifier.classes())();
   const GracefulInterrupt graceful;
   const PathReport report = [&] {
     const ProgressScope scope(shown_calls());
@@ -144,7 +123,6 @@ int learn_table(LearnArguments& a) {
     a.fit.column_names.text = a.columns.text;
     return classifier.fit({}, {}, a.fit);
   }();
-  if (replaces_by_default) check_replacement(classifier, a.out, former);
   {
     const NoInterrupt whole;
     classifier.save(a.out);
@@ -181,7 +159,9 @@ PathClassifier load_classifier(const std::string& path, const EncoderChoice& enc
 PathClassifier open_classifier(const LabelArguments& a) {
   PathClassifier out = load_classifier(a.model, a.encoder);
   if (!out.is_calibrated())
-    note("The confidences are not calibrated: too few labelled texts were held out.\n");
+    note(
+        "The confidences are not calibrated: too few texts were held out, or too many "
+        "are alone in their class.\n");
   return out;
 }
 
@@ -235,12 +215,9 @@ int label_table(LabelArguments& a) {
   warn_of_unused_part(a);
   const PathClassifier classifier = open_classifier(a);
   a.options.columns = a.columns;
+  a.options.guard_formulas = a.columns.guard_formulas;
   if (piped) {
-    const bool is_seen = system::is_terminal(system::kOutput);
-    classifier.label_file(
-        a.table,
-        [&](std::string_view rows) { is_seen ? print(printable_lines(rows)) : print(rows); },
-        a.options);
+    classifier.label_file(a.table, print, a.options);
     return kDone;
   }
   check_out(a.out);
@@ -267,6 +244,7 @@ void add_table_options(CLI::App& c, ClassifyArguments& a) {
   c.add_flag_callback(
       "--no-header", [&a] { a.columns.header = false; },
       "the table has no header, and COLUMNS are positions, counted from 0");
+  add_guard_flag(c, a.columns.guard_formulas);
   option(c, "--encoding", "NAME", "the text encoding (UTF-8)", a.columns.encoding);
   option(c, "--part", "NAME", "the sheet of a workbook, or the file in an archive", a.columns.part);
   option(c, "--threads", "N", "the number of threads (all cores); the results do not depend on it",
@@ -385,8 +363,6 @@ void add_label(Parser& parser) {
          a->options.threshold, real);
   option(c, "--top", "N", "add the N most likely classes", a->options.top, whole);
   option(c, "--why", "N", "add the N most influential words", a->options.why, whole);
-  c.add_flag("--guard-formulas", a->options.guard_formulas,
-             "escape cells that spreadsheets would run as formulas, such as =1+1");
   parser.add_input(c, "table", "a table, or a text; - is standard input", a->table);
   c.add_flag("--lines", a->columns.lines, "the file is no table, but has one text on each line");
   add_table_options(c, *a);

@@ -26,7 +26,8 @@ struct ConvertArguments {
   Reading reading{};
 };
 
-int convert(const ConvertArguments& a) {
+int convert(ConvertArguments& a) {
+  a.options.guard_formulas = a.reading.options.guard_formulas;
   const bool piped = a.out == "-";
   if (piped && a.json)
     throw Usage("--json cannot be used when the hierarchy is written to standard output");
@@ -77,12 +78,11 @@ void add_convert(Parser& parser) {
   option(c, "--iris", "{names,paths}", "skos: what names a node without an id", a->options.iris);
   option(c, "--to-language", "TAG", "skos: the language tag of the texts that have none",
          a->options.language);
-  c.add_flag("--guard-formulas", a->options.guard_formulas,
-             "csv and tsv: escape names that spreadsheets would run as formulas, such as =1+1");
   c.add_flag("--byte-order-mark", a->options.byte_order_mark,
              "csv and tsv: begin with a byte order mark, by which Excel recognises UTF-8");
   c.add_flag("--json", a->json, "print the results as JSON");
   add_reading(parser, c, a->reading);
+  guard_output_too(c);
 }
 
 }  // namespace spiraltorch::command

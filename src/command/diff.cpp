@@ -15,13 +15,12 @@ namespace {
 
 struct DiffArguments {
   std::string older, newer, view;
-  bool json = false, csv = false, exit_code = false, guard_formulas = false;
+  bool json = false, csv = false, exit_code = false;
   Reading reading{};
 };
 
 int diff(const DiffArguments& a, const CLI::App& command) {
   if (a.json && a.csv) throw Usage("--csv cannot be used with --json");
-  if (a.guard_formulas && !a.csv) throw Usage("--guard-formulas needs --csv");
   if (a.older == "-" && a.newer == "-") throw Usage("only one version can be standard input");
   if (is_embedding(a.older) && is_embedding(a.newer)) refuse_reading(command, "a hierarchy's file");
   const auto read = [&](const std::string& path) {
@@ -33,7 +32,7 @@ int diff(const DiffArguments& a, const CLI::App& command) {
   const HierarchyDiff found = older.diff(read(a.newer));
   if (!a.view.empty()) write_view(found, a.view);
   a.json ? print_json(Json::parse(found.json()))
-         : print(a.csv ? found.csv(a.guard_formulas) : found.text());
+         : print(a.csv ? found.csv(a.reading.options.guard_formulas) : found.text());
   note(found.summary() + '\n');
   return a.exit_code && !found.empty() ? kFailed : kDone;
 }
@@ -52,11 +51,10 @@ void add_diff(Parser& parser) {
       option(c, "--view", "PATH", "also show the changes in this HTML page", a->view),
       ".html .htm");
   c.add_flag("--csv", a->csv, "print the changes as CSV");
-  c.add_flag("--guard-formulas", a->guard_formulas,
-             "with --csv: escape names that spreadsheets would run as formulas, such as =1+1");
   c.add_flag("--json", a->json, "print the changes as JSON");
   c.add_flag("--exit-code", a->exit_code, "exit with 1 if anything changed");
   add_reading(parser, c, a->reading);
+  guard_output_too(c);
 }
 
 }  // namespace spiraltorch::command

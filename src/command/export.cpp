@@ -8,6 +8,7 @@
 #include "command/files.hpp"
 #include "command/interrupt.hpp"
 #include "command/output.hpp"
+#include "command/reading.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/embed/vectors.hpp"
@@ -19,7 +20,7 @@ namespace {
 struct ExportArguments {
   std::string embedding, out;
   std::optional<std::string> format{}, space{};
-  bool guard_formulas = false;
+  bool guard_formulas = true;
   bool json = false;
   const CLI::App* command = nullptr;
 };
@@ -58,7 +59,7 @@ int export_points(const ExportArguments& a) {
     if (format == "word2vec") {
       embedding.export_word2vec(a.out, a.space);
     } else {
-      export_table(embedding, a.out, format, a.guard_formulas && is_table);
+      export_table(embedding, a.out, format, a.guard_formulas);
     }
     if (a.json) {
       print_json({{"out", absolute(a.out)}, {"format", format}, {"vectors", embedding.size()}});
@@ -94,8 +95,7 @@ void add_export(Parser& parser) {
       ->required();
   option(c, "--for", kExportFormats, "the format or the database, whatever the extension",
          a->format);
-  c.add_flag("--guard-formulas", a->guard_formulas,
-             "csv and tsv: escape names that spreadsheets would run as formulas, such as =1+1");
+  add_guard_flag(c, a->guard_formulas);
   option(c, "--space", "TEXT", "word2vec: what replaces white space in names", a->space);
   c.add_flag("--json", a->json, "print the results as JSON");
 }

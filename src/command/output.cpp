@@ -42,10 +42,11 @@ std::mutex silences;
 
 void print(std::string_view text) {
   if (output_taken_here) {
-    alert(text);
+    alert(printable_lines(text));
     return;
   }
-  const int error = write_all(system::kOutput, text);
+  const bool is_seen = system::is_terminal(system::kOutput);
+  const int error = write_all(system::kOutput, is_seen ? printable_lines(text) : text);
   if (error == EPIPE) throw ReaderGone();
   if (error != 0 && error != EBADF) {  // EBADF: closed on purpose, as by >&-
     throw Failure(spiraltorch::text("standard output: got '", std::strerror(error),

@@ -14,7 +14,8 @@
 
 namespace spiraltorch::command {
 
-/// Writes to standard output. Throws ReaderGone if the pipe is closed, and Failure on other errors.
+/// Writes to standard output, with control characters escaped if that is a terminal. Throws
+/// ReaderGone if the pipe is closed, and Failure on other errors.
 void print(std::string_view text);
 /// Writes to standard error; false if its pipe is closed.
 bool alert(std::string_view text);

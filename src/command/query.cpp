@@ -228,7 +228,8 @@ int run_query(Query& q, const QueryCommand& query, const CLI::App& command) {
   }
   open_file(q, query, command);
   if (q.pairs.empty()) return query.run(q), kDone;
-  const auto table = io::open_table(query.name, q.pairs);
+  const auto table =
+      io::open_table(query.name, q.pairs, {.guard_formulas = q.reading.options.guard_formulas});
   const auto is_node = [&](const std::string& name) {
     return q.embedding ? q.embedding->contains(name) : q.hierarchy->contains(name);
   };

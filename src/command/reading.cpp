@@ -64,6 +64,7 @@ std::string reading_flags(const ReadOptions& options) {
   for (const auto& [name, value] : json.items()) {
     if (value.is_boolean() || (value.is_array() && value.empty())) {
       out.push_back((value.dump() == "true" ? "--" : "--no-") + name);
+      std::ranges::replace(out.back(), '_', '-');
       continue;
     }
     const bool is_role = name == "id" || name == "label" || name == "definition";
@@ -132,11 +133,22 @@ void add_reading(Parser& parser, CLI::App& command, Reading& into) {
   parser.files().inputs(add("--with", "FILE[,FILE]",
                             "further files of the same hierarchy, such as one with names",
                             into.more, words));
+  add_guard_flag(command, into.options.guard_formulas)->group(kReading);
   add("--part", "NAME", "sheet of a workbook, or file of an archive", into.options.part, word);
   add("--cycles", "{raise,collapse,drop}",
       "what to do with a cycle: raise an error, collapse it into one node, or drop the edge that "
       "closes it",
       into.cycles, cycles);
+}
+
+CLI::Option* add_guard_flag(CLI::App& command, bool& into) {
+  return command.add_flag_function(
+      "--guard-formulas,!--no-guard-formulas", [&into](std::int64_t yes) { into = yes > 0; },
+      "csv and tsv: write ' before formulas such as =1+1, and strip it when reading (the default)");
+}
+
+void guard_output_too(CLI::App& command) {
+  command.get_option("--guard-formulas")->group(command.get_option("--json")->get_group());
 }
 
 void add_hierarchy_flag(CLI::App& command, const std::string& help, std::optional<bool>& into) {

@@ -32,6 +32,10 @@ inline constexpr std::array<std::pair<std::string_view, CyclePolicy>, 3> kCycleP
 
 /// Adds the options of `Reading` to a command that reads a hierarchy.
 void add_reading(Parser& parser, CLI::App& command, Reading& into);
+/// Adds `--guard-formulas` and `--no-guard-formulas`, which `add_reading` includes.
+CLI::Option* add_guard_flag(CLI::App& command, bool& into);
+/// For a command that also writes a table: that flag then applies even if no hierarchy is read.
+void guard_output_too(CLI::App& command);
 /// The flags that set these options, quoted for a shell.
 [[nodiscard]] std::string reading_flags(const ReadOptions& options);
 /// Adds --hierarchy and --no-hierarchy to a command that saves an embedding.

@@ -23,7 +23,7 @@ struct SemanticArguments {
   std::optional<double> threshold{};
   std::optional<std::string> to{};
   std::int64_t k = 0;
-  bool equivalent = false, eval = false, json = false, guard_formulas = false;
+  bool equivalent = false, eval = false, json = false;
   EncoderChoice encoder{};
   Reading reading{};
 };
@@ -191,7 +191,7 @@ int match_names(const SemanticArguments& a) {
              is_piped = is_table && (a.out.empty() || a.out == "-");
   if (is_piped && (a.json || a.eval))
     throw Usage("with --json or --eval, give a file for the table: -o FILE");
-  if (!is_table) warn_if_given(*a.command, "--guard-formulas", "without -o or --to");
+  const bool is_guarded = a.reading.options.guard_formulas;
   const std::string format = is_piped || !is_table
                                  ? HierarchyMapping::format_of("", a.to.value_or("csv"))
                                  : HierarchyMapping::format_of(a.out, a.to);
@@ -199,12 +199,13 @@ int match_names(const SemanticArguments& a) {
   const Hierarchy &from = source.hierarchy(), &to = target.hierarchy();
   MatchOptions options{a.k, {}, a.equivalent, a.threshold};
   if (!a.confirmed.empty())
-    options.decisions = HierarchyMapping::read_decisions(a.confirmed, from, to, a.equivalent);
+    options.decisions =
+        HierarchyMapping::read_decisions(a.confirmed, from, to, a.equivalent, is_guarded);
   const HierarchyMapping mapping = source.match(target, options);
 
-  if (is_piped) print(mapping.write_text(format, a.guard_formulas));
+  if (is_piped) print(mapping.write_text(format, is_guarded));
   if (is_table && !is_piped) {
-    mapping.write(a.out, format, a.guard_formulas);
+    mapping.write(a.out, format, is_guarded);
     print_written(a, mapping);
   }
   for (std::size_t i = 0; !is_table && i < mapping.matches.size(); ++i) {
@@ -318,8 +319,7 @@ void add_semantic(Parser& parser) {
   files.piped_output(option(c, "--out", "PATH", "write a table: .csv, .tsv or .sssom.tsv", a.out));
   option(c, "--to", "{csv,tsv,sssom,sssom-names}", "the table's format, whatever the extension",
          a.to);
-  c.add_flag("--guard-formulas", a.guard_formulas,
-             "escape names that spreadsheets would run as formulas, such as =1+1");
+  guard_output_too(c);
 }
 
 }  // namespace spiraltorch::command

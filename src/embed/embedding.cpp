@@ -314,6 +314,10 @@ const std::vector<std::string>& HierarchyEmbedding::names() const& noexcept {
   return current_.lend().names;
 }
 
+std::shared_ptr<const void> detail::names_owner(const HierarchyEmbedding& embedding) {
+  return embedding.current_.nodes();
+}
+
 const std::string& HierarchyEmbedding::label(std::int64_t row) const {
   return current_.lend().label(row);
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/shown.hpp"
+#include "io/formulas.hpp"
 #include "io/number.hpp"
 
 namespace spiraltorch::io {
@@ -45,7 +46,8 @@ CsvTable::CsvTable(LineReader lines, const TableOptions& options)
       comment_(options.comment),
       of_numbers_(options.of_numbers),
       of_samples_(options.of_samples),
-      check_(options.check_text) {
+      check_(options.check_text),
+      is_guarded_(options.guard_formulas) {
   op_ = lines_.op();
   path_ = lines_.path();
   code_ = options.code;
@@ -78,7 +80,8 @@ CsvTable::CsvTable(LineReader lines, const CsvTable& like, bool part)
       quote_(like.quote_),
       of_numbers_(like.of_numbers_),
       of_samples_(like.of_samples_),
-      check_(like.check_) {
+      check_(like.check_),
+      is_guarded_(like.is_guarded_) {
   op_ = like.op_;
   path_ = like.path_;
   code_ = like.code_;
@@ -111,6 +114,7 @@ bool CsvTable::next() {
       }
       split(line);
       if (!is_blank()) {
+        if (is_guarded_ && lines_.line().find('\'') != kNone) strip_guards();
         begun_ = true;
         return true;
       }
@@ -210,6 +214,13 @@ void CsvTable::split_quoted() {
   }
 }
 
+void CsvTable::strip_guards() {
+  unguarded_.resize(cells_.size());
+  for (std::size_t i = 0; i < cells_.size(); ++i) {
+    cells_[i].text = unguarded_[i] = unguarded(cells_[i].text);
+  }
+}
+
 // The position of the cell's opening quote; npos if it has none, or if the quote is literal.
 std::size_t CsvTable::opening_quote(std::size_t begin) {
   const std::string_view line = lines_.line();
@@ -246,26 +257,6 @@ void put_quoted(std::string& out, std::string_view cell) {
   out += '"';
 }
 
-// Escapes the characters that OWASP's "CSV Injection" lists, and their full-width forms.
-std::string without_formula(std::string_view text) {
-  const std::string_view rest = text.substr(std::min(text.find_first_not_of('\''), text.size()));
-  bool runs = !rest.empty() && std::string_view("=+-@\t\r\n").find(rest[0]) != std::string::npos;
-  for (const std::string_view wide : {"＝", "＋", "－", "＠"})
-    runs = runs || rest.starts_with(wide);
-  return runs ? std::string("'").append(text) : std::string(text);
-}
-
-std::string without_inner_formulas(std::string_view text) {
-  std::size_t end = text.find(';');
-  std::string out(text.substr(0, end));
-  while (end != std::string_view::npos) {
-    text.remove_prefix(end + 1);
-    end = text.find(';');
-    (out += ';') += without_formula(text.substr(0, end));
-  }
-  return out;
-}
-
 void put_row(std::string& out, const ResultTable::Row& row, const CsvStyle& style) {
   for (const ResultTable::Cell& cell : row) {
     if (const auto* integer = std::get_if<std::int64_t>(&cell)) {
@@ -275,8 +266,7 @@ void put_row(std::string& out, const ResultTable::Row& row, const CsvStyle& styl
     } else if (const auto* truth = std::get_if<bool>(&cell)) {
       out += *truth ? "true" : "false";
     } else if (const auto given = std::get<std::string_view>(cell); !given.empty()) {
-      style.put_text(out,
-                     style.guard_formulas ? without_formula(without_inner_formulas(given)) : given);
+      style.put_text(out, style.guard_formulas ? guarded(given) : given);
     }
     out += style.delimiter;
   }
@@ -285,7 +275,9 @@ void put_row(std::string& out, const ResultTable::Row& row, const CsvStyle& styl
 
 void write_csv(const ResultTable& table, const CsvStyle& style, const PutText& put) {
   std::string out;
-  for (const auto& column : table.columns) (out += column.name) += style.delimiter;
+  for (const auto& column : table.columns) {
+    (out += style.guard_formulas ? guarded(column.name) : column.name) += style.delimiter;
+  }
   out.back() = '\n';
   table.for_each_row([&](const ResultTable::Row& row) {
     put_row(out, row, style);

@@ -48,6 +48,7 @@ class CsvTable final : public Table {
   [[nodiscard]] bool is_comment(std::string_view line);
   void split(std::string_view line);
   void split_quoted();
+  void strip_guards();
   /// The characters that separate cells when runs of delimiters count as one.
   [[nodiscard]] std::string_view blanks() const noexcept { return of_numbers_ ? " \t" : " "; }
   [[nodiscard]] std::size_t first_cell(std::string_view line) const noexcept {
@@ -71,22 +72,15 @@ class CsvTable final : public Table {
   bool of_samples_ = false;
   bool begun_ = false;  // whether a record has been returned
   bool check_;
+  bool is_guarded_;
   std::string text_;  // the unquoted cells of a record with quotes
   std::vector<Part> parts_;
+  std::vector<std::string> unguarded_;  // by cell
 };
 
-// Cells of CSV files for writing: quoting (RFC 4180), and escaping of text that spreadsheets would
-// run as a formula.
+// Writing CSV files, with quoting as in RFC 4180.
 
 void put_quoted(std::string& out, std::string_view cell);
-
-/// Prefixes a single quote to text that a spreadsheet would run as a formula. If such text already
-/// has leading quotes, it gets one more, so that distinct texts stay distinct.
-[[nodiscard]] std::string without_formula(std::string_view text);
-
-/// Escapes formulas after each ';' too. Spreadsheets that separate cells by ';' ignore the quotes
-/// around a cell that is not the first of its line.
-[[nodiscard]] std::string without_inner_formulas(std::string_view text);
 
 struct CsvStyle {
   char delimiter = ',';

@@ -180,6 +180,8 @@ struct TableOptions {
   std::size_t longest_object = std::size_t{1} << 26;
   /// Whether text that is not UTF-8 is an error. Otherwise bytes pass unchanged.
   bool check_text = true;
+  /// Whether the cells of CSV lose the apostrophes that `guarded` adds.
+  bool guard_formulas = false;
   /// The code that FormatErrors carry.
   Errc code = Errc::io;
 };

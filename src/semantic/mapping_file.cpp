@@ -195,11 +195,10 @@ void visit_pairs(const HierarchyMapping& mapping, const ResultTable::Visitor& vi
 
 class SssomWriter {
  public:
-  SssomWriter(const HierarchyMapping& mapping, bool uses_paths, bool guard)
+  SssomWriter(const HierarchyMapping& mapping, bool uses_paths)
       : mapping_(mapping),
         sources_(ids_of(mapping.source, "source", uses_paths)),
         targets_(ids_of(mapping.target, "target", uses_paths)),
-        guard_(guard),
         has_tiers_(has_tiers(mapping)),
         is_ranked_(std::ranges::any_of(mapping.matches, [](auto& m) { return m.size() > 1; })) {}
 
@@ -267,12 +266,12 @@ class SssomWriter {
     if (has_tiers_) cells.insert(cells.begin() + 3, modifier);
     if (is_ranked_) cells.push_back(rank);
     if (has_tiers_) cells.push_back(reason);
-    io::put_row(rows_, {cells.begin(), cells.end()}, {'\t', guard_, put_tsv_text});
+    io::put_row(rows_, {cells.begin(), cells.end()}, {.delimiter = '\t', .put_text = put_tsv_text});
   }
 
   const HierarchyMapping& mapping_;
   std::vector<Curie> sources_, targets_;
-  bool guard_, has_tiers_, is_ranked_;
+  bool has_tiers_, is_ranked_;
   std::map<std::string, std::string> bases_;  // by prefix
   std::string rows_;
 };
@@ -324,7 +323,7 @@ std::string HierarchyMapping::write_text(const std::string& format, bool guard_f
                    ". Keep that file, or copy them"));
   }
   if (format_of("", format).starts_with("sssom"))
-    return SssomWriter(*this, format == "sssom", guard_formulas).file();
+    return SssomWriter(*this, format == "sssom").file();
   if (format == "csv") return io::csv_text(table(), {',', guard_formulas, put_csv_text});
   const auto breaks_tsv = [](const std::string& name) {
     return name.find_first_of("\t\r\n") != name.npos;

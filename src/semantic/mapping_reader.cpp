@@ -13,6 +13,7 @@
 #include "hierarchy/write/formats.hpp"
 #include "io/encoding.hpp"
 #include "io/formats.hpp"
+#include "io/formulas.hpp"
 #include "io/graph/formats.hpp"
 #include "io/number.hpp"
 #include "io/split.hpp"
@@ -38,7 +39,7 @@ constexpr std::string_view kOwnColumns =
     "predicate_modifier object_id object_label mapping_justification similarity_score other";
 constexpr auto kReasons = std::to_array<std::string_view>(
     {"reviewed", "closest", "same label", "same synonym", "related synonym", "ambiguous name",
-     "similar names", "name in another language"});
+     "similar names", "name in another language", "other ending", "acronym", "other branch"});
 
 // The YAML of the `curie_map` in a file's first comments. The other comments may be free text, so
 // only their line breaks are kept.
@@ -140,10 +141,9 @@ class NodeFinder {
       return moved->second;
     }
 
-    // pandas writes 3 as 3.0 in a column with missing values; `guard_formulas` prefixes a '.
-    const std::size_t first = cell.starts_with('\'') ? 1 : 0;
+    // pandas writes 3 as 3.0 in a column with missing values; it also keeps the guard of a formula.
     const std::size_t zero = cell.ends_with(".0") && io::number_of(cell) ? 2 : 0;
-    const std::string plain = cell.substr(first, cell.size() - first - zero);
+    const std::string plain = io::unguarded(cell.substr(0, cell.size() - zero));
     return hierarchy_.contains(plain) ? plain : cell;
   }
   [[nodiscard]] bool knows(const std::string& cell) const {
@@ -420,7 +420,7 @@ class DecisionReader {
 std::vector<MatchDecision> HierarchyMapping::read_decisions(const std::string& path,
                                                             const Hierarchy& source,
                                                             const Hierarchy& target,
-                                                            bool equivalent) {
+                                                            bool equivalent, bool guard_formulas) {
   const std::string content = io::all_bytes(*io::open_text("match", path));
   const auto table = io::open_table("match", std::string(io::without_packing(path)),
                                     std::make_unique<io::TextBytes>(content), {.format = "csv"});
@@ -441,7 +441,12 @@ std::vector<MatchDecision> HierarchyMapping::read_decisions(const std::string& p
   semantic::DecisionReader reader(text("'", path, "'"), titles, equivalent);
   if (reader.is_sssom())
     reader.declare(semantic::read_prefixes(path, content), semantic::added_metadata(content));
-  while (table->next()) reader.add(cells(), text(path, ", line ", table->place().line));
+  while (table->next()) {
+    std::vector<std::string> row = cells();
+    if (guard_formulas && !reader.is_sssom())
+      std::ranges::transform(row, row.begin(), io::unguarded);
+    reader.add(row, text(path, ", line ", table->place().line));
+  }
   return reader.decisions(source, target);
 }
 

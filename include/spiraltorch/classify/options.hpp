@@ -58,7 +58,7 @@ struct PathFitOptions {
   std::optional<std::vector<double>> weights{};  ///< a sample weight for each text
   std::optional<Tensor> features{};              ///< a row of numbers for each text
   /// The taxonomy whose nodes the labels name. A leaf without texts is trained on its name. If a
-  /// node has several parents, the deepest is used.
+  /// node has several parents, the deepest is used. An update removes the classes that it lacks.
   std::optional<Hierarchy> hierarchy{};
   bool update = false;  ///< continues the training, with new words and classes
   /// A checkpoint file that is written during the training. If it exists, the training resumes from
@@ -101,14 +101,15 @@ struct PathColumns {
   /// Whether the table has a header. If not, columns are given by position, as "0", "1" and so on,
   /// and get the names "column_0", "column_1" and so on.
   bool header = true;
+  bool guard_formulas = true;  ///< as for `Hierarchy::read`
 };
 
 /// What `label_file` reads and adds.
 struct PathLabelOptions {
   std::int64_t top = 0;  ///< adds this many best classes
   std::int64_t why = 0;  ///< adds this many influential words
-  /// Puts a single quote before cells that a spreadsheet would run as formulas.
-  bool guard_formulas = false;
+  /// As for `Hierarchy::write`. If it is false, the input keeps its apostrophes too.
+  bool guard_formulas = true;
   PathColumns columns{};  ///< The text and feature columns; by default those that `fit_file` used.
   std::optional<double> threshold{};  ///< as in `PathQuestion`
 };

@@ -211,7 +211,11 @@ namespace detail {
 /// `HierarchyEmbedding::read_points` for callers who can tell a stated default from none.
 [[nodiscard]] SPIRALTORCH_API HierarchyEmbedding read_points(const std::string& path,
                                                              std::vector<std::string> names,
-                                                             const StatedSpace& stated);
+                                                             const StatedSpace& stated,
+                                                             bool guard_formulas);
+/// The object that holds the names and labels. Another one replaces it when they change.
+[[nodiscard]] SPIRALTORCH_API std::shared_ptr<const void> names_owner(
+    const HierarchyEmbedding& embedding);
 }  // namespace detail
 
 /// The nearest nodes of several, nearest first, on the embedding's device. k is less than was asked
@@ -319,10 +323,11 @@ class SPIRALTORCH_API HierarchyEmbedding {
                                                       const PointSpace& space = {});
   /// The same from a file: word2vec's text format, CSV, rows of numbers, or safetensors with one
   /// matrix, one called "vectors", or a module's only table of points. Names are the file's, where
-  /// none are given, else the rows' numbers.
+  /// none are given, else the rows' numbers. `guard_formulas` is as for `Hierarchy::read`.
   [[nodiscard]] static HierarchyEmbedding read_points(const std::string& path,
                                                       std::vector<std::string> names = {},
-                                                      const PointSpace& space = {});
+                                                      const PointSpace& space = {},
+                                                      bool guard_formulas = true);
 
   [[nodiscard]] const EmbeddingOptions& options() const noexcept SPIRALTORCH_BOUND {
     return options_;
@@ -476,9 +481,8 @@ class SPIRALTORCH_API HierarchyEmbedding {
   /// The vectors are on the CPU then.
   [[nodiscard]] static HierarchyEmbedding from_bytes(std::span<const std::byte> bytes);
   /// name, then `coordinates`, separated by commas; 17 digits at most in float64, 9 in float32.
-  /// Spreadsheets run a name such as "=1+1" as a formula: `guard_formulas` puts a single quote
-  /// before it, which other programs take for a part of the name.
-  void export_csv(const std::string& path, bool guard_formulas = false) const;
+  /// `guard_formulas` is as for `Hierarchy::write`.
+  void export_csv(const std::string& path, bool guard_formulas = true) const;
   /// word2vec's text format: "nodes dim", then a line a node, name and coordinates separated by
   /// spaces. It has no way to quote: Unicode's white space in a name becomes `space` ("_", say);
   /// without it ASCII's is `invalid_value`, as names are that become equal so.
@@ -489,7 +493,9 @@ class SPIRALTORCH_API HierarchyEmbedding {
   friend SPIRALTORCH_API dataset::NamedPoints named_points(const HierarchyEmbedding& embedding);
   friend HierarchyEmbedding detail::read_points(const std::string& path,
                                                 std::vector<std::string> names,
-                                                const detail::StatedSpace& stated);
+                                                const detail::StatedSpace& stated,
+                                                bool guard_formulas);
+  friend std::shared_ptr<const void> detail::names_owner(const HierarchyEmbedding& embedding);
   friend class search::Index;
   friend struct EmbeddingState;
   template <class F>

@@ -48,10 +48,10 @@ SPIRALTORCH_API VectorGuide export_vectors(const HierarchyEmbedding& embedding,
 /// Writes a table with a header: `id`, `label` if the nodes have labels, and the coordinates `x0`,
 /// `x1`, … as `export_csv` writes them. `format` is "csv", "tsv", "parquet" or "feather"; by
 /// default it follows from the extension, or else is "csv". `HierarchyEmbedding::read_points` reads
-/// CSV and TSV. Throws `InvalidArgument` if the format is unknown, and `IoError` if the file cannot
-/// be written.
+/// CSV and TSV. Throws `InvalidArgument` if the format is unknown or the extension names another,
+/// and `IoError` if the file cannot be written. `guard_formulas` is as for `Hierarchy::write`.
 SPIRALTORCH_API void export_table(const HierarchyEmbedding& embedding, const std::string& path,
                                   const std::optional<std::string>& format = {},
-                                  bool guard_formulas = false);
+                                  bool guard_formulas = true);
 
 }  // namespace spiraltorch

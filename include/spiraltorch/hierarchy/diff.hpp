@@ -60,7 +60,7 @@ struct SPIRALTORCH_API HierarchyDiff {
   /// the items of a list.
   [[nodiscard]] ResultTable table() const;
   /// Returns `table` as CSV. `guard_formulas` is as for `Hierarchy::write`.
-  [[nodiscard]] std::string csv(bool guard_formulas = false) const;
+  [[nodiscard]] std::string csv(bool guard_formulas = true) const;
 };
 
 }  // namespace spiraltorch

@@ -155,8 +155,9 @@ struct SimilarOptions {
 /// Options of `Hierarchy::write`.
 struct WriteOptions {
   std::string layout = "edges";  ///< the layout of a table; see `Hierarchy::table`
-  /// For CSV and TSV, puts a single quote before names that spreadsheets would run, such as "=1+1".
-  bool guard_formulas = false;
+  /// For CSV and TSV, puts an apostrophe before texts that spreadsheets would run, such as "=1+1"
+  /// or "@home", but not before numbers. `read` strips it again.
+  bool guard_formulas = true;
   std::optional<std::string> base_iri{};  ///< For SKOS, the prefix of names that are not IRIs.
   std::optional<std::string> language{};  ///< For SKOS, the language tag of untagged texts.
   /// For SKOS, whether the IRI of a node without an id is made from its name alone ("names") or
@@ -413,8 +414,8 @@ class SPIRALTORCH_API Hierarchy {
   /// Isolated nodes follow with an empty parent. A header is added if the first edge looks like
   /// one. Throws `IoError` if the file cannot be written, and `InvalidArgument` if a name would be
   /// misread: it contains a tab, a line break or NUL, begins with #, or differs from another only
-  /// in surrounding white space.
-  void write_tsv(const std::string& path) const;
+  /// in surrounding white space. `guard_formulas` is as in `WriteOptions`.
+  void write_tsv(const std::string& path, bool guard_formulas = true) const;
   /// Writes a file for `read` and for other programs. `format` overrides the extension: "csv",
   /// "tsv", "json" ("jsontree" for one tree without weights, else "jsongraph"), "dot", "graphml",
   /// "newick" or "skos". If the format omits some data, one warning reports how much. Throws

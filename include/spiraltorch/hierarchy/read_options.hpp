@@ -59,6 +59,8 @@ struct ReadOptions {
   /// `columns` then omits the parent. Without `columns`, the children are read from the column
   /// `id`, or else from the column whose values the parent cells refer to.
   std::vector<Column> parents{};
+  /// For CSV and TSV, strips the apostrophes that `WriteOptions::guard_formulas` adds.
+  bool guard_formulas = true;
 
   /// Returns the options that are set, as a JSON object of Python's keyword arguments.
   [[nodiscard]] SPIRALTORCH_API std::string json() const;

@@ -114,22 +114,24 @@ struct SPIRALTORCH_API HierarchyMapping {
   /// predicates.
   [[nodiscard]] ResultTable table() const;
   /// Writes the rows of `table`. `format` is "csv", "tsv" or "sssom"; by default it follows from
-  /// the extension, which for SSSOM is ".sssom.tsv". `guard_formulas` is as for `Hierarchy::write`.
+  /// the extension, which for SSSOM is ".sssom.tsv". `guard_formulas` is as for `Hierarchy::write`,
+  /// but SSSOM always has exact cells.
   /// The format "sssom" identifies a node without an id by its path, and "sssom-names" by its name.
   void write(const std::string& path, const std::optional<std::string>& format = {},
-             bool guard_formulas = false) const;
+             bool guard_formulas = true) const;
   /// Returns what `write` would write.
-  [[nodiscard]] std::string write_text(const std::string& format,
-                                       bool guard_formulas = false) const;
+  [[nodiscard]] std::string write_text(const std::string& format, bool guard_formulas = true) const;
   /// Returns the format that `write` would use. Throws `InvalidArgument` if there is none.
   [[nodiscard]] static std::string format_of(const std::string& path,
                                              const std::optional<std::string>& format = {});
   /// Reads the decisions in a table with the columns "source" and "target", or in an SSSOM file.
   /// Throws `OutOfRange` if a row names an unknown node, and `FormatError` if it is malformed.
+  /// `guard_formulas` is as for `Hierarchy::read`.
   [[nodiscard]] static std::vector<MatchDecision> read_decisions(const std::string& path,
                                                                  const Hierarchy& source,
                                                                  const Hierarchy& target,
-                                                                 bool equivalent = false);
+                                                                 bool equivalent = false,
+                                                                 bool guard_formulas = true);
   /// Reads decisions from rows in memory. The first row is the header.
   [[nodiscard]] static std::vector<MatchDecision> decisions_from_rows(
       const std::vector<std::vector<std::string>>& rows, const Hierarchy& source,

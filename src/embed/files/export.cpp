@@ -15,6 +15,7 @@
 #include "io/columnar.hpp"
 #include "io/csv.hpp"
 #include "io/formats.hpp"
+#include "io/formulas.hpp"
 #include "io/number.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -95,7 +96,7 @@ void write_lines(const char* op, const std::string& path, const CoordinateText& 
 // byte-order mark or a missing cell.
 std::string cell_of_name(const std::string& name, bool guard_formulas) {
   check_interrupt();
-  std::string cell = guard_formulas ? io::without_formula(name) : name;
+  std::string cell = guard_formulas ? io::guarded(name) : name;
   const bool is_whole = cell.find_first_not_of("-0123456789") == std::string::npos;
   const char* signs = guard_formulas ? ",\"\n\r;\t" : ",\"\n\r";
   if (!cell.empty() && !cell.starts_with("\xEF\xBB\xBF") &&
@@ -121,20 +122,12 @@ void check_table_cells(const std::vector<std::string>& cells, char delimiter) {
 std::string table_format(const std::string& path, const std::optional<std::string>& format) {
   if (format) check_word("export_table", "format", *format, {"csv", "tsv", "parquet", "feather"});
   const std::string suffix = io::suffix_of(path);
+  require(!io::is_listed(".gz .bz2 .xz .zst .zip", suffix), Errc::invalid_value, "export_table",
+          text("a file named *", suffix, " would be uncompressed: leave out that extension"));
   if (format || suffix == ".parquet") return format.value_or("parquet");
   if (io::is_listed(".feather .arrow", suffix)) return "feather";
+  io::check_csv_path("export_table", path);
   return io::is_listed(".tsv .tab", suffix) ? "tsv" : "csv";
-}
-
-// Warns if the path's extension does not match the format, because readers choose a format and a
-// decompressor by the extension.
-void warn_of_other_extension(const std::string& path, const std::string& form, bool is_stated) {
-  const std::string suffix = io::suffix_of(path);
-  const bool names_compression = io::is_listed(".gz .bz2 .xz .zst .zip", suffix);
-  const bool names_format = io::is_listed(".json .jsonl .npy .npz .pq .xlsx .safetensors", suffix);
-  if (!names_compression && (is_stated || !names_format)) return;
-  warn_usage(text("[export_table] a file named *", suffix, " gets uncompressed ", form,
-                  "; use the extension .csv, .tsv, .parquet or .feather"));
 }
 
 }  // namespace
@@ -144,24 +137,19 @@ void export_table(const HierarchyEmbedding& embedding, const std::string& path,
   constexpr const char* kOp = "export_table";
   const std::string form = table_format(path, format);
   const char delimiter = form == "tsv" ? '\t' : ',';
+  const bool is_text = form == "csv" || form == "tsv", is_guarded = is_text && guard_formulas;
   const HierarchyEmbedding now(embedding);  // NOLINT(performance-unnecessary-copy-initialization)
   const EmbeddedNodes& nodes = *EmbeddingState::of(now, kOp)->nodes;
   for (const auto* texts : {&nodes.names, &nodes.labels}) check_table_cells(*texts, delimiter);
-  warn_of_other_extension(path, form, format.has_value());
   const CoordinateText numbers(kOp, now);
   std::string header = nodes.labels.empty() ? "id" : text("id", delimiter, "label");
   for (std::size_t j = 0; j < numbers.cols(); ++j) header += text(delimiter, 'x', j);
   const Lines lines{header + '\n', nodes.names.size(), delimiter};
   const auto name_of = [&](std::size_t i) {
-    std::string cells = cell_of_name(nodes.names[i], guard_formulas);
-    if (nodes.labels.empty()) return cells;
-    const std::string& label = nodes.labels[i];
-    cells += delimiter;
-    return cells +
-           cell_of_name(guard_formulas ? io::without_inner_formulas(label) : label, guard_formulas);
+    const std::string id = cell_of_name(nodes.names[i], is_guarded);
+    return nodes.labels.empty() ? id : id + delimiter + cell_of_name(nodes.labels[i], is_guarded);
   };
-  if (form == "csv" || form == "tsv") return write_lines(kOp, path, numbers, lines, name_of);
-  require(!guard_formulas, Errc::invalid_value, kOp, "guard_formulas applies only to csv and tsv");
+  if (is_text) return write_lines(kOp, path, numbers, lines, name_of);
   std::string csv = lines.first;
   for (std::size_t i = 0; i < lines.count; ++i) numbers.add_line(csv += name_of(i), i, delimiter);
   ColumnarTable table{form, csv, std::vector<std::size_t>(numbers.cols())};
@@ -171,6 +159,7 @@ void export_table(const HierarchyEmbedding& embedding, const std::string& path,
 }
 
 void HierarchyEmbedding::export_csv(const std::string& path, bool guard_formulas) const {
+  io::check_csv_path("export_csv", path);
   const HierarchyEmbedding now(*this);
   const std::vector<std::string>& names = now.fitted("export_csv")->nodes->names;
   const auto has_crlf = [](const std::string& n) { return n.find("\r\n") != std::string::npos; };

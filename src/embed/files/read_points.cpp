@@ -230,8 +230,9 @@ void warn_of_numbered_header(const io::Table& table) {
 
 // Reads the tables that `export_csv` and `export_table` write. In a file from pandas, the column of
 // names has an empty title.
-NamedRows read_table(const std::string& path, char delimiter) {
+NamedRows read_table(const std::string& path, char delimiter, bool guard_formulas) {
   io::TableOptions options;
+  options.guard_formulas = guard_formulas;
   options.delimiter = delimiter;
   options.comment = "";
   options.longest = kLongest;
@@ -344,13 +345,14 @@ HierarchyEmbedding with_names(HierarchyEmbedding own, std::vector<std::string> n
 
 HierarchyEmbedding HierarchyEmbedding::read_points(const std::string& path,
                                                    std::vector<std::string> names,
-                                                   const PointSpace& space) {
+                                                   const PointSpace& space, bool guard_formulas) {
   return detail::read_points(path, std::move(names),
-                             detail::StatedSpace::unless_default(space.manifold, space.curvature));
+                             detail::StatedSpace::unless_default(space.manifold, space.curvature),
+                             guard_formulas);
 }
 
 HierarchyEmbedding detail::read_points(const std::string& path, std::vector<std::string> names,
-                                       const StatedSpace& stated) {
+                                       const StatedSpace& stated, bool guard_formulas) {
   NamedRows read;
   const std::string head(io::open_bytes(kRead, path)->next());
   if (holds_tensors(head)) {
@@ -364,7 +366,7 @@ HierarchyEmbedding detail::read_points(const std::string& path, std::vector<std:
     read = read_tensors(file, path, stated.curvature.has_value());
   } else {
     const char delimiter = delimiter_of(head, path);
-    read = delimiter == 0 ? read_lines(path) : read_table(path, delimiter);
+    read = delimiter == 0 ? read_lines(path) : read_table(path, delimiter, guard_formulas);
     if (read.may_lack_names && read.points.rows > 0) {
       detect_first_column(read, !names.empty(),
                           {stated.manifold_for({}), stated.curvature_for({})});

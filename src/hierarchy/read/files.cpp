@@ -75,6 +75,7 @@ io::TableOptions read::table_options(const char* op, const ReadOptions& options)
   out.code = Errc::invalid_value;
   out.format = options.format;
   out.part = options.part;
+  out.guard_formulas = options.guard_formulas;
 
   // An explicit layout, column, header or delimiter implies a table, not a graph format.
   const bool of_lines = options.layout == "paths" || options.layout == "indented";

@@ -92,6 +92,7 @@ std::string ReadOptions::json() const {
   if (no_label) out.set("label", Json::array());
   if (reverse) out.set("reverse", true);
   if (lengths) out.set("lengths", true);
+  if (!guard_formulas) out.set("guard_formulas", false);
   return out.dump({.repair = true});
 }
 
@@ -105,6 +106,7 @@ ReadOptions ReadOptions::from_json(std::string_view json) try {
   get("layout", out.layout);
   get("reverse", out.reverse);
   get("lengths", out.lengths);
+  get("guard_formulas", out.guard_formulas);
   out.no_label = given.contains("label") && out.label.empty();
   const Json columns = given.contains("columns") ? given["columns"] : Json::array();
   for (const Json& column : columns) {

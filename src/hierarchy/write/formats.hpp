@@ -47,7 +47,8 @@ using spiraltorch::percent_encoded;
 /// Describes what `read` would change in this table, if anything: it reads "1.0" as "1" if all ids
 /// are written so, normalises Unicode, and may take the lines for an outline.
 [[nodiscard]] std::optional<std::string> find_table_fault(const Hierarchy& h,
-                                                          std::string_view table, bool labels);
+                                                          std::string_view table, bool labels,
+                                                          bool is_guarded);
 
 /// Describes why a hierarchy is not a forest ("a cycle above 'dog'"), or returns nothing if it is
 /// one.

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <array>
 #include <span>
 
@@ -8,6 +9,8 @@
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/write/formats.hpp"
 #include "io/csv.hpp"
+#include "io/formats.hpp"
+#include "io/formulas.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -45,8 +48,9 @@ bool is_ambiguous_parent(std::string_view name) {
          !read::has_letter_or_digit(name) || name.find_first_of("|;,") != std::string_view::npos;
 }
 
-std::string pairs_text(const Hierarchy& h, bool weighted) {
-  const std::vector<std::string>& names = h.nodes();
+std::string pairs_text(const Hierarchy& h, bool weighted, bool guard_formulas) {
+  std::vector<std::string> names = h.nodes();
+  if (guard_formulas) std::ranges::transform(names, names.begin(), io::guarded);
   std::vector<bool> has_row(names.size(), false), linked(has_row);
   std::string out;
   for (const Edge& e : h.edges()) {
@@ -70,16 +74,17 @@ std::string pairs_text(const Hierarchy& h, bool weighted) {
 }  // namespace
 }  // namespace write
 
-void Hierarchy::write_tsv(const std::string& path) const {
+void Hierarchy::write_tsv(const std::string& path, bool guard_formulas) const {
+  io::check_csv_path(write::kWritePairs, path);
   for (const std::string& name : nodes()) {
     check_interrupt();
     write::check_pair_name(name);
   }
   const bool weighted = write::is_weighted(*this);
-  std::string whole = write::pairs_text(*this, weighted);
-  if (weighted || write::find_table_fault(*this, whole, false)) {
+  std::string whole = write::pairs_text(*this, weighted, guard_formulas);
+  if (weighted || write::find_table_fault(*this, whole, false, guard_formulas)) {
     whole.insert(0, weighted ? "child\tparent\tweight\n" : "child\tparent\n");
-    if (const auto fault = write::find_table_fault(*this, whole, false)) {
+    if (const auto fault = write::find_table_fault(*this, whole, false, guard_formulas)) {
       fail(Errc::invalid_value, write::kWritePairs, *fault);
     }
   }

@@ -34,10 +34,10 @@ std::vector<std::tuple<std::int32_t, std::int32_t, double>> sorted_edges(
 
 }  // namespace
 
-std::optional<std::string> find_table_fault(const Hierarchy& h, std::string_view table,
-                                            bool labels) {
+std::optional<std::string> find_table_fault(const Hierarchy& h, std::string_view table, bool labels,
+                                            bool is_guarded) {
   try {
-    const Hierarchy back = Hierarchy::read_text(table);
+    const Hierarchy back = Hierarchy::read_text(table, {.guard_formulas = is_guarded});
     std::vector<std::int32_t> ids;  // each node's id in the hierarchy that was read back
     bool same = back.len() == h.len();
     for (std::int32_t i = 0; std::cmp_less(i, h.len()); ++i) {

@@ -11,13 +11,18 @@
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
+#include "hierarchy/read/multi_table.hpp"
 #include "hierarchy/read/table_layout.hpp"
+#include "hierarchy/readers.hpp"
 #include "hierarchy/write/formats.hpp"
 #include "hierarchy/write/notes.hpp"
+#include "io/bytes.hpp"
 #include "io/columnar.hpp"
 #include "io/formats.hpp"
+#include "io/split.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -147,14 +152,47 @@ void warn_of_losses(const Hierarchy& h, const OutputFormat& form, const WriteOpt
                               : ""));
 }
 
+// Readers limit the lengths of names, IRIs and lines, but accept at least this many bytes.
+constexpr std::size_t kAlwaysReadable = 1000;
+
+bool has_long_name(const Hierarchy& h) {
+  for (std::int32_t i = 0; std::cmp_less(i, h.len()); ++i) {
+    if (std::max(h.nodes()[at(i)].size(), h.label(i).size()) > kAlwaysReadable) return true;
+  }
+  return false;
+}
+
+// Refuses content that `read` would refuse for its long names. In SKOS, short names can add up to
+// a long IRI.
+void check_readable(const Hierarchy& h, const OutputFormat& form,
+                    const std::function<void(const io::PutText&)>& content) {
+  const bool is_columnar = form.is_table() && form.delimiter == 0, is_long = has_long_name(h);
+  if (is_columnar || (!is_long && form.name != "skos")) return;
+  std::string whole;
+  content([&whole](std::string_view piece) { whole += piece; });
+  const auto is_short = [](std::string_view line) { return line.size() <= kAlwaysReadable; };
+  if (!is_long && std::ranges::all_of(io::split(whole, "\n"), is_short)) return;
+  try {
+    const std::string name = text("output", form.suffixes.substr(0, form.suffixes.find(' ')));
+    const auto table = io::open_table("read", name, std::make_unique<io::TextBytes>(whole),
+                                      read::table_options("read", {}));
+    (void)read_table({"read", name}, *table, ReadOptions());
+  } catch (const FormatError& error) {
+    fail(Errc::invalid_value, kWrite,
+         text("the file could not be read again, so shorten the names or write another format: ",
+              error.what()));
+  }
+}
+
 std::string whole_content(const Hierarchy& h, const OutputFormat& form, const WriteOptions& options,
                           const io::CsvStyle& style, StatementCounts& left_out) {
   if (!form.is_table())
     return form.text != nullptr ? form.text(h) : skos_text(h, options, left_out);
   const ResultTable table = h.table(options.layout);
   std::string csv = io::csv_text(table, style);
-  if (holds_texts(options) && !options.guard_formulas) {
-    if (const auto fault = find_table_fault(h, csv, options.layout == "edges"))
+  if (holds_texts(options)) {
+    if (const auto fault =
+            find_table_fault(h, csv, options.layout == "edges", style.guard_formulas))
       fail(Errc::invalid_value, kWrite, *fault);
   }
   return form.delimiter != 0 ? std::move(csv) : columnar_bytes(table, csv, form.name);
@@ -171,7 +209,6 @@ void check_options(const std::string& path, const std::optional<std::string>& fo
   };
   check_layout(options.layout);
   check(options.layout == "edges" || form.is_table(), "layout", "csv, tsv, parquet and feather");
-  check(!options.guard_formulas || form.delimiter != 0, "guard_formulas", "csv and tsv");
   check(!options.byte_order_mark || form.delimiter != 0, "byte_order_mark", "csv and tsv");
   check(!options.base_iri || form.name == "skos", "base_iri", "skos");
   check(!options.language || form.name == "skos", "language", "skos");
@@ -187,8 +224,8 @@ std::function<void(const io::PutText&)> prepare_content(const Hierarchy& h, cons
   check_options(path, format, options);
   const OutputFormat& form = choose_format(path, format);
   check_names(h, form);
-  const io::CsvStyle style{form.delimiter != 0 ? form.delimiter : ',', options.guard_formulas,
-                           put_cell};
+  const io::CsvStyle style{form.delimiter != 0 ? form.delimiter : ',',
+                           form.delimiter != 0 && options.guard_formulas, put_cell};
   std::function<void(const io::PutText&)> out;
   StatementCounts left_out;
   if (form.delimiter != 0 && !holds_texts(options)) {
@@ -198,6 +235,7 @@ std::function<void(const io::PutText&)> prepare_content(const Hierarchy& h, cons
       put(whole);
     };
   }
+  check_readable(h, form, out);
   warn_of_losses(h, form, options, std::move(left_out));
   if (!options.byte_order_mark) {
     return out;

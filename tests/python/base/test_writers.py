@@ -170,39 +170,6 @@ def test_messages_escape_terminal_control_characters(tmp_path):
         assert done.stdout.replace("\n", "").isprintable()
 
 
-# The quote goes before what OWASP's "CSV Injection" lists; one that is there stays one of its own.
-GUARDED = {
-    "=1+1": "'=1+1", "+1": "'+1", "-x": "'-x", "@cmd|x": "'@cmd|x", "\uff1d1": "'\uff1d1",
-    "'=1": "''=1", "'a": "'a", "a=1": "a=1", "1,5": "1,5", '=a"b': "'=a\"b",
-}  # fmt: skip
-
-
-def test_formulas_are_guarded_where_asked(tmp_path):
-    import csv
-
-    tree = Hierarchy.from_edges([(name, "r") for name in GUARDED])
-    embedding = HierarchyEmbedding(dim=2, epochs=1, burn_in=0)
-    embedding.fit(tree)
-
-    def cells(path, column):
-        with open(path, encoding="utf-8", newline="") as file:
-            return {row[column] for row in csv.reader(file)}
-
-    embedding.export_csv(tmp_path / "plain.csv")
-    assert cells(tmp_path / "plain.csv", 0) == {"r", *GUARDED}
-    embedding.export_csv(tmp_path / "e.csv", guard_formulas=True)
-    assert cells(tmp_path / "e.csv", 0) == {"r", *GUARDED.values()}
-    tree.write(tmp_path / "t.csv", guard_formulas=True)
-    assert cells(tmp_path / "t.csv", 0) == {"id", "r", *GUARDED.values()}
-    command = [sys.executable, "-m", "spiraltorch", "convert", "--guard-formulas"]
-    tree.write(tmp_path / "t.json")
-    subprocess.run([*command, tmp_path / "t.json", tmp_path / "c.csv"], check=True)
-    assert cells(tmp_path / "c.csv", 0) == {"id", "r", *GUARDED.values()}
-    with pytest.raises(st.InvalidArgument, match="only to csv and tsv, not to json"):
-        tree.write(tmp_path / "new.json", guard_formulas=True)
-    assert not (tmp_path / "new.json").exists()
-
-
 def test_copies_write_equal_files(writers, tmp_path):
     embedding = writers["embedding"][0].__self__
     embedding.save(tmp_path / "a")
@@ -224,3 +191,15 @@ def test_a_damaged_name_of_the_checksum_is_noticed(tmp_path):
         file.write_bytes(damaged)
         with pytest.raises(st.FormatError):
             st.nn.Linear(3, 2, name="a").load(file)
+
+
+@pytest.mark.parametrize("suffix", [".ttl", ".dot", ".nwk", ".graphml", ".json", ".csv"])
+@pytest.mark.parametrize("length", [2000, 20_000, 1_200_000])
+def test_a_long_name_is_refused_or_read_back(suffix, length, tmp_path):
+    tree = Hierarchy.from_edges([("x" * length, "top"), ("short", "top")])
+    try:
+        tree.write(tmp_path / f"tree{suffix}")
+    except st.InvalidArgument:
+        assert length > 2000 and not (tmp_path / f"tree{suffix}").exists()
+    else:
+        assert len(Hierarchy.read(tmp_path / f"tree{suffix}")) == 3

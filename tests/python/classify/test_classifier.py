@@ -291,6 +291,7 @@ def test_a_long_table_keeps_its_cells(model: PathClassifier, tmp_path: Path) -> 
     with open(tmp_path / "out.tsv", newline="") as file:
         rows = [(r["name"], r["path"], r["new_path"]) for r in csv.DictReader(file, delimiter="\t")]
     paths = model.predict_many(texts, threshold=0.9).paths
+    texts[2] = "'=1+1"
     assert rows == [(t, "old", " > ".join(p)) for t, p in zip(texts, paths, strict=True)]
 
 

@@ -92,7 +92,7 @@ def test_a_row_is_predicted_alike_in_every_batch_and_form(head, form):
 @FORMATS
 def test_files_are_read_alike_in_training_and_prediction(tmp_path, head, suffix):
     table, new = catalogue(), catalogue(9, seed=1)
-    new["name"][:4] = ["# aaa", "2 row planters in set", "NA", 'a "b", c;\nd']
+    new["name"][:4] = ["# aaa", "2 row planters in set", "NA", 'a "b", c; d\ne']
     expected = rounded(predictions(trained(table, head=head), new))
     classifier = PathClassifier(epochs=5, head=head)
     classifier.fit_file(written(tmp_path, suffix, table), TEXT, LABEL, features="e*")
@@ -311,7 +311,7 @@ def test_an_option_for_files_has_an_effect_or_warns(tmp_path, suffix):
         "threshold": 0.99,
         "top": 2,
         "why": 1,
-        "guard_formulas": True,
+        "guard_formulas": False,
         "text": ["formula", "brand"],
         "unlabelled": ["aaa"],
         "inner_nodes": True,
@@ -335,6 +335,8 @@ def test_an_option_for_files_has_an_effect_or_warns(tmp_path, suffix):
                     found = call(**{name: values[name]})
                 except st.Error:
                     continue  # the option was heeded
+            if (call, name) == (fit_file, "guard_formulas"):
+                continue  # the table has no guarded cell
             assert (found == usual) == any(f"{name} has no effect" in one for one in warned), name
 
 

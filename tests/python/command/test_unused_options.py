@@ -235,6 +235,7 @@ SILENT = {
     "--keep-off-topic": "the classifier stores it for its predictions",
     "--no-label": "the tables have no labels",
     "--iris": "the tables have no paths",
+    "--no-guard-formulas": "the tables have no formulas",
     "--cycles": "the hierarchies have no cycle",
     "--quiet": "it hides progress and notes, not results",
     "--access-log": "it adds to the log, not to results",
@@ -248,7 +249,6 @@ def is_silent(call, name):
     """The same for options that act in some modes, but not on these data."""
     out = call.get("out", call.get("--out", ""))
     return name in SILENT or {
-        "--guard-formulas": out.endswith(".csv"),
         "--space": out.endswith(".txt"),
         "--infer": "--edges" in call,  # which implies it
         "--allow-removal": "--add" not in call,

@@ -1,4 +1,4 @@
-"""`export_table` says when a file's extension does not describe what it writes."""
+"""Writers of tables refuse an extension that does not describe what they write."""
 
 import pytest
 
@@ -11,14 +11,16 @@ def embedding():
 
 
 @pytest.mark.parametrize("name", ["v.csv.gz", "v.tsv.gz", "v.npy", "v.jsonl", "v.xlsx", "v.pq"])
-def test_an_extension_of_another_format_gives_a_warning(embedding, tmp_path, name):
-    with pytest.warns(RuntimeWarning, match="gets uncompressed csv"):
-        embedding.export_table(tmp_path / name)
-    assert (tmp_path / name).read_text().startswith("id,x0,x1\n")
+def test_an_extension_of_another_format_is_refused(embedding, tmp_path, name):
+    tree = st.Hierarchy.from_edges([("a", "b")])
+    for write in (embedding.export_table, embedding.export_csv, tree.write_tsv):
+        with pytest.raises(st.InvalidArgument, match=f"named \\*.{name.split('.')[-1]}"):
+            write(tmp_path / name)
+    assert not (tmp_path / name).exists()
 
 
 def test_a_stated_format_overrides_the_extension_but_compresses_nothing(embedding, tmp_path):
     embedding.export_table(tmp_path / "v.npy", format="tsv")
-    with pytest.warns(RuntimeWarning, match="gets uncompressed tsv"):
+    assert (tmp_path / "v.npy").read_text().startswith("id\tx0\tx1\n")
+    with pytest.raises(st.InvalidArgument, match="uncompressed"):
         embedding.export_table(tmp_path / "v.tsv.gz", format="tsv")
-    assert (tmp_path / "v.tsv.gz").read_bytes() == (tmp_path / "v.npy").read_bytes()

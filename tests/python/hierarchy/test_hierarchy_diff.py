@@ -4,8 +4,6 @@ import csv
 import io
 import pickle
 import random
-import subprocess
-import sys
 import unicodedata
 
 import pytest
@@ -213,18 +211,6 @@ def test_definitions_that_an_embedding_does_not_store_are_no_change(tmp_path):
     h.embed(dim=2).save(tmp_path / "e.safetensors")
     stored = HierarchyEmbedding.load(tmp_path / "e.safetensors").hierarchy
     assert not stored.diff(h) and not h.diff(stored)
-
-
-def test_formulas_are_guarded_on_request(tmp_path):
-    old = table(tmp_path / "old.csv", {1: ("Shop", []), 2: ("Toys", [1])})
-    new = table(tmp_path / "new.csv", {1: ("Shop", []), 2: ("Toys", [1]), 3: ("=1+1", [1])})
-    assert '"=1+1"' in old.diff(new).to_csv()
-    guarded = old.diff(new).to_csv(guard_formulas=True)
-    assert '"\'=1+1"' in guarded
-    words = [sys.executable, "-m", "spiraltorch", "diff", "old.csv", "new.csv", "--guard-formulas"]
-    options = {"cwd": tmp_path, "capture_output": True, "text": True}
-    assert subprocess.run([*words, "--csv"], check=True, **options).stdout == guarded
-    assert "needs --csv" in subprocess.run(words, check=False, **options).stderr
 
 
 @pytest.mark.parametrize("seed", range(5))

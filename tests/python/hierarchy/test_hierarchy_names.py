@@ -118,16 +118,6 @@ def test_a_model_accepts_the_labels_that_it_was_trained_with(read):
         assert classifier.classes == classes
 
 
-def test_an_update_keeps_the_names_of_classes_that_its_hierarchy_lacks(read):
-    classifier = fitted(["cor", "lung"], read(ORGANS, "organs.obo"))
-    more = read("id,parent_id,name\nX:1,,organ\nX:4,X:1,liver\n")
-    with pytest.warns(RuntimeWarning, match="hierarchy lacks 2"):
-        classifier.fit(["bile"], ["liver"], hierarchy=more, update=True)
-    texts = [*texts_for("ab"), "bile"]
-    by_id = classifier.evaluate(texts, ["X:2", "X:3", "X:4"])
-    assert classifier.evaluate(texts, ["cor", "organ > lung", "liver"]).json() == by_id.json()
-
-
 def test_a_model_without_its_hierarchy_finds_derived_names_by_their_paths():
     """The file is `fitted(labels, LEVELS, dim=32)` of version 0.2.0."""
     classifier = PathClassifier.load(ROOT / "tests/compat/classify/derived-names.safetensors")
@@ -330,7 +320,9 @@ def test_every_output_reads_back_with_hostile_names(seed, tmp_path):
     classifier = fitted(nodes, h, separator=separator, epochs=30)
     assert learnt(classifier, nodes) == nodes
     (tmp_path / "in.csv").write_text("\n".join(["text", *texts]))
-    classifier.label_file(tmp_path / "in.csv", tmp_path / "out.csv", text="text")
+    classifier.label_file(
+        tmp_path / "in.csv", tmp_path / "out.csv", text="text", guard_formulas=False
+    )
     rows = list(csv.DictReader((tmp_path / "out.csv").read_text("utf-8").splitlines()))
     for column in ("path", "path_labels"):
         assert classifier.evaluate(texts, [row[column] for row in rows]).accuracy == 1

@@ -307,12 +307,11 @@ def test_mapping_files_read_back_as_confirmed(tmp_path, name):
     swapped = dict(zip(index.hierarchy.nodes, reversed(index.hierarchy.nodes), strict=True))
     index.match(index, confirmed=swapped).write(path)
     assert {k: names(v)[0] for k, v in dict(index.match(index, confirmed=path)).items()} == swapped
+    index.match(index).write(path, guard_formulas=False)
     with open(path, encoding="utf-8", newline="") as file:
         lines = [line for line in file if not line.startswith("#")]
     rows = list(csv.reader(lines, delimiter="," if name == "m.csv" else "\t"))
     assert [row[1].split() for row in rows[1:]] == [node.split() for node in index.hierarchy.nodes]
-    index.match(index).write(path, guard_formulas=True)
-    assert "'=root" in path.read_text()
 
 
 OBO = "http://purl.obolibrary.org/obo/"

@@ -230,9 +230,10 @@ TEST_CASE("deep trees need no recursion") {
 
 TEST_CASE("guard_formulas quotes names that spreadsheets would evaluate") {
   const Hierarchy h = Hierarchy::from_edges({{"=1+1", "r"}, {"'-x", "r"}, {"a=1", "r"}});
-  CHECK(h.write_text("csv", {.guard_formulas = true}) == "id,parent\n'=1+1,r\n''-x,r\na=1,r\nr,\n");
-  CHECK(h.write_text("tsv").find("\n=1+1\tr\n") != std::string::npos);
-  check_error(Errc::invalid_value, [&] { (void)h.write_text("json", {.guard_formulas = true}); });
+  CHECK(h.write_text("csv") == "id,parent\n'=1+1,r\n''-x,r\na=1,r\nr,\n");
+  CHECK(h.write_text("tsv", {.guard_formulas = false}).find("\n=1+1\tr\n") != std::string::npos);
+  CHECK(Hierarchy::read_text(h.write_text("csv")).nodes() == h.nodes());
+  CHECK(Hierarchy::read_text(h.write_text("csv"), {.guard_formulas = false}).nodes()[0] == "'=1+1");
   HierarchyEmbedding e({.dim = 2, .epochs = 1, .burn_in = 0});
   e.fit(h);
   const TemporaryFolder folder;
