@@ -8392,7 +8392,8 @@ class Prediction:
     """
     A module's predictions: classes with names and probabilities, or numbers.
 
-    An attribute that has no meaning for the outputs raises Unsupported.
+    An attribute that has no meaning for the outputs raises Unsupported. Each is computed
+    once, and lists are read-only.
 
     Parameters
     ----------
@@ -8415,6 +8416,16 @@ class Prediction:
     @property
     def outputs(self) -> Tensor:
         """The module's raw outputs, on the CPU."""
+
+    def top(self, count: int = 3) -> list[list[tuple[str | int, float]]]:
+        """
+        The `count` most likely classes of each row as (label, probability), the best
+        first.
+        """
+
+    def __len__(self) -> int: ...
+
+    def __repr__(self) -> str: ...
 
     @property
     def names(self) -> list[str]:
@@ -8440,16 +8451,6 @@ class Prediction:
         The predicted value of each row: a number for a regression, and for classes that are
         integers or Booleans, the target's own value.
         """
-
-    def top(self, count: int = 3) -> list[list[tuple[str | int, float]]]:
-        """
-        The `count` most likely classes of each row as (label, probability), the best
-        first.
-        """
-
-    def __len__(self) -> int: ...
-
-    def __repr__(self) -> str: ...
 
     def __getstate__(self) -> tuple[Any, ...]: ...
 
@@ -9067,9 +9068,9 @@ class Hierarchy:
         """
 
     @staticmethod
-    def read(path: spiraltorch.typing.AnyPath | Sequence[spiraltorch.typing.AnyPath] | spiraltorch.typing.Frame | Mapping[Any, Any] | spiraltorch.typing.Readable, columns: Sequence[int | str | tuple[int | str, int | str]] | None = None, header: bool | None = None, delimiter: str | None = None, encoding: str | None = None, reverse: bool = False, relation: str | Sequence[str] | None = None, format: str | None = None, part: str | None = None, lengths: bool = False, layout: str | None = None, *, id: int | str | None = None, label: int | str | Sequence[int | str] | None = None, definition: int | str | None = None, children: str | Sequence[str] | None = None, language: str | None = None, quotechar: str | None = None, parents: int | str | Sequence[int | str] | None = None) -> Hierarchy:
+    def read(path: spiraltorch.typing.AnyPath | Sequence[spiraltorch.typing.AnyPath] | spiraltorch.typing.Frame | Mapping[Any, Any] | spiraltorch.typing.Readable, columns: Sequence[int | str | tuple[int | str, int | str]] | None = None, header: bool | None = None, delimiter: str | None = None, encoding: str | None = None, reverse: bool = False, relation: str | Sequence[str] | None = None, format: str | None = None, part: str | None = None, lengths: bool = False, layout: str | None = None, *, id: int | str | None = None, label: int | str | Sequence[int | str] | None = None, definition: int | str | None = None, children: str | Sequence[str] | None = None, language: str | None = None, quotechar: str | None = None, parents: int | str | Sequence[int | str] | None = None, guard_formulas: bool = True) -> Hierarchy:
         """
-        Reads a hierarchy in any supported format: a table of children and parents, an outline, paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; compressed or not. The roles of a table's columns are detected from their names and values; columns= names them (child, parent and perhaps weight, by number or name), reverse=True takes the first for the parent. layout: 'edges', 'levels', 'paths', 'parent_paths', 'codes', 'depth', 'indented', 'stairs', 'children', 'triples', 'parent_rows', 'closure' or 'prefixed_paths', whose columns columns= then names. parents: the columns of parents, such as ['mum', 'dad']; columns= then omits the parent. A level may be a pair of a code and a label column. id, label, definition: the columns of these roles; several label columns are joined, and label=[] reads none. children: the key or keys of the children in nested JSON and YAML, or the elements of XML that are nodes. language: that of the labels and definitions. Columns such as prefLabel@fr, altLabel and notation are read too. report()['options'] repeats a reading. relation: those to read, such as 'part_of'. part: a sheet, or a file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a folder or an archive are one hierarchy: files with the same titles are one table, edges are joined, and tables of ids and names give labels. In place of a path it takes an object with read(), such as an open file, a data frame, a dict of parents as from_edges does, a tree as a dict of lists of children, or nested dicts as in JSON.
+        Reads a hierarchy in any supported format: a table of children and parents, an outline, paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; compressed or not. The roles of a table's columns are detected from their names and values; columns= names them (child, parent and perhaps weight, by number or name), reverse=True takes the first for the parent. layout: 'edges', 'levels', 'paths', 'parent_paths', 'codes', 'depth', 'indented', 'stairs', 'children', 'triples', 'parent_rows', 'closure' or 'prefixed_paths', whose columns columns= then names. parents: the columns of parents, such as ['mum', 'dad']; columns= then omits the parent. A level may be a pair of a code and a label column. id, label, definition: the columns of these roles; several label columns are joined, and label=[] reads none. children: the key or keys of the children in nested JSON and YAML, or the elements of XML that are nodes. language: that of the labels and definitions. Columns such as prefLabel@fr, altLabel and notation are read too. guard_formulas=False keeps the apostrophe that write puts before a formula. report()['options'] repeats a reading. relation: those to read, such as 'part_of'. part: a sheet, or a file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a folder or an archive are one hierarchy: files with the same titles are one table, edges are joined, and tables of ids and names give labels. In place of a path it takes an object with read(), such as an open file, a data frame, a dict of parents as from_edges does, a tree as a dict of lists of children, or nested dicts as in JSON.
         """
 
     @staticmethod
@@ -9129,8 +9130,10 @@ class Hierarchy:
     def index(self, name: str | int) -> int:
         """Id of a name, or of a label that one node alone has."""
 
-    def write_tsv(self, path: spiraltorch.typing.AnyPath) -> None:
-        """child, parent and, unless all are 1, weight, separated by tabs."""
+    def write_tsv(self, path: spiraltorch.typing.AnyPath, guard_formulas: bool = True) -> None:
+        """
+        child, parent and, unless all are 1, weight, separated by tabs. guard_formulas is as in write.
+        """
 
     def report(self) -> dict[str, Any]:
         """What was read and what was left out, with warnings."""
@@ -9144,20 +9147,6 @@ class Hierarchy:
     def to_networkx(self) -> Any:
         """
         A networkx.DiGraph with an edge from each child to its parent, as from_edges takes it.
-        """
-
-    @property
-    def nodes(self) -> list[str]:
-        """Names by id. Each access builds a new list, so store it before a loop."""
-
-    @property
-    def edges(self) -> list[tuple[int, int, float]]:
-        """(child id, parent id, weight) triples, in a new list at each access."""
-
-    @property
-    def labels(self) -> list[str]:
-        """
-        By id, the label beside a name, else the name, in a new list at each access.
         """
 
     def __contains__(self, name: object | None) -> bool: ...
@@ -9174,9 +9163,21 @@ class Hierarchy:
 
     def __repr__(self) -> str: ...
 
-    def write(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False, *, layout: str = 'edges', base_iri: str | None = None, language: str | None = None, iris: str | None = None, byte_order_mark: bool = False) -> None:
+    @property
+    def nodes(self) -> list[str]:
+        """Names by id, as a read-only list."""
+
+    @property
+    def edges(self) -> list[tuple[int, int, float]]:
+        """(child id, parent id, weight) triples, as a read-only list."""
+
+    @property
+    def labels(self) -> list[str]:
+        """By id, the label beside a name, else the name, as a read-only list."""
+
+    def write(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = True, *, layout: str = 'edges', base_iri: str | None = None, language: str | None = None, iris: str | None = None, byte_order_mark: bool = False) -> None:
         """
-        Writes .csv, .tsv, .parquet or .feather in a `layout` of `to_pandas`, or .json, .dot, .graphml, .nwk or .ttl. `format`, such as 'newick' or 'skos', overrides the extension. JSON is nested for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). SKOS puts `base_iri` before names that are no IRIs, and tags the texts that have no tag with `language`. `iris` names a node without an id by its name ('names', the default with `base_iri`) or by its path ('paths'). One warning counts what the file leaves out. guard_formulas=True, for csv and tsv, puts a single quote before names and labels that spreadsheets would run, such as '=1+1'; read takes it for a part of the name. byte_order_mark=True, for csv and tsv, lets Excel recognise UTF-8.
+        Writes .csv, .tsv, .parquet or .feather in a `layout` of `to_pandas`, or .json, .dot, .graphml, .nwk or .ttl. `format`, such as 'newick' or 'skos', overrides the extension. JSON is nested for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). SKOS puts `base_iri` before names that are no IRIs, and tags the texts that have no tag with `language`. `iris` names a node without an id by its name ('names', the default with `base_iri`) or by its path ('paths'). One warning counts what the file leaves out. In csv and tsv, texts that spreadsheets would run, such as '=1+1' or '@home', get an apostrophe, which read strips again; guard_formulas=False writes exact cells. byte_order_mark=True, for csv and tsv, lets Excel recognise UTF-8.
         """
 
     def to_pandas(self, layout: str = 'edges') -> Any:
@@ -9554,11 +9555,11 @@ class HierarchyEmbedding:
 
     @property
     def names(self) -> list[str]:
-        """Names by row."""
+        """Names by row, as a read-only list."""
 
     @property
     def labels(self) -> list[str]:
-        """By row, the label beside a name, else the name."""
+        """By row, the label beside a name, else the name, as a read-only list."""
 
     def label(self, name: str | int) -> str:
         """The label beside a node's name, else the name."""
@@ -9608,9 +9609,9 @@ class HierarchyEmbedding:
     def load(path: spiraltorch.typing.AnyPath) -> HierarchyEmbedding:
         """Reads what save wrote."""
 
-    def export_csv(self, path: spiraltorch.typing.AnyPath, guard_formulas: bool = False) -> None:
+    def export_csv(self, path: spiraltorch.typing.AnyPath, guard_formulas: bool = True) -> None:
         """
-        name, then coordinates, separated by commas. Spreadsheets run a name such as '=1+1' as a formula: guard_formulas=True puts a single quote before it, which other programs take for a part of the name.
+        name, then coordinates, separated by commas. guard_formulas is as in `Hierarchy.write`.
         """
 
     def __len__(self) -> int: ...
@@ -9878,7 +9879,7 @@ class HierarchyEmbedding:
         """
 
     @staticmethod
-    def read_points(path: spiraltorch.typing.AnyPath, names: Sequence[str] | None = None, manifold: str = 'poincare', curvature: float = -1.0) -> HierarchyEmbedding:
+    def read_points(path: spiraltorch.typing.AnyPath, names: Sequence[str] | None = None, manifold: str = 'poincare', curvature: float = -1.0, *, guard_formulas: bool = True) -> HierarchyEmbedding:
         """
         Reads points from word2vec's text format, CSV, rows of numbers or safetensors.
 
@@ -9897,13 +9898,15 @@ class HierarchyEmbedding:
         curvature : float, default -1.0
             The curvature, which is negative. A space that the file records replaces both defaults.
             An explicit value that differs from it causes a warning.
+        guard_formulas : bool, default True
+            As in `Hierarchy.read`.
         """
 
     @staticmethod
     def from_gensim(model: Any) -> HierarchyEmbedding:
         """An embedding of the points of `model`, a PoincareModel of gensim."""
 
-    def export_table(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False) -> None:
+    def export_table(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = True) -> None:
         """
         Writes a table with the columns id, label if there are labels, and x0, x1, …
 
@@ -9913,7 +9916,7 @@ class HierarchyEmbedding:
             The file. Text has as many digits as the precision of the points needs.
         format : {'csv', 'tsv', 'parquet', 'feather'}, optional
             By default the extension selects it.
-        guard_formulas : bool, default False
+        guard_formulas : bool, default True
             As in `Hierarchy.write`.
         """
 
@@ -10463,7 +10466,7 @@ class HierarchyDiff:
         needs no pandas. For a hierarchy, `layout` is as in `to_pandas`.
         """
 
-    def to_csv(self, guard_formulas: bool = False) -> str:
+    def to_csv(self, guard_formulas: bool = True) -> str:
         """
         CSV text with a row for each change. guard_formulas is as for `Hierarchy.write`.
         """
@@ -11406,7 +11409,7 @@ class HierarchyMapping:
     def items(self) -> ItemsView[str, list[tuple[str, float]]]:
         """Each node with its ranked counterparts."""
 
-    def write(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False) -> None:
+    def write(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = True) -> None:
         """
         Writes one row for each pair, with labels, rank and score.
 
@@ -11424,8 +11427,8 @@ class HierarchyMapping:
             By default it follows from the extension, which for SSSOM is .sssom.tsv.
             'sssom' identifies a node without an id by its path, and 'sssom-names' by its
             name.
-        guard_formulas : bool, default False
-            As in `Hierarchy.write`.
+        guard_formulas : bool, default True
+            As in `Hierarchy.write`. SSSOM always has exact cells.
         """
 
     def __repr__(self) -> str: ...
@@ -11677,7 +11680,7 @@ class PathAnswer:
     def __setstate__(self, arg: tuple[Sequence[str], Sequence[float], float, bool], /) -> None: ...
 
 class PathAnswers:
-    """The predictions for many texts."""
+    """The predictions for many texts. Their lists are read-only."""
 
     @property
     def paths(self) -> list[tuple[str, ...]]:
@@ -11744,12 +11747,12 @@ class PathReport:
     @property
     def single_text_classes(self) -> int:
         """
-        Classes with one distinct text in this training, which is never held out.
+        Classes with one distinct text in this training. An update counts only new classes.
         """
 
     @property
     def single_text_share(self) -> float:
-        """Fraction of the training's texts in those classes."""
+        """The fraction of all texts so far that is in those classes."""
 
     @property
     def from_names(self) -> int:
@@ -11898,7 +11901,7 @@ class PathClassifier:
             Whether a text may have several labels.
         label_separator : str, optional
             Separates the labels in one string; by default ';' or '|'. Labels that look like
-            lists with commas cause a warning.
+            lists with commas are refused unless it is given.
         reject_off_topic : bool, default True
             With `multilabel`, whether to give no label to a text that is empty, or of
             which much less is recognised than of the labelled texts. Empty columns do not
@@ -11928,9 +11931,7 @@ class PathClassifier:
 
     @property
     def hierarchy(self) -> Hierarchy | None:
-        """
-        The hierarchy that it was last trained with, or None. It includes the classes that an update's hierarchy lacked.
-        """
+        """The hierarchy that it was last trained with, or None."""
 
     @property
     def is_fitted(self) -> bool:
@@ -11944,7 +11945,9 @@ class PathClassifier:
 
     @property
     def is_calibrated(self) -> bool:
-        """Whether enough texts were held out to calibrate the confidences."""
+        """
+        Whether the confidences are calibrated. That needs enough held-out texts, and at most a tenth of the texts alone in their class.
+        """
 
     @property
     def threshold(self) -> float | None:
@@ -11972,7 +11975,7 @@ class PathClassifier:
         texts : iterable
             Strings, or rows with one for each column. The first 65,536 bytes are used.
             Column names are stored, and later input is matched by them: extra columns are
-            ignored, and a renamed one replaces the missing one with a warning.
+            ignored, and a single renamed one replaces the missing one with a warning.
         labels : iterable
             For each text, the names of its path's levels, or one string with separators.
             Empty levels are dropped. Codes remain text, so 007 and 7 differ, and floats
@@ -11987,7 +11990,8 @@ class PathClassifier:
         hierarchy : Hierarchy, optional
             The taxonomy, which is stored in the model. A label then names a node by id,
             label or path, and '/' separates levels too. A leaf without texts is trained
-            on its name, and is predicted less readily.
+            on its name, and is predicted less readily. An update removes the classes that
+            it lacks.
         update : bool, default False
             Whether to continue the training, with new words and classes. It reports only
             on its own texts, and never holds out one that was trained on. It recalibrates
@@ -12013,7 +12017,7 @@ class PathClassifier:
             The scores on held-out texts.
         """
 
-    def evaluate_file(self, path: spiraltorch.typing.AnyPath, text: str | int | Sequence[str | int] | None = None, label: str | int | Sequence[str | int] | None = None, *, suspects: int = 20, header: bool = True) -> PathReport:
+    def evaluate_file(self, path: spiraltorch.typing.AnyPath, text: str | int | Sequence[str | int] | None = None, label: str | int | Sequence[str | int] | None = None, *, suspects: int = 20, header: bool = True, guard_formulas: bool = True) -> PathReport:
         """
         Compares predictions with the labels of a table, as `evaluate` does.
 
@@ -12025,11 +12029,13 @@ class PathClassifier:
             The table's columns; by default those used in training.
         header : bool, default True
             Whether the table has a header. If not, give columns by position, from 0.
+        guard_formulas : bool, default True
+            As in `Hierarchy.read`.
         suspects : int, default 20
             The maximum number of suspected label errors in the report.
         """
 
-    def fit_file(self, path: spiraltorch.typing.AnyPath, text: str | int | Sequence[str | int] | None = None, label: str | int | Sequence[str | int] | None = None, *, features: str | int | Sequence[str | int] | None = None, weight: str | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, hierarchy: Hierarchy | None = None, update: bool = False, checkpoint: spiraltorch.typing.AnyPath | None = None, checkpoint_seconds: float = 30.0, suspects: int = 20, unlabelled: Iterable[str | int | None | Sequence[str | int | None]] | None = None, inner_nodes: bool | None = None, header: bool = True) -> PathReport:
+    def fit_file(self, path: spiraltorch.typing.AnyPath, text: str | int | Sequence[str | int] | None = None, label: str | int | Sequence[str | int] | None = None, *, features: str | int | Sequence[str | int] | None = None, weight: str | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, hierarchy: Hierarchy | None = None, update: bool = False, checkpoint: spiraltorch.typing.AnyPath | None = None, checkpoint_seconds: float = 30.0, suspects: int = 20, unlabelled: Iterable[str | int | None | Sequence[str | int | None]] | None = None, inner_nodes: bool | None = None, header: bool = True, guard_formulas: bool = True) -> PathReport:
         """
         Trains on a table, which may be sorted and larger than memory.
 
@@ -12054,6 +12060,8 @@ class PathClassifier:
             As in `Hierarchy.read`; detected by default.
         header : bool, default True
             Whether the table has a header. If not, give columns by position, from 0.
+        guard_formulas : bool, default True
+            As in `Hierarchy.read`.
         hierarchy, update, checkpoint, checkpoint_seconds, suspects, unlabelled, inner_nodes
             As in `fit`.
 
@@ -12164,7 +12172,7 @@ class PathClassifier:
             The scores.
         """
 
-    def label_file(self, path: spiraltorch.typing.AnyPath, out: spiraltorch.typing.AnyPath, *, threshold: float | None = None, top: int = 0, why: int = 0, guard_formulas: bool = False, text: str | int | Sequence[str | int] | None = None, features: str | int | Sequence[str | int] | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, lines: bool = False, header: bool = True) -> int:
+    def label_file(self, path: spiraltorch.typing.AnyPath, out: spiraltorch.typing.AnyPath, *, threshold: float | None = None, top: int = 0, why: int = 0, guard_formulas: bool = True, text: str | int | Sequence[str | int] | None = None, features: str | int | Sequence[str | int] | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, lines: bool = False, header: bool = True) -> int:
         """
         Copies a table row by row, and appends the predictions.
 
@@ -12184,8 +12192,8 @@ class PathClassifier:
             The number of most likely classes, in choice_1, choice_1_confidence and so on.
         why : int, default 0
             The number of most influential words, in the column why.
-        guard_formulas : bool, default False
-            As in `Hierarchy.write`.
+        guard_formulas : bool, default True
+            As in `Hierarchy.read` and `Hierarchy.write`.
         text, features : str or list of str, optional
             The columns to read; by default those of the training.
         delimiter, encoding, part : str, optional

@@ -6,6 +6,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "cached.hpp"
 #include "classify.hpp"
 #include "stored.hpp"
 #include "tables.hpp"
@@ -70,18 +71,19 @@ Result<"list[tuple[str, ...]]"> paths_of(const IndexedAnswers& answers) {
 }
 
 void bind_answers(nb::module_& m) {
-  nb::class_<IndexedAnswers>(m, "PathAnswers", "The predictions for many texts.")
-      .def_prop_ro("paths", paths_of, "The predicted path of each text.")
-      .def_prop_ro("confidences", &IndexedAnswers::confidences,
-                   "The `confidence` of each text's prediction.")
-      .def_prop_ro("nodes", &IndexedAnswers::nodes,
-                   "An integer id of each text's path; the empty path has id 0.")
-      .def(
-          "__getitem__",
-          [](const IndexedAnswers& all, std::int64_t row) {
-            return all[row < 0 && row >= -all.size() ? row + all.size() : row];
-          },
-          "row"_a)
+  nb::class_<IndexedAnswers> c(m, "PathAnswers", nb::is_weak_referenceable(),
+                               "The predictions for many texts. Their lists are read-only.");
+  def_cached(c, "paths", paths_of, "The predicted path of each text.");
+  def_cached(c, "confidences", &IndexedAnswers::confidences,
+             "The `confidence` of each text's prediction.");
+  def_cached(c, "nodes", &IndexedAnswers::nodes,
+             "An integer id of each text's path; the empty path has id 0.");
+  c.def(
+       "__getitem__",
+       [](const IndexedAnswers& all, std::int64_t row) {
+         return all[row < 0 && row >= -all.size() ? row + all.size() : row];
+       },
+       "row"_a)
       .def("__iter__",
            [](nb::handle_t<IndexedAnswers> self) {
              return Result<"collections.abc.Iterator[PathAnswer]">(
@@ -134,9 +136,9 @@ void bind_path_report(nb::module_& m) {
   c.def_ro("added_classes", &PathReport::added_classes, "The classes that an update has added.");
   c.def_ro("untested_classes", &PathReport::untested_classes, "Classes without a tested text.");
   c.def_ro("single_text_classes", &PathReport::single_text_classes,
-           "Classes with one distinct text in this training, which is never held out.");
+           "Classes with one distinct text in this training. An update counts only new classes.");
   c.def_ro("single_text_share", &PathReport::single_text_share,
-           "Fraction of the training's texts in those classes.");
+           "The fraction of all texts so far that is in those classes.");
   c.def_ro("from_names", &PathReport::from_names,
            "Leaves trained on their names; not counted in `learnt`.");
   c.def_ro("unknown_labels", &PathReport::unknown_labels,

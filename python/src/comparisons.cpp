@@ -43,7 +43,7 @@ std::optional<Comparable> python_number_in(nb::handle object) {
 
 // Returns nothing for a list that is no matrix, which then equals no tensor.
 std::optional<Comparable> list_in(nb::handle object) {
-  if (PyList_CheckExact(object.ptr()) == 0 || nb::len(object) == 0) return {};
+  if (PyList_Check(object.ptr()) == 0 || nb::len(object) == 0) return {};
   try {
     return import_array(object, st::CopyPolicy::always);
   } catch (const std::exception&) {

@@ -12,6 +12,7 @@
 
 #include "aliases.hpp"
 #include "arrays.hpp"
+#include "cached.hpp"
 #include "node_arguments.hpp"
 #include "progress_end.hpp"
 #include "stored.hpp"
@@ -155,15 +156,20 @@ void bind_results(nb::module_& m) {
 
 // Another thread may fit the embedding: a copy stays as it is, and keeps the names that it gives
 // out no longer than it lives.
-std::vector<std::string> names_of(const HierarchyEmbedding& e) {
-  return HierarchyEmbedding(e).names();
+auto cached_names(const HierarchyEmbedding& e) {
+  const HierarchyEmbedding now(e);
+  return cached(
+      e, "names", [&] { return now.names(); }, st::detail::names_owner(now));
 }
 
-std::vector<std::string> labels_of(const HierarchyEmbedding& e) {
+auto cached_labels(const HierarchyEmbedding& e) {
   const HierarchyEmbedding now(e);
-  std::vector<std::string> out;
-  for (std::int64_t row = 0; row < std::ssize(now.names()); ++row) out.push_back(now.label(row));
-  return out;
+  const auto labels = [&] {
+    std::vector<std::string> out;
+    for (std::int64_t row = 0; row < now.size(); ++row) out.push_back(now.label(row));
+    return out;
+  };
+  return cached(e, "labels", labels, st::detail::names_owner(now));
 }
 
 void bind_use(nb::class_<HierarchyEmbedding>& c) {
@@ -177,8 +183,9 @@ void bind_use(nb::class_<HierarchyEmbedding>& c) {
   c.def_prop_ro(
       "vectors", &HierarchyEmbedding::vectors,
       "(nodes, dim) points, a copy; (nodes, dim + 1), time first, of a Lorentz embedding.");
-  c.def_prop_ro("names", names_of, "Names by row.");
-  c.def_prop_ro("labels", labels_of, "By row, the label beside a name, else the name.");
+  c.def_prop_ro("names", cached_names, "Names by row, as a read-only list.");
+  c.def_prop_ro("labels", cached_labels,
+                "By row, the label beside a name, else the name, as a read-only list.");
   c.def(
       "label",
       [](const HierarchyEmbedding& e, const NodeArgument& name) {
@@ -200,9 +207,8 @@ void bind_use(nb::class_<HierarchyEmbedding>& c) {
         return text && e.contains(*text);
       },
       "name"_a.none());
-  c.def("__iter__", [](const HierarchyEmbedding& e) -> NameIterator {
-    return nb::iter(nb::cast(names_of(e)));
-  });
+  c.def("__iter__",
+        [](const HierarchyEmbedding& e) -> NameIterator { return nb::iter(cached_names(e)); });
   c.def_prop_ro("epochs_done", &HierarchyEmbedding::epochs_done, "Epochs trained.");
   c.def_prop_ro("exact_nodes", &HierarchyEmbedding::exact_nodes,
                 "The certificate of a constructed embedding: the number of nodes whose ancestors "
@@ -231,11 +237,8 @@ void bind_use(nb::class_<HierarchyEmbedding>& c) {
       "safetensors with names, model, training state and the hierarchy's edges, which "
       "hierarchy=False leaves out; with index=True also what search.Index needs.");
   c.def_static("load", on_file(&HierarchyEmbedding::load), "path"_a, "Reads what save wrote.");
-  c.def(
-      "export_csv", on_file(&HierarchyEmbedding::export_csv), "path"_a, "guard_formulas"_a = false,
-      "name, then coordinates, separated by commas. Spreadsheets run a name such as '=1+1' as a "
-      "formula: guard_formulas=True puts a single quote before it, which other programs take for a "
-      "part of the name.");
+  c.def("export_csv", on_file(&HierarchyEmbedding::export_csv), "path"_a, "guard_formulas"_a = true,
+        "name, then coordinates, separated by commas. guard_formulas is as in `Hierarchy.write`.");
   c.def("__len__",
         [](const HierarchyEmbedding& e) { return HierarchyEmbedding(e).names().size(); });
   c.def("__repr__", &HierarchyEmbedding::repr);
@@ -246,6 +249,7 @@ void bind_use(nb::class_<HierarchyEmbedding>& c) {
 void bind_embed(nb::module_& m) {
   bind_results(m);
   auto c = nb::class_<HierarchyEmbedding>(m, "HierarchyEmbedding", embedding_slots(),
+                                          nb::is_weak_referenceable(),
                                           "Points of the Poincaré ball for the nodes of a "
                                           "hierarchy (Nickel & Kiela 2017).");
   std::apply([&c](const auto&... fields) { bind_constructor(c, fields...); },

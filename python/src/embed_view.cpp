@@ -8,6 +8,7 @@
 #include "aliases.hpp"
 #include "arrays.hpp"
 #include "arrow_stream.hpp"
+#include "cached.hpp"
 #include "embed.hpp"
 #include "node_arguments.hpp"
 
@@ -135,10 +136,10 @@ void bind_embed_view(nb::class_<HierarchyEmbedding>& c) {
   c.def("_repr_html_", cell_of, "What a notebook shows: the disk, in a frame of its own.");
   c.def_prop_ro(
       "hierarchy",
-      [](const HierarchyEmbedding& e) -> std::optional<Hierarchy> {
+      [](const HierarchyEmbedding& e) {
         const auto hierarchy = e.hierarchy();
-        if (!hierarchy) return std::nullopt;
-        return *hierarchy;
+        const auto copy = [&] { return hierarchy ? std::optional(*hierarchy) : std::nullopt; };
+        return cached(e, "hierarchy", copy, hierarchy);
       },
       "What it was last fitted to or extended by; None before, and if its file contained none.");
 }

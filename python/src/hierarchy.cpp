@@ -10,6 +10,7 @@
 #include "aliases.hpp"
 #include "arrays.hpp"
 #include "arrow_stream.hpp"
+#include "cached.hpp"
 #include "frames.hpp"
 #include "hierarchy_edges.hpp"
 #include "rank.hpp"
@@ -84,8 +85,9 @@ Hierarchy read_any(GivenPaths path, const std::optional<std::vector<ColumnOrPair
                    std::optional<Column> id, const std::optional<Columns>& label,
                    std::optional<Column> definition, const std::optional<Texts>& children,
                    std::optional<std::string> language, const std::optional<std::string>& quotechar,
-                   const std::optional<Columns>& parents) {
+                   const std::optional<Columns>& parents, bool guard_formulas) {
   st::ReadOptions options;
+  options.guard_formulas = guard_formulas;
   options.parents = listed(parents);
   st::require(!parents || !options.parents.empty(), st::Errc::invalid_value, "read",
               "parents must name at least one column");
@@ -313,10 +315,20 @@ void set_state(Hierarchy& h, const AnyTuple& stored) {
   new (&h) Hierarchy(Hierarchy::from_parts(std::move(p)));
 }
 
+void bind_hierarchy_lists() {
+  const auto c = class_of<Hierarchy>();
+  def_cached(
+      c, "nodes", [](const Hierarchy& h) { return h.nodes(); },
+      "Names by id, as a read-only list.");
+  def_cached(c, "edges", edges_of, "(child id, parent id, weight) triples, as a read-only list.");
+  def_cached(c, "labels", labels_of,
+             "By id, the label beside a name, else the name, as a read-only list.");
+}
+
 }  // namespace
 
 void bind_hierarchy(nb::module_& m) {
-  nb::class_<Hierarchy>(m, "Hierarchy",
+  nb::class_<Hierarchy>(m, "Hierarchy", nb::is_weak_referenceable(),
                         "Named nodes and directed, weighted edges child → parent.\n\n"
                         ">>> Hierarchy.from_edges([('dog', 'mammal'), ('cat', 'mammal')])\n"
                         "Hierarchy(nodes=3, edges=2)")
@@ -342,6 +354,7 @@ void bind_hierarchy(nb::module_& m) {
           "lengths"_a = false, "layout"_a = nb::none(), nb::kw_only(), "id"_a = nb::none(),
           "label"_a = nb::none(), "definition"_a = nb::none(), "children"_a = nb::none(),
           "language"_a = nb::none(), "quotechar"_a = nb::none(), "parents"_a = nb::none(),
+          "guard_formulas"_a = true,
           "Reads a hierarchy in any supported format: a table of children and parents, an outline, "
           "paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; "
           "compressed or not. The "
@@ -359,6 +372,7 @@ void bind_hierarchy(nb::module_& m) {
           "key or keys of the children in nested JSON and YAML, or the elements of XML that are "
           "nodes. language: that of the labels and "
           "definitions. Columns such as prefLabel@fr, altLabel and notation are read too. "
+          "guard_formulas=False keeps the apostrophe that write puts before a formula. "
           "report()['options'] repeats a reading. "
           "relation: those to read, such as 'part_of'. part: a sheet, or a "
           "file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a "
@@ -429,20 +443,14 @@ void bind_hierarchy(nb::module_& m) {
           "index",
           [](const Hierarchy& h, const NodeArgument& name) { return h.index(name.text("index")); },
           "name"_a, "Id of a name, or of a label that one node alone has.")
-      .def("write_tsv", on_file(&Hierarchy::write_tsv), "path"_a,
-           "child, parent and, unless all are 1, weight, separated by tabs.")
+      .def("write_tsv", on_file(&Hierarchy::write_tsv), "path"_a, "guard_formulas"_a = true,
+           "child, parent and, unless all are 1, weight, separated by tabs. guard_formulas is as "
+           "in write.")
       .def("report", report_of, "What was read and what was left out, with warnings.")
       .def("summary", &Hierarchy::summary, Unlocked(), "The report in one line.")
       .def("edges_by_name", edges_by_name, "(child, parent) pairs of names.")
       .def("to_networkx", to_networkx,
            "A networkx.DiGraph with an edge from each child to its parent, as from_edges takes it.")
-      .def_prop_ro(
-          "nodes", [](const Hierarchy& h) { return h.nodes(); },
-          "Names by id. Each access builds a new list, so store it before a loop.")
-      .def_prop_ro("edges", edges_of,
-                   "(child id, parent id, weight) triples, in a new list at each access.")
-      .def_prop_ro("labels", labels_of,
-                   "By id, the label beside a name, else the name, in a new list at each access.")
       .def("__contains__", contains, "name"_a.none())
       .def("__copy__", [](const Hierarchy& h) { return h; })
       .def(
@@ -451,6 +459,7 @@ void bind_hierarchy(nb::module_& m) {
       .def("__setstate__", set_state, "state"_a)
       .def("__len__", &Hierarchy::len)
       .def("__repr__", &Hierarchy::repr);
+  bind_hierarchy_lists();
 }
 
 void bind_hierarchy_write(nb::module_&) {
@@ -466,7 +475,7 @@ void bind_hierarchy_write(nb::module_&) {
                       {layout, guard_formulas, base_iri, language, iris, byte_order_mark});
             });
           },
-          "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false, nb::kw_only(),
+          "path"_a, "format"_a = nb::none(), "guard_formulas"_a = true, nb::kw_only(),
           "layout"_a = "edges", "base_iri"_a = nb::none(), "language"_a = nb::none(),
           "iris"_a = nb::none(), "byte_order_mark"_a = false,
           "Writes .csv, .tsv, .parquet or .feather in a `layout` of `to_pandas`, or .json, .dot, "
@@ -475,8 +484,8 @@ void bind_hierarchy_write(nb::module_&) {
           "SKOS puts `base_iri` before names that are no IRIs, and tags the texts that have no tag "
           "with `language`. `iris` names a node without an id by its name ('names', the default "
           "with `base_iri`) or by its path ('paths'). One warning counts what the file leaves out. "
-          "guard_formulas=True, for csv and tsv, puts a single quote before names and labels that "
-          "spreadsheets would run, such as '=1+1'; read takes it for a part of the name. "
+          "In csv and tsv, texts that spreadsheets would run, such as '=1+1' or '@home', get an "
+          "apostrophe, which read strips again; guard_formulas=False writes exact cells. "
           "byte_order_mark=True, for csv and tsv, lets Excel recognise UTF-8.")
       .def(
           "to_pandas",

@@ -15,6 +15,7 @@
 #include <variant>
 
 #include "arrays.hpp"
+#include "cached.hpp"
 #include "dataset.hpp"
 #include "drawing.hpp"
 #include "lists.hpp"
@@ -88,9 +89,10 @@ nb::typed<nb::list, nb::float_> values_of(const Prediction& p) {
 
 void bind_prediction(nb::module_& m) {
   nb::class_<Prediction>(
-      m, "Prediction",
+      m, "Prediction", nb::is_weak_referenceable(),
       "A module's predictions: classes with names and probabilities, or numbers.\n\n"
-      "An attribute that has no meaning for the outputs raises Unsupported.\n\n"
+      "An attribute that has no meaning for the outputs raises Unsupported. Each is computed\n"
+      "once, and lists are read-only.\n\n"
       "Parameters\n----------\n"
       "outputs : array\n"
       "    One row for each sample, and for classes one column for each class.\n"
@@ -111,28 +113,30 @@ void bind_prediction(nb::module_& m) {
           },
           "outputs"_a, "names"_a = nb::list(), "scores"_a = nb::none())
       .def_prop_ro("outputs", &Prediction::outputs, "The module's raw outputs, on the CPU.")
-      .def_prop_ro("names", by_ref(&Prediction::names),
-                   "The names of the classes; empty if they are not known.")
-      .def_prop_ro(
-          "classes",
-          [](const Prediction& p) {
-            const auto numbers = p.classes();
-            return NumberLists<nb::int_>().flat(std::span(numbers));
-          },
-          "The index of each row's most likely class.")
-      .def_prop_ro("labels", &Prediction::labels, "The name of each row's most likely class.")
-      .def_prop_ro(
-          "probabilities", &Prediction::probabilities,
-          "A column for each class: the softmax of logits, or the sigmoid of independent ones.")
-      .def_prop_ro(
-          "values", values_of,
-          "The predicted value of each row: a number for a regression, and for classes that are\n"
-          "integers or Booleans, the target's own value.")
       .def("top", choices_of, "count"_a = 3,
            "The `count` most likely classes of each row as (label, probability), the best\n"
            "first.")
       .def("__len__", &Prediction::rows)
       .def("__repr__", &Prediction::repr);
+}
+
+void bind_predicted_values() {
+  const auto c = class_of<Prediction>();
+  const auto classes = [](const Prediction& p) {
+    const auto numbers = p.classes();
+    return NumberLists<nb::int_>().flat(std::span(numbers));
+  };
+  def_cached(
+      c, "names", [](const Prediction& p) { return p.names(); },
+      "The names of the classes; empty if they are not known.");
+  def_cached(c, "classes", classes, "The index of each row's most likely class.");
+  def_cached(c, "labels", &Prediction::labels, "The name of each row's most likely class.");
+  def_cached(c, "probabilities", &Prediction::probabilities,
+             "A column for each class: the softmax of logits, or the sigmoid of independent ones.");
+  def_cached(
+      c, "values", values_of,
+      "The predicted value of each row: a number for a regression, and for classes that are\n"
+      "integers or Booleans, the target's own value.");
 }
 
 using GivenRows = Given<"spiraltorch.typing.AnyRows | spiraltorch.typing.ListLike[str]">;
@@ -346,6 +350,7 @@ void bind_curve(nb::module_& m) {
 void bind_train_predictions(nb::module_& m) {
   m.def("_encoded_input", encoded_input);
   bind_prediction(m);
+  bind_predicted_values();
   m.def(
       "predict",
       [](const st::nn::ModulePtr& module, GivenRows rows) {
