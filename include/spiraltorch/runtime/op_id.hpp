@@ -184,6 +184,15 @@ enum class OpId : std::uint16_t {
   list_scale,
   group_rows,
   put_rows,
+  // images
+  conv2d,
+  conv2d_grad,
+  max_pool2d,
+  max_pool2d_grad,
+  avg_pool2d,
+  avg_pool2d_grad,
+  channel_sums,
+  channel_affine,
   count_
 };
 
@@ -355,6 +364,14 @@ inline constexpr std::array kOps{
     OpInfo{OpId::list_scale, "list_scale", 0, false},
     OpInfo{OpId::group_rows, "group_rows", 2, false},
     OpInfo{OpId::put_rows, "put_rows", 2, false},
+    OpInfo{OpId::conv2d, "conv2d", 3, true},
+    OpInfo{OpId::conv2d_grad, "conv2d_grad", 3, false},
+    OpInfo{OpId::max_pool2d, "max_pool2d", 1, true},
+    OpInfo{OpId::max_pool2d_grad, "max_pool2d_grad", 3, false},
+    OpInfo{OpId::avg_pool2d, "avg_pool2d", 1, true},
+    OpInfo{OpId::avg_pool2d_grad, "avg_pool2d_grad", 1, false},
+    OpInfo{OpId::channel_sums, "channel_sums", 3, false},
+    OpInfo{OpId::channel_affine, "channel_affine", 6, false},
 };
 
 /// The number of operations.

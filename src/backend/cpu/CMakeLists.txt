@@ -9,6 +9,8 @@ target_sources(spiraltorch PRIVATE
   ball_mean.cpp
   ball_stage.cpp
   bands.cpp
+  channels.cpp
+  convolution.cpp
   cpu.cpp
   data.cpp
   elementwise.cpp
@@ -41,11 +43,12 @@ target_sources(spiraltorch PRIVATE
 spiraltorch_apart(ball.cpp ball_mean.cpp linear.cpp mlr.cpp optim.cpp pair_distances.cpp
   reduce.cpp)
 # Their loops are vectorised from -O3 on.
-spiraltorch_apart(data.cpp elementwise.cpp entry_loss.cpp gather.cpp indices.cpp metrics.cpp pointwise.cpp)
+spiraltorch_apart(convolution.cpp data.cpp elementwise.cpp entry_loss.cpp gather.cpp indices.cpp metrics.cpp pointwise.cpp)
 # Two files whose private names collide stand in different units.
 spiraltorch_kernels(points simd/ball.cpp)
 spiraltorch_kernels(steps simd/gemm.cpp simd/optim.cpp simd/embed.cpp)
 spiraltorch_kernels(attention simd/attention.cpp)
+spiraltorch_kernels(channels simd/channels.cpp)
 spiraltorch_kernels(few_rows simd/few_rows.cpp)
 spiraltorch_kernels(random simd/random.cpp)
 spiraltorch_kernels(ranks simd/embed_ranks.cpp)

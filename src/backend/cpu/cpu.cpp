@@ -23,6 +23,8 @@ KernelTable make_table() {
   cpu::register_sparse(table);
   cpu::register_matmul(table);
   cpu::register_linear(table);
+  cpu::register_convolution(table);
+  cpu::register_channels(table);
   cpu::register_attention(table);
   cpu::register_loss(table);
   cpu::register_entry_loss(table);

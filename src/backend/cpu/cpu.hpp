@@ -17,6 +17,8 @@ void register_gather(KernelTable& table);
 void register_sparse(KernelTable& table);
 void register_matmul(KernelTable& table);
 void register_linear(KernelTable& table);
+void register_convolution(KernelTable& table);
+void register_channels(KernelTable& table);
 void register_attention(KernelTable& table);
 void register_loss(KernelTable& table);
 void register_entry_loss(KernelTable& table);

@@ -12,6 +12,7 @@ target_sources(spiraltorch PRIVATE
   elementwise.cpp
   embed.cpp
   gather.cpp
+  images.cpp
   kernels.cpp
   lists.cpp
   lorentz.cpp

@@ -10,6 +10,7 @@ const KernelTable& kernels() {
     register_elementwise(all);
     register_embed(all);
     register_matmul(all);
+    register_images(all);
     register_optim(all);
     register_lists(all);
     register_attention(all);

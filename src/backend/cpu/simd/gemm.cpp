@@ -133,27 +133,31 @@ void tile_of(const MicroTile& t) {
   constexpr std::int64_t kThirds = lie == Rows::adjacent ? 1 : (rows + 2) / 3;
   const std::int64_t stride = t.a_row_stride;
   const std::int64_t k_stride = t.a_k_stride;
-  const float* a[kThirds];
-  for (std::int64_t i = 0; i < kThirds; ++i) a[i] = t.a + 3 * i * stride;
   const float* b = t.b;
   for (std::int64_t i = 0; i < rows; ++i) __builtin_prefetch(t.c + i * t.c_stride + t.cols - 1);
   const float* ahead = t.ahead == nullptr ? b + 8 * kNr : t.ahead;
   const std::int64_t ahead_stride = t.ahead == nullptr ? t.b_k_stride : t.ahead_stride;
-  HWY_UNROLL(4)
-  for (std::int64_t k = t.k; k > 0; --k, ahead += ahead_stride) {
-    V right[vectors];
-    __builtin_prefetch(ahead);
+  std::size_t run = 0;
+  do {
+    const float* a[kThirds];
+    const std::int64_t start = t.run_starts.empty() ? 0 : t.run_starts[run];
+    for (std::int64_t i = 0; i < kThirds; ++i) a[i] = t.a + start + 3 * i * stride;
     HWY_UNROLL(4)
-    for (std::int64_t v = 0; v < vectors; ++v) right[v] = hn::LoadU(d, b + v * kLanes);
-    HWY_UNROLL(12)
-    for (std::int64_t i = 0; i < rows; ++i) {
-      const V x = hn::Set(d, lie == Rows::adjacent ? a[0][i] : a[i / 3][i % 3 * stride]);
+    for (std::int64_t k = t.k; k > 0; --k, ahead += ahead_stride) {
+      V right[vectors];
+      __builtin_prefetch(ahead);
       HWY_UNROLL(4)
-      for (std::int64_t v = 0; v < vectors; ++v) acc[i][v] = hn::MulAdd(x, right[v], acc[i][v]);
+      for (std::int64_t v = 0; v < vectors; ++v) right[v] = hn::LoadU(d, b + v * kLanes);
+      HWY_UNROLL(12)
+      for (std::int64_t i = 0; i < rows; ++i) {
+        const V x = hn::Set(d, lie == Rows::adjacent ? a[0][i] : a[i / 3][i % 3 * stride]);
+        HWY_UNROLL(4)
+        for (std::int64_t v = 0; v < vectors; ++v) acc[i][v] = hn::MulAdd(x, right[v], acc[i][v]);
+      }
+      for (std::int64_t i = 0; i < kThirds; ++i) a[i] += k_stride;
+      b += t.b_k_stride;
     }
-    for (std::int64_t i = 0; i < kThirds; ++i) a[i] += k_stride;
-    b += t.b_k_stride;
-  }
+  } while (++run < t.run_starts.size());
   store_tile<rows, vectors>(t, acc);
 }
 

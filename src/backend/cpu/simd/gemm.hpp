@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 
 // The inner parts of the matrix product, one version per instruction set. The layout follows Goto &
 // van de Geijn (ACM TOMS 2008): a micro-kernel keeps an MR×NR block of the result in registers and
@@ -32,6 +33,8 @@ struct MicroTile {
   bool relu = false;
   const float* ahead = nullptr;  ///< what to prefetch instead of b, `ahead_stride` floats per term
   std::int64_t ahead_stride = 1;
+  /// If given, `tile` sums k terms from each of these places in a, while b continues.
+  std::span<const std::int64_t> run_starts{};
 };
 
 struct GemmTable {
