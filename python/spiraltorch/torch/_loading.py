@@ -21,6 +21,11 @@ def is_stored(x: Tensor | None) -> bool:
     return getattr(x, "_is_hf_initialized", False)
 
 
+def is_written(x: Tensor) -> bool:
+    """Whether a loader has given this tensor values, or has left it on the meta device."""
+    return x.is_meta or is_stored(x) or not (x.is_inference() or version_of(x) == 0)
+
+
 def real_device() -> torch.device:
     """The default device, or the CPU in place of the meta device."""
     probe = torch.empty(0)
@@ -48,9 +53,7 @@ class Loadable(torch.nn.Module):
         """Initialises only the tensors not yet written, by `reset_parameters` on a shallow copy."""
 
         def is_unwritten(x: Tensor | None) -> bool:
-            if x is None or x.is_meta or is_stored(x):
-                return False
-            return bool(x.is_inference() or version_of(x) == 0)
+            return x is not None and not is_written(x)
 
         def shared(tensors: dict[str, Any]) -> dict[str, Any]:
             return {

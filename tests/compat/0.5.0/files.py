@@ -42,7 +42,7 @@ def step_of_that_release(net: st.nn.Module, loss: st.Tensor) -> float:
 def head(space: str):
     from spiraltorch.torch import Lorentz, PoincareBall, nn
 
-    return nn.HyperbolicHead(4, 3, manifold=(PoincareBall if space == "ball" else Lorentz)(-0.7))
+    return nn.HyperbolicHead(4, 3, max_norm=1, manifold=(PoincareBall if space == "ball" else Lorentz)(-0.7))
 
 
 def plain(x: object, depth: int = 0) -> object:

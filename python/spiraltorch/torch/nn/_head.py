@@ -16,6 +16,7 @@ from .._fused.logits.precision import FLOAT32_LIMIT
 from .._fused.precision import largest, widened
 from .._fused.route import Route, route_of
 from .._internals import is_plain
+from .._loading import is_stored, is_written
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from ._hyperplanes import _Hyperplanes
 from ._inference import InferenceHead, checked_features
@@ -31,16 +32,15 @@ class HyperbolicHead(_Hyperplanes):
     manifold, and classifies the point as `LorentzMLR` or `PoincareMLR` does, whose accuracy it
     has. It learns as fast as a `Linear` layer at the same learning rate.
 
-    By default x is clipped as in `ClippedExpmap0`, so the predicted class of longer features
-    depends only on their direction. That suits an encoder's features. The logits are multiplied by
-    the root mean square of x, or by 1 if that is more, and divided by the distance of a clipped
-    point from a typical hyperplane. That restores the size which clipping removes.
+    The point has the spatial coordinates x/√in_features on the hyperboloid, and the logits are
+    multiplied by √in_features. Near the origin that is a linear function. Far from it the logits
+    grow as a logarithm, so standardise a regression's features and targets. Both manifolds give
+    the same logits.
 
-    Choose `max_norm=None` for tables, for regression, and wherever the length of x matters. The
-    point then has the spatial coordinates x/√in_features on the hyperboloid, and the logits are
-    multiplied by √in_features. Near the origin that is a linear function; far from it the logits
-    grow as a logarithm, so standardise the features and the targets. Both manifolds give the same
-    logits.
+    With `max_norm`, x is clipped as in `ClippedExpmap0`, so the predicted class of longer features
+    depends only on their direction. The logits are then multiplied by the root mean square of x,
+    or by 1 if that is more, and divided by the distance of a clipped point from a typical
+    hyperplane. That restores the size which clipping removes.
 
     To serve a trained head, call `for_inference`.
 
@@ -53,7 +53,7 @@ class HyperbolicHead(_Hyperplanes):
         The head has no attribute `bias`, and one that is assigned has no effect.
     manifold : Lorentz or PoincareBall, default=None
         None means the hyperboloid of curvature −1.
-    max_norm : float or None, default=1.0
+    max_norm : float or None, default=None
         As in `ClippedExpmap0`. None does not clip.
     compute_dtype, device, dtype
         As in `LorentzMLR`.
@@ -61,7 +61,7 @@ class HyperbolicHead(_Hyperplanes):
     Attributes
     ----------
     weight : Parameter of shape (out_features, in_features)
-        The normals of the hyperplanes. With `max_norm=None` its key in the `state_dict` is
+        The normals of the hyperplanes. Without `max_norm` its key in the `state_dict` is
         `unclipped_weight`, and loading the weights of the other kind of head is an error.
     offset : Parameter of shape (out_features,)
         Their positions: the `offset` of the MLR layers times √in_features, and without clipping
@@ -77,7 +77,7 @@ class HyperbolicHead(_Hyperplanes):
         bias: bool = True,
         *,
         manifold: Manifold | None = None,
-        max_norm: float | None = 1.0,
+        max_norm: float | None = None,
         compute_dtype: torch.dtype | None = None,
         device: Any = None,
         dtype: Any = None,
@@ -137,11 +137,23 @@ class HyperbolicHead(_Hyperplanes):
                 state, prefix, metadata, strict, missing, unexpected, errors
             )
             return
-        stored = "max_norm=None" if is_clipped else "a number as max_norm"
-        errors.append(
-            f"[{self._name}] {other_key!r} is the weight of a head with {stored}, but this one has "
-            f"max_norm={self.max_norm}: make the head as it was saved, or drop its keys"
+        errors.append(self._other_kind_message(repr(other_key)))
+
+    def _other_kind_message(self, weight: str) -> str:
+        remedy = "max_norm=None"
+        if self.max_norm is None:
+            remedy = "max_norm=1, the default before version 0.14.0, or with its own max_norm"
+        return (
+            f"[{self._name}] {weight} belongs to a head of the other kind, and this one has "
+            f"max_norm={self.max_norm}: make it with {remedy}, or drop the head's keys"
         )
+
+    def _reset_unwritten(self) -> None:
+        """`from_pretrained` reads only the offset of a head of the other kind."""
+        weight = self._parameters.get(self._weight_key())
+        if is_stored(self.offset) and weight is not None and not is_written(weight):
+            raise InvalidArgument(self._other_kind_message("the stored weight"))
+        super()._reset_unwritten()
 
     def _initial_bound(self) -> float:
         is_clipped = self._weight_key() == "weight"

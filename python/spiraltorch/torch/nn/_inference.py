@@ -66,7 +66,7 @@ class InferenceHead(torch.nn.Module):
                 state, prefix, metadata, strict, missing, unexpected, errors
             )
             return
-        stored = "a number as max_norm" if is_clipped else "max_norm=None"
+        stored = "max_norm=1, or another number" if is_clipped else "max_norm=None"
         errors.append(
             f"[InferenceHead] {prefix + 'normals'!r} belongs to a head with {stored}, but this one "
             "is of the other kind: call for_inference on a head that is made as the saved one"
