@@ -134,11 +134,11 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "LeakyReLU": "write `nn.Lambda(lambda x: x.leaky_relu(0.01))`",
         "Softplus": "write `nn.Lambda(lambda x: x.softplus())`",
         "Identity": "write `nn.Lambda(lambda x: x)`",
-        "Flatten": "samples are rows already, so leave it out, and write `array.reshape(4, -1)`",
         "ModuleDict ParameterList": "assign each to an attribute, or use `nn.ModuleList([layer])`",
-        "BatchNorm1d": "write `nn.LayerNorm(3)`, or `nn.PoincareBatchNorm(3)` for points of a ball",
+        "BatchNorm1d BatchNorm2d": "write `nn.BatchNorm(3)`, which also takes images",
+        "AdaptiveAvgPool2d": "for one pixel, write `nn.GlobalAvgPool2d()`",
         "TransformerEncoder TransformerEncoderLayer": "write `nn.TransformerBlock(8, 2)`",
-        "Conv1d Conv2d ConvTranspose2d MaxPool2d AvgPool2d BatchNorm2d Dropout2d": _IN_PYTORCH,
+        "Conv1d ConvTranspose2d Dropout2d": _IN_PYTORCH,
         "RNN LSTM GRU RNNCell LSTMCell GRUCell Transformer ELU": _IN_PYTORCH,
     },
     "spiraltorch.nn.functional": {
@@ -157,7 +157,10 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "binary_cross_entropy binary_cross_entropy_with_logits": (
             "give the logits to `nn.BCEWithLogitsLoss()`"
         ),
-        "conv1d conv2d max_pool2d avg_pool2d pad": _IN_PYTORCH,
+        "conv2d max_pool2d avg_pool2d": (
+            "make a layer such as `nn.MaxPool2d(2, input_shape=(8, 8))` in __init__, and call it"
+        ),
+        "conv1d pad": _IN_PYTORCH,
     },
     "spiraltorch.autograd": {
         "grad": "write `loss.backward()`, and read `w.grad`. Second derivatives need PyTorch",

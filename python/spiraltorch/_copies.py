@@ -206,7 +206,7 @@ def _module_state(self: Module) -> dict[str, Any]:
     if _is_mode_default(self):
         state["is_mode_default"] = True
     if isinstance(self, _COMPOSITES):
-        state["parts"] = [_module_state(part) for part in self.children()]
+        state["modules"] = {name: x for name, x in _members(self) if isinstance(x, _core.Module)}
     if not native:
         # Keep the order of registration: a member that replaced None was registered later.
         places = {name: place for place, (name, _) in enumerate(_members(self))}
@@ -223,6 +223,9 @@ def _set_module_state(self: Module, state: dict[str, Any]) -> None:
         _core.Module.__init__(self)
     for name, value in state.get("attributes", {}).items():
         _core.Module.__setattr__(self, name, value)
+    for name, part in state.get("modules", {}).items():
+        setattr(self, name, part)
+    # Pickles from before 0.14.0 hold the states of a transformer layer's parts.
     for part, own in zip(self.children(), state.get("parts", ()), strict=False):
         _set_module_state(part, own)
     for name, parameter in state["parameters"].items():

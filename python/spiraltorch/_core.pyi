@@ -4321,6 +4321,322 @@ def open(path: spiraltorch.typing.AnyPath) -> Module:
     Gelu(approximate='tanh')
     """
 
+class Conv2d(Module):
+    """
+    A two-dimensional convolution, with the results of PyTorch's.
+
+    An image is one row, with its channels last.
+
+    Parameters
+    ----------
+    in_channels, out_channels : int
+        The channels of the input and of the result.
+    kernel_size : int or pair of int
+        The height and width of a filter.
+    stride : int or pair of int, default 1
+        The distance between two windows.
+    padding : int, pair of int, 'valid' or 'same', default 0
+        The zeros on each side. 'same' keeps the height and width, and needs a stride of 1.
+    dilation : int or pair of int, default 1
+        The distance between two pixels of a window.
+    groups : int, default 1
+        The number of groups of channels that are convolved apart. Only a depthwise convolution on the
+        CPU, with a group for each channel, is faster for it.
+    bias : bool, default True
+        Whether each output channel has a bias.
+    name : str
+        The prefix of the parameters' names in `state_dict`.
+    input_shape : tuple of int, optional
+        The images' (height, width, channels), or (height, width) for one channel. In a `Sequential`,
+        only the first image layer needs it.
+    """
+
+    def __init__(self, in_channels: int, out_channels: int, kernel_size: int | Sequence[int], stride: int | Sequence[int] = 1, padding: int | Sequence[int] | str = 0, dilation: int | Sequence[int] = 1, groups: int = 1, bias: bool = True, *, input_shape: Sequence[int] | None = None, name: str = 'conv') -> None: ...
+
+    @property
+    def input_shape(self) -> tuple[int, int, int] | None:
+        """
+        The (height, width, channels) of the input's images, or None if they are not known yet.
+        """
+
+    @property
+    def output_shape(self) -> tuple[int, int, int] | None:
+        """
+        The (height, width, channels) of the result's images, or None if they are unknown.
+        """
+
+    @property
+    def output_dim(self) -> int:
+        """The columns of the result's images, which a following head takes."""
+
+    @property
+    def in_channels(self) -> int:
+        """The channels of the input."""
+
+    @property
+    def out_channels(self) -> int:
+        """The channels of the result."""
+
+    @property
+    def kernel_size(self) -> tuple[int, int]:
+        """The height and width of a filter."""
+
+    @property
+    def weight(self) -> Parameter:
+        """The filters as columns. A filter has its channels last, like an image."""
+
+    @property
+    def bias(self) -> Parameter | None:
+        """A row with a number for each output channel, or None."""
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
+
+class MaxPool2d(Module):
+    """
+    Each channel's maximum in each window, as in PyTorch.
+
+    Parameters
+    ----------
+    kernel_size : int or pair of int
+        The height and width of a window.
+    stride : int or pair of int, optional
+        The distance between two windows; `kernel_size` by default.
+    padding : int or pair of int, default 0
+        The pixels that are added on each side, at most half of `kernel_size`.
+    ceil_mode : bool, default False
+        Whether a last window may reach beyond the padding.
+    dilation : int or pair of int, default 1
+        The distance between two pixels of a window.
+    input_shape : tuple of int, optional
+        The images' (height, width, channels), or (height, width) for one channel. In a `Sequential`,
+        only the first image layer needs it.
+    """
+
+    def __init__(self, kernel_size: int | Sequence[int], stride: int | Sequence[int] | None = None, padding: int | Sequence[int] = 0, dilation: int | Sequence[int] = 1, *, ceil_mode: bool = False, input_shape: Sequence[int] | None = None) -> None: ...
+
+    @property
+    def input_shape(self) -> tuple[int, int, int] | None:
+        """
+        The (height, width, channels) of the input's images, or None if they are not known yet.
+        """
+
+    @property
+    def output_shape(self) -> tuple[int, int, int] | None:
+        """
+        The (height, width, channels) of the result's images, or None if they are unknown.
+        """
+
+    @property
+    def output_dim(self) -> int:
+        """The columns of the result's images, which a following head takes."""
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
+
+class AvgPool2d(Module):
+    """
+    Each channel's mean in each window, as in PyTorch.
+
+    Parameters
+    ----------
+    kernel_size : int or pair of int
+        The height and width of a window.
+    stride : int or pair of int, optional
+        The distance between two windows; `kernel_size` by default.
+    padding : int or pair of int, default 0
+        The pixels that are added on each side, at most half of `kernel_size`.
+    ceil_mode : bool, default False
+        Whether a last window may reach beyond the padding.
+    count_include_pad : bool, default True
+        Whether the zeros of the padding count in the mean.
+    input_shape : tuple of int, optional
+        The images' (height, width, channels), or (height, width) for one channel. In a `Sequential`,
+        only the first image layer needs it.
+    """
+
+    def __init__(self, kernel_size: int | Sequence[int], stride: int | Sequence[int] | None = None, padding: int | Sequence[int] = 0, ceil_mode: bool = False, count_include_pad: bool = True, *, input_shape: Sequence[int] | None = None) -> None: ...
+
+    @property
+    def input_shape(self) -> tuple[int, int, int] | None:
+        """
+        The (height, width, channels) of the input's images, or None if they are not known yet.
+        """
+
+    @property
+    def output_shape(self) -> tuple[int, int, int] | None:
+        """
+        The (height, width, channels) of the result's images, or None if they are unknown.
+        """
+
+    @property
+    def output_dim(self) -> int:
+        """The columns of the result's images, which a following head takes."""
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
+
+class GlobalAvgPool2d(Module):
+    """
+    Each channel's mean over the whole image.
+
+    Parameters
+    ----------
+    input_shape : tuple of int, optional
+        The images' (height, width, channels), or (height, width) for one channel. In a `Sequential`,
+        only the first image layer needs it.
+    """
+
+    def __init__(self, *, input_shape: Sequence[int] | None = None) -> None: ...
+
+    @property
+    def input_shape(self) -> tuple[int, int, int] | None:
+        """
+        The (height, width, channels) of the input's images, or None if they are not known yet.
+        """
+
+    @property
+    def output_shape(self) -> tuple[int, int, int] | None:
+        """
+        The (height, width, channels) of the result's images, or None if they are unknown.
+        """
+
+    @property
+    def output_dim(self) -> int:
+        """The columns of the result's images, which a following head takes."""
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
+
+class Flatten(Module):
+    """
+    Orders an image's columns by channels, as PyTorch's `Flatten` does.
+
+    Images are rows already, so only a model that exchanges its weights with PyTorch needs it.
+
+    Parameters
+    ----------
+    input_shape : tuple of int, optional
+        The images' (height, width, channels), or (height, width) for one channel. In a `Sequential`,
+        only the first image layer needs it.
+    """
+
+    def __init__(self, *, input_shape: Sequence[int] | None = None) -> None: ...
+
+    @property
+    def input_shape(self) -> tuple[int, int, int] | None:
+        """
+        The (height, width, channels) of the input's images, or None if they are not known yet.
+        """
+
+    @property
+    def output_shape(self) -> tuple[int, int, int] | None:
+        """
+        The (height, width, channels) of the result's images, or None if they are unknown.
+        """
+
+    @property
+    def output_dim(self) -> int:
+        """The columns of the result's images, which a following head takes."""
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
+
+class BatchNorm(Module):
+    """
+    Standardises each column, or each channel of images, and applies a weight and a bias.
+
+    It serves as PyTorch's `BatchNorm1d`, and with an `input_shape` as its `BatchNorm2d`. In training
+    it uses the statistics of the batch, which `fit` and `train_epoch` pool over the ranks. It uses its
+    running statistics in evaluation mode, in a trace, and while its weight and bias are both frozen.
+
+    Parameters
+    ----------
+    num_features : int
+        The columns of plain rows, or the channels of images.
+    eps : float, default 1e-5
+        Added to the variance.
+    momentum : float, default 0.1
+        The share of a batch in the running statistics.
+    affine : bool, default True
+        Whether there are a weight and a bias.
+    name : str
+        The prefix of the parameters' names in `state_dict`.
+    input_shape : tuple of int, optional
+        The images' (height, width, channels), or (height, width) for one channel. In a `Sequential`,
+        only the first image layer needs it.
+    """
+
+    def __init__(self, num_features: int, eps: float = 1e-05, momentum: float = 0.1, affine: bool = True, *, input_shape: Sequence[int] | None = None, name: str = 'batch_norm') -> None: ...
+
+    @property
+    def input_shape(self) -> tuple[int, int, int] | None:
+        """
+        The (height, width, channels) of the input's images, or None if they are not known yet.
+        """
+
+    @property
+    def output_shape(self) -> tuple[int, int, int] | None:
+        """
+        The (height, width, channels) of the result's images, or None if they are unknown.
+        """
+
+    @property
+    def output_dim(self) -> int:
+        """The columns of the result's images, which a following head takes."""
+
+    @property
+    def weight(self) -> Parameter | None:
+        """A row of factors, or None."""
+
+    @property
+    def bias(self) -> Parameter | None:
+        """A row of shifts, or None."""
+
+    @property
+    def running_mean(self) -> Tensor:
+        """The row of running means."""
+
+    @property
+    def running_var(self) -> Tensor:
+        """The row of running variances."""
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
+
+class HyperbolicHead(Module):
+    """
+    A hyperbolic classifier of Euclidean features, in the place of a last `Linear` layer.
+
+    The features x become the point of the hyperboloid with the spatial coordinates x/√input_dim. The
+    logits are its distances from hyperplanes, as in `LorentzMLR`, times √input_dim. Near the origin
+    that is a linear function, and far from it the logits grow as a logarithm. The results are those
+    of `spiraltorch.torch.nn.HyperbolicHead` with its default manifold.
+
+    Parameters
+    ----------
+    input_dim, classes : int
+        The numbers of features and of logits.
+    name : str
+        The prefix of the parameters' names in `state_dict`.
+    bias : bool, default True
+        Whether the hyperplanes have a trained `offset`; otherwise they contain the origin.
+    max_norm : float, optional
+        If given, features are clipped to this norm, so the class of longer ones depends only on
+        their direction. Such a head does not load the weights of one without clipping.
+    curvature : float, default -1.0
+        The curvature of the head's own hyperboloid.
+    """
+
+    def __init__(self, input_dim: int, classes: int, name: str = 'hyperbolic_head', *, bias: bool = True, max_norm: float | None = None, curvature: float = -1.0) -> None: ...
+
+    def curvature(self) -> float:
+        """The curvature of the hyperboloid."""
+
+    @property
+    def weight(self) -> Parameter:
+        """The normals of the hyperplanes, as columns."""
+
+    @property
+    def offset(self) -> Parameter | None:
+        """The hyperplanes' distances from the origin times √input_dim, or None."""
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
+
 class Linear(Module):
     """
     A fully connected layer, which computes input @ weight + bias.
@@ -4404,6 +4720,16 @@ class Sequential(Module):
         """
         The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
         """
+
+    @property
+    def output_shape(self) -> tuple[int, int, int] | None:
+        """
+        The (height, width, channels) of the result's images, or None if they are unknown.
+        """
+
+    @property
+    def output_dim(self) -> int:
+        """The columns of the result's images, which a following head takes."""
 
     def append(self, layer: spiraltorch.typing.Layer) -> Self:
         """Adds a layer at the end, and returns the container."""
@@ -5247,6 +5573,20 @@ class MultiheadAttention(Module):
         Attends from `query` to `key` and `value`, such as an encoder's output. For several sequences, `lengths` splits the rows of `query`, and `key_lengths` those of `key` and `value`. It returns the output and None, as PyTorch does with `need_weights=False`.
         """
 
+    @property
+    def in_proj(self) -> Module:
+        """A part of the layer. Any module of its sizes may replace it."""
+
+    @in_proj.setter
+    def in_proj(self, arg: Module, /) -> None: ...
+
+    @property
+    def out_proj(self) -> Module:
+        """A part of the layer. Any module of its sizes may replace it."""
+
+    @out_proj.setter
+    def out_proj(self, arg: Module, /) -> None: ...
+
 class GatedFeedForward(Module):
     """
     A gated feed-forward network: down(activation(gate(x)) * up(x)), by default SwiGLU.
@@ -5266,6 +5606,34 @@ class GatedFeedForward(Module):
     """
 
     def __init__(self, dim: int, dim_feedforward: int, *, activation: str = 'silu', dropout: float = 0.0, bias: bool = True) -> None: ...
+
+    @property
+    def gate_proj(self) -> Module:
+        """A part of the layer. Any module of its sizes may replace it."""
+
+    @gate_proj.setter
+    def gate_proj(self, arg: Module, /) -> None: ...
+
+    @property
+    def up_proj(self) -> Module:
+        """A part of the layer. Any module of its sizes may replace it."""
+
+    @up_proj.setter
+    def up_proj(self, arg: Module, /) -> None: ...
+
+    @property
+    def down_proj(self) -> Module:
+        """A part of the layer. Any module of its sizes may replace it."""
+
+    @down_proj.setter
+    def down_proj(self, arg: Module, /) -> None: ...
+
+    @property
+    def dropout(self) -> Module:
+        """A part of the layer. Any module of its sizes may replace it."""
+
+    @dropout.setter
+    def dropout(self, arg: Module, /) -> None: ...
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -5316,6 +5684,55 @@ class TransformerBlock(Module):
         """
         The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
         """
+
+    @property
+    def self_attn(self) -> Module:
+        """A part of the layer. Any module of its sizes may replace it."""
+
+    @self_attn.setter
+    def self_attn(self, arg: Module, /) -> None: ...
+
+    @property
+    def linear1(self) -> Module:
+        """A part of the layer. Any module of its sizes may replace it."""
+
+    @linear1.setter
+    def linear1(self, arg: Module, /) -> None: ...
+
+    @property
+    def linear2(self) -> Module:
+        """A part of the layer. Any module of its sizes may replace it."""
+
+    @linear2.setter
+    def linear2(self, arg: Module, /) -> None: ...
+
+    @property
+    def feed_forward(self) -> Module:
+        """A part of the layer. Any module of its sizes may replace it."""
+
+    @feed_forward.setter
+    def feed_forward(self, arg: Module, /) -> None: ...
+
+    @property
+    def norm1(self) -> Module:
+        """A part of the layer. Any module of its sizes may replace it."""
+
+    @norm1.setter
+    def norm1(self, arg: Module, /) -> None: ...
+
+    @property
+    def norm2(self) -> Module:
+        """A part of the layer. Any module of its sizes may replace it."""
+
+    @norm2.setter
+    def norm2(self, arg: Module, /) -> None: ...
+
+    @property
+    def dropout(self) -> Module:
+        """A part of the layer. Any module of its sizes may replace it."""
+
+    @dropout.setter
+    def dropout(self, arg: Module, /) -> None: ...
 
 class Residual(Module):
     """Computes x + module(x), for a `module` that keeps the shape."""
@@ -7292,12 +7709,12 @@ class DataLoader:
 
 def from_vec(samples: Iterable[Sequence[Tensor]]) -> DataLoader:
     """
-    A loader over pairs (input, target) of tensors, or triples with a weight.
+    A loader over pairs (input, target) of tensors, or triples with a weight. An input of several rows is a sequence, and an array of the shape (H, W, C) is an image, which becomes a row.
     """
 
 def from_tensors(inputs: spiraltorch.typing.TensorLike, targets: spiraltorch.typing.TensorLike, *, weights: spiraltorch.typing.TensorLike | None = None) -> DataLoader:
     """
-    A loader whose sample i is row i of each. A vector has a number for each sample. weights, numbers >= 0: how much each row counts in the loss.
+    A loader whose sample i is row i of each. A vector has a number for each sample, and inputs of the shape (N, H, W) or (N, H, W, C) have an image for each. weights, numbers >= 0: how much each row counts in the loss.
     """
 
 def from_csv(path: spiraltorch.typing.AnyPath, inputs: spiraltorch.typing.Columns, targets: spiraltorch.typing.Columns, delimiter: str | None = None, header: bool = True, decimal: str | None = None, encoding: str | None = None, *, weights: str | int | None = None, bad_rows: str = 'raise') -> DataLoader:
@@ -7335,9 +7752,29 @@ def from_tokens(tokens: spiraltorch.typing.TensorLike | spiraltorch.typing.AnyPa
         Without it, the file must be a .npy file.
     """
 
-def from_text(texts: spiraltorch.typing.AnyPath | Iterable[str], encoder: TextEncoder, targets: spiraltorch.typing.TensorLike | Iterable[Tensor | float] | None = None, width: int | None = None) -> DataLoader:
+def from_text(texts: spiraltorch.typing.AnyPath | Iterable[str], encoder: TextEncoder, targets: spiraltorch.typing.TensorLike | Iterable[Tensor | float] | None = None, width: int | None = None, *, window: int | None = None, hop: int | None = None) -> DataLoader:
     """
-    Texts, or the lines of a file, encoded by encode_z_space; the target is the input unless given, as rows like those of from_tensors, or as a tensor for each text. The width is the encoder's own, else twice the longest text's.
+    A loader of texts, or of the lines of a file.
+
+    Each text is encoded once, when it is first drawn, and up to 1 GiB of rows is kept. A file without
+    targets keeps none. A model that trains on the loader stores the encoder, and then predicts texts.
+
+    Parameters
+    ----------
+    texts : iterable of str, or a path
+        The texts, or a UTF-8 file with one on each line.
+    encoder : TextEncoder
+        Gives each text its row, as `encode_rows` does.
+    targets : array or iterable, optional
+        Rows like those of `from_tensors`, or a tensor for each text. By default they are the inputs.
+    width : int, optional
+        The columns of a row. The default is the encoder's own, or else twice the window or the longest
+        text.
+    window : int, optional
+        If given, each text is a sequence, with a row for each frame of this many characters, as
+        `LanguageWaveEncoder.encode_stream` gives it.
+    hop : int, optional
+        The distance between two frames; half the window by default.
     """
 
 def from_arrow(source: spiraltorch.typing.SupportsArrowStream | spiraltorch.typing.AnyPath | Callable[[], Any] | Any, inputs: spiraltorch.typing.Columns, targets: spiraltorch.typing.Columns) -> DataLoader:

@@ -1,5 +1,6 @@
 """Samples from memory and files, in orders that depend on seed and epoch alone, in batches."""
 
+from ._batch import Batch
 from ._core import (
     DataIterator,
     DataLoader,
@@ -20,6 +21,7 @@ from ._core import (
 )
 
 __all__ = [
+    "Batch",
     "DataIterator",
     "DataLoader",
     "EncodedColumn",

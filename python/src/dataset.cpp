@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "batches.hpp"
 #include "dimensions.hpp"
 #include "rank.hpp"
 #include "train_rows.hpp"
@@ -46,9 +47,7 @@ class PyDataIterator : NonCopyable {
           "StopIteration: check its calls of next(), or shorten the epoch with take()");
     }
     if (!batch) throw nb::stop_iteration();
-    if (!batch->weight) return nb::make_tuple(std::move(batch->input), std::move(batch->target));
-    return nb::make_tuple(std::move(batch->input), std::move(batch->target),
-                          weights_for_python(*batch->weight));
+    return batch_for_python(*std::move(batch));
   }
 
   [[nodiscard]] std::vector<CalledObject>& functions() { return functions_; }
@@ -107,7 +106,7 @@ PyType_Slot slots[] = {{Py_tp_traverse, reinterpret_cast<void*>(&traverse<T>)},
                        {0, nullptr}};
 
 // (input, target) or (input, target, weight) of a caller's sequence.
-Sample sample_of(const char* op, nb::handle object) {
+Sample sample_of(const char* op, nb::handle object, bool is_batch = false) {
   const bool sequence = PyTuple_Check(object.ptr()) != 0 || PyList_Check(object.ptr()) != 0;
   const std::size_t size = sequence ? nb::len(object) : 0;
   bool fits = size == 2 || size == 3;
@@ -126,7 +125,8 @@ Sample sample_of(const char* op, nb::handle object) {
   };
 
   // A number is a flat target, and so is a vector with a number for each row of a matrix.
-  const Tensor input = part(object[0]), target = part(object[1]);
+  const auto with_images = is_batch ? images_as_rows : image_as_row;
+  const Tensor input = part(with_images(op, nb::object(object[0]))), target = part(object[1]);
   const bool is_flat = ndim_of(target) == 0 || (ndim_of(target) == 1 && ndim_of(input) == 2 &&
                                                 target.size() == input.rows());
   Sample out{as_rows(input), with_ndim(target, is_flat ? kFlatColumn : 2)};
@@ -151,12 +151,13 @@ PyDataLoader mapped(const char* op, DataLoader (DataLoader::*adapt)(st::SampleMa
   PyDataLoader out{d.loader, d.functions};
   const CalledObject function(nb::borrow(fn));
   out.functions.push_back(function);
-  out.loader = (d.loader.*adapt)([op, slot = function.slot()](Sample sample) {
+  const bool is_batch = adapt == &DataLoader::map_batches;
+  out.loader = (d.loader.*adapt)([op, slot = function.slot(), is_batch](Sample sample) {
     const Lock lock;
     const nb::object f = nb::borrow(slot->object);
     if (!f.is_valid())
       throw std::runtime_error("[map] the loaders of this function no longer exist");
-    return sample_of(op, f(std::move(sample.input), std::move(sample.target)));
+    return sample_of(op, f(std::move(sample.input), std::move(sample.target)), is_batch);
   });
   return out;
 }
@@ -364,7 +365,9 @@ void bind_dataset(nb::module_& m) {
   bind_iterator(m);
   bind_loader(m);
   m.def("from_vec", from_vec, "samples"_a,
-        "A loader over pairs (input, target) of tensors, or triples with a weight.");
+        "A loader over pairs (input, target) of tensors, or triples with a weight. An input of "
+        "several rows is a sequence, and an array of the shape (H, W, C) is an image, which "
+        "becomes a row.");
   m.def(
       "from_tensors",
       [](GivenTensor inputs, GivenTensor targets, GivenTensor weights) {
@@ -374,7 +377,8 @@ void bind_dataset(nb::module_& m) {
                                                       samples_in("from_tensors", targets), counts)};
       },
       "inputs"_a, "targets"_a, nb::kw_only(), "weights"_a = nb::none(),
-      "A loader whose sample i is row i of each. A vector has a number for each sample. weights, "
+      "A loader whose sample i is row i of each. A vector has a number for each sample, and "
+      "inputs of the shape (N, H, W) or (N, H, W, C) have an image for each. weights, "
       "numbers >= 0: how much each "
       "row counts in the loss.");
 }

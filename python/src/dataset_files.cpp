@@ -98,20 +98,46 @@ using GivenTargets =
     Given<"spiraltorch.typing.TensorLike | collections.abc.Iterable[Tensor | float]">;
 
 PyDataLoader from_text(GivenTextsOrFile texts, const st::TextEncoder& encoder, GivenTargets targets,
-                       GivenInteger width) {
+                       GivenInteger width, std::optional<std::int64_t> window,
+                       std::optional<std::int64_t> hop) {
+  st::require(window || !hop, st::Errc::invalid_value, "from_text", "hop needs a window");
+  std::optional<st::dataset::TextFrames> frames;
+  if (window) frames = {*window, hop.value_or(*window / 2)};
   auto given = targets_of(targets);
   std::optional<std::int64_t> size;
   if (!width.is_none()) size = integer("from_text", "width", width);
   if (PyUnicode_Check(texts.ptr()) || nb::hasattr(texts, "__fspath__")) {
     const std::string path = path_of(texts);
-    return {st::dataset::from_text_file(path, encoder, size, std::move(given))};
+    return {st::dataset::from_text_file(path, encoder, size, std::move(given), frames)};
   }
   std::vector<std::string> list;
   for (nb::handle text : nb::cast<nb::iterable>(column_items("from_text", "texts", texts)))
     list.push_back(text_of(text));
   const Unlock unlock;
-  return {st::dataset::from_text(std::move(list), encoder, std::move(given), size)};
+  return {st::dataset::from_text(std::move(list), encoder, std::move(given), size, frames)};
 }
+
+constexpr const char* kFromTextDoc = R"(A loader of texts, or of the lines of a file.
+
+Each text is encoded once, when it is first drawn, and up to 1 GiB of rows is kept. A file without
+targets keeps none. A model that trains on the loader stores the encoder, and then predicts texts.
+
+Parameters
+----------
+texts : iterable of str, or a path
+    The texts, or a UTF-8 file with one on each line.
+encoder : TextEncoder
+    Gives each text its row, as `encode_rows` does.
+targets : array or iterable, optional
+    Rows like those of `from_tensors`, or a tensor for each text. By default they are the inputs.
+width : int, optional
+    The columns of a row. The default is the encoder's own, or else twice the window or the longest
+    text.
+window : int, optional
+    If given, each text is a sequence, with a row for each frame of this many characters, as
+    `LanguageWaveEncoder.encode_stream` gives it.
+hop : int, optional
+    The distance between two frames; half the window by default.)";
 
 // An iterator's batches are gone once drawn, though it may export further, empty streams.
 PyDataLoader from_iterator(nb::handle source, const std::vector<st::dataset::Column>& inputs,
@@ -276,10 +302,8 @@ void bind_dataset_files(nb::module_& m) {
   m.def("from_tokens", from_tokens, "tokens"_a, "seq_len"_a, "stride"_a = nb::none(), nb::kw_only(),
         "dtype"_a = nb::none(), kFromTokensDoc);
   m.def("from_text", from_text, "texts"_a, "encoder"_a, "targets"_a = nb::none(),
-        "width"_a = nb::none(),
-        "Texts, or the lines of a file, encoded by encode_z_space; the target is the input unless "
-        "given, as rows like those of from_tensors, or as a tensor for each text. The width is the "
-        "encoder's own, else twice the longest text's.");
+        "width"_a = nb::none(), nb::kw_only(), "window"_a = nb::none(), "hop"_a = nb::none(),
+        kFromTextDoc);
   m.def("from_arrow", from_arrow, "source"_a, "inputs"_a, "targets"_a,
         "`inputs` and `targets` are columns, by name or index, of numbers, bool, or lists of equal "
         "length. The source is any "

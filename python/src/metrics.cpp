@@ -9,6 +9,7 @@
 #include <string>
 
 #include "arrays.hpp"
+#include "batches.hpp"
 #include "dataset.hpp"
 #include "objects.hpp"
 #include "sequences.hpp"

@@ -14,6 +14,7 @@
 #include "dimensions.hpp"
 #include "integer_arrays.hpp"
 #include "nn.hpp"
+#include "nn_images.hpp"
 #include "numpy_calls.hpp"
 #include "objects.hpp"
 #include "point_rows.hpp"
@@ -57,6 +58,13 @@ void bind_linear(nb::module_& m) {
 
 std::vector<ModulePtr> modules_in(const st::nn::Sequential& s) { return s.layers(); }
 std::vector<ModulePtr> modules_in(const st::nn::ModuleList& s) { return s.modules(); }
+
+void put_layer(st::nn::Sequential& s, std::size_t i, const ModulePtr& layer) {
+  s.replace(i, layer);
+}
+void put_layer(st::nn::ModuleList& s, std::size_t i, const ModulePtr& layer) {
+  s.replace_module(std::to_string(i), layer);
+}
 
 // A place among `length` layers, also from the end.
 template <class List>
@@ -118,7 +126,10 @@ template <class List>
 void bind_list(nb::module_& m, const char* name, const char* parameter, const char* doc) {
   const std::string slice = st::text("def __getitem__(self, key: slice) -> ", name);
   nb::class_<List, Module> c(m, name, nb::is_final(), doc);
-  if constexpr (std::is_same_v<List, st::nn::Sequential>) def_forward_with_lengths(c);
+  if constexpr (std::is_same_v<List, st::nn::Sequential>) {
+    def_forward_with_lengths(c);
+    def_output_shape(c);
+  }
   c.def(
        "__init__",
        [name](List* self, GivenLayers<List> layers, const nb::args& more) {
@@ -146,8 +157,7 @@ void bind_list(nb::module_& m, const char* name, const char* parameter, const ch
       .def(
           "__setitem__",
           [name](List& list, GivenInteger key, GivenLayer<List> layer) {
-            list.replace_module(std::to_string(place_of(list, key)),
-                                checked_layer<List>(name, layer));
+            put_layer(list, place_of(list, key), checked_layer<List>(name, layer));
           },
           "key"_a, "layer"_a)
       .def("__iter__", [](const List& list) -> nb::typed<nb::iterator, Module> {
@@ -369,6 +379,7 @@ void bind_hyperbolic(nb::module_& m) {
 }  // namespace
 
 void bind_nn_layers(nb::module_& m) {
+  bind_nn_images(m);
   bind_linear(m);
   bind_list<st::nn::Sequential>(
       m, "Sequential", "layers",

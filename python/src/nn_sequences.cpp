@@ -24,6 +24,27 @@ nb::class_<Layer, Module> sequence_layer(nb::module_& m, const char* name, const
   return c;
 }
 
+// Makes the parts of a transformer layer attributes. Only a block lacks some, by its options.
+template <class Class>
+Class def_parts(Class c, std::initializer_list<const char*> names) {
+  using Layer = typename Class::Type;
+  for (const char* name : names) {
+    const auto get = [name](const Layer& layer) {
+      try {
+        return layer.get_submodule(name);
+      } catch (const st::OutOfRange&) {
+        throw nb::attribute_error(st::text("a block with these options has no ", name).c_str());
+      }
+    };
+    const auto set = [name, get](Layer& layer, const ModulePtr& part) {
+      (void)get(layer);
+      layer.replace_module(name, part);
+    };
+    c.def_prop_rw(name, get, set, "A part of the layer. Any module of its sizes may replace it.");
+  }
+  return c;
+}
+
 void bind_packed(nb::module_& m) {
   using st::nn::Packed;
   nb::class_<Packed, Module>(
@@ -353,7 +374,8 @@ void bind_attention(nb::module_& m) {
       kAttentionDoc);
 
   using st::nn::MultiheadAttention;
-  sequence_layer<MultiheadAttention>(m, "MultiheadAttention", kMultiheadDoc)
+  def_parts(sequence_layer<MultiheadAttention>(m, "MultiheadAttention", kMultiheadDoc),
+            {"in_proj", "out_proj"})
       .def(
           "__init__",
           [](MultiheadAttention* self, std::int64_t dim, std::int64_t heads, bool causal, bool bias,
@@ -372,7 +394,8 @@ void bind_attention(nb::module_& m) {
 
 void bind_blocks(nb::module_& m) {
   using st::nn::GatedFeedForward;
-  nb::class_<GatedFeedForward, Module>(m, "GatedFeedForward", nb::is_final(), kGatedDoc)
+  def_parts(nb::class_<GatedFeedForward, Module>(m, "GatedFeedForward", nb::is_final(), kGatedDoc),
+            {"gate_proj", "up_proj", "down_proj", "dropout"})
       .def(
           "__init__",
           [](GatedFeedForward* self, std::int64_t dim, std::int64_t hidden,
@@ -384,7 +407,8 @@ void bind_blocks(nb::module_& m) {
           "bias"_a = true);
 
   using st::nn::TransformerBlock;
-  sequence_layer<TransformerBlock>(m, "TransformerBlock", kTransformerBlockDoc)
+  def_parts(sequence_layer<TransformerBlock>(m, "TransformerBlock", kTransformerBlockDoc),
+            {"self_attn", "linear1", "linear2", "feed_forward", "norm1", "norm2", "dropout"})
       .def(
           "__init__",
           [](TransformerBlock* self, std::int64_t dim, std::int64_t heads, OptionalCount hidden,

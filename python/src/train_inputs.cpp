@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "arrays.hpp"
+#include "batches.hpp"
 #include "dataset.hpp"
 #include "dimensions.hpp"
 #include "objects.hpp"
@@ -85,7 +86,7 @@ st::Batch batch_of(nb::handle object) {
                      ", expected tensors (input, target) or (input, target, weight)", kMakeBatches);
   }
   const auto part = [&](int i) { return samples_in("train", nb::object(object[i])); };
-  st::Batch batch{inputs_in("train", nb::object(object[0])), part(1)};
+  st::Batch batch{inputs_in("train", nb::object(object[0])), part(1), {}, lengths_of_batch(object)};
   if (parts == 3 && !object[2].is_none()) batch.weight = part(2);
   return batch;
 }

@@ -148,8 +148,8 @@ bool has_names(nb::handle targets) {
   return false;
 }
 
-// Encodes a list, an array or a column of texts, for a module that was trained on texts.
-std::optional<Tensor> encoded_texts(const st::nn::Module& module, nb::handle rows) {
+// Reads a list, an array or a column of texts, for a module that was trained on texts.
+std::optional<std::vector<std::string>> texts_for(const st::nn::Module& module, nb::handle rows) {
   if (!st::detail::has_text_encoding(module) || nb::isinstance<PyDataLoader>(rows)) return {};
   if (nb::isinstance<nb::str>(rows) && !st::detail::has_table_encoding(module)) {
     raise_type_error("[predict] rows: got a str, expected a list of texts, such as [text]");
@@ -164,14 +164,25 @@ std::optional<Tensor> encoded_texts(const st::nn::Module& module, nb::handle row
     if (!nb::isinstance<nb::str>(item)) fail_type("predict", item, "a str for each text", "rows");
     texts.push_back(utf8_bytes("predict", "text", item));
   }
-  return unlocked([&] { return st::encode_texts(module, texts); });
+  return texts;
 }
 
 // Applies the module's stored encoding to texts or a table. Returns nothing for other rows.
 std::optional<Tensor> encoded_input(const st::nn::Module& module, nb::handle rows) {
   if (nb::isinstance<Tensor>(rows)) return {};
-  const auto encoded = encoded_texts(module, rows);
-  return encoded ? encoded : encoded_rows(module, rows);
+  const auto texts = texts_for(module, rows);
+  if (!texts) return encoded_rows(module, rows);
+  return unlocked([&] { return st::encode_texts(module, *texts); });
+}
+
+std::variant<Tensor, st::EpochSource> source_to_predict(const st::nn::Module& module,
+                                                        nb::handle rows) {
+  if (nb::isinstance<Tensor>(rows)) return rows_to_predict(rows);
+  if (const auto texts = texts_for(module, rows)) {
+    return unlocked([&] { return st::detail::texts_to_predict(module, *texts); });
+  }
+  const auto encoded = encoded_rows(module, rows);
+  return encoded ? *encoded : rows_to_predict(rows);
 }
 
 template <class Predict>
@@ -180,8 +191,7 @@ Prediction predicted(const st::nn::ModulePtr& module, nb::handle rows, Predict&&
   using st::detail::ModelLock;
   std::optional<ModelLock> lock;
   unlocked([&] { lock.emplace(*module, ModelLock::Purpose::read); });
-  const auto encoded = encoded_input(*module, rows);
-  const auto source = encoded ? *encoded : rows_to_predict(rows);
+  const auto source = source_to_predict(*module, rows);
   const Unlock unlock;
   return std::visit(predict, source);
 }

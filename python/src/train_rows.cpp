@@ -2,8 +2,10 @@
 
 #include <memory>
 #include <spiraltorch/base/error.hpp>
+#include <spiraltorch/tensor/mark.hpp>
 
 #include "arrays.hpp"
+#include "batches.hpp"
 #include "data_loader.hpp"
 #include "dimensions.hpp"
 #include "objects.hpp"
@@ -22,6 +24,14 @@ const Tensor* input_in(nb::handle item) {
   return tensor_in(first);  // valid as long as the item lives
 }
 
+// A tensor that stands alone is one sequence, as in a call of the module.
+st::Batch batch_to_predict(nb::handle item, const Tensor& rows) {
+  st::Batch out{rows, Tensor(1, 1), {}, lengths_of_batch(item)};
+  const bool is_joined = st::detail::mark_of(rows).joined_rows == rows.rows();
+  if (!is_list(item) && !is_joined) out.lengths = st::Sequences{rows.rows()};
+  return out;
+}
+
 st::NextBatch pass_over(const std::shared_ptr<nb::object>& iterable) {
   const Lock lock;
   const auto iterator = keep_alive(nb::iter(*iterable));
@@ -32,7 +42,7 @@ st::NextBatch pass_over(const std::shared_ptr<nb::object>& iterable) {
       if (PyErr_Occurred() != nullptr) nb::raise_python_error();
       return {};
     }
-    if (const Tensor* input = input_in(item)) return st::Batch{as_rows(*input), Tensor(1, 1)};
+    if (const Tensor* input = input_in(item)) return batch_to_predict(item, as_rows(*input));
     raise_type_error("[predict] batch: got a ", nb::type_name(item.type()).c_str(),
                      ", expected a Tensor or a tuple that begins with one");
   };
@@ -59,10 +69,8 @@ Tensor samples_in(const char* op, nb::handle object) {
   return as_samples(*std::move(tensor));
 }
 
-Tensor inputs_in(const char* op, nb::handle object) { return with_ndim(samples_in(op, object), 2); }
-
-Tensor weights_for_python(const Tensor& column) {
-  return column.cols() == 1 ? with_ndim(column, 1) : column;
+Tensor inputs_in(const char* op, nb::handle object) {
+  return with_ndim(samples_in(op, images_as_rows(op, object)), 2);
 }
 
 std::variant<Tensor, st::EpochSource> rows_to_predict(nb::handle object) {
@@ -74,7 +82,7 @@ std::variant<Tensor, st::EpochSource> rows_to_predict(nb::handle object) {
               "rows must not be empty");
   const bool batches = is_list(object) && input_in(object[0]) != nullptr;
   if (!batches && (is_list(object) || is_array(object))) {
-    return as_rows(import_array(object, CopyPolicy::if_needed));
+    return as_rows(import_array(images_as_rows("predict", object), CopyPolicy::if_needed));
   }
   if (PyUnicode_Check(object.ptr()) != 0 || PyDict_Check(object.ptr()) != 0 ||
       PyType_GetSlot(Py_TYPE(object.ptr()), Py_tp_iter) == nullptr) {

@@ -21,9 +21,6 @@
 /// The same for a model's inputs, which are always a matrix.
 [[nodiscard]] st::Tensor inputs_in(const char* op, nb::handle object);
 
-/// Returns the weights of a batch as a vector.
-[[nodiscard]] st::Tensor weights_for_python(const st::Tensor& column);
-
 /// The input of `predict`: a Tensor or array of rows, or else batches from a loader or an iterable
 /// of tensors or tuples.
 [[nodiscard]] std::variant<st::Tensor, st::EpochSource> rows_to_predict(nb::handle object);

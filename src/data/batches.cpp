@@ -22,7 +22,7 @@ namespace {
                                  std::int64_t cols) {
   fail(Errc::shape_mismatch, "batch",
        text(name, " ", number, " of the batch: got ", to_text(got.shape()), ", expected ", cols,
-            " columns"));
+            " columns. A sequence needs a row for each token, so give token ids as a column"));
 }
 
 // `side` gives a sample's tensor.
@@ -72,6 +72,30 @@ std::optional<Tensor> joined_weights(std::span<const Sample> samples) {
                 [](const Sample& sample) -> const Tensor& { return *sample.weight; });
 }
 
+// Returns nothing if a sample has no rows.
+std::optional<Sequences> joined_lengths(std::span<const Sample> samples) {
+  std::vector<std::int64_t> all;
+  all.reserve(samples.size());
+  for (const Sample& sample : samples) {
+    if (sample.input.rows() == 0) return {};
+    if (sample.lengths) {
+      std::ranges::copy(sample.lengths->lengths(), std::back_inserter(all));
+    } else {
+      all.push_back(sample.input.rows());
+    }
+  }
+  return all;
+}
+
+// Lets a module refuse the input if it is called without the lengths. The input must be new.
+Batch with_marked_input(Batch batch) {
+  if (!batch.lengths || batch.lengths->longest() == 1 || batch.lengths->count() == 1) return batch;
+  detail::Mark mark = detail::mark_of(batch.input);
+  mark.joined_rows = batch.input.rows();
+  batch.input = detail::marked(std::move(batch.input), mark);
+  return batch;
+}
+
 void copy_if_shared(Tensor& x) {
   if (x.size() == 0) return;
   const auto& storage = x.impl()->storage;
@@ -88,7 +112,12 @@ std::vector<const SampleMap*> in_order(const MapList* last) {
 Sample mapped(const char* op, const std::vector<const SampleMap*>& maps, Sample sample) {
   for (const SampleMap* f : maps) {
     std::optional<Tensor> weight = sample.weight;
+    const std::optional<Sequences> lengths = sample.lengths;
     sample = (*f)(std::move(sample));
+    if (!sample.lengths) sample.lengths = lengths;
+    if (sample.lengths && sample.lengths->offsets().back() != sample.input.rows()) {
+      sample.lengths.reset();
+    }
     if (!sample.weight) sample.weight = std::exchange(weight, std::nullopt);
     sample = unshared(std::move(sample));
   }
@@ -232,7 +261,7 @@ bool BatchMaker::pass_over(std::int64_t batches) {
 std::optional<Batch> BatchMaker::next() {
   std::optional<Batch> batch = next_unmapped();
   if (!batch || batch_maps_.empty()) return batch;
-  return mapped("map_batches", batch_maps_, unshared(*std::move(batch)));
+  return with_marked_input(mapped("map_batches", batch_maps_, unshared(*std::move(batch))));
 }
 
 std::optional<Batch> BatchMaker::next_unmapped() {
@@ -297,11 +326,12 @@ Batch BatchMaker::draw_from_block(std::int64_t count) {
 
 Batch concatenate(List<Sample> samples) {
   require(!samples.empty(), Errc::empty_input, "batch", "samples must not be empty");
-  return {data::joined(samples, "input",
-                       [](const Sample& sample) -> const Tensor& { return sample.input; }),
-          data::joined(samples, "target",
-                       [](const Sample& sample) -> const Tensor& { return sample.target; }),
-          data::joined_weights(samples)};
+  return data::with_marked_input(
+      {data::joined(samples, "input",
+                    [](const Sample& sample) -> const Tensor& { return sample.input; }),
+       data::joined(samples, "target",
+                    [](const Sample& sample) -> const Tensor& { return sample.target; }),
+       data::joined_weights(samples), data::joined_lengths(samples)});
 }
 
 }  // namespace spiraltorch

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/lazy.hpp"
 #include "base/unicode.hpp"
 #include "data/file_source.hpp"
 #include "data/records.hpp"
@@ -16,9 +17,13 @@ namespace {
 using Targets = std::optional<std::vector<Tensor>>;
 constexpr const char* kName = "from_text";
 
-void check_width(std::int64_t width) {
-  if (width < 1)
-    fail(Errc::invalid_value, kName, text("width: got ", width, ", expected a value >= 1"));
+constexpr std::int64_t kKeptFloats = std::int64_t{1} << 28;  // of a loader's rows: 1 GiB
+constexpr std::int64_t kTextsOfBlock = 256;                  // which are encoded together
+
+// Returns at least the number of floats that a text's rows have.
+std::int64_t floats_of(const data::TextForm& form, std::string_view one) {
+  return std::min(form.width, kKeptFloats) *
+         (form.frames ? std::ssize(one) / form.frames->hop + 1 : 1);
 }
 
 struct Texts {
@@ -26,29 +31,71 @@ struct Texts {
   Targets targets;
 };
 
+// The blocks depend on the texts alone, so that a text's row does not depend on the epoch's order.
 class TextSource final : public SampleSource {
  public:
-  TextSource(std::shared_ptr<const Texts> given, std::shared_ptr<const TextEncoder> encoder,
-             std::int64_t width)
-      : given_(std::move(given)), encoder_(std::move(encoder)), width_(width) {}
+  TextSource(std::shared_ptr<const Texts> given, data::TextForm form)
+      : given_(std::move(given)),
+        form_(std::move(form)),
+        kept_(count_kept()),
+        blocks_(static_cast<std::size_t>((kept_ + kTextsOfBlock - 1) / kTextsOfBlock)) {}
   [[nodiscard]] std::int64_t size() const override { return std::ssize(given_->texts); }
   [[nodiscard]] Sample at(std::int64_t index) const override {
     const auto i = static_cast<std::size_t>(index);
-    const Tensor input = encoder_->encode_z_space(given_->texts[i], width_);
+    const Tensor input = index < kept_ ? kept_rows(index) : form_.encode({given_->texts[i]}).input;
     return {input, given_->targets ? (*given_->targets)[i] : input};
   }
 
  private:
+  [[nodiscard]] std::int64_t count_kept() const {
+    std::int64_t count = 0, floats = 0;
+    for (const std::string& one : given_->texts) {
+      floats += floats_of(form_, one);
+      if (floats > kKeptFloats) break;
+      ++count;
+    }
+    return count;
+  }
+
+  [[nodiscard]] Tensor kept_rows(std::int64_t index) const {
+    const std::int64_t each = (kept_ - 1) / std::ssize(blocks_) + 1, place = index % each;
+    const Batch& block = blocks_[static_cast<std::size_t>(index / each)].get([&] {
+      const std::int64_t first = index - place;
+      const std::span texts(given_->texts.begin() + first,
+                            static_cast<std::size_t>(std::min(each, kept_ - first)));
+      Batch out = form_.encode(texts);
+      out.target = Tensor();
+      return out;
+    });
+    const auto start = [&](std::int64_t i) {
+      return block.lengths ? block.lengths->offsets()[static_cast<std::size_t>(i)] : i;
+    };
+    return block.input.slice({start(place), start(place + 1)}, {});
+  }
+
   std::shared_ptr<const Texts> given_;
-  std::shared_ptr<const TextEncoder> encoder_;
-  std::int64_t width_;
+  data::TextForm form_;
+  std::int64_t kept_;  // the first texts, whose rows are kept
+  mutable std::vector<Lazy<Batch>> blocks_;
 };
 
-/// How lines become samples.
-struct LineForm {
-  std::shared_ptr<const TextEncoder> encoder;
-  Targets targets;
-  std::int64_t width;
+/// How lines become samples. Lines with targets keep their rows, as those are in memory too.
+class LineForm {
+ public:
+  LineForm(data::TextForm form, Targets given)
+      : targets(std::move(given)), form_(std::move(form)), kept_(targets ? targets->size() : 0) {}
+
+  [[nodiscard]] Tensor rows_of(std::string_view line, std::int64_t index) const {
+    const auto encode = [&] { return form_.encode({std::string(line)}).input; };
+    const bool is_kept = targets && floats_of(form_, line) <= kKeptFloats / std::ssize(kept_);
+    return is_kept ? kept_[static_cast<std::size_t>(index)].get(encode) : encode();
+  }
+
+  const Targets targets;
+
+ private:
+  data::TextForm form_;
+  mutable std::vector<Lazy<Tensor>> kept_;
 };
 
 class TextPass final : public data::RecordPass {
@@ -95,7 +142,7 @@ class TextPass final : public data::RecordPass {
            text("targets: got ", form_.targets->size(), ", expected one for each line of ",
                 lines_.path()));
     }
-    const Tensor input = form_.encoder->encode_z_space(line, form_.width);
+    const Tensor input = form_.rows_of(line, index_);
     return {input, form_.targets ? (*form_.targets)[static_cast<std::size_t>(index_)] : input};
   }
 
@@ -107,10 +154,10 @@ class TextPass final : public data::RecordPass {
 
 class TextFileSource final : public data::RecordSource {
  public:
-  TextFileSource(const std::string& path, LineForm form)
+  TextFileSource(const std::string& path, data::TextForm form, Targets targets)
       : RecordSource(std::make_shared<io::StoredText>(kName, path)),
         line_end_(lines(stored().whole()).end()),
-        form_(std::move(form)) {}
+        form_(std::move(form), std::move(targets)) {}
 
  private:
   [[nodiscard]] std::unique_ptr<data::RecordPass> pass(
@@ -123,44 +170,52 @@ class TextFileSource final : public data::RecordSource {
   LineForm form_;
 };
 
+// Returns the width that needs no texts, if there is one.
+std::optional<std::int64_t> own_width(const TextEncoder& encoder,
+                                      const std::optional<dataset::TextFrames>& frames) {
+  return frames ? 2 * std::min(frames->window, kKeptFloats) : encoder.dim();
+}
+
 }  // namespace
 
 DataLoader dataset::from_text(std::vector<std::string> texts, const TextEncoder& encoder,
                               std::optional<std::vector<Tensor>> targets,
-                              std::optional<std::int64_t> width) {
+                              std::optional<std::int64_t> width, std::optional<TextFrames> frames) {
   std::int64_t longest = 1;
   for (std::size_t i = 0; i < texts.size(); ++i) {
     require(!texts[i].empty(), Errc::empty_input, kName, text("text ", i, " is empty"));
     longest = std::max<std::int64_t>(longest, std::ssize(decode_utf8(kName, texts[i])));
   }
-  if (!width) width = encoder.dim().value_or(2 * longest);
-  check_width(*width);
+  if (!width) width = own_width(encoder, frames).value_or(2 * longest);
+  const data::TextForm form{encoder.clone(), *width, frames};
+  form.check(kName);
   if (targets && targets->size() != texts.size()) {
     fail(Errc::length_mismatch, kName,
          text("targets: got ", targets->size(), ", expected ", texts.size()));
   }
 
   const auto given = std::make_shared<const Texts>(Texts{std::move(texts), std::move(targets)});
-  return data::TextEncoding::loader(encoder.clone(), *width, [given](auto own, auto own_width) {
-    return std::make_shared<TextSource>(given, std::move(own), own_width);
+  return data::TextEncoding::loader(form, [given](const data::TextForm& own) {
+    return std::make_shared<TextSource>(given, own);
   });
 }
 
 DataLoader dataset::from_text_file(const std::string& path, const TextEncoder& encoder,
                                    std::optional<std::int64_t> width,
-                                   std::optional<std::vector<Tensor>> targets) {
-  if (!width) width = encoder.dim();
+                                   std::optional<std::vector<Tensor>> targets,
+                                   std::optional<TextFrames> frames) {
+  if (!width) width = own_width(encoder, frames);
   if (!width) {
     fail(Errc::invalid_value, kName, text("width is required for a file with ", encoder.repr()));
   }
-  check_width(*width);
-  const auto make_source = [path, targets = std::move(targets)](auto own, auto own_width) {
-    return data::follow_files(kName, {path},
-                              [form = LineForm{own, targets, own_width}](const auto& paths) {
-                                return std::make_shared<TextFileSource>(paths[0], form);
-                              });
+  const data::TextForm form{encoder.clone(), *width, frames};
+  form.check(kName);
+  const auto make_source = [path, targets = std::move(targets)](const data::TextForm& own) {
+    return data::follow_files(kName, {path}, [own, targets](const auto& paths) {
+      return std::make_shared<TextFileSource>(paths[0], own, targets);
+    });
   };
-  return data::TextEncoding::loader(encoder.clone(), *width, make_source);
+  return data::TextEncoding::loader(form, make_source);
 }
 
 }  // namespace spiraltorch

@@ -7,6 +7,7 @@ target_sources(spiraltorch
           entailment_cones.cpp graph.cpp graph_hyperbolic.cpp hyperplanes.cpp learnable_lorentz.cpp lorentz.cpp
           description.cpp layer_types.cpp open.cpp other_settings.cpp preprocessing.cpp row_wise.cpp
           coordinates.cpp loss_reduction.cpp model_lock.cpp vectors.cpp
+          batch_norm.cpp hyperbolic_head.cpp image_settings.cpp image_shapes.cpp images.cpp layer_settings.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/activation.hpp ${inc}/detail.hpp ${inc}/embedding.hpp ${inc}/hyperbolic.hpp
                ${inc}/hyperbolic_loss.hpp ${inc}/learnable_ball.hpp ${inc}/linear.hpp
@@ -14,5 +15,6 @@ target_sources(spiraltorch
                ${inc}/poincare_batch_norm.hpp ${inc}/poincare_fc.hpp ${inc}/regularise.hpp
                ${inc}/sequence.hpp ${inc}/sequential.hpp ${inc}/skip_init.hpp
                ${inc}/open.hpp ${inc}/transformer.hpp ${inc}/vectors.hpp ${inc}/zspace_projector.hpp
-               ${inc}/entailment_cones.hpp ${inc}/graph.hpp ${inc}/learnable_lorentz.hpp ${inc}/lorentz.hpp)
+               ${inc}/entailment_cones.hpp ${inc}/graph.hpp ${inc}/learnable_lorentz.hpp ${inc}/lorentz.hpp
+               ${inc}/batch_norm.hpp ${inc}/hyperbolic_head.hpp ${inc}/images.hpp)
 add_subdirectory(recorded)

@@ -10,6 +10,7 @@
 
 #include "base/base64.hpp"
 #include "base/json.hpp"
+#include "ops/launch.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/detail.hpp"
@@ -109,6 +110,10 @@ bool fits_weight(const Coordinates& coordinates, Shape shape) {
 }
 
 }  // namespace
+
+void mark_as_initial(const Parameter& parameter) {
+  set_coordinates(parameter, {.is_young = !ops::is_placeholder(parameter)});
+}
 
 void store_coordinates(const NamedParameters& named, SafetensorsMetadata& metadata) {
   std::map<std::string, Json> all;

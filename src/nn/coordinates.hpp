@@ -24,6 +24,8 @@ struct Coordinates {
 [[nodiscard]] Coordinates coordinates_of(const Parameter& parameter);
 /// Sets the coordinates of the parameter's present values.
 void set_coordinates(const Parameter& parameter, Coordinates coordinates);
+/// Notes that the parameter has the values of its layer's initialiser, if it has any.
+void mark_as_initial(const Parameter& parameter);
 
 /// Stores the parameters' coordinates in the metadata of a file.
 void store_coordinates(const NamedParameters& named, SafetensorsMetadata& metadata);

@@ -200,10 +200,12 @@ void RimCounts::report(std::string_view op) const {
   const auto found =
       std::ranges::find_if(counts_, [](const auto& one) { return one.second.excess > 0; });
   if (found == counts_.end()) return;
-  warn_model(text('[', op, "] most rows that ", found->second.layer,
-                  " got in the sampled batches of an epoch are clipped at the rim of its space, "
-                  "where their lengths are lost and have no gradient. Standardise inputs and "
-                  "targets, or lower the scale at which features enter the space"));
+  warn_model(
+      text('[', op, "] most rows that ", found->second.layer,
+           " got in the sampled batches of an epoch are clipped at the rim of its space, "
+           "where their lengths are lost and have no gradient. To classify Euclidean "
+           "features, use HyperbolicHead. Otherwise standardise inputs and targets, or lower "
+           "the scale at which features enter the space"));
 }
 
 void check_space(const Loss& loss, const Tensor& points, const LayerSpace& own) {

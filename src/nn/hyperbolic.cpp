@@ -46,10 +46,7 @@ constexpr std::string_view kBatchNorm = "PoincareBatchNorm";
 std::int64_t checked_dim(std::int64_t dim, const PoincareBatchNormOptions& options) {
   check_size(kBatchNorm, "dim", dim);
   check_positive(kBatchNorm, "eps", options.eps);
-  if (!(options.momentum >= 0 && options.momentum <= 1)) {
-    fail(Errc::invalid_value, kBatchNorm,
-         text("momentum: got ", options.momentum, ", expected a number in [0, 1]"));
-  }
+  check_momentum(kBatchNorm, options.momentum);
   return dim;
 }
 

@@ -1,4 +1,4 @@
-// Distances from hyperplanes by one matrix product, for `LorentzMLR` and `PoincareFC`.
+// Distances from hyperplanes by one matrix product, for the heads and `PoincareFC`.
 #pragma once
 
 #include "spiraltorch/tensor/tensor.hpp"
@@ -10,5 +10,9 @@ namespace spiraltorch::nn {
 /// distance from the origin in `offsets`. The matrix product is in float32.
 [[nodiscard]] Tensor hyperplane_distances(const Tensor& points, const Tensor& normals,
                                           const Tensor& offsets);
+/// The same from the products of the points' spatial coordinates with the normals, and the column
+/// of their time coordinates.
+[[nodiscard]] Tensor hyperplane_distances(const Tensor& products, const Tensor& times,
+                                          const Tensor& normals, const Tensor& offsets);
 
 }  // namespace spiraltorch::nn

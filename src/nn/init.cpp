@@ -92,6 +92,11 @@ void check_dropout(std::string_view op, std::string_view what, double p) {
   fail(Errc::invalid_value, op, text(what, ": got ", p, ", expected a number in [0, 1)"));
 }
 
+void check_momentum(std::string_view op, double momentum) {
+  if (momentum >= 0 && momentum <= 1) return;
+  fail(Errc::invalid_value, op, text("momentum: got ", momentum, ", expected a number in [0, 1]"));
+}
+
 void check_columns(std::string_view op, const Tensor& x, std::int64_t cols) {
   if (x.cols() == cols) return;
   fail(Errc::shape_mismatch, op,

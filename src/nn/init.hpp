@@ -54,6 +54,8 @@ inline void check_size(std::string_view op, std::string_view what, std::int64_t 
 }
 /// Throws `invalid_value` if a probability of dropout is outside [0, 1).
 void check_dropout(std::string_view op, std::string_view what, double p);
+/// Throws `invalid_value` if the momentum of running statistics is outside [0, 1].
+void check_momentum(std::string_view op, double momentum);
 /// `shape_mismatch` unless x has `cols` columns.
 void check_columns(std::string_view op, const Tensor& x, std::int64_t cols);
 /// The same for a layer that takes one row per token.

@@ -13,6 +13,7 @@
 
 #include "base/shown.hpp"
 #include "base/type.hpp"
+#include "nn/image_settings.hpp"
 #include "nn/recorded/rows.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -20,6 +21,7 @@
 #include "spiraltorch/nn/embedding.hpp"
 #include "spiraltorch/nn/graph.hpp"
 #include "spiraltorch/nn/hyperbolic.hpp"
+#include "spiraltorch/nn/hyperbolic_head.hpp"
 #include "spiraltorch/nn/learnable_ball.hpp"
 #include "spiraltorch/nn/learnable_lorentz.hpp"
 #include "spiraltorch/nn/linear.hpp"
@@ -281,7 +283,7 @@ struct BuiltInLayers {
 
   static Settings settings(const nn::MultiheadAttention& layer) {
     const nn::MultiheadOptions& o = layer.options_;
-    return {.uncompared = {{"dim", layer.in_->weight().rows()},
+    return {.uncompared = {{"dim", layer.dim_},
                            {"bias", o.bias},
                            {"kv_heads", nn::value_or_null(o.kv_heads)}},
             .compared = {{"heads", layer.heads_},
@@ -299,8 +301,8 @@ struct BuiltInLayers {
 
   static Settings settings(const nn::GatedFeedForward& layer) {
     const nn::GatedFeedForwardOptions& o = layer.options_;
-    return {.uncompared = {{"dim", layer.gate_->weight().rows()},
-                           {"dim_feedforward", layer.gate_->weight().cols()},
+    return {.uncompared = {{"dim", layer.dim_},
+                           {"dim_feedforward", layer.hidden_},
                            {"dropout", o.dropout},
                            {"bias", o.bias}},
             .compared = {{"activation", o.activation}}};
@@ -494,6 +496,23 @@ struct BuiltInLayers {
             {.gain = a.number("gain"), .logit_scale = a.number("logit_scale")}};
   }
 
+  static Settings settings(const nn::HyperbolicHead& layer) {
+    const nn::HyperbolicHeadOptions& o = layer.options();
+    return {.uncompared = {{"input_dim", layer.weight().rows()},
+                           {"classes", layer.weight().cols()},
+                           {"name", o.name},
+                           {"bias", o.bias}},
+            .compared = {{"curvature", o.curvature}, {"max_norm", nn::value_or_null(o.max_norm)}}};
+  }
+  static nn::HyperbolicHead make(Tag<nn::HyperbolicHead> /*tag*/, const Arguments& a) {
+    return {a.integer("input_dim"),
+            a.integer("classes"),
+            {.bias = a.flag("bias"),
+             .max_norm = a.optional<double>("max_norm"),
+             .curvature = a.number("curvature"),
+             .name = a.word("name")}};
+  }
+
   // Graph layers.
 
   static Settings graph_settings(const nn::GraphLayer& layer) {
@@ -554,26 +573,33 @@ namespace {
 
 template <class Layer>
 constexpr LayerType layer_row(std::string_view name, bool is_composite = false) {
-  using detail::BuiltInLayers;
+  using Table = std::conditional_t<std::derived_from<Layer, ImageLayer>, ImageSettings,
+                                   detail::BuiltInLayers>;
   return {name, &typeid(Layer), is_composite,
-          [](const Module& m) { return BuiltInLayers::settings(dynamic_cast<const Layer&>(m)); },
+          [](const Module& m) { return Table::settings(dynamic_cast<const Layer&>(m)); },
           [](const LayerArguments& a) -> ModulePtr {
-            return std::make_shared<Layer>(BuiltInLayers::make(std::type_identity<Layer>(), a));
+            return std::make_shared<Layer>(Table::make(std::type_identity<Layer>(), a));
           }};
 }
 
 constexpr bool kComposite = true;
 
 constexpr std::array kLayerTypes{
+    layer_row<AvgPool2d>("AvgPool2d"),
+    layer_row<BatchNorm>("BatchNorm"),
+    layer_row<Conv2d>("Conv2d"),
     layer_row<Dropout>("Dropout"),
     layer_row<Embedding>("Embedding"),
     layer_row<FirstTokenPooling>("FirstTokenPooling"),
+    layer_row<Flatten>("Flatten"),
     layer_row<GatedFeedForward>("GatedFeedForward", kComposite),
     layer_row<Gelu>("Gelu"),
+    layer_row<GlobalAvgPool2d>("GlobalAvgPool2d"),
     layer_row<GraphAttention>("GraphAttention"),
     layer_row<GraphConv>("GraphConv"),
     layer_row<HyperbolicGraphAttention>("HyperbolicGraphAttention"),
     layer_row<HyperbolicGraphConv>("HyperbolicGraphConv"),
+    layer_row<HyperbolicHead>("HyperbolicHead"),
     layer_row<LastTokenPooling>("LastTokenPooling"),
     layer_row<LayerNorm>("LayerNorm"),
     layer_row<LearnableBall>("LearnableBall"),
@@ -585,6 +611,7 @@ constexpr std::array kLayerTypes{
     layer_row<LorentzMLR>("LorentzMLR"),
     LayerType{"ManifoldMap", &typeid(ManifoldMap), false, detail::RecordedLayers::settings_of_map,
               detail::RecordedLayers::map_from_settings},
+    layer_row<MaxPool2d>("MaxPool2d"),
     layer_row<MeanPooling>("MeanPooling"),
     layer_row<ModuleList>("ModuleList"),
     layer_row<MultiheadAttention>("MultiheadAttention", kComposite),
@@ -612,26 +639,6 @@ constexpr std::array kLayerTypes{
 };
 
 }  // namespace
-
-Json LayerSettings::all() const {
-  Json out = uncompared;
-  for (const auto& [name, value] : compared.items()) out.set(name, value);
-  return out;
-}
-
-std::int64_t LayerArguments::integer(std::string_view name) const {
-  return settings->at(name).get<std::int64_t>();
-}
-
-double LayerArguments::number(std::string_view name) const {
-  return settings->at(name).get<double>();
-}
-
-bool LayerArguments::flag(std::string_view name) const { return settings->at(name).get<bool>(); }
-
-const std::string& LayerArguments::word(std::string_view name) const {
-  return settings->at(name).string();
-}
 
 const LayerType* layer_type_of(const Module& module) {
   if (!has_type(module)) return nullptr;

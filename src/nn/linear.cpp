@@ -6,7 +6,6 @@
 #include "nn/coordinates.hpp"
 #include "nn/init.hpp"
 #include "nn/linear_watcher.hpp"
-#include "ops/launch.hpp"
 #include "ops/linear.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -27,16 +26,16 @@ Tensor initial_weight(std::int64_t in, std::int64_t out, const LinearOptions& op
   return symmetric(in, out, bound);
 }
 
-void mark_as_initial(const Parameter& parameter) {
-  set_coordinates(parameter, {.is_young = !ops::is_placeholder(parameter)});
-}
-
 }  // namespace
 
 LinearWatcher::Scope::Scope(LinearWatcher& watcher) noexcept
     : outer_(std::exchange(active_watcher, &watcher)) {}
 
 LinearWatcher::Scope::~Scope() { active_watcher = outer_; }
+
+Tensor LinearWatcher::watched(const Call& call) {
+  return active_watcher != nullptr ? active_watcher->on_call(call) : Tensor();
+}
 
 Linear::Linear(std::int64_t input_dim, std::int64_t output_dim, std::string name,
                LinearOptions options)
@@ -57,7 +56,7 @@ Tensor Linear::forward(const Tensor& input) { return forward(input, false); }
 
 Tensor Linear::forward(const Tensor& input, bool relu) const {
   check_columns("Linear", input, weight_.rows());
-  Tensor out = active_watcher != nullptr ? active_watcher->on_call(*this, input, relu) : Tensor();
+  Tensor out = LinearWatcher::watched({weight_, bias_, input, relu});
   return out.defined() ? out : ops::linear(input, weight_, bias_ ? &*bias_ : nullptr, relu);
 }
 

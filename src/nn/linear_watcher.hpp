@@ -1,16 +1,27 @@
-// Lets a trainer see the calls of `Linear` layers during its forward pass.
+// Lets a trainer see the calls of `Linear` and `Conv2d` layers during its forward pass.
 #pragma once
 
+#include <optional>
+
 #include "base/non_copyable.hpp"
-#include "spiraltorch/nn/linear.hpp"
+#include "spiraltorch/nn/images.hpp"
 
 namespace spiraltorch::nn {
 
 class LinearWatcher {
  public:
+  struct Call {
+    const Parameter& weight;
+    const std::optional<Parameter>& bias;
+    const Tensor& input;
+    bool relu;
+    const Conv2d* convolution = nullptr;  ///< null for a `Linear` layer
+  };
+
   virtual ~LinearWatcher() = default;
-  /// Returns the layer's result, or an undefined tensor if the layer is to compute it.
-  [[nodiscard]] virtual Tensor on_call(const Linear& layer, const Tensor& input, bool relu) = 0;
+  /// Returns the result from this thread's watcher, or an undefined tensor if the layer is to
+  /// compute it.
+  [[nodiscard]] static Tensor watched(const Call& call);
 
   /// While it lives, the watcher gets the calls that this thread makes.
   class Scope : NonCopyable {
@@ -21,6 +32,9 @@ class LinearWatcher {
    private:
     LinearWatcher* outer_;
   };
+
+ private:
+  [[nodiscard]] virtual Tensor on_call(const Call& call) = 0;
 };
 
 }  // namespace spiraltorch::nn

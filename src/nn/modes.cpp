@@ -9,6 +9,7 @@
 #include "base/non_copyable.hpp"
 #include "base/type.hpp"
 #include "spiraltorch/base/one_thread.hpp"
+#include "spiraltorch/nn/batch_norm.hpp"
 #include "spiraltorch/nn/poincare_batch_norm.hpp"
 
 namespace spiraltorch::nn {
@@ -124,6 +125,11 @@ std::exception_ptr end_evaluation(const std::vector<SavedMode>& modes) {
 
 }  // namespace
 
+bool has_running_statistics(const Module& module) {
+  return exact_type<BatchNorm>(module) != nullptr ||
+         exact_type<PoincareBatchNorm>(module) != nullptr;
+}
+
 bool* mode_of_thread(const Module& module) noexcept { return ThreadModes::of(module); }
 
 bool stays_in_evaluation(const Module& module) { return SkippedModules::has(module); }
@@ -151,6 +157,9 @@ std::vector<ModulePtr> parts_in_evaluation(const Module& model) {
   std::vector<ModulePtr> parts = model.descendants();
   std::erase_if(parts, [](const ModulePtr& part) {
     if (part->training() || detail::ModeAccess::is_default(*part)) return true;
+    if (const auto* flat = exact_type<BatchNorm>(*part)) {
+      return std::ranges::all_of(flat->running_var().data(), [](float v) { return v == 1.0F; });
+    }
     const auto* norm = exact_type<PoincareBatchNorm>(*part);
     return norm != nullptr && norm->running_variance().item() == 1.0F;
   });

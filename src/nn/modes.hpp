@@ -12,6 +12,9 @@ namespace spiraltorch::nn {
 /// variance. It follows them while it has that variance, so loading other statistics ends this.
 inline constexpr const char* kFollowedVariance = "followed_variance";
 
+/// Returns whether the module is a `BatchNorm` or a `PoincareBatchNorm`.
+[[nodiscard]] bool has_running_statistics(const Module& module);
+
 /// A module's saved training or evaluation mode.
 struct SavedMode {
   Module* module;

@@ -92,6 +92,7 @@ Module::Module(Module&& other) noexcept
       metadata_(std::move(other.metadata_)),
       preprocessing_(std::move(other.preprocessing_)),
       fixed_entries_(std::exchange(other.fixed_entries_, 0)),
+      needed_entries_(std::exchange(other.needed_entries_, 0)),
       training_(other.training_.load()),
       is_mode_default_(other.is_mode_default_.load()),
       is_moved_from_(std::exchange(other.is_moved_from_, true)),
@@ -213,14 +214,18 @@ void Module::check_child(std::string_view op, const ModulePtr& module) const {
 
 // Prepares for an entry's part to go. Either the layer then computes with its successor, or this
 // throws, so that a layer never saves other weights than it computes with.
-void Module::release_part(std::string_view op, const Entry& entry, const Parameter* successor) {
+void Module::release_part(std::string_view op, const Entry& entry,
+                          const std::variant<Parameter, ModulePtr>* next) {
+  const auto* successor = std::get_if<Parameter>(next);
   const auto* before = std::get_if<Parameter>(&entry.part);
   std::vector<Parameter*> handles = kept_parameters();
   std::erase_if(handles, [before](const Parameter* kept) {
     return before == nullptr || kept->identity() != before->identity();
   });
+  const bool gets_module = std::get_if<ModulePtr>(next) != nullptr;
   const bool is_fixed_module =
-      before == nullptr && std::cmp_less(&entry - entries_.data(), fixed_entries_);
+      before == nullptr &&
+      std::cmp_less(&entry - entries_.data(), gets_module ? fixed_entries_ : needed_entries_);
   if (is_fixed_module || (!handles.empty() && successor == nullptr)) {
     fail(Errc::unsupported, op,
          text("the part '", shown(entry.name),
@@ -238,7 +243,7 @@ void Module::put(std::string_view op, std::string_view name,
   const auto same = [&](const Entry& entry) { return entry.name == name; };
   const auto found = std::find_if(entries_.begin(), entries_.end(), same);
   if (found != entries_.end() && identity_of(found->part) != identity_of(part)) {
-    release_part(op, *found, std::get_if<Parameter>(&part));
+    release_part(op, *found, &part);
   }
   std::erase_if(buffers_, [&](const auto& buffer) { return buffer.first == name; });
   if (found != entries_.end()) {
@@ -299,6 +304,16 @@ ModulePtr Module::register_module(std::string_view name, const ModulePtr& module
 void Module::replace_module(std::string_view name, const ModulePtr& module) {
   check_child("register_module", module);
   put("replace_module", name, module);
+}
+
+ModulePtr Module::get_submodule(std::string_view name) const {
+  check_not_moved_from();
+  for (const Entry& entry : entries_) {
+    const auto* module = std::get_if<ModulePtr>(&entry.part);
+    if (module != nullptr && entry.name == name) return *module;
+  }
+  fail(Errc::out_of_range, "get_submodule",
+       text("name: got '", shown(name), "', expected that of a module in this one"));
 }
 
 Tensor Module::register_buffer(std::string_view name, const Tensor& buffer) {

@@ -88,19 +88,11 @@ class ModelBuilder {
                const std::vector<const Module*>& originals = {})
       : layers_(layers), built_(layers.size()) {
     const SkipInitOfBuffers skip;
-    const auto make = [&](std::size_t i) {
-      for_layer(i, [&] { make_layer(i, originals.empty() ? nullptr : originals[i]); });
-    };
-
-    // Build composite layers first, from the outside in, since other layers may share their parts.
-    for (std::size_t i = layers.size(); i-- > 0;) {
-      if (!type_at(i).is_composite) continue;
-      make(i);
-      adopt_parts(i);
-    }
     for (std::size_t i = 0; i < layers.size(); ++i) {
-      make(i);
-      for_layer(i, [&] { connect_tensors(i, shapes); });
+      for_layer(i, [&] {
+        make_layer(i, originals.empty() ? nullptr : originals[i]);
+        connect_tensors(i, shapes);
+      });
     }
     check_against_description();
   }
@@ -129,7 +121,6 @@ class ModelBuilder {
   }
 
   void make_layer(std::size_t i, const Module* original) {
-    if (built_[i] != nullptr) return;
     LayerArguments arguments{.settings = &layers_[i].settings, .original = original};
     for (const auto& [name, part] : layers_[i].parts) {
       arguments.parts.emplace_back(name, built_[part]);
@@ -138,14 +129,10 @@ class ModelBuilder {
     if (detail::ModuleParts::modules(*built_[i]).size() != arguments.parts.size()) {
       throw JsonError("other parts than such a layer has");
     }
-  }
 
-  void adopt_parts(std::size_t i) {
-    const std::vector<ModulePtr> created = built_[i]->children();
-    const auto& listed = layers_[i].parts;
-    for (std::size_t k = 0; k < std::min(created.size(), listed.size()); ++k) {
-      built_[listed[k].second] = created[k];
-    }
+    // The user may have replaced the parts that a composite layer creates.
+    if (!type_at(i).is_composite) return;
+    for (const auto& [name, part] : arguments.parts) built_[i]->replace_module(name, part);
   }
 
   // The first layer that names a tensor provides it, and later ones share it.

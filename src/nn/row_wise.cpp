@@ -5,6 +5,7 @@
 
 #include "base/type.hpp"
 #include "nn/layer_types.hpp"
+#include "spiraltorch/nn/images.hpp"
 #include "spiraltorch/nn/manifold_map.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
 
@@ -12,15 +13,18 @@ namespace spiraltorch {
 namespace {
 
 constexpr auto kRowWiseLayers =
-    std::to_array<std::string_view>({"Dropout",        "GatedFeedForward", "Gelu",
-                                     "LayerNorm",      "LearnableBall",    "LearnableLorentz",
-                                     "Linear",         "LogSoftmax",       "LorentzLinear",
-                                     "LorentzMLR",     "PoincareFC",       "PoincareLinear",
-                                     "PoincareMLR",    "RMSNorm",          "Relu",
-                                     "Residual",       "Sequential",       "SiLU",
-                                     "Sigmoid",        "Softmax",          "Tanh",
+    std::to_array<std::string_view>({"AvgPool2d",       "Conv2d",           "Dropout",
+                                     "Flatten",         "GatedFeedForward", "Gelu",
+                                     "GlobalAvgPool2d", "HyperbolicHead",   "LayerNorm",
+                                     "LearnableBall",   "LearnableLorentz", "Linear",
+                                     "LogSoftmax",      "LorentzLinear",    "LorentzMLR",
+                                     "MaxPool2d",       "PoincareFC",       "PoincareLinear",
+                                     "PoincareMLR",     "RMSNorm",          "Relu",
+                                     "Residual",        "Sequential",       "SiLU",
+                                     "Sigmoid",         "Softmax",          "Tanh",
                                      "ZSpaceProjector"});
-constexpr auto kRowWiseInEvaluation = std::to_array<std::string_view>({"PoincareBatchNorm"});
+constexpr auto kRowWiseInEvaluation =
+    std::to_array<std::string_view>({"BatchNorm", "PoincareBatchNorm"});
 constexpr auto kRowWiseMaps = std::to_array<std::string_view>(
     {"conformal_factor", "drop", "expmap0", "from_poincare", "from_unit", "lift", "logmap0",
      "project", "to_lorentz", "to_poincare", "to_unit"});
@@ -48,7 +52,10 @@ std::int64_t detail::row_wise_width(const nn::Module& module) {
   for (const nn::Parameter& parameter : module.parameters()) {
     width = std::max({width, parameter.rows(), parameter.cols()});
   }
-  return width;
+  for (const nn::ModulePtr& part : module.descendants()) {
+    width = std::max(width, nn::output_shape(*part).value_or(nn::ImageShape{}).size());
+  }
+  return std::max(width, nn::output_shape(module).value_or(nn::ImageShape{}).size());
 }
 
 }  // namespace spiraltorch

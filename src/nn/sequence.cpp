@@ -87,6 +87,20 @@ void warn_if_sequences_are_cut(std::int64_t rows) {
   }
 }
 
+// Throws if a `Packed` would cut the samples of a batch into single tokens, or join parts of them.
+void check_samples(const PackedOptions& options, const Tensor& input) {
+  const Sequences* samples = detail::BatchScope::samples();
+  if (samples == nullptr || samples->longest() == 1 || samples->offsets().back() != input.rows()) {
+    return;
+  }
+  const auto is_cut = [&](std::int64_t start) {
+    return options.seq_len ? start % *options.seq_len != 0 : input.cols() == options.token_dim;
+  };
+  require(std::ranges::none_of(samples->offsets(), is_cut), Errc::invalid_value, "Packed",
+          "its sequences are not those of the batch, whose samples have a row for each token. "
+          "Leave out Packed: such a batch passes its lengths to the layers");
+}
+
 }  // namespace
 
 Tensor SequenceModule::operator()(const Tensor& input, const Sequences& lengths) {
@@ -210,6 +224,7 @@ Tensor Packed::forward(const Tensor& input) {
          text("cannot divide ", input.cols(), " columns into tokens of ", options_.token_dim));
   }
   const std::int64_t length = options_.seq_len.value_or(input.cols() / options_.token_dim);
+  check_samples(options_, input);
   if (!options_.seq_len && length == 1) {
     warn_if_sequences_are_cut(input.rows());
   }

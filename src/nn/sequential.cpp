@@ -1,15 +1,20 @@
 #include "spiraltorch/nn/sequential.hpp"
 
+#include <algorithm>
+#include <optional>
 #include <set>
 #include <variant>
 
 #include "base/type.hpp"
+#include "nn/fused_relu.hpp"
+#include "nn/image_shapes.hpp"
 #include "nn/repr.hpp"
+#include "ops/attention_parts.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/activation.hpp"
-#include "spiraltorch/nn/linear.hpp"
 #include "spiraltorch/nn/module_list.hpp"
+#include "spiraltorch/nn/sequence.hpp"
 #include "spiraltorch/nn/vectors.hpp"
 #include "spiraltorch/tensor/dimensions.hpp"
 
@@ -19,31 +24,40 @@ Sequential::Sequential(const std::vector<ModulePtr>& layers) {
   for (const ModulePtr& layer : layers) append(layer);
 }
 
-// Linear and a Relu behind it are one operation: the same bits, without the sums in between.
+// A Relu joins the operation before it, if that has the same bits without the values in between.
 Tensor Sequential::forward(const Tensor& input) {
   check_not_moved_from();
   const detail::ModuleInput checked(*this, input);
+  std::optional<detail::UnknownLengths> after_packed;
   Tensor x = input;
   for (std::size_t i = 0; i < size(); ++i) {
-    const ModulePtr layer = std::get<ModulePtr>(entries()[i].part);
-    const auto* linear = find_type<const Linear>(layer.get());
-    if (linear == nullptr || detail::ndim_of(x) < 2) {
-      x = detail::forward_of(*layer, x);
-      continue;
+    const ModulePtr layer = (*this)[i];
+    const bool precedes_relu = i + 1 < size() && exact_type<Relu>(*(*this)[i + 1]) != nullptr;
+    Tensor fused = precedes_relu && detail::ndim_of(x) == 2 ? with_fused_relu(*layer, x) : Tensor();
+    i += fused.defined() ? 1 : 0;
+    x = fused.defined() ? std::move(fused) : detail::forward_of(*layer, x);
+    if (exact_type<Packed>(*layer) != nullptr && !after_packed) {
+      after_packed.emplace(
+          "the layer follows a Packed, so it would take the whole batch as one sequence. Put all "
+          "sequence layers inside one Packed");
     }
-    const bool relu =
-        i + 1 < size() &&
-        find_type<const Relu>(std::get<ModulePtr>(entries()[i + 1].part).get()) != nullptr;
-    x = linear->forward(x, relu);
-    if (relu) ++i;
   }
   return detail::as_samples(std::move(x));
 }
 
 Sequential& Sequential::append(const ModulePtr& layer) {
-  check_child("append", layer);
-  register_module(text(size()), layer);
+  replace(size(), layer);
   return *this;
+}
+
+void Sequential::replace(std::size_t i, const ModulePtr& layer) {
+  check_child(i == size() ? "append" : "replace", layer);
+  if (i > size()) (void)(*this)[i];
+  std::vector<ModulePtr> all = layers();
+  all.resize(std::max(size(), i + 1));
+  all[i] = layer;
+  connect_images(all, i);
+  replace_module(text(i), layer);
 }
 
 const ModulePtr& Sequential::operator[](std::size_t i) const {

@@ -132,6 +132,23 @@ std::string advice(const std::vector<std::string>& own, const Names& all_own,
   return {};
 }
 
+// The name of a head's weight says whether the head clips. Both kinds have the same offsets.
+void refuse_other_head(std::string_view op, const LoadReport& left) {
+  const auto has_clipped = [](const std::vector<std::string>& names, const std::string& name) {
+    constexpr std::string_view kEnd = "::unclipped_weight";
+    return name.ends_with(kEnd) &&
+           std::ranges::count(names, name.substr(0, name.size() - kEnd.size()) + "::weight") > 0;
+  };
+  const bool is_clipped = std::ranges::any_of(
+      left.missing, [&](const std::string& name) { return has_clipped(left.unexpected, name); });
+  const bool is_unclipped = std::ranges::any_of(
+      left.unexpected, [&](const std::string& name) { return has_clipped(left.missing, name); });
+  if (!is_clipped && !is_unclipped) return;
+  fail(Errc::invalid_value, op,
+       text("the weights are those of another kind of HyperbolicHead: make it with ",
+            is_clipped ? "max_norm=1, or the max_norm that it was trained with" : "no max_norm"));
+}
+
 // Reports missing and unexpected names. Throws `invalid_value` by the rules of
 // `Module::load_state_dict`, with a hint if the names differ only by a prefix. `what` begins the
 // message.
@@ -152,6 +169,7 @@ LoadReport compare_names(std::string_view op, std::string_view what, const OwnNa
   for (const std::string& name : given) {
     if (!known.contains(name)) left.unexpected.push_back(name);
   }
+  refuse_other_head(op, left);
   if (!strict) {
     if (all < known.size() || known.empty()) return left;
     fail(Errc::invalid_value, op,

@@ -3,6 +3,7 @@
 #include <cmath>
 #include <utility>
 
+#include "nn/fused_relu.hpp"
 #include "nn/init.hpp"
 #include "ops/attention_parts.hpp"
 #include "ops/kv_cache_state.hpp"
@@ -23,11 +24,12 @@ void check_activation(std::string_view op, const std::string& name) {
 }
 
 // Returns activation(layer(x)). ReLU is fused into the layer's kernel.
-Tensor activated(const Linear& layer, const std::string& activation, const Tensor& x) {
+Tensor activated(Module& layer, const std::string& activation, const Tensor& x) {
   if (activation == "relu") {
-    return layer.forward(x, true);
+    const Tensor fused = with_fused_relu(layer, x);
+    return fused.defined() ? fused : layer.forward(x).relu();
   }
-  const Tensor sums = layer.forward(x, false);
+  const Tensor sums = layer.forward(x);
   return activation == "silu"   ? ops::silu(sums)
          : activation == "gelu" ? ops::gelu(sums)
                                 : ops::gelu_tanh(sums);
@@ -40,6 +42,19 @@ std::string shown_options(const MultiheadOptions& o) {
 
 MultiheadOptions attention_options(const TransformerOptions& o) {
   return {.kv_heads = o.kv_heads, .rotary_base = o.rotary_base, .bias = o.bias};
+}
+
+// Throws if a part that was replaced gives another shape, which could broadcast silently.
+Tensor of_shape(std::string_view op, std::string_view part, Tensor result, Shape shape) {
+  check_same_shape(op, part, result.shape(), shape);
+  return result;
+}
+
+// Returns a number that changes whenever a parameter of the module does.
+std::uint64_t changes_of(const Module& module) {
+  std::uint64_t sum = module.instance_number() << 32U;
+  for (const Parameter& parameter : module.parameters()) sum += parameter.impl()->storage->changes;
+  return sum;
 }
 
 ModulePtr make_norm(std::int64_t dim, const TransformerOptions& o) {
@@ -65,42 +80,59 @@ std::string Residual::repr() const { return text("Residual(", module()->repr(), 
 
 MultiheadAttention::MultiheadAttention(std::int64_t dim, std::int64_t heads, bool causal,
                                        MultiheadOptions options)
-    : heads_(heads), causal_(causal), options_(options) {
+    : dim_(dim), heads_(heads), causal_(causal), options_(options) {
   constexpr std::string_view kOp = "MultiheadAttention";
   check_size(kOp, "dim", dim);
   check_shape(kOp, dim, dim);
-  const std::int64_t kv_heads = detail::checked_kv_heads(kOp, dim, heads, options.kv_heads);
+  (void)detail::checked_kv_heads(kOp, dim, heads, options.kv_heads);
   if (options.rotary_base) {
     detail::check_rotation(kOp, {dim / heads, *options.rotary_base});
   }
 
-  const std::int64_t outputs = dim + 2 * kv_heads * (dim / heads);
-  in_ = register_module(
-      "in_proj", Linear(dim, outputs, "linear", {.bias = options.bias, .init = Init::xavier}));
+  register_module("in_proj", Linear(dim, projected_dim(), "linear",
+                                    {.bias = options.bias, .init = Init::xavier}));
   // Initialise as PyTorch does: weights within 1/√dim, and no bias.
   const LinearOptions small{
       .bias = options.bias, .init = Init::xavier, .gain = 1.0 / std::sqrt(3.0)};
-  out_ = register_module("out_proj", Linear(dim, dim, "linear", small));
-  fix_modules();
+  register_module("out_proj", Linear(dim, dim, "linear", small));
+  need_modules();
+}
+
+std::int64_t MultiheadAttention::projected_dim() const {
+  return dim_ + 2 * options_.kv_heads.value_or(heads_) * (dim_ / heads_);
+}
+
+// Returns some columns of the input projection. A `Linear` layer computes only these.
+Tensor MultiheadAttention::project(const Tensor& x, std::int64_t first, std::int64_t count) const {
+  const ModulePtr part = get_submodule("in_proj");
+  const auto* linear = exact_type<Linear>(*part);
+  const bool is_whole = count == projected_dim();
+  if (!is_whole && linear != nullptr && linear->weight().cols() == projected_dim()) {
+    const auto& bias = linear->bias();
+    return detail::linear_columns(x, linear->weight(), bias ? &*bias : nullptr, first, count);
+  }
+  const Tensor all = of_shape("MultiheadAttention", "the output of in_proj", part->forward(x),
+                              {x.rows(), projected_dim()});
+  return is_whole ? all : all.slice({}, {first, first + count});
 }
 
 Tensor MultiheadAttention::forward(const Tensor& input) { return self_attention(input); }
 
 Tensor MultiheadAttention::self_attention(const Tensor& input) const {
   check_not_moved_from();
-  const std::int64_t dim = in_->weight().rows();
-  check_tokens("MultiheadAttention", input, dim);
-  Tensor qkv = in_->forward(input);
+  check_tokens("MultiheadAttention", input, dim_);
+  Tensor qkv = project(input, 0, projected_dim());
   if (options_.rotary_base) {
-    const std::int64_t of_q_and_k = (dim + qkv.cols()) / 2;
+    const std::int64_t of_q_and_k = (dim_ + qkv.cols()) / 2;
     qkv = detail::rotated("MultiheadAttention", qkv, of_q_and_k,
-                          {dim / heads_, *options_.rotary_base});
+                          {dim_ / heads_, *options_.rotary_base});
   }
   if (detail::KVCacheState* cache = detail::KVCacheState::current()) {
     cache->next_owner = instance_number();
   }
-  return out_->forward(
-      ops::attention(qkv, {.heads = heads_, .causal = causal_, .kv_heads = options_.kv_heads}));
+  return get_submodule("out_proj")
+      ->forward(
+          ops::attention(qkv, {.heads = heads_, .causal = causal_, .kv_heads = options_.kv_heads}));
 }
 
 Tensor MultiheadAttention::cross_attention(const Tensor& query, const Tensor& key,
@@ -108,7 +140,7 @@ Tensor MultiheadAttention::cross_attention(const Tensor& query, const Tensor& ke
                                            const std::optional<Sequences>& key_lengths) const {
   check_not_moved_from();
   constexpr std::string_view kOp = "MultiheadAttention";
-  const std::int64_t dim = in_->weight().rows(), key_dim = (in_->weight().cols() - dim) / 2;
+  const std::int64_t dim = dim_, key_dim = (projected_dim() - dim) / 2;
   if (key.identity() == query.identity() && value.identity() == query.identity() && !key_lengths) {
     return self_attention(query);
   }
@@ -128,10 +160,6 @@ Tensor MultiheadAttention::cross_attention(const Tensor& query, const Tensor& ke
   const Sequences keys = key_lengths ? *key_lengths : Sequences::uniform(key.rows(), key.rows());
 
   // A cache reuses the projected keys and values while their source tensors stay the same.
-  const auto project = [&](const Tensor& x, std::int64_t first, std::int64_t count) {
-    return detail::linear_columns(x, in_->weight(), in_->bias() ? &*in_->bias() : nullptr, first,
-                                  count);
-  };
   const auto keys_and_values = [&] {
     if (key.identity() == value.identity()) {
       return project(key, dim, 2 * key_dim);
@@ -139,48 +167,52 @@ Tensor MultiheadAttention::cross_attention(const Tensor& query, const Tensor& ke
     return Tensor::cat_cols({project(key, dim, key_dim), project(value, dim + key_dim, key_dim)});
   };
   detail::KVCacheState* cache = detail::KVCacheState::current();
-  detail::Projection by{instance_number(), in_->weight().impl()->storage->changes};
-  by.changes += in_->bias() ? in_->bias()->impl()->storage->changes.load() : 0;
-  const Tensor kv =
-      cache != nullptr ? cache->projected(by, key, value, keys_and_values) : keys_and_values();
+  const auto projection = [this] {
+    return detail::Projection{instance_number(), changes_of(*get_submodule("in_proj"))};
+  };
+  const Tensor kv = cache != nullptr ? cache->projected(projection(), key, value, keys_and_values)
+                                     : keys_and_values();
 
   const ops::AttentionOptions options{
       .heads = heads_, .causal = causal_, .key_lengths = keys, .kv_heads = options_.kv_heads};
-  return out_->forward(detail::attention_to(project(query, 0, dim), kv, options));
+  return get_submodule("out_proj")
+      ->forward(detail::attention_to(project(query, 0, dim), kv, options));
 }
 
 std::string MultiheadAttention::repr() const {
   check_not_moved_from();
-  return text("MultiheadAttention(", in_->weight().rows(), ", ", heads_,
-              causal_ ? ", causal=True" : "", shown_options(options_), ")");
+  return text("MultiheadAttention(", dim_, ", ", heads_, causal_ ? ", causal=True" : "",
+              shown_options(options_), ")");
 }
 
 GatedFeedForward::GatedFeedForward(std::int64_t dim, std::int64_t dim_feedforward,
                                    GatedFeedForwardOptions options)
-    : options_(std::move(options)) {
+    : dim_(dim), hidden_(dim_feedforward), options_(std::move(options)) {
   check_size("GatedFeedForward", "dim", dim);
   check_size("GatedFeedForward", "dim_feedforward", dim_feedforward);
   check_activation("GatedFeedForward", options_.activation);
   check_dropout("GatedFeedForward", "dropout", options_.dropout);
   const LinearOptions linear{.bias = options_.bias};
-  gate_ = register_module("gate_proj", Linear(dim, dim_feedforward, "linear", linear));
-  up_ = register_module("up_proj", Linear(dim, dim_feedforward, "linear", linear));
-  down_ = register_module("down_proj", Linear(dim_feedforward, dim, "linear", linear));
-  dropout_ = register_module("dropout", Dropout(options_.dropout));
-  fix_modules();
+  register_module("gate_proj", Linear(dim, dim_feedforward, "linear", linear));
+  register_module("up_proj", Linear(dim, dim_feedforward, "linear", linear));
+  register_module("down_proj", Linear(dim_feedforward, dim, "linear", linear));
+  register_module("dropout", Dropout(options_.dropout));
+  need_modules();
 }
 
 Tensor GatedFeedForward::forward(const Tensor& input) {
   check_not_moved_from();
-  check_columns("GatedFeedForward", input, gate_->weight().rows());
-  const Tensor hidden = activated(*gate_, options_.activation, input) * up_->forward(input);
-  return down_->forward(dropout_->forward(hidden));
+  constexpr std::string_view kOp = "GatedFeedForward";
+  check_columns(kOp, input, dim_);
+  const Tensor gate = activated(*get_submodule("gate_proj"), options_.activation, input);
+  const Tensor up = get_submodule("up_proj")->forward(input);
+  const Tensor hidden = gate * of_shape(kOp, "the output of up_proj", up, gate.shape());
+  return get_submodule("down_proj")->forward(get_submodule("dropout")->forward(hidden));
 }
 
 std::string GatedFeedForward::repr() const {
   check_not_moved_from();
-  return text("GatedFeedForward(", gate_->weight().rows(), ", ", gate_->weight().cols(),
-              ", activation='", options_.activation, "'",
+  return text("GatedFeedForward(", dim_, ", ", hidden_, ", activation='", options_.activation, "'",
               options_.dropout == 0 ? "" : text(", dropout=", options_.dropout),
               options_.bias ? ")" : ", bias=False)");
 }
@@ -195,40 +227,41 @@ TransformerBlock::TransformerBlock(std::int64_t dim, std::int64_t heads, Transfo
   }
   check_size("TransformerBlock", "dim_feedforward", o.dim_feedforward.value_or(1));
 
-  attention_ =
-      register_module("self_attn", MultiheadAttention(dim, heads, o.causal, attention_options(o)));
+  register_module("self_attn", MultiheadAttention(dim, heads, o.causal, attention_options(o)));
   const std::int64_t hidden = o.dim_feedforward.value_or(4 * dim);
   if (o.gated) {
-    gated_ = register_module("feed_forward",
-                             GatedFeedForward(dim, hidden, {o.activation, o.dropout, o.bias}));
+    register_module("feed_forward",
+                    GatedFeedForward(dim, hidden, {o.activation, o.dropout, o.bias}));
   } else {
-    linear1_ = register_module("linear1", Linear(dim, hidden, "linear", {.bias = o.bias}));
-    linear2_ = register_module("linear2", Linear(hidden, dim, "linear", {.bias = o.bias}));
+    register_module("linear1", Linear(dim, hidden, "linear", {.bias = o.bias}));
+    register_module("linear2", Linear(hidden, dim, "linear", {.bias = o.bias}));
   }
-  norm1_ = make_norm(dim, o);
-  norm2_ = make_norm(dim, o);
-  register_module("norm1", norm1_);
-  register_module("norm2", norm2_);
-  dropout_ = register_module("dropout", Dropout(o.dropout));
-  fix_modules();
+  register_module("norm1", make_norm(dim, o));
+  register_module("norm2", make_norm(dim, o));
+  register_module("dropout", Dropout(o.dropout));
+  need_modules();
 }
 
 Tensor TransformerBlock::feed_forward(const Tensor& x) const {
-  if (gated_ != nullptr) {
-    return gated_->forward(x);
+  if (options_.gated) {
+    return get_submodule("feed_forward")->forward(x);
   }
-  return linear2_->forward(dropout_->forward(activated(*linear1_, options_.activation, x)));
+  const Tensor hidden = activated(*get_submodule("linear1"), options_.activation, x);
+  return get_submodule("linear2")->forward(get_submodule("dropout")->forward(hidden));
 }
 
 Tensor TransformerBlock::forward(const Tensor& input) {
   check_not_moved_from();
   check_tokens("TransformerBlock", input, dim_);
-  const auto residual = [this](const Tensor& x, Module& norm, const auto& branch) {
-    const Tensor sum = x + dropout_->forward(branch(options_.norm_first ? norm(x) : x));
-    return options_.norm_first ? sum : norm(sum);
+  const ModulePtr attention = get_submodule("self_attn"), dropout = get_submodule("dropout");
+  const auto residual = [&](const Tensor& x, const ModulePtr& norm, const auto& branch) {
+    const Tensor change = dropout->forward(branch(options_.norm_first ? norm->forward(x) : x));
+    const Tensor sum = x + of_shape("TransformerBlock", "a branch's output", change, x.shape());
+    return options_.norm_first ? sum : norm->forward(sum);
   };
-  const Tensor x = residual(input, *norm1_, [this](const Tensor& y) { return (*attention_)(y); });
-  return residual(x, *norm2_, [this](const Tensor& y) { return feed_forward(y); });
+  const Tensor x = residual(input, get_submodule("norm1"),
+                            [&](const Tensor& y) { return attention->forward(y); });
+  return residual(x, get_submodule("norm2"), [this](const Tensor& y) { return feed_forward(y); });
 }
 
 std::string TransformerBlock::repr() const {

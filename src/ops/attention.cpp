@@ -5,6 +5,7 @@
 #include <limits>
 #include <mutex>
 #include <numeric>
+#include <utility>
 
 #include "ops/attention_parts.hpp"
 #include "ops/cached_uploads.hpp"
@@ -20,6 +21,8 @@ namespace spiraltorch {
 namespace {
 
 thread_local const Sequences* scoped_sequences = nullptr;
+thread_local const Sequences* sequences_of_batch = nullptr;
+thread_local const char* advice_on_lengths = nullptr;  // null unless they are unknown
 
 // Returns the attention output and the log-sum-exps for queries of `dim` columns. `kv` holds the
 // keys and values.
@@ -108,12 +111,21 @@ Sequences Sequences::uniform(std::int64_t rows, std::int64_t length) {
 
 Sequences Sequences::current(std::string_view op, std::int64_t rows) {
   require(rows > 0, Errc::empty_input, op, "the input has no rows");
-  if (scoped_sequences == nullptr) return {rows};
+  if (scoped_sequences == nullptr) {
+    if (advice_on_lengths != nullptr && rows > 1) fail(Errc::invalid_value, op, advice_on_lengths);
+    return {rows};
+  }
   if (const std::int64_t total = scoped_sequences->offsets().back(); total != rows) {
     fail(Errc::shape_mismatch, op,
          text("the lengths add up to ", total, " tokens, but the input has ", rows, " rows"));
   }
   return *scoped_sequences;
+}
+
+std::vector<std::int64_t> Sequences::lengths() const {
+  std::vector<std::int64_t> out(state_->offsets.begin() + 1, state_->offsets.end());
+  std::adjacent_difference(out.begin(), out.end(), out.begin());
+  return out;
 }
 
 std::int64_t Sequences::longest() const noexcept { return state_->longest; }
@@ -138,6 +150,26 @@ SequenceScope::SequenceScope(std::optional<Sequences> lengths)
 SequenceScope::~SequenceScope() { scoped_sequences = before_; }
 
 const Sequences* detail::surrounding_sequences() noexcept { return scoped_sequences; }
+
+detail::UnknownLengths::UnknownLengths(const char* advice) noexcept
+    : outer_(std::exchange(advice_on_lengths, advice)) {}
+
+detail::UnknownLengths::~UnknownLengths() { advice_on_lengths = outer_; }
+
+detail::BatchScope::BatchScope(const std::optional<Sequences>& lengths)
+    : has_own_lengths_(lengths && scoped_sequences == nullptr),
+      known_(has_own_lengths_ ? lengths : std::nullopt),
+      unknown_(
+          "the batch does not say which rows belong to one sequence, so its samples would see each "
+          "other. Give from_vec a sample for each sequence, with a row for each token. Or wrap the "
+          "model in Packed: Packed(model, seq_len=T) makes every T rows a sequence"),
+      outer_(std::exchange(sequences_of_batch, has_own_lengths_ ? scoped_sequences : nullptr)) {}
+
+detail::BatchScope::~BatchScope() { sequences_of_batch = outer_; }
+
+const Sequences* detail::BatchScope::samples() noexcept {
+  return sequences_of_batch == scoped_sequences ? sequences_of_batch : nullptr;
+}
 
 std::int64_t detail::checked_kv_heads(std::string_view op, std::int64_t dim, std::int64_t heads,
                                       std::optional<std::int64_t> kv_heads) {

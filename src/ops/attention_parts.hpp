@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/non_copyable.hpp"
 #include "spiraltorch/ops/attention.hpp"
 
 namespace spiraltorch::detail {
@@ -18,6 +19,32 @@ namespace spiraltorch::detail {
 
 /// Returns the sequences of the innermost `SequenceScope`, or null.
 [[nodiscard]] const Sequences* surrounding_sequences() noexcept;
+
+/// While it lives, the rows of this thread are not one sequence by default: without a
+/// `SequenceScope`, operations on sequences throw `invalid_value` with this advice.
+class UnknownLengths : NonCopyable {
+ public:
+  explicit UnknownLengths(const char* advice) noexcept;
+  ~UnknownLengths();
+
+ private:
+  const char* outer_;
+};
+
+/// Divides a batch into its samples, unless the caller has a `SequenceScope` already.
+class BatchScope : NonCopyable {
+ public:
+  explicit BatchScope(const std::optional<Sequences>& lengths);
+  ~BatchScope();
+  /// Returns the lengths of the batch's samples if no other scope has replaced them, or null.
+  [[nodiscard]] static const Sequences* samples() noexcept;
+
+ private:
+  bool has_own_lengths_;
+  SequenceScope known_;
+  UnknownLengths unknown_;
+  const Sequences* outer_;
+};
 
 /// Computes cross-attention to tokens whose keys and values are concatenated by column in `kv`.
 [[nodiscard]] Tensor attention_to(const Tensor& q, const Tensor& kv,

@@ -3,6 +3,7 @@ target_sources(spiraltorch
   PRIVATE bert.cpp candidates.cpp decisions.cpp equivalences.cpp evaluation.cpp index_file.cpp index_state.cpp
           mapping_file.cpp mapping_reader.cpp matching.cpp model_folder.cpp name_key.cpp node_texts.cpp ranker.cpp
           semantic_index.cpp sentence_encoder.cpp tokenizer.cpp tree_space.cpp unigram.cpp vectors.cpp wordpiece.cpp
+          stored_encoder.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/../semantic.hpp ${inc}/semantic_index.hpp ${inc}/sentence_encoder.hpp)
 

@@ -6,10 +6,10 @@
 #include <unordered_set>
 #include <utility>
 
+#include "nn/modes.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
-#include "spiraltorch/nn/poincare_batch_norm.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -50,9 +50,8 @@ std::optional<std::int64_t> length_of(const optim::Scheduler& scheduler) {
 std::unordered_set<std::uintptr_t> batch_norm_parameters(const nn::Module& module) {
   std::unordered_set<std::uintptr_t> out;
   for (const nn::ModulePtr& part : module.descendants()) {
-    if (const auto* norm = dynamic_cast<const nn::PoincareBatchNorm*>(part.get())) {
-      out.insert({norm->weight().identity(), norm->bias().identity()});
-    }
+    if (!nn::has_running_statistics(*part)) continue;
+    for (const nn::Parameter& parameter : part->parameters()) out.insert(parameter.identity());
   }
   return out;
 }

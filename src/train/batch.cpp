@@ -22,9 +22,14 @@ Tensor brought_to(const Tensor& x, DeviceId device) {
 }
 
 Batch beside(const Tensor& output, const Tensor& input, const Batch& batch) {
-  Batch out{input, brought_to(batch.target, output.device())};
+  Batch out{input, brought_to(batch.target, output.device()), {}, batch.lengths};
   if (batch.weight) out.weight = brought_to(*batch.weight, output.device());
   return out;
+}
+
+std::int64_t samples_in(const Batch& batch) {
+  const bool is_pooled = batch.lengths && batch.lengths->count() == batch.target.rows();
+  return is_pooled ? batch.target.rows() : batch.input.rows();
 }
 
 std::optional<DeviceId> device_of(const nn::Module& module) {
@@ -45,7 +50,8 @@ void select_tokens(const nn::Loss& loss, Tensor& output, Batch& batch, bool keep
 
 double mass_of(const nn::Loss& loss, const Batch& batch) {
   const bool by_targets = find_type<const nn::CrossEntropy>(&loss) != nullptr;
-  if (!batch.weight) return static_cast<double>((by_targets ? batch.target : batch.input).rows());
+  if (!batch.weight)
+    return static_cast<double>(by_targets ? batch.target.rows() : samples_in(batch));
   double sum = 0.0;
   for (const float weight : batch.weight->data()) sum += static_cast<double>(weight);
   return sum;

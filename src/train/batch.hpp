@@ -42,6 +42,8 @@ struct StepResult {
 /// Returns the batch with `input` as its input, and with its target and weights on the device of
 /// `output`.
 [[nodiscard]] Batch beside(const Tensor& output, const Tensor& input, const Batch& batch);
+/// Returns the number of sequences if each has one target, and otherwise the input's rows.
+[[nodiscard]] std::int64_t samples_in(const Batch& batch);
 /// The device of a module's parameters, or nothing.
 [[nodiscard]] std::optional<DeviceId> device_of(const nn::Module& module);
 /// Receives a module's output for a batch; both are on the module's device.

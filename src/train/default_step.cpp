@@ -6,6 +6,8 @@
 #include "base/type.hpp"
 #include "nn/parameter_history.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/hyperbolic_head.hpp"
+#include "spiraltorch/nn/images.hpp"
 #include "spiraltorch/nn/linear.hpp"
 
 namespace spiraltorch::train {
@@ -16,7 +18,8 @@ constexpr double kLargeValue = 10;  // standardised data hardly reach it
 // The rows of a table move independently, and far. A bound on their joint step would stop them.
 bool is_single_table(const nn::Module& module, std::span<const nn::Parameter> trained) {
   const auto is_layer = [](const nn::Module& part) {
-    return exact_type<nn::Linear>(part) != nullptr || part.layer_spaces().input.has_value();
+    return exact_type<nn::Linear>(part) != nullptr || exact_type<nn::Conv2d>(part) != nullptr ||
+           exact_type<nn::HyperbolicHead>(part) != nullptr || part.layer_spaces().input.has_value();
   };
   return trained.size() == 1 && trained.front().rows() > 1 && !is_layer(module) &&
          std::ranges::none_of(module.descendants(), [&](auto& part) { return is_layer(*part); });

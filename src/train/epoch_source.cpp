@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "spiraltorch/base/error.hpp"
+#include "train/batch.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -20,7 +21,8 @@ NextBatch checked(NextBatch pass) {
   return [next = std::move(pass)] {
     std::optional<Batch> batch = next();
     if (batch && batch->weight) {
-      check_same_shape("train", "batch, weight", batch->weight->shape(), {batch->input.rows(), 1});
+      check_same_shape("train", "batch, weight", batch->weight->shape(),
+                       {train::samples_in(*batch), 1});
     }
     return batch;
   };

@@ -51,7 +51,7 @@ EvalStats ModuleTrainer::State::evaluate(const nn::ModulePtr& evaluated, const n
     const auto& [output, batch, value] = outcome;
     train::StepResult result;
     result.loss = value;
-    result.rows = batch.input.rows();
+    result.rows = train::samples_in(batch);
     result.mass = train::divisor_of(loss, batch);
     if (!std::isfinite(result.loss) && bad.empty()) {
       std::string row = train::bad_row(batch);

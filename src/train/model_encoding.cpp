@@ -53,7 +53,7 @@ const data::TextEncoding* text_encoding_in(const EpochSource& batches) {
 bool has_other_texts(const nn::Module& module, const EpochSource& batches) {
   const auto& own = nn::input_preprocessing(module).texts;
   const data::TextEncoding* given = text_encoding_in(batches);
-  return own != nullptr && given != nullptr && own->text != given->to_json();
+  return own != nullptr && given != nullptr && !given->is_stored_as(own->text);
 }
 
 // Returns the module's encoding of texts, or null if it has not stored its encoder.

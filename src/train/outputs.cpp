@@ -2,6 +2,7 @@
 #include "train/outputs.hpp"
 
 #include "base/long_call.hpp"
+#include "ops/attention_parts.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/nn/detail.hpp"
@@ -23,7 +24,10 @@ void train::each_output_on(std::optional<DeviceId> device, nn::Module& module,
     const NextBatch next = batches.for_evaluation();
     while (const auto batch = next()) {
       const Tensor input = brought_to(batch->input, device.value_or(batch->input.device()));
-      const Tensor output = module(input);
+      const Tensor output = [&] {
+        const detail::BatchScope samples(batch->lengths);
+        return module(input);
+      }();
       visit(output, beside(output, input, *batch));
       LongCall::step();
       check_interrupt();

@@ -105,14 +105,29 @@ std::int64_t rows_at_once(const nn::ModulePtr& module, const Tensor& rows) {
   return mixes_rows ? rows.rows() : rows_that_fit(module, rows);
 }
 
+// Rows that the module gets at once are one sequence, as in a call of it. That does not hold for a
+// loader's batch, or for the sequences of a `Packed`.
+bool may_be_one_sequence(const nn::Module& module, const Tensor& rows) {
+  const auto is_packed = [](const nn::ModulePtr& part) {
+    return exact_type<nn::Packed>(*part) != nullptr;
+  };
+  return detail::mark_of(rows).joined_rows != rows.rows() &&
+         exact_type<nn::Packed>(module) == nullptr &&
+         std::ranges::none_of(module.descendants(), is_packed);
+}
+
 EpochSource batches_to_predict(const nn::ModulePtr& module, const Tensor& rows) {
-  return EpochSource([rows, most = rows_at_once(module, rows)]() -> NextBatch {
+  const std::int64_t most = rows_at_once(module, rows);
+  if (rows.rows() > 0 && rows.rows() <= most) {
+    Batch whole{rows, Tensor(1, 1, kOnHost)};
+    if (may_be_one_sequence(*module, rows)) whole.lengths = Sequences{rows.rows()};
+    return {whole};
+  }
+  return EpochSource([rows, most]() -> NextBatch {
     return [rows, most, begin = std::int64_t{0}]() mutable -> std::optional<Batch> {
       if (begin >= rows.rows()) return {};
       const std::int64_t end = std::min(rows.rows(), begin + most);
-      Tensor part = begin == 0 && end == rows.rows() ? rows : rows.slice({begin, end}, {});
-      begin = end;
-      return Batch{std::move(part), Tensor(1, 1, kOnHost)};
+      return Batch{rows.slice({std::exchange(begin, end), end}, {}), Tensor(1, 1, kOnHost)};
     };
   });
 }

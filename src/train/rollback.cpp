@@ -1,9 +1,7 @@
 #include "train/rollback.hpp"
 
-#include "base/type.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/nn/detail.hpp"
-#include "spiraltorch/nn/poincare_batch_norm.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
 namespace spiraltorch::train {
@@ -26,7 +24,7 @@ SavedStatistics::SavedStatistics(nn::Module& module) : module_(module) {
   std::vector<nn::ModulePtr> parts = module.descendants();
   parts.emplace_back(nn::ModulePtr(), &module);  // it outlives this object
   for (const nn::ModulePtr& part : parts) {
-    if (exact_type<nn::PoincareBatchNorm>(*part) == nullptr) continue;
+    if (!nn::has_running_statistics(*part)) continue;
     followed_.emplace_back(part, "");
     for (const auto& [name, buffer] : part->named_buffers()) {
       buffers_.emplace_back(buffer, Tensor());

@@ -12,6 +12,7 @@
 #include "nn/parameter_history.hpp"
 #include "ops/linear.hpp"
 #include "spiraltorch/nn/detail.hpp"
+#include "spiraltorch/nn/linear.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/host_copy.hpp"
@@ -78,6 +79,22 @@ RunningMoments take_moments(Packet& from) {
   return {from.take<std::int64_t>(), from.take<double>(), take_tensor(from)};
 }
 
+// Turns the moments of images' columns into those of a window's: each has its channel's.
+RunningMoments moments_of_windows(RunningMoments images, const nn::Conv2d& layer) {
+  if (images.empty()) return images;
+  const std::int64_t channels = layer.in_channels() / layer.options().groups;
+  const auto by_pixels = [&](std::int64_t kind) {
+    return images.values.row(kind).reshape(-1, channels);
+  };
+  const Tensor means = by_pixels(0), mean = means.mean(Axis::rows), shifts = means - mean;
+  const Tensor of_channels =
+      Tensor::cat_rows(std::vector{mean, (by_pixels(1) + shifts * shifts).mean(Axis::rows),
+                                   by_pixels(2).amin(Axis::rows), by_pixels(3).amax(Axis::rows)});
+  const auto taps = static_cast<std::size_t>(layer.weight().rows() / channels);
+  images.values = Tensor::cat_cols(std::vector(taps, of_channels));
+  return images;
+}
+
 // Adds the batch to one side of a layer. A side that got no rows has lost its role.
 RunningMoments continued(RunningMoments& known, const RunningMoments& seen) {
   if (seen.empty()) return {};
@@ -118,7 +135,7 @@ void StandardLayers::Layer::settle() {
     after.probed_at = before.probed_at;
   }
   const DeviceId device = weight.device();
-  now.frames = detail::frames_of(after, steps_bias, device);
+  now.frames = detail::frames_of(after, is_centred, device);
 
   // Values that were trained in one role have no standard coordinates in another.
   const bool is_initial = now.stored.statistics == nullptr || now.stored.statistics->rows() == 0;
@@ -126,15 +143,18 @@ void StandardLayers::Layer::settle() {
                            before.targets.empty() == after.targets.empty();
   now.rebased = {};
   if (now.stored.is_young && after.rows() > 0 && (is_initial || keeps_roles)) {
-    const auto former = detail::frames_of(before, steps_bias, device);
+    const auto former = detail::frames_of(before, is_centred, device);
     now.rebased = detail::rebased(parameters(), former, now.frames);
   }
 }
 
-Tensor StandardLayers::Layer::product(const Tensor& input, bool relu) const {
-  const Tensor offset = bias ? in_place_of(*bias, now.rebased.bias) : Tensor();
-  return ops::linear(input, in_place_of(weight, now.rebased.weight), bias ? &offset : nullptr,
-                     relu);
+Tensor StandardLayers::Layer::product(const Call& call) const {
+  const Tensor shift = bias ? in_place_of(*bias, now.rebased.bias) : Tensor();
+  const Tensor matrix = in_place_of(weight, now.rebased.weight);
+  const Tensor* offset = bias ? &shift : nullptr;
+  return call.convolution != nullptr
+             ? call.convolution->convolve(call.input, matrix, offset, call.relu)
+             : ops::linear(call.input, matrix, offset, call.relu);
 }
 
 void StandardLayers::list(const nn::Module& module, std::span<const nn::Parameter> stepped) {
@@ -145,13 +165,16 @@ void StandardLayers::list(const nn::Module& module, std::span<const nn::Paramete
   // A parameter that several layers share belongs to the first.
   std::unordered_set<std::uintptr_t> free;
   for (const nn::Parameter& parameter : stepped) free.insert(parameter.identity());
+  const auto add_layer = [&](const auto* layer, bool may_centre) {
+    if (layer == nullptr || free.erase(layer->weight().identity()) == 0) return;
+    const bool steps_bias = layer->bias() && free.erase(layer->bias()->identity()) > 0;
+    by_parameter_.emplace(layer->weight().identity(), layers_.size());
+    if (steps_bias) by_parameter_.emplace(layer->bias()->identity(), layers_.size());
+    layers_.push_back({layer->weight(), layer->bias(), steps_bias, steps_bias && may_centre});
+  };
   const auto add = [&](const nn::Module& part) {
-    const auto* linear = exact_type<nn::Linear>(part);
-    if (linear == nullptr || free.erase(linear->weight().identity()) == 0) return;
-    const bool steps_bias = linear->bias() && free.erase(linear->bias()->identity()) > 0;
-    by_parameter_.emplace(linear->weight().identity(), layers_.size());
-    if (steps_bias) by_parameter_.emplace(linear->bias()->identity(), layers_.size());
-    layers_.push_back({linear->weight(), linear->bias(), steps_bias});
+    add_layer(exact_type<nn::Linear>(part), true);
+    add_layer(exact_type<nn::Conv2d>(part), false);
   };
   add(module);
   for (const nn::ModulePtr& part : module.descendants()) add(*part);
@@ -176,27 +199,28 @@ void StandardLayers::begin(const Batch& batch, const nn::Loss& loss) {
   read_coordinates();
 }
 
-Tensor StandardLayers::on_call(const nn::Linear& linear, const Tensor& input, bool relu) {
-  const auto found = by_parameter_.find(linear.weight().identity());
-  if (found == by_parameter_.end()) return on_frozen_call(linear, input, relu);
+Tensor StandardLayers::on_call(const Call& call) {
+  const auto found = by_parameter_.find(call.weight.identity());
+  if (found == by_parameter_.end()) return on_frozen_call(call);
   Layer& layer = layers_[found->second];
-  const auto& bias = linear.bias();
+  const auto& bias = call.bias;
   if (bias ? !layer.bias || !layer.bias->is_same(*bias) : layer.bias.has_value()) return {};
-  if (!grad_enabled() || is_pooled_) return layer.product(input, relu);
+  if (!grad_enabled() || is_pooled_) return layer.product(call);
 
-  observe(layer, input);
-  Tensor out = layer.product(input, relu);
-  layer.now.result = relu ? nullptr : out.impl()->node;
+  observe(layer, call);
+  Tensor out = layer.product(call);
+  layer.now.result = call.relu || call.convolution != nullptr ? nullptr : out.impl()->node;
   return out;
 }
 
-Tensor StandardLayers::on_frozen_call(const nn::Linear& linear, const Tensor& input, bool relu) {
-  if (relu || !input.requires_grad() || linear.weight().requires_grad()) return {};
-  auto known = nn::coordinates_of(linear.weight()).statistics;
+Tensor StandardLayers::on_frozen_call(const Call& call) {
+  if (call.relu || call.convolution != nullptr) return {};
+  if (!call.input.requires_grad() || call.weight.requires_grad()) return {};
+  auto known = nn::coordinates_of(call.weight).statistics;
   if (known == nullptr || known->targets.empty()) return {};
 
-  const Tensor bias = linear.bias() ? Tensor(*linear.bias()) : Tensor();
-  Tensor out = ops::linear(input, linear.weight(), bias.defined() ? &bias : nullptr, false);
+  const Tensor bias = call.bias ? Tensor(*call.bias) : Tensor();
+  Tensor out = ops::linear(call.input, call.weight, bias.defined() ? &bias : nullptr, false);
   frozen_ = {std::move(known), out.impl()->node, bias.defined()};
   return out;
 }
@@ -215,12 +239,14 @@ double StandardLayers::unit_of_frozen_exit(const Tensor& output) {
   return products / static_cast<double>(scales.size());
 }
 
-void StandardLayers::observe(Layer& layer, const Tensor& input) {
+void StandardLayers::observe(Layer& layer, const Call& call) {
+  const Tensor& input = call.input;
   Progress& now = layer.now;
   now.input = input;
   now.is_inner = now.is_inner || input.requires_grad();
   if (!now.is_inner) {
-    const RunningMoments own = detail::moments_of(detail::HostCopy::or_same(input), weights_);
+    RunningMoments own = detail::moments_of(detail::HostCopy::or_same(input), weights_);
+    if (call.convolution != nullptr) own = moments_of_windows(own, *call.convolution);
     now.seen.inputs = now.seen.inputs.empty() ? own : detail::merged(now.seen.inputs, own);
   }
   now.is_settled = false;
@@ -279,7 +305,8 @@ Tensor StandardLayers::forward(nn::Module& module, const Tensor& input) {
     now.is_settled = false;
     if (is_exit && now.stored.is_young) {
       layer.settle();
-      output = detail::marked(layer.product(now.input, false), detail::mark_of(output));
+      output = detail::marked(layer.product({layer.weight, layer.bias, now.input, false}),
+                              detail::mark_of(output));
     }
   }
   return output;
@@ -363,7 +390,7 @@ void StandardLayers::prepare_steps() {
     const DeviceId device = layer.weight.device();
     if (now.calls == 0 && now.stored.statistics != nullptr) {
       now.statistics = *now.stored.statistics;
-      now.frames = detail::frames_of(now.statistics, layer.steps_bias, device);
+      now.frames = detail::frames_of(now.statistics, layer.is_centred, device);
     }
 
     // A tape with a target to approach takes its ordinary step.

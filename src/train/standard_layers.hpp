@@ -1,6 +1,6 @@
-// Finds the `Linear` layers whose default step is taken in standard coordinates, and keeps their
-// statistics. An *entry* reads inputs that need no gradient. The *exit* returns the prediction of a
-// regression. src/train/README.md has the rule.
+// Finds the `Linear` and `Conv2d` layers whose default step is taken in standard coordinates, and
+// keeps their statistics. An *entry* reads inputs that need no gradient. The *exit* returns the
+// prediction of a regression. src/train/README.md has the rule.
 #pragma once
 
 #include <cstdint>
@@ -79,18 +79,19 @@ class StandardLayers final : private nn::LinearWatcher {
     nn::Parameter weight;
     std::optional<nn::Parameter> bias;
     bool steps_bias;
+    bool is_centred;  ///< a convolution is not, because its padding would move with the centre
     Progress now{};
 
     [[nodiscard]] detail::LinearValues parameters() const;
     [[nodiscard]] detail::LayerStatistics known() const;
     void settle();
-    [[nodiscard]] Tensor product(const Tensor& input, bool relu) const;
+    [[nodiscard]] Tensor product(const Call& call) const;
   };
 
-  [[nodiscard]] Tensor on_call(const nn::Linear& linear, const Tensor& input, bool relu) override;
-  [[nodiscard]] Tensor on_frozen_call(const nn::Linear& linear, const Tensor& input, bool relu);
+  [[nodiscard]] Tensor on_call(const Call& call) override;
+  [[nodiscard]] Tensor on_frozen_call(const Call& call);
   [[nodiscard]] double unit_of_frozen_exit(const Tensor& output);
-  void observe(Layer& layer, const Tensor& input);
+  void observe(Layer& layer, const Call& call);
   [[nodiscard]] bool is_regression(Layer& layer) const;
   [[nodiscard]] Tensor counted_targets(DeviceId device) const;
   void probe(Layer& layer, distributed::Group* group) const;

@@ -5,6 +5,7 @@
 
 #include "base/type.hpp"
 #include "nn/preprocessing.hpp"
+#include "ops/attention_parts.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/philox.hpp"
@@ -63,6 +64,11 @@ void Step::backward(const Work& work, const Tensor& gradient) {
     if (error.code() != Errc::non_finite) throw;
     refuse("gradient", std::nan(""), work, first_bad(work));  // a tape refused it
   }
+}
+
+Tensor Step::output_for(const Batch& batch, const Tensor& input) {
+  const detail::BatchScope samples(batch.lengths);
+  return update_.layers().forward(module_, input);
 }
 
 nn::LossResult Step::loss_at(const Tensor& output, const Batch& batch) const {
@@ -208,12 +214,12 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
 StepResult Step::attempt(const Batch& batch, std::int64_t index, Gathered* metrics,
                          std::optional<detail::DeferredChecks>& checks) {
   const std::uint64_t earlier_passes = detail::recorded_passes();
-  StepResult result{.rows = batch.input.rows(), .weights = weights_.of(batch)};
+  StepResult result{.rows = samples_in(batch), .weights = weights_.of(batch)};
   const Tensor input = brought_to(batch.input, device_);
   const detail::HostCopy known_input(input, batch.input);
   StandardLayers& layers = update_.layers();
   layers.begin(batch, loss_);
-  Tensor output = layers.forward(module_, input);
+  Tensor output = output_for(batch, input);
   Batch here = beside(output, input, batch);
   const detail::HostCopy known_target(here.target, batch.target);
 
@@ -251,8 +257,8 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
     if (!batch.input.defined()) return Forward{};
     const Tensor input = brought_to(batch.input, device_);
     const detail::HostCopy known_input(input, batch.input);
-    Forward out{.output = layers.forward(module_, input),
-                .result = {.rows = input.rows(), .weights = weights_.of(batch)}};
+    Forward out{.output = output_for(batch, input),
+                .result = {.rows = samples_in(batch), .weights = weights_.of(batch)}};
     out.batch = beside(out.output, input, batch);
     select_tokens(loss_, out.output, out.batch);
     Work work{out.batch, index, out.output, loss_at(out.output, out.batch)};

@@ -64,6 +64,8 @@ class Step {
     nn::LossResult at;
     bool has_gradients = false;  ///< whether its backward pass has run, which frees the graph
   };
+  /// Calls the module on `input`, which is the batch's on the module's device.
+  [[nodiscard]] Tensor output_for(const Batch& batch, const Tensor& input);
   [[nodiscard]] nn::LossResult loss_at(const Tensor& output, const Batch& batch) const;
   /// Throws if the loss or its gradient is not finite. Returns the loss.
   double checked_loss(const Work& work) const;

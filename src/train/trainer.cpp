@@ -9,7 +9,6 @@
 #include "base/long_call.hpp"
 #include "data/batch_sharding.hpp"
 #include "nn/curvatures.hpp"
-#include "nn/doubtful.hpp"
 #include "nn/loss_reduction.hpp"
 #include "nn/modes.hpp"
 #include "nn/preprocessing.hpp"
@@ -383,7 +382,6 @@ std::int64_t ModuleTrainer::State::steps_of(const EpochSource& source, std::int6
 void ModuleTrainer::State::advise_on_epoch(std::string_view op, const nn::ModulePtr& trained,
                                            const EpochSource& source,
                                            const RoundtableSchedule* schedule) {
-  train::advise(nn::advice_on_sequences(*trained));
   if (module == trained && !to_finish && loader && source.loader() &&
       data::repeats_shuffle(*loader, *source.loader())) {
     train::advise(

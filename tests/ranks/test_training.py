@@ -97,6 +97,21 @@ def with_padded_sequences():
     return net, trainer, nn.CrossEntropy(ignore_index=0), data
 
 
+def with_batch_norms():
+    st.manual_seed(0)
+    first = nn.Conv2d(1, 3, 2, padding=1, input_shape=(2, 2)), nn.BatchNorm(3), nn.Tanh()
+    net = nn.Sequential(*first, nn.Linear(27, 5), nn.BatchNorm(5), nn.Tanh(), nn.Linear(5, 3))
+    for layer in (net[0], net[3]):  # their gradients are rounding errors
+        layer.bias.requires_grad_(False)
+    return net, st.ModuleTrainer(hyper_learning_rate=0.002), nn.CrossEntropy(), DATA
+
+
+def with_sequences_of_unequal_length():
+    net, trainer = plain(nn.TransformerBlock(8, 2, activation="gelu"), nn.MeanPooling())
+    samples = [(X[i : i + 1 + i % 4], X[i : i + 1, :3]) for i in range(131)]
+    return net, trainer, nn.MeanSquaredError(), st.dataset.from_vec(samples)
+
+
 def with_parameters_in_the_loss():
     net, _ = plain()
     scale, unused = nn.Parameter(st.Tensor.ones(1, 1)), nn.Parameter(st.Tensor.ones(1, 1))
@@ -121,6 +136,8 @@ def with_parameters_in_the_loss():
         with_a_large_lazy_table,
         with_a_dense_gradient_of_a_lazy_table,
         with_padded_sequences,
+        with_batch_norms,
+        with_sequences_of_unequal_length,
         with_parameters_in_the_loss,
     ],
 )

@@ -12,6 +12,7 @@
 
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/base/list.hpp"
+#include "spiraltorch/ops/attention.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch {
@@ -22,6 +23,9 @@ struct Sample {
   Tensor input;
   Tensor target;
   std::optional<Tensor> weight{};  ///< a column: how much each row counts in the loss
+  /// The rows of the input that each sample of a batch has. Trainers and `predict` pass them to the
+  /// sequence layers, which refuse a batch without them.
+  std::optional<Sequences> lengths{};
 };
 /// For structured bindings: 0 is the input, 1 the target.
 template <std::size_t I>
@@ -38,7 +42,7 @@ template <std::size_t I>
 }
 /// Several samples, one a row.
 using Batch = Sample;
-/// A result without a weight keeps the sample's.
+/// A result without a weight keeps the sample's. A batch keeps its lengths if it keeps its rows.
 using SampleMap = std::function<Sample(Sample)>;
 
 /// One pass over samples in order.
@@ -78,8 +82,8 @@ class SPIRALTORCH_API SampleSource {
   [[nodiscard]] virtual std::unique_ptr<SampleStream> stream() const;
 };
 
-/// Inputs, targets and weights, each concatenated by rows; `shape_mismatch` for unequal widths and
-/// where only some have weights.
+/// Inputs, targets and weights, each concatenated by rows, with the inputs' `lengths`;
+/// `shape_mismatch` for unequal widths and where only some have weights.
 [[nodiscard]] SPIRALTORCH_API Batch concatenate(List<Sample> samples);
 
 }  // namespace spiraltorch

@@ -147,16 +147,27 @@ using ArrowOpen = std::function<void(ArrowArrayStream*)>;
 [[nodiscard]] SPIRALTORCH_API DataLoader from_arrow(ArrowOpen open, const Columns& inputs,
                                                     const Columns& targets);
 
-/// Texts, encoded by `encode_z_space` with a width when a batch is built: the encoder's own, else
-/// 2·longest. The target is the input, unless given for each.
+/// How `LanguageWaveEncoder::encode_stream` cuts a text into frames.
+struct TextFrames {
+  std::int64_t window;
+  std::int64_t hop;
+  bool operator==(const TextFrames&) const = default;
+};
+
+/// Texts, encoded by `encode_rows` with a width: the encoder's own, else 2·longest. The target is
+/// the input, unless given for each. Texts are encoded when they are first drawn, and up to 1 GiB
+/// of their rows is kept. With `frames`, which needs a `LanguageWaveEncoder`, each text is a
+/// sequence with a row for each frame, and the width is 2·window by default.
 [[nodiscard]] SPIRALTORCH_API DataLoader from_text(std::vector<std::string> texts,
                                                    const TextEncoder& encoder,
                                                    std::optional<std::vector<Tensor>> targets = {},
-                                                   std::optional<std::int64_t> width = {});
+                                                   std::optional<std::int64_t> width = {},
+                                                   std::optional<TextFrames> frames = {});
 /// The lines of a UTF-8 file, packed or not. Empty ones are skipped; with targets, which belong to
 /// lines, an empty one is a FormatError. Only an encoder with a width of its own can go without.
+/// Without targets, no rows are kept, so the file may have any size.
 [[nodiscard]] SPIRALTORCH_API DataLoader from_text_file(
     const std::string& path, const TextEncoder& encoder, std::optional<std::int64_t> width = {},
-    std::optional<std::vector<Tensor>> targets = {});
+    std::optional<std::vector<Tensor>> targets = {}, std::optional<TextFrames> frames = {});
 
 }  // namespace spiraltorch::dataset

@@ -32,7 +32,8 @@ struct ModuleParts;
 struct PreprocessingAccess;
 
 /// Checks the input of one call of a module: rows of a table must have the module's encoding.
-/// While this object lives, the module's parts do not check the same rows again.
+/// While this object lives, the module's parts do not check the same rows again, and sequence
+/// layers refuse to take a batch of several samples as one sequence.
 class SPIRALTORCH_API ModuleInput {
  public:
   [[nodiscard]] ModuleInput(const nn::Module& module, const Tensor& rows);
@@ -43,6 +44,7 @@ class SPIRALTORCH_API ModuleInput {
  private:
   const RowEncoding* encoding_ = nullptr;  // of the rows; null if they are not marked
   const ModuleInput* outer_;               // the last one that checked rows on this thread
+  std::shared_ptr<const void> unknown_lengths_;
 };
 }  // namespace spiraltorch::detail
 
@@ -106,7 +108,6 @@ class SPIRALTORCH_API Module {
   virtual Tensor forward(const Tensor& input) = 0;
   Tensor operator()(const Tensor& input) {
     check_not_moved_from();
-    if (preprocessing_ == nullptr) return forward(input);
     const detail::ModuleInput checked(*this, input);
     return forward(input);
   }
@@ -190,9 +191,12 @@ class SPIRALTORCH_API Module {
   /// Registers a parameter, without a warning if it takes the place of another part. A built-in
   /// layer computes with the new one, which needs the shape and the manifold of the former.
   void replace_parameter(std::string_view name, const Parameter& parameter);
-  /// Registers a module, without a warning if it takes the place of another part. `unsupported` for
-  /// a part of a built-in layer that is no container. A class of your own updates its own handles.
+  /// Registers a module, without a warning if it takes the place of another part. Containers and
+  /// transformer layers compute with the new one, and other built-in layers throw `unsupported`. A
+  /// class of your own updates its own handles.
   void replace_module(std::string_view name, const ModulePtr& module);
+  /// Returns the module that is registered here under a name. `out_of_range`.
+  [[nodiscard]] ModulePtr get_submodule(std::string_view name) const;
   /// A tensor that is saved and loaded with the parameters but not trained: scales, points.
   /// `invalid_value` for one that is another buffer of this module.
   Tensor register_buffer(std::string_view name, const Tensor& buffer);
@@ -235,14 +239,18 @@ class SPIRALTORCH_API Module {
   void check_not_moved_from() const;
   /// Refuses from now on to replace or unregister the modules that are registered here. A layer
   /// calls it if it computes with handles of its own.
-  void fix_modules() noexcept { fixed_entries_ = entries_.size(); }
+  void fix_modules() noexcept { fixed_entries_ = needed_entries_ = entries_.size(); }
+  /// Lets these modules be replaced by others, but not be removed. A layer calls it if it finds
+  /// them with `get_submodule`.
+  void need_modules() noexcept { needed_entries_ = entries_.size(); }
 
  private:
   friend struct detail::ModeAccess;
   friend struct detail::ModuleParts;
   friend struct detail::PreprocessingAccess;
   void put(std::string_view op, std::string_view name, std::variant<Parameter, ModulePtr> part);
-  void release_part(std::string_view op, const Entry& entry, const Parameter* successor);
+  void release_part(std::string_view op, const Entry& entry,
+                    const std::variant<Parameter, ModulePtr>* next);
   void warn_if_taken(std::string_view op, std::string_view name,
                      const std::variant<Parameter, ModulePtr>& part) const;
   [[nodiscard]] static std::uint64_t next_instance_number() noexcept;
@@ -250,7 +258,8 @@ class SPIRALTORCH_API Module {
   StateDict buffers_;
   std::map<std::string, std::string> metadata_;
   std::shared_ptr<const detail::Preprocessing> preprocessing_;  // some entries of `metadata_`
-  std::size_t fixed_entries_ = 0;  // the first ones, whose modules cannot be replaced
+  std::size_t fixed_entries_ = 0;   // the first ones, whose modules cannot be replaced
+  std::size_t needed_entries_ = 0;  // the first ones, whose modules cannot be removed
   std::atomic<bool> training_ = true;
   std::atomic<bool> is_mode_default_ =
       false;  // whether the library chose the evaluation mode, not the user

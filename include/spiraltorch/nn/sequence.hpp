@@ -15,8 +15,9 @@
 
 namespace spiraltorch::nn {
 
-/// A layer whose input has one row per token. The lengths of the sequences come from the call, from
-/// a surrounding `Packed` or from a `SequenceScope`; otherwise the input is one sequence.
+/// A layer whose input has one row per token. The lengths of the sequences come from the call, a
+/// trainer's batch, a surrounding `Packed` or a `SequenceScope`. Otherwise the input is one
+/// sequence, except that a batch is refused.
 class SPIRALTORCH_API SequenceModule : public Module {
  public:
   using Module::operator();

@@ -1,4 +1,5 @@
-// Transformer layers: residual connections, self-attention and encoder blocks.
+// Transformer layers: residual connections, self-attention and encoder blocks. `get_submodule`
+// returns their parts by name, and `replace_module` replaces one by any module of the same sizes.
 #pragma once
 
 #include <cstdint>
@@ -56,10 +57,12 @@ class SPIRALTORCH_API MultiheadAttention final : public SequenceModule {
   friend struct detail::BuiltInLayers;
   [[nodiscard]] Tensor self_attention(const Tensor& input) const;
 
-  std::int64_t heads_;
+  [[nodiscard]] std::int64_t projected_dim() const;
+  [[nodiscard]] Tensor project(const Tensor& x, std::int64_t first, std::int64_t count) const;
+
+  std::int64_t dim_, heads_;
   bool causal_;
   MultiheadOptions options_;
-  std::shared_ptr<Linear> in_, out_;
 };
 
 /// Settings of `GatedFeedForward`.
@@ -80,9 +83,8 @@ class SPIRALTORCH_API GatedFeedForward final : public Module {
 
  private:
   friend struct detail::BuiltInLayers;
+  std::int64_t dim_, hidden_;
   GatedFeedForwardOptions options_;
-  std::shared_ptr<Linear> gate_, up_, down_;
-  std::shared_ptr<Dropout> dropout_;
 };
 
 /// Settings of `TransformerBlock`, named as in PyTorch.
@@ -122,11 +124,6 @@ class SPIRALTORCH_API TransformerBlock final : public SequenceModule {
   [[nodiscard]] Tensor feed_forward(const Tensor& x) const;
   std::int64_t dim_, heads_;
   TransformerOptions options_;
-  std::shared_ptr<MultiheadAttention> attention_;
-  std::shared_ptr<Linear> linear1_, linear2_;
-  std::shared_ptr<GatedFeedForward> gated_;
-  ModulePtr norm1_, norm2_;
-  std::shared_ptr<Dropout> dropout_;
 };
 
 }  // namespace spiraltorch::nn

@@ -32,6 +32,8 @@ class SPIRALTORCH_API Sequences {
 
   [[nodiscard]] std::int64_t count() const noexcept { return std::ssize(offsets()) - 1; }
   [[nodiscard]] std::int64_t longest() const noexcept;
+  /// Returns the number of rows of each sequence.
+  [[nodiscard]] std::vector<std::int64_t> lengths() const;
   /// Returns the first row of each sequence, then the number of rows.
   [[nodiscard]] const std::vector<std::int64_t>& offsets() const& noexcept;
   [[nodiscard]] std::vector<std::int64_t> offsets() const&& { return offsets(); }

@@ -35,6 +35,8 @@ struct Mark {
   /// The space of points and coordinates. A learnable curvature is stored as 0.
   RecordedSpace space{};
   std::shared_ptr<const RowEncoding> encoding{};  ///< of `table_rows`
+  /// The rows of a batch that joins several samples of several rows, and otherwise 0.
+  std::int64_t joined_rows = 0;
 
   [[nodiscard]] bool has_space() const noexcept {
     return content >= Content::points && content <= Content::coordinates;

@@ -20,9 +20,11 @@ if TYPE_CHECKING:
 
 # Layers whose matrix PyTorch stores transposed, as (outputs, inputs).
 _TURNED = {"Linear", "LorentzLinear", "LorentzMLR", "PoincareFC", "PoincareLinear", "PoincareMLR"}
+_TURNED |= {"HyperbolicHead"}
 # Layers whose counterparts in `spiraltorch.torch` have their curvature in their state.
 _WITH_MANIFOLD = {"LorentzLinear", "LorentzMLR", "PoincareEmbedding", "PoincareFC", "PoincareMLR"}
-_WITH_MANIFOLD |= {"PoincareBatchNorm"}
+_WITH_MANIFOLD |= {"HyperbolicHead", "PoincareBatchNorm"}
+_IMAGE_LAYERS = nn.Conv2d, nn.MaxPool2d, nn.AvgPool2d, nn.BatchNorm
 
 
 class _Place(NamedTuple):
@@ -34,6 +36,7 @@ class _Place(NamedTuple):
     is_vector: bool = False
     curvature: float | None = None  # the layer's fixed curvature, if it has one
     has_manifold: bool = False  # whether the PyTorch layer loads `curvature`
+    kernel_size: tuple[int, int] | None = None  # of a convolution's weight
 
     @property
     def manifold_name(self) -> str:
@@ -43,12 +46,23 @@ class _Place(NamedTuple):
         tensor = torch.from_dlpack(self.value.detach().to("cpu").clone())
         if self.is_vector:
             tensor = tensor[0]
+        if self.kernel_size:
+            return (
+                tensor.view(*self.kernel_size, -1, tensor.shape[1]).permute(3, 2, 0, 1).contiguous()
+            )
         return tensor.mT.contiguous() if self.is_turned else tensor
 
     def from_torch(self, given: Any) -> _core.Tensor:
         tensor = torch.as_tensor(given).detach().to("cpu", torch.float32)
         if self.is_vector and tensor.ndim == 1:
             tensor = tensor[None]
+        if self.kernel_size:
+            if tensor.ndim != 4 or tensor.shape[2:] != self.kernel_size:
+                raise _core.InvalidArgument(
+                    f"[state_from_torch] {self.name!r}: got the shape {tuple(tensor.shape)}, "
+                    f"expected filters of the size {self.kernel_size}"
+                )
+            tensor = tensor.permute(2, 3, 1, 0).flatten(0, 2).contiguous()
         return _core.Tensor.from_array((tensor.mT if self.is_turned else tensor).clone())
 
 
@@ -63,9 +77,36 @@ def _layer_places(layer: nn.Module, prefix: str) -> Iterator[_Place]:
         if _parameter_identity(parameter) in of_children:
             continue
         short = name.rpartition("::")[2]
-        is_matrix = short == "weight" and not isinstance(layer, nn.LayerNorm | nn.RMSNorm)
+        is_norm = isinstance(layer, nn.LayerNorm | nn.RMSNorm | nn.BatchNorm)
+        is_matrix = short.endswith("weight") and not is_norm
         is_vector = not is_matrix and parameter.shape[0] == 1
-        yield _Place(prefix + short, parameter, is_matrix and is_turned, is_vector, fixed, has_twin)
+        place = _Place(
+            prefix + short, parameter, is_matrix and is_turned, is_vector, fixed, has_twin
+        )
+        if is_matrix and isinstance(layer, nn.Conv2d):
+            place = place._replace(kernel_size=layer.kernel_size)
+        yield place
+
+
+def _check_flattening(operation: str, model: nn.Module) -> None:
+    """Refuses a matrix that may read images without `Flatten`, whose columns have another order in
+    PyTorch."""
+    layers = model.modules()
+    flattened = {layer.input_shape for layer in layers if isinstance(layer, nn.Flatten)}
+    pooled = {layer.input_shape for layer in layers if isinstance(layer, nn.GlobalAvgPool2d)}
+    shapes = {layer.output_shape for layer in layers if isinstance(layer, _IMAGE_LAYERS)}
+    read_on = {
+        x.input_shape
+        for x in layers
+        if isinstance(x, _IMAGE_LAYERS) and x.input_shape != x.output_shape
+    }
+    widths = {x.parameters()[0].shape[0] for x in layers if type(x).__name__ in _TURNED}
+    for shape in shapes - flattened - pooled - read_on:
+        if shape and 1 < shape[2] < math.prod(shape) and math.prod(shape) in widths:
+            raise _core.InvalidArgument(
+                f"[{operation}] PyTorch flattens images with their channels first: put "
+                f"nn.Flatten(input_shape={shape}) before the layer with {math.prod(shape)} inputs"
+            )
 
 
 def _named_children(model: nn.Module) -> Iterator[tuple[str, nn.Module]]:
@@ -86,9 +127,8 @@ def _places(module: nn.Module, prefix: str = "") -> Iterator[_Place]:
     elif isinstance(module, nn.Packed | nn.Residual):
         yield from _places(module.module, f"{prefix}module.")
     elif isinstance(module, nn.MultiheadAttention):
-        projection, output = module.children()
-        yield from _places(projection, f"{prefix}in_proj_")
-        yield from _places(output, f"{prefix}out_proj.")
+        yield from _places(module.in_proj, f"{prefix}in_proj_")
+        yield from _places(module.out_proj, f"{prefix}out_proj.")
     elif is_native:
         yield from _layer_places(module, prefix)
         for name, child in _named_children(module):
@@ -102,7 +142,7 @@ def _places(module: nn.Module, prefix: str = "") -> Iterator[_Place]:
                 yield _Place(prefix + name, value, curvature=curvature)
     for name, buffer in module.named_buffers():
         if "." not in name:  # a parameter of the model itself
-            yield _Place(prefix + name, buffer)
+            yield _Place(prefix + name, buffer, is_vector=isinstance(module, nn.BatchNorm))
 
 
 def _warn_of_other_curvatures(places: Mapping[str, _Place], state: Mapping[str, Any]) -> None:
@@ -154,6 +194,7 @@ def state_to_torch(module: nn.Module) -> dict[str, torch.Tensor]:
     manifold with a fixed curvature adopts it. Other modules would reject a key for it. Graph
     layers have no counterpart in PyTorch, and their `weight` stays (inputs, outputs).
     """
+    _check_flattening("state_to_torch", module)
     state: Any = OrderedDict()
     state._metadata = OrderedDict()
     places = {place.name: place for place in _places(module)}
@@ -179,9 +220,11 @@ def state_from_torch(module: nn.Module, state: Mapping[str, Any]) -> None:
         A `state_dict`, also from `torch.load` or `safetensors.torch.load_file`. Both models
         must have the same names. A fixed curvature that differs from the module's gets a warning.
     """
+    _check_flattening("state_from_torch", module)
     places = {place.name: place for place in _places(module)}
     _warn_of_other_curvatures(places, state)
-    state = {name: x for name, x in state.items() if name.rpartition(".")[2] != FIXED_CURVATURE}
+    unused = FIXED_CURVATURE, "num_batches_tracked"
+    state = {name: x for name, x in state.items() if name.rpartition(".")[2] not in unused}
     _convert_batch_norms(places, state)
     missing, unexpected = sorted(places.keys() - state.keys()), sorted(state.keys() - places.keys())
     if missing or unexpected:

@@ -1,1 +1,1 @@
-target_sources(spiraltorch PRIVATE distribution.cpp replica.cpp shares.cpp tables.cpp)
+target_sources(spiraltorch PRIVATE batch_sums.cpp distribution.cpp replica.cpp shares.cpp tables.cpp)

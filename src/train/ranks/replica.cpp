@@ -21,6 +21,7 @@
 #include "tensor/early_gradients.hpp"
 #include "train/batch.hpp"
 #include "train/default_step.hpp"
+#include "train/ranks/batch_sums.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -170,20 +171,25 @@ Buckets::Buckets(distributed::Group& group, Distribution& kept,
   }
 }
 
-void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bool compresses) {
+void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bool compresses,
+                  bool pools_sums) {
   const NoGrad guard;
   share_ = share;
   compresses_ = compresses;
+  pools_sums_ = pools_sums;
   sent_ = 0;
   for (Bucket& bucket : buckets_) bucket.missing = bucket.end - bucket.first;
   std::exception_ptr refusal;  // rethrown after the other ranks have received their buckets
-  try {
+  const auto backward = [&] {
     tables_.weigh(share);
-    if (output.requires_grad()) {
-      const auto wants = [this](const Tensor& leaf) { return by_leaf_.contains(leaf.identity()); };
-      detail::backward_by_leaf(output, gradient.scale(share),
-                               {wants, std::bind_front(&Buckets::take, this)});
-    }
+    if (!output.requires_grad()) return;
+    const auto wants = [this](const Tensor& leaf) { return by_leaf_.contains(leaf.identity()); };
+    detail::backward_by_leaf(output, gradient.scale(share),
+                             {wants, std::bind_front(&Buckets::take, this)});
+  };
+  try {
+    pools_sums ? with_pooled_sums(group_, ops::SumsOverRanks::Pass::backward, backward)
+               : backward();
   } catch (const InvalidArgument&) {
     refusal = std::current_exception();
   }
@@ -220,6 +226,7 @@ void Buckets::take(const Tensor& leaf, const Tensor& gradient) {
   Entry& entry = entries_[by_leaf_.at(leaf.identity())];
   entry.gradient = gradient;
   --buckets_[entry.bucket].missing;
+  if (pools_sums_) return;
   for (; sent_ + 1 < buckets_.size() && buckets_[sent_].missing == 0; ++sent_) {
     auto transfer = transfer_of(buckets_[sent_]);
     on_the_way_ = std::async(std::launch::async, [before = std::move(on_the_way_),
@@ -513,7 +520,8 @@ Packets Replica::forward_on_all(const std::function<Forward(bool is_repeated)>& 
       const NoInterrupt whole;
       if (is_repeated) set_rng_state(start);
       const OwnRandomNumbers different(group_.rank());
-      own = forward(is_repeated);
+      const auto work = [&] { own = forward(is_repeated); };
+      pools_sums_ ? with_pooled_sums(group_, ops::SumsOverRanks::Pass::forward, work) : work();
       if (pools && !is_repeated) layers->put(figures);
       figures.put(start);
       figures.put(rng_state().block);
@@ -532,6 +540,7 @@ StepResult Replica::step(const std::function<Forward(bool is_repeated)>& forward
                          const std::function<void(StepResult&)>& update) {
   std::optional<NoInterrupt> without_waits;
   if (group_.ranks() == 1) without_waits.emplace();
+  pools_sums_ = layers != nullptr && group_.ranks() > 1 && has_batch_norm(module_);
   Forward own;
   Packets all = forward_on_all(forward, layers, own);
   keep_generators_equal(all);
@@ -558,7 +567,7 @@ StepResult Replica::step(const std::function<Forward(bool is_repeated)>& forward
   const auto& band = state_.ranks.options.compression;
   const bool compresses = band && state_.step >= band->warmup_steps;
   buckets_->sum(own.output, own.gradient, shares[static_cast<std::size_t>(group_.rank())],
-                compresses);
+                compresses, pools_sums_);
   if (metrics != nullptr) {
     const auto outcome = [&] { return Outcome{own.output, own.batch}; };
     visit_ranks(group_, outcome, metrics->may_read_inputs(),

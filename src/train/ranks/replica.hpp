@@ -32,7 +32,9 @@ class Buckets {
 
   /// Runs this rank's backward pass, if it has an `output`, and stores in each parameter the sum
   /// over the ranks of `share` times their gradient. An Error on any rank is thrown on all ranks.
-  void sum(const Tensor& output, const Tensor& gradient, double share, bool compresses);
+  /// With `pools_sums`, batch norms exchange their sums during that pass, so buckets follow it.
+  void sum(const Tensor& output, const Tensor& gradient, double share, bool compresses,
+           bool pools_sums);
   /// Confirms that the step was taken, and carries the compression residuals over to the next step.
   void commit();
 
@@ -70,6 +72,7 @@ class Buckets {
   // The state of the current step:
   double share_ = 0;
   bool compresses_ = false;
+  bool pools_sums_ = false;
   std::size_t sent_ = 0;
   std::future<void> on_the_way_;
 };
@@ -133,6 +136,7 @@ class Replica {
   std::string trained_;  // a character for each parameter
   std::optional<Buckets> buckets_;
   bool is_sharded_ = false;
+  bool pools_sums_ = false;  // whether the ranks share the passes of batch norms
 };
 
 /// The settings that ranks compare at the start of a fit, and of an epoch.

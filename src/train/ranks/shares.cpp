@@ -104,6 +104,7 @@ bool visit_ranks(distributed::Group& group, const std::function<Outcome()>& own,
     for (const Tensor& x : {output, input, batch.target, batch.weight.value_or(Tensor())})
       put_tensor(out, x);
     out.put(loss);
+    out.put_list(batch.lengths ? batch.lengths->lengths() : std::vector<std::int64_t>());
   });
   std::erase_if(all, std::mem_fn(&Packet::is_read));
   for (Packet& from : all) {
@@ -111,6 +112,9 @@ bool visit_ranks(distributed::Group& group, const std::function<Outcome()>& own,
                 {take_tensor(from), take_tensor(from), take_tensor(from)},
                 from.take<double>()};
     if (!one.batch.weight->defined()) one.batch.weight.reset();
+    if (const auto lengths = from.take_list<std::int64_t>(); !lengths.empty()) {
+      one.batch.lengths = std::vector(lengths.begin(), lengths.end());
+    }
     group.same([&] { visit(one); });
   }
   return !all.empty();

@@ -1,6 +1,8 @@
 """Frozen models, and hyperbolic adapters inside them."""
 
+import copy
 import math
+import operator
 
 import pytest
 
@@ -77,3 +79,52 @@ def test_an_inverse_projector_warns_once_of_rows_that_were_clipped(scale, curvat
         for _ in range(2):
             back(there(mixed))
     assert len({str(one.message) for one in seen}) == 1
+
+
+class Doubled(nn.Module):
+    def __init__(self, base):
+        super().__init__()
+        self.base = base
+
+    def forward(self, x):
+        return 2 * self.base(x)
+
+
+@pytest.mark.parametrize(
+    ("path", "options"),
+    [
+        *(
+            (path, {})
+            for path in ("self_attn.in_proj", "self_attn.out_proj", "linear1", "linear2", "norm1")
+        ),
+        *((f"feed_forward.{name}_proj", {"gated": True}) for name in ("gate", "up", "down")),
+    ],
+)
+def test_a_replaced_part_computes_and_is_stored(path, options, tmp_path):
+    block, x = nn.TransformerBlock(DIM, 2, **options), st.randn(5, DIM)
+    twin = copy.deepcopy(block)
+    with st.no_grad():
+        for parameter in operator.attrgetter(path)(twin).parameters():
+            parameter *= 2
+
+    owner, _, name = path.rpartition(".")
+    layer = getattr(block, owner) if owner else block
+    setattr(layer, name, Doubled(getattr(layer, name)))
+    block.save(tmp_path / "block", example=x)
+    for model in (block, copy.deepcopy(block), nn.open(tmp_path / "block")):
+        assert model(x).detach().allclose(twin(x).detach(), atol=1e-5)
+
+
+def test_cross_attention_uses_a_replaced_projection():
+    layer, query, memory = nn.MultiheadAttention(DIM, 2), st.randn(3, DIM), st.randn(4, DIM)
+    expected = layer(query, memory, memory)[0].detach()
+    layer.in_proj = nn.Sequential(layer.in_proj)
+    assert layer(query, memory, memory)[0].detach().allclose(expected, atol=1e-6)
+
+
+def test_a_part_of_another_size_is_refused():
+    block = nn.TransformerBlock(DIM, 2)
+    block.linear2 = nn.Linear(4 * DIM, 1)
+    with pytest.raises(st.InvalidArgument, match=rf"expected \(3, {DIM}\)"):
+        block(st.randn(3, DIM))
+    assert not hasattr(block, "feed_forward")

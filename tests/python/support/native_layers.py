@@ -54,6 +54,24 @@ def rms_norm(x, weight):
     return x / np.sqrt((x**2).mean(axis=1, keepdims=True) + 2**-23) * weight
 
 
+def batch_norm(x, weight, bias):
+    return (x - x.mean(0)) / np.sqrt(x.var(0) + 1e-5) * weight + bias
+
+
+def hyperbolic_head(x, normals, offset):
+    """The signed distances from hyperplanes (Bdeir et al. 2024), in units of 1/√features."""
+    unit, lengths = x.shape[1] ** -0.5, np.linalg.norm(normals, axis=0)
+    time = np.sqrt(1 + ((x * unit) ** 2).sum(1, keepdims=True))
+    sines = x * unit @ normals / lengths * np.cosh(offset * unit) - time * np.sinh(offset * unit)
+    return np.arcsinh(sines) * lengths / unit
+
+
+def window_arguments(inputs, outputs):
+    return {"kernel_size": (1, 2), "input_shape": (1, inputs)}
+
+
+OTHER_WINDOWS = {"stride": [(1, 3)], "padding": [(0, 1)], "dilation": [(1, 2)]}
+
 HYPERBOLIC_GRAPH = Row(
     takes="ball",
     gives="ball",
@@ -81,6 +99,24 @@ LAYERS = {
     "Linear": Row(formula=lambda x, weight, bias: x @ weight + bias),
     "RMSNorm": Row(formula=rms_norm),
     "TiedLinear": Row(arguments=lambda n, m: {"embedding": nn.Embedding(m, n)}),
+    "BatchNorm": Row(
+        arguments=lambda n, m: {"num_features": n},
+        mixes_rows=True,
+        formula=batch_norm,
+        other_values={"input_shape": []},
+    ),
+    "HyperbolicHead": Row(formula=hyperbolic_head, other_values={"max_norm": [0.5]}),
+    # Layers for images, which here are one line of pixels.
+    "AvgPool2d": Row(arguments=window_arguments, other_values=OTHER_WINDOWS),
+    "Conv2d": Row(
+        arguments=lambda n, m: {"in_channels": 1, "out_channels": 2} | window_arguments(n, m),
+        other_values=OTHER_WINDOWS | {"padding": [(0, 1), "same"], "groups": []},
+    ),
+    "Flatten": Row(arguments=lambda n, m: {"input_shape": (1, n // 2, 2)}),
+    "GlobalAvgPool2d": Row(
+        arguments=lambda n, m: {"input_shape": (1, n)}, formula=lambda x: x.mean(1, keepdims=True)
+    ),
+    "MaxPool2d": Row(arguments=window_arguments, other_values=OTHER_WINDOWS),
     # Layers for sequences.
     "FirstTokenPooling": Row(),
     "LastTokenPooling": Row(),

@@ -1,0 +1,177 @@
+"""Image layers: their shapes, devices, files, loaders and training."""
+
+import copy
+import pickle
+
+import numpy as np
+import pytest
+from emulated_gpu import run
+from image_cases import largest_errors
+
+import spiraltorch as st
+from spiraltorch import nn
+
+
+def network(channels=3):
+    features = nn.Sequential(nn.Conv2d(channels, 6, 3, padding=1, input_shape=(8, 6, channels)))
+    inner = nn.Residual(nn.Sequential(nn.Conv2d(6, 6, 3, padding="same"), nn.BatchNorm(6)))
+    for layer in (nn.ReLU(), nn.MaxPool2d(2), inner, nn.Dropout(0.1), nn.AvgPool2d((2, 1))):
+        features.append(layer)
+    return nn.Sequential(features, nn.HyperbolicHead(features.output_dim, 2))
+
+
+def stripes(count=256):
+    """Noisy images from 0 to 255, whose class says whether their stripes run across or down."""
+    random = np.random.default_rng(0)
+    classes = random.integers(0, 2, count)
+    rows, cols = np.indices((8, 6)) % 2
+    pattern = np.where(classes[:, None, None] == 0, rows, cols)[..., None]
+    return np.uint8(40 * pattern + random.integers(0, 215, (count, 8, 6, 3))), classes
+
+
+def test_webgpu_gives_the_results_of_the_cpu(wgpu):
+    assert max(largest_errors(wgpu)) < 1e-5
+
+
+def test_an_emulated_gpu_gives_the_results_of_the_cpu(gpu):
+    errors = run(gpu, "import image_cases\nprint(json.dumps(image_cases.largest_errors(device)))")
+    assert np.max(errors) < 1e-5
+
+
+def test_a_gpu_convolves_in_tiles(wgpu):
+    """The windows have 19 million floats, and a tile ends within the second image."""
+    st.manual_seed(0)
+    layer, found = nn.Conv2d(4, 1, 11, padding=5, input_shape=(140, 140, 4)), []
+    x, g = st.randn(2, 140 * 140 * 4), st.randn(2, 140 * 140)
+    for device in ("cpu", wgpu):
+        own = st.SpiralSession(device=device).prepare_module(copy.deepcopy(layer))
+        own.weight.detach_tape()
+        results = own(x.to(device)), own.backward(x.to(device), g.to(device)), own.weight.grad
+        found.append([result.detach().to("cpu").numpy() for result in results])
+    for a, b in zip(*found, strict=True):
+        np.testing.assert_allclose(a, b, atol=1e-4 * abs(b).max())
+
+
+def test_shapes_pass_through_containers():
+    features = network()[0]
+    shapes = [getattr(layer, "output_shape", None) for layer in features]
+    assert shapes == [(8, 6, 6), None, (4, 3, 6), None, None, (2, 3, 6)]
+    assert (features[3].module[1].input_shape, features.output_dim) == ((4, 3, 6), 36)
+    features[5] = nn.GlobalAvgPool2d()
+    assert features.output_shape == (1, 1, 6)
+
+
+def after_a_convolution(*layers):
+    return nn.Sequential(nn.Conv2d(1, 4, 3, input_shape=(6, 6)), *layers)
+
+
+@pytest.mark.parametrize(
+    ("call", "message"),
+    [
+        (lambda: after_a_convolution()(st.zeros(2, 35)), r"a row of 36 columns .* \(6, 6, 1\)"),
+        (lambda: after_a_convolution(nn.Conv2d(5, 2, 1)), "in_channels must be 4 and not 5"),
+        (lambda: after_a_convolution(nn.BatchNorm(5)), "num_features must be 4 and not 5"),
+        (lambda: after_a_convolution(nn.MaxPool2d(5)), r"\(4, 4, 4\), expected at least 5 × 5"),
+        (lambda: after_a_convolution(*[nn.MaxPool2d(2)] * 2), "use each layer only once"),
+        (lambda: after_a_convolution(abs, nn.MaxPool2d(2))(st.zeros(1, 36)), "Pass input_shape"),
+        (lambda: after_a_convolution(nn.Linear(64, 2)).output_dim, "known only after image"),
+        (lambda: nn.Conv2d(3, 4, 3, input_shape=(3, 32, 32)), r"\(height, width, channels\)"),
+        (lambda: nn.Conv2d(3, 4, 3, 2, "same"), "needs a stride of 1"),
+        (lambda: nn.Conv2d(3, 4, 3, groups=2), "a divisor of both 3 and 4"),
+        (lambda: nn.MaxPool2d(2, padding=2), "at most half"),
+        (lambda: nn.BatchNorm(4)(st.zeros(2, 8)), "expected 4 columns"),
+        (lambda: nn.BatchNorm(4)(st.zeros(1, 4)), "drop_last"),
+        (lambda: st.dataset.from_tensors(np.zeros((2, 3, 8, 8)), [0, 1]), "channels first"),
+    ],
+)
+def test_wrong_sizes_name_the_expected_one(call, message):
+    with pytest.raises(st.InvalidArgument, match=message):
+        call()
+
+
+def test_arrays_of_images_enter_as_rows():
+    images, classes = stripes(4)
+    rows = images.reshape(4, -1).tolist()
+    plain = st.dataset.from_tensors(images, classes).batched(4)
+    for loader in (
+        plain,
+        st.dataset.from_vec(zip(images, classes.tolist(), strict=True)).batched(4),
+        plain.map_batches(lambda x, y: (x.numpy().reshape(-1, 8, 6, 3), y)),
+    ):
+        assert next(iter(loader))[0].tolist() == rows
+    assert st.predict(nn.Sequential(), images).outputs.tolist() == rows
+    assert st.predict(nn.Sequential(), images[..., 0]).outputs.shape == (4, 48)
+
+
+def test_the_default_step_does_not_depend_on_the_units_of_channels():
+    images, classes = stripes()
+    outputs = []
+    for x in (images, images / [255, 1, 2**-10]):
+        session = st.SpiralSession(device="cpu", seed=0)
+        features = nn.Sequential(nn.Conv2d(3, 6, 3, 1, 1, input_shape=(8, 6, 3)), nn.Tanh())
+        model = nn.Sequential(features, nn.HyperbolicHead(features.output_dim, 2))
+        batches = st.dataset.from_tensors(x, classes).batched(32)
+        session.trainer().fit(model, nn.CrossEntropy(), batches, 4, progress=False)
+        outputs.append(st.predict(model, x).outputs.numpy())
+    np.testing.assert_allclose(*outputs, atol=0.01)
+    assert np.mean(outputs[0].argmax(1) == classes) > 0.9
+
+
+def test_a_trained_network_survives_files_copies_and_checkpoints(tmp_path):
+    images, classes = stripes(64)
+    batches = st.dataset.from_tensors(images, classes).batched(16)
+    model, trainer, loss = network(), st.ModuleTrainer(), nn.CrossEntropy()
+    trainer.train_epoch(model, loss, batches)
+    model.save(tmp_path / "model")
+    trainer.checkpoint(tmp_path / "run")
+
+    expected = st.predict(model, images).outputs.tolist()
+    for other in (
+        nn.open(tmp_path / "model"),
+        copy.deepcopy(model),
+        pickle.loads(pickle.dumps(model)),
+    ):
+        assert (repr(other), st.predict(other, images).outputs.tolist()) == (repr(model), expected)
+
+    trainer.train_epoch(model, loss, batches)
+    resumed, second = network(), st.ModuleTrainer()
+    second.resume(tmp_path / "run", resumed)
+    second.train_epoch(resumed, loss, batches)
+    assert (
+        st.predict(resumed, images).outputs.tolist() == st.predict(model, images).outputs.tolist()
+    )
+
+
+def test_a_trace_adds_up_and_leaves_the_statistics():
+    model, x = network(), st.randn(2, 144, seed=0)
+    before = {name: value.tolist() for name, value in model.state_dict().items()}
+    logit = nn.Sequential(model, nn.Linear(2, 1))
+    shares = st.SpiralSession(device="cpu").trace(x).via(logit).resonate().contributions()
+    change = logit.eval()(x) - logit(x * 0)
+    assert shares.sum().item() == pytest.approx(change.sum().item(), abs=0.01)
+    assert {name: value.tolist() for name, value in model.state_dict().items()} == before
+
+
+def test_a_batch_norm_keeps_the_digits_of_a_column_with_a_large_mean(device):
+    x = np.float32(np.random.default_rng(0).normal(size=(5000, 2)) + [0, 1e5])
+    layer = st.SpiralSession(device=device).prepare_module(nn.BatchNorm(2, momentum=1.0))
+    layer(st.Tensor(x).to(device))
+    np.testing.assert_allclose(layer.running_var.tolist()[0], np.float64(x).var(0, ddof=1), 1e-4)
+
+
+def test_a_frozen_batch_norm_and_a_failed_step_keep_the_statistics():
+    x = st.randn(8, 3) + 5
+    frozen = nn.BatchNorm(3).requires_grad_(False)
+    assert frozen(x).allclose(x / (1 + 1e-5) ** 0.5)
+    trained = nn.BatchNorm(3)
+    with pytest.raises(st.Error):
+        st.ModuleTrainer().train_epoch(trained, nn.MeanSquaredError(), [(x, x * np.nan)])
+    assert frozen.running_mean.tolist() == trained.running_mean.tolist() == [[0, 0, 0]]
+
+
+def test_neither_kind_of_head_loads_the_weights_of_the_other(tmp_path):
+    nn.HyperbolicHead(4, 3, max_norm=1).save(tmp_path / "head")
+    assert "max_norm=1" in repr(nn.open(tmp_path / "head"))
+    for strict in (True, False):
+        with pytest.raises(st.InvalidArgument, match="max_norm=1"):
+            nn.HyperbolicHead(4, 3).load(tmp_path / "head", strict)
