@@ -45,6 +45,7 @@ nav:
       - geometry.md
       - tensors.md
       - nn.md
+      - convolutions.md
       - training.md
       - data-loading.md
       - generation.md

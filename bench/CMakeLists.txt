@@ -13,6 +13,8 @@ add_executable(bench_train_device cpp/bench_train_device.cpp)
 target_link_libraries(bench_train_device PRIVATE spiraltorch::spiraltorch)
 add_executable(bench_layers cpp/bench_layers.cpp)
 target_link_libraries(bench_layers PRIVATE spiraltorch::spiraltorch)
+add_executable(bench_images cpp/bench_images.cpp)
+target_link_libraries(bench_images PRIVATE spiraltorch::spiraltorch)
 add_executable(bench_open cpp/bench_open.cpp)
 target_link_libraries(bench_open PRIVATE spiraltorch::spiraltorch)
 

@@ -29,21 +29,9 @@ def load():
     return digits.data / 16.0, digits.target
 
 
-class HyperbolicHead(nn.Module):
-    """Euclidean features to points of the ball, points to distances from hyperplanes."""
-
-    def __init__(self, dim, classes):
-        super().__init__()
-        self.ball = st.PoincareBall(-1.0)
-        self.mlr = nn.PoincareMLR(dim, classes)
-
-    def forward(self, x):
-        return self.mlr(self.ball.expmap0(x))
-
-
 def make_model(hyperbolic):
     dim = NARROW if hyperbolic else DIM
-    head = HyperbolicHead(dim, 10) if hyperbolic else nn.Linear(dim, 10, name="head")
+    head = nn.HyperbolicHead(dim, 10) if hyperbolic else nn.Linear(dim, 10, name="head")
     return nn.Sequential(
         [
             nn.Linear(64, 128, name="first", gain=6**0.5),

@@ -15,9 +15,9 @@ int main() {
       st::Tensor::from_fn(400, 1, [&](auto i, auto) { return x(i, 0) > x(i, 1); });
   const auto batches = st::dataset::from_tensors(x, labels).shuffle(0).batched(20);
 
-  // expmap0 maps the features into the ball, and PoincareMLR is a logistic regression in it.
-  const auto model = session.prepare_module(nn::sequential(
-      {nn::Linear(2, 8), nn::ManifoldMap(st::PoincareBall(), "expmap0"), nn::PoincareMLR(8, 2)}));
+  // The head maps the features into hyperbolic space, and is a logistic regression there.
+  const auto model =
+      session.prepare_module(nn::sequential({nn::Linear(2, 8), nn::HyperbolicHead(8, 2)}));
   session.trainer()->fit(model, nn::CrossEntropy(), batches, 20);
 
   const auto classes = st::predict(model, st::Tensor(2, 2, {0.9, 0.1, 0.2, 0.7})).classes();
