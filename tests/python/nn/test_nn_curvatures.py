@@ -5,7 +5,7 @@ import re
 import warnings
 
 import pytest
-from native_layers import HYPERBOLIC, TABLE, make_layer
+from native_layers import HYPERBOLIC, TABLE, WITH_OWN_SPACE, make_layer
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -57,7 +57,7 @@ def test_every_layer_with_a_curvature_has_a_row():
         if inspect.isclass(kind) and issubclass(kind, nn.Module)
         if re.search("curvature|ball|topos|manifold", f"{kind.__init__.__doc__} {dir(kind)}", re.I)
     }
-    differing = sorted(layers ^ {*WARNED, *REFUSED, *TRAINED, *GIVEN})
+    differing = sorted(layers ^ {*WARNED, *REFUSED, *TRAINED, *GIVEN, *WITH_OWN_SPACE})
     assert not differing, f"{differing} need rows with the spaces `takes` and `gives` in {TABLE}"
 
 
@@ -140,7 +140,7 @@ def test_every_layer_and_loss_with_a_curvature_is_given_points():
         if inspect.isclass(kind) and issubclass(kind, nn.Module | nn.Loss)
         if re.search("curvature|ball|topos|manifold", f"{kind.__init__.__doc__} {dir(kind)}", re.I)
     }
-    differing = sorted(found ^ {*TAKERS, *TAKE_NO_POINTS})
+    differing = sorted(found ^ {*TAKERS, *TAKE_NO_POINTS, *WITH_OWN_SPACE})
     assert not differing, (
         f"{differing}: a layer needs a row with the spaces `takes` and `gives` in {TABLE}, "
         "and a loss needs one in TAKERS of this file"

@@ -6,7 +6,7 @@ import pickle
 import numpy as np
 import pytest
 from emulated_gpu import run
-from image_cases import largest_errors
+from image_cases import CASES, largest_errors, layer_of, operands_of
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -50,6 +50,15 @@ def test_a_gpu_convolves_in_tiles(wgpu):
         found.append([result.detach().to("cpu").numpy() for result in results])
     for a, b in zip(*found, strict=True):
         np.testing.assert_allclose(a, b, atol=1e-4 * abs(b).max())
+
+
+@pytest.mark.parametrize("case", CASES, ids=str)
+def test_each_setting_is_stored(case, tmp_path):
+    layer = layer_of(case).eval()
+    layer.save(tmp_path / "layer")
+    x = st.Tensor(operands_of(layer)[0].reshape(3, -1))
+    for other in nn.open(tmp_path / "layer"), pickle.loads(pickle.dumps(layer)):
+        assert (repr(other), other(x).tolist()) == (repr(layer), layer(x).tolist())
 
 
 def test_shapes_pass_through_containers():

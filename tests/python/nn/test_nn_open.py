@@ -30,6 +30,9 @@ REQUIRED = {
     **{"manifold": st.PoincareBall, "method": "expmap0"},
 }
 BASE = {"Packed": {"module": nn.MeanPooling}}
+BASE |= {
+    name: row.arguments(8, 6) for name, row in LAYERS.items() if "input_shape" in row.other_values
+}
 
 # Other values of common parameters. A row of the table of layers can have its own.
 CHANGED = {
@@ -97,7 +100,7 @@ def layer_and_input(name, change):
     state = layer.state_dict()
     for seed, (key, value) in enumerate(state.items()):
         uniform = st.Tensor.rand(*value.shape(), seed=seed)
-        state[key] = uniform if key == "running_variance" else (uniform - 0.4) * 0.2
+        state[key] = uniform if key.startswith("running_var") else (uniform - 0.4) * 0.2
     layer.load_state_dict(state)
 
     if LAYERS[name].takes == "indices":

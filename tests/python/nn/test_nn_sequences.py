@@ -273,11 +273,10 @@ def test_predict_does_not_cut_a_sequence():
     assert_close(st.predict(model, ids).outputs, array(model(ids)))
 
 
-def test_a_batch_taken_for_one_sequence_is_reported():
+def test_a_batch_taken_for_one_sequence_is_refused():
     model = nn.Sequential(nn.Linear(2, 2), nn.Residual(nn.MultiheadAttention(2, 1)))
-    with pytest.warns(RuntimeWarning, match="Packed"):
+    with pytest.raises(st.InvalidArgument, match="Packed"):
         st.ModuleTrainer().train_epoch(model, nn.MeanSquaredError(), [(st.Tensor(4, 2),) * 2])
-    assert not nn.doubtful(nn.Packed(model, seq_len=2), nn.MeanSquaredError())
     with pytest.raises(ValueError, match="wrap the model in Packed"):
         encoder().module(tensor(padded(3)))
 

@@ -305,6 +305,13 @@ EXAMPLES = {
     "where": {"b": HYPERBOLOID},
     "compact_range": {"low": 0.1, "high": 0.3},
     **for_each("attention MultiheadAttention.forward", lengths=[3, 1], key_lengths=[1, 3]),
+    **for_each("BatchNorm.__init__", num_features=4, input_shape=[7, 6, 4]),
+    **for_each("Flatten.__init__ GlobalAvgPool2d.__init__", input_shape=[7, 6, 4]),
+    **for_each(
+        "AvgPool2d.__init__ Conv2d.__init__ MaxPool2d.__init__",
+        **{"in_channels": 4, "out_channels": 2, "input_shape": [7, 6, 4], "kernel_size": [3, 2]},
+        **{"stride": [2, 1], "padding": [1, 0], "dilation": [2, 1]},
+    ),
     "KVCache.truncate": {"lengths": [4, 1, 3, 2], "then": lambda cache: cache.lengths},
     "KVCache.select": {"indices": ROWS, "then": lambda cache: cache.lengths},
     "Lambda.forward": {"self": lambda: nn.Sequential(st.Tensor.tanh)[0]},

@@ -67,10 +67,12 @@ def hyperbolic_head(x, normals, offset):
 
 
 def window_arguments(inputs, outputs):
-    return {"kernel_size": (1, 2), "input_shape": (1, inputs)}
+    return {"kernel_size": (1, 3), "stride": 1, "padding": (0, 1), "input_shape": (1, inputs)}
 
 
-OTHER_WINDOWS = {"stride": [(1, 3)], "padding": [(0, 1)], "dilation": [(1, 2)]}
+# nn/test_nn_images.py stores the settings that change the input's columns, or nothing here.
+OTHER_WINDOWS = {"stride": [[1, 3]], "padding": [[0, 0]], "dilation": [[1, 2]]}
+OTHER_WINDOWS |= {"kernel_size": [[1, 2]], "ceil_mode": [], "input_shape": []}
 
 HYPERBOLIC_GRAPH = Row(
     takes="ball",
@@ -101,20 +103,25 @@ LAYERS = {
     "TiedLinear": Row(arguments=lambda n, m: {"embedding": nn.Embedding(m, n)}),
     "BatchNorm": Row(
         arguments=lambda n, m: {"num_features": n},
-        mixes_rows=True,
         formula=batch_norm,
-        other_values={"input_shape": []},
+        other_values={"num_features": [], "input_shape": []},
+        mixes_rows=True,
     ),
     "HyperbolicHead": Row(formula=hyperbolic_head, other_values={"max_norm": [0.5]}),
-    # Layers for images, which here are one line of pixels.
-    "AvgPool2d": Row(arguments=window_arguments, other_values=OTHER_WINDOWS),
-    "Conv2d": Row(
-        arguments=lambda n, m: {"in_channels": 1, "out_channels": 2} | window_arguments(n, m),
-        other_values=OTHER_WINDOWS | {"padding": [(0, 1), "same"], "groups": []},
+    # Layers for images, which here are one line of pixels. They keep their number of columns.
+    "AvgPool2d": Row(
+        arguments=window_arguments, other_values=OTHER_WINDOWS | {"count_include_pad": [False]}
     ),
-    "Flatten": Row(arguments=lambda n, m: {"input_shape": (1, n // 2, 2)}),
+    "Conv2d": Row(
+        arguments=lambda n, m: {"in_channels": 1, "out_channels": 1} | window_arguments(n, m),
+        other_values=OTHER_WINDOWS | {"in_channels": [], "out_channels": [2], "groups": []},
+    ),
+    "Flatten": Row(
+        arguments=lambda n, m: {"input_shape": (1, n // 2, 2) if n % 2 == 0 else (1, n)},
+        other_values={"input_shape": []},
+    ),
     "GlobalAvgPool2d": Row(
-        arguments=lambda n, m: {"input_shape": (1, n)}, formula=lambda x: x.mean(1, keepdims=True)
+        arguments=lambda n, m: {"input_shape": (1, 1, n)}, other_values={"input_shape": []}
     ),
     "MaxPool2d": Row(arguments=window_arguments, other_values=OTHER_WINDOWS),
     # Layers for sequences.
@@ -165,6 +172,8 @@ LAYERS = {
 WITHOUT_ROW = {"Module", "Lambda", "RecordedModule"}
 SPACES = {"ball", "hyperboloid"}
 HYPERBOLIC = {name: row for name, row in LAYERS.items() if {row.takes, row.gives} & SPACES}
+# Its hyperboloid lies between Euclidean features and logits, so no other layer sees it.
+WITH_OWN_SPACE = {"HyperbolicHead"}
 
 
 def public_layers():

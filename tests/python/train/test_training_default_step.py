@@ -6,7 +6,7 @@ import pickle
 
 import numpy as np
 import pytest
-from native_layers import HYPERBOLIC, SPACES, TABLE, make_unary, public_layers
+from native_layers import HYPERBOLIC, SPACES, TABLE, WITH_OWN_SPACE, make_unary, public_layers
 from native_layers import parameters_of as arguments_of
 
 import spiraltorch as st
@@ -338,7 +338,7 @@ def test_the_advice_on_a_diverging_default_step_names_only_the_data():
 def test_every_hyperbolic_layer_has_a_row():
     names = {n for n in public_layers() if n.startswith(("Poincare", "Lorentz", "Hyperbolic"))}
     tables = {name for name, row in HYPERBOLIC.items() if row.takes == "indices"}  # no input to map
-    missing = sorted(names - set(LAYERS) - tables)
+    missing = sorted(names - set(LAYERS) - tables - WITH_OWN_SPACE)
     assert not missing, f"{missing} need rows with the spaces `takes` and `gives` in {TABLE}"
 
 
