@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <spiraltorch/base/error.hpp>
 #include <spiraltorch/nn/images.hpp>
 #include <tuple>
 
@@ -23,7 +24,13 @@ void def_output_shape(Class& c) {
       [](const Layer& layer) { return shape_for_python(st::nn::output_shape(layer)); },
       "The (height, width, channels) of the result's images, or None if they are unknown.");
   c.def_prop_ro(
-      "output_dim", [](const Layer& layer) { return st::nn::output_dim(layer); },
+      "output_dim", [](const Layer& layer) {
+        try {
+          return st::nn::output_dim(layer);
+        } catch (const st::InvalidArgument& error) {
+          throw nb::attribute_error(error.what());
+        }
+      },
       "The columns of the result's images, which a following head takes.");
 }
 

@@ -68,6 +68,7 @@ def test_shapes_pass_through_containers():
     assert (features[3].module[1].input_shape, features.output_dim) == ((4, 3, 6), 36)
     features[5] = nn.GlobalAvgPool2d()
     assert features.output_shape == (1, 1, 6)
+    assert not hasattr(features.append(nn.Linear(6, 2)), "output_dim")
 
 
 def after_a_convolution(*layers):
@@ -83,7 +84,6 @@ def after_a_convolution(*layers):
         (lambda: after_a_convolution(nn.MaxPool2d(5)), r"\(4, 4, 4\), expected at least 5 × 5"),
         (lambda: after_a_convolution(*[nn.MaxPool2d(2)] * 2), "use each layer only once"),
         (lambda: after_a_convolution(abs, nn.MaxPool2d(2))(st.zeros(1, 36)), "Pass input_shape"),
-        (lambda: after_a_convolution(nn.Linear(64, 2)).output_dim, "known only after image"),
         (lambda: nn.Conv2d(3, 4, 3, input_shape=(3, 32, 32)), r"\(height, width, channels\)"),
         (lambda: nn.Conv2d(3, 4, 3, 2, "same"), "needs a stride of 1"),
         (lambda: nn.Conv2d(3, 4, 3, groups=2), "a divisor of both 3 and 4"),

@@ -78,6 +78,7 @@ MODELS = {
     "Linear": flat,
     "activations": lambda: flat(nn.Residual(nn.Sequential(nn.Linear(DIM, DIM), *activations()))),
     "LayerNorm": lambda: flat(nn.LayerNorm(DIM), nn.Dropout(0.1)),
+    "MaxPool2d": lambda: flat(nn.Residual(make_unary("MaxPool2d", DIM, DIM))),  # it drops values
     "PoincareMLR": in_ball,
     "PoincareMLR after Linear": lambda: [nn.Linear(DIM, DIM), *in_ball()],
     "LearnableBall": lambda: [learnable(nn.LearnableBall), nn.PoincareMLR(DIM, CLASSES)],
