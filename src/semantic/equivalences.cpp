@@ -12,7 +12,7 @@
 
 // One-to-one equivalences of two hierarchies. As in LogMap (Jiménez-Ruiz & Cuenca Grau 2011) and
 // AML (Faria et al. 2013), names propose pairs, neighbours support them, and conflicts are removed.
-// Only equal names in agreeing branches are exact; all other pairs are close.
+// Only equal names that leave no doubt are exact; all other pairs are close.
 namespace spiraltorch::semantic {
 namespace {
 
@@ -75,10 +75,9 @@ struct NameList {
     const Tree& tree = side.space.tree;
     return tree[v].parent > 0 && stems[at(tree[v].id)] == stems[at(tree[tree[v].parent].id)];
   }
-  // Whether a name is a single word in capitals, in a hierarchy that does not write most names so.
+  // Whether a name has an acronym, in a hierarchy that does not write most names so.
   [[nodiscard]] bool is_acronym(std::int32_t row) const {
-    return stems[at(row)].size() == 1 && has_acronym(side.texts.texts[at(row)]) &&
-           2 * in_capitals <= side.names;
+    return has_acronym(side.texts.texts[at(row)]) && 2 * in_capitals <= side.names;
   }
   // Whether a stem names the domain rather than a node, like "conference" in "conference chair".
   [[nodiscard]] bool is_common(const std::u32string& stem) const {
@@ -147,15 +146,18 @@ std::vector<std::int32_t> sole_namesakes(const NameList& from, const NameList& t
 enum class Precedence : std::uint8_t { none, unique_name, unique_label, confirmed };
 
 /// Why two names with one key may still mean different things, from most to least doubtful.
-enum class Doubt : std::uint8_t { ending, acronym, none };
+enum class Doubt : std::uint8_t { ending, acronym, homonym, none };
 
-// "News" is not "New", "IT" is not "It", and the synonym "MS" stands for many things.
+// "News" is not "New", "IT" is not "It", the synonym "MS" stands for many things, and "Apple" for
+// two. In a longer name, the other words settle the meaning.
 Doubt doubt_of(const NameList& ours, std::int32_t a, const NameList& theirs, std::int32_t b,
                Shared kind) {
+  if (ours.stems[at(a)].size() > 1 || theirs.stems[at(b)].size() > 1) return Doubt::none;
   const std::string_view one = ours.side.texts.texts[at(a)], other = theirs.side.texts.texts[at(b)];
-  if (one != other && differ_in_ending(one, other)) return Doubt::ending;
+  if (differ_in_ending(one, other)) return Doubt::ending;
   const bool are_alike = kind == Shared::label && has_acronym(one) == has_acronym(other);
-  return !are_alike && (ours.is_acronym(a) || theirs.is_acronym(b)) ? Doubt::acronym : Doubt::none;
+  return !are_alike && (ours.is_acronym(a) || theirs.is_acronym(b)) ? Doubt::acronym
+                                                                    : Doubt::homonym;
 }
 
 class Aligner {
@@ -406,7 +408,8 @@ class Aligner {
       return result(false, "ambiguous name");
     if (pair.doubt == Doubt::ending) return result(false, "other ending");
     if (pair.doubt == Doubt::acronym) return result(false, "acronym");
-    if (changes_branch(source_[pair.v].parent, target_[pair.y].parent))
+    if (pair.doubt == Doubt::homonym &&
+        changes_branch(source_[pair.v].parent, target_[pair.y].parent))
       return result(false, "other branch");
     return result(true, pair.shared == Shared::label ? "same label" : "same synonym");
   }

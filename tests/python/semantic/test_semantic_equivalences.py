@@ -208,7 +208,7 @@ def grade(ours, theirs, node):
         ("WHO", "Who", ("close", "acronym")),
         ("DVD", "DVD", ("exact", "same label")),
         ("Tables", "tables", ("exact", "same label")),
-        ("Head of state", "State head", ("exact", "same label")),
+        ("Hearing aids", "Hearing aid", ("exact", "same label")),
     ],
 )
 def test_only_names_that_mean_the_same_are_exact(ours, theirs, expected):

@@ -30,12 +30,12 @@ def among_siblings(ours: str, theirs: str) -> HierarchyMapping:
     ("ours", "theirs"),
     [
         ("type 1 diabetes", "Type I diabetes"),
-        ("Louis XIV chairs", "Louis 14 chairs"),
-        ("T-shirts", "T shirts"),
+        ("Louis XIV chairs", "Louis 14 chair"),
+        ("T-shirts", "T shirt"),
         ("Head of department", "Department head"),
         ("Note books", "Notebooks"),
         ("Salt & pepper", "Salt and Pepper"),
-        ("Men\u2019s shoes", "men's shoes"),
+        ("Men\u2019s shoes", "Mens shoes"),
         ("Freezer \u221220 C", "freezer -20 C"),
         ("Vitamin B12", "Vitamin B-12"),
     ],
@@ -349,7 +349,7 @@ def thesaurus(folder: Path, name: str, header: str, cells: str) -> Hierarchy:
             True,
         ),
         (("prefLabel@en,altLabel@en", "Poison,Toxin"), ("label", "toxin"), True),
-        (("label", "Benches No. 5"), ("label", "benches no 5"), True),
+        (("label", "Benches No. 5"), ("label", "bench no 5"), True),
     ],
 )
 def test_an_exact_match_needs_the_same_name_in_the_same_language(
