@@ -34,7 +34,8 @@ constexpr std::size_t kFewTexts = 20000;  // smaller corpora hold out more than 
 // Texts with more words than kDocumentWords are documents. Dropout leaves about half that many
 // words of a document in each pass. Tuned on Ohsumed.
 constexpr double kDocumentWords = 40, kMostDropout = 0.9;
-constexpr float kMostStiffness = 50;  // see `stiffness_of`; chosen on 20 Newsgroups
+// See `stiffness_of`. Chosen on 20 Newsgroups and Ohsumed.
+constexpr float kStiffnessPerDocument = 0.25F, kMostStiffness = 50;
 // Sigmoids need their threshold calibrated. With fewer held-out labels, a softmax does as well, and
 // seldom leaves a text without a label.
 constexpr std::size_t kLeastHeldForSigmoids = 100;
@@ -76,18 +77,23 @@ bool deserves_second_training(const Task& task, const Corpus& corpus) {
          single_texts(task, corpus).share > kNegligibleSingles;
 }
 
-// An update never holds out a text that the model was already trained on.
-void hold_out(const Task& task, Corpus& corpus, Model& model) {
+// Returns whether classes may be held out whole. An update never holds out a text that the model
+// was already trained on.
+bool hold_out(const Task& task, Corpus& corpus, Model& model) {
   const auto all = static_cast<double>(corpus.size());
   const double wanted =
       task.options.hold.value_or(std::min(std::clamp(1000.0 / all, 0.05, 0.15), 10000.0 / all));
   model.held_share = task.before == nullptr ? wanted : std::min(wanted, model.held_share);
   const bool are_few = !task.options.hold && model.held_share * all < 30.0;
   const double share = are_few ? 0.0 : model.held_share;
-  corpus.hold_out(share, model.learnt_lots,
-                  !model.encoder && deserves_second_training(task, corpus));
-  if (corpus.held() == corpus.size()) corpus.hold_out(share, model.learnt_lots);
+  bool is_random = share > 0.0 && !model.encoder && deserves_second_training(task, corpus);
+  corpus.hold_out(share, model.learnt_lots, is_random);
+  if (corpus.held() == corpus.size()) {
+    is_random = false;
+    corpus.hold_out(share, model.learnt_lots);
+  }
   model.learnt_lots = corpus.learnt_lots(model.held_share);
+  return is_random;
 }
 
 Vocabulary first_vocabulary(const Task& task, const Intake& intake, const Corpus& corpus) {
@@ -174,7 +180,8 @@ Layers first_layers(const Task& task, const Model& model, float stiffness) {
 float stiffness_of(const Task& task, const Corpus& corpus) {
   if (task.before == nullptr) return 1.0F;
   const auto documents = static_cast<float>(new_documents(*task.before, corpus));
-  return std::pow(kMostStiffness, documents / static_cast<float>(corpus.size()));
+  const float most = std::clamp(kStiffnessPerDocument * documents, 1.0F, kMostStiffness);
+  return std::pow(most, documents / static_cast<float>(corpus.size()));
 }
 
 // Takes that factor out again, so that it does not slow later updates.
@@ -354,6 +361,15 @@ void calibrate_multilabel(const Task& task, const Corpus& corpus, Model& model) 
   }
 }
 
+// The calibration leaves out the classes that were held out whole. No confidence is low enough for
+// them, and a temperature that tries would cost the tree head its accuracy.
+void calibrate_model(const Task& task, Corpus& corpus, bool is_random, Model& model) {
+  if (is_random) corpus.hold_out(model.held_share, model.learnt_lots);
+  model.multilabel ? calibrate_multilabel(task, corpus, model)
+                   : calibrate(corpus, model, task.before != nullptr);
+  if (is_random) corpus.hold_out(model.held_share, model.learnt_lots, true);
+}
+
 // Stores the column names in the model. An update without names keeps the previous ones.
 void store_names(const Task& task, Model& model) {
   const PathColumnNames& names = task.names;
@@ -410,7 +426,7 @@ Trained train_model(const Task& task) {
     store_names(task, model);
     return {made, report_on(model, model.tree, corpus, task)};
   }
-  hold_out(task, corpus, model);
+  const bool is_random = hold_out(task, corpus, model);
   for (const auto& [label, own] : corpus.classes()) {
     if (own.texts == 0) model.from_names.insert(label);
     if (own.texts > 0) model.from_names.erase(label);
@@ -433,8 +449,7 @@ Trained train_model(const Task& task) {
   Checkpoint checkpoint(task.op, task.fit, checksum_of(std::as_bytes(std::span(settings)), data),
                         checkpoint_format(task, model, corpus));
   train_layers(task, corpus, checkpoint, model);
-  model.multilabel ? calibrate_multilabel(task, corpus, model)
-                   : calibrate(corpus, model, task.before != nullptr);
+  calibrate_model(task, corpus, is_random, model);
   PathReport report = training_report(task, intake, model);
   if (!model.multilabel && report.single_text_share > kMostSinglesToCalibrate)
     model.calibrated_by = 0;
