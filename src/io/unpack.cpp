@@ -149,6 +149,13 @@ struct Packing {
   std::string_view suffix;
   std::string_view begins;
   std::unique_ptr<Method> (*method)();
+
+  [[nodiscard]] bool is_at(std::string_view head) const {
+    // zstd may begin with a skippable frame, 0x184D2A50 to 0x184D2A5F, as pzstd writes it.
+    const bool is_skippable =
+        head.size() > 3 && (head[0] & 0xF0) == 0x50 && head.substr(1, 3) == "\x2A\x4D\x18";
+    return head.starts_with(begins) || (name == "zstd" && is_skippable);
+  }
 };
 constexpr Packing kPackings[]{{"gzip", ".gz", "\x1F\x8B"sv, make<Gzip>},
                               {"zstd", ".zst", "\x28\xB5\x2F\xFD"sv, make<Zstd>},
@@ -206,7 +213,7 @@ class Unpacked final : public ByteSource {
 
 bool is_packed(const std::string& path, std::string_view head) {
   return std::any_of(std::begin(kPackings), std::end(kPackings), [&](const Packing& packing) {
-    return head.starts_with(packing.begins) || path.ends_with(packing.suffix);
+    return packing.is_at(head) || path.ends_with(packing.suffix);
   });
 }
 
@@ -222,7 +229,7 @@ std::unique_ptr<ByteSource> unpacked(const char* op, const std::string& path,
   auto bytes = std::make_unique<Lookahead>(std::move(from));
   const std::string_view head = bytes->ahead(kLongestBeginning);
   for (const Packing& packing : kPackings) {
-    if (head.starts_with(packing.begins)) {
+    if (packing.is_at(head)) {
       return std::make_unique<Unpacked>(op, path, packing, std::move(bytes));
     }
   }
