@@ -5,9 +5,12 @@
 #include <algorithm>
 #include <new>
 #include <utility>
+#include <vector>
 
+#include "base/shown.hpp"
 #include "base/unicode.hpp"
 #include "io/encoding.hpp"
+#include "io/word_list.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/encoding.hpp"
@@ -94,8 +97,44 @@ struct XmlReader::Handlers {
         reader.refuse(spiraltorch::text("more than ", kDeepest, " elements inside each other"),
                       "fewer");
       }
+      if (reader.skips_entities_) {
+        reader.raw_.clear();
+        XML_SetDefaultHandlerExpand(reader.parser_, take_raw);
+        XML_DefaultCurrent(reader.parser_);
+        XML_SetDefaultHandlerExpand(reader.parser_, nullptr);
+        reader.check_references(reader.raw_);
+      }
       reader.events_.begin(XmlName(name), XmlAttributes(attributes));
     });
+  }
+
+  static void take_raw(void* user, const XML_Char* piece, int bytes) {
+    guard(user,
+          [&](XmlReader& reader) { reader.raw_.append(piece, static_cast<std::size_t>(bytes)); });
+  }
+
+  static int note_unread_dtd(void* user) {
+    static_cast<XmlReader*>(user)->skips_entities_ = true;
+    return XML_STATUS_OK;
+  }
+
+  static void declare(void* user, const XML_Char* name, int is_parameter, const XML_Char* value,
+                      int bytes, const XML_Char*, const XML_Char*, const XML_Char*,
+                      const XML_Char*) {
+    if (is_parameter != 0 || value == nullptr) return;
+    guard(user, [&](XmlReader& reader) {
+      reader.entities_.try_emplace(name, value, static_cast<std::size_t>(bytes));
+    });
+  }
+
+  static void skipped(void* user, const XML_Char* name, int is_parameter) {
+    if (is_parameter == 0) guard(user, [&](XmlReader& reader) { reader.refuse_entity(name); });
+  }
+
+  static int external(XML_Parser parser, const XML_Char*, const XML_Char*, const XML_Char* file,
+                      const XML_Char*) {
+    guard(XML_GetUserData(parser), [&](XmlReader& reader) { reader.refuse_entity(file); });
+    return XML_STATUS_OK;
   }
   static void end(void* user, const XML_Char* name) {
     guard(user, [&](XmlReader& reader) {
@@ -125,6 +164,10 @@ XmlReader::XmlReader(const char* op, std::string path, std::unique_ptr<ByteSourc
   XML_SetElementHandler(parser_, Handlers::begin, Handlers::end);
   XML_SetCharacterDataHandler(parser_, Handlers::text);
   XML_SetUnknownEncodingHandler(parser_, map_encoding, nullptr);
+  XML_SetNotStandaloneHandler(parser_, Handlers::note_unread_dtd);
+  XML_SetEntityDeclHandler(parser_, Handlers::declare);
+  XML_SetSkippedEntityHandler(parser_, Handlers::skipped);
+  XML_SetExternalEntityRefHandler(parser_, Handlers::external);
 }
 
 XmlReader::~XmlReader() { XML_ParserFree(parser_); }
@@ -136,6 +179,29 @@ void XmlReader::refuse(const std::string& got, std::string_view expected) const 
                     spiraltorch::text(path_, path_.empty() ? "" : ", ", "line ", line(), ": got ",
                                       got, ", expected ", expected),
                     code_);
+}
+
+void XmlReader::refuse_entity(std::string_view name) const {
+  if (!events_.needs_entities()) return;
+  refuse(spiraltorch::text("the entity '", shown(name), "', whose text is not in the document"),
+         "all entities in it, since other files are not opened: `xmllint --noent --loaddtd` "
+         "inserts them");
+}
+
+// Checks the references in a start tag, and in the entities that it uses.
+void XmlReader::check_references(std::string_view raw) {
+  for (std::vector<std::string> texts{std::string(raw)}; !texts.empty();) {
+    const std::string own = std::move(texts.back());
+    texts.pop_back();
+    for (std::size_t at = own.find('&'); at != own.npos; at = own.find('&', at + 1)) {
+      const std::string name = own.substr(at + 1, own.find(';', at) - at - 1);
+      if (const auto known = entities_.find(name); known != entities_.end()) {
+        texts.push_back(std::exchange(known->second, ""));
+      } else if (!name.starts_with('#') && !is_listed("amp lt gt quot apos", name)) {
+        refuse_entity(name);
+      }
+    }
+  }
 }
 
 bool XmlReader::next() {

@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <exception>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -52,13 +54,15 @@ class XmlEvents {
   virtual void end(XmlName /*name*/) {}
   /// Character data. One text may arrive in several calls.
   virtual void text(std::string_view /*piece*/) {}
+  /// Whether an entity that cannot be resolved is an error. The search for a dialect reads on.
+  [[nodiscard]] virtual bool needs_entities() const { return true; }
 
  protected:
   ~XmlEvents() = default;
 };
 
 /// Parses a document in chunks. Internal entities are expanded up to expat's amplification limit,
-/// and external ones are never opened.
+/// and external ones are never opened, so a reference to one is an error.
 class XmlReader : NonCopyable {
  public:
   /// The limit on the nesting of elements.
@@ -80,6 +84,9 @@ class XmlReader : NonCopyable {
   struct Handlers;
   [[noreturn]] void refuse(const std::string& got, std::string_view expected) const;
 
+  void refuse_entity(std::string_view name) const;
+  void check_references(std::string_view raw);
+
   const char* op_;
   std::string path_;
   std::unique_ptr<ByteSource> from_;
@@ -92,6 +99,9 @@ class XmlReader : NonCopyable {
   std::uint64_t fed_ = 0;   // number of bytes parsed
   std::int64_t above_ = 0;  // the number of lines skipped before the document
   bool finished_ = false;
+  bool skips_entities_ = false;  // expat does so without a report if it has not seen the whole DTD
+  std::map<std::string, std::string, std::less<>> entities_;  // internal ones, with unchecked texts
+  std::string raw_;  // the current start tag as it is written
 };
 
 /// The name of the root element as "space local", from a document's first bytes; empty if it is not
