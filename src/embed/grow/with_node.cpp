@@ -11,9 +11,10 @@
 #include "embed/grow/growing_table.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
+#include "hierarchy/statements.hpp"
+#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::grow {
 namespace {
@@ -24,12 +25,20 @@ std::vector<std::int64_t> rows_of_new_edges(const EmbeddedNodes& nodes, const Hi
                                             const Hierarchy& more) {
   std::vector<std::int64_t> rows = former_rows(nodes, more, nullptr);
   const NodeGraph& graph = graph_of(more);
+  const bool are_paths = statements_of(more).traits.names_are_paths && !known.edges().empty();
   for (const std::int32_t i : graph.order) {
     check_interrupt();
     const std::string& name = more.nodes()[at(i)];
     if (graph[i].up < 0 && rows[at(i)] < 0 && more.label(i) == name && !known.resolve(name).empty())
       rows[at(i)] = known.index(name);
-    if (graph.parents.size(i) != 1 || rows[at(graph[i].up)] < 0 || has_id(more, i)) continue;
+    if (graph.parents.size(i) != 1 || has_id(more, i)) continue;
+    // The end of a path is not its namesake below another parent, but may be a former root.
+    const auto namesake = static_cast<std::int32_t>(rows[at(i)]);
+    if (are_paths && namesake >= 0 && graph_of(known)[namesake].up >= 0 &&
+        std::ranges::count(graph_of(known).parents.row(namesake), rows[at(graph[i].up)]) == 0) {
+      rows[at(i)] = -1;
+    }
+    if (rows[at(graph[i].up)] < 0) continue;
     const auto parent = static_cast<std::int32_t>(rows[at(graph[i].up)]);
     const bool uses_ids =
         rows[at(i)] >= 0 || known.nodes()[at(parent)] == more.nodes()[at(graph[i].up)];
@@ -47,11 +56,9 @@ std::vector<std::int64_t> rows_of_new_edges(const EmbeddedNodes& nodes, const Hi
   return rows;
 }
 
-// Warns if the new edges give an existing id a different label from the one that its node has.
-void warn_of_other_labels(std::string_view op, const Hierarchy& known, const Hierarchy& more,
-                          std::span<const std::int64_t> rows) {
-  std::int64_t count = 0;
-  std::string first;
+// Refuses new edges that give an existing id a different label from the one that its node has.
+void check_labels(std::string_view op, const Hierarchy& known, const Hierarchy& more,
+                  std::span<const std::int64_t> rows) {
   for (std::int32_t i = 0; i < more.size(); ++i) {
     const auto node = static_cast<std::int32_t>(rows[at(i)]);
     if (node < 0 || !has_id(more, i) || !has_id(known, node)) continue;
@@ -66,14 +73,13 @@ void warn_of_other_labels(std::string_view op, const Hierarchy& known, const Hie
         std::ranges::any_of(known.resolve(more.label(i)), is_node)) {
       continue;
     }
-    if (++count > 1) continue;
-    first = text('\'', shown(more.label(i)), "' for ", label_and_name(known, node));
+    fail(
+        Errc::invalid_value, op,
+        text(
+            "the new edges have the label '", shown(more.label(i)), "' for ",
+            label_and_name(known, node),
+            ". Give a new node an unused id, or extend with the whole hierarchy to rename a node"));
   }
-  if (count == 0) return;
-  warn_data(text('[', op, "] the new edges have other labels for known ids (", count, "), such as ",
-                 first,
-                 ". These nodes keep their labels, and the new ones become synonyms. Give a ",
-                 "new node an unused id, or extend with the whole hierarchy to rename a node"));
 }
 
 }  // namespace
@@ -136,11 +142,15 @@ Hierarchy with_edges(std::string_view op, const EmbeddingState& state, const Hie
   builder.begin_with(known, [](const Edge&) { return true; });
   builder.root(0);
   const std::vector<std::int64_t> rows = rows_of_new_edges(nodes, known, more);
-  warn_of_other_labels(op, known, more, rows);
+  check_labels(op, known, more, rows);
   std::vector<std::int32_t> ids;
   for (std::int32_t i = 0; i < more.size(); ++i) {
-    const std::string& name = more.nodes()[at(i)];
+    std::string name = more.nodes()[at(i)];
     const std::int64_t row = rows[at(i)];
+    while (row < 0 && builder.names().find(name) >= 0) {  // a namesake is named by its path
+      const std::int32_t parent = graph_of(more)[i].up;
+      name = parent < 0 ? name + '\'' : text(more.label(parent), '/', name);
+    }
     ids.push_back(row < 0 ? builder.node(name) : static_cast<std::int32_t>(row));
     if (more.label(i) != name) builder.names().set_label(ids.back(), more.label(i));
   }
