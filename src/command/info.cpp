@@ -13,6 +13,7 @@
 #include "hierarchy/read/layout_rules.hpp"
 #include "hierarchy/read/multi_table.hpp"
 #include "hierarchy/read/table_layout.hpp"
+#include "hierarchy/readers.hpp"
 #include "io/table_head.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"

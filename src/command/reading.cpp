@@ -40,43 +40,7 @@ std::vector<std::optional<Column>> level_labels(const std::string& given) {
   return out;
 }
 
-// Formats a value for a flag, joining a list with commas. `half` selects one element of each pair.
-std::string flag_value(const Json& value, std::size_t half = 0) {
-  if (!value.is_array()) return value.is_string() ? value.string() : value.dump();
-  std::vector<std::string> items;
-  for (const Json& item : value) {
-    items.push_back(item.is_array() ? flag_value(item.at(half))
-                    : half == 0     ? flag_value(item)
-                                    : "");
-  }
-  return join(items, ",");
-}
-
 }  // namespace
-
-std::string reading_flags(const ReadOptions& options) {
-  std::vector<std::string> out;
-  const auto add = [&out](const std::string& flag, const std::string& value) {
-    out.push_back(text("--", flag, value.starts_with('-') ? '=' : ' ',
-                       shell_word(value == "\t" ? "tab" : value)));
-  };
-  const Json json = Json::parse(options.json());
-  for (const auto& [name, value] : json.items()) {
-    if (value.is_boolean() || (value.is_array() && value.empty())) {
-      out.push_back((value.dump() == "true" ? "--" : "--no-") + name);
-      std::ranges::replace(out.back(), '_', '-');
-      continue;
-    }
-    const bool is_role = name == "id" || name == "label" || name == "definition";
-    add(is_role             ? name + "-column"
-        : name == "parents" ? "parent-columns"
-                            : name,
-        flag_value(value));
-    if (value.is_array() && std::ranges::any_of(value, &Json::is_array))
-      add("level-labels", flag_value(value, 1));
-  }
-  return join(out, " ");
-}
 
 void add_reading(Parser& parser, CLI::App& command, Reading& into) {
   const auto add = [&](const char* name, const char* value, const char* help, auto& to, auto read) {
@@ -198,15 +162,11 @@ Hierarchy read_silently(const std::string& path, const Reading& reading) {
   return policy == CyclePolicy::raise ? out : out.without_cycles(policy);
 }
 
-void say_what_was_read(const std::string& path, const Hierarchy& hierarchy,
-                       bool has_known_parents) {
+void say_what_was_read(const std::string& path, const Hierarchy& hierarchy) {
   const std::string source = path == "-" ? "standard input" : path;
   note(text(printable(source), ": ",
             printable_lines(join(summary_parts(hierarchy, reading_flags), "\n  ")), '\n'));
-  for (const std::string& warning : hierarchy.warnings()) {
-    if (has_known_parents && warning.starts_with("parents without a row")) continue;
-    complain("warning: " + warning);
-  }
+  for (const std::string& warning : hierarchy.warnings()) complain("warning: " + warning);
 }
 
 void refuse_reading(const CLI::App& command, std::string_view missing, bool takes_language) {

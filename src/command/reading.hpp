@@ -36,8 +36,6 @@ void add_reading(Parser& parser, CLI::App& command, Reading& into);
 CLI::Option* add_guard_flag(CLI::App& command, bool& into);
 /// For a command that also writes a table: that flag then applies even if no hierarchy is read.
 void guard_output_too(CLI::App& command);
-/// The flags that set these options, quoted for a shell.
-[[nodiscard]] std::string reading_flags(const ReadOptions& options);
 /// Adds --hierarchy and --no-hierarchy to a command that saves an embedding.
 void add_hierarchy_flag(CLI::App& command, const std::string& help, std::optional<bool>& into);
 /// Returns the given `Reading` options as flags, such as " --columns id,parent_id --reverse".
@@ -48,9 +46,7 @@ void add_hierarchy_flag(CLI::App& command, const std::string& help, std::optiona
 [[nodiscard]] Hierarchy read_hierarchy(const std::string& path, const Reading& reading);
 /// The two steps of `read_hierarchy`: reading, and printing the summary.
 [[nodiscard]] Hierarchy read_silently(const std::string& path, const Reading& reading);
-/// `has_known_parents` says that the file adds rows to a hierarchy which has its roots.
-void say_what_was_read(const std::string& path, const Hierarchy& hierarchy,
-                       bool has_known_parents = false);
+void say_what_was_read(const std::string& path, const Hierarchy& hierarchy);
 /// Throws Usage if reading options were given although no file is read. `missing` is the argument
 /// that would name one. `takes_language` exempts --language, for use on a stored hierarchy.
 void refuse_reading(const CLI::App& command, std::string_view missing, bool takes_language = false);

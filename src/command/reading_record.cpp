@@ -13,6 +13,7 @@
 #include "embed/state.hpp"
 #include "hierarchy/read/header.hpp"
 #include "hierarchy/read/multi_table.hpp"
+#include "hierarchy/readers.hpp"
 #include "io/formats.hpp"
 #include "io/graph/graph_table.hpp"
 #include "io/unpack.hpp"

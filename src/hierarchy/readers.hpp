@@ -31,10 +31,11 @@ enum class WarningKinds : std::uint8_t {
   of_table
 };
 
-/// The parents without a row in some of several tables. Another table may have their rows.
-struct MissingRows {
-  std::vector<std::string> parents, children;  ///< the two ends of each such edge
-  std::set<std::string> roots;                 ///< the roots that do have a row
+/// The roots that have a row in one of several tables. Whether a parent lacks its row is decided
+/// once these are joined.
+struct ListedRoots {
+  std::set<std::string> names{};
+  bool has_parents_by_name = false;  ///< whether a table may name parents that have no row
 };
 
 /// How messages describe a table's source.
@@ -43,7 +44,7 @@ struct TableOrigin {
   std::string path{};
   Errc code = Errc::invalid_value;  ///< the code of FormatErrors
   WarningKinds warnings = WarningKinds::all;
-  MissingRows* missing_rows = nullptr;  ///< if set, it collects them in place of a warning
+  ListedRoots* listed_roots = nullptr;  ///< if set, it collects them for a later check
 };
 
 /// Reads a table, and detects its columns.
@@ -55,6 +56,20 @@ struct TableOrigin {
 [[nodiscard]] bool names_columns(const ReadOptions& options);
 /// The options as Python's keyword arguments: "layout='codes', columns=['code']".
 [[nodiscard]] std::string python_arguments(const ReadOptions& options);
+/// The options as flags of a command: "--layout codes --columns code".
+[[nodiscard]] std::string reading_flags(const ReadOptions& options);
+/// The options that select a reading, spelled for Python, for the command and for C++.
+[[nodiscard]] std::string pasteable(ReadOptions options);
+
+/// A way to read an input that is refused without options.
+struct PlausibleReading {
+  std::string purpose;  ///< continues "To …": "include it"
+  ReadOptions options;
+};
+/// Throws a FormatError that gives the cause, and then the options of each reading.
+[[noreturn]] void refuse_readings(const io::Table& table, std::string_view cause,
+                                  const std::vector<PlausibleReading>& readings);
+
 /// The parts of `Hierarchy::summary`, with the options as `spell` prints them.
 [[nodiscard]] std::vector<std::string> summary_parts(const Hierarchy& h,
                                                      std::string (*spell)(const ReadOptions&));

@@ -50,6 +50,19 @@ Purpose purpose_of(const std::string& path) {
   return Purpose::data;
 }
 
+// Pads the numbers in a name, so that "page-2" is sorted before "page-10".
+std::string with_padded_numbers(std::string_view name) {
+  constexpr std::size_t kDigits = 20;
+  std::string out;
+  while (!name.empty()) {
+    const std::size_t digits = std::min(name.find_first_not_of("0123456789"), name.size());
+    if (digits > 0) out.append(kDigits - std::min(digits, kDigits), '0');
+    out += name.substr(0, std::max<std::size_t>(digits, 1));
+    name.remove_prefix(std::max<std::size_t>(digits, 1));
+  }
+  return out;
+}
+
 // Limits the decompressed size, so that a decompression bomb fails before the disk is full.
 class Bounded final : public ByteSource {
  public:
@@ -170,7 +183,9 @@ std::vector<std::size_t> data_files(const std::vector<std::string>& names) {
     out.push_back(i);
     if (is_table_name(names[i])) tables.push_back(i);
   }
-  return tables.empty() ? out : tables;
+  if (!tables.empty()) out = std::move(tables);
+  std::ranges::stable_sort(out, {}, [&](std::size_t i) { return with_padded_numbers(names[i]); });
+  return out;
 }
 
 std::vector<std::string> unread_files(const std::vector<std::string>& names,

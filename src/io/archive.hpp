@@ -36,7 +36,8 @@ class ArchivedTables final : public Table {
 };
 
 /// Returns the indices of the names that may hold data, excluding README, licence and system files.
-/// If some names have a table suffix, returns only those.
+/// If some names have a table suffix, returns only those. They are sorted by name, with numbers by
+/// value.
 [[nodiscard]] std::vector<std::size_t> data_files(const std::vector<std::string>& names);
 /// Returns the `names` of an archive or folder that may hold data but are not in `read`. README,
 /// licence, checksum and system files are excluded.

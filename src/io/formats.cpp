@@ -10,6 +10,7 @@
 #include "io/csv.hpp"
 #include "io/encoding.hpp"
 #include "io/graph/formats.hpp"
+#include "io/graph/json_detection.hpp"
 #include "io/json.hpp"
 #include "io/lines.hpp"
 #include "io/unpack.hpp"
@@ -246,6 +247,22 @@ void check_format(const char* op, const std::string& path, const Format& format,
       code);
 }
 
+// Detects the format of a text. YAML with names alone is also an outline, and counts as one only
+// under the suffix of a text. Its comments may be headings, which must not get lost.
+const Format* text_format(const char* op, std::string_view head, std::string_view suffix,
+                          const TableOptions& options) {
+  const Format* found = by_content(head, true, options.graphs);
+  if (found == nullptr || found->name != "outline" ||
+      is_listed(".txt .md .markdown .org", suffix) || !is_yaml_of_names(head)) {
+    return found;
+  }
+  if (!head.starts_with("# ") && head.find("\n#") == head.npos) return by_name(op, "yaml");
+  throw FormatError(op,
+                    "the text is YAML with comments, or an outline with headings. Pass "
+                    "format='yaml' or format='outline' (--format)",
+                    options.code);
+}
+
 // Rejects options that belong to another format. YAML is checked as JSON, to which it is converted.
 void check_options(const char* op, const Format& format, const TableOptions& options) {
   if (is_listed("zip tar", format.name)) return;
@@ -323,7 +340,13 @@ std::unique_ptr<Table> open_table(const char* op, const std::string& path,
         decoded(op, path, std::move(bytes), options.encoding, options.code));
     const bool is_named_json = format != nullptr && format->name == "json" &&
                                (!options.format || is_written_json(bytes->ahead(kHead)));
-    if (format == nullptr) format = by_content(bytes->ahead(kHead), true, options.graphs);
+    if (format == nullptr) format = text_format(op, bytes->ahead(kHead), suffix, options);
+    // The options that choose between a tree and a graph of names apply to YAML too.
+    if (format != nullptr && is_listed("jsontree jsongraph", format->name) &&
+        !begins_json(bytes->ahead(kHead))) {
+      auto json = std::make_unique<OwnedBytes>(yaml_as_json(op, path, all_bytes(*bytes)));
+      bytes = std::make_unique<Lookahead>(std::move(json));
+    }
     const bool has_children =
         !options.keys.children.empty() && format != nullptr && format->name.starts_with("json");
     if (is_named_json || has_children) format = &json_format(op, bytes->ahead(kHead), options);

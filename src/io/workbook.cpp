@@ -109,13 +109,20 @@ std::unique_ptr<Table> open_sheet(std::shared_ptr<const Archive> archive,
   if (lines.size() == 1) {
     if (auto text = open_lines(archive->bytes(), std::move(lines[0]), options)) return text;
   }
-  const TableOptions code{.code = options.code};
-  auto table = std::make_unique<SheetTable>(*archive, sheets[chosen].file, shared, options,
-                                            read_merged(*archive, sheets[chosen].file, code));
+  const auto whole = [&](std::size_t i) -> SheetTable::Sheet {
+    return {sheets[i].name, [archive, file = sheets[i].file, shared, options] {
+              return std::make_unique<SheetTable>(
+                  *archive, file, shared, options,
+                  read_merged(*archive, file, {.code = options.code}));
+            }};
+  };
+  auto table = whole(chosen).open();
+  if (!options.part) table->sheets = {whole(chosen)};
   std::int64_t others = 0, hidden = 0;
   for (std::size_t i = 0; i < sheets.size(); ++i) {
     if (i == chosen || is_empty_sheet([&] { return open(i); })) continue;
     ++(sheets[i].hidden && !options.part ? hidden : others);
+    if (!sheets[i].hidden && !options.part) table->sheets.push_back(whole(i));
   }
   table->leave_out("other sheets", others);
   table->leave_out("hidden sheets", hidden);

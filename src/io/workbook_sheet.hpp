@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -66,6 +67,14 @@ class SheetTable final : public Table, private XmlEvents {
 
   /// Counts other content of the workbook, for the report.
   void leave_out(const char* what, std::int64_t count);
+
+  /// A sheet of the same workbook, which can be opened repeatedly.
+  struct Sheet {
+    std::string name;
+    std::function<std::unique_ptr<SheetTable>()> open;
+  };
+  /// This sheet and the other visible ones with content, unless the option `part` chose this one.
+  std::vector<Sheet> sheets;
 
  private:
   struct Value {

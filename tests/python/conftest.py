@@ -364,7 +364,9 @@ def repeated_readings(request, monkeypatch, tmp_path_factory):
                     )
                 again = read(path, **options)
             is_table = first.report()["read_as"].startswith(("child ", "one column", "codes in "))
-            if is_detected and is_table and not str(path).endswith((".zip", ".tar", ".tar.gz")):
+            is_joined = str(path).endswith((".zip", ".tar", ".tar.gz"))
+            is_joined = is_joined or ", sheet '" in first.report()["read_as"]
+            if is_detected and is_table and not is_joined:
                 assert "columns" in options, "no options spell the detected reading"
             for part in ("nodes", "labels", "edges"):
                 assert getattr(again, part) == getattr(first, part), options

@@ -58,6 +58,7 @@ std::string_view CellNames::convert_typed(const io::Table& record, std::size_t c
   if (std::isnan(value)) return {};
   if (std::isinf(value)) record.refuse("a number beyond double", "a finite one", cell);
   if (value != std::floor(value)) {
+    if (record.format() == "Excel") return c.text;  // it stores the code "1.1" as a number
     record.refuse(text("the number ", c.text, ", which is not whole"), "a string or an integer",
                   cell);
   }

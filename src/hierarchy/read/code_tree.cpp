@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <string_view>
-#include <unordered_set>
 #include <utility>
 
 #include "base/index.hpp"
 #include "hierarchy/name_table.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {
 namespace {
@@ -61,7 +61,7 @@ class CodeTreeFinder {
       link_padded();
     } else {
       find_ranges();
-      if (out_.is_serial || !link_prefixes(true)) (void)link_prefixes(false);
+      link_unpadded();
       // Row numbers have every length from the shortest to the longest, so a gap rules them out.
       const bool skips_a_length = !std::ranges::is_sorted(has_length_);
       if (are_codes && skips_a_length && std::ranges::max(out_.parents) == CodeTree::kRoot) {
@@ -99,7 +99,7 @@ class CodeTreeFinder {
   // Removes final points, "1.2.", and the check digits of CPV, "03100000-2".
   void trim_keys() {
     constexpr std::size_t kCpvDigits = 8;
-    std::size_t width = 0;
+
     out_.is_padded = true;
     for (string_view& key : keys_) {
       if (key.size() > 1 && key.ends_with('.')) key.remove_suffix(1);
@@ -108,10 +108,10 @@ class CodeTreeFinder {
         key.remove_suffix(2);
       }
       if (!has_digit(key) || key.find(' ') != string_view::npos) continue;  // Skip footnotes.
-      if (width == 0) width = key.size();
-      out_.is_padded = out_.is_padded && key.size() == width;
+      if (pattern_.empty()) pattern_ = key;
+      out_.is_padded = out_.is_padded && key.size() == pattern_.size();
     }
-    out_.is_padded = out_.is_padded && width > 1 && width <= kLongestPadded &&
+    out_.is_padded = out_.is_padded && pattern_.size() > 1 && pattern_.size() <= kLongestPadded &&
                      std::ranges::any_of(keys_, [](string_view k) { return k.ends_with('0'); });
     if (out_.is_padded || std::ranges::any_of(keys_, is_whole)) return;
     for (string_view& key : keys_) {  // "2.0" above "2.1" and "2.1.1"
@@ -189,69 +189,95 @@ class CodeTreeFinder {
     return false;
   }
 
-  // Infers at which code lengths the levels end. Entry n of the result is the greatest such length
-  // that is at most n. For example, one digit is not a level if most two-digit codes lack a
+  // Whether the codes, in their order, list each branch without interruption.
+  [[nodiscard]] bool is_in_preorder() const {
+    std::vector<std::int32_t> open;
+    for (std::size_t i = 0; i < keys_.size(); ++i) {
+      while (!open.empty() && open.back() != out_.parents[i]) open.pop_back();
+      if (open.empty() && out_.parents[i] != CodeTree::kRoot) return false;
+      open.push_back(static_cast<std::int32_t>(i));
+    }
+    return true;
+  }
+
+  // Cuts the codes inside their numbers too, unless only the separators explain the order of the
+  // rows ("1.10" after "1.2" is not below "1.1"), or a code would have children of both kinds.
+  void link_unpadded() {
+    (void)link_prefixes(false);
+    if (out_.is_serial) return;
+
+    const bool is_ordered = is_in_preorder() && std::ranges::max(out_.parents) != CodeTree::kRoot;
+    const bool is_cut = link_prefixes(true);
+    std::vector<int> kinds(keys_.size());
+    for (std::size_t i = 0; i < keys_.size(); ++i) {
+      const std::int32_t parent = out_.parents[i];
+      if (parent < 0 || !is_digit(keys_[at(parent)].back())) continue;
+      const char next = keys_[i][keys_[at(parent)].size()];
+      kinds[at(parent)] |= is_digit(next)                                         ? 1
+                           : is_code_separator(next) && is_digit(keys_[i].back()) ? 2
+                                                                                  : 0;
+    }
+    if (!is_cut || (is_ordered && (!is_in_preorder() || std::ranges::count(kinds, 3) > 0)))
+      (void)link_prefixes(false);
+  }
+
+  // The length of the top level's codes. One digit is no level if most two-digit codes lack a
   // one-digit parent: "30000000" is then division 30, a sibling of 14 and 31.
-  [[nodiscard]] std::vector<std::size_t> find_padded_levels() const {
-    std::vector<std::size_t> levels(kLongestPadded + 1, 0);
-    for (std::size_t length = 1; length < levels.size(); ++length) {
-      const std::size_t above = levels[length - 1];
+  [[nodiscard]] std::size_t find_top_length() const {
+    for (std::size_t length = 1; length < pattern_.size(); ++length) {
       std::size_t codes = 0, orphans = 0;
       for (const string_view key : keys_) {
-        codes += key.size() > above && key.size() <= length ? 1 : 0;
-        if (key.size() != length + 1) continue;
-        const string_view prefix = without_padding(key.substr(0, length));
-        orphans += prefix.size() <= above || find(prefix) < 0 ? 1 : 0;
+        codes += key.size() <= length ? 1 : 0;
+        orphans +=
+            key.size() == length + 1 && find(without_padding(key.substr(0, length))) < 0 ? 1 : 0;
       }
-      levels[length] = codes > 0 && orphans <= 2 * codes ? length : above;
+      if (codes > 0 && orphans <= 2 * codes) return length;
     }
-    return levels;
+    return pattern_.size();
   }
 
-  void link_padded() {
-    for (string_view& key : keys_) key = without_padding(key);
-    index_keys();
-    const std::vector<std::size_t> levels = find_padded_levels();
-    for (std::size_t length = 1; length < levels.size(); ++length) {
-      if (levels[length] == length) out_.level_lengths.push_back(length);
+  // Links padded codes whose levels end every `step` digits, counted from the right. Returns the
+  // share of the codes below the top whose parent is on the level just above.
+  double link_by_steps(std::size_t top, std::size_t step) {
+    std::vector<std::size_t> ends;
+    for (std::size_t end = pattern_.size(), digits = 0; end >= top; --end) {
+      if (!is_code_separator(pattern_[end - 1]) && digits++ % step == 0)
+        ends.insert(ends.begin(), end);
     }
-    std::vector<std::pair<std::size_t, std::int32_t>> passed;
+
+    std::size_t lower = 0, direct = 0;
     for (std::size_t i = 0; i < keys_.size(); ++i) {
       check_interrupt();
-      const string_view key = keys_[i];
-      if (key.size() > kLongestPadded) continue;
-      const auto prefix = [key](std::size_t size) { return without_padding(key.substr(0, size)); };
-      for (std::size_t size = key.size() - 1; levels[size] > 0 && out_.parents[i] < 0; --size) {
-        // "15-1200" stands in for the missing "15-1000".
-        if (levels[size] != size && find(prefix(levels[size])) >= 0) {
-          const bool is_nearest = passed.empty() || passed.back().first != i;
-          if (is_nearest && prefix(size).size() == size && find(prefix(size)) >= 0) {
-            passed.emplace_back(i, find(prefix(size)));
-          }
+      out_.parents[i] = CodeTree::kRoot;
+      const auto own = std::ranges::lower_bound(ends, keys_[i].size());
+      bool has_tenth = false;
+      is_direct_[i] = true;
+      for (auto end = own; end != ends.begin() && out_.parents[i] < 0;) {
+        // A code such as 1510 that follows 1509 is only a sibling of 1511.
+        const string_view prefix = keys_[i].substr(0, *--end);
+        if (step == 1 && prefix.ends_with('1') &&
+            find(text(prefix.substr(0, *end - 1), "09")) >= 0) {
+          has_tenth = true;
           continue;
         }
-        out_.parents[i] = find(prefix(size));
-        is_direct_[i] = prefix(size).size() > levels[levels[key.size() - 1] - 1];
+        out_.parents[i] = find(without_padding(prefix));
+        is_direct_[i] = is_direct_[i] && out_.parents[i] >= 0;
       }
+      lower += own != ends.begin() ? 1 : 0;
+      direct += out_.parents[i] >= 0 && is_direct_[i] && !has_tenth ? 1 : 0;
     }
-    if (!passed.empty()) link_passed(std::move(passed));
+    return static_cast<double>(direct) / static_cast<double>(std::max<std::size_t>(lower, 1));
   }
 
-  // Relinks codes that have a closer candidate parent whose digits end inside a level, such as 1400
-  // for 1410. The candidate becomes the parent, unless the two are only consecutive siblings, as in
-  // 1509, 1510, 1511, or in 1010, 1011 where 1010 is the first group. If most pairs are such
-  // siblings, the remaining codes are marked as doubtful instead.
-  void link_passed(std::vector<std::pair<std::size_t, std::int32_t>> passed) {
-    const std::unordered_set<std::int32_t> parents(out_.parents.begin(), out_.parents.end());
-    const std::size_t counted = std::erase_if(passed, [&](const auto& one) {
-      const std::string nearer(keys_[at(one.second)]);
-      return find(without_padding(predecessor(nearer + '0', true))) >= 0 ||
-             (nearer.back() == '1' && parents.contains(one.second));
-    });
-    for (const auto& [code, nearer] : passed) {
-      is_direct_[code] = counted <= passed.size();
-      if (is_direct_[code]) out_.parents[code] = nearer;
-    }
+  // Takes one digit for each level if nearly all codes then have a direct parent, and otherwise the
+  // better of one and two digits.
+  void link_padded() {
+    constexpr double kNearlyAll = 0.98;  // CPV and SOC reach this share, and UNSPSC does not
+    for (string_view& key : keys_) key = without_padding(key);
+    index_keys();
+    const std::size_t top = find_top_length();
+    const double by_one = link_by_steps(top, 1);
+    if (by_one < kNearlyAll && link_by_steps(top, 2) <= by_one) (void)link_by_steps(top, 1);
   }
 
   // "31-33" and "A00-B99" are ranges, unless a hyphen elsewhere joins a parent and a number: "2-1".
@@ -297,11 +323,16 @@ class CodeTreeFinder {
   // Links divisions to section letters, which NACE and ISIC list before them: A, 01, 02, B, 05.
   void link_sections() {
     constexpr std::size_t kLongestSection = 5;  // "XVIII"
+    const auto is_section = [this](string_view key) {
+      return !has_children_[at(find(key))] && key.size() <= kLongestSection &&
+             std::ranges::all_of(key, is_code_capital);
+    };
+    // The only word in capitals is rather a title, such as "WBS".
+    const bool has_several = std::ranges::count_if(keys_, is_section) > 1;
     std::int32_t section = CodeTree::kRoot;
     bool after_letter = false;
     for (std::size_t i = 0; i < keys_.size(); ++i) {
-      const bool is_letter = !has_children_[i] && keys_[i].size() <= kLongestSection &&
-                             std::ranges::all_of(keys_[i], is_code_capital);
+      const bool is_letter = is_section(keys_[i]) && (has_several || keys_[i].size() == 1);
       if (is_letter) section = after_letter ? CodeTree::kRoot : static_cast<std::int32_t>(i);
       after_letter = is_letter;
       if (section < 0 || out_.parents[i] >= 0 || !is_digit(keys_[i][0])) continue;
@@ -311,6 +342,7 @@ class CodeTreeFinder {
   }
 
   std::vector<string_view> keys_;  // for each code, the prefix that its children share
+  string_view pattern_;  // the first code, which shows the width and separators of padded ones
   NameTable index_;
   std::vector<std::int32_t> codes_;  // for each key in the index, the first code that has it
   std::vector<bool> has_length_, is_direct_, is_range_, has_children_;

@@ -17,7 +17,6 @@ struct CodeTree {
   std::vector<std::int32_t> doubtful{};
   bool is_serial = false;  ///< whether the codes count up like row numbers: 9, 10, 11
   bool is_padded = false;  ///< whether the codes have one width, and end in zeros
-  std::vector<std::size_t> level_lengths{};  ///< inferred for padded codes, without the padding
 };
 
 /// Infers the tree of distinct `codes`, given in file order. `are_codes` states that they are

@@ -150,7 +150,8 @@ Role extract_role(Words& words) {
       words.erase(words.begin() + static_cast<std::ptrdiff_t>(i));
       return parent ? Role::parent : Role::child;
     }
-    if (words[i].starts_with("parent")) {  // "parenttaxid"
+    if (words[i].starts_with("parent") &&
+        !is_listed("parenting parental parenthood", words[i])) {  // "parenttaxid"
       words[i].erase(0, string_view("parent").size());
       return Role::parent;
     }

@@ -110,7 +110,9 @@ void find_concept_columns(const ReadOptions& options, TableLayout& layout) {
   layout.label_language.reset();
   layout.definition_language.reset();
   layout.language = options.language.value_or("");
-  layout.has_record_languages = std::ranges::any_of(layout.titles, is_language_title);
+  const auto language = std::ranges::find_if(layout.titles, is_language_title);
+  if (language != layout.titles.end())
+    layout.record_language = at(language - layout.titles.begin());
   if (layout.is_verbatim || layout.kind == TableLayout::Kind::children) return;
 
   const bool is_as_written = std::ranges::count(layout.titles, "parent") > 0;

@@ -44,8 +44,7 @@ void reject_missing_ids(const Evidence& e, const Link& link) {
   }
   e.sample.refuse_file(
       text("numbers in ", e.describe(link.parent), ", and no column with the ids of the records"),
-      text("one, or ", e.columns_option({link.child, link.parent}),
-           " to read them as they are (--columns)"));
+      text("one, or ", e.columns_option({link.child, link.parent}), " to read them as they are"));
 }
 
 // Rejects a table such as "file, folder, parent folder", whose records describe files, not folders.
@@ -149,17 +148,24 @@ void reject_rival_links(const Evidence& e, const std::vector<Link>& links) {
   }
 }
 
-// Identifies nodes by id if records with different ids share a name, even if parents are given by
-// name.
+// Identifies nodes by id if records with different ids share a name or some parents are ids,
+// even if most parents are given by name.
 void separate_namesakes(const Evidence& e, TableLayout& layout) {
   const std::size_t name = layout.child, parent = layout.parents[0];
   const Columns ids = find_id_columns(e, name);
-  const bool names = e.words[name].role != Role::child && !e.words[name].is_id() &&
-                     !e[name].numbers && e[name].distinct < e[name].filled;
+  const bool names =
+      e.words[name].role != Role::child && !e.words[name].is_id() && !e[name].numbers;
   if (ids.empty() || !names || layout.parents.size() > 1 || layout.relation ||
       e.found(parent, name) < 0.5) {
     return;
   }
+  const auto by_name = e.map_values(name, name), by_id = e.map_values(ids[0], name);
+  const auto is_id = [&](std::string_view v) {
+    return v != "0" && by_id.contains(v) && !by_name.contains(v);
+  };
+  if (e[name].distinct == e[name].filled &&
+      !((e.marks_roots(parent) || e.count(parent, "NA") > 0) && e.any_value(parent, is_id)))
+    return;
   for (std::size_t r = 0; r < e.rows(); ++r) {
     const std::string_view above = e.value(r, parent);
     if (above.empty() || e.count(name, above) < 2) continue;
@@ -244,14 +250,11 @@ TableLayout parent_layout(const Evidence& e, const Columns& parents) {
   separate_namesakes(e, out);
   add_iris_as_aliases(e, out);
 
-  // Decide which edges are read, and check a direction that the titles leave open.
-  const ColumnTitle &child = e.words[out.child], &parent = e.words[best.parent];
+  // Decide which edges are read.
   mark_records(e, out, false);
   out.direction_stated = e.states(out.child, Role::child) || e.states(best.parent, Role::parent);
   if (out.relation) choose_relations(e, out);
-  if ((child.is_edge_end || parent.is_edge_end) && out.relations == 0) {
-    check_direction(e, {out.child, best.parent});
-  }
+
   return out;
 }
 
@@ -290,7 +293,7 @@ void mark_records(const Evidence& e, TableLayout& layout, bool has_ids) {
   const bool wide = std::cmp_greater(e.sample.columns(), 2 + (edges ? further : 0));
   // A child column that is titled as an id suggests one record per node, not per edge.
   const bool records = child.is_id() && child.role != Role::child;
-  const bool several = records && parent.is_id() &&
+  const bool several = records && (parent.is_id() || e.states(above, Role::parent)) &&
                        e.found(above, layout.child) >= 0.5;  // several records share an id
   layout.own_records =
       (e.is_key(layout.child) && (wide || records || has_ids)) || (several && wide);

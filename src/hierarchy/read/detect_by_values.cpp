@@ -6,7 +6,6 @@
 #include "base/shown.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/layout_rules.hpp"
-#include "hierarchy/read/normalize_nodes.hpp"
 #include "spiraltorch/base/text.hpp"
 
 // Rules for tables whose titles do not identify the columns, so that only the values can. The last
@@ -17,32 +16,6 @@ namespace {
 
 // The fewest records for which a pattern in all of them is evidence.
 constexpr std::size_t kFewestRecords = 3;
-
-// Checks the first line of a short list. If its two names occur nowhere else and look like the
-// others, it may be either an edge or a header.
-void check_first_line(const Evidence& e, const Link& link) {
-  if (e.rows() > kShortTable) return;
-  NameTable nodes;
-  std::vector<Edge> edges;
-  std::vector<std::int32_t> roots;
-  for (std::size_t r = 0; r < e.rows(); ++r) {
-    const std::string_view above = e.value(r, link.parent);
-    if (above.find_first_of("|;") != std::string_view::npos) return;  // several parents in one cell
-    const std::int32_t child = nodes.intern(e.value(r, link.child)), parent = nodes.intern(above);
-    if (above.empty()) {
-      roots.push_back(child);
-    } else {
-      edges.push_back({child, parent, 1.0});
-    }
-  }
-  const std::vector<std::string>& names = nodes.names();
-  if (classify_first_edge(edges, roots, names.size()) != FirstEdge::alone) return;
-  if (!is_written_alike(names) || (has_digit(names[0]) && has_digit(names[1])) ||
-      (parse_title(names[0]).is_generic && parse_title(names[1]).is_generic)) {
-    return;
-  }
-  e.refuse_first_line(names, ", that may name the columns or be an edge");
-}
 
 // Rejects many-to-many tables such as "recipe, ingredient", which are not hierarchies.
 void reject_many_to_many(const Evidence& e, std::size_t first, std::size_t second) {
@@ -159,24 +132,6 @@ void reject_unrelated(const Evidence& e, const Link& pair) {
 
 }  // namespace
 
-// Checks the direction of a link: usually a node has one parent, and a parent many children.
-void check_direction(const Evidence& e, const Link& link) {
-  const auto [child, parent] = link;
-  if (e.options.reverse || e.rows() < kFewestRecords || !e.is_key(parent) ||
-      e[child].distinct == e[child].filled) {
-    return;
-  }
-  std::size_t row = 0;  // a row whose child occurs in another row too
-  while (e.count(child, e.value(row, child)) < 2) ++row;
-  const std::string low = text("'", shown(e.value(row, child)), "'");
-  const std::string high = text("'", shown(e.value(row, parent)), "'");
-  e.refuse_ambiguous(
-      text(e.describe(child), " and ", e.describe(parent), ", which read both ways: ", low,
-           " below ", high, " and others, or ", high, " below ", low, " alone"),
-      text(e.columns_option({child, parent}), " (--columns ", child, ",", parent,
-           ") for the first, reverse=True (--reverse) for the second"));
-}
-
 Match reject_one_column(const Evidence& e) {
   if (e.usable.size() > 1) return {};
   (void)reject_leader(e);
@@ -291,11 +246,11 @@ Match match_first_two_columns(const Evidence& e) {
   const bool parent_first = e.usable.size() == 2 && e.any_value(first, says_no_parent) &&
                             !e.any_value(second, says_no_parent);
   const Link link = parent_first ? Link{second, first} : Link{first, second};
-  if (!parent_first) check_direction(e, link);
+
   TableLayout out = pair_layout(link);
   out.by_position = !parent_first && !e.options.reverse;
   out.maybe_header = e.maybe_header && e.usable.size() == 2;
-  if (out.maybe_header) check_first_line(e, link);
+
   return out;
 }
 

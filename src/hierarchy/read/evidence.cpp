@@ -65,7 +65,7 @@ bool refers_to_ids(const Evidence& e, const Link& l) {
       e.words[l.parent].kind == NameKind::label || extends_parent) {
     return false;
   }
-  return e.any_column([&](std::size_t c) {
+  return std::ranges::any_of(e.compared(), [&](std::size_t c) {
     return e.words[c].is_id() && e.words[c].role == Role::none && e.is_key(c) &&
            e.found(l.parent, c) == 1;
   });
@@ -132,7 +132,7 @@ bool has_likelier_ids(const Evidence& e, const Link& l) {
   const bool holds_all =
       (e.found(l.parent, l.child) >= kNearly || e.is_found_but_for_mark(l.parent, l.child)) &&
       identifies_records(e, l);
-  return e.any_column([&](std::size_t c) {
+  return std::ranges::any_of(e.compared(), [&](std::size_t c) {
     return e.words[c].is_id() && e.words[c].role != Role::parent && e.is_key(c) &&
            (!holds_all || e[c].whole || e.found(l.parent, c) > 0);
   });
@@ -196,9 +196,11 @@ std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
   std::vector<Link> out;
   for (const std::size_t p : parents) {
     std::optional<Link> best;
+    LinkScore most{};
     for (const std::size_t c : e.usable) {
       if (contains(parents, c) || !may_hold_children(e, {c, p})) continue;
-      if (!best || score({c, p}) > score(*best)) best = Link{c, p};
+      const LinkScore own = score({c, p});
+      if (!best || own > most) std::tie(best, most) = std::pair(Link{c, p}, own);
     }
     if (best) out.push_back(*best);
   }
@@ -269,10 +271,8 @@ Columns Evidence::with_role(Role role) const {
 }
 
 Columns Evidence::compared() const {
-  constexpr std::size_t kMost = 64;
-  Columns out = usable;
-  out.resize(std::min(kMost, out.size()));
-  return out;
+  constexpr std::ptrdiff_t kMost = 64;
+  return {usable.begin(), usable.begin() + std::min(kMost, std::ssize(usable))};
 }
 
 std::optional<std::size_t> Evidence::find_label(std::size_t id) const {
@@ -315,13 +315,6 @@ Header Evidence::likely_header() const {
 
 void Evidence::refuse_ambiguous(const std::string& got, const std::string& remedy) const {
   sample.fail_file(text("the table is ambiguous, with ", got, ". To decide: ", remedy));
-}
-
-void Evidence::refuse_first_line(const std::vector<std::string>& names,
-                                 const char* alternatives) const {
-  refuse_ambiguous(
-      text("a first line, '", shown(names[0]), "' and '", shown(names[1]), "'", alternatives),
-      "header=True (--header) or header=False (--no-header)");
 }
 
 std::string Evidence::describe_columns() const {

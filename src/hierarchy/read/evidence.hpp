@@ -80,9 +80,7 @@ struct Evidence : Header, ColumnStats {
   /// Throws FormatError for a table with several possible layouts. `remedy` names the options that
   /// select one.
   [[noreturn]] void refuse_ambiguous(const std::string& got, const std::string& remedy) const;
-  /// Throws the FormatError of `refuse_ambiguous` for a first record that may be the header.
-  [[noreturn]] void refuse_first_line(const std::vector<std::string>& names,
-                                      const char* alternatives) const;
+
   /// Returns a text such as "the 2 columns 'id', 'name'".
   [[nodiscard]] std::string describe_columns() const;
 };

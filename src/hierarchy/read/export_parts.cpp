@@ -2,19 +2,20 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <map>
+#include <unordered_set>
 #include <utility>
 
 #include "base/index.hpp"
-#include "hierarchy/node_graph.hpp"
-#include "hierarchy/node_lookup.hpp"
+#include "base/shown.hpp"
 #include "hierarchy/read/column_stats.hpp"
 #include "hierarchy/read/header.hpp"
 #include "hierarchy/read/json_records.hpp"
 #include "hierarchy/read/layout_rules.hpp"
+#include "hierarchy/read/node_labels.hpp"
+#include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/read/rows.hpp"
-#include "hierarchy/read/tree_names.hpp"
-#include "hierarchy/statements.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -23,204 +24,264 @@ namespace {
 
 constexpr const char* kExportOp = "read";
 
-// Opens a file's records, also if a single JSON object holds them.
-std::unique_ptr<io::Table> open_part(const ExportPart& part, const io::TableOptions& options) {
-  const TableFile& file = *part.file;
+// The first records of a file, and what they show.
+struct PartSample {
+  PartSample(const TableFile& file, const io::TableOptions& table, const ReadOptions& options)
+      : head(kExportOp, file.path, table.code, *open_records(file, table)),
+        header(detect_header(head, options)),
+        layout(layout_if_any(head, options)) {
+    // Row numbers start again in each file, whether they refer to parents or only name the rows.
+    const bool has_row_names =
+        header.skip > 0 && head.width(header.skip - 1) < header.titles.size();
+    stays_alone = has_row_names || (layout && layout->kind == TableLayout::Kind::lines);
+    is_titled = !header.titles.empty() && !detect_header(head, {}).titles.empty();
+    if (header.titles.empty() && options.header != false && resembles_header(head)) {
+      header = {.skip = 1, .titles = head.values(0)};
+    }
+  }
+
+  io::TableHead head;
+  Header header;
+  Match layout;
+  bool stays_alone = false;
+  bool is_titled = false;  // if not, `header` is only a first line that may be one
+};
+
+// Whether a column holds mostly numbers or codes, or nothing if it has no names.
+std::optional<bool> holds_codes(const ColumnStats& data, std::size_t column) {
+  const std::size_t names =
+      data.count_rows([&](std::size_t r) { return holds_name(data.value(r, column)); });
+  const std::size_t codes =
+      data.count_rows([&](std::size_t r) { return has_digit(data.value(r, column)); });
+  return names == 0 ? std::nullopt : std::optional(4 * codes > 3 * names);
+}
+
+// Whether a file without titles is a further page of the one before it.
+bool continues(const PartSample& own, const PartSample& before) {
+  const std::size_t width = own.head.columns();
+  const auto is_ragged = [](const PartSample& s) {
+    return !s.is_titled && s.layout && s.layout->has_further_levels();
+  };
+  if (width != before.head.columns() && !(is_ragged(own) && is_ragged(before))) return false;
+  const ColumnStats data(own.head, 0),
+      above(before.head, before.is_titled ? before.header.skip : 0);
+  std::unordered_set<std::string_view> known;
+  for (std::size_t c = 0; c < std::min(width, before.head.columns()); ++c) {
+    const auto one = holds_codes(data, c), other = holds_codes(above, c);
+    if (one && other && one != other && !(data[c].numbers && data[c].distinct == 1)) return false;
+    for (std::size_t r = 0; r < above.rows(); ++r) known.insert(above.value(r, c));
+  }
+  const auto is_known = [&](std::string_view v) { return !v.empty() && known.contains(v); };
+
+  // It may still have a header of unknown words, or give a new name to each node.
+  io::Titles cells;
+  for (std::size_t r = 0; r < own.head.rows(); ++r)
+    cells.insert(cells.end(),
+                 {std::string(own.head.value(r, 0)), std::string(own.head.value(r, 1))});
+  if (data.rows() > 2 && resembles_header(own.head) && !may_be_names(cells)) return false;
+  return width != 2 || data.rows() < 3 || data[1].numbers || !data.is_nearly_key(0) ||
+         !data.is_nearly_key(1) || data.any_value(1, is_known) || data.overlap(0, 1) ||
+         (above.is_nearly_key(1) && !data.any_value(0, is_known));
+}
+
+// Whether a file's titles that the other lacks only describe its records.
+bool adds_only_attributes(const PartSample& one, const PartSample& other) {
+  const io::TitleIndex shared(other.header.titles);
+  for (std::size_t c = 0; c < one.header.titles.size(); ++c) {
+    const ColumnTitle title = parse_title(one.header.titles[c]);
+    const bool has_role =
+        title.is_id() || title.role != Role::none || (one.layout && one.layout->uses(c));
+    if (has_role && !shared.find(one.header.titles[c])) return false;
+  }
+  return one.is_titled && (one.layout || other.layout);
+}
+
+io::TableHead head_of(ConcatenatedTable& part) {
+  return {kExportOp, part.path(), Errc::invalid_value, part};
+}
+
+// Returns whether a part repeats the first root, at any depth of roots. Refuses any other part that
+// begins less deep than the first, or at depth 1 after roots at 0: both are common for roots.
+bool restates_root(const Evidence& first, const Evidence& own, const TableLayout& layout) {
+  const std::size_t column = *layout.depth;
+  const auto top = depth_of(first.value(0, column)), depth = depth_of(own.value(0, column));
+  const auto is_top = [&](std::string_view v) { return depth_of(v) == top; };
+  if (!depth || depth > std::max<std::size_t>(top.value_or(0), 1)) return false;
+  if (depth > top && own.any_value(column, is_top)) return false;
+  const bool is_restated = own.value(0, layout.child) == first.value(0, layout.child);
+  if (is_restated || depth == top) return is_restated;
+  refuse_readings(
+      own.sample,
+      text("it begins at the depth ", *depth, ", and ", first.sample.path(), " at ",
+           top.value_or(0), ". If each file begins with a root, give the roots one depth"),
+      {{"read the files as consecutive pages", {.layout = "depth"}}});
+}
+
+std::vector<std::size_t> count_parents(const HierarchyBuilder& tree) {
+  std::vector<std::size_t> out(at(tree.names().size()));
+  for (const Edge& e : tree.edges()) ++out[at(e.child)];
+  return out;
+}
+
+}  // namespace
+
+std::unique_ptr<io::Table> open_records(const TableFile& file, const io::TableOptions& options) {
   auto table = file.open(options);
-  if (table->format() != "JSON" || part.is_one_row) return table;
+  if (table->format() != "JSON") return table;
   const io::TableHead head(kExportOp, file.path, options.code, *table, {.rows = 2});
   auto records = open_json_records({kExportOp, file.path}, head);
   return records ? std::move(records) : file.open(options);
 }
 
-// What a file may share with the other parts of its export.
-struct PartDescription {
-  ExportPart part;
-  ExportKey by_titles{};  // its titles, or else a first line that may be a header of unknown words
-  ExportKey by_levels{};  // if it has levels and no titles
-  std::optional<std::size_t> convention{};  // its depth of roots, or else its key column
-};
-
-// Returns the depth of a table's roots, 0 or 1, if it has a column of depths and begins with a
-// root. A part that continues the branch of the one before has none.
-std::optional<std::size_t> root_depth_of(const io::TableHead& head, const TableLayout& layout) {
-  if (layout.kind != TableLayout::Kind::depth || !layout.depth || layout.skip >= head.rows()) {
-    return {};
-  }
-  const std::optional<std::size_t> first = depth_of(head.value(layout.skip, *layout.depth));
-  for (std::size_t row = layout.skip; row < head.rows(); ++row) {
-    if (depth_of(head.value(row, *layout.depth)) == 0U && first != 0U) return {};
-  }
-  return first <= 1U ? first : std::nullopt;
-}
-
-// Returns the column that the titled parents refer to, such as that of ids or of names. A part
-// whose parents are mostly in other files has none.
-std::optional<std::size_t> key_column_of(const io::TableHead& head, const TableLayout& layout) {
-  if (layout.parents.empty() || layout.by_position || layout.by_values) return {};
-  const std::size_t key = layout.by_label ? layout.label.value_or(layout.child) : layout.child;
-  if (ColumnStats(head, layout.skip).found(layout.parents[0], key) < 0.5) return {};
-  return key;
-}
-
-PartDescription describe_part(const TableFile& file, const io::TableOptions& table,
-                              const ReadOptions& options) {
-  PartDescription out{{&file}};
-  io::TableHead head(kExportOp, file.path, table.code, *open_part(out.part, table));
-  const Header header = detect_header(head, options);
-  const std::optional<TableLayout> layout = layout_if_any(head, options);
-
-  // Row numbers start again in each file, whether they refer to parents or only name the rows.
-  const bool has_row_names = header.skip > 0 && head.width(header.skip - 1) < header.titles.size();
-  if (has_row_names || (layout && layout->kind == TableLayout::Kind::lines)) return out;
-  // Each file has its own width of indents.
-  if (layout && layout->kind == TableLayout::Kind::depth && !layout->depth) return out;
-
-  const std::string format(head.format());
-  if (!header.titles.empty()) {
-    out.by_titles = {.titles = header.titles, .format = format};
-    out.part.header_rows = header.skip;
-  } else if (options.header != false && resembles_header(head)) {
-    out.by_titles = {.titles = head.values(0), .format = format};
-    out.part.header_rows = 1;
-  }
-  if (!layout) return out;
-
-  if (header.titles.empty() && !layout->levels.empty() && layout->skip == 0) {
-    out.by_levels = {.levels = text(layout->text(), " of ", head.columns()), .format = format};
-  }
-  const bool has_pairs = layout->kind == TableLayout::Kind::pairs;
-  out.convention = has_pairs ? key_column_of(head, *layout) : root_depth_of(head, *layout);
-  return out;
-}
-
-std::ptrdiff_t count_titled(const std::vector<PartDescription>& all, const ExportKey& key) {
-  return key.titles.empty() ? 0 : std::ranges::count(all, key, &PartDescription::by_titles);
-}
-
-// A single JSON record can resemble a map from children to parents. It is a row if its keys are the
-// titles of other files.
-void mark_single_rows(std::vector<PartDescription>& all, const io::TableOptions& table) {
-  const ExportKey parent_map{.titles = {"child", "parent"}, .format = "JSON"};
-  for (PartDescription& own : all) {
-    if (own.by_titles != parent_map) continue;
-    const TableFile& file = *own.part.file;
-    const io::TableHead head(kExportOp, file.path, table.code, *file.open(table));
-    const ExportKey as_row{.titles = head.names(), .format = "JSON"};
-    if (as_row == parent_map || count_titled(all, as_row) == 0) continue;
-    own = {.part = {.file = &file, .is_one_row = true}, .by_titles = as_row};
-  }
-}
-
-// Maps each root to the only other node with its label, if there is one.
-std::map<std::int32_t, std::int32_t> find_namesakes(const Hierarchy& whole) {
-  const NodeGraph& graph = graph_of(whole);
-  const NodeIds& labels = labels_of(whole).label_of;
-  std::map<std::int32_t, NodeIds> others;  // by the label of a root
-  for (const std::int32_t root : graph.roots) others[labels[at(root)]];
-  for (std::int32_t node = 0; node < whole.size(); ++node) {
-    const auto found = others.find(labels[at(node)]);
-    if (found != others.end() && graph[node].up >= 0) found->second.push_back(node);
-  }
-
-  std::map<std::int32_t, std::int32_t> out;
-  for (const std::int32_t root : graph.roots) {
-    const NodeIds& namesakes = others[labels[at(root)]];
-    if (namesakes.size() == 1) out[root] = namesakes[0];
-  }
-  return out;
-}
-
-// Builds one tree of all paths of these trees, in which equal paths become one. Each root of
-// `joined` takes the place of its namesake.
-Hierarchy with_joined_paths(std::span<const Hierarchy> trees, const HierarchyReport& report,
-                            const std::map<std::int32_t, std::int32_t>& joined) {
-  TreeNames paths;
-  std::vector<NodeIds> places_by_tree;
-  for (const Hierarchy& tree : trees) {
-    const NodeGraph& graph = graph_of(tree);
-    const auto above = [&](std::int32_t node) {
-      return joined.contains(node) ? joined.at(node) : graph[node].up;
+std::vector<ExportParts> find_exports(const std::vector<const TableFile*>& files,
+                                      const io::TableOptions& table, const ReadOptions& options) {
+  // A first line that several files share is their header.
+  std::deque<PartSample> all;
+  for (const TableFile* file : files) all.emplace_back(*file, table, options);
+  for (PartSample& own : all) {
+    const auto is_twin = [&](const PartSample& other) {
+      return &other != &own && other.header.titles == own.header.titles;
     };
-    NodeIds& places = places_by_tree.emplace_back(tree.nodes().size(), -1);
-    NodeIds waiting;
-    for (std::int32_t first = 0; first < tree.size(); ++first) {
-      for (std::int32_t up = first; up >= 0 && places[at(up)] < 0; up = above(up)) {
-        waiting.push_back(up);
-      }
-      for (; !waiting.empty(); waiting.pop_back()) {
-        const std::int32_t node = waiting.back();
-        const std::int32_t place = above(node) < 0 ? TreeNames::kNoParent : places[at(above(node))];
-        places[at(node)] = joined.contains(node) ? place : paths.path(place, tree.label(node));
-      }
+    own.is_titled = own.is_titled || (own.header.skip > 0 && std::ranges::any_of(all, is_twin));
+  }
+
+  // Each file joins the export of the latest one that it fits.
+  std::vector<ExportParts> out;
+  std::vector<std::size_t> export_of, firsts;
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    const PartSample& own = all[i];
+    const auto fits = [&](std::size_t earlier) {
+      const PartSample &before = all[earlier], &first = all[firsts[export_of[earlier]]];
+      if (own.stays_alone || before.stays_alone || own.head.format() != before.head.format())
+        return false;
+      if (!own.is_titled) return continues(own, before);
+      return (before.is_titled && own.header.titles == before.header.titles) ||
+             (adds_only_attributes(own, first) && adds_only_attributes(first, own));
+    };
+    std::size_t latest = i;
+    while (latest > 0 && !fits(latest - 1)) --latest;
+    export_of.push_back(latest > 0 ? export_of[latest - 1] : out.size());
+    if (latest == 0) {
+      out.emplace_back();
+      firsts.push_back(i);
     }
-  }
 
-  HierarchyBuilder builder(kExportOp);
-  const NodeIds ids = paths.finish(builder);
-  for (std::size_t i = 0; i < trees.size(); ++i) {
-    for (std::int32_t& place : places_by_tree[i]) place = ids[at(place)];
-    builder.add_further_texts(trees[i].parts(), places_by_tree[i]);
-  }
-  builder.report() = report;
-  return builder.finish();
-}
-
-}  // namespace
-
-std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
-                                 const io::TableOptions& table, const ReadOptions& options) {
-  std::vector<PartDescription> all;
-  all.reserve(files.size());
-  for (const TableFile* file : files) all.push_back(describe_part(*file, table, options));
-  mark_single_rows(all, table);
-
-  // Files belong together by the titles that they share, or else by being read alike. A file with
-  // another convention begins a new export.
-  std::vector<Export> out;
-  struct Latest {
-    std::size_t number;
-    std::optional<std::size_t> convention;
-  };
-  std::map<ExportKey, Latest> latest;  // the last export with each key
-  for (PartDescription& own : all) {
-    const bool shares_titles = count_titled(all, own.by_titles) > 1;
-    if (!shares_titles) own.part.header_rows = 0;
-    const ExportKey& key = shares_titles ? own.by_titles : own.by_levels;
-    const Latest fresh{out.size(), own.convention};
-    Latest& last = latest.try_emplace(key, fresh).first->second;
-    if (!last.convention) last.convention = own.convention;
-    if (key == ExportKey{} || (own.convention && own.convention != last.convention)) last = fresh;
-    if (last.number == out.size()) out.push_back({key});
-    out[last.number].parts.push_back(own.part);
+    ExportPart& part =
+        out[export_of[i]].emplace_back(ExportPart{files[i], own.is_titled ? own.header.skip : 0});
+    const io::Titles& titles = all[firsts[export_of[i]]].header.titles;
+    if (!own.is_titled || own.header.titles == titles) continue;
+    part.titles = own.header.titles;
+    const io::TitleIndex index(part.titles);
+    for (const std::string& title : titles) part.columns.push_back(index.find(title));
   }
   return out;
 }
 
-TableFile unwrapped(const TableFile& file) {
-  const auto open = [&file](const io::TableOptions& options) {
-    auto table = file.open(options);
-    if (table->format() != "JSON") return table;
+std::optional<TableLayout> find_row_order(const ConcatenatedTable& whole,
+                                          const ReadOptions& options) {
+  ConcatenatedTable first = whole.alone(0);
+  io::TableHead head = head_of(first);
+  const Match layout = layout_if_any(head, options);
+  return layout && layout->kind == TableLayout::Kind::depth ? layout : std::nullopt;
+}
 
-    // An object without nested values wraps nothing, although it may resemble a map of parents.
-    const std::size_t cells = table->next() ? table->size() : 0;
-    bool is_flat = true;
-    for (std::size_t i = 0; i < cells; ++i) is_flat &= (*table)[i].kind != io::Cell::Kind::nested;
-    return open_part({.file = &file, .is_one_row = is_flat}, options);
+void compare_with_parts(const ConcatenatedTable& whole, const ReadOptions& options,
+                        TableLayout& layout) {
+  using Kind = TableLayout::Kind;
+  const bool has_depths = layout.kind == Kind::depth && layout.depth && !options.layout;
+  if ((layout.kind != Kind::levels || layout.is_verbatim) && layout.kind != Kind::paths &&
+      !has_depths)
+    return;
+  const auto data_of = [&](std::size_t i) {
+    ConcatenatedTable part = whole.alone(i);
+    part.rewind(i == 0 ? layout.skip : whole.parts()[i].header_rows);
+    return head_of(part);
   };
-  return {file.name, file.path, open};
+  const ReadOptions bare{.columns = {std::int64_t{0}}, .header = false};
+  io::TableHead first_head = data_of(0);
+  const Evidence first(first_head, bare);
+
+  bool differ = false;
+  for (std::size_t i = 0; i < whole.parts().size(); ++i) {
+    auto& own = layout.spellings.emplace_back(
+        TableLayout::Spelling{layout.dialect, layout.missing_level, layout.fill_down});
+    io::TableHead head = data_of(i);
+    if (head.rows() == 0 || first.rows() == 0) continue;
+    const Evidence e(head, bare, {.has_all_rows = true});
+    if (has_depths) own.restates_root = restates_root(first, e, layout);
+    if (own.missing_level.empty()) own.missing_level = find_missing_level(e, layout);
+    if (layout.kind == Kind::levels)
+      own.fill_down = own.fill_down || fills_down(e, layout.levels[0].id);
+    if (layout.kind == Kind::paths) own.dialect = dialect_of_part(e, layout);
+    differ = differ || own.restates_root || own.missing_level != layout.missing_level ||
+             own.fill_down != layout.fill_down || own.dialect.separator != layout.dialect.separator;
+  }
+  if (!differ) layout.spellings.clear();
+}
+
+bool is_edge_list(const TableLayout& layout, const ReadOptions& options) {
+  const ColumnTitle child = parse_title(layout.header().title(layout.child));
+  const bool has_ids =
+      (child.is_id() && child.role != Role::child) || io::find_title(layout.titles, "id");
+  return layout.kind == TableLayout::Kind::pairs &&
+         (options.no_label || (!layout.label && !has_ids));
+}
+
+void check_moves(const ConcatenatedTable& whole, TableLayout layout, const ReadOptions& options,
+                 const HierarchyBuilder& result) {
+  const std::vector<std::size_t> parents = count_parents(result);
+  if (is_edge_list(layout, options) || layout.is_turned || layout.is_closure ||
+      std::ranges::max(parents) < 2)
+    return;
+
+  // Find the most parents that one part gives each node, and the parts that give it any.
+  std::vector<std::size_t> most(parents.size());
+  std::map<std::int32_t, std::size_t> later_part;
+  layout.spellings.clear();
+  layout.maybe_header = false;
+  for (std::size_t i = 0; i < whole.parts().size(); ++i) try {
+      if (i > 0) layout.skip = whole.parts()[i].header_rows;
+      ConcatenatedTable part = whole.alone(i);
+      io::TableHead head = head_of(part);
+      const HierarchyBuilder alone = read_rows(head, part, layout);
+      const std::vector<std::size_t> own = count_parents(alone);
+      for (std::int32_t n = 0; n < alone.names().size(); ++n) {
+        const std::int32_t node = own[at(n)] > 0 ? result.names().find(alone.names()[n]) : -1;
+        if (node < 0) continue;
+        if (most[at(node)] > 0) later_part[node] = i;
+        most[at(node)] = std::max(most[at(node)], own[at(n)]);
+      }
+    } catch (const Error& error) {
+      if (error.code() != Errc::empty_input) throw;  // a part may have only roots
+    }
+
+  for (const auto& [node, i] : later_part) {
+    if (most[at(node)] < parents[at(node)])
+      refuse_reused_id(whole.parts()[i].file->path, result.names()[node], "parent");
+  }
+}
+
+void refuse_reused_id(const std::string& path, std::string_view id, std::string_view what) {
+  throw FormatError(kExportOp,
+                    text(path, ": '", shown(id), "' has another ", what,
+                         " than in an earlier file. Give each node "
+                         "its own id, or read one version alone. A node with several parents needs "
+                         "all its rows in one file",
+                         kJoinAdvice),
+                    Errc::invalid_value);
 }
 
 ConcatenatedTable::ConcatenatedTable(ExportParts parts, io::TableOptions options)
     : parts_(std::move(parts)), options_(std::move(options)) {
   op_ = kExportOp;
   code_ = options_.code;
-  path_ = spiraltorch::text(parts_[0].file->path, " and ", parts_.size() - 1, " more");
+  path_ = parts_[0].file->path;
+  if (parts_.size() > 1) path_ += spiraltorch::text(" and ", parts_.size() - 1, " more");
   rewind(0);
 }
 
 void ConcatenatedTable::rewind(std::size_t skip) {
-  part_ = open_part(parts_[0], options_);
+  part_ = open_records(*parts_[0].file, options_);
   opened_ = 1;
   has_ended_ = false;
   skipped_ = {};
@@ -235,7 +296,7 @@ bool ConcatenatedTable::next() {
 
     // Open the next part, and pass its header.
     const ExportPart& part = parts_[opened_++];
-    part_ = open_part(part, options_);
+    part_ = open_records(*part.file, options_);
     std::size_t passed = 0;
     while (passed < part.header_rows && part_->next()) ++passed;
     if (passed > 1) skipped_.others.emplace_back("above the header", passed - 1);
@@ -243,9 +304,19 @@ bool ConcatenatedTable::next() {
   if (has_ended_) return false;
 
   if (opened_ == 1) skipped_.heading = part_->skipped().heading;
-  if (part_->names().size() > names_.size()) names_ = part_->names();
-  cells_.resize(part_->size());
-  for (std::size_t i = 0; i < cells_.size(); ++i) cells_[i] = (*part_)[i];
+  // Put the cells in the columns of the first part.
+  const ExportPart& own = parts_[part_index()];
+  const bool is_mapped = !own.columns.empty();
+  if (!is_mapped && part_->names().size() > names_.size()) names_ = part_->names();
+  if (is_mapped && part_->delimiter() != 0 && part_->size() > own.titles.size()) {
+    part_->refuse(spiraltorch::text(part_->size(), " columns"),
+                  spiraltorch::text(own.titles.size()));
+  }
+  cells_.resize(is_mapped ? own.columns.size() : part_->size());
+  for (std::size_t i = 0; i < cells_.size(); ++i) {
+    const std::optional<std::size_t> from = is_mapped ? own.columns[i] : i;
+    cells_[i] = from ? (*part_)[*from] : kAbsent;
+  }
   return true;
 }
 
@@ -254,60 +325,6 @@ void ConcatenatedTable::count_skipped() {
   skipped_.blank += own.blank;
   skipped_.comments += own.comments;
   skipped_.others.insert(skipped_.others.end(), own.others.begin(), own.others.end());
-}
-
-TableOrigin origin_of_part(const TableFile& file, MissingRows* missing_rows) {
-  return {kExportOp, file.path, Errc::invalid_value, WarningKinds::of_table, missing_rows};
-}
-
-std::optional<Hierarchy> read_alone(const ExportPart& part, const io::TableOptions& table,
-                                    const ReadOptions& options, MissingRows* missing_rows) try {
-  if (part.is_one_row) return {};
-  return read_table(origin_of_part(*part.file, missing_rows), *part.file->open(table), options);
-} catch (const FormatError&) {
-  return {};
-} catch (const InvalidArgument&) {
-  return {};
-}
-
-bool is_tree_of_paths(const Hierarchy& tree) {
-  const bool reads_ids = HierarchyBuilder::report_of(tree).options.id.has_value();
-  if (reads_ids || !statements_of(tree).traits.names_are_paths) return false;
-  const NodeGraph& graph = graph_of(tree);
-  for (std::int32_t node = 0; node < tree.size(); ++node) {
-    if (has_id(tree, node) || graph.parents.size(node) > 1) return false;
-  }
-  return true;
-}
-
-Hierarchy join_paths(std::span<const Hierarchy> trees, const HierarchyReport& report) {
-  return with_joined_paths(trees, report, {});
-}
-
-Hierarchy join_roots(Hierarchy whole, std::span<const Hierarchy> parts) {
-  if (!is_tree_of_paths(whole)) return whole;
-  const NodeGraph& graph = graph_of(whole);
-  const std::map<std::int32_t, std::int32_t> namesakes = find_namesakes(whole);
-  if (namesakes.empty()) return whole;
-
-  // Collect the labels that one part gives to a root and to another node.
-  std::vector<std::string> distinct;
-  for (const Hierarchy& part : parts) {
-    for (const auto& pair : find_namesakes(part)) distinct.push_back(part.label(pair.first));
-  }
-
-  // Join the other roots, unless the namesake is, or has come to be, below the root itself.
-  std::map<std::int32_t, std::int32_t> joined;
-  for (const auto& [root, namesake] : namesakes) {
-    std::int32_t top = namesake;
-    while (joined.contains(top) || graph[top].up >= 0) {
-      top = joined.contains(top) ? joined[top] : graph[top].up;
-    }
-    if (top != root && std::ranges::count(distinct, whole.label(root)) == 0)
-      joined[root] = namesake;
-  }
-  if (joined.empty()) return whole;
-  return with_joined_paths({&whole, 1}, HierarchyBuilder::report_of(whole), joined);
 }
 
 }  // namespace spiraltorch::read

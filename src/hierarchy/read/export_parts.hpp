@@ -1,18 +1,16 @@
 // The parts of one export: files with the same column titles, which are read as one table.
 #pragma once
 
-#include <compare>
 #include <cstddef>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/read/table_file.hpp"
 #include "hierarchy/read/table_layout.hpp"
-#include "hierarchy/readers.hpp"
 #include "io/table.hpp"
 
 namespace spiraltorch::read {
@@ -21,34 +19,17 @@ namespace spiraltorch::read {
 struct ExportPart {
   const TableFile* file;
   std::size_t header_rows = 0;  ///< the number of records before its data
-  bool is_one_row = false;      ///< its only JSON object is a record, and holds no table
+  /// If it has other titles than the first part: its column for each of those, and its own titles.
+  std::vector<std::optional<std::size_t>> columns{};
+  io::Titles titles{};
 };
 using ExportParts = std::vector<ExportPart>;
 
-/// What the parts of an export have in common. It is empty for a file that must be read alone.
-struct ExportKey {
-  io::Titles titles{};
-  std::string levels{};  ///< how a file without titles is read, if it has levels
-  std::string format{};
-
-  auto operator<=>(const ExportKey&) const = default;  // NOLINT(modernize-use-nullptr)
-};
-
-struct Export {
-  ExportKey key;
-  ExportParts parts{};
-  /// The layout for `read_mixed_parents`, if some parts give parents by id and others by name.
-  std::optional<TableLayout> mixed_layout{};
-};
-
-/// Groups the files into exports, in the order of their first parts. Exports with the same key
-/// differ in their first depth, or in the column to which their parents refer.
-[[nodiscard]] std::vector<Export> find_exports(const std::vector<const TableFile*>& files,
-                                               const io::TableOptions& table,
-                                               const ReadOptions& options);
-
-/// Presents a file as the table of its records, also if a JSON object wraps them.
-[[nodiscard]] TableFile unwrapped(const TableFile& file);
+/// Groups the files into exports, in the order of their first parts. Files belong together if they
+/// differ only in columns that are not read. A file without titles continues one of its shape.
+[[nodiscard]] std::vector<ExportParts> find_exports(const std::vector<const TableFile*>& files,
+                                                    const io::TableOptions& table,
+                                                    const ReadOptions& options);
 
 /// The records of all parts, with the header of only the first. Errors name the current part.
 class ConcatenatedTable final : public io::Table {
@@ -59,9 +40,13 @@ class ConcatenatedTable final : public io::Table {
   void rewind(std::size_t skip);
   /// Names the files in messages about all of them.
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
-
+  [[nodiscard]] const ExportParts& parts() const noexcept { return parts_; }
   /// The index of the current record's part.
   [[nodiscard]] std::size_t part_index() const noexcept { return opened_ - 1; }
+  /// Opens one part, with its header, in the columns of the first.
+  [[nodiscard]] ConcatenatedTable alone(std::size_t part) const {
+    return {{parts_[part]}, options_};
+  }
 
   bool next() override;
   [[nodiscard]] std::string_view format() const noexcept override { return part_->format(); }
@@ -82,23 +67,27 @@ class ConcatenatedTable final : public io::Table {
   bool has_ended_ = false;
 };
 
-/// The origin of a file that is one of several.
-[[nodiscard]] TableOrigin origin_of_part(const TableFile& file,
-                                         MissingRows* missing_rows = nullptr);
+/// Opens a file's records, also if a single JSON object holds them.
+[[nodiscard]] std::unique_ptr<io::Table> open_records(const TableFile& file,
+                                                      const io::TableOptions& options);
 
-/// Reads a part alone. One that is no hierarchy by itself, such as a list of roots, gives nullopt.
-[[nodiscard]] std::optional<Hierarchy> read_alone(const ExportPart& part,
-                                                  const io::TableOptions& table,
-                                                  const ReadOptions& options,
-                                                  MissingRows* missing_rows);
+/// The first part's layout, if the order of its rows gives the parents. The concatenation may not
+/// show that, since snapshots repeat their names and each file has its own width of indents.
+[[nodiscard]] std::optional<TableLayout> find_row_order(const ConcatenatedTable& whole,
+                                                        const ReadOptions& options);
+/// Compares each part with the layout of the whole, and sets `layout.spellings` if one has its own
+/// separator, marker or empty levels. Throws FormatError if the parts' depths may count
+/// differently.
+void compare_with_parts(const ConcatenatedTable& whole, const ReadOptions& options,
+                        TableLayout& layout);
 
-/// Whether only their paths identify the nodes, and none has several parents.
-[[nodiscard]] bool is_tree_of_paths(const Hierarchy& tree);
-/// Joins trees of paths, so that namesakes stay apart. The result has the given report.
-[[nodiscard]] Hierarchy join_paths(std::span<const Hierarchy> trees, const HierarchyReport& report);
-
-/// In an export of paths, joins each root with the only other node of its name, unless one part
-/// has both. That part would show that they are different nodes.
-[[nodiscard]] Hierarchy join_roots(Hierarchy whole, std::span<const Hierarchy> parts);
+/// Whether a table only lists edges, so that other files may give its nodes further parents.
+[[nodiscard]] bool is_edge_list(const TableLayout& layout, const ReadOptions& options);
+/// Refuses a node that has other parents in one part than in another, except in a list of edges.
+void check_moves(const ConcatenatedTable& whole, TableLayout layout, const ReadOptions& options,
+                 const HierarchyBuilder& result);
+/// Throws the FormatError for such a node, whose other parent or label is in the file `path`.
+[[noreturn]] void refuse_reused_id(const std::string& path, std::string_view id,
+                                   std::string_view what);
 
 }  // namespace spiraltorch::read

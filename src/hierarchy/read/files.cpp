@@ -25,6 +25,8 @@ namespace {
 
 Hierarchy read_table_or_archive(const TableOrigin& origin, io::Table& table,
                                 const ReadOptions& options) {
+  const auto pages = read::sheets_as_pages(table, read::file_at(origin.path), options);
+  if (!pages.empty()) return read::read_several(pages, options);
   const auto* several = dynamic_cast<const io::ArchivedTables*>(&table);
   return several != nullptr ? read::read_archived(*several, options)
                             : read_table(origin, table, options);

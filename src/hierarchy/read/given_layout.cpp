@@ -167,7 +167,7 @@ std::string_view default_layout(const Evidence& e, const ReadOptions& options, c
   if (is_third_text && e.states(c[1], Role::parent) && e.found(c[1], c[0]) >= 0.5) {
     ReadOptions meant{.columns = {e.column(c[0]), e.column(c[1])}, .label = {e.column(c[2])}};
     e.refuse_ambiguous(text("a third column, ", e.describe(c[2]), ", of labels or of a level"),
-                       python_arguments(meant) + " for the first, layout='levels' for the second");
+                       pasteable(meant) + " for the first, layout='levels' for the second");
   }
   return c.size() > 3 || is_third_text || !options.level_labels.empty() ? "levels" : "edges";
 }
@@ -342,6 +342,7 @@ void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& lay
     layout.titles = e.titles;
   }
   layout.given_relations = options.relations;
+  layout.restarts_numbers = restarts_numbers(e, layout.levels);
   if (!layout.is_verbatim) layout.missing_level = find_missing_level(e, layout);
   const std::array without_ids{LayoutKind::children, LayoutKind::lines, LayoutKind::codes};
   if (options.id && std::ranges::count(without_ids, layout.kind) > 0) {
@@ -349,7 +350,7 @@ void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& lay
   }
   const Columns labels = find_given_columns(e, "label", options.label);
   if (options.no_label || !labels.empty()) {
-    if (layout.label != optional_column(labels, 0)) layout.parent_label.reset();
+    if (options.no_label || layout.label != labels[0]) layout.parent_label.reset();
     layout.label = optional_column(labels, 0);
     if (labels.size() > 1) layout.more_labels.assign(labels.begin() + 1, labels.end());
   }

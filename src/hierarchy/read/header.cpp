@@ -317,12 +317,16 @@ ReadOptions::Column Header::column(std::size_t number) const {
   return is_clear ? ReadOptions::Column(name) : static_cast<std::int64_t>(number);
 }
 
-std::string Header::columns_option(const std::vector<std::size_t>& columns) const {
+ReadOptions Header::options_for(const std::vector<std::size_t>& columns) const {
   ReadOptions options;
   for (const std::size_t c : columns) options.columns.push_back(column(c));
-  std::string out = python_arguments(options);
+  return options;
+}
+
+std::string Header::columns_option(const std::vector<std::size_t>& columns) const {
+  std::string out = pasteable(options_for(columns));
   out[out.find('[')] = '(';
-  out.back() = ')';
+  out[python_arguments(options_for(columns)).size() - 1] = ')';
   return out;
 }
 

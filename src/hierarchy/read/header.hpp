@@ -26,7 +26,9 @@ struct Header {
   [[nodiscard]] std::string describe(std::size_t column) const;
   /// Returns a column as an option value: its title, unless that is ambiguous on a command line.
   [[nodiscard]] ReadOptions::Column column(std::size_t number) const;
-  /// Formats the option `columns`, such as "columns=('id', 'parent')".
+  /// Returns the option `columns`.
+  [[nodiscard]] ReadOptions options_for(const std::vector<std::size_t>& columns) const;
+  /// Spells that option for an error, beginning like "columns=('id', 'parent')".
   [[nodiscard]] std::string columns_option(const std::vector<std::size_t>& columns) const;
 };
 

@@ -33,6 +33,18 @@ bool has_only_objects(const Json& list) {
   return list.is_array() && list.size() > 1 && std::ranges::all_of(list, &Json::is_object);
 }
 
+// Whether several lists hold records of one kind, so that none of them is the whole table.
+bool are_alike(const std::vector<Json>& lists) {
+  const auto keys = [](const Json& list) {
+    Names out;
+    if (!list.is_array() || list.empty() || !list.at(0).is_object()) return out;
+    for (const JsonMember& cell : list.at(0).items()) out.push_back(cell.name);
+    return out;
+  };
+  return lists.size() > 1 &&
+         std::ranges::all_of(lists, [&](const Json& list) { return keys(list) == keys(lists[0]); });
+}
+
 // Collects a cell's strings and numbers, also from lists. pandas writes ids as floats if some are
 // missing.
 void add_texts(const Json& cell, Names& to) {
@@ -154,14 +166,18 @@ std::optional<Json> unpack_members(const Names& names, const std::vector<Json>& 
 // Unpacks a map from child to parent: {"dog": "mammal", "mammal": "animal"}.
 std::optional<Json> unpack_parent_map(const io::TableHead& sample) {
   const Names& names = sample.names();
-  if (names.size() < 2 || names_a_parent(names)) return {};
+  // The keys of a record are titles, and those of a map are names.
+  const auto titles =
+      std::ranges::count_if(names, [](auto& name) { return parse_title(name).known; });
+  if (names.size() < 2 || names_a_parent(names) || 2 * titles >= std::ssize(names)) return {};
   Json out = Json::array();
   std::unordered_set<std::string_view> seen(names.begin(), names.end());
   bool linked = false;  // whether some parent is also a child, or has several children
   for (std::size_t c = 0; c < names.size(); ++c) {
     const std::string_view parent = sample.value(0, c);
     if (sample.nested(0, c)) return {};
-    linked = linked || !seen.insert(parent).second;
+    linked =
+        linked || seen.contains(parent.substr(0, parent.find(','))) || !seen.insert(parent).second;
     out.push_back({{"child", names[c]}, {"parent", parent}});
   }
   return linked ? std::optional(out) : std::nullopt;
@@ -170,9 +186,11 @@ std::optional<Json> unpack_parent_map(const io::TableHead& sample) {
 // The records, as the text of a list of objects.
 std::optional<std::string> find_records(const io::TableHead& sample) {
   if (sample.rows() != 1 || sample.names().empty()) return {};
+  bool is_record = false;  // the object names its own parent
   Names names, texts;
   std::vector<Json> values;
   for (std::size_t c = 0; c < sample.names().size(); ++c) {
+    is_record = is_record || (!sample.nested(0, c) && is_parent_title(sample.names()[c]));
     if (c >= sample.width(0) || !sample.nested(0, c)) continue;
     if (sample.names()[c] == "children" || sample.names()[c] == "nodes") return {};
     names.push_back(sample.names()[c]);
@@ -185,8 +203,13 @@ std::optional<std::string> find_records(const io::TableHead& sample) {
 
   // In {"data": [...]}, take the only list that names parents, or else the only list of several
   // objects. Its original text is used, to keep the spelling of numbers.
+  const bool has_one_list =
+      sample.names().size() == 1 && values.size() == 1 && values[0].is_array();
+  if (has_one_list && values[0].size() == 1 && values[0].at(0).is_object())
+    return std::move(texts[0]);
   for (const auto is_table : {has_parent_records, has_only_objects}) {
     if (std::ranges::count_if(values, is_table) != 1) continue;
+    if (is_table == has_only_objects && (is_record || are_alike(values))) break;
     return std::move(texts[at(std::ranges::find_if(values, is_table) - values.begin())]);
   }
   return {};

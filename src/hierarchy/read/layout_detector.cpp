@@ -42,6 +42,7 @@ constexpr auto kLayoutRules = std::to_array<Rule*>({
     // Rules that use the values.
     match_indented_cells,                // Assets, 100 / ··Cash, 40
     reject_one_column,                   // dog
+    match_numbered_levels,               // Kategorie1, Kategorie2
     match_indented_levels,               // animal,, / ,mammal, / ,,dog
     match_triples,                       // dog, is a, mammal
     match_line_numbers,                  // animal, -1 / mammal, 0
@@ -74,6 +75,7 @@ TableLayout match_rules(const Evidence& e) try {
   if (const std::string fault = find_type_fault(e, out); !fault.empty())
     refuse_table(e, ": " + fault);
   apply_roles(e, e.options, out);
+  if (e.view.hidden.empty()) check_values(e, out);
   return out;
 } catch (const FormatError&) {
   // The distinct records alone may be ambiguous, so retry with the repeated rows.
@@ -104,8 +106,8 @@ TableLayout detect_layout(io::TableHead& sample, const ReadOptions& options) {
   return detect_layout(Evidence(sample, options));
 }
 
-Match layout_if_any(io::TableHead& sample, const ReadOptions& options) try {
-  return detect_layout(sample, options);
+Match layout_if_any(io::TableHead& sample, const ReadOptions& options, const TableView& view) try {
+  return detect_layout(Evidence(sample, options, view));
 } catch (const FormatError&) {
   return {};
 }

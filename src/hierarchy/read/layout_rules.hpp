@@ -12,6 +12,7 @@
 #include "hierarchy/read/code_tree.hpp"
 #include "hierarchy/read/evidence.hpp"
 #include "hierarchy/read/table_layout.hpp"
+#include "hierarchy/readers.hpp"
 
 namespace spiraltorch::read {
 
@@ -50,12 +51,18 @@ void find_concept_columns(const ReadOptions& options, TableLayout& layout);
 Rule match_closure;
 [[nodiscard]] std::optional<std::size_t> find_distance_column(const Evidence& e, const Link& link);
 
-// table_warnings.cpp
-/// Warns of anything that is doubtful in a detected reading, or that the reading omits.
-void warn_of_table(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result);
+// reading_checks.cpp
+/// Refuses a detected reading that omits something or has a rival, and warns of lesser doubts.
+void check_reading(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result);
+/// Refuses parents that would wrongly become roots. If `later` is set, other tables may have their
+/// rows, so it receives what the check of the joined tables needs.
+void check_parents(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result,
+                   ListedRoots* later);
 
 // veto.cpp
 [[nodiscard]] bool holds_booleans(const Evidence& e, std::size_t column);
+/// Refuses a layout that seems upside down, or that only the values support if they allow another.
+void check_values(const Evidence& e, const TableLayout& layout);
 // Each of these returns why a layout is not a hierarchy, or "" if it finds no fault.
 [[nodiscard]] std::string find_type_fault(const Evidence& e, const TableLayout& layout);
 [[nodiscard]] std::string find_shape_fault(const Evidence& e, const TableLayout& layout,
@@ -94,6 +101,8 @@ void warn_of_table(const Evidence& e, const TableLayout& layout, HierarchyBuilde
 Rule match_parent_paths, match_paths;
 /// Matches the layouts "levels" and "paths" of `Hierarchy::table`, by their exact titles.
 Rule match_node_table;
+/// The dialect of one file of an export: its own if its paths lack the separator of the whole.
+[[nodiscard]] io::PathDialect dialect_of_part(const Evidence& e, const TableLayout& whole);
 /// Returns the layout for a column of paths: the one in `given`, or the first with separators.
 [[nodiscard]] TableLayout given_paths(const Evidence& e, const Columns& given);
 [[nodiscard]] TableLayout given_prefixed_paths(const Evidence& e, const Columns& given);
@@ -139,7 +148,7 @@ void mark_records(const Evidence& e, TableLayout& layout, bool has_ids);
 void choose_relations(const Evidence& e, TableLayout& layout);
 
 // levels_by_names.cpp
-Rule match_generations, match_level_columns;
+Rule match_generations, match_level_columns, match_numbered_levels;
 /// Whether each level subdivides the one before.
 [[nodiscard]] bool is_chain(const Evidence& e, const std::vector<TableLayout::Level>& levels);
 /// Whether the top level is written once for each group of records, as in a pivot table.
@@ -151,14 +160,15 @@ Rule match_indented_levels, match_padded_levels, match_nested_levels;
 [[nodiscard]] Match find_nested_levels(const Evidence& e, Columns columns);
 /// Tries all text columns as nested levels, from left to right or from right to left.
 [[nodiscard]] Match find_nested_levels(const Evidence& e);
+/// Whether two levels use the same numbers for other things, as when they count under each parent.
+[[nodiscard]] bool restarts_numbers(const Evidence& e,
+                                    const std::vector<TableLayout::Level>& levels);
 /// "Animalia, Chordata, Chordata": whether short paths repeat their last name to fill all levels.
 [[nodiscard]] bool is_padded(const Evidence& e, const std::vector<TableLayout::Level>& levels);
 
 // detect_by_values.cpp
 Rule reject_one_column, match_triples, match_line_numbers, match_adjacency_lists, reject_one_record,
     reject_leader, match_first_two_columns;
-/// Throws FormatError if every record suggests that child and parent are swapped.
-void check_direction(const Evidence& e, const Link& link);
 
 // foreign_keys.cpp
 Rule match_foreign_key;
@@ -187,8 +197,10 @@ inline void use_first_record_as_header(const Evidence& e, TableLayout& layout) {
 /// Like `pair_layout`, with the label columns that the titles indicate.
 [[nodiscard]] inline TableLayout labelled_pair_layout(const Evidence& e, const Link& link) {
   TableLayout out = pair_layout(link);
-  out.label = e.find_label(link.child);
-  if (e.find_label(link.parent) != out.label) out.parent_label = e.find_label(link.parent);
+  if (e.find_label(link.child) != link.parent) out.label = e.find_label(link.child);
+  const auto label = e.find_label(link.parent);
+  const bool is_own = label && e.words[*label].stem == e.words[link.parent].stem;
+  if (is_own && label != out.label && label != link.child) out.parent_label = label;
   return out;
 }
 /// Returns a layout with one record per node, which lists the node's children.
@@ -206,7 +218,8 @@ inline void use_first_record_as_header(const Evidence& e, TableLayout& layout) {
 /// Detects a sample's layout. Throws FormatError if it has none, or several.
 [[nodiscard]] TableLayout detect_layout(io::TableHead& sample, const ReadOptions& options);
 /// Like `detect_layout`, but returns nothing where that throws FormatError.
-[[nodiscard]] Match layout_if_any(io::TableHead& sample, const ReadOptions& options);
+[[nodiscard]] Match layout_if_any(io::TableHead& sample, const ReadOptions& options,
+                                  const TableView& view = {});
 
 /// A layout with only the column titles and the first data record filled in.
 [[nodiscard]] TableLayout detect_titles(const io::TableHead& sample,

@@ -1,6 +1,8 @@
 // Rules for tables with one column per level. Known schemes of titles ("country, city") give the
 // levels' order.
 #include <algorithm>
+#include <iterator>
+#include <map>
 #include <utility>
 
 #include "hierarchy/read/layout_rules.hpp"
@@ -30,7 +32,8 @@ void drop_odd_level(const Evidence& e, const TitleWords& words, Levels& levels) 
     Levels others = levels;
     others.erase(others.begin() + static_cast<std::ptrdiff_t>(odd) - 1);
     const bool deepest = is_unique(levels[odd - 1]) && std::ranges::none_of(others, is_unique);
-    if (deepest || rank_levels(words, others).empty()) continue;
+    const bool is_link = odd > 1 && odd < levels.size() && is_chain(e, levels);
+    if (deepest || is_link || rank_levels(words, others).empty()) continue;
     levels = std::move(others);
     return;
   }
@@ -57,9 +60,11 @@ Levels sort_by_titles(const Evidence& e, const TitleWords& words, const Levels& 
 
 // Sorts the levels, root first, by their values. Empty if the columns are not nested.
 Levels sort_by_values(const Evidence& e, Levels levels) {
-  const auto numbers = [&](const auto& level) { return e[level.id].numbers; };
+  const auto numbers = [&](const auto& level) { return e[level.label.value_or(level.id)].numbers; };
   if (std::ranges::any_of(levels, numbers)) return {};  // "order_id, product_id"
-  const auto key = [&](const auto& level) { return e.is_key(level.id); };
+  const auto key = [&](const auto& level) {
+    return e.is_key(level.id) || (level.label && e.is_key(*level.label));
+  };
   if (std::ranges::all_of(levels, key)) return {};  // "section, topic"
   // In a small table such as "name, team, city", nesting may be a coincidence.
   const auto names_records = [&](std::size_t c) {
@@ -158,7 +163,11 @@ Match find_further_levels(const Evidence& e, const Levels& known) {
 }  // namespace
 
 bool is_chain(const Evidence& e, const Levels& levels) {
-  const auto breaks = [&](auto& above, auto& below) { return !e.determines(below.id, above.id); };
+  // Ids may restart under each parent, so the labels count too.
+  const auto breaks = [&](auto& above, auto& below) {
+    return !e.determines(below.id, above.id) &&
+           !(below.label && e.determines(*below.label, above.id));
+  };
   return std::ranges::adjacent_find(levels, breaks) == levels.end();
 }
 
@@ -181,6 +190,39 @@ Match match_generations(const Evidence& e) {
   }
   if (columns.size() < 3 || rank_levels(words, level_layout(columns).levels).empty()) return {};
   return arrange_levels(e, words, columns);
+}
+
+// Matches titles in any language that differ only in consecutive numbers. Unlike "image1, image2",
+// the columns must nest, and the first must repeat.
+Match match_numbered_levels(const Evidence& e) {
+  const bool takes_header = e.maybe_header && resembles_header(e.sample);
+  std::map<std::string, std::map<int, std::size_t>> series;  // the columns by stem and number
+  for (const std::size_t c : e.compared()) {
+    std::string stem(takes_header ? e.sample.value(0, c) : e.title(c)), number;
+    std::ranges::copy_if(stem, std::back_inserter(number), is_digit);
+    std::erase_if(stem, is_digit);
+    if (number.size() == 1 && has_letter(stem) && !e[c].numbers) series[stem][number[0]] = c;
+  }
+
+  for (const auto& [stem, columns] : series) {
+    const int span = columns.rbegin()->first - columns.begin()->first + 1;
+    if (span < 2 || std::cmp_not_equal(span, columns.size())) continue;
+    TableLayout out{.kind = TableLayout::Kind::levels};
+    for (const auto& [number, c] : columns) out.levels.push_back({c});
+    const std::size_t top = out.levels[0].id, second = out.levels[1].id;
+    if (2 * e[top].distinct > e.rows() + (takes_header ? 1 : 0) ||
+        e[top].distinct >= e[second].distinct)
+      continue;
+    out.fill_down = fills_down(e, top);
+    if (takes_header) use_first_record_as_header(e, out);
+    if (is_chain(e, out.levels) && e.found(top, second) < 0.5) return out;
+    if (span == 2) continue;  // "word1, word2" may be edges
+    apply_roles(e, e.options, out);
+    refuse_readings(
+        e.sample, "the titles are numbered like levels, but many names recur under several parents",
+        {{"read them as levels", spell_out(e, out)}});
+  }
+  return {};
 }
 
 Match match_level_columns(const Evidence& e) {

@@ -26,11 +26,7 @@ void check_level_header(const Evidence& e, TableLayout& layout) {
   for (std::size_t r = 0; r < e.rows(); ++r) {
     for (const std::size_t c : {top, layout.levels[1].id}) names.emplace_back(e.value(r, c));
   }
-  layout.doubted_header = is_written_alike(names);
-  const bool general = parse_title(names[0]).is_generic && parse_title(names[1]).is_generic;
-  if (e.rows() <= kShortTable && layout.doubted_header && !general) {
-    e.refuse_first_line(names, " among its names, that may name the columns or be a path");
-  }
+  if (may_be_names(names)) refuse_first_line(e.sample, names[0], names[1]);
   use_first_record_as_header(e, layout);
 }
 
@@ -67,6 +63,19 @@ Match match_indented_levels(const Evidence& e) {
   return out;
 }
 
+bool restarts_numbers(const Evidence& e, const std::vector<TableLayout::Level>& levels) {
+  const auto shares_number = [&e](const TableLayout::Level& above,
+                                  const TableLayout::Level& level) {
+    if (!e[level.id].whole) return false;
+    const auto numbers = e.map_values(above.id, above.id);
+    return e.any_row([&](std::size_t r) {
+      const std::string_view own = e.value(r, level.id);
+      return has_digit(own) && own != e.value(r, above.id) && numbers.contains(own);
+    });
+  };
+  return std::ranges::adjacent_find(levels, shares_number) != levels.end();
+}
+
 // Whether short paths are padded by repeating their last name. Most inner nodes must have such a
 // record, since "New York, New York" is a real city.
 bool is_padded(const Evidence& e, const std::vector<TableLayout::Level>& levels) {
@@ -80,7 +89,9 @@ bool is_padded(const Evidence& e, const std::vector<TableLayout::Level>& levels)
   }
   const auto both =
       std::ranges::count_if(alone, [&](std::string_view name) { return above.contains(name); });
-  return both > 0 && 2 * static_cast<std::size_t>(both) >= above.size();
+  const std::size_t fewest =
+      above.size() + (levels[last].label ? 0 : 1);  // labels confirm each case
+  return both > 0 && 2 * static_cast<std::size_t>(both) >= fewest && !restarts_numbers(e, levels);
 }
 
 // Runs before the foreign keys, since a repeated name in padded levels looks like a reference.

@@ -21,9 +21,13 @@ namespace spiraltorch::read {
 /// nothing for other files.
 [[nodiscard]] std::optional<Hierarchy> read_taxonomy(const std::vector<TableFile>& files);
 
+/// If `table` is a sheet of `file`, and other sheets have its titles, returns all these as files.
+[[nodiscard]] std::vector<TableFile> sheets_as_pages(const io::Table& table, const TableFile& file,
+                                                     const ReadOptions& options);
+
 /// Reads several tables. Files with the same titles are the parts of one table. Tables with parents
-/// are joined, and those with only ids and names supply labels and aliases. The columns' titles and
-/// values decide which is which. FormatError if a table is neither.
+/// are joined, and those with only ids and names supply labels and aliases. The columns' titles
+/// decide which is which. FormatError if a table is neither.
 [[nodiscard]] Hierarchy read_several(const std::vector<TableFile>& files,
                                      const ReadOptions& options);
 /// Reads several files with `read_several`. A single file is read as by `Hierarchy::read`.

@@ -1,8 +1,6 @@
 #include "hierarchy/read/node_labels.hpp"
 
 #include <algorithm>
-#include <map>
-#include <set>
 #include <vector>
 
 #include "base/index.hpp"
@@ -11,7 +9,6 @@
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/read/column_stats.hpp"
 #include "hierarchy/read/header.hpp"
-#include "hierarchy/read/layout_rules.hpp"
 #include "hierarchy/read/table_layout.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -71,80 +68,42 @@ bool reject_conflicting_labels(const io::TableHead& sample, const ColumnStats& d
                           kJoinAdvice));
 }
 
-// Returns the largest number of different names that one id gets.
-std::size_t most_names(const ColumnStats& data, std::size_t id, std::size_t label) {
-  std::map<std::string_view, std::set<std::string_view>> names;
-  std::size_t most = 0;
-  for (std::size_t r = 0; r < data.rows(); ++r) {
-    auto& own = names[data.value(r, id)];
-    own.insert(data.value(r, label));
-    most = std::max(most, own.size());
+// Of several columns of ids, the names belong to the one that is titled like them, or else to the
+// only one that has a name of its own for each id.
+std::size_t choose_ids(const io::TableHead& sample, const Header& titled, const ColumnStats& data,
+                       const std::vector<std::size_t>& ids, std::size_t label) {
+  for (const std::size_t c : ids) {
+    if (titled.words[c].stem == titled.words[label].stem) return c;
   }
-  return most;
-}
-
-// Whether, in every row, the node of column `lower` is at or below that of column `upper`.
-bool holds_descendants(const ColumnStats& data, std::size_t lower, std::size_t upper,
-                       const HierarchyBuilder& known) {
-  std::vector<std::vector<std::int32_t>> parents(at(known.names().size()));
-  for (const Edge& e : known.edges()) parents[at(e.child)].push_back(e.parent);
-  return !data.any_row([&](std::size_t r) {
-    const std::int32_t node = find_node(known.names(), data.value(r, lower));
-    const std::int32_t top = find_node(known.names(), data.value(r, upper));
-    if (node < 0 || top < 0) return false;
-    std::set<std::int32_t> above{node};
-    for (std::vector<std::int32_t> waiting{node}; !waiting.empty();) {
-      const std::int32_t next = waiting.back();
-      waiting.pop_back();
-      for (const std::int32_t parent : parents[at(next)]) {
-        if (above.insert(parent).second) waiting.push_back(parent);
-      }
-    }
-    return !above.contains(top);
-  });
+  const auto is_named = [&](std::size_t c) {
+    return !data.find_conflict(c, label) && !data.find_conflict(label, c);
+  };
+  if (std::ranges::count_if(ids, is_named) == 1) return *std::ranges::find_if(ids, is_named);
+  sample.refuse_file(text("names that may belong to ", titled.describe(ids[0]), " or to ",
+                          titled.describe(ids[1])),
+                     "one column of ids, or one that is titled 'id' beside 'name'");
 }
 
 }  // namespace
 
-bool holds_only_labels(io::TableHead& sample, const ReadOptions& options) {
-  // A table with a parent title holds edges.
-  std::vector<ColumnTitle> words;
-  for (const std::string& title : detect_header(sample, {.header = options.header}).titles)
-    words.push_back(parse_title(title));
+bool may_hold_labels(const io::TableHead& sample, const std::optional<TableLayout>& layout,
+                     const ReadOptions& options) {
+  const Header header = detect_header(sample, {.header = options.header});
   const auto has = [&](auto wanted, auto field) {
-    return std::ranges::count(words, wanted, field) > 0;
+    return std::ranges::count(header.words, wanted, field) > 0;
   };
-  const bool child = has(Role::child, &ColumnTitle::role),
-             parent = has(Role::parent, &ColumnTitle::role);
-  for (const ColumnTitle& word : words) {
-    if (word.role == Role::parent && (child || !word.is_edge_end)) return false;
-  }
+  if (has(Role::parent, &ColumnTitle::role) || has(Role::child, &ColumnTitle::role)) return false;
+  const bool has_id = has(NameKind::id, &ColumnTitle::kind);
+  if (has_id && (!layout || has(NameKind::label, &ColumnTitle::kind))) return true;
 
-  // The titles of a label table are an id and a name, and no parent.
-  const bool named = !child && !parent && !has(Role::relation, &ColumnTitle::role) &&
-                     has(NameKind::id, &ColumnTitle::kind) &&
-                     has(NameKind::label, &ColumnTitle::kind);
-
-  // A table without any layout holds labels.
-  TableLayout layout;
-  try {
-    ReadOptions open = options;
-    if (named) open = {.header = options.header};  // The given columns refer to the other table.
-    layout = detect_layout(sample, open);
-  } catch (const FormatError&) {
-    return true;
-  }
-  if (layout.kind != TableLayout::Kind::pairs) return named;
-
-  // Two columns hold edges if parents are among the children, and labels if the first holds ids and
-  // the second does not.
-  const ColumnStats data(sample, layout.skip);
-  const std::size_t low = layout.child, high = layout.parents[0];
-  if (data.found(high, low) > 0) return false;
-  if (named || (data[low].whole && !data[high].numbers)) return true;
-  if (std::max(low, high) >= layout.titles.size()) return false;
-  return parse_title(layout.titles[low]).is_id() &&
-         parse_title(layout.titles[high]).role == Role::none;
+  // Two other columns hold labels if they share no value, and the first holds the only ids.
+  const ColumnStats data(sample, header.skip);
+  const bool is_untitled = !has(true, &ColumnTitle::known);
+  if (sample.columns() != 2 || !(has_id || is_untitled) || data.overlap(0, 1)) return false;
+  if (!layout || (layout->kind == TableLayout::Kind::codes)) return true;
+  return layout->kind == TableLayout::Kind::pairs &&
+         ((data[0].whole && !data[1].numbers) ||
+          (has_id && header.words[1].role == Role::none && !header.words[1].is_id()));
 }
 
 std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
@@ -154,21 +113,23 @@ std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
   const ColumnStats data(sample, titled.skip);
   LabelColumns out;
   out.skip = titled.skip;
+  out.titles = titled.titles;
 
-  // The ids are in the column that names the most nodes.
-  std::vector<std::size_t> matches(sample.columns());
-  std::size_t most = 0;
+  // The ids are in a column that names nodes in most rows, and is titled so if any is.
+  const bool has_id_title = std::ranges::any_of(titled.words, &ColumnTitle::is_id);
+  std::vector<std::size_t> ids;
   int best = 0, texts = 0;
   for (std::size_t c = 0; c < sample.columns(); ++c) {
-    matches[c] =
-        data.count_rows([&](std::size_t r) { return find_node(nodes, data.value(r, c)) >= 0; });
-    if (matches[c] > most) out.id = c;
-    most = std::max(most, matches[c]);
+    if (has_id_title && !titled.words[c].is_id()) continue;
+    const auto is_known = [&](std::size_t r) { return find_node(nodes, data.value(r, c)) >= 0; };
+    if (2 * data.count_rows(is_known) >= std::max<std::size_t>(data.rows(), 1)) ids.push_back(c);
   }
-  if (2 * most < data.rows() || most == 0) {
-    sample.refuse_file("a table that names neither parents nor nodes of the other tables",
-                       "tables of one hierarchy: give the one that holds it alone");
+  if (ids.empty()) {
+    sample.refuse_file(
+        "a table that names neither parents nor nodes of the other tables",
+        text("tables of one hierarchy, or the one that holds it alone", kJoinAdvice));
   }
+  out.id = ids[0];
 
   // The labels are in the text column whose title most suggests names.
   for (std::size_t c = 0; c < sample.columns(); ++c) {
@@ -183,14 +144,8 @@ std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
     out.label = c;
     out.naming = naming;
   }
-
-  // In a tie, the names belong to the descendants if their ancestors would get more of them.
-  for (std::size_t c = out.id + 1; c < sample.columns() && best > 0; ++c) {
-    if (matches[c] < most || c == out.label) continue;
-    const bool has_fewer_names =
-        most_names(data, c, out.label) < most_names(data, out.id, out.label);
-    if (has_fewer_names && holds_descendants(data, c, out.id, known)) out.id = c;
-  }
+  if (ids.size() > 1 && has_id_title && best > 0)
+    out.id = choose_ids(sample, titled, data, ids, out.label);
 
   // Leave out texts that are probably something else, and refuse labels that conflict.
   const ColumnStats::Column& label = data[out.label];
@@ -206,7 +161,8 @@ std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
   return out;
 }
 
-std::int64_t read_labels(io::Table& table, const LabelColumns& columns, NodeNames& nodes) {
+std::int64_t read_labels(io::Table& table, const LabelColumns& columns, HierarchyBuilder& to) {
+  NodeNames& nodes = to.names();
   constexpr std::string_view kLabel = "scientific name";
   CellNames names;
   std::int64_t unknown_ids = 0;
@@ -216,7 +172,11 @@ std::int64_t read_labels(io::Table& table, const LabelColumns& columns, NodeName
     const std::string_view label =
         table.missing(columns.label) ? std::string_view{} : stripped(table.text(columns.label));
     if (id.empty() || label.empty()) continue;
-    const std::int32_t node = find_node(nodes, id);
+    std::int32_t node = find_node(nodes, id);
+    if (node < 0 && columns.naming != LabelKind::further && !columns.kind &&
+        !io::repeats_header(table, columns.titles)) {
+      to.root(node = to.node(id));
+    }
     if (node >= 0) nodes.set_has_id(node, true);
     if (node < 0) {
       ++unknown_ids;

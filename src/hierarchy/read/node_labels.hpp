@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "hierarchy/hierarchy_builder.hpp"
+#include "hierarchy/read/table_layout.hpp"
 #include "io/table_head.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"
 
@@ -30,7 +31,8 @@ struct LabelColumns {
   bool repeats_ids = false;
   bool renames_nodes = false;  ///< some node already has another label
   std::size_t skip = 0;        ///< records before the first name
-  std::string text{};          ///< a description, such as "label 'name' by 'id'"
+  io::Titles titles{};
+  std::string text{};  ///< a description, such as "label 'name' by 'id'"
 };
 
 /// The end of the errors about tables whose ids may each count from 1.
@@ -38,14 +40,18 @@ inline constexpr std::string_view kJoinAdvice =
     ". If the ids of each table count from 1, join the tables first, as \"A file for each level\" "
     "in docs/input-formats.md shows";
 
-/// Whether a table only describes nodes, without giving their parents.
-[[nodiscard]] bool holds_only_labels(io::TableHead& sample, const ReadOptions& options);
+/// Whether a table may only describe nodes: it has a titled id and no title of parents, or it has
+/// two untitled columns of ids and names. `layout` is what detection gives for it.
+[[nodiscard]] bool may_hold_labels(const io::TableHead& sample,
+                                   const std::optional<TableLayout>& layout,
+                                   const ReadOptions& options);
 /// Finds the columns of ids and labels by matching the known nodes; nullopt if the table holds
-/// other attributes. FormatError if no column matches, or if its numbers seem to identify other
-/// things.
+/// other attributes. FormatError if no column of ids matches, if several do, or if its numbers seem
+/// to identify other things.
 [[nodiscard]] std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
                                                              const HierarchyBuilder& known);
-/// Gives nodes their labels and further names. Returns how many records match no node.
-std::int64_t read_labels(io::Table& table, const LabelColumns& columns, NodeNames& nodes);
+/// Gives nodes their labels and further names. An unknown id with a label becomes a root, such as a
+/// group without items. Returns how many further names match no node.
+std::int64_t read_labels(io::Table& table, const LabelColumns& columns, HierarchyBuilder& to);
 
 }  // namespace spiraltorch::read

@@ -48,11 +48,8 @@ void CodeRows::take(const io::Table& record) {
   if (!definition(record).empty()) builder_.names().definitions.emplace(code, definition(record));
   if (layout_.has_statements()) take_statements(code, record);
   if (node.second.empty()) return;
+  check_label(record, code, node.first, node.second);
   builder_.names().set_label(code, node.second);
-  if (builder_.names().label(code) != node.second && builder_.report().warnings.empty()) {
-    builder_.add_warning("the code '", shown(node.first), "' has several titles, such as '",
-                         shown(node.second), "', and is read as one node");
-  }
 }
 
 HierarchyBuilder CodeRows::finish() {
@@ -63,22 +60,9 @@ HierarchyBuilder CodeRows::finish() {
     parent == CodeTree::kRoot ? builder_.root(code) : builder_.distinct_edge(code, parent);
   }
   if (!tree.doubtful.empty()) {
-    std::string inferred;
-    for (const std::size_t length : tree.level_lengths) {
-      inferred += text(
-          inferred.empty()
-              ? ". The codes seem padded with zeros, and their levels were inferred to end after "
-              : ", ",
-          length);
-    }
-    if (!inferred.empty()) {
-      inferred +=
-          " digits. If that is wrong, add a column with each level's prefix of the code, and pass "
-          "these as columns with layout='levels'";
-    }
     builder_.add_warning(tree.doubtful.size(), " of ", tree.parents.size(), " codes, such as '",
                          shown(builder_.names()[tree.doubtful[0]]),
-                         "', skip a level or have neither a parent nor children", inferred);
+                         "', skip a level or have neither a parent nor children");
   }
   finish_statements();
   return std::move(builder_);
@@ -94,8 +78,14 @@ void DepthRows::take(const io::Table& record) {
     record.refuse(text("'", shown(record.text(*layout_.depth)), "'"), "a depth such as 0, 1 or 2",
                   layout_.depth);
   }
+  if (std::exchange(last_part_, file_index) != file_index && spelling().restates_root)
+    open_.clear();
   while (!open_.empty() && open_.back().first >= *depth) open_.pop_back();
   const std::int32_t parent = open_.empty() ? TreeNames::kNoParent : open_.back().second;
+  // Ids may count within each parent, so only files are compared, at the same place.
+  if (file_index && parent != TreeNames::kNoParent && !id.empty()) {
+    check_label(record, places_.intern(text(parent, '\n', id)), id, title);
+  }
   open_.emplace_back(*depth, id.empty() ? nodes_.path(parent, title) : node(parent, id, title));
   describe(open_.back().second, record);
 }
@@ -104,13 +94,13 @@ void DepthRows::take(const io::Table& record) {
 // parents.
 std::int32_t DepthRows::node(std::int32_t parent, std::string_view id, std::string_view title) {
   if (title.empty()) return nodes_.path(parent, id);
-  const std::size_t part = at(parts_.intern(text(id, '\n', title)));
-  if (part == part_nodes_.size()) {
-    part_nodes_.push_back(nodes_.add(parent, id, title));
+  const std::size_t item = at(items_.intern(text(id, '\n', title)));
+  if (item == item_nodes_.size()) {
+    item_nodes_.push_back(nodes_.add(parent, id, title));
   } else if (parent != TreeNames::kNoParent) {
-    further_edges_.push_back({part_nodes_[part], parent});
+    further_edges_.push_back({item_nodes_[item], parent});
   }
-  return part_nodes_[part];
+  return item_nodes_[item];
 }
 
 void TreeRows::describe(std::int32_t node, const io::Table& record) {
@@ -128,7 +118,7 @@ void TreeRows::describe(std::int32_t node, const io::Table& record) {
 }
 
 HierarchyBuilder TreeRows::finish() {
-  if (layout_.kind == TableLayout::Kind::levels) nodes_.merge_padding();
+  if (layout_.kind == TableLayout::Kind::levels) nodes_.merge_padding(layout_.restarts_numbers);
   const std::vector<std::int32_t> ids = nodes_.finish(builder_);
   for (const Edge& e : further_edges_) {
     begin_record();
@@ -151,6 +141,8 @@ void LevelRows::take(const io::Table& record) {
   const bool has_path = layout_.kind == TableLayout::Kind::paths;
   const std::int32_t node = has_path ? follow_path(record) : follow_levels(record);
   if (node == TreeNames::kNoParent) return;
+  if (has_path && layout_.label)
+    check_label(record, node, names_(record, layout_.child), label(record));
   if (const std::string_view title = label(record); !title.empty()) nodes_.set_label(node, title);
   describe(node, record);
   if (has_path || layout_.titles.size() <= layout_.levels.size()) return;
@@ -159,7 +151,7 @@ void LevelRows::take(const io::Table& record) {
 }
 
 std::int32_t LevelRows::follow_path(const io::Table& record) {
-  io::split_path(names_(record, layout_.child), layout_.dialect, path_);
+  io::split_path(names_(record, layout_.child), spelling().dialect, path_);
   if (!layout_.levels.empty()) return follow_parent_path(names_(record, layout_.levels[0].id));
   std::int32_t last = TreeNames::kNoParent;
   for (const std::size_t column : layout_.prefix) {
@@ -187,10 +179,10 @@ std::int32_t LevelRows::follow_parent_path(std::string_view name) {
     i += longest.first;
   }
   const std::int32_t node = nodes_.path(parent, name);
-  if (name.find(layout_.dialect.separator) == std::string_view::npos) return node;
+  if (name.find(spelling().dialect.separator) == std::string_view::npos) return node;
 
   // If the name contains the separator, compare it with the paths of earlier records.
-  io::split_path(name, layout_.dialect, name_parts_);
+  io::split_path(name, spelling().dialect, name_parts_);
   if (name_parts_.size() < 2) return node;
   std::string parts;
   std::int32_t split = parent;
@@ -226,8 +218,8 @@ std::string_view LevelRows::level_name(const io::Table& record, std::size_t leve
 // Whether `name`, the cell of `level`, marks a missing level. If a name follows it, "NA" is read as
 // a real name (North America) at the top level, or when the table uses another marker.
 bool LevelRows::is_marker(const io::Table& record, std::size_t level, std::string_view name) {
-  if (layout_.missing_level.empty() || !is_missing_level(name)) return false;
-  return level + 1 == count_levels(record) || (level > 0 && name == layout_.missing_level) ||
+  if (spelling().missing_level.empty() || !is_missing_level(name)) return false;
+  return level + 1 == count_levels(record) || (level > 0 && name == spelling().missing_level) ||
          is_missing_level(level_name(record, level + 1));
 }
 
@@ -240,8 +232,9 @@ std::int32_t LevelRows::follow_levels(const io::Table& record) {
   if (first == depth) return last;
 
   // The empty levels above it may repeat those of earlier records.
-  if (layout_.fill_down) {
-    above_.resize(std::max(above_.size(), depth));
+  const bool keeps_cells = layout_.fill_down || !layout_.spellings.empty();
+  above_.resize(std::max(above_.size(), depth));
+  if (spelling().fill_down) {
     for (std::size_t i = 0; i < first; ++i) {
       if (!above_[i].empty()) last = nodes_.path(last, above_[i]);
     }
@@ -250,7 +243,7 @@ std::int32_t LevelRows::follow_levels(const io::Table& record) {
   // Descend by each cell that is a name: not empty, a marker, or padding that repeats its parent.
   for (std::size_t i = first; i < depth; ++i) {
     const std::string_view name = level_name(record, i);
-    if (layout_.fill_down) above_[i] = name;
+    if (keeps_cells) above_[i] = name;
     if (name.empty() || (is_rank_alone(name) && !layout_.is_verbatim)) continue;
     if (is_marker(record, i, name)) {
       ++left_out_.levels;
@@ -263,6 +256,7 @@ std::int32_t LevelRows::follow_levels(const io::Table& record) {
       if (nodes_.is_padding(last, !column && is_last ? label(record) : title)) continue;
     }
     last = nodes_.path(last, name, title);
+    check_label(record, last, name, title);
   }
   return last;
 }

@@ -32,10 +32,13 @@ char list_sign(std::string_view name) {
   return '\0';
 }
 
+// Whether a name marks roots in some tables, and is a node in others.
+bool is_root_mark(std::string_view name) { return name == "0" || name == "-1" || name == "NA"; }
+
 class NodeNormalizer {
  public:
-  NodeNormalizer(HierarchyBuilder builder, const TableLayout& layout)
-      : builder_(std::move(builder)), layout_(layout), sides_(at(count()), 0) {
+  NodeNormalizer(HierarchyBuilder builder, const TableLayout& layout, const io::Table& source)
+      : builder_(std::move(builder)), layout_(layout), source_(source), sides_(at(count()), 0) {
     for (const Edge& e : builder_.edges()) {
       sides_[at(e.child)] |= kChild;
       sides_[at(e.parent)] |= kParent;
@@ -48,8 +51,12 @@ class NodeNormalizer {
     if (pairs) index_labels();
     if (pairs) find_lists();  // first, since a line "x, a|b" is linked only through its parts
     if (layout_.maybe_header) find_header();
-    if (layout_.doubted_header) doubt_header(layout_.titles[0], layout_.titles[1]);
-    if (layout_.by_label || !by_label_.empty()) find_labels();
+
+    if (layout_.by_label || !by_label_.empty()) {
+      find_labels();
+    } else if (pairs && layout_.label && root_marks == nullptr) {
+      find_stray_labels();
+    }
     if (pairs) {
       find_root_marks();
       find_floats();
@@ -57,12 +64,7 @@ class NodeNormalizer {
     }
     find_totals();
     find_compositions();
-    if (unsplit_ > 0) {
-      builder_.add_warning(
-          unsplit_,
-          " cells with commas may be lists and are read as one name each: '|' between the "
-          "names makes them lists");
-    }
+    if (!unsplit_.empty()) doubt_commas();
     if (root_marks != nullptr) keep_root_marks(*root_marks);
     return into_.empty() && lists_.empty() ? std::move(builder_) : rebuilt();
   }
@@ -104,29 +106,40 @@ class NodeNormalizer {
     }
     if (edges.empty() || edges[0].child != 0 || edges[0].parent != 1 || lists_.contains(1)) return;
     if (has_digit(name(0)) && has_digit(name(1))) return;  // column titles rarely have digits
-    const FirstEdge first = classify_first_edge(edges, builder_.roots(), at(count()));
-    if (first == FirstEdge::one_of_several) {
-      builder_.add_warning(
-          "the first line, '", shown(name(0)), "' and '", shown(name(1)),
-          "', is read as two nodes, which are linked to no other: header=True (--header) if "
-          "it names the columns");
+    if (edges.size() < 2 || edges.size() + builder_.roots().size() < 3) return;
+    std::vector<std::int32_t> links(at(count()));
+    for (const Edge& e : edges) {
+      ++links[at(e.child)];
+      ++links[at(e.parent)];
     }
-    if (first != FirstEdge::alone) return;
-    if (is_written_alike(builder_.names().names())) doubt_header(name(0), name(1));
+    for (const std::int32_t root : builder_.roots()) ++links[at(root)];
+    const auto is_alone = [&](const Edge& e) {
+      return links[at(e.child)] + links[at(e.parent)] == 2;
+    };
+    if (!is_alone(edges[0])) return;
+    if (std::ranges::count_if(edges, is_alone) > 1 || may_be_names(builder_.names().names())) {
+      refuse_first_line(source_, name(0), name(1));
+    }
     move(0, kGone);
     move(1, kGone);
     skip_records(text("header ('", shown(name(0)), "', '", shown(name(1)), "')"), 1);
   }
 
-  void doubt_header(std::string_view first, std::string_view second) {
-    builder_.add_warning(
-        "the first line, '", shown(first), "' and '", shown(second),
-        "', is read as names of the columns: header=False (--no-header) if it is none");
+  void doubt_commas() {
+    const std::string cause =
+        text("cells with commas may be lists or single names: ", shown_names(unsplit_),
+             ". '|' between the names makes them lists");
+    if (layout_.given) return builder_.add_warning(cause);
+    std::vector<std::size_t> ends{layout_.child, layout_.parents[0]};
+    if (layout_.has_children) std::swap(ends[0], ends[1]);
+    refuse_readings(source_, cause,
+                    {{"read each as one name", layout_.header().options_for(ends)}});
   }
 
   // Whether the first record is a title: it has one cell, and only it is linked to no other record.
   [[nodiscard]] bool is_title() const {
-    if (builder_.roots().empty() || builder_.roots()[0] != 0 || builder_.edges().size() < 3) {
+    if (builder_.roots().empty() || builder_.roots()[0] != 0 || builder_.edges().size() < 3 ||
+        builder_.names().label(0) != name(0)) {
       return false;
     }
     std::vector<bool> linked(at(count()), false);
@@ -155,7 +168,8 @@ class NodeNormalizer {
 
   // Whether a node is a parent that `find_labels` has resolved to a record.
   [[nodiscard]] bool is_label_of_record(std::int32_t node) const {
-    return layout_.by_label && !into_.empty() && into_[at(node)] != node && !is_gone(node);
+    return (layout_.by_label || has_stray_labels_) && !into_.empty() && into_[at(node)] != node &&
+           !is_gone(node);
   }
 
   void find_root_marks() {
@@ -255,6 +269,26 @@ class NodeNormalizer {
                          " parents are called like several records, and are nodes of their own");
   }
 
+  // In a table that lists its roots, a parent without a row is the only record with that label.
+  // A number is not, since it may be a missing id, and neither is the name of a level's group.
+  void find_stray_labels() {
+    check_interrupt();
+    const NodeNames& names = builder_.names();
+    bool lists_roots = !builder_.roots().empty();
+    Ids found;
+    for (std::int32_t i = 0; i < count(); ++i) {
+      if (sides_[at(i)] != kParent) continue;
+      const bool is_mark = !holds_name(name(i)) || is_root_mark(name(i));
+      lists_roots = lists_roots || is_mark || is_no_parent_word(name(i));
+      const std::int32_t label = is_mark || is_number(name(i)) ? -1 : names.others().find(name(i));
+      if (label >= 0 && names.meant(label) >= 0 && names.meant(label) != i) found.push_back(i);
+    }
+    if (!lists_roots || parse_title(layout_.header().title(layout_.parents[0])).role == Role::level)
+      return;
+    for (const std::int32_t i : found) move(i, names.meant(names.others().find(name(i))));
+    has_stray_labels_ = !found.empty();
+  }
+
   // If no parent has a record, tries the parents without their prefix: "t1_x2" for the record x2.
   void find_prefixes() {
     check_interrupt();
@@ -322,10 +356,14 @@ class NodeNormalizer {
     if (node < 0 || sides_[at(node)] != kParent) return false;
     bool linked = false, has_unknown_parents = false;
     for (std::int32_t i = 0; i < count(); ++i) {
-      if (i == node || is_gone(i)) continue;
+      // The files of one export may have different marks.
+      const bool is_other_mark =
+          layout_.own_records && sides_[at(i)] == kParent && is_root_mark(name(i));
+      if (i == node || is_gone(i) || is_other_mark) continue;
       linked = linked || sides_[at(i)] == (kChild | kParent) || is_float_of_record(i) ||
                is_label_of_record(i);
-      if (is_label_of_record(i) || (layout_.own_records && (sides_[at(i)] & kChild) != 0)) continue;
+      const bool has_record = (sides_[at(i)] & kChild) != 0 || is_float_of_record(i);
+      if (is_label_of_record(i) || (layout_.own_records && has_record)) continue;
       has_unknown_parents = true;
       if (mark == "NA" && !is_pedigree() && !is_whole(name(i))) return false;
       if (name(i)[0] == '-' || (mark == "-1" && !is_whole(name(i)))) return false;
@@ -336,8 +374,8 @@ class NodeNormalizer {
   // Merges "2.0" with "2" if a whole column is written so and no number has a fraction.
   void find_floats() {
     check_interrupt();
-    bool is_mixed = false;  // pandas writes floats only in those columns of parents that have gaps
-    for (std::int32_t i = 0; i < count() && is_pedigree(); ++i) is_mixed |= is_float_of_record(i);
+    bool is_mixed = false;  // pandas writes floats only in the columns and files that have gaps
+    for (std::int32_t i = 0; i < count(); ++i) is_mixed |= is_float_of_record(i);
     if (!is_mixed && !all_floats(kParent) && !all_floats(kChild)) return;
     for (std::int32_t i = 0; i < count(); ++i) {
       if (is_number(name(i)) && !is_whole(name(i)) && whole_part(name(i)).empty()) return;
@@ -400,7 +438,7 @@ class NodeNormalizer {
       // Keep the parts if the cell may be a list.
       const bool comma = sign == ',';
       if (comma && (known < parts.size() || known < 2)) {
-        unsplit_ += known > 0 || side == kChild ? 1 : 0;
+        if (known > 0 || side == kChild) unsplit_.push_back(name(i));
         continue;
       }
       known_bars = known_bars || (!comma && known > 0);
@@ -524,20 +562,22 @@ class NodeNormalizer {
 
   HierarchyBuilder builder_;
   const TableLayout& layout_;
+  const io::Table& source_;
   std::vector<unsigned char> sides_;  // for each node, the columns in which it occurs
   std::vector<std::int32_t> into_;    // the node that each is merged into; empty if none is
   // the parts of each name that is a list
   std::unordered_map<std::int32_t, std::vector<std::string>> lists_;
   std::unordered_map<std::string_view, std::int32_t> by_label_;  // the node of each preferred label
-  std::int64_t unsplit_ = 0;  // cells with commas that may be lists
-  bool whole_ = false;        // whether ".0" is removed from names
+  std::vector<std::string> unsplit_;  // cells with commas that may be lists
+  bool has_stray_labels_ = false;     // whether `find_stray_labels` resolved a parent
+  bool whole_ = false;                // whether ".0" is removed from names
 };
 
 }  // namespace
 
 HierarchyBuilder normalize_nodes(HierarchyBuilder builder, const TableLayout& layout,
-                                 std::vector<std::string>* root_marks) {
-  return NodeNormalizer(std::move(builder), layout).run(root_marks);
+                                 const io::Table& source, std::vector<std::string>* root_marks) {
+  return NodeNormalizer(std::move(builder), layout, source).run(root_marks);
 }
 
 }  // namespace spiraltorch::read

@@ -10,32 +10,29 @@ namespace spiraltorch::read {
 
 /// Makes the decisions that need the whole file, in linear time: whether the first record was a
 /// header, which names mark roots (NULL, 0), whether 1.0 is 1 in a column of integers, and which
-/// names differ only in Unicode form. If `root_marks` is given, root marks are listed there instead
-/// of being removed.
+/// names differ only in Unicode form. Errors name `source`. If `root_marks` is given, root marks
+/// are listed there instead of being removed.
 [[nodiscard]] HierarchyBuilder normalize_nodes(HierarchyBuilder builder, const TableLayout& layout,
+                                               const io::Table& source,
                                                std::vector<std::string>* root_marks = nullptr);
 
-/// Returns a parent that seems to be spelled differently from its record, or "". This is suspected
-/// if no parent is also a child, and yet some children are roots or most parents end in a child's
-/// number.
-[[nodiscard]] std::string parent_without_record(const HierarchyBuilder& builder);
+/// What a table's titles say about parents that have no row.
+struct RowlessParents {
+  bool may_be_names = false;   ///< a titled column gives parents by name, so they need no row
+  bool may_be_ids = false;     ///< but one with a digit is rather an id
+  bool among_records = false;  ///< at least some parents must have a row
+};
+/// Describes a parent that would wrongly become a root, or returns "". `builder.roots()` are the
+/// roots that have a row.
+[[nodiscard]] std::string find_false_root(const HierarchyBuilder& builder,
+                                          const RowlessParents& rules);
 
-/// Warns of parents or children that lack a row, in a table with one row per node. This happens
-/// after a typo or the deletion of a row. If `later` is set, it receives the parents instead.
-void warn_of_missing_rows(HierarchyBuilder& builder, const TableLayout& layout, MissingRows* later);
-/// Warns of the collected parents that have no row in any of the joined tables.
-void warn_of_missing_rows(HierarchyBuilder& joined, const MissingRows& collected);
-
-/// Whether the first edge shares a node with another edge, and if not, whether it is the only
-/// isolated edge.
-enum class FirstEdge : std::uint8_t { linked, alone, one_of_several };
-[[nodiscard]] FirstEdge classify_first_edge(const std::vector<Edge>& edges,
-                                            const std::vector<std::int32_t>& roots,
-                                            std::size_t nodes);
-
-/// Whether the first two names begin like the others: lowercase, uppercase or neither. Column
-/// titles often differ.
-[[nodiscard]] bool is_written_alike(const std::vector<std::string>& names);
+/// Whether the first two names may be nodes rather than titles: they are no typical titles, and
+/// begin like the others, in lower case, in upper case or neither.
+[[nodiscard]] bool may_be_names(const std::vector<std::string>& names);
+/// Throws FormatError for a first line that may be a header or a record.
+[[noreturn]] void refuse_first_line(const io::Table& source, std::string_view first,
+                                    std::string_view second);
 
 struct Shape {
   static constexpr std::int64_t kSmall = 8;  ///< with fewer nodes, no shape is suspicious
@@ -48,14 +45,14 @@ struct Shape {
 };
 [[nodiscard]] Shape shape_of(const HierarchyBuilder& builder);
 
-/// For edges that were taken from two columns without evidence: warns of a flat forest of pairs,
-/// and of measurements.
-void warn_of_unrelated_columns(HierarchyBuilder& builder);
-/// Warns if, in an outline or a list of paths, only the first name has no edge. It may be a header.
-void warn_of_stray_root(HierarchyBuilder& builder);
-/// Warns if a mapping from keys to lists would have two levels, except that a few keys are also
-/// list items.
-void warn_of_keys_among_items(HierarchyBuilder& builder);
+// The following three describe why a reading is doubtful, or return "".
+/// For edges from two columns without evidence: a flat forest of pairs, or measurements.
+[[nodiscard]] std::string find_unrelated_columns(const HierarchyBuilder& builder);
+/// For an outline or a list of paths: only the first name has no edge, so it may be a header.
+[[nodiscard]] std::string find_stray_root(const HierarchyBuilder& builder);
+/// For a mapping from keys to lists: it would have two levels, but a few keys are also items.
+[[nodiscard]] std::string find_key_among_items(const HierarchyBuilder& builder);
+
 /// For staircases: warns of roots without children, since the first column may hold both sections
 /// and divisions.
 void warn_of_childless_roots(HierarchyBuilder& builder);

@@ -283,13 +283,21 @@ Columns levels_read(const TableLayout& layout, const HierarchyBuilder& result) {
   return out;
 }
 
+// A titled column of parents is a hierarchy of its own, whatever the other columns hold.
+bool has_titled_parents(const ReadingSearch& search) {
+  return !search.layout->parents.empty() &&
+         search.e.states(search.layout->parents[0], Role::parent);
+}
+
 bool offer_levels(ReadingSearch& search, const Columns& read) {
   const Evidence& e = search.e;
   const TableLayout& layout = *search.layout;
   const bool has_titled_ends = layout.kind == TableLayout::Kind::pairs &&
-                               (layout.has_children || (e.states(layout.child, Role::child) &&
-                                                        e.states(layout.parents[0], Role::parent)));
-  if (has_titled_ends || layout.is_verbatim || (layout.fill_down && layout.label)) return false;
+                               e.states(layout.child, Role::child) &&
+                               e.states(layout.parents[0], Role::parent);
+  if (has_titled_ends || layout.has_children || layout.is_verbatim ||
+      (layout.fill_down && layout.label))
+    return false;
   LevelSearch all(e, layout, read);
   const Columns levels = all.insert_omitted();
   const Header header = layout.header();
@@ -309,9 +317,13 @@ bool offer_levels(ReadingSearch& search, const Columns& read) {
   }
   if (omitted.empty()) return false;
   const auto [what, them] =
-      omitted.size() == 1 ? std::pair("a column was", "it") : std::pair("columns were", "them");
-  return search.offer(options, text(what, " not read, although ", join(omitted, " and "),
-                                    ". To include ", them, ", pass "));
+      omitted.size() == 1 ? std::pair("a column is", "it") : std::pair("columns are", "them");
+  const bool is_offered = search.offer(
+      options,
+      text(what, " not read, although ", join(omitted, " and "), ". To include ", them, ", pass "));
+  search.is_grave =
+      search.is_grave || (is_offered && !levels.empty() && !has_titled_parents(search));
+  return is_offered;
 }
 
 // Suggests a column as the leaves, if it was omitted only because some of its values repeat.
@@ -321,7 +333,7 @@ bool offer_leaves(ReadingSearch& search, std::size_t c) try {
   const TableLayout unique = detect_layout(Evidence(e.sample, e.options, {.key = c}));
   return unique.kind == TableLayout::Kind::levels && unique.uses(c) && unique.alias != c &&
          search.offer(spell_out(e, unique), e.describe(c) +
-                                                " names the records, but was not read, because "
+                                                " names the records, but is not read, because "
                                                 "some of its values repeat. To include it, pass ");
 } catch (const Error&) {
   return false;
@@ -335,7 +347,7 @@ bool offer_parents(ReadingSearch& search, std::size_t parent) {
     return forms_one_tree(e, {child, parent}) &&
            search.offer(Link{child, parent},
                         text(e.describe(parent), " names other records in ", e.describe(child),
-                             ", but was not read. If these are the parents, pass "));
+                             ", but is not read. To read these as the parents, pass "));
   });
 }
 
@@ -355,11 +367,10 @@ void offer_all_relations(ReadingSearch& search) {
   const std::size_t read = search.result->edges().size();
   for (const auto& [reason, count] : search.result->report().skipped) {
     if (reason != "other relations" || at(count) < read || 2 * unknown < e.rows()) continue;
-    search.offer(Link{layout.child, layout.parents[0]},
-                 text(count, " rows were skipped, and ", read, " read, because ",
-                      e.describe(*layout.relation),
-                      " was taken for their relation. To read all rows, pass "),
-                 ", or choose some by relation=");
+    search.is_grave |= search.offer(Link{layout.child, layout.parents[0]},
+                                    text(count, " rows would be skipped, and ", read,
+                                         " read, because ", e.describe(*layout.relation),
+                                         " is taken for their relation. To read all rows, pass "));
   }
 }
 
@@ -368,6 +379,7 @@ void offer_all_relations(ReadingSearch& search) {
 void offer_omitted_columns(ReadingSearch& search) {
   const Evidence& e = search.e;
   offer_all_relations(search);
+
   Columns unused = e.compared();
   std::erase_if(unused, [&](auto c) { return search.layout->uses(c) || e.words[c].is_attribute; });
   const bool uses_all = search.layout->unused(e.sample.columns()).empty();
@@ -375,10 +387,12 @@ void offer_omitted_columns(ReadingSearch& search) {
   if (read.empty()) return;
 
   // Each kind of omission is advised once.
-  if (!offer_levels(search, read)) {
-    (void)std::ranges::any_of(unused, [&](std::size_t c) { return offer_leaves(search, c); });
-  }
-  (void)std::ranges::any_of(unused, [&](std::size_t c) { return offer_parents(search, c); });
+  const bool omits_leaves =
+      !offer_levels(search, read) &&
+      std::ranges::any_of(unused, [&](std::size_t c) { return offer_leaves(search, c); });
+  const bool omits_parents =
+      std::ranges::any_of(unused, [&](std::size_t c) { return offer_parents(search, c); });
+  search.is_grave |= (omits_leaves || omits_parents) && !has_titled_parents(search);
 }
 
 }  // namespace spiraltorch::read

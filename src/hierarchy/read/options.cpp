@@ -1,7 +1,6 @@
-// Converts `ReadOptions` to and from JSON, and prints them as Python's keyword arguments.
+// Converts `ReadOptions` to and from JSON.
+
 #include "base/json.hpp"
-#include "base/shown.hpp"
-#include "base/strings.hpp"
 #include "hierarchy/readers.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -63,18 +62,6 @@ void get_option(const Json& json, std::vector<T>& values) {
   for (const Json& item : json) get_option(item, values.emplace_back());
 }
 
-std::string python_literal(const Json& value) {
-  if (value.is_boolean()) return value.get<bool>() ? "True" : "False";
-  if (value.is_array()) {
-    std::vector<std::string> items;
-    for (const Json& item : value) items.push_back(python_literal(item));
-    return text('[', join(items, ", "), ']');
-  }
-  const std::string json = printable(value.dump());
-  const bool is_plain = value.is_string() && json.find_first_of("'\\") == std::string::npos;
-  return is_plain ? text('\'', value.string(), '\'') : json;
-}
-
 }  // namespace
 
 std::string ReadOptions::json() const {
@@ -122,13 +109,6 @@ ReadOptions ReadOptions::from_json(std::string_view json) try {
 
 bool names_columns(const ReadOptions& options) {
   return !options.columns.empty() || !options.parents.empty();
-}
-
-std::string python_arguments(const ReadOptions& options) {
-  std::vector<std::string> out;
-  const Json json = Json::parse(options.json());
-  for (const auto& [name, value] : json.items()) out.push_back(name + '=' + python_literal(value));
-  return join(out, ", ");
 }
 
 }  // namespace spiraltorch

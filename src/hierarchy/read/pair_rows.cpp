@@ -6,12 +6,13 @@
 #include "base/index.hpp"
 #include "base/json.hpp"
 #include "base/shown.hpp"
+#include "base/small_letters.hpp"
 #include "base/strings.hpp"
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/read/header.hpp"
-#include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/read/rows.hpp"
 #include "io/number.hpp"
+#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {
@@ -29,7 +30,59 @@ bool replace_hash(std::size_t& stored, std::string_view text) {
   return before != 0 && before != stored;
 }
 
+// A hash (FNV-1a) that ignores ASCII case and spaces, and is not 0.
+std::uint32_t loose_hash(std::string_view text) {
+  std::uint32_t out = 2166136261U;
+  for (const char c : text) {
+    if (c != ' ') out = (out ^ static_cast<unsigned char>(small_letter(c))) * 16777619U;
+  }
+  return out | 1U;
+}
+
 }  // namespace
+
+Rows::Rows(const io::Table& table, const TableLayout& layout, std::string_view op)
+    : layout_(layout),
+      definition_(layout.definition()),
+      text_(table.delimiter() != 0),
+      builder_(op),
+
+      spelling_{layout.dialect, layout.missing_level, layout.fill_down} {}
+
+void Rows::check_label(const io::Table& record, std::int32_t key, std::string_view id,
+                       std::string_view label) {
+  if (!holds_name(label)) return;
+  if (const auto language =
+          layout_.record_language ? layout_.record_language : layout_.label_language) {
+    key = translations_.intern(text(key, '\n', cell_text(record, *language)));
+  }
+  if (!unread_) {
+    unread_.emplace();
+    for (std::size_t c = 0; c < std::max(record.size(), layout_.titles.size()); ++c) {
+      if (!layout_.uses(c)) unread_->push_back(c);
+    }
+  }
+
+  // Describe the row. Typed formats do not convert the unread cells, so these count as different.
+  LabelledRow own{.label = loose_hash(label),
+                  .part = static_cast<std::uint32_t>(file_index.value_or(0))};
+  if (!layout_.parents.empty()) own.parent = loose_hash(cell_text(record, layout_.parents[0]));
+  for (const std::size_t c : *unread_) own.others = 31 * own.others + loose_hash(record.text(c));
+  if (!unread_->empty() && !text_) own.others += own.label;
+
+  labelled_.resize(std::max(labelled_.size(), at(key) + 1));
+  const LabelledRow before = std::exchange(labelled_[at(key)], own);
+  const bool is_synonym =
+      before.part == own.part && before.parent == own.parent && before.others != own.others;
+  if (before.label == 0 || before.label == own.label || is_synonym) return;
+  throw FormatError(builder_.op(),
+                    text(record.where(), ": the id '", shown(id), "' has another label than '",
+                         shown(label), "' in an earlier ", before.part == own.part ? "row" : "file",
+                         ". Give each node its own id, or read one version alone. "
+                         "To read one node for each id, without labels, pass ",
+                         pasteable({.no_label = true})),
+                    Errc::invalid_value);
+}
 
 void Rows::other_width(const io::Table& record) {
   if (width_ == 0) {
@@ -288,14 +341,12 @@ void PairRows::describe(std::int32_t node, const io::Table& record) {
   if (layout_.label) set_label(node, label(record));
   if (!definition(record).empty()) builder_.names().definitions.emplace(node, definition(record));
   if (layout_.has_statements()) take_statements(node, record);
-  const bool has_ids =
-      layout_.child < layout_.titles.size() && layout_.titles[layout_.child] == "id";
-  if (layout_.has_statements() || (layout_.label && has_ids)) check_texts(node, record);
+  if (layout_.label) check_label(record, node, builder_.names()[node], label(record));
+  if (layout_.has_statements()) check_texts(node, record);
 }
 
-// Checks that the records of one node agree. A further record may add a synonym or a language, but
-// not another label. A record for a further parent repeats all of the node's texts, so an edit must
-// be made in every copy.
+// Checks that the records of one concept agree. A record for a further parent repeats all of its
+// texts, so an edit must be made in every copy.
 void PairRows::check_texts(std::int32_t node, const io::Table& record) {
   const std::string& name = builder_.names()[node];
   if (layout_.label_language && !label(record).empty() &&
@@ -305,22 +356,22 @@ void PairRows::check_texts(std::int32_t node, const io::Table& record) {
   std::string texts = text(label(record), '\n', definition(record));
   for (const ConceptColumn& column : layout_.concept_columns)
     texts.append("\n").append(stripped(record.text(column.column)));
-  if (stripped(texts).empty() || layout_.has_record_languages) return;
+  if (stripped(texts).empty() || layout_.record_language) return;
 
   hashes_.resize(at(builder_.names().size()));
   RecordHashes& before = hashes_[at(node)];
-  const bool has_other_label = replace_hash(before.label, label(record));
+
   const bool has_other_parent = replace_hash(before.parent, cell_text(record, layout_.parents[0]));
   const bool has_other_texts = replace_hash(before.texts, texts);
-  if (has_other_label || (has_other_parent && has_other_texts)) disagreeing_.push_back(name);
+  if (has_other_parent && has_other_texts) disagreeing_.push_back(name);
 }
 
 HierarchyBuilder PairRows::finish() {
   if (displaced_ > 0) {
-    builder_.add_warning(displaced_,
-                         displaced_ == 1 ? " child was not read, because it is "
-                                         : " children were not read, because they are ",
-                         describe_other_children());
+    const std::string cause = text(displaced_, displaced_ == 1 ? " child is " : " children are ",
+                                   describe_other_children());
+    if (!layout_.given) throw FormatError(builder_.op(), cause, Errc::invalid_value);
+    builder_.add_warning("some rows were not read: ", cause);
   }
   if (!disagreeing_.empty()) {
     builder_.add_warning(

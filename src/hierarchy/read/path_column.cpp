@@ -5,6 +5,7 @@
 
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/layout_rules.hpp"
+#include "hierarchy/readers.hpp"
 
 namespace spiraltorch::read {
 namespace {
@@ -135,6 +136,24 @@ Match find_paths(const Evidence& e, const Columns& given, bool stated) {
 
 bool is_joined(std::string_view path) { return path.find(" > ") != path.npos; }
 
+// Whether only the last word of a title says "path", and the cells may be names of files.
+bool is_qualified(const Evidence& e, const TableLayout& paths) {
+  return !e.title(paths.child).empty() && !io::names_paths(e.words[paths.child].word) &&
+         !paths.dialect.ranks && !io::joins_paths_alone(paths.dialect.separator);
+}
+
+// Whether most paths begin or end with a cell that the other layout reads.
+bool repeats_cells(const Evidence& e, const TableLayout& paths, const TableLayout& other) {
+  const Columns read = e.select_columns([&](std::size_t c) { return other.uses(c); });
+  io::TextLines steps;
+  return 2 * e.count_rows([&](std::size_t r) {
+    io::split_path(e.cell(r, paths.child), paths.dialect, steps);
+    return !steps.empty() && std::ranges::any_of(read, [&](std::size_t c) {
+      return e.cell(r, c) == steps.front() || e.cell(r, c) == steps.back();
+    });
+  }) > e.rows();
+}
+
 // Whether a column has a title such as "name", "id" or "product", and no sign of paths.
 bool has_nodes(const Evidence& e, std::size_t column) {
   if (io::names_paths(e.title(column)) || e.any_value(column, is_joined)) return false;
@@ -177,6 +196,22 @@ TableLayout given_paths(const Evidence& e, const Columns& given) {
     }
   }
   e.sample.fail_file("no column of paths, such as 'Food > Fruit', was found");
+}
+
+io::PathDialect dialect_of_part(const Evidence& e, const TableLayout& whole) {
+  const std::string lines = column_as_lines(e, whole.child);
+  auto own = io::declared_path_dialect(lines);
+  if (!own || lines.find(stripped(whole.dialect.separator)) != std::string::npos)
+    return whole.dialect;
+  own->titled = false;
+  const auto extends_another = [&](std::string_view path) {
+    const std::size_t end = path.rfind(own->separator);
+    return end != path.npos && e.count(whole.child, stripped(path.substr(0, end))) > 0;
+  };
+  const io::PathShape shape = io::path_shape(io::first_lines(lines), *own);
+  return 2 * shape.joined >= shape.lines || e.any_value(whole.child, extends_another)
+             ? *own
+             : whole.dialect;
 }
 
 TableLayout given_prefixed_paths(const Evidence& e, const Columns& given) {
@@ -238,8 +273,25 @@ Match match_node_table(const Evidence& e) {
 }
 
 Match match_paths(const Evidence& e) {
-  if (e.sample.columns() < 2 || std::ranges::any_of(e.titles, is_parent_title)) return {};
-  return find_paths(e, {}, false);
+  if ((e.sample.columns() < 2 && e.titles.empty()) ||
+      std::ranges::any_of(e.titles, is_parent_title))
+    return {};
+  Match paths = find_paths(e, {}, false);
+  if (!paths || !is_qualified(e, *paths)) return paths;
+
+  // A title such as "image_path" counts last, unless the paths repeat what the other columns say.
+  TableView view = e.view;
+  view.hidden.push_back(paths->child);
+  Match other = layout_if_any(e.sample, e.options, view);
+  if (other) other->titles = e.titles;
+  if (!other || repeats_cells(e, *paths, *other)) return paths;
+  if (!other->by_values && !other->by_position) return other;
+  apply_roles(e, e.options, *paths);
+  refuse_readings(
+      e.sample,
+      text("the table is ambiguous: ", e.describe(paths->child),
+           " holds paths, and the other columns may hold another hierarchy"),
+      {{"read the paths", spell_out(e, *paths)}, {"read the other columns", spell_out(e, *other)}});
 }
 
 }  // namespace spiraltorch::read

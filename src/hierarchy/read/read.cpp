@@ -6,11 +6,15 @@
 #include "hierarchy/read/graph_rows.hpp"
 #include "hierarchy/read/json_records.hpp"
 #include "hierarchy/read/layout_rules.hpp"
+#include "hierarchy/read/multi_table.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/read/rows.hpp"
 #include "hierarchy/read/table_layout.hpp"
 #include "hierarchy/read/tree_names.hpp"
 #include "hierarchy/readers.hpp"
+#include "io/bytes.hpp"
+#include "io/graph/json_tree_dialect.hpp"
+#include "io/unpack.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -30,9 +34,9 @@ void select_columns(io::Table& table, const TableLayout& layout) {
   columns.push_back(layout.child);
   columns.insert(columns.end(), layout.more_labels.begin(), layout.more_labels.end());
   columns.insert(columns.end(), layout.other_children.begin(), layout.other_children.end());
-  for (const auto& more :
-       {layout.weight, layout.relation, layout.label, layout.parent_label, layout.alias,
-        layout.definition(), layout.depth, layout.label_language, layout.definition_language}) {
+  for (const auto& more : {layout.weight, layout.relation, layout.label, layout.parent_label,
+                           layout.alias, layout.definition(), layout.depth, layout.record_language,
+                           layout.label_language, layout.definition_language}) {
     if (more) columns.push_back(*more);
   }
   for (const read::ConceptColumn& one : layout.concept_columns) columns.push_back(one.column);
@@ -77,36 +81,6 @@ std::int64_t count_unused(std::int64_t records, const read::LeftOut& left_out,
 
 constexpr const char* kUndoReverse = "Leave out reverse (--reverse) to turn it back";
 
-std::string edge_columns(const TableLayout& layout) {
-  return layout.header().columns_option({layout.child, layout.parents[0]});
-}
-
-// Rejects parents such as "Ann Lee" for the ids 1, 2, 3, which would give a wrong tree of one
-// level.
-void refuse_unknown_parents(const io::TableHead& sample, const TableLayout& layout,
-                            const HierarchyBuilder& builder) {
-  const std::string parent = read::parent_without_record(builder);
-  if (parent.empty()) return;
-  sample.refuse_file(text("parents that no record names in '", shown(layout.titles[layout.child]),
-                          "', '", shown(parent), "' among them"),
-                     text("parents written as the records are, or ", edge_columns(layout),
-                          " to read them as they are"));
-}
-
-// Rejects edges whose direction was inferred only from the column order, if the opposite direction
-// gives nearly a tree of several levels. Items with many parents each, such as tags, only cause a
-// warning.
-void refuse_inverted(const io::TableHead& sample, const TableLayout& layout,
-                     const HierarchyBuilder& builder) {
-  const read::Shape shape = read::shape_of(builder);
-  const bool is_nearly_tree = 4 * std::ssize(builder.edges()) <= 5 * (shape.nodes - shape.leaves);
-  if (!shape.is_inverted() || shape.is_flat() || !is_nearly_tree) return;
-  sample.fail_file(text("with the children first, ", shape.roots, " of ", shape.nodes,
-                        " nodes are roots, so the hierarchy seems upside down. Pass reverse=True "
-                        "(--reverse) if the parents come first, else ",
-                        edge_columns(layout)));
-}
-
 void reverse_edges(HierarchyBuilder& builder) {
   std::vector<Edge> edges = builder.edges();
   for (Edge& e : edges) std::swap(e.child, e.parent);
@@ -139,19 +113,20 @@ auto records_from(io::TableHead& sample, io::Table& rest, std::size_t skip) {
 }
 
 template <class Rows>
-HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableLayout& layout,
-                           MissingRows* missing_rows) {
+HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableLayout& layout) {
   // Read the records, and normalize the names.
   Rows rows(table, layout, sample.op());
+  const auto* parts = dynamic_cast<const read::ConcatenatedTable*>(&table);
   const auto next_record = records_from(sample, table, layout.skip);
   std::int64_t records = 0;
   while (const io::Table* record = next_record()) {
     check_interrupt();
+    if (parts != nullptr) rows.file_index = parts->part_index();
     rows.take(*record);
     ++records;
   }
   HierarchyBuilder builder =
-      layout.is_verbatim ? rows.finish() : read::normalize_nodes(rows.finish(), layout);
+      layout.is_verbatim ? rows.finish() : read::normalize_nodes(rows.finish(), layout, sample);
   if (layout.is_verbatim) builder.names().clear_id_record();  // ids may be derived names
   builder.report().records_without_node = count_unused(records, rows.left_out(), builder);
 
@@ -167,24 +142,13 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
   }
 
   // Keep the direct edges from child to parent, and the texts of the table.
-  if (layout.kind == TableLayout::Kind::pairs && !layout.is_closure)
-    read::warn_of_missing_rows(builder, layout, missing_rows);
+
   if (layout.has_children) reverse_edges(builder);
   if (layout.is_closure) read::keep_direct_edges(builder);
   if (layout.is_turned) reverse_edges(builder);
   read::complete_schemes(layout, builder);
   read::show_table_texts(sample, layout, builder.names());
 
-  // Check the result where the layout was uncertain.
-  if (layout.among_records && !layout.given && !layout.is_turned)
-    refuse_unknown_parents(sample, layout, builder);
-  if (layout.by_position) {
-    refuse_inverted(sample, layout, builder);
-    read::warn_of_unrelated_columns(builder);
-  }
-  if (layout.kind == TableLayout::Kind::depth && layout.titles.empty() && !layout.depth) {
-    read::warn_of_stray_root(builder);
-  }
   if (layout.fill_down && layout.label) read::warn_of_childless_roots(builder);
 
   // Complete the report.
@@ -202,21 +166,16 @@ HierarchyBuilder read_graph(const TableOrigin& origin, io::GraphTable& table,
   HierarchyBuilder builder = read::read_graph_rows(origin.op, table, options);
   if (builder.edges().empty()) fail_empty(origin);
   report_skipped_lines(builder, table.skipped(), 0);
-  if (table.node_names() == io::GraphTable::Names::paths) read::warn_of_stray_root(builder);
+
   if (!options.format && table.title().starts_with("paths,")) read::warn_of_rising_paths(builder);
   if (!options.format && table.may_be_paths()) {
     builder.add_warning(
         "lines share their last names, so these were taken for the parents. Pass format='arrows' "
         "to confirm that, or format='paths' if the lines lead down from roots");
   }
-  if (table.is_mapping()) read::warn_of_keys_among_items(builder);
+
   if (const std::string warning = table.warning(); !warning.empty()) builder.add_warning(warning);
-  if (const ReadOptions more{.children = table.keys_with_lost_children()}; !more.children.empty()) {
-    builder.add_warning(
-        "leaves have lists of named objects, which were not read. If these are their children, "
-        "pass ",
-        python_arguments(more));
-  }
+
   read::record_ids(builder);
   if (options.reverse && table.ends() == io::GraphTable::Ends::known) {
     reverse_edges(builder);
@@ -226,6 +185,36 @@ HierarchyBuilder read_graph(const TableOrigin& origin, io::GraphTable& table,
     read::add_warnings(builder);
   }
   return builder;
+}
+
+// Refuses a reading of a graph format that has an equally plausible one, unless an option decides.
+void check_graph(const io::GraphTable& table, const ReadOptions& options,
+                 const HierarchyBuilder& builder) {
+  if (const auto [kept, lost] = table.child_keys(); !lost.empty() && options.children.empty()) {
+    std::vector<PlausibleReading> readings{{"read them as nodes", {.children = kept}}};
+    readings[0].options.children.insert(readings[0].options.children.end(), lost.begin(),
+                                        lost.end());
+    readings.push_back({"leave them out", {.children = kept}});
+    if (kept.empty()) readings.clear();
+    refuse_readings(
+        table,
+        text("the leaves hold named records, which may be their children: ", shown_names(lost)),
+        readings);
+  }
+  const bool is_chosen = options.format.value_or("yaml") != "yaml";
+  if (const std::string cause =
+          table.is_mapping() && !is_chosen ? read::find_key_among_items(builder) : "";
+      !cause.empty()) {
+    refuse_readings(table, cause,
+                    {{"read two", {.format = "jsontree"}}, {"read one", {.format = "jsongraph"}}});
+  }
+  if (options.format || options.layout || table.node_names() != io::GraphTable::Names::paths)
+    return;
+  if (const std::string cause = read::find_stray_root(builder); !cause.empty()) {
+    const char* format = table.title().starts_with("paths") ? "paths" : "outline";
+    refuse_readings(table, cause + ". If it is, remove its line",
+                    {{"read it as a node", {.format = format}}});
+  }
 }
 
 // Reads a column of paths like a file of paths. The only other column that it uses holds their ids.
@@ -285,6 +274,15 @@ void report_options(const read::Evidence& e, TableLayout layout, HierarchyBuilde
   report.unused_columns = layout.unused(e.sample.columns());
 }
 
+// Chooses the layout. The files of an export may differ in how they spell it.
+TableLayout choose_layout(const read::Evidence& e, const read::ConcatenatedTable* parts) {
+  read::Match out = parts != nullptr && !e.options.reverse ? read::find_row_order(*parts, e.options)
+                                                           : std::nullopt;
+  if (!out) out = e.options.reverse ? read::detect_reversed_layout(e) : read::detect_layout(e);
+  if (parts != nullptr) read::compare_with_parts(*parts, e.options, *out);
+  return *out;
+}
+
 Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Table& table,
                         const ReadOptions& options) {
   if (read::has_no_records(sample, options)) {
@@ -293,20 +291,25 @@ Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Ta
     fail_empty(origin, sample.rows() == 1 && !options.header ? kAdvice : "");
   }
   const read::Evidence evidence(sample, options);
-  TableLayout layout =
-      options.reverse ? read::detect_reversed_layout(evidence) : read::detect_layout(evidence);
+  const auto* parts = dynamic_cast<const read::ConcatenatedTable*>(&table);
+  const TableLayout layout = choose_layout(evidence, parts);
   const bool is_paths = layout.kind == TableLayout::Kind::paths && layout.levels.empty();
   const bool has_roles = layout.label || layout.id || layout.definition() ||
-                         layout.has_statements() || !layout.prefix.empty();
+                         layout.has_statements() || !layout.prefix.empty() ||
+                         !layout.spellings.empty();
   TableLayout read_by = layout;
   if (is_paths && has_roles && !layout.id) std::swap(read_by.id, read_by.alias);
   HierarchyBuilder builder = is_paths && !has_roles
                                  ? read_paths(origin, sample, table, layout, options)
-                                 : read::read_rows(sample, table, read_by, origin.missing_rows);
+                                 : read::read_rows(sample, table, read_by);
   if (!is_paths || has_roles) add_layout_warnings(origin, read_by, builder);
   report_options(evidence, layout, builder);
+
+  // Check the result. Given options leave only the faults of the data.
+  if (parts != nullptr) read::check_moves(*parts, read_by, options, builder);
+  read::check_parents(evidence, layout, builder, origin.listed_roots);
   if (options.layout || names_columns(options)) return builder.finish();
-  read::warn_of_table(evidence, layout, builder);
+  read::check_reading(evidence, layout, builder);
   Hierarchy out = builder.finish();
   const std::string fault = read::find_shape_fault(evidence, layout, out);
   if (fault.empty()) return out;
@@ -316,19 +319,19 @@ Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Ta
 
 }  // namespace
 
-HierarchyBuilder read::read_rows(io::TableHead& sample, io::Table& rest, const TableLayout& layout,
-                                 MissingRows* missing_rows) {
+HierarchyBuilder read::read_rows(io::TableHead& sample, io::Table& rest,
+                                 const TableLayout& layout) {
   select_columns(rest, layout);
   switch (layout.kind) {
     case TableLayout::Kind::levels:
     case TableLayout::Kind::paths:
-      return read_with<LevelRows>(sample, rest, layout, missing_rows);
+      return read_with<LevelRows>(sample, rest, layout);
     case TableLayout::Kind::codes:
-      return read_with<CodeRows>(sample, rest, layout, missing_rows);
+      return read_with<CodeRows>(sample, rest, layout);
     case TableLayout::Kind::depth:
-      return read_with<DepthRows>(sample, rest, layout, missing_rows);
+      return read_with<DepthRows>(sample, rest, layout);
     default:
-      return read_with<PairRows>(sample, rest, layout, missing_rows);
+      return read_with<PairRows>(sample, rest, layout);
   }
 }
 
@@ -342,6 +345,7 @@ Hierarchy read_table(const TableOrigin& origin, io::Table& table, const ReadOpti
                            " has no meaning for ", graph->title()));
     }
     HierarchyBuilder builder = read_graph(origin, *graph, options);
+    check_graph(*graph, options, builder);
     builder.report().options = options;
     return builder.finish();
   }
@@ -350,7 +354,24 @@ Hierarchy read_table(const TableOrigin& origin, io::Table& table, const ReadOpti
     io::TableHead inner(origin.op, origin.path, origin.code, *records);
     return read_detected(origin, inner, *records, options);
   }
-  return read_detected(origin, sample, table, options);
+  try {
+    return read_detected(origin, sample, table, options);
+  } catch (const Error&) {
+    // One object that is no table may be a tree of names, such as "Kids", that resemble titles.
+    const bool is_open = !names_columns(options) && !options.layout && options.format != "json" &&
+                         origin.warnings == WarningKinds::all;
+    if (!is_open || sample.format() != "JSON" || sample.rows() != 1 || !sample.is_complete() ||
+        !io::json_names_dialect(sample.line(0))) {
+      throw;
+    }
+  }
+  ReadOptions names = options;
+  names.format = "jsontree";
+  names.encoding.reset();
+  const auto tree = io::open_table(origin.op, std::string(io::without_packing(origin.path)),
+                                   std::make_unique<io::TextBytes>(sample.line(0)),
+                                   read::table_options(origin.op, names));
+  return read_table(origin, *tree, names);
 }
 
 Hierarchy read_table(const TableOrigin& origin, io::Table& table, const GivenColumns& columns) {

@@ -76,7 +76,7 @@ std::string parents_option(const Evidence& e, std::size_t child, const Columns& 
   const Header header = e.likely_header();
   ReadOptions options{.columns = {header.column(child)}};
   for (const std::size_t c : parents) options.parents.push_back(header.column(c));
-  return python_arguments(options);
+  return pasteable(options);
 }
 
 std::string advise_further_parents(const Evidence& e, const Link& link) {
@@ -93,7 +93,7 @@ std::string advise_further_parents(const Evidence& e, const Link& link) {
 bool ReadingSearch::offer(const ReadOptions& options, std::string_view before,
                           std::string_view after) {
   if (!explains_more(*this, options)) return false;
-  advice.push_back(text(before, python_arguments(options), after));
+  advice.push_back(text(before, pasteable(options), after));
   return true;
 }
 
@@ -123,8 +123,7 @@ std::string suggest_options(const Evidence& e) {
 void refuse_cycle(const Evidence& e, const TableLayout& layout, const Hierarchy& edges) {
   e.sample.fail_file(text("no hierarchy was found: ", e.describe(layout.child), " and ",
                           e.describe(layout.parents[0]), " form a cycle, ", describe_cycle(edges),
-                          ". Correct one of these rows, or pass ",
-                          python_arguments(spell_out(e, layout)),
+                          ". Correct one of these rows, or pass ", pasteable(spell_out(e, layout)),
                           advise_further_parents(e, {layout.child, layout.parents[0]}),
                           " to read them as they are, and then use without_cycles (--cycles)"));
 }
@@ -141,7 +140,7 @@ void refuse_links(const Evidence& e, const Link& one, const Link& other) {
   if (search.advice.empty()) refuse_table(e, "");
   e.refuse_ambiguous(text(e.describe(one.parent), " as parents of ", e.describe(one.child), ", or ",
                           e.describe(other.parent), " as parents of ", e.describe(other.child)),
-                     join(search.advice, " or ") + " (--columns)");
+                     join(search.advice, " or "));
 }
 
 void refuse_link(const Evidence& e, const Link& link, const char* other) {

@@ -16,6 +16,7 @@ struct ReadingSearch {
   const TableLayout* layout = nullptr;
   HierarchyBuilder* result = nullptr;
   std::vector<std::string> advice{};
+  bool is_grave = false;  ///< whether the present reading is likely to be wrong, given the advice
 
   /// Tries reading with these options. If they give an edge that the present reading lacks, adds
   /// them to the advice, between `before` and `after`, and returns true. If the table was rejected,

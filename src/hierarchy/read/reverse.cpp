@@ -133,10 +133,11 @@ std::string options_to_turn(const TableLayout& layout) {
   for (const TableLayout::Level& level : layout.levels) columns.push_back(level.id);
   if (columns.empty()) columns = {layout.child, layout.parents[0]};
   if (layout.has_children) std::swap(columns[0], columns[1]);
-  const bool may_seem_weighted = columns.size() == 3;  // a third column of numbers
-  return text(layout.is_closure ? "layout='closure', " : "",
-              may_seem_weighted ? "layout='levels', " : "", layout.header().columns_option(columns),
-              ", reverse=True");
+  ReadOptions options = layout.header().options_for(columns);
+  options.reverse = true;
+  if (layout.is_closure) options.layout = "closure";
+  if (columns.size() == 3) options.layout = "levels";  // a third column of numbers is no weight
+  return python_arguments(options);
 }
 
 }  // namespace spiraltorch::read

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/index.hpp"
+#include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/read/reading_search.hpp"
 #include "hierarchy/read/rows.hpp"
 #include "hierarchy/readers.hpp"
@@ -70,7 +71,9 @@ Match detect_without_parents(const Evidence& e, TableLayout layout) try {
   } while (layout.kind == TableLayout::Kind::pairs && !is_titled(e, layout));
   // Read the sample as a test, since a detected layout is checked more strictly than a given one.
   (void)read_rows(e.sample, e.sample, layout);
-  return is_titled(e, layout) ? Match(layout) : Match();
+  const bool is_inverted = !layout.parents.empty() && !layout.has_children &&
+                           e[layout.parents[0]].distinct > e[layout.child].distinct;
+  return is_titled(e, layout) && !is_inverted ? Match(layout) : Match();
 } catch (const Error&) {
   return {};
 }
@@ -123,13 +126,16 @@ bool offer_rival(ReadingSearch& search) {
   rival->skip = layout.skip;
   rival->titles = e.titles;
 
-  const ReadOptions& own = search.result->report().options;
-  const std::string keep = own.layout ? ". To keep this one, pass " + python_arguments(own) : "";
-  return search.offer(spell_out(plain, *rival),
-                      text("the parents were taken from ", e.describe(parent), " by ",
-                           has_title ? "its title" : "its values",
-                           " alone, and the titles of other columns give another hierarchy", keep,
-                           ". For the other, pass "));
+  const bool is_other =
+      search.offer(spell_out(plain, *rival), text(e.describe(parent), " gives the parents by ",
+                                                  has_title ? "its title" : "its values",
+                                                  " alone, and the titles of other columns give "
+                                                  "another hierarchy. To read that one, pass "));
+  // Chance rarely leads from every record to the same root over several levels.
+  const Shape shape = shape_of(*search.result);
+  const bool is_tree = shape.roots == 1 && !shape.is_flat() && e.is_nearly_key(layout.child);
+  search.is_grave = is_other && (has_codes || !is_tree);
+  return is_other;
 }
 
 }  // namespace spiraltorch::read

@@ -31,14 +31,12 @@ struct LeftOut {
 /// The base of the row readers: it checks the records' width and skips repeated headers.
 class Rows {
  public:
-  Rows(const io::Table& table, const TableLayout& layout, std::string_view op)
-      : layout_(layout),
-        definition_(layout.definition()),
-        text_(table.delimiter() != 0),
-        builder_(op) {}
+  Rows(const io::Table& table, const TableLayout& layout, std::string_view op);
 
   [[nodiscard]] HierarchyBuilder& builder() noexcept { return builder_; }
   [[nodiscard]] const LeftOut& left_out() const noexcept { return left_out_; }
+
+  std::optional<std::size_t> file_index;  ///< of the current record, if an export has several
 
  protected:
   /// Throws FormatError for a record that is wider or narrower than the first. A root may omit its
@@ -53,6 +51,14 @@ class Rows {
   /// The record's label, valid until the next call; empty without one.
   [[nodiscard]] std::string_view label(const io::Table& record);
   [[nodiscard]] std::string_view definition(const io::Table& record) const;
+  /// How the current record's file is written.
+  [[nodiscard]] const TableLayout::Spelling& spelling() const {
+    return file_index && !layout_.spellings.empty() ? layout_.spellings[*file_index] : spelling_;
+  }
+  /// Refuses a second label for the node `key` in one language. It is a synonym instead if both
+  /// rows are in one file, have the same parent, and differ in a column that is not read.
+  void check_label(const io::Table& record, std::int32_t key, std::string_view id,
+                   std::string_view label);
   /// Attributes the next edges and roots to one more record.
   void begin_record() noexcept { builder_.trace().source = RecordTrace::Source::new_record; }
   /// Reads the record's concept columns.
@@ -70,7 +76,15 @@ class Rows {
   Statements statements_;
 
  private:
+  struct LabelledRow {  // the hashes of a node's latest row with a label
+    std::uint32_t label = 0, parent = 0, others = 0, part = 0;
+  };
+
   void other_width(const io::Table& record);
+  TableLayout::Spelling spelling_;
+  std::vector<LabelledRow> labelled_;
+  NameTable translations_;  // the nodes with their languages, if records have one
+  std::optional<std::vector<std::size_t>> unread_;  // the columns without a role
 
   std::string joined_label_;
 };
@@ -110,7 +124,7 @@ class PairRows : public Rows {
  private:
   // The hashes of a node's latest non-empty cells, or 0.
   struct RecordHashes {
-    std::size_t label = 0, parent = 0, texts = 0;
+    std::size_t parent = 0, texts = 0;
   };
 
   void check_keys(const io::Table& record) const;
@@ -182,15 +196,16 @@ class DepthRows : public TreeRows {
   std::int32_t node(std::int32_t parent, std::string_view id, std::string_view title);
 
   std::vector<std::pair<std::size_t, std::int32_t>> open_;  // depth and node, from a root down
-  NameTable parts_;                                         // ids with their labels
-  std::vector<std::int32_t> part_nodes_;
+  NameTable items_;                                         // ids with their labels
+  std::vector<std::int32_t> item_nodes_;
+  NameTable places_;  // ids with their parents
+  std::optional<std::size_t> last_part_;
 };
 
 /// Reads the records of `sample` and then those of `rest`, which may be `sample` itself. The report
 /// has everything but the options and the general warnings.
 [[nodiscard]] HierarchyBuilder read_rows(io::TableHead& sample, io::Table& rest,
-                                         const TableLayout& layout,
-                                         MissingRows* missing_rows = nullptr);
+                                         const TableLayout& layout);
 
 /// Derives the top concepts of a table's schemes from its edges, and warns of concepts that are in
 /// no scheme.

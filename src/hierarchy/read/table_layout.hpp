@@ -34,6 +34,14 @@ struct TableLayout {
     bool operator==(const Level&) const = default;
   };
 
+  /// What each file of an export may write in its own way.
+  struct Spelling {
+    io::PathDialect dialect{};
+    std::string missing_level{};
+    bool fill_down = false;
+    bool restates_root = false;  ///< its depths count anew from its first record
+  };
+
   Kind kind = Kind::pairs;
   std::size_t skip = 0;               ///< the number of records before the data
   std::vector<std::string> titles{};  ///< names of the columns, where a record holds them
@@ -56,8 +64,8 @@ struct TableLayout {
 
   std::vector<ConceptColumn> concept_columns{};
   std::optional<std::size_t> label_language{}, definition_language{};  ///< columns of tags
-  std::string language{};             ///< the requested language, or empty
-  bool has_record_languages = false;  ///< a column gives the language of each record
+  std::string language{};                        ///< the requested language, or empty
+  std::optional<std::size_t> record_language{};  ///< the column of each record's language
   bool chooses_label = false;  ///< `label` is one of the preferred labels: the language decides
   bool is_closure = false;     ///< the parents are all ancestors, and `depth` is their distance
 
@@ -70,19 +78,21 @@ struct TableLayout {
   bool is_lenient = false;  ///< given by `parents`: missing cells are read as in a detected layout
   bool is_closed = false;   ///< no column after the last level continues a path
   bool every_key = false;   ///< an object without one of the keys is an error, not a root
-  bool maybe_header = false;    ///< the first record may be a header; the whole file decides
-  bool doubted_header = false;  ///< the assumed header looks like the other records
-  bool own_records = false;     ///< every node has a record of its own, so "0" marks roots
-  bool among_records = false;   ///< the parents are expected to have records of their own
-  bool by_label = false;        ///< parents are written by the label of their record
-  bool fill_down = false;       ///< an empty cell on the left repeats the one above
-  bool padded = false;          ///< a record's last name is repeated up to the last level
+  bool maybe_header = false;  ///< the first record may be a header; the whole file decides
 
-  bool by_position = false;     ///< only the column order identifies the children
-  bool by_values = false;       ///< no title supports the layout
+  bool own_records = false;    ///< every node has a record of its own, so "0" marks roots
+  bool among_records = false;  ///< the parents are expected to have records of their own
+  bool by_label = false;       ///< parents are written by the label of their record
+  bool fill_down = false;      ///< an empty cell on the left repeats the one above
+  bool padded = false;         ///< a record's last name is repeated up to the last level
+
+  bool restarts_numbers = false;  ///< a child may have its parent's number by chance
+  bool by_position = false;       ///< only the column order identifies the children
+  bool by_values = false;         ///< no title supports the layout
   bool is_verbatim = false;     ///< no name is a marker or another spelling: see `match_node_table`
   std::string missing_level{};  ///< a marker such as NA, if it stands for levels that a path lacks
-  std::string reverse_warning{};  ///< what `reverse` did, if it did not reverse the edges
+  std::vector<Spelling> spellings{};  ///< by file; empty if all are spelled as this layout says
+  std::string reverse_warning{};      ///< what `reverse` did, if it did not reverse the edges
 
   /// Returns the column of definitions: the given one, or in a layout of pairs a column
   /// "definition" or "description" that has no other role.

@@ -205,10 +205,11 @@ void note_if_header_like(const io::Table& table, const PartLayout& layout, const
   out.is_respelt = has_edge_columns(respelt);
 }
 
-void normalize_part(HierarchyBuilder builder, const TableLayout& layout, TablePart& out) {
+void normalize_part(HierarchyBuilder builder, const TableLayout& layout, const io::Table& source,
+                    TablePart& out) {
   if (builder.names().size() == 0) return;
   std::vector<std::string> marks;
-  builder = normalize_nodes(std::move(builder), layout, &marks);
+  builder = normalize_nodes(std::move(builder), layout, source, &marks);
   if (builder.names().size() == 0) return;
   out.flags.resize(builder.names().names().size());
   const auto flag = [&](std::int32_t node, std::uint8_t bit) {
@@ -234,8 +235,7 @@ PartLayout find_part_layout(const std::vector<std::string>& files, const ReadOpt
     sample->refuse_file(layout.text(),
                         "a child and its parent a record, which the option columns names");
   }
-  if (layout.doubted_header)
-    sample->refuse_file("a first record that may be an edge", "the option header");
+
   layout.maybe_header = layout.among_records = false;  // one file cannot decide these
   out.width = layout.titles.empty() ? sample->columns() : layout.titles.size();
   out.delimiter = sample->delimiter();
@@ -286,7 +286,7 @@ TablePart read_part(const std::string& path, const PartLayout& layout, const Rea
   }
 
   if (layout.table.titles.empty()) own.titles.clear();
-  if (rows) normalize_part(std::move(rows->builder()), own, out);
+  if (rows) normalize_part(std::move(rows->builder()), own, *table, out);
   return out;
 }
 

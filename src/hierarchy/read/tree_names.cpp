@@ -53,7 +53,14 @@ bool TreeNames::is_padding(std::int32_t parent, std::string_view label) const {
   return one.starts_with(other) || other.starts_with(one);
 }
 
-void TreeNames::merge_padding() {
+void TreeNames::merge_padding(bool restarts_numbers) {
+  const auto repeats_label = [&](const Node& n, std::int32_t parent) {
+    if (!restarts_numbers) return n.label < 0 || is_padding(parent, texts_[n.label]);
+    const std::int32_t above = nodes_[at(parent)].label;
+    if (above < 0 || n.label < 0 || !holds_name(texts_[n.label])) return above >= 0;
+    return n.label == above || texts_[n.label].starts_with(texts_[above] + " (");
+  };
+
   std::vector<std::int32_t> children(nodes_.size(), 0), into(nodes_.size());
   for (const Node& n : nodes_) {
     if (n.parent >= 0) ++children[at(n.parent)];
@@ -63,7 +70,7 @@ void TreeNames::merge_padding() {
     into[i] = static_cast<std::int32_t>(i);
     if (n.parent < 0) continue;
     const bool again = n.text == nodes_[at(n.parent)].text && children[at(n.parent)] == 1 &&
-                       (n.label < 0 || is_padding(into[at(n.parent)], texts_[n.label]));
+                       repeats_label(n, into[at(n.parent)]);
     n.parent = into[at(n.parent)];
     if (again) into[i] = n.parent;
     if (again && n.has_record) mark_record(n.parent);

@@ -38,8 +38,9 @@ class TreeNames {
   /// label is missing, or if one begins with the other, as "Drills (total)" does with "Drills".
   [[nodiscard]] bool is_padding(std::int32_t parent, std::string_view label) const;
   /// Merges an only child into its parent if it has the same text and `is_padding`, which is how
-  /// tables pad short paths. Parents must precede their children.
-  void merge_padding();
+  /// tables pad short paths. If numbers restart under each parent, the label must repeat too.
+  /// Parents must precede their children.
+  void merge_padding(bool restarts_numbers);
 
   [[nodiscard]] std::int64_t size() const noexcept { return std::ssize(nodes_); }
   /// Adds the nodes and edges to an empty builder. Returns the builder's id of each added node; a

@@ -6,6 +6,7 @@
 #include "base/small_letters.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/layout_rules.hpp"
+#include "hierarchy/readers.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -76,7 +77,67 @@ bool has_parent_title(const Evidence& e, const TableLayout& layout) {
          (!layout.parents.empty() && e.words[layout.parents[0]].role == Role::parent);
 }
 
+// Roots outnumber leaves exactly if there are more distinct parents than children. A title of
+// parents settles the direction, unless no parent ever repeats, while the children do.
+void check_direction(const Evidence& e, const TableLayout& layout) {
+  constexpr std::size_t kFewestEdges = 3;
+  const std::size_t child = layout.child, parent = layout.parents[0];
+  if (e.rows() < kFewestEdges || e[parent].distinct <= e[child].distinct) return;
+  const bool defies_title = e.is_key(parent) && e.rows() > kShortTable &&
+                            layout.parents.size() == 1 && !e.states(child, Role::child) &&
+                            !e.words[parent].is_dependency;
+  if (layout.direction_stated && !defies_title) return;
+  ReadOptions kept = layout.header().options_for({child, parent}), turned = kept;
+  turned.reverse = true;
+  refuse_readings(e.sample,
+                  text("the table may be upside down: with the parents in ", e.describe(parent),
+                       ", it has more roots than leaves"),
+                  {{text("take the parents from ", e.describe(child)), turned},
+                   {text("take them from ", e.describe(parent)), kept}});
+}
+
+// Whether a column counts like depths: it begins at its least number, rises by one at most, and
+// also falls.
+bool counts_like_depths(const Evidence& e, std::size_t column) {
+  const auto falls = [&](std::size_t r) {
+    return r > 0 && e.small_number(r, column) < e.small_number(r - 1, column);
+  };
+  return e.any_row(falls) && !e.any_row([&](std::size_t r) {
+    const auto own = e.small_number(r, column),
+               before = e.small_number(r - (r > 0 ? 1 : 0), column);
+    return !own || !before || *own > *before + 1 || own < e.small_number(0, column);
+  });
+}
+
 }  // namespace
+
+void check_values(const Evidence& e, const TableLayout& layout) {
+  if (layout.kind == TableLayout::Kind::pairs) {
+    const std::size_t parent = layout.parents[0];
+    if (layout.has_children || layout.is_closure) return;
+    if (layout.relations == 0 && !e.options.reverse) check_direction(e, layout);
+    if (!layout.by_values || !counts_like_depths(e, parent)) return;
+    TableLayout depths = layout;
+    depths.kind = TableLayout::Kind::depth;
+    depths.depth = parent;
+    depths.own_records = false;
+    refuse_readings(
+        e.sample,
+        text("the table is ambiguous: ", e.describe(parent), " may hold parents or depths"),
+        {{"read parents", spell_out(e, layout)}, {"read depths", spell_out(e, depths)}});
+  }
+  const auto has_gap = [&](std::size_t r) {
+    const auto is_empty = [&](const TableLayout::Level& level) {
+      return e.value(r, level.id).empty();
+    };
+    return !std::ranges::is_sorted(layout.levels, {}, is_empty);
+  };
+  if (!layout.by_values || !e.any_row(has_gap)) return;
+  refuse_readings(e.sample,
+                  "no title says which columns hold the hierarchy. They nest like levels, but some "
+                  "paths have gaps, so they may also hold children and parents (columns=)",
+                  {{"read them as levels", spell_out(e, layout)}});
+}
 
 bool holds_booleans(const Evidence& e, std::size_t column) {
   const bool letters = e[column].distinct == 2 && e.rows() > kShortTable;

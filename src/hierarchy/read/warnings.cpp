@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <unordered_map>
 #include <unordered_set>
 
 #include "base/index.hpp"
@@ -8,8 +9,6 @@
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
-#include "hierarchy/sort_distinct.hpp"
-#include "hierarchy/statements.hpp"
 #include "io/spellings.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -112,18 +111,29 @@ std::string_view trailing_number(std::string_view name) {
   return name.substr(std::min(name.find_first_not_of('0'), name.size()));
 }
 
-void warn_of_added_nodes(HierarchyBuilder& builder, std::string_view kind,
-                         std::vector<std::string> missing,
-                         const std::vector<std::string>& referring) {
-  if (missing.empty()) return;
-  sort_distinct(missing);
-  builder.add_warning(kind, " without a row were added as nodes: ", shown_names(missing),
-                      ". Add their rows, or correct those of ", shown_names(referring));
+// A name without its case, its spaces and its leading zeros.
+std::string loosely(std::string_view name) {
+  return is_whole(name) ? std::string(trailing_number(name)) : io::without_case_and_spaces(name);
+}
+
+// Whether most parents end in the number of a record, as "E-2" does for "2", or "2" for "E-2".
+bool end_in_numbers_of_records(const HierarchyBuilder& builder) {
+  const NodeNames& names = builder.names();
+  std::unordered_set<std::string_view> whole, numbered;
+  for (const Edge& e : builder.edges()) {
+    (is_whole(names[e.child]) ? whole : numbered).insert(trailing_number(names[e.child]));
+  }
+  const auto meant = std::ranges::count_if(builder.edges(), [&](const Edge& e) {
+    const std::string_view number = trailing_number(names[e.parent]);
+    return !number.empty() &&
+           (whole.contains(number) || (is_whole(names[e.parent]) && numbered.contains(number)));
+  });
+  return 2 * meant > std::ssize(builder.edges());
 }
 
 }  // namespace
 
-bool is_written_alike(const std::vector<std::string>& names) {
+bool may_be_names(const std::vector<std::string>& names) {
   constexpr std::ptrdiff_t kTitles = 2;
   const auto none = [&](char first, char last) {
     const auto begins = [=](const std::string& name) {
@@ -132,99 +142,59 @@ bool is_written_alike(const std::vector<std::string>& names) {
     return std::all_of(names.begin(), names.begin() + kTitles, begins) &&
            std::none_of(names.begin() + kTitles, names.end(), begins);
   };
-  return !none('a', 'z') && !none('A', 'Z');
+  const bool are_titles = parse_title(names[0]).is_generic && parse_title(names[1]).is_generic;
+  return !are_titles && !none('a', 'z') && !none('A', 'Z');
 }
 
-FirstEdge classify_first_edge(const std::vector<Edge>& edges,
-                              const std::vector<std::int32_t>& roots, std::size_t nodes) {
-  if (edges.size() < 2 || edges.size() + roots.size() < 3) return FirstEdge::linked;
-  std::vector<unsigned char> links(nodes, 0);
-  const auto link = [&](std::int32_t node) {
-    links[at(node)] = static_cast<unsigned char>(std::min(links[at(node)] + 1, 2));
-  };
-  for (const Edge& e : edges) {
-    link(e.child);
-    link(e.parent);
-  }
-  for (const std::int32_t root : roots) link(root);
-  const auto alone = [&](const Edge& e) { return links[at(e.child)] + links[at(e.parent)] == 2; };
-  if (!alone(edges[0])) return FirstEdge::linked;
-  return std::any_of(edges.begin() + 1, edges.end(), alone) ? FirstEdge::one_of_several
-                                                            : FirstEdge::alone;
+void refuse_first_line(const io::Table& source, std::string_view first, std::string_view second) {
+  refuse_readings(
+      source,
+      text("the table is ambiguous: its first line, with '", shown(first), "' and '", shown(second),
+           "', may name the columns or nodes"),
+      {{"read it as a header", {.header = true}}, {"read it as nodes", {.header = false}}});
 }
 
-std::string parent_without_record(const HierarchyBuilder& builder) {
-  const std::vector<Edge>& edges = builder.edges();
-  if (edges.empty()) return {};
-  const std::vector<std::string>& names = builder.names().names();
-  std::vector<bool> recorded(names.size(), false);
-  for (const Edge& e : edges) recorded[at(e.child)] = true;
-  for (const std::int32_t root : builder.roots()) recorded[at(root)] = true;
-  const auto known = [&](const Edge& e) { return recorded[at(e.parent)]; };
-  if (std::any_of(edges.begin(), edges.end(), known)) return {};
-  if (!builder.roots().empty()) return names[at(edges[0].parent)];
-  // A parent without a record may be a group. It may also be a record's id in another spelling, if
-  // either the parent or the id is a bare number.
-  std::unordered_set<std::string_view> whole, numbered;
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    if (recorded[i]) (is_whole(names[i]) ? whole : numbered).insert(trailing_number(names[i]));
-  }
-  const auto means_record = [&](const Edge& e) {
-    const std::string& parent = names[at(e.parent)];
-    const std::string_view number = trailing_number(parent);
-    return !number.empty() &&
-           (whole.contains(number) || (is_whole(parent) && numbered.contains(number)));
-  };
-  const auto meant = std::count_if(edges.begin(), edges.end(), means_record);
-  return 2 * meant > std::ssize(edges) ? names[at(edges[0].parent)] : std::string{};
-}
-
-void warn_of_missing_rows(HierarchyBuilder& builder, const TableLayout& layout,
-                          MissingRows* later) {
-  // Only tables that lead from children to parents can supply each other's rows.
-  const bool is_deferred = later != nullptr && !layout.has_children && !layout.is_turned;
-  if (is_deferred) {
-    for (const std::int32_t root : builder.roots()) later->roots.insert(builder.names()[root]);
-  }
-
-  // Missing rows are normal for roots in a list of edges, and for references in an export.
-  const bool is_written = layout.label && layout.header().title(*layout.label) == "label";
-  const bool lists_roots = (is_written || layout.has_children) && !builder.roots().empty();
-  if (layout.parent_label || layout.relation || !(lists_roots || layout.has_statements())) return;
-  std::vector<bool> has_row(at(builder.names().size()), false);
-  for (const Edge& e : builder.edges()) has_row[at(e.child)] = true;
+std::string find_false_root(const HierarchyBuilder& builder, const RowlessParents& rules) {
+  // Find the parents without a row. One that has a label is described well enough.
+  const NodeNames& names = builder.names();
+  std::vector<bool> has_row(at(names.size())), is_parent(has_row);
+  for (const Edge& e : builder.edges()) has_row[at(e.child)] = is_parent[at(e.parent)] = true;
+  const bool has_listed_tree = std::ranges::any_of(builder.roots(), [&](std::int32_t root) {
+    return is_parent[at(root)] && !has_row[at(root)];
+  });
   for (const std::int32_t root : builder.roots()) has_row[at(root)] = true;
+  std::vector<std::string> rowless;
+  for (std::int32_t node = 0; node < names.size(); ++node) {
+    if (!has_row[at(node)] && names.label(node) == names[node]) rowless.push_back(names[node]);
+  }
+  if (rowless.empty()) return {};
 
-  std::vector<std::string> missing, referring;
-  bool has_inner_rows = lists_roots;
-  for (const Edge& e : builder.edges()) {
-    has_inner_rows = has_inner_rows || has_row[at(e.parent)];
-    if (has_row[at(e.parent)]) continue;
-    referring.push_back(builder.names()[e.child]);
-    missing.push_back(builder.names()[e.parent]);
+  // In a table that lists its roots, such a parent may be another spelling of an id or a label.
+  std::unordered_map<std::string, std::string_view> spellings;
+  for (const std::string& parent : rowless) spellings.emplace(loosely(parent), parent);
+  for (std::int32_t node = 0; node < names.size() && !builder.roots().empty(); ++node) {
+    check_interrupt();
+    for (const std::string* own : {&names[node], &names.label(node)}) {
+      const auto like = has_row[at(node)] ? spellings.find(loosely(*own)) : spellings.end();
+      if (like == spellings.end()) continue;
+      return text("no record has the parent '", shown(like->second),
+                  "' as its id, but it matches '", shown(*own),
+                  own == &names[node] ? "'" : text("', the label of '", shown(names[node]), "'"),
+                  ". Correct the cell if that is meant");
+    }
   }
-  if (!has_inner_rows) return;
-  if (is_deferred) {
-    later->parents.insert(later->parents.end(), missing.begin(), missing.end());
-    later->children.insert(later->children.end(), referring.begin(), referring.end());
-  } else {
-    warn_of_added_nodes(builder, layout.has_children ? "children" : "parents", missing, referring);
-  }
-}
 
-void warn_of_missing_rows(HierarchyBuilder& joined, const MissingRows& collected) {
-  const NodeNames& names = joined.names();
-  std::vector<bool> has_parent(at(names.size()), false);
-  for (const Edge& e : joined.edges()) has_parent[at(e.child)] = true;
-  std::vector<std::string> missing, referring;
-  for (std::size_t i = 0; i < collected.parents.size(); ++i) {
-    const std::string& name = collected.parents[i];
-    const std::int32_t node = collected.roots.contains(name) ? -1 : names.find(name);
-    if (node < 0 || has_parent[at(node)] || names.label(node) != name) continue;
-    missing.push_back(name);
-    referring.push_back(collected.children[i]);
+  // Otherwise its row is missing, or all parents are written in another way than the records.
+  const bool are_all_rowless = std::ranges::count(is_parent, true) == std::ssize(rowless);
+  const bool are_misspelt = rules.among_records && are_all_rowless &&
+                            (!builder.roots().empty() || end_in_numbers_of_records(builder));
+  if (rules.may_be_names && !are_misspelt) {
+    std::erase_if(rowless,
+                  [&](const std::string& name) { return !rules.may_be_ids || !has_digit(name); });
   }
-  warn_of_added_nodes(joined, "parents", missing, referring);
+  if (rowless.empty() || !(has_listed_tree || are_misspelt)) return {};
+  return text("some parents have no record: ", shown_names(rowless),
+              ". Add their rows, or write the parents as the records are written");
 }
 
 Shape shape_of(const HierarchyBuilder& builder) {
@@ -239,7 +209,7 @@ Shape shape_of(const HierarchyBuilder& builder) {
           isolated + std::ranges::count(sides, kHasParent), isolated};
 }
 
-void warn_of_unrelated_columns(HierarchyBuilder& builder) {
+std::string find_unrelated_columns(const HierarchyBuilder& builder) {
   const Shape shape = shape_of(builder);
   const NodeNames& names = builder.names();
   const bool is_flat = shape.is_flat() && shape.nodes >= Shape::kSmall;
@@ -249,19 +219,19 @@ void warn_of_unrelated_columns(HierarchyBuilder& builder) {
            (!is_whole(parent) || (is_flat && 5 * shape.roots > shape.nodes));
   });
   if (2 * measures > std::ssize(builder.edges())) {
-    builder.add_warning("the parents are numbers such as ", shown(names[builder.edges()[0].parent]),
-                        ": this may be a table of measurements, and no hierarchy");
-  } else if (is_flat && 3 * shape.roots > shape.nodes && !shape.is_scattered()) {
-    builder.add_warning("the result is a flat forest of ", shape.roots,
-                        " small trees: the columns may be ids and labels, and no hierarchy");
+    return text("the parents would be numbers such as ", shown(names[builder.edges()[0].parent]),
+                ": this may be a table of measurements, and no hierarchy");
   }
+  if (!is_flat || 3 * shape.roots <= shape.nodes || shape.is_scattered()) return {};
+  return text("the result would be a flat forest of ", shape.roots,
+              " small trees: the columns may be ids and labels, and no hierarchy");
 }
 
-void warn_of_stray_root(HierarchyBuilder& builder) {
+std::string find_stray_root(const HierarchyBuilder& builder) {
   const auto has_first = [](const Edge& e) { return e.child == 0 || e.parent == 0; };
-  if (shape_of(builder).isolated != 1 || std::ranges::any_of(builder.edges(), has_first)) return;
-  builder.add_warning("the first name, '", shown(builder.names()[0]),
-                      "', is the only node without an edge: remove its line if it is a header");
+  if (shape_of(builder).isolated != 1 || std::ranges::any_of(builder.edges(), has_first)) return {};
+  return text("the first name, '", shown(builder.names()[0]),
+              "', is the only one without an edge, so it may be a header");
 }
 
 void warn_of_rising_paths(HierarchyBuilder& builder) {
@@ -280,17 +250,15 @@ void warn_of_rising_paths(HierarchyBuilder& builder) {
   }
 }
 
-void warn_of_keys_among_items(HierarchyBuilder& builder) {
+std::string find_key_among_items(const HierarchyBuilder& builder) {
   const Shape shape = shape_of(builder);
-  if (shape.is_flat() || 3 * shape.inner() > shape.roots) return;
+  if (shape.is_flat() || 3 * shape.inner() > shape.roots) return {};
   std::vector<bool> is_key(at(shape.nodes), false);
   for (const Edge& e : builder.edges()) is_key[at(e.parent)] = true;
   const Edge& both =
       *std::ranges::find_if(builder.edges(), [&](auto& e) { return is_key[at(e.child)]; });
-  builder.add_warning(
-      "'", shown(builder.names()[both.child]), "' is a key and an item of '",
-      shown(builder.names()[both.parent]),
-      "', so equal names are read as one node: rename one of them if the lists are two levels");
+  return text("'", shown(builder.names()[both.child]), "' is a key and an item of '",
+              shown(builder.names()[both.parent]), "', which may be one node or two");
 }
 
 void warn_of_childless_roots(HierarchyBuilder& builder) {

@@ -39,6 +39,8 @@ namespace spiraltorch::io {
 /// YAML, in any of the layouts supported for JSON. Only YAML with records is detected by content,
 /// since YAML with names alone is also a valid outline.
 [[nodiscard]] bool is_yaml(std::string_view head);
+/// Whether a text is YAML with keys and without values, in which no name spans several lines.
+[[nodiscard]] bool is_yaml_of_names(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_yaml(Opening);
 /// Converts any YAML to JSON, with numbers as strings. `path` is for messages.
 [[nodiscard]] std::string yaml_as_json(const char* op, const std::string& path,

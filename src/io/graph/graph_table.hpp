@@ -75,9 +75,12 @@ class GraphTable : public Table {
   /// Returns a warning about how the file was interpreted, or an empty string. It is valid once
   /// `next` has returned false.
   [[nodiscard]] virtual std::string warning() const { return {}; }
-  /// If a leaf had a list of named objects that was skipped, returns the children keys that the
-  /// user could pass to read those objects as nodes.
-  [[nodiscard]] virtual std::vector<std::string> keys_with_lost_children() const { return {}; }
+  /// The keys or elements that gave nodes, and those of named records that were left out although
+  /// only leaves have them.
+  struct ChildKeys {
+    std::vector<std::string> read{}, lost{};
+  };
+  [[nodiscard]] virtual ChildKeys child_keys() const { return {}; }
   /// Whether the names are IRIs.
   [[nodiscard]] virtual bool is_rdf() const noexcept { return false; }
   /// Whether the nodes are SKOS concepts; valid once `next` has returned false.

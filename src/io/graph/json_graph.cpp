@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/shown.hpp"
 #include "io/graph/formats.hpp"
 #include "io/graph/graph_table.hpp"
 #include "io/graph/json_detection.hpp"
@@ -116,6 +117,11 @@ class JsonNeighbours final : public DrawnTable {
     } else if (level == 2) {
       const std::string other = json_.name().empty() ? json_.text() : json_.name();
       if (begins) item_.read(json_);
+      if (kind == Kind::list && item_.size() > 0) {
+        refuse(
+            spiraltorch::text("a list below '", shown(other), "', which is taken for a neighbour"),
+            "only an edge's data, or format='jsontree' (--format) for a tree of names");
+      }
       draw_edge(other, node_, true, {}, begins ? item_.text("weight") : std::string_view{});
     }
     return true;

@@ -1,6 +1,5 @@
 // Reads trees of nested JSON objects.
 #include <algorithm>
-#include <set>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -41,19 +40,12 @@ class JsonTreeTable final : public NestedTable {
     if (needs_ids_) unseen_.push_back(given_.id);
   }
 
-  [[nodiscard]] std::vector<std::string> keys_with_lost_children() const override {
-    if (lost_keys_.empty() || !given_.children.empty()) return {};
-    std::vector<std::string> keys(children_keys_.begin(), children_keys_.end());
-    keys.insert(keys.end(), lost_keys_.begin(), lost_keys_.end());
-    return keys;
-  }
-
  private:
   using Kind = JsonTokenizer::Kind;
   // What an open object or list holds.
   struct Open {
     // `maybe` is an object that counts as a node only if it has a list of children.
-    enum class Holds : std::uint8_t { way, nodes, node, maybe, names } holds;
+    enum class Holds : std::uint8_t { way, nodes, node, maybe, names, keys } holds;
     std::int32_t node;      // the node that this object represents, or else the enclosing node
     std::size_t place = 0;  // length of the prefix of place_ that leads here
   };
@@ -63,10 +55,11 @@ class JsonTreeTable final : public NestedTable {
       set_line(json_.line());
       if (json_.kind() == Kind::end) {
         if (open_.back().holds == Open::Holds::maybe) drop_node();
-        if (open_.back().holds == Open::Holds::node) end_node(open_.back().node);
+        if (open_.back().holds == Open::Holds::node) label_parts_.erase(open_.back().node);
         place_.resize(open_.back().place);
         open_.pop_back();
-      } else if (dialect_.children.empty()) {
+      } else if (open_.empty() ? dialect_.children.empty()
+                               : open_.back().holds == Open::Holds::keys) {
         take_name_key();
       } else if (json_.kind() == Kind::object || json_.kind() == Kind::list) {
         begin_part();
@@ -76,11 +69,6 @@ class JsonTreeTable final : public NestedTable {
     }
     if (!unseen_.empty())
       fail_file(spiraltorch::text("no node has the key '", shown(unseen_[0]), "'"));
-  }
-
-  void end_node(std::int32_t node) {
-    label_parts_.erase(node);
-    if (node == skipped_.first && is_last(node)) lost_keys_.insert(skipped_.second);
   }
 
   // Returns whether the current value is a sibling of the root, as in {"roots": {"bar":
@@ -111,7 +99,7 @@ class JsonTreeTable final : public NestedTable {
       begin_in_nodes(node, object);
     } else if (is_node && holds_children(key)) {
       open_.back().holds = Holds::node;
-      children_keys_.insert(json_.name());
+      child_keys_.insert(json_.name());
       open_.push_back({Holds::nodes, node, place});
     } else if (is_node && object && key == kNamesWithin) {
       open_.push_back({Holds::names, node, place});
@@ -138,15 +126,17 @@ class JsonTreeTable final : public NestedTable {
   // looks like a child.
   void skip_part() {
     const std::size_t outside = json_.depth() - 1;
-    const std::pair list(open_.back().node, json_.name());
+    const std::string list = json_.name();
     const bool has_objects = json_.kind() == Kind::list && json_.next() == Kind::object;
     if (has_objects) leave_out("lists of objects that are no children");
+    bool is_named = false;
     while (json_.depth() > outside) {
       (void)json_.next();
-      if (!has_objects || json_.depth() != outside + 2 || skipped_.first == list.first) continue;
+      if (!has_objects || json_.depth() != outside + 2 || is_named) continue;
       const std::string key = json_key(json_.name());
-      if (is_listed("id code label title", key) || key.ends_with("name")) skipped_ = list;
+      is_named = is_listed("id code label title", key) || key.ends_with("name");
     }
+    if (is_named && open_.back().holds == Open::Holds::node) note_record(open_.back().node, list);
   }
 
   [[nodiscard]] bool holds_children(const std::string& key) {
@@ -213,6 +203,9 @@ class JsonTreeTable final : public NestedTable {
       if (holds) json_.skip();
       return;
     }
+    if (dialect_.has_records && kind == Kind::object && json_.name().empty() && node != kNoNode) {
+      return begin_in_nodes(node, true);
+    }
     if (!json_.name().empty() && !is_wrapper) {
       node = begin_node(node);
       set_name(node, json_.name(), 0);
@@ -224,7 +217,7 @@ class JsonTreeTable final : public NestedTable {
       const bool is_missing = kind == Kind::other && is_listed("null NaN", json_.text());
       set_name(begin_node(node), is_missing ? "" : json_.text(), 0);
     }
-    if (holds) open_.push_back({Open::Holds::names, node, 0});
+    if (holds) open_.push_back({Open::Holds::keys, node, 0});
   }
 
   JsonTokenizer json_;
@@ -233,9 +226,7 @@ class JsonTreeTable final : public NestedTable {
   std::vector<std::string> unseen_;  // keys from the options that no node has had so far
   // The label parts of each open node.
   std::unordered_map<std::int32_t, std::vector<std::string>> label_parts_;
-  std::set<std::string> children_keys_, lost_keys_;  // in their original spelling
-  // The last node that had a list of named objects beside its children, and that list's key.
-  std::pair<std::int32_t, std::string> skipped_{kNoNode, {}};
+
   std::vector<Open> open_;
   std::string place_;
   std::size_t id_rank_ = std::string::npos;  // the precedence rank of `id_key_`
@@ -248,10 +239,11 @@ bool is_json_tree(std::string_view head) { return json_tree_dialect(head).has_va
 std::unique_ptr<Table> open_json_tree(Opening o) {
   auto bytes = std::make_unique<Lookahead>(std::move(o.bytes));
   const std::string_view head = bytes->ahead(kHead);
-  JsonTreeDialect dialect =
-      json_tree_dialect(head.substr(0, kHead), normalised(o.options.keys).children)
-          .value_or(JsonTreeDialect{"children", "/"});
-  return std::make_unique<JsonTreeTable>(o, std::move(bytes), std::move(dialect));
+  const std::vector<std::string> children = normalised(o.options.keys).children;
+  auto dialect = json_tree_dialect(head.substr(0, kHead), children);
+  if (!dialect && children.empty()) dialect = json_names_dialect(head.substr(0, kHead));
+  if (!dialect) dialect = JsonTreeDialect{"children", "/"};
+  return std::make_unique<JsonTreeTable>(o, std::move(bytes), *std::move(dialect));
 }
 
 std::unique_ptr<Table> open_json_names(Opening o) {

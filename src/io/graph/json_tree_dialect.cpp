@@ -205,7 +205,7 @@ class JsonNameFinder {
       return std::all_of(value.begin(), value.end(), [&](const Json& item) {
         if (item.is_object()) return take(item, level);
         if (!names_json(item) || level == 1) return false;
-        below_.push_back(item.is_string() ? item.string() : item.dump());
+        add_name(item.is_string() ? item.string() : item.dump(), level);
         return true;
       });
     }
@@ -215,7 +215,7 @@ class JsonNameFinder {
           is_listed(kGraphKeys, key) || key == "nodes") {
         return false;
       }
-      (level > 1 ? below_ : top_).push_back(m.name);
+      add_name(m.name, level);
       if (m.value.is_object() || m.value.is_array()) {
         nested_ = nested_ || !m.value.empty();
         return take(m.value, level + 1);
@@ -224,17 +224,38 @@ class JsonNameFinder {
     });
   }
 
-  // Whether the lists refer to the top-level keys, as adjacency lists do.
+  void add_name(const std::string& name, int level) {
+    if (level < 3) (level > 1 ? below_ : top_).push_back(name);
+    is_deep_ = is_deep_ || (level > 2 && name != "weight");
+  }
+
+  // Whether the lists refer to the top-level keys, as adjacency lists do. Anything deeper is an
+  // edge's data only if every neighbour is a key, as networkx writes it.
   bool linked() {
     std::sort(top_.begin(), top_.end());
-    return top_.size() > 1 && std::any_of(below_.begin(), below_.end(), [&](const std::string& n) {
-             return std::binary_search(top_.begin(), top_.end(), n);
-           });
+    const auto keys = std::ranges::count_if(
+        below_, [&](const std::string& name) { return std::ranges::binary_search(top_, name); });
+    return top_.size() > 1 && keys > 0 && (!is_deep_ || keys == std::ssize(below_));
   }
 
   std::vector<std::string> top_, below_;
-  bool nested_ = false;
+  bool nested_ = false, is_deep_ = false;
 };
+
+// Whether a value has only names, as keys or in lists, and perhaps records in lists.
+bool holds_names(const Json& value, JsonTreeDialect& dialect) {
+  if (value.is_object()) {
+    return std::ranges::all_of(value.items(),
+                               [&](const JsonMember& m) { return holds_names(m.value, dialect); });
+  }
+  return value.is_null() || (value.is_array() && std::ranges::all_of(value, [&](const Json& item) {
+                               if (!has_json_name(item))
+                                 return names_json(item) ||
+                                        (item.is_object() && holds_names(item, dialect));
+                               dialect.has_records = true;
+                               return !is_no_json_tree(item);
+                             }));
+}
 
 // Returns the objects of a JSON Lines text, or an empty value for any other text.
 Json json_lines(std::string_view head) {
@@ -252,6 +273,13 @@ Json json_lines(std::string_view head) {
 }
 
 }  // namespace
+
+std::optional<JsonTreeDialect> json_names_dialect(std::string_view head) {
+  const Json beginning = json_beginning(head);
+  JsonTreeDialect out;
+  if (!beginning.is_object() || beginning.empty() || !holds_names(beginning, out)) return {};
+  return out;
+}
 
 JsonNameKeys json_name_keys(const Json& value) { return JsonNameFinder::dialect_of(value); }
 

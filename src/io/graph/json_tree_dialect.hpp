@@ -29,6 +29,7 @@ struct JsonTreeDialect {
   bool keyed = false;    ///< {"a": {"children": ["b"]}, "b": {}}: the roots' keys are their ids
   std::string id{}, name{};  ///< file-specific keys, normalised by `json_key`: "deptname"
   bool wrapped = false;      ///< treelib's {"a": {"children": ["b", {"c": {"children": []}}]}}
+  bool has_records = false;  ///< {"Tools": [{"name": "Saws"}]}: names are keys, and leaves records
 };
 
 /// The layout of an object whose keys may be node names.
@@ -38,6 +39,10 @@ enum class JsonNameKeys : std::uint8_t {
   graph,  ///< {"animal": ["mammal", "bird"], "mammal": ["dog"]}: the neighbours of each node
 };
 [[nodiscard]] JsonNameKeys json_name_keys(const Json& value);
+
+/// Returns the dialect of an object whose keys are taken for names, whatever they are. Returns
+/// nullopt if it has a text as a value, or records that name their parents.
+[[nodiscard]] std::optional<JsonTreeDialect> json_names_dialect(std::string_view head);
 
 /// Detects the layout from a text's beginning, or returns nullopt if it holds no tree. `children`
 /// are the children keys, if the caller gave any, normalised by `json_key`.

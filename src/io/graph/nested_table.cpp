@@ -18,6 +18,17 @@ std::int32_t NestedTable::begin_node(std::int32_t parent) {
   return static_cast<std::int32_t>(nodes_.size()) - 1;
 }
 
+GraphTable::ChildKeys NestedTable::child_keys() const {
+  ChildKeys out{.read = {child_keys_.begin(), child_keys_.end()}};
+  const auto has_children = [this](std::int32_t node) {
+    return nodes_[static_cast<std::size_t>(node)].has_children;
+  };
+  for (const auto& [key, nodes] : holders_) {
+    if (std::ranges::none_of(nodes, has_children)) out.lost.push_back(key);
+  }
+  return out;
+}
+
 void NestedTable::refer(std::int32_t parent, std::string_view text) {
   const std::int32_t node = begin_node(parent);
   nodes_[static_cast<std::size_t>(node)].is_reference = true;

@@ -5,6 +5,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -20,6 +22,7 @@ class NestedTable : public GraphTable {
  public:
   [[nodiscard]] Names node_names() const noexcept final { return names_; }
   [[nodiscard]] std::string warning() const final { return warning_; }
+  [[nodiscard]] ChildKeys child_keys() const final;
 
  protected:
   static constexpr std::int32_t kNoNode = -1;
@@ -38,8 +41,8 @@ class NestedTable : public GraphTable {
     nodes_.pop_back();
     further_texts_.erase(nodes_.size());
   }
-  /// Whether no node has been added after this one, so that it has no children yet.
-  [[nodiscard]] bool is_last(std::int32_t node) const { return node + 1 == std::ssize(nodes_); }
+  /// Notes a named record in a node, which was left out.
+  void note_record(std::int32_t node, const std::string& key) { holders_[key].push_back(node); }
   /// Stores an additional text for a node, if its key is selected.
   void set_cell(std::int32_t node, std::string_view key, std::string_view text) {
     if (is_text_key(key)) further_texts_[static_cast<std::size_t>(node)].emplace_back(key, text);
@@ -56,8 +59,9 @@ class NestedTable : public GraphTable {
   /// Whether the children of an unnamed node move up to its parent. If false, an unnamed node with
   /// children is an error.
   bool skips_unnamed_ = false;
-  bool needs_ids_ = false;  ///< whether the user gave the key of the ids
-  std::string id_key_;      ///< the key that the ids came from, for messages
+  std::set<std::string> child_keys_;  ///< the keys or elements that gave nodes
+  bool needs_ids_ = false;            ///< whether the user gave the key of the ids
+  std::string id_key_;                ///< the key that the ids came from, for messages
 
  private:
   struct Text {
@@ -92,6 +96,7 @@ class NestedTable : public GraphTable {
   void add_record(std::size_t i);
 
   std::string texts_, warning_;
+  std::map<std::string, std::vector<std::int32_t>> holders_;  // of named records, by their key
   std::unordered_map<std::size_t, std::vector<std::pair<std::string, std::string>>> further_texts_;
   std::vector<Node> nodes_;  // each parent precedes its children
   std::size_t next_ = 0;     // the next node to yield

@@ -64,6 +64,7 @@ class XmlNesting final : public XmlEvents {
   }
   void end(XmlName) override { open_.pop_back(); }
   void text(std::string_view) override {}
+  [[nodiscard]] bool needs_entities() const override { return false; }
 
   [[nodiscard]] const std::optional<XmlTreeDialect>& found() const noexcept { return found_; }
 
@@ -193,9 +194,12 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
       if (!element.id.text.empty() || !element.name.text.empty() || !element.note.text.empty()) {
         std::erase(unseen_, element.kind);
       }
+      child_keys_.insert(element.kind);
       tell_names(element);
     } else if (element.is_named && open_.size() > 1 && element.kind != "head") {
       leave_out(spiraltorch::text("'", shown(element.kind), "' elements"));
+      // The named elements of a mind map are its fonts, icons and links.
+      if (element.in_node && !skips_unnamed_) note_record(element.above, element.kind);
     }
     open_.pop_back();
   }

@@ -78,6 +78,7 @@ class YamlConverter : NonCopyable {
   }
   /// Whether some key has a scalar value, which shows that the keys are not just node names.
   [[nodiscard]] bool has_values() const { return has_values_; }
+  [[nodiscard]] bool has_keys() const { return keys_ > 0; }
   /// Whether some scalar without quotes spans several lines.
   [[nodiscard]] bool joins_lines() const { return joins_lines_; }
   /// Whether the text looks like records: some key with a scalar value occurs more than once, or
@@ -244,6 +245,13 @@ bool is_yaml(std::string_view head) {
   const std::string no_path;
   YamlConverter yaml("read", no_path, Errc::io, head);
   return (yaml.parses() || yaml.is_cut()) && yaml.has_records();
+}
+
+bool is_yaml_of_names(std::string_view head) {
+  const std::string no_path;
+  YamlConverter yaml("read", no_path, Errc::io, head);
+  const bool is_valid = yaml.parses() || (head.size() >= kHead && yaml.is_cut());
+  return is_valid && yaml.has_keys() && !yaml.has_values() && !yaml.joins_lines();
 }
 
 std::string yaml_as_json(const char* op, const std::string& path, std::string_view yaml) {

@@ -95,14 +95,15 @@ def test_no_header_does_not_turn_unknown_titles_into_nodes(options: list[str]) -
     write("a.csv", rows)
     nodes = set(embed("a.csv", "--no-header", *options).nodes)
 
-    # The first line of a short file may as well be an edge, so the user must say which it is.
+    # The first line may as well be an edge, so the user must say which it is.
     write("short.csv", [("unten", "oben"), *rows])
     assert "--no-header" in run("extend", MODEL, "short.csv").err
     assert len(HierarchyEmbedding.load(MODEL)) == len(nodes)
 
     more = [(f"Pan {i}", "pans") for i in range(40)]
     write("long.csv", [("unten", "oben"), *rows, *more])
-    assert set(extend("long.csv").nodes) == nodes | {child for child, _ in more}
+    assert "--no-header" in run("extend", MODEL, "long.csv").err
+    assert set(extend("long.csv", "--header").nodes) == nodes | {child for child, _ in more}
     assert extend("long.csv", "--no-header").parents("unten") == ["oben"]
 
 

@@ -97,14 +97,14 @@ def test_a_dash_that_names_a_file_is_reported(words):
     assert done.code == 0 and ("not standard output" in done.err) == Path("-").exists()
 
 
-@pytest.mark.parametrize("label", ["Office chairs", "Stools"])
-def test_another_label_for_a_known_id_is_reported(label):
-    Path("new.csv").write_text(f"id,parent_id,name\n13,11,{label}\n14,11,Benches\n")
-    done = run("extend", "shop.safetensors", "new.csv", "--add", "--json")
-    assert json.loads(done.out)["added"] == ["14"]
+def test_another_label_for_a_known_id_is_refused():
+    def add(label):
+        Path("new.csv").write_text(f"id,parent_id,name\n13,11,{label}\n14,11,Benches\n")
+        return run("extend", "shop.safetensors", "new.csv", "--add", "--json")
+
+    assert "'Stools' for Office chairs (13)" in add("Stools").err
+    assert json.loads(add("Office chairs").out)["added"] == ["14"]
     assert run("children", "shop.safetensors", "11").out == "Office chairs (13)\nBenches (14)\n"
-    assert ("other labels for known ids (1)" in done.err) == (label == "Stools")
-    assert ("'Stools' for Office chairs (13)" in done.err) == (label == "Stools")
 
 
 @pytest.mark.parametrize(("parent", "warns"), [("11", False), ("1l", True)])

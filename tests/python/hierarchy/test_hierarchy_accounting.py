@@ -193,13 +193,11 @@ def merged(records, nothing=""):
         ("parent child_a child_b", "-"),
     ],
 )
-def test_children_in_a_second_column_are_reported(tmp_path, titles, nothing):
+def test_children_in_a_second_column_are_refused(tmp_path, titles, nothing):
     records, edges = bill(titles, nothing=nothing)
-    with pytest.warns(RuntimeWarning, match="children were not read.*merge these columns") as said:
-        hierarchy = Hierarchy.read(as_csv(tmp_path, records))
-    lost = len(edges - set(hierarchy.edges_by_name()))
-    assert str(said[0].message).count(f"{lost} children") == 1
-    assert all(f"'{title}'" in str(said[0].message) for title in titles.split()[1:])
+    with pytest.raises(st.FormatError, match="(6|18) children.*merge these columns") as refusal:
+        Hierarchy.read(as_csv(tmp_path, records))
+    assert all(f"'{title}'" in str(refusal.value) for title in titles.split()[1:])
 
     whole = Hierarchy.read(as_csv(tmp_path, merged(records, nothing)))
     assert (set(whole.edges_by_name()), whole.report()["warnings"]) == (edges, [])
@@ -211,15 +209,16 @@ def test_such_rows_are_found_beyond_the_first_thousand(tmp_path, form):
     source = as_csv(tmp_path, records)
     if form == "json":
         source = saved(tmp_path, map(json.dumps, records), "table.jsonl")
-    report = Hierarchy.read(pa.Table.from_pylist(records) if form == "arrow" else source).report()
-    assert (report["edges"], report["records_without_node"]) == (1400, 100)
-    assert [warning[:12] for warning in report["warnings"]] == ["100 children"]
+    with pytest.raises(st.FormatError, match="100 children"):
+        Hierarchy.read(pa.Table.from_pylist(records) if form == "arrow" else source)
 
 
 def test_the_summary_and_info_show_the_count(tmp_path):
     file = as_csv(tmp_path, bill("parent child_a child_b", is_other=lambda i: i >= 18)[0])
-    assert "6 records without a node of their own" in Hierarchy.read(file).summary()
-    lines = [" ".join(line.split()) for line in run("info", str(file)).out.splitlines()]
+    given = {"columns": ["child_a"], "parents": ["parent"]}
+    assert "6 records without a node of their own" in Hierarchy.read(file, **given).summary()
+    facts = run("info", str(file), "--columns", "child_a", "--parent-columns", "parent").out
+    lines = [" ".join(line.split()) for line in facts.splitlines()]
     assert "records_without_node 6" in lines
     assert any("merge these columns" in line for line in lines)
 

@@ -55,7 +55,7 @@ def test_the_column_that_names_other_records_is_the_parent(read_text, titles):
     key, group, superior = titles
     for form, mark, repeats in itertools.product(["P%d", "10%03d"], ["XX", ""], [[], [5], [5, 9]]):
         rows = [
-            (form % i, f"Holder {n}", ["Works", "Parks"][i % 2], form % above(i) if i else mark)
+            (form % i, f"Holder {i}", ["Works", "Parks"][n % 2], form % above(i) if i else mark)
             for n, i in enumerate([*range(30), *repeats])
         ]
         found, _ = read_text(csv((key, "Name", group, superior), *rows))
@@ -113,8 +113,9 @@ def test_superiors_that_may_be_amounts_are_named_in_a_warning(read_text, ids, ma
         for i, own in enumerate(ids)
     ]
     text = csv(("Badge", "Name", "Parent Department", "Approver"), *rows)
-    [message] = read_text(text)[1]
-    found, _ = read_text(text, **advised(message))
+    found, [message] = read_text(text)
+    if "gives the parents" not in message:
+        found, _ = read_text(text, **advised(message))
     expected = {(str(ids[i]), str(ids[above(i)])) for i in range(1, len(ids))}
     assert edges(found) - {(str(ids[0]), mark)} == expected
 
@@ -268,6 +269,7 @@ def test_reverse_still_says_that_the_parents_come_first(read_text, rows, options
 
 def advised(message):
     """The options that a message names, as keyword arguments."""
+    message = re.sub(r" \(command: .*?\}\)", "", message)
     found = re.findall(r"\b(\w+)=(True|False|'[^']*'|\([^()]*\)|\[[^=]*\])", message)
     return {name: ast.literal_eval(value) for name, value in reversed(found)}  # the first choice
 
@@ -327,25 +329,6 @@ ADVICE = {
         "values alone",
         {(f"n{i}", f"n{j}") for i, _, j in TREE},
     ),
-    "doubted header": (
-        csv(
-            ("Foo", "Bar", "Baz"),
-            ("K3", "Di", "K7"),
-            ("K8", "Al", "-"),
-            ("K1", "Cy", "K8"),
-            ("K7", "Bo", "-"),
-        ),
-        {},
-        "header=False",
-        {("Foo", "Baz"), ("K3", "K7"), ("K1", "K8")},
-    ),
-    "unknown header": (csv(("zoo", "ark"), "ab", *PAIRS), {}, "header=True", {("a", "b"), *PAIRS}),
-    "skipped rows": (
-        csv(*((f"shelf{i}", f"p{29 + i // 3}", f"room{i // 6}", "east") for i in range(12))),
-        {},
-        "rows were skipped",
-        {(f"shelf{i}", f"room{i // 6}") for i in range(12)},
-    ),
     "arrows.txt": (
         "".join(f"{name} > Women\n" for name in "abcdefghij"),
         {},
@@ -371,19 +354,12 @@ def test_the_advice_of_a_warning_gives_the_right_edges(read_text, case):
     assert message not in said
 
 
-def test_padded_codes_say_what_was_inferred_and_prefixes_avoid_it(read_text):
+def test_padded_codes_with_two_digits_for_each_level(read_text):
     tails = [
         f + c + k for f in ("19", "20", "21", "22") for c in ("15", "16") for k in ("01", "02")
     ]
-    codes = sorted({f"43{tail[:size]:0<6}" for tail in tails for size in (0, 2, 4, 6)})
-    [message] = read_text(csv(("code", "title"), *((c, f"Goods {c}") for c in codes)))[1]
-    assert re.search(r"inferred to end after [\d, ]+ digits", message)
-
-    def prefixes(code):
-        return [code[:n].ljust(8, "0") if code[n - 2 : n] != "00" else "" for n in (2, 4, 6, 8)]
-
-    found, _ = read_text(
-        csv("abcd", *map(prefixes, codes)), columns=list("abcd"), **advised(message)
-    )
-    paths = [list(filter(None, prefixes(code))) for code in codes]
-    assert edges(found) == {(path[-1], path[-2]) for path in paths if len(path) > 1}
+    paths = [[f"43{tail[:size]:0<6}" for size in (0, 2, 4, 6)] for tail in tails]
+    codes = sorted({code for path in paths for code in path})
+    found, said = read_text(csv(("code", "title"), *((c, f"Goods {c}") for c in codes)))
+    assert edges(found) == {edge for path in paths for edge in itertools.pairwise(path[::-1])}
+    assert not said

@@ -144,8 +144,9 @@ def changes_between(old, new):
     }
 
 
+@pytest.mark.filterwarnings("ignore::RuntimeWarning")
 def test_random_edits_of_a_table_reach_the_skos_and_the_diff(tmp_path):
-    warned = 0
+    refused = 0
     for seed in range(120):
         thesaurus = EditedThesaurus(seed)
         before = copy.deepcopy(thesaurus.model)
@@ -157,23 +158,18 @@ def test_random_edits_of_a_table_reach_the_skos_and_the_diff(tmp_path):
         for edits in (["rename", "translate"], ["move", "add", "sort"], ["delete", "sort"]):
             for edit in thesaurus.rng.choices(edits, k=thesaurus.rng.randint(0, 3)):
                 getattr(thesaurus, edit)()
-        with warnings.catch_warnings(record=True) as caught:
-            warnings.simplefilter("always")
-            edited = read_rows(thesaurus.rows, tmp_path / "table.csv")
-        messages = " ".join(str(one.message) for one in caught)
-
         model = thesaurus.model
-        orphans = [c for c in model if not set(model[c]["parents"]) <= model.keys()]
-        assert ("without a row" in messages) == bool(orphans), seed
-        if orphans:
-            assert any(f"'{orphan}'" in messages for orphan in orphans), seed
-            warned += 1
+        if {p for c in model for p in model[c]["parents"]} - model.keys():
+            with pytest.raises(st.FormatError, match="some parents have no record"):
+                read_rows(thesaurus.rows, tmp_path / "table.csv")
+            refused += 1
             continue
+        edited = read_rows(thesaurus.rows, tmp_path / "table.csv")
         assert set(skos_of(edited, tmp_path)) == set(model_graph(model)), seed
         for newer in (edited, read_graph(skos_of(edited, tmp_path), tmp_path)):
             diff, expected = original.diff(newer), changes_between(before, model)
             assert {kind: set(getattr(diff, kind)) for kind in expected} == expected, seed
-    assert 10 < warned < 80
+    assert 10 < refused < 80
 
 
 @pytest.mark.filterwarnings("ignore::RuntimeWarning")
@@ -197,10 +193,7 @@ def test_every_writer_is_read_back_with_its_texts(tmp_path, suffix, layout):
 @pytest.mark.parametrize(
     ("node", "cells", "message"),
     [
-        ("shears", {"label": "Clippers"}, "rows of one id disagree.*/shears'"),
         ("shears", {"scopeNote@en": "Sharp"}, "rows of one id disagree.*/shears'"),
-        ("lasers", {"id": f"{V}saws"}, "rows of one id disagree.*/saws'"),
-        ("jigsaws", {"parent": "Gardn"}, "without a row.*'Gardn'.*/jigsaws'"),
         ("garden", {"parent": "Tools"}, "no top concepts: '.*/garden'"),
         ("jigsaws", {"label_language": ""}, "/jigsaws' have no language"),
         ("jigsaws", {"inScheme": ""}, "in no scheme.*/jigsaws'"),
@@ -215,6 +208,23 @@ def test_doubtful_edits_of_a_table_of_edges_warn(workshop, tmp_path, node, cells
         edited = read_rows(rows, tmp_path / "table.csv")
     if node == "garden":
         assert list(skos_of(edited, tmp_path).subjects(SKOS.topConceptOf)) == [V.tools]
+
+
+@pytest.mark.parametrize(
+    ("node", "cells", "message"),
+    [
+        ("shears", {"label": "Clippers"}, "/shears' has another label"),
+        ("lasers", {"id": f"{V}saws"}, "/saws' has another label"),
+        ("jigsaws", {"parent": "Gardn"}, "no record: 'Gardn'"),
+    ],
+)
+def test_edits_that_would_lose_or_invent_a_concept_are_refused(
+    workshop, tmp_path, node, cells, message
+):
+    rows = table_of(workshop, tmp_path / "table.csv", "edges")
+    [row for row in rows if row["id"] == f"{V}{node}"][-1].update(cells)
+    with pytest.raises(st.FormatError, match=message):
+        read_rows(rows, tmp_path / "table.csv")
 
 
 @pytest.mark.filterwarnings("error")

@@ -8,6 +8,7 @@ import shlex
 
 import pytest
 from cli_walk import run
+from reading_advice import advised
 
 import spiraltorch as st
 from spiraltorch.hierarchy import Hierarchy
@@ -168,7 +169,7 @@ def test_an_error_names_the_cycle_and_no_other_layout(write, more):
     message = refusal(path)
     assert "'Course 38' -> 'Course 39' -> 'Course 38'" in message
     assert re.findall(r"layout='(\w+)'", message) == ["edges"]
-    options = eval(f"dict({re.search('pass (.*) to read', message)[1]})")
+    [options] = advised(message)
     assert len(Hierarchy.read(path, **options).edges) == len(pairs)
 
 

@@ -8,6 +8,7 @@ import re
 import warnings
 
 import pytest
+from reading_advice import readings
 
 import spiraltorch as st
 from spiraltorch.hierarchy import Hierarchy
@@ -226,15 +227,19 @@ def test_levels_with_longer_titles(read):
         "Town name,Upper body,Region name\nAlba,Asti,Piemonte\nAsti,Asti,Piemonte\n"
         "Bra,Cuneo,Piemonte\nCuneo,Cuneo,Piemonte\nLodi,Lodi,Lombardia\n"
     )
-    assert h.path("Bra") == ["Piemonte", "Cuneo", "Bra"]
+    assert h.path_text("Bra") == "Piemonte > Cuneo > Bra"
     h = read("Division,Major Group,Description\nA,01,Crops\nA,02,Cattle\nB,10,Ores\nB,12,Coal\n")
     assert h.path("Coal") == ["B", "12"]
 
 
-def test_labelled_texts_are_not_records(root):
-    with pytest.warns(RuntimeWarning, match="'name' names the records, but was not read"):
-        products = Hierarchy.read(root / "examples" / "products.csv")
-    assert products.depth() == 2 and "columns not used: 'name';" in products.summary()
+def test_labelled_texts_may_be_records(root):
+    def read(**options):
+        return Hierarchy.read(root / "examples" / "products.csv", **options)
+
+    with pytest.warns(RuntimeWarning, match="'Low boys' and 'Lowboys'"):
+        leaves, classes = readings(read, "'name' names the records, but is not read")
+    assert (leaves.depth(), classes.depth()) == (3, 2)
+    assert "columns not used: 'name';" in classes.summary()
 
 
 def test_codes_beside_other_columns(read):
@@ -296,12 +301,6 @@ def test_parents_first_with_a_shared_child_are_refused(read):
     assert read(table, reverse=True).roots() == ["top"]
 
 
-def test_children_with_many_parents_only_warn(read):
-    with pytest.warns(RuntimeWarning, match="upside down"):
-        h = read("a,p1\na,p2\na,p3\nb,p1\nb,p4\nb,p5\nb,p6\n")
-    assert ("b", "p1") in h.edges_by_name()
-
-
 @pytest.mark.parametrize("names", [["mouse", "  dog", "  eel"], ["mouse", " dog", " eel"]])
 def test_blanks_before_children_are_no_indentation(read, names):
     h = read(zip(names, ["mammal", "mammal", "fish"], strict=True))
@@ -309,7 +308,7 @@ def test_blanks_before_children_are_no_indentation(read, names):
 
 
 def test_a_level_beside_parents_or_groups_is_no_depth(read):
-    with pytest.warns(RuntimeWarning, match="For the other, pass layout='depth'"):
+    with pytest.warns(RuntimeWarning, match="To read that one, pass layout='depth'"):
         h = read("supplier,tier,customer\nAcme,1,Ford\nBolt,2,Acme\nZip,1,Ford\nNut,2,Acme\n")
     assert parents(h) == {"Acme": "Ford", "Bolt": "Acme", "Zip": "Ford", "Nut": "Acme"}
     staff = [(f"{d} person {i}", n, d) for d in ("Sales", "IT") for i, n in enumerate("1222333")]
@@ -327,23 +326,31 @@ def test_top_codes_may_end_in_a_zero(read):
 @pytest.mark.parametrize(
     ("table", "warning"),
     [
-        ("employee,manager\nAnn,\nBob,ANN\nCem,Ann\n", "'Ann' and 'ANN'"),
         ("level1,level2\nÉpices,a\nÉPICES,b\n", "'Épices' and 'ÉPICES'"),
         ("child,parent\nIce cream,Food\nIcecream,Food\n", "'Ice cream' and 'Icecream'"),
-        ("".join(f"p{i},q{min(i, 8)}\n" for i in range(10)), "flat forest"),
-        ("".join(f"{i},{100 + min(i, 7)}\n" for i in range(10)), "measurements"),
         ("code,title\n1,a\n11,b\n12,c\n13,d\n14,e\n7,f\n", "such as '7'"),
-        ("code,title\n1,a\n1.1,b\n1.2,c\n1.1,d\n", "'1.1' has several titles"),
         (
             "section,group,title\nA,,a\nD1,,b\n,11,c\n,12,d\nB,,e\nD2,,f\n,21,g\n",
             "2 of 4 roots have no children",
         ),
-        ("Things\n\nAnimal\n  dog\n  cat\nPlant\n  oak\n", "'Things'.*header"),
     ],
 )
 def test_suspicious_results_warn(read, table, warning):
     with pytest.warns(RuntimeWarning, match=warning):
         read(table)
+
+
+@pytest.mark.parametrize(
+    ("table", "cause", "nodes"),
+    [
+        ("".join(f"p{i},q{min(i, 8)}\n" for i in range(10)), "flat forest", 19),
+        ("".join(f"{i},{100 + min(i, 7)}\n" for i in range(10)), "measurements", 18),
+        ("Things\n\nAnimal\n  dog\n  cat\nPlant\n  oak\n", "'Things'.*header", 6),
+    ],
+)
+def test_results_that_are_rarely_right_are_refused(read, table, cause, nodes):
+    [confirmed] = readings(lambda **options: read(table, **options), cause)
+    assert len(confirmed) == nodes
 
 
 def test_a_header_of_paths_and_a_fence_are_no_nodes(read):

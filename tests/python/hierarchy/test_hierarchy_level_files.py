@@ -93,26 +93,14 @@ def test_one_flat_record_of_names_is_no_map_of_parents(tmp_path: Path) -> None:
 EDGES = "child,parent\n11,1\n12,1\n21,2\n22,2\n"
 
 
-@pytest.mark.parametrize("synonym", ["", "2,22,Varnish\n"])
-def test_names_beside_two_columns_of_ids_label_the_descendants(
-    tmp_path: Path, synonym: str
-) -> None:
-    rows = "1,11,Saws\n1,12,Drills\n2,21,Primer\n2,22,Gloss\n" + synonym
+def test_names_beside_two_columns_of_ids_label_those_with_a_name_each(tmp_path: Path) -> None:
+    rows = "1,11,Saws\n1,12,Drills\n2,21,Primer\n2,22,Gloss\n"
     h = read(tmp_path, [EDGES, "category_id,subcategory_id,name\n" + rows])
     assert edges(h) == {("Saws", "1"), ("Drills", "1"), ("Primer", "2"), ("Gloss", "2")}
 
 
-@pytest.mark.parametrize(
-    "rows",
-    [
-        "1,11,Tools\n1,12,Tools\n2,21,Paint\n",
-        "1,21,Tools\n1,22,Outils\n2,11,Paint\n",
-        "1,11,Tools\n1,11,Outils\n2,21,Paint\n2,21,Peinture\n",
-    ],
-    ids=["one name each", "no descendants", "two languages"],
-)
-def test_other_names_stay_with_the_first_column_of_ids(tmp_path: Path, rows: str) -> None:
-    h = read(tmp_path, [EDGES, "category_id,example_id,name\n" + rows])
+def test_names_may_belong_to_the_first_column_of_ids(tmp_path: Path) -> None:
+    h = read(tmp_path, [EDGES, "category_id,example_id,name\n1,11,Tools\n1,12,Tools\n2,21,Paint\n"])
     assert edges(h) == {("11", "Tools"), ("12", "Tools"), ("21", "Paint"), ("22", "Paint")}
 
 
@@ -121,14 +109,14 @@ def test_the_report_lists_the_unused_columns_of_all_files(tmp_path: Path) -> Non
     assert read(tmp_path, texts).report()["unused_columns"] == ["'price'", "'stock'"]
 
 
-def test_only_parents_without_a_row_in_any_file_are_reported(tmp_path: Path) -> None:
+def test_only_parents_without_a_row_in_any_file_are_refused(tmp_path: Path) -> None:
     texts = [
         "id,parent,label\n1,,Shop\n2,1,Tools\n5,3,Gloss\n6,4,Tape\n7,8,Tea\n10,9,Mats\n",
-        "id,parent,label,stock\n3,4,Paint,20\n4,,Office,30\n",
+        "code,parent_code,name\n3,4,Paint\n4,,Office\n",
         "id,name\n8,Food\n",
     ]
-    with pytest.warns(RuntimeWarning, match="parents without a row .*: '9'. .* those of '10'$"):
-        assert len(read(tmp_path, texts).report()["warnings"]) == 1
+    with pytest.raises(ValueError, match=r"some parents have no record: '9'\."):
+        read(tmp_path, texts)
 
 
 @pytest.mark.parametrize("title", ["title", "description", "text", "nom", "name"])
@@ -143,13 +131,13 @@ def test_no_title_hides_that_tables_count_from_one(
         read(tmp_path, [regions, towns], **options)
 
 
-def test_the_names_of_the_parents_must_not_become_aliases(tmp_path: Path) -> None:
+def test_the_parents_get_their_own_names(tmp_path: Path) -> None:
     texts = [
         "id,name\nN,North\nS,South\n",
         "id,region_id,name\nN1,N,Alby\nN2,N,Brill\nS1,S,Corby\n",
     ]
-    with pytest.raises(ValueError, match=r"0\.csv: got other labels for nodes"):
-        read(tmp_path, texts, columns=("name", "region_id"))
+    h = read(tmp_path, texts, columns=("name", "region_id"))
+    assert edges(h) == {("Alby", "North"), ("Brill", "North"), ("Corby", "South")}
 
 
 def test_a_third_level_is_not_dropped(tmp_path: Path) -> None:
@@ -163,23 +151,10 @@ def test_a_third_level_is_not_dropped(tmp_path: Path) -> None:
         read(tmp_path, texts, columns=("id", "region_id"))
 
 
-@pytest.mark.parametrize(
-    "texts",
-    [
-        [
-            "id,parent_id\nC1,\nC2,C1\nC3,C2\nC4,C2\nC5,C1\n",
-            wrapped("root_id,id,name C1,C1,Shop C1,C2,Tools C1,C3,Saws C1,C4,Drills C1,C5,Paint"),
-        ],
-        [
-            wrapped("level,name 0,Shop 1,Tools 2,Saws 2,Drills"),
-            wrapped("level,name 1,Paint 2,Gloss 2,Primer 2,Matt"),
-        ],
-    ],
-    ids=["names with their root", "pages with depths"],
-)
-def test_wrapped_records_need_a_title_of_parents(tmp_path: Path, texts: list[str]) -> None:
-    with pytest.raises(ValueError, match=r"\.json: got wrapped records without a title of parents"):
-        read(tmp_path, texts)
+def test_wrapped_names_with_a_column_of_roots(tmp_path: Path) -> None:
+    names = wrapped("root_id,id,name C1,C1,Shop C1,C2,Tools C1,C3,Saws")
+    h = read(tmp_path, ["id,parent_id\nC1,\nC2,C1\nC3,C2\n", names])
+    assert edges(h) == {("Tools", "Shop"), ("Saws", "Tools")}
 
 
 def test_na_is_a_given_parent_only_with_a_label(tmp_path: Path) -> None:
@@ -187,8 +162,7 @@ def test_na_is_a_given_parent_only_with_a_label(tmp_path: Path) -> None:
         "id,name,unit_id,stock\n1,Shop,NA,5\n4,Saws,2,7\n6,Drills,2,7\n7,Gloss,3,9\n",
         "id,name,unit_id\n2,Tools,1\n5,Files,2\n3,Paint,1\n8,Primer,3\n",
     ]
-    with pytest.raises(ValueError, match="got the root 'NA' without a label"):
-        read(tmp_path, texts, columns=("name", "unit_id"), id="id")
+    assert read(tmp_path, texts, columns=("name", "unit_id"), id="id").roots() == ["1"]
 
     texts = [
         "id,name,region_id\nCA,Canada,NA\nMX,Mexico,NA\nFR,France,EU\n",

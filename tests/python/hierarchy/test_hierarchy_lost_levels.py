@@ -1,13 +1,12 @@
 """No level is lost in silence, and the options that a warning gives read it."""
 
-import ast
 import json
 import random
-import re
 
 import pytest
 import yaml
 from cli_walk import run
+from reading_advice import advised, readings
 
 import spiraltorch as st
 from spiraltorch import Hierarchy
@@ -35,11 +34,8 @@ def warnings_of(path, word="pass "):
     return [text for text in Hierarchy.read(path).report()["warnings"] if word in text]
 
 
-def advice(warning):
-    """The options after each "pass"."""
-    calls = [f"f({text})" for text in re.findall(r"pass (.*?)(?:\. For|$)", warning)]
-    keywords = [ast.parse(call, mode="eval").body.keywords for call in calls]
-    return [{one.arg: ast.literal_eval(one.value) for one in some} for some in keywords]
+def readings_of(path, cause):
+    return readings(lambda **options: Hierarchy.read(path, **options), cause)
 
 
 ACCOUNTS = {
@@ -61,9 +57,8 @@ def accounts():
 def test_account_numbers_beside_titled_groups_name_both_readings(saved, title):
     rows = [row[:3] for row in accounts()]
     path = saved([("account_code", "account_name", title), *rows])
-    [warning] = warnings_of(path, "another hierarchy")
-    own, other = (Hierarchy.read(path, **options) for options in advice(warning))
-    assert edges(own) == edges(Hierarchy.read(path))
+    other, own = readings_of(path, "another hierarchy")
+    assert own.parents("1100") == ["1000"]
     assert edges(other) == {(name, group) for _, name, group in rows}
     assert other.parents("1100") == ["Asset"]  # the numbers stay the ids
     assert "another hierarchy" in run("info", str(path)).out
@@ -72,9 +67,8 @@ def test_account_numbers_beside_titled_groups_name_both_readings(saved, title):
 def test_several_columns_of_groups_become_levels(saved):
     rows = [(code, name, subgroup, group) for code, name, group, subgroup in accounts()]
     path = saved([("code", "name", "detail type", "type"), *rows])
-    [warning] = warnings_of(path, "another hierarchy")
     expected = {edge for row in rows for edge in (row[1:3], row[2:4])}
-    assert edges(Hierarchy.read(path, **advice(warning)[1])) == expected
+    assert edges(readings_of(path, "another hierarchy")[0]) == expected
 
 
 def test_codes_without_padding_or_without_groups_have_no_rival(saved):
@@ -107,9 +101,7 @@ def test_namesakes_do_not_drop_the_leaves_in_silence(saved, titles):
     columns = ["sku", "name", "category", "subcategory", "price"]
     table = [[row[columns.index(title)] for title in titles.split()] for row in rows]
     path = saved([titles.split(), *table])
-    [warning] = warnings_of(path)
-    [options] = advice(warning)
-    whole = Hierarchy.read(path, **options)
+    whole, _ = readings_of(path, "names the records")
     assert len(whole.leaves()) == len(rows)
     assert edges(whole) >= {(row[1], row[3]) for row in rows if row[1] != rows[5][1]}
 
@@ -137,8 +129,9 @@ def shop(key, item, **more):
 def test_a_level_under_another_key_is_named(saved, suffix, dump, name_key, more):
     tree = shop("Products", lambda name: {"price": 1, name_key: name}, **more)
     path = saved(dump(tree), f"tree.{suffix}")
-    [warning] = warnings_of(path)
-    [options] = advice(warning)
+    with pytest.raises(st.FormatError, match="'Products'") as refusal:
+        Hierarchy.read(path)
+    options, _ = advised(refusal.value)
     assert options == {"children": ["subcategories", "Products"]}
     whole = Hierarchy.read(path, **options)
     assert edges(whole) >= {(name, kind) for kind in KINDS for name in KINDS[kind]}

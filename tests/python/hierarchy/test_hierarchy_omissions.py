@@ -10,6 +10,7 @@ from typing import Any
 
 import networkx as nx
 import pytest
+from reading_advice import SPELLINGS, advised, readings
 
 import spiraltorch as st
 from spiraltorch.hierarchy import Hierarchy
@@ -36,7 +37,9 @@ def edges(groups: str) -> Edges:
 
 def advice(message: str) -> dict[str, Any]:
     """The first options that a message spells out."""
-    found = re.search(r"(?:layout|columns)=.*?(?= if |;|$)", message)
+    if SPELLINGS.search(message):
+        return advised(message)[0]
+    found = re.search(r"(?:layout|columns)=.*", message)
     assert found, message
     call = ast.parse(f"read({found[0]})", mode="eval").body
     assert isinstance(call, ast.Call)
@@ -73,12 +76,17 @@ OMITTED = {
 
 
 @pytest.mark.parametrize(("rows", "named", "expected"), OMITTED.values(), ids=OMITTED)
-def test_read_warns_and_its_advice_includes_the_omission(
+def test_the_advice_includes_the_omission(
     tmp_path: Path, rows: str, named: str, expected: str
 ) -> None:
     path = saved(tmp_path, rows)
-    (warning,) = [one for one in Hierarchy.read(path).report()["warnings"] if re.search(named, one)]
-    whole = Hierarchy.read(path, **advice(warning))
+    try:
+        (message,) = Hierarchy.read(path).report()["warnings"]
+        assert "closure" in message
+    except st.FormatError as refusal:
+        message = str(refusal)
+    assert re.search(named, message)
+    whole = Hierarchy.read(path, **advice(message))
     assert labelled(whole) == edges(expected)
     assert not whole.report()["warnings"]
     assert labelled(Hierarchy.read(path, **whole.report()["options"])) == edges(expected)
@@ -117,10 +125,11 @@ def test_read_does_not_warn_of_attributes(tmp_path: Path) -> None:
     assert Hierarchy.read(saved(tmp_path, " / ".join(rows))).report()["warnings"] == []
 
 
-def test_read_warns_of_rows_skipped_for_a_relation_by_chance(tmp_path: Path) -> None:
+def test_read_refuses_to_skip_rows_for_a_relation_by_chance(tmp_path: Path) -> None:
     rows = " / ".join(f"shelf{i},p{29 + i // 3},room{i // 6},east" for i in range(12))
-    with pytest.warns(RuntimeWarning, match="9 rows were skipped"):
-        Hierarchy.read(saved(tmp_path, rows))
+    path = saved(tmp_path, rows)
+    both = readings(lambda **options: Hierarchy.read(path, **options), "9 rows would be skipped")
+    assert [len(h.edges) for h in both] == [12, 3]
 
 
 @pytest.mark.parametrize(
@@ -222,7 +231,7 @@ def test_read_says_why_it_refuses_a_table(tmp_path: Path, rows: str, reason: str
         Hierarchy.read(saved(tmp_path, rows))
 
 
-def test_read_warns_of_concepts_without_an_id(tmp_path: Path) -> None:
+def test_read_refuses_concepts_without_an_id(tmp_path: Path) -> None:
     rows = "id,parent,prefLabel@en,altLabel@en / 1,,Tools, / 2,1,Saws,Blades"
-    with pytest.warns(RuntimeWarning, match="2 of the first 4 rows have texts.*'id'"):
+    with pytest.raises(st.FormatError, match="2 of the first 4 rows have texts.*'id'"):
         Hierarchy.read(saved(tmp_path, rows + " / ,,,Cutters / ,,Hammers,"))

@@ -9,6 +9,7 @@ import shlex
 
 import pytest
 from cli_walk import run
+from reading_advice import advised
 
 import spiraltorch as st
 from spiraltorch.hierarchy import Hierarchy
@@ -47,8 +48,7 @@ def refusal(path, **options):
 
 
 def first_suggestion(path):
-    call = ast.parse("f(" + re.search("Pass (.*?) if ", refusal(path))[1] + ")").body[0].value
-    return {one.arg: ast.literal_eval(one.value) for one in call.keywords}
+    return advised(refusal(path))[0]
 
 
 def test_ids_beside_levels_become_names(write):
@@ -337,12 +337,6 @@ def test_labels_of_yfiles_and_empty_nodes_of_mind_maps(write):
     mind = '<map><node TEXT="A"><node TEXT="B"><node TEXT=""><node TEXT="C"/>'
     mind += "</node></node></node></map>"
     assert edges(Hierarchy.read(write(mind, "t.mm"))) == "B<A C<B"
-
-
-def test_a_key_among_the_items_of_two_levels_warns(write):
-    path = write("Food: [Tea] / Travel: [Fuel] / Home: [Rent] / Work: [Tools, Travel]", "t.yaml")
-    with pytest.warns(RuntimeWarning, match="'Travel' is a key and an item of 'Work'"):
-        Hierarchy.read(path)
 
 
 @pytest.mark.parametrize("name", ["Crème brûlée", "Hà Nội", "Łódź", "Αθήνα"])

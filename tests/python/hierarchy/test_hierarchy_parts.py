@@ -75,10 +75,9 @@ def test_parts_of_a_list_of_codes(tmp_path: Path) -> None:
     assert leaf_paths(h) == {"Farming>Crops>Rice", "Farming>Crops>Oats", "Farming>Animals>Sheep"}
 
 
-def test_the_root_of_a_part_joins_the_only_node_of_its_name(tmp_path: Path) -> None:
-    top = "Shop,Men,Shoes\nShop,Women,Hats\n"
-    h = read(tmp_path, [LEVELS + part for part in (*SHOES, top)])
-    assert leaf_paths(h) == {f"Shop>{path}" for path in (*SHOE_PATHS, "Women>Hats")}
+def test_the_root_of_a_part_stays_apart_from_a_namesake_in_another(tmp_path: Path) -> None:
+    h = read(tmp_path, [LEVELS + part for part in (*SHOES, "Shop,Men,Hats\n")])
+    assert leaf_paths(h) == {*SHOE_PATHS, "Shop>Men>Hats"}
 
 
 def test_a_root_stays_apart_from_a_namesake_in_its_own_part(tmp_path: Path) -> None:
@@ -91,7 +90,6 @@ HOME = {"Home>Kitchen>Pans", "Home>Kitchen>Pots", "Home>Bath"}
 GARDEN = {"Garden>Tools>Rakes", "Garden>Plants"}
 
 
-@pytest.mark.filterwarnings("ignore:.*share no node")
 @pytest.mark.parametrize("order", [1, -1])
 @pytest.mark.parametrize(
     ("header", "home", "garden"),
@@ -100,7 +98,7 @@ GARDEN = {"Garden>Tools>Rakes", "Garden>Plants"}
         (
             "level,name\n",
             "0,Home|1,Kitchen|2,Pans|2,Pots|1,Bath",
-            "1,Garden|2,Tools|3,Rakes|2,Plants",
+            "0,Garden|1,Tools|2,Rakes|1,Plants",
         ),
         (
             "path,count\n",
@@ -110,7 +108,7 @@ GARDEN = {"Garden>Tools>Rakes", "Garden>Plants"}
         (
             "level,name\n",
             "L0,Home|L1,Kitchen|L2,Pans|L2,Pots|L1,Bath",
-            "L1,Garden|L2,Tools|L3,Rakes|L2,Plants",
+            "L0,Garden|L1,Tools|L2,Rakes|L1,Plants",
         ),
         (
             "account,balance\n",
@@ -130,7 +128,7 @@ GARDEN = {"Garden>Tools>Rakes", "Garden>Plants"}
     ],
     ids=[
         "blank levels",
-        "first depth",
+        "depths",
         "separator",
         "named depths",
         "indents",
@@ -169,19 +167,17 @@ def test_a_part_may_continue_the_branch_of_the_one_before(
     assert leaf_paths(read(tmp_path, parts)) == HOME | GARDEN
 
 
-@pytest.mark.filterwarnings("ignore:.*share no node")
 @pytest.mark.parametrize("order", [1, -1])
 @pytest.mark.parametrize(
     ("first", "second", "expected"),
     [
         ("1,A,|2,B,1|3,C,1", "4,D,|5,E,D|6,F,E", "A>B A>C D>E>F"),
         ("1,A,|2,B,1|3,C,1|7,G,1|8,H,7|9,I,3", "4,D,|5,E,D|6,F,E", "A>B A>C>I A>G>H D>E>F"),
-        ("1,A,|2,B,A|3,C,A", "11,A,|12,D,A|13,E,D", "A>B A>C A>D>E"),
         ("1,A,NA|2,B,1|3,C,NA|4,D,3", "5,E,-1|6,F,5|7,G,-1|8,H,7", "A>B C>D E>F G>H"),
         ("1,A,|2,B,1|3,C,1", "5,D,2|6,E,2", "A>B>D A>B>E A>C"),
         ("1,A,|2,B,A|3,C,A", "5,D,B|6,E,B", "A>B>D A>B>E A>C"),
     ],
-    ids=["ids and names", "mostly ids", "a new id", "markers", "ids of others", "names of others"],
+    ids=["ids and names", "mostly ids", "markers", "ids of others", "names of others"],
 )
 def test_each_file_keeps_its_way_to_write_parents(
     tmp_path: Path, first: str, second: str, expected: str, order: int
@@ -190,7 +186,6 @@ def test_each_file_keeps_its_way_to_write_parents(
     assert leaf_paths(read(tmp_path, parts)) == set(expected.split())
 
 
-@pytest.mark.filterwarnings("ignore:.*share no node")
 @pytest.mark.parametrize("order", list(itertools.permutations(range(3))), ids=str)
 @pytest.mark.parametrize(
     ("rows", "expected"),
@@ -200,7 +195,7 @@ def test_each_file_keeps_its_way_to_write_parents(
         ("1,A,|2,B, 3,C,A|4,D,B 5,E,1|6,F,2", "A>C A>E B>D B>F"),
         ("1,A,|2,B,1|3,C,2 4,D,|5,E,D 6,F,3|7,G,1", "A>B>C>F A>G D>E"),
         ("1,A,0|2,B,0 0,C,A|4,D,B 5,E,C|6,F,D", "A>C>E B>D>F"),
-        ("1,A,|2,B,A|3,C,2|4,D,B 5,E,D|6,F,A 7,G,E", "2>C A>B>D>E>G A>F"),
+        ("1,A,|2,B,A|3,C,2|4,D,B 5,E,D|6,F,A 7,G,E", "A>B>C A>B>D>E>G A>F"),
     ],
     ids=[
         "mostly names",
@@ -208,7 +203,7 @@ def test_each_file_keeps_its_way_to_write_parents(
         "shared roots",
         "a tree between",
         "an id like a marker",
-        "a group like an id",
+        "both in one part",
     ],
 )
 def test_parts_refer_to_each_other_by_id_and_by_name(
@@ -225,19 +220,10 @@ def test_parts_with_mixed_parents_keep_their_marker_of_roots(tmp_path: Path, mar
     assert leaf_paths(h) == {"A>B>C>D", "A>B>E", "X"}
 
 
-@pytest.mark.filterwarnings("ignore:.*share no node")
-@pytest.mark.parametrize(
-    ("rows", "nodes"),
-    [
-        ("1,A,|2,B,A|3,C,B 4,D,C|5,E,D 11,X,|12,Y,11|13,Z,12", "A B C D E 11 12 13"),
-        ("1,A,|2,B,A|3,C,B 11,X,|12,B,11|13,Z,12", "A B C 11 12 13"),
-    ],
-    ids=["a tree in two parts", "a namesake"],
-)
-def test_independent_trees_keep_their_own_names(tmp_path: Path, rows: str, nodes: str) -> None:
-    h = read(tmp_path, ["id,name,parent\n" + part.replace("|", "\n") for part in rows.split()])
-    assert set(h.nodes) == set(nodes.split())
-    assert len(h.roots()) == 2
+def test_a_part_that_restates_the_root_may_count_its_depths_anew(tmp_path: Path) -> None:
+    rows = ["1,Shop\n2,Men\n3,Ties\n", "0,Shop\n1,Toys\n", "1,Shop\n2,Food\n"]
+    h = read(tmp_path, ["level,name\n" + part for part in rows])
+    assert leaf_paths(h) == {"Shop>Men>Ties", "Shop>Toys", "Shop>Food"}
 
 
 def test_a_group_that_would_close_a_cycle_is_no_id(tmp_path: Path) -> None:
@@ -329,20 +315,18 @@ def test_snapshots_with_depths(tmp_path: Path, last: str) -> None:
 def test_a_snapshot_with_other_titles_is_not_taken_for_labels(tmp_path: Path) -> None:
     year = "id,name,depth\n1,Shop,0\n2,Men,1\n3,Shoes,2\n4,Women,1\n"
     last = year.replace("depth", "level") + "5,Hats,2\n"
-    with pytest.raises(ValueError, match="3 files without parents"):
-        read(tmp_path, [year, year, last])
+    assert leaf_paths(read(tmp_path, [year, year, last])) == {"Shop>Men>Shoes", "Shop>Women>Hats"}
 
 
 def test_row_numbers_count_in_their_own_file(tmp_path: Path) -> None:
     parts = ["name,row\nanimal,-1\ndog,0\n", "name,row\nplant,-1\noak,0\n"]
-    with pytest.warns(RuntimeWarning, match="share no node"):
-        h = read(tmp_path, parts, layout="parent_rows")
+    h = read(tmp_path, parts, layout="parent_rows")
     assert leaf_paths(h) == {"animal>dog", "plant>oak"}
 
 
 def test_a_number_with_other_parents_in_two_parts_is_refused(tmp_path: Path) -> None:
     parts = ["id,parent_id\n1,\n2,1\n3,1\n", "id,parent_id\n1,\n2,1\n3,2\n"]
-    with pytest.raises(ValueError, match=r"part-1\.csv: got '3' with the parent '2'"):
+    with pytest.raises(ValueError, match=r"part-1\.csv: '3' has another parent"):
         read(tmp_path, parts)
 
 
@@ -356,7 +340,7 @@ def test_a_number_with_other_parents_in_two_parts_is_refused(tmp_path: Path) -> 
 def test_a_number_with_other_labels_in_two_parts_is_refused(
     tmp_path: Path, header: str, first: str, second: str
 ) -> None:
-    with pytest.raises(ValueError, match=r"part-1\.csv: got '1' with the label 'X'"):
+    with pytest.raises(ValueError, match=r"part-1\.csv, line 2.*'1' has another label"):
         read(tmp_path, [f"{header}\n{rows}\n" for rows in (first, second)])
     second = second.replace("X", "A").replace("Y", "B")
     h = read(tmp_path, [f"{header}\n{rows}\n" for rows in (first, second)])

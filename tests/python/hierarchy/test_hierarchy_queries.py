@@ -333,7 +333,7 @@ def test_problems_are_cycles_duplicate_siblings_and_stray_roots(shop, tmp_path):
     assert shop.problems() == []
     rows = "20,3,Laptops\n21,99,Lost\n22,,Alone\n23,24,Hen\n24,23,Egg\n"
     (tmp_path / "bad.csv").write_text(SHOP + rows, encoding="utf-8")
-    problems = Hierarchy.read(tmp_path / "bad.csv").problems()
+    problems = Hierarchy.read(tmp_path / "bad.csv", columns=("id", "parent_id")).problems()
     assert sorted((p["kind"], sorted(p["nodes"])) for p in problems) == [
         ("cycle", ["23", "24"]),
         ("duplicate_label", ["20", "4"]),

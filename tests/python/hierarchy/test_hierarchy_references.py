@@ -1,6 +1,7 @@
 """Which column of people's tables refers to another record, where several could."""
 
 import pytest
+from reading_advice import readings
 
 import spiraltorch as st
 from spiraltorch.embed import Hierarchy
@@ -120,7 +121,7 @@ REFERENCES = {
 }
 
 
-@pytest.mark.filterwarnings("ignore:the parents were taken from .* by its values alone")
+@pytest.mark.filterwarnings("ignore:.* gives the parents by its values alone")
 @pytest.mark.parametrize("table", REFERENCES)
 def test_the_column_that_refers_to_other_records_holds_the_parents(tmp_path, table):
     assert sorted(read(tmp_path, table).edges_by_name()) == sorted(REFERENCES[table])
@@ -155,11 +156,13 @@ def test_a_group_of_numbered_records_is_no_mark(tmp_path):
     assert sorted(h.edges_by_name()) == [("1", "Clothes"), ("2", "Clothes")]
 
 
-def test_zero_marks_a_root_where_a_parent_has_no_record(tmp_path):
-    h = read(tmp_path, "ID,Name,Manager ID / 1,Ann,0 / 2,Bob,1 / 3,Cy,9 / 4,Di,2")
-    assert sorted(h.edges_by_name()) == [("2", "1"), ("3", "9"), ("4", "2")]
-    h = read(tmp_path, "ID,Name,Manager ID / E1,Ann,0 / E2,Bob,E1 / E3,Cy,E9")
-    assert sorted(h.edges_by_name()) == [("E2", "E1"), ("E3", "E9")]
+@pytest.mark.parametrize("prefix", ["", "E"])
+def test_zero_marks_a_root_where_a_parent_has_no_record(tmp_path, prefix):
+    table = (
+        f"ID,Name,Manager ID / {prefix}1,Ann,0 / {prefix}2,Bob,{prefix}1 / {prefix}3,Cy,{prefix}9"
+    )
+    h, _ = readings(lambda **options: read(tmp_path, table, **options), f"record: '{prefix}9'")
+    assert h.roots() == [f"{prefix}1", f"{prefix}9"]
 
 
 def test_zero_is_a_group_where_no_parent_has_a_record(tmp_path):
@@ -262,10 +265,10 @@ def test_a_department_may_be_called_like_a_column(tmp_path):
     assert sorted(h.edges_by_name()) == [("Food", "Oslo"), ("Sales", "Rome"), ("Toys", "Rome")]
 
 
-def test_an_unlinked_first_line_of_a_long_list_warns(tmp_path):
+def test_an_unlinked_first_line_of_a_long_list_is_refused(tmp_path):
     table = "cat,feline / canine,animal" + "".join(f" / {c}og,canine" for c in "abcdefgh")
-    with pytest.warns(RuntimeWarning, match="'cat' and 'feline'.*header=False"):
-        assert len(read(tmp_path, table).edges) == 9
+    both = readings(lambda **options: read(tmp_path, table, **options), "'cat' and 'feline'")
+    assert [len(h.edges) for h in both] == [9, 10]
 
 
 def test_levels_that_are_filled_up_with_their_last_name(tmp_path):

@@ -5,6 +5,7 @@ import itertools
 import re
 
 import pytest
+from reading_advice import advised, readings
 
 import spiraltorch as st
 from spiraltorch import Hierarchy
@@ -83,30 +84,29 @@ def test_no_doubtful_column_displaces_titles_in_silence(read, table, title, is_f
     columns = doubtful | titled if is_first else titled | doubtful
     assert edges(read(titled)) == wanted
 
-    hierarchy = read(columns)
-    if f"parent '{title}'" not in hierarchy.report()["read_as"]:
+    try:
+        hierarchy = read(columns)
+    except st.FormatError as refusal:
+        assert f"'{title}'" in str(refusal)
+        found = [edges(read(columns, **options)) for options in advised(refusal)]
+        assert wanted in found and len(found) > 1
+    else:
         assert edges(hierarchy) >= wanted or hierarchy.report()["warnings"]
-        return
-    (warning,) = [one for one in hierarchy.report()["warnings"] if "another hierarchy" in one]
-    assert f"'{title}' by its {'title' if title.startswith('Report') else 'values'}" in warning
-    kept, other = (read(columns, **options) for options in advice(warning))
-    assert (edges(kept), edges(other)) == (edges(hierarchy), wanted)
-    assert "another hierarchy" not in str(kept.report()["warnings"] + other.report()["warnings"])
 
 
 def test_paths_are_a_rival_too(read):
     paths = [" > ".join(names) for names in zip(TOPS, GROUPS, NAMES, strict=True)]
     columns = {"name": NAMES, "path": paths, "Reports to Regulator": FLAGS}
-    (warning,) = read(columns).report()["warnings"]
-    assert edges(read(columns, **advice(warning)[1])) == path_edges(TOPS, GROUPS, NAMES)
+    other, _ = readings(lambda **options: read(columns, **options), "another hierarchy")
+    assert edges(other) == path_edges(TOPS, GROUPS, NAMES)
 
 
 @pytest.mark.parametrize("title", ["Reports to Board", "active"])
 def test_another_flag_is_neither_a_rival_nor_a_record(read, title):
     titled, wanted = TITLED["levels"]
     columns = titled | {"Reports to Regulator": FLAGS, title: ["Yes"] * 5 + ["No"] * 19}
-    (warning,) = read(columns).report()["warnings"]
-    assert edges(read(columns, **advice(warning)[1])) == wanted
+    other, _ = readings(lambda **options: read(columns, **options), "another hierarchy")
+    assert edges(other) == wanted
 
 
 @pytest.mark.parametrize(

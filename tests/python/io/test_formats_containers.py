@@ -332,10 +332,9 @@ def test_a_lone_line_with_another_word_for_parents_is_an_edge(tmp_path, line):
     assert edges(Hierarchy.read(write(tmp_path, a=line + "\n"))) == [tuple(line.split(","))]
 
 
-def test_files_without_a_common_node_are_reported(tmp_path):
+def test_files_need_no_common_node(tmp_path):
     files = write(tmp_path, a="child,parent\ndog,mammal\n", b="name,parent\noak,tree\n")
-    with pytest.warns(RuntimeWarning, match="2 of 2 files .* share no node"):
-        assert edges(Hierarchy.read(files)) == [("dog", "mammal"), ("oak", "tree")]
+    assert edges(Hierarchy.read(files)) == [("dog", "mammal"), ("oak", "tree")]
 
 
 def test_read_refuses_files_that_number_different_things(tmp_path):
@@ -343,8 +342,8 @@ def test_read_refuses_files_that_number_different_things(tmp_path):
     products = "id,name,price\n1,apple,0.5\n2,pear,0.7\n3,almond,2.5\n"
     plants = "id,name,parent_id\n1,plant,\n2,tree,1\n3,oak,2\n"
     assert "'apple' as number 1" in refused(write(tmp_path, a=categories, b=products))
-    assert "'1' with the label" in refused(write(tmp_path, a=categories, b=plants))
-    assert "files without parents" in refused(write(tmp_path, a=products, b=products))
+    assert "'1' has another label" in refused(write(tmp_path, a=categories, b=plants))
+    assert "no hierarchy was found" in refused(write(tmp_path, a=products, b=products))
 
 
 def test_taxonomy_of_ncbi(tmp_path):

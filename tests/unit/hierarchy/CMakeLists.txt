@@ -1,4 +1,4 @@
 spiraltorch_test(unit_hierarchy unit SOURCES
   "arrow.cpp reading.cpp split.cpp wordnet.cpp"
-  "concept.cpp csv.cpp export_plan.cpp queries.cpp"
+  "concept.cpp csv.cpp queries.cpp"
   "cycles.cpp hierarchy.cpp hostile.cpp shapes.cpp write.cpp")

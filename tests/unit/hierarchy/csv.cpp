@@ -108,7 +108,7 @@ TEST_CASE("the options of a report repeat the reading, and convert to JSON and b
   CHECK_THROWS_AS((void)ReadOptions::from_json(R"({"columns": 3})"), spiraltorch::Error);
 }
 
-TEST_CASE("a repeated row changes nothing, and namesakes cause a warning") {
+TEST_CASE("a repeated row changes nothing, and namesakes are not left out") {
   std::string table = "name,department,team\n";
   for (char c = 'a'; c < 'm'; ++c) {
     table += std::string("Ann ") + c + (c < 'g' ? ",Sales," : ",Works,") + "Team " +
@@ -117,9 +117,14 @@ TEST_CASE("a repeated row changes nothing, and namesakes cause a warning") {
   const Hierarchy repeated = Hierarchy::read_text(table + "Ann a,Sales,Team A\n");
   CHECK(repeated.leaves().size() == 12);
   CHECK(repeated.warnings().empty());
-  const Hierarchy namesakes = Hierarchy::read_text(table + "Ann a,Works,Team D\n");
-  REQUIRE(namesakes.warnings().size() == 1);
-  CHECK(namesakes.warnings()[0].find("['department', 'team', 'name']") != std::string::npos);
+  table += "Ann a,Works,Team D\n";
+  CHECK_THROWS_WITH(
+      (void)Hierarchy::read_text(table),
+      doctest::Contains(
+          R"({.columns = {"department", "team", "name"}, .header = true, .layout = "levels"})"));
+  const Hierarchy namesakes = Hierarchy::read_text(
+      table, {.columns = {"department", "team", "name"}, .header = true, .layout = "levels"});
+  CHECK(namesakes.leaves().size() == 13);
 }
 
 TEST_CASE("an option names several columns of parents") {

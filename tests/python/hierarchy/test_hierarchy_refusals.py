@@ -1,0 +1,376 @@
+"""A reading is right, or it is refused with the cause and with options that work."""
+
+import functools
+import io
+import itertools
+import json
+import shlex
+import struct
+
+import openpyxl
+import pytest
+from cli_walk import run
+from reading_advice import SPELLINGS, readings
+
+import spiraltorch as st
+from spiraltorch import Hierarchy
+
+
+def leaves(h):
+    def below(node):
+        rest = [path for child in h.children(node) for path in below(child)]
+        return [f"{h.label(node)}>{path}" for path in rest] or [h.label(node)]
+
+    return " ".join(sorted(path for root in h.roots() for path in below(root)))
+
+
+def reader(folder, files):
+    """`files` is a table, or maps names to texts. "|" ends a line."""
+    files = {"table.csv": files} if isinstance(files, str) else files
+    for name, text in files.items():
+        (folder / name).write_text(text.replace("|", "\n") + "\n", encoding="utf-8")
+    return functools.partial(Hierarchy.read, folder if len(files) > 1 else folder / name)
+
+
+RIGHT = {
+    "paths of images": (
+        "category,subcategory,image_path|Tools,Saws,img/1.png|Tools,Drills,img/2.png",
+        "Tools>Drills Tools>Saws",
+    ),
+    "paths that begin with the levels": (
+        "category,subcategory,full_path|Tools,Saws,Tools/Saws/Jig|Tools,Drills,Tools/Drills/Bit",
+        "Tools>Drills>Bit Tools>Saws>Jig",
+    ),
+    "a name among ids": (
+        "id,name,parent|1,Shop,|2,Men,1|3,Women,1|4,Shoes,Men|5,Hats,3",
+        "Shop>Men>Shoes Shop>Women>Hats",
+    ),
+    "an id among names": (
+        "id,name,parent|1,Shop,|2,Men,Shop|3,Ties,Men|4,Silk,Ties|5,Hats,2",
+        "Shop>Men>Hats Shop>Men>Ties>Silk",
+    ),
+    "a named parent without a row": (
+        "name,parent|Shop,|Men,Shop|Saws,Tools",
+        "Shop>Men Tools>Saws",
+    ),
+    "synonyms": (
+        "id,name,parent_id,kind|1,Shop,,main|2,Men,1,main|2,Gents,1,old",
+        "Shop>Men",
+    ),
+    "a column beside titled parents": (
+        "name,parent,area|Saws,Tools,Home|Bits,Tools,Home|Gloss,Paint,Home|Rakes,Yard,Garden"
+        "|Hoses,Yard,Garden|Seeds,Beds,Garden",
+        "Beds>Seeds Paint>Gloss Tools>Bits Tools>Saws Yard>Hoses Yard>Rakes",
+    ),
+    "numbered titles": (
+        "Taso1,Taso2,Taso3,Sivu|A,B,C,x.org/c|A,B,D,x.org/d|A,E,,x.org/e|F,G,H,x.org/h",
+        "A>B>C A>B>D A>E F>G>H",
+    ),
+    "a title in capitals": (
+        "WBS,Task|1,Plan|1.1,Scope|1.2,Cost|2,Build|2.1,Roof",
+        "Build>Roof Plan>Cost Plan>Scope",
+    ),
+    "two digits for each level": (
+        "code,title|10000000,A|10100000,B|10101500,C|10101501,D|10101510,E|10101511,F|10110000,G"
+        "|11000000,H|11100000,I|11101500,J",
+        "A>B>C>D A>B>C>E A>B>C>F A>G H>I>J",
+    ),
+    "sections with gaps": (
+        "code,title|1,House|1.1,Ground|1.2,Walls|1.10,Roof|1.11,Doors|2,Garden|2.1,Lawn",
+        "Garden>Lawn House>Doors House>Ground House>Roof House>Walls",
+    ),
+    "a page without a header": (
+        {"a.csv": "id,name,parent|1,Shop,|2,Men,Shop", "b.csv": "3,Ties,Men|4,Hats,Men"},
+        "Shop>Men>Hats Shop>Men>Ties",
+    ),
+    "pages by their numbers": (
+        {
+            "1.csv": "level,name|0,US|1,Ohio",
+            "2.csv": "level,name|2,Lake|1,Iowa",
+            "10.csv": "2,Cass",
+        },
+        "US>Iowa>Cass US>Ohio>Lake",
+    ),
+    "a city named like its state": (
+        {
+            "ny.csv": "country,state,city|US,NY,Albany|US,NY,NY|US,NY,Buffalo",
+            "tx.csv": "country,state,city|US,TX,Austin|US,TX,Dallas",
+        },
+        "US>NY>Albany US>NY>Buffalo US>NY>NY US>TX>Austin US>TX>Dallas",
+    ),
+    "a named node without edges": (
+        {"edges.csv": "child,parent|2,1|3,1", "names.csv": "id,name|1,Shop|2,Men|3,Hats|4,Yard"},
+        "Shop>Hats Shop>Men Yard",
+    ),
+    "further parents in a list of edges": (
+        {"a.csv": "child,parent|2,1|3,1|4,2", "b.csv": "child,parent|4,3|5,3"},
+        "1>2>4 1>3>4 1>3>5",
+    ),
+    "one record with a list": (
+        {
+            "a.csv": "id,name,parent_id|1,Shop,|2,Men,1",
+            "b.json": '{"id": 3, "name": "Hats", "parent_id": 2, "sizes": [{"n": 1}, {"n": 2}]}',
+        },
+        "Shop>Men>Hats",
+    ),
+    "a map of parents": (
+        {"a.csv": "child,parent|dog,pet|cat,pet", "b.json": '{"pug": "dog", "collie": "dog"}'},
+        "pet>cat pet>dog>collie pet>dog>pug",
+    ),
+    "owners beside children": (
+        {
+            "t.json": '{"name": "Shop", "owners": [{"name": "Ann"}], '
+            '"children": [{"name": "Saws", "owners": [{"name": "Bo"}]}]}'
+        },
+        "Shop>Saws",
+    ),
+}
+
+
+@pytest.mark.filterwarnings("error", "ignore:a column is not read, although 'area'")
+@pytest.mark.parametrize(("files", "expected"), RIGHT.values(), ids=RIGHT)
+def test_an_ordinary_file_is_read_without_options(tmp_path, files, expected):
+    assert leaves(reader(tmp_path, files)()) == expected
+
+
+# The files, the cause, and the result of each reading that the error names.
+REFUSED = {
+    "an omitted level": (
+        "department,aisle,category|F,,|F,Cold,|F,Cold,Milk|F,Cold,Ham|F,Dry,|F,Dry,Rice|H,,|H,Wet,"
+        "|H,Wet,Soap",
+        "'aisle' nests",
+        ["F>Cold>Ham F>Cold>Milk F>Dry>Rice H>Wet>Soap", "F>Ham F>Milk F>Rice H>Soap"],
+    ),
+    "a first line": (
+        "Rose,Plant|Dog,Animal|Cat,Animal|Pug,Dog",
+        "first line",
+        ["Animal>Cat Animal>Dog>Pug", "Animal>Cat Animal>Dog>Pug Plant>Rose"],
+    ),
+    "parents or depths": (
+        "1,Shop,0|2,Men,1|4,Ties,2|3,Women,1|6,Bags,2",
+        "parents or depths",
+        ["Shop>Men>Bags Shop>Men>Ties Shop>Women", "Shop>Men>Ties Shop>Women>Bags"],
+    ),
+    "capitals": (
+        "name,manager|Ann,|Bob,Ann|Cem,ANN",
+        "'ANN'.*matches 'Ann'",
+        ["ANN>Cem Ann>Bob"],
+    ),
+    "leading zeros": (
+        "code,parent_code|01,|02,1|03,01",
+        "'1'.*matches '01'",
+        ["01>03 1>02"],
+    ),
+    "a numeric label": (
+        "id,name,parent|1,Shop,|2,2023,1|3,May,2023|4,Hats,1|5,Caps,4",
+        "'2023', the label of '2'",
+        ["2023>May Shop>2023 Shop>Hats>Caps", "Shop>2023>May Shop>Hats>Caps"],
+    ),
+    "a missing row": (
+        "id,name,parent_id|1,Shop,|2,Men,1|5,Hats,33",
+        "no record: '33'",
+        ["33>Hats Shop>Men"] * 2,
+    ),
+    "the direction": (
+        "source,target|Shop,Men|Shop,Women|Men,Ties|Women,Ties|Women,Hats",
+        "more roots than leaves",
+        [
+            "Shop>Men>Ties Shop>Women>Hats Shop>Women>Ties",
+            "Hats>Women>Shop Ties>Men>Shop Ties>Women>Shop",
+        ],
+    ),
+    "an id with two labels": ("id,name,parent_id|1,Shop,|2,Men,1|2,Hats,1", "id '2'", ["1>2"]),
+    "a code with two titles": (
+        "code,title|1,A|11,B|12,C|12,D|2,E|21,F",
+        "id '12'",
+        ["1>11 1>12 2>21"],
+    ),
+    "a moved node": (
+        {
+            "a.csv": "id,name,parent_id|C1,Shop,|C2,Men,C1|C3,Hats,C2",
+            "b.csv": "id,name,parent_id|C1,Shop,|C2,Men,C1|C3,Hats,C1",
+        },
+        r"b\.csv: 'C3' has another parent",
+        [],
+    ),
+    "the first depths": (
+        {"a.csv": "level,name|0,US|1,Ohio|2,Lake", "b.csv": "level,name|1,Iowa|2,Cass"},
+        r"b\.csv: it begins at the depth 1",
+        ["US>Iowa>Cass US>Ohio>Lake"],
+    ),
+    "two columns of ids": (
+        {"a.csv": "child,parent|11,1|21,2", "b.csv": "group_id,item_id,name|1,11,Saws|2,21,Gloss"},
+        "'group_id' or to 'item_id'",
+        [],
+    ),
+    "a key among the items": (
+        {"t.yaml": "A: [B, x]|B: [y]|C: [z]|D: [w, v]"},
+        "'B' is a key and an item",
+        ["A>B A>x B>y C>z D>v D>w", "A>B>y A>x C>z D>v D>w"],
+    ),
+    "leaves under another key": (
+        {"t.json": '{"name": "Shop", "children": [{"name": "Tools", "goods": [{"name": "Saw"}]}]}'},
+        "'goods'",
+        ["Shop>Tools>Saw", "Shop>Tools"],
+    ),
+    "leaves of another element": (
+        {"t.xml": '<a><g id="x"><g id="y"><account code="10" description="Till"/></g></g></a>'},
+        "'account'",
+        ["x>y>Till", "x>y"],
+    ),
+}
+
+
+@pytest.mark.filterwarnings("ignore::RuntimeWarning")
+@pytest.mark.parametrize(("files", "cause", "expected"), REFUSED.values(), ids=REFUSED)
+def test_a_refusal_gives_each_reading_in_python_and_as_flags(tmp_path, files, cause, expected):
+    (folder := tmp_path / "in").mkdir()
+    read = reader(folder, files)
+    assert [leaves(h) for h in readings(read, cause)] == expected
+
+    out = tmp_path / "out.graphml"
+    printed = SPELLINGS.findall(run("convert", read.args[0], str(out)).err)
+    for (_, flags, _), wanted in zip(printed, expected, strict=True):
+        run("convert", read.args[0], str(out), *shlex.split(flags))
+        assert leaves(Hierarchy.read(out)) == wanted
+        out.unlink()
+
+
+def test_a_refusal_spells_the_members_of_read_options_in_their_order(tmp_path):
+    rows = [f"{top}{i}00,Item {top}{i},Kind {top}" for top in (1, 2, 3) for i in range(3)]
+    with pytest.raises(st.FormatError) as refusal:
+        reader(tmp_path, "|".join(["code,name,type", *rows]))()
+    assert [cpp for _, _, cpp in SPELLINGS.findall(str(refusal.value))] == [
+        '{.columns = {"type", "code"}, .header = true, .layout = "levels", '
+        '.level_labels = {std::nullopt, "name"}}',
+        '{.columns = {"code"}, .header = true, .layout = "codes", .label = {"name"}}',
+    ]
+
+
+def test_numbered_attributes_are_no_levels(tmp_path):
+    with pytest.raises(st.FormatError):
+        reader(
+            tmp_path, "id,name,image1,image2|7,Saw,a.png,b.png|9,Axe,c.png,d.png|4,Awl,a.png,e.png"
+        )()
+
+
+@pytest.mark.parametrize("widths", [(3, 3, 2), (2, 2, 1), (1, 2, 3)])
+@pytest.mark.parametrize("given", ["nothing", "pairs", "numbers"])
+def test_numbers_may_restart_under_each_parent(tmp_path, widths, given):
+    """Each name begins with that of its parent, as padding would."""
+    rows = ["division_no,division,group_no,group,class_no,class"]
+    for numbers in itertools.product(*(range(1, width + 1) for width in widths)):
+        names = itertools.accumulate("xyz"[number - 1] for number in numbers)
+        rows.append(",".join(f"{n},{name}" for n, name in zip(numbers, names, strict=True)))
+    pairs = [(f"{title}_no", title) for title in ("division", "group", "class")]
+    options = {
+        "nothing": {},
+        "pairs": {"columns": pairs},
+        "numbers": {"columns": [number for number, _ in pairs], "layout": "levels"},
+    }[given]
+    nodes = sum(itertools.accumulate(widths, lambda above, width: above * width))
+    assert len(reader(tmp_path, "|".join(rows))(**options)) == nodes
+
+
+def test_a_group_is_not_labelled_like_its_first_item(tmp_path):
+    read = reader(tmp_path, "name,category_id|Saws,11|Drills,11|Gloss,12")
+    assert leaves(read(columns=("name", "category_id"))) == "11>Drills 11>Saws 12>Gloss"
+
+
+@pytest.mark.parametrize(
+    ("tree", "expected"),
+    [
+        ({"A": {"B": ["C", "D"]}, "D": {"E": ["F"]}}, "A>B>C A>B>D D>E>F"),
+        ({"A": {"A": ["B"], "C": ["D"]}, "E": {"F": ["G"]}}, "A>A>B A>C>D E>F>G"),
+        ({"Wear": {"Men": ["Ties"], "Kids": ["Bibs"]}}, "Wear>Kids>Bibs Wear>Men>Ties"),
+        ({"A": ["B", "C"], "Parenting": ["D", "E"]}, "A>B A>C Parenting>D Parenting>E"),
+        ({"A": [{"name": "B"}, {"name": "C"}], "D": [{"name": "E"}]}, "A>B A>C D>E"),
+        ({"A": {"B": {"weight": 2}}, "B": {"C": {"weight": 1}}}, "A>B>C"),
+    ],
+)
+def test_trees_of_names_in_json(tmp_path, tree, expected):
+    assert leaves(reader(tmp_path, {"t.json": json.dumps(tree)})()) == expected
+    assert leaves(Hierarchy.read(tree)) == expected
+
+
+def workbook(path, **sheets):
+    book = openpyxl.Workbook()
+    book.remove(book.active)
+    for title, rows in sheets.items():
+        sheet = book.create_sheet(title)
+        for row in rows:
+            sheet.append(row)
+    book.save(path)
+    return path
+
+
+def test_a_workbook_stores_outline_numbers_as_numbers(tmp_path):
+    rows = [
+        ("Code", "Title"),
+        (1, "A"),
+        (1.1, "B"),
+        ("1.1.1", "C"),
+        (1.2, "D"),
+        (2, "E"),
+        (2.1, "F"),
+    ]
+    assert leaves(Hierarchy.read(workbook(tmp_path / "a.xlsx", Plan=rows))) == "A>B>C A>D E>F"
+
+
+def test_sheets_with_equal_titles_are_pages(tmp_path):
+    titles = ("name", "parent")
+    path = workbook(
+        tmp_path / "a.xlsx",
+        One=[titles, ("Saws", "Tools")],
+        Notes=[("date", "remark"), ("May", "draft")],
+        Two=[titles, ("Gloss", "Paint")],
+    )
+    whole = Hierarchy.read(path)
+    assert (leaves(whole), whole.report()["skipped"]) == (
+        "Paint>Gloss Tools>Saws",
+        {"other sheets": 1},
+    )
+    assert leaves(Hierarchy.read(path, part="Two")) == "Paint>Gloss"
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        ("Tools:\n- Saws\n- Drills\nSaws:\n- Jigsaws\n", "Tools>Drills Tools>Saws>Jigsaws"),
+        ("- Tools\n  - Saws\n  - Drills\n", "Tools>Drills Tools>Saws"),
+    ],
+    ids=["YAML", "an outline that YAML would fold"],
+)
+def test_a_file_without_a_name(text, expected):
+    assert leaves(Hierarchy.read(io.StringIO(text))) == expected
+
+
+@pytest.mark.parametrize(
+    ("declared", "name", "inner"),
+    [("", "Caf&eacute;", ""), ("", "Bread", "&more;"), ('<!ENTITY a "&eacute;">', "Caf&a;", "")]
+    + [('<!ENTITY more SYSTEM "more.xml">', "Bread", "&more;")],
+)
+def test_an_entity_that_cannot_be_resolved_is_an_error(tmp_path, declared, name, inner):
+    def read(name, inner):
+        head = f'<!DOCTYPE a SYSTEM "a.dtd" [<!ENTITY known "&#233;">{declared}]>'
+        body = f'<a><n name="Food"><n name="{name}"/>{inner}</n></a>'
+        return reader(tmp_path, {"t.xml": head + body})()
+
+    assert leaves(read("Caf&known;&amp;", "")) == "Food>Café&"
+    with pytest.raises(st.FormatError, match="the entity '(eacute|more)"):
+        read(name, inner)
+
+
+def test_zstd_may_begin_with_a_skippable_frame(tmp_path):
+    """RFC 8878, sections 3.1.1 and 3.1.2."""
+    table = b"child,parent\nSaws,Tools\n"
+    block = (len(table) << 3 | 1).to_bytes(3, "little") + table
+    frame = b"\x28\xb5\x2f\xfd\x20" + bytes([len(table)]) + block
+    (tmp_path / "t.csv.zst").write_bytes(struct.pack("<III", 0x184D2A5F, 4, len(frame)) + frame)
+    assert leaves(Hierarchy.read(tmp_path / "t.csv.zst")) == "Tools>Saws"
+
+
+def test_an_added_path_is_not_its_namesake():
+    embedding = Hierarchy.read(io.StringIO("Men > Shoes\nMen > Hats\nWomen > Bags\n")).embed()
+    embedding.extend(Hierarchy.read(io.StringIO("path\nWomen > Shoes\n")), add=True)
+    assert leaves(embedding.hierarchy) == "Men>Hats Men>Shoes Women>Bags Women>Shoes"
