@@ -38,6 +38,9 @@ void multiply(void* stream, float alpha, const Factor& a, const Factor& b, float
   if (a.rows() != of_c.rows || b.cols() != of_c.cols || a.cols() != b.rows()) {
     fake::forbidden("factors that do not fit");
   }
+  if (fake::is_dry()) {
+    return;
+  }
   for (std::int64_t j = 0; j < of_c.cols; ++j) {
     for (std::int64_t i = 0; i < of_c.rows; ++i) {
       double sum = 0;

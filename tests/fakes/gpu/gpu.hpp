@@ -17,7 +17,7 @@
 //   FAKE_GPU_SHARED    CUDA: the bytes of shared memory that a kernel may request (49152)
 //   FAKE_GPU_LATE      if set, kernels and copies run only when somebody waits for their stream
 //   FAKE_GPU_UNIFIED   if set, all of the host's memory counts as the device's
-//   FAKE_GPU_DRY       if set, kernels are neither compiled nor run, so that sizes cost nothing;
+//   FAKE_GPU_DRY       if set, kernels and products do not run, so that sizes cost nothing;
 //                      fakeCalls("cuLaunchKernel") tells how often a function has been called,
 //                      and fakeBytes how many bytes an upload's or a download's function has copied
 //   FAKE_GPU_NCCL      NCCL's version (22705)
