@@ -3,7 +3,6 @@
 #include <array>
 #include <cstddef>
 #include <string_view>
-#include <type_traits>
 
 #include "spiraltorch/base/text.hpp"
 
@@ -32,10 +31,9 @@ std::string failed(const Runtime& runtime, std::string_view call, int code) {
 }
 
 void load_symbols(Runtime& r) {
-  const auto load = [&r](auto& function, const char* symbol) {
-    function =
-        reinterpret_cast<std::remove_reference_t<decltype(function)>>(r.library.find(symbol));
-    return function != nullptr;
+  const auto load = [&r](auto& call, const char* symbol) {
+    call.set(r.library.find(symbol), r.library.find("hipGetLastError"));
+    return static_cast<bool>(call);
   };
   load(r.device_name, "hipDeviceGetName");
   load(r.total_memory, "hipDeviceTotalMem");
@@ -44,7 +42,7 @@ void load_symbols(Runtime& r) {
   load(r.old_properties, "hipGetDeviceProperties");
   load(r.driver_version, "hipDriverGetVersion");
   load(r.runtime_version, "hipRuntimeGetVersion");
-  load(r.error_name, "hipGetErrorName");
+  r.error_name = r.library.function<decltype(r.error_name)>("hipGetErrorName");
   if (!load(r.init, "hipInit")) {
     r.error = text(r.library.path, ": no symbol hipInit");
   } else if (!load(r.device_count, "hipGetDeviceCount")) {
@@ -54,14 +52,14 @@ void load_symbols(Runtime& r) {
 
 void replace_if_positive(const Runtime& r, int device, Attribute attribute, std::int64_t& number) {
   int value = 0;
-  if (r.attribute != nullptr && r.attribute(&value, attribute, device) == 0 && value > 0) {
+  if (r.attribute && r.attribute(&value, attribute, device) == 0 && value > 0) {
     number = value;
   }
 }
 
-int version_of(int (*call)(int*)) {
+int version_of(const DriverCall<int(int*)>& call) {
   int version = 0;
-  return call != nullptr && call(&version) == 0 ? version : 0;
+  return call && call(&version) == 0 ? version : 0;
 }
 
 std::string versions(const Runtime& r) {
@@ -74,9 +72,9 @@ std::string versions(const Runtime& r) {
 }
 
 // "gfx90a" of "gfx90a:sramecc+:xnack-"; empty where the runtime does not tell.
-std::string architecture(int (*read)(void*, int), std::size_t offset, int device) {
+std::string architecture(const DriverCall<int(void*, int)>& read, std::size_t offset, int device) {
   alignas(16) std::array<char, kPropertiesBytes> properties{};
-  if (read == nullptr || read(properties.data(), device) != 0) return {};
+  if (!read || read(properties.data(), device) != 0) return {};
   std::string_view name(properties.data() + offset, kArchNameBytes);
   name = name.substr(0, name.find('\0'));
   if (name.substr(0, 3) != "gfx") return {};
@@ -107,7 +105,7 @@ Runtime open_runtime() {
 
 std::string device_name(const Runtime& runtime, int device) {
   std::array<char, 256> name{};
-  if (runtime.device_name == nullptr ||
+  if (!runtime.device_name ||
       runtime.device_name(name.data(), static_cast<int>(name.size()), device) != 0 ||
       name[0] == '\0') {
     return to_text(DeviceId{DeviceType::hip, device});
@@ -131,7 +129,7 @@ DeviceCaps describe(const Runtime& runtime, int device) {
   replace_if_positive(runtime, device, kMultiprocessorCount, caps.compute_units);
   replace_if_positive(runtime, device, kL2CacheSize, caps.cache_bytes);
   std::size_t bytes = 0;
-  if (runtime.total_memory != nullptr && runtime.total_memory(&bytes, device) == 0) {
+  if (runtime.total_memory && runtime.total_memory(&bytes, device) == 0) {
     caps.memory_bytes = static_cast<std::int64_t>(bytes);
   }
   return caps;

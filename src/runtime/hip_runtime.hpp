@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "runtime/driver_call.hpp"
 #include "runtime/library.hpp"
 #include "spiraltorch/base/device_caps.hpp"
 
@@ -12,15 +13,15 @@ namespace spiraltorch::hip {
 /// The part of the HIP runtime that says what is there. Calls return hipError_t, 0 for success.
 struct Runtime {
   Library library;
-  int (*init)(unsigned flags) = nullptr;
-  int (*device_count)(int* count) = nullptr;
-  int (*device_name)(char* name, int length, int device) = nullptr;
-  int (*total_memory)(std::size_t* bytes, int device) = nullptr;
-  int (*attribute)(int* value, int attribute, int device) = nullptr;
-  int (*properties)(void* out, int device) = nullptr;
-  int (*old_properties)(void* out, int device) = nullptr;  ///< ROCm 5 has this one alone
-  int (*driver_version)(int* version) = nullptr;
-  int (*runtime_version)(int* version) = nullptr;
+  DriverCall<int(unsigned flags)> init;
+  DriverCall<int(int* count)> device_count;
+  DriverCall<int(char* name, int length, int device)> device_name;
+  DriverCall<int(std::size_t* bytes, int device)> total_memory;
+  DriverCall<int(int* value, int attribute, int device)> attribute;
+  DriverCall<int(void* out, int device)> properties;
+  DriverCall<int(void* out, int device)> old_properties;  ///< ROCm 5 has this one alone
+  DriverCall<int(int* version)> driver_version;
+  DriverCall<int(int* version)> runtime_version;
   const char* (*error_name)(int code) = nullptr;
   int count = 0;      ///< devices, once initialised
   std::string error;  ///< the failing step; empty with one device or more

@@ -3,6 +3,8 @@
 
 #include <cstddef>
 
+#include "runtime/driver_call.hpp"
+
 namespace spiraltorch::rtc {
 
 /// The flag of `create_event` for an event that only orders streams.
@@ -11,40 +13,44 @@ inline constexpr unsigned kEventWithoutTiming = 2;
 /// The functions that CUDA's driver and HIP's runtime have in common. They take the same arguments
 /// in the same order, with pointer-sized device addresses, and return 0 on success.
 struct Calls {
-  int (*init)(unsigned flags) = nullptr;
-  int (*device_count)(int* count) = nullptr;
-  int (*device)(int* handle, int index) = nullptr;
-  int (*device_name)(char* name, int size, int device) = nullptr;
-  int (*total_memory)(std::size_t* bytes, int device) = nullptr;
-  int (*attribute)(int* value, int which, int device) = nullptr;
-  int (*driver_version)(int* version) = nullptr;
-  int (*create_stream)(void** stream, unsigned flags) = nullptr;
-  int (*wait)(void* stream) = nullptr;
-  int (*wait_device)() = nullptr;  ///< waits for all streams
-  int (*query)(void* stream) = nullptr;
-  int (*destroy_stream)(void* stream) = nullptr;
-  int (*create_event)(void** event, unsigned flags) = nullptr;
-  int (*record)(void* event, void* stream) = nullptr;
-  int (*follow)(void* stream, void* event, unsigned flags) = nullptr;
-  int (*query_event)(void* event) = nullptr;
-  int (*wait_event)(void* event) = nullptr;
-  int (*destroy_event)(void* event) = nullptr;
-  int (*allocate)(void** memory, std::size_t bytes) = nullptr;
-  int (*release)(void* memory) = nullptr;
+  /// Returns and clears the thread's last error. HIP only.
+  DriverCall<int()> clear_error;
+  DriverCall<int(unsigned flags)> init;
+  DriverCall<int(int* count)> device_count;
+  DriverCall<int(int* handle, int index)> device;
+  DriverCall<int(char* name, int size, int device)> device_name;
+  DriverCall<int(std::size_t* bytes, int device)> total_memory;
+  DriverCall<int(int* value, int which, int device)> attribute;
+  DriverCall<int(int* version)> driver_version;
+  DriverCall<int(void** stream, unsigned flags)> create_stream;
+  DriverCall<int(void* stream)> wait;
+  DriverCall<int()> wait_device;  ///< waits for all streams
+  DriverCall<int(void* stream)> query;
+  DriverCall<int(void* stream)> destroy_stream;
+  DriverCall<int(void** event, unsigned flags)> create_event;
+  DriverCall<int(void* event, void* stream)> record;
+  DriverCall<int(void* stream, void* event, unsigned flags)> follow;
+  DriverCall<int(void* event)> query_event;
+  DriverCall<int(void* event)> wait_event;
+  DriverCall<int(void* event)> destroy_event;
+  DriverCall<int(void** memory, std::size_t bytes)> allocate;
+  DriverCall<int(void* memory)> release;
   /// Allocates page-locked host memory. It is optional.
-  int (*allocate_pinned)(void** memory, std::size_t bytes, unsigned flags) = nullptr;
-  int (*upload)(void* to, const void* from, std::size_t bytes, void* stream) = nullptr;
-  int (*download)(void* to, const void* from, std::size_t bytes, void* stream) = nullptr;
-  int (*load)(void** module, const void* image) = nullptr;
-  int (*function)(void** function, void* module, const char* name) = nullptr;
-  int (*run)(void* function, unsigned groups_x, unsigned groups_y, unsigned groups_z,
-             unsigned threads_x, unsigned threads_y, unsigned threads_z, unsigned shared_bytes,
-             void* stream, void** arguments, void** extra) = nullptr;
-  int (*set_attribute)(void* function, int which, int value) = nullptr;  ///< CUDA alone
+  DriverCall<int(void** memory, std::size_t bytes, unsigned flags)> allocate_pinned;
+  DriverCall<int(void* to, const void* from, std::size_t bytes, void* stream)> upload;
+  DriverCall<int(void* to, const void* from, std::size_t bytes, void* stream)> download;
+  DriverCall<int(void** module, const void* image)> load;
+  DriverCall<int(void** function, void* module, const char* name)> function;
+  DriverCall<int(void* function, unsigned groups_x, unsigned groups_y, unsigned groups_z,
+                 unsigned threads_x, unsigned threads_y, unsigned threads_z, unsigned shared_bytes,
+                 void* stream, void** arguments, void** extra)>
+      run;
+  DriverCall<int(void* function, int which, int value)> set_attribute;  ///< CUDA alone
   /// A cooperative launch, in which all workgroups run at once. CUDA only.
-  int (*run_together)(void* function, unsigned groups_x, unsigned groups_y, unsigned groups_z,
-                      unsigned threads_x, unsigned threads_y, unsigned threads_z,
-                      unsigned shared_bytes, void* stream, void** arguments) = nullptr;
+  DriverCall<int(void* function, unsigned groups_x, unsigned groups_y, unsigned groups_z,
+                 unsigned threads_x, unsigned threads_y, unsigned threads_z, unsigned shared_bytes,
+                 void* stream, void** arguments)>
+      run_together;
 };
 
 /// The functions that NVRTC and hipRTC have in common. A program is an opaque pointer.

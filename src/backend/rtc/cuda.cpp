@@ -36,8 +36,8 @@ class Cuda final : public Platform {
       error_ = text(library_.path, ": no function cuDevicePrimaryCtxRetain");
       return;
     }
-    calls_.run_together = reinterpret_cast<decltype(calls_.run_together)>(find("run_together"));
-    calls_.set_attribute = reinterpret_cast<decltype(calls_.set_attribute)>(find("set_attribute"));
+    calls_.run_together.set(find("run_together"));
+    calls_.set_attribute.set(find("set_attribute"));
     load();
   }
 

@@ -283,7 +283,7 @@ const void* Device::staged(const void* from, std::uint64_t bytes) {
   if (!pinned_) {
     void* memory = nullptr;
     const auto allocate = platform_.calls().allocate_pinned;
-    const bool succeeded = allocate != nullptr && allocate(&memory, kPinnedBytes, 0) == 0;
+    const bool succeeded = allocate && allocate(&memory, kPinnedBytes, 0) == 0;
     pinned_ = succeeded ? static_cast<std::byte*>(memory) : nullptr;
   }
   if (*pinned_ == nullptr) return nullptr;
@@ -417,7 +417,7 @@ bool Device::dispatch_together(const gpu::Shader& shader, std::span<const gpu::C
                                std::span<const std::byte> params, std::uint64_t workgroups) {
   constexpr int kTooLarge = 720, kNotSupported = 801;
   const auto run = platform_.calls().run_together;
-  if (run == nullptr) return false;
+  if (!run) return false;
   const Turn turn(*this, shader.name);
   const Kernel& found = kernel(shader, constants);
   Arguments arguments = arguments_of(bindings, params);
@@ -449,7 +449,8 @@ bool Device::multiply(Gemm product) {
   const Turn turn(*this, "matmul");
   const Blas::Outcome outcome = (*blas_)->multiply(product);
   if (outcome.status == 0) return outcome.is_enqueued;
-  wait("matmul");  // reports a lost device
+  if (platform_.calls().clear_error) platform_.calls().clear_error();  // of the library's own calls
+  wait("matmul");                                                      // reports a lost device
   const DriverFailure failure{outcome.call, outcome.status, {}, id_};
   fail_device("matmul",
               text("call on ", to_text(id_), " (", caps_.name, "): got ", words_of(failure),

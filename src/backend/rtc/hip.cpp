@@ -14,9 +14,9 @@ class Hip final : public Platform {
     is_installed_ = static_cast<bool>(runtime_.library);
     error_ = runtime_.error;
     if (!error_.empty()) return;
-    get_device_ = runtime_.library.function<int (*)(int*)>("hipGetDevice");
-    set_device_ = runtime_.library.function<int (*)(int)>("hipSetDevice");
-    if (get_device_ == nullptr || set_device_ == nullptr) {
+    get_device_.set(runtime_.library.find("hipGetDevice"), Hip::find("clear_error"));
+    set_device_.set(runtime_.library.find("hipSetDevice"), Hip::find("clear_error"));
+    if (!get_device_ || !set_device_) {
       error_ = text(runtime_.library.path, ": no function hipSetDevice");
       return;
     }
@@ -53,8 +53,8 @@ class Hip final : public Platform {
   }
 
   hip::Runtime runtime_;
-  int (*get_device_)(int*) = nullptr;
-  int (*set_device_)(int) = nullptr;
+  DriverCall<int(int*)> get_device_;
+  DriverCall<int(int)> set_device_;
 };
 
 }  // namespace

@@ -3,7 +3,6 @@
 #include <chrono>
 #include <map>
 #include <mutex>
-#include <type_traits>
 
 #include "base/per_process.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -41,6 +40,7 @@ const std::map<std::string_view, std::pair<const char*, const char*>> kVendorNam
     {"run", {"cuLaunchKernel", "hipModuleLaunchKernel"}},
     {"run_together", {"cuLaunchCooperativeKernel", "run_together"}},
     {"set_attribute", {"cuFuncSetAttribute", "set_attribute"}},
+    {"clear_error", {"clear_error", "hipGetLastError"}},
     {"open", {"cuDevicePrimaryCtxRetain", "open"}},
     {"enter", {"cuCtxPushCurrent", "hipSetDevice"}},
 };
@@ -113,11 +113,12 @@ std::string_view Platform::name_of(std::string_view call) const noexcept {
 }
 
 void Platform::load() {
-  calls_.allocate_pinned =
-      reinterpret_cast<decltype(calls_.allocate_pinned)>(find("allocate_pinned"));
-  const auto take = [this](std::string_view call, auto& function) {
-    function = reinterpret_cast<std::remove_reference_t<decltype(function)>>(find(call));
-    if (function == nullptr && error_.empty()) {
+  void* const clear_error = type_ == DeviceType::hip ? find("clear_error") : nullptr;
+  calls_.clear_error.set(clear_error);
+  calls_.allocate_pinned.set(find("allocate_pinned"), clear_error);
+  const auto take = [this, clear_error](std::string_view call, auto& function) {
+    function.set(find(call), clear_error);
+    if (!function && error_.empty()) {
       error_ = text("no function ", name_of(call), ", expected a newer driver");
     }
   };

@@ -12,6 +12,7 @@
 #include <mutex>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "gpu.hpp"
@@ -26,7 +27,10 @@ static std::mutex calls_mutex;
 
 bool is_dry() { return std::getenv("FAKE_GPU_DRY") != nullptr; }
 
-int failure(const char* call) {
+// As from ROCm 7 on, it stays until hipGetLastError reads it.
+static thread_local int last_error = 0;
+
+static int planned_failure(const char* call) {
   const bool compiles = std::strstr(call, "rtc") != nullptr;
   if (!compiles && owner != 0 && owner != getpid()) return 3;  // …_ERROR_NOT_INITIALIZED
   const std::lock_guard lock(calls_mutex);
@@ -45,6 +49,11 @@ int failure(const char* call) {
     return static_cast<int>(code);
   }
   return 0;
+}
+
+int failure(const char* call) {
+  const int code = planned_failure(call);
+  return code == 0 || std::strstr(call, "rtc") != nullptr ? code : last_error = code;
 }
 
 void forbidden(const char* what) {
@@ -221,7 +230,7 @@ CALL NAMED(cuMemAlloc_v2, hipMalloc)(void** out, std::size_t bytes) {
   if (const int failed = failure(__func__)) return failed;
   const std::lock_guard lock(memory_mutex);
   if (bytes == 0) return 1;
-  if (bytes > total() - allocated) return kOutOfMemory;
+  if (bytes > total() - allocated) return fake::last_error = kOutOfMemory;
   *out = std::aligned_alloc(256, (bytes + 255) / 256 * 256);
   if (*out == nullptr) return kOutOfMemory;
   if (fake::is_dry() && bytes <= kMostDryBytes) {
@@ -348,6 +357,7 @@ CALL NAMED(cuLaunchKernel, hipModuleLaunchKernel)(void* function, unsigned x, un
 }
 
 #ifdef FAKE_HIP
+CALL hipGetLastError() { return std::exchange(fake::last_error, 0); }
 CALL hipGetDevice(int* device) {
   *device = device_now();
   return failure(__func__);

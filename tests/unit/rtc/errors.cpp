@@ -1,5 +1,6 @@
 // What goes wrong on CUDA and HIP, on emulated GPUs. CTest runs the cases one by one, for each
 // vendor.
+#include <dlfcn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -13,6 +14,12 @@ using namespace spiraltorch;
 using namespace fake_gpu;
 
 namespace {
+
+// Returns what PyTorch would read after its next launch. CUDA's driver keeps no such error.
+int last_error_of_hip() {
+  void* const read = dlsym(dlopen(vendor().library, RTLD_NOW), "hipGetLastError");
+  return &vendor() == &kHip ? reinterpret_cast<int (*)()>(read)() : 0;
+}
 
 // One warning and the CPU; the reason wherever one asks for it.
 void check_absent(const std::string& reason) {
@@ -134,6 +141,7 @@ TEST_CASE("process: memory runs out" * doctest::skip()) {
   { const Tensor small = Tensor::ones(1000, 5000).to(gpu_device()); }
   CHECK(Tensor::ones(1300, 5000).to(gpu_device()).sum().item() ==
         6.5e6F);  // unused memory made room
+  CHECK(last_error_of_hip() == 0);
 }
 
 TEST_CASE("process: a kernel that does not compile" * doctest::skip()) {
@@ -170,6 +178,7 @@ TEST_CASE("process: a thread that cannot use the GPU" * doctest::skip()) {
   const Tensor x = Tensor::ones(2, 3).to(gpu_device());
   fake.fail("cuCtxPushCurrent_v2:3,hipSetDevice:3");
   check_fails(Errc::device, {"[allocate]", "(3)"}, [&] { (void)x.add(x); });
+  CHECK(last_error_of_hip() == 0);
   fake.fail("");
   CHECK(doubled(x) == std::vector<float>(6, 2));
 }
@@ -181,6 +190,7 @@ TEST_CASE("process: a kernel that cannot be loaded" * doctest::skip()) {
   check_fails(Errc::out_of_memory, {"[add]", "ModuleLoadData"}, [&] { (void)x.add(x); });
   fake.fail("cuModuleGetFunction:500,hipModuleGetFunction:500");
   check_fails(Errc::device, {"[add]", "ModuleGetFunction"}, [&] { (void)x.add(x); });
+  CHECK(last_error_of_hip() == 0);
   fake.fail("cuModuleLoadData:700,hipModuleLoadData:700");  // an earlier kernel's fault
   check_fails(Errc::device, {"[add]", "has failed", "(700)"}, [&] { (void)x.add(x); });
 }
