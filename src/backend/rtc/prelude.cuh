@@ -235,6 +235,12 @@ DEVICE vec2<f32> two_prod(f32 a, f32 b) {
   return {p, fmaf(a, b, -p)};
 }
 
+// Replaces the function of philox_words.wgsl, which builds the product from 16-bit parts.
+DEVICE vec2<u32> wide_product(u32 a, u32 b) {
+  const unsigned long long product = static_cast<unsigned long long>(a) * b;
+  return {static_cast<u32>(product), static_cast<u32>(product >> 32)};
+}
+
 DEVICE vec3<u32> workgroup_id() { return {blockIdx.x, blockIdx.y, blockIdx.z}; }
 DEVICE vec3<u32> num_workgroups() { return {gridDim.x, gridDim.y, gridDim.z}; }
 // Workgroups are numbered through x, then y, then z.

@@ -25,8 +25,8 @@ const std::set<std::string_view> kTaken{
     "void",   "volatile", "xor",   "operator", "namespace", "fma",      "round"};
 
 // Functions that the prelude replaces by shorter versions, which rely on strict floating-point
-// semantics.
-const std::set<std::string_view> kInPrelude{"hide", "two_prod", "uniform_value"};
+// semantics or on 64-bit integers.
+const std::set<std::string_view> kInPrelude{"hide", "two_prod", "uniform_value", "wide_product"};
 
 // Functions with more tokens than this, counting their callees, are not inlined. With native double
 // pairs each token generates less code, so the limit is higher.
