@@ -3,7 +3,9 @@
 The jobs use tapes with the default step or an optimiser, dropout, a shuffled loader and metrics.
 Each runs on every GPU back end that is available. Times are median wall times after a first run,
 which compiles the kernels. PyTorch's loop indexes its batches, which is faster than its DataLoader,
-and reads its loss and accuracy only at the end of an epoch.
+and reads its loss and accuracy only at the end of an epoch. The ratios are to PyTorch in float32.
+Its times with TF32 and with bfloat16 autocast, which round the factors of products to 11 and 8
+bits, stand beside that.
 """
 
 # mypy: disable-error-code="import-not-found, import-untyped, misc"
@@ -28,6 +30,7 @@ from job_parts import Run, integers, normal
 from timing import median_times
 
 PEER = "torch"  # stands in place of our device
+PRECISIONS = ("float32", "TF32", "bfloat16")
 TORCH_DEVICE = "cuda" if torch.cuda.is_available() else "cpu"
 cross_entropy = torch.nn.functional.cross_entropy
 
@@ -269,6 +272,19 @@ JOBS = {
 }
 
 
+def with_precision(run: Run, precision: str) -> Run:
+    """Returns one of PyTorch's jobs in "float32", in "TF32" or in "bfloat16"."""
+
+    def run_so() -> float:
+        torch.set_float32_matmul_precision("high" if precision == "TF32" else "highest")
+        # Without the cache, autocast sees the weights of each step.
+        is_half = precision == "bfloat16"
+        with torch.autocast(TORCH_DEVICE, torch.bfloat16, enabled=is_half, cache_enabled=False):
+            return run()
+
+    return run_so
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("jobs", nargs="*", metavar="JOB", help=", ".join(JOBS))
@@ -277,14 +293,20 @@ def main() -> None:
     warnings.simplefilter("ignore", st.ModelWarning)  # the data are random
     devices = [d for d in ("cuda", "hip", "wgpu") if st.describe_device(d)["available"]]
 
-    print("| job | PyTorch, ms |", *(f"{device}, ms | ratio |" for device in devices))
-    print("|---|--:|" + "--:|--:|" * len(devices))
+    heads = [f"PyTorch in {precision}, ms |" for precision in PRECISIONS]
+    print("| job |", *heads, *(f"{device}, ms | ratio |" for device in devices))
+    print("|---|" + "--:|" * (len(PRECISIONS) + 2 * len(devices)))
     for name in options.jobs or JOBS:
-        runs = [JOBS[name](device, options.rehearse) for device in (PEER, *devices)]
+        job = JOBS[name]
+        runs = [with_precision(job(PEER, options.rehearse), one) for one in PRECISIONS]
+        runs += [job(device, options.rehearse) for device in devices]
         rounds = 1 if options.rehearse else 5
-        peer, *ours = median_times(runs, rounds, warm_up=1, clock=time.perf_counter)
-        cells = (f"{1e3 * seconds:.3g} | {seconds / peer:.2f} |" for seconds in ours)
-        print(f"| {JOBS[name].__doc__} | {1e3 * peer:.3g} |", *cells, flush=True)
+        times = median_times(runs, rounds, warm_up=1, clock=time.perf_counter)
+        cells = [f"{1e3 * seconds:.3g} |" for seconds in times[: len(PRECISIONS)]]
+        cells += [
+            f"{1e3 * ours:.3g} | {ours / times[0]:.2f} |" for ours in times[len(PRECISIONS) :]
+        ]
+        print(f"| {job.__doc__} |", *cells, flush=True)
 
 
 if __name__ == "__main__":
