@@ -1,6 +1,6 @@
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/nn)
 target_sources(spiraltorch
-  PRIVATE activation.cpp doubtful.cpp embedding.cpp entry_loss.cpp hyperbolic.cpp
+  PRIVATE activation.cpp doubtful.cpp embedding.cpp entry_loss.cpp epilogue.cpp hyperbolic.cpp
           hyperbolic_loss.cpp init.cpp learnable_ball.cpp linear.cpp loss.cpp loss_parts.cpp module.cpp
           modes.cpp parameter.cpp regularise.cpp curvatures.cpp
           sequence.cpp sequential.cpp state_file.cpp transformer.cpp zspace_projector.cpp

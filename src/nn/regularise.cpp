@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "nn/epilogue.hpp"
 #include "nn/init.hpp"
 #include "ops/norm.hpp"
 #include "ops/random.hpp"
@@ -12,7 +13,6 @@
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
-#include "spiraltorch/zspace/differential_trace.hpp"
 
 namespace spiraltorch::nn {
 
@@ -20,7 +20,7 @@ Dropout::Dropout(double p) : p_(p) { check_dropout("Dropout", "p", p); }
 
 Tensor Dropout::forward(const Tensor& input) {
   check_not_moved_from();
-  if (p_ == 0 || !training() || is_tracing() || input.size() == 0) return input;
+  if (!is_dropping(*this) || input.size() == 0) return input;
   const PhiloxState first = reserve_random_words(static_cast<std::uint64_t>(input.size()));
   return detail::in_space_of(detail::dropout(input, p_, first), input);
 }

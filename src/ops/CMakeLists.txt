@@ -3,7 +3,7 @@ target_sources(spiraltorch
   PRIVATE attention.cpp compare.cpp complex.cpp elementwise.cpp equality.cpp gather.cpp inplace.cpp linear.cpp loss.cpp matrix.cpp methods.cpp norm.cpp rank.cpp
           rank_plans.cpp rank_range.cpp rank_tune.cpp reduce.cpp select.cpp statistics.cpp
           filtered_ranks.cpp kv_cache.cpp kv_cache_state.cpp positions.cpp sampled.cpp sampling.cpp
-          cached_uploads.cpp creation.cpp dimensions.cpp random.cpp
+          cached_uploads.cpp creation.cpp dimensions.cpp epilogue.cpp random.cpp
           batch_norm.cpp images.cpp
           custom.cpp edge_split.cpp indices.cpp negative_edges.cpp sampled_neighbors.cpp sparse_composed.cpp sparse_matrix.cpp sparse_ops.cpp sparse_pattern.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include

@@ -8,12 +8,16 @@
 
 namespace spiraltorch::detail {
 
+DropoutCall dropout_call(double p, PhiloxState first) {
+  return {.scale = 1.0 / (1.0 - p),
+          .seed = first.seed,
+          .block = first.block,
+          .threshold = static_cast<std::uint32_t>(std::ceil(p * 0x1p24))};
+}
+
 Tensor dropout(const Tensor& x, double p, PhiloxState first) {
   if (x.size() == 0) return x;
-  const DropoutCall call{.scale = 1.0 / (1.0 - p),
-                         .seed = first.seed,
-                         .block = first.block,
-                         .threshold = static_cast<std::uint32_t>(std::ceil(p * 0x1p24))};
+  const DropoutCall call = dropout_call(p, first);
   const auto dropped = [call](const Tensor& all) {
     return ops::run_new(OpId::dropout, all.shape(), all.device(), {operand_of(all)}, call);
   };

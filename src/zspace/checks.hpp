@@ -1,6 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <cmath>
+#include <limits>
 #include <string_view>
 
 #include "base/checks.hpp"
@@ -25,6 +27,13 @@ using spiraltorch::check_finite;
 inline void check_finite(std::string_view op, std::string_view what, const Tensor& x) {
   const std::int64_t position = ops::first_non_finite(x);
   if (position >= 0) fail_non_finite(op, what, x, position);
+}
+
+/// Clamps x to a guard's saturation. A bound beyond float32 is its largest number, so infinities
+/// are cut all the same.
+[[nodiscard]] inline Tensor saturated(const Tensor& x, double saturation) {
+  const double bound = std::min<double>(saturation, std::numeric_limits<float>::max());
+  return x.clamp(-bound, bound);
 }
 
 }  // namespace spiraltorch::zspace

@@ -99,7 +99,14 @@ Numbers ExplainedOutputs::at(const Tensor& x) const {
 }
 
 Numbers ExplainedOutputs::at_rows(const Tensor& x, std::span<const std::int64_t> rows) const {
-  Numbers out;
+  Numbers out = host_numbers(unchecked_at_rows(x, rows));
+  for (std::size_t i = 0; i < out.size(); ++i) check_output(out[i], rows[i]);
+  return out;
+}
+
+Tensor ExplainedOutputs::unchecked_at_rows(const Tensor& x,
+                                           std::span<const std::int64_t> rows) const {
+  std::vector<Tensor> parts;
   each_batch_of_rows(x, rows, batch_rows_, [&](const Tensor& batch, auto own) {
     const Tensor answer = model_(batch);
     std::vector<std::int64_t> places;
@@ -107,23 +114,28 @@ Numbers ExplainedOutputs::at_rows(const Tensor& x, std::span<const std::int64_t>
     for (const std::int64_t row : own) {
       places.push_back(std::ssize(places) * shape_.cols + columns_.data()[row]);
     }
-    const auto host =
-        ops::index_select(answer.reshape(-1, 1), IndexTensor(places).to(answer.device())).host();
-    out.insert(out.end(), host.get(), host.get() + own.size());
+    parts.push_back(
+        ops::index_select(answer.reshape(-1, 1), IndexTensor(places).to(answer.device())));
   });
-  for (std::size_t i = 0; i < out.size(); ++i) check_output(out[i], rows[i]);
-  return out;
+  return parts.size() == 1 ? parts[0] : Tensor::cat_rows(parts);
 }
 
 Tensor ExplainedOutputs::gradient_of_rows(const Tensor& x,
                                           std::span<const std::int64_t> rows) const {
+  Tensor out = unchecked_gradient_of_rows(x, rows);
+  check_gradient(out);
+  return out;
+}
+
+Tensor ExplainedOutputs::unchecked_gradient_of_rows(const Tensor& x,
+                                                    std::span<const std::int64_t> rows) const {
   std::vector<Tensor> parts;
   each_batch_of_rows(x, rows, batch_rows_, [&](Tensor leaf, auto own) {
     const IndexTensor listed(std::vector<std::int64_t>(own.begin(), own.end()));
     const Tensor weights = ops::index_select(selection_, listed.to(selection_.device()));
     const Recording recording;
     leaf.requires_grad_();
-    parts.push_back(checked_gradient(leaf, model_(leaf), weights));
+    parts.push_back(gradient_through(leaf, model_(leaf), weights));
   });
   return parts.size() == 1 ? parts[0] : Tensor::cat_rows(parts);
 }
@@ -140,21 +152,25 @@ Tensor ExplainedOutputs::gradient(const Tensor& x, std::span<const double> weigh
   }
   const Tensor weighted(shape_.rows, shape_.cols, std::span<const double>(picked),
                         {.requires_grad = false, .device = answer.device()});
-  // A custom backward function may reuse its result.
-  return checked_gradient(leaf, answer, weighted).clone();
+  const Tensor found = gradient_through(leaf, answer, weighted);
+  check_gradient(found);
+  return found.clone();  // a custom backward function may reuse its result
 }
 
-Tensor ExplainedOutputs::checked_gradient(const Tensor& leaf, const Tensor& answer,
+Tensor ExplainedOutputs::gradient_through(const Tensor& leaf, const Tensor& answer,
                                           const Tensor& weights) const {
   const auto found = gradient_by(leaf, answer, weights);
   if (!found) return {leaf.rows(), leaf.cols(), {.requires_grad = false, .device = leaf.device()}};
   has_gradient_ = true;
-  if (const std::int64_t at = ops::first_non_finite(*found); at >= 0) {
+  return found->detach();
+}
+
+void ExplainedOutputs::check_gradient(const Tensor& gradient) const {
+  if (const std::int64_t at = ops::first_non_finite(gradient); at >= 0) {
     fail(Errc::non_finite, op_,
-         text("model's gradient: got ", found->at(at / leaf.cols(), at % leaf.cols()),
+         text("model's gradient: got ", gradient.at(at / gradient.cols(), at % gradient.cols()),
               ", expected finite numbers along the path"));
   }
-  return found->detach();
 }
 
 Numbers ExplainedOutputs::along(const Tensor& x, const Tensor& direction) const {

@@ -44,10 +44,18 @@ class ExplainedOutputs {
   [[nodiscard]] std::vector<double> at_rows(const Tensor& x,
                                             std::span<const std::int64_t> rows) const;
   [[nodiscard]] Tensor gradient_of_rows(const Tensor& x, std::span<const std::int64_t> rows) const;
+  /// The same without the checks below, so that they do not wait for a GPU. The first returns a
+  /// column.
+  [[nodiscard]] Tensor unchecked_at_rows(const Tensor& x, std::span<const std::int64_t> rows) const;
+  [[nodiscard]] Tensor unchecked_gradient_of_rows(const Tensor& x,
+                                                  std::span<const std::int64_t> rows) const;
+
+  /// These throw `non_finite` unless a row's output, or a gradient, is finite.
+  void check_output(double value, std::int64_t row) const;
+  void check_gradient(const Tensor& gradient) const;
 
  private:
-  void check_output(double value, std::int64_t row) const;
-  [[nodiscard]] Tensor checked_gradient(const Tensor& leaf, const Tensor& answer,
+  [[nodiscard]] Tensor gradient_through(const Tensor& leaf, const Tensor& answer,
                                         const Tensor& weights) const;
   [[nodiscard]] Tensor checked(Tensor answer) const;
   TensorFunction model_;

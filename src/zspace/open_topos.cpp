@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <limits>
 
 #include "base/checks.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
@@ -10,15 +9,6 @@
 #include "zspace/checks.hpp"
 
 namespace spiraltorch {
-namespace {
-
-// A bound beyond float32 is its largest number: infinities are cut all the same.
-Tensor cut(const Tensor& tensor, double saturation) {
-  const double bound = std::min<double>(saturation, std::numeric_limits<float>::max());
-  return tensor.detach().clamp(-bound, bound);
-}
-
-}  // namespace
 
 bool curvatures_match(double a, double b, double tolerance) {
   return std::abs(a - b) <= tolerance * std::max({1.0, std::abs(a), std::abs(b)});
@@ -73,12 +63,12 @@ double OpenTopos::saturate_scalar(double value) const {
 
 void OpenTopos::saturate_tensor(Tensor& tensor) const {
   check("saturate_tensor", "tensor", tensor, true);
-  tensor.copy_(cut(tensor, saturation_));
+  tensor.copy_(zspace::saturated(tensor.detach(), saturation_));
 }
 
 Tensor OpenTopos::rewrite(std::string_view label, const Tensor& tensor) const {
   check("rewrite", label, tensor, true);
-  return cut(tensor, saturation_);
+  return zspace::saturated(tensor.detach(), saturation_);
 }
 
 }  // namespace spiraltorch

@@ -1,6 +1,6 @@
 // The gradient of a trace's objective, which combines its model, flow, barycenter and tower.
-#include <algorithm>
-#include <limits>
+#include <utility>
+#include <vector>
 
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/recording.hpp"
@@ -35,12 +35,7 @@ Tensor SpiralDifferentialTrace::flow_end(const Tensor& seed) const {
   for (const Deformation& by : deformations_) {
     end = step(end, by);
   }
-  if (!settings_.topos) {
-    return end;
-  }
-  const double bound =
-      std::min<double>(settings_.topos->saturation(), std::numeric_limits<float>::max());
-  return end.clamp(-bound, bound);
+  return settings_.topos ? zspace::saturated(end, settings_.topos->saturation()) : end;
 }
 
 // The gradient of the explained outputs' sum, times a weight.

@@ -5,6 +5,7 @@
 #include "base/number_text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
 #include "zspace/checks.hpp"
@@ -36,6 +37,26 @@ std::vector<double> positions_of(std::vector<double> radii, std::size_t parts) {
 
 Tensor matrix(const std::vector<double>& numbers, std::int64_t rows, DeviceId device) {
   return {rows, std::ssize(numbers) / rows, std::span<const double>(numbers), {.device = device}};
+}
+
+// Returns the points at these fractions of a straight line, below each other.
+Tensor points_between(const Tensor& start, const Tensor& end,
+                      const std::vector<double>& fractions) {
+  const auto as_row = [](const Tensor& x) { return x.reshape(1, x.size()); };
+  const std::int64_t count = std::ssize(fractions);
+  Tensor points = as_row(end - start) * matrix(fractions, count, start.device());
+  points.add_row_inplace(as_row(start));
+  return detail::relabelled(points, {count * start.rows(), start.cols()}, 2);
+}
+
+// Checks all points with one wait for a GPU, and returns them within the guard's saturation.
+Tensor guarded_points(const zspace::PathPoints& points, const std::optional<OpenTopos>& guard) {
+  if (const std::int64_t bad = ops::first_non_finite(points.stacked, guard.has_value()); bad >= 0) {
+    const std::int64_t size = points.stacked.size() / points.count;
+    zspace::fail_non_finite(guard ? "rewrite" : "resonate", guard ? "'path'" : "path",
+                            points.at(bad / size), bad % size);
+  }
+  return guard ? zspace::saturated(points.stacked, guard->saturation()) : points.stacked;
 }
 
 }  // namespace
@@ -76,10 +97,10 @@ SpiralDifferentialTrace::Path SpiralDifferentialTrace::path() const {
   const bool bends = !deformations_.empty();
   const Tensor seed = entered("input", seed_);
   std::vector<std::function<Tensor(double)>> parts;
+  Tensor start;
   if (reference_ || !bends) {
-    const Tensor start = entered("baseline", reference_ ? *reference_ : seed_.scale(0.0));
-    parts.emplace_back(
-        [start, seed](double t) { return t == 1.0 ? seed : start.add(seed.sub(start).scale(t)); });
+    start = entered("baseline", reference_ ? *reference_ : seed_.scale(0.0));
+    parts.emplace_back([seed](double /*end*/) { return seed; });
   }
   Tensor from = seed;
   for (const Deformation& by : deformations_) {
@@ -91,21 +112,26 @@ SpiralDifferentialTrace::Path SpiralDifferentialTrace::path() const {
   Path out{positions_of(radii_ ? radii_() : std::vector<double>{}, parts.size()), {}};
   const std::int64_t count = std::ssize(out.positions);
   out.points = {Tensor::empty(count * seed.rows(), seed.cols(), seed.device()), count};
+  std::vector<double> ways = out.positions;
+  for (double& way : ways) way *= static_cast<double>(parts.size());
+
+  // The straight part's points before the seed are computed at once, and the others one by one.
+  const std::vector<double> straight(ways.begin(),
+                                     std::ranges::lower_bound(ways, start.defined() ? 1.0 : 0.0));
+  if (!straight.empty() && seed.size() > 0) {
+    out.points.stacked.assign({0, std::ssize(straight) * seed.rows()}, {},
+                              points_between(start, seed, straight));
+  }
   detail::Mark mark;
-  for (std::int64_t k = 0; k < count; ++k) {
-    const double way =
-        out.positions[static_cast<std::size_t>(k)] * static_cast<double>(parts.size());
+  for (std::int64_t k = std::ssize(straight); k < count; ++k) {
+    const double way = ways[static_cast<std::size_t>(k)];
     const std::size_t part = std::min(static_cast<std::size_t>(way), parts.size() - 1);
-    Tensor x = parts[part](way - static_cast<double>(part));
-    if (settings_.topos) {
-      x = settings_.topos->rewrite("path", x);
-    } else {
-      zspace::check_finite("resonate", "path", x);
-    }
+    const Tensor x = parts[part](way - static_cast<double>(part));
     out.points.stacked.assign(out.points.rows_of(k), {}, x);
     mark = k == 0 ? detail::mark_of(x) : mark.joined(detail::mark_of(x));
   }
   out.points.stacked = detail::marked(out.points.stacked, mark);
+  out.points.stacked = guarded_points(out.points, settings_.topos);
   return out;
 }
 

@@ -7,10 +7,12 @@ target_sources(spiraltorch PRIVATE
   ball_grad_sums.cpp
   ball_means.cpp
   bands.cpp
+  barycenter.cpp
   data.cpp
   device.cpp
   elementwise.cpp
   embed.cpp
+  epilogue.cpp
   gather.cpp
   images.cpp
   kernels.cpp
@@ -26,6 +28,7 @@ target_sources(spiraltorch PRIVATE
   point_sets.cpp
   pointwise.cpp
   pool.cpp
+  quadrature.cpp
   rank.cpp
   rank_radix.cpp
   rank_range.cpp

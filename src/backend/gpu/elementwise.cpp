@@ -157,6 +157,10 @@ void fill(const KernelArgs& args) {
 
 }  // namespace
 
+std::string_view expression_of(OpId op) {
+  return std::ranges::find(kTexts, op_info(op).name, &Named::name)->text;
+}
+
 void register_elementwise(KernelTable& table) {
 #define SPIRALTORCH_OPERATIONS_ONLY
 #define SPIRALTORCH_UNARY(name, ...) set_kernel(table, OpId::name, kernel<Expression::name>);

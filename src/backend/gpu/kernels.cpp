@@ -37,4 +37,10 @@ const KernelTable& kernels() {
   return table;
 }
 
+void offer_fused_kernels(DeviceType type) {
+  offer_barycenter(type);
+  offer_epilogue(type);
+  offer_quadrature(type);
+}
+
 }  // namespace spiraltorch::gpu

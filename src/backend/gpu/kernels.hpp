@@ -1,5 +1,8 @@
 #pragma once
 
+#include <span>
+#include <string_view>
+
 #include "spiraltorch/runtime/backend.hpp"
 
 // Each topic registers its kernels in the table that all cards share.
@@ -35,5 +38,16 @@ void register_sampling(KernelTable& table);
 
 /// Every kernel that a card has.
 [[nodiscard]] const KernelTable& kernels();
+
+void offer_barycenter(DeviceType type);
+void offer_epilogue(DeviceType type);
+void offer_quadrature(DeviceType type);
+/// Registers the fused kernels, which have no counterpart on the CPU, for a type of GPU.
+void offer_fused_kernels(DeviceType type);
+
+/// Returns the WGSL of an operation of expressions.inc, in terms of its operands a and b.
+[[nodiscard]] std::string_view expression_of(OpId op);
+/// Sums the columns of equally high matrices that lie below each other in x, one for each result.
+void sum_stacked_columns(const KernelOperand& x, std::span<const KernelOperand> results);
 
 }  // namespace spiraltorch::gpu

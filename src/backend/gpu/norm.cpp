@@ -21,7 +21,9 @@ struct NormOperands {
   const KernelOperand* w = nullptr;
   const KernelOperand* b = nullptr;
   const KernelOperand* y = nullptr;
+  // Receives each workgroup's column sums of g⊙x̂. If `sums` is 2, those of g follow below them.
   const KernelOperand* products = nullptr;
+  std::int64_t sums = 0;
 };
 
 const KernelOperand* input(const KernelArgs& args, std::size_t i) {
@@ -45,8 +47,8 @@ void normalise(const KernelArgs& args, const NormOperands& with, double eps) {
     }
     task.bind(pieces.operand).bind(levels.operand).bind(spreads.operand);
     task.u(x.rows).u(x.cols).u(teams.splits).u(teams.blocks).u(known).f(eps);
-    for (const auto* given : {with.w, with.b, with.y, with.products}) task.u(given != nullptr);
-    task.u(0).run(static_cast<std::uint64_t>(teams.blocks));
+    for (const auto* given : {with.w, with.b, with.y}) task.u(given != nullptr);
+    task.u(with.sums).u(0).run(static_cast<std::uint64_t>(teams.blocks));
   };
   if (teams.splits == 1) {
     const Temporary unused(x, {4, 1});
@@ -73,10 +75,18 @@ void layer_norm_grad(const KernelArgs& args) {
   NormOperands with{.g = &g, .w = input(args, 2)};
   std::optional<Temporary> products;
   if ((call.wanted & 1) != 0) with.y = out++;
-  if ((call.wanted & 2) != 0) with.products = &products.emplace(g, Shape{g.rows, g.cols}).operand;
+
+  // A workgroup with one row would only copy g, so the bias then sums g itself.
+  const RowTeams teams(device_of(args), g);
+  const std::int64_t rows_of_group = teams.threads / teams.team;
+  if ((call.wanted & 2) != 0) {
+    with.sums = (call.wanted & 4) != 0 && rows_of_group > 1 ? 2 : 1;
+    const Shape shape{with.sums * ceil_div(g.rows, rows_of_group), g.cols};
+    with.products = &products.emplace(g, shape).operand;
+  }
   if ((call.wanted & 3) != 0) normalise(args, with, call.eps);
-  if (products) run_op(OpId::sum, {products->operand}, {*out++}, {0});
-  if ((call.wanted & 4) != 0) run_op(OpId::sum, {g}, {*out}, {0});
+  if (products) sum_stacked_columns(products->operand, {out, out + with.sums});
+  if ((call.wanted & 4) != 0 && with.sums < 2) run_op(OpId::sum, {g}, {out[with.sums]}, {0});
 }
 
 }  // namespace

@@ -15,6 +15,7 @@ constexpr std::int64_t kThreads = 256;
 constexpr std::int64_t kBlocks = 2048;  // workgroups enough to fill a device
 constexpr std::int64_t kPiece = 4096;   // fewest elements of a row's piece
 constexpr std::int64_t kAcross = 32;    // fewest columns of a workgroup
+constexpr std::int64_t kSmallRows = 512, kSmallSize = 1 << 18;
 
 std::int64_t power_above(std::int64_t n) {
   return static_cast<std::int64_t>(std::bit_ceil(static_cast<std::uint64_t>(n)));
@@ -81,6 +82,7 @@ struct Reduction {
   Result result = Result::value;
   const Scratch* weights = nullptr;
   std::int64_t exponent = 0;  // of a power of two that scales the result
+  TaskList* list = nullptr;   // takes the dispatch, if there is only one
   [[nodiscard]] bool keys() const { return kind == Kind::max || kind == Kind::min; }
   [[nodiscard]] std::uint64_t part_bytes() const { return keys() ? 4 : 24; }
   [[nodiscard]] Task task(const Shader& shader, std::string_view name, std::int64_t team) const {
@@ -111,6 +113,7 @@ void run(const Reduction& r, Task& task, const Plan& plan, std::int64_t blocks,
   task.u(plan.groups).u(plan.count).u(plan.splits).u(plan.piece).u(blocks);
   task.u(group_step).u(term_step).i(r.exponent);
   task.u(plan.term).u(plan.result).u(plan.weight).u(0);
+  if (r.list != nullptr) return r.list->add(task, static_cast<std::uint64_t>(blocks));
   task.run(static_cast<std::uint64_t>(blocks));
 }
 
@@ -194,18 +197,26 @@ class Rows {
   Plan plan_;
 };
 
-// Columns of a workgroup: more where rows are few, or columns enough for every workgroup.
+// Whether a matrix is so small that one dispatch for its columns is quicker than two.
+bool is_small(const KernelOperand& x) { return x.rows <= kSmallRows && x.size() <= kSmallSize; }
+
+// Columns of a workgroup: more where rows are few, or columns enough for every workgroup. A small
+// matrix has fewer, so that a thread adds at most 16 rows.
 std::int64_t threads_across(const KernelOperand& x) {
-  std::int64_t across = std::max(kAcross, kThreads / power_above(x.rows));
+  const std::int64_t fewest = is_small(x) && x.rows > 128 ? kAcross / 4 : kAcross;
+  std::int64_t across = std::max(fewest, kThreads / power_above(x.rows));
   while (across < kThreads && x.cols >= kBlocks * across) across *= 2;
   return std::min(across, power_above(x.cols));
 }
 
-void reduce_columns(const Reduction& r, const KernelOperand& x, const KernelOperand& out) {
+// The matrix begins at element `first` of x's buffer.
+void reduce_columns(const Reduction& r, const KernelOperand& x, const KernelOperand& out,
+                    std::int64_t first = 0) {
   const std::int64_t across = threads_across(x);
   const std::int64_t tiles = ceil_div(x.cols, across);
   const std::int64_t down = kThreads / across;
-  const std::int64_t wanted = std::min(ceil_div(x.rows, 8 * down), ceil_div(kBlocks, tiles));
+  const std::int64_t wanted =
+      is_small(x) ? 1 : std::min(ceil_div(x.rows, 8 * down), ceil_div(kBlocks, tiles));
   const std::int64_t most = fits_whole(r.device, x)
                                 ? x.rows  // of a dispatch
                                 : std::max<std::int64_t>(1, most_part_bytes(r.device) / 4 / x.cols);
@@ -220,7 +231,8 @@ void reduce_columns(const Reduction& r, const KernelOperand& x, const KernelOper
   for (std::int64_t s = 0; s < plan.splits; s += step) {
     const std::int64_t row = s * plan.piece;
     const std::int64_t rows = std::min(x.rows - row, step * plan.piece);
-    Plan part{x.cols, rows, ceil_div(rows, plan.piece), plan.piece, row * x.cols, s * x.cols, row};
+    Plan part{x.cols,     rows, ceil_div(rows, plan.piece), plan.piece, first + row * x.cols,
+              s * x.cols, row};
     Task task = r.task(shader, "TX", across);
     part.term -= bind_elements(r.device, task, x, part.term, part.term + rows * x.cols);
     last ? task.bind(out) : task.bind(parts);
@@ -257,6 +269,21 @@ void weighted_sum(const KernelArgs& args) {
 }
 
 }  // namespace
+
+void sum_stacked_columns(const KernelOperand& x, std::span<const KernelOperand> results) {
+  Device& device = Device::get(x.buffer->device(), "sum");
+  KernelOperand one = x;
+  one.rows /= std::ssize(results);
+  TaskList list;
+  const bool is_listed = results.size() > 1 && is_small(one) && fits_whole(device, x);
+  const Reduction r{.device = device, .kind = Kind::sum, .list = is_listed ? &list : nullptr};
+  std::int64_t first = 0;
+  for (const KernelOperand& out : results) {
+    reduce_columns(r, one, out, first);
+    first += one.size();
+  }
+  list.run();
+}
 
 void register_reduce(KernelTable& table) {
   set_kernel(table, OpId::sum, reduce<Kind::sum, Result::value>);

@@ -106,6 +106,7 @@ BackendInfo backend(std::string_view name) {
     return rtc::Device::get({kType, index}, op);
   });
   if (kType == DeviceType::cuda) rtc::offer_dense_steps(kType);
+  gpu::offer_fused_kernels(kType);
   rtc::offer_distance_epoch(kType);
   rtc::offer_sharing(kType);
   rtc::offer_side_stream(kType);

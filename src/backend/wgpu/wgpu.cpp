@@ -86,6 +86,7 @@ BackendInfo wgpu_backend() {
   gpu::Device::serve(DeviceType::wgpu, [](int index, std::string_view op) -> gpu::Device& {
     return wgpu::Device::get(index, op);
   });
+  gpu::offer_fused_kernels(DeviceType::wgpu);
   return {DeviceType::wgpu, "wgpu", &gpu::kernels(), &kDriver};
 }
 

@@ -252,6 +252,31 @@ def test_a_trace_finds_the_integrated_gradients(adapter: str) -> None:
     np.testing.assert_allclose(found.contributions().numpy().sum(1), expected.sum(1), atol=1e-3)
 
 
+@pytest.mark.parametrize(("rows", "cols"), [(1, 1), (3, 1100)])
+def test_a_trace_of_a_smooth_model_follows_its_formula(adapter: str, rows: int, cols: int) -> None:
+    """The mean slope of tanh along a line is its change divided by that of its argument."""
+    x = 30 * normal(0, rows, cols)
+    layer = nn.Linear(cols, 1)
+    w, b = (np.float64(p.tolist()) for p in (layer.weight, layer.bias))
+    session = st.SpiralSession(device=adapter)
+    model = session.prepare_module(nn.Sequential(layer, nn.Tanh()))
+    found = session.trace(st.Tensor(x, device=adapter)).via(model).resonate().contributions()
+    expected = (np.tanh(x @ w + b) - np.tanh(b)) / (x @ w) * w.T * x
+    np.testing.assert_allclose(found.numpy(), expected, atol=1e-3 * max(1, abs(expected).max()))
+
+
+def test_a_trace_refuses_numbers_beyond_float32(adapter: str) -> None:
+    session = st.SpiralSession(device=adapter)
+    model = session.prepare_module(nn.Sequential(*(nn.Linear(1, 1, bias=False) for _ in range(2))))
+    model.load_state_dict({name: st.Tensor([[1e20]]) for name in model.state_dict()})
+    with pytest.raises(ValueError, match="model's gradient: got inf"):
+        session.trace(st.Tensor([[1e-30]], device=adapter)).via(model).resonate()
+
+    far = st.Tensor([[0, 0], [0, 3e38]], device=adapter)
+    with pytest.raises(ValueError, match=r"path'?: got -?nan at \(1, 1\)"):
+        session.trace(far).compared_with(-far).resonate()
+
+
 @pytest.mark.parametrize("entropy_weight", [0.0, 1.5, -2.0])
 def test_a_barycenter_equals_the_cpus(adapter: str, entropy_weight: float) -> None:
     images = np.abs(normal(0, 4, 6, 7)) * np.float32([1, 1e3, 1e-4, 5])[:, None, None]
@@ -349,16 +374,20 @@ print(json.dumps(counted(lambda: session.barycenter(densities, progress=False)))
     assert counts["waits"] == 1
     assert counts["bytes_down"] <= 128
     assert counts["bytes_up"] <= 256
-    assert counts["launches"] <= 70
+    assert counts["launches"] <= 8
 
 
 @emulated
-def test_a_trace_downloads_no_gradients(gpu: Any) -> None:
+def test_a_trace_reads_once_in_each_round(gpu: Any) -> None:
     program = """
 session = st.SpiralSession(device=device)
-model = session.prepare_module(nn.Sequential(nn.Linear(200, 4), nn.ReLU(), nn.Linear(4, 2)))
-trace = session.trace(points(2, 200).detach() - 0.03).via(model)
-print(json.dumps(counted(trace.resonate)))"""
+st.manual_seed(0)
+model = session.prepare_module(nn.Sequential(nn.Linear(200, 64), nn.ReLU(), nn.Linear(64, 2)))
+seed = 100 * points(2, 200).detach() - 3
+print(json.dumps(counted(lambda: session.trace(seed).via(model).resonate())))"""
     counts = counts_of(gpu, program, dry=False)
-    assert counts["waits"] <= 80  # the 33 points of the path are checked one by one
-    assert counts["bytes_down"] <= 8 * 4 * 2 * 200  # the nodes have 96 gradients at least
+    assert counts["waits"] <= 20
+    assert counts["launches"] + counts["products"] + counts["uploads"] <= 450
+    assert (
+        counts["bytes_down"] <= 2 * 600 * 24 + 4 * 2 * 200
+    )  # six numbers of a piece, and the result

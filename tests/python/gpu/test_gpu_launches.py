@@ -80,3 +80,19 @@ def test_operations_on_a_graph_sort_nothing(gpu):
 )
 def test_launches_at_real_sizes(gpu, arguments, most):
     assert 0 < evaluate(gpu, f"launches({arguments})") <= most
+
+
+def test_a_block_fuses_its_elementwise_steps(gpu):
+    """Separate kernels would take 17 launches for the result, and 34 for the gradients."""
+    program = """
+with st.SpiralSession(device=device):
+    block = st.nn.TransformerBlock(256, 4, dropout=0.1, activation="gelu", norm_first=True)
+    x = st.Tensor(1024, 256, requires_grad=True)
+def passes():
+    block.zero_grad()
+    x.zero_grad()
+    block(x, lengths=256).backward(x.detach())
+print(json.dumps(counted(passes)))"""
+    counts = run(gpu, program, FAKE_GPU_DRY="1", SPIRALTORCH_CACHE_DIR="")
+    assert counts["products"] == 12
+    assert counts["launches"] + counts["products"] <= 36

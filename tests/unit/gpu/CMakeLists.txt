@@ -8,7 +8,7 @@ if(SPIRALTORCH_TEST_WGPU_LIBRARY)
   set(variants "ball: row-wise operations" "ball: repeated rows*" "ball: gradients of repeated rows*"
     "lorentz: repeated rows*" "attention: ragged*" "optim: rules on the ball*" "parts: sums*" "parts: softmax*"
     "elementwise: special values" "*rank: many rows" "*rank: the sort of many*" "*rank: repeats give*"
-    "matmul: large tiles" "layer norm and its gradients: shapes*" "softmax: shapes")
+    "linear: the fused steps of*" "matmul: large tiles" "layer norm and its gradients: shapes*" "softmax: shapes")
   spiraltorch_test(unit_gpu unit SPLIT points=ball:*,lorentz:* WITHOUT ${slowest} ${variants} SOURCES
     "attention.cpp elementwise.cpp"
     "ball.cpp ball_tiles.cpp gather.cpp layers.cpp"
@@ -56,7 +56,8 @@ SPIRALTORCH_CACHE_DIR=${CMAKE_CURRENT_BINARY_DIR}/cache")
     # One case for each family of kernels that CUDA has of its own, and some translated ones.
     spiraltorch_case(unit_gpu.cuda unit unit_gpu "-tc=*native* a warp a row,*native* split rows,\
 ball: tiles of rows,embed_pools: short steps*,embed: distances*,embed_ranks: coincident*,\
-embed_nearest*,attention*,sampling*,softmax: rows sum*,ball: gyromidpoint,pointwise: random*,the op table*")
+embed_nearest*,attention*,linear: a block*,parts: a barycenter*,\
+sampling*,softmax: rows sum*,ball: gyromidpoint,pointwise: random*,the op table*")
     set_tests_properties(unit_gpu.cuda PROPERTIES COST 90 TIMEOUT ${patience} ENVIRONMENT "${emulated}")
   endif()
 else()

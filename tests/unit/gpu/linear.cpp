@@ -1,4 +1,7 @@
 #include "conformance.hpp"
+#include "spiraltorch/base/philox.hpp"
+#include "spiraltorch/nn/transformer.hpp"
+#include "spiraltorch/session/spiral_session.hpp"
 
 using namespace conformance;
 using spiraltorch::OpId;
@@ -37,6 +40,40 @@ void check(std::int64_t rows, std::int64_t in, std::int64_t out) {
   }
 }
 
+// Returns a block's result, and the gradients of its input and of its parameters.
+std::vector<std::vector<float>> passes_of_block(
+    spiraltorch::DeviceId device, spiraltorch::Shape shape,
+    const spiraltorch::nn::TransformerOptions& options) {
+  using namespace spiraltorch;
+  manual_seed(3);
+  Tensor x = Tensor::randn(shape.rows, shape.cols).to(device);
+  const Tensor weights = Tensor::randn(shape.rows, shape.cols).to(device);
+  const SpiralSession session({.device = to_text(device)});
+  const auto scope = session.enter();
+  nn::TransformerBlock block(shape.cols, 2, options);
+  x.requires_grad_();
+  const Tensor y = block(x, Sequences::uniform(shape.rows, 5));
+  y.backward(weights);
+
+  std::vector out{y.data(), x.grad()->data()};
+  for (const nn::Parameter& parameter : block.parameters()) {
+    out.push_back(parameter.grad()->data());
+  }
+  return out;
+}
+
+// The CPU applies bias, activation, dropout and residual sum one by one, with the same masks.
+void check_block(spiraltorch::Shape shape, const spiraltorch::nn::TransformerOptions& options) {
+  CAPTURE(shape.cols);
+  CAPTURE(options.activation);
+  const auto got = passes_of_block(kGpu, shape, options);
+  const auto wanted = passes_of_block(kCpu, shape, options);
+  for (std::size_t i = 0; i < wanted.size(); ++i) {
+    CAPTURE(i);
+    check_close(got[i], wanted[i], 1e-5, 1e-5 + 1e-6 * static_cast<double>(shape.rows));
+  }
+}
+
 }  // namespace
 
 TEST_CASE("linear and its gradients: shapes, with and without bias and cut") {
@@ -70,4 +107,18 @@ TEST_CASE("linear: some columns of the weight, aligned or not") {
     };
     check_close(on(kGpu), on(kCpu), 1e-5, 1e-5);
   }
+}
+
+TEST_CASE("linear: a block's fused steps") {
+  if (!adapter_here()) return;
+  check_block({135, 36}, {.dropout = 0.3, .activation = "gelu", .norm_first = true});
+}
+
+TEST_CASE("linear: the fused steps of other blocks") {
+  if (!adapter_here()) return;
+  check_block({10, 8}, {.dropout = 0.3, .activation = "relu"});
+  check_block({10, 8}, {.activation = "gelu_tanh"});
+  check_block({10, 8}, {.dropout = 0.3, .activation = "silu", .bias = false});
+  check_block({10, 8}, {.dropout = 0.3, .activation = "silu", .gated = true});
+  check_block({10, 6}, {.dropout = 0.3, .activation = "gelu"});  // only the hidden layer is fused
 }

@@ -42,6 +42,7 @@ TEST_CASE("layer norm and its gradients: shapes, with and without weights") {
   check(5, 3);
   check(64, 64);
   check(300, 10);
+  check(2100, 520);  // more workgroups than one dispatch sums
   check(3, 1000);
   check(2, 5000);
   check(2, 9001);  // in pieces

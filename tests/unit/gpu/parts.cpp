@@ -4,6 +4,7 @@
 #include "check_error.hpp"
 #include "conformance.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
+#include "spiraltorch/zspace/barycenter.hpp"
 
 using namespace conformance;
 using namespace spiraltorch;
@@ -189,4 +190,33 @@ TEST_CASE("parts: searches") {
   both();
   x.words[300] = 0x7F800000U;
   both();
+}
+
+TEST_CASE("parts: a barycenter's densities") {
+  if (!adapter_here()) return;
+  constexpr std::int64_t kCells = 5001;
+  std::vector<Tensor> on_cpu, on_gpu;
+  std::vector<double> weights;
+  for (unsigned u = 0; u < 30; ++u) {
+    std::vector<float> masses = as_floats(normal(1, kCells, u).words);
+    std::ranges::transform(masses, masses.begin(), [](float x) { return std::exp(x); });
+    masses[u] = 0;  // which counts only with a positive weight
+    on_cpu.emplace_back(1, kCells, masses);
+    on_gpu.push_back(on_cpu.back().to(kGpu));
+    weights.push_back(u % 4);
+  }
+
+  // A binding holds all densities, or seven, or none.
+  const auto wanted = z_space_barycenter(on_cpu, weights).intermediates;
+  for (const std::uint64_t bytes : {kSmall, std::uint64_t{150'000}, std::uint64_t{16'384}}) {
+    CAPTURE(bytes);
+    with_bindings(bytes, [&] {
+      const auto got = z_space_barycenter(on_gpu, weights).intermediates;
+      for (std::size_t k = 0; k < wanted.size(); ++k) {
+        check_close(got[k].density.data(), wanted[k].density.data(), 2e-6, 0);
+        CHECK(got[k].entropy == doctest::Approx(wanted[k].entropy).epsilon(1e-6));
+        CHECK(got[k].kl_energy == doctest::Approx(wanted[k].kl_energy).epsilon(1e-5));
+      }
+    });
+  }
 }

@@ -1,5 +1,5 @@
 // Layer normalisation. GRAD 0 computes y = x̂⊙w + b. GRAD 1 computes the gradient with respect to
-// x, and g⊙x̂, whose column sums are the gradient with respect to w.
+// x, and each workgroup's column sums of g⊙x̂ and of g, which add up to the gradients of w and b.
 // A team of threads keeps its row in registers (PER slots of four elements per thread) and sums it
 // in two rounds. A row that is split into pieces needs one dispatch per round, and one for the
 // results. Comes after layer_norm_fours.wgsl or layer_norm_words.wgsl.
@@ -13,7 +13,7 @@ struct Params {
   has_w: u32,
   has_b: u32,
   has_y: u32,
-  has_products: u32,
+  sums: u32,  // how many of those two column sums are wanted
   zero: u32,
 }
 @group(0) @binding(0) var<uniform> p: Params;
@@ -165,7 +165,29 @@ fn put_results(at: Place, s: Slot, c: Centre, m: Moments) {
   if (p.has_y != 0u) {
     store(TO_Y, at, s.number, (weighted(at, s, s.g) - m.lift - normed * m.tilt) * m.slope);
   }
-  if (p.has_products != 0u) { store(TO_PRODUCTS, at, s.number, s.g * normed); }
+}
+
+// Adds a slot of all rows of the workgroup, and stores the sums in a row of `products`. Threads
+// without a row have zeros.
+fn put_column_sums(at: Place, slot: u32, v: vec4<f32>, row: u32, lid: u32) {
+  exchange[lid] = v;
+  for (var step = WG / 2u; step >= TEAM; step /= 2u) {
+    workgroupBarrier();
+    if (lid < step) { exchange[lid] += exchange[lid + step]; }
+  }
+  if (lid < TEAM) {
+    let to = Place(row, row * p.cols, at.begin, at.end, at.lane);
+    store(TO_PRODUCTS, to, slot, exchange[lid]);
+  }
+  workgroupBarrier();
+}
+
+fn put_parameter_sums(at: Place, s: Slot, slot: u32, c: Centre, m: Moments, block: u32, lid: u32) {
+  if (slot >= PER) { return; }
+  let terms = s.g * ((deviations(at, s, c) - m.rest) * m.inverse);
+  let row = block / p.splits;
+  put_column_sums(at, slot, select(vec4<f32>(), terms, inside(at, slot)), row, lid);
+  if (p.sums > 1u) { put_column_sums(at, slot, s.g, p.blocks + row, lid); }
 }
 
 fn run(block: u32, lid: u32) {
@@ -199,4 +221,9 @@ fn run(block: u32, lid: u32) {
   put_results(at, s1, c, m);
   put_results(at, s2, c, m);
   put_results(at, s3, c, m);
+  if (GRAD == 0u || p.sums == 0u) { return; }
+  put_parameter_sums(at, s0, 0u, c, m, block, lid);
+  put_parameter_sums(at, s1, 1u, c, m, block, lid);
+  put_parameter_sums(at, s2, 2u, c, m, block, lid);
+  put_parameter_sums(at, s3, 3u, c, m, block, lid);
 }
