@@ -139,15 +139,15 @@ Tensor SpiralDifferentialTrace::distances(const Path& path, std::string_view wha
                                           List<Tensor> from) const {
   std::vector<Tensor> anchors;
   for (const Tensor& y : from) anchors.push_back(in_ball("resonate", what, y.to(seed_.device())));
-  std::vector<double> out;
+  const PoincareBall ball(settings_.curvature);
+  std::vector<Tensor> out;
   for (std::int64_t k = 0; k < path.points.count; ++k) {
     const Tensor x = path.points.at(k);
     for (const Tensor& y : anchors) {
-      out.push_back(deformations_.empty() ? std::sqrt(x.sub(y).squared_l2_norm())
-                                          : x.hyperbolic_distance(y, settings_.curvature));
+      out.push_back((deformations_.empty() ? x - y : ball.dist(x, y)).norm());
     }
   }
-  return matrix(out, path.points.count, seed_.device());
+  return Tensor::cat_rows(out).reshape(path.points.count, std::ssize(anchors));
 }
 
 Tensor SpiralDifferentialTrace::linearisation() const {

@@ -378,6 +378,15 @@ print(json.dumps(counted(lambda: session.barycenter(densities, progress=False)))
 
 
 @emulated
+def test_a_path_is_not_read_point_by_point(gpu: Any) -> None:
+    program = """
+seed, level = points(2, 8).detach(), points(2, 8).detach()
+trace = st.SpiralSession(device=device).trace(seed).compared_with(-seed).with_infinity([level])
+print(json.dumps(counted(trace.resonate)))"""
+    assert counts_of(gpu, program, dry=False)["waits"] <= 10
+
+
+@emulated
 def test_a_trace_reads_once_in_each_round(gpu: Any) -> None:
     program = """
 session = st.SpiralSession(device=device)
