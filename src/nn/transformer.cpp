@@ -3,7 +3,7 @@
 #include <cmath>
 #include <utility>
 
-#include "nn/fused_relu.hpp"
+#include "nn/epilogue.hpp"
 #include "nn/init.hpp"
 #include "ops/attention_parts.hpp"
 #include "ops/kv_cache_state.hpp"
@@ -21,18 +21,6 @@ void check_activation(std::string_view op, const std::string& name) {
     fail(Errc::invalid_value, op,
          text("activation must be 'relu', 'gelu', 'gelu_tanh' or 'silu', not '", name, "'"));
   }
-}
-
-// Returns activation(layer(x)). ReLU is fused into the layer's kernel.
-Tensor activated(Module& layer, const std::string& activation, const Tensor& x) {
-  if (activation == "relu") {
-    const Tensor fused = with_fused_relu(layer, x);
-    return fused.defined() ? fused : layer.forward(x).relu();
-  }
-  const Tensor sums = layer.forward(x);
-  return activation == "silu"   ? ops::silu(sums)
-         : activation == "gelu" ? ops::gelu(sums)
-                                : ops::gelu_tanh(sums);
 }
 
 std::string shown_options(const MultiheadOptions& o) {
@@ -116,9 +104,9 @@ Tensor MultiheadAttention::project(const Tensor& x, std::int64_t first, std::int
   return is_whole ? all : all.slice({}, {first, first + count});
 }
 
-Tensor MultiheadAttention::forward(const Tensor& input) { return self_attention(input); }
+Tensor MultiheadAttention::forward(const Tensor& input) { return self_attention(input, {}); }
 
-Tensor MultiheadAttention::self_attention(const Tensor& input) const {
+Tensor MultiheadAttention::self_attention(const Tensor& input, const Epilogue& steps) const {
   check_not_moved_from();
   check_tokens("MultiheadAttention", input, dim_);
   Tensor qkv = project(input, 0, projected_dim());
@@ -130,9 +118,9 @@ Tensor MultiheadAttention::self_attention(const Tensor& input) const {
   if (detail::KVCacheState* cache = detail::KVCacheState::current()) {
     cache->next_owner = instance_number();
   }
-  return get_submodule("out_proj")
-      ->forward(
-          ops::attention(qkv, {.heads = heads_, .causal = causal_, .kv_heads = options_.kv_heads}));
+  const ops::AttentionOptions options{
+      .heads = heads_, .causal = causal_, .kv_heads = options_.kv_heads};
+  return finished(*get_submodule("out_proj"), ops::attention(qkv, options), steps);
 }
 
 Tensor MultiheadAttention::cross_attention(const Tensor& query, const Tensor& key,
@@ -142,7 +130,7 @@ Tensor MultiheadAttention::cross_attention(const Tensor& query, const Tensor& ke
   constexpr std::string_view kOp = "MultiheadAttention";
   const std::int64_t dim = dim_, key_dim = (projected_dim() - dim) / 2;
   if (key.identity() == query.identity() && value.identity() == query.identity() && !key_lengths) {
-    return self_attention(query);
+    return self_attention(query, {});
   }
   require(
       !options_.rotary_base, Errc::invalid_value, kOp,
@@ -204,7 +192,7 @@ Tensor GatedFeedForward::forward(const Tensor& input) {
   check_not_moved_from();
   constexpr std::string_view kOp = "GatedFeedForward";
   check_columns(kOp, input, dim_);
-  const Tensor gate = activated(*get_submodule("gate_proj"), options_.activation, input);
+  const Tensor gate = finished(*get_submodule("gate_proj"), input, {options_.activation});
   const Tensor up = get_submodule("up_proj")->forward(input);
   const Tensor hidden = gate * of_shape(kOp, "the output of up_proj", up, gate.shape());
   return get_submodule("down_proj")->forward(get_submodule("dropout")->forward(hidden));
@@ -242,12 +230,13 @@ TransformerBlock::TransformerBlock(std::int64_t dim, std::int64_t heads, Transfo
   need_modules();
 }
 
-Tensor TransformerBlock::feed_forward(const Tensor& x) const {
+Tensor TransformerBlock::feed_forward(const Tensor& x, const Epilogue& steps) const {
   if (options_.gated) {
-    return get_submodule("feed_forward")->forward(x);
+    return finished(*get_submodule("feed_forward"), x, steps);
   }
-  const Tensor hidden = activated(*get_submodule("linear1"), options_.activation, x);
-  return get_submodule("linear2")->forward(get_submodule("dropout")->forward(hidden));
+  const Tensor hidden =
+      finished(*get_submodule("linear1"), x, {options_.activation, steps.dropout});
+  return finished(*get_submodule("linear2"), hidden, steps);
 }
 
 Tensor TransformerBlock::forward(const Tensor& input) {
@@ -255,13 +244,18 @@ Tensor TransformerBlock::forward(const Tensor& input) {
   check_tokens("TransformerBlock", input, dim_);
   const ModulePtr attention = get_submodule("self_attn"), dropout = get_submodule("dropout");
   const auto residual = [&](const Tensor& x, const ModulePtr& norm, const auto& branch) {
-    const Tensor change = dropout->forward(branch(options_.norm_first ? norm->forward(x) : x));
-    const Tensor sum = x + of_shape("TransformerBlock", "a branch's output", change, x.shape());
+    const Epilogue steps{.dropout = dropout.get(), .residual = &x};
+    const Tensor sum = branch(options_.norm_first ? norm->forward(x) : x, steps);
     return options_.norm_first ? sum : norm->forward(sum);
   };
-  const Tensor x = residual(input, get_submodule("norm1"),
-                            [&](const Tensor& y) { return attention->forward(y); });
-  return residual(x, get_submodule("norm2"), [this](const Tensor& y) { return feed_forward(y); });
+  const auto attend = [&](const Tensor& y, const Epilogue& steps) {
+    const auto* own = exact_type<MultiheadAttention>(*attention);
+    return own != nullptr ? own->self_attention(y, steps) : finished(*attention, y, steps);
+  };
+  const Tensor x = residual(input, get_submodule("norm1"), attend);
+  return residual(x, get_submodule("norm2"), [this](const Tensor& y, const Epilogue& steps) {
+    return feed_forward(y, steps);
+  });
 }
 
 std::string TransformerBlock::repr() const {

@@ -14,6 +14,8 @@
 
 namespace spiraltorch::nn {
 
+struct Epilogue;
+
 /// Computes x + module(x). `forward` throws `InvalidArgument` (`shape_mismatch`) if the module
 /// changes the shape.
 class SPIRALTORCH_API Residual final : public Module {
@@ -55,7 +57,8 @@ class SPIRALTORCH_API MultiheadAttention final : public SequenceModule {
 
  private:
   friend struct detail::BuiltInLayers;
-  [[nodiscard]] Tensor self_attention(const Tensor& input) const;
+  friend class TransformerBlock;
+  [[nodiscard]] Tensor self_attention(const Tensor& input, const Epilogue& steps) const;
 
   [[nodiscard]] std::int64_t projected_dim() const;
   [[nodiscard]] Tensor project(const Tensor& x, std::int64_t first, std::int64_t count) const;
@@ -121,7 +124,7 @@ class SPIRALTORCH_API TransformerBlock final : public SequenceModule {
 
  private:
   friend struct detail::BuiltInLayers;
-  [[nodiscard]] Tensor feed_forward(const Tensor& x) const;
+  [[nodiscard]] Tensor feed_forward(const Tensor& x, const Epilogue& steps) const;
   std::int64_t dim_, heads_;
   TransformerOptions options_;
 };
