@@ -63,7 +63,7 @@ def plain(x: object, depth: int = 0) -> object:
         if name[0] != "_" and isinstance(getattr(type(x), name), property):
             try:
                 found[name] = plain(getattr(x, name), depth + 1)
-            except st.Error:  # a prediction has classes or values
+            except (st.Error, AttributeError):  # as for the values of a prediction of classes
                 continue
     if hasattr(x, "state_dict") and depth == 0:
         found["state_dict"] = plain(x.state_dict(), 1)

@@ -132,7 +132,7 @@ LAYERS = {
     "pooling of sequences": lambda n, **space: nn.LorentzAvgPool1d(2, **space),
     "global pooling": lambda n, **space: nn.LorentzGlobalAvgPool2d(**space),
     "mlr": lambda n, **space: nn.LorentzMLR(n, n + 2, logit_scale=3, **space),
-    "head": lambda n, **space: nn.HyperbolicHead(n + 1, n + 2, **space),
+    "head": lambda n, **space: nn.HyperbolicHead(n + 1, n + 2, max_norm=1, **space),
 }
 
 
@@ -549,7 +549,7 @@ def test_a_retained_graph_gives_the_same_gradients_again(name):
 @pytest.mark.parametrize("row", [[0.0, 1, 0, 0], [1.0, -1, 1, 1]])
 def test_both_paths_take_the_same_side_of_a_kink(kind, row):
     """One-hot rows have the norm that is clipped, and rows of signs the root mean square 1."""
-    layer = kind(4, 3) if kind is nn.HyperbolicHead else kind()
+    layer = kind(4, 3, max_norm=1) if kind is nn.HyperbolicHead else kind()
     x = torch.tensor([row], requires_grad=True)
     found = []
     for path in PATHS:

@@ -62,7 +62,7 @@ def test_the_head_compiles(kind):
 @pytest.mark.parametrize("kind", [Lorentz, PoincareBall, geoopt.PoincareBall])
 def test_the_head_takes_what_a_linear_layer_takes(kind):
     head = nn.HyperbolicHead(4, 3, False, manifold=kind())
-    assert [name for name, p in head.named_parameters() if p.requires_grad] == ["weight"]
+    assert [name for name, p in head.named_parameters() if p.requires_grad] == ["unclipped_weight"]
     for shape in ((4,), (0, 4), (2, 3, 4)):
         x = torch.zeros(shape, requires_grad=True)
         logits = head(x)
@@ -81,13 +81,15 @@ def test_the_head_takes_what_a_linear_layer_takes(kind):
 
 @pytest.mark.parametrize("kind", [Lorentz, PoincareBall])
 @pytest.mark.parametrize("size", [0.1, 1, 10])
-def test_the_head_learns_as_fast_as_a_linear_layer(kind, size):
+@pytest.mark.parametrize("max_norm", [None, 1])
+def test_the_head_learns_as_fast_as_a_linear_layer(kind, size, max_norm):
     datasets = pytest.importorskip("sklearn.datasets")
     x, y = map(torch.from_numpy, datasets.load_digits(return_X_y=True))
-    x, accuracies = x.float() * size / 8, []
-    for head in (nn.HyperbolicHead(64, 10, manifold=kind()), torch.nn.Linear(64, 10)):
+    x, batches, accuracies = x.float() * size / 8, torch.randint(1300, (150, 64)), []
+    heads = nn.HyperbolicHead(64, 10, manifold=kind(), max_norm=max_norm), torch.nn.Linear(64, 10)
+    for head in heads:
         optimizer = torch.optim.AdamW(head.parameters())
-        for rows in torch.randint(1300, (150, 64)):
+        for rows in batches:
             optimizer.zero_grad()
             functional.cross_entropy(head(x[rows]), y[rows]).backward()
             optimizer.step()
@@ -140,7 +142,7 @@ def test_a_head_refuses_the_weights_of_the_other_kind(strict, bias, max_norms):
     for parameter in other.parameters():
         parameter.detach().normal_()
     before = copy.deepcopy(head.state_dict())
-    with pytest.raises(RuntimeError, match="make the head as it was saved"):
+    with pytest.raises(RuntimeError, match="make it with max_norm"):
         head.load_state_dict(other.state_dict(), strict=strict)
     assert_close(head.state_dict(), before, rtol=0, atol=0)
 

@@ -136,11 +136,11 @@ def test_it_follows_a_parametrisation_and_refuses_what_it_would_leave_out():
         def forward(self, x):
             return 2 * super().forward(x)
 
-    head, x = parametrizations.weight_norm(trained()), features()
+    head, x = parametrizations.weight_norm(trained(max_norm=1)), features()
     head.parametrizations.weight.original0.detach().mul_(2)
     assert_same_logits(head.for_inference()(x), head(x))
 
-    pruned = prune.l1_unstructured(trained(), "weight", 0.5)
+    pruned = prune.l1_unstructured(trained(), "unclipped_weight", 0.5)
     for head in pruned, Sharper(9, 21):
         with pytest.raises(st.Unsupported, match="hooks or its own forward"):
             head.for_inference()

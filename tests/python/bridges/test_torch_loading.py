@@ -380,6 +380,15 @@ def test_a_models_own_initialisation_prevails(bert, tmp_path):
     assert not head.offset.any()
 
 
+def test_from_pretrained_names_the_option_of_a_clipped_head(bert, tmp_path):
+    clipped = bert[0](lambda: nn.HyperbolicHead(4, 3, max_norm=1))
+    saved = clipped(bert[1])
+    saved.save_pretrained(tmp_path)
+    with pytest.raises((RuntimeError, ValueError), match="max_norm=1"):
+        bert[0](lambda: nn.HyperbolicHead(4, 3)).from_pretrained(tmp_path)
+    assert torch.equal(clipped.from_pretrained(tmp_path).ours.weight, saved.ours.weight)
+
+
 def test_the_stored_fixed_curvature_prevails(bert, tmp_path):
     bert[0](lambda: Lorentz(-0.7))(bert[1]).save_pretrained(tmp_path)
     assert bert[0](Lorentz).from_pretrained(tmp_path).ours.curvature == -0.7

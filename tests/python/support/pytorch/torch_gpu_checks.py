@@ -181,7 +181,7 @@ def check_logits_of_many_classes(gpu, rows, dim, classes):
     """A head follows autocast, unless `compute_dtype` is set. The classes span several tiles."""
     torch.manual_seed(0)
     row = LAYERS["HyperbolicHead"]._replace(
-        make=lambda space: nn.HyperbolicHead(dim, classes, manifold=space)
+        make=lambda space: nn.HyperbolicHead(dim, classes, manifold=space, max_norm=1)
     )
     model, inputs = Model(row, learnable=True), [torch.randn(rows, dim)]
     model.part.reset_parameters()

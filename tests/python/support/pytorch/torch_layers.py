@@ -174,10 +174,10 @@ LAYERS = {
     "HyperbolicMLR ball": layer("HyperbolicMLR", "point:b", WIDTH, 3, False, space=PoincareBall),
     "HyperbolicEmbedding": Row(embedding_layer, "indices:bl"),
     "HyperbolicHead": layer(
-        "HyperbolicHead", "features:bl", WIDTH, 3, calls=Calls((16, 18), (121, 176), is_fused=True)
+        "HyperbolicHead", "features:bl", WIDTH, 3, max_norm=1, calls=Calls((16, 18), (121, 176), is_fused=True)
     ),
     "HyperbolicHead ball": layer(
-        "HyperbolicHead", "features:b", WIDTH, 3, False, space=PoincareBall
+        "HyperbolicHead", "features:b", WIDTH, 3, False, space=PoincareBall, max_norm=1
     ),
     "HyperbolicHead unclipped": layer(
         "HyperbolicHead",
@@ -193,7 +193,7 @@ LAYERS = {
     "HyperbolicHead transposed": layer(
         "HyperbolicHead", "numbers:4b", WIDTH, 3, call=lambda head, x: head(x.T)
     ),
-    "HyperbolicHead for inference": inference_head("features:bl"),
+    "HyperbolicHead for inference": inference_head("features:bl", max_norm=1),
     "HyperbolicHead for inference unclipped": inference_head(
         "features:b", PoincareBall, max_norm=None
     ),
