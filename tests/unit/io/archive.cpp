@@ -56,7 +56,7 @@ TEST_CASE("part names a file of an archive") {
 
 TEST_CASE("several tables in an archive are named") {
   check_says(tables::failure(form("archive_tables.zip")),
-             {"got 2 files, 'animals/nodes.csv', 'animals/names.csv', expected one", "part="});
+             {"got 2 files, 'animals/names.csv', 'animals/nodes.csv', expected one", "part="});
 }
 
 TEST_CASE("the only file with data needs no name, and tar's names are of any length") {
