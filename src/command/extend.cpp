@@ -2,7 +2,6 @@
 #include <memory>
 #include <optional>
 
-#include "base/shown.hpp"
 #include "command/commands.hpp"
 #include "command/files.hpp"
 #include "command/interrupt.hpp"
@@ -50,16 +49,6 @@ void check_removal(const ExtendArguments& a, std::int64_t removed, std::int64_t 
                      "alone, --allow-removal removes the other nodes)"));
 }
 
-// Among rows with labels, a new root without one is a parent that has no row, such as a typo.
-void warn_of_unknown_parents(const HierarchyEmbedding& embedding, const Hierarchy& added) {
-  const auto is_bare = [&](const std::string& node) { return added.label(node) == node; };
-  std::vector<std::string> unknown = added.roots();
-  std::erase_if(
-      unknown, [&](const std::string& root) { return embedding.contains(root) || !is_bare(root); });
-  if (unknown.empty() || std::ranges::all_of(added.nodes(), is_bare)) return;
-  warn_data(text("parents without a row were added as roots: ", shown_names(unknown)));
-}
-
 int extend(const ExtendArguments& a) {
   if (a.add && a.allow_removal)
     warn_usage("--allow-removal is ignored with --add, which removes no node");
@@ -74,7 +63,6 @@ int extend(const ExtendArguments& a) {
   if (!a.before.empty()) remind(embedding, a, record);
   const auto [hierarchy, new_record] = read_as_recorded(a.edges, a.reading, record, embedding);
   say_what_was_read(a.edges, hierarchy);
-  if (a.add) warn_of_unknown_parents(embedding, hierarchy);
   const std::int64_t before = embedding.size();
   const EmbeddingGrowth growth = embedding.extend(hierarchy, {a.refine, a.epochs, a.add});
   check_interrupt();

@@ -82,6 +82,27 @@ void check_labels(std::string_view op, const Hierarchy& known, const Hierarchy& 
   }
 }
 
+// If the known roots have labels, a new parent without one has no row, and may be a mistyped id.
+void check_parents(std::string_view op, const Hierarchy& known, const Hierarchy& more,
+                   std::span<const std::int64_t> rows) {
+  const auto is_bare = [](const Hierarchy& h, std::int32_t i) {
+    return h.label(i) == h.nodes()[at(i)];
+  };
+  for (std::int32_t i = 0; i < known.size(); ++i) {
+    if (graph_of(known)[i].up < 0 && is_bare(known, i)) return;
+  }
+  for (const Edge& e : more.edges()) {
+    const bool is_new_root = rows[at(e.parent)] < 0 && graph_of(more)[e.parent].up < 0;
+    if (is_new_root && is_bare(more, e.parent) && has_id(more, e.child) &&
+        !is_bare(more, e.child)) {
+      fail(Errc::invalid_value, op,
+           text("the parent '", shown(more.nodes()[at(e.parent)]), "' of ",
+                label_and_name(more, e.child),
+                " is unknown and has no row. Correct it, or add a row with its label"));
+    }
+  }
+}
+
 }  // namespace
 
 std::vector<std::int64_t> former_rows(const EmbeddedNodes& nodes, const Hierarchy& hierarchy,
@@ -143,6 +164,7 @@ Hierarchy with_edges(std::string_view op, const EmbeddingState& state, const Hie
   builder.root(0);
   const std::vector<std::int64_t> rows = rows_of_new_edges(nodes, known, more);
   check_labels(op, known, more, rows);
+  check_parents(op, known, more, rows);
   std::vector<std::int32_t> ids;
   for (std::int32_t i = 0; i < more.size(); ++i) {
     std::string name = more.nodes()[at(i)];

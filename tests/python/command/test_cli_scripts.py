@@ -107,12 +107,13 @@ def test_another_label_for_a_known_id_is_refused():
     assert run("children", "shop.safetensors", "11").out == "Office chairs (13)\nBenches (14)\n"
 
 
-@pytest.mark.parametrize(("parent", "warns"), [("11", False), ("1l", True)])
-def test_added_rows_need_no_row_for_a_known_parent(parent, warns):
+@pytest.mark.parametrize(("parent", "is_refused"), [("11", False), ("1l", True)])
+def test_added_rows_need_no_row_for_a_known_parent(parent, is_refused):
     rows = [f"90,{parent},Benches,Pews", "91,90,Park benches,Seats", "92,90,Piano benches,Stools"]
     Path("new.csv").write_text("\n".join(["id,parent,label,synonyms", *rows, ""]))
     done = run("extend", "shop.safetensors", "new.csv", "--add")
-    assert ("parents without a row" in done.err) == warns
+    assert ("'1l' of Benches (90) is unknown" in done.err) == is_refused
+    assert ("Benches" in run("children", "shop.safetensors", "11").out) != is_refused
 
 
 def test_a_flat_vocabulary_is_no_table():
