@@ -247,19 +247,28 @@ void check_format(const char* op, const std::string& path, const Format& format,
       code);
 }
 
-// Detects the format of a text. YAML with names alone is also an outline, and counts as one only
-// under the suffix of a text. Its comments may be headings, which must not get lost.
-const Format* text_format(const char* op, std::string_view head, std::string_view suffix,
-                          const TableOptions& options) {
+// Detects the format of a text. Nested YAML also passes for lines of pairs, or for an outline,
+// which it is only under the suffix of a text. Its comments may be headings, and its values may be
+// parts of names, which must not get lost.
+const Format* text_format(const char* op, const std::string& path, std::string_view head,
+                          std::string_view suffix, const TableOptions& options) {
   const Format* found = by_content(head, true, options.graphs);
-  if (found == nullptr || found->name != "outline" ||
-      is_listed(".txt .md .markdown .org", suffix) || !is_yaml_of_names(head)) {
-    return found;
-  }
-  if (!head.starts_with("# ") && head.find("\n#") == head.npos) return by_name(op, "yaml");
+  const Format& other = found != nullptr ? *found : kFormats.back();
+  const bool is_outline = other.name == "outline" && !is_listed(".txt .md .markdown .org", suffix);
+  const bool has_brackets = options.graphs && is_listed("arrows csv", other.name) &&
+                            (head.find(": [") != head.npos || head.find(": {") != head.npos);
+  const NestedYaml yaml = is_outline || has_brackets ? find_nested_yaml(head) : NestedYaml::none;
+  if (yaml == NestedYaml::none) return found;
+
+  const bool has_headings = is_outline && (head.starts_with("# ") || head.find("\n#") != head.npos);
+  if (yaml == NestedYaml::names && !has_headings) return by_name(op, "yaml");
+  const auto option = [](std::string_view name) {
+    return text("format='", name, "' (command: --format ", name, "; C++: {.format = \"", name,
+                "\"})");
+  };
   throw FormatError(op,
-                    "the text is YAML with comments, or an outline with headings. Pass "
-                    "format='yaml' or format='outline' (--format)",
+                    text(path, path.empty() ? "" : ": ", "the text may be YAML or ", other.title,
+                         ". Pass ", option("yaml"), " or ", option(other.name)),
                     options.code);
 }
 
@@ -340,7 +349,7 @@ std::unique_ptr<Table> open_table(const char* op, const std::string& path,
         decoded(op, path, std::move(bytes), options.encoding, options.code));
     const bool is_named_json = format != nullptr && format->name == "json" &&
                                (!options.format || is_written_json(bytes->ahead(kHead)));
-    if (format == nullptr) format = text_format(op, bytes->ahead(kHead), suffix, options);
+    if (format == nullptr) format = text_format(op, path, bytes->ahead(kHead), suffix, options);
     // The options that choose between a tree and a graph of names apply to YAML too.
     if (format != nullptr && is_listed("jsontree jsongraph", format->name) &&
         !begins_json(bytes->ahead(kHead))) {

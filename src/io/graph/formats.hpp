@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string_view>
 
@@ -39,8 +40,10 @@ namespace spiraltorch::io {
 /// YAML, in any of the layouts supported for JSON. Only YAML with records is detected by content,
 /// since YAML with names alone is also a valid outline.
 [[nodiscard]] bool is_yaml(std::string_view head);
-/// Whether a text is YAML with keys and without values, in which no name spans several lines.
-[[nodiscard]] bool is_yaml_of_names(std::string_view head);
+/// Whether a text is nested YAML in which no name spans several lines, and whether keys have
+/// values.
+enum class NestedYaml : std::uint8_t { none, names, values };
+[[nodiscard]] NestedYaml find_nested_yaml(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_yaml(Opening);
 /// Converts any YAML to JSON, with numbers as strings. `path` is for messages.
 [[nodiscard]] std::string yaml_as_json(const char* op, const std::string& path,

@@ -226,7 +226,6 @@ class JsonTreeTable final : public NestedTable {
   std::vector<std::string> unseen_;  // keys from the options that no node has had so far
   // The label parts of each open node.
   std::unordered_map<std::int32_t, std::vector<std::string>> label_parts_;
-
   std::vector<Open> open_;
   std::string place_;
   std::size_t id_rank_ = std::string::npos;  // the precedence rank of `id_key_`

@@ -304,6 +304,7 @@ class OutlineTable final : public GraphTable {
       leave_out("lines of text");
       return true;
     }
+    if (trimmed(line) == "*" || trimmed(line) == "-") pass_empty_item(outline_line(line, dialect_));
     if (is_ruling(line)) {
       const bool underlined = trimmed(line).find_first_not_of('=') == std::string_view::npos;
       if (underlined && dialect_.kind == OutlineKind::indented) {
@@ -355,6 +356,13 @@ class OutlineTable final : public GraphTable {
     const auto key = [](std::int64_t node) { return to_text(static_cast<long long>(node)); };
     add_child(key(count_), open_.empty() ? "" : key(open_.back().node), line.name);
     open_.push_back({line.depth, line.wide_depth, count_++});
+  }
+
+  // The children of an item without a name belong to its parent, and not to the item before it.
+  void pass_empty_item(const OutlineLine& line) {
+    if (open_.empty() || open_[0].depth >= line.depth) return;
+    close_names(line);
+    open_.push_back({line.depth, line.wide_depth, open_.back().node});
   }
 
   void add_numbered(const OutlineLine& line) {

@@ -78,7 +78,8 @@ class YamlConverter : NonCopyable {
   }
   /// Whether some key has a scalar value, which shows that the keys are not just node names.
   [[nodiscard]] bool has_values() const { return has_values_; }
-  [[nodiscard]] bool has_keys() const { return keys_ > 0; }
+  /// Whether there are keys, and some list or mapping lies inside another.
+  [[nodiscard]] bool is_nested() const { return keys_ > 0 && is_nested_; }
   /// Whether some scalar without quotes spans several lines.
   [[nodiscard]] bool joins_lines() const { return joins_lines_; }
   /// Whether the text looks like records: some key with a scalar value occurs more than once, or
@@ -112,6 +113,7 @@ class YamlConverter : NonCopyable {
   void add_value(YamlEvent& event, int depth) {
     if (depth >= Json::kDepth) refuse(text("YAML has ", Json::kTooDeep));
     const bool is_scalar = event.type == YAML_SCALAR_EVENT;
+    is_nested_ = is_nested_ || (depth > 0 && !is_scalar);
     // In libyaml's event union, the anchor is the first member for every kind of node.
     const auto* anchor = reinterpret_cast<const char*>(event.data.alias.anchor);
     const std::string name = anchor == nullptr ? "" : anchor;
@@ -222,7 +224,7 @@ class YamlConverter : NonCopyable {
   std::unordered_map<std::string, std::string> anchors_;
   std::size_t keys_ = 0, fields_ = 0;
   std::unordered_set<std::string> field_names_;
-  bool has_values_ = false, joins_lines_ = false;
+  bool has_values_ = false, is_nested_ = false, joins_lines_ = false;
 };
 
 // Returns whether to read the text as an outline instead of YAML. This applies to indented names
@@ -247,11 +249,12 @@ bool is_yaml(std::string_view head) {
   return (yaml.parses() || yaml.is_cut()) && yaml.has_records();
 }
 
-bool is_yaml_of_names(std::string_view head) {
+NestedYaml find_nested_yaml(std::string_view head) {
   const std::string no_path;
   YamlConverter yaml("read", no_path, Errc::io, head);
   const bool is_valid = yaml.parses() || (head.size() >= kHead && yaml.is_cut());
-  return is_valid && yaml.has_keys() && !yaml.has_values() && !yaml.joins_lines();
+  if (!is_valid || !yaml.is_nested() || yaml.joins_lines()) return NestedYaml::none;
+  return yaml.has_values() ? NestedYaml::values : NestedYaml::names;
 }
 
 std::string yaml_as_json(const char* op, const std::string& path, std::string_view yaml) {
