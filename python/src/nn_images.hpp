@@ -24,7 +24,8 @@ void def_output_shape(Class& c) {
       [](const Layer& layer) { return shape_for_python(st::nn::output_shape(layer)); },
       "The (height, width, channels) of the result's images, or None if they are unknown.");
   c.def_prop_ro(
-      "output_dim", [](const Layer& layer) {
+      "output_dim",
+      [](const Layer& layer) {
         try {
           return st::nn::output_dim(layer);
         } catch (const st::InvalidArgument& error) {

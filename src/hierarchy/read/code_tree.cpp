@@ -99,7 +99,6 @@ class CodeTreeFinder {
   // Removes final points, "1.2.", and the check digits of CPV, "03100000-2".
   void trim_keys() {
     constexpr std::size_t kCpvDigits = 8;
-
     out_.is_padded = true;
     for (string_view& key : keys_) {
       if (key.size() > 1 && key.ends_with('.')) key.remove_suffix(1);

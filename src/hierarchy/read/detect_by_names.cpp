@@ -254,7 +254,6 @@ TableLayout parent_layout(const Evidence& e, const Columns& parents) {
   mark_records(e, out, false);
   out.direction_stated = e.states(out.child, Role::child) || e.states(best.parent, Role::parent);
   if (out.relation) choose_relations(e, out);
-
   return out;
 }
 

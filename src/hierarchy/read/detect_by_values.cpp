@@ -250,7 +250,6 @@ Match match_first_two_columns(const Evidence& e) {
   TableLayout out = pair_layout(link);
   out.by_position = !parent_first && !e.options.reverse;
   out.maybe_header = e.maybe_header && e.usable.size() == 2;
-
   return out;
 }
 

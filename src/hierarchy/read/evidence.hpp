@@ -8,6 +8,7 @@
 #include "hierarchy/read/column_stats.hpp"
 #include "hierarchy/read/header.hpp"
 #include "hierarchy/read/table_layout.hpp"
+#include "hierarchy/readers.hpp"
 
 /// The input of layout detection: a table's header and the statistics of its first records. It is
 /// gathered once and is constant afterwards. The queries and errors that several rules share are
@@ -74,7 +75,7 @@ struct Evidence : Header, ColumnStats {
   /// The header for suggestions: the detected one, or else a first record that resembles one.
   [[nodiscard]] Header likely_header() const;
   [[nodiscard]] std::string columns_option(const Columns& columns) const {
-    return likely_header().columns_option(columns);
+    return pasteable(likely_header().options_for(columns));
   }
 
   /// Throws FormatError for a table with several possible layouts. `remedy` names the options that

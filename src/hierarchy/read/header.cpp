@@ -9,7 +9,6 @@
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_stats.hpp"
 #include "hierarchy/read/concept_columns.hpp"
-#include "hierarchy/readers.hpp"
 #include "io/split.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -321,13 +320,6 @@ ReadOptions Header::options_for(const std::vector<std::size_t>& columns) const {
   ReadOptions options;
   for (const std::size_t c : columns) options.columns.push_back(column(c));
   return options;
-}
-
-std::string Header::columns_option(const std::vector<std::size_t>& columns) const {
-  std::string out = pasteable(options_for(columns));
-  out[out.find('[')] = '(';
-  out[python_arguments(options_for(columns)).size() - 1] = ')';
-  return out;
 }
 
 bool resembles_header(const io::TableHead& sample) {

@@ -28,8 +28,6 @@ struct Header {
   [[nodiscard]] ReadOptions::Column column(std::size_t number) const;
   /// Returns the option `columns`.
   [[nodiscard]] ReadOptions options_for(const std::vector<std::size_t>& columns) const;
-  /// Spells that option for an error, beginning like "columns=('id', 'parent')".
-  [[nodiscard]] std::string columns_option(const std::vector<std::size_t>& columns) const;
 };
 
 [[nodiscard]] Header detect_header(const io::TableHead& sample, const ReadOptions& options);

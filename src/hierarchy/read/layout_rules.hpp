@@ -31,8 +31,6 @@ void complete_layout(const Evidence& e, TableLayout& layout);
 [[nodiscard]] TableLayout detect_reversed_layout(const Evidence& e);
 /// Whether a detected layout already has the parent columns before the child columns.
 [[nodiscard]] bool has_parents_first(const TableLayout& layout);
-/// Returns the options that reverse the edges of a layout whose parents come first.
-[[nodiscard]] std::string options_to_turn(const TableLayout& layout);
 
 // given_layout.cpp
 /// The layout that `options.layout` or `options.columns` states, with the other given roles.
@@ -61,6 +59,8 @@ void check_parents(const Evidence& e, const TableLayout& layout, HierarchyBuilde
 
 // veto.cpp
 [[nodiscard]] bool holds_booleans(const Evidence& e, std::size_t column);
+/// Whether a column begins at its least number, rises by one at most, and also falls.
+[[nodiscard]] bool counts_like_depths(const Evidence& e, std::size_t column);
 /// Refuses a layout that seems upside down, or that only the values support if they allow another.
 void check_values(const Evidence& e, const TableLayout& layout);
 // Each of these returns why a layout is not a hierarchy, or "" if it finds no fault.
@@ -73,6 +73,9 @@ void check_values(const Evidence& e, const TableLayout& layout);
 [[nodiscard]] std::string suggest_options(const Evidence& e);
 /// Throws FormatError with the suggested options. `reason` continues the message, or is empty.
 [[noreturn]] void refuse_table(const Evidence& e, const std::string& reason);
+/// Like `refuse_readings`, but first suggests any columns of paths, depths or row numbers.
+[[noreturn]] void refuse_detected(const Evidence& e, std::string cause,
+                                  const std::vector<PlausibleReading>& readings);
 /// Throws a FormatError that names a cycle in a layout's edges, and the options that read them.
 [[noreturn]] void refuse_cycle(const Evidence& e, const TableLayout& layout,
                                const Hierarchy& edges);

@@ -90,7 +90,6 @@ class JoinedTrees {
   }
 
   HierarchyBuilder builder_;
-
   bool are_edge_lists_ = true;
 };
 
@@ -276,6 +275,16 @@ std::vector<Export> assign_roles(std::vector<ExportParts> all, const io::TableOp
   return out;
 }
 
+// Given columns accept parents without a row. They apply to all files, so only one may have edges.
+std::string advise_further_roots(const std::vector<Export>& exports) {
+  const Match& layout = std::ranges::find_if(exports, &Export::is_tree)->layout;
+  if (std::ranges::count_if(exports, &Export::is_tree) > 1 || !layout || layout->parents.empty()) {
+    return {};
+  }
+  return ". To read such parents as further roots, pass " +
+         pasteable(layout->header().options_for({layout->child, layout->parents[0]}));
+}
+
 // Reads the exports that hold parents, and joins them.
 void add_trees(const std::vector<Export>& exports, const io::TableOptions& table,
                const ReadOptions& options, ListedRoots* listed, JoinedTrees& to) {
@@ -386,7 +395,8 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
   ListedRoots listed;
   add_trees(exports, table, options, exports.size() > 1 ? &listed : nullptr, joined);
   for (const std::string& root : listed.names) {
-    if (const std::int32_t node = out.names().find(root); node >= 0) out.root(node);
+    if (const std::int32_t node = out.names().find(root); node >= 0)
+      out.trace().roots.push_back(node);
   }
   out.add_skipped("empty tables", std::ssize(pages) - std::ssize(filled));
   out.report().options = options;
@@ -402,10 +412,9 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
   const bool is_open = !listed.names.empty() && !names_columns(options);
   if (const std::string cause = is_open ? find_false_root(out, {listed.has_parents_by_name}) : "";
       !cause.empty()) {
-    throw FormatError(
-        kReadOp,
-        text(describe_files(files), ": ", cause, ", or name the columns with columns= (--columns)"),
-        Errc::invalid_value);
+    throw FormatError(kReadOp,
+                      text(describe_files(files), ": ", cause, advise_further_roots(exports)),
+                      Errc::invalid_value);
   }
   return joined.finish();
 }
@@ -496,7 +505,6 @@ Hierarchy read_archived(const io::ArchivedTables& tables, const ReadOptions& opt
                        return tables.open(i, table);
                      }});
   }
-
   return read_several(files, options);
 }
 

@@ -11,7 +11,9 @@
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/statements.hpp"
 #include "hierarchy/totals.hpp"
+#include "io/formats.hpp"
 #include "io/split.hpp"
+#include "io/word_list.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -132,8 +134,13 @@ class NodeNormalizer {
     if (layout_.given) return builder_.add_warning(cause);
     std::vector<std::size_t> ends{layout_.child, layout_.parents[0]};
     if (layout_.has_children) std::swap(ends[0], ends[1]);
-    refuse_readings(source_, cause,
-                    {{"read each as one name", layout_.header().options_for(ends)}});
+    std::vector<PlausibleReading> readings{
+        {"read each as one name", layout_.header().options_for(ends)}};
+    const auto* file = dynamic_cast<const io::TableHead*>(&source_);
+    if (file != nullptr && io::is_listed(".yaml .yml", io::suffix_of(file->path()))) {
+      readings.push_back({"read lines of the form 'parent: child, child'", {.format = "arrows"}});
+    }
+    refuse_readings(source_, cause, readings);
   }
 
   // Whether the first record is a title: it has one cell, and only it is linked to no other record.

@@ -22,8 +22,7 @@ struct RowlessParents {
   bool may_be_ids = false;     ///< but one with a digit is rather an id
   bool among_records = false;  ///< at least some parents must have a row
 };
-/// Describes a parent that would wrongly become a root, or returns "". `builder.roots()` are the
-/// roots that have a row.
+/// Describes a parent that would wrongly become a root, or returns "".
 [[nodiscard]] std::string find_false_root(const HierarchyBuilder& builder,
                                           const RowlessParents& rules);
 

@@ -46,7 +46,6 @@ Rows::Rows(const io::Table& table, const TableLayout& layout, std::string_view o
       definition_(layout.definition()),
       text_(table.delimiter() != 0),
       builder_(op),
-
       spelling_{layout.dialect, layout.missing_level, layout.fill_down} {}
 
 void Rows::check_label(const io::Table& record, std::int32_t key, std::string_view id,
@@ -63,12 +62,12 @@ void Rows::check_label(const io::Table& record, std::int32_t key, std::string_vi
     }
   }
 
-  // Describe the row. Typed formats do not convert the unread cells, so these count as different.
+  // Describe the row. Arrow does not convert the unread cells, so these count as different.
   LabelledRow own{.label = loose_hash(label),
                   .part = static_cast<std::uint32_t>(file_index.value_or(0))};
   if (!layout_.parents.empty()) own.parent = loose_hash(cell_text(record, layout_.parents[0]));
   for (const std::size_t c : *unread_) own.others = 31 * own.others + loose_hash(record.text(c));
-  if (!unread_->empty() && !text_) own.others += own.label;
+  if (!unread_->empty() && record.format() == "Arrow") own.others += own.label;
 
   labelled_.resize(std::max(labelled_.size(), at(key) + 1));
   const LabelledRow before = std::exchange(labelled_[at(key)], own);
@@ -360,7 +359,6 @@ void PairRows::check_texts(std::int32_t node, const io::Table& record) {
 
   hashes_.resize(at(builder_.names().size()));
   RecordHashes& before = hashes_[at(node)];
-
   const bool has_other_parent = replace_hash(before.parent, cell_text(record, layout_.parents[0]));
   const bool has_other_texts = replace_hash(before.texts, texts);
   if (has_other_parent && has_other_texts) disagreeing_.push_back(name);

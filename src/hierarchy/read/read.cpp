@@ -88,13 +88,13 @@ void reverse_edges(HierarchyBuilder& builder) {
 }
 
 // Adds the general warnings, with the advice about direction that suits this layout.
-void add_layout_warnings(const TableOrigin& origin, const TableLayout& layout,
+void add_layout_warnings(const TableOrigin& origin, const read::Evidence& e, TableLayout layout,
                          HierarchyBuilder& builder) {
   if (origin.warnings == WarningKinds::of_table) return;
-  if (layout.is_turned) {
+  if (std::exchange(layout.is_turned, true)) {
     read::add_warnings(builder, kUndoReverse);
   } else if (read::has_parents_first(layout)) {
-    read::add_warnings(builder, "To turn it round, pass " + read::options_to_turn(layout));
+    read::add_warnings(builder, "To turn it round, pass " + python_arguments(spell_out(e, layout)));
   } else {
     read::add_warnings(builder);
   }
@@ -142,7 +142,6 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
   }
 
   // Keep the direct edges from child to parent, and the texts of the table.
-
   if (layout.has_children) reverse_edges(builder);
   if (layout.is_closure) read::keep_direct_edges(builder);
   if (layout.is_turned) reverse_edges(builder);
@@ -173,9 +172,7 @@ HierarchyBuilder read_graph(const TableOrigin& origin, io::GraphTable& table,
         "lines share their last names, so these were taken for the parents. Pass format='arrows' "
         "to confirm that, or format='paths' if the lines lead down from roots");
   }
-
   if (const std::string warning = table.warning(); !warning.empty()) builder.add_warning(warning);
-
   read::record_ids(builder);
   if (options.reverse && table.ends() == io::GraphTable::Ends::known) {
     reverse_edges(builder);
@@ -302,16 +299,16 @@ Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Ta
   HierarchyBuilder builder = is_paths && !has_roles
                                  ? read_paths(origin, sample, table, layout, options)
                                  : read::read_rows(sample, table, read_by);
-  if (!is_paths || has_roles) add_layout_warnings(origin, read_by, builder);
+  if (!is_paths || has_roles) add_layout_warnings(origin, evidence, read_by, builder);
   report_options(evidence, layout, builder);
 
   // Check the result. Given options leave only the faults of the data.
   if (parts != nullptr) read::check_moves(*parts, read_by, options, builder);
+  const bool is_given = options.layout || names_columns(options);
+  if (!is_given) read::check_reading(evidence, layout, builder);
   read::check_parents(evidence, layout, builder, origin.listed_roots);
-  if (options.layout || names_columns(options)) return builder.finish();
-  read::check_reading(evidence, layout, builder);
   Hierarchy out = builder.finish();
-  const std::string fault = read::find_shape_fault(evidence, layout, out);
+  const std::string fault = is_given ? "" : read::find_shape_fault(evidence, layout, out);
   if (fault.empty()) return out;
   if (!out.report().depth) read::refuse_cycle(evidence, layout, out);
   read::refuse_table(evidence, ": " + fault);
@@ -391,7 +388,7 @@ Hierarchy read_table(const TableOrigin& origin, io::Table& table, const GivenCol
   layout.parents = {find("parent", columns.parent)};
   if (columns.weight) layout.weight = find("weight", *columns.weight);
   HierarchyBuilder builder = read::read_rows(sample, table, layout);
-  add_layout_warnings(origin, layout, builder);
+  if (origin.warnings == WarningKinds::all) read::add_warnings(builder);
   return builder.finish();
 }
 

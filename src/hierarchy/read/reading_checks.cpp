@@ -61,6 +61,12 @@ void warn_of_unsplit_lists(const Evidence& e, const TableLayout& layout, Hierarc
   }
 }
 
+// The options that confirm a detected reading. The report has none unless they repeat it exactly.
+ReadOptions confirming(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
+  const ReadOptions& own = result.report().options;
+  return own.layout || names_columns(own) ? own : spell_out(e, layout);
+}
+
 }  // namespace
 
 void check_parents(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result,
@@ -77,7 +83,7 @@ void check_parents(const Evidence& e, const TableLayout& layout, HierarchyBuilde
       .may_be_ids = !ids.empty() || io::find_title(layout.titles, "id"),
       .among_records = layout.among_records};
   if (later != nullptr) {
-    for (const std::int32_t root : result.roots()) later->names.insert(result.names()[root]);
+    for (const std::int32_t root : result.trace().roots) later->names.insert(result.names()[root]);
     later->has_parents_by_name |= rules.may_be_names;
     return;
   }
@@ -85,20 +91,23 @@ void check_parents(const Evidence& e, const TableLayout& layout, HierarchyBuilde
   const std::string cause = expects_rows ? find_false_root(result, rules) : "";
   if (cause.empty()) return;
   std::vector<PlausibleReading> readings{
-      {"read such parents as further roots", result.report().options}};
+      {"read such parents as further roots", confirming(e, layout, result)}};
   const std::size_t name = layout.label.value_or(layout.child),
                     id = layout.label || ids.empty() ? layout.child : ids[0];
-  if (!layout.by_label && name != id) {
+  const auto has_label_as_parent = [&names = result.names()](const Edge& edge) {
+    return names.others().find(names[edge.parent]) >= 0;
+  };
+  if (!layout.by_label && name != id && std::ranges::any_of(result.edges(), has_label_as_parent)) {
     ReadOptions both = layout.header().options_for({name, layout.parents[0]});
     both.id = layout.header().column(id);
     readings.push_back({"look them up among both ids and labels", both});
   }
-  refuse_readings(e.sample, cause, readings);
+  refuse_detected(e, cause, readings);
 }
 
 void check_reading(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
   // Search for other readings that explain more of the table, and for other doubts.
-  const ReadOptions& own = result.report().options;
+  const ReadOptions own = confirming(e, layout, result);
   ReadingSearch search{e, &layout, &result};
   const bool has_rival = offer_rival(search);
   offer_omitted_columns(search);
@@ -106,7 +115,7 @@ void check_reading(const Evidence& e, const TableLayout& layout, HierarchyBuilde
   if (search.advice.empty()) cause = find_skipped_rows(e, layout);
   if (cause.empty()) cause = find_rows_without_id(e, layout);
   if (cause.empty() && layout.by_position) cause = find_unrelated_columns(result);
-  if (!cause.empty()) refuse_readings(e.sample, cause, {{"read it as detected", own}});
+  if (!cause.empty()) refuse_detected(e, cause, {{"read it as detected", own}});
 
   const bool has_lines = layout.kind == TableLayout::Kind::paths ||
                          (layout.kind == TableLayout::Kind::depth && !layout.depth);
@@ -123,7 +132,7 @@ void check_reading(const Evidence& e, const TableLayout& layout, HierarchyBuilde
     result.add_warning(
         "no column name says which columns hold the hierarchy, so they were chosen by their "
         "values alone: check the result, and confirm it with ",
-        own.columns.empty() ? "columns=" : python_arguments(own),
+        python_arguments(own),
         is_link ? advise_further_parents(e, {layout.child, layout.parents[0]}) : "");
   }
   warn_of_unsplit_lists(e, layout, result);

@@ -99,12 +99,8 @@ bool ReadingSearch::offer(const ReadOptions& options, std::string_view before,
 
 bool ReadingSearch::offer(const Link& link, std::string_view before, std::string_view after) {
   const Header header = layout != nullptr ? layout->header() : e.likely_header();
-  if (!explains_more(*this, {.columns = {header.column(link.child), header.column(link.parent)}})) {
-    return false;
-  }
-  advice.push_back(text(before, header.columns_option({link.child, link.parent}),
-                        advise_further_parents(e, link), after));
-  return true;
+  return offer(header.options_for({link.child, link.parent}), before,
+               text(advise_further_parents(e, link), after));
 }
 
 std::string suggest_options(const Evidence& e) {
@@ -118,6 +114,18 @@ std::string suggest_options(const Evidence& e) {
   return text(out,
               "columns=(child, parent), by name or number, if two columns are edges (--columns",
               out.empty() ? ")" : ", --layout)");
+}
+
+void refuse_detected(const Evidence& e, std::string cause,
+                     const std::vector<PlausibleReading>& readings) {
+  ReadOptions options = e.options;
+  if (e.maybe_header && resembles_header(e.sample)) options.header = true;
+  const Evidence titled(e.sample, options, {.has_all_rows = true});
+  ReadingSearch search{titled};
+  offer_node_layouts(search);
+  if (!search.advice.empty()) cause += ". Pass " + join(search.advice, "");
+  if (cause.ends_with("; ")) cause.resize(cause.size() - 2);
+  refuse_readings(e.sample, cause, readings);
 }
 
 void refuse_cycle(const Evidence& e, const TableLayout& layout, const Hierarchy& edges) {

@@ -28,7 +28,9 @@ struct ReadingSearch {
 
 // The following functions propose the candidate options.
 
-/// Proposes JSON keys of children, paths, codes, depths, edges and levels (refused_tables.cpp).
+/// Proposes paths, depths and row numbers (refused_tables.cpp).
+void offer_node_layouts(ReadingSearch& search);
+/// Proposes those, and JSON keys of children, codes, edges and levels.
 void offer_layouts(ReadingSearch& search);
 /// Proposes the reading that the other columns' titles give, if the parent column is supported by
 /// its title or by its values but not by both. Returns whether there is such a reading

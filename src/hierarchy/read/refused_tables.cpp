@@ -70,50 +70,66 @@ bool is_no_id_path(std::string_view value) {
   return !value.starts_with('/') || value.find_first_not_of("/0123456789") != value.npos;
 }
 
-// Whether one value extends another after a colon, as "Assets:Cash" extends "Assets".
-bool has_colon_paths(const Evidence& e, std::size_t column) {
-  return e.any_value(column, [&](std::string_view v) {
-    const std::size_t colon = v.rfind(':');
-    return colon != v.npos && colon > 0 && e.count(column, io::stripped(v.substr(0, colon))) > 0;
+// Whether one value extends another after a separator, as "Assets:Cash" extends "Assets".
+bool has_paths(const Evidence& e, std::size_t column) {
+  return !e[column].numbers && e.any_value(column, [&](std::string_view v) {
+    const std::size_t end = v.find_last_of(":/>");
+    return end != v.npos && end > 0 && e.count(column, io::stripped(v.substr(0, end))) > 0;
   });
+}
+
+// The columns of mostly distinct names. The first may label the records.
+Columns find_names(const Evidence& e) {
+  return e.select_columns([&](std::size_t c) {
+    return e.is_filled(c) && 2 * e[c].distinct > e.rows() && e.any_value(c, has_letter);
+  });
+}
+
+void offer_layout(ReadingSearch& search, const char* layout, const Columns& columns,
+                  std::string_view condition, std::optional<std::size_t> label = {}) {
+  constexpr std::size_t kMost = 3;
+  const Evidence& e = search.e;
+  if (columns.empty() || search.advice.size() >= kMost) return;
+  ReadOptions options{.layout = layout};
+  for (const std::size_t c : columns) options.columns.push_back(e.column(c));
+  if (label) options.label = {e.column(*label)};
+  if (options.columns[0].index() == 0) options.header = e.skip > 0;
+  search.offer(options, "", text(" if ", condition, "; "));
 }
 
 }  // namespace
 
+void offer_node_layouts(ReadingSearch& search) {
+  const Evidence& e = search.e;
+  const Columns names = find_names(e);
+  const auto name = names.empty() ? std::nullopt : std::optional(names[0]);
+  for (const std::size_t c : e.compared()) {
+    const auto child =
+        std::ranges::find_if(names, [&](auto n) { return n != c && e.overlap(c, n); });
+    if (!e.any_value(c, is_no_id_path)) {
+      offer_layout(search, "paths", {c}, "these are paths of ids", name);
+    } else if (has_paths(e, c) && child != names.end()) {
+      offer_layout(search, "parent_paths", {c, *child}, "each path leads to the parent");
+    } else if (has_paths(e, c)) {
+      offer_layout(search, "paths", {c}, "these are paths");
+    } else if (name && name != c && (c == find_depth_column(e) || counts_like_depths(e, c))) {
+      offer_layout(search, "depth", {c, *name}, "each record follows its parent");
+    } else if (name && e.value(0, c) == "-1") {
+      offer_layout(search, "parent_rows", {*name, c}, "the numbers are the rows of the parents");
+    }
+  }
+}
+
 void offer_layouts(ReadingSearch& search) {
-  constexpr std::size_t kMost = 3;
   const Evidence& e = search.e;
   offer_children(search);
-  const auto add = [&](const char* layout, const Columns& columns, std::string_view condition,
-                       std::optional<std::size_t> label = {}) {
-    if (columns.empty() || search.advice.size() >= kMost) return;
-    ReadOptions options{.layout = layout};
-    for (const std::size_t c : columns) options.columns.push_back(e.column(c));
-    if (label) options.label = {e.column(*label)};
-    if (e.skip > 0 && options.columns[0].index() == 0) options.header = true;
-    search.offer(options, "", text(" if ", condition, "; "));
-  };
-
-  // The first column of mostly distinct names may label the records.
-  const auto is_text = [&](std::size_t c) { return !e[c].numbers && e.is_filled(c); };
-  const Columns names = e.select_columns([&](std::size_t c) {
-    return is_text(c) && 2 * e[c].distinct > e.rows() && e.any_value(c, has_letter);
-  });
-  const auto name = names.empty() ? std::nullopt : std::optional(names[0]);
-
-  // Try paths such as "/1/4/" and "Assets:Cash", then codes, then depths.
-  for (const std::size_t c : e.compared()) {
-    if (!e.any_value(c, is_no_id_path)) add("paths", {c}, "these are paths of ids", name);
-    if (is_text(c) && has_colon_paths(e, c)) add("paths", {c}, "these are paths");
-  }
+  offer_node_layouts(search);
+  const Columns names = find_names(e);
   if (const auto code = find_code_column(e, false)) {
     const auto other = std::ranges::find_if(names, [&](std::size_t c) { return c != code; });
     const auto label = e.find_label(*code);
-    add("codes", {*code}, "each code begins with that of its parent",
-        label || other == names.end() ? label : *other);
-  }
-  if (const auto depth = find_depth_column(e); depth && name && depth != name) {
-    add("depth", {*depth, *name}, "each record follows its parent");
+    offer_layout(search, "codes", {*code}, "each code begins with that of its parent",
+                 label || other == names.end() ? label : *other);
   }
 
   // Try edges between ids, or between assemblies and shared parts.
@@ -124,21 +140,21 @@ void offer_layouts(ReadingSearch& search) {
   for (const std::size_t c : ids) {
     for (const std::size_t p : ids) {
       if (e[p].distinct < e[c].distinct && e.found(p, c) >= 0.5 && !refers_elsewhere(e, {c, p})) {
-        add("edges", {c, p}, "the second holds the parents of the first");
+        offer_layout(search, "edges", {c, p}, "the second holds the parents of the first");
       }
     }
   }
   if (search.advice.size() == before && offer_shared_parts(search)) return;
 
   // Try levels. If nothing else fits, try any column of groups above the names, or namesakes' ids.
-  add("levels", find_level_chain(e, false), "these are levels");
+  offer_layout(search, "levels", find_level_chain(e, false), "these are levels");
   const Columns groups = e.select_columns([&](std::size_t c) {
-    return is_text(c) && e[c].distinct > 1 && 2 * e[c].distinct <= e.rows();
+    return !e[c].numbers && e.is_filled(c) && e[c].distinct > 1 && 2 * e[c].distinct <= e.rows();
   });
-  if (!search.advice.empty() || !name || groups.empty()) return;
-  std::erase_if(ids, [&](std::size_t c) { return !e.is_key(c) || e.is_key(*name); });
-  add("levels", {groups[0], ids.empty() ? *name : ids[0]}, "the first groups the second",
-      ids.empty() ? std::nullopt : name);
+  if (!search.advice.empty() || names.empty() || groups.empty()) return;
+  std::erase_if(ids, [&](std::size_t c) { return !e.is_key(c) || e.is_key(names[0]); });
+  offer_layout(search, "levels", {groups[0], ids.empty() ? names[0] : ids[0]},
+               "the first groups the second", ids.empty() ? std::nullopt : std::optional(names[0]));
 }
 
 }  // namespace spiraltorch::read

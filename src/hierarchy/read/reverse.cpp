@@ -84,7 +84,7 @@ std::string describe_reversal(const Evidence& e, const TableLayout& plain,
   if (have_same_roles(plain, reversed)) {
     return "reverse has no effect, because the parents come first already. To turn the edges "
            "round, pass " +
-           (options.level_labels.empty() ? options_to_turn(plain) : python_arguments(options));
+           python_arguments(spell_out(e, turned));
   }
   return text(
       "reverse does not turn the edges round, but reads the columns in their order (",
@@ -125,19 +125,6 @@ TableLayout detect_reversed_layout(const Evidence& e) {
   out.is_turned = out.kind == TableLayout::Kind::paths;
   out.reverse_warning = describe_reversal(e, layout, out);
   return out;
-}
-
-std::string options_to_turn(const TableLayout& layout) {
-  if (layout.kind == TableLayout::Kind::children) return "layout='children', reverse=True";
-  Columns columns;
-  for (const TableLayout::Level& level : layout.levels) columns.push_back(level.id);
-  if (columns.empty()) columns = {layout.child, layout.parents[0]};
-  if (layout.has_children) std::swap(columns[0], columns[1]);
-  ReadOptions options = layout.header().options_for(columns);
-  options.reverse = true;
-  if (layout.is_closure) options.layout = "closure";
-  if (columns.size() == 3) options.layout = "levels";  // a third column of numbers is no weight
-  return python_arguments(options);
 }
 
 }  // namespace spiraltorch::read

@@ -85,7 +85,6 @@ class Rows {
   std::vector<LabelledRow> labelled_;
   NameTable translations_;  // the nodes with their languages, if records have one
   std::optional<std::vector<std::size_t>> unread_;  // the columns without a role
-
   std::string joined_label_;
 };
 

@@ -89,15 +89,22 @@ void check_direction(const Evidence& e, const TableLayout& layout) {
   if (layout.direction_stated && !defies_title) return;
   ReadOptions kept = layout.header().options_for({child, parent}), turned = kept;
   turned.reverse = true;
-  refuse_readings(e.sample,
+  std::vector<PlausibleReading> readings{
+      {text("take the parents from ", e.describe(child)), turned},
+      {text("take them from ", e.describe(parent)), kept}};
+  if (e.maybe_header && resembles_header(e.sample)) {
+    turned.header = kept.header = true;
+    readings.insert(readings.begin(), {{readings[0].purpose + ", below a header", turned},
+                                       {readings[1].purpose + ", below a header", kept}});
+  }
+  refuse_detected(e,
                   text("the table may be upside down: with the parents in ", e.describe(parent),
                        ", it has more roots than leaves"),
-                  {{text("take the parents from ", e.describe(child)), turned},
-                   {text("take them from ", e.describe(parent)), kept}});
+                  readings);
 }
 
-// Whether a column counts like depths: it begins at its least number, rises by one at most, and
-// also falls.
+}  // namespace
+
 bool counts_like_depths(const Evidence& e, std::size_t column) {
   const auto falls = [&](std::size_t r) {
     return r > 0 && e.small_number(r, column) < e.small_number(r - 1, column);
@@ -108,8 +115,6 @@ bool counts_like_depths(const Evidence& e, std::size_t column) {
     return !own || !before || *own > *before + 1 || own < e.small_number(0, column);
   });
 }
-
-}  // namespace
 
 void check_values(const Evidence& e, const TableLayout& layout) {
   if (layout.kind == TableLayout::Kind::pairs) {
@@ -133,7 +138,7 @@ void check_values(const Evidence& e, const TableLayout& layout) {
     return !std::ranges::is_sorted(layout.levels, {}, is_empty);
   };
   if (!layout.by_values || !e.any_row(has_gap)) return;
-  refuse_readings(e.sample,
+  refuse_detected(e,
                   "no title says which columns hold the hierarchy. They nest like levels, but some "
                   "paths have gaps, so they may also hold children and parents (columns=)",
                   {{"read them as levels", spell_out(e, layout)}});

@@ -159,20 +159,23 @@ std::string find_false_root(const HierarchyBuilder& builder, const RowlessParent
   const NodeNames& names = builder.names();
   std::vector<bool> has_row(at(names.size())), is_parent(has_row);
   for (const Edge& e : builder.edges()) has_row[at(e.child)] = is_parent[at(e.parent)] = true;
-  const bool has_listed_tree = std::ranges::any_of(builder.roots(), [&](std::int32_t root) {
-    return is_parent[at(root)] && !has_row[at(root)];
-  });
-  for (const std::int32_t root : builder.roots()) has_row[at(root)] = true;
+  const std::vector<std::int32_t>& roots = builder.trace().roots;
+  const bool has_listed_tree = std::ranges::any_of(
+      roots, [&](std::int32_t root) { return is_parent[at(root)] && !has_row[at(root)]; });
+  for (const std::int32_t root : roots) has_row[at(root)] = true;
+  for (const std::int32_t childless : builder.roots()) has_row[at(childless)] = true;
   std::vector<std::string> rowless;
   for (std::int32_t node = 0; node < names.size(); ++node) {
     if (!has_row[at(node)] && names.label(node) == names[node]) rowless.push_back(names[node]);
   }
   if (rowless.empty()) return {};
 
-  // In a table that lists its roots, such a parent may be another spelling of an id or a label.
+  // If the table lists its roots, or other parents have rows, such a parent may be another spelling
+  // of an id or a label.
+  const bool are_all_rowless = std::ranges::count(is_parent, true) == std::ssize(rowless);
   std::unordered_map<std::string, std::string_view> spellings;
   for (const std::string& parent : rowless) spellings.emplace(loosely(parent), parent);
-  for (std::int32_t node = 0; node < names.size() && !builder.roots().empty(); ++node) {
+  for (std::int32_t node = 0; node < names.size() && !(roots.empty() && are_all_rowless); ++node) {
     check_interrupt();
     for (const std::string* own : {&names[node], &names.label(node)}) {
       const auto like = has_row[at(node)] ? spellings.find(loosely(*own)) : spellings.end();
@@ -185,9 +188,8 @@ std::string find_false_root(const HierarchyBuilder& builder, const RowlessParent
   }
 
   // Otherwise its row is missing, or all parents are written in another way than the records.
-  const bool are_all_rowless = std::ranges::count(is_parent, true) == std::ssize(rowless);
   const bool are_misspelt = rules.among_records && are_all_rowless &&
-                            (!builder.roots().empty() || end_in_numbers_of_records(builder));
+                            (!roots.empty() || end_in_numbers_of_records(builder));
   if (rules.may_be_names && !are_misspelt) {
     std::erase_if(rowless,
                   [&](const std::string& name) { return !rules.may_be_ids || !has_digit(name); });

@@ -161,7 +161,7 @@ def test_zero_marks_a_root_where_a_parent_has_no_record(tmp_path, prefix):
     table = (
         f"ID,Name,Manager ID / {prefix}1,Ann,0 / {prefix}2,Bob,{prefix}1 / {prefix}3,Cy,{prefix}9"
     )
-    h, _ = readings(lambda **options: read(tmp_path, table, **options), f"record: '{prefix}9'")
+    [h] = readings(lambda **options: read(tmp_path, table, **options), f"record: '{prefix}9'")
     assert h.roots() == [f"{prefix}1", f"{prefix}9"]
 
 
@@ -199,7 +199,7 @@ def test_parents_in_another_form_than_the_records_are_refused(tmp_path, table):
     ],
 )
 def test_numbers_of_parents_without_a_column_of_ids_are_refused(tmp_path, table):
-    with pytest.raises(st.FormatError, match=r"no column.*ids.*columns=\('name', 'parent"):
+    with pytest.raises(st.FormatError, match=r"no column.*ids.*columns=\['name', 'parent"):
         read(tmp_path, table)
 
 
@@ -241,11 +241,11 @@ def test_columns_that_group_nothing_are_refused(tmp_path, table):
     [
         (
             "Store,Manager / Rome,Ann / Nice,Ann / Oslo,Cy",
-            r"leads or owns.*columns=\('Store', 'Manager'\)",
+            r"leads or owns.*columns=\['Store', 'Manager'\]",
         ),
         (
             "Recipe,Ingredient / Cake,Flour / Cake,Eggs / Bread,Flour / Bread,Yeast",
-            r"each with several.*columns=\(0, 1\).*columns=\(1, 0\)",
+            r"each with several.*columns=\[0, 1\].*columns=\[1, 0\]",
         ),
         ("cat,feline / dog,canine / wolf,canine / canine,animal", "header=True.*header=False"),
         (

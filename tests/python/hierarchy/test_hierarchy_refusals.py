@@ -117,6 +117,8 @@ RIGHT = {
         {"a.csv": "child,parent|dog,pet|cat,pet", "b.json": '{"pug": "dog", "collie": "dog"}'},
         "pet>cat pet>dog>collie pet>dog>pug",
     ),
+    "an item without a name": ({"t.md": "- A|  - B|  -|    - C|  - D"}, "A>B A>C A>D"),
+    "an item without a name among tabs": ({"t.txt": "A|\t*|\t\tB|\tC|\t*|\t\tD"}, "A>B A>C A>D"),
     "owners beside children": (
         {
             "t.json": '{"name": "Shop", "owners": [{"name": "Ann"}], '
@@ -169,7 +171,60 @@ REFUSED = {
     "a missing row": (
         "id,name,parent_id|1,Shop,|2,Men,1|5,Hats,33",
         "no record: '33'",
-        ["33>Hats Shop>Men"] * 2,
+        ["33>Hats Shop>Men"],
+    ),
+    "a missing row beside a root that is its own parent": (
+        "id,name,parent_id|1,Shop,1|2,Men,1|5,Hats,33",
+        "no record: '33'",
+        ["33>Hats Shop>Men"],
+    ),
+    "a missing row beside a file of names": (
+        {"a.csv": "id,parent_id|1,|2,1|5,33", "b.csv": "id,name|1,Shop|2,Men|5,Hats"},
+        "no record: '33'",
+        ["33>Hats Shop>Men"],
+    ),
+    "capitals in a list without roots": (
+        "name,manager|Bob,Ann|Cem,Bob|Dee,BOB",
+        "'BOB'.*matches 'Bob'",
+        ["Ann>Bob>Cem BOB>Dee"],
+    ),
+    "the paths of parents": (
+        "Shop,|Men,Shop|Ties,Shop > Men|Hats,Shop",
+        "no record: 'Shop > Men'",
+        ["Shop>Hats Shop>Men>Ties", "Shop > Men>Ties Shop>Hats Shop>Men"],
+    ),
+    "depths before names": (
+        "1,Wear|2,Men|3,Ties|3,Hats|2,Kids",
+        "more roots than leaves",
+        [
+            "Wear>Kids Wear>Men>Hats Wear>Men>Ties",
+            "1>Wear 2>Kids 2>Men 3>Hats 3>Ties",
+            "Hats>3 Kids>2 Men>2 Ties>3 Wear>1",
+        ],
+    ),
+    "the direction, below unknown titles": (
+        "Ylin,Alin|Shop,Men|Shop,Kids|Men,Ties",
+        "more roots than leaves",
+        [
+            "Shop>Kids Shop>Men>Ties",
+            "Kids>Shop Ties>Men>Shop",
+            "Shop>Kids Shop>Men>Ties Ylin>Alin",
+            "Alin>Ylin Kids>Shop Ties>Men>Shop",
+        ],
+    ),
+    "lists with commas": (
+        {"t.yaml": "pet: dog, cat|dog: pug, collie"},
+        "cells with commas",
+        ["dog, cat>pet pug, collie>dog", "pet>cat pet>dog>collie pet>dog>pug"],
+    ),
+    "a copied record": (
+        {
+            "t.json": '[{"id": 1, "name": "Shop", "parent_id": null, "sold": true},'
+            '{"id": 2, "name": "Men", "parent_id": 1, "sold": true},'
+            '{"id": 2, "name": "Hats", "parent_id": 1, "sold": true}]'
+        },
+        "id '2'",
+        ["1>2"],
     ),
     "the direction": (
         "source,target|Shop,Men|Shop,Women|Men,Ties|Women,Ties|Women,Hats",
@@ -245,6 +300,14 @@ def test_a_refusal_spells_the_members_of_read_options_in_their_order(tmp_path):
         '.level_labels = {std::nullopt, "name"}}',
         '{.columns = {"code"}, .header = true, .layout = "codes", .label = {"name"}}',
     ]
+
+
+@pytest.mark.filterwarnings("ignore::RuntimeWarning")
+def test_row_numbers_beside_prices_get_options_for_both_readings(tmp_path):
+    read = reader(tmp_path, "Tools,-1,9.5|Pets,0,4.5|Hats,1,6.5|Lamps,1,3.5|Cars,0,2.5|Maps,4,1.5")
+    by_rows, as_detected = readings(read, "parents would be numbers")
+    assert leaves(by_rows) == "Tools>Cars>Maps Tools>Pets>Hats Tools>Pets>Lamps"
+    assert as_detected.children("1") == ["Hats", "Lamps"]
 
 
 def test_numbered_attributes_are_no_levels(tmp_path):
@@ -338,11 +401,28 @@ def test_sheets_with_equal_titles_are_pages(tmp_path):
     [
         ("Tools:\n- Saws\n- Drills\nSaws:\n- Jigsaws\n", "Tools>Drills Tools>Saws>Jigsaws"),
         ("- Tools\n  - Saws\n  - Drills\n", "Tools>Drills Tools>Saws"),
+        ("Tools: [Saws, Drills]\nPaint: [Gloss]\n", "Paint>Gloss Tools>Drills Tools>Saws"),
     ],
-    ids=["YAML", "an outline that YAML would fold"],
+    ids=["YAML", "an outline that YAML would fold", "lists in brackets"],
 )
 def test_a_file_without_a_name(text, expected):
     assert leaves(Hierarchy.read(io.StringIO(text))) == expected
+
+
+@pytest.mark.parametrize(
+    ("text", "as_yaml"),
+    [
+        ("name: Shop\nchildren:\n  - name: Tools\n", "Shop>Tools"),
+        ("# Shop\nTools:\n  - Saws\nSaws:\n  - Jig\n", "Tools>Saws>Jig"),
+    ],
+    ids=["values", "comments"],
+)
+def test_a_file_without_a_name_may_be_yaml_or_an_outline(text, as_yaml):
+    def read(**options):
+        return Hierarchy.read(io.StringIO(text), **options)
+
+    one, other = readings(read, "YAML or an outline")
+    assert leaves(one) == as_yaml != leaves(other)
 
 
 @pytest.mark.parametrize(
