@@ -15,8 +15,6 @@ add_executable(bench_layers cpp/bench_layers.cpp)
 target_link_libraries(bench_layers PRIVATE spiraltorch::spiraltorch)
 add_executable(bench_images cpp/bench_images.cpp)
 target_link_libraries(bench_images PRIVATE spiraltorch::spiraltorch)
-add_executable(bench_open cpp/bench_open.cpp)
-target_link_libraries(bench_open PRIVATE spiraltorch::spiraltorch)
 
 if(NOT SPIRALTORCH_TOOLKIT)  # the others measure the toolkit
   return()

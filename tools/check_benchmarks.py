@@ -20,10 +20,9 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 MAMMALS = "data/wordnet_mammals.tsv"
 
-ONLY_HELP = """ball_gpu gpu rank embedding_tables default_step dimensions graph graph_example
-    graph_nodes loading raw_tables torch_baselines torch_heads torch_scores classify
-    compression networks prepare_data published search semantic semantic_scale serve text
-    accuracy_torch_resnet"""
+ONLY_HELP = """ball_gpu gpu rank embedding_tables default_step dimensions graph graph_nodes
+    raw_tables torch_baselines torch_heads torch_scores classify compression networks
+    prepare_data published search semantic semantic_scale serve text accuracy_torch_resnet"""
 ONLY_IMPORTED = ("train_device",)  # it needs a GPU, and has no --help
 REHEARSED = "generation gpu_training tapes torch_cuda torch_modes torch_nn"
 ARGUMENTS = {
@@ -31,7 +30,6 @@ ARGUMENTS = {
     **dict.fromkeys(REHEARSED.split(), "--rehearse"),
     "accuracy_torch_half": "--epochs 1 --rows 20",
     "construction": f"fit {MAMMALS}",
-    "distances": MAMMALS,
     "extend": f"{MAMMALS} --held 10 --runs 1",
     "few_shot": "products",
     "fit": f"{MAMMALS} --threads 1 --runs 1",
@@ -39,16 +37,13 @@ ARGUMENTS = {
     "frames": "tables --nodes 1000",
     "generation": "speed --random --rehearse",
     "hierarchy": "--nodes 1000",
-    "large": "1000",
     "many_parents": MAMMALS,
     "many_tensors": "parameters",
     "missing_parents": f"{MAMMALS} --seeds 1",
-    "open": "build",
     "queries": "--nodes 1000",
     "read": "formats --nodes 1000 --runs 1",
     "shards": "--nodes 1000 --ranks 0",
     "table_exchange": "--rows 1000 --steps 2",
-    "table_rows": "--rows 1000",
     "update": "mixed --seeds 1",
 }
 

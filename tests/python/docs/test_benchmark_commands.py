@@ -58,7 +58,7 @@ def fits_usage(command: str) -> bool:
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
 def test_each_section_with_figures_has_a_command(page: pathlib.Path) -> None:
     sections = re.split(r"^#+ ", page.read_text("utf-8"), flags=re.MULTILINE)
-    measured = [text for text in sections if re.search(r"--:\||\*Version", text)]
+    measured = [text for text in sections if re.search(r"--:\||\*(Version|Xeon|EPYC)", text)]
     assert [text.splitlines()[0] for text in measured if not commands_in(text)] == []
 
 
