@@ -40,7 +40,7 @@ plugins:
 nav:
   - README.md
   - Getting started: [install.md, session.md, tutorial.md, concepts.md, migrating.md, examples.md, troubleshooting.md]
-  - PyTorch: [pytorch.md, pytorch-deployment.md, pytorch-geoopt.md]
+  - PyTorch: [pytorch.md, pytorch-deployment.md, pytorch-geoopt.md, pytorch-details.md]
   - Training stack:
       - geometry.md
       - tensors.md
@@ -51,6 +51,7 @@ nav:
       - generation.md
       - optimisers.md
       - saving.md
+      - recording.md
       - graphs.md
       - embedding-tables.md
       - fine-tuning.md

@@ -21,7 +21,7 @@ Those with public classes keep their names, because stored pickles name them.
 - `_stored_curvature` saves and loads a manifold's curvature.
 - `_torchscript` lets geoopt be imported where PyTorch has no `torch.jit.script`.
 - `_loading` initialises the tensors that a file of pretrained weights lacks.
-- `_internals` has all private names of PyTorch, and `_wrappers` all wrappers of its methods.
+- `_internals` has most private names of PyTorch, and `_wrappers` all wrappers of its methods.
 - `_replacements` and `_constants` install hooks for loaders and for `DistributedDataParallel`.
 """
 
