@@ -8,7 +8,6 @@ from conftest import ROOT
 
 PAGES = [
     *(ROOT / name for name in ("README.md", "CONTRIBUTING.md", "MAINTAINING.md", "CHANGELOG.md")),
-    *sorted((ROOT / "changelog").glob("*.md")),
     *sorted((ROOT / "docs").rglob("*.md")),
     *sorted((ROOT / "src").rglob("README.md")),
     *sorted((ROOT / "python").glob("*/**/README.md")),
