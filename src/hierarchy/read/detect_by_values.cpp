@@ -3,7 +3,6 @@
 #include <unordered_map>
 #include <unordered_set>
 
-#include "base/shown.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/layout_rules.hpp"
 #include "spiraltorch/base/text.hpp"

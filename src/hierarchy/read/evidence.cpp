@@ -2,7 +2,6 @@
 
 #include <tuple>
 
-#include "base/shown.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
 

@@ -63,8 +63,8 @@ bool continues(const PartSample& own, const PartSample& before) {
     return !s.is_titled && s.layout && s.layout->has_further_levels();
   };
   if (width != before.head.columns() && !(is_ragged(own) && is_ragged(before))) return false;
-  const ColumnStats data(own.head, 0),
-      above(before.head, before.is_titled ? before.header.skip : 0);
+  const ColumnStats data(own.head, 0);
+  const ColumnStats above(before.head, before.head.rows() > 1 ? before.header.skip : 0);
   std::unordered_set<std::string_view> known;
   for (std::size_t c = 0; c < std::min(width, before.head.columns()); ++c) {
     const auto one = holds_codes(data, c), other = holds_codes(above, c);
@@ -79,9 +79,11 @@ bool continues(const PartSample& own, const PartSample& before) {
     cells.insert(cells.end(),
                  {std::string(own.head.value(r, 0)), std::string(own.head.value(r, 1))});
   if (data.rows() > 2 && resembles_header(own.head) && !may_be_names(cells)) return false;
-  return width != 2 || data.rows() < 3 || data[1].numbers || !data.is_nearly_key(0) ||
-         !data.is_nearly_key(1) || data.any_value(1, is_known) || data.overlap(0, 1) ||
-         (above.is_nearly_key(1) && !data.any_value(0, is_known));
+  const auto kind = before.layout ? before.layout->kind : TableLayout::Kind::pairs;
+  const bool lists_nodes = kind == TableLayout::Kind::codes || above.is_nearly_key(1);
+  return width != 2 || kind == TableLayout::Kind::depth || data.rows() < 3 || data[1].numbers ||
+         !data.is_nearly_key(0) || !data.is_nearly_key(1) || data.any_value(1, is_known) ||
+         data.overlap(0, 1) || (lists_nodes && !data.any_value(0, is_known));
 }
 
 // Whether a file's titles that the other lacks only describe its records.

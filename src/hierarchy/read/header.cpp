@@ -142,7 +142,8 @@ bool differs_in_type(const io::TableHead& sample) {
   bool differs = false;
   for (std::size_t c = 0; c < sample.columns(); ++c) {
     const std::string_view title = sample.value(0, c);
-    if (is_number(title)) return false;
+    const bool is_code = std::ranges::count(title, '.') > 1 && !has_letter(title);  // "1.2.3"
+    if (is_number(title) || (is_code && !is_date(title))) return false;
     const bool counted = title.empty() && c == 0 && below.is_key(c);  // an index without a name
     differs = differs || (below[c].numbers && below[c].filled > 1 && (!title.empty() || counted));
   }

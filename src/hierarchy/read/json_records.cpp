@@ -11,6 +11,7 @@
 #include "base/json.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
+#include "io/formats.hpp"
 #include "io/json.hpp"
 
 namespace spiraltorch::read {
@@ -183,8 +184,8 @@ std::optional<Json> unpack_parent_map(const io::TableHead& sample) {
   return linked ? std::optional(out) : std::nullopt;
 }
 
-// The records, as the text of a list of objects.
-std::optional<std::string> find_records(const io::TableHead& sample) {
+// The records, as the text of a list of objects. An item of a list is no map of parents.
+std::optional<std::string> find_records(const io::TableHead& sample, bool is_item) {
   if (sample.rows() != 1 || sample.names().empty()) return {};
   bool is_record = false;  // the object names its own parent
   Names names, texts;
@@ -196,6 +197,7 @@ std::optional<std::string> find_records(const io::TableHead& sample) {
     names.push_back(sample.names()[c]);
     values.push_back(Json::parse(texts.emplace_back(sample.value(0, c))));
   }
+  if (names.empty() && (is_item || io::suffix_of(sample.path()) == ".jsonl")) return {};
   const std::optional<Json> records =
       names.empty() ? unpack_parent_map(sample)
                     : unpack_members(names, values, names.size() == sample.names().size());
@@ -217,9 +219,9 @@ std::optional<std::string> find_records(const io::TableHead& sample) {
 
 }  // namespace
 
-std::unique_ptr<io::Table> open_json_records(const TableOrigin& origin,
-                                             const io::TableHead& sample) {
-  const std::optional<std::string> records = find_records(sample);
+std::unique_ptr<io::Table> open_json_records(const TableOrigin& origin, const io::TableHead& sample,
+                                             bool is_item) {
+  const std::optional<std::string> records = find_records(sample, is_item);
   if (!records) return nullptr;
   const auto open = [&]() -> std::unique_ptr<io::Table> {
     return std::make_unique<io::JsonTable>(origin.op, origin.path,
@@ -230,7 +232,7 @@ std::unique_ptr<io::Table> open_json_records(const TableOrigin& origin,
   // The inner table's only record may itself hold a table.
   const auto outer = open();
   auto inner =
-      open_json_records(origin, io::TableHead(origin.op, origin.path, origin.code, *outer));
+      open_json_records(origin, io::TableHead(origin.op, origin.path, origin.code, *outer), true);
   return inner && !outer->next() ? std::move(inner) : open();
 }
 

@@ -11,6 +11,7 @@ namespace spiraltorch::read {
 
 /// Opens the table inside a single JSON record. Returns null if there is none.
 [[nodiscard]] std::unique_ptr<io::Table> open_json_records(const TableOrigin& origin,
-                                                           const io::TableHead& sample);
+                                                           const io::TableHead& sample,
+                                                           bool is_item = false);
 
 }  // namespace spiraltorch::read

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "hierarchy/read/layout_rules.hpp"
-#include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {
 namespace {

@@ -10,7 +10,6 @@
 #include "hierarchy/read/column_stats.hpp"
 #include "hierarchy/read/header.hpp"
 #include "hierarchy/read/table_layout.hpp"
-#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {

@@ -83,6 +83,22 @@ RIGHT = {
         {"a.csv": "id,name,parent|1,Shop,|2,Men,Shop", "b.csv": "3,Ties,Men|4,Hats,Men"},
         "Shop>Men>Hats Shop>Men>Ties",
     ),
+    "a page of codes after one with namesakes": (
+        {"a.csv": "code,title|1,A|1.1,B|1.1.1,A|1.1.2,C", "b.csv": "1.2,D|2,E|2.1,F"},
+        "A>B>A A>B>C A>D E>F",
+    ),
+    "a page that begins with a longer code": (
+        {"a.csv": "code,title|1,A|1.1,B|1.1.1,C", "b.csv": "1.1.2,D|1.2,E|1.3,F|2,G|2.1,H"},
+        "A>B>C A>B>D A>E A>F G>H",
+    ),
+    "a page of depths that all differ": (
+        {"a.csv": "level,name|1,A|2,B|3,C|3,D|2,E", "b.csv": "1,F|2,G|3,H"},
+        "A>B>C A>B>D A>E F>G>H",
+    ),
+    "a first page of one row": (
+        {"a.csv": "taso1,taso2,taso3|A,B,", "b.csv": "A,C,D|A,C,E|F,G,H|F,G,I|F,J,"},
+        "A>B A>C>D A>C>E F>G>H F>G>I F>J",
+    ),
     "pages by their numbers": (
         {
             "1.csv": "level,name|0,US|1,Ohio",
@@ -333,6 +349,16 @@ def test_numbers_may_restart_under_each_parent(tmp_path, widths, given):
     }[given]
     nodes = sum(itertools.accumulate(widths, lambda above, width: above * width))
     assert len(reader(tmp_path, "|".join(rows))(**options)) == nodes
+
+
+@pytest.mark.parametrize("suffix", ["json", "jsonl"])
+def test_a_page_of_one_record_is_no_map_of_parents(tmp_path, suffix):
+    pages = [["ABC", "ABD", "AEF", "GHI", "GHJ", "GKL"], ["GKK"]]
+    for number, page in enumerate(pages):
+        records = [{f"taso{i + 1}": name for i, name in enumerate(row)} for row in page]
+        lines = [{"data": records}] if suffix == "json" else records
+        (tmp_path / f"{number}.{suffix}").write_text("\n".join(map(json.dumps, lines)))
+    assert leaves(Hierarchy.read(tmp_path)) == "A>B>C A>B>D A>E>F G>H>I G>H>J G>K>K G>K>L"
 
 
 def test_a_group_is_not_labelled_like_its_first_item(tmp_path):
