@@ -310,6 +310,14 @@ def test_memory_follows_the_work_and_not_the_size_of_the_body(wide):
     assert peak(8) < 3 * peak(1)
 
 
+def get_from_full(server, path):
+    """A full server closes a connection whose request is late, so a delayed client asks again."""
+    for _ in range(20):
+        with contextlib.suppress(ConnectionError):
+            return get(server, path)
+    return get(server, path)
+
+
 def test_too_many_connections_get_503_but_idle_ones_yield():
     with Server(SHOP, port=0, max_connections=2, timeout=600) as server:
         request = head("GET", "/roots")
@@ -318,7 +326,7 @@ def test_too_many_connections_get_503_but_idle_ones_yield():
             connect(server, request + request[:5]) as b,
         ):
             assert reply_on(a).status == reply_on(b).status == 200
-            refused = get(server, "/roots")
+            refused = get_from_full(server, "/roots")
             assert refused.status == 503 and refused.headers["Retry-After"] == "1"
             for link in (a, b):
                 link.sendall(request[5:])
@@ -344,17 +352,24 @@ def test_a_full_server_is_alive():
         connect(server, request + request[:5]) as link,
     ):
         assert reply_on(link).status == 200
-        assert (get(server, "/roots").status, get(server, "/healthz").status) == (503, 200)
+        assert get_from_full(server, "/roots").status == 503
+        assert get_from_full(server, "/healthz").status == 200
 
 
 def test_a_waiting_request_is_dropped_when_its_client_leaves(wide):
     env = os.environ | {"SPIRALTORCH_NUM_THREADS": "1"}
-    dropped = 'spiraltorch_requests_total{route="/classify/batch",status="503"}'
     with command(wide, "--timeout", 600, env=env) as process:
-        # The requests of a single core run one after the other, so most of these have to wait.
-        def sends_and_leaves():
+
+        def count(status):
+            labels = f'route="/classify/batch",status="{status}"'
+            return metric(process, f"spiraltorch_requests_total{{{labels}}}")
+
+        # On a single core, a request waits if it overlaps with another. Each round ends before the
+        # next, so no request is refused for the number of connections.
+        for sent in range(8, 200, 8):
             for link in [connect(process, batch_of(1000)) for _ in range(8)]:
                 link.close()
-            return metric(process, dropped) > 0
-
-        wait_until(sends_and_leaves)
+            wait_until(lambda sent=sent: count(200) + count(503) == sent)
+            if count(503) > 0:
+                break
+        assert count(503) > 0
