@@ -186,6 +186,7 @@ Hierarchy of_columns(nb::handle source, st::ReadOptions options) {
   const auto text = nb::cast<std::string>(source.attr("to_csv")(nb::arg("index") = named));
   options.header = true;
   options.delimiter = ',';
+  options.guard_formulas = false;
   const Unlock unlock;
   return Hierarchy::read_text(text, options);
 }

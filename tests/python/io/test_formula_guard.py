@@ -100,6 +100,12 @@ def test_read_strips_the_guard(layout, tmp_path):
     assert "'@top" in exact.labels and exact.report()["options"]["guard_formulas"] is False
 
 
+@pytest.mark.parametrize("other", ["5", 5])  # a column of mixed types has no Arrow form
+def test_a_data_frame_keeps_its_apostrophes(other):
+    frame = pd.DataFrame({"child": ["'=a", other], "parent": "top"})
+    assert sorted(Hierarchy.read(frame).nodes) == ["'=a", "5", "top"]
+
+
 def test_the_classifier_and_the_review_of_a_mapping_strip_it(tmp_path):
     (tmp_path / "texts.csv").write_text("text,label\nsofa,'@home\ndesk,'@work\n")
     model = PathClassifier()
