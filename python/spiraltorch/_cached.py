@@ -17,6 +17,12 @@ def cache_of(owner: object) -> dict[str, Any]:
     return _CACHES.setdefault(key, {})
 
 
+def forget(owner: object) -> None:
+    """Replaces the cache of `owner`, which also drops what another thread is about to store."""
+    if id(owner) in _CACHES:
+        _CACHES[id(owner)] = {}
+
+
 class ReadOnlyList(list[Any]):
     """A list that refuses changes. Its copies, slices, sums and pickles are plain lists."""
 

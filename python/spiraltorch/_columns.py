@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from itertools import compress, pairwise
+from itertools import chain, compress, pairwise
 from typing import Any, NoReturn
 
 from ._core import DTypeError, InvalidArgument
@@ -21,6 +21,13 @@ def _names(labels: Iterable[Any]) -> tuple[str, ...]:
     if all(isinstance(name, str) for name in names) and len(set(names)) == len(names):
         return names
     return ()
+
+
+def frame_names(given: Any) -> tuple[str, ...]:
+    """The column names of a data frame; empty for anything else."""
+    if not _is_frame(given):
+        return ()
+    return _names(given.column_names if hasattr(type(given), "itercolumns") else given.columns)
 
 
 def _row_names(row: Any) -> tuple[str, ...]:
@@ -90,7 +97,7 @@ class ColumnMatcher:
 
     def _frame(self, frame: Any) -> Any:
         is_arrow = hasattr(type(frame), "itercolumns")
-        names = _names(frame.column_names if is_arrow else frame.columns)
+        names = frame_names(frame)
         order = self._order(names) if names else []
         if tuple(order) == names:
             return frame
@@ -132,6 +139,17 @@ class ColumnMatcher:
             DataWarning,
         )
         return order
+
+
+def check_label_names(op: str, labels: Any, *inputs: Iterable[str]) -> None:
+    """Refuses a series or frame of labels that has the name of one of the input columns."""
+    names = frame_names(labels) if _is_frame(labels) else _names([getattr(labels, "name", None)])
+    for name in chain(*inputs):
+        if name in names:
+            raise InvalidArgument(
+                f"[{op}] the column {name!r} is both an input and a label: leave it out of the "
+                "inputs, or rename the labels if they are another column"
+            )
 
 
 def _plain(value: Any) -> Any:

@@ -12358,7 +12358,7 @@ class PathClassifier:
 
     @property
     def classes(self) -> list[tuple[str, ...]]:
-        """The paths of all classes."""
+        """The paths of all classes, as a read-only list."""
 
     @property
     def column_names(self) -> dict[str, list[str]]:

@@ -15,6 +15,7 @@ from sklearn.base import BaseEstimator, ClassifierMixin
 from sklearn.utils import check_random_state
 from sklearn.utils.validation import check_is_fitted
 
+from ._columns import check_label_names, frame_names
 from ._core import Hierarchy, PathClassifier
 from ._sklearn_metrics import Path, labels_of, level_name, paths_of
 
@@ -106,6 +107,7 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
             hierarchy = Hierarchy.read(hierarchy)
         if not isinstance(seed, int):
             seed = int(check_random_state(seed).randint(2**31))
+        check_label_names("fit", y, frame_names(X))
         labels = labels_of(y)
         paths = paths_of(y, self.separator, hierarchy)
         classifier = PathClassifier(**options, seed=seed)

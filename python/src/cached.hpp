@@ -38,7 +38,8 @@ auto cached(const Owner& owner, const char* name, const Make& make,
   return nb::borrow<Value>(value);
 }
 
-/// Binds a property of an immutable class, whose value `get(owner)` is cached.
+/// Binds a property whose value `get(owner)` is cached. An owner that changes must call `forget` of
+/// `spiraltorch._cached`.
 template <class Owner, class Get>
 void def_cached(nb::class_<Owner> c, const char* name, Get get, const char* doc) {
   c.def_prop_ro(

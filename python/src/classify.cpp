@@ -9,6 +9,7 @@
 
 #include "aliases.hpp"
 #include "arrays.hpp"
+#include "cached.hpp"
 #include "classify_inputs.hpp"
 #include "objects.hpp"
 #include "rank.hpp"
@@ -44,6 +45,7 @@ st::PathReport trained(PathClassifier& self, F&& f) {
     return std::pair(std::move(made), copy);
   });
   self = std::move(after);
+  nb::module_::import_("spiraltorch._cached").attr("forget")(nb::find(self));
   return std::move(report);
 }
 
@@ -145,14 +147,14 @@ void bind_properties(Class& c) {
         return out;
       },
       "The options that were passed to the constructor.");
-  c.def_prop_ro(
-      "classes",
+  def_cached(
+      c, "classes",
       [](const PathClassifier& self) {
         nb::list out;
         for (const auto& path : self.classes()) out.append(nb::tuple(nb::cast(path)));
         return Result<"list[tuple[str, ...]]">(out);
       },
-      "The paths of all classes.");
+      "The paths of all classes, as a read-only list.");
   c.def_prop_ro(
       "column_names",
       [](const PathClassifier& self) {
@@ -161,8 +163,8 @@ void bind_properties(Class& c) {
             "text"_a = names.text, "label"_a = names.label, "features"_a = names.features));
       },
       "The columns of `text`, `label` and `features` that it was trained on, if they had names.");
-  c.def_prop_ro("hierarchy", &PathClassifier::hierarchy,
-                "The hierarchy that it was last trained with, or None.");
+  def_cached(c, "hierarchy", &PathClassifier::hierarchy,
+             "The hierarchy that it was last trained with, or None.");
   c.def_prop_ro("is_fitted", &PathClassifier::is_fitted, "Whether the classifier is trained.");
   c.def_prop_ro("temperature", &PathClassifier::temperature,
                 "The divisor of the scores that calibrates confidences on held-out texts.");
@@ -246,6 +248,9 @@ void bind_learning(Class& c) {
         options.inner_nodes = inner_nodes;
         options.classes = in.classes;
         options.column_names = {in.texts.names(), in.labels.names(), in.features.names()};
+        nb::module_::import_("spiraltorch._columns")
+            .attr("check_label_names")("fit", labels, options.column_names.text,
+                                       options.column_names.features);
         return trained(self, [&](PathClassifier& copy) { return copy.fit(rows, paths, options); });
       },
       "texts"_a = nb::none(), "labels"_a = nb::none(), nb::kw_only(), "weights"_a = nb::none(),
@@ -591,7 +596,7 @@ void bind_storing(Class& c) {
 
 void bind_classify(nb::module_& m) {
   bind_classify_results(m);
-  Class c(m, "PathClassifier",
+  Class c(m, "PathClassifier", nb::is_weak_referenceable(),
           "A hierarchical text classifier: trains on labelled texts, and predicts a path in a "
           "taxonomy with a confidence for each level.");
   for (const auto bind : {bind_making, bind_properties, bind_learning, bind_files, bind_prediction,

@@ -4,6 +4,7 @@
 #include <spiraltorch/semantic.hpp>
 
 #include "arrays.hpp"
+#include "cached.hpp"
 #include "node_arguments.hpp"
 #include "stored.hpp"
 #include "tables.hpp"
@@ -555,7 +556,7 @@ void bind_semantic(nb::module_& m) {
   bind_sentence_encoder(m);
   bind_mapping(m);
   nb::class_<SemanticIndex> c(
-      m, "SemanticIndex",
+      m, "SemanticIndex", nb::is_weak_referenceable(),
       "Search, placement, auditing and matching by the meaning of a hierarchy's texts.\n\n"
       "Parameters\n----------\n"
       "hierarchy : Hierarchy, path or list of edges\n"
@@ -576,7 +577,7 @@ void bind_semantic(nb::module_& m) {
       "hierarchy"_a, "encoder"_a = nb::none());
   bind_tasks(c);
   bind_estimates(c);
-  c.def_prop_ro("hierarchy", by_ref(&SemanticIndex::hierarchy), "The hierarchy.");
+  def_cached(c, "hierarchy", by_ref(&SemanticIndex::hierarchy), "The hierarchy.");
   c.def_prop_ro(
       "encoder", [](const SemanticIndex& x) { return x.encoder(); }, "The encoder, or None.");
   c.def("save", on_file(&SemanticIndex::save), "path"_a,

@@ -120,8 +120,15 @@ void bind_prediction(nb::module_& m) {
       .def("__repr__", &Prediction::repr);
 }
 
+// Each access gets a tensor of its own, which shares the cached elements until it is changed.
+st::Tensor probabilities_of(const Prediction& p) {
+  const auto kept =
+      nb::cast<st::Tensor>(cached(p, "probabilities", [&p] { return p.probabilities(); }));
+  return st::detail::reshaped(kept, kept.shape());
+}
+
 void bind_predicted_values() {
-  const auto c = class_of<Prediction>();
+  auto c = class_of<Prediction>();
   const auto classes = [](const Prediction& p) {
     const auto numbers = p.classes();
     return NumberLists<nb::int_>().flat(std::span(numbers));
@@ -131,8 +138,9 @@ void bind_predicted_values() {
       "The names of the classes; empty if they are not known.");
   def_cached(c, "classes", classes, "The index of each row's most likely class.");
   def_cached(c, "labels", &Prediction::labels, "The name of each row's most likely class.");
-  def_cached(c, "probabilities", &Prediction::probabilities,
-             "A column for each class: the softmax of logits, or the sigmoid of independent ones.");
+  c.def_prop_ro(
+      "probabilities", probabilities_of,
+      "A column for each class: the softmax of logits, or the sigmoid of independent ones.");
   def_cached(
       c, "values", values_of,
       "The predicted value of each row: a number for a regression, and for classes that are\n"
