@@ -254,9 +254,8 @@ def read(path: Path, classes: str = "*", most: int | None = None) -> Examples:
 
 
 def joined(parts: list[Examples]) -> Examples:
-    return [text for part in parts for text in part[0]], [
-        name for part in parts for name in part[1]
-    ]
+    texts = [text for part in parts for text in part[0]]
+    return texts, [name for part in parts for name in part[1]]
 
 
 def new_classes(folder: Path) -> None:

@@ -105,6 +105,7 @@ struct Model {
   double held_share = 0.0;         ///< the held-out fraction; an update holds out no more
   std::vector<Lot> learnt_lots{};  ///< hashes of trained texts, which an update must not hold out
   std::int64_t texts = 0;          ///< the number of training texts so far
+  std::int64_t single_texts = 0;   ///< those that were the only text of their class when it came
   std::vector<std::string> text_columns{}, feature_columns{}, label_columns{};
   std::string weight_column{};          ///< the latest column of weights; empty if there was none
   std::optional<double> mean_weight{};  ///< of all texts so far; unknown in files up to 0.11.0

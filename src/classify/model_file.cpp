@@ -66,6 +66,7 @@ SafetensorsMetadata metadata_of(const PathClassifierOptions& options, const Mode
   if (!model->label_columns.empty()) facts.set("label_columns", Json(model->label_columns));
   if (!model->weight_column.empty()) facts.set("weight_column", model->weight_column);
   if (model->mean_weight) facts.set("mean_weight", *model->mean_weight);
+  if (model->single_texts > 0) facts.set("single_texts", model->single_texts);
   if (!model->tree.labels.empty()) facts.set("labels", Json(model->tree.labels));
   const std::vector<Node> from_names(model->from_names.begin(), model->from_names.end());
   if (!from_names.empty()) facts.set("from_names", Json(from_names));
@@ -146,6 +147,7 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
     m.label_columns = facts.value("label_columns", m.label_columns);  // older files lack them
     m.weight_column = facts.value("weight_column", m.weight_column);
     if (facts.contains("mean_weight")) m.mean_weight = facts.at("mean_weight").get<double>();
+    m.single_texts = facts.value("single_texts", m.single_texts);
     m.tree.labels = facts.value("labels", m.tree.labels);
     for (const Node node : facts.value("from_names", std::vector<Node>()))
       m.from_names.insert(node);
@@ -163,7 +165,8 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
     stored.refuse(e.what());
   }
   stored.need(m.temperature >= 0.01F && m.temperature <= 100.0F && m.texts > 0 &&
-                  m.texts < std::int64_t{1} << 60,
+                  m.texts < std::int64_t{1} << 60 && m.single_texts >= 0 &&
+                  m.single_texts < std::int64_t{1} << 60,
               "a temperature or a number of texts that no training gives");
   stored.need(
       m.damping >= 0.0F && m.damping <= 100.0F && m.held_share >= 0.0 && m.held_share <= 0.5,

@@ -94,7 +94,7 @@ Rehearsal::Rehearsal(const Task& task, const Model& model, const Corpus& batch,
       batch_(batch),
       has_two_passes_(is_of_two_passes),
       missed_(missed),
-      inputs_(former_, batch, synthetic_count(task, batch)),
+      inputs_(former_, batch),
       count_(synthetic_count(task, batch)),
       weight_(former_weight(task, batch)),
       seed_(hashed(task.options.seed, static_cast<std::uint64_t>(former_.texts))) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <numbers>
 
 #include "base/index.hpp"
 #include "io/split.hpp"
@@ -17,20 +18,22 @@ constexpr double kShortestSynthetic = 2, kLongestSynthetic = 100;
 constexpr int kMixedRows = 8;
 constexpr float kMostLean = 0.8F, kNoiseLength = 0.5F;
 constexpr std::size_t kMostSampledSentences = 2000;
-// The counterfactuals for each document of a new class, and their largest share of all inputs.
-// Chosen on 20 Newsgroups.
-constexpr double kCounterfactualsPerDocument = 10, kMostCounterfactuals = 0.5;
-constexpr std::size_t kTopicCandidates = 8000;
 
 }  // namespace
 
-SyntheticInputs::SyntheticInputs(const Model& model, const Corpus& batch, std::size_t count)
-    : model_(model) {
+// The standardised sum of four uniform numbers (Irwin–Hall), which needs only one hash.
+float Draws::normal() {
+  const std::uint64_t all = bits();
+  std::uint64_t sum = 0;
+  for (int shift = 0; shift < 64; shift += 16) sum += (all >> shift) & 0xFFFFU;
+  return (static_cast<float>(sum) / 0xFFFF - 2) * std::numbers::sqrt3_v<float>;
+}
+
+SyntheticInputs::SyntheticInputs(const Model& model, const Corpus& batch) : model_(model) {
   if (!model.encoder) {
     for (std::size_t column = 0; column < model.vocabulary.columns(); ++column) {
       columns_.push_back(unigrams_of(column));
     }
-    if (new_documents(model, batch) > 0) add_counterfactuals(batch, count);
     return;
   }
 
@@ -76,34 +79,6 @@ SyntheticInputs::Unigrams SyntheticInputs::unigrams_of(std::size_t column) const
   return out;
 }
 
-std::string_view SyntheticInputs::Unigrams::draw(Draws& draws) const {
-  const auto drawn = std::ranges::lower_bound(cumulative, draws.uniform() * cumulative.back());
-  return words[at(drawn - cumulative.begin())];
-}
-
-void SyntheticInputs::add_counterfactuals(const Corpus& batch, std::size_t count) {
-  std::vector<std::vector<std::string_view>> samples(columns_.size());
-  for (std::size_t column = 0; column < columns_.size(); ++column) {
-    Draws draws(column);
-    samples[column].resize(columns_[column].words.empty() ? 0 : kTopicCandidates);
-    for (std::string_view& word : samples[column]) word = columns_[column].draw(draws);
-  }
-  counterfactuals_.emplace(model_, batch, samples);
-  const double wanted =
-      kCounterfactualsPerDocument * static_cast<double>(new_documents(model_, batch));
-  counterfactual_share_ = std::min(wanted / static_cast<double>(count), kMostCounterfactuals);
-}
-
-// Each column draws its words independently.
-void SyntheticInputs::draw_words(Draws& draws, std::vector<std::string>& texts) const {
-  texts.assign(columns_.size(), "");
-  for (std::size_t column = 0; column < columns_.size(); ++column) {
-    for (std::size_t i = 0; i < columns_[column].length; ++i) {
-      (texts[column] += columns_[column].draw(draws)) += ' ';
-    }
-  }
-}
-
 // Leaning towards the batch yields inputs between the former classes and the new ones, where the
 // boundary has to be learnt.
 void SyntheticInputs::draw_sentence(Draws& draws, std::span<float> out) const {
@@ -127,10 +102,15 @@ void SyntheticInputs::draw(Draws& draws, std::vector<std::string>& texts, Item& 
     return;
   }
 
-  if (counterfactuals_ && !counterfactuals_->empty() && draws.uniform() < counterfactual_share_) {
-    counterfactuals_->draw(draws, texts);
-  } else {
-    draw_words(draws, texts);
+  // Each column draws its words independently.
+  texts.resize(columns_.size());
+  for (std::size_t column = 0; column < columns_.size(); ++column) {
+    const auto& [words, cumulative, length] = columns_[column];
+    texts[column].clear();
+    for (std::size_t i = 0; i < length; ++i) {
+      const auto drawn = std::ranges::lower_bound(cumulative, draws.uniform() * cumulative.back());
+      texts[column].append(words[at(drawn - cumulative.begin())]).push_back(' ');
+    }
   }
   item.cells.assign(texts.begin(), texts.end());
 

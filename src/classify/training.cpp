@@ -34,8 +34,8 @@ constexpr std::size_t kFewTexts = 20000;  // smaller corpora hold out more than 
 // Texts with more words than kDocumentWords are documents. Dropout leaves about half that many
 // words of a document in each pass. Tuned on Ohsumed.
 constexpr double kDocumentWords = 40, kMostDropout = 0.9;
-// See `stiffness_of`. Chosen on 20 Newsgroups and Ohsumed.
-constexpr float kStiffnessPerDocument = 0.25F, kMostStiffness = 50;
+// See `new_class_penalty`. Chosen on 20 Newsgroups, Ohsumed, Reuters R52 and WebKB.
+constexpr double kPenaltySlope = 3.5, kHarmlessDocuments = 12, kMostPenalisedDocuments = 100;
 // Sigmoids need their threshold calibrated. With fewer held-out labels, a softmax does as well, and
 // seldom leaves a text without a label.
 constexpr std::size_t kLeastHeldForSigmoids = 100;
@@ -49,7 +49,7 @@ constexpr LabelOdds kUncalibratedSoftmax{{2.0F, 0.25F, 2.0F}};
 constexpr double kNegligibleSingles = 0.01, kMostSinglesToCalibrate = 0.1;
 
 struct SingleTexts {
-  std::int64_t classes = 0;
+  std::int64_t classes = 0, texts = 0;
   double share = 0.0;  // of the labelled texts
 };
 
@@ -64,9 +64,9 @@ SingleTexts single_texts(const Task& task, const Corpus& corpus) {
     const bool is_known = task.before != nullptr && task.before->tree.has_class(label);
     if (is_known || own.texts == 0 || own.lowest != own.highest) continue;
     ++out.classes;
-    out.share += static_cast<double>(own.texts);
+    out.texts += static_cast<std::int64_t>(own.texts);
   }
-  out.share /= std::max(labelled, 1.0);
+  out.share = static_cast<double>(out.texts) / std::max(labelled, 1.0);
   return out;
 }
 
@@ -140,21 +140,7 @@ void start_sigmoids(std::size_t dim, Layer& outputs) {
   for (std::size_t row = 0; row < count; ++row) outputs.rows[row * dim] = bias;
 }
 
-// Calls f(former layer, its row, grown layer, its row) for each row that an update keeps.
-template <class F>
-void each_former_row(const Model& before, const Model& model, Layers& layers, const F& f) {
-  const std::size_t features = before.vocabulary.features();
-  for (std::size_t row = 0; row < features; ++row) f(before.inputs, row, layers.inputs, row);
-  for (std::size_t i = 0; i < before.vocabulary.ngrams; ++i) {
-    const std::uint32_t now = model.vocabulary.index.find(before.vocabulary.index.keys()[i]);
-    if (now != KeyIndex::kAbsent) f(before.inputs, features + i, layers.inputs, features + now);
-  }
-  for (std::size_t row = 0; row < before.head.choices.size(); ++row) {
-    f(before.outputs, row, layers.outputs, model.head.row_of(before.head.choices[row]));
-  }
-}
-
-Layers first_layers(const Task& task, const Model& model, float stiffness) {
+Layers first_layers(const Task& task, const Model& model) {
   const std::size_t dim = model.dim, inputs = model.vocabulary.learnt();
   const std::size_t outputs = model.head.choices.size();
   const std::size_t bytes = (inputs + outputs) * dim * (sizeof(float) + sizeof(Half));
@@ -167,31 +153,48 @@ Layers first_layers(const Task& task, const Model& model, float stiffness) {
              {Numbers(outputs * dim), std::vector<float>(outputs)}};
   if (model.has_sigmoids) start_sigmoids(dim, out.outputs);
   if (task.before == nullptr) return out;
-  each_former_row(*task.before, model, out,
-                  [&](const StoredLayer& from, std::size_t row, Layer& to, std::size_t position) {
-                    widen(from.rows.subspan(row * dim, dim), &to.rows[position * dim]);
-                    to.squares[position] = from.squares[row] * stiffness;
-                  });
+  const Model& before = *task.before;
+  const auto keep = [dim](const StoredLayer& from, std::size_t row, Layer& to,
+                          std::size_t position) {
+    widen(from.rows.subspan(row * dim, dim), &to.rows[position * dim]);
+    to.squares[position] = from.squares[row];
+  };
+  const std::size_t features = before.vocabulary.features();
+  for (std::size_t row = 0; row < features; ++row) keep(before.inputs, row, out.inputs, row);
+  for (std::size_t i = 0; i < before.vocabulary.ngrams; ++i) {
+    const std::uint32_t now = model.vocabulary.index.find(before.vocabulary.index.keys()[i]);
+    if (now != KeyIndex::kAbsent) keep(before.inputs, features + i, out.inputs, features + now);
+  }
+  for (std::size_t row = 0; row < before.head.choices.size(); ++row) {
+    keep(before.outputs, row, out.outputs, model.head.row_of(before.head.choices[row]));
+  }
   return out;
 }
 
-// The factor of the former rows' sums of squared gradients during an update. Documents of new
-// classes share most words with the former ones, whose rows they would otherwise drag along.
-float stiffness_of(const Task& task, const Corpus& corpus) {
-  if (task.before == nullptr) return 1.0F;
-  const auto documents = static_cast<float>(new_documents(*task.before, corpus));
-  const float most = std::clamp(kStiffnessPerDocument * documents, 1.0F, kMostStiffness);
-  return std::pow(most, documents / static_cast<float>(corpus.size()));
+// How far an update lowers the scores of new classes of documents. Synthetic inputs are easier
+// counter-examples than real documents, so a new class takes documents from its neighbours, and the
+// more so the more examples it has. Texts of former classes in the batch make up for that.
+float new_class_penalty(const Model& before, const Corpus& corpus) {
+  double classes = 0.0, documents = 0.0;
+  for (const auto& [label, own] : corpus.classes()) {
+    if (label != kTop && own.texts > 0 && !before.tree.has_class(label)) {
+      classes += 1.0;
+      documents += static_cast<double>(own.texts);
+    }
+  }
+  if (!before.vocabulary.is_sublinear || classes == 0.0) return 0.0F;
+
+  const double size = std::clamp(documents / classes, kHarmlessDocuments, kMostPenalisedDocuments);
+  const double share = documents / static_cast<double>(corpus.size());
+  return static_cast<float>(kPenaltySlope * std::log(size / kHarmlessDocuments) * share);
 }
 
-// Takes that factor out again, so that it does not slow later updates.
-void relax_former_rows(const Model& before, const Model& model, float stiffness, Layers& layers) {
-  each_former_row(before, model, layers,
-                  [&](const StoredLayer& from, std::size_t row, Layer& to, std::size_t position) {
-                    const float former = from.squares[row];
-                    to.squares[position] =
-                        std::max(to.squares[position] - (stiffness - 1) * former, former);
-                  });
+void lower_new_biases(const Model& before, const Model& model, float penalty, Layer& outputs) {
+  for (std::size_t row = 0; row < model.head.choices.size(); ++row) {
+    const auto [node, stays] = model.head.choices[row];
+    const bool is_new = stays ? !before.tree.has_class(node) : node >= before.tree.size();
+    if (is_new && node != kTop) outputs.rows[row * model.dim] -= penalty / kBiasInput;
+  }
 }
 
 // Small data sets get more epochs, to reach a few hundred steps in total. So does the tree head,
@@ -226,8 +229,7 @@ double fraction_left(std::size_t done, std::size_t all) {
 }
 
 Layers descend(const Task& task, const Model& model, const Corpus& corpus, Checkpoint& checkpoint) {
-  const float stiffness = stiffness_of(task, corpus);
-  Layers layers = first_layers(task, model, stiffness);
+  Layers layers = first_layers(task, model);
   if (model.encoder) start_at_prototypes(model, corpus, task.fit.unlabelled, layers.outputs);
   if (model.encoder && corpus.names() == corpus.size()) return layers;
   const PathClassifierOptions options = adapted_options(task, model, corpus);
@@ -275,7 +277,9 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
     throw;
   }
   checkpoint.save(layers, looks);
-  if (stiffness > 1) relax_former_rows(*task.before, model, stiffness, layers);
+  if (task.before != nullptr) {
+    lower_new_biases(*task.before, model, new_class_penalty(*task.before, corpus), layers.outputs);
+  }
   return layers;
 }
 
@@ -370,6 +374,16 @@ void calibrate_model(const Task& task, Corpus& corpus, bool is_random, Model& mo
   if (is_random) corpus.hold_out(model.held_share, model.learnt_lots, true);
 }
 
+// Adds up the single texts of all trainings, and withdraws the calibration if they are too many.
+// The model does not keep its texts, so it cannot tell whether a class has since got another.
+void count_single_texts(const Task& task, const Corpus& corpus, Model& model) {
+  model.single_texts += single_texts(task, corpus).texts;
+  const double all = static_cast<double>(model.texts) + static_cast<double>(corpus.held());
+  if (static_cast<double>(model.single_texts) > kMostSinglesToCalibrate * all) {
+    model.calibrated_by = 0;
+  }
+}
+
 // Stores the column names in the model. An update without names keeps the previous ones.
 void store_names(const Task& task, Model& model) {
   const PathColumnNames& names = task.names;
@@ -451,8 +465,7 @@ Trained train_model(const Task& task) {
   train_layers(task, corpus, checkpoint, model);
   calibrate_model(task, corpus, is_random, model);
   PathReport report = training_report(task, intake, model);
-  if (!model.multilabel && report.single_text_share > kMostSinglesToCalibrate)
-    model.calibrated_by = 0;
+  count_single_texts(task, corpus, model);
   if (trains_twice) train_on_all(task, corpus, std::move(first), checkpoint.format(), model);
   store_names(task, model);
   if (CheckpointHold::count == 0) checkpoint.remove();

@@ -38,6 +38,7 @@ from conftest import skip_without
         ("0.12.0/regressions.py",),
         ("0.12.0/updates.py",),
         ("0.13.0/updates.py",),
+        ("0.14.0/classifiers.py",),
         ("0.14.0/images.py",),
         ("0.14.0/raw_columns.py",),
         ("0.14.0/tables.py",),
