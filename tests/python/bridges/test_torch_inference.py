@@ -144,4 +144,4 @@ def test_it_follows_a_parametrisation_and_refuses_what_it_would_leave_out():
     for head in pruned, Sharper(9, 21):
         with pytest.raises(st.Unsupported, match="hooks or its own forward"):
             head.for_inference()
-    assert_same_logits(prune.remove(pruned, "weight").for_inference()(x), pruned(x))
+    assert_same_logits(prune.remove(pruned, "unclipped_weight").for_inference()(x), pruned(x))

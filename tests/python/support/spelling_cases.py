@@ -53,6 +53,10 @@ VALUES = {
     "reduction": "'sum'", "weight": "y[0]", "pos_weight": "y[0]", "ignore_index": "1",
     "label_smoothing": "0.25",
     "MultiheadAttention.value": "y", "Module.state_dict": "layer.state_dict()", "RMSNorm.x": "x",
+    "in_channels": "4", "out_channels": "2", "kernel_size": "(3, 2)", "stride": "2", "padding": "1",
+    "dilation": "2", "groups": "2", "padding_mode": "'reflect'", "return_indices": "True",
+    "ceil_mode": "True", "count_include_pad": "False", "divisor_override": "2", "start_dim": "0",
+    "end_dim": "2",
     # Optimisers
     "params": "[w]", "parameters": "[w]", "lr": "0.1", "momentum": "0.5", "dampening": "0.25",
     "weight_decay": "0.125", "nesterov": "True", "maximize": "True", "foreach": "False",
@@ -102,6 +106,7 @@ OTHER_FUNCTIONS += ["arange", "stack"]
 OPERATORS = [f"x {sign} y" for sign in ("+", "-", "*", "/", "<", "<=", ">", ">=", "==", "!=")]
 OPERATORS += ["x @ y.T", "x ** 2", "-x", "abs(x)", "len(x)", "list(x)", "x[1]", "x[:, 1]", "x[1:]"]
 OPERATORS += ["x[1, 2]", "x[rows]", "x[x > y]", "m - m.sum(1)", "m * m[:, 1]"]
+IMAGE_LAYERS = {"Conv2d", "MaxPool2d", "AvgPool2d", "Flatten"}
 
 
 def joined(*modules):
@@ -129,6 +134,10 @@ def with_fixed_weights(layer):
     """Both libraries' layers then compute the same. Native matrices are the transpose."""
     for parameter in layer.parameters():
         values = np.sin(np.arange(np.prod(parameter.shape), dtype=np.float32))
+        if isinstance(parameter, torch.Tensor) and parameter.ndim == 4:  # filters
+            channels_last = torch.tensor(values).view(parameter.movedim(1, -1).shape)
+            parameter.data = channels_last.movedim(-1, 1)
+            continue
         if isinstance(parameter, torch.Tensor):
             parameter.data = torch.tensor(values.reshape(parameter.shape))
             continue
@@ -261,7 +270,7 @@ def members(side, subject, owner, left_out=()):
         member = getattr(theirs, name)
         if inspect.ismodule(member) or getattr(member, "__module__", "") == "typing":
             continue
-        if not callable(member) or isinstance(member, torch.Tensor):
+        if not callable(member) or isinstance(member, torch.Tensor | torch.nn.Module):
             yield f"{subject}.{name}", [f"{subject}.{name}"]
             continue
         lists = calls_of(member, owner, name)
@@ -307,9 +316,20 @@ def spellings(side):
             layer = instance_of(written)
             layer = layer if name.endswith("Loss") else f"fixed({layer})"
             found |= members(side, layer, kind.__name__, of_modules)
+            if kind.__name__ in IMAGE_LAYERS:  # PyTorch's take no rows
+                continue
             lists = calls_of(kind.forward, kind.__name__, "forward")
             found[f"{layer}()"] = sorted({f"{layer}({', '.join(one)})" for one in lists})
     return found
+
+
+def behaviour_on_images(layer, scope):
+    """The result for two images, as rows with their channels last."""
+    images = np.cos(np.arange(2 * 8 * 7 * 4)).reshape(2, 8, 7, 4)
+    if scope.is_native:
+        start = st.nn.AvgPool2d(1, input_shape=images.shape[1:])
+        return st.nn.Sequential(start, layer)(scope.tensor(images.reshape(2, -1)))
+    return layer(scope.tensor(images).movedim(-1, 1)).movedim(1, -1).flatten(1)
 
 
 def behaviour_of_layer(layer, scope):
@@ -319,6 +339,8 @@ def behaviour_of_layer(layer, scope):
     if kind == "Dropout":
         return layer(scope.tensor(np.ones((20, 20)))).max()
     with_fixed_weights(layer)
+    if kind in IMAGE_LAYERS:
+        return behaviour_on_images(layer, scope)
     if kind == "MultiheadAttention":
         return layer(scope["x"], scope["y"], scope["y"])[0]
     return layer(scope["rows" if kind == "Embedding" else "x"])

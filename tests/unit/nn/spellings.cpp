@@ -205,12 +205,17 @@ TEST_CASE("a built-in layer computes with a replaced parameter, or refuses it") 
   }
 }
 
-TEST_CASE("a container computes with a replaced module, and other built-in layers refuse it") {
+TEST_CASE("a layer computes with a replaced part, and refuses to lose one") {
   const Tensor x = Tensor::randn(3, 4);
   const auto layer = std::make_shared<Linear>(4, 4);
   Residual residual(std::make_shared<Relu>());
   residual.replace_module("module", layer);
   CHECK(residual(x).data() == (x + (*layer)(x)).data());
+
+  TiedLinear tied(std::make_shared<Embedding>(5, 4));
+  for (const auto& [name, part] : tied.named_descendants()) {
+    check_error(Errc::unsupported, [&, name = name] { tied.replace_module(name, layer); });
+  }
 
   const std::vector<ModulePtr> composites =
       modules_of({TransformerBlock(4, 2), MultiheadAttention(4, 2), GatedFeedForward(4, 8),
@@ -219,7 +224,6 @@ TEST_CASE("a container computes with a replaced module, and other built-in layer
     const std::vector<ModulePtr> parts = composite->children();
     for (const auto& [path, part] : composite->named_descendants()) {
       const std::string name = path.substr(0, path.find('.'));
-      check_error(Errc::unsupported, [&] { composite->replace_module(name, layer); });
       check_error(Errc::unsupported, [&] { composite->unregister(name); });
     }
     CHECK(composite->children() == parts);
