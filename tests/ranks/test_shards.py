@@ -145,7 +145,7 @@ def test_files_as_they_are_written(folder, texts, options):
     [
         ({"1": "child,parent\nx,a\na,b\n", "2": "b,a\n"}, "a cycle through '[ab]'"),
         ({"1": "child,parent\na,b\n", "2": "c,b\n,b\n"}, "line 2.*an empty name.*on rank 1"),
-        ({"1": "foo,bar\na,b\nc,b\n", "2": "foo,bar\nb,r\n"}, "header=True"),
+        ({"1": "foo,bar\na,b\nc,b\n", "2": "foo,bar\nb,r\n"}, "the option header"),
         ({"1": "n8,n9\nn1,n2\nn3,n2\n", "2": "n2,n0\n"}, "header"),
         ({"1": "child,parent\na,b\n", "2": "Parent,Child\nr,b\n"}, "2: first.*'Parent', 'Child'"),
         ({"1": "child,parent\n", "2": "", "3": "Child,Parent\n"}, "3: first"),
@@ -192,7 +192,7 @@ def test_a_pair_apart_from_the_others_is_a_tree(folder, first, later, options, i
     "texts",
     [
         {"1": "# parent,child\n8,9\n1,2\n", "2": "# parent,child\n2,3\n"},
-        {"1": "r,\na,r\nc,d\ne,d\n"},
+        {"1": "r,\na,r\nc,d\ne,d\nd,\n"},
         {"1": "id,parent,x,y\n2,1,a,b\n3,1,a,b\n", "2": "7,8,ID,Parent\n"},
     ],
 )

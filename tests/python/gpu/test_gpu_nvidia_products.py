@@ -23,7 +23,11 @@ def test_a_product_and_its_gradients_have_the_accuracy_of_float32(nvidia, kind, 
     product.backward(product.detach())
     g = np.float64(product.detach().numpy())
 
-    for found, exact in (g, np.float64(a) @ b), (x.grad.numpy(), g @ b.T), (y.grad.numpy(), a.T @ g):
+    for found, exact in (
+        (g, np.float64(a) @ b),
+        (x.grad.numpy(), g @ b.T),
+        (y.grad.numpy(), a.T @ g),
+    ):
         assert np.linalg.norm(found - exact) <= 2e-6 * np.linalg.norm(exact)
     assert np.array_equal((x @ y).detach().numpy(), g)
 

@@ -73,7 +73,7 @@ BY_TYPE = {
     "Batches": lambda: [(points(), points())],
     "Communicator": st.dist.current,
 }
-BY_NAME = {"path": "edges.csv", "paths": "edges.csv", "target": "kind"}
+BY_NAME = {"path": "edges.csv", "paths": "edges.csv", "target": "kind", "kernel_size": 2}
 # What a function needs although its signature does not require it.
 FURTHER = {"fit_table": {"target": "kind", "epochs": 1}, "load": {"path": "edges.csv"}}
 

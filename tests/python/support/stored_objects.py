@@ -183,7 +183,8 @@ OF_MATRICES = "T", "mT", "rows", "cols"
 def properties(thing):
     for name, member in inspect.getmembers(type(thing), inspect.isdatadescriptor):
         if isinstance(member, property) and not name.startswith("_") and name not in OF_MATRICES:
-            with contextlib.suppress(st.Unsupported):  # a prediction has classes or values
+            # A prediction has classes or values, and only some layers know their `output_dim`.
+            with contextlib.suppress(st.Unsupported, AttributeError):
                 yield name, getattr(thing, name)
 
 

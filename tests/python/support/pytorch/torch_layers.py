@@ -174,7 +174,12 @@ LAYERS = {
     "HyperbolicMLR ball": layer("HyperbolicMLR", "point:b", WIDTH, 3, False, space=PoincareBall),
     "HyperbolicEmbedding": Row(embedding_layer, "indices:bl"),
     "HyperbolicHead": layer(
-        "HyperbolicHead", "features:bl", WIDTH, 3, max_norm=1, calls=Calls((16, 18), (121, 176), is_fused=True)
+        "HyperbolicHead",
+        "features:bl",
+        WIDTH,
+        3,
+        max_norm=1,
+        calls=Calls((16, 18), (121, 176), is_fused=True),
     ),
     "HyperbolicHead ball": layer(
         "HyperbolicHead", "features:b", WIDTH, 3, False, space=PoincareBall, max_norm=1
