@@ -107,9 +107,10 @@ def with_batch_norms():
 
 
 def with_sequences_of_unequal_length():
+    st.manual_seed(1)
     net, trainer = plain(nn.TransformerBlock(8, 2, activation="gelu"), nn.MeanPooling())
-    samples = [(X[i : i + 1 + i % 4], X[i : i + 1, :3]) for i in range(131)]
-    return net, trainer, nn.MeanSquaredError(), st.dataset.from_vec(samples)
+    samples = [(X[i : i + 1 + i % 4], CLASSES[i : i + 1]) for i in range(131)]
+    return net, trainer, nn.CrossEntropy(), st.dataset.from_vec(samples)
 
 
 def with_parameters_in_the_loss():
