@@ -199,7 +199,7 @@ def text_steps(device: str, dim: int = 128) -> list[Step]:
             device
         )
         padded.append(((ids, ids == 0), torch.arange(first, first + 32, device=device) % 10))
-    batches = st.dataset.from_vec(samples).batched(32)  # type: ignore[arg-type]
+    batches = st.dataset.from_vec(samples).batched(32)
     return training(ours, batches, TheirTransformer(dim).to(device), padded, device)
 
 

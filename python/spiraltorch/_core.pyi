@@ -7707,7 +7707,7 @@ class DataLoader:
         for a missing column or an unknown class.
         """
 
-def from_vec(samples: Iterable[Sequence[Tensor]]) -> DataLoader:
+def from_vec(samples: Iterable[Sequence[spiraltorch.typing.TensorLike | float]]) -> DataLoader:
     """
     A loader over pairs (input, target) of tensors, or triples with a weight. An input of several rows is a sequence, and an array of the shape (H, W, C) is an image, which becomes a row.
     """

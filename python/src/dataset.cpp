@@ -134,7 +134,8 @@ Sample sample_of(const char* op, nb::handle object, bool is_batch = false) {
   return out;
 }
 
-using Samples = nb::typed<nb::iterable, Said<"collections.abc.Sequence[Tensor]">>;
+using Samples = nb::typed<nb::iterable,
+                          Said<"collections.abc.Sequence[spiraltorch.typing.TensorLike | float]">>;
 
 PyDataLoader from_vec(const Samples& samples) {
   std::vector<Sample> out;
