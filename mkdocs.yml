@@ -63,6 +63,7 @@ nav:
       - cpp.md
   - Taxonomy toolkit:
       - input-formats.md
+      - file-formats.md
       - thesauri.md
       - visualisation.md
       - embeddings.md
