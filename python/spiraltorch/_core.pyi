@@ -4902,7 +4902,7 @@ class PoincareEmbedding(Module):
         A table `name` with a copy of these points; `rim` as of PoincareBall.
 
         The ball of a Parameter replaces the defaults of `curvature` and `rim`. A stated
-        curvature that differs from it gets a warning.
+        curvature that differs from it is an error.
         """
 
     def forward(self, input: Tensor | spiraltorch.typing.RowNumbers | int) -> Tensor:

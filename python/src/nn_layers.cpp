@@ -332,7 +332,7 @@ void bind_embeddings(nb::module_& m) {
           "name"_a = "poincare_embedding", "rim"_a = unstated(st::kBallMax),
           "A table `name` with a copy of these points; `rim` as of PoincareBall.\n\n"
           "The ball of a Parameter replaces the defaults of `curvature` and `rim`. A stated\n"
-          "curvature that differs from it gets a warning.")
+          "curvature that differs from it is an error.")
       .def("forward", look_up<PoincareEmbedding>, "input"_a, kForward)
       .def("distance", &PoincareEmbedding::distance, "i"_a, "j"_a, Unlocked(),
            "Between the points i and j.")
