@@ -4389,6 +4389,22 @@ class Conv2d(Module):
     def bias(self) -> Parameter | None:
         """A row with a number for each output channel, or None."""
 
+    @property
+    def padding(self) -> tuple[int, int] | str:
+        """The zeros above and to the left of an image, or 'same'."""
+
+    @property
+    def stride(self) -> tuple[int, int]:
+        """The distance between two windows, down and across."""
+
+    @property
+    def dilation(self) -> tuple[int, int]:
+        """The distance between two pixels of a window, down and across."""
+
+    @property
+    def groups(self) -> int:
+        """The number of groups of channels."""
+
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class MaxPool2d(Module):
@@ -4430,6 +4446,26 @@ class MaxPool2d(Module):
     def output_dim(self) -> int:
         """The columns of the result's images, which a following head takes."""
 
+    @property
+    def kernel_size(self) -> tuple[int, int]:
+        """The height and width of a window."""
+
+    @property
+    def stride(self) -> tuple[int, int]:
+        """The distance between two windows, down and across."""
+
+    @property
+    def padding(self) -> tuple[int, int]:
+        """The pixels added above and to the left of an image."""
+
+    @property
+    def ceil_mode(self) -> bool:
+        """Whether a last window may pass the padding."""
+
+    @property
+    def dilation(self) -> tuple[int, int]:
+        """The distance between two pixels of a window, down and across."""
+
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class AvgPool2d(Module):
@@ -4470,6 +4506,26 @@ class AvgPool2d(Module):
     @property
     def output_dim(self) -> int:
         """The columns of the result's images, which a following head takes."""
+
+    @property
+    def kernel_size(self) -> tuple[int, int]:
+        """The height and width of a window."""
+
+    @property
+    def stride(self) -> tuple[int, int]:
+        """The distance between two windows, down and across."""
+
+    @property
+    def padding(self) -> tuple[int, int]:
+        """The pixels added above and to the left of an image."""
+
+    @property
+    def ceil_mode(self) -> bool:
+        """Whether a last window may pass the padding."""
+
+    @property
+    def count_include_pad(self) -> bool:
+        """Whether the zeros of the padding count in the mean."""
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -4579,6 +4635,22 @@ class BatchNorm(Module):
     @property
     def output_dim(self) -> int:
         """The columns of the result's images, which a following head takes."""
+
+    @property
+    def eps(self) -> float:
+        """The number that is added to the variance."""
+
+    @property
+    def momentum(self) -> float:
+        """The share of a batch in the running statistics."""
+
+    @property
+    def affine(self) -> bool:
+        """Whether there are a weight and a bias."""
+
+    @property
+    def num_features(self) -> int:
+        """The columns, or the channels."""
 
     @property
     def weight(self) -> Parameter | None:

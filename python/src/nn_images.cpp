@@ -1,6 +1,8 @@
 // The layers for images, the batch norm and the hyperbolic head.
 #include "nn_images.hpp"
 
+#include <nanobind/stl/variant.h>
+
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/nn/batch_norm.hpp>
@@ -67,6 +69,25 @@ nb::class_<Layer, Module> image_layer(nb::module_& m, const char* name, const st
   return c;
 }
 
+std::pair<std::int64_t, std::int64_t> as_pair(Pixels size) { return {size.height, size.width}; }
+
+// Offers an option as a read-only attribute of its name in PyTorch.
+template <class Layer, class Options, class Value>
+void def_option(nb::class_<Layer, Module>& c, const char* name, Value Options::*option,
+                const char* doc) {
+  if constexpr (std::is_same_v<Value, Pixels>) {
+    c.def_prop_ro(
+        name, [option](const Layer& l) { return as_pair(l.options().*option); }, doc);
+  } else {
+    c.def_prop_ro(
+        name, [option](const Layer& l) { return l.options().*option; }, doc);
+  }
+}
+
+constexpr const char* kStrideDoc = "The distance between two windows, down and across.";
+constexpr const char* kDilationDoc =
+    "The distance between two pixels of a window, down and across.";
+
 constexpr const char* kConv2dDoc = R"(A two-dimensional convolution, with the results of PyTorch's.
 
 An image is one row, with its channels last.
@@ -108,21 +129,30 @@ void bind_convolution(nb::module_& m) {
                                           is_same, pixels_of(kOp, "dilation", dilation), groups,
                                           bias, image_shape_of(kOp, shape), std::move(name)});
   };
-  image_layer<Conv2d>(m, "Conv2d", kConv2dDoc)
-      .def("__init__", construct, "in_channels"_a, "out_channels"_a, "kernel_size"_a,
-           "stride"_a = 1, "padding"_a = 0, "dilation"_a = 1, "groups"_a = 1, "bias"_a = true,
-           nb::kw_only(), "input_shape"_a = nb::none(), "name"_a = "conv")
+  auto c = image_layer<Conv2d>(m, "Conv2d", kConv2dDoc);
+  c.def("__init__", construct, "in_channels"_a, "out_channels"_a, "kernel_size"_a, "stride"_a = 1,
+        "padding"_a = 0, "dilation"_a = 1, "groups"_a = 1, "bias"_a = true, nb::kw_only(),
+        "input_shape"_a = nb::none(), "name"_a = "conv")
       .def_prop_ro("in_channels", &Conv2d::in_channels, "The channels of the input.")
       .def_prop_ro("out_channels", &Conv2d::out_channels, "The channels of the result.")
       .def_prop_ro(
-          "kernel_size",
-          [](const Conv2d& layer) {
-            return std::pair(layer.kernel_size().height, layer.kernel_size().width);
-          },
+          "kernel_size", [](const Conv2d& layer) { return as_pair(layer.kernel_size()); },
           "The height and width of a filter.")
       .def_prop_ro("weight", &Conv2d::weight,
                    "The filters as columns. A filter has its channels last, like an image.")
       .def_prop_ro("bias", &Conv2d::bias, "A row with a number for each output channel, or None.");
+
+  using Padding = std::variant<std::pair<std::int64_t, std::int64_t>, std::string>;
+  c.def_prop_ro(
+      "padding",
+      [](const Conv2d& layer) -> Padding {
+        if (layer.options().same_padding) return "same";
+        return as_pair(layer.options().padding);
+      },
+      "The zeros above and to the left of an image, or 'same'.");
+  def_option(c, "stride", &st::nn::Conv2dOptions::stride, kStrideDoc);
+  def_option(c, "dilation", &st::nn::Conv2dOptions::dilation, kDilationDoc);
+  def_option(c, "groups", &st::nn::Conv2dOptions::groups, "The number of groups of channels.");
 }
 
 constexpr const char* kWindowsDoc = R"(
@@ -138,41 +168,65 @@ padding : int or pair of int, default 0
 ceil_mode : bool, default False
     Whether a last window may reach beyond the padding.)";
 
+template <class Pool>
+nb::class_<Pool, Module> pool_layer(nb::module_& m, const char* name, const std::string& doc) {
+  using Options = std::remove_cvref_t<decltype(std::declval<const Pool&>().options())>;
+  auto c = image_layer<Pool>(m, name, doc);
+  c.def_prop_ro(
+      "kernel_size", [](const Pool& layer) { return as_pair(layer.kernel_size()); },
+      "The height and width of a window.");
+  c.def_prop_ro(
+      "stride",
+      [](const Pool& layer) {
+        return as_pair(layer.options().stride.value_or(layer.kernel_size()));
+      },
+      kStrideDoc);
+  def_option(c, "padding", &Options::padding,
+             "The pixels added above and to the left of an image.");
+  def_option(c, "ceil_mode", &Options::ceil_mode, "Whether a last window may pass the padding.");
+  return c;
+}
+
 void bind_pools(nb::module_& m) {
   using st::nn::AvgPool2d;
   using st::nn::MaxPool2d;
-  image_layer<MaxPool2d>(
+  auto largest = pool_layer<MaxPool2d>(
       m, "MaxPool2d",
       st::text("Each channel's maximum in each window, as in PyTorch.", kWindowsDoc,
                "\ndilation : int or pair of int, default 1\n"
-               "    The distance between two pixels of a window."))
-      .def(
-          "__init__",
-          [](MaxPool2d* self, GivenPixels size, GivenPixels stride, GivenPixels padding,
-             GivenPixels dilation, bool ceil_mode, GivenImageShape shape) {
-            constexpr const char* kOp = "MaxPool2d";
-            new (self) MaxPool2d(
-                pixels_of(kOp, "kernel_size", size),
-                {stride_of(kOp, stride), pixels_of(kOp, "padding", padding),
-                 pixels_of(kOp, "dilation", dilation), ceil_mode, image_shape_of(kOp, shape)});
-          },
-          "kernel_size"_a, "stride"_a = nb::none(), "padding"_a = 0, "dilation"_a = 1,
-          nb::kw_only(), "ceil_mode"_a = false, "input_shape"_a = nb::none());
-  image_layer<AvgPool2d>(m, "AvgPool2d",
-                         st::text("Each channel's mean in each window, as in PyTorch.", kWindowsDoc,
-                                  "\ncount_include_pad : bool, default True\n"
-                                  "    Whether the zeros of the padding count in the mean."))
-      .def(
-          "__init__",
-          [](AvgPool2d* self, GivenPixels size, GivenPixels stride, GivenPixels padding,
-             bool ceil_mode, bool count_include_pad, GivenImageShape shape) {
-            constexpr const char* kOp = "AvgPool2d";
-            new (self) AvgPool2d(pixels_of(kOp, "kernel_size", size),
-                                 {stride_of(kOp, stride), pixels_of(kOp, "padding", padding),
-                                  ceil_mode, count_include_pad, image_shape_of(kOp, shape)});
-          },
-          "kernel_size"_a, "stride"_a = nb::none(), "padding"_a = 0, "ceil_mode"_a = false,
-          "count_include_pad"_a = true, nb::kw_only(), "input_shape"_a = nb::none());
+               "    The distance between two pixels of a window."));
+  def_option(largest, "dilation", &st::nn::MaxPool2dOptions::dilation, kDilationDoc);
+  largest.def(
+      "__init__",
+      [](MaxPool2d* self, GivenPixels size, GivenPixels stride, GivenPixels padding,
+         GivenPixels dilation, bool ceil_mode, GivenImageShape shape) {
+        constexpr const char* kOp = "MaxPool2d";
+        new (self) MaxPool2d(
+            pixels_of(kOp, "kernel_size", size),
+            {stride_of(kOp, stride), pixels_of(kOp, "padding", padding),
+             pixels_of(kOp, "dilation", dilation), ceil_mode, image_shape_of(kOp, shape)});
+      },
+      "kernel_size"_a, "stride"_a = nb::none(), "padding"_a = 0, "dilation"_a = 1, nb::kw_only(),
+      "ceil_mode"_a = false, "input_shape"_a = nb::none());
+
+  auto mean = pool_layer<AvgPool2d>(
+      m, "AvgPool2d",
+      st::text("Each channel's mean in each window, as in PyTorch.", kWindowsDoc,
+               "\ncount_include_pad : bool, default True\n"
+               "    Whether the zeros of the padding count in the mean."));
+  def_option(mean, "count_include_pad", &st::nn::AvgPool2dOptions::count_include_pad,
+             "Whether the zeros of the padding count in the mean.");
+  mean.def(
+      "__init__",
+      [](AvgPool2d* self, GivenPixels size, GivenPixels stride, GivenPixels padding, bool ceil_mode,
+         bool count_include_pad, GivenImageShape shape) {
+        constexpr const char* kOp = "AvgPool2d";
+        new (self) AvgPool2d(pixels_of(kOp, "kernel_size", size),
+                             {stride_of(kOp, stride), pixels_of(kOp, "padding", padding), ceil_mode,
+                              count_include_pad, image_shape_of(kOp, shape)});
+      },
+      "kernel_size"_a, "stride"_a = nb::none(), "padding"_a = 0, "ceil_mode"_a = false,
+      "count_include_pad"_a = true, nb::kw_only(), "input_shape"_a = nb::none());
 }
 
 template <class Layer>
@@ -208,16 +262,21 @@ name : str
 
 void bind_batch_norm(nb::module_& m) {
   using st::nn::BatchNorm;
-  image_layer<BatchNorm>(m, "BatchNorm", kBatchNormDoc)
-      .def(
-          "__init__",
-          [](BatchNorm* self, std::int64_t features, double eps, double momentum, bool affine,
-             GivenImageShape shape, std::string name) {
-            new (self) BatchNorm(features, {eps, momentum, affine,
-                                            image_shape_of("BatchNorm", shape), std::move(name)});
-          },
-          "num_features"_a, "eps"_a = 1e-5, "momentum"_a = 0.1, "affine"_a = true, nb::kw_only(),
-          "input_shape"_a = nb::none(), "name"_a = "batch_norm")
+  using Options = st::nn::BatchNormOptions;
+  auto c = image_layer<BatchNorm>(m, "BatchNorm", kBatchNormDoc);
+  def_option(c, "eps", &Options::eps, "The number that is added to the variance.");
+  def_option(c, "momentum", &Options::momentum, "The share of a batch in the running statistics.");
+  def_option(c, "affine", &Options::affine, "Whether there are a weight and a bias.");
+  c.def(
+       "__init__",
+       [](BatchNorm* self, std::int64_t features, double eps, double momentum, bool affine,
+          GivenImageShape shape, std::string name) {
+         new (self) BatchNorm(features, {eps, momentum, affine, image_shape_of("BatchNorm", shape),
+                                         std::move(name)});
+       },
+       "num_features"_a, "eps"_a = 1e-5, "momentum"_a = 0.1, "affine"_a = true, nb::kw_only(),
+       "input_shape"_a = nb::none(), "name"_a = "batch_norm")
+      .def_prop_ro("num_features", &BatchNorm::num_features, "The columns, or the channels.")
       .def_prop_ro("weight", &BatchNorm::weight, "A row of factors, or None.")
       .def_prop_ro("bias", &BatchNorm::bias, "A row of shifts, or None.")
       .def_prop_ro("running_mean", &BatchNorm::running_mean, "The row of running means.")

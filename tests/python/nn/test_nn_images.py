@@ -112,6 +112,22 @@ def test_arrays_of_images_enter_as_rows():
     assert st.predict(nn.Sequential(), images[..., 0]).outputs.shape == (4, 48)
 
 
+@pytest.mark.parametrize(
+    ("kind", "settings"),
+    [
+        (nn.Conv2d, {"stride": (2, 1), "padding": (0, 3), "dilation": (1, 2), "groups": 2}),
+        (nn.Conv2d, {"padding": "same"}),
+        (nn.MaxPool2d, {"stride": (2, 1), "padding": (0, 1), "dilation": (1, 2)}),
+        (nn.AvgPool2d, {"kernel_size": (3, 2), "ceil_mode": True, "count_include_pad": False}),
+        (nn.BatchNorm, {"num_features": 3, "eps": 0.5, "momentum": 0.25, "affine": False}),
+    ],
+)
+def test_settings_are_attributes(kind, settings):
+    sizes = {nn.Conv2d: (4, 6, 3), nn.MaxPool2d: (3,)}.get(kind, ())
+    layer = kind(*sizes, **settings)
+    assert {name: getattr(layer, name) for name in settings} == settings
+
+
 def test_the_default_step_does_not_depend_on_the_units_of_channels():
     images, classes = stripes()
     outputs = []
