@@ -4,6 +4,8 @@ from __future__ import annotations
 
 TYPE_CHECKING = False  # importing typing is slow
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from ._core import Tensor
 
 
@@ -18,3 +20,11 @@ class Batch(tuple["Tensor", ...]):
     """
 
     lengths: list[int]
+
+
+def takes_lengths(forward: Callable[..., object]) -> bool:
+    """Returns whether `forward` accepts the keyword argument `lengths`."""
+    import inspect  # it is slow to import
+
+    parameters = inspect.signature(forward).parameters
+    return "lengths" in parameters or any(p.kind is p.VAR_KEYWORD for p in parameters.values())

@@ -2,7 +2,9 @@
 
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/tensor/layout.hpp>
 
+#include "arrays.hpp"
 #include "dimensions.hpp"
 
 namespace {
@@ -17,7 +19,8 @@ std::vector<std::int64_t> sizes_of_images(nb::handle object) {
   return nb::cast<std::vector<std::int64_t>>(shape);
 }
 
-// A row does not show the order of its axes, so images in PyTorch's order would pass unnoticed.
+// The first layer checks the images' shape, but a function that augments them may lose it before.
+// So the usual images in PyTorch's order are refused here.
 nb::object flattened(const char* op, nb::handle images, std::int64_t count,
                      std::span<const std::int64_t> image) {
   constexpr std::int64_t kMostColours = 4;
@@ -29,7 +32,8 @@ nb::object flattened(const char* op, nb::handle images, std::int64_t count,
   }
   std::int64_t cols = 1;
   for (const std::int64_t size : image) cols *= size;
-  return images.attr("reshape")(count, cols);
+  const st::Tensor rows = import_placed(images.attr("reshape")(count, cols));
+  return nb::cast(st::detail::as_images(rows, {image.begin(), image.end()}));
 }
 
 }  // namespace

@@ -131,6 +131,7 @@ Sample sample_of(const char* op, nb::handle object, bool is_batch = false) {
                                                 target.size() == input.rows());
   Sample out{as_rows(input), with_ndim(target, is_flat ? kFlatColumn : 2)};
   if (size == 3) out.weight = as_samples(part(object[2]));
+  out.lengths = lengths_of_batch(object);
   return out;
 }
 

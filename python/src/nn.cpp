@@ -16,6 +16,7 @@
 #include <spiraltorch/nn/vectors.hpp>
 #include <spiraltorch/ops/kv_cache.hpp>
 #include <spiraltorch/tensor/autograd.hpp>
+#include <spiraltorch/tensor/layout.hpp>
 #include <string>
 #include <vector>
 
@@ -400,6 +401,18 @@ bool takes_cache(nb::handle self) {
   return nb::cast<bool>(helpers.attr("takes_cache")(self.attr("forward")));
 }
 
+// Removes `lengths` from a call of a Python class whose `forward` lacks that keyword, and returns
+// them for the layers in it.
+std::optional<st::Sequences> take_lengths(nb::handle self, const Tensor& input,
+                                          nb::kwargs& kwargs) {
+  if (!kwargs.contains("lengths")) return {};
+  if (dynamic_cast<PyModule*>(nb::inst_ptr<Module>(self)) == nullptr) return {};
+  const nb::module_ helpers = nb::module_::import_("spiraltorch._batch");
+  if (nb::cast<bool>(helpers.attr("takes_lengths")(self.attr("forward")))) return {};
+  const nb::object lengths = kwargs.attr("pop")("lengths");
+  return sequences_of(lengths, ndim_of(input) == 2 ? input.rows() : input.size());
+}
+
 constexpr const char* kSaveDoc =
     R"(Writes the parameters, buffers, metadata and the layers' settings as safetensors, atomically.
 
@@ -667,14 +680,17 @@ nb::object call_module(nb::handle self, const nb::args& args, nb::kwargs kwargs)
   }
 
   std::optional<st::detail::ModuleInput> checked;
-  if (const st::Tensor* rows = is_ready && args.size() > 0 ? tensor_in(args[0]) : nullptr) {
-    checked.emplace(*nb::inst_ptr<Module>(self), *rows);
-  }
+  const st::Tensor* rows = is_ready && args.size() > 0 ? tensor_in(args[0]) : nullptr;
+  if (rows != nullptr) checked.emplace(*nb::inst_ptr<Module>(self), *rows);
+  const st::SequenceScope scope(rows != nullptr ? take_lengths(self, *rows, kwargs) : std::nullopt);
   const bool is_nested = is_ready && !step && st::KVCache::active() != nullptr &&
                          dynamic_cast<PyModule*>(nb::inst_ptr<Module>(self)) != nullptr;
   nb::object out =
       is_nested ? with_active_cache(self, args, kwargs) : self.attr("forward")(*args, **kwargs);
   if (step) step->commit();
+  if (const st::Tensor* result = tensor_in(out); result != nullptr && rows != nullptr) {
+    st::detail::keep_sequences(*result, *rows);
+  }
   return out;
 }
 

@@ -2,7 +2,7 @@
 
 #include <memory>
 #include <spiraltorch/base/error.hpp>
-#include <spiraltorch/tensor/mark.hpp>
+#include <spiraltorch/tensor/layout.hpp>
 
 #include "arrays.hpp"
 #include "batches.hpp"
@@ -27,8 +27,8 @@ const Tensor* input_in(nb::handle item) {
 // A tensor that stands alone is one sequence, as in a call of the module.
 st::Batch batch_to_predict(nb::handle item, const Tensor& rows) {
   st::Batch out{rows, Tensor(1, 1), {}, lengths_of_batch(item)};
-  const bool is_joined = st::detail::mark_of(rows).joined_rows == rows.rows();
-  if (!is_list(item) && !is_joined) out.lengths = st::Sequences{rows.rows()};
+  if (!is_list(item) && !st::detail::joins_sequences(rows))
+    out.lengths = st::Sequences{rows.rows()};
   return out;
 }
 
@@ -77,12 +77,16 @@ std::variant<Tensor, st::EpochSource> rows_to_predict(nb::handle object) {
   if (nb::isinstance<PyDataLoader>(object)) {
     return st::EpochSource(nb::cast<const PyDataLoader&>(object).loader);
   }
-  if (Tensor* tensor = tensor_in(object)) return as_rows(*tensor);
+  const nb::object rows = [object] {
+    const st::DeviceScope on_host(st::DeviceId{});  // only a batch at a time goes to a GPU
+    return images_as_rows("predict", object);
+  }();
+  if (Tensor* tensor = tensor_in(rows)) return as_rows(*tensor);
   st::require(!is_list(object) || nb::len(object) > 0, st::Errc::empty_input, "predict",
               "rows must not be empty");
   const bool batches = is_list(object) && input_in(object[0]) != nullptr;
   if (!batches && (is_list(object) || is_array(object))) {
-    return as_rows(import_array(images_as_rows("predict", object), CopyPolicy::if_needed));
+    return as_rows(import_array(object, CopyPolicy::if_needed));
   }
   if (PyUnicode_Check(object.ptr()) != 0 || PyDict_Check(object.ptr()) != 0 ||
       PyType_GetSlot(Py_TYPE(object.ptr()), Py_tp_iter) == nullptr) {

@@ -12,6 +12,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/dimensions.hpp"
+#include "spiraltorch/tensor/layout.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 
 namespace spiraltorch {
@@ -72,7 +73,19 @@ std::optional<Tensor> joined_weights(std::span<const Sample> samples) {
                 [](const Sample& sample) -> const Tensor& { return *sample.weight; });
 }
 
-// Returns nothing if a sample has no rows.
+// An upright and a sideways image have rows of the same length.
+void check_images(std::span<const Sample> samples) {
+  const auto first = detail::image_axes(samples[0].input);
+  for (std::size_t i = 1; i < samples.size() && !first.empty(); ++i) {
+    const auto own = detail::image_axes(samples[i].input);
+    if (own.empty() || detail::have_same_order(own, first)) continue;
+    fail(Errc::shape_mismatch, "batch",
+         text("input ", i, " of the batch: got an image of the shape ", detail::shown_axes(own),
+              ", expected ", detail::shown_axes(first), ". Give all images the same size"));
+  }
+}
+
+// Returns nothing if a sample has no rows, or is a batch that has lost its lengths.
 std::optional<Sequences> joined_lengths(std::span<const Sample> samples) {
   std::vector<std::int64_t> all;
   all.reserve(samples.size());
@@ -80,6 +93,8 @@ std::optional<Sequences> joined_lengths(std::span<const Sample> samples) {
     if (sample.input.rows() == 0) return {};
     if (sample.lengths) {
       std::ranges::copy(sample.lengths->lengths(), std::back_inserter(all));
+    } else if (detail::joins_sequences(sample.input)) {
+      return {};
     } else {
       all.push_back(sample.input.rows());
     }
@@ -326,6 +341,7 @@ Batch BatchMaker::draw_from_block(std::int64_t count) {
 
 Batch concatenate(List<Sample> samples) {
   require(!samples.empty(), Errc::empty_input, "batch", "samples must not be empty");
+  data::check_images(samples);
   return data::with_marked_input(
       {data::joined(samples, "input",
                     [](const Sample& sample) -> const Tensor& { return sample.input; }),

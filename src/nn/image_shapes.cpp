@@ -1,5 +1,6 @@
 #include "nn/image_shapes.hpp"
 
+#include <array>
 #include <vector>
 
 #include "base/type.hpp"
@@ -10,6 +11,7 @@
 #include "spiraltorch/nn/regularise.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/nn/transformer.hpp"
+#include "spiraltorch/tensor/layout.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -99,6 +101,15 @@ ImageShape ImageLayer::checked_shape(const Tensor& input) const {
     fail(Errc::shape_mismatch, kind_,
          text("input: got ", to_text(input.shape()), ", expected a row of ", input_shape_->size(),
               " columns for each image of the shape ", shown_shape(*input_shape_)));
+  }
+  const std::array own{input_shape_->height, input_shape_->width, input_shape_->channels};
+  if (const auto given = detail::image_axes(input);
+      !given.empty() && !detail::have_same_order(given, own)) {
+    fail(
+        Errc::shape_mismatch, kind_,
+        text("input: got images of the shape ", detail::shown_axes(given), ", expected ",
+             shown_shape(*input_shape_), ", which is (height, width, channels). Correct the ",
+             "input_shape, or move the axes, as np.moveaxis(x, -3, -1) does for PyTorch's images"));
   }
   return *input_shape_;
 }

@@ -8,7 +8,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/nn/transformer.hpp"
-#include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/layout.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
 
 namespace spiraltorch {
@@ -72,7 +72,7 @@ bool nn::takes_as_given(const Module& module, const Tensor& rows) {
 detail::ModuleInput::ModuleInput(const nn::Module& module, const Tensor& rows)
     : outer_(checked_input) {
   if (!rows.defined()) return;
-  if (rows.rows() > 1 && rows.impl()->mark.joined_rows == rows.rows()) {
+  if (joins_sequences(rows)) {
     unknown_lengths_ = std::make_shared<const UnknownLengths>(
         "the input is a batch of several sequences, which would see each other. Pass their "
         "lengths, as in model(x, lengths=batch.lengths). In C++, call the model inside a "

@@ -10,6 +10,7 @@
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/layout.hpp"
 #include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::ops {
@@ -18,13 +19,18 @@ namespace {
 // The operands are defined, and on one device.
 Tensor run_binary(OpId op, const Tensor& a, const Tensor& b) {
   const Shape shape = broadcast_shape(op_info(op).name, a.shape(), b.shape());
-  return run_new(op, shape, a.device(), {operand_of(a, shape), operand_of(b, shape)});
+  Tensor out = run_new(op, shape, a.device(), {operand_of(a, shape), operand_of(b, shape)});
+  return detail::with_layout_of(detail::with_layout_of(std::move(out), b), a);
+}
+
+Tensor run_unary(OpId op, const Tensor& x, std::initializer_list<double> scalars = {}) {
+  return detail::with_layout_of(run_like(op, x, scalars), x);
 }
 
 // y = op(x) with gradient f(context), where the context holds the saved x or y.
 enum class Keep : std::uint8_t { input, result };
 Tensor unary(OpId op, const Tensor& x, Keep keep, Tensor (*gradient)(const BackwardContext&)) {
-  Tensor out = run_like(op, x);
+  Tensor out = run_unary(op, x);
   if (!is_recorded({&x})) return out;
   const Tensor saved = keep == Keep::input ? x : out;
   return record(std::move(out), op_info(op).name, {x}, {saved},
@@ -58,7 +64,7 @@ Tensor extremum(OpId op, const Tensor& a, const Tensor& b) {
 }
 
 Tensor step_function(OpId op, const Tensor& x) {
-  return record(run_like(op, x), op_info(op).name, {x}, {}, [](const BackwardContext& c) {
+  return record(run_unary(op, x), op_info(op).name, {x}, {}, [](const BackwardContext& c) {
     return Gradients{zeros(c.gradient.shape(), c.gradient.device())};
   });
 }
@@ -144,13 +150,13 @@ Tensor scale(const Tensor& x, double value) {
 }
 
 Tensor neg(const Tensor& x) {
-  return record(run_like(OpId::neg, x), "neg", {x}, {},
+  return record(run_unary(OpId::neg, x), "neg", {x}, {},
                 [](const BackwardContext& c) { return Gradients{neg(c.gradient)}; });
 }
 
 Tensor pow(const Tensor& x, double exponent) {
   return record(
-      run_like(OpId::pow_scalar, x, {exponent}), "pow", {x}, {x},
+      run_unary(OpId::pow_scalar, x, {exponent}), "pow", {x}, {x},
       [exponent](const BackwardContext& c) {
         return Gradients{run_like(OpId::pow_scalar_grad, c.saved[0], c.gradient, {exponent})};
       });
@@ -231,7 +237,7 @@ Tensor clamp(const Tensor& x, std::optional<double> min, std::optional<double> m
     fail(Errc::invalid_value, "clamp",
          text("bounds: got min ", lo, " and max ", hi, ", expected min <= max"));
   }
-  return record(run_like(OpId::clamp, x, {lo, hi}), "clamp", {x}, {x},
+  return record(run_unary(OpId::clamp, x, {lo, hi}), "clamp", {x}, {x},
                 [lo, hi](const BackwardContext& c) {
                   return Gradients{run_like(OpId::clamp_grad, c.saved[0], c.gradient, {lo, hi})};
                 });
@@ -312,7 +318,7 @@ Tensor softplus(const Tensor& x) {
 Tensor leaky_relu(const Tensor& x, double negative_slope) {
   check_finite("leaky_relu", "negative_slope", negative_slope);
   return record(
-      run_like(OpId::leaky_relu, x, {negative_slope}), "leaky_relu", {x}, {x},
+      run_unary(OpId::leaky_relu, x, {negative_slope}), "leaky_relu", {x}, {x},
       [negative_slope](const BackwardContext& c) {
         return Gradients{run_like(OpId::leaky_relu_grad, c.saved[0], c.gradient, {negative_slope})};
       });

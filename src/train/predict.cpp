@@ -18,6 +18,7 @@
 #include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/sequence.hpp"
 #include "spiraltorch/nn/sequential.hpp"
+#include "spiraltorch/tensor/layout.hpp"
 #include "spiraltorch/train/prediction.hpp"
 #include "spiraltorch/train/trainer.hpp"
 #include "train/batch.hpp"
@@ -111,8 +112,7 @@ bool may_be_one_sequence(const nn::Module& module, const Tensor& rows) {
   const auto is_packed = [](const nn::ModulePtr& part) {
     return exact_type<nn::Packed>(*part) != nullptr;
   };
-  return detail::mark_of(rows).joined_rows != rows.rows() &&
-         exact_type<nn::Packed>(module) == nullptr &&
+  return !detail::joins_sequences(rows) && exact_type<nn::Packed>(module) == nullptr &&
          std::ranges::none_of(module.descendants(), is_packed);
 }
 

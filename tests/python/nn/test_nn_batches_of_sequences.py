@@ -41,6 +41,7 @@ def alone(model, inputs):
         lambda loader: loader.batched(3).map_batches(lambda x, y: (x + 0, y)),
         lambda loader: pickle.loads(pickle.dumps(loader.batched(8))),
         lambda loader: list(loader.batched(3)),
+        lambda loader: st.dataset.from_vec(list(loader.batched(3))).batched(2),
     ],
 )
 def test_a_batch_gives_each_sample_its_result_alone(adapt, pooling):
@@ -83,6 +84,31 @@ def test_a_loop_of_ones_own_passes_the_lengths():
             call(batch[0])
 
 
+@pytest.mark.parametrize(
+    "change",
+    [lambda x: x * 2, lambda x: st.randn(1, 4) + x, st.tanh, lambda x: nn.Linear(4, 4)(x)],
+)
+def test_results_of_a_batch_need_the_lengths_too(change):
+    (batch,) = st.dataset.from_vec(samples()).batched(8)
+    with pytest.raises(st.InvalidArgument, match="lengths=batch.lengths"):
+        nn.TransformerBlock(4, 2)(change(batch[0]))
+
+
+def test_a_module_of_ones_own_passes_the_lengths_to_its_layers():
+    class Tagger(nn.Module):
+        def __init__(self):
+            super().__init__()
+            self.body = transformer()
+
+        def forward(self, x):
+            return self.body(x)
+
+    model, data = Tagger(), samples()
+    (batch,) = st.dataset.from_vec(data).batched(len(data))
+    found = model(batch[0], lengths=batch.lengths).tolist()
+    np.testing.assert_allclose(found, alone(model, [x for x, _ in data]), atol=1e-5)
+
+
 def joined():
     return st.dataset.from_vec(samples()[:4]).batched(4)
 
@@ -96,6 +122,11 @@ def joined():
             "seq_len=T",
         ),
         (transformer, lambda: joined().map_batches(lambda x, y: (x[1:], y)), "seq_len=T"),
+        (
+            transformer,
+            lambda: st.dataset.from_vec([(x, y) for x, y in joined()]),
+            "several|which rows",
+        ),
         (lambda: nn.Packed(transformer(), token_dim=4), joined, "Leave out Packed"),
         (lambda: nn.Packed(transformer(), seq_len=11), joined, "Leave out Packed"),
         (

@@ -112,6 +112,37 @@ def test_arrays_of_images_enter_as_rows():
     assert st.predict(nn.Sequential(), images[..., 0]).outputs.shape == (4, 48)
 
 
+def in_own_loop(model, images):
+    x, _ = next(iter(st.dataset.from_tensors(images, [0, 1]).shuffle(0).batched(2)))
+    return model((x / 255 - 0.5).clamp(0, 1))
+
+
+def from_samples(model, images):
+    return st.predict(model, st.dataset.from_vec([(x, 0) for x in images]).batched(2))
+
+
+def in_a_fit(model, images):
+    batches = st.dataset.from_tensors(images, [0, 1]).batched(2)
+    st.ModuleTrainer().train_epoch(model, nn.CrossEntropy(), batches)
+
+
+@pytest.mark.parametrize("use", [st.predict, in_own_loop, from_samples, in_a_fit])
+@pytest.mark.parametrize(
+    ("channels", "right", "wrong"),
+    [(5, (8, 6, 5), (5, 8, 6)), (3, (8, 6, 3), (6, 8, 3)), (1, (1, 8, 6), (6, 8, 1))],
+)
+def test_images_with_other_axes_are_refused(use, channels, right, wrong):
+    model = network(channels)
+    use(model, np.ones((2, *right)))
+    with pytest.raises(st.InvalidArgument, match=r"expected \(8, 6, .\), which is \(height"):
+        use(model, np.ones((2, *wrong)))
+
+
+def test_upright_and_sideways_images_do_not_share_a_batch():
+    with pytest.raises(st.InvalidArgument, match=r"\(6, 8, 3\), expected \(8, 6, 3\)"):
+        from_samples(network(), [np.ones((8, 6, 3)), np.ones((6, 8, 3))])
+
+
 @pytest.mark.parametrize(
     ("kind", "settings"),
     [
