@@ -126,14 +126,20 @@ bool owns_module(PyObject* self) {
   return is_ready && is_destroyed_with_it;
 }
 
-int traverse(PyObject* self, visitproc visit, void* arg) {
-  Py_VISIT(Py_TYPE(self));
-  if (!owns_module(self)) return 0;
-  for (Module* child : nb::inst_ptr<Module>(self)->exclusive_children()) {
+// A part that C++ made, such as a block's attention, has no object that could report its own parts.
+int visit_parts(Module& module, visitproc visit, void* arg) {
+  for (Module* child : module.exclusive_children()) {
     const nb::handle object = nb::find(child);
-    Py_VISIT(object.ptr());
+    const int result =
+        object.is_valid() ? visit(object.ptr(), arg) : visit_parts(*child, visit, arg);
+    if (result != 0) return result;
   }
   return 0;
+}
+
+int traverse(PyObject* self, visitproc visit, void* arg) {
+  Py_VISIT(Py_TYPE(self));
+  return owns_module(self) ? visit_parts(*nb::inst_ptr<Module>(self), visit, arg) : 0;
 }
 
 int clear(PyObject* self) {

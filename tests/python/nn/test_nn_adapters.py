@@ -1,8 +1,10 @@
 """Frozen models, and hyperbolic adapters inside them."""
 
 import copy
+import gc
 import math
 import operator
+import weakref
 
 import pytest
 
@@ -113,6 +115,23 @@ def test_a_replaced_part_computes_and_is_stored(path, options, tmp_path):
     block.save(tmp_path / "block", example=x)
     for model in (block, copy.deepcopy(block), nn.open(tmp_path / "block")):
         assert model(x).detach().allclose(twin(x).detach(), atol=1e-5)
+
+
+def test_a_cycle_through_a_replaced_inner_part_is_collected():
+    block = nn.TransformerBlock(DIM, 2)
+    block.self_attn.in_proj = Doubled(block.self_attn.in_proj)
+    block.self_attn.in_proj.owners = [block]
+    alive = weakref.ref(block.self_attn.in_proj)
+
+    # A handle of the layer between them keeps the part whole.
+    attention = block.self_attn
+    del block
+    gc.collect()
+    assert attention(st.randn(3, DIM)).shape == (3, DIM)
+
+    del attention
+    gc.collect()
+    assert alive() is None
 
 
 def test_cross_attention_uses_a_replaced_projection():
