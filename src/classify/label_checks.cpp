@@ -49,28 +49,34 @@ void check_comma_lists(const Task& task, const LabelTree& tree) {
 void check_upper_levels(const Task& task, const LabelTree& tree) {
   using Path = std::vector<std::string>;
   const LabelTree& former = task.before->tree;
-  std::set<Path> added, twins;
-  for (Node node = 1; node < tree.size(); ++node) {
-    if (tree.has_class(node) && !former.has_class(node)) {
+
+  // Collect the new classes whose top level is new too. Any other path is whole.
+  std::set<Path> added;
+  for (auto node = static_cast<Node>(former.size()); node < tree.size(); ++node) {
+    Node top = node;
+    while (tree.parents[top] != kTop) {
+      top = tree.parents[top];
+    }
+    if (tree.has_class(node) && top >= former.size()) {
       added.insert(tree.path(node));
     }
   }
-  for (Node node = 1; node < former.size() && added.size() > 1; ++node) {
+
+  // Compare them with each end of the known paths.
+  for (Node node = 1; node < former.size() && !added.empty(); ++node) {
     for (Path path = former.has_class(node) ? former.path(node) : Path(); path.size() > 1;) {
       path.erase(path.begin());
-      if (added.contains(path)) {
-        twins.insert(path);
+      if (!added.contains(path)) {
+        continue;
       }
+      const std::string& separator = task.options.separator;
+      fail(Errc::invalid_value, task.op,
+           text("new labels may be known classes without their upper levels, as '",
+                shown(join(path, separator)), "' for '", shown(join(former.path(node), separator)),
+                "'. Give the whole paths as labels. If it is another class, give it another name, "
+                "or train again without update"));
     }
   }
-  if (twins.size() < 2 || 2 * twins.size() <= added.size()) {
-    return;
-  }
-  fail(Errc::invalid_value, task.op,
-       text(twins.size(), " of the ", added.size(), " new classes, such as '",
-            shown(join(*twins.begin(), task.options.separator)),
-            "', are known ones without their upper levels. Give the whole paths as labels, or "
-            "train again without update if they are other classes"));
 }
 
 }  // namespace spiraltorch::classify

@@ -11,7 +11,7 @@ void check_label_columns(const Task& task);
 /// Refuses a new class such as "Sport, Money" whose parts all occur in other classes.
 void check_comma_lists(const Task& task, const LabelTree& tree);
 
-/// Refuses an update whose new classes are mostly known ones without their upper levels.
+/// Refuses an update with a new class that is a known one without its upper levels.
 void check_upper_levels(const Task& task, const LabelTree& tree);
 
 }  // namespace spiraltorch::classify

@@ -74,10 +74,11 @@ def test_a_series_of_labels_among_the_features_is_refused():
         PathClassifier().fit(TEXTS, frame["kind"], features=frame)
 
 
-def test_an_update_without_the_upper_levels_is_refused():
+@pytest.mark.parametrize("labels", [["Tea", "Saws"], ["Tea", "Tea"], ["Tea", "Garden > Hoses"]])
+def test_an_update_without_the_upper_levels_is_refused(labels):
     model = fitted(TEXTS, [(GROUPS[name], name) for name in NAMES])
     with pytest.raises(st.InvalidArgument, match="without their upper levels"):
-        model.fit(["mint tea", "hand saw"], ["Tea", "Saws"], update=True)
+        model.fit(["mint tea", "hand saw"], labels, update=True)
     assert len(model.classes) == 4
 
 

@@ -136,7 +136,9 @@ def test_labels_without_their_upper_levels_do_not_replace_the_file(tmp_path):
     table.write_text("text,label\noak sofa,11\ndesk lamp,12\n")
     update = "train", table, "--text", "text", "--label", "label", "--update", path
     done = run(*update)
-    assert done.code == 1 and "2 of the 2 new classes" in done.err and path.read_bytes() == before
+    assert (
+        done.code == 1 and "without their upper levels" in done.err and path.read_bytes() == before
+    )
     assert run(*update, "--out", path).code == 1 and path.read_bytes() == before
 
 
