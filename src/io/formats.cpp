@@ -296,16 +296,6 @@ std::string suffix_of(std::string_view path) {
   return small_letters(path.substr(std::min(path.rfind('.'), path.size())));
 }
 
-void check_csv_path(const char* op, const std::string& path) {
-  const std::string suffix = suffix_of(path);
-  const bool is_other = is_listed(
-      ".gz .bz2 .xz .zst .zip .xlsx .xlsm .xls .ods .json .jsonl .npy .npz .pq .parquet .feather "
-      ".arrow .safetensors",
-      suffix);
-  require(!is_other, Errc::invalid_value, op,
-          text("a file named *", suffix, " would get plain text: use the extension .csv or .tsv"));
-}
-
 bool has_parts(std::string_view head) { return head.starts_with(kZip) || is_tar(head); }
 
 const Format& json_format(const char* op, std::string_view head, const TableOptions& options) {

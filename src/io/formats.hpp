@@ -29,8 +29,6 @@ struct Format {
 [[nodiscard]] std::span<const Format> formats();
 /// The last suffix of a path, in lower case: ".csv". Empty if its name has none.
 [[nodiscard]] std::string suffix_of(std::string_view path);
-/// Refuses to write CSV to a path whose suffix promises another format, such as ".xlsx".
-void check_csv_path(const char* op, const std::string& path);
 /// Whether a file with this beginning is an archive or a workbook.
 [[nodiscard]] bool has_parts(std::string_view head);
 /// Chooses among the JSON formats for a text that is known to be JSON.

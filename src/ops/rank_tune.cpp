@@ -8,6 +8,7 @@
 
 #include "base/long_call.hpp"
 #include "base/safetensors.hpp"
+#include "base/text_name.hpp"
 #include "ops/rank_device.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/rank.hpp"
@@ -119,6 +120,7 @@ TuneReport tune(const TuneOptions& options) {
   }
   const auto start = Clock::now();
   const auto problems = grid();
+  check_text_name("tune", report.path, "*.json");
   LongCall tuning("tune", std::ssize(problems));
   for (const RankProblem& q : problems) {
     if (seconds_since(start) > options.budget_seconds) break;

@@ -9,6 +9,7 @@
 #include "base/safetensors.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
+#include "base/text_name.hpp"
 #include "hierarchy/node_graph.hpp"
 #include "hierarchy/node_iris.hpp"
 #include "hierarchy/node_lookup.hpp"
@@ -280,6 +281,7 @@ class SssomWriter {
 
 std::string HierarchyMapping::format_of(const std::string& path,
                                         const std::optional<std::string>& format) {
+  check_unpacked_name("write", path);
   const std::string lower = small_letters(path);
   std::string chosen =
       format.value_or(lower.ends_with(".sssom.tsv") ? "sssom" : lower.substr(lower.rfind('.') + 1));

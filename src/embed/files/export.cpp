@@ -9,6 +9,7 @@
 #include "base/checks.hpp"
 #include "base/safetensors.hpp"
 #include "base/shown.hpp"
+#include "base/text_name.hpp"
 #include "base/unicode.hpp"
 #include "embed/files/write_records.hpp"
 #include "embed/state.hpp"
@@ -122,11 +123,10 @@ void check_table_cells(const std::vector<std::string>& cells, char delimiter) {
 std::string table_format(const std::string& path, const std::optional<std::string>& format) {
   if (format) check_word("export_table", "format", *format, {"csv", "tsv", "parquet", "feather"});
   const std::string suffix = io::suffix_of(path);
-  require(!io::is_listed(".gz .bz2 .xz .zst .zip", suffix), Errc::invalid_value, "export_table",
-          text("a file named *", suffix, " would be uncompressed: leave out that extension"));
+  check_unpacked_name("export_table", path);
   if (format || suffix == ".parquet") return format.value_or("parquet");
   if (io::is_listed(".feather .arrow", suffix)) return "feather";
-  io::check_csv_path("export_table", path);
+  check_text_name("export_table", path, "*.csv or *.tsv");
   return io::is_listed(".tsv .tab", suffix) ? "tsv" : "csv";
 }
 
@@ -159,7 +159,7 @@ void export_table(const HierarchyEmbedding& embedding, const std::string& path,
 }
 
 void HierarchyEmbedding::export_csv(const std::string& path, bool guard_formulas) const {
-  io::check_csv_path("export_csv", path);
+  check_text_name("export_csv", path, "*.csv");
   const HierarchyEmbedding now(*this);
   const std::vector<std::string>& names = now.fitted("export_csv")->nodes->names;
   const auto has_crlf = [](const std::string& n) { return n.find("\r\n") != std::string::npos; };
@@ -174,6 +174,7 @@ void HierarchyEmbedding::export_csv(const std::string& path, bool guard_formulas
 void HierarchyEmbedding::export_word2vec(const std::string& path,
                                          const std::optional<std::string>& space) const {
   constexpr const char* kOp = "export_word2vec";
+  check_text_name(kOp, path, "*.txt");
   const HierarchyEmbedding now(*this);
   const std::vector<std::string>& names = now.finite(kOp)->nodes->names;
   if (space && (space->empty() || replace_white_space(*space, "") != *space)) {

@@ -14,6 +14,7 @@
 #include "base/json.hpp"
 #include "base/safetensors.hpp"
 #include "base/shown.hpp"
+#include "base/text_name.hpp"
 #include "embed/ball.hpp"
 #include "embed/files/write_records.hpp"
 #include "io/csv.hpp"
@@ -267,6 +268,8 @@ VectorGuide export_vectors(const HierarchyEmbedding& embedding, const std::strin
   const auto format = std::find_if(kRecordFormats.begin(), kRecordFormats.end(),
                                    [&](const RecordFormat& f) { return f.engine == engine; });
   check_word(kOp, "engine", engine, {"faiss", "qdrant", "milvus", "pgvector", "numpy"});
+  check_unpacked_name(kOp, path);
+  if (format != kRecordFormats.end()) check_text_name(kOp, path, "*.jsonl, *.json or *.csv");
   const HierarchyEmbedding now(embedding);  // NOLINT(performance-unnecessary-copy-initialization)
   const EmbeddingOptions& options = now.options();
   const UnitPoints unit{now.unit_coordinates(), options.dim};

@@ -5,11 +5,11 @@
 #include "base/index.hpp"
 #include "base/safetensors.hpp"
 #include "base/shown.hpp"
+#include "base/text_name.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/write/formats.hpp"
 #include "io/csv.hpp"
-#include "io/formats.hpp"
 #include "io/formulas.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -75,7 +75,7 @@ std::string pairs_text(const Hierarchy& h, bool weighted, bool guard_formulas) {
 }  // namespace write
 
 void Hierarchy::write_tsv(const std::string& path, bool guard_formulas) const {
-  io::check_csv_path(write::kWritePairs, path);
+  check_text_name(write::kWritePairs, path, "*.tsv");
   for (const std::string& name : nodes()) {
     check_interrupt();
     write::check_pair_name(name);

@@ -8,6 +8,7 @@
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
 #include "base/strings.hpp"
+#include "base/text_name.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
@@ -89,11 +90,7 @@ const OutputFormat& find_format(const std::string& name) {
 const OutputFormat& choose_format(const std::string& path,
                                   const std::optional<std::string>& format) {
   const std::string suffix = io::suffix_of(path);
-  if (io::is_listed(".gz .zst .xz .bz2 .zip", suffix)) {
-    fail(Errc::invalid_value, kWrite,
-         text("path: got '", shown(path), "', expected one without ", suffix,
-              ": files are written unpacked"));
-  }
+  check_unpacked_name(kWrite, path);
   if (format) return find_format(*format);
   std::string list;
   for (const OutputFormat& form : kOutputFormats) {

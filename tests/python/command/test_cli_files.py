@@ -317,6 +317,6 @@ def test_a_user_writes_to_devices_and_to_a_writable_file_in_a_read_only_folder()
 def test_pages_and_reports_are_not_written_under_the_name_of_a_binary_format(name):
     report = st.PathClassifier().fit_file("shop.csv", "name", "type")
     for write in Hierarchy.from_edges([("saw", "tool")]).view, report.save:
-        with pytest.raises(st.InvalidArgument, match="expected a name such as"):
+        with pytest.raises(st.InvalidArgument, match=r"expected a name such as|without \.gz"):
             write(name)
         assert not Path(name).exists()

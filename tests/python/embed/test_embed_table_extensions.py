@@ -24,3 +24,16 @@ def test_a_stated_format_overrides_the_extension_but_compresses_nothing(embeddin
     assert (tmp_path / "v.npy").read_text().startswith("id\tx0\tx1\n")
     with pytest.raises(st.InvalidArgument, match="uncompressed"):
         embedding.export_table(tmp_path / "v.tsv.gz", format="tsv")
+
+
+@pytest.mark.parametrize("name", ["v.txt.gz", "v.xlsx", "v.parquet", "v.npy", "v.zip"])
+def test_no_writer_puts_text_under_the_name_of_a_binary_format(embedding, tmp_path, name):
+    tree = st.Hierarchy.from_edges([("a", "b")])
+    for write in (
+        embedding.export_word2vec,
+        lambda path: tree.embed().export_vectors(path, for_="qdrant"),
+        tree.view,
+    ):
+        with pytest.raises(st.InvalidArgument, match=f"named \\*.{name.split('.')[-1]}"):
+            write(tmp_path / name)
+    assert not (tmp_path / name).exists()

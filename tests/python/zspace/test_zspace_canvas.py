@@ -86,7 +86,7 @@ def test_a_drawing_is_not_written_under_the_name_of_a_binary_format(name, tmp_pa
     canvas = nn.ZSpaceProjector(TOPOS, ENCODER).project_spiral(plan)
     biome = plan.grow_biome(TOPOS)
     for view in plan.view, canvas.view, biome.view, partial(st.PoincareBall().view, canvas):
-        with pytest.raises(st.InvalidArgument, match=r"expected a name such as \*.svg"):
+        with pytest.raises(st.InvalidArgument, match=r"such as \*.svg|without \.gz"):
             view(tmp_path / name)
     assert not list(tmp_path.iterdir())
 
