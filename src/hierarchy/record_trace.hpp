@@ -21,7 +21,7 @@ struct RecordTrace {
   std::vector<std::int32_t> roots{};   ///< the nodes that a record gives without a parent
   std::int64_t removed = 0;            ///< records that were read, and then skipped after all
   bool has_gaps = false;               ///< whether a record lacks its child or a valid weight
-  /// By node of a table of levels, the sum of the numbers in its records' last cells.
+  /// By node, the sum of its records' amounts, which tells summary rows from items.
   std::vector<double> amounts{};
 
   void add_edge() {

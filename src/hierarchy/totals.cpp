@@ -1,18 +1,30 @@
 #include "hierarchy/totals.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <map>
 #include <set>
+#include <string>
 #include <string_view>
 #include <utility>
 
 #include "base/index.hpp"
+#include "io/number.hpp"
 
 namespace spiraltorch {
 namespace {
 
 constexpr double kRoundingOfTotals = 1e-3;  // relative, since reports print rounded amounts
+
+bool is_sum(double amount, double sum) {
+  return std::abs(amount - sum) < kRoundingOfTotals * std::abs(sum);
+}
+
+// The names of the group that "DE Total" or "Total DE" would summarise.
+std::array<std::string_view, 2> group_names(std::string_view label) {
+  return {label.substr(0, label.rfind(' ')), label.substr(label.find(' ') + 1)};
+}
 
 struct RowGroup {
   std::size_t parent = 0, depth = 0;
@@ -65,7 +77,7 @@ std::vector<std::int32_t> confirmed_totals(const HierarchyBuilder& builder,
   const auto group_of = [&](std::int32_t node) -> RowGroup& {
     const std::string_view label = names.label(node);
     const std::size_t parent = groups[at(node)].parent;
-    for (const auto name : {label.substr(0, label.rfind(' ')), label.substr(label.find(' ') + 1)}) {
+    for (const auto name : group_names(label)) {
       const auto found = siblings.find({parent, name});
       if (found != siblings.end() && !groups[found->second].is_candidate) {
         return groups[found->second];
@@ -87,13 +99,62 @@ std::vector<std::int32_t> confirmed_totals(const HierarchyBuilder& builder,
 
   std::erase_if(candidates, [&](std::int32_t node) {
     const RowGroup& group = group_of(node);
-    const bool adds_up =
-        std::abs(amounts[at(node)] - group.sum) < kRoundingOfTotals * std::abs(group.sum);
     const bool closes =
         at(node) > group.last && !open_levels.contains({group.depth, group.has_children});
-    return !adds_up && !closes;
+    return !is_sum(amounts[at(node)], group.sum) && !closes;
   });
   return candidates;
+}
+
+std::vector<std::int32_t> confirmed_root_totals(const HierarchyBuilder& builder,
+                                                std::vector<double> amounts,
+                                                std::vector<std::int32_t> candidates) {
+  const NodeNames& names = builder.names();
+  amounts.resize(names.size());
+  std::vector<double> others = amounts;
+  std::vector<bool> is_root(amounts.size(), true), is_leaf(is_root);
+  std::map<std::string_view, double> below;  // the sum of each parent's children
+  for (const Edge& e : builder.edges()) {
+    is_root[at(e.child)] = is_leaf[at(e.parent)] = false;
+    below[names[e.parent]] += amounts[at(e.child)];
+  }
+  for (const std::int32_t node : candidates) {
+    others[at(node)] = is_leaf[at(node)] ? 0.0 : amounts[at(node)];
+  }
+
+  // A sum of the table needs two terms, since a column of flags has one value in many rows.
+  std::vector<double> sums;
+  for (const auto& is_term : {std::vector<bool>(amounts.size(), true), is_root, is_leaf}) {
+    double sum = 0.0;
+    std::size_t terms = 0;
+    for (std::size_t i = 0; i < others.size(); ++i) {
+      sum += is_term[i] ? others[i] : 0.0;
+      terms += is_term[i] && others[i] != 0.0 ? 1 : 0;
+    }
+    if (terms > 1) {
+      sums.push_back(sum);
+    }
+  }
+
+  std::erase_if(candidates, [&](std::int32_t node) {
+    const auto matches = [&](double sum) { return is_sum(amounts[at(node)], sum); };
+    for (const std::string_view group : group_names(names[node])) {
+      if (const auto found = below.find(group); found != below.end()) {
+        return !matches(found->second);
+      }
+    }
+    return std::ranges::none_of(sums, matches);
+  });
+  return candidates;
+}
+
+double amount_of(std::string_view cell) {
+  if (const auto number = io::number_of(cell)) {
+    return *number;
+  }
+  std::string digits(cell);
+  std::erase_if(digits, [](char c) { return (c < '0' || c > '9') && c != '.' && c != '-'; });
+  return io::number_of(digits).value_or(0.0);
 }
 
 }  // namespace spiraltorch

@@ -42,9 +42,9 @@ void reject_missing_ids(const Evidence& e, const Link& link) {
       e.found(link.parent, link.child) > 0) {
     return;
   }
-  e.sample.refuse_file(
-      text("numbers in ", e.describe(link.parent), ", and no column with the ids of the records"),
-      text("one, or ", e.columns_option({link.child, link.parent}), " to read them as they are"));
+  refuse_detected(
+      e, text(e.describe(link.parent), " holds numbers, and no column has the ids of the records"),
+      {{"read them as they are", e.likely_header().options_for({link.child, link.parent})}});
 }
 
 // Rejects a table such as "file, folder, parent folder", whose records describe files, not folders.
@@ -169,9 +169,10 @@ void separate_namesakes(const Evidence& e, TableLayout& layout) {
   for (std::size_t r = 0; r < e.rows(); ++r) {
     const std::string_view above = e.value(r, parent);
     if (above.empty() || e.count(name, above) < 2) continue;
-    e.refuse_ambiguous(text("'", shown(above), "' in ", e.describe(parent),
-                            ", as several records in ", e.describe(name), " are called"),
-                       e.columns_option({name, parent}) + " makes one node of them");
+    refuse_ambiguous(e,
+                     text("'", shown(above), "' in ", e.describe(parent),
+                          ", as several records in ", e.describe(name), " are called"),
+                     e.columns_option({name, parent}) + " makes one node of them");
   }
   layout.child = ids[0];
   layout.label = name;
@@ -224,10 +225,7 @@ TableLayout parent_layout(const Evidence& e, const Columns& parents) {
              holds_ancestors(e, near, far.parent);
     });
   });
-  if (links.empty()) {
-    e.sample.refuse_file(e.describe_columns() + ", of which none names the child",
-                         "a column of children, or columns=(child, parent)");
-  }
+  if (links.empty()) refuse_table(e, ", of which none names the child");
 
   // Reject links that only appear to join a child and a parent.
   const Link& best = links[0];
@@ -314,9 +312,10 @@ void choose_relations(const Evidence& e, TableLayout& layout) {
     if (rank != 0 && (layout.relations == 0 || rank < layout.relations)) layout.relations = rank;
   }
   if (layout.relations != 0 || seen.size() < 2 || e.states(layout.child, Role::child)) return;
-  e.refuse_ambiguous(text("several relations in ", e.describe(*layout.relation), ", '",
-                          shown(seen[0]), "' and '", shown(seen[1]), "' among them"),
-                     e.columns_option({layout.child, layout.parents[0]}) + " takes them all");
+  refuse_ambiguous(e,
+                   text("several relations in ", e.describe(*layout.relation), ", '",
+                        shown(seen[0]), "' and '", shown(seen[1]), "' among them"),
+                   e.columns_option({layout.child, layout.parents[0]}) + " takes them all");
 }
 
 Match match_untitled_parents(const Evidence& e) {

@@ -25,11 +25,12 @@ void reject_many_to_many(const Evidence& e, std::size_t first, std::size_t secon
   const auto has_title = [&](std::size_t c) { return e.count(c, e.value(0, c)) == 1; };
   const bool titled = !e.titles.empty() || (has_title(first) && has_title(second));
   if (!titled || e.overlap(first, second)) return;
-  e.refuse_ambiguous(text(e.describe(first), " and ", e.describe(second),
-                          ", each with several of the other, as children and parents or as parents "
-                          "and children"),
-                     text(e.columns_option({first, second}), " for the first, ",
-                          e.columns_option({second, first}), " for the second"));
+  refuse_ambiguous(e,
+                   text(e.describe(first), " and ", e.describe(second),
+                        ", each with several of the other, as children and parents or as parents "
+                        "and children"),
+                   text(e.columns_option({first, second}), " for the first, ",
+                        e.columns_option({second, first}), " for the second"));
 }
 
 // The following tests veto reading the first two columns, given as a link, as child and parent.
@@ -63,20 +64,11 @@ bool are_id_and_label(const Evidence& e, const Link& link) {
   return is_label_of(link.child, link.parent) || is_label_of(link.parent, link.child);
 }
 
-bool begins_with_depths(const Evidence& e, const Link& link) {
-  return e[link.child].numbers && find_depth_column(e) == link.child;
-}
-
 // Whether the columns hold names and sizes, as in "flare.cluster, 3938".
 bool are_names_and_sizes(const Evidence& e, const Link& link) {
   const auto [first, second] = link;
   return e.rows() > 1 && e[second].numbers && !e[first].numbers &&
          e[second].distinct == e[second].filled && e.found(second, first) == 0;
-}
-
-bool has_measurements(const Evidence& e, const Link& link) {
-  return (e.usable.size() > 2 || !e.titles.empty()) &&
-         (e.is_measurement(link.child) || e.is_measurement(link.parent));
 }
 
 bool has_numbers_alone(const Evidence& e, const Link&) {
@@ -106,9 +98,7 @@ struct PairVeto {
 constexpr auto kPairVetoes = std::to_array<PairVeto>({
     {are_parallel_keys, "both are unique, and they share no value"},
     {are_id_and_label, "they are an id and its label"},
-    {begins_with_depths, "the first holds depths"},
     {are_names_and_sizes, "the second holds a number for each name"},
-    {has_measurements, "one holds measurements"},
     {has_numbers_alone, "all columns hold numbers"},
     {ends_with_attribute, "the second is an attribute of the first"},
     {has_other_candidates, "no title says so, and the table has other columns"},
@@ -150,8 +140,8 @@ Match reject_one_column(const Evidence& e) {
 
 Match reject_one_record(const Evidence& e) {
   if (e.rows() != 1 || e.usable.size() < 3 || e[e.usable[2]].numbers) return {};
-  e.refuse_ambiguous(text("one record of ", e.usable.size(), " names, a path or a family"),
-                     "a record for each child and its parent");
+  refuse_ambiguous(e, text("one record of ", e.usable.size(), " names, a path or a family"),
+                   "a record for each child and its parent");
 }
 
 Match reject_leader(const Evidence& e) {

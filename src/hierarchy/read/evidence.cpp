@@ -312,10 +312,6 @@ Header Evidence::likely_header() const {
   return {.skip = skip, .titles = skip > 0 ? titles : sample.names()};
 }
 
-void Evidence::refuse_ambiguous(const std::string& got, const std::string& remedy) const {
-  sample.fail_file(text("the table is ambiguous, with ", got, ". To decide: ", remedy));
-}
-
 std::string Evidence::describe_columns() const {
   constexpr std::size_t kMostShown = 12;
   std::string out = text("the ", sample.columns(), " columns");

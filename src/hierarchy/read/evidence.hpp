@@ -78,10 +78,6 @@ struct Evidence : Header, ColumnStats {
     return pasteable(likely_header().options_for(columns));
   }
 
-  /// Throws FormatError for a table with several possible layouts. `remedy` names the options that
-  /// select one.
-  [[noreturn]] void refuse_ambiguous(const std::string& got, const std::string& remedy) const;
-
   /// Returns a text such as "the 2 columns 'id', 'name'".
   [[nodiscard]] std::string describe_columns() const;
 };

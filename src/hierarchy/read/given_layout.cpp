@@ -155,8 +155,8 @@ std::string_view default_layout(const Evidence& e, const ReadOptions& options, c
       options.level_labels.empty() && e.is_key(c[0]) && refers(c[1]) && refers(c[2])) {
     const std::string option = parents_option(e, c[0], {c[1], c[2]});
     if (is_third_text) {
-      e.refuse_ambiguous(
-          text("a third column, ", e.describe(c[2]), ", of further parents or of a level"),
+      refuse_ambiguous(
+          e, text("a third column, ", e.describe(c[2]), ", of further parents or of a level"),
           option + " for the first, layout='levels' for the second");
     }
     warn_data(text("[", e.sample.op(), "] the third column, ", e.describe(c[2]),
@@ -166,8 +166,8 @@ std::string_view default_layout(const Evidence& e, const ReadOptions& options, c
   }
   if (is_third_text && e.states(c[1], Role::parent) && e.found(c[1], c[0]) >= 0.5) {
     ReadOptions meant{.columns = {e.column(c[0]), e.column(c[1])}, .label = {e.column(c[2])}};
-    e.refuse_ambiguous(text("a third column, ", e.describe(c[2]), ", of labels or of a level"),
-                       pasteable(meant) + " for the first, layout='levels' for the second");
+    refuse_ambiguous(e, text("a third column, ", e.describe(c[2]), ", of labels or of a level"),
+                     pasteable(meant) + " for the first, layout='levels' for the second");
   }
   return c.size() > 3 || is_third_text || !options.level_labels.empty() ? "levels" : "edges";
 }

@@ -55,6 +55,11 @@ bool has_unique_values(const io::TableHead& sample, std::size_t row,
   return true;
 }
 
+bool is_number_but_no_year(std::string_view cell) {
+  const bool is_year = cell.size() == 4 && (cell.starts_with("19") || cell.starts_with("20"));
+  return is_number(cell) && !is_year;
+}
+
 // Whether a record has a known title, and its cells are not names in the records below.
 bool has_header_words(const io::TableHead& sample, std::size_t row) {
   // In an adjacency list, a line begins with a child of an earlier line, and is not a header.
@@ -106,6 +111,8 @@ bool has_header_words(const io::TableHead& sample, std::size_t row) {
   const auto general = std::ranges::count_if(
       words, [](const ColumnTitle& w) { return w.is_generic || (w.is_thing && !w.known); });
   if (general > 1 && words.size() > 2 && has_unique_values(sample, row)) return true;
+  // One such title is a name if it stands beside a number, as in "1, Shop". A year may be a title.
+  if (count == 1 && std::ranges::any_of(sample.values(row), is_number_but_no_year)) return false;
   return count > 0 && has_unique_values(sample, row, count > 1 ? known : std::vector<bool>{});
 }
 

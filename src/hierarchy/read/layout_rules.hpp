@@ -73,9 +73,12 @@ void check_values(const Evidence& e, const TableLayout& layout);
 [[nodiscard]] std::string suggest_options(const Evidence& e);
 /// Throws FormatError with the suggested options. `reason` continues the message, or is empty.
 [[noreturn]] void refuse_table(const Evidence& e, const std::string& reason);
-/// Like `refuse_readings`, but first suggests any columns of paths, depths or row numbers.
+/// Like `refuse_readings`, but first suggests the layouts that the values allow.
 [[noreturn]] void refuse_detected(const Evidence& e, std::string cause,
                                   const std::vector<PlausibleReading>& readings);
+/// The same for a table with several possible layouts. `remedy` names the options that select one.
+[[noreturn]] void refuse_ambiguous(const Evidence& e, std::string_view got,
+                                   std::string_view remedy);
 /// Throws a FormatError that names a cycle in a layout's edges, and the options that read them.
 [[noreturn]] void refuse_cycle(const Evidence& e, const TableLayout& layout,
                                const Hierarchy& edges);

@@ -114,8 +114,8 @@ Match find_nested_levels(const Evidence& e) {
   if (e.titles.empty() && e[e.usable[0]].numbers) names.push_back(e.usable[0]);
   Match out = find_nested_levels(e, names);
   if (out && out->skip == 0 && e.titles.empty() && e.sample.columns() == 3) {
-    e.refuse_ambiguous(
-        "three columns without names, a child, its parent and a remark, or one level each",
+    refuse_ambiguous(
+        e, "three columns without names, a child, its parent and a remark, or one level each",
         text(e.columns_option({names[2], names[1]}), " for the first, ",
              e.columns_option({names[0], names[1], names[2]}), " for the second"));
   }

@@ -105,6 +105,7 @@ std::int32_t DepthRows::node(std::int32_t parent, std::string_view id, std::stri
 
 void TreeRows::describe(std::int32_t node, const io::Table& record) {
   nodes_.mark_record(node);
+  add_amount(node, record);
   const std::string_view id = layout_.id ? names_(record, *layout_.id) : "";
   if (!id.empty() && !nodes_.set_id(node, id)) {
     record.refuse(text("the id '", shown(id), "' for a path that has another, or for two names"),
@@ -145,9 +146,6 @@ void LevelRows::take(const io::Table& record) {
     check_label(record, node, names_(record, layout_.child), label(record));
   if (const std::string_view title = label(record); !title.empty()) nodes_.set_label(node, title);
   describe(node, record);
-  if (has_path || layout_.titles.size() <= layout_.levels.size()) return;
-  amounts_.resize(std::max(amounts_.size(), at(node) + 1));
-  amounts_[at(node)] += io::number_of(record.text(record.size() - 1)).value_or(0.0);
 }
 
 std::int32_t LevelRows::follow_path(const io::Table& record) {

@@ -333,7 +333,10 @@ class NodeNormalizer {
         totals.push_back(i);
     }
     if (totals.empty()) return;
-    if (levels) totals = confirmed_totals(builder_, builder_.trace().amounts, totals);
+    if (layout_.kind != TableLayout::Kind::codes) {  // "Total" is no code
+      const auto confirmed = levels ? confirmed_totals : confirmed_root_totals;
+      totals = confirmed(builder_, builder_.trace().amounts, totals);
+    }
     std::vector<bool> parents(at(count()), false), children(parents);
     for (const Edge& e : builder_.edges()) parents[at(e.parent)] = children[at(e.child)] = true;
     std::int64_t dropped = 0;

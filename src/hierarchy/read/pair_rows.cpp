@@ -11,6 +11,7 @@
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/read/header.hpp"
 #include "hierarchy/read/rows.hpp"
+#include "hierarchy/totals.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -48,13 +49,8 @@ Rows::Rows(const io::Table& table, const TableLayout& layout, std::string_view o
       builder_(op),
       spelling_{layout.dialect, layout.missing_level, layout.fill_down} {}
 
-void Rows::check_label(const io::Table& record, std::int32_t key, std::string_view id,
+bool Rows::check_label(const io::Table& record, std::int32_t node, std::string_view id,
                        std::string_view label) {
-  if (!holds_name(label)) return;
-  if (const auto language =
-          layout_.record_language ? layout_.record_language : layout_.label_language) {
-    key = translations_.intern(text(key, '\n', cell_text(record, *language)));
-  }
   if (!unread_) {
     unread_.emplace();
     for (std::size_t c = 0; c < std::max(record.size(), layout_.titles.size()); ++c) {
@@ -62,18 +58,34 @@ void Rows::check_label(const io::Table& record, std::int32_t key, std::string_vi
     }
   }
 
-  // Describe the row. Arrow does not convert the unread cells, so these count as different.
-  LabelledRow own{.label = loose_hash(label),
-                  .part = static_cast<std::uint32_t>(file_index.value_or(0))};
+  LabelledRow own;
   if (!layout_.parents.empty()) own.parent = loose_hash(cell_text(record, layout_.parents[0]));
   for (const std::size_t c : *unread_) own.others = 31 * own.others + loose_hash(record.text(c));
-  if (!unread_->empty() && record.format() == "Arrow") own.others += own.label;
+  return replace_row(labelled_, own, record, node, id, label);
+}
 
-  labelled_.resize(std::max(labelled_.size(), at(key) + 1));
-  const LabelledRow before = std::exchange(labelled_[at(key)], own);
+void Rows::check_parent_label(const io::Table& record, std::int32_t parent,
+                              std::string_view label) {
+  const std::string& id = builder_.names()[parent];
+  if (holds_name(id)) replace_row(labelled_parents_, {}, record, parent, id, label);
+}
+
+bool Rows::replace_row(std::vector<LabelledRow>& rows, LabelledRow own, const io::Table& record,
+                       std::int32_t node, std::string_view id, std::string_view label) {
+  if (!holds_name(label)) return false;
+  if (const auto language =
+          layout_.record_language ? layout_.record_language : layout_.label_language) {
+    node = translations_.intern(text(node, '\n', cell_text(record, *language)));
+  }
+  own.label = loose_hash(label);
+  own.part = static_cast<std::uint32_t>(file_index.value_or(0));
+
+  rows.resize(std::max(rows.size(), at(node) + 1));
+  const LabelledRow before = std::exchange(rows[at(node)], own);
+  if (before.label == 0) return false;
   const bool is_synonym =
       before.part == own.part && before.parent == own.parent && before.others != own.others;
-  if (before.label == 0 || before.label == own.label || is_synonym) return;
+  if (before.label == own.label || is_synonym) return is_synonym;
   throw FormatError(builder_.op(),
                     text(record.where(), ": the id '", shown(id), "' has another label than '",
                          shown(label), "' in an earlier ", before.part == own.part ? "row" : "file",
@@ -81,6 +93,14 @@ void Rows::check_label(const io::Table& record, std::int32_t key, std::string_vi
                          "To read one node for each id, without labels, pass ",
                          pasteable({.no_label = true})),
                     Errc::invalid_value);
+}
+
+void Rows::add_amount(std::int32_t node, const io::Table& record) {
+  if (!amount_column) return;
+  amounts_.resize(std::max(amounts_.size(), at(node) + 1));
+  // Only in levels do several records add to one node. Elsewhere they restate it.
+  if (layout_.kind != TableLayout::Kind::levels) amounts_[at(node)] = 0.0;
+  amounts_[at(node)] += amount_of(cell_text(record, *amount_column));
 }
 
 void Rows::other_width(const io::Table& record) {
@@ -197,6 +217,7 @@ void PairRows::without_child(const io::Table& record) {
       refuse_nameless(record);
     }
     builder_.trace().has_gaps = true;
+    add_amount(builder_.node(name), record);
     return builder_.root(builder_.node(name));
   }
 }
@@ -220,8 +241,11 @@ void PairRows::edges(const io::Table& record, std::int32_t child) {
     if (name.empty()) return;
     root = false;
     const std::int32_t parent = builder_.node(name);
-    if (layout_.parent_label && column == layout_.parents[0])
-      set_label(parent, cell_text(record, *layout_.parent_label));
+    if (layout_.parent_label && column == layout_.parents[0]) {
+      const std::string_view label = cell_text(record, *layout_.parent_label);
+      set_label(parent, label);
+      if (!is_synonym_) check_parent_label(record, parent, label);
+    }
     if (inverse_) {
       builder_.edge(parent, child, weight);
     } else {
@@ -340,7 +364,8 @@ void PairRows::describe(std::int32_t node, const io::Table& record) {
   if (layout_.label) set_label(node, label(record));
   if (!definition(record).empty()) builder_.names().definitions.emplace(node, definition(record));
   if (layout_.has_statements()) take_statements(node, record);
-  if (layout_.label) check_label(record, node, builder_.names()[node], label(record));
+  is_synonym_ = layout_.label && check_label(record, node, builder_.names()[node], label(record));
+  add_amount(node, record);
   if (layout_.has_statements()) check_texts(node, record);
 }
 
@@ -380,6 +405,7 @@ HierarchyBuilder PairRows::finish() {
     builder_.add_warning("the labels of ", shown_names(untagged_), " have no language: fill in '",
                          kLabelLanguage, "'");
   }
+  builder_.trace().amounts = std::move(amounts_);
   finish_statements();
   return std::move(builder_);
 }

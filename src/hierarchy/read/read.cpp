@@ -26,20 +26,30 @@ namespace {
 
 using read::TableLayout;
 
+// The last column that may hold amounts: it has digits, and is unused or holds the weights.
+std::optional<std::size_t> find_amount_column(const io::TableHead& sample,
+                                              const TableLayout& layout) {
+  for (std::size_t c = sample.columns(); c-- > 0;) {
+    if (layout.uses(c) && c != layout.weight) continue;
+    for (std::size_t r = layout.skip; r < sample.rows(); ++r) {
+      if (!sample.nested(r, c) && read::has_digit(sample.value(r, c))) return c;
+    }
+  }
+  return {};
+}
+
 // Lets typed formats skip the conversion of unused columns. Text formats must split every record
-// anyway.
-void select_columns(io::Table& table, const TableLayout& layout) {
+// anyway. Beside labels, any cell may tell a synonym from a copied row, if the format converts it.
+void select_columns(const io::TableHead& sample, io::Table& table, const TableLayout& layout) {
   if (table.delimiter() != 0 || layout.kind != TableLayout::Kind::pairs) return;
-  std::vector<std::size_t> columns = layout.parents;
-  columns.push_back(layout.child);
-  columns.insert(columns.end(), layout.more_labels.begin(), layout.more_labels.end());
-  columns.insert(columns.end(), layout.other_children.begin(), layout.other_children.end());
-  for (const auto& more : {layout.weight, layout.relation, layout.label, layout.parent_label,
-                           layout.alias, layout.definition(), layout.depth, layout.record_language,
-                           layout.label_language, layout.definition_language}) {
+  std::vector<std::size_t> columns = layout.other_children;
+  for (const auto& more : {find_amount_column(sample, layout), layout.record_language}) {
     if (more) columns.push_back(*more);
   }
-  for (const read::ConceptColumn& one : layout.concept_columns) columns.push_back(one.column);
+  for (std::size_t c = 0; c < sample.columns(); ++c) {
+    const bool is_compared = layout.label && sample.cell(0, c).kind != io::Cell::Kind::absent;
+    if (layout.uses(c) || is_compared) columns.push_back(c);
+  }
   table.only(columns);
 }
 
@@ -116,6 +126,7 @@ template <class Rows>
 HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableLayout& layout) {
   // Read the records, and normalize the names.
   Rows rows(table, layout, sample.op());
+  rows.amount_column = find_amount_column(sample, layout);
   const auto* parts = dynamic_cast<const read::ConcatenatedTable*>(&table);
   const auto next_record = records_from(sample, table, layout.skip);
   std::int64_t records = 0;
@@ -208,9 +219,11 @@ void check_graph(const io::GraphTable& table, const ReadOptions& options,
   if (options.format || options.layout || table.node_names() != io::GraphTable::Names::paths)
     return;
   if (const std::string cause = read::find_stray_root(builder); !cause.empty()) {
-    const char* format = table.title().starts_with("paths") ? "paths" : "outline";
-    refuse_readings(table, cause + ". If it is, remove its line",
-                    {{"read it as a node", {.format = format}}});
+    const bool has_paths = table.title().starts_with("paths");
+    std::vector<PlausibleReading> readings{
+        {"read it as a node", {.format = has_paths ? "paths" : "outline"}}};
+    if (has_paths) readings.push_back({"skip it", {.header = true, .layout = "paths"}});
+    refuse_readings(table, has_paths ? cause : cause + ". If it is, remove its line", readings);
   }
 }
 
@@ -318,7 +331,7 @@ Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Ta
 
 HierarchyBuilder read::read_rows(io::TableHead& sample, io::Table& rest,
                                  const TableLayout& layout) {
-  select_columns(rest, layout);
+  select_columns(sample, rest, layout);
   switch (layout.kind) {
     case TableLayout::Kind::levels:
     case TableLayout::Kind::paths:

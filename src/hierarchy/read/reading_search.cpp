@@ -92,7 +92,10 @@ std::string advise_further_parents(const Evidence& e, const Link& link) {
 
 bool ReadingSearch::offer(const ReadOptions& options, std::string_view before,
                           std::string_view after) {
-  if (!explains_more(*this, options)) return false;
+  const auto has_them = [own = pasteable(options)](const std::string& earlier) {
+    return earlier.find(own) != std::string::npos;
+  };
+  if (std::ranges::any_of(advice, has_them) || !explains_more(*this, options)) return false;
   advice.push_back(text(before, pasteable(options), after));
   return true;
 }
@@ -122,10 +125,17 @@ void refuse_detected(const Evidence& e, std::string cause,
   if (e.maybe_header && resembles_header(e.sample)) options.header = true;
   const Evidence titled(e.sample, options, {.has_all_rows = true});
   ReadingSearch search{titled};
-  offer_node_layouts(search);
+  if (!options.layout && !names_columns(options)) {
+    offer_node_layouts(search);
+    offer_columns_in_order(search);
+  }
   if (!search.advice.empty()) cause += ". Pass " + join(search.advice, "");
   if (cause.ends_with("; ")) cause.resize(cause.size() - 2);
   refuse_readings(e.sample, cause, readings);
+}
+
+void refuse_ambiguous(const Evidence& e, std::string_view got, std::string_view remedy) {
+  refuse_detected(e, text("the table is ambiguous, with ", got, ". To decide: ", remedy), {});
 }
 
 void refuse_cycle(const Evidence& e, const TableLayout& layout, const Hierarchy& edges) {
@@ -146,15 +156,17 @@ void refuse_links(const Evidence& e, const Link& one, const Link& other) {
   ReadingSearch search{e};
   for (const Link& link : {one, other}) search.offer(link);
   if (search.advice.empty()) refuse_table(e, "");
-  e.refuse_ambiguous(text(e.describe(one.parent), " as parents of ", e.describe(one.child), ", or ",
-                          e.describe(other.parent), " as parents of ", e.describe(other.child)),
-                     join(search.advice, " or "));
+  refuse_ambiguous(e,
+                   text(e.describe(one.parent), " as parents of ", e.describe(one.child), ", or ",
+                        e.describe(other.parent), " as parents of ", e.describe(other.child)),
+                   join(search.advice, " or "));
 }
 
 void refuse_link(const Evidence& e, const Link& link, const char* other) {
   ReadingSearch search{e};
   if (!search.offer(link, "", " for the first")) refuse_table(e, "");
-  e.refuse_ambiguous(
+  refuse_ambiguous(
+      e,
       text(e.describe(link.parent), " as parents of ", e.describe(link.child), ", or as ", other),
       search.advice[0]);
 }

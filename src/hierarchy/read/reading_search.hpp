@@ -28,8 +28,10 @@ struct ReadingSearch {
 
 // The following functions propose the candidate options.
 
-/// Proposes paths, depths and row numbers (refused_tables.cpp).
+/// Proposes paths, depths, indents and row numbers (refused_tables.cpp).
 void offer_node_layouts(ReadingSearch& search);
+/// Proposes the columns of words, from left to right, as levels.
+void offer_columns_in_order(ReadingSearch& search);
 /// Proposes those, and JSON keys of children, codes, edges and levels.
 void offer_layouts(ReadingSearch& search);
 /// Proposes the reading that the other columns' titles give, if the parent column is supported by

@@ -3,6 +3,7 @@
 
 #include "base/json.hpp"
 #include "hierarchy/read/reading_search.hpp"
+#include "hierarchy/read/rows.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {
@@ -78,6 +79,13 @@ bool has_paths(const Evidence& e, std::size_t column) {
   });
 }
 
+bool has_indents(const Evidence& e, std::size_t column) {
+  const auto is_indented = [&](std::size_t r) {
+    return indent_of(e.sample.untrimmed(e.record(r), column)) > 0;
+  };
+  return 3 * e.count_rows(is_indented) > e.rows() && !is_indented(0);
+}
+
 // The columns of mostly distinct names. The first may label the records.
 Columns find_names(const Evidence& e) {
   return e.select_columns([&](std::size_t c) {
@@ -94,6 +102,8 @@ void offer_layout(ReadingSearch& search, const char* layout, const Columns& colu
   for (const std::size_t c : columns) options.columns.push_back(e.column(c));
   if (label) options.label = {e.column(*label)};
   if (options.columns[0].index() == 0) options.header = e.skip > 0;
+  // Without titles, this layout would continue the paths into all further columns.
+  if (options.layout == "levels" && e.titles.empty() && columns.size() > 2) options.layout.reset();
   search.offer(options, "", text(" if ", condition, "; "));
 }
 
@@ -112,12 +122,29 @@ void offer_node_layouts(ReadingSearch& search) {
       offer_layout(search, "parent_paths", {c, *child}, "each path leads to the parent");
     } else if (has_paths(e, c)) {
       offer_layout(search, "paths", {c}, "these are paths");
+    } else if (has_indents(e, c)) {
+      offer_layout(search, "indented", {c}, "the indents are depths");
     } else if (name && name != c && (c == find_depth_column(e) || counts_like_depths(e, c))) {
       offer_layout(search, "depth", {c, *name}, "each record follows its parent");
     } else if (name && e.value(0, c) == "-1") {
       offer_layout(search, "parent_rows", {*name, c}, "the numbers are the rows of the parents");
     }
   }
+}
+
+void offer_columns_in_order(ReadingSearch& search) {
+  const Evidence& e = search.e;
+  const auto is_word = [](std::string_view v) { return has_letter(v) && !has_digit(v); };
+  Columns levels = e.compared();
+  std::erase_if(levels, [&](auto c) { return e.words[c].known || !e.any_value(c, is_word); });
+
+  // Attributes follow the levels. They repeat a few values, and so divide no level.
+  const auto is_attribute = [&](std::size_t c, std::size_t before) {
+    return e[c].distinct <= e[before].distinct && 2 * e[c].distinct <= e[c].filled;
+  };
+  while (levels.size() > 2 && is_attribute(levels.back(), levels.end()[-2])) levels.pop_back();
+  if (levels.size() < 3 || 2 * e[levels[0]].distinct > e.rows()) return;
+  offer_layout(search, "levels", levels, "these are levels, from the top down");
 }
 
 void offer_layouts(ReadingSearch& search) {
@@ -147,6 +174,7 @@ void offer_layouts(ReadingSearch& search) {
   if (search.advice.size() == before && offer_shared_parts(search)) return;
 
   // Try levels. If nothing else fits, try any column of groups above the names, or namesakes' ids.
+  offer_columns_in_order(search);
   offer_layout(search, "levels", find_level_chain(e, false), "these are levels");
   const Columns groups = e.select_columns([&](std::size_t c) {
     return !e[c].numbers && e.is_filled(c) && e[c].distinct > 1 && 2 * e[c].distinct <= e.rows();

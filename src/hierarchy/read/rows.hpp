@@ -36,7 +36,8 @@ class Rows {
   [[nodiscard]] HierarchyBuilder& builder() noexcept { return builder_; }
   [[nodiscard]] const LeftOut& left_out() const noexcept { return left_out_; }
 
-  std::optional<std::size_t> file_index;  ///< of the current record, if an export has several
+  std::optional<std::size_t> file_index;     ///< of the current record, if an export has several
+  std::optional<std::size_t> amount_column;  ///< by which totals are recognised
 
  protected:
   /// Throws FormatError for a record that is wider or narrower than the first. A root may omit its
@@ -55,10 +56,13 @@ class Rows {
   [[nodiscard]] const TableLayout::Spelling& spelling() const {
     return file_index && !layout_.spellings.empty() ? layout_.spellings[*file_index] : spelling_;
   }
-  /// Refuses a second label for the node `key` in one language. It is a synonym instead if both
-  /// rows are in one file, have the same parent, and differ in a column that is not read.
-  void check_label(const io::Table& record, std::int32_t key, std::string_view id,
+  /// Refuses a second label for `node` in one language. It is a synonym instead, and the result is
+  /// true, if both rows are in one file, have the same parent, and differ in an unread column.
+  bool check_label(const io::Table& record, std::int32_t node, std::string_view id,
                    std::string_view label);
+  /// Refuses a parent's label that differs from the one in an earlier row of that language.
+  void check_parent_label(const io::Table& record, std::int32_t parent, std::string_view label);
+  void add_amount(std::int32_t node, const io::Table& record);
   /// Attributes the next edges and roots to one more record.
   void begin_record() noexcept { builder_.trace().source = RecordTrace::Source::new_record; }
   /// Reads the record's concept columns.
@@ -74,15 +78,19 @@ class Rows {
   HierarchyBuilder builder_;
   LeftOut left_out_;
   Statements statements_;
+  std::vector<double> amounts_;  // by node; see `RecordTrace`
 
  private:
   struct LabelledRow {  // the hashes of a node's latest row with a label
     std::uint32_t label = 0, parent = 0, others = 0, part = 0;
   };
 
+  /// Stores `own` as the latest row of a node in the record's language, and checks its label.
+  bool replace_row(std::vector<LabelledRow>& rows, LabelledRow own, const io::Table& record,
+                   std::int32_t node, std::string_view id, std::string_view label);
   void other_width(const io::Table& record);
   TableLayout::Spelling spelling_;
-  std::vector<LabelledRow> labelled_;
+  std::vector<LabelledRow> labelled_, labelled_parents_;
   NameTable translations_;  // the nodes with their languages, if records have one
   std::optional<std::vector<std::size_t>> unread_;  // the columns without a role
   std::string joined_label_;
@@ -101,7 +109,6 @@ class TreeRows : public Rows {
 
   TreeNames nodes_;
   std::vector<Edge> further_edges_;  // edges to additional parents
-  std::vector<double> amounts_;      // by node; see `RecordTrace`
 
  private:
   std::vector<std::pair<std::int32_t, std::string>> aliases_, definitions_;
@@ -145,6 +152,7 @@ class PairRows : public Rows {
   std::string relation_ = "\n";  // the previous record's relation
   bool is_selected_ = true;      // whether edges of `relation_` are read
   bool inverse_ = false;
+  bool is_synonym_ = false;           // whether the record gives further names to an earlier one
   std::vector<std::int32_t> lines_;   // node of each record
   std::vector<RecordHashes> hashes_;  // by node
   // Names of records whose texts conflict, and of records whose label lacks a language.

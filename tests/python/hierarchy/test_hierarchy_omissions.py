@@ -222,7 +222,7 @@ def test_read_suggests_the_columns_of_a_parts_list(tmp_path: Path) -> None:
     ("rows", "reason"),
     [
         ("country,capital / Peru,Lima / Chad,Ndjamena / Fiji,Suva", "both are unique"),
-        ("town,warmth / Ulm,3.5 / Bonn,3.5 / Kiel,1.5", "one holds measurements"),
+        ("town,warmth / Ulm,3.5 / Bonn,3.5 / Kiel,1.5", "an attribute of the first"),
         ("box,mouse,rank / 1,blue,a / 1,red,b / 2,red,a", "the table has other columns"),
     ],
 )
