@@ -289,8 +289,7 @@ constexpr const char* kFitFileDoc =
     "PathReport\n"
     "    The scores on held-out texts.";
 
-void bind_files(Class& c) {
-  const st::PathFitOptions usual;
+void bind_evaluate_file(Class& c) {
   c.def(
       "evaluate_file",
       [](const PathClassifier& self, GivenPath path, GivenNames text, GivenNames label,
@@ -317,6 +316,10 @@ void bind_files(Class& c) {
       "    As in `Hierarchy.read`.\n"
       "suspects : int, default 20\n"
       "    The maximum number of suspected label errors in the report.");
+}
+
+void bind_fit_file(Class& c) {
+  const st::PathFitOptions usual;
   c.def(
       "fit_file",
       [](PathClassifier& self, GivenPath path, GivenNames text, GivenNames label,
@@ -599,8 +602,9 @@ void bind_classify(nb::module_& m) {
   Class c(m, "PathClassifier", nb::is_weak_referenceable(),
           "A hierarchical text classifier: trains on labelled texts, and predicts a path in a "
           "taxonomy with a confidence for each level.");
-  for (const auto bind : {bind_making, bind_properties, bind_learning, bind_files, bind_prediction,
-                          bind_all_classes, bind_diagnostics, bind_label_file, bind_storing}) {
+  for (const auto bind :
+       {bind_making, bind_properties, bind_learning, bind_evaluate_file, bind_fit_file,
+        bind_prediction, bind_all_classes, bind_diagnostics, bind_label_file, bind_storing}) {
     bind(c);
   }
 }

@@ -136,6 +136,21 @@ void read_vocabulary(const StoredArrays& stored, Vocabulary& v) {
               "a vocabulary that contradicts itself");
 }
 
+void check_facts(const StoredArrays& stored, const Model& m) {
+  stored.need(m.temperature >= 0.01F && m.temperature <= 100.0F && m.texts > 0 &&
+                  m.texts < std::int64_t{1} << 60 && m.single_texts >= 0 &&
+                  m.single_texts < std::int64_t{1} << 60,
+              "a temperature or a number of texts that no training gives");
+  stored.need(
+      m.damping >= 0.0F && m.damping <= 100.0F && m.held_share >= 0.0 && m.held_share <= 0.5,
+      "a damping or a held-out fraction that no training gives");
+  stored.need(all_within({m.odds.weights.begin(), m.odds.weights.end()}, -1e3F, 1e3F) &&
+                  all_within({m.threshold}, 0.0F, 1.0F) && m.least_evidence >= 0.0F,
+              "label odds or a threshold that no training gives");
+  stored.need(m.mean_weight.value_or(1.0) > 0.0 && m.mean_weight.value_or(1.0) <= 1e31,
+              "a mean weight that no training gives");
+}
+
 std::shared_ptr<const Model> read_model(const StoredArrays& stored,
                                         const PathClassifierOptions& options) {
   if (stored.note("model").empty()) return nullptr;
@@ -164,18 +179,7 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
   } catch (const JsonError& e) {
     stored.refuse(e.what());
   }
-  stored.need(m.temperature >= 0.01F && m.temperature <= 100.0F && m.texts > 0 &&
-                  m.texts < std::int64_t{1} << 60 && m.single_texts >= 0 &&
-                  m.single_texts < std::int64_t{1} << 60,
-              "a temperature or a number of texts that no training gives");
-  stored.need(
-      m.damping >= 0.0F && m.damping <= 100.0F && m.held_share >= 0.0 && m.held_share <= 0.5,
-      "a damping or a held-out fraction that no training gives");
-  stored.need(all_within({m.odds.weights.begin(), m.odds.weights.end()}, -1e3F, 1e3F) &&
-                  all_within({m.threshold}, 0.0F, 1.0F) && m.least_evidence >= 0.0F,
-              "label odds or a threshold that no training gives");
-  stored.need(m.mean_weight.value_or(1.0) > 0.0 && m.mean_weight.value_or(1.0) <= 1e31,
-              "a mean weight that no training gives");
+  check_facts(stored, m);
   stored.copy("learnt_lots", stored.finite_view<Lot>("learnt_lots").size(), m.learnt_lots);
   read_tree(stored, m.multilabel, m.tree);
   m.head = {m.tree, m.head.flat};

@@ -40,12 +40,15 @@ std::vector<std::optional<Column>> level_labels(const std::string& given) {
   return out;
 }
 
-}  // namespace
-
-void add_reading(Parser& parser, CLI::App& command, Reading& into) {
-  const auto add = [&](const char* name, const char* value, const char* help, auto& to, auto read) {
+// Returns a function that adds an option with a value to the group of reading options.
+auto option_adder(CLI::App& command) {
+  return [&command](const char* name, const char* value, const char* help, auto& to, auto read) {
     return option(command, name, value, help, to, read)->group(kReading);
   };
+}
+
+void add_column_options(CLI::App& command, Reading& into) {
+  const auto add = option_adder(command);
   add("--columns", "CHILD,PARENT[,WEIGHT]",
       "the columns, by name or by number from 0 (detected by default)", into.options.columns,
       columns);
@@ -67,6 +70,14 @@ void add_reading(Parser& parser, CLI::App& command, Reading& into) {
       ->group(kReading);
   add("--definition-column", "COLUMN", "the column of the definitions", into.options.definition,
       one_column);
+}
+
+}  // namespace
+
+void add_reading(Parser& parser, CLI::App& command, Reading& into) {
+  add_column_options(command, into);
+
+  const auto add = option_adder(command);
   add("--children", "KEY[,KEY]", "the keys of children in JSON or YAML, or their XML elements",
       into.options.children, words);
   add("--language", "TAG", "the language of the labels, such as de (English by default)",

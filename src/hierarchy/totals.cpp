@@ -66,7 +66,7 @@ std::vector<std::int32_t> confirmed_totals(const HierarchyBuilder& builder,
                                            std::vector<double> amounts,
                                            std::vector<std::int32_t> candidates) {
   const NodeNames& names = builder.names();
-  amounts.resize(names.size());
+  amounts.resize(at(names.size()));
   std::vector<RowGroup> groups = row_groups(builder, amounts, candidates);
 
   // Find the group that each candidate would summarise.
@@ -110,7 +110,7 @@ std::vector<std::int32_t> confirmed_root_totals(const HierarchyBuilder& builder,
                                                 std::vector<double> amounts,
                                                 std::vector<std::int32_t> candidates) {
   const NodeNames& names = builder.names();
-  amounts.resize(names.size());
+  amounts.resize(at(names.size()));
   std::vector<double> others = amounts;
   std::vector<bool> is_root(amounts.size(), true), is_leaf(is_root);
   std::map<std::string_view, double> below;  // the sum of each parent's children

@@ -118,6 +118,7 @@ struct XmlReader::Handlers {
     return XML_STATUS_OK;
   }
 
+  // NOLINTNEXTLINE(readability-function-size): Expat prescribes the parameters.
   static void declare(void* user, const XML_Char* name, int is_parameter, const XML_Char* value,
                       int bytes, const XML_Char*, const XML_Char*, const XML_Char*,
                       const XML_Char*) {

@@ -53,7 +53,7 @@ Tensor conv2d(const Tensor& x, const Tensor& w, const Tensor* b, const WindowCal
 }
 
 Tensor max_pool2d(const Tensor& x, const WindowCall& windows) {
-  const Tensor out = empty_images(x, windows, windows.channels);
+  Tensor out = empty_images(x, windows, windows.channels);
   if (x.rows() == 0) return out;
   run(OpId::max_pool2d, {operand_of(x)}, operand_of(out), windows);
   return record(out, "max_pool2d", {x}, {x, out}, [windows](const BackwardContext& c) {
@@ -65,7 +65,7 @@ Tensor max_pool2d(const Tensor& x, const WindowCall& windows) {
 }
 
 Tensor avg_pool2d(const Tensor& x, const WindowCall& windows) {
-  const Tensor out = empty_images(x, windows, windows.channels);
+  Tensor out = empty_images(x, windows, windows.channels);
   if (x.rows() == 0) return out;
   run(OpId::avg_pool2d, {operand_of(x)}, operand_of(out), windows);
   return record(out, "avg_pool2d", {x}, {}, [windows, shape = x.shape()](const BackwardContext& c) {

@@ -100,7 +100,7 @@ SpiralDifferentialTrace::Path SpiralDifferentialTrace::path() const {
   Tensor start;
   if (reference_ || !bends) {
     start = entered("baseline", reference_ ? *reference_ : seed_.scale(0.0));
-    parts.emplace_back([seed](double /*end*/) { return seed; });
+    parts.emplace_back([point = seed](double /*end*/) { return point; });
   }
   Tensor from = seed;
   for (const Deformation& by : deformations_) {

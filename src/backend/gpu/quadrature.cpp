@@ -23,7 +23,8 @@ const Shader kQuadraturePoints = quadrature_shader("points", wgsl::quadrature_po
 const Shader kQuadratureTerms = quadrature_shader("terms", wgsl::quadrature_terms);
 const Shader kQuadratureRows = quadrature_shader("rows", wgsl::quadrature_rows);
 
-static_assert(sizeof(QuadraturePiece) == 8 * 4 && sizeof(PieceReport) == 5 * 4,
+static_assert(sizeof(QuadraturePiece) == 8 * sizeof(float) &&
+                  sizeof(PieceReport) == 5 * sizeof(float),
               "the shaders count their words");
 
 class Quadrature final : public QuadratureKernels {

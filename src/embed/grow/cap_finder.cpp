@@ -61,9 +61,9 @@ class CapPoints {
     const std::size_t widest =
         kSplitSample / 4 + at(std::ranges::max_element(middle) - middle.begin());
     const float cut = sorted[widest] - gaps[widest] / 2;
-    const std::size_t above =
-        std::ranges::partition(part, [&](std::int32_t i) { return position(i) < cut; }).size();
-    return std::clamp(part.size() - above, part.size() / 8, part.size() - part.size() / 8);
+    const auto is_below = [&](std::int32_t i) { return position(i) < cut; };
+    const std::size_t below = at(std::partition(part.begin(), part.end(), is_below) - part.begin());
+    return std::clamp(below, part.size() / 8, part.size() - part.size() / 8);
   }
 
   /// Sets `centre` to the part's mean, and returns the radius around it that covers all caps.

@@ -171,7 +171,7 @@ Hierarchy with_edges(std::string_view op, const EmbeddingState& state, const Hie
     const std::int64_t row = rows[at(i)];
     while (row < 0 && builder.names().find(name) >= 0) {  // a namesake is named by its path
       const std::int32_t parent = graph_of(more)[i].up;
-      name = parent < 0 ? name + '\'' : text(more.label(parent), '/', name);
+      name = parent < 0 ? text(name, '\'') : text(more.label(parent), '/', name);
     }
     ids.push_back(row < 0 ? builder.node(name) : static_cast<std::int32_t>(row));
     if (more.label(i) != name) builder.names().set_label(ids.back(), more.label(i));

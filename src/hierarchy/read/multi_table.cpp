@@ -256,10 +256,10 @@ struct Export {
 
 // Decides by their titles which exports hold parents. One such as "code,name" does only if the
 // options name its columns, or if it has a layout and no other export holds parents.
-std::vector<Export> assign_roles(std::vector<ExportParts> all, const io::TableOptions& table,
+std::vector<Export> assign_roles(const std::vector<ExportParts>& all, const io::TableOptions& table,
                                  const ReadOptions& options) {
   std::vector<Export> out;
-  for (ExportParts& parts : all) {
+  for (const ExportParts& parts : all) {
     Export& one = out.emplace_back(Export{parts, as_one_file(parts, table)});
     io::TableHead head = sample_of(one.file, table);
     one.layout = layout_if_any(head, options);

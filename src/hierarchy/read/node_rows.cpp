@@ -129,7 +129,7 @@ HierarchyBuilder TreeRows::finish() {
   for (const auto& [node, alias] : aliases_) names.add_alias(ids[at(node)], alias);
   for (const auto& [node, meaning] : definitions_)
     names.definitions.emplace(ids[at(node)], meaning);
-  builder_.trace().amounts.resize(amounts_.empty() ? 0 : names.size());
+  builder_.trace().amounts.resize(amounts_.empty() ? 0 : at(names.size()));
   for (std::size_t i = 0; i < amounts_.size(); ++i)
     builder_.trace().amounts[at(ids[i])] += amounts_[i];
   finish_statements(ids);
