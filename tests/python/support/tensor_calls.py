@@ -209,6 +209,7 @@ CASES = {
     "PoincareEmbedding.from_pretrained": Case(lambda: st.nn.PoincareEmbedding, {"points": X}),
     "fermi_dirac": Case(lambda: st.nn, {"distance": T}),
     "from_tensors": Case(lambda: st.dataset, {"inputs": X, "targets": Y, "weights": T}),
+    "from_vec": Case(lambda: st.dataset, {"samples": Several([Several([X, Y])])}),
     "from_text": Case(
         lambda: st.dataset,
         {"targets": Y},
@@ -440,7 +441,7 @@ def values(result):
 
 def each(make, given):
     if isinstance(given, Several):
-        return [make(part) for part in given]
+        return [each(make, part) for part in given]
     if isinstance(given, dict):
         return {name: make(part) for name, part in given.items()}
     return make(given)

@@ -43,7 +43,7 @@ AS_A_ROW = {
         Tensor.add_scaled_inplace Tensor.copy_ Tensor.backward Tensor.grad
         Tensor.hyperbolic_distance TensorBiome.absorb TensorBiome.absorb_weighted
         WrappedNormal.log_prob attention band_split compact_range from_tokens positions where
-        z_space_barycenter sampled_dist sampled_products filtered_ranks""",
+        z_space_barycenter sampled_dist sampled_products filtered_ranks from_vec""",
     # These take a vector as a column, or need several rows.
     "is refused": """
         Loss.weighted PathClassifier.fit SparseMatrix.from_coo SparseMatrix.from_csr
