@@ -266,7 +266,8 @@ std::vector<Export> assign_roles(const std::vector<ExportParts>& all, const io::
     one.may_hold_labels = may_hold_labels(head, one.layout, options);
     one.is_tree = all.size() == 1 || !one.may_hold_labels ||
                   (one.layout && has_given_columns(*one.layout, options));
-    if (one.layout && one.is_tree) continue;
+    if (one.layout && one.is_tree && (!one.layout->titles.empty() || names_columns(options)))
+      continue;
     for (const ExportPart& part : parts) refuse_graph_file(*part.file, table);
   }
   if (std::ranges::none_of(out, &Export::is_tree) && !names_columns(options)) {
@@ -289,8 +290,13 @@ std::string advise_further_roots(const std::vector<Export>& exports) {
 void add_trees(const std::vector<Export>& exports, const io::TableOptions& table,
                const ReadOptions& options, ListedRoots* listed, JoinedTrees& to) {
   std::string& read_as = to.builder().report().read_as;
+  const bool is_joined = std::ranges::count_if(exports, &Export::is_tree) > 1;
   for (const Export& one : exports) {
     if (!one.is_tree) continue;
+    if (is_joined && one.layout && one.layout->restarts_numbers) {
+      refuse_tables(one.file.path, "the same ids on two levels",
+                    text("ids that tell the nodes of all files apart", kJoinAdvice));
+    }
     const Hierarchy tree =
         read_table(origin_of_part(one.file, listed), *one.file.open(table), options);
     to.add(tree, one.file.path, one.layout && is_edge_list(*one.layout, options));

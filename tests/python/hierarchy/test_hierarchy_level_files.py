@@ -169,3 +169,23 @@ def test_na_is_a_given_parent_only_with_a_label(tmp_path: Path) -> None:
         "id,name\nNA,North America\nEU,Europe\n",
     ]
     assert ("Canada", "North America") in edges(read(tmp_path, texts, columns=("id", "region_id")))
+
+
+def test_three_levels_whose_ids_count_from_1_are_refused(tmp_path: Path) -> None:
+    """Joined by their ids, the subcategory 1 would be lost in the category 1."""
+    texts = [
+        "category_id,category_name\n1,Tools\n",
+        "subcategory_id,subcategory_name,category_id\n1,Saws,1\n2,Drills,1\n",
+        "product_id,product_name,subcategory_id\n1,Jigsaw,1\n2,Hacksaw,1\n3,Auger,2\n",
+    ]
+    with pytest.raises(ValueError, match=r"2\.csv: .* join the tables first"):
+        read(tmp_path, texts)
+
+
+def test_a_page_of_paths_is_not_split_at_its_spaces(tmp_path: Path) -> None:
+    texts = [
+        "path\nOur Shop/Hand Tools/Small Saws\nOur Shop/Wall Paint\nOur Shop\n",
+        "Our Shop/Hand Tools/Big Saws\nOur Shop/Wall Paint/Red Gloss\nOur Shop/Wall Paint/Tan Oil\n",
+    ]
+    with pytest.raises(ValueError, match="paths, one a line among several files"):
+        read(tmp_path, texts)
