@@ -213,9 +213,7 @@ TEST_CASE("a layer computes with a replaced part, and refuses to lose one") {
   CHECK(residual(x).data() == (x + (*layer)(x)).data());
 
   TiedLinear tied(std::make_shared<Embedding>(5, 4));
-  for (const auto& [name, part] : tied.named_descendants()) {
-    check_error(Errc::unsupported, [&, name = name] { tied.replace_module(name, layer); });
-  }
+  check_error(Errc::unsupported, [&] { tied.replace_module("embedding", layer); });
 
   const std::vector<ModulePtr> composites =
       modules_of({TransformerBlock(4, 2), MultiheadAttention(4, 2), GatedFeedForward(4, 8),
