@@ -185,7 +185,7 @@ def test_three_levels_whose_ids_count_from_1_are_refused(tmp_path: Path) -> None
 def test_a_page_of_paths_is_not_split_at_its_spaces(tmp_path: Path) -> None:
     texts = [
         "path\nOur Shop/Hand Tools/Small Saws\nOur Shop/Wall Paint\nOur Shop\n",
-        "Our Shop/Hand Tools/Big Saws\nOur Shop/Wall Paint/Red Gloss\nOur Shop/Wall Paint/Tan Oil\n",
+        "Our Shop/Hand Tools/Big Saws\nOur Shop/Wall Paint/Red Oil\nOur Shop/Wall Paint/Tan Oil\n",
     ]
     with pytest.raises(ValueError, match="paths, one a line among several files"):
         read(tmp_path, texts)
