@@ -17,7 +17,9 @@ from spiraltorch import _core as core
 from spiraltorch import nn
 
 # Sequences of the library's own objects and of paths are no data.
-NOT_DATA = re.compile(r"(Callable|Mapping)\[.*\]|Sequence\[[\w.]*(TensorLike|AnyPath)\]")
+NOT_DATA = re.compile(
+    r"(Callable|Mapping)\[.*\]|Sequence\[[\w.]*(TensorLike|TensorLike \| float|AnyPath)\]"
+)
 DATA = re.compile(
     r"TensorLike|ArrayLike|Numbers|Rows|Points|Indices|ListLike|\bKey\b|Columns|BandWeights|Metrics"
     r"|Frame|Edges|ArrowStream|(Sequence|Iterable)\[(str|int|float|Any)|^tuple\[(int|float)"
