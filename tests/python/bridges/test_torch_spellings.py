@@ -32,6 +32,7 @@ COVERED = {
     "layer.weight": r"layer\.parameters\(|(layer|fixed\(nn\.Linear.*)\.weight$",
     "layer.bias": r"(layer|fixed\(nn\..*)\.(bias|weight|\w+_bias)$",
     "table(columns)": r"table\(columns",
+    "nn.MaxPool2d(2).padding": r"fixed\(nn\.(Max|Avg)Pool2d.*\)\.(padding|dilation)$",
     "layer.state_dict()": r"layer\.(state_dict|named_parameters)\(",
     "layer.load_state_dict(layer.state_dict())": r"layer\.load_state_dict\(",
     "attention(x, y, y)": r"fixed\(nn\.MultiheadAttention\(4, 2\)\)\(",
