@@ -1,8 +1,8 @@
 """Handwritten digits: a multilayer perceptron, and the same with a hyperbolic head.
 
 (a) 64-128-64-10 with a Euclidean head; (b) 64-128-16 with a HyperbolicHead, which has a quarter of
-that head's dimensions. 1,797 images of 8x8 pixels from scikit-learn, a fifth held out, drawn anew
-by each seed. Correct answers, mean and range over the seeds:
+that head's dimensions. 1,797 images of 8x8 pixels from scikit-learn, a fifth held out, with a new
+split for each seed. Correct answers, mean and range over the seeds:
 
     seeds   (a) Euclidean head, 64 dimensions   (b) hyperbolic head, 16 dimensions
     5       97.88 % (96.94 to 98.61)            97.77 % (96.38 to 98.89)

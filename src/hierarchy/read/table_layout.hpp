@@ -39,7 +39,7 @@ struct TableLayout {
     io::PathDialect dialect{};
     std::string missing_level{};
     bool fill_down = false;
-    bool restates_root = false;  ///< its depths count anew from its first record
+    bool restates_root = false;  ///< its depths restart at its first record
   };
 
   Kind kind = Kind::pairs;

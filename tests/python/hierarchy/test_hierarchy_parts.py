@@ -220,7 +220,7 @@ def test_parts_with_mixed_parents_keep_their_marker_of_roots(tmp_path: Path, mar
     assert leaf_paths(h) == {"A>B>C>D", "A>B>E", "X"}
 
 
-def test_a_part_that_restates_the_root_may_count_its_depths_anew(tmp_path: Path) -> None:
+def test_a_part_that_restates_the_root_may_restart_its_depths(tmp_path: Path) -> None:
     rows = ["1,Shop\n2,Men\n3,Ties\n", "0,Shop\n1,Toys\n", "1,Shop\n2,Food\n"]
     h = read(tmp_path, ["level,name\n" + part for part in rows])
     assert leaf_paths(h) == {"Shop>Men>Ties", "Shop>Toys", "Shop>Food"}
