@@ -6,6 +6,7 @@
 OLD and NEW are wheels, or folders that contain the package. CHECKOUT is that of the last release,
 whose benchmarks at small sizes, examples and README run with both, in turns and on one thread. A
 program that CHECKOUT lacks is taken from this checkout, so it may use only the last release's API.
+A program that needs a step of "Upgrading" is listed in UPGRADED, and NEW runs this checkout's.
 The Python that runs this needs PyTorch, geoopt, pandas, ONNX Runtime and scikit-learn.
 `tools/long_checks.sh released` provides all of that.
 
@@ -121,34 +122,57 @@ PROGRAMS = [
     ),
 ]
 
+# The programs that need an upgrade step since the last release. Both versions do the same work.
+UPGRADED = (
+    "bench_data.py",
+    "bench_many_tensors.py",
+    "bench_operations.py",
+    "digits.py",
+    "entailment_cones.py",
+    "knowledge_graph.py",
+    "why_digit.py",
+    "wrong_targets.py",
+)
+
 # A measurement's key is its output line without the varying numbers, and its position in the line.
 Figures = dict[tuple[str, Kind], float]
 
 
-def link_programs(checkout: pathlib.Path, folder: pathlib.Path) -> None:
-    """Links the release's programs and data into the folder, and ours where it lacks them.
+class Build(NamedTuple):
+    """A package, and the folder in which its programs run."""
+
+    package: pathlib.Path
+    folder: pathlib.Path
+
+
+def link_programs(checkout: pathlib.Path, folder: pathlib.Path, ours: Sequence[str]) -> None:
+    """Links the release's programs and data into the folder, or else ours.
+
+    For the names in `ours`, this checkout takes precedence.
 
     Python follows a script's link, so each program imports the modules of its own checkout.
     The links to benchmarks lie side by side, because releases sort them into different folders.
     """
     for part in ("bench", "data", "examples"):
-        (folder / part).mkdir()
+        (folder / part).mkdir(parents=True)
         pattern = "**/*.py" if part == "bench" else "*"
         paths = {p.name: p for root in (ROOT, checkout) for p in (root / part).glob(pattern)}
+        paths |= {p.name: p for p in (ROOT / part).glob(pattern) if p.name in ours}
         for name, path in paths.items():
             (folder / part / name).symlink_to(path)
 
 
-def readme_programs(checkout: pathlib.Path, folder: pathlib.Path) -> Iterator[Program]:
-    """Writes the README's programs in Python into the folder. A block that does not begin with an
-    import continues the one before it."""
+def readme_programs(checkout: pathlib.Path, builds: Sequence[Build]) -> Iterator[Program]:
+    """Writes the README's programs in Python into each build's folder. A block that does not begin
+    with an import continues the one before it."""
     text = (checkout / "README.md").read_text(encoding="utf-8")
     sources: list[str] = []
     for block in re.findall(r"^```python\n(.*?)^```", text, re.DOTALL | re.MULTILINE):
         continues = sources and not block.startswith(("import ", "from "))
         sources.append(sources.pop() + block if continues else block)
     for i, source in enumerate(sources):
-        (folder / f"readme_{i + 1}.py").write_text(source, encoding="utf-8")
+        for build in builds:
+            (build.folder / f"readme_{i + 1}.py").write_text(source, encoding="utf-8")
         yield Program(f"readme_{i + 1}.py")
 
 
@@ -197,15 +221,13 @@ def run(program: Program, package: pathlib.Path, folder: pathlib.Path) -> Figure
     return figures
 
 
-def compared(
-    program: Program, packages: Sequence[pathlib.Path], folder: pathlib.Path
-) -> list[Figures]:
+def compared(program: Program, builds: Sequence[Build]) -> list[Figures]:
     """Returns the best measurements of the old and of the new package."""
     best: list[Figures] = [{}, {}]
     for done in range(ROUNDS + FURTHER_ROUNDS):
         if done >= ROUNDS and not worse(*best):
             break
-        for own, package in zip(best, packages, strict=True):
+        for own, (package, folder) in zip(best, builds, strict=True):
             for key, value in run(program, package, folder).items():
                 own[key] = (min if key[1].is_lower_better else max)(value, own.get(key, value))
     if unpaired := best[0].keys() ^ best[1].keys():
@@ -231,14 +253,12 @@ def unpacked(package: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
     return folder
 
 
-def report(
-    programs: Sequence[Program], packages: Sequence[pathlib.Path], folder: pathlib.Path
-) -> tuple[str, bool]:
+def report(programs: Sequence[Program], builds: Sequence[Build]) -> tuple[str, bool]:
     """The report in Markdown, and whether all programs ran."""
     summary, findings, failures, start = [], [], [], time.monotonic()
     for program in programs:
         try:
-            old, new = compared(program, packages, folder)
+            old, new = compared(program, builds)
         except RuntimeError as error:
             failures.append(f"- `{program.command}`: {error}")
             continue
@@ -276,13 +296,15 @@ def main() -> int:
 
     with tempfile.TemporaryDirectory() as name:
         folder, checkout = pathlib.Path(name), options.programs.resolve()
-        packages = [unpacked(options.old, folder / "old"), unpacked(options.new, folder / "new")]
-        link_programs(checkout, folder)
-        programs = [*readme_programs(checkout, folder), *PROGRAMS]
+        old = Build(unpacked(options.old, folder / "old"), folder / "old_programs")
+        new = Build(unpacked(options.new, folder / "new"), folder / "new_programs")
+        link_programs(checkout, old.folder, ours=())
+        link_programs(checkout, new.folder, ours=UPGRADED)
+        programs = [*readme_programs(checkout, [old, new]), *PROGRAMS]
         chosen = [one for one in programs if any(word in one.command for word in options.only)]
         if not chosen:
             parser.error(f"no program has one of the words {options.only}")
-        text, has_run = report(chosen, packages, folder)
+        text, has_run = report(chosen, [old, new])
 
     print(text, end="")
     if options.report:

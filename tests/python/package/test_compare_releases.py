@@ -1,5 +1,6 @@
 """The comparison with the last release, on stand-ins for the packages and the programs."""
 
+import re
 import subprocess
 import sys
 
@@ -26,7 +27,7 @@ def write(path, text):
     path.write_text(text, encoding="utf-8")
 
 
-def compare(folder, programs=None, only="tapes", **changes):
+def compare(folder, programs=None, only="tapes", upgraded=(), **changes):
     """Runs a copy of the tool in the checkout `here`, with the last release's in `released`."""
     for name, values in (("old", OLD), ("new", OLD | changes)):
         text = "".join(f"{key} = {value}\n" for key, value in values.items())
@@ -34,7 +35,8 @@ def compare(folder, programs=None, only="tapes", **changes):
     for name, text in (programs or {"released/bench/bench_tapes.py": BENCHMARK}).items():
         write(folder / name, text)
     write(folder / "released" / "README.md", "")
-    write(folder / "here" / TOOL, (ROOT / TOOL).read_text(encoding="utf-8"))
+    tool = (ROOT / TOOL).read_text(encoding="utf-8")
+    write(folder / "here" / TOOL, re.sub(r"UPGRADED = \([^)]*\)", f"UPGRADED = {upgraded}", tool))
 
     command = [sys.executable, f"here/{TOOL}", "old", "new", "--programs", "released"]
     options = {"cwd": folder, "capture_output": True, "text": True}
@@ -76,6 +78,15 @@ def test_only_a_program_that_the_release_lacks_is_taken_from_here(tmp_path, chec
         check = f"import timing\nassert timing.HOME == {name!r} == {used!r}"
         programs[f"{name}/bench/bench_tapes.py"] = check + BENCHMARK
     done = compare(tmp_path, programs, RATIO=1.4)
+    assert (done.returncode, listed(done.stdout)) == (0, ["time"])
+
+
+def test_each_package_runs_its_own_version_of_an_upgraded_program(tmp_path):
+    programs = {
+        f"{name}/bench/bench_tapes.py": f"{BENCHMARK}\nassert st.RATIO == {ratio}"
+        for name, ratio in (("released", 1.0), ("here", 1.4))
+    }
+    done = compare(tmp_path, programs, upgraded=("bench_tapes.py",), RATIO=1.4)
     assert (done.returncode, listed(done.stdout)) == (0, ["time"])
 
 
