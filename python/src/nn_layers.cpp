@@ -122,6 +122,14 @@ std::vector<ModulePtr> layers_of(const char* op, nb::handle layers) {
   return out;
 }
 
+// Whether the constructor's only argument is a layer, and not the layers. As in PyTorch, a
+// `Sequential` is a layer of another one, and a `ModuleList` takes its items.
+template <class List>
+bool is_one_layer(nb::handle given) {
+  if (std::is_same_v<List, st::nn::Sequential> && nb::isinstance<List>(given)) return true;
+  return PyCallable_Check(given.ptr()) != 0 && !nb::isinstance<nb::iterable>(given);
+}
+
 template <class List>
 void bind_list(nb::module_& m, const char* name, const char* parameter, const char* doc) {
   const std::string slice = st::text("def __getitem__(self, key: slice) -> ", name);
@@ -133,9 +141,7 @@ void bind_list(nb::module_& m, const char* name, const char* parameter, const ch
   c.def(
        "__init__",
        [name](List* self, GivenLayers<List> layers, const nb::args& more) {
-         // A list of modules that is given alone is unpacked, like any other iterable.
-         const bool is_first = more.size() > 0 || (PyCallable_Check(layers.ptr()) != 0 &&
-                                                   !nb::isinstance<nb::iterable>(layers));
+         const bool is_first = more.size() > 0 || is_one_layer<List>(layers);
          new (self) List(
              layers_of<List>(name, is_first ? nb::make_tuple(layers) + more : nb::borrow(layers)));
        },

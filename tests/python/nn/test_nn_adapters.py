@@ -147,3 +147,12 @@ def test_a_part_of_another_size_is_refused():
     with pytest.raises(st.InvalidArgument, match=rf"expected \(3, {DIM}\)"):
         block(st.randn(3, DIM))
     assert not hasattr(block, "feed_forward")
+
+
+def test_a_sequential_that_is_the_only_layer_stays_one_layer():
+    body = nn.Sequential(nn.Linear(4, 4), nn.ReLU(), nn.Linear(4, 4))
+    model = nn.Sequential(body).append(nn.Linear(4, 2))
+    model[0].requires_grad_(False)
+    assert sum(p.numel() for p in model.parameters() if p.requires_grad) == 4 * 2 + 2
+
+    assert len(nn.ModuleList(body)) == len(nn.Sequential(nn.ModuleList(body))) == 3
