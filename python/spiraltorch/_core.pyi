@@ -7829,7 +7829,7 @@ def from_text(texts: spiraltorch.typing.AnyPath | Iterable[str], encoder: TextEn
     A loader of texts, or of the lines of a file.
 
     Each text is encoded once, when it is first drawn, and up to 1 GiB of rows is kept. A file without
-    targets keeps none. A model that trains on the loader stores the encoder, and then predicts texts.
+    targets keeps none. A model that trains on the loader remembers the encoder, and predicts texts.
 
     Parameters
     ----------

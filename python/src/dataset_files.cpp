@@ -120,7 +120,7 @@ PyDataLoader from_text(GivenTextsOrFile texts, const st::TextEncoder& encoder, G
 constexpr const char* kFromTextDoc = R"(A loader of texts, or of the lines of a file.
 
 Each text is encoded once, when it is first drawn, and up to 1 GiB of rows is kept. A file without
-targets keeps none. A model that trains on the loader stores the encoder, and then predicts texts.
+targets keeps none. A model that trains on the loader remembers the encoder, and predicts texts.
 
 Parameters
 ----------
