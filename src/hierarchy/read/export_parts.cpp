@@ -79,9 +79,10 @@ bool continues(const PartSample& own, const PartSample& before) {
     cells.insert(cells.end(),
                  {std::string(own.head.value(r, 0)), std::string(own.head.value(r, 1))});
   if (data.rows() > 2 && resembles_header(own.head) && !may_be_names(cells)) return false;
+  if (width != 2 || before.head.columns() < 2) return true;
   const auto kind = before.layout ? before.layout->kind : TableLayout::Kind::pairs;
   const bool lists_nodes = kind == TableLayout::Kind::codes || above.is_nearly_key(1);
-  return width != 2 || kind == TableLayout::Kind::depth || data.rows() < 3 || data[1].numbers ||
+  return kind == TableLayout::Kind::depth || data.rows() < 3 || data[1].numbers ||
          !data.is_nearly_key(0) || !data.is_nearly_key(1) || data.any_value(1, is_known) ||
          data.overlap(0, 1) || (lists_nodes && !data.any_value(0, is_known));
 }
