@@ -14,6 +14,8 @@
 namespace spiraltorch {
 namespace {
 
+constexpr std::size_t kLongestAdvice = 3000;  // bytes; names from a file can have any length
+
 std::string python_literal(const Json& value) {
   if (value.is_boolean()) return value.get<bool>() ? "True" : "False";
   if (value.is_array()) {
@@ -106,8 +108,14 @@ std::string pasteable(ReadOptions options) {
   options.relations.clear();
   options.lengths = false;
   options.guard_formulas = true;
-  return text(python_arguments(options), " (command: ", reading_flags(options),
-              "; C++: ", cpp_initialiser(options), ')');
+  std::string spellings = text(python_arguments(options), " (command: ", reading_flags(options),
+                               "; C++: ", cpp_initialiser(options), ')');
+  if (spellings.size() <= kLongestAdvice) return spellings;
+
+  std::vector<std::string> names;
+  const Json json = Json::parse(options.json());
+  for (const auto& [name, value] : json.items()) names.push_back(name + '=');
+  return join(names, ", ") + " with names that are too long to show";
 }
 
 void refuse_readings(const io::Table& table, std::string_view cause,

@@ -212,7 +212,10 @@ bool reads(std::string_view input) {
     check(*h);
     if (h->len() < 200) use(*h);
   } catch (const Error& e) {
-    demand(e.code() != Errc::internal && std::string(e.what()).size() < 2000, e.what());
+    // Only the options that a message spells for pasting may make it long.
+    const std::string_view message = e.what();
+    const std::size_t limit = message.find(" (command: ") == std::string_view::npos ? 2000 : 12000;
+    demand(e.code() != Errc::internal && message.size() < limit, e.what());
   }
   return h.has_value();
 }

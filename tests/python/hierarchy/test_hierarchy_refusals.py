@@ -480,3 +480,12 @@ def test_an_added_path_is_not_its_namesake():
     embedding = Hierarchy.read(io.StringIO("Men > Shoes\nMen > Hats\nWomen > Bags\n")).embed()
     embedding.extend(Hierarchy.read(io.StringIO("path\nWomen > Shoes\n")), add=True)
     assert leaves(embedding.hierarchy) == "Men>Hats Men>Shoes Women>Bags Women>Shoes"
+
+
+def test_advice_does_not_repeat_a_very_long_name(tmp_path):
+    mammal = {"id": "mammal", "child" + "r" * 100_000: [{"id": "dog"}, {"id": "cat"}]}
+    path = tmp_path / "tree.json"
+    path.write_text(json.dumps({"id": "animal", "children": [mammal]}), encoding="utf-8")
+    with pytest.raises(st.Error, match="children= with names that are too long to show") as error:
+        Hierarchy.read(path)
+    assert len(str(error.value)) < 1000
