@@ -13,6 +13,7 @@
 #include "integer_arrays.hpp"
 #include "lists.hpp"
 #include "numpy_calls.hpp"
+#include "objects.hpp"
 #include "rank.hpp"
 #include "tensor_parts.hpp"
 

@@ -17,6 +17,7 @@
 #include "spiraltorch/classify/classifier.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
+#include "system/file.hpp"
 
 // `spiraltorch train` and `spiraltorch predict`: hierarchical text classification.
 namespace spiraltorch::command {

@@ -2,6 +2,7 @@
 #include <memory>
 #include <optional>
 
+#include "base/shown.hpp"
 #include "command/commands.hpp"
 #include "command/files.hpp"
 #include "command/interrupt.hpp"

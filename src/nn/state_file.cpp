@@ -35,6 +35,7 @@
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/stored_numbers.hpp"
+#include "zspace/tape_rows.hpp"
 #include "zspace/tape_step.hpp"
 
 namespace spiraltorch::nn {

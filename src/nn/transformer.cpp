@@ -3,6 +3,7 @@
 #include <cmath>
 #include <utility>
 
+#include "base/type.hpp"
 #include "nn/epilogue.hpp"
 #include "nn/init.hpp"
 #include "ops/attention_parts.hpp"

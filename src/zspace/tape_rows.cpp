@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "base/checks.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/deferred_checks.hpp"

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "spiraltorch/runtime/backend.hpp"
+#include "spiraltorch/runtime/kernel.hpp"
 
 // Each topic registers its kernels in the table that all cards share.
 namespace spiraltorch::gpu {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/shown.hpp"
+#include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/layout_rules.hpp"
 #include "hierarchy/readers.hpp"
 #include "io/word_list.hpp"

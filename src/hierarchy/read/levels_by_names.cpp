@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "hierarchy/read/layout_rules.hpp"
+#include "io/number.hpp"
 
 namespace spiraltorch::read {
 namespace {

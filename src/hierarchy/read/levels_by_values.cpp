@@ -4,6 +4,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/layout_rules.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "spiraltorch/base/text.hpp"

@@ -7,6 +7,7 @@
 #include "base/index.hpp"
 #include "base/strings.hpp"
 #include "hierarchy/name_table.hpp"
+#include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/read/reading_search.hpp"
 #include "spiraltorch/base/error.hpp"

@@ -10,6 +10,7 @@
 #include "base/strings.hpp"
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/read/header.hpp"
+#include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/read/rows.hpp"
 #include "hierarchy/totals.hpp"
 #include "io/number.hpp"

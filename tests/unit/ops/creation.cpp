@@ -8,6 +8,7 @@
 #include <limits>
 #include <vector>
 
+#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 
 namespace spiraltorch {

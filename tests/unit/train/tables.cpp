@@ -7,6 +7,7 @@
 
 #include "arrow_stream.hpp"
 #include "check_error.hpp"
+#include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/embed/points.hpp"
 #include "spiraltorch/nn/detail.hpp"

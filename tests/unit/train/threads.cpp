@@ -16,6 +16,7 @@
 #include "spiraltorch/nn/regularise.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/optim/optimizer.hpp"
+#include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/train/prediction.hpp"
 #include "spiraltorch/train/trainer.hpp"
 
