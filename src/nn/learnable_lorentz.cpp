@@ -3,6 +3,7 @@
 #include <cmath>
 #include <utility>
 
+#include "geometry/layers.hpp"
 #include "nn/log_curvature.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -49,7 +50,6 @@ Tensor LearnableLorentz::to_poincare_tangent(const Tensor& x, const Tensor& v) c
 }
 
 #define LEARNABLE LearnableLorentz
-#include "geometry/layers.hpp"
 #include "nn/learnable_operations.inc"
 #undef LEARNABLE
 

@@ -5,8 +5,8 @@
 #include <map>
 #include <utility>
 
+#include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/layout_rules.hpp"
-#include "io/number.hpp"
 
 namespace spiraltorch::read {
 namespace {
