@@ -134,8 +134,8 @@ CELLS = list(itertools.product(ATTENDING, modes_for_all_pairs(CHOICES)))
 CELLS += itertools.product(OTHERS, PLAIN_MODES)
 
 # The layers whose products follow autocast on every device, and those that do so on a GPU.
-ROUNDING = (ATTENTION, BLOCK, "LorentzLinear", "LorentzConv1d", "LorentzConv2d")
-ROUNDING_ON_A_GPU = ("HyperbolicHead", "LorentzMLR", "PoincareMLR")
+ROUNDING = (ATTENTION, BLOCK, "LorentzLinear", "LorentzConv1d", "LorentzConv2d", "HyperbolicConv2d")
+ROUNDING_ON_A_GPU = ("HyperbolicHead", "HyperbolicMLR", "LorentzMLR", "PoincareMLR")
 
 
 def cells_of(*runs):
