@@ -67,7 +67,7 @@ def assert_agrees(model, compiled, row, batch, backend):
     inputs, before, found = row.inputs_of(batch, LENGTH), copy.deepcopy(model.state_dict()), []
     for call in compiled, model:
         for name, buffer in model.named_buffers():
-            if "running" in name:
+            if "running" in name or name.endswith("num_batches_tracked"):
                 buffer.copy_(before[name])
         given = tuple(x.clone().requires_grad_(x.is_floating_point()) for x in inputs)
         leaves = [x for x in (*model.parameters(), *given) if x.requires_grad]
