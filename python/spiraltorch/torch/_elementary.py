@@ -101,6 +101,15 @@ def unrounded_product(a: Tensor, b: Tensor) -> Tensor:
         return a @ b
 
 
+def unrounded_linear(x: Tensor, weight: Tensor) -> Tensor:
+    """Returns x @ weight.T for a caller that has turned autocast off. It stays off in a compiled
+    backward pass."""
+    if is_compiling() and not is_portable():
+        rows = unrounded_product(x.reshape(-1, x.shape[-1]), weight.T)
+        return rows.reshape(*x.shape[:-1], weight.shape[0])
+    return torch.nn.functional.linear(x, weight)
+
+
 def mixed(x: Tensor, matrix: Tensor, axis: int = -1) -> Tensor:
     """The product of a matrix with the vectors of x along its last axis, or along axis 1."""
     with without_autocast(x):

@@ -9,6 +9,7 @@ import torch
 
 from . import _internals
 from ._curvature import constant, rescaled
+from ._elementary import unrounded_linear, unrounded_product
 from ._formulas import by_formula
 from ._functions import HAS_CUSTOM_OPS, apply, is_compiling
 from ._fused.midpoints import midpoint_on_gpu
@@ -206,4 +207,4 @@ def matvec(rim: Rim, curvature: float | torch.Tensor, m: Any, x: Any) -> torch.T
 
 
 def _product(m: torch.Tensor, v: torch.Tensor) -> torch.Tensor:
-    return torch.nn.functional.linear(v, m) if m.ndim == 2 else (m @ v[..., None]).squeeze(-1)
+    return unrounded_linear(v, m) if m.ndim == 2 else unrounded_product(m, v[..., None]).squeeze(-1)

@@ -150,7 +150,14 @@ def test_an_eager_layer_equals_float64(name, mode):
 
 
 @needs_compiler
-@cells("compiled", 3, ("LorentzMLR", IN_A_CHECKPOINT), ("HyperbolicHead", UNDER_AUTOCAST))
+@cells(
+    "compiled",
+    3,
+    ("LorentzMLR", IN_A_CHECKPOINT),
+    ("HyperbolicHead", UNDER_AUTOCAST),
+    ("HyperbolicHead for inference", UNDER_AUTOCAST),
+    ("PoincareBall.mobius_matvec", UNDER_AUTOCAST),
+)
 def test_a_compiled_layer_equals_float64(name, mode):
     table.check_cell(name, mode)
 

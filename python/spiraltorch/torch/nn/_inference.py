@@ -10,7 +10,7 @@ from torch import Tensor
 from torch.nn import functional
 
 from ..._core import InvalidArgument
-from .._elementary import asinh, at_least, hypot, least_square, norm, sinh
+from .._elementary import asinh, at_least, hypot, least_square, norm, sinh, unrounded_linear
 from .._launch.calls import has_kernel, run, scalar_of
 from .._modes import without_autocast
 from ._layer import checked_tensor
@@ -100,7 +100,7 @@ class InferenceHead(torch.nn.Module):
 
         space = x * factor
         time = hypot(space, 1.0)
-        sines = functional.linear(space, self.normals.to(x.dtype)) + time * self.shifts.to(x.dtype)
+        sines = unrounded_linear(space, self.normals.to(x.dtype)) + time * self.shifts.to(x.dtype)
         logits = asinh(sines) * self.scales.to(x.dtype)
         return logits if gains is None else logits * gains
 

@@ -123,7 +123,8 @@ ATTENDING = {
     "lorentz_attention in float64": partial(attention, compute_dtype=torch.float64),
 }
 OTHERS = {name: row for name, row in LAYERS.items() if name not in ("topk", "HyperbolicEmbedding")}
-OTHERS |= {name: row for name, row in OPERATIONS.items() if name.endswith(("mean", "batches"))}
+WITH_PRODUCTS = "mean", "batches", "matvec"
+OTHERS |= {name: row for name, row in OPERATIONS.items() if name.endswith(WITH_PRODUCTS)}
 for head, inputs in ("HyperbolicHead", "features:bl"), ("LorentzMLR", "point:bl"):
     for half in "float16", "bfloat16":
         row = layer(head, inputs, WIDTH, 3, compute_dtype=getattr(torch, half))
