@@ -290,7 +290,8 @@ LoadReport load_state(Module& module, const StateDict& state, bool strict, std::
     const auto origin = origin_of(*found->second);
     const Tensor value = checked_value(name, parameter, *found->second);
     const bool needs_copy = ops::is_placeholder(parameter) && source == Source::shared;
-    const bool is_initial = origin == nullptr && are_initial;
+    // The zeros of a new head say nothing about a body that has been trained.
+    const bool is_initial = origin == nullptr && are_initial && detail::steps_taken(parameter) == 0;
     changes.push_back({parameter, needs_copy ? value.clone() : value,
                        is_initial ? 0 : steps_after_loading(parameter, origin.get()),
                        coordinates_after_loading(parameter, origin.get())});

@@ -297,6 +297,22 @@ def test_trained_arrays_with_a_bias_of_zeros_are_not_initial():
     assert counts(model) == {600}
 
 
+def test_arrays_with_a_new_hyperbolic_head_leave_a_trained_model_its_encoding():
+    def loader(offset):
+        x = np.linspace(0, 1, 20)
+        return st.dataset.from_table({"x": x + offset, "y": x}, "y").loader().batched(10)
+
+    session = st.SpiralSession(device="cpu", seed=0)
+    model = nn.Sequential(nn.Linear(1, 4), st.PoincareBall().expmap0, nn.PoincareMLR(4, 1))
+    session.trainer().fit(session.prepare_module(model), MSE, loader(0), 1, progress=False)
+    encoding = model.metadata()["table"]
+
+    model[2] = nn.PoincareMLR(4, 1)
+    session.prepare_module(model).load_state_dict(as_arrays(model))
+    session.trainer().fit(model, MSE, loader(0.2), 1, progress=False)
+    assert model.metadata()["table"] == encoding
+
+
 def test_a_model_that_is_reset_to_its_initial_weights_takes_the_new_encoding():
     model = nn.Linear(1, 1)
     initial = {name: value.detach().clone() for name, value in model.state_dict().items()}
