@@ -150,7 +150,8 @@ def sample_of(cells, count):
 def tolerance_of(name, mode, is_gpu):
     """Allows four roundings to the coarsest type in use. Blocks have twice as many steps."""
     kind, types = name.split()[0], []
-    if mode.autocast and kind in ROUNDING + ROUNDING_ON_A_GPU * is_gpu:
+    is_in_ball = name == "HyperbolicConv2d ball"  # there it ignores autocast
+    if mode.autocast and kind in ROUNDING + ROUNDING_ON_A_GPU * is_gpu and not is_in_ball:
         types.append(mode.autocast)
     types += [getattr(torch, word) for word in name.split() if word.endswith("float16")]
     roundings = 8 if kind == BLOCK else 4
