@@ -207,36 +207,12 @@ std::vector<std::string> names_below(std::string_view op, std::string_view prefi
 }
 
 using detail::StateOrigin;
-using GivenTensors = std::map<std::string_view, const Tensor*>;
 
 std::shared_ptr<const StateOrigin> origin_of(const Tensor& value) {
   const auto parameter = Parameter::of(value);
   if (!parameter) return value.impl()->storage->valid_origin();
   return std::make_shared<StateOrigin>(
       StateOrigin{known_steps(*parameter), nullptr, coordinates_of(*parameter)});
-}
-
-// Returns whether tensors without an origin, such as arrays, are initial weights. Each hyperbolic
-// layer begins with a bias or offset of zeros, which its first step changes.
-bool are_initial_weights(const Module& module, const GivenTensors& given) {
-  std::set<std::uintptr_t> zeros;
-  for (const auto& [name, parameter] : module.named_parameters()) {
-    const auto found = given.find(name);
-    if (found == given.end() || origin_of(*found->second) != nullptr) continue;
-    if (found->second->squared_l2_norm() == 0) zeros.insert(parameter.identity());
-  }
-  if (zeros.empty()) return false;
-
-  std::set<bool> have_zeros;
-  const auto add = [&](const Module& layer) {
-    const std::vector<Parameter> own = layer.parameters();
-    if (!layer.layer_spaces().input || own.size() < 2) return;
-    have_zeros.insert(
-        std::ranges::any_of(own, [&](const Parameter& p) { return zeros.contains(p.identity()); }));
-  };
-  add(module);
-  for (const ModulePtr& part : module.descendants()) add(*part);
-  return have_zeros == std::set{true};
 }
 
 // Returns a parameter's count of steps after it has got trained or initial values. A parameter that
@@ -263,7 +239,7 @@ LoadReport load_state(Module& module, const StateDict& state, bool strict, std::
                       Source source) {
   constexpr std::string_view kName = "load_state_dict";
   const NoGrad guard;
-  GivenTensors given;
+  std::map<std::string_view, const Tensor*> given;
   std::vector<std::string> names;
   for (const auto& [name, value] : state) {
     names.push_back(name);
@@ -283,17 +259,14 @@ LoadReport load_state(Module& module, const StateDict& state, bool strict, std::
   };
   std::vector<Change> changes;
   std::set<std::shared_ptr<const Preprocessing>> sources;
-  const bool are_initial = are_initial_weights(module, given);
   for (const auto& [name, parameter] : module.named_parameters()) {
     const auto found = given.find(name);
     if (found == given.end()) continue;
     const auto origin = origin_of(*found->second);
     const Tensor value = checked_value(name, parameter, *found->second);
     const bool needs_copy = ops::is_placeholder(parameter) && source == Source::shared;
-    // The zeros of a new head say nothing about a body that has been trained.
-    const bool is_initial = origin == nullptr && are_initial && detail::steps_taken(parameter) == 0;
     changes.push_back({parameter, needs_copy ? value.clone() : value,
-                       is_initial ? 0 : steps_after_loading(parameter, origin.get()),
+                       steps_after_loading(parameter, origin.get()),
                        coordinates_after_loading(parameter, origin.get())});
     sources.insert(origin != nullptr ? origin->preprocessing : nullptr);
   }

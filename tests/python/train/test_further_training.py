@@ -288,12 +288,13 @@ def test_a_state_carries_its_counts_of_steps(way, count, has_tapes, tmp_path):
     assert counts(new) == {600}
 
 
-def test_trained_arrays_with_a_bias_of_zeros_are_not_initial():
-    trained, model = with_batch_norm(), with_batch_norm()
-    trained[1].requires_grad_(False)
-    trained[0][0].bias.requires_grad_(False).fill_(0)
-    fit(trained)
-    st.SpiralSession(device="cpu").prepare_module(model).load_state_dict(as_arrays(trained))
+@pytest.mark.parametrize("has_trained_body", [False, True])
+def test_arrays_count_as_trained_whatever_their_values(has_trained_body):
+    source, model = prepared(), prepared()
+    if has_trained_body:
+        fit(source)
+        source[2] = nn.PoincareMLR(4, 1)
+    model.load_state_dict(as_arrays(source))
     assert counts(model) == {600}
 
 
