@@ -93,7 +93,8 @@ class _UnroundedProduct(torch.autograd.Function):
 
 
 def unrounded_product(a: Tensor, b: Tensor) -> Tensor:
-    """Returns a @ b for equal leading axes. Both passes keep the operands' type under autocast."""
+    """Returns a @ b for matrices or batches of them, whose leading axes may broadcast. Both passes
+    keep the operands' type under autocast."""
     if is_compiling() and not is_portable():
         product: Tensor = _UnroundedProduct.apply(a, b)
         return product
