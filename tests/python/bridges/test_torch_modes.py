@@ -18,7 +18,7 @@ from torch_mode_table import Mode  # noqa: E402
 from torch_nn_cases import relative_error  # noqa: E402
 from torch_versions import needs_compiler  # noqa: E402
 
-from spiraltorch.torch import nn  # noqa: E402
+from spiraltorch.torch import PoincareBall, nn  # noqa: E402
 from spiraltorch.torch._fused.attention.options import Limits, Sizes, limits_of_projections  # noqa: E402
 from spiraltorch.torch._fused.attention.plan import Facts, plan_by_sizes, plan_of  # noqa: E402
 
@@ -170,6 +170,22 @@ def test_a_compiled_layer_equals_float64(name, mode):
 def test_inductor_compiles_under_autocast(name):
     with config.patch({"cpp.simdlen": 1, "compile_threads": 1}):  # vector code may lack SLEEF
         table.check_cell(name, UNDER_AUTOCAST, backend="inductor")
+
+
+@needs_compiler
+@pytest.mark.parametrize(("matrices", "points"), [((5, 3, 4), (4,)), ((1, 3, 4), (2, 5, 4))])
+def test_a_compiled_product_sums_the_gradients_of_broadcast_operands(matrices, points):
+    def gradients(matvec, dtype):
+        torch.manual_seed(0)
+        leaves = [(0.2 * torch.randn(s)).to(dtype).requires_grad_() for s in (matrices, points)]
+        with torch.autocast("cpu", torch.bfloat16):
+            result = matvec(*leaves)
+        return [g.float() for g in torch.autograd.grad(result.sin().sum(), leaves)]
+
+    matvec = PoincareBall().mobius_matvec
+    torch.compiler.reset()
+    compiled = torch.compile(matvec, backend="aot_eager", fullgraph=True)
+    torch.testing.assert_close(gradients(compiled, torch.float32), gradients(matvec, torch.float64))
 
 
 def gradients_of(call, x, leaves):
