@@ -38,8 +38,8 @@ Indices indices_in(const char* op, const Hierarchy& h, nb::handle nodes, bool by
   Indices out;
   while (out.size() < all.size()) {
     const auto first = static_cast<Py_ssize_t>(out.size());
-    const auto batch =
-        nb::steal<nb::list>(PyList_GetSlice(all.ptr(), first, first + std::ssize(converted)));
+    const auto batch = nb::borrow<nb::list>(
+        owned(PyList_GetSlice(all.ptr(), first, first + std::ssize(converted))));
     names.clear();
     for (const nb::handle node : batch) {
       std::string& text = converted[names.size()];

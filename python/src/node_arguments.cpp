@@ -46,5 +46,5 @@ nb::object array_like(nb::handle a, nb::handle b, const nb::bytes& values, const
   if (is_array(a) || is_array(b)) {
     return nb::module_::import_("numpy").attr("frombuffer")(values, format).attr("copy")();
   }
-  return nb::steal(PyMemoryView_FromObject(values.ptr())).attr("cast")(format).attr("tolist")();
+  return owned(PyMemoryView_FromObject(values.ptr())).attr("cast")(format).attr("tolist")();
 }
