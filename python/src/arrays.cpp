@@ -286,13 +286,13 @@ std::optional<std::size_t> axes_of(nb::handle object) {
   return {};
 }
 
-std::optional<std::vector<double>> try_numbers(const char* op, nb::handle object) {
+std::optional<ArrayNumbers> try_numbers(const char* op, nb::handle object) {
   const auto array = try_read(op, object);
   if (!array) return {};
   const ArrayView view = view_of(op, *array);
   std::vector<double> out(static_cast<std::size_t>(view.rows * view.cols));
   copied(view, [&] { st::copy_array(view, out); });
-  return out;
+  return ArrayNumbers{std::move(out), view.rows};
 }
 
 std::optional<st::Tensor> try_tensor(const char* op, nb::handle object, st::Shape shape,

@@ -31,9 +31,15 @@
 [[nodiscard]] std::vector<std::complex<float>> complex_numbers(const char* op, nb::handle object,
                                                                std::int64_t count);
 
+/// The elements of an array in row-major order. An array with fewer than two axes has one row.
+struct ArrayNumbers {
+  std::vector<double> values{};
+  std::int64_t rows = 1;
+};
+
 /// The numbers of an array, and a new tensor of `shape` from one whose elements fit there as they
 /// lie; nothing for other objects.
-[[nodiscard]] std::optional<std::vector<double>> try_numbers(const char* op, nb::handle object);
+[[nodiscard]] std::optional<ArrayNumbers> try_numbers(const char* op, nb::handle object);
 [[nodiscard]] std::optional<st::Tensor> try_tensor(const char* op, nb::handle object,
                                                    st::Shape shape, st::TensorOptions options);
 

@@ -101,7 +101,7 @@ std::vector<double> numbers_in(const char* op, nb::handle object,
 std::vector<double> numbers(const char* op, nb::handle object, std::optional<std::int64_t> count) {
   const nb::object plain = unframed(object);
   auto array = try_numbers(op, plain);
-  std::vector<double> out = array ? *std::move(array) : numbers_in(op, plain, count);
+  std::vector<double> out = array ? std::move(array->values) : numbers_in(op, plain, count);
   if (count && !std::cmp_equal(out.size(), *count)) {
     st::fail(st::Errc::length_mismatch, op,
              st::text("values: got ", out.size(), ", expected ", *count));

@@ -1,8 +1,8 @@
 #include "point_rows.hpp"
 
-#include <optional>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <utility>
 #include <vector>
 
 #include "arrays.hpp"
@@ -12,14 +12,6 @@
 using st::search::PointRows;
 
 namespace {
-
-// Returns the number of rows in an array's shape, or nullopt for an object without a shape.
-std::optional<std::int64_t> rows_of(nb::handle object) {
-  nb::object shape = nb::getattr(object, "shape", nb::none());
-  if (PyCallable_Check(shape.ptr()) != 0) shape = shape();
-  if (!nb::isinstance<nb::tuple>(shape)) return {};
-  return nb::len(shape) == 2 ? nb::cast<std::int64_t>(shape[0]) : 1;
-}
 
 PointRows of_sequence(const char* op, nb::handle object) {
   const auto items = nb::cast<std::vector<nb::object>>(nb::list(object));
@@ -67,11 +59,7 @@ PointRows points_of(const char* op, nb::handle object) {
   if (const nb::object array = unframed(object); !array.type().is(object.type())) {
     return points_of(op, array);
   }
-  if (auto values = try_numbers(op, object)) {
-    auto rows = rows_of(object);
-    if (!rows) rows = rows_of(nb::steal(PyMemoryView_FromObject(object.ptr())));
-    return {*std::move(values), rows.value_or(1)};
-  }
+  if (auto array = try_numbers(op, object)) return {std::move(array->values), array->rows};
   if (!is_sequence(object) && nb::hasattr(object, "__array__")) {
     const nb::object array = object.attr("__array__")();
     if (!array.type().is(object.type())) return points_of(op, array);

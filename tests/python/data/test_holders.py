@@ -26,6 +26,19 @@ COLUMN_NAMES = {"dataset.from_table-skip", "dataset.from_csv-inputs", "dataset.f
 BY_LABEL = {"CrossEntropy.__init__-class_weights", "Hierarchy.from_parents-parents"}
 
 
+class OnlyDLPack:
+    """An array that has no shape, buffer, length or items."""
+
+    def __init__(self, values):
+        self.array = np.array(values)
+
+    def __dlpack__(self, **options):
+        return self.array.__dlpack__(**options)
+
+    def __dlpack_device__(self):
+        return self.array.__dlpack_device__()
+
+
 def with_indexes(clean):
     """The same rows with the indexes that sorting, filtering and labelling leave."""
     count = len(clean)
@@ -50,6 +63,8 @@ def holders_of_items(items):
         holders["Polars"] = pl.Series(items)
         holders["Arrow"] = pa.array(items)
         holders["Arrow, chunks"] = pa.chunked_array([items[:1], items[1:]])
+    if isinstance(items[0], int | float):
+        holders["DLPack"] = OnlyDLPack(items)
     if isinstance(items[0], str):  # the name of a column is none of its values
         holders["one column of pandas"] = pd.DataFrame({items[-1]: items})
     return holders
@@ -68,6 +83,8 @@ def holders_of_rows(rows):
     holders = {"NumPy": np.array(rows), "NumPy, objects": np.array(rows, dtype=object)}
     holders["column of vectors"] = with_indexes(pd.Series(rows))["pandas, sorted"]
     holders["rows of a frame"] = [pd.Series(row, range(len(row))[::-1]) for row in rows]
+    if isinstance(rows[0][0], int | float):
+        holders["DLPack"] = OnlyDLPack(rows)
     if isinstance(rows[0][0], complex):
         return holders | with_indexes(pd.DataFrame(rows))
     columns = {f"c{j}": list(column) for j, column in enumerate(zip(*rows, strict=True))}

@@ -8,6 +8,7 @@ import operator
 import pickle
 
 import numpy as np
+import pyarrow as pa
 import pytest
 
 import spiraltorch as st
@@ -233,6 +234,15 @@ def test_samples_of_arrays_without_ndim():
     column = np.array([[1], [2]], np.float32)
     for flat in ([1, 2], array.array("f", [1, 2]), Foreign(column[:, 0]), range(1, 3)):
         assert loss(column, flat).item() == 0
+
+
+def test_points_of_arrays_without_a_shape_or_a_buffer():
+    index = st.search.Index(Foreign(np.array([[0.0, 0.0], [0.5, 0.0], [0.0, 0.9]])))
+    assert (len(index), index.width) == (3, 2)
+    for origin in Foreign(np.zeros(2)), pa.array([0.0, 0.0]):
+        names, distances = zip(*index.within(origin, 2.0), strict=True)
+        assert names == ("0", "1")
+        assert distances == pytest.approx((0, 2 * np.arctanh(0.5)))
 
 
 def test_dates_are_named():
