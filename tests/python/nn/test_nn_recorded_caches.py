@@ -105,7 +105,7 @@ def test_a_table_that_grows_with_the_rows_is_refused(tmp_path):
 
 def test_a_constant_is_held_once_however_often_it_is_used(tmp_path):
     def peak(steps):
-        fixed = st.Tensor.randn(1, 20_000)
+        fixed = st.Tensor.randn(1, 200_000)  # far larger than the records of the steps
         model = nn.Lambda(lambda x: sum((x * fixed).sum(axis=1) for _ in range(steps)))
         tracemalloc.start()
         model.save(tmp_path / "model", example=features(1, 1))
