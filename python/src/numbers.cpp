@@ -80,18 +80,19 @@ std::vector<double> numbers_in(const char* op, nb::handle object,
     st::fail(st::Errc::length_mismatch, op,
              st::text("values: got ", nb::len(object), ", expected ", *count));
   }
-  const nb::object fast = nb::steal(PySequence_Tuple(object.ptr()));
+  // A list reserves the whole length first, so it fails at once. A tuple may grow item by item.
+  const nb::object fast = nb::steal(PySequence_List(object.ptr()));
   if (!fast.is_valid() && PyErr_ExceptionMatches(PyExc_MemoryError) != 0) {
     PyErr_Clear();
     st::fail(st::Errc::out_of_memory, op,
              "values: got a longer sequence than memory holds, expected a shorter one");
   }
   if (!fast.is_valid()) nb::raise_python_error();
-  const Py_ssize_t size = PyTuple_Size(fast.ptr());
+  const Py_ssize_t size = PyList_Size(fast.ptr());
   std::vector<double> out;
   out.reserve(static_cast<std::size_t>(size));
   for (Py_ssize_t i = 0; i < size; ++i) {
-    out.push_back(number(op, PyTuple_GetItem(fast.ptr(), i)));
+    out.push_back(number(op, PyList_GetItem(fast.ptr(), i)));
   }
   return out;
 }

@@ -50,24 +50,25 @@ namespace {
 bool is_plain(PyObject* seq) { return PyList_CheckExact(seq) != 0 || PyTuple_CheckExact(seq) != 0; }
 
 // Returns a sequence's items in iteration order, or null for other objects. Mappings and frames are
-// excluded, since they would yield their keys or columns.
-object tuple_of(handle source) noexcept {
+// excluded, since they would yield their keys or columns. Unlike a tuple, a list reserves the whole
+// length first in every Python, so a sequence that is too long for memory fails at once.
+object list_of(handle source) noexcept {
   try {
     const bool is_mapping = hasattr(source.type(), "keys") &&
                             isinstance(source, module_::import_("collections.abc").attr("Mapping"));
     if (!::is_sequence(source) || is_frame(source) || is_mapping) return {};
-    return owned(PySequence_Tuple(without_arrow(source).ptr()));
+    return owned(PySequence_List(without_arrow(source).ptr()));
   } catch (const std::exception&) {
     return {};
   }
 }
 
-// Calls `get` with a tuple of the items. Unless `get` sets `*temp` itself, the tuple is stored
+// Calls `get` with a list of the items. Unless `get` sets `*temp` itself, the list is stored
 // there to keep it alive.
 template <class Get>
-PyObject** with_tuple(PyObject* seq, PyObject** temp, const Get& get) noexcept {
+PyObject** with_list(PyObject* seq, PyObject** temp, const Get& get) noexcept {
   *temp = nullptr;
-  object items = PySequence_Check(seq) != 0 ? tuple_of(seq) : object();
+  object items = PySequence_Check(seq) != 0 ? list_of(seq) : object();
   if (!items.is_valid()) return nullptr;
   PyObject** out = get(items.ptr());
   if (out != nullptr && *temp == nullptr) *temp = items.release().ptr();
@@ -79,7 +80,7 @@ PyObject** with_tuple(PyObject* seq, PyObject** temp, const Get& get) noexcept {
 PyObject** seq_get(PyObject* seq, std::size_t* size, PyObject** temp) noexcept {
   if (is_plain(seq)) return plain_seq_get(seq, size, temp);
   *size = 0;
-  return with_tuple(seq, temp, [&](PyObject* items) { return plain_seq_get(items, size, temp); });
+  return with_list(seq, temp, [&](PyObject* items) { return plain_seq_get(items, size, temp); });
 }
 
 PyObject** seq_get_with_size(PyObject* seq, std::size_t size, PyObject** temp) noexcept {
@@ -89,8 +90,8 @@ PyObject** seq_get_with_size(PyObject* seq, std::size_t size, PyObject** temp) n
     *temp = nullptr;
     return nullptr;
   }
-  return with_tuple(seq, temp,
-                    [&](PyObject* items) { return plain_seq_get_with_size(items, size, temp); });
+  return with_list(seq, temp,
+                   [&](PyObject* items) { return plain_seq_get_with_size(items, size, temp); });
 }
 
 }  // namespace nanobind::detail

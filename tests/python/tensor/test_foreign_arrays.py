@@ -245,6 +245,26 @@ def test_points_of_arrays_without_a_shape_or_a_buffer():
         assert distances == pytest.approx((0, 2 * np.arctanh(0.5)))
 
 
+def test_a_sequence_that_is_too_long_for_memory_is_refused_without_being_read():
+    read = []
+
+    class Huge:
+        def __len__(self):
+            return 2**62
+
+        def __getitem__(self, position):
+            read.append(position)
+            if len(read) > 1000:
+                raise IndexError(position)
+            return 0
+
+    index = st.search.Index([[0.0, 0.0]])
+    for call in st.Tensor.from_array, lambda rows: index.nearest([0.0, 0.0], 1, rows=rows):
+        with pytest.raises((st.Error, TypeError)):
+            call(Huge())
+    assert len(read) < 10
+
+
 def test_dates_are_named():
     with pytest.raises(st.DTypeError, match="datetime64"):
         st.Tensor(np.array(["2020-01-01"], "M8[D]"))
