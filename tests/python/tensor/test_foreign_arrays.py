@@ -8,7 +8,6 @@ import operator
 import pickle
 
 import numpy as np
-import pyarrow as pa
 import pytest
 
 import spiraltorch as st
@@ -237,6 +236,7 @@ def test_samples_of_arrays_without_ndim():
 
 
 def test_points_of_arrays_without_a_shape_or_a_buffer():
+    pa = pytest.importorskip("pyarrow")
     index = st.search.Index(Foreign(np.array([[0.0, 0.0], [0.5, 0.0], [0.0, 0.9]])))
     assert (len(index), index.width) == (3, 2)
     for origin in Foreign(np.zeros(2)), pa.array([0.0, 0.0]):
