@@ -17,6 +17,7 @@ import polars as pl
 import pyarrow as pa
 import pytest
 from holder_calls import FILES, WITHOUT_LISTS, discover, example_of, made, outcome
+from only_dlpack import OnlyDLPack
 
 import spiraltorch as st
 
@@ -24,19 +25,6 @@ PARAMETERS = [found for found in discover() if not WITHOUT_LISTS.match(found.whe
 COLUMN_NAMES = {"dataset.from_table-skip", "dataset.from_csv-inputs", "dataset.from_arrow-targets"}
 # Item i belongs to class or node i, so the labels of a Series count.
 BY_LABEL = {"CrossEntropy.__init__-class_weights", "Hierarchy.from_parents-parents"}
-
-
-class OnlyDLPack:
-    """An array that has no shape, buffer, length or items."""
-
-    def __init__(self, values):
-        self.array = np.array(values)
-
-    def __dlpack__(self, **options):
-        return self.array.__dlpack__(**options)
-
-    def __dlpack_device__(self):
-        return self.array.__dlpack_device__()
 
 
 def with_indexes(clean):
@@ -64,7 +52,7 @@ def holders_of_items(items):
         holders["Arrow"] = pa.array(items)
         holders["Arrow, chunks"] = pa.chunked_array([items[:1], items[1:]])
     if isinstance(items[0], int | float):
-        holders["DLPack"] = OnlyDLPack(items)
+        holders["DLPack"] = OnlyDLPack(np.array(items))
     if isinstance(items[0], str):  # the name of a column is none of its values
         holders["one column of pandas"] = pd.DataFrame({items[-1]: items})
     return holders
@@ -84,7 +72,7 @@ def holders_of_rows(rows):
     holders["column of vectors"] = with_indexes(pd.Series(rows))["pandas, sorted"]
     holders["rows of a frame"] = [pd.Series(row, range(len(row))[::-1]) for row in rows]
     if isinstance(rows[0][0], int | float):
-        holders["DLPack"] = OnlyDLPack(rows)
+        holders["DLPack"] = OnlyDLPack(np.array(rows))
     if isinstance(rows[0][0], complex):
         return holders | with_indexes(pd.DataFrame(rows))
     columns = {f"c{j}": list(column) for j, column in enumerate(zip(*rows, strict=True))}

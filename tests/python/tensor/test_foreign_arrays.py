@@ -9,6 +9,7 @@ import pickle
 
 import numpy as np
 import pytest
+from only_dlpack import OnlyDLPack
 
 import spiraltorch as st
 
@@ -212,34 +213,21 @@ def test_masks_and_indices_go_everywhere():
     assert numpy.asarray(indices).dtype == np.int32
 
 
-class Foreign:
-    """An array that says its shape by DLPack alone."""
-
-    def __init__(self, held):
-        self.held = held
-
-    def __dlpack__(self, **options):
-        return self.held.__dlpack__(**options)
-
-    def __dlpack_device__(self):
-        return self.held.__dlpack_device__()
-
-
 def test_samples_of_arrays_without_ndim():
     polars = pytest.importorskip("polars")
     loss = st.nn.MeanSquaredError()
-    for same in (Foreign(A), polars.DataFrame({"a": A[:, 0], "b": A[:, 1]})):
+    for same in (OnlyDLPack(A), polars.DataFrame({"a": A[:, 0], "b": A[:, 1]})):
         assert loss(A * 0, same).item() == loss(A * 0, A).item()
     column = np.array([[1], [2]], np.float32)
-    for flat in ([1, 2], array.array("f", [1, 2]), Foreign(column[:, 0]), range(1, 3)):
+    for flat in ([1, 2], array.array("f", [1, 2]), OnlyDLPack(column[:, 0]), range(1, 3)):
         assert loss(column, flat).item() == 0
 
 
 def test_points_of_arrays_without_a_shape_or_a_buffer():
     pa = pytest.importorskip("pyarrow")
-    index = st.search.Index(Foreign(np.array([[0.0, 0.0], [0.5, 0.0], [0.0, 0.9]])))
+    index = st.search.Index(OnlyDLPack(np.array([[0.0, 0.0], [0.5, 0.0], [0.0, 0.9]])))
     assert (len(index), index.width) == (3, 2)
-    for origin in Foreign(np.zeros(2)), pa.array([0.0, 0.0]):
+    for origin in OnlyDLPack(np.zeros(2)), pa.array([0.0, 0.0]):
         names, distances = zip(*index.within(origin, 2.0), strict=True)
         assert names == ("0", "1")
         assert distances == pytest.approx((0, 2 * np.arctanh(0.5)))

@@ -5,6 +5,7 @@ import operator
 
 import numpy as np
 import pytest
+from only_dlpack import OnlyDLPack
 
 import spiraltorch as st
 
@@ -206,28 +207,15 @@ def test_tensors_of_arrays_and_lists():
     assert ([[1, 1]] @ x).tolist() == ([[1, 1]] @ a).tolist()
 
 
-class Foreign:
-    """An array of a library that has nothing to do with NumPy's functions."""
-
-    def __init__(self, array):
-        self.array = array
-
-    def __dlpack__(self, **options):
-        return self.array.__dlpack__(**options)
-
-    def __dlpack_device__(self):
-        return self.array.__dlpack_device__()
-
-
 def test_arrays_of_other_libraries():
     a = np.arange(1, 5, dtype=np.float32).reshape(2, 2)
-    x, other = st.Tensor(a), Foreign(a)
+    x, other = st.Tensor(a), OnlyDLPack(a)
     assert (x + other).tolist() == (other + x).tolist() == (a + a).tolist()
     assert (x @ other).tolist() == (other @ x).tolist() == (a @ a).tolist()
     assert (x >= other).all()
     assert not (x < other).any()
     assert st.topk(other, 1).indices.tolist() == [[1], [1]]
-    assert x[Foreign(np.array([1]))].tolist() == [[3, 4]]
+    assert x[OnlyDLPack(np.array([1]))].tolist() == [[3, 4]]
 
 
 def test_columns_of_frames_select_rows():
