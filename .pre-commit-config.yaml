@@ -3,7 +3,7 @@ repos:
     hooks:
       - id: clang-format
         name: clang-format
-        entry: clang-format -i
+        entry: clang-format-22 -i
         language: system
         types_or: [c++]
       - id: check-tree

@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 . tools/dev_build.sh
 ensure_linters
 
-clang_format() { git ls-files '*.cpp' '*.hpp' | xargs -n 8 -P "$(nproc)" clang-format "$@"; }
+clang_format() { git ls-files '*.cpp' '*.hpp' | xargs -n 8 -P "$(nproc)" clang-format-22 "$@"; }
 
 if [ "${1:-}" = --fix ]; then
   clang_format -i

@@ -157,24 +157,20 @@ struct Bench {
     const std::string shape = " 1000000x" + std::to_string(cols);
     const Tensor x = points(kDrawn, cols, 2);
     const Tensor y = points(kDrawn, cols, 3);
-    both_ways(
-        "dist" + shape, [&](auto& a, auto& b) { return ball.dist(a, b); }, x, y);
+    both_ways("dist" + shape, [&](auto& a, auto& b) { return ball.dist(a, b); }, x, y);
     both_ways(
         "expmap" + shape, [&](auto& a, auto& v) { return ball.expmap(a, v); }, x, steps(cols, 2));
-    both_ways(
-        "logmap" + shape, [&](auto& a, auto& b) { return ball.logmap(a, b); }, x, y);
+    both_ways("logmap" + shape, [&](auto& a, auto& b) { return ball.logmap(a, b); }, x, y);
     const st::Lorentz hyperboloid(-1.0);
     both_ways(
         "Lorentz dist" + shape, [&](auto& a, auto& b) { return hyperboloid.dist(a, b); },
         ball.to_lorentz(x), ball.to_lorentz(y));
     const Tensor all = repeated(x);
-    time(
-        "gyromidpoint" + shape, [&] { static_cast<void>(ball.gyromidpoint(all)); }, all.size());
+    time("gyromidpoint" + shape, [&] { static_cast<void>(ball.gyromidpoint(all)); }, all.size());
     st::nn::Parameter table(all, ball);
     table.set_grad(repeated(y));
     st::optim::RiemannianAdam adam(std::vector{table});
-    time(
-        "RiemannianAdam" + shape, [&] { adam.step_finite(); }, 5 * all.size() + 2 * kRows);
+    time("RiemannianAdam" + shape, [&] { adam.step_finite(); }, 5 * all.size() + 2 * kRows);
   }
 
   void all_pairs(std::int64_t cols) const {

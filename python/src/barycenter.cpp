@@ -102,12 +102,12 @@ AnyDict barycenter_dict(const LazyBarycenter& lazy) {
 }
 
 template <class T>
-auto of_stage(T st::BarycenterIntermediate::*member, bool energies = false) {
+auto of_stage(T st::BarycenterIntermediate::* member, bool energies = false) {
   return [=](const LazyStage& stage) -> T { return stage.get(energies).*member; };
 }
 
 template <class T>
-auto of_result(T st::ZSpaceBarycenter::*member, bool energies = false) {
+auto of_result(T st::ZSpaceBarycenter::* member, bool energies = false) {
   return [=](LazyBarycenter& b) -> T {
     return b.with({.stages = false, .energies = energies}).*member;
   };

@@ -390,9 +390,8 @@ void bind_prediction(Class& c) {
         Inputs in("predict_many", self);
         const auto rows = in.texts.rows(texts);
         const auto features = in.features.numbers(numbers);
-        const st::PathAnswers all = asked(self, [&](auto& copy) {
-          return copy.predict_many(rows, {features, threshold});
-        });
+        const st::PathAnswers all =
+            asked(self, [&](auto& copy) { return copy.predict_many(rows, {features, threshold}); });
         return IndexedAnswers{
             all, nb::hasattr(texts, "iloc") ? nb::getattr(texts, "index") : nb::none()};
       },
@@ -591,8 +590,7 @@ void bind_storing(Class& c) {
     new (&self) PathClassifier(PathClassifier::from_bytes(bytes));
   });
   c.def("__copy__", [](const PathClassifier& self) { return self; });
-  c.def(
-      "__deepcopy__", [](const PathClassifier& self, GivenMemo) { return self; }, "memo"_a);
+  c.def("__deepcopy__", [](const PathClassifier& self, GivenMemo) { return self; }, "memo"_a);
 }
 
 }  // namespace

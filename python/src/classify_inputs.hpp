@@ -13,7 +13,7 @@
 class InputReader {
  public:
   InputReader(const char* op, const char* what, const st::PathClassifier& classifier,
-              std::vector<std::string> st::PathColumnNames::*trained)
+              std::vector<std::string> st::PathColumnNames::* trained)
       : op_(op), what_(what), classifier_(classifier), trained_(trained) {}
 
   [[nodiscard]] std::vector<std::string> row(nb::handle given);
@@ -30,7 +30,7 @@ class InputReader {
 
   const char *op_, *what_;
   st::PathClassifier classifier_;
-  std::vector<std::string> st::PathColumnNames::*trained_;
+  std::vector<std::string> st::PathColumnNames::* trained_;
   nb::object matcher_;  // created on first use
 };
 

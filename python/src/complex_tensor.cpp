@@ -179,8 +179,7 @@ void bind_exchange(nb::class_<ComplexTensor>& c) {
   c.def("__getstate__", get_state);
   c.def("__setstate__", set_state);
   c.def("__copy__", [](const ComplexTensor& z) { return z; });
-  c.def(
-      "__deepcopy__", [](const ComplexTensor& z, GivenMemo) { return z.clone(); }, "memo"_a);
+  c.def("__deepcopy__", [](const ComplexTensor& z, GivenMemo) { return z.clone(); }, "memo"_a);
   c.def(
       "__dlpack__",
       [](const ComplexTensor& z, nb::kwargs options) {
@@ -192,7 +191,7 @@ void bind_exchange(nb::class_<ComplexTensor>& c) {
   c.def("__dlpack_device__", [](const ComplexTensor&) { return std::pair(1, 0); });
   c.def_prop_ro("__array_interface__", array_interface);
   c.def_prop_ro(
-      "dtype", [](const ComplexTensor&) -> Result<"spiraltorch.typing.ComplexType"> {
+      "dtype", [](const ComplexTensor&)->Result<"spiraltorch.typing.ComplexType"> {
         return numpy_type("complex64");
       },
       "complex64, as NumPy has it.");
@@ -242,7 +241,7 @@ void bind_arithmetic(nb::class_<ComplexTensor>& c) {
       nb::is_operator(), nb::sig(operator_signature("__rtruediv__").c_str()));
   def("__matmul__", &ComplexTensor::matmul, "__rmatmul__", false);
   c.def(
-      "div", [](const ComplexTensor& a, GivenOther b) -> Result<"ComplexTensor"> {
+      "div", [](const ComplexTensor& a, GivenOther b)->Result<"ComplexTensor"> {
         const nb::object out = divide(a, b);
         if (out.is(not_implemented())) {
           throw nb::type_error("[div] other: expected a complex tensor or number");

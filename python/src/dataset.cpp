@@ -227,7 +227,7 @@ void bind_iterator(nb::module_& m) {
       "where rows are weighted.",
       nb::type_slots(slots<PyDataIterator>))
       .def(
-          "__iter__", [](nb::handle self) -> Result<"DataIterator"> { return nb::borrow(self); })
+          "__iter__", [](nb::handle self)->Result<"DataIterator"> { return nb::borrow(self); })
       .def("__next__", &PyDataIterator::next)
       .def("close", &PyDataIterator::close,
            "Ends the epoch; no thread of it is left when this returns.");
@@ -355,8 +355,7 @@ void bind_loader(nb::module_& m) {
                                   d.functions);
       },
       "epoch"_a, "The batches of an epoch, the counter untouched.");
-  c.def(
-      "__repr__", [](const PyDataLoader& d) { return d.loader.repr(); }, Unlocked());
+  c.def("__repr__", [](const PyDataLoader& d) { return d.loader.repr(); }, Unlocked());
   c.def("__getstate__", loader_state);
   c.def("__setstate__", set_loader_state);
 }

@@ -176,9 +176,8 @@ void bind_training(nb::module_& m) {
       .def(
           "distribute",
           [](st::ModuleTrainer& self, const Communicator& comm, std::int64_t bucket_bytes,
-             std::optional<AboveBand> compression, bool shard) {
-            self.distribute(comm, {bucket_bytes, compression, shard});
-          },
+             std::optional<AboveBand> compression,
+             bool shard) { self.distribute(comm, {bucket_bytes, compression, shard}); },
           "comm"_a, nb::kw_only(),
           "bucket_bytes"_a = st::distributed::DistributeOptions().bucket_bytes,
           "compression"_a = nb::none(), "shard"_a = true,

@@ -13,7 +13,7 @@ namespace {
 template <class T, class Value>
 struct Setting {
   const char* name;
-  Value T::*member;
+  Value T::* member;
   const char* help;
 };
 template <class T, class Value>

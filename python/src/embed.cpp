@@ -158,8 +158,7 @@ void bind_results(nb::module_& m) {
 // out no longer than it lives.
 auto cached_names(const HierarchyEmbedding& e) {
   const HierarchyEmbedding now(e);
-  return cached(
-      e, "names", [&] { return now.names(); }, st::detail::names_owner(now));
+  return cached(e, "names", [&] { return now.names(); }, st::detail::names_owner(now));
 }
 
 auto cached_labels(const HierarchyEmbedding& e) {
@@ -215,8 +214,7 @@ void bind_use(nb::class_<HierarchyEmbedding>& c) {
                 "are provably their nearest nodes. None for a trained one.");
   c.def_prop_ro("is_fitted", &HierarchyEmbedding::is_fitted, "Whether there are vectors.");
   c.def_prop_ro("options", options_of, "What it was made with; None follows from the nodes.");
-  c.def_prop_ro(
-      "dim", [](const HierarchyEmbedding& e) { return e.options().dim; }, "Dimensions.");
+  c.def_prop_ro("dim", [](const HierarchyEmbedding& e) { return e.options().dim; }, "Dimensions.");
   c.def_prop_ro(
       "curvature", [](const HierarchyEmbedding& e) { return e.options().curvature; },
       "Curvature of the ball.");

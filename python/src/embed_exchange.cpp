@@ -66,13 +66,13 @@ void bind_embed_exchange(nb::class_<HierarchyEmbedding>& c) {
                 "spiraltorch.typing.FloatArray"));
   refuse_numbers(c);
   c.def(
-      "numpy", [](nb::handle self) -> Result<"spiraltorch.typing.FloatArray"> {
+      "numpy", [](nb::handle self)->Result<"spiraltorch.typing.FloatArray"> {
         return array_of(self, nb::args(), nb::kwargs());
       },
       "A copy of the coordinates that queries use, as a NumPy array of float64.");
   c.def(
       "to_torch",
-      [](nb::handle self, bool freeze) -> Result<"spiraltorch.torch.HyperbolicEmbedding"> {
+      [](nb::handle self, bool freeze)->Result<"spiraltorch.torch.HyperbolicEmbedding"> {
         return nb::module_::import_("spiraltorch.torch")
             .attr("embedding_module")(self, "freeze"_a = freeze);
       },

@@ -123,7 +123,7 @@ AnyResult common_ancestors(const Hierarchy& h, GivenNodeList a, GivenNodeList b,
   NameCache cache{h};
   nb::list out;
   for (const Indices& found :
-       pairs.run([&](const auto&x, const auto&y) { return h.lowest_common_ancestors(x, y); })) {
+       pairs.run([&](const auto& x, const auto& y) { return h.lowest_common_ancestors(x, y); })) {
     out.append(by_index ? nb::cast(found) : nb::object(cache.names(found)));
   }
   return pairs.is_one() ? nb::object(out[0]) : nb::object(out);
@@ -211,8 +211,7 @@ void bind_lookups(nb::class_<Hierarchy>& c) {
       },
       "nodes"_a, "Returns the `index` of each of many nodes, for queries with by_index=True.");
   c.def(
-      "resolve",
-      [](const Hierarchy& h, const NodeArgument& text) -> Result<"list[tuple[str, str]]"> {
+      "resolve", [](const Hierarchy& h, const NodeArgument& text)->Result<"list[tuple[str, str]]"> {
         constexpr std::array kKinds{"id", "label", "synonym", "path"};
         nb::list out;
         for (const auto& [node, kind] :
@@ -250,7 +249,7 @@ void bind_lookups(nb::class_<Hierarchy>& c) {
       "Up to k nodes whose label or synonym resembles the text, best first. Tolerates case and "
       "typos.");
   c.def(
-      "problems", [](const Hierarchy& h) -> Result<"list[dict[str, typing.Any]]"> {
+      "problems", [](const Hierarchy& h)->Result<"list[dict[str, typing.Any]]"> {
         nb::list out;
         for (const auto& [kind, nodes, message] : unlocked([&] { return h.problems(); })) {
           out.append(nb::handle(nb::dict().type())("kind"_a = kind, "nodes"_a = nodes,
@@ -293,7 +292,7 @@ void bind_concepts(nb::class_<Hierarchy>& c) {
       "Returns the source's full description of a node: labels and definitions in all languages, "
       "notations, schemes and other statements.");
   c.def(
-      "schemes", [](const Hierarchy& h) -> Result<"list[spiraltorch.hierarchy.Concept]"> {
+      "schemes", [](const Hierarchy& h)->Result<"list[spiraltorch.hierarchy.Concept]"> {
         nb::list out;
         for (const st::Concept& scheme : unlocked([&] { return h.schemes(); }))
           out.append(python_concept(scheme));
@@ -310,8 +309,8 @@ void bind_concepts(nb::class_<Hierarchy>& c) {
 void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
   using Diff = st::HierarchyDiff;
   auto c = nb::class_<Diff>(m, "HierarchyDiff", "The changes between two versions of a hierarchy.");
-  const auto list = [&](const char* kind, std::vector<std::string> Diff::*names,
-                        Hierarchy Diff::*in, const char* doc) {
+  const auto list = [&](const char* kind, std::vector<std::string> Diff::* names,
+                        Hierarchy Diff::* in, const char* doc) {
     c.def_prop_ro(
         kind, [=](const Diff& d) { return names_at(d.*in, (d.*in).indices(d.*names)); }, doc);
   };
@@ -325,7 +324,7 @@ void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
            "For two SKOS files, each scheme or collection whose own statements differ, with the "
            "properties of those statements.");
   c.def_prop_ro(
-      "replaced_by", [](const Diff& d) -> Result<"dict[str, list[str]]"> {
+      "replaced_by", [](const Diff& d)->Result<"dict[str, list[str]]"> {
         nb::dict out;
         for (const st::NodeChange& change : d.changes) {
           const Indices others = d.replacements(change);

@@ -99,7 +99,7 @@ void bind_mask(nb::module_& m) {
       ">>> x = Tensor(1, 3, [1.0, -2.0, 3.0])\n>>> x[x > 0].tolist()\n[1.0, 3.0]");
   c.def_prop_ro(
       "dtype",
-      [](const Mask&) -> Result<"spiraltorch.typing.BoolType"> { return numpy_type("bool"); },
+      [](const Mask&)->Result<"spiraltorch.typing.BoolType"> { return numpy_type("bool"); },
       "The NumPy dtype bool.");
   bind_reductions(c);
   def_reshaping(c);

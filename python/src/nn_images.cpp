@@ -73,14 +73,12 @@ std::pair<std::int64_t, std::int64_t> as_pair(Pixels size) { return {size.height
 
 // Offers an option as a read-only attribute of its name in PyTorch.
 template <class Layer, class Options, class Value>
-void def_option(nb::class_<Layer, Module>& c, const char* name, Value Options::*option,
+void def_option(nb::class_<Layer, Module>& c, const char* name, Value Options::* option,
                 const char* doc) {
   if constexpr (std::is_same_v<Value, Pixels>) {
-    c.def_prop_ro(
-        name, [option](const Layer& l) { return as_pair(l.options().*option); }, doc);
+    c.def_prop_ro(name, [option](const Layer& l) { return as_pair(l.options().*option); }, doc);
   } else {
-    c.def_prop_ro(
-        name, [option](const Layer& l) { return l.options().*option; }, doc);
+    c.def_prop_ro(name, [option](const Layer& l) { return l.options().*option; }, doc);
   }
 }
 

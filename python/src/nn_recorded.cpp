@@ -207,8 +207,7 @@ void bind_nn_recorded(nb::module_& m) {
   m.def("_replace_member", replace_member);
   m.def("_operations", &Recordings::operations_json);
   m.def("_handle_identity", handle_identity);
-  m.def(
-      "_new_input", [](nb::handle x) { return object_of(input_of(x)); }, nb::arg().none());
+  m.def("_new_input", [](nb::handle x) { return object_of(input_of(x)); }, nb::arg().none());
   m.def("_constant_json", [](nb::handle x) { return Recordings::constant_json(input_of(x)); });
   m.def("_as_opened", &st::detail::as_opened, Unlocked());
 }

@@ -70,7 +70,7 @@ void def_array(nb::class_<Class>& c, const char* array, const char* doc) {
   const auto signature = [array](const char* call) {
     return st::text("def ", call, " -> spiraltorch.typing.", array);
   };
-  const auto def_side = [&c](const char* name, std::int64_t st::Shape::*side, const char* what) {
+  const auto def_side = [&c](const char* name, std::int64_t st::Shape::* side, const char* what) {
     const auto get = [name, side](const Class& x) {
       check_matrix(name, dims_of(x));
       return x.shape().*side;

@@ -70,8 +70,7 @@ PyObject* observed(PyObject* function, PyObject* const* arguments, std::size_t c
 
 constexpr auto kObservedDispatchers = []<std::size_t... i>(std::index_sequence<i...>) {
   return std::array<Dispatcher, kMostDispatchers>{observed<i>...};
-}
-(std::make_index_sequence<kMostDispatchers>());
+}(std::make_index_sequence<kMostDispatchers>());
 
 Dispatcher& dispatcher_of(nb::handle function) {
   return *reinterpret_cast<Dispatcher*>(reinterpret_cast<PyVarObject*>(function.ptr()) + 1);

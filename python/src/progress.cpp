@@ -99,7 +99,7 @@ void bind_progress(nb::module_& m) {
                     nb::type_slots(scope_slots))
       .def("__init__", make_scope, "report"_a, "every"_a = 0.1)
       .def(
-          "__enter__", [](nb::handle self) -> Result<"ProgressScope"> {
+          "__enter__", [](nb::handle self)->Result<"ProgressScope"> {
             watched().reports.push_back(nb::cast<const Scope&>(self).report);
             return nb::borrow(self);
           },

@@ -100,8 +100,7 @@ void bind_results(nb::module_& m) {
       nb::sig("class RankResult(tuple[Tensor, IndexTensor])"));
   r.def_ro("values", &st::RankResult::values, "The input's elements.");
   r.def_ro("indices", &st::RankResult::indices, "Their columns.");
-  r.def_prop_ro(
-      "plan", [](const st::RankResult& x) { return PyRankPlan{x.plan}; }, "What ran.");
+  r.def_prop_ro("plan", [](const st::RankResult& x) { return PyRankPlan{x.plan}; }, "What ran.");
   r.def_prop_ro(
       "trace", [](const st::RankResult& x) { return launches_of(x.trace); },
       "The launches as they were issued; equals plan.lower(sorted, nan).");
@@ -190,16 +189,18 @@ void bind_rank(nb::module_& m) {
       "ascending column order; counts is (rows, 1). NaN is never selected.");
   m.def(
       "band_split",
-      [](GivenTensor gradient, GivenInteger above, GivenInteger beneath,
-         double tolerance) -> Result<"tuple[str, tuple[float, float, float]]"> {
-        const Tensor g = tensor_of("band_split", gradient);
-        const std::int64_t a = integer("band_split", "above", above);
-        const std::int64_t b = integer("band_split", "beneath", beneath);
-        const st::BandSplit split = unlocked([&] { return st::band_split(g, a, b, tolerance); });
-        std::string bands;
-        for (const st::Band band : split.bands) bands += "AHB"[static_cast<std::size_t>(band)];
-        return nb::make_tuple(bands, nb::make_tuple(split.sums[0], split.sums[1], split.sums[2]));
-      },
+      [](GivenTensor gradient, GivenInteger above, GivenInteger beneath, double tolerance)
+          ->Result<"tuple[str, tuple[float, float, float]]"> {
+            const Tensor g = tensor_of("band_split", gradient);
+            const std::int64_t a = integer("band_split", "above", above);
+            const std::int64_t b = integer("band_split", "beneath", beneath);
+            const st::BandSplit split =
+                unlocked([&] { return st::band_split(g, a, b, tolerance); });
+            std::string bands;
+            for (const st::Band band : split.bands) bands += "AHB"[static_cast<std::size_t>(band)];
+            return nb::make_tuple(bands,
+                                  nb::make_tuple(split.sums[0], split.sums[1], split.sums[2]));
+          },
       "gradient"_a, "above"_a, "beneath"_a, "tolerance"_a = 0.0,
       "Splits a gradient by |g|: a string of A (the first `above`), B (the last `beneath`) and H "
       "(the rest, and every |g| <= tolerance), one letter an element, and the sums of |g| of A, H "

@@ -63,7 +63,7 @@ Result<"tuple[int, int, int]"> grid_of(const std::array<std::int64_t, 3>& grid) 
 
 /// A member of the plan's fields, of its problem or of its choice as an attribute.
 template <class Part, class T>
-void def_field(nb::class_<PyRankPlan>& c, const char* name, T Part::*member, const char* doc) {
+void def_field(nb::class_<PyRankPlan>& c, const char* name, T Part::* member, const char* doc) {
   const auto get = [member](const PyRankPlan& p) {
     return std::get<const Part&>(std::tie(fields(p), fields(p).problem, fields(p).choice)).*member;
   };
@@ -119,7 +119,7 @@ void bind_attributes(nb::class_<PyRankPlan>& c) {
       "provenance", [](P p) { return std::string(to_text(fields(p).provenance)); },
       "rule, tuned or override.");
   c.def_prop_ro(
-      "rejected", [](P p) -> Result<"tuple[tuple[str, str], ...]"> {
+      "rejected", [](P p)->Result<"tuple[tuple[str, str], ...]"> {
         nb::list out;
         for (const st::Rejection& r : fields(p).rejected) {
           out.append(nb::make_tuple(std::string(to_text(r.algorithm)), r.reason));
@@ -208,14 +208,11 @@ void bind_methods(nb::class_<PyRankPlan>& c) {
 void bind_launch(nb::module_& m) {
   nb::class_<st::Launch> c(m, "Launch", "One launch of a plan.");
   c.def_ro("kernel", &st::Launch::kernel, "Its name.");
-  c.def_prop_ro(
-      "grid", [](const st::Launch& l) { return grid_of(l.grid); }, "Blocks.");
+  c.def_prop_ro("grid", [](const st::Launch& l) { return grid_of(l.grid); }, "Blocks.");
   c.def_ro("block", &st::Launch::block, "Threads of a block.");
   c.def_ro("shared_bytes", &st::Launch::shared_bytes, "Workgroup memory.");
-  c.def_prop_ro(
-      "tasks", [](const st::Launch& l) { return l.grid[0]; }, "CPU: tasks.");
-  c.def_prop_ro(
-      "threads", [](const st::Launch& l) { return l.block; }, "CPU: threads.");
+  c.def_prop_ro("tasks", [](const st::Launch& l) { return l.grid[0]; }, "CPU: tasks.");
+  c.def_prop_ro("threads", [](const st::Launch& l) { return l.block; }, "CPU: threads.");
   c.def(
       "__eq__",
       [](const st::Launch& l, nb::handle other) -> nb::object {
@@ -247,8 +244,7 @@ void bind_rank_plan(nb::module_& m) {
   c.def("__contains__", is_key, nb::sig("def __contains__(self, key: object, /) -> bool"));
   c.def("__len__", [](const PyRankPlan&) { return 5; });
   c.def("__iter__", [](const PyRankPlan&) -> NameIterator { return nb::iter(keys()); });
-  c.def(
-      "keys", [](const PyRankPlan&) { return keys(); }, "kind, rows, cols, k, choice.");
+  c.def("keys", [](const PyRankPlan&) { return keys(); }, "kind, rows, cols, k, choice.");
   c.def(
       "values",
       [](const PyRankPlan& p) -> nb::typed<nb::list, nb::any> {
@@ -258,7 +254,7 @@ void bind_rank_plan(nb::module_& m) {
       },
       "The keys' values.");
   c.def(
-      "items", [](const PyRankPlan& p) -> Result<"list[tuple[str, typing.Any]]"> {
+      "items", [](const PyRankPlan& p)->Result<"list[tuple[str, typing.Any]]"> {
         nb::list out;
         for (const char* key : kKeys) out.append(nb::make_tuple(nb::str(key), item(p, key)));
         return out;

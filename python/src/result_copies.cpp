@@ -89,13 +89,9 @@ namespace {
 
 using Fields = st::ResultFields;
 template <class T>
-concept Record = requires(T& x) {
-  Fields::of(x);
-};
+concept Record = requires(T& x) { Fields::of(x); };
 template <class T>
-concept Records = requires(T& x) {
-  Fields::of(x.emplace_back());
-};
+concept Records = requires(T& x) { Fields::of(x.emplace_back()); };
 
 template <class T>
 nb::object packed(T& x) {

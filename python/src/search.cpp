@@ -179,8 +179,7 @@ void bind_files(nb::class_<Index>& c) {
   });
   // Copies can share the state, because adding points creates a new one.
   c.def("__copy__", [](const Index& index) { return index; });
-  c.def(
-      "__deepcopy__", [](const Index& index, GivenMemo) { return index; }, "memo"_a);
+  c.def("__deepcopy__", [](const Index& index, GivenMemo) { return index; }, "memo"_a);
 }
 
 }  // namespace

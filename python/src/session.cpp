@@ -228,7 +228,7 @@ void bind_session(nb::module_& m) {
         "coupling"_a = nb::none(), "seed"_a = nb::none(), "strict"_a = false, nb::kw_only(),
         "default_step"_a = true, kSessionOptions);
   c.def_prop_ro(
-      "device", [](const SpiralSession& s) -> Result<"spiraltorch._device_name.DeviceName"> {
+      "device", [](const SpiralSession& s)->Result<"spiraltorch._device_name.DeviceName"> {
         const auto name = nb::module_::import_("spiraltorch._device_name").attr("DeviceName");
         return nb::borrow<nb::str>(name(s.device(), s.requested_device()));
       },

@@ -57,7 +57,7 @@ AnyDict summary_dict(const MacroSummary& m) {
   return d;
 }
 
-template <st::SpiralBlock SoT3DStep::*block>
+template <st::SpiralBlock SoT3DStep::* block>
 void def_block(nb::class_<SoT3DStep>& c, const std::string& kind) {
   const auto def = [&](const char* name, auto get) {
     c.def_prop_ro((kind + "_" + name).c_str(), get);
@@ -136,7 +136,7 @@ void bind_plan(nb::module_& m) {
       "All steps as dicts.");
   c.def("macro_summaries", &SoT3DPlan::macro_summaries, "The macro blocks.");
   c.def(
-      "polyline", [](const SoT3DPlan& p) -> Result<"list[tuple[float, float, float]]"> {
+      "polyline", [](const SoT3DPlan& p)->Result<"list[tuple[float, float, float]]"> {
         nb::list out;
         for (const auto& at : p.polyline()) out.append(nb::make_tuple(at[0], at[1], at[2]));
         return out;
@@ -184,15 +184,13 @@ void bind_projector(nb::module_& m) {
   c.def(
       "__init__",
       [](ZSpaceProjector* self, const st::OpenTopos& topos, const st::TextEncoder& encoder,
-         std::optional<double> scale, bool inverse) {
-        new (self) ZSpaceProjector(topos, encoder, {scale, inverse});
-      },
+         std::optional<double> scale,
+         bool inverse) { new (self) ZSpaceProjector(topos, encoder, {scale, inverse}); },
       "topos"_a, "encoder"_a, "scale"_a = nb::none(), "inverse"_a = false);
   c.def_prop_ro("scale", [](const ZSpaceProjector& p) { return p.options().scale; });
   c.def_prop_ro("inverse", [](const ZSpaceProjector& p) { return p.options().inverse; });
   c.def("curvature", &ZSpaceProjector::curvature, "That of the ball.");
-  c.def(
-      "topos", [](const ZSpaceProjector& p) { return p.topos(); }, "The guard.");
+  c.def("topos", [](const ZSpaceProjector& p) { return p.topos(); }, "The guard.");
   c.def("text_encoder", &ZSpaceProjector::text_encoder, nb::rv_policy::reference_internal,
         "The encoder, of whatever class.");
   c.def("encode_text", &ZSpaceProjector::encode_text, "text"_a, "dim"_a = nb::none(), Unlocked(),

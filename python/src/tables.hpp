@@ -16,8 +16,6 @@ inline constexpr const char* kColumnsDoc =
 /// Binds `to_pandas` and `to_columns` for a class that has `table()`.
 template <class T>
 void def_table(nb::class_<T> c, const char* doc) {
-  c.def(
-      "to_pandas", [](const T& self) { return frame_of(self.table()); }, doc);
-  c.def(
-      "to_columns", [](const T& self) { return columns_of(self.table()); }, kColumnsDoc);
+  c.def("to_pandas", [](const T& self) { return frame_of(self.table()); }, doc);
+  c.def("to_columns", [](const T& self) { return columns_of(self.table()); }, kColumnsDoc);
 }

@@ -480,7 +480,7 @@ void bind_operators(nb::class_<Tensor>& c) {
   compare("greater_equal", "__ge__", st::ops::greater_equal, "__le__");
   c.def(
       "__pow__",
-      [](const Tensor& t, GivenFactor exponent) -> Result<"Tensor"> { return power(t, exponent); },
+      [](const Tensor& t, GivenFactor exponent)->Result<"Tensor"> { return power(t, exponent); },
       "exponent"_a, nb::is_operator());
 }
 

@@ -91,9 +91,8 @@ void bind_tensor_exchange(nb::class_<Tensor>& c) {
   def_dlpack(c);
   c.def_prop_ro("__array_interface__", array_interface);
   c.def_prop_ro(
-      "dtype", [](const Tensor&) -> Result<"spiraltorch.typing.Float32Type"> {
-        return numpy_type("float32");
-      },
+      "dtype",
+      [](const Tensor&)->Result<"spiraltorch.typing.Float32Type"> { return numpy_type("float32"); },
       "float32, as NumPy has it.");
   def_array(c, "Float32Array",
             "A NumPy array that shares the memory, read-only if the tensor is tracked; a copy if "

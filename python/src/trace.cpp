@@ -256,7 +256,7 @@ void bind_trace(nb::module_& m) {
       .def("objective_gradient", objective_gradient, nb::kw_only(), "output"_a = nb::none(),
            "barycenter"_a = nb::none(), "tower"_a = nb::none(), Unlocked(), kObjectiveGradientDoc)
       .def_prop_ro(
-          "sot_plan", [](const Trace& t) -> Result<"SoT3DPlan | None"> {
+          "sot_plan", [](const Trace& t)->Result<"SoT3DPlan | None"> {
             return t.sot_plan() ? nb::cast(*t.sot_plan()) : nb::none();
           },
           "The attached spiral plan, or None.")

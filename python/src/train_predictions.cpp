@@ -262,16 +262,16 @@ void bind_confusion(nb::module_& m) {
                    "For each class, the fraction of its rows that were predicted as it.")
       .def(
           "most_confused",
-          [](const ConfusionMatrix& matrix,
-             std::int64_t count) -> Result<"list[tuple[str, str, int]]"> {
-            nb::list out;
-            for (const st::Confusion& pair : matrix.most_confused(count)) {
-              out.append(nb::make_tuple(matrix.names()[static_cast<std::size_t>(pair.truth)],
-                                        matrix.names()[static_cast<std::size_t>(pair.said)],
-                                        pair.rows));
-            }
-            return out;
-          },
+          [](const ConfusionMatrix& matrix, std::int64_t count)
+              ->Result<"list[tuple[str, str, int]]"> {
+                nb::list out;
+                for (const st::Confusion& pair : matrix.most_confused(count)) {
+                  out.append(nb::make_tuple(matrix.names()[static_cast<std::size_t>(pair.truth)],
+                                            matrix.names()[static_cast<std::size_t>(pair.said)],
+                                            pair.rows));
+                }
+                return out;
+              },
           "count"_a = 10,
           "The `count` most frequent errors, as (true class, predicted class, rows).")
 
@@ -337,7 +337,7 @@ void bind_curve(nb::module_& m) {
   c.def_prop_ro("best_epoch", &LearningCurve::best_epoch, "The best epoch, or None.")
       .def_prop_ro(
           "series",
-          [](const LearningCurve& curve) -> Result<"dict[str, tuple[list[float], list[float]]]"> {
+          [](const LearningCurve& curve)->Result<"dict[str, tuple[list[float], list[float]]]"> {
             nb::dict out;
             for (const auto& s : curve.series()) {
               out[nb::str(s.name.c_str())] = nb::make_tuple(s.training, s.validation);

@@ -113,7 +113,7 @@ void bind_roundtable(nb::module_& m) {
       "by", [](const RoundtableSchedule& s) { return name_of(s.options().by); },
       "What the bands hold: \"entry\" of the gradient, or \"row\" for whole samples.");
   c.def_prop_ro(
-      "plans", [](const RoundtableSchedule& s) -> Result<"tuple[RankPlan, RankPlan, RankPlan]"> {
+      "plans", [](const RoundtableSchedule& s)->Result<"tuple[RankPlan, RankPlan, RankPlan]"> {
         const auto& plans = s.plans();
         return nb::make_tuple(PyRankPlan{plans[0]}, PyRankPlan{plans[1]}, PyRankPlan{plans[2]});
       },

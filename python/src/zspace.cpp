@@ -111,8 +111,7 @@ std::vector<std::string> texts_of(const char* op, nb::handle texts) {
 // What all encoders do, with the class's own word on its points.
 template <class Encoder, class... Bases>
 void def_encoding(nb::class_<Encoder, Bases...>& c, const char* points) {
-  c.def(
-      "curvature", [](const Encoder& e) { return e.curvature(); }, "The curvature.");
+  c.def("curvature", [](const Encoder& e) { return e.curvature(); }, "The curvature.");
   c.def(
       "encode_z_space",
       [](const Encoder& e, GivenText text, std::optional<std::int64_t> dim) {

@@ -201,7 +201,7 @@ bool SampleJoin::fits(const Sample& sample) const {
          sample.input.cols() == first.input.cols() && sample.target.cols() == first.target.cols();
 }
 
-void SampleJoin::check_columns(Tensor Sample::*side, const char* name) const {
+void SampleJoin::check_columns(Tensor Sample::* side, const char* name) const {
   const std::int64_t cols = (parts_.front().*side).cols();
   std::int64_t number = std::ssize(parts_) * kPart;
   for (const Sample& sample : samples_) {

@@ -96,7 +96,7 @@ class SampleJoin {
  private:
   static constexpr std::int64_t kPart = 4096;  // samples
   [[nodiscard]] bool fits(const Sample& sample) const;
-  void check_columns(Tensor Sample::*side, const char* name) const;
+  void check_columns(Tensor Sample::* side, const char* name) const;
 
   std::vector<Sample> parts_;    // of kPart samples each
   std::vector<Sample> samples_;  // not yet joined into a part

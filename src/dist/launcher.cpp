@@ -41,7 +41,7 @@ std::optional<int> number_in(const char* name) {
   fail(Errc::invalid_value, "init", text(name, ": got '", shown(given), "', expected an integer"));
 }
 
-std::optional<int> launched(const char* Variables::*which) {
+std::optional<int> launched(const char* Variables::* which) {
   for (const Variables& launcher : kLaunchers) {
     // A Slurm batch script has SLURM_PROCID set, although it is not a rank.
     if (&launcher == &kLaunchers.back() && !number_in(launcher.ranks)) break;

@@ -31,7 +31,7 @@ struct NodeRows {
 /// Groups edges by one of their endpoints, with a stable counting sort.
 template <class E>
 [[nodiscard]] NodeRows rows_by(std::int64_t nodes, const std::vector<E>& edges,
-                               std::int32_t E::*key, std::int32_t E::*value) {
+                               std::int32_t E::* key, std::int32_t E::* value) {
   check_interrupt();
   NodeRows out{large_list<std::int64_t>(static_cast<std::size_t>(nodes) + 2),
                large_list<std::int32_t>(edges.size())};

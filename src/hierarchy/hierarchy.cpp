@@ -65,7 +65,7 @@ bool Hierarchy::has_labels() const noexcept { return names_ && names_->has_label
 namespace {
 
 // Returns the names of the nodes that are not the `end` (child or parent) of any edge.
-std::vector<std::string> names_without(const Hierarchy& h, std::int32_t Edge::*end) {
+std::vector<std::string> names_without(const Hierarchy& h, std::int32_t Edge::* end) {
   std::vector<bool> has(h.nodes().size(), false);
   for (const Edge& e : h.edges()) has[static_cast<std::size_t>(e.*end)] = true;
   std::vector<std::string> out;

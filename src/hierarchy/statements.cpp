@@ -152,7 +152,7 @@ const Statements& statements_of(const Hierarchy& hierarchy) {
   return statements_of(*HierarchyBuilder::names_of(hierarchy));
 }
 
-void set_trait(NodeNames& names, bool Statements::Traits::*trait) {
+void set_trait(NodeNames& names, bool Statements::Traits::* trait) {
   const auto out = std::make_shared<Statements>(statements_of(names));
   out->traits.*trait = true;
   names.statements = out;

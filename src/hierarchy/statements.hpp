@@ -72,7 +72,7 @@ class Statements {
 [[nodiscard]] const Statements& statements_of(const NodeNames& names);
 [[nodiscard]] const Statements& statements_of(const Hierarchy& hierarchy);
 /// Sets one of the traits.
-void set_trait(NodeNames& names, bool Statements::Traits::*trait);
+void set_trait(NodeNames& names, bool Statements::Traits::* trait);
 /// Adds the statements of another hierarchy. Its node i is named `old_names[i]`, and corresponds to
 /// node `ids[i]` here, or to none if that is -1.
 void add_statements(NodeNames& to, const Statements& from,

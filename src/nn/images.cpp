@@ -56,7 +56,7 @@ struct Sliding {
   }
 
   // An odd padding has its larger part at the end. A window must begin before that end's padding.
-  [[nodiscard]] WindowAxis axis(std::int64_t size, std::int64_t Pixels::*side) const {
+  [[nodiscard]] WindowAxis axis(std::int64_t size, std::int64_t Pixels::* side) const {
     const std::int64_t taps = kernel_size.*side, step = stride.*side, before = padding.*side;
     const std::int64_t reach = (taps - 1) * dilation.*side;
     if (is_same) return {size, size, taps, 1, reach / 2, dilation.*side};

@@ -149,8 +149,10 @@ struct BuiltInLayers {
   // Layers without settings.
 
   template <class Layer>
-  requires std::is_default_constructible_v<Layer>
-  static Settings settings(const Layer& /*layer*/) { return {}; }
+    requires std::is_default_constructible_v<Layer>
+  static Settings settings(const Layer& /*layer*/) {
+    return {};
+  }
   template <class Layer>
   static Layer make(Tag<Layer> /*tag*/, const Arguments& /*a*/) {
     return Layer();

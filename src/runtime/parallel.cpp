@@ -161,7 +161,9 @@ class Pool : NonCopyable {
     try {
       for (; reserve && threads_ < threads; ++threads_) {
         workers_.emplace_back([this, number = threads_] {
-          { const std::lock_guard started(start_mutex_); }
+          {
+            const std::lock_guard started(start_mutex_);
+          }
           work(number);
         });
       }

@@ -193,9 +193,8 @@ class Cutter {
   void split(std::int32_t begin, std::int32_t count, std::int32_t middle, std::size_t axis) {
     keyed_.resize(static_cast<std::size_t>(count));
     const auto from = order_.begin() + begin;
-    std::transform(from, from + count, keyed_.begin(), [&](std::int32_t row) {
-      return Keyed{key(row, axis), row};
-    });
+    std::transform(from, from + count, keyed_.begin(),
+                   [&](std::int32_t row) { return Keyed{key(row, axis), row}; });
     std::nth_element(keyed_.begin(), keyed_.begin() + middle, keyed_.end());
     std::transform(keyed_.begin(), keyed_.end(), from, [](const Keyed& k) { return k.second; });
   }

@@ -31,11 +31,11 @@ void put_nearest(const search::IndexState& index, const search::PointRows& point
                     " dimensions and curvature ", index.space.curvature));
   out.put(segments.count);
   auto* found = out.add<Neighbour>(at(points.rows * k));
-  search_many(
-      segments, points.rows, {.k = k}, search::each_row_of(placed, segments.dim),
-      [&](std::size_t position, const search::Hit& hit, double order) {
-        found[position] = {hit, search::rounded_distance(segments, index.space.radius, order)};
-      });
+  search_many(segments, points.rows, {.k = k}, search::each_row_of(placed, segments.dim),
+              [&](std::size_t position, const search::Hit& hit, double order) {
+                found[position] = {hit,
+                                   search::rounded_distance(segments, index.space.radius, order)};
+              });
 }
 
 search::Neighbours merged(Packets all, std::int64_t queries, std::int64_t k) {

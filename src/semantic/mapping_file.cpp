@@ -83,8 +83,7 @@ void put_csv_text(std::string& out, std::string_view cell) {
 // Few readers of TSV allow tabs and line breaks, even in quotes.
 void put_tsv_text(std::string& out, std::string_view given) {
   std::string cell(given);
-  std::ranges::replace_if(
-      cell, [](char c) { return c == '\t' || c == '\r' || c == '\n'; }, ' ');
+  std::ranges::replace_if(cell, [](char c) { return c == '\t' || c == '\r' || c == '\n'; }, ' ');
   if (cell.find_first_of("\"#") != cell.npos) return io::put_quoted(out, cell);
   out += cell;
 }

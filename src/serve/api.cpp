@@ -109,9 +109,7 @@ Route pair_route(const char* path, const char* summary, const char* key, const J
           kGet,
           {node_parameter("a"), node_parameter("b")},
           object_of({{key, schema}}),
-          [key, value](const Call& c) {
-            return Json{{key, value(c)}};
-          }};
+          [key, value](const Call& c) { return Json{{key, value(c)}}; }};
 }
 
 std::vector<Route> hierarchy_routes() {

@@ -76,8 +76,7 @@ Json operation(const Route& route, const std::string& method) {
     if (p.required) required.push_back(p.name);
   }
   std::string id = text(method, route.path);
-  std::ranges::replace_if(
-      id, [](char c) { return c == '/' || c == '-'; }, '_');
+  std::ranges::replace_if(id, [](char c) { return c == '/' || c == '-'; }, '_');
   const Json error = content("What is wrong", kJsonType, object_of({{"error", typed("string")}}));
   const Json out{
       {"operationId", id},

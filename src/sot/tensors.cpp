@@ -131,25 +131,23 @@ TensorBiome SoT3DPlan::grow_biome(const OpenTopos& topos, std::string_view label
   }
   const double share = (1.0 + options_.meso_gain + options_.micro_gain) / 3.0;
   biome.absorb(label("positions"), as_tensor());
-  biome.absorb_weighted(label("cylinder"),
-                        rows_of<3>(*this,
-                                   [](const SoT3DStep& s) {
-                                     return std::array{s.radius, s.angle, s.height};
-                                   }),
-                        share);
+  biome.absorb_weighted(
+      label("cylinder"),
+      rows_of<3>(*this, [](const SoT3DStep& s) { return std::array{s.radius, s.angle, s.height}; }),
+      share);
   biome.absorb_weighted(label("phase"),
                         rows_of<3>(*this,
                                    [](const SoT3DStep& s) {
                                      return std::array{s.curvature, s.macro.phase, s.meso.phase};
                                    }),
                         share);
-  biome.absorb_weighted(
-      label("gain"),
-      rows_of<3>(*this,
-                 [this](const SoT3DStep& s) {
-                   return std::array{s.micro.phase, options_.meso_gain, options_.micro_gain};
-                 }),
-      share);
+  biome.absorb_weighted(label("gain"),
+                        rows_of<3>(*this,
+                                   [this](const SoT3DStep& s) {
+                                     return std::array{s.micro.phase, options_.meso_gain,
+                                                       options_.micro_gain};
+                                   }),
+                        share);
   if (include_reflections) biome.absorb(label("reflections"), reflection_tensor());
   return biome;
 }

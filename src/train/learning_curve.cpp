@@ -271,7 +271,7 @@ LearningCurve learning_curve(const History& history) {
   std::size_t epoch = 0;
   const std::size_t epochs = history.epochs.size();
   for (const HistoryEntry& entry : history.epochs) {
-    const auto add = [&](const auto& stats, std::vector<double> Series::*part) {
+    const auto add = [&](const auto& stats, std::vector<double> Series::* part) {
       (series_named(series, "loss", epochs).*part)[epoch] = stats.mean_loss;
       for (const auto& [name, value] : stats.metrics) {
         (series_named(series, name, epochs).*part)[epoch] = value;

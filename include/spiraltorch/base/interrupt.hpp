@@ -16,9 +16,9 @@ namespace spiraltorch {
 class TimeSpan {
  public:
   template <class Duration>
-  requires requires(const Duration& d) {
-    static_cast<double>(d.count()) * Duration::period::num / Duration::period::den;
-  }
+    requires requires(const Duration& d) {
+      static_cast<double>(d.count()) * Duration::period::num / Duration::period::den;
+    }
   constexpr TimeSpan(const Duration& d) noexcept  // NOLINT(google-explicit-constructor)
       : TimeSpan(static_cast<double>(d.count()) * Duration::period::num / Duration::period::den) {}
   explicit constexpr TimeSpan(double seconds) noexcept : seconds_(seconds) {}

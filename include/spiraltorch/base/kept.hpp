@@ -14,8 +14,8 @@ class Kept : public std::shared_ptr<T> {
  public:
   Kept() noexcept = default;
   template <class U>
-  requires std::convertible_to<std::shared_ptr<U>, std::shared_ptr<T>> Kept(std::shared_ptr<U> p)
-  noexcept  // NOLINT(google-explicit-constructor)
+    requires std::convertible_to<std::shared_ptr<U>, std::shared_ptr<T>>
+  Kept(std::shared_ptr<U> p) noexcept  // NOLINT(google-explicit-constructor)
       : std::shared_ptr<T>(std::move(p)) {}
   Kept(const Kept&) noexcept = default;
   Kept& operator=(const Kept&) noexcept = default;

@@ -34,22 +34,19 @@ class List : public std::span<const T> {
       : List(elements.begin(), elements.size()) {}
   /// Views a container, such as a vector, which must outlive the list.
   template <class Range>
-  requires detail::InRow<Range, T>
+    requires detail::InRow<Range, T>
   // NOLINTNEXTLINE(google-explicit-constructor)
   constexpr List(const Range& elements SPIRALTORCH_BOUND)
       : List(elements.data(), elements.size()) {}
   template <class Range>
-  requires(
-      !detail::InRow<Range, T> &&
-      std::convertible_to<
-          const Range&,
-          std::span<const T>>) constexpr List(const Range&
-                                                  elements)  // NOLINT(google-explicit-constructor)
+    requires(!detail::InRow<Range, T> && std::convertible_to<const Range&,
+                                                             std::span<const T>>)
+  constexpr List(const Range& elements)  // NOLINT(google-explicit-constructor)
       : std::span<const T>(elements) {}
   constexpr List(const T* first, std::size_t count) noexcept : std::span<const T>(first, count) {}
   template <std::contiguous_iterator First>
-  requires std::convertible_to < std::iter_reference_t<First>,
-  const T& > constexpr List(First first, First last) : std::span<const T>(first, last) {}
+    requires std::convertible_to<std::iter_reference_t<First>, const T&>
+  constexpr List(First first, First last) : std::span<const T>(first, last) {}
 };
 
 }  // namespace spiraltorch

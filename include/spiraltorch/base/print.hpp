@@ -19,9 +19,7 @@ void is_printed_here(const T&);
 namespace detail::printing {
 void is_printed_here() = delete;  // hides the template from ordinary lookup
 template <class T>
-concept Ours = requires(const T& x) {
-  is_printed_here(x);
-};
+concept Ours = requires(const T& x) { is_printed_here(x); };
 }  // namespace detail::printing
 
 namespace detail {
@@ -44,15 +42,13 @@ concept HasToText = !std::convertible_to<T, double> && requires(const T& x) {
 /// Matches classes that print as their base class. If a program defines its own `operator<<` for
 /// that base, it is then used for these classes too.
 template <class T>
-concept PrintsAsBase = requires {
-  typename T::PrintedBase;
-};
+concept PrintsAsBase = requires { typename T::PrintedBase; };
 
 /// Prints an object by the first of `repr()`, `text()` and `to_text` that it has.
 template <class T>
-requires((std::is_class_v<T> || std::is_enum_v<T>)&&detail::printing::Ours<T> && !PrintsAsBase<T> &&
-         (detail::HasRepr<T> || detail::HasText<T> || detail::HasToText<T>)) std::ostream&
-operator<<(std::ostream& out, const T& x) {
+  requires((std::is_class_v<T> || std::is_enum_v<T>) && detail::printing::Ours<T> &&
+           !PrintsAsBase<T> && (detail::HasRepr<T> || detail::HasText<T> || detail::HasToText<T>))
+std::ostream& operator<<(std::ostream& out, const T& x) {
   if constexpr (detail::HasRepr<T>) {
     return detail::put(out, x.repr());
   } else if constexpr (detail::HasText<T>) {

@@ -50,7 +50,8 @@ inline TextPart part(const std::string_view& value) { return {&value, &append_vi
 inline TextPart part(const char* value) { return {value, &append_chars}; }
 inline TextPart part(const char& value) { return {&value, &append_char}; }
 template <class T>
-requires std::integral<T> || std::floating_point<T> TextPart part(const T& value) {
+  requires std::integral<T> || std::floating_point<T>
+TextPart part(const T& value) {
   return {&value, &append_any<T>};
 }
 }  // namespace detail

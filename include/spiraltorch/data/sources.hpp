@@ -54,26 +54,26 @@ class SPIRALTORCH_API Columns {
   Columns(std::span<const Column> all);        // NOLINT(google-explicit-constructor)
   Columns(const Column* first, std::size_t count) : Columns(std::span(first, count)) {}
   template <std::contiguous_iterator First>
-  requires std::same_as<std::iter_value_t<First>, Column> Columns(First first, First last)
-      : Columns(std::span<const Column>(first, last)) {}
+    requires std::same_as<std::iter_value_t<First>, Column>
+  Columns(First first, First last) : Columns(std::span<const Column>(first, last)) {}
   template <std::integral Number>
-  requires(!std::same_as<Number, char> && !std::same_as<Number, bool>)
-      Columns(Number number)  // NOLINT(google-explicit-constructor)
+    requires(!std::same_as<Number, char> && !std::same_as<Number, bool>)
+  Columns(Number number)  // NOLINT(google-explicit-constructor)
       : Columns({Column(static_cast<std::int64_t>(number))}) {}
   template <class Name>
-  requires(std::convertible_to<const Name&, std::string_view> &&
-           !std::same_as<Name, std::nullptr_t>)
-      Columns(const Name& name)  // NOLINT(google-explicit-constructor)
+    requires(std::convertible_to<const Name&, std::string_view> &&
+             !std::same_as<Name, std::nullptr_t>)
+  Columns(const Name& name)  // NOLINT(google-explicit-constructor)
       : Columns({Column(std::string(std::string_view(name)))}) {}
   Columns(const Column& one) : Columns({one}) {}  // NOLINT(google-explicit-constructor)
   template <class Range>
-  requires std::convertible_to<const Range&, std::span<const Column>> Columns(
-      const Range& all)  // NOLINT(google-explicit-constructor)
+    requires std::convertible_to<const Range&, std::span<const Column>>
+  Columns(const Range& all)  // NOLINT(google-explicit-constructor)
       : Columns(std::span<const Column>(all)) {}
   /// Names or numbers in a vector.
   template <class One>
-  requires(std::convertible_to<const One&, Column> && !std::same_as<One, Column>)
-      Columns(const std::vector<One>& all)  // NOLINT(google-explicit-constructor)
+    requires(std::convertible_to<const One&, Column> && !std::same_as<One, Column>)
+  Columns(const std::vector<One>& all)  // NOLINT(google-explicit-constructor)
       : all_(all.begin(), all.end()) {}
   Columns(const Columns& other);
   Columns& operator=(const Columns& other);

@@ -26,7 +26,7 @@ template <class T>
 struct EmbeddingOptionField {
   using Type = T;
   const char* name;
-  T EmbeddingOptions::*member;
+  T EmbeddingOptions::* member;
   unsigned traits;
   /// The value's placeholder in the help of the command line; empty for a flag.
   const char* value_name;

@@ -235,8 +235,8 @@ class SPIRALTORCH_API Hierarchy {
   /// Throws `OutOfRange` if a parent is not a node.
   [[nodiscard]] static Hierarchy from_parents(List<std::int64_t> parents);
   template <std::integral Number>
-  requires(!std::same_as<Number, std::int64_t>) [[nodiscard]] static Hierarchy
-      from_parents(const std::vector<Number>& parents) {
+    requires(!std::same_as<Number, std::int64_t>)
+  [[nodiscard]] static Hierarchy from_parents(const std::vector<Number>& parents) {
     std::vector<std::int64_t> same;
     same.reserve(parents.size());
     for (const Number parent : parents) {  // clamps, so that no value wraps around to -1

@@ -43,12 +43,14 @@ class SPIRALTORCH_API Embedding final : public Module {
   }
   /// Two integers in braces are two rows to look up, and not the shape of a tensor of zeros.
   template <std::integral I, std::size_t N>
-  requires(N == 2) Tensor forward(const I (&rows)[N]) {
+    requires(N == 2)
+  Tensor forward(const I (&rows)[N]) {
     return forward(IndexTensor{rows[0], rows[1]});
   }
   /// The two may also differ in type, or be enumerators.
   template <std::size_t N>
-  requires(N == 2) Tensor forward(const std::int64_t (&rows)[N]) {
+    requires(N == 2)
+  Tensor forward(const std::int64_t (&rows)[N]) {
     return forward(IndexTensor{rows[0], rows[1]});
   }
   using Module::operator();
@@ -57,9 +59,15 @@ class SPIRALTORCH_API Embedding final : public Module {
     return forward(input);
   }
   template <std::integral I, std::size_t N>
-  requires(N == 2) Tensor operator()(const I (&rows)[N]) { return forward(rows); }
+    requires(N == 2)
+  Tensor operator()(const I (&rows)[N]) {
+    return forward(rows);
+  }
   template <std::size_t N>
-  requires(N == 2) Tensor operator()(const std::int64_t (&rows)[N]) { return forward(rows); }
+    requires(N == 2)
+  Tensor operator()(const std::int64_t (&rows)[N]) {
+    return forward(rows);
+  }
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
   [[nodiscard]] std::string repr() const override;
 
@@ -118,12 +126,14 @@ class SPIRALTORCH_API PoincareEmbedding final : public Module {
   }
   /// Two integers in braces are two rows to look up, and not the shape of a tensor of zeros.
   template <std::integral I, std::size_t N>
-  requires(N == 2) Tensor forward(const I (&rows)[N]) {
+    requires(N == 2)
+  Tensor forward(const I (&rows)[N]) {
     return forward(IndexTensor{rows[0], rows[1]});
   }
   /// The two may also differ in type, or be enumerators.
   template <std::size_t N>
-  requires(N == 2) Tensor forward(const std::int64_t (&rows)[N]) {
+    requires(N == 2)
+  Tensor forward(const std::int64_t (&rows)[N]) {
     return forward(IndexTensor{rows[0], rows[1]});
   }
   using Module::operator();
@@ -132,9 +142,15 @@ class SPIRALTORCH_API PoincareEmbedding final : public Module {
     return forward(input);
   }
   template <std::integral I, std::size_t N>
-  requires(N == 2) Tensor operator()(const I (&rows)[N]) { return forward(rows); }
+    requires(N == 2)
+  Tensor operator()(const I (&rows)[N]) {
+    return forward(rows);
+  }
   template <std::size_t N>
-  requires(N == 2) Tensor operator()(const std::int64_t (&rows)[N]) { return forward(rows); }
+    requires(N == 2)
+  Tensor operator()(const std::int64_t (&rows)[N]) {
+    return forward(rows);
+  }
   /// Between the points i and j.
   [[nodiscard]] double distance(std::int64_t i, std::int64_t j) const;
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }

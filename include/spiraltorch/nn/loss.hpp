@@ -117,20 +117,20 @@ class AnyLoss {
   AnyLoss(const Loss& loss) noexcept  // NOLINT(google-explicit-constructor)
       : loss_(std::shared_ptr<const Loss>(), &loss) {}
   template <class T>
-  requires(std::derived_from<T, Loss>&& std::move_constructible<T>)
-      AnyLoss(T&& loss)  // NOLINT(google-explicit-constructor)
+    requires(std::derived_from<T, Loss> && std::move_constructible<T>)
+  AnyLoss(T&& loss)  // NOLINT(google-explicit-constructor)
       : loss_(std::make_shared<T>(std::move(loss))) {}
   AnyLoss(std::shared_ptr<const Loss> loss) noexcept  // NOLINT(google-explicit-constructor)
       : loss_(std::move(loss)) {}
   template <class T>
-  requires(!std::derived_from<T, Loss> && std::convertible_to<const T&, const Loss&>)
-      AnyLoss(const T& loss)  // NOLINT(google-explicit-constructor)
+    requires(!std::derived_from<T, Loss> && std::convertible_to<const T&, const Loss&>)
+  AnyLoss(const T& loss)  // NOLINT(google-explicit-constructor)
       : AnyLoss(static_cast<const Loss&>(loss)) {}
   template <class F>
-  requires(!std::derived_from<F, Loss> && !std::convertible_to<const F&, const Loss&> &&
-           !std::convertible_to<const F&, std::shared_ptr<const Loss>> &&
-           (detail::LossOfTwo<F> || detail::LossOfThree<F>))
-      AnyLoss(F function)  // NOLINT(google-explicit-constructor)
+    requires(!std::derived_from<F, Loss> && !std::convertible_to<const F&, const Loss&> &&
+             !std::convertible_to<const F&, std::shared_ptr<const Loss>> &&
+             (detail::LossOfTwo<F> || detail::LossOfThree<F>))
+  AnyLoss(F function)  // NOLINT(google-explicit-constructor)
       : loss_(from(std::move(function))) {}
   AnyLoss(const AnyLoss&) = default;
   AnyLoss& operator=(const AnyLoss&) = default;

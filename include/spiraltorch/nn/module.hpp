@@ -184,8 +184,8 @@ class SPIRALTORCH_API Module {
     return module;
   }
   template <std::move_constructible T>
-  requires std::derived_from<T, Module> std::shared_ptr<T> register_module(std::string_view name,
-                                                                           T module) {
+    requires std::derived_from<T, Module>
+  std::shared_ptr<T> register_module(std::string_view name, T module) {
     return register_module(name, std::make_shared<T>(std::move(module)));
   }
   /// Registers a parameter, without a warning if it takes the place of another part. A built-in
@@ -293,17 +293,18 @@ class SPIRALTORCH_API Lambda final : public Module {
 class AnyModule {
  public:
   template <class T>
-  requires ModuleValue<T> AnyModule(T module)  // NOLINT(google-explicit-constructor)
+    requires ModuleValue<T>
+  AnyModule(T module)  // NOLINT(google-explicit-constructor)
       : module_(std::make_shared<T>(std::move(module))) {}
   template <class Pointer>
-  requires std::convertible_to<const Pointer&, ModulePtr> AnyModule(
-      const Pointer& module)  // NOLINT(google-explicit-constructor)
+    requires std::convertible_to<const Pointer&, ModulePtr>
+  AnyModule(const Pointer& module)  // NOLINT(google-explicit-constructor)
       : module_(module) {}
   /// A `std::ref` of a module is no function here: its parameters would not be registered.
   template <class F>
-  requires(!std::derived_from<std::remove_cvref_t<std::unwrap_reference_t<F>>, Module> &&
-           std::is_invocable_r_v<Tensor, F&, const Tensor&>)
-      AnyModule(F function)  // NOLINT(google-explicit-constructor)
+    requires(!std::derived_from<std::remove_cvref_t<std::unwrap_reference_t<F>>, Module> &&
+             std::is_invocable_r_v<Tensor, F&, const Tensor&>)
+  AnyModule(F function)  // NOLINT(google-explicit-constructor)
       : module_(std::make_shared<Lambda>(std::move(function))) {}
   [[nodiscard]] const ModulePtr& get() const noexcept { return module_; }
 

@@ -120,8 +120,8 @@ class SPIRALTORCH_API Packed final : public Module {
  public:
   explicit Packed(const ModulePtr& module, PackedOptions options = {});
   template <class T>
-  requires(!std::same_as<T, Packed> && ModuleValue<T>) explicit Packed(T module,
-                                                                       PackedOptions options = {})
+    requires(!std::same_as<T, Packed> && ModuleValue<T>)
+  explicit Packed(T module, PackedOptions options = {})
       : Packed(std::make_shared<T>(std::move(module)), options) {}
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] ModulePtr module() const { return children().at(0); }

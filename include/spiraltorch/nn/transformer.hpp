@@ -22,8 +22,8 @@ class SPIRALTORCH_API Residual final : public Module {
  public:
   explicit Residual(const ModulePtr& module);
   template <class T>
-  requires(!std::same_as<T, Residual> && ModuleValue<T>) explicit Residual(T module)
-      : Residual(std::make_shared<T>(std::move(module))) {}
+    requires(!std::same_as<T, Residual> && ModuleValue<T>)
+  explicit Residual(T module) : Residual(std::make_shared<T>(std::move(module))) {}
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] ModulePtr module() const { return children().at(0); }
   [[nodiscard]] std::string repr() const override;

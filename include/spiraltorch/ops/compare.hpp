@@ -74,10 +74,10 @@ using Comparable = std::variant<Tensor, IndexTensor, ComplexTensor, Mask>;
 
 template <class T>
 concept ComparedMatrix = ComparedTensor<T> || std::same_as<T, IndexTensor> ||
-    std::same_as<T, ComplexTensor> || std::derived_from<T, Mask>;
+                         std::same_as<T, ComplexTensor> || std::derived_from<T, Mask>;
 template <class T>
 concept ComparedNumber = std::is_arithmetic_v<T> || std::same_as<T, std::complex<float>> ||
-    std::same_as<T, std::complex<double>>;
+                         std::same_as<T, std::complex<double>>;
 template <class A, class B>
 concept ComparedPair = (ComparedMatrix<A> && (ComparedMatrix<B> || ComparedNumber<B>)) ||
                        (ComparedNumber<A> && ComparedMatrix<B>);
@@ -174,12 +174,12 @@ template <std::same_as<Mask> A, detail::ComparedTensor B>
 /// Boolean, integer, float32 and complex. One operand must broadcast to the shape of the other, so
 /// a column against a row throws `InvalidArgument`. `Tensor::is_same` tests identity.
 template <class A, class B>
-requires detail::ComparedPair<A, B>
+  requires detail::ComparedPair<A, B>
 [[nodiscard]] Mask operator==(const A& a, const B& b) {
   return detail::compare_elements(detail::comparable(a), detail::comparable(b), true);
 }
 template <class A, class B>
-requires detail::ComparedPair<A, B>
+  requires detail::ComparedPair<A, B>
 [[nodiscard]] Mask operator!=(const A& a, const B& b) {
   return detail::compare_elements(detail::comparable(a), detail::comparable(b), false);
 }

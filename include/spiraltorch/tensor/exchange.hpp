@@ -67,9 +67,9 @@ template <ForeignNumber T>
 /// @endcode
 struct SPIRALTORCH_API ArrayView {
   template <class T>
-  requires detail::ForeignNumber<std::remove_const_t<T>> ArrayView(
-      T* first, std::int64_t row_count, std::int64_t col_count,
-      std::optional<std::int64_t> row_bytes = {}, std::optional<std::int64_t> col_bytes = {})
+    requires detail::ForeignNumber<std::remove_const_t<T>>
+  ArrayView(T* first, std::int64_t row_count, std::int64_t col_count,
+            std::optional<std::int64_t> row_bytes = {}, std::optional<std::int64_t> col_bytes = {})
       : ArrayView(first, detail::number_type_of<std::remove_const_t<T>>(), row_count, col_count,
                   row_bytes, col_bytes) {
     writable = !std::is_const_v<T>;

@@ -33,12 +33,11 @@ struct ListedInteger {
   template <std::integral T>
   constexpr ListedInteger(T number) noexcept : value(static_cast<std::int64_t>(number)) {}
   template <std::convertible_to<std::int64_t> T>
-  requires std::is_enum_v<T>
+    requires std::is_enum_v<T>
   constexpr ListedInteger(T number) noexcept : value(static_cast<std::int64_t>(number)) {}
   template <class T>
-  requires(!std::is_scalar_v<std::remove_cvref_t<T>>) && requires(T&& number) {
-    std::int64_t{std::forward<T>(number)};
-  }
+    requires(!std::is_scalar_v<std::remove_cvref_t<T>>) &&
+            requires(T&& number) { std::int64_t{std::forward<T>(number)}; }
   constexpr ListedInteger(T&& number) : value{std::forward<T>(number)} {}
   // NOLINTEND(google-explicit-constructor, bugprone-forwarding-reference-overload)
   std::int64_t value;

@@ -51,7 +51,7 @@ namespace detail {
 /// A number of a list in braces, whatever its type.
 struct Number {
   template <class T>
-  requires std::convertible_to<const T&, double>
+    requires std::convertible_to<const T&, double>
   constexpr Number(const T& number) noexcept  // NOLINT(google-explicit-constructor)
       : value(static_cast<double>(number)) {}
   double value;
@@ -90,16 +90,18 @@ class SPIRALTORCH_API Tensor {
          TensorOptions options = {});
   /// The same for integers, such as token ids. They are exact up to 2²⁴.
   template <class T>
-  requires std::is_integral_v<T> Tensor(std::int64_t rows, std::int64_t cols,
-                                        const std::vector<T>& data, TensorOptions options = {})
+    requires std::is_integral_v<T>
+  Tensor(std::int64_t rows, std::int64_t cols, const std::vector<T>& data,
+         TensorOptions options = {})
       : Tensor(rows, cols, std::span<const double>(std::vector<double>(data.begin(), data.end())),
                options) {}
   /// Numbers in braces, of any type: {a, 1, 0.5F}.
   Tensor(std::int64_t rows, std::int64_t cols, std::initializer_list<detail::Number> data,
          TensorOptions options = {});
   template <class T>
-  requires std::is_arithmetic_v<T> Tensor(std::int64_t rows, std::int64_t cols,
-                                          std::initializer_list<T> data, TensorOptions options = {})
+    requires std::is_arithmetic_v<T>
+  Tensor(std::int64_t rows, std::int64_t cols, std::initializer_list<T> data,
+         TensorOptions options = {})
       : Tensor(rows, cols, std::span<const double>(widened(data)), options) {}
 
   [[nodiscard]] static Tensor zeros(std::int64_t rows, std::int64_t cols, TensorOptions o = {});

@@ -21,9 +21,8 @@ using NextBatch = std::function<std::optional<Batch>()>;
 
 namespace detail {
 template <class T>
-concept BatchLike = std::convertible_to<T, Batch> || requires(const T& pair) {
-  Batch{Tensor(pair.first), Tensor(pair.second)};
-};
+concept BatchLike = std::convertible_to<T, Batch> ||
+                    requires(const T& pair) { Batch{Tensor(pair.first), Tensor(pair.second)}; };
 // Without <ranges>, which takes a compiler longer than all of this library's trainer.
 template <class Range>
 using IteratorOf = decltype(std::ranges::begin(std::declval<Range&>()));
@@ -42,9 +41,9 @@ class SPIRALTORCH_API EpochSource {
   EpochSource(std::initializer_list<Batch> batches);  // NOLINT(google-explicit-constructor)
   /// The same of a range of batches, or of pairs of input and target; it is gone through once.
   template <class Batches>
-  requires(!std::derived_from<std::remove_cvref_t<Batches>, EpochSource> &&
-           !std::same_as<std::remove_cvref_t<Batches>, DataLoader> && detail::BatchRange<Batches>)
-      EpochSource(Batches&& batches)  // NOLINT(google-explicit-constructor)
+    requires(!std::derived_from<std::remove_cvref_t<Batches>, EpochSource> &&
+             !std::same_as<std::remove_cvref_t<Batches>, DataLoader> && detail::BatchRange<Batches>)
+  EpochSource(Batches&& batches)  // NOLINT(google-explicit-constructor)
       : EpochSource(listed(batches)) {}
   /// `start` begins a pass.
   explicit EpochSource(std::function<NextBatch()> start);

@@ -56,14 +56,14 @@ class Metrics : public std::vector<std::shared_ptr<const Metric>> {
   class Item : public std::shared_ptr<const Metric> {
    public:
     template <class Name>
-    requires(std::convertible_to<Name, std::string_view> &&
-             !std::convertible_to<Name, std::shared_ptr<const Metric>>)
-        Item(const Name& name)  // NOLINT(google-explicit-constructor)
+      requires(std::convertible_to<Name, std::string_view> &&
+               !std::convertible_to<Name, std::shared_ptr<const Metric>>)
+    Item(const Name& name)  // NOLINT(google-explicit-constructor)
         : std::shared_ptr<const Metric>(metric_named(name)) {}
     template <class Pointer>
-    requires(!std::derived_from<Pointer, Item> &&
-             std::convertible_to<Pointer, std::shared_ptr<const Metric>>)
-        Item(Pointer metric)  // NOLINT(google-explicit-constructor)
+      requires(!std::derived_from<Pointer, Item> &&
+               std::convertible_to<Pointer, std::shared_ptr<const Metric>>)
+    Item(Pointer metric)  // NOLINT(google-explicit-constructor)
         : std::shared_ptr<const Metric>(std::move(metric)) {}
   };
   Metrics() = default;

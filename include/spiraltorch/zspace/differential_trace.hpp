@@ -87,8 +87,8 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   /// Appends a model, any function of tensors whose operations are recorded. `output` is the column
   /// of the last answer to explain; by default, for each row, the one that is largest for the seed.
   template <class F>
-  requires std::is_invocable_r_v<Tensor, F&, const Tensor&> SpiralDifferentialTrace& via(
-      F model, std::optional<std::int64_t> output = {}) {
+    requires std::is_invocable_r_v<Tensor, F&, const Tensor&>
+  SpiralDifferentialTrace& via(F model, std::optional<std::int64_t> output = {}) {
     return via_function(std::move(model), output);
   }
   /// Appends a module, anything with a `forward`. Its parameters' gradients, its buffers and its
@@ -96,9 +96,9 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   /// parameters, and the results are on the seed's. A `Packed` finds its padding in the seed, and
   /// keeps it along the whole path.
   template <class M>
-  requires requires(M& module, const Tensor& x) {
-    { module.forward(x) } -> std::convertible_to<Tensor>;
-  }
+    requires requires(M& module, const Tensor& x) {
+      { module.forward(x) } -> std::convertible_to<Tensor>;
+    }
   SpiralDifferentialTrace& via(const std::shared_ptr<M>& module,
                                std::optional<std::int64_t> output = {}) {
     if (module == nullptr) return via_function({}, output);

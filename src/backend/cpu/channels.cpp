@@ -63,7 +63,7 @@ class PooledLines {
   std::vector<InsideTaps> down_, across_;
 };
 
-template <ChannelsTable::Pool ChannelsTable::*kLine>
+template <ChannelsTable::Pool ChannelsTable::* kLine>
 void pool_images(const KernelArgs& args) {
   const KernelOperand& x = args.in[0];
   const PooledLines lines(args);
@@ -77,7 +77,7 @@ void pool_images(const KernelArgs& args) {
 }
 
 // Windows may overlap, so a thread takes whole images.
-template <ChannelsTable::Pool ChannelsTable::*kLine>
+template <ChannelsTable::Pool ChannelsTable::* kLine>
 void unpool_images(const KernelArgs& args) {
   const KernelOperand& out = args.out[0];
   const PooledLines lines(args);

@@ -95,9 +95,8 @@ void entry_loss(const KernelArgs& args) {
   const auto call = read_call<EntryLossCall>(args);
   switch (call.kind) {
     case EntryLoss::squared:
-      return put_entry_mean(args, [](double p, double t) {
-        return EntryValue{(p - t) * (p - t), 2.0 * (p - t)};
-      });
+      return put_entry_mean(
+          args, [](double p, double t) { return EntryValue{(p - t) * (p - t), 2.0 * (p - t)}; });
     case EntryLoss::absolute:
       return put_entry_mean(args, [](double p, double t) {
         const double d = p - t;

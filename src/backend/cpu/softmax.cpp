@@ -7,7 +7,7 @@
 namespace spiraltorch::cpu {
 namespace {
 
-template <RowKernel RowsTable::*kernel>
+template <RowKernel RowsTable::* kernel>
 void of_rows(const KernelArgs& args) {
   const KernelOperand& x = args.in[0];
   spread_rows(rows_table().*kernel,

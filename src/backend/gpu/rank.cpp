@@ -47,7 +47,7 @@ std::vector<RowRange> row_ranges(const Device& device, std::int64_t rows, std::i
   return out;
 }
 
-RankTask& RankTask::bind(Block& block, RankRegion region, std::uint32_t RankParams::*place,
+RankTask& RankTask::bind(Block& block, RankRegion region, std::uint32_t RankParams::* place,
                          std::int64_t item) {
   constexpr std::int64_t kAlign = 256;
   const std::int64_t begin = region.first + region.row_bytes * range_.first;

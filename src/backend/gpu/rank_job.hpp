@@ -78,14 +78,14 @@ class RankTask {
            RowRange range, const RankParams& params)
       : task_(device, shader, constants), range_(range), params_(params) {}
   /// A region's part of the range; `place` gets its first item (of `item` bytes) in the binding.
-  RankTask& bind(const KernelOperand& x, RankRegion region, std::uint32_t RankParams::*place,
+  RankTask& bind(const KernelOperand& x, RankRegion region, std::uint32_t RankParams::* place,
                  std::int64_t item = 4) {
     return bind(block_of(x), region, place, item);
   }
-  RankTask& bind(const Scratch& x, RankRegion region, std::uint32_t RankParams::*place) {
+  RankTask& bind(const Scratch& x, RankRegion region, std::uint32_t RankParams::* place) {
     return bind(x.block(), region, place, 4);
   }
-  RankTask& bind(const KernelOperand& x, std::uint32_t RankParams::*place) {
+  RankTask& bind(const KernelOperand& x, std::uint32_t RankParams::* place) {
     return bind(x, {0, x.cols * static_cast<std::int64_t>(size_of(x.type))}, place);
   }
   template <class Memory>
@@ -99,7 +99,7 @@ class RankTask {
   void run_items(std::int64_t items, std::int64_t each);
 
  private:
-  RankTask& bind(Block& block, RankRegion region, std::uint32_t RankParams::*place,
+  RankTask& bind(Block& block, RankRegion region, std::uint32_t RankParams::* place,
                  std::int64_t item);
   void run_groups(std::int64_t groups);
   Task task_;

@@ -139,7 +139,7 @@ class Radix {
   RankTask& counts(RankTask& to) const { return part(to, layout_.counts, &RankParams::pieces_at); }
   RankTask& keys(RankTask& to) const { return part(to, layout_.keys, &RankParams::keys); }
   RankTask& columns(RankTask& to) const { return part(to, layout_.columns, &RankParams::columns); }
-  RankTask& part(RankTask& to, RankRegion region, std::uint32_t RankParams::*place,
+  RankTask& part(RankTask& to, RankRegion region, std::uint32_t RankParams::* place,
                  std::int64_t item = 4) const {
     return to.bind(*job_.workspace, region, place, item);
   }

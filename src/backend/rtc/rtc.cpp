@@ -47,14 +47,8 @@ DeviceCaps describe(DeviceId id) {
 template <DeviceType kType>
 constexpr Driver kDriver{
     .device_count = [] { return device_count(kType); },
-    .unavailable_reason =
-        [] {
-          return obstacle({kType, 0});
-        },
-    .describe =
-        [](int index) {
-          return describe({kType, index});
-        },
+    .unavailable_reason = [] { return obstacle({kType, 0}); },
+    .describe = [](int index) { return describe({kType, index}); },
     .allocate = [](int index, std::size_t bytes) -> void* {
       return rtc::Device::get({kType, index}, "allocate").allocate(bytes);
     },
@@ -76,14 +70,9 @@ constexpr Driver kDriver{
           gpu::copy_block(rtc::Device::get({kType, index}, "copy"), block(from), from_offset,
                           block(to), to_offset, bytes);
         },
-    .synchronize =
-        [](int index) {
-          rtc::Device::get({kType, index}, "synchronize").synchronize();
-        },
+    .synchronize = [](int index) { rtc::Device::get({kType, index}, "synchronize").synchronize(); },
     .free_unused =
-        [](int index) {
-          rtc::Device::get({kType, index}, "free_unused_memory").free_unused();
-        },
+        [](int index) { rtc::Device::get({kType, index}, "free_unused_memory").free_unused(); },
 };
 
 // The shared GPU kernels, plus the native ones of CUDA and HIP.

@@ -25,7 +25,7 @@ thread_local sigjmp_buf* way_back = nullptr;
 struct Handler {
   std::mutex mutex;
   int users = 0;
-  struct sigaction before {};
+  struct sigaction before{};
 };
 
 Handler& handler() {
@@ -73,7 +73,7 @@ thread_local bool is_passed_on = false;
 
 void on_abort(int) {
   if (way_back != nullptr && library_aborts()) siglongjmp(*way_back, 1);
-  struct sigaction next {};
+  struct sigaction next{};
   next.sa_handler = SIG_DFL;
   if (!is_passed_on) next = handler().before;
   is_passed_on = true;
@@ -89,10 +89,10 @@ class Guard : NonCopyable {
     Handler& h = handler();
     const std::lock_guard lock(h.mutex);
     if (h.users++ > 0) return;
-    struct sigaction ours {};
+    struct sigaction ours{};
     ours.sa_handler = on_abort;
     ours.sa_flags = SA_NODEFER;  // so that the signal is not left blocked after the jump
-    struct sigaction found {};
+    struct sigaction found{};
     sigaction(SIGABRT, &ours, &found);
     if (found.sa_handler != on_abort) h.before = found;
   }
@@ -101,7 +101,7 @@ class Guard : NonCopyable {
     Handler& h = handler();
     const std::lock_guard lock(h.mutex);
     if (--h.users > 0) return;
-    struct sigaction found {};
+    struct sigaction found{};
     sigaction(SIGABRT, &h.before, &found);
     // Keep a handler that the program installed in the meantime.
     if (found.sa_handler != on_abort) sigaction(SIGABRT, &found, nullptr);

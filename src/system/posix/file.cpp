@@ -68,17 +68,17 @@ bool is_ready(int file, Ready how) {
 }
 
 std::optional<FileFacts> facts_of(int file) {
-  struct stat found {};
+  struct stat found{};
   return ::fstat(file, &found) == 0 ? std::optional(facts_in(found)) : std::nullopt;
 }
 std::optional<FileFacts> facts_of(const std::string& path) {
-  struct stat found {};
+  struct stat found{};
   return ::stat(path.c_str(), &found) == 0 ? std::optional(facts_in(found)) : std::nullopt;
 }
 
 // The status change time cannot be set by programs, so it also detects a reused inode.
 std::array<std::uint64_t, 2> identity_of(const std::string& path) {
-  struct stat found {};
+  struct stat found{};
   if (::stat(path.c_str(), &found) != 0) return {};
   return {found.st_ino, static_cast<std::uint64_t>(found.st_ctime)};
 }
@@ -87,7 +87,7 @@ int open_without_writers(const std::string& path) { return open_to_read(path); }
 bool is_stale(int error) noexcept { return error == ESTALE; }
 
 std::optional<FileStamp> stamp_of(int file) {
-  struct stat found {};
+  struct stat found{};
   if (::fstat(file, &found) != 0) return {};
   const auto nanoseconds = [](const timespec& time) {
     return std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec;
@@ -102,7 +102,7 @@ void give_rights(int file, const std::string& former_path, const FileFacts& form
   if (::fchown(file, former.user, former.group) != 0) {
     (void)!::fchown(file, static_cast<uid_t>(-1), former.group);
   }
-  struct stat own {};
+  struct stat own{};
   (void)::fstat(file, &own);
   auto mode = static_cast<mode_t>(former.mode);
   (void)::fchmod(file, mode);

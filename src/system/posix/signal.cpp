@@ -13,7 +13,7 @@ int number_of(Signal::Kind kind) {
 }  // namespace
 
 struct Signal::Former {
-  struct sigaction action {};
+  struct sigaction action{};
 };
 
 Signal::Signal(Kind kind) : kind_(kind), former_(std::make_unique<Former>()) {}
@@ -24,7 +24,7 @@ void Signal::remember() { ::sigaction(number_of(kind_), nullptr, &former_->actio
 bool Signal::was_ignored() const noexcept { return former_->action.sa_handler == SIG_IGN; }
 
 void Signal::take(void (*handler)(int)) noexcept {
-  struct sigaction ours {};
+  struct sigaction ours{};
   sigemptyset(&ours.sa_mask);
   ours.sa_handler = handler == nullptr ? SIG_IGN : handler;
   ours.sa_flags = SA_RESTART;

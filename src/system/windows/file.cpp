@@ -146,11 +146,11 @@ bool is_ready(int file, Ready how) {
 }
 
 std::optional<FileFacts> facts_of(int file) {
-  struct _stat64 found {};
+  struct _stat64 found{};
   return ::_fstat64(file, &found) == 0 ? std::optional(facts_in(found)) : std::nullopt;
 }
 std::optional<FileFacts> facts_of(const std::string& path) {
-  struct _stat64 found {};
+  struct _stat64 found{};
   return ::_wstat64(wide(path).c_str(), &found) == 0 ? std::optional(facts_in(found))
                                                      : std::nullopt;
 }

@@ -45,12 +45,12 @@ void write_text(const std::string& path, const std::string& content) {
 
 // The library calls these in place of the C library's, so that the test sees their order.
 extern "C" int fsync(int file) {
-  struct stat found {};
+  struct stat found{};
   if (fstat(file, &found) == 0) events.push_back(event_of(false, found));
   return static_cast<int>(syscall(SYS_fsync, file));
 }
 extern "C" int rename(const char* from, const char* to) noexcept {
-  struct stat found {};
+  struct stat found{};
   if (stat(from, &found) == 0) events.push_back(event_of(true, found));
   return renameat(AT_FDCWD, from, AT_FDCWD, to);
 }
@@ -70,7 +70,7 @@ TEST_CASE("an atomic write syncs the bytes before the rename, and the folder aft
   CHECK(events[0].file == events[1].file);
   CHECK(events[0].size == 9);
   CHECK(!events[2].renamed);
-  struct stat above {};
+  struct stat above{};
   REQUIRE(stat(folder.file("").c_str(), &above) == 0);
   CHECK(events[2].file == above.st_ino);
 }
@@ -81,7 +81,7 @@ TEST_CASE("a file that is written again keeps its access rights") {
   for (const mode_t rights : {0600U, 0640U, 0666U}) {
     REQUIRE(chmod(path.c_str(), rights) == 0);
     write_text(path, "new");
-    struct stat found {};
+    struct stat found{};
     REQUIRE(stat(path.c_str(), &found) == 0);
     CHECK((found.st_mode & 07777) == rights);
   }
@@ -108,7 +108,7 @@ TEST_CASE("a file whose group changes grants it only rights that group and other
     int status = 0;
     REQUIRE(waitpid(child, &status, 0) == child);
     REQUIRE(status == 0);
-    struct stat found {};
+    struct stat found{};
     REQUIRE(stat(path.c_str(), &found) == 0);
     CHECK(found.st_gid == kNobody);
     CHECK((found.st_mode & 07777) == rights.wanted);

@@ -130,9 +130,8 @@ TEST_CASE("the names of the columns are stored, and a file is read or mapped") {
   const TemporaryFolder folder;
   PathClassifier model;
   const TextRows texts{{"saw", "acme"}, {"tea", "leaf"}};
-  check_error(Errc::length_mismatch, [&] {
-    model.fit(texts, {"x", "y"}, {.column_names = {.text = {"name"}}});
-  });
+  check_error(Errc::length_mismatch,
+              [&] { model.fit(texts, {"x", "y"}, {.column_names = {.text = {"name"}}}); });
   model.fit(texts, {"x", "y"}, {.column_names = {.text = {"name", "brand"}, .label = {"path"}}});
   model.save(folder.file("model"));
   for (const bool mmap : {false, true}) {

@@ -85,9 +85,7 @@ void compare(OpId op, const std::vector<double>& scalars, const std::vector<std:
       const std::vector in{operand(*bx, {rows, cols}), operand(*by, {rows, cols})};
       const std::int64_t width = number ? 1 : cols;
       kernel_test::every_level(
-          [&] {
-            return kernel_test::run_guarded(op, in, {rows, width}, scalars, ints);
-          },
+          [&] { return kernel_test::run_guarded(op, in, {rows, width}, scalars, ints); },
           [&](const std::vector<float>& got) {
             for (std::int64_t i = 0; i < rows; ++i) {
               const Row want = reference(row_of(x, i), row_of(y, i));

@@ -47,20 +47,17 @@ void check_binary(OpId op, const Oracle& oracle, double tolerance = 1.0,
         x.col_stride = m.cols == 1 && shape.cols != 1 ? 0 : 1;
         return x;
       };
-      every_level(
-          [&] {
-            return run_guarded(op, {spread(ba, a), spread(bb, b)}, shape, scalars);
-          },
-          [&](const std::vector<float>& got) {
-            for (std::int64_t i = 0; i < shape.rows; ++i) {
-              for (std::int64_t j = 0; j < shape.cols; ++j) {
-                const double x = a.at(a.rows == 1 ? 0 : i, a.cols == 1 ? 0 : j);
-                const double y = b.at(b.rows == 1 ? 0 : i, b.cols == 1 ? 0 : j);
-                const float v = got[static_cast<std::size_t>(i * shape.cols + j)];
-                REQUIRE(ulps(v, oracle(x, y)) <= tolerance);
-              }
-            }
-          });
+      every_level([&] { return run_guarded(op, {spread(ba, a), spread(bb, b)}, shape, scalars); },
+                  [&](const std::vector<float>& got) {
+                    for (std::int64_t i = 0; i < shape.rows; ++i) {
+                      for (std::int64_t j = 0; j < shape.cols; ++j) {
+                        const double x = a.at(a.rows == 1 ? 0 : i, a.cols == 1 ? 0 : j);
+                        const double y = b.at(b.rows == 1 ? 0 : i, b.cols == 1 ? 0 : j);
+                        const float v = got[static_cast<std::size_t>(i * shape.cols + j)];
+                        REQUIRE(ulps(v, oracle(x, y)) <= tolerance);
+                      }
+                    }
+                  });
     }
   }
 }
@@ -72,18 +69,15 @@ void check_unary(OpId op, const std::function<double(double)>& oracle, double to
     const std::array<float, 8> special{0.0F, -0.0F, kInf, -kInf, kNan, 1e-40F, 88.0F, -87.0F};
     for (std::size_t i = 0; i < special.size() && n > 900; ++i) x.values[i * 11] = special[i];
     const auto buffer = to_buffer(x);
-    every_level(
-        [&] {
-          return run_guarded(op, {operand(*buffer, {1, n})}, {1, n}, scalars);
-        },
-        [&](const std::vector<float>& got) {
-          for (std::int64_t i = 0; i < n; ++i) {
-            const float in = x.at(0, i);
-            CAPTURE(in);
-            CAPTURE(got[static_cast<std::size_t>(i)]);
-            REQUIRE(ulps(got[static_cast<std::size_t>(i)], oracle(in)) <= tolerance);
-          }
-        });
+    every_level([&] { return run_guarded(op, {operand(*buffer, {1, n})}, {1, n}, scalars); },
+                [&](const std::vector<float>& got) {
+                  for (std::int64_t i = 0; i < n; ++i) {
+                    const float in = x.at(0, i);
+                    CAPTURE(in);
+                    CAPTURE(got[static_cast<std::size_t>(i)]);
+                    REQUIRE(ulps(got[static_cast<std::size_t>(i)], oracle(in)) <= tolerance);
+                  }
+                });
   }
 }
 
@@ -95,12 +89,9 @@ TEST_CASE("arithmetic with every kind of broadcasting") {
   check_binary(OpId::mul, [](double a, double b) { return a * b; });
   check_binary(OpId::div, [](double a, double b) { return a / b; });
   check_binary(OpId::hypot, [](double a, double b) { return std::hypot(a, b); });
-  check_binary(
-      OpId::atan2, [](double a, double b) { return std::atan2(a, b); }, 3);
-  check_binary(
-      OpId::maximum, [](double a, double b) { return std::max(a, b); }, 0);
-  check_binary(
-      OpId::minimum, [](double a, double b) { return std::min(a, b); }, 0);
+  check_binary(OpId::atan2, [](double a, double b) { return std::atan2(a, b); }, 3);
+  check_binary(OpId::maximum, [](double a, double b) { return std::max(a, b); }, 0);
+  check_binary(OpId::minimum, [](double a, double b) { return std::min(a, b); }, 0);
 }
 
 TEST_CASE("gradient kernels") {
@@ -113,24 +104,15 @@ TEST_CASE("gradient kernels") {
 }
 
 TEST_CASE("functions, edge cases included") {
-  check_unary(
-      OpId::neg, [](double x) { return -x; }, 0);
-  check_unary(
-      OpId::abs, [](double x) { return std::abs(x); }, 0);
-  check_unary(
-      OpId::sqrt, [](double x) { return std::sqrt(x); }, 1);
-  check_unary(
-      OpId::exp, [](double x) { return std::exp(x); }, 3);
-  check_unary(
-      OpId::exp, [](double x) { return std::exp(x); }, 3, 40);
-  check_unary(
-      OpId::log, [](double x) { return std::log(x); }, 3, 100);
-  check_unary(
-      OpId::tanh, [](double x) { return std::tanh(x); }, 4);
-  check_unary(
-      OpId::sigmoid, [](double x) { return 1 / (1 + std::exp(-x)); }, 4);
-  check_unary(
-      OpId::relu, [](double x) { return std::isnan(x) ? x : std::max(x, 0.0); }, 0);
+  check_unary(OpId::neg, [](double x) { return -x; }, 0);
+  check_unary(OpId::abs, [](double x) { return std::abs(x); }, 0);
+  check_unary(OpId::sqrt, [](double x) { return std::sqrt(x); }, 1);
+  check_unary(OpId::exp, [](double x) { return std::exp(x); }, 3);
+  check_unary(OpId::exp, [](double x) { return std::exp(x); }, 3, 40);
+  check_unary(OpId::log, [](double x) { return std::log(x); }, 3, 100);
+  check_unary(OpId::tanh, [](double x) { return std::tanh(x); }, 4);
+  check_unary(OpId::sigmoid, [](double x) { return 1 / (1 + std::exp(-x)); }, 4);
+  check_unary(OpId::relu, [](double x) { return std::isnan(x) ? x : std::max(x, 0.0); }, 0);
   check_unary(OpId::pow_scalar, [](double x) { return x * x; }, 1, 3, {2.0});
   check_unary(OpId::pow_scalar, [](double x) { return std::pow(x, -1.5); }, 1, 3, {-1.5});
   check_unary(OpId::clamp,
@@ -141,10 +123,8 @@ TEST_CASE("functions, edge cases included") {
 TEST_CASE("sines and powers are within 0.52 ulp, edge cases included") {
   constexpr double kNearlyRounded = 0.52;
   for (const float scale : {3.0F, 1e5F}) {
-    check_unary(
-        OpId::sin, [](double x) { return std::sin(x); }, kNearlyRounded, scale);
-    check_unary(
-        OpId::cos, [](double x) { return std::cos(x); }, kNearlyRounded, scale);
+    check_unary(OpId::sin, [](double x) { return std::sin(x); }, kNearlyRounded, scale);
+    check_unary(OpId::cos, [](double x) { return std::cos(x); }, kNearlyRounded, scale);
   }
   for (const double e : {0.0, 0.5, 3.0, -5.0, 0.3, 7.0, -41.7}) {
     CAPTURE(e);
@@ -195,22 +175,19 @@ TEST_CASE("gelu and its derivatives within 2e-7, by erfc and by tanh") {
     CAPTURE(std::string(op_info(op).name));
     std::vector<KernelOperand> in{operand(*bx, {1, 5001})};
     if (op_info(op).inputs == 2) in.push_back(operand(*b1, {1, 5001}));
-    every_level(
-        [&] {
-          return run_guarded(op, in, {1, 5001});
-        },
-        [&](const std::vector<float>& got) {
-          for (std::size_t i = 0; i < got.size(); ++i) {
-            CAPTURE(x.values[i]);
-            const double want = oracle(double(x.values[i]));
-            if (std::isnan(want)) {
-              REQUIRE(std::isnan(got[i]));
-              continue;
-            }
-            const double bound = 3e-7 * std::max(1.0, std::abs(double(x.values[i])));
-            REQUIRE(std::abs(double(got[i]) - want) <= bound);
-          }
-        });
+    every_level([&] { return run_guarded(op, in, {1, 5001}); },
+                [&](const std::vector<float>& got) {
+                  for (std::size_t i = 0; i < got.size(); ++i) {
+                    CAPTURE(x.values[i]);
+                    const double want = oracle(double(x.values[i]));
+                    if (std::isnan(want)) {
+                      REQUIRE(std::isnan(got[i]));
+                      continue;
+                    }
+                    const double bound = 3e-7 * std::max(1.0, std::abs(double(x.values[i])));
+                    REQUIRE(std::abs(double(got[i]) - want) <= bound);
+                  }
+                });
   }
 }
 

@@ -60,10 +60,8 @@ TEST_CASE("sums, norms and extrema over each axis") {
   };
   check_reduce(OpId::sum, sum, 0x1p-24);
   check_reduce(OpId::norm, norm, 0x1p-23);
-  check_reduce(
-      OpId::max, [](const auto& v) { return *std::max_element(v.begin(), v.end()); }, 0);
-  check_reduce(
-      OpId::min, [](const auto& v) { return *std::min_element(v.begin(), v.end()); }, 0);
+  check_reduce(OpId::max, [](const auto& v) { return *std::max_element(v.begin(), v.end()); }, 0);
+  check_reduce(OpId::min, [](const auto& v) { return *std::min_element(v.begin(), v.end()); }, 0);
 }
 
 TEST_CASE("a NaN anywhere reaches the extremum") {
@@ -72,16 +70,10 @@ TEST_CASE("a NaN anywhere reaches the extremum") {
     x.values[static_cast<std::size_t>(at)] = std::numeric_limits<float>::quiet_NaN();
     const auto buffer = to_buffer(x);
     for (const OpId op : {OpId::max, OpId::min}) {
-      every_level(
-          [&] {
-            return run_guarded(op, {operand(*buffer, {1, 70000})}, {1, 1}, {}, {-1});
-          },
-          [](const std::vector<float>& got) { CHECK(std::isnan(got[0])); });
-      every_level(
-          [&] {
-            return run_guarded(op, {operand(*buffer, {70000, 1})}, {1, 1}, {}, {0});
-          },
-          [](const std::vector<float>& got) { CHECK(std::isnan(got[0])); });
+      every_level([&] { return run_guarded(op, {operand(*buffer, {1, 70000})}, {1, 1}, {}, {-1}); },
+                  [](const std::vector<float>& got) { CHECK(std::isnan(got[0])); });
+      every_level([&] { return run_guarded(op, {operand(*buffer, {70000, 1})}, {1, 1}, {}, {0}); },
+                  [](const std::vector<float>& got) { CHECK(std::isnan(got[0])); });
     }
   }
 }

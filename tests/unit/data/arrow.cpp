@@ -260,13 +260,11 @@ TEST_CASE("an Arrow stream: types and columns that are none, malformed arrays") 
   check_format("expected 3 or more", [&] { (void)drawn({"i", "x"}, {rows(3, {x})}); });
   check_format("expected 3 or more", [&] { (void)drawn({"i", "x"}, {rows(2, {x}, 1)}); });
   check_format("3 buffers", [&] { (void)drawn({"i", "x"}, {rows(1, {{1, {"", "1234", "5"}}})}); });
-  check_format("buffer of values is missing", [&] {
-    (void)drawn({"i", "x"}, {rows(1, {{1, {"", ""}}})});
-  });
+  check_format("buffer of values is missing",
+               [&] { (void)drawn({"i", "x"}, {rows(1, {{1, {"", ""}}})}); });
   check_format("got 0 columns", [&] { (void)drawn({"i", "x"}, {rows(1, {})}); });
   check_format("got -1 rows", [&] { (void)drawn({"i", "x"}, {rows(-1, {x})}); });
-  check_format("expected 6 or more", [&] {
-    (void)drawn({"+w:3", "x", {{"i", "item"}}}, {rows(2, {{2, {""}, {x}}})});
-  });
+  check_format("expected 6 or more",
+               [&] { (void)drawn({"+w:3", "x", {{"i", "item"}}}, {rows(2, {{2, {""}, {x}}})}); });
   CHECK(live() == 0);
 }

@@ -271,9 +271,7 @@ TEST_CASE("maps apply in order, when a sample is drawn") {
                                 })
                                 .shuffle(5)
                                 .take(3)
-                                .map([](Sample s) {
-                                  return Sample{s.input * 2.0, s.target};
-                                });
+                                .map([](Sample s) { return Sample{s.input * 2.0, s.target}; });
   CHECK(calls == 0);
   const auto batch = loader.batched(3).iter().next();
   CHECK(calls == 3);
@@ -316,10 +314,9 @@ TEST_CASE("a map that works in place leaves the data as they are") {
     sample.input /= 2;
     return sample;
   };
-  for (const DataLoader& loader : {dataset::from_vec({{x, x}}), dataset::from_tensors(x, x),
-                                   dataset::from_fn(1, [&](std::int64_t) {
-                                     return Sample{x, x};
-                                   })}) {
+  for (const DataLoader& loader :
+       {dataset::from_vec({{x, x}}), dataset::from_tensors(x, x),
+        dataset::from_fn(1, [&](std::int64_t) { return Sample{x, x}; })}) {
     for (int epoch = 0; epoch < 3; ++epoch) {
       const Batch batch = loader.map(halve).iter().next().value();
       CHECK(batch.input.item() == 4);

@@ -57,13 +57,11 @@ TEST_CASE("weights go with their rows through every adapter") {
     CHECK(check_rows(loader.split(0.5, 1).second) == 11);
     CHECK(check_rows(loader.holdout(0.2).first.batched(30)) == 18);
     // A map that gives no weight keeps it.
-    const auto twice = loader.batched(8).map_batches([](Sample s) -> Sample {
-      return {s.input * 4.0, s.target * 4.0};
-    });
+    const auto twice = loader.batched(8).map_batches(
+        [](Sample s) -> Sample { return {s.input * 4.0, s.target * 4.0}; });
     CHECK(twice.at_epoch(0).next()->weight->at(7, 0) == 7 / 4.0);
-    CHECK(check_rows(twice.map_batches([](Sample s) -> Sample {
-            return {s.input, s.target, s.input / 4.0};
-          })) == 23);
+    CHECK(check_rows(twice.map_batches(
+              [](Sample s) -> Sample { return {s.input, s.target, s.input / 4.0}; })) == 23);
   }
 }
 
@@ -77,9 +75,8 @@ TEST_CASE("bad weights name their row") {
   check_error(Errc::shape_mismatch, [&] { (void)dataset::from_tensors(x, x, Tensor(1, 3)); });
   CHECK_THROWS_WITH((void)dataset::from_vec({{x, x, x}, {x, x, Tensor(3, 1, {1, -2, 1})}}),
                     doctest::Contains("weights of sample 1: got -2 in row 1"));
-  const auto mapped = dataset::from_tensors(x, x).map_batches([](Sample s) -> Sample {
-    return {s.input, s.target, Tensor::full(1, 1, -1)};
-  });
+  const auto mapped = dataset::from_tensors(x, x).map_batches(
+      [](Sample s) -> Sample { return {s.input, s.target, Tensor::full(1, 1, -1)}; });
   check_error(Errc::invalid_value, [&] { (void)mapped.iter().next(); });
   // Some with and some without.
   const auto mixed = dataset::from_vec({{x, x, x}, {x, x}}).batched(2);

@@ -140,9 +140,8 @@ TEST_CASE("parts: sums and extremes") {
   const In x = normal(1100, 1000, 3);
   const std::vector<double> weights(1100, 0.25);
   Words got;
-  with_bindings(kSmall, [&] {
-    got = run(kGpu, OpId::weighted_sum, {x}, {{{1, 1000}}}, weights)[0];
-  });
+  with_bindings(kSmall,
+                [&] { got = run(kGpu, OpId::weighted_sum, {x}, {{{1, 1000}}}, weights)[0]; });
   check_close(as_floats(got),
               as_floats(run(kCpu, OpId::weighted_sum, {x}, {{{1, 1000}}}, weights)[0]), 0x1p-22,
               1e-4);

@@ -84,9 +84,8 @@ TEST_CASE("what is written is read back") {
   check_error(Errc::io, [&] { h.write_tsv("/nonexistent/folder/out.tsv"); });
   for (const std::string& name :
        {std::string("a\tb"), std::string("a\n"), std::string("a\0", 2), std::string("#a")}) {
-    check_error(Errc::invalid_value, [&] {
-      Hierarchy::from_edges({{name, "c"}}).write_tsv(kFolder.file("bad.tsv"));
-    });
+    check_error(Errc::invalid_value,
+                [&] { Hierarchy::from_edges({{name, "c"}}).write_tsv(kFolder.file("bad.tsv")); });
   }
   check_error(Errc::invalid_value, [] {  // one name once it is read
     Hierarchy::from_edges({{"a ", "b"}, {"a", "b"}}).write_tsv(kFolder.file("bad.tsv"));

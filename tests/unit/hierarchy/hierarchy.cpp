@@ -59,9 +59,8 @@ TEST_CASE("parents by number") {
   const Hierarchy h = Hierarchy::from_parents(parents);
   CHECK(h.nodes() == std::vector<std::string>{"0", "1", "2", "3"});
   CHECK(h.closure().edges().size() == 4);
-  check_error(Errc::out_of_range, [] {
-    (void)Hierarchy::from_parents(std::vector<std::int64_t>{-1, 5});
-  });
+  check_error(Errc::out_of_range,
+              [] { (void)Hierarchy::from_parents(std::vector<std::int64_t>{-1, 5}); });
   check_error(Errc::empty_input, [] { (void)Hierarchy::from_parents({}); });
 }
 

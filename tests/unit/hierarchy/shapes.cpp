@@ -82,9 +82,8 @@ TEST_CASE("one large cycle is named in part and collapses") {
 
 TEST_CASE("long names are shown in part") {
   const std::string name(5000, 'x');
-  const auto [code, what] = error_of([&] {
-    (void)Hierarchy::from_edges({{name, "b"}, {"b", name}}).closure();
-  });
+  const auto [code, what] =
+      error_of([&] { (void)Hierarchy::from_edges({{name, "b"}, {"b", name}}).closure(); });
   CHECK(code == Errc::invalid_value);
   CHECK(what.size() < 400);
 }
@@ -145,9 +144,8 @@ TEST_CASE("names and edges stay distinct through many growths of their tables") 
 }
 
 TEST_CASE("weights that add up beyond double are refused") {
-  check_error(Errc::non_finite, [] {
-    (void)Hierarchy::from_edges({{"a", "b", 1e308}, {"a", "b", 1e308}});
-  });
+  check_error(Errc::non_finite,
+              [] { (void)Hierarchy::from_edges({{"a", "b", 1e308}, {"a", "b", 1e308}}); });
 }
 
 TEST_CASE("what has the same nodes shares them, and a moved-from hierarchy is empty") {

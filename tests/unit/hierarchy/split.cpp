@@ -110,9 +110,8 @@ TEST_CASE("a split takes what can be held out, and needs something") {
     check_error(Errc::invalid_value, [&] { (void)binary_tree(20).split(share); });
   }
   check_error(Errc::non_finite, [] { (void)binary_tree(20).split(std::nan("")); });
-  check_error(Errc::invalid_value, [] {
-    (void)Hierarchy::from_edges({{"a", "b"}, {"b", "a"}}).split();
-  });
+  check_error(Errc::invalid_value,
+              [] { (void)Hierarchy::from_edges({{"a", "b"}, {"b", "a"}}).split(); });
 }
 
 TEST_CASE("a split is that of a plain shuffle of the closure's edges") {

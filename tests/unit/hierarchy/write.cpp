@@ -142,9 +142,8 @@ TEST_CASE("write refuses what a format cannot represent") {
     check_error(Errc::invalid_value, [&] { (void)kTwoParents.write_text(format); });
     check_error(Errc::invalid_value, [&] { (void)cycle.write_text(format); });
   }
-  check_error(Errc::invalid_value, [] {
-    (void)labelled({{"a", "b"}}, {{"a", "x]y"}}).write_text("newick");
-  });
+  check_error(Errc::invalid_value,
+              [] { (void)labelled({{"a", "b"}}, {{"a", "x]y"}}).write_text("newick"); });
 }
 
 TEST_CASE("every written format reads back") {

@@ -57,9 +57,7 @@ TEST_CASE("autograd::gradcheck: tells a right backward pass from a wrong one") {
 TEST_CASE("MultiFunction: one backward call gets the gradients of all results") {
   const autograd::MultiFunction fork{
       "fork",
-      [](const auto& inputs, auto&) {
-        return std::vector{inputs[0], inputs[0], inputs[0]};
-      },
+      [](const auto& inputs, auto&) { return std::vector{inputs[0], inputs[0], inputs[0]}; },
       [](const auto& g, const auto&) { return autograd::Gradients{g[0] * g[1] + g[2]}; }};
   const Tensor x(1, 1, {1}, {.requires_grad = true});
   const std::vector<Tensor> results = fork({x});

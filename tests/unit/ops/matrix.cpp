@@ -10,7 +10,7 @@ using namespace spiraltorch;
 
 namespace {
 const Tensor kX = Tensor::from_fn(4, 5, [](auto i, auto j) { return double(10 * i + j); });
-}
+}  // namespace
 
 TEST_CASE("matrix products, plain and transposed") {
   const Tensor a(2, 3, {1, 2, 3, 4, 5, 6});

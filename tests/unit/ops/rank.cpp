@@ -215,9 +215,8 @@ TEST_CASE("band_split's errors") {
   check_message(Errc::invalid_value, "tolerance: got NaN",
                 [&] { (void)band_split(g, 0, 0, kNan); });
   for (const float bad : {kNan, kInf, -kInf}) {
-    check_message(Errc::non_finite, "element (1, 0)", [&] {
-      (void)band_split(Tensor(2, 2, {1, 2, bad, bad}), 1, 1, 0);
-    });
+    check_message(Errc::non_finite, "element (1, 0)",
+                  [&] { (void)band_split(Tensor(2, 2, {1, 2, bad, bad}), 1, 1, 0); });
   }
 }
 

@@ -138,7 +138,9 @@ TEST_CASE("process: memory runs out" * doctest::skip()) {
   check_fails(Errc::out_of_memory, {"largest buffer"},
               [] { (void)Tensor::ones(5001, 5000).to(gpu_device()); });
   CHECK(x.sum().item() == 15e6F);
-  { const Tensor small = Tensor::ones(1000, 5000).to(gpu_device()); }
+  {
+    const Tensor small = Tensor::ones(1000, 5000).to(gpu_device());
+  }
   CHECK(Tensor::ones(1300, 5000).to(gpu_device()).sum().item() ==
         6.5e6F);  // unused memory made room
   CHECK(last_error_of_hip() == 0);

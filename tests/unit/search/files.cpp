@@ -36,9 +36,8 @@ TEST_CASE("an index from its file answers the same, also when the file is replac
   CHECK(back.curvature() == -2.0);
   CHECK(back.nearest("a") == named.nearest("a"));
   CHECK(Index::from_bytes(named.to_bytes()).nearest("a") == named.nearest("a"));
-  check_error(Errc::io, [] {
-    (void)Index::from_bytes(pack_safetensors("test", {}, {{"format", "x"}}));
-  });
+  check_error(Errc::io,
+              [] { (void)Index::from_bytes(pack_safetensors("test", {}, {{"format", "x"}})); });
 }
 
 TEST_CASE("a file whose numbers lead out of its arrays is refused") {

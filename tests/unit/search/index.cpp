@@ -148,9 +148,8 @@ TEST_CASE("an index refuses invalid points, names and numbers") {
   check_error(Errc::invalid_value, [] { Index(PointRows({0.1}, 1), {.manifold = "ball"}); });
   check_error(Errc::invalid_value, [] { Index(PointRows({2, 0.1}, 1), {.manifold = "lorentz"}); });
   for (const double far : {1e17, 1e200}) {  // the ball's coordinates would be 1, or 0 after 1e154
-    check_error(Errc::invalid_value, [&] {
-      Index(PointRows({far, far}, 1), {.manifold = "lorentz"});
-    });
+    check_error(Errc::invalid_value,
+                [&] { Index(PointRows({far, far}, 1), {.manifold = "lorentz"}); });
   }
   check_error(Errc::length_mismatch, [] { Index(PointRows({0.1}, 1), {.names = {"a", "b"}}); });
   check_error(Errc::invalid_value, [] { Index(PointRows({0.1, 0.2}, 2), {.names = {"a", "a"}}); });

@@ -77,7 +77,6 @@ TEST_CASE("values that do not fill their rows are refused") {
   check_error(Errc::length_mismatch, [&] { (void)search::Index(ragged); });
   check_error(Errc::length_mismatch, [&] { (void)index.nearest(ragged); });
   check_error(Errc::length_mismatch, [&] { (void)index.add(ragged); });
-  check_error(Errc::length_mismatch, [&] {
-    (void)HierarchyEmbedding::from_points({"a", "b", "c"}, ragged);
-  });
+  check_error(Errc::length_mismatch,
+              [&] { (void)HierarchyEmbedding::from_points({"a", "b", "c"}, ragged); });
 }

@@ -83,7 +83,9 @@ TEST_CASE("a gradient by one leaf leaves all others alone, and the graph") {
 
 TEST_CASE("a dropped graph keeps nothing") {
   const Tensor x = leaf({3});
-  { const Tensor y = x * x; }
+  {
+    const Tensor y = x * x;
+  }
   CHECK(!x.is_kept_by_graph());
 }
 

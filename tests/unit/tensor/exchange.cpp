@@ -139,9 +139,8 @@ TEST_CASE("memory is shared where a tensor can lie there, else copied") {
   beside.fill_(0);
   CHECK(turned.data() == std::vector<float>{9, 3, 2, 4});
   CHECK(owner->at(0) == 9.0F);
-  CHECK(code_of([&] {
-          return adopt_array({fixed, 2, 2}, owner, CopyPolicy::never);
-        }) == Errc::no_copy);
+  CHECK(code_of([&] { return adopt_array({fixed, 2, 2}, owner, CopyPolicy::never); }) ==
+        Errc::no_copy);
   shared = Tensor();
   CHECK(owner.use_count() == 1);
 }

@@ -12,9 +12,8 @@
 using namespace spiraltorch;
 
 TEST_CASE("samples that a function makes, callbacks that are functions") {
-  const auto loader = dataset::from_fn(6, [](std::int64_t i) {
-    return Sample{Tensor(1, 1, {i}), Tensor(1, 1, {2 * i})};
-  });
+  const auto loader = dataset::from_fn(
+      6, [](std::int64_t i) { return Sample{Tensor(1, 1, {i}), Tensor(1, 1, {2 * i})}; });
   CHECK(loader.num_samples() == 6);
   double sum = 0.0;
   for (const auto& [x, y] : loader.batched(4)) sum += (x + y).sum().item();

@@ -198,8 +198,7 @@ TEST_CASE("a schedule's errors") {
   const RoundtableSchedule rows(1, 4, {.by = BandBy::row});
   const float most = std::numeric_limits<float>::max();
   check_error(Errc::non_finite, [&] { (void)rows.split(Tensor(1, 2, {most, -most})); });
-  const RoundtableSchedule bad(1, 4, {.weights = BandWeighting([](const BandEnergy&) {
-                                        return BandWeights{-1, 0, 0};
-                                      })});
+  const RoundtableSchedule bad(
+      1, 4, {.weights = BandWeighting([](const BandEnergy&) { return BandWeights{-1, 0, 0}; })});
   check_error(Errc::invalid_value, [&] { (void)bad.weighted(Tensor(1, 2, {1, 2})); });
 }

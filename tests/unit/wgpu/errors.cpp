@@ -345,9 +345,7 @@ TEST_CASE_FIXTURE(FakeDevice, "an operand over the binding limit") {
   check_fails(Errc::unsupported,
               {"[matmul]", name(), "got " + std::to_string(kBinding + 16) + " bytes",
                "at most " + std::to_string(kBinding)},
-              [&] {
-                launch(OpId::matmul, {in, out, {}, flags});
-              });
+              [&] { launch(OpId::matmul, {in, out, {}, flags}); });
   CHECK(get(*left) == Words(kBinding / 4 + 4, 3));
   CHECK(get(*result) == Words(kBinding / 4 + 4, 5));
   fill(*result, 1.0);  // one that is bound piece by piece

@@ -111,9 +111,8 @@ TEST_CASE("process: hardware comes before software" * doctest::skip()) {
   const DeviceCaps beyond = describe_device("wgpu:4");
   CHECK(!beyond.available);
   CHECK(beyond.error == "no device 4, 4 present");
-  check_fails(Errc::device, {"wgpu:4", "4 present"}, [] {
-    (void)Buffer::allocate({DeviceType::wgpu, 4}, 4);
-  });
+  check_fails(Errc::device, {"wgpu:4", "4 present"},
+              [] { (void)Buffer::allocate({DeviceType::wgpu, 4}, 4); });
 }
 
 TEST_CASE("process: a card that two drivers offer" * doctest::skip()) {

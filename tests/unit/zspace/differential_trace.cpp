@@ -150,9 +150,8 @@ TEST_CASE("missing components are reported in order, failed setters change nothi
   check_error(Errc::empty_input, [&] { trace.with_infinity({}); });
   check_error(Errc::shape_mismatch,
               [&] { trace.with_infinity(std::vector<Tensor>{Tensor(2, 2)}); });
-  check_error(Errc::length_mismatch, [&] {
-    trace.with_infinity(std::vector<Tensor>{kSeed}, {-1, -2});
-  });
+  check_error(Errc::length_mismatch,
+              [&] { trace.with_infinity(std::vector<Tensor>{kSeed}, {-1, -2}); });
   check_error(Errc::non_finite, [&] { trace.with_infinity(std::vector<Tensor>{kSeed}, {NAN}); });
   check_error(Errc::curvature_mismatch, [&] { trace.across(OpenTopos(-3.0)); });
   check_error(Errc::non_finite, [] { (void)trace_of(Tensor(1, 1, {NAN})); });

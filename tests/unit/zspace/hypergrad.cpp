@@ -150,9 +150,8 @@ TEST_CASE("tape conditions leave tape and weights as they were") {
   check_error(Errc::shape_mismatch, [&] { tape.accumulate_complex_wave(ComplexTensor(1, 4)); });
   check_error(Errc::shape_mismatch, [&] { tape.accumulate_pair(Tensor(1, 4), Tensor(2, 4)); });
   check_error(Errc::shape_mismatch, [&] { tape.accumulate_pair(Tensor(1, 3), Tensor(1, 4)); });
-  check_error(Errc::non_finite, [&] {
-    tape.accumulate_pair(Tensor(1, 4), Tensor(1, 6, {0, 0, 0, 0, 0, INFINITY}));
-  });
+  check_error(Errc::non_finite,
+              [&] { tape.accumulate_pair(Tensor(1, 4), Tensor(1, 6, {0, 0, 0, 0, 0, INFINITY})); });
   check_error(Errc::empty_input, [&] { tape.accumulate_barycenter_path({}); });
   const auto bary = z_space_barycenter(std::vector<Tensor>{Tensor::ones(1, 2)});
   check_error(Errc::shape_mismatch, [&] { tape.accumulate_barycenter_path(bary.intermediates); });

@@ -54,7 +54,7 @@ using Wide = Pack<double>;
   HWY_INLINE P root(P a) { return hn::Sqrt(a.v); }                                  \
   HWY_INLINE P magnitude(P a) { return hn::Abs(a.v); }                              \
   HWY_INLINE P with_sign(P a, P sign) { return hn::CopySign(a.v, sign.v); }         \
-  /* `yes` where a ≤ b, and `no` elsewhere, so also where either is NaN. */       \
+  /* `yes` where a ≤ b, and `no` elsewhere, so also where either is NaN. */         \
   HWY_INLINE P where_at_most(P a, P b, P yes, P no) {                               \
     return hn::IfThenElse(hn::Le(a.v, b.v), yes.v, no.v);                           \
   }                                                                                 \
