@@ -5,18 +5,18 @@ set(packages "  apt install zlib1g-dev libzstd-dev liblzma-dev libexpat1-dev lib
 set(sources "")
 set(SPIRALTORCH_UNPACK_INCLUDES "")
 
-spiraltorch_archive(zlib madler/zlib 51b7f2abdade71cd9bb0e7a373ef2610ec6f9daf "${packages}")  # 1.3.1
+spiraltorch_archive(zlib madler/zlib 99623ef7097352da7993ba614161fd6a311e046e "${packages}")  # 1.4
 foreach(name IN ITEMS adler32 crc32 inffast inflate inftrees zutil)
   list(APPEND sources ${fetched_folder}/${name}.c)
 endforeach()
 list(APPEND SPIRALTORCH_UNPACK_INCLUDES ${fetched_folder})
 
-spiraltorch_archive(zstd facebook/zstd 794ea1b0afca0f020f4e57b6732332231fb23c70 "${packages}")  # 1.5.6
+spiraltorch_archive(zstd facebook/zstd f8745da6ff1ad1e7bab384bd1f9d742439278e99 "${packages}")  # 1.5.7
 file(GLOB found ${fetched_folder}/lib/common/*.c ${fetched_folder}/lib/decompress/*.c)
 list(APPEND sources ${found})
 list(APPEND SPIRALTORCH_UNPACK_INCLUDES ${fetched_folder}/lib)
 
-spiraltorch_archive(xz tukaani-project/xz a522a226545730551f7e7c2685fab27cf567746c "${packages}")  # 5.8.1
+spiraltorch_archive(xz tukaani-project/xz 4ff438ec456af147cd881dc2e168c7d555ef5b51 "${packages}")  # 5.8.5
 set(lzma ${fetched_folder}/src/liblzma)
 file(GLOB found ${lzma}/check/*.c ${lzma}/*/*_decoder.c ${lzma}/*/*_common.c ${lzma}/simple/*.c)
 list(FILTER found EXCLUDE REGEX "(_small|_tablegen|_gen|_encoder|/(alone|auto|lzip|microlzma)_decoder\
@@ -27,7 +27,7 @@ endforeach()
 list(APPEND sources ${found})
 list(APPEND SPIRALTORCH_UNPACK_INCLUDES ${lzma}/api)
 
-spiraltorch_archive(expat libexpat/libexpat 92810461043fce37e70079b37ab1f04490a8f039 "${packages}")  # 2.8.3
+spiraltorch_archive(expat libexpat/libexpat bbdb35e85b68284cb20ad8876c56e9b80175babb "${packages}")  # 2.11.0
 set(expat ${fetched_folder}/expat/lib)
 set(random dev_urandom)
 if(WIN32)
@@ -57,13 +57,13 @@ ${has_urandom}
 #define XML_NS 1
 ")
 
-spiraltorch_archive(yaml yaml/libyaml 2c891fc7a770e8ba2fec34fc6b545c672beb37e6 "${packages}")  # 0.2.5
+spiraltorch_archive(yaml yaml/libyaml 1ebd83d894d4fc476a23977e85a2164c28aadf6b "${packages}")  # 0.2.7
 foreach(name IN ITEMS api parser reader scanner)
   list(APPEND sources ${fetched_folder}/src/${name}.c)
 endforeach()
 list(APPEND SPIRALTORCH_UNPACK_INCLUDES ${fetched_folder}/include)
 
-spiraltorch_archive(utf8proc JuliaStrings/utf8proc 2cf0bf5ba10c41eb47166e666fd1ad21289397c9 "${packages}")  # 2.11.3
+spiraltorch_archive(utf8proc JuliaStrings/utf8proc 79cdd5ab40c79afa559f689ffc13b76812dee1ac "${packages}")  # 2.12.0
 list(APPEND sources ${fetched_folder}/utf8proc.c)
 list(APPEND SPIRALTORCH_UNPACK_INCLUDES ${fetched_folder})
 
@@ -76,7 +76,7 @@ target_compile_definitions(spiraltorch_unpack PRIVATE
   ZSTD_DISABLE_ASM=1 ZSTD_LEGACY_SUPPORT=0 ZSTDLIB_VISIBLE= ZSTDERRORLIB_VISIBLE=
   HAVE_STDBOOL_H HAVE__BOOL HAVE_STDINT_H HAVE_INTTYPES_H
   HAVE_CHECK_CRC32 HAVE_CHECK_CRC64 HAVE_CHECK_SHA256 HAVE_DECODERS
-  UTF8PROC_STATIC YAML_DECLARE_STATIC YAML_VERSION_MAJOR=0 YAML_VERSION_MINOR=2 YAML_VERSION_PATCH=5 YAML_VERSION_STRING="0.2.5")
+  UTF8PROC_STATIC YAML_DECLARE_STATIC YAML_VERSION_MAJOR=0 YAML_VERSION_MINOR=2 YAML_VERSION_PATCH=7 YAML_VERSION_STRING="0.2.7")
 foreach(filter IN ITEMS LZMA1 LZMA2 DELTA X86 ARM ARMTHUMB ARM64 POWERPC IA64 SPARC RISCV)
   target_compile_definitions(spiraltorch_unpack PRIVATE HAVE_DECODER_${filter})
 endforeach()

@@ -60,22 +60,22 @@ function(spiraltorch_headers variable header name repository commit folder packa
 endfunction()
 
 spiraltorch_headers(SPIRALTORCH_HIGHWAY_INCLUDE hwy/highway.h
-  highway google/highway 58746ca5b9f9444a2a3549704602ecc6239f8f41 .  # 1.0.3
+  highway google/highway 2607d3b5b0113992fe84d3848859eae13b3b52c1 .  # 1.4.0
   "  apt install libhwy-dev\n  dnf install highway-devel\n  brew install highway")
 spiraltorch_headers(SPIRALTORCH_KISSFFT_INCLUDE kissfft.hh
-  kissfft mborgerding/kissfft 8f47a67f595a6641c566087bf5277034be64f24d .  # 131.1.0
+  kissfft mborgerding/kissfft 7bce4153c6bc8aba2db0e889e576f9d00505cbe1 .  # 131.2.0
   "  apt install libkissfft-dev\n  dnf install kiss-fft-devel\n  brew: has no package; name the folder \
 of a copy's kissfft.hh by -DSPIRALTORCH_KISSFFT_INCLUDE"
   kissfft)
 spiraltorch_headers(SPIRALTORCH_JSON_INCLUDE nlohmann/json.hpp
-  json nlohmann/json bc889afb4c5bf1c0d8ee29ef35eaaf4c8bef8a5d single_include  # 3.11.2
+  json nlohmann/json 55f93686c01528224f448c19128836e7df245f72 single_include  # 3.12.0
   "  apt install nlohmann-json3-dev\n  dnf install json-devel\n  brew install nlohmann-json")
 spiraltorch_headers(SPIRALTORCH_XXHASH_INCLUDE xxhash.h
-  xxhash Cyan4973/xxHash bbb27a5efb85b92a0486cf361a8635715a53f6ba .  # 0.8.2
+  xxhash Cyan4973/xxHash c87183a77d67f7d37e3d2d1b7eaac5e7c695e4f0 .  # 0.8.4
   "  apt install libxxhash-dev\n  dnf install xxhash-devel\n  brew install xxhash")
 if(SPIRALTORCH_TOOLKIT)
   spiraltorch_headers(SPIRALTORCH_CLI11_INCLUDE CLI/CLI.hpp
-    cli11 CLIUtils/CLI11 70f8072f9dd2292fd0b9f9e5f58e279f60483ed3 include  # 2.1.2
+    cli11 CLIUtils/CLI11 cbd58a3696887b34c70949aef21a71735a0c2ad5 include  # 2.7.2
     "  apt install libcli11-dev\n  dnf install cli11-devel\n  brew install cli11")
 endif()
 
@@ -106,7 +106,7 @@ if(wgpu IN_LIST SPIRALTORCH_BACKENDS AND NOT EXISTS "${SPIRALTORCH_WEBGPU_INCLUD
   endif()
   set(SPIRALTORCH_WEBGPU_INCLUDE "${found}" CACHE PATH "Folder of webgpu.h" FORCE)
   if(NOT found)
-    set(remedy "webgpu.h is not on this system, and ${fetch_error}. Run\n  pip install wgpu==0.32.0\n\
+    set(remedy "webgpu.h is not on this system, and ${fetch_error}. Run\n  pip install wgpu==0.33.0\n\
 and name the Python that has it by -DPython_EXECUTABLE.")
     if(SPIRALTORCH_BUILD_PYTHON OR NOT SPIRALTORCH_BACKENDS STREQUAL spiraltorch_all_backends)
       message(FATAL_ERROR "${remedy}")

@@ -5,8 +5,8 @@ option(SPIRALTORCH_USE_MICROMAMBA "Run micromamba to get cpp-httplib if neither 
 
 # Older versions have known vulnerabilities. Newer ones may change httplib::detail, which the server uses.
 set(spiraltorch_httplib_oldest 0.43.2)
-set(spiraltorch_httplib_newest 0.53.1)
-set(spiraltorch_httplib_commit b8fe69e4e892ec394ca8de27ab2fe219008690b6)  # of the newest
+set(spiraltorch_httplib_newest 0.73.0)
+set(spiraltorch_httplib_commit ed77289bd395e72632b1b6870521cce2a590ad41)  # of the newest
 
 function(spiraltorch_check_httplib is_tested folder)
   set(line "")

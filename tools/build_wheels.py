@@ -24,14 +24,14 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 BUILD = ROOT / "build" / "wheels"
 REQUIREMENTS = (
     "ziglang==0.17.1",
-    "cmake==4.5.1",
+    "cmake==4.5.2",
     "ninja==1.13.2",
     "wheel==0.48.0",
     "nanobind==3.1.0",
-    "scikit-build-core==1.1.2",
+    "scikit-build-core==1.2.1",
     "twine==7.0.0",
 )
-WGPU = "wgpu==0.32.0"  # its library is bundled in the wheel
+WGPU = "wgpu==0.33.0"  # its library is bundled in the wheel
 # zig's linker cannot read nanobind's list of Python symbols, so they are looked up at load time. It
 # cannot make bundles either, but Python on macOS also loads a shared library.
 WORDS = """for word; do

@@ -18,7 +18,7 @@ python=$environment/bin/python
 # pytest 9 refuses the way that scikit-learn 1.6 lists its checks.
 # shellcheck disable=SC2086 # these are several words
 ensure_venv "$environment" $least jaxlib==0.4.35 scipy==1.13.1 pytest==8.4.2 pytest-xdist==3.8.0 networkx==3.6.1 \
-  openpyxl==3.1.5 safetensors==0.8.0 pyyaml==6.0.5 rdflib==7.6.0 hiclass==5.0.8 huggingface_hub==2.8.0
+  openpyxl==3.1.5 safetensors==0.8.0 pyyaml==6.0.5 rdflib==7.6.0 hiclass==5.0.8 huggingface_hub==2.10.0
 "$python" -m pip install -q --disable-pip-version-check --force-reinstall --no-deps build/dist/*-linux_*.whl
 
 # Some tests use the DLPack arguments of NumPy 2.1, and scikit-learn 1.6.0's check of positive inputs fails in its own code.

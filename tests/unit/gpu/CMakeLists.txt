@@ -61,5 +61,5 @@ sampling*,softmax: rows sum*,ball: gyromidpoint,pointwise: random*,the op table*
     set_tests_properties(unit_gpu.cuda PROPERTIES COST 90 TIMEOUT ${patience} ENVIRONMENT "${emulated}")
   endif()
 else()
-  message(STATUS "WebGPU's conformance tests are left out: no library (pip install wgpu==0.32.0)")
+  message(STATUS "WebGPU's conformance tests are left out: no library (pip install wgpu==0.33.0)")
 endif()
