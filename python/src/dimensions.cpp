@@ -69,7 +69,8 @@ T in_shape(const char* op, const T& x, Sides sides) {
 Sides given_sides(const char* op, const nb::args& given) {
   Sides out;
   const bool is_packed = given.size() == 1 && is_row_of_numbers(given[0]);
-  for (const nb::handle side : is_packed ? nb::handle(given[0]) : nb::handle(given)) {
+  const nb::handle sides = is_packed ? nb::handle(given[0]) : nb::handle(given);
+  for (const nb::handle side : sides) {
     out.push_back(integer(op, "shape", side));
   }
   return out;

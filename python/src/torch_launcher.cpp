@@ -119,9 +119,9 @@ class Launcher {
     if (found == kernels_.end()) {
       auto [label, text, threads] = nb::cast<std::tuple<std::string, std::string, std::int64_t>>(
           source_of_(name, variant, given));
-      const st::detail::SourceKernel& kernel =
-          st::detail::add_source_kernel(device_, {std::move(label), std::move(text), threads});
-      found = kernels_.emplace(arguments.signature(), &kernel).first;
+      const st::detail::SourceKernel* added =
+          &st::detail::add_source_kernel(device_, {std::move(label), std::move(text), threads});
+      found = kernels_.emplace(arguments.signature(), added).first;
     }
     const st::detail::SourceKernel& kernel = *found->second;
     const Unlock unlock;

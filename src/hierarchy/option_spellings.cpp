@@ -103,8 +103,11 @@ std::string reading_flags(const ReadOptions& options) {
 
 std::string pasteable(ReadOptions options) {
   // Advice adds to the caller's options, so it leaves out those that no reading changes.
-  options.delimiter = options.quotechar = std::nullopt;
-  options.encoding = options.part = options.language = std::nullopt;
+  options.delimiter.reset();
+  options.quotechar.reset();
+  options.encoding.reset();
+  options.part.reset();
+  options.language.reset();
   options.relations.clear();
   options.lengths = false;
   options.guard_formulas = true;

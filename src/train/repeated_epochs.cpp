@@ -29,8 +29,11 @@ bool Fingerprint::matches(const Tensor& x) const {
 void RepeatedEpochs::begin_without_loader(const Tensor& first_target) {
   if (first_target.defined() && first_target_ && first_target_->matches(first_target)) return;
   first_loss_.reset();
-  first_target_.reset();
-  if (first_target.defined()) first_target_.emplace(first_target);
+  if (first_target.defined()) {
+    first_target_.emplace(first_target);
+  } else {
+    first_target_.reset();
+  }
 }
 
 double RepeatedEpochs::add(const nn::Loss& loss, const EpochSource& source, double first_loss) {

@@ -80,7 +80,7 @@ TEST_CASE("the worst nodes are those of plain loops, and the figures those of ev
     const std::vector<double> points = e.unit_coordinates();
     const EmbeddingReport r = embedding_report(e, tree, {.worst = 1000, .compare = false});
     REQUIRE(r.worst_nodes.size() > 50);
-    double ranks = 0, precisions = 0, last = 1e9;
+    double precisions = 0, last = 1e9;
     for (const ReportedNode& n : r.worst_nodes) {
       CAPTURE(n.name);
       const Found want = found_by_hand(points, parents, std::stoul(n.name));
@@ -91,7 +91,6 @@ TEST_CASE("the worst nodes are those of plain loops, and the figures those of ev
       CHECK(n.mean_rank <= last);
       CHECK(n.average_precision < 1);
       last = n.mean_rank;
-      ranks += n.mean_rank * double(n.ancestors);
       precisions += n.average_precision;
     }
     // Those that are not named rank all ancestors first.

@@ -67,6 +67,7 @@ void multiply(const GemmTable& gemm, const PanelProduct& p) {
 // Copies the queries' rows of x, times a factor, into a panel of `width` lines.
 void to_panel(const float* x, std::int64_t stride, const Queries& q, std::int64_t width,
               float factor, float* panel) {
+  [[assume(width > 0)]];
   if (q.count < q.lanes) std::fill_n(panel, width * kLine, 0.0F);
   for (std::int64_t i = 0; i < q.count; ++i) {
     const float* row = x + (q.first + i) * stride;
