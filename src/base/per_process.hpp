@@ -47,8 +47,7 @@ class ForkMutex : NonCopyable {
   ~ForkMutex() { delete state_.load(); }
   void lock() { current().mutex.lock(); }
   [[nodiscard]] bool try_lock_for(std::chrono::milliseconds time) {
-    // Waits on the system clock, because GCC 12's ThreadSanitizer lacks steady-clock support.
-    return current().mutex.try_lock_until(std::chrono::system_clock::now() + time);
+    return current().mutex.try_lock_for(time);
   }
   void unlock() { state_.load()->mutex.unlock(); }
 

@@ -15,7 +15,7 @@
 namespace spiraltorch {
 namespace {
 
-// Two floating-point types that C++20 has no names for.
+// Two floating-point types that libc++ has no names for.
 struct Half {
   std::uint16_t bits;
   explicit operator double() const { return half_value(bits); }

@@ -43,7 +43,7 @@ enum class Errc : std::uint8_t {
 /// The code's name, as `errc_name` gives it.
 [[nodiscard]] inline std::string_view to_text(Errc code) noexcept { return errc_name(code); }
 
-/// Source position of a throw. `<source_location>` is missing in clang 14.
+/// Source position of a throw. Unlike `std::source_location`, it stores no function's name.
 struct Where {
   const char* file;
   int line;

@@ -60,11 +60,6 @@ namespace detail {
 template <class T>
 concept ComparedTensor = std::derived_from<T, Tensor>;
 
-/// Requires a tensor type in an operator whose other operand is a `double`. Clang 14 checks a
-/// concept too late, and would refuse to declare that operator for two numbers.
-template <class T>
-using IfTensor = std::enable_if_t<ComparedTensor<T>, int>;
-
 [[nodiscard]] inline Tensor beside(const Tensor& x, double value) {
   return Tensor::full(1, 1, value, {.device = x.device()});
 }
@@ -121,35 +116,35 @@ template <detail::ComparedTensor A, detail::ComparedTensor B>
 [[nodiscard]] Mask operator>=(const A& a, const B& b) {
   return ops::greater_equal(a, b);
 }
-template <class A, detail::IfTensor<A> = 0>
+template <detail::ComparedTensor A>
 [[nodiscard]] Mask operator<(const A& a, double b) {
   return ops::less(a, detail::beside(a, b));
 }
-template <class A, detail::IfTensor<A> = 0>
+template <detail::ComparedTensor A>
 [[nodiscard]] Mask operator<=(const A& a, double b) {
   return ops::less_equal(a, detail::beside(a, b));
 }
-template <class A, detail::IfTensor<A> = 0>
+template <detail::ComparedTensor A>
 [[nodiscard]] Mask operator>(const A& a, double b) {
   return ops::greater(a, detail::beside(a, b));
 }
-template <class A, detail::IfTensor<A> = 0>
+template <detail::ComparedTensor A>
 [[nodiscard]] Mask operator>=(const A& a, double b) {
   return ops::greater_equal(a, detail::beside(a, b));
 }
-template <class B, detail::IfTensor<B> = 0>
+template <detail::ComparedTensor B>
 [[nodiscard]] Mask operator<(double a, const B& b) {
   return b > a;
 }
-template <class B, detail::IfTensor<B> = 0>
+template <detail::ComparedTensor B>
 [[nodiscard]] Mask operator<=(double a, const B& b) {
   return b >= a;
 }
-template <class B, detail::IfTensor<B> = 0>
+template <detail::ComparedTensor B>
 [[nodiscard]] Mask operator>(double a, const B& b) {
   return b < a;
 }
-template <class B, detail::IfTensor<B> = 0>
+template <detail::ComparedTensor B>
 [[nodiscard]] Mask operator>=(double a, const B& b) {
   return b <= a;
 }

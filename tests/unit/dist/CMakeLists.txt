@@ -26,10 +26,9 @@ function(on_fake_gpus backend vendor count)
   add_dependencies(unit_dist fake_${vendor})
   spiraltorch_case(unit_dist.${backend} unit ${ranks} plain ${count} $<TARGET_FILE:unit_dist>)
   list(TRANSFORM ARGN REPLACE "(.+)" "SPIRALTORCH_LIB_\\1=$<TARGET_FILE:fake_${vendor}>")
-  # GCC 12's leak checker misreads where a loaded library has its thread-local data, and crashes.
   set_tests_properties(unit_dist.${backend} PROPERTIES PROCESSORS 2 ENVIRONMENT "${ARGN};\
 SPIRALTORCH_TEST_BACKEND=${backend};FAKE_GPU_DEVICES=${count};FAKE_GPU_UNITS=2;\
-SPIRALTORCH_CACHE_DIR=${CMAKE_CURRENT_BINARY_DIR}/cache;ASAN_OPTIONS=intercept_tls_get_addr=0")
+SPIRALTORCH_CACHE_DIR=${CMAKE_CURRENT_BINARY_DIR}/cache")
 endfunction()
 on_fake_gpus(nccl cuda 2 CUDA NVRTC CUBLASLT NCCL)
 on_fake_gpus(rccl hip 2 AMDHIP64 HIPRTC ROCBLAS RCCL)

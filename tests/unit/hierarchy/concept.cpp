@@ -68,7 +68,6 @@ TEST_CASE("label and definition take a name or an index") {
   CHECK_THROWS_AS((void)h.definition(2), InvalidArgument);
 }
 
-#if !defined(__clang__) || __clang_major__ >= 16  // earlier ones lack views
 TEST_CASE("indices copies the temporary names of a view") {
   const std::string prefix = "a name that is too long for a small string ";
   const Hierarchy h = Hierarchy::from_edges({{prefix + "0", prefix + "1"}});
@@ -76,7 +75,6 @@ TEST_CASE("indices copies the temporary names of a view") {
   const auto name_of = [&](int number) { return prefix + std::to_string(number); };
   CHECK(h.indices(numbers | std::views::transform(name_of)) == numbers);
 }
-#endif
 
 TEST_CASE("write takes its options for a text, a stream and a path alone") {
   const Hierarchy h = Hierarchy::from_edges({{"dog", "mammal"}});

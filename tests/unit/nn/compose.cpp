@@ -61,7 +61,6 @@ TEST_CASE("a moved module leaves an empty one behind") {
   CHECK(layer.weight().shape() == Shape{2, 3});
 }
 
-// Clang 14 asks for this, and must not ask the constructor of layers for it again.
 static_assert(std::move_constructible<Sequential> && std::move_constructible<ModuleList>);
 
 TEST_CASE("in braces layers are made from left to right, so that a seed tells the model") {

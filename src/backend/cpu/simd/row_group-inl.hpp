@@ -96,8 +96,7 @@ class RowWalk {
   /// first element. Other operands are padded with zeros.
   RowWalk(const RowJob& job, std::optional<float> pad)
       : job_(job),
-        pad_(pad.value_or(0.0F)),
-        has_pad_(pad.has_value()),
+        pad_(pad),
         across_(job.cols <= kMostAcross),
         height_(across_ ? kLanes : 1),
         size_(across_ ? job.cols * kLanes : (job.cols + kLanes - 1) / kLanes * kLanes),
@@ -118,7 +117,7 @@ class RowWalk {
     std::array<double, 4 * kLanes> results{};
     for (std::int64_t first = 0; first < job_.rows; first += batch_ * height_) {
       const RowJob some = job_.part(first, std::min(job_.rows, first + batch_ * height_));
-      const float* x = bring(some.x, job_.cols, some.rows, panel(0), has_pad_ ? pad_ : *some.x);
+      const float* x = bring(some.x, job_.cols, some.rows, panel(0), pad_.value_or(*some.x));
       const float* other = bring(some.other, job_.cols, some.rows, panel(1), 0.0F);
       float* out = in_place_ && some.out != nullptr ? some.out : panel(2);
       for (std::int64_t row = 0, at = 0; row < some.rows; row += height_, at += size_) {
@@ -155,8 +154,7 @@ class RowWalk {
   }
 
   RowJob job_;
-  float pad_;  // not an optional, which g++ 12 for ARM reports as uninitialised
-  bool has_pad_;
+  std::optional<float> pad_;
   bool across_;
   std::int64_t height_;  // rows per group
   std::int64_t size_;
