@@ -123,16 +123,7 @@ PROGRAMS = [
 ]
 
 # The programs that need an upgrade step since the last release. Both versions do the same work.
-UPGRADED = (
-    "bench_data.py",
-    "bench_many_tensors.py",
-    "bench_operations.py",
-    "digits.py",
-    "entailment_cones.py",
-    "knowledge_graph.py",
-    "why_digit.py",
-    "wrong_targets.py",
-)
+UPGRADED = ()
 
 # A measurement's key is its output line without the varying numbers, and its position in the line.
 Figures = dict[tuple[str, Kind], float]
