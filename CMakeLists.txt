@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(spiraltorch VERSION 0.14.0 LANGUAGES CXX
   DESCRIPTION "Machine learning in hyperbolic space, with a toolkit for taxonomies")
 
@@ -24,11 +24,7 @@ if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   set(CMAKE_BUILD_TYPE Release)
 endif()
 
-# GCC 12 for 64-bit ARM crashes on some units that use a precompiled header.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR MATCHES "^(aarch64|arm64)$")
-  set(CMAKE_DISABLE_PRECOMPILE_HEADERS ON)
-endif()
-
+include(cmake/compiler.cmake)
 find_package(Threads REQUIRED)
 include(cmake/ccache.cmake)
 include(cmake/python.cmake)
@@ -38,7 +34,7 @@ include(cmake/units.cmake)
 
 add_library(spiraltorch)
 add_library(spiraltorch::spiraltorch ALIAS spiraltorch)
-target_compile_features(spiraltorch PUBLIC cxx_std_20)
+target_compile_features(spiraltorch PUBLIC cxx_std_23)
 set_target_properties(spiraltorch PROPERTIES
   CXX_EXTENSIONS OFF
   POSITION_INDEPENDENT_CODE ON

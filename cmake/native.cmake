@@ -4,7 +4,6 @@ try_run(ran compiled
   SOURCES ${PROJECT_SOURCE_DIR}/cmake/print_level.cpp
           ${PROJECT_SOURCE_DIR}/src/backend/cpu/simd/machine_level.cpp
   CMAKE_FLAGS -DINCLUDE_DIRECTORIES=${PROJECT_SOURCE_DIR}/src
-  CXX_STANDARD 20 CXX_STANDARD_REQUIRED ON
   RUN_OUTPUT_VARIABLE level)
 string(STRIP "${level}" level)
 if(NOT compiled OR NOT ran EQUAL 0)

@@ -6,12 +6,7 @@ find_file(SPIRALTORCH_TEST_WGPU_LIBRARY libwgpu_native-release.so
 
 # One program a folder: tests/unit/<layer> is unit_<layer>, with one file a header. Unit tests may
 # include private headers of their layer.
-set(test_options "")
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-  # It sees overflows in "text" + std::string.
-  list(APPEND test_options -Wno-array-bounds -Wno-stringop-overflow)
-endif()
-
+#
 # These programs leave the computing to the library, and compile in half the time at -O0, also under
 # sanitizers. The others compute references of their own and have -O1. A precompiled header serves one level.
 set(unoptimised_tests base command data formats hierarchy nn ops optim session sot tensor train view)
@@ -21,7 +16,7 @@ foreach(level IN ITEMS 0 1)
   add_library(${main} OBJECT support/main.cpp)
   target_link_libraries(${main} PUBLIC spiraltorch::spiraltorch)
   target_include_directories(${main} SYSTEM PUBLIC ${SPIRALTORCH_DOCTEST_INCLUDE})
-  target_compile_options(${main} PUBLIC $<$<OR:$<CONFIG:Release>,$<EQUAL:${level},0>>:-O${level}> ${test_options})
+  target_compile_options(${main} PUBLIC $<$<OR:$<CONFIG:Release>,$<EQUAL:${level},0>>:-O${level}>)
   target_compile_definitions(${main} PUBLIC
     DOCTEST_CONFIG_SUPER_FAST_ASSERTS DOCTEST_CONFIG_NO_TRY_CATCH_IN_ASSERTS)
   target_precompile_headers(${main} PRIVATE support/precompiled.hpp)

@@ -51,6 +51,9 @@ MOVED = {
     "src/hierarchy/wordnet.cpp",
     "src/view/view.cpp",
 }
+# These options serve GCC's precompiled headers.
+GCC_ONLY = ("-Winvalid-pch", "-munroll-only-small-loops", "-mvzeroupper")
+CLANG_TIDY = "clang-tidy-22"
 DATABASE = "compile_commands.json"
 
 
@@ -110,7 +113,7 @@ def cpp_files(names: Iterable[str]) -> list[str]:
 def for_clang(command: Sequence[str], alone: Callable[[str], str]) -> list[str]:
     """Rewrites a GCC command to use a plain header, because clang would try to load GCC's
     precompiled one. `alone` returns the path of a copy with no precompiled file beside it."""
-    words = [word for word in command if word != "-Winvalid-pch"]
+    words = [word for word in command if word not in GCC_ONLY]
     return [alone(word) if word.endswith("cmake_pch.hxx") else word for word in words]
 
 
@@ -196,8 +199,8 @@ def mypy(names: list[str], build: pathlib.Path) -> list[tuple[bool, str]]:
 
 
 def clang_tidy(names: list[str], build: pathlib.Path) -> list[tuple[bool, str]]:
-    if shutil.which("clang-tidy") is None:
-        return [(False, "it is not installed (Debian's package clang-tidy)\n")]
+    if shutil.which(CLANG_TIDY) is None:
+        return [(False, f"it is not installed (Debian's package {CLANG_TIDY})\n")]
     if not (build / DATABASE).exists():
         return [(False, f"{build / DATABASE}: not there: cmake --preset dev makes it\n")]
     header_units = write_header_units(names, build)
@@ -216,7 +219,8 @@ def clang_tidy(names: list[str], build: pathlib.Path) -> list[tuple[bool, str]]:
         options = (f"-p={database}", "--header-filter=.*", f"--line-filter={json.dumps(wanted)}")
         # Turn off these compiler warnings: GCC checks them, and they would pass the line filter.
         extra = ("--extra-arg=-Wno-shadow", "--extra-arg=-Wno-unknown-warning-option")
-        return run("clang-tidy", "--quiet", *options, *extra, place)
+        # Clang would take the system's libstdc++, which may be too old. The wheels have libc++.
+        return run(CLANG_TIDY, "--quiet", *options, *extra, "--extra-arg=-stdlib=libc++", place)
 
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         return list(pool.map(check, places))

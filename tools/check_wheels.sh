@@ -120,7 +120,7 @@ check_windows_x86_64() {
   cmake --install "$wheels/windows-x86_64" --prefix "$out/prefix" >"$out/log"
   cmake -S tests/consumer/find_package -B "$out/program" -G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_SYSTEM_NAME=Windows \
     -DCMAKE_CXX_COMPILER="$bin/c++" -DCMAKE_AR="$bin/ar" -DCMAKE_RANLIB="$bin/ranlib" -DCMAKE_RC_COMPILER="$bin/windres" \
-    -DCMAKE_CXX_STANDARD=20 -DCMAKE_PREFIX_PATH="$out/prefix" >"$out/log"
+    -DCMAKE_PREFIX_PATH="$out/prefix" >"$out/log"
   cmake --build "$out/program"
   {
     "$wine" "$out/program/app.exe"

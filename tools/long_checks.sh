@@ -18,7 +18,7 @@ export SPIRALTORCH_TEST_ALL=1
 table='lint       ^\.clang-tidy|^tools/check_new_files
 headers    ^include/
 arm        ^src/(system|backend/cpu)/|/kernels?[./]|-inl\.hpp$|^tools/check_arm
-compilers  ^(src|include)/.*pp$|^cmake/|^CMakeLists|^tests/(consumer|programs)/|^tools/check_compilers
+compilers  ^(src|include)/.*pp$|^cmake/|^CMakeLists|^tests/(consumer|programs)/|^tools/(check_compilers|compiler\.sh)
 alone      \.(cpp|hpp)$|^tools/changed_objects
 stack      ^cmake/|CMakeLists|^include/spiraltorch/spiraltorch\.hpp|^examples/cpp/|^tests/consumer/
 workflow   ^\.github/|^tools/rehearse_workflow
@@ -70,7 +70,6 @@ check_headers() {
 
 check_arm() {
   say "The library's sources for 64-bit ARM, syntax alone"
-  ensure_packages g++-aarch64-linux-gnu
   prepare
   build spiraltorch
   tools/check_arm.sh
@@ -198,7 +197,7 @@ check_browser() {
   say "The view in a browser"
   prepare
   # axe-core alone, without the browser that the package asks for
-  "$python" -m pip install -q --disable-pip-version-check --no-deps axe-playwright-python==0.1.8
+  "$python" -m pip install -q --disable-pip-version-check --no-deps axe-playwright-python==0.1.10
   python_tier browser
 }
 
@@ -293,7 +292,7 @@ check_clusters() {
   say "Spark and Dask with two worker processes, DuckDB and Skosify"
   ensure_packages default-jre-headless
   current_package
-  ensure_venv build/venv pyspark==4.3.0 dask==2026.11.0 distributed==2026.11.0 duckdb==2.0.1 skosify==2.3.0
+  ensure_venv build/venv pyspark==4.3.0 dask==2027.1.0 distributed==2027.1.0 duckdb==2.0.1 skosify==2.3.0
   python_tests -n 0 --tier clusters tests/python
 }
 
@@ -331,9 +330,6 @@ changed_parts() {
   done <<<"$table"
 }
 
-# named_parts PART...: with the present names for former ones.
-named_parts() { printf '%s\n' "$@" | sed 's/^cards$/gpu/; s/^lines$/mutations/; s/^benchmarks$/alone/'; }
-
 only_list=false
 if [ "${1:-}" = --list ]; then only_list=true && shift; fi
 all=$(cut -d' ' -f1 <<<"$table" | xargs)
@@ -341,20 +337,19 @@ case ${1:-} in
   -h | --help) sed -n '2,10s/^# \?//p' tools/long_checks.sh && echo "Parts: $all" && exit ;;
   --changed)
     export SINCE=${2:-$(git rev-parse -q --verify '@{upstream}' 2>/dev/null || git rev-parse -q --verify main || echo HEAD)}
-    COMPILERS=${COMPILERS:-clang++-14}
+    COMPILERS=${COMPILERS:-clang-22}
     find_changes
     parts=$(changed_parts)
     ;;
   --release)
     export SINCE=$last_release
-    COMPILERS=${COMPILERS:-clang++-14 clang++-19 g++-14}
     find_changes
     touched=$(changed_parts '^tools/check_') # a release does not contain the scripts that check it
     parts=$(xargs -n 1 <<<"$release_parts $touched" | awk '!seen[$0]++')
-    if [ $# -gt 1 ]; then parts=$(named_parts "${@:2}"); fi
+    if [ $# -gt 1 ]; then parts=${*:2}; fi
     ;;
   "") parts=${all/ workflow/} ;;
-  *) parts=$(named_parts "$@") ;;
+  *) parts=$* ;;
 esac
 if [ -n "${SINCE:-}" ]; then find_changes; fi # an unknown commit must not look as if nothing had changed
 for part in $parts; do

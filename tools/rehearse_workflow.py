@@ -120,11 +120,10 @@ def system_of(job: Fields, context: Fields) -> str:
 
 
 def is_github_only(step: Fields) -> bool:
-    """Returns whether the step is an action with no local substitute, or would publish something or
-    change the kernel."""
+    """Returns whether the step is an action without a substitute, or would publish something."""
     if "uses" in step:
         return step["uses"].split("@")[0] not in STAND_INS
-    return "github.token" in str(step.get("env")) or "/proc/sys/" in step["run"]
+    return "github.token" in str(step.get("env"))
 
 
 def title_of(step: Fields) -> str:

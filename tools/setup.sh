@@ -1,8 +1,8 @@
 # Shared by run.sh and the scripts that test: installs what is missing, and says so first. Source it, do not run it.
 
-# Builds and runs: compiler, CMake presets, Python with headers, headers of Highway, KISS FFT, JSON, xxHash and
+# Builds and runs: Ninja, Python with headers, headers of Highway, KISS FFT, JSON, xxHash and
 # CLI11, and what unpacks files, reads XML and YAML, and knows Unicode.
-build_packages="g++ cmake ninja-build python3 python3-venv python3-dev libhwy-dev libkissfft-dev nlohmann-json3-dev
+build_packages="ninja-build python3 python3-venv python3-dev libhwy-dev libkissfft-dev nlohmann-json3-dev
   libcli11-dev zlib1g-dev libzstd-dev liblzma-dev libexpat1-dev libyaml-dev libutf8proc-dev libxxhash-dev"
 
 # say TITLE: begins a step, with the minutes and seconds since the outermost script began.
@@ -12,6 +12,32 @@ say() {
   printf '\n== [%d:%02d] %s\n' $((seconds / 60)) $((seconds % 60)) "$*"
   [ -z "${SPIRALTORCH_STEPS:-}" ] || echo "$seconds $*" >>"$SPIRALTORCH_STEPS"
 }
+
+# choose_compiler: exports CXX. Unless the caller has set it, it is the first of the usual names that is new enough.
+choose_compiler() {
+  local name
+  for name in ${CXX:-g++-16 g++ c++ g++-15 g++-14 g++-13 clang++-22}; do
+    if "$name" -E cmake/compiler_version.cpp >/dev/null 2>&1; then
+      export CXX=$name
+      return
+    fi
+  done
+  echo "SpiralTorch needs GCC 13 or later, or Clang 22 or later with libc++ or the library of such a GCC, but" \
+    "${CXX:-the default compiler} is none of these. Install GCC 16, and name it in the variable CXX." \
+    "With micromamba, this does both: export CXX=\$(tools/compiler.sh gcc-16)" >&2
+  return 1
+}
+
+# ensure_cmake: installs CMake from PyPI, unless the one on the PATH is new enough.
+ensure_cmake() {
+  local version
+  version=$(cmake --version 2>/dev/null | sed -n '1s/^cmake version //p') || true
+  if printf '%s\n' 4.4 "$version" | sort -C -V; then return; fi
+  ensure_venv build/venv cmake==4.5.2
+  mkdir -p build/bin && ln -sf "$PWD"/build/venv/bin/{cmake,ctest} build/bin
+  hash -r
+}
+export PATH=$PWD/build/bin:$PATH
 
 # ensure_packages NAME...: installs the Debian packages that are missing.
 ensure_packages() {

@@ -50,7 +50,7 @@ jobs:
       - if: github.ref_type == 'tag'
         name: The tag is the version
         run: grep -qF "project(spiraltorch VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
-      - run: .ci/run
+      - run: CXX=$(tools/compiler.sh gcc-16) .ci/run
 
   parts:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
@@ -90,10 +90,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - if: matrix.part == 'threads' || matrix.part == 'sanitizers' || matrix.part == 'fuzz'
-        name: Limit address randomisation to what GCC 12's sanitizers support
-        run: echo 28 >/proc/sys/vm/mmap_rnd_bits
-      - run: tools/long_checks.sh "$PART"
+      - run: CXX=$(tools/compiler.sh gcc-16) tools/long_checks.sh "$PART"
         env:
           PART: ${{ matrix.part }}
 

@@ -65,7 +65,7 @@ def build(program: Path, step: str, flags: list[str]) -> float:
     """Returns the time of compiling and linking."""
     source = program.with_suffix(".cpp")
     source.write_text(step + MAIN, encoding="utf-8")
-    return run("g++", "-std=c++20", "-O1", source, *flags, "-o", program)[0]
+    return run("g++", "-std=c++23", "-O1", source, *flags, "-o", program)[0]
 
 
 def libraries_of(program: Path) -> dict[str, Path]:

@@ -5,7 +5,7 @@ add_test(NAME consumer.install COMMAND ${CMAKE_COMMAND} --install ${PROJECT_BINA
 set_tests_properties(consumer.install PROPERTIES FIXTURES_SETUP installed LABELS consumer)
 if(SPIRALTORCH_INSTALL)
   add_test(NAME consumer.packages
-    COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check.sh ${PROJECT_BINARY_DIR} ${scratch} ${CMAKE_CXX_COMPILER} 20)
+    COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check.sh ${PROJECT_BINARY_DIR} ${scratch} ${CMAKE_CXX_COMPILER})
   set_tests_properties(consumer.packages PROPERTIES FIXTURES_REQUIRED installed LABELS consumer TIMEOUT 300)
 endif()
 if(SPIRALTORCH_INSTALL AND SPIRALTORCH_TOOLKIT)

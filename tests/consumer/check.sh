@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # What a stranger meets in a library that was built in a folder and installed from there, as a package for
 # CMake and for pkg-config; whether its headers are silent, and what it exports.
-# check.sh BUILD PREFIX COMPILER STANDARD
+# check.sh BUILD PREFIX COMPILER
 set -euo pipefail
-build=$1 prefix=$2 compiler=$3 standard=$4
+build=$1 prefix=$2 compiler=$3
 here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -14,7 +14,7 @@ say() { echo "-- $*"; }
 stranger() {
   say "find_package, $1"
   cmake -S "$here/find_package" -B "$work/$1" -G Ninja -DCMAKE_BUILD_TYPE=Release \
-    -DCMAKE_CXX_COMPILER="$compiler" -DCMAKE_CXX_STANDARD="$standard" "${@:2}" >"$work/log" ||
+    -DCMAKE_CXX_COMPILER="$compiler" "${@:2}" >"$work/log" ||
     { cat "$work/log" && return 1; }
   ninja -C "$work/$1" >"$work/log" || { cat "$work/log" && return 1; }
   "$work/$1/app"
@@ -32,17 +32,15 @@ PKG_CONFIG_PATH=$(dirname "$(find "$prefix" -name spiraltorch.pc)")
 export PKG_CONFIG_PATH
 libraries=$(pkg-config --variable=libdir spiraltorch)
 # shellcheck disable=SC2046 # these are several words
-"$compiler" "-std=c++${standard/23/2b}" "$here/main.cpp" $(pkg-config --cflags --libs spiraltorch) -o "$work/app"
+"$compiler" -std=c++23 "$here/main.cpp" $(pkg-config --cflags --libs spiraltorch) -o "$work/app"
 LD_LIBRARY_PATH=$libraries "$work/app"
 
 say "headers, with warnings as errors"
 (cd "$prefix/include" && find spiraltorch -name '*.hpp' | sort | sed 's/.*/#include <&>/') >"$work/all.cpp"
-for language in -std=c++20 -std=c++2b; do
-  for less in "" "-fno-rtti -fno-exceptions"; do
-    # shellcheck disable=SC2086
-    "$compiler" $language $less -I"$prefix/include" -fsyntax-only \
-      -Wall -Wextra -Wconversion -Wshadow -Wpedantic -Werror "$work/all.cpp"
-  done
+for less in "" "-fno-rtti -fno-exceptions"; do
+  # shellcheck disable=SC2086
+  "$compiler" -std=c++23 $less -I"$prefix/include" -fsyntax-only \
+    -Wall -Wextra -Wconversion -Wshadow -Wpedantic -Werror "$work/all.cpp"
 done
 
 if ! pkg-config --cflags spiraltorch | grep -q SPIRALTORCH_NO_TOOLKIT; then

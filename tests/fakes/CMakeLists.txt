@@ -5,7 +5,6 @@ function(fake_gpu name)
   add_library(${name} MODULE gpu/blas.cpp gpu/collectives.cpp gpu/compiler.cpp gpu/driver.cpp
     gpu/streams.cpp gpu/threads.cpp)
   set_target_properties(${name} PROPERTIES UNITY_BUILD ${SPIRALTORCH_UNITS})
-  target_compile_features(${name} PRIVATE cxx_std_20)
   target_compile_definitions(${name} PRIVATE ${ARGN})
   target_compile_options(${name} PRIVATE -Wno-maybe-uninitialized)  # getcontext fills what it is given
 endfunction()
@@ -22,7 +21,6 @@ add_library(fake_wgpu_parts OBJECT
   wgpu/adapter.cpp wgpu/compute.cpp wgpu/control.cpp wgpu/execute.cpp wgpu/memory.cpp)
 set_target_properties(fake_wgpu_parts PROPERTIES POSITION_INDEPENDENT_CODE ON UNITY_BUILD ${SPIRALTORCH_UNITS})
 target_include_directories(fake_wgpu_parts SYSTEM PUBLIC ${SPIRALTORCH_WEBGPU_INCLUDE})
-target_compile_features(fake_wgpu_parts PUBLIC cxx_std_20)
 foreach(variant IN ITEMS "" _OLD _NO_EVENTS)
   string(TOLOWER "fake_wgpu${variant}" name)
   add_library(${name} MODULE wgpu/entry.cpp)

@@ -1,6 +1,6 @@
 # Readers against mutated files. `tools/long_checks.sh fuzz` runs them for longer, under the sanitizers.
 add_executable(fuzz_readers driver.cpp models.cpp readers.cpp tables.cpp)
-target_compile_options(fuzz_readers PRIVATE $<$<CONFIG:Release>:-O1> ${test_options})
+target_compile_options(fuzz_readers PRIVATE $<$<CONFIG:Release>:-O1>)
 target_link_libraries(fuzz_readers PRIVATE spiraltorch::spiraltorch)
 target_compile_definitions(fuzz_readers PRIVATE
   SPIRALTORCH_FORMATS="${PROJECT_SOURCE_DIR}/tests/files/formats")

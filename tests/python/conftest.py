@@ -20,9 +20,15 @@ from reading_invariants import check_invariants
 import spiraltorch as st
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+CXX = os.environ.get("CXX", "c++")  # that of the build, if a script runs the tests
 SAMPLED_TIERS = ("deployment", "gpu")
 LARGE_TABLE = 12  # cases of one test function
+A_DAY = 86400  # seconds
 SAMPLE_SUMMARY = pytest.StashKey[str]()
+
+# httpcore overflows on a timeout of many years, which some machines set to mean none.
+if float(os.environ.get("HF_HUB_ETAG_TIMEOUT", 0)) > A_DAY:
+    os.environ["HF_HUB_ETAG_TIMEOUT"] = str(A_DAY)
 
 
 def pytest_addoption(parser):
@@ -223,7 +229,7 @@ def build_shared(out, *arguments):
         name = BUILT_FAKES[" ".join([pathlib.Path(arguments[-1]).parent.name, *definitions])]
         shutil.copy(pathlib.Path(built, f"libfake_{name}.so"), out)
         return
-    compiler = shutil.which("c++")
+    compiler = shutil.which(CXX)
     if compiler is None:
         pytest.skip("no C++ compiler")
     subprocess.run([compiler, "-shared", "-fPIC", *arguments, "-o", str(out)], check=True)
@@ -232,7 +238,7 @@ def build_shared(out, *arguments):
 def build_fake_gpu(root, out, *flags):
     """An emulated card's driver and compiler (tests/fakes/gpu): CUDA's, with -DFAKE_HIP HIP's."""
     sources = sorted((root / "tests" / "fakes" / "gpu").glob("*.cpp"))
-    build_shared(out, "-std=c++20", "-O1", *flags, *map(str, sources))
+    build_shared(out, "-std=c++23", "-O1", *flags, *map(str, sources))
 
 
 def run_program(source, env):

@@ -16,7 +16,7 @@ import warnings
 
 import pytest
 import serve_client
-from conftest import ROOT, load_cases
+from conftest import CXX, ROOT, load_cases
 from manual_programs import DOCS, OTHERS, PAGES, add_files, makers, pieces, programs
 
 import spiraltorch as st
@@ -126,13 +126,13 @@ def in_cpp(all_programs):
     return "\n".join([*includes, *functions, *main, ""])
 
 
-@pytest.mark.skipif(shutil.which("g++") is None, reason="no C++ compiler on the path")
+@pytest.mark.skipif(shutil.which(CXX) is None, reason="no C++ compiler on the path")
 def test_the_programs_in_cpp(root, folder):
     """All of them in one compilation; they run where the library was built."""
     found = programs("cpp")
     (folder / "pages.cpp").write_text(in_cpp(found), encoding="utf-8")
     library = root / "build" / "dev" / "libspiraltorch.a"
-    compiler = ["g++", "-std=c++20", "-Wall", "-Werror", "-Wno-unused", "-DSPIRALTORCH_STATIC"]
+    compiler = [CXX, "-std=c++23", "-Wall", "-Werror", "-Wno-unused", "-DSPIRALTORCH_STATIC"]
     compiler += [f"-I{root / 'include'}", "pages.cpp"]
     if not library.exists():
         subprocess.run([*compiler, "-fsyntax-only"], check=True)

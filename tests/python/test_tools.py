@@ -226,7 +226,7 @@ def test_lines_to_change_on_purpose_are_there(root):
 
 
 @pytest.mark.tier("lint")
-@pytest.mark.skipif(not shutil.which("clang-tidy"), reason="clang-tidy is not installed")
+@pytest.mark.skipif(not shutil.which("clang-tidy-22"), reason="clang-tidy is not installed")
 def test_clang_tidy_reads_each_header_of_a_layer_in_one_unit(root, tmp_path, monkeypatch):
     new = tool(root, "check_new_files")
     monkeypatch.chdir(tmp_path)

@@ -66,7 +66,7 @@ def build(root, tmp_path_factory):
     def make(*flags):
         out = folder / f"libfake_wgpu{''.join(flags)}.so"
         if not out.exists():
-            build_shared(out, "-std=c++20", *flags, *includes, *sources)
+            build_shared(out, "-std=c++23", *flags, *includes, *sources)
         return {"SPIRALTORCH_LIB_WGPU_NATIVE": str(out)}
 
     return make

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(hyperbolic_classifier LANGUAGES CXX)
 
 find_package(spiraltorch 0.1 REQUIRED)

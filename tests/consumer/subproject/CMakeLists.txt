@@ -1,5 +1,5 @@
 # The library built along with a stranger's project, which names its folder: -DSPIRALTORCH=FOLDER.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(app LANGUAGES CXX)
 option(FETCH "By FetchContent, and not by add_subdirectory" OFF)
 if(FETCH)

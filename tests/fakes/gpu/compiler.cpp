@@ -99,7 +99,7 @@ CALL NAMED(nvrtcCompileProgram, hiprtcCompileProgram)(void* handle, int, const c
   std::ofstream(folder + "/kernel.cpp") << kShim << made.text << kCaller;
   const std::string command =
       "cd '" + folder +
-      "' && c++ -std=c++20 -O1 -w -fPIC -shared -ffp-contract=off "
+      "' && \"${CXX:-c++}\" -std=c++20 -O1 -w -fPIC -shared -ffp-contract=off "
       "-fsanitize=alignment,bounds,shift -fsanitize-undefined-trap-on-error "
       "-fno-strict-aliasing -o kernel.so kernel.cpp 2>log";
   const int failed = std::system(command.c_str());

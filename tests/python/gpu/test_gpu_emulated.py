@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 import pytest
-from conftest import build_fake_gpu
+from conftest import CXX, build_fake_gpu
 from emulated_gpu import ABSENT, run
 
 import spiraltorch as st
@@ -245,10 +245,10 @@ extern "C" int nvrtcCompileProgram(void* program, int count, const char* const* 
 
 def small_library(path, source="", *options):
     """Builds a library whose soname is its file's name."""
-    if shutil.which("c++") is None:
+    if shutil.which(CXX) is None:
         pytest.skip("no C++ compiler")
     path.parent.mkdir(parents=True, exist_ok=True)
-    command = ["c++", "-shared", "-fPIC", f"-Wl,-soname,{path.name},--no-as-needed", *options]
+    command = [CXX, "-shared", "-fPIC", f"-Wl,-soname,{path.name},--no-as-needed", *options]
     subprocess.run([*command, "-o", path, "-xc++", "-"], input=source, text=True, check=True)
     return str(path)
 

@@ -13,6 +13,7 @@ import sys
 import warnings
 
 import pytest
+from conftest import CXX
 from manual_programs import DOCS, programs
 from native_layers import LAYERS, TABLE, parameters_of, required_arguments
 
@@ -212,7 +213,7 @@ def test_a_model_is_opened_on_the_default_device(wgpu, tmp_path):
     assert other(x).to("cpu").allclose(model(x.to("cpu")), atol=1e-5)
 
 
-@pytest.mark.skipif(shutil.which("g++") is None, reason="no C++ compiler on the path")
+@pytest.mark.skipif(shutil.which(CXX) is None, reason="no C++ compiler on the path")
 def test_cpp_opens_every_layer_with_equal_output(root, tmp_path):
     library = root / "build" / "dev" / "libspiraltorch.a"
     if not library.exists():
@@ -227,7 +228,7 @@ def test_cpp_opens_every_layer_with_equal_output(root, tmp_path):
         x.save(stem.with_suffix(".input"))
 
     source, program = root / "tests" / "programs" / "open_layers.cpp", tmp_path / "open_layers"
-    flags = ["-std=c++20", "-DSPIRALTORCH_STATIC", f"-I{root / 'include'}"]
+    flags = ["-std=c++23", "-DSPIRALTORCH_STATIC", f"-I{root / 'include'}"]
     linked = [
         library,
         "-lutf8proc",
@@ -239,7 +240,7 @@ def test_cpp_opens_every_layer_with_equal_output(root, tmp_path):
         "-ldl",
         "-pthread",
     ]
-    subprocess.run(["g++", *flags, source, *linked, "-o", program], check=True)
+    subprocess.run([CXX, *flags, source, *linked, "-o", program], check=True)
     subprocess.run([program, *stems], check=True)
 
     for stem, (model, x) in zip(stems, models, strict=True):

@@ -1,12 +1,13 @@
 """An area installs what its tests use, and the rehearsal understands the whole workflow."""
 
+import os
 import re
 import runpy
 import subprocess
 
 import pytest
 import yaml
-from conftest import ROOT
+from conftest import CXX, ROOT
 
 AREAS = runpy.run_path(str(ROOT / "tools" / "areas.py"))
 REHEARSAL = runpy.run_path(str(ROOT / "tools" / "rehearse_workflow.py"))
@@ -49,9 +50,21 @@ def test_an_area_installs_what_its_tests_use(packages, area):
 
 def test_the_area_rank_installs_no_browser_mpi_or_node():
     installed = dev_build('prepare_with() { echo "$@"; }; prepare_areas rank')
-    assert {"g++", "doctest-dev"} < set(installed)
+    assert {"ninja-build", "doctest-dev"} < set(installed)
     assert any(word.startswith("pytest==") for word in installed)
     assert [word for word in installed if re.search("chromium|mpi|node|pandas", word)] == []
+
+
+@pytest.mark.parametrize("script", ["./run.sh", "./test.sh"])
+def test_an_old_compiler_is_refused_before_anything_is_installed(script, tmp_path):
+    old = tmp_path / "c++"
+    old.write_text(f'#!/bin/sh\nexec {CXX} -U__clang__ -U__GNUC__ -D__GNUC__=12 "$@"\n')
+    old.chmod(0o755)
+    done = subprocess.run(
+        [script], cwd=ROOT, env=os.environ | {"CXX": str(old)}, capture_output=True, text=True
+    )
+    assert (done.returncode, done.stdout) == (1, "")
+    assert done.stderr.count("\n") == 1 and "Install GCC 16" in done.stderr
 
 
 def entries():
@@ -80,7 +93,6 @@ def test_the_rehearsal_can_evaluate_each_step_that_it_runs():
     assert left_to_github == {
         ("test", "actions/cache"),
         ("long", "actions/cache/restore"),
-        ("long", "echo"),
         ("pypi", "pypa/gh-action-pypi-publish"),
         ("release", "gh"),
         ("site", "actions/deploy-pages"),

@@ -6,13 +6,14 @@ import shutil
 import subprocess
 
 import pytest
+from conftest import CXX
 
 MARK = re.compile(r"; +// (clang )?(error|warning): (.+)")
 DIAGNOSTIC = re.compile(r"^(.+?):(\d+):\d+: (?:fatal )?(error|warning): (.+)", re.MULTILINE)
 
 
 @pytest.mark.parametrize(
-    "compiler", ["g++", pytest.param("clang++", marks=pytest.mark.tier("compilers"))]
+    "compiler", [CXX, pytest.param("clang++-22", marks=pytest.mark.tier("compilers"))]
 )
 def test_exactly_the_marked_statements_get_a_diagnostic(root, compiler):
     if shutil.which(compiler) is None:
@@ -25,9 +26,9 @@ def test_exactly_the_marked_statements_get_a_diagnostic(root, compiler):
         if (mark := MARK.search(line)) and (is_clang or not mark[1])
     }
 
-    flags = ["-std=c++20", "-fsyntax-only", "-Wall", "-Wextra", f"-I{root}/include"]
+    flags = ["-std=c++23", "-fsyntax-only", "-Wall", "-Wextra", f"-I{root}/include"]
     flags += ["-Wno-missing-field-initializers", "-Wno-pessimizing-move"]
-    flags += ["-ferror-limit=0"] if is_clang else []
+    flags += ["-ferror-limit=0", "-stdlib=libc++"] if is_clang else []
     output = subprocess.run(
         [compiler, *flags, source],
         capture_output=True,

@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 import pytest
-from conftest import ROOT
+from conftest import CXX, ROOT
 
 COPIES = {  # name in CMake: its header, its place in the repository, a source that includes it
     "HIGHWAY": ("hwy", "", "backend/cpu/simd/level.cpp"),
@@ -80,13 +80,13 @@ def test_without_a_network_the_packages_are_named(root, tmp_path):
         assert line in done.stderr
 
 
-@pytest.mark.parametrize("version", ["0.43.1", "0.54.0"])
+@pytest.mark.parametrize("version", ["0.43.1", "0.74.0"])
 def test_an_untested_cpp_httplib_is_refused(root, tmp_path, version):
     (tmp_path / "httplib.h").write_text(f'#define CPPHTTPLIB_VERSION "{version}"\n')
     names = ("HIGHWAY", "KISSFFT", "JSON", "XXHASH", "CLI11", "HTTPLIB")
     options = [f"-DSPIRALTORCH_{name}_INCLUDE={tmp_path}" for name in names]
     done = configure(root, tmp_path / "build", *options)
-    assert done.returncode != 0 and "of version 0.43.2 to 0.53.1" in " ".join(done.stderr.split())
+    assert done.returncode != 0 and "of version 0.43.2 to 0.73.0" in " ".join(done.stderr.split())
 
 
 def test_debians_packages_suffice_without_github_and_micromamba(root, tmp_path):
@@ -109,7 +109,7 @@ def test_debians_packages_suffice_without_github_and_micromamba(root, tmp_path):
     unit = (tmp_path / "build" / "src" / "units" / "serve.cpp").read_text()
     assert "http_missing.cpp" in unit
     missing = root / "src" / "serve" / "http_missing.cpp"
-    compiler = ["c++", "-std=c++20", "-fsyntax-only", f"-I{root}/include", f"-I{root}/src"]
+    compiler = [CXX, "-std=c++23", "-fsyntax-only", f"-I{root}/include", f"-I{root}/src"]
     subprocess.run([*compiler, missing], check=True)
 
     command += ["-DSPIRALTORCH_SERVER=ON", "-DSPIRALTORCH_USE_MICROMAMBA=ON"]

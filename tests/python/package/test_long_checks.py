@@ -67,19 +67,17 @@ def test_a_release_needs_four_parts_first_and_those_that_its_changes_touch(check
     checkout.write("tools/check_gpu.sh")
     checkout.commit()
     assert needed() == ["threads", "stack", "fuzz", "newest", "browser", "lengths", "openrefine"]
-    assert needed("gpu", "benchmarks") == ["gpu", "alone"]
+    assert needed("gpu", "alone") == ["gpu", "alone"]
 
     checkout.run("git", "tag", "--delete", "v1")
     with pytest.raises(subprocess.CalledProcessError):
         needed("gpu")
 
 
-def test_a_change_takes_one_compiler_a_release_three_and_a_full_run_all(checkout):
+def test_a_change_takes_one_compiler_and_a_release_all(checkout):
     checkout.write("tests/programs/new.txt")
-    assert calls(checkout, "--changed") == ["check_compilers.sh clang++-14"]
-    three = "check_compilers.sh clang++-14 clang++-19 g++-14"
-    assert calls(checkout, "--release", "compilers") == [three]
-    assert calls(checkout, "compilers") == ["check_compilers.sh"]
+    assert calls(checkout, "--changed") == ["check_compilers.sh clang-22"]
+    assert calls(checkout, "--release", "compilers") == ["check_compilers.sh"]
 
 
 ALL_WHEELS = [

@@ -4,6 +4,7 @@ import shutil
 import subprocess
 
 import pytest
+from conftest import CXX
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -70,10 +71,10 @@ def shipped(model, path, example, **options):
 def compile_opener(root, folder):
     """Builds tests/programs/open_recorded.cpp."""
     library = root / "build" / "dev" / "libspiraltorch.a"
-    if shutil.which("g++") is None or not library.exists():
+    if shutil.which(CXX) is None or not library.exists():
         pytest.skip("there is no C++ compiler, or the C++ library is not built")
     source, program = root / "tests" / "programs" / "open_recorded.cpp", folder / "open_recorded"
-    flags = ["-std=c++20", "-DSPIRALTORCH_STATIC", f"-I{root / 'include'}"]
+    flags = ["-std=c++23", "-DSPIRALTORCH_STATIC", f"-I{root / 'include'}"]
     linked = [
         library,
         "-lutf8proc",
@@ -85,7 +86,7 @@ def compile_opener(root, folder):
         "-ldl",
         "-pthread",
     ]
-    subprocess.run(["g++", *flags, source, *linked, "-o", program], check=True)
+    subprocess.run([CXX, *flags, source, *linked, "-o", program], check=True)
     return program
 
 
