@@ -115,22 +115,31 @@ class RowWalk {
     const float* weight = bring(job_.weight, 0, 1, panel(3), 0.0F);
     const float* bias = bring(job_.bias, 0, 1, panel(3) + size_, 0.0F);
     std::array<double, 4 * kLanes> results{};
+
+    // This loop takes no `part` of the job, because copying that struct stalls each row.
     for (std::int64_t first = 0; first < job_.rows; first += batch_ * height_) {
-      const RowJob some = job_.part(first, std::min(job_.rows, first + batch_ * height_));
-      const float* x = bring(some.x, job_.cols, some.rows, panel(0), pad_.value_or(*some.x));
-      const float* other = bring(some.other, job_.cols, some.rows, panel(1), 0.0F);
-      float* out = in_place_ && some.out != nullptr ? some.out : panel(2);
-      for (std::int64_t row = 0, at = 0; row < some.rows; row += height_, at += size_) {
+      const std::int64_t rows = std::min(job_.rows - first, batch_ * height_);
+      const float* own_x = from_row(job_.x, first);
+      float* own_out = from_row(job_.out, first);
+      const float* x = bring(own_x, job_.cols, rows, panel(0), pad_.value_or(*own_x));
+      const float* other = bring(from_row(job_.other, first), job_.cols, rows, panel(1), 0.0F);
+      float* out = in_place_ && own_out != nullptr ? own_out : panel(2);
+      for (std::int64_t row = 0, at = 0; row < rows; row += height_, at += size_) {
         kernel(RowGroup{across_, size_, x + at, other + at, weight, bias, out + at,
                         &results[0] + row});
       }
-      if (some.results != nullptr) std::copy_n(results.begin(), some.rows, some.results);
-      if (some.out != nullptr && !in_place_) return_rows(out, some);
+      if (job_.results != nullptr) std::copy_n(results.begin(), rows, job_.results + first);
+      if (own_out != nullptr && !in_place_) return_rows(out, rows, own_out);
     }
   }
 
  private:
   float* panel(std::int64_t number) { return panels_.get() + number * batch_ * size_; }
+
+  template <class T>
+  T* from_row(T* matrix, std::int64_t row) const {
+    return matrix != nullptr ? matrix + row * job_.cols : nullptr;
+  }
 
   const float* bring(const float* from, std::int64_t stride, std::int64_t rows, float* to,
                      float pad) const {
@@ -144,12 +153,13 @@ class RowWalk {
     return to;
   }
 
-  void return_rows(const float* from, const RowJob& to) const {
-    if (!across_) std::copy_n(from, to.cols, to.out);
-    for (std::int64_t row = 0; across_ && row < to.rows; row += kLanes) {
+  void return_rows(const float* from, std::int64_t rows, float* to) const {
+    const std::int64_t cols = job_.cols;
+    if (!across_) std::copy_n(from, cols, to);
+    for (std::int64_t row = 0; across_ && row < rows; row += kLanes) {
       // NOLINTNEXTLINE(readability-suspicious-call-argument): the panel is the transposed matrix
-      transpose_to(from + row * to.cols, kLanes, to.cols, std::min(kLanes, to.rows - row),
-                   to.out + row * to.cols, to.cols);
+      transpose_to(from + row * cols, kLanes, cols, std::min(kLanes, rows - row), to + row * cols,
+                   cols);
     }
   }
 
