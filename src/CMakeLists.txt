@@ -1,10 +1,6 @@
 # Private headers are included as "<layer>/<file>.hpp" from here.
 target_include_directories(spiraltorch PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_precompile_headers(spiraltorch PRIVATE precompiled.hpp)
-# GCC ignores the precompiled header in a unit that differs in this setting. -O2 and -O3 set it, and it has no effect at -O1.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
-  target_compile_options(spiraltorch PRIVATE -munroll-only-small-loops)
-endif()
 foreach(layer IN ITEMS system base io hierarchy rank runtime tensor ops dist geometry zspace sot data nn optim train search construct embed view sharded semantic classify serve session command)
   if(SPIRALTORCH_TOOLKIT OR NOT layer IN_LIST spiraltorch_toolkit_layers)
     add_subdirectory(${layer})
