@@ -285,10 +285,10 @@ detail::KnownSpace detail::record_of(const Manifold& manifold) noexcept {
   return {};
 }
 
-void detail::warn_of_other_manifold(std::string_view op, const Tensor& points,
-                                    const Manifold& manifold) {
+void detail::check_same_manifold(std::string_view op, const Tensor& points,
+                                 const Manifold& manifold) {
   if (const KnownSpace given = record_of(manifold)) {
-    warn_of_other_space(op, space_of(points), given->manifold(), given->curvature);
+    check_same_space(op, space_of(points), given->manifold(), given->curvature);
   }
 }
 

@@ -79,7 +79,7 @@ Tensor sampled_dist(const Tensor& queries, const Tensor& table, const IndexTenso
                     const Manifold& manifold, bool squared) {
   const bool is_lorentz = std::holds_alternative<Lorentz>(manifold);
   const ops::SampledPairs pairs("sampled_dist", queries, table, rows, is_lorentz ? 1 : 0);
-  spiraltorch::detail::warn_of_other_manifold("sampled_dist", table, manifold);
+  spiraltorch::detail::check_same_manifold("sampled_dist", table, manifold);
   const auto gathered = [&] {
     return dist_of_copies(pairs, manifold, squared).reshape(rows.rows(), rows.cols());
   };

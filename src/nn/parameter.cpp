@@ -75,7 +75,7 @@ State& state_of(const Tensor& x) { return static_cast<State&>(*x.impl()->sink); 
 Tensor own_copy(const Tensor& tensor, const Manifold& manifold) {
   if (ops::is_placeholder(tensor)) return ops::placeholder(tensor.shape(), tensor.device());
   const NoGrad guard;
-  detail::warn_of_other_manifold("Parameter", tensor, manifold);
+  detail::check_same_manifold("Parameter", tensor, manifold);
   if (const auto* hyperboloid = std::get_if<Lorentz>(&manifold))
     return hyperboloid->project(tensor);
   const auto* ball = std::get_if<PoincareBall>(&manifold);

@@ -78,7 +78,7 @@ Tensor checked_value(const std::string& name, const Parameter& parameter, const 
     fail(Errc::non_finite, "load_state_dict",
          text(name, ": got a non-finite entry, expected finite ones"));
   }
-  detail::warn_of_other_manifold("load_state_dict", value, parameter.manifold());
+  detail::check_same_manifold("load_state_dict", value, parameter.manifold());
   Tensor here = value.detach().to(parameter.device());
   if (const auto* hyperboloid = std::get_if<Lorentz>(&parameter.manifold())) {
     Tensor points = hyperboloid->project(here);

@@ -40,7 +40,7 @@ std::vector<double> Space::placed(std::string_view op, const PointRows& points) 
          text("points: got ", points.values.size(), " numbers, expected equally many for each of ",
               points.rows, " points"));
   }
-  detail::warn_of_other_space(op, points.space, manifold(), curvature);
+  detail::check_same_space(op, points.space, manifold(), curvature);
   if (points.rows > 0 && points.cols() != width()) {
     fail(Errc::shape_mismatch, op,
          text("points: got ", points.cols(), " numbers each, expected ", width()));

@@ -54,7 +54,7 @@ double StatedSpace::curvature_for(const KnownSpace& recorded) const {
 std::pair<std::string, double> StatedSpace::settle(std::string_view op,
                                                    KnownSpace& recorded) const {
   std::pair out{manifold_for(recorded), curvature_for(recorded)};
-  warn_of_other_space(op, std::exchange(recorded, {}), out.first, out.second);
+  check_same_space(op, std::exchange(recorded, {}), out.first, out.second);
   return out;
 }
 
@@ -79,8 +79,8 @@ KnownSpace stored_space(const SafetensorsFile& file, const std::string& name) {
   return {};
 }
 
-void warn_of_other_space(std::string_view op, const KnownSpace& recorded, std::string_view manifold,
-                         double curvature) {
+void check_same_space(std::string_view op, const KnownSpace& recorded, std::string_view manifold,
+                      double curvature) {
   if (!recorded || (manifold == recorded->manifold() &&
                     std::abs(curvature / recorded->curvature - 1.0) <= kSameCurvature)) {
     return;

@@ -406,7 +406,7 @@ Tensor Hypergrad::approaching(const Tensor& points, const detail::TapeValues& va
 }
 
 Tensor Hypergrad::stepped(const Tensor& weights) const {
-  detail::warn_of_other_manifold("stepped", weights, manifold());
+  detail::check_same_manifold("stepped", weights, manifold());
   return detail::TapeStep(*this, weights, {.may_take_rows = false}).next();
 }
 
@@ -419,7 +419,7 @@ void Hypergrad::take_step(Tensor& weights, const Tensor& next) {
 
 // In a curved space it also projects the rows that have no gradient.
 void Hypergrad::apply(Tensor& weights) {
-  detail::warn_of_other_manifold("apply", weights, manifold());
+  detail::check_same_manifold("apply", weights, manifold());
   detail::TapeStep(*this, weights, {.may_take_rows = curvature_ == 0.0}).take(*this);
 }
 

@@ -47,7 +47,7 @@ void check_inside(std::string_view op, std::string_view label, const Tensor& ten
                   double curvature) {
   const double root = std::sqrt(-curvature);
   if (!is_clearly_inside(tensor, root)) check_rows_inside(op, label, tensor, root);
-  detail::warn_of_other_space(op, detail::space_of(tensor), "poincare", curvature);
+  detail::check_same_space(op, detail::space_of(tensor), "poincare", curvature);
 }
 
 }  // namespace

@@ -44,8 +44,8 @@ using Manifold = std::variant<Euclidean, PoincareBall, Lorentz>;
 namespace detail {
 /// Returns the record that the points of a parameter on this manifold carry.
 [[nodiscard]] KnownSpace record_of(const Manifold& manifold) noexcept;
-/// Warns if a hyperbolic manifold is given points that carry another one.
-void warn_of_other_manifold(std::string_view op, const Tensor& points, const Manifold& manifold);
+/// Throws `curvature_mismatch` if a hyperbolic manifold is given points that carry another one.
+void check_same_manifold(std::string_view op, const Tensor& points, const Manifold& manifold);
 }  // namespace detail
 
 }  // namespace spiraltorch

@@ -25,8 +25,9 @@ struct BatchNormOptions {
 /// Standardises each column, or each channel of images, and then applies a weight and a bias (Ioffe
 /// and Szegedy 2015). In training it uses the statistics of the batch, which a trainer pools over
 /// its ranks. It uses the buffers "running_mean" and "running_var" in evaluation mode, in a trace,
-/// and while its weight and bias are both frozen. `forward` throws `InvalidArgument` if a batch in
-/// training has only one value for each channel.
+/// while its weight and bias are both frozen, and for a batch with one value for each channel. The
+/// t-th batch has the share max(momentum, 1/t) in them, unless its moments are not finite. The
+/// buffer "num_batches_tracked" counts these batches.
 class SPIRALTORCH_API BatchNorm final : public ImageLayer {
  public:
   explicit BatchNorm(std::int64_t num_features, BatchNormOptions options = {});

@@ -130,27 +130,31 @@ class SPIRALTORCH_API Module {
   /// A positive number that no other module of this process has or had.
   [[nodiscard]] std::uint64_t instance_number() const noexcept { return instance_number_; }
 
-  /// Copies of the parameters, then of the buffers. A parameter's copy records its count of steps
-  /// and the module's encoding, until its values change. Another thread's trainer or load changes
-  /// no value meanwhile, and neither during `save`.
+  /// Copies of the parameters, then of the buffers, then the optional keys: "<layer>::curvature"
+  /// for each fixed curvature, and "scores::independent_logits" after a multi-label training. A
+  /// parameter's copy records its count of steps and the module's encoding, until its values
+  /// change. Another thread's trainer or load changes no value meanwhile, nor during `save`.
   [[nodiscard]] StateDict state_dict() const;
-  /// Copies values in by name, projected to the ball where a parameter lives on one; with `strict`
-  /// names that are missing or unexpected are errors, without it one name must fit. A state without
-  /// any buffer leaves them as they are. With `prefix` only names that begin with it are read,
-  /// without it. All checks come first. If the module has an encoding, a whole state of another
-  /// model replaces it with that model's.
+  /// Copies values in by name. A name may have or lack its position in a `Sequential`, if that is
+  /// unambiguous. With `strict`, names that are missing or unexpected are errors; without it one
+  /// name must fit. Points outside their ball and keys of another curvature are refused. A state
+  /// without any buffer leaves them as they are. With `prefix` only names that begin with it are
+  /// read, without it. All checks come first. If the module has an encoding, a whole state of
+  /// another model replaces it with that model's.
   LoadReport load_state_dict(const StateDict& state, bool strict = true,
                              std::string_view prefix = {});
 
   /// Writes parameters, buffers, metadata and the layers' settings as safetensors
-  /// (nn/state_file.hpp), atomically; `io`. `nn::open` rebuilds a model from such a file.
+  /// (nn/state_file.hpp), atomically; `io`. `nn::open` rebuilds a model from such a file. It
+  /// refuses parameters that `load` would refuse, and then leaves the former file.
   void save(const std::string& path) const;
   void save(std::ostream& out) const;
   /// Reads any valid safetensors file with the right names, by the rules of `load_state_dict`, and
   /// a trainer's checkpoint, of which it takes the module alone. A tensor of rank 1 is one row,
   /// other float types than F32 are rounded with `cast` only (`dtype` otherwise), recorded
   /// curvatures must match (`curvature_mismatch`). `FormatError` for malformed files. All checks
-  /// come first. It warns if a layer was saved with a setting that gives other outputs.
+  /// come first. With `strict` it refuses built-in layers that would give other outputs in
+  /// evaluation mode than the saved ones (`invalid_value`).
   LoadReport load(const std::string& path, bool strict = true, bool cast = false,
                   std::string_view prefix = {});
   LoadReport load(std::istream& in, bool strict = true, bool cast = false,

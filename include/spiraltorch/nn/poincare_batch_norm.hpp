@@ -26,8 +26,8 @@ struct PoincareBatchNormOptions {
 /// Training updates the buffers `running_mean` (along the geodesic) and `running_variance`, which
 /// replace μ and v in evaluation. If both parameters are frozen, the layer uses these statistics in
 /// training mode too, and does not update them. But a layer that is frozen before it has statistics
-/// keeps using and following its batches, until other statistics are loaded. `forward` throws
-/// `InvalidArgument` if it is trained on a batch of fewer than two rows.
+/// keeps using and following its batches, until other statistics are loaded. Batches are weighted
+/// and counted as in `BatchNorm`, and a batch of one row uses the running statistics.
 class SPIRALTORCH_API PoincareBatchNorm final : public Module {
  public:
   explicit PoincareBatchNorm(std::int64_t dim, double curvature = -1.0,

@@ -23,6 +23,8 @@ enum class Content : std::uint8_t {
   /// are concatenated points, points after a dropout, and points of a learnable curvature. Only
   /// layers and losses read the space of such values.
   coordinates,
+  /// Rows of a space that were joined with unmarked rows. Only `from_pretrained` reads the space.
+  partly_points,
 };
 
 /// Records what a tensor's rows represent. The operation that produces the values sets the mark.

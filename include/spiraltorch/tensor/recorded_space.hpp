@@ -45,7 +45,7 @@ struct StatedSpace {
   /// −1.
   [[nodiscard]] SPIRALTORCH_API std::string manifold_for(const KnownSpace& recorded) const;
   [[nodiscard]] SPIRALTORCH_API double curvature_for(const KnownSpace& recorded) const;
-  /// Returns the manifold and the curvature, and warns if they differ from `recorded`. It clears
+  /// Returns the manifold and the curvature, and throws if they differ from `recorded`. It clears
   /// `recorded`, so that an explicit default value is not overridden later.
   [[nodiscard]] SPIRALTORCH_API std::pair<std::string, double> settle(std::string_view op,
                                                                       KnownSpace& recorded) const;
@@ -55,11 +55,15 @@ struct StatedSpace {
 [[nodiscard]] SPIRALTORCH_API KnownSpace space_of(const Tensor& points) noexcept;
 SPIRALTORCH_API Tensor in_space(Tensor points, const KnownSpace& space);
 
+/// Returns the fixed space of a tensor's rows, even if only some are known to be its points.
+[[nodiscard]] SPIRALTORCH_API KnownSpace space_of_some_rows(const Tensor& rows) noexcept;
+
 /// Returns the space that a file records for one of its matrices.
 [[nodiscard]] KnownSpace stored_space(const SafetensorsFile& file, const std::string& name);
 
-/// Warns if points are used in a space other than their recorded one, including "euclidean".
-SPIRALTORCH_API void warn_of_other_space(std::string_view op, const KnownSpace& recorded,
-                                         std::string_view manifold, double curvature);
+/// Throws `curvature_mismatch` if points are used in a space other than their recorded one,
+/// including "euclidean".
+SPIRALTORCH_API void check_same_space(std::string_view op, const KnownSpace& recorded,
+                                      std::string_view manifold, double curvature);
 
 }  // namespace spiraltorch::detail

@@ -120,7 +120,7 @@ std::vector<double> HierarchyEmbedding::placed(std::string_view op, const Tensor
   if (lorentz) {
     (void)space().placed(op, point);  // refuses a point off the hyperboloid
   } else {
-    detail::warn_of_other_space(op, detail::space_of(point), options_.manifold, options_.curvature);
+    detail::check_same_space(op, detail::space_of(point), options_.manifold, options_.curvature);
   }
   return out;
 }
