@@ -13,6 +13,7 @@ from ._core import (  # type: ignore[attr-defined]
     _members,
     _own_buffers,
     _parameter_identity,
+    _ReadLock,
     _set_is_mode_default,
 )
 
@@ -38,6 +39,7 @@ _CONTAINERS = (_core.Sequential, _core.ModuleList, _core.Residual, _core.Packed,
 _COMPOSITES = (_core.MultiheadAttention, _core.TransformerBlock, _core.GatedFeedForward)
 # Layers whose Poincaré balls may be modules that are shared with other layers.
 _WITH_BALLS = (_core.HyperbolicGraphConv, _core.HyperbolicGraphAttention)
+_BATCH_NORMS = (_core.BatchNorm, _core.PoincareBatchNorm)
 
 # For each class that cannot be copied or pickled, the reason and what to do instead.
 _REASONS = {
@@ -72,8 +74,8 @@ def _one_handle(parameter: Parameter) -> Parameter:
     return _representative("parameter", _parameter_identity(parameter), parameter)
 
 
-def _same(parameter: Parameter) -> Parameter:
-    return parameter
+def _same(thing: T) -> T:
+    return thing
 
 
 def _reduce_parameter(self: Parameter, protocol: int) -> Any:
@@ -112,6 +114,29 @@ class _Buffer:
 
 def _one_buffer(tensor: _core.Tensor) -> _Buffer:
     return _representative("buffer", _handle_identity(tensor), _Buffer(tensor))
+
+
+class _EndOfCopy:
+    """Keeps other threads from changing a model while it is copied or pickled, which goes on after
+    `__reduce_ex__` has returned. This is the last object of the model's state, so its own turn
+    releases the lock. Its copy is None."""
+
+    def __init__(self, model: Module) -> None:
+        self.lock = _ReadLock(model)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        self.lock.release()
+        return _same, (None,)
+
+
+def _reduce_module(self: Module, protocol: int) -> Any:
+    end = _EndOfCopy(self)
+    reduced = object.__reduce_ex__(self, protocol)
+    if type(self).__setstate__ is not _set_module_state or not isinstance(reduced, tuple):
+        return reduced
+    if len(reduced) < 3 or not isinstance(reduced[2], dict):
+        return reduced
+    return (*reduced[:2], {**reduced[2], "end": end}, *reduced[3:])
 
 
 def _value(node: expr) -> Any:
@@ -234,6 +259,10 @@ def _set_module_state(self: Module, state: dict[str, Any]) -> None:
         # Pickles from before 0.9.0 hold the tensor itself.
         tensor = buffer.tensor if isinstance(buffer, _Buffer) else buffer
         _core.Module.register_buffer(self, name, tensor)
+    # Batch norms from before 0.15.0 have no count, which loading their statistics supplies.
+    if isinstance(self, _BATCH_NORMS) and "num_batches_tracked" not in state["buffers"]:
+        self._move_buffers(self.running_mean)
+        self.load_state_dict({"running_mean": self.running_mean.clone()}, strict=False)
     for key, text in state["metadata"].items():
         _core.Module.set_metadata(self, key, text)
     modes = _modes_of(self)
@@ -319,7 +348,10 @@ def _copy_semantic_index(self: _core.SemanticIndex, memo: Any = None) -> _core.S
 
 
 def _make_table_model(
-    content: bytes, parts: list[Any] | None = None, modes: list[tuple[bool, bool]] | None = None
+    content: bytes,
+    parts: list[Any] | None = None,
+    modes: list[tuple[bool, bool]] | None = None,
+    _end: None = None,
 ) -> TableModel:
     """Rebuilds a model from the bytes of its file. `parts` holds each module's mode and its own
     parameters, which a copied optimiser shares. Pickles of earlier releases have no `parts`."""
@@ -341,8 +373,9 @@ def _layer_parameters(module: Module) -> dict[str, Parameter]:
 
 
 def _reduce_table_model(self: TableModel) -> tuple[Any, ...]:
+    end = _EndOfCopy(self)
     parts = [(module.training, _layer_parameters(module)) for module in self.modules()]
-    return _make_table_model, (_file_bytes(self), parts, _modes_of(self))
+    return _make_table_model, (_file_bytes(self), parts, _modes_of(self), end)
 
 
 def _copy_table_model(self: TableModel) -> TableModel:
@@ -408,6 +441,7 @@ def _says_itself(thing: type) -> bool:
 def install() -> None:
     """Adds the copy and pickle methods to the core's classes, except where C++ defines them."""
     core: Any = _core
+    core.Module.__reduce_ex__ = _reduce_module
     core.Module.__getstate__ = _module_state
     core.Module.__setstate__ = _set_module_state
     core.Parameter.__reduce_ex__ = _reduce_parameter

@@ -1,11 +1,34 @@
 // What copying and saving in Python need of a module, beyond its public attributes.
+#include <optional>
 #include <spiraltorch/nn/detail.hpp>
+#include <utility>
 
 #include "bind.hpp"
 #include "nn.hpp"
 
+namespace {
+
+// Keeps other threads from changing a model's weights until it is released or freed.
+class ReadLock {
+ public:
+  explicit ReadLock(st::nn::ModulePtr model) : model_(std::move(model)) {
+    const Unlock unlock;
+    lock_.emplace(*model_, st::detail::ModelLock::Purpose::read);
+  }
+  void release() { lock_.reset(); }
+
+ private:
+  st::nn::ModulePtr model_;
+  std::optional<st::detail::ModelLock> lock_;
+};
+
+}  // namespace
+
 void bind_nn_copies(nb::module_& m) {
   using st::detail::ModeAccess;
+  nb::class_<ReadLock>(m, "_ReadLock", "Keeps other threads from changing a model's weights.")
+      .def(nb::init<st::nn::ModulePtr>(), "module"_a)
+      .def("release", &ReadLock::release, "Lets them go on.");
   m.def("_own_buffers", &st::detail::own_buffers, "module"_a,
         "The (name, tensor) pairs that are registered in this module itself.");
   m.def("_is_mode_default", &ModeAccess::is_default, "module"_a,

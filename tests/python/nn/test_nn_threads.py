@@ -1,5 +1,8 @@
 """One model that several threads load, train and predict with."""
 
+import copy
+import pickle
+import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
@@ -237,3 +240,35 @@ def test_a_save_beside_a_fit_holds_the_weights_of_one_step(uses_optimizer, tmp_p
         while not saves.done():
             trainer.train_epoch(model, nn.MSELoss(), batches)
     saves.result()
+
+
+@pytest.mark.parametrize("duplicate", [copy.deepcopy, lambda m: pickle.loads(pickle.dumps(m))])
+def test_a_copy_beside_a_fit_holds_the_weights_of_one_step(duplicate):
+    # Each step lowers every bias by the same amount.
+    model = nn.Sequential([nn.Residual(nn.Linear(2, 2, init="zeros")) for _ in range(12)])
+    for layer in model:
+        layer.module.weight.requires_grad_(False)
+    trainer = st.ModuleTrainer(optimizer=st.optim.SGD(model.parameters(), lr=1e-4))
+    batches = [(st.randn(4, 2), st.randn(4, 2)) for _ in range(20)]
+
+    def biases_of_copies():
+        return [{x.module.bias[0, 0].item() for x in duplicate(model)} for _ in range(40)]
+
+    interval = sys.getswitchinterval()
+    sys.setswitchinterval(1e-5)
+    try:
+        with ThreadPoolExecutor(1) as pool:
+            copies = pool.submit(biases_of_copies)
+            while not copies.done():
+                trainer.train_epoch(model, nn.MSELoss(), batches)
+    finally:
+        sys.setswitchinterval(interval)
+    assert {len(biases) for biases in copies.result()} == {1}
+
+
+def test_a_failed_pickle_keeps_no_trainer_waiting():
+    model = nn.Sequential(nn.Linear(2, 2), lambda x: x)
+    with pytest.raises((AttributeError, pickle.PicklingError)):
+        pickle.dumps(model)
+    with ThreadPoolExecutor(1) as pool:
+        assert pool.submit(model.load_state_dict, model.state_dict()).result(20).missing == []
