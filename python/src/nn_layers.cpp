@@ -300,7 +300,7 @@ std::shared_ptr<st::nn::PoincareEmbedding> pretrained_table(GivenTensor given,
   }
   const st::Tensor points = foreign ? st::detail::in_space(*tensor, foreign) : *tensor;
 
-  const auto own = st::detail::space_of(points).value_or(st::detail::RecordedSpace());
+  const auto own = st::detail::space_of_some_rows(points).value_or(st::detail::RecordedSpace());
   const st::PoincareBall ball(curvature.value.value_or(own.curvature), rim.value.value_or(own.rim));
   const Unlock unlock;
   return st::nn::PoincareEmbedding::from_pretrained(points, ball, std::move(name));

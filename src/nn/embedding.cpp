@@ -108,13 +108,14 @@ PoincareEmbedding::PoincareEmbedding(const Tensor& points, const PoincareBall& b
 }
 
 std::shared_ptr<PoincareEmbedding> PoincareEmbedding::from_pretrained(const Tensor& points) {
-  return from_pretrained(points, detail::StatedSpace().curvature_for(detail::space_of(points)));
+  return from_pretrained(points,
+                         detail::StatedSpace().curvature_for(detail::space_of_some_rows(points)));
 }
 
 std::shared_ptr<PoincareEmbedding> PoincareEmbedding::from_pretrained(const Tensor& points,
                                                                       double curvature,
                                                                       std::string name) {
-  const double rim = detail::space_of(points).value_or(detail::RecordedSpace()).rim;
+  const double rim = detail::space_of_some_rows(points).value_or(detail::RecordedSpace()).rim;
   return from_pretrained(points, PoincareBall(curvature, rim), std::move(name));
 }
 
@@ -127,13 +128,14 @@ std::shared_ptr<PoincareEmbedding> PoincareEmbedding::from_pretrained(const Tens
          text("points, row ", row, ": got ", points.at(row, bad % points.cols()),
               ", expected finite coordinates"));
   }
-  if (const detail::KnownSpace& space = detail::space_of(points); space && space->is_lorentz) {
+  if (const detail::KnownSpace& space = detail::space_of_some_rows(points);
+      space && space->is_lorentz) {
     fail(Errc::curvature_mismatch, "from_pretrained",
          text("points: got those of Lorentz(curvature=", space->curvature,
               "), expected points of a ball: convert them with the hyperboloid's to_poincare, and "
               "state their curvature"));
   }
-  if (const auto space = detail::space_of(points);
+  if (const auto space = detail::space_of_some_rows(points);
       space && !curvatures_match(space->curvature, ball.curvature())) {
     fail(Errc::curvature_mismatch, "from_pretrained",
          text("points: got those of a ball of curvature ", space->curvature, ", expected ",

@@ -202,7 +202,7 @@ Tensor cat(List<Tensor> parts, Axis axis) {
     put(parts[i], out, down ? r : whole(part.rows), down ? whole(part.cols) : r);
   }
   detail::Mark mark = down ? detail::mark_of(parts[0]) : detail::Mark{};
-  for (std::size_t i = 1; i < parts.size() && mark.content != detail::Content::unknown; ++i) {
+  for (std::size_t i = 1; down && i < parts.size(); ++i) {
     mark = mark.joined(detail::mark_of(parts[i]));
   }
   out = detail::marked(detail::flat_like(std::move(out), parts[0]), mark);

@@ -45,7 +45,14 @@ Mark Mark::joined(const Mark& other) const noexcept {
   if (has_space() && other.has_space() && space == other.space) {
     return {std::max({content, other.content, Content::computed_points}), space};
   }
-  return !has_space() && content == other.content && encoding == other.encoding ? *this : Mark{};
+  const Mark& known = content == Content::unknown ? other : *this;
+  const Mark& rest = content == Content::unknown ? *this : other;
+  if (known.content >= Content::points) {
+    const bool agrees = rest.content == Content::unknown ||
+                        (rest.content >= Content::points && space == other.space);
+    return agrees ? Mark{Content::partly_points, known.space} : Mark{};
+  }
+  return content == other.content && encoding == other.encoding ? *this : Mark{};
 }
 
 Mark mark_of(const Tensor& x) noexcept {

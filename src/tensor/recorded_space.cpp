@@ -6,8 +6,8 @@
 
 #include "base/json.hpp"
 #include "base/safetensors.hpp"
+#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
@@ -65,6 +65,12 @@ KnownSpace space_of(const Tensor& points) noexcept {
   return are_points ? KnownSpace(mark.space) : std::nullopt;
 }
 
+KnownSpace space_of_some_rows(const Tensor& rows) noexcept {
+  const Mark mark = mark_of(rows);
+  const bool is_known = mark.content >= Content::points && mark.space.curvature != 0.0;
+  return is_known ? KnownSpace(mark.space) : std::nullopt;
+}
+
 Tensor in_space(Tensor points, const KnownSpace& space) {
   return marked(std::move(points), space ? Mark{Content::points, *space} : Mark{});
 }
@@ -85,10 +91,11 @@ void check_same_space(std::string_view op, const KnownSpace& recorded, std::stri
                     std::abs(curvature / recorded->curvature - 1.0) <= kSameCurvature)) {
     return;
   }
-  warn_model(text('[', op, "] the points belong to ",
-                  space_text(recorded->manifold(), recorded->curvature),
-                  ", but are read as points of ", space_text(manifold, curvature),
-                  ", which changes their distances: use their own space, or convert them"));
+  fail(Errc::curvature_mismatch, op,
+       text("the points belong to ", space_text(recorded->manifold(), recorded->curvature),
+            ", but would be read as points of ", space_text(manifold, curvature),
+            ", which changes their distances. Use their own space, or convert them. To read a "
+            "tensor's coordinates in another space on purpose, multiply it by 1"));
 }
 
 }  // namespace spiraltorch::detail

@@ -149,23 +149,23 @@ def test_views_of_a_parameter_keep_its_space_while_it_trains() -> None:
 
 
 @pytest.mark.parametrize("stated", [-1.0, -1, -2.0])
-def test_a_stated_curvature_is_used_with_one_warning(stated: float, tmp_path: Path) -> None:
+def test_another_curvature_needs_plain_coordinates(stated: float, tmp_path: Path) -> None:
     table = table_at(-4.0)
     table.save(tmp_path / "table")
-    with pytest.warns(RuntimeWarning, match="belong to 'poincare' with curvature -4") as seen:
-        found = [
-            first_distance(Index(table, curvature=stated)),
-            first_distance(from_points(["0", "1"], table, curvature=stated)),
-            first_distance(read_points(tmp_path / "table", curvature=stated)),
-        ]
-    assert found == [distance_at(stated)] * 3
-    assert len(seen) == 3
+    for call in (
+        lambda: Index(table, curvature=stated),
+        lambda: from_points(["0", "1"], table, curvature=stated),
+        lambda: read_points(tmp_path / "table", curvature=stated),
+    ):
+        with pytest.raises(st.InvalidArgument, match="belong to 'poincare' with curvature -4"):
+            call()
+    assert first_distance(Index(table.detach() * 1, curvature=stated)) == distance_at(stated)
     with pytest.raises(st.InvalidArgument, match="a ball of curvature -4, expected"):
         nn.PoincareEmbedding.from_pretrained(table, stated)
     assert first_distance(Index(table, manifold="poincare", curvature=-4)) == distance_at(-4)
 
 
-def test_points_of_another_space_get_a_warning() -> None:
+def test_points_of_another_space_are_refused() -> None:
     table, index = table_at(-4.0), Index(POINTS)
     calls = [
         lambda: index.nearest(table),
@@ -174,13 +174,12 @@ def test_points_of_another_space_get_a_warning() -> None:
         lambda: from_points(["a", "b"], POINTS).nearest(table[0]),
         lambda: from_points(["a", "b"], table, manifold="euclidean"),
         lambda: nn.Parameter(table, st.PoincareBall()),
-        lambda: Model(table_at(-1.0)).load_state_dict(Model(table).state_dict()),
+        lambda: nn.PoincareEmbedding(2, 2).load_state_dict({"poincare_embedding::weight": table}),
         lambda: st.geometry.sampled_dist(table, table, [[0], [1]], st.PoincareBall(-0.123)),
     ]
     for call in calls:
-        with pytest.warns(RuntimeWarning, match="belong to 'poincare' with curvature -4") as seen:
+        with pytest.raises(st.InvalidArgument, match="belong to 'poincare' with curvature -4"):
             call()
-        assert len(seen) == 1
 
 
 def test_a_pretrained_table_keeps_its_ball(tmp_path: Path) -> None:

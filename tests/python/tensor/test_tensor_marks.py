@@ -3,7 +3,6 @@
 import copy
 import inspect
 import re
-import warnings
 
 import numpy as np
 import pytest
@@ -16,16 +15,13 @@ BALL, HYPERBOLOID = st.PoincareBall(-0.25), st.Lorentz(-0.25)
 
 
 def space_of(x):
-    """An index of another space names it in a warning."""
-    with warnings.catch_warnings(record=True) as seen:
-        warnings.simplefilter("always")
+    """An index of another space names it in its refusal."""
+    try:
         st.search.Index(x.detach(), manifold="poincare", curvature=-1e-6)
-    found = (
-        re.search(r"belong to '(\w+)' with curvature (\S+),", str(seen[0].message))
-        if seen
-        else None
-    )
-    return found and (found[1], float(found[2]))
+    except st.InvalidArgument as error:
+        found = re.search(r"belong to '(\w+)' with curvature (\S+),", str(error))
+        return found[1], float(found[2])
+    return None
 
 
 def through_loader(make):

@@ -25,8 +25,8 @@ def row(*values):
         lambda: st.PoincareBall(-0.1).expmap0(row(1, 2)),
     ],
 )
-def test_a_tape_warns_of_points_of_another_space(make):
-    with pytest.warns(st.ModelWarning, match=r"\[apply\] the points belong to"):
+def test_a_tape_refuses_points_of_another_space(make):
+    with pytest.raises(st.InvalidArgument, match=r"\[apply\] the points belong to"):
         SESSION.hypergrad(1, 2).apply(make())
 
 
@@ -60,14 +60,14 @@ def test_a_biome_of_points_is_averaged_as_points():
         assert projector.reimport_biome(biome).data() == pytest.approx(point.data(), abs=1e-6)
 
 
-def test_a_biome_warns_of_points_of_another_curvature():
+def test_a_biome_refuses_points_of_another_curvature():
     point = st.NgramEncoder(8).encode_z_space("green tea")
     plain, of_points = (st.TensorBiome(st.OpenTopos(-0.25), points=flag) for flag in (False, True))
-    with pytest.warns(st.ModelWarning, match=r"\[absorb_weighted\] the points belong to"):
+    with pytest.raises(st.InvalidArgument, match=r"\[absorb_weighted\] the points belong to"):
         of_points.absorb("tea", point)
     plain.absorb("tea", point)
     assert plain.canopy().data() == point.data()
-    with pytest.warns(st.ModelWarning, match=r"\[canopy\] the points belong to"):
+    with pytest.raises(st.InvalidArgument, match=r"\[canopy\] the points belong to"):
         plain.canopy("gyro")
 
 
