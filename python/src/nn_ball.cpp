@@ -43,8 +43,8 @@ void bind_learnable_ball(nb::module_& m) {
 constexpr const char* kPoincareBatchNormDoc =
     "Batch normalisation in the ball (Lou et al. 2020).\n\n"
     "It moves the batch's Fréchet mean to the bias, and scales its variance to the\n"
-    "weight's square. Training needs two rows or more. Evaluation uses running\n"
-    "statistics.\n\n"
+    "weight's square. Evaluation, and a batch of one row, use running statistics.\n"
+    "The t-th batch has the share max(momentum, 1/t) in them.\n\n"
     "Parameters\n----------\n"
     "dim : int\n"
     "    The columns of the points.\n"

@@ -243,7 +243,8 @@ constexpr const char* kBatchNormDoc =
 
 It serves as PyTorch's `BatchNorm1d`, and with an `input_shape` as its `BatchNorm2d`. In training
 it uses the statistics of the batch, which `fit` and `train_epoch` pool over the ranks. It uses its
-running statistics in evaluation mode, in a trace, and while its weight and bias are both frozen.
+running statistics in evaluation mode, in a trace, for a batch of one row, and while its weight and
+bias are both frozen. The t-th batch has the share max(momentum, 1/t) in them.
 
 Parameters
 ----------

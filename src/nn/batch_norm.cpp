@@ -5,6 +5,7 @@
 
 #include "nn/image_shapes.hpp"
 #include "nn/init.hpp"
+#include "nn/running_statistics.hpp"
 #include "ops/batch_norm.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -14,14 +15,6 @@
 #include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::nn {
-namespace {
-
-void move_towards(Tensor running, const Tensor& of_batch, double momentum) {
-  const NoGrad guard;
-  running.add_scaled_inplace(of_batch.to(running.device()) - running, momentum);
-}
-
-}  // namespace
 
 BatchNorm::BatchNorm(std::int64_t num_features, BatchNormOptions options)
     : ImageLayer("BatchNorm"), features_(num_features), options_(std::move(options)) {
@@ -37,6 +30,7 @@ BatchNorm::BatchNorm(std::int64_t num_features, BatchNormOptions options)
   }
   register_buffer("running_mean", initial_buffer({1, features_}, [](auto, auto) { return 0.0; }));
   register_buffer("running_var", initial_buffer({1, features_}, [](auto, auto) { return 1.0; }));
+  register_buffer(kBatchCount, Tensor(1, 1));
 }
 
 ImageShape BatchNorm::shape_after(const ImageShape& input) const {
@@ -82,15 +76,19 @@ Tensor BatchNorm::forward(const Tensor& input, bool relu) const {
   }
 
   const ops::ChannelMoments batch = ops::channel_moments(own[0], features_);
-  require(batch.count > 1, Errc::invalid_value, kind(),
-          "input: got a batch of 1, expected at least 2 rows in training: leave out a smaller "
-          "last batch (drop_last), or call eval()");
+  if (batch.count < 2) {
+    // The graph gets copies, because the next batch changes the statistics.
+    const ops::ChannelMoments running{own[3].clone(), own[4].clone()};
+    return ops::batch_norm(own[0], running, own[1], own[2], options_.eps, relu);
+  }
   Tensor out = ops::batch_norm(own[0], batch, own[1], own[2], options_.eps, relu);
 
   // The running variance is the unbiased one, as in PyTorch.
   const detail::ModelLock lock(*this, detail::ModelLock::Purpose::write);
-  move_towards(mean, batch.mean, options_.momentum);
-  move_towards(variance, batch.variance * (batch.count / (batch.count - 1)), options_.momentum);
+  const Tensor unbiased = batch.variance * (batch.count / (batch.count - 1));
+  const StatisticsUpdate update(*this, batch.mean, unbiased, options_.momentum);
+  update.move(mean, batch.mean);
+  update.move(variance, unbiased);
   return out;
 }
 

@@ -9,6 +9,7 @@
 #include "nn/hyperplanes.hpp"
 #include "nn/init.hpp"
 #include "nn/modes.hpp"
+#include "nn/running_statistics.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -165,6 +166,7 @@ PoincareBatchNorm::PoincareBatchNorm(std::int64_t dim, double curvature, std::st
   register_parameter(name_ + "::bias", bias_);
   register_buffer("running_mean", initial_buffer({1, dim}, [](auto, auto) { return 0.0; }));
   register_buffer("running_variance", Tensor::ones(1, 1));
+  register_buffer(kBatchCount, Tensor(1, 1));
 }
 
 // The one registered now: a copied or unpickled layer has others than it was made with.
@@ -178,11 +180,9 @@ Tensor PoincareBatchNorm::buffer(std::string_view name) const {
 
 void PoincareBatchNorm::follow(const Tensor& mean, const Tensor& variance) const {
   const NoGrad guard;
-  Tensor at = running_mean();
-  at.copy_(ball_.geodesic(at, mean, options_.momentum));
-  Tensor spread = running_variance();
-  spread.copy_(ops::add(ops::scale(spread, 1.0 - options_.momentum),
-                        ops::scale(variance, options_.momentum)));
+  const StatisticsUpdate update(*this, mean, variance, options_.momentum);
+  update.assign(running_mean(), ball_.geodesic(running_mean(), mean, update.share()));
+  update.move(running_variance(), variance);
 }
 
 // Statistics are fixed unless they are the initial ones, or the layer estimated them while frozen.
@@ -198,14 +198,8 @@ Tensor PoincareBatchNorm::forward(const Tensor& input) {
   check_columns(kBatchNorm, input, bias_.cols());
   detail::check_devices(kBatchNorm, {&input, &bias_});
   const bool is_frozen = !weight_.requires_grad() && !bias_.requires_grad();
-  const bool uses_batch =
-      training() && (!is_frozen || (input.rows() > 1 && !has_fixed_statistics()));
-  if (uses_batch && input.rows() < 2) {
-    fail(Errc::invalid_value, kBatchNorm,
-         text("input: got a batch of ", input.rows(),
-              ", expected at least 2 rows in training: leave out a smaller last batch (drop_last), "
-              "or call eval()"));
-  }
+  const bool uses_batch = training() && input.rows() > 1 && !(is_frozen && has_fixed_statistics());
+
   // A graph saves a copy of the running mean, so that training continues while a result exists.
   const auto stored_mean = [&] {
     return grad_enabled() && !is_tracing() ? running_mean().clone() : running_mean();

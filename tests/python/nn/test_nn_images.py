@@ -89,7 +89,6 @@ def after_a_convolution(*layers):
         (lambda: nn.Conv2d(3, 4, 3, groups=2), "a divisor of both 3 and 4"),
         (lambda: nn.MaxPool2d(2, padding=2), "at most half"),
         (lambda: nn.BatchNorm(4)(st.zeros(2, 8)), "expected 4 columns"),
-        (lambda: nn.BatchNorm(4)(st.zeros(1, 4)), "drop_last"),
         (lambda: st.dataset.from_tensors(np.zeros((2, 3, 8, 8)), [0, 1]), "channels first"),
     ],
 )
