@@ -17,7 +17,7 @@ from typing_extensions import Self
 from spiraltorch._copies import (
     _copy_parameter as __deepcopy__,
     _copy_table_model as __copy__,
-    _reduce_parameter as __reduce_ex__
+    _reduce_module as __reduce_ex__
 )
 import spiraltorch._device_name
 from spiraltorch._pytorch_names import Size
@@ -4129,9 +4129,10 @@ class Module:
     start near the identity, so that deep stacks pass their input on.
 
     `load` and `load_state_dict` need matching names, but a state without any buffers leaves the buffers
-    unchanged. With `strict=False` they load what matches, so several files can each fill a part. With
-    `prefix`, they load only the names with that prefix, and strip it. `load` rounds other float types
-    to float32 if `cast` is true.
+    unchanged. A name may have or lack its position in a `Sequential`, if that is unambiguous. With
+    `strict=False` they load what matches, so several files can each fill a part. With `prefix`, they
+    load only the names with that prefix, and strip it. `load` rounds other float types to float32 if
+    `cast` is true.
 
     `fit` keeps a part in evaluation mode if you called `eval()` on that part. If you called it on the
     whole model, or the model comes from `nn.open`, `fit` puts all of it into training mode.
@@ -4202,7 +4203,9 @@ class Module:
         """Drops all gradients; empties tapes."""
 
     def state_dict(self) -> dict[str, Tensor]:
-        """Read-only copies of the parameters and buffers by name."""
+        """
+        Read-only copies of the parameters and buffers by name, and optional keys for curvatures and the kind of scores.
+        """
 
     def load_state_dict(self, state: Mapping[str, spiraltorch.typing.TensorLike], strict: bool = True, *, prefix: str = '') -> LoadReport:
         """
@@ -4236,7 +4239,7 @@ class Module:
 
     def load(self, path: spiraltorch.typing.AnyPath, strict: bool = True, cast: bool = False, *, prefix: str = '') -> LoadReport:
         """
-        Reads safetensors with matching names, or a checkpoint's module, after all checks; cast rounds other float types. Returns the names left out. Warns if a layer was saved with a setting that gives other outputs.
+        Reads safetensors with matching names, or a checkpoint's module, after all checks; cast rounds other float types. Returns the names left out. With strict, refuses layers that would give other outputs than the saved ones.
         """
 
     def share_parameter(self, name: str, parameter: Parameter) -> None:
@@ -4599,7 +4602,8 @@ class BatchNorm(Module):
 
     It serves as PyTorch's `BatchNorm1d`, and with an `input_shape` as its `BatchNorm2d`. In training
     it uses the statistics of the batch, which `fit` and `train_epoch` pool over the ranks. It uses its
-    running statistics in evaluation mode, in a trace, and while its weight and bias are both frozen.
+    running statistics in evaluation mode, in a trace, for a batch of one row, and while its weight and
+    bias are both frozen. The t-th batch has the share max(momentum, 1/t) in them.
 
     Parameters
     ----------
@@ -5479,8 +5483,8 @@ class PoincareBatchNorm(Module):
     Batch normalisation in the ball (Lou et al. 2020).
 
     It moves the batch's Fréchet mean to the bias, and scales its variance to the
-    weight's square. Training needs two rows or more. Evaluation uses running
-    statistics.
+    weight's square. Evaluation, and a batch of one row, use running statistics.
+    The t-th batch has the share max(momentum, 1/t) in them.
 
     Parameters
     ----------

@@ -464,7 +464,9 @@ void bind_parts(nb::class_<Module, PyModule>& c) {
   c.def("modules", all_modules, "This module and all below it.");
   c.def_prop_ro("training", &Module::training, "Whether in training mode.");
   c.def("zero_grad", &Module::zero_grad, "Drops all gradients; empties tapes.");
-  c.def("state_dict", state_of, "Read-only copies of the parameters and buffers by name.");
+  c.def("state_dict", state_of,
+        "Read-only copies of the parameters and buffers by name, and optional keys for curvatures "
+        "and the kind of scores.");
   c.def("load_state_dict", load_state, "state"_a, "strict"_a = true, nb::kw_only(), "prefix"_a = "",
         "Copies values in by name, after all checks; strict wants exactly the own names. Returns "
         "the names left out.");
@@ -479,8 +481,8 @@ void bind_parts(nb::class_<Module, PyModule>& c) {
       },
       "path"_a, "strict"_a = true, "cast"_a = false, nb::kw_only(), "prefix"_a = "",
       "Reads safetensors with matching names, or a checkpoint's module, after all checks; cast "
-      "rounds other float types. Returns the names left out. Warns if a layer was saved with a "
-      "setting that gives other outputs.");
+      "rounds other float types. Returns the names left out. With strict, refuses layers that "
+      "would give other outputs than the saved ones.");
   c.def("share_parameter", share_parameter, "name"_a, "parameter"_a,
         "Ties a parameter to another module's, so that both train the same values.");
   c.def("register_buffer", register_buffer, "name"_a, "buffer"_a,

@@ -8,6 +8,7 @@ target_sources(spiraltorch
           description.cpp layer_types.cpp open.cpp other_settings.cpp preprocessing.cpp row_wise.cpp
           coordinates.cpp loss_reduction.cpp model_lock.cpp vectors.cpp
           batch_norm.cpp hyperbolic_head.cpp image_settings.cpp image_shapes.cpp images.cpp layer_settings.cpp
+          running_statistics.cpp state_facts.cpp state_names.cpp stated_scores.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/activation.hpp ${inc}/detail.hpp ${inc}/embedding.hpp ${inc}/hyperbolic.hpp
                ${inc}/hyperbolic_loss.hpp ${inc}/learnable_ball.hpp ${inc}/linear.hpp

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <ranges>
 #include <set>
 
 #include "base/shown.hpp"
@@ -9,6 +10,7 @@
 #include "nn/layer_types.hpp"
 #include "nn/recorded/rows.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/open.hpp"
 
@@ -65,6 +67,7 @@ namespace {
 using detail::ModuleParts;
 
 constexpr const char* kLayersKey = "layers";
+constexpr const char* kFrozenKey = "frozen";
 constexpr int kDescriptionVersion = 1;
 
 // Returns the name of a user-defined class. Python classes report their own names. C++ classes
@@ -196,6 +199,26 @@ void store_description(const Module& model, const NamedParameters& named,
   for (const LayerRecord& record : described.layers) layers.push_back(record_as_json(record));
   const Json whole{{"version", kDescriptionVersion}, {"layers", std::move(layers)}};
   metadata[kLayersKey] = whole.dump({.repair = true});
+
+  Json frozen = Json::array();
+  for (const auto& [name, parameter] : named) {
+    if (!parameter.requires_grad()) frozen.push_back(name);
+  }
+  if (!frozen.empty()) metadata[kFrozenKey] = frozen.dump({.repair = true});
+}
+
+void restore_frozen(const std::string& path, const SafetensorsMetadata& metadata,
+                    Module& model) try {
+  const auto found = metadata.find(kFrozenKey);
+  if (found == metadata.end()) return;
+  const auto names = Json::parse(found->second).get<std::vector<std::string>>();
+  const std::set<std::string> frozen(names.begin(), names.end());
+  for (auto& [name, parameter] : model.named_parameters()) {
+    if (frozen.contains(name)) parameter.requires_grad_(false);
+  }
+} catch (const JsonError& error) {
+  throw FormatError("open", text("file '", path, "', metadata '", kFrozenKey, "': got ",
+                                 error.what(), ", expected a list of names"));
 }
 
 std::optional<Description> stored_description(const SafetensorsMetadata& metadata) {
@@ -216,6 +239,23 @@ std::optional<Description> stored_description(const SafetensorsMetadata& metadat
   }
   if (layers.empty()) throw JsonError("no layer");
   return layers;
+}
+
+std::map<std::string, std::string> stored_paths(const SafetensorsMetadata& metadata) try {
+  constexpr std::size_t kLongestPath = 4096;  // keeps the memory linear in a file's size
+  const Description layers = stored_description(metadata).value_or(Description());
+  std::vector<std::string> places(layers.size());
+  std::map<std::string, std::string> out;
+  for (std::size_t i = layers.size(); i-- > 0;) {
+    if (places[i].size() > kLongestPath) continue;
+    for (const auto& [own, name] : layers[i].parameters) out[name] = places[i] + own;
+    for (const auto& [name, part] : layers[i].parts | std::views::reverse) {
+      places[part] = text(places[i], name, '.');
+    }
+  }
+  return out;
+} catch (const JsonError&) {
+  return {};  // `compare_settings` reports it
 }
 
 std::string shown_layer(const Description& layers, std::size_t position) {

@@ -71,7 +71,7 @@ struct DescribedModel {
 /// Describes a model's layers. `named` is the model's `named_parameters()`.
 [[nodiscard]] DescribedModel describe_model(const Module& model, const NamedParameters& named);
 
-/// Adds the description of a model to the metadata of its file.
+/// Adds the description of a model, and the names of its frozen parameters, to its file's metadata.
 void store_description(const Module& model, const NamedParameters& named,
                        SafetensorsMetadata& metadata);
 
@@ -81,10 +81,18 @@ void store_description(const Module& model, const NamedParameters& named,
 /// Names a module for a message, with the path to it: "Linear '2.inner'".
 [[nodiscard]] std::string shown_layer(const Description& layers, std::size_t position);
 
-/// Warns if the settings of `model`'s layers would give different outputs than the settings saved
-/// under `prefix`. Throws `invalid_value` for a projector without the scale that the file states.
-void warn_of_other_settings(std::string_view op, const std::string& path,
-                            const SafetensorsMetadata& metadata, const Module& model,
-                            const NamedParameters& named, std::string_view prefix = {});
+/// Maps the names of a file's parameters to their names with all positions of `Sequential`s. The
+/// result is empty if the file has no valid description.
+[[nodiscard]] std::map<std::string, std::string> stored_paths(const SafetensorsMetadata& metadata);
+
+/// Freezes the parameters that were frozen when the file was written. Throws `FormatError` if
+/// their list is malformed.
+void restore_frozen(const std::string& path, const SafetensorsMetadata& metadata, Module& model);
+
+/// With `strict`, throws `invalid_value` if the model would give other outputs in evaluation mode
+/// than the layers saved under `prefix`. Otherwise it only warns of the layers that get weights.
+void compare_settings(std::string_view op, const std::string& path,
+                      const SafetensorsMetadata& metadata, const DescribedModel& model,
+                      std::string_view prefix, bool strict);
 
 }  // namespace spiraltorch::nn

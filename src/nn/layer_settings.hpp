@@ -19,7 +19,7 @@ struct LayerSettings {
   /// Settings that loading does not compare, because the weights' names and shapes imply them, or
   /// because they have no effect in evaluation.
   Json uncompared = Json::object();
-  /// Settings that change the output for the same weights. Loading warns if one differs.
+  /// Settings that change the output for the same weights. Loading compares them.
   Json compared = Json::object();
 
   [[nodiscard]] Json all() const;

@@ -15,6 +15,7 @@
 #include "nn/layer_types.hpp"
 #include "nn/modes.hpp"
 #include "nn/recorded/program.hpp"
+#include "nn/running_statistics.hpp"
 #include "nn/state_file.hpp"
 #include "nn/stored_state.hpp"
 #include "ops/launch.hpp"
@@ -179,7 +180,11 @@ class ModelBuilder {
     }
   }
 
-  static void check_same_layer(const LayerRecord& stored, const LayerRecord& made) {
+  static void check_same_layer(const LayerRecord& stored, LayerRecord made) {
+    // The batch norms of files up to 0.14.0 do not count their batches.
+    if (const std::string count(kBatchCount); !stored.buffers.contains(count)) {
+      made.buffers.erase(count);
+    }
     if (stored.type != made.type || stored.parts != made.parts) throw JsonError("misplaced parts");
     if (stored.parameters != made.parameters || stored.buffers != made.buffers) {
       throw JsonError("tensors that are not its own");
@@ -242,6 +247,7 @@ ModulePtr open(const std::string& path) {
   return reader.checked([&] {
     ModulePtr model = model_without_values(path, reader.header());
     load_stored_state("open", path, reader, *model, {.cast = true, .compares_settings = false});
+    restore_frozen(path, reader.header().metadata, *model);
     evaluate_by_default(*model);
     return model;
   });

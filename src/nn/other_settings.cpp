@@ -1,17 +1,21 @@
 // Compares the layers of a module with those that a file describes. Layers with weights are matched
-// by their weights' names, as in loading, and the others by position.
+// by their weights' names, as in loading, and all layers by their places.
 #include <algorithm>
 #include <cmath>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/shown.hpp"
 #include "nn/description.hpp"
 #include "nn/layer_types.hpp"
+#include "nn/recorded/rows.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -71,6 +75,19 @@ std::vector<std::string_view> weight_names(const Description& layers) {
   return out;
 }
 
+// Returns the least name among the known weights of each module, at any depth. It tells which
+// module stands at a place, whatever its class is.
+std::vector<std::string_view> least_weights(const Description& layers) {
+  std::vector<std::string_view> out = weight_names(layers);
+  for (std::size_t i = 0; i < layers.size(); ++i) {
+    for (const auto& [name, part] : layers[i].parts) {
+      if (name == detail::kOuterMember || out[part].empty()) continue;
+      if (out[i].empty() || out[part] < out[i]) out[i] = out[part];
+    }
+  }
+  return out;
+}
+
 // The module whose parts have names that begin with `prefix`.
 std::optional<std::size_t> module_at(const Description& layers, std::string_view prefix) {
   std::size_t position = layers.size() - 1;
@@ -85,13 +102,46 @@ std::optional<std::size_t> module_at(const Description& layers, std::string_view
   return position;
 }
 
-// The layers of a `Sequential` that take part in evaluation.
-Positions evaluated_layers(const Description& layers, const LayerRecord& chain) {
-  Positions out;
-  for (const auto& [name, position] : chain.parts) {
-    if (!is_built_in(layers[position], "Dropout")) out.push_back(position);
+// Returns the layers that a module applies in turn in evaluation mode. Nested `Sequential`s are
+// opened, and a single layer is a chain of one.
+Positions evaluated_layers(const Description& layers, std::size_t module) {
+  constexpr int kMostVisits = 1'000'000;  // shared chains can multiply a small file's layers
+  Positions out, pending{module};
+  for (int visits = 0; !pending.empty() && visits < kMostVisits; ++visits) {
+    const std::size_t next = pending.back();
+    pending.pop_back();
+    if (is_built_in(layers[next], "Sequential")) {
+      for (const auto& [name, part] : layers[next].parts | std::views::reverse) {
+        pending.push_back(part);
+        ++visits;
+      }
+    } else if (!is_built_in(layers[next], "Dropout")) {
+      out.push_back(next);
+    }
   }
   return out;
+}
+
+// Whether only a program knows what the module does with its parts.
+bool is_opaque(const LayerRecord& layer) {
+  return layer.is_custom || layer.type == "RecordedModule" || layer.type == "ModuleList";
+}
+
+// Whether one module of the user's may compute what a chain of built-in layers does.
+bool may_stand_for(const Description& layers, const Positions& single, const Description& others,
+                   const Positions& chain) {
+  return single.size() == 1 && is_opaque(layers[single.front()]) &&
+         std::ranges::none_of(chain, [&](std::size_t i) { return is_opaque(others[i]); });
+}
+
+std::string shown_chain(const Description& layers, const Positions& chain) {
+  constexpr std::size_t kMostShown = 12;
+  std::string out;
+  for (const std::size_t i : chain | std::views::take(kMostShown)) {
+    out += text(out.empty() ? "" : ", ", shown(layers[i].type));
+  }
+  return text('[', out, chain.size() > kMostShown ? text(", … ", chain.size(), " layers") : "",
+              ']');
 }
 
 std::map<std::string_view, Positions> by_class(const Description& layers, const Positions& some) {
@@ -102,15 +152,21 @@ std::map<std::string_view, Positions> by_class(const Description& layers, const 
 
 class SettingsComparison {
  public:
-  SettingsComparison(const DescribedModel& own, const Description& saved, std::string_view prefix)
+  // Without `is_whole`, it compares only the layers that get weights.
+  SettingsComparison(const DescribedModel& own, const Description& saved, std::string_view prefix,
+                     bool is_whole)
       : own_(own.layers),
         modules_(own.modules),
         saved_(saved),
+        prefix_(prefix),
         own_weights_(weight_names(own.layers)),
-        saved_weights_(weight_names(saved)) {
-    pair_by_weights(prefix);
-    skip_layers_before_new_weights(prefix);
-    if (const auto root = module_at(saved, prefix)) pair_by_place(own_.size() - 1, *root);
+        saved_weights_(weight_names(saved)),
+        own_least_(least_weights(own.layers)),
+        saved_least_(least_weights(saved)) {
+    pair_by_weights();
+    if (const auto root = module_at(saved, prefix); root && is_whole) {
+      pair_chains(own_.size() - 1, *root);
+    }
   }
 
   // Maps a layer's index to a description of how it differs, worded to follow the layer's name in a
@@ -154,7 +210,7 @@ class SettingsComparison {
     }
   }
 
-  void pair_by_weights(std::string_view prefix) {
+  void pair_by_weights() {
     std::map<std::string_view, Positions> owners;
     for (std::size_t i = 0; i < saved_.size(); ++i) {
       if (!saved_weights_[i].empty()) owners[saved_weights_[i]].push_back(i);
@@ -163,7 +219,7 @@ class SettingsComparison {
     // The settings of a composite layer determine those of its parts, which need no second report.
     std::vector<bool> is_covered(own_.size());
     for (std::size_t i = own_.size(); i-- > 0;) {
-      const auto found = owners.find(text(prefix, own_weights_[i]));
+      const auto found = owners.find(text(prefix_, own_weights_[i]));
       if (own_weights_[i].empty() || found == owners.end()) continue;
       const Positions namesakes = by_class(saved_, found->second)[own_[i].type];
       const bool is_composite = creates_its_parts(own_[i]);
@@ -173,110 +229,98 @@ class SettingsComparison {
     }
   }
 
-  // Excludes from the comparison all layers that precede a new layer, such as a head that the file
-  // lacks. The new layer will be trained on whatever they compute.
-  void skip_layers_before_new_weights(std::string_view prefix) {
-    const std::set<std::string_view> stored(saved_weights_.begin(), saved_weights_.end());
+  // A module of the user's may replace a built-in layer, but not change places with one.
+  [[nodiscard]] bool has_moved_opaque(const Positions& own, const Positions& saved) const {
+    bool has_new = false, has_lost = false;
+    for (std::size_t i = 0; i < own.size(); ++i) {
+      const bool is = is_opaque(own_[own[i]]), was = is_opaque(saved_[saved[i]]);
+      has_new = has_new || (is && !was);
+      has_lost = has_lost || (was && !is);
+    }
+    return has_new && has_lost;
+  }
 
-    // For each layer with weights at any depth, whether the file lacks its first weights.
-    std::vector<std::optional<bool>> is_new(own_.size());
-    for (std::size_t i = 0; i < own_.size(); ++i) {
-      const bool is_chain = is_built_in(own_[i], "Sequential");
-      for (std::size_t k = own_[i].parts.size(); k-- > 0;) {
-        const std::size_t part = own_[i].parts[k].second;
-        if (is_new[part].has_value()) {
-          is_new[i] = is_new[part];
-        } else if (is_chain && is_new[i].value_or(false)) {
-          visited_.insert(part);
-        }
-      }
-      if (!own_weights_[i].empty()) is_new[i] = !stored.contains(text(prefix, own_weights_[i]));
+  // Compares the layers that two modules apply in turn.
+  void pair_chains(std::size_t own, std::size_t saved) {
+    if (!visited_.emplace(own, saved).second) return;
+    const Positions mine = evaluated_layers(own_, own), theirs = evaluated_layers(saved_, saved);
+    if (mine.size() == theirs.size() && !has_moved_opaque(mine, theirs)) {
+      for (std::size_t i = 0; i < mine.size(); ++i) pair_layers(mine[i], theirs[i]);
+    } else if (!may_stand_for(own_, mine, saved_, theirs) &&
+               !may_stand_for(saved_, theirs, own_, mine)) {
+      found_.emplace(own, text("applies ", shown_chain(own_, mine), ", but was saved as ",
+                               shown_chain(saved_, theirs)));
     }
   }
 
-  void pair_by_place(std::size_t own, std::size_t saved) {
+  // Compares two layers at one place, and then their parts that have one name.
+  void pair_layers(std::size_t own, std::size_t saved) {
     const LayerRecord& mine = own_[own];
     const LayerRecord& theirs = saved_[saved];
-    if (!own_weights_[own].empty() || !saved_weights_[saved].empty()) return;
-    if (!visited_.insert(own).second) return;
-    const bool has_one_recording =
-        is_built_in(mine, "RecordedModule") != is_built_in(theirs, "RecordedModule");
-    if (!mine.is_custom && !theirs.is_custom && !has_one_recording &&
-        (mine.type == theirs.type || (mine.parts.empty() && theirs.parts.empty()))) {
-      compare(own, {saved});
-    }
+    const bool are_recorded =
+        is_built_in(mine, "RecordedModule") && is_built_in(theirs, "RecordedModule");
+    if (are_recorded || (!is_opaque(mine) && !is_opaque(theirs))) compare(own, {saved});
+    if (found_.contains(own)) return;
 
-    if (is_built_in(mine, "Sequential") && is_built_in(theirs, "Sequential")) {
-      pair_chains(evaluated_layers(own_, mine), evaluated_layers(saved_, theirs));
+    const std::string_view weight = own_least_[own], stored = saved_least_[saved];
+    if (!weight.empty() && !stored.empty() && text(prefix_, weight) != stored) {
+      found_.emplace(own, text("stands in the place of the saved '", shown(stored), "'"));
       return;
     }
+
     const std::map<std::string_view, std::size_t> named(theirs.parts.begin(), theirs.parts.end());
     for (const auto& [name, part] : mine.parts) {
       if (const auto found = named.find(name); found != named.end()) {
-        pair_by_place(part, found->second);
+        pair_chains(part, found->second);
       }
     }
-  }
-
-  // Pairs the layers of two chains by position. If the lengths differ, it pairs the layers of each
-  // class that occurs equally often in both.
-  void pair_chains(const Positions& own, const Positions& saved) {
-    const auto pair_in_order = [this](const Positions& a, const Positions& b) {
-      for (std::size_t i = 0; a.size() == b.size() && i < a.size(); ++i) pair_by_place(a[i], b[i]);
-    };
-    if (own.size() == saved.size()) {
-      pair_in_order(own, saved);
-      return;
-    }
-    auto saved_classes = by_class(saved_, saved);
-    for (const auto& [type, layers] : by_class(own_, own))
-      pair_in_order(layers, saved_classes[type]);
   }
 
   const Description& own_;
   const std::vector<const Module*>& modules_;
   const Description& saved_;
+  std::string_view prefix_;
   std::vector<std::string_view> own_weights_;
   std::vector<std::string_view> saved_weights_;
-  std::set<std::size_t> visited_;
+  std::vector<std::string_view> own_least_;
+  std::vector<std::string_view> saved_least_;
+  std::set<std::pair<std::size_t, std::size_t>> visited_;
   std::map<std::size_t, std::string> found_;
 };
 
 }  // namespace
 
-void warn_of_other_settings(std::string_view op, const std::string& path,
-                            const SafetensorsMetadata& metadata, const Module& model,
-                            const NamedParameters& named, std::string_view prefix) {
+void compare_settings(std::string_view op, const std::string& path,
+                      const SafetensorsMetadata& metadata, const DescribedModel& model,
+                      std::string_view prefix, bool strict) {
+  const char* on_purpose =
+      op == "load" && strict ? ". To use the weights in other layers, pass strict=False" : "";
   std::optional<Description> saved;
   try {
     saved = stored_description(metadata);
   } catch (const JsonError& error) {
-    warn_model(text('[', op, "] file '", path,
-                    "': the settings of its layers were not compared, since ",
-                    "their description has ", shown(error.what())));
+    if (!strict) return;
+    throw FormatError(op, text("file '", path, "', metadata 'layers': got ", shown(error.what()),
+                               ", expected the description of a model", on_purpose));
   }
   if (!saved) return;
 
-  const DescribedModel own = describe_model(model, named);
-  const SettingsComparison comparison(own, *saved, prefix);
-  std::string list;
-  std::size_t count = 0;
-  for (const auto& [position, difference] : comparison.differences()) {
-    // Stored models had the default scale 1, so this mismatch arises without a change of a program.
-    const LayerRecord& layer = own.layers[position];
-    if (is_built_in(layer, "ZSpaceProjector") && layer.settings.at("scale").is_null() &&
-        difference.find("scale=") != std::string::npos) {
-      fail(Errc::invalid_value, op,
-           text("'", path, "': ", shown_layer(own.layers, position), ' ', difference,
-                ". Create the projector with that scale, or rebuild the module with nn.open"));
-    }
-    if (++count > kMostShownDifferences) continue;
-    list += text(list.empty() ? "" : "; ", shown_layer(own.layers, position), ' ', difference);
-  }
+  // List the first differences.
+  const SettingsComparison comparison(model, *saved, prefix, strict);
+  const std::size_t count = comparison.differences().size();
   if (count == 0) return;
+  std::string list;
+  for (const auto& [position, difference] :
+       comparison.differences() | std::views::take(kMostShownDifferences)) {
+    list += text(list.empty() ? "" : "; ", shown_layer(model.layers, position), ' ', difference);
+  }
   if (count > kMostShownDifferences) list += text("; and ", count - kMostShownDifferences, " more");
-  warn_model(text('[', op, "] the module will give other outputs than the one in '", path,
-                  "': ", list, ". Create it with the saved settings, or rebuild it with nn.open"));
+
+  const std::string message =
+      text("the module would give other outputs than the one in '", path, "': ", list,
+           ". Create it with the saved settings, or rebuild it with nn.open", on_purpose);
+  if (strict) fail(Errc::invalid_value, op, message);
+  warn_model(text('[', op, "] ", message));
 }
 
 }  // namespace spiraltorch::nn

@@ -15,10 +15,15 @@
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
+#include "nn/curvatures.hpp"
 #include "nn/description.hpp"
 #include "nn/modes.hpp"
 #include "nn/parameter_history.hpp"
 #include "nn/preprocessing.hpp"
+#include "nn/running_statistics.hpp"
+#include "nn/state_facts.hpp"
+#include "nn/state_names.hpp"
+#include "nn/stated_scores.hpp"
 #include "nn/stored_state.hpp"
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -26,7 +31,6 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/geometry/manifold.hpp"
 #include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/module.hpp"
@@ -40,21 +44,6 @@
 
 namespace spiraltorch::nn {
 namespace {
-
-// Matches the names of a stored state against a module's.
-
-/// The names of a module's parameters and buffers.
-struct OwnNames {
-  explicit OwnNames(const Module& module) {
-    for (const auto& [name, parameter] : module.named_parameters()) parameters.push_back(name);
-    for (const auto& [name, buffer] : module.named_buffers()) buffers.push_back(name);
-  }
-
-  std::vector<std::string> parameters{};
-  std::vector<std::string> buffers{};
-};
-
-using Names = std::set<std::string, std::less<>>;
 
 // Whether the ball's rim, and not only its edge, draws points inwards.
 bool moves_inner_points(const Tensor& given, const Tensor& projected, const PoincareBall& ball) {
@@ -71,139 +60,35 @@ bool moves_inner_points(const Tensor& given, const Tensor& projected, const Poin
   return false;
 }
 
+// Throws unless a parameter can take these values as they are. Readers and writers both ask this.
+void check_loadable(std::string_view op, const std::string& name, const Parameter& parameter,
+                    const Tensor& value) {
+  check_finite_entry(op, name, value);
+  const auto* ball = std::get_if<PoincareBall>(&parameter.manifold());
+  if (ball == nullptr) return;
+  if (value.norm(Axis::cols).max().item() < ball->rim() * ball->radius()) return;
+  check_inside(
+      std::string(op), name.c_str(), value, {.curvature = ball->curvature()},
+      "Give the module the points' curvature, or move them inside with the ball's project");
+  if (ball->rim() < kWidestRim && moves_inner_points(value, ball->project(value), *ball)) {
+    fail(Errc::invalid_value, op,
+         text(name, ": got points beyond the ball's rim, expected points within it. Make the ",
+              "module with rim=", kWidestRim, ", or move them inside with the ball's project"));
+  }
+}
+
 // What replaces a parameter's elements, after the checks of one entry.
 Tensor checked_value(const std::string& name, const Parameter& parameter, const Tensor& value) {
   check_same_shape("load_state_dict", name, value.shape(), parameter.shape());
-  if (ops::first_non_finite(value) >= 0) {
-    fail(Errc::non_finite, "load_state_dict",
-         text(name, ": got a non-finite entry, expected finite ones"));
-  }
   detail::check_same_manifold("load_state_dict", value, parameter.manifold());
+  check_loadable("load_state_dict", name, parameter, value.detach());
   Tensor here = value.detach().to(parameter.device());
   if (const auto* hyperboloid = std::get_if<Lorentz>(&parameter.manifold())) {
     Tensor points = hyperboloid->project(here);
     return detail::is_rounding_of(points, here) ? here : points;
   }
   const auto* ball = std::get_if<PoincareBall>(&parameter.manifold());
-  if (ball == nullptr) return here;
-  Tensor points = ball->project(here);
-  if (ball->rim() < kWidestRim && moves_inner_points(here, points, *ball)) {
-    warn_model(text("[load_state_dict] ", name,
-                    ": got points beyond the boundary, which are projected to it: a module ",
-                    "made with rim=", kWidestRim, " keeps them"));
-  }
-  return points;
-}
-
-// The path that all of `inner`, put behind it, have in `outer`; the first one tells the candidates.
-std::optional<std::string> path_to(const std::vector<std::string>& inner, const Names& outer) {
-  if (inner.empty()) return {};
-  for (const std::string& name : outer) {
-    if (name.size() <= inner.front().size() || !name.ends_with(inner.front())) continue;
-    const std::string path = name.substr(0, name.size() - inner.front().size());
-    const bool all = std::all_of(inner.begin(), inner.end(),
-                                 [&](const std::string& n) { return outer.contains(path + n); });
-    if (all) return path;
-  }
-  return {};
-}
-
-// Whether all begin with a position, as a Sequential's names do where two layers have one name.
-bool begin_with_positions(const std::vector<std::string>& names) {
-  return !names.empty() && std::all_of(names.begin(), names.end(), [](const std::string& name) {
-    const auto digits = name.find_first_not_of("0123456789");
-    return digits != std::string::npos && digits > 0 && name[digits] == '.';
-  });
-}
-
-// What makes the names fit, if something simple does.
-std::string advice(const std::vector<std::string>& own, const Names& all_own,
-                   const std::vector<std::string>& given) {
-  if (const auto path = path_to(own, {given.begin(), given.end()})) {
-    return text("; with prefix='", shown(*path), "' they fit");
-  }
-  if (const auto path = path_to(given, all_own)) {
-    return text("; they fit the part '", shown(std::string_view(*path).substr(0, path->size() - 1)),
-                "': load them into that");
-  }
-  if (begin_with_positions(own) != begin_with_positions(given)) {
-    return "; layers of a Sequential that share a name have their positions before all names: give "
-           "new layers names of their own";
-  }
-  return {};
-}
-
-// The name of a head's weight says whether the head clips. Both kinds have the same offsets.
-void refuse_other_head(std::string_view op, const LoadReport& left) {
-  const auto has_clipped = [](const std::vector<std::string>& names, const std::string& name) {
-    constexpr std::string_view kEnd = "::unclipped_weight";
-    return name.ends_with(kEnd) &&
-           std::ranges::count(names, name.substr(0, name.size() - kEnd.size()) + "::weight") > 0;
-  };
-  const bool is_clipped = std::ranges::any_of(
-      left.missing, [&](const std::string& name) { return has_clipped(left.unexpected, name); });
-  const bool is_unclipped = std::ranges::any_of(
-      left.unexpected, [&](const std::string& name) { return has_clipped(left.missing, name); });
-  if (!is_clipped && !is_unclipped) return;
-  fail(Errc::invalid_value, op,
-       text("the weights are those of another kind of HyperbolicHead: make it with ",
-            is_clipped ? "max_norm=1, or the max_norm that it was trained with" : "no max_norm"));
-}
-
-// Reports missing and unexpected names. Throws `invalid_value` by the rules of
-// `Module::load_state_dict`, with a hint if the names differ only by a prefix. `what` begins the
-// message.
-LoadReport compare_names(std::string_view op, std::string_view what, const OwnNames& own,
-                         const std::vector<std::string>& given, bool strict) {
-  const Names known_given(given.begin(), given.end());
-  Names known(own.parameters.begin(), own.parameters.end());
-  known.insert(own.buffers.begin(), own.buffers.end());
-  LoadReport left;
-  const auto miss = [&](const std::vector<std::string>& names) {
-    for (const std::string& name : names) {
-      if (!known_given.contains(name)) left.missing.push_back(name);
-    }
-    return left.missing.size();
-  };
-  const std::size_t parameters = miss(own.parameters);
-  const std::size_t all = miss(own.buffers);
-  for (const std::string& name : given) {
-    if (!known.contains(name)) left.unexpected.push_back(name);
-  }
-  refuse_other_head(op, left);
-  if (!strict) {
-    if (all < known.size() || known.empty()) return left;
-    fail(Errc::invalid_value, op,
-         text(what, ": got ", given.empty() ? "none" : shown_names(given),
-              ", of which none is the module's, expected one of ", shown_names(left.missing),
-              advice(own.parameters, known, given)));
-  }
-  // Files from before a module had buffers leave them as they are.
-  const bool has_buffers = all - parameters < own.buffers.size();
-  if (parameters > 0 || (all > 0 && has_buffers)) {
-    fail(Errc::invalid_value, op,
-         text(what, ": the parameter '", left.missing.front(), "' is missing",
-              advice(own.parameters, known, given)));
-  }
-  if (!left.unexpected.empty()) {
-    fail(Errc::invalid_value, op,
-         text(what, ": got '", shown(left.unexpected.front()),
-              "', expected only the parameters' names", advice(own.parameters, known, given)));
-  }
-  return left;
-}
-
-// The names that begin with `prefix`, without it; `invalid_value` where none does.
-std::vector<std::string> names_below(std::string_view op, std::string_view prefix,
-                                     const std::vector<std::string>& names) {
-  std::vector<std::string> out;
-  for (const std::string& name : names) {
-    if (name.starts_with(prefix)) out.push_back(name.substr(prefix.size()));
-  }
-  if (!out.empty() || prefix.empty()) return out;
-  fail(Errc::invalid_value, op,
-       text("prefix: got '", shown(prefix), "', expected the beginning of one of ",
-            names.empty() ? "the names, of which there is none" : shown_names(names)));
+  return ball != nullptr ? ball->project(here) : here;
 }
 
 using detail::StateOrigin;
@@ -235,21 +120,37 @@ Coordinates coordinates_after_loading(const Parameter& parameter, const StateOri
 // Whether the loaded tensors are the caller's, or were read for this call alone.
 enum class Source : std::uint8_t { shared, temporary };
 
-LoadReport load_state(Module& module, const StateDict& state, bool strict, std::string_view prefix,
-                      Source source) {
-  constexpr std::string_view kName = "load_state_dict";
-  const NoGrad guard;
-  std::map<std::string_view, const Tensor*> given;
-  std::vector<std::string> names;
-  for (const auto& [name, value] : state) {
-    names.push_back(name);
-    if (!name.starts_with(prefix)) continue;
-    if (given.emplace(std::string_view(name).substr(prefix.size()), &value).second) continue;
-    fail(Errc::invalid_value, kName,
-         text("names: got '", name, "' twice, expected each name once"));
+// How the entries of a state belong to a module.
+struct Match {
+  Match(std::string_view op, std::string_view what, const Module& module,
+        const std::vector<StoredName>& stored, bool strict)
+      : named(under_stored_names(op, module, stored)), facts(module, named) {
+    std::vector<std::string> names;
+    for (const StoredName& entry : stored) {
+      if (!facts.has(entry.name)) names.push_back(entry.name);
+    }
+    left = compare_names(op, what, named, module.named_buffers(), names, strict);
   }
-  LoadReport left =
-      compare_names(kName, "names", OwnNames(module), names_below(kName, prefix, names), strict);
+
+  NamedParameters named;  // under the names of the state
+  StateFacts facts;
+  LoadReport left;
+};
+
+using Entries = std::map<std::string, Tensor, std::less<>>;
+
+// Returns the value for a buffer. Statistics that come without a count of batches are old.
+std::optional<Tensor> stored_buffer(const Entries& given, const std::string& name) {
+  if (const auto found = given.find(name); found != given.end()) return found->second;
+  if (!is_batch_count(name)) return {};
+  const std::string mean = name.substr(0, name.size() - kBatchCount.size()) + "running_mean";
+  return given.contains(mean) ? std::optional(count_of_old_statistics()) : std::nullopt;
+}
+
+// Checks all values, and then copies them into the module. Returns the encodings that they carry.
+std::set<std::shared_ptr<const Preprocessing>> copy_values(Module& module, const Match& match,
+                                                           const Entries& given, Source source) {
+  constexpr std::string_view kName = "load_state_dict";
 
   // A parameter without memory gets it here, so that nothing can fail after the first change.
   struct Change {
@@ -259,11 +160,11 @@ LoadReport load_state(Module& module, const StateDict& state, bool strict, std::
   };
   std::vector<Change> changes;
   std::set<std::shared_ptr<const Preprocessing>> sources;
-  for (const auto& [name, parameter] : module.named_parameters()) {
+  for (const auto& [name, parameter] : match.named) {
     const auto found = given.find(name);
     if (found == given.end()) continue;
-    const auto origin = origin_of(*found->second);
-    const Tensor value = checked_value(name, parameter, *found->second);
+    const auto origin = origin_of(found->second);
+    const Tensor value = checked_value(name, parameter, found->second);
     const bool needs_copy = ops::is_placeholder(parameter) && source == Source::shared;
     changes.push_back({parameter, needs_copy ? value.clone() : value,
                        steps_after_loading(parameter, origin.get()),
@@ -271,10 +172,10 @@ LoadReport load_state(Module& module, const StateDict& state, bool strict, std::
     sources.insert(origin != nullptr ? origin->preprocessing : nullptr);
   }
   for (const auto& [name, buffer] : module.named_buffers()) {
-    const auto found = given.find(name);
-    if (found == given.end()) continue;
-    check_same_shape(kName, name, found->second->shape(), buffer.shape());
-    changes.push_back({buffer, found->second->detach().to(buffer.device())});
+    const std::optional<Tensor> value = stored_buffer(given, name);
+    if (!value) continue;
+    check_same_shape(kName, name, value->shape(), buffer.shape());
+    changes.push_back({buffer, value->detach().to(buffer.device())});
   }
 
   // This check outdates the graphs that have saved a parameter, so the parameters come last.
@@ -294,13 +195,23 @@ LoadReport load_state(Module& module, const StateDict& state, bool strict, std::
       set_coordinates(*parameter, std::move(coordinates));
     }
   }
+  return sources;
+}
+
+void load_state(Module& module, Match& match, const Entries& given, bool has_prefix,
+                Source source) {
+  const NoGrad guard;
+  for (const auto& [name, value] : given) {
+    if (match.facts.has(name)) match.facts.read("load_state_dict", name, value);
+  }
+  const auto sources = copy_values(module, match, given, source);
+  if (!match.left.missing.empty()) return;
+  if (match.left.unexpected.empty()) match.facts.restore_scores(module);
 
   // Trained weights need the encoding that they were trained with.
-  const bool is_whole = left.missing.empty() && prefix.empty() && sources.size() == 1;
-  if (is_whole && *sources.begin() != nullptr && !is_untrained(module)) {
+  if (!has_prefix && sources.size() == 1 && *sources.begin() != nullptr && !is_untrained(module)) {
     replace_encodings(module, **sources.begin());
   }
-  return left;
 }
 
 // Stores a state as a safetensors file.
@@ -430,7 +341,8 @@ StateDict Module::state_dict() const {
   const detail::ModelLock lock(*this, detail::ModelLock::Purpose::read);
   StateDict out;
   const auto preprocessing = std::make_shared<const Preprocessing>(input_preprocessing(*this));
-  for (const auto& [name, parameter] : named_parameters()) {
+  const NamedParameters named = named_parameters();
+  for (const auto& [name, parameter] : named) {
     ops::check_loaded("state_dict", name, parameter);
     out.emplace_back(name, detail::like(parameter.clone(), parameter));
     out.back().second.impl()->storage->origin = std::make_shared<StateOrigin>(
@@ -439,12 +351,43 @@ StateDict Module::state_dict() const {
   for (const auto& [name, buffer] : named_buffers()) {
     out.emplace_back(name, detail::like(buffer.clone(), buffer));
   }
+  StateFacts(*this, named).add_to(out);
   return out;
 }
 
 LoadReport Module::load_state_dict(const StateDict& state, bool strict, std::string_view prefix) {
   const detail::ModelLock lock(*this, detail::ModelLock::Purpose::write);
-  return load_state(*this, state, strict, prefix, Source::shared);
+  constexpr std::string_view kName = "load_state_dict";
+  Entries given;
+  std::vector<StoredName> stored;
+  for (const auto& [name, value] : state) {
+    stored.push_back({name, value.shape()});
+    if (!name.starts_with(prefix) || given.emplace(name.substr(prefix.size()), value).second) {
+      continue;
+    }
+    fail(Errc::invalid_value, kName,
+         text("names: got '", name, "' twice, expected each name once"));
+  }
+
+  Match match(kName, "names", *this, names_below(kName, prefix, stored), strict);
+  load_state(*this, match, given, !prefix.empty(), Source::shared);
+  return std::move(match.left);
+}
+
+void check_finite_entry(std::string_view op, std::string_view name, const Tensor& value) {
+  if (ops::first_non_finite(value) < 0) return;
+  const bool is_written = op == "save" || op == "checkpoint";
+  fail(Errc::non_finite, op,
+       text(name, ": got a non-finite entry, expected finite ones",
+            is_written ? ". The file could not be read again, so it was not written" : ""));
+}
+
+void check_before_writing(std::string_view op, const NamedParameters& named) {
+  const NoGrad guard;
+  for (const auto& [name, parameter] : named) {
+    ops::check_loaded(op, name, parameter);
+    check_loadable(op, name, parameter, parameter.detach());
+  }
 }
 
 void write_state_file(std::string_view op, const std::string& path, std::string_view kind,
@@ -590,6 +533,7 @@ StateFile state_file_of(const Module& module) {
   const NoGrad guard;
   const detail::ModelLock lock(module, detail::ModelLock::Purpose::read);
   const NamedParameters named = module.named_parameters();
+  check_before_writing("save", named);
   StateFile file{.manifolds = manifolds_of(named), .rims = rims_of(named)};
   const auto add_copy = [&file](const std::string& name, const Tensor& x) {
     ops::check_loaded("save", name, x);
@@ -643,22 +587,70 @@ std::map<std::string, Shape> shapes_of_model(std::string_view op, const Safetens
   return out;
 }
 
+namespace {
+
+// Returns the names and shapes of the model's tensors in a file.
+std::vector<StoredName> stored_names_in(const SafetensorsFile& raw) {
+  const std::string_view scope = scope_of_model(raw);
+  std::map<std::string, std::string> paths = stored_paths(raw.metadata);
+  std::vector<StoredName> out;
+  for (const SafetensorsEntry& entry : raw.entries) {
+    if (!entry.name.starts_with(scope)) continue;
+    const auto& dims = entry.shape;
+    const Shape shape = dims.size() == 1   ? Shape{1, dims[0]}
+                        : dims.size() == 2 ? Shape{dims[0], dims[1]}
+                                           : Shape{};
+    const std::string name = entry.name.substr(scope.size());
+    out.push_back({name, shape, std::move(paths[name])});
+  }
+  return out;
+}
+
+// Returns the modules' metadata. A file that is read only in part does not describe the outputs.
+MetadataByPlace metadata_to_load(std::string_view op, const std::string& path,
+                                 const SafetensorsFile& raw, bool is_read_whole) {
+  auto texts =
+      json_in<MetadataByPlace>(op, path, raw.metadata, kModules, "texts by module and key");
+  for (auto& [place, kept] : texts) {
+    kept.erase(kFollowedVariance);  // only `resume` restores it
+    if (is_read_whole) continue;
+    kept.erase(detail::kClassesKey);
+    kept.erase(kScoresKey);
+  }
+  return texts;
+}
+
+// Gives the tensors what the file knows of their training.
+void attach_origins(std::string_view op, const std::string& path, const SafetensorsFile& raw,
+                    std::string_view prefix, const StateDict& state) {
+  const auto steps = steps_in(op, path, raw);
+  const StoredCoordinates coordinates(op, path, raw.metadata);
+  for (const auto& [name, value] : state) {
+    const std::string stored = text(prefix, name);
+    StateOrigin origin{.coordinates = coordinates.of(stored, value.shape())};
+    if (const auto found = steps.find(stored); found != steps.end()) origin.steps = found->second;
+    value.impl()->storage->origin = std::make_shared<StateOrigin>(std::move(origin));
+  }
+}
+
+}  // namespace
+
 LoadReport load_stored_state(std::string_view op, const std::string& path,
                              SafetensorsReader& reader, Module& module,
                              const LoadOptions& options) {
+  // Match the file with the module.
   const NoGrad guard;
   const SafetensorsFile& raw = reader.header();
   const std::string scope = text(scope_of_model(raw), options.prefix);
-  std::vector<std::string> names;
-  for (const SafetensorsEntry& entry : raw.entries) names.push_back(entry.name);
-  const OwnNames own(module);
-  LoadReport left = compare_names(op, text("file '", path, "', names"), own,
-                                  names_below(op, scope, names), options.strict);
-  const NamedParameters named = module.named_parameters();
+  Match match(op, text("file '", path, "', names"), module,
+              names_below(op, options.prefix, stored_names_in(raw)), options.strict);
+  const NamedParameters& named = match.named;
   check_manifolds(op, numbers_in(op, path, raw, kManifolds), named, scope);
   check_hyperboloids(op, numbers_in(op, path, raw, kHyperboloids), named, scope);
   check_rims(op, numbers_in(op, path, raw, kRims), named, scope);
-  const std::set<std::string, std::less<>> foreign(left.unexpected.begin(), left.unexpected.end());
+
+  // Read what the module has a use for.
+  const std::set<std::string> foreign(match.left.unexpected.begin(), match.left.unexpected.end());
   StateDict state;
   reader.read([&](const SafetensorsEntry& entry) -> SafetensorsReader::Take {
     if (!entry.name.starts_with(scope)) return {};
@@ -666,25 +658,19 @@ LoadReport load_stored_state(std::string_view op, const std::string& path,
     if (foreign.contains(name)) return {};
     return add_entry(op, entry, name, options.cast, state);
   });
-  const auto steps = steps_in(op, path, raw);
-  const StoredCoordinates coordinates(op, path, raw.metadata);
-  for (const auto& [name, value] : state) {
-    const std::string stored = text(options.prefix, name);
-    StateOrigin origin{.coordinates = coordinates.of(stored, value.shape())};
-    if (const auto found = steps.find(stored); found != steps.end()) origin.steps = found->second;
-    value.impl()->storage->origin = std::make_shared<StateOrigin>(std::move(origin));
-  }
-  MetadataByPlace texts =
-      json_in<MetadataByPlace>(op, path, raw.metadata, kModules, "texts by module and key");
-  for (auto& [place, kept] : texts) kept.erase(kFollowedVariance);  // only `resume` restores it
+  attach_origins(op, path, raw, options.prefix, state);
+  const MetadataByPlace texts = metadata_to_load(op, path, raw, match.left.unexpected.empty());
+
   // The file has been read by now, so predictions wait only while the values are copied.
   const detail::ModelLock lock(module, detail::ModelLock::Purpose::write);
   if (options.compares_settings) {
-    warn_of_other_settings(op, path, raw.metadata, module, named, options.prefix);
+    compare_settings(op, path, raw.metadata, describe_model(module, named), options.prefix,
+                     options.strict);
   }
-  if (!state.empty()) (void)load_state(module, state, options.strict, {}, Source::temporary);
+  load_state(module, match, {state.begin(), state.end()}, true, Source::temporary);
+  if (options.strict && raw.metadata.contains(kManifolds)) state_scores(module, "");
   set_metadata_of(module, texts, options.prefix);
-  return left;
+  return std::move(match.left);
 }
 
 }  // namespace spiraltorch::nn

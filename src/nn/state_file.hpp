@@ -27,6 +27,11 @@ struct StateFile {
   std::map<std::string, double> hyperboloids{};
 };
 
+/// Throws `non_finite` for an entry that readers refuse because it is not finite.
+void check_finite_entry(std::string_view op, std::string_view name, const Tensor& value);
+/// Throws for a parameter that loading would refuse, so that its file replaces no good one.
+void check_before_writing(std::string_view op, const NamedParameters& named);
+
 /// `kind` is "state_dict" or "checkpoint"; `io`.
 SPIRALTORCH_API void write_state_file(std::string_view op, const std::string& path,
                                       std::string_view kind, const StateFile& file);

@@ -17,6 +17,7 @@
 #include "base/stream_path.hpp"
 #include "nn/description.hpp"
 #include "nn/parameter_history.hpp"
+#include "nn/running_statistics.hpp"
 #include "nn/state_file.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -84,10 +85,7 @@ class Reader {
       fail(Errc::invalid_value, "resume", text("file '", path_, "' lacks the entry '", name, "'"));
     }
     check_same_shape("resume", name, tensor->shape(), shape);
-    if (ops::first_non_finite(*tensor) >= 0) {
-      fail(Errc::non_finite, "resume",
-           text(name, ": got a non-finite entry, expected finite ones"));
-    }
+    nn::check_finite_entry("resume", name, *tensor);
     return *tensor;
   }
 
@@ -198,6 +196,16 @@ bool store_gradients(const nn::NamedParameters& all, const CheckpointFacts& fact
   return has_any;
 }
 
+// Throws for what `resume` or `nn::open` would refuse.
+void check_resumable(const nn::NamedParameters& named, const nn::StateFile& file) {
+  nn::check_before_writing("checkpoint", named);
+  for (const auto& [name, tensor] : file.tensors) {
+    if (name.starts_with("optim/") || name.starts_with("tape/")) {
+      nn::check_finite_entry("checkpoint", name, tensor);
+    }
+  }
+}
+
 void warn_of_other_ranks(const train::Distribution& ranks) {
   if (const auto group = ranks.group(); group && group->ranks() > 1) {
     warn_model(
@@ -292,7 +300,8 @@ Changes gather(const std::string& path, const nn::StateFile& file, const Checkpo
     changes.coordinates.emplace_back(parameter, coordinates.of(name, parameter.shape()));
   }
   for (const auto& [name, buffer] : module.named_buffers()) {
-    const auto value = reader.try_take("model/" + name);
+    auto value = reader.try_take("model/" + name);
+    if (!value && nn::is_batch_count(name)) value = nn::count_of_old_statistics();
     if (!value) continue;
     check_same_shape("resume", name, value->shape(), buffer.shape());
     check_inplace("resume", buffer);
@@ -469,6 +478,7 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
     }
   }
   file.metadata.emplace("trainer", train::to_json(facts));
+  check_resumable(named, file);
   state_->ranks.write_checkpoint(file, StreamPath::output(path) == nullptr,
                                  [&] { nn::write_state_file("checkpoint", path, kKind, file); });
   if (has_gradients) {
@@ -492,7 +502,8 @@ void ModuleTrainer::resume(const std::string& path, const nn::ModulePtr& given,
       state_->ranks.take_own(file, train::all_parameters(*module, state_->options.optimizer.get()));
   facts.generator = own.generator.value_or(facts.generator);
   Changes changes = gather(path, file, facts, *module, state_->options);
-  nn::warn_of_other_settings("resume", path, file.metadata, *module, module->named_parameters());
+  nn::compare_settings("resume", path, file.metadata,
+                       nn::describe_model(*module, module->named_parameters()), "", true);
   warn_of_other_step(state_->options, facts);
   const detail::ModelLock lock(*module, detail::ModelLock::Purpose::write);
   state_->module = module;

@@ -5,10 +5,10 @@
 #include <array>
 #include <cstddef>
 #include <string>
-#include <vector>
 
 #include "base/shown.hpp"
 #include "base/type.hpp"
+#include "nn/stated_scores.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/activation.hpp"
@@ -17,8 +17,6 @@
 #include "spiraltorch/nn/hyperbolic_loss.hpp"
 #include "spiraltorch/nn/linear.hpp"
 #include "spiraltorch/nn/lorentz.hpp"
-#include "spiraltorch/nn/sequence.hpp"
-#include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/train/table_model.hpp"
 #include "train/label_metrics.hpp"
 #include "train/loss_scores.hpp"
@@ -26,22 +24,9 @@
 namespace spiraltorch {
 namespace {
 
-constexpr const char* kScoresKey = "scores";
 // By the values of `Scores`.
 constexpr std::array<std::string_view, 4> kScoresNames{"logits", "probabilities",
-                                                       "log_probabilities", "independent_logits"};
-
-// Returns a module, and after each container the part whose output it returns.
-template <class Module>
-std::vector<Module*> path_to_last_layer(Module& module) {
-  std::vector<Module*> out{&module};
-  for (;;) {
-    const auto* packed = find_type<const nn::Packed>(out.back());
-    const auto* chain = find_type<const nn::Sequential>(out.back());
-    if (packed == nullptr && (chain == nullptr || chain->size() == 0)) return out;
-    out.push_back(packed != nullptr ? packed->module().get() : (*chain)[chain->size() - 1].get());
-  }
-}
+                                                       "log_probabilities", nn::kIndependentLogits};
 
 template <class... Layers>
 bool is_layer_of(const nn::Module& layer) {
@@ -59,14 +44,10 @@ Scores scores_named(std::string_view name) {
 }
 
 Scores scores_of(const nn::Module& module) {
-  const std::vector<const nn::Module*> path = path_to_last_layer(module);
-  const nn::Module& last = *path.back();
+  const nn::Module& last = nn::scoring_layer(module);
   if (is_layer_of<nn::Sigmoid, nn::Softmax>(last)) return Scores::probabilities;
   if (is_layer_of<nn::LogSoftmax>(last)) return Scores::log_probabilities;
-  for (const nn::Module* part : path) {
-    const auto stated = part->metadata().find(kScoresKey);
-    if (stated != part->metadata().end()) return scores_named(stated->second);
-  }
+  if (const auto stated = nn::stated_scores(module); !stated.empty()) return scores_named(stated);
   const bool is_linear = is_layer_of<nn::Linear, nn::PoincareMLR, nn::LorentzMLR, TableModel>(last);
   return is_linear ? Scores::logits : Scores::unstated;
 }
@@ -97,10 +78,7 @@ void train::store_scores(std::string_view op, nn::Module& module, const nn::Loss
   const Scores scores = scores_under(op, module, loss);
   if (scores == scores_of(module)) return;
   const detail::ModelLock lock(module, detail::ModelLock::Purpose::write);
-  const std::vector<nn::Module*> path = path_to_last_layer(module);
-  for (nn::Module* part : path) part->set_metadata(kScoresKey, "");
-  path.back()->set_metadata(kScoresKey,
-                            std::string(kScoresNames[static_cast<std::size_t>(scores)]));
+  nn::state_scores(module, kScoresNames[static_cast<std::size_t>(scores)]);
 }
 
 }  // namespace spiraltorch

@@ -7,6 +7,7 @@
 
 #include "base/json.hpp"
 #include "base/stream_path.hpp"
+#include "nn/description.hpp"
 #include "nn/modes.hpp"
 #include "nn/preprocessing.hpp"
 #include "nn/state_file.hpp"
@@ -203,6 +204,7 @@ std::shared_ptr<TableModel> TableModel::open(const std::string& path) {
           .model();
   model->load_state_dict(file.tensors);
   nn::set_metadata_of(*model, file.modules);  // including metadata that others have added
+  nn::restore_frozen(path, file.metadata, *model);
   nn::evaluate_by_default(*model);
   return model;
 }

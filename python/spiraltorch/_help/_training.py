@@ -109,9 +109,10 @@ seed gives the same model in Python and C++. Hyperbolic layers between points of
 start near the identity, so that deep stacks pass their input on.
 
 `load` and `load_state_dict` need matching names, but a state without any buffers leaves the buffers
-unchanged. With `strict=False` they load what matches, so several files can each fill a part. With
-`prefix`, they load only the names with that prefix, and strip it. `load` rounds other float types
-to float32 if `cast` is true.
+unchanged. A name may have or lack its position in a `Sequential`, if that is unambiguous. With
+`strict=False` they load what matches, so several files can each fill a part. With `prefix`, they
+load only the names with that prefix, and strip it. `load` rounds other float types to float32 if
+`cast` is true.
 
 `fit` keeps a part in evaluation mode if you called `eval()` on that part. If you called it on the
 whole model, or the model comes from `nn.open`, `fit` puts all of it into training mode.

@@ -67,7 +67,8 @@ LAYERS = [
 
 
 def cleared(module):
-    module.load_state_dict({name: value * 0 for name, value in module.state_dict().items()})
+    tensors = [*module.named_parameters(), *module.named_buffers()]
+    module.load_state_dict({name: value.detach() * 0 for name, value in tensors})
     return module
 
 
@@ -375,7 +376,7 @@ def test_stored_pickles_open(root):
     (found["model"](st.Tensor(2, 1, [0, 1])) ** 2).sum().backward()
     before = found["model"].state_dict()
     found["optimizer"].step()
-    assert not same_state(found["model"], stored()["model"]) and len(before) == 4
+    assert not same_state(found["model"], stored()["model"]) and len(before) == 5
 
 
 def stored():

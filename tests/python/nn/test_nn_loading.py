@@ -79,14 +79,104 @@ def test_loading_without_strict_tells_what_was_left_out(tmp_path):
 def test_loading_nothing_is_an_error_that_says_why(tmp_path):
     path = tmp_path / "net"
     two_layers().save(path)
-    # One more layer of the same name has all names begin with positions.
-    deeper = nn.Sequential([nn.Linear(4, 8), nn.Linear(8, 8), nn.Linear(8, 3, name="head")])
+    deeper = nn.Sequential([nn.Linear(4, 8, "body"), nn.Linear(8, 3, name="tail")])
     before = deeper[0].weight.tolist()
-    with pytest.raises(ValueError, match="names of their own"):
+    with pytest.raises(ValueError, match="none is the module's"):
         deeper.load(path, strict=False)
     with pytest.raises(ValueError, match="none is the module's"):
         nn.Linear(2, 2).load_state_dict({}, strict=False)
     assert deeper[0].weight.tolist() == before
+
+
+def load_from(saved, model, way, path):
+    if way == "state":
+        return model.load_state_dict(saved.state_dict(), strict=False)
+    saved.save(path)
+    return model.load(path, strict=False)
+
+
+@pytest.mark.parametrize("way", ["file", "state"])
+@pytest.mark.parametrize("heads", [(nn.Linear, nn.HyperbolicHead), (nn.HyperbolicHead, nn.Linear)])
+def test_a_body_loads_below_another_kind_of_head(way, heads, tmp_path):
+    saved, model = (
+        nn.Sequential(nn.Embedding(5, 4), nn.Linear(4, 8), nn.ReLU(), head(8, 3)) for head in heads
+    )
+    saved.set_metadata("classes", '["a", "b", "c"]')
+    report = load_from(saved, model, way, tmp_path / "net")
+    assert model[:3]([0, 4]).tolist() == saved[:3]([0, 4]).tolist()
+    assert len(report.missing) == 2 and model.metadata() == {}
+
+
+def test_a_name_that_fits_two_positions_needs_the_files_description(tmp_path):
+    saved = nn.Sequential(nn.ReLU(), nn.Linear(4, 4))
+    model = nn.Sequential(nn.Linear(4, 4), nn.Linear(4, 4))
+    with pytest.raises(st.InvalidArgument, match=r"ambiguous.*'0\.linear', '1\.linear'"):
+        load_from(saved, model, "state", None)
+    report = load_from(saved, model, "file", tmp_path / "net")
+    assert report.missing == ["0.linear::weight", "0.linear::bias"]
+    assert model[1].weight.tolist() == saved[1].weight.tolist()
+
+
+def as_arrays(model):
+    return {name: value.numpy().copy() for name, value in model.state_dict().items()}
+
+
+@pytest.mark.parametrize(
+    "make",
+    [
+        lambda c: nn.PoincareEmbedding(2, 2, curvature=c),
+        lambda c: nn.Sequential(nn.HyperbolicHead(2, 2, curvature=c)),
+        lambda c: nn.LorentzLinear(2, 2, curvature=c),
+        lambda c: nn.HyperbolicGraphConv(2, 2, st.PoincareBall(), output_ball=st.PoincareBall(c)),
+    ],
+)
+def test_a_state_of_another_curvature_is_refused_unless_it_lacks_the_key(make):
+    state, model = as_arrays(make(-0.25)), make(-1.0)
+    with pytest.raises(st.InvalidArgument, match=r"curvature': got -0.25, expected -1"):
+        model.load_state_dict(state)
+    model.load_state_dict({name: x for name, x in state.items() if "curvature" not in name})
+    assert model.parameters()[0].tolist() == next(iter(state.values())).tolist()
+
+
+def test_a_state_keeps_that_labels_are_independent():
+    x, model, other = st.randn(20, 3), nn.Sequential(nn.Linear(3, 3)), nn.Linear(3, 3)
+    batches = st.dataset.from_tensors(x, st.where(x > 0, 1, 0)).batched(10)
+    st.ModuleTrainer().fit(model, nn.BinaryCrossEntropy(), batches, 1, progress=False)
+    other.load_state_dict(as_arrays(model))
+    assert st.predict(other, x).probabilities.allclose(model(x).sigmoid().detach())
+
+
+@pytest.mark.parametrize(("norm", "said"), [(3.0, "outside the ball"), (0.999999, "rim=0.999999")])
+def test_points_that_loading_would_move_are_neither_loaded_nor_saved(norm, said, tmp_path):
+    table = nn.PoincareEmbedding(1, 2)
+    before = table.weight.tolist()
+    table.save(tmp_path / "table")
+    with pytest.raises(st.InvalidArgument, match=said):
+        table.load_state_dict({"poincare_embedding::weight": [[norm, 0]]})
+
+    table.weight.data.copy_(st.Tensor([[norm, 0]]))
+    with pytest.raises(st.InvalidArgument, match=said):
+        table.save(tmp_path / "table")
+    assert nn.open(tmp_path / "table").weight.tolist() == before
+
+
+@pytest.mark.parametrize("writer", ["save", "checkpoint"])
+def test_a_diverged_model_replaces_no_file(writer, tmp_path):
+    model, path = nn.Linear(1, 1), tmp_path / "net"
+    write = model.save if writer == "save" else lambda to: st.ModuleTrainer().checkpoint(to, model)
+    write(path)
+    model.bias.data.fill_(float("inf"))
+    with pytest.raises(st.InvalidArgument, match="non-finite.*not written"):
+        write(path)
+    assert nn.open(path).weight.tolist() == model.weight.tolist()
+
+
+def test_a_table_with_new_rows_keeps_its_curvature():
+    old, new = nn.PoincareEmbedding(2, 2, curvature=-0.25).weight.detach(), st.zeros(1, 2)
+    for parts in [old, new], [new, new, old], [old, new, old]:
+        assert nn.PoincareEmbedding.from_pretrained(st.cat(parts)).curvature() == -0.25
+    with pytest.raises(st.InvalidArgument, match="outside the ball"):
+        nn.PoincareMLR(2, 2, curvature=-0.25)(st.cat([old, new + 3]))
 
 
 def test_a_part_of_a_file_is_loaded_by_its_prefix(tmp_path):

@@ -98,7 +98,7 @@ def layer_and_input(name, change):
     given = required | BASE.get(name, {}) | change
     arguments = {key: value() if callable(value) else value for key, value in given.items()}
     layer = getattr(nn, name)(**arguments).eval()
-    state = layer.state_dict()
+    state = dict([*layer.named_parameters(), *layer.named_buffers()])
     for seed, (key, value) in enumerate(state.items()):
         uniform = st.Tensor.rand(*value.shape(), seed=seed)
         state[key] = uniform if key.startswith("running_var") else (uniform - 0.4) * 0.2
@@ -150,20 +150,25 @@ def test_every_setting_is_stored_opened_and_pickled(name, change, tmp_path):
 
 
 @pytest.mark.parametrize(("name", "change"), CASES)
-def test_loading_warns_exactly_if_the_same_weights_give_other_outputs(name, change, tmp_path):
+def test_loading_refuses_exactly_if_the_same_weights_give_other_outputs(name, change, tmp_path):
     saved, x = layer_and_input(name, change)
     saved.save(tmp_path / "model")
     layer, own_x = layer_and_input(name, {})
     own_x = own_x if "curvature" in change else x
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
-        try:
-            layer.load(tmp_path / "model")
-        except st.InvalidArgument:  # names, shapes or curvatures of the weights
-            assert change
-            return
-    differs = output_of(layer, own_x).tolist() != output_of(saved, x).tolist()
-    assert len(caught) == differs, [str(w.message) for w in caught]
+    try:
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore", st.ModelWarning)
+            report = layer.load(tmp_path / "model", strict=False)
+    except st.InvalidArgument:  # names, shapes or curvatures of the weights
+        report = None
+
+    fits = report is not None and not report.missing and not report.unexpected
+    if fits and output_of(layer, own_x).tolist() == output_of(saved, x).tolist():
+        layer.load(tmp_path / "model")
+        return
+    assert change
+    with pytest.raises(st.InvalidArgument):
+        layer.load(tmp_path / "model")
 
 
 def shared_models():
@@ -261,7 +266,7 @@ def test_the_maps_of_a_ball_are_opened_as_built_in_layers(curvature, tmp_path):
     assert nn.open(path)[0](x * 1e9).allclose(ball.expmap0(x * 1e9))
 
     model.load(path)
-    with pytest.warns(RuntimeWarning, match='"expmap0", but was saved with method="logmap0"'):
+    with pytest.raises(st.InvalidArgument, match='"expmap0", but was saved with method="logmap0"'):
         nn.Sequential(ball.expmap0, model[1], ball.expmap0).load(path)
     for function in st.PoincareBall(curvature, 0.9).expmap0, ball.project:
         nn.Sequential(function).save(path)
@@ -367,13 +372,21 @@ def first():
             nn.Sequential(first(), projector(2)),
             nn.Sequential(first(), projector(1), nn.Tanh()),
             {},
-            "scale=2",
+            r"applies \[Linear, ZSpaceProjector, Tanh\], but was saved as \[Linear, ZSpaceProjector\]",
         ),
         (
             nn.Sequential(first(), nn.Relu()),
             nn.Sequential(first(), nn.Relu(), nn.Softmax()),
             {},
-            None,
+            "Relu, Softmax",
+        ),
+        (nn.Sequential(first(), nn.Relu()), first(), {}, r"saved as \[Linear, Relu\]"),
+        (nn.Sequential(nn.Sequential(first()), nn.Dropout()), first(), {}, None),
+        (
+            nn.Sequential(first(), nn.Linear(2, 2)),
+            nn.Sequential(nn.Linear(2, 2), first()),
+            {},
+            "in the place of the saved 'first::weight'",
         ),
         (nn.Sequential(first(), abs), nn.Sequential(first(), nn.Relu()), {}, None),
         (
@@ -409,21 +422,26 @@ def test_layers_are_paired_by_their_weights_or_their_place(saved, own, options, 
     if said is None:
         own.load(tmp_path / "model", **options)
         return
-    with pytest.warns(RuntimeWarning, match=said) as caught:
+    before = [parameter.tolist() for parameter in own.parameters()]
+    with pytest.raises(st.InvalidArgument, match=said):
         own.load(tmp_path / "model", **options)
-    assert len(caught) == 1
+    assert [parameter.tolist() for parameter in own.parameters()] == before
 
 
-@pytest.mark.parametrize("wrap", [lambda head: head, nn.Sequential])
-def test_the_layers_before_a_new_head_may_differ(wrap, tmp_path):
-    def model(activation, *head):
-        return nn.Sequential(first(), activation, nn.Linear(2, 2, "second"), *head)
+def test_without_strict_the_layers_may_differ_and_those_with_weights_get_a_warning(tmp_path):
+    nn.Sequential(nn.LayerNorm(2), nn.Relu()).save(path := tmp_path / "model")
+    assert nn.Sequential(nn.LayerNorm(2), nn.Tanh()).load(path, strict=False).missing == []
+    with pytest.warns(st.ModelWarning, match="LayerNorm has eps=0.5"):
+        nn.LayerNorm(2, 0.5).load(path, strict=False)
 
-    model(nn.Relu(), nn.Relu(), nn.Linear(2, 5, "head")).save(path := tmp_path / "model")
-    head = st.PoincareBall().expmap0, wrap(nn.PoincareMLR(2, 3))
-    assert len(model(nn.Relu(), *head).load(path, strict=False).missing) == 2
-    with pytest.warns(RuntimeWarning, match=r"': Tanh '1' was saved as Relu\. "):
-        model(nn.Tanh(), *head).load(path, strict=False)
+
+def test_an_opened_model_keeps_its_frozen_parameters_and_a_loaded_one_its_own(tmp_path):
+    model, other = (nn.Sequential(first(), nn.Linear(2, 2)) for _ in range(2))
+    model[0].weight.requires_grad_(False)
+    model.save(path := tmp_path / "model")
+    other.load(path)
+    assert [p.requires_grad for p in nn.open(path).parameters()] == [False, True, True, True]
+    assert all(p.requires_grad for p in other.parameters())
 
 
 def test_a_checkpoint_is_opened_and_compared(tmp_path):
@@ -438,7 +456,7 @@ def test_a_checkpoint_is_opened_and_compared(tmp_path):
     assert nn.open(path)(x).tolist() == model(x).tolist()
 
     other, trainer = training(1.0)
-    with pytest.warns(RuntimeWarning, match=r"^\[resume\] .*saved with scale=0.5"):
+    with pytest.raises(st.InvalidArgument, match=r"^\[resume\] .*saved with scale=0.5"):
         trainer.resume(path, other)
 
 
@@ -501,13 +519,14 @@ def test_a_damaged_or_absurd_description_is_refused(damage, said, tmp_path):
         nn.open(with_description(path, description))
 
 
-def test_weights_load_with_a_warning_if_their_description_cannot_be_read(tmp_path):
+def test_weights_load_only_without_strict_if_their_description_cannot_be_read(tmp_path):
     nn.Linear(2, 2).save(path := tmp_path / "model")
     for description, said in ("{", "syntax error"), ({"version": 2}, "needs a later release"):
         with pytest.raises(st.FormatError, match=said):
             nn.open(with_description(path, description))
-        with pytest.warns(RuntimeWarning, match=f"not compared.*{said}"):
+        with pytest.raises(st.FormatError, match=f"{said}.*strict=False"):
             nn.Linear(2, 2).load(path)
+        assert nn.Linear(2, 2).load(path, strict=False).missing == []
 
 
 def test_collecting_the_object_of_a_part_leaves_the_model_whole(tmp_path):

@@ -74,7 +74,7 @@ def test_a_loaded_layer_equals_the_saved_one(name, outputs, tmp_path):
 @pytest.mark.parametrize("name", LAYERS)
 def test_each_parameter_that_was_left_out_is_an_error(name, tmp_path):
     make, *inputs = LAYERS[name]
-    state = make(4).state_dict()
+    state = {key: x for key, x in make(4).state_dict().items() if not key.endswith("::curvature")}
     for left_out, _ in make(4).named_parameters():
         layer = skipped(make, 4)
         if others := {key: value for key, value in state.items() if key != left_out}:
