@@ -17,7 +17,7 @@ from typing_extensions import Self
 from spiraltorch._copies import (
     _copy_parameter as __deepcopy__,
     _copy_table_model as __copy__,
-    _reduce_module as __reduce_ex__
+    _reduce_parameter as __reduce_ex__
 )
 import spiraltorch._device_name
 from spiraltorch._pytorch_names import Size

@@ -56,25 +56,31 @@ StateFacts::StateFacts(const Module& module, const NamedParameters& named) {
 
   // A key for plain logits would appear in the state of almost every model during its training.
   if (stated_scores(module) == kIndependentLogits) is_independent_ = true;
+
+  // A module's own tensor keeps its name.
+  for (const auto& [name, parameter] : named) taken_.insert(name);
+  for (const auto& [name, buffer] : module.named_buffers()) taken_.insert(name);
 }
 
 void StateFacts::add_to(StateDict& state) const {
   const TensorOptions beside{.device = state.empty() ? DeviceId{} : state.front().second.device()};
   for (const auto& [key, curvature] : curvatures_) {
-    state.emplace_back(key, Tensor::full(1, 1, curvature, beside));
+    if (has(key)) state.emplace_back(key, Tensor::full(1, 1, curvature, beside));
   }
-  if (is_independent_) state.emplace_back(kIndependentKey, Tensor::full(1, 1, 1.0, beside));
+  if (is_independent_ && has(kIndependentKey)) {
+    state.emplace_back(kIndependentKey, Tensor::full(1, 1, 1.0, beside));
+  }
 }
 
 bool StateFacts::has(std::string_view name) const {
-  return name == kIndependentKey || curvatures_.contains(name);
+  return (name == kIndependentKey || curvatures_.contains(name)) && !taken_.contains(name);
 }
 
 void StateFacts::read(std::string_view op, std::string_view name, const Tensor& value) {
   check_same_shape(op, name, value.shape(), {1, 1});
   const double stored = value.item();
   if (name == kIndependentKey) {
-    is_independent_ = stored > 0.5;
+    is_independent_ = stored != 0.0;
     return;
   }
 

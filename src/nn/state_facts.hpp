@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -30,6 +31,7 @@ class StateFacts {
 
  private:
   std::map<std::string, double, std::less<>> curvatures_;
+  std::set<std::string, std::less<>> taken_;
   std::optional<bool> is_independent_;
 };
 

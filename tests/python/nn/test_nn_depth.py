@@ -42,7 +42,7 @@ def test_a_new_lorentz_layer_maps_the_origin_to_the_origin():
 @pytest.mark.parametrize("name", ["LorentzMLR", "PoincareMLR", "PoincareFC"])
 def test_weights_of_zero_are_trained(name):
     layer, x = getattr(nn, name)(32, 4), points_for(name)
-    layer.load_state_dict({key: value * 0 for key, value in layer.state_dict().items()})
+    layer.load_state_dict({key: value.detach() * 0 for key, value in layer.named_parameters()})
     labels, loss = st.Tensor([[float(i % 4)] for i in range(8)]), nn.CrossEntropy()
     optimizer = st.optim.SGD(layer.parameters(), lr=0.1)
     loss(layer(x), labels).backward()

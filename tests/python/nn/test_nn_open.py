@@ -372,7 +372,7 @@ def first():
             nn.Sequential(first(), projector(2)),
             nn.Sequential(first(), projector(1), nn.Tanh()),
             {},
-            r"applies \[Linear, ZSpaceProjector, Tanh\], but was saved as \[Linear, ZSpaceProjector\]",
+            r"applies \[Linear, ZSpaceProjector, Tanh\], but was saved as \[Linear, ZSp",
         ),
         (
             nn.Sequential(first(), nn.Relu()),

@@ -199,7 +199,9 @@ def test_the_opened_model_has_the_same_outputs_and_names(case, tmp_path):
         assert values(found) == values(expected) and structure(found) == structure(expected)
 
     assert list(opened.state_dict()) == list(model.state_dict())
-    assert set(st.load_safetensors(tmp_path / "model")) == set(model.state_dict())
+    assert set(st.load_safetensors(tmp_path / "model")) == {
+        key for key in model.state_dict() if not key.endswith("::curvature")
+    }
     assert [p.manifold for p in opened.parameters()] == [p.manifold for p in model.parameters()]
     del expected, found  # their graphs hold the weights
     model.load(tmp_path / "model")
@@ -227,7 +229,9 @@ def test_the_opened_model_is_saved_and_copied(case, twin, tmp_path):
     other = twin(opened) if twin else nn.open(tmp_path / "again")
     before = values(opened(*inputs(4)))
     assert values(other(*inputs(4))) == before and repr(other) == repr(opened)
-    other.load_state_dict({name: 0.5 * x for name, x in other.state_dict().items()})
+    other.load_state_dict(
+        {k: 0.5 * x for k, x in other.state_dict().items() if "::curvature" not in k}
+    )
     assert values(opened(*inputs(4))) == before
     opened.load_state_dict(other.state_dict())
     assert values(opened(*inputs(4))) == values(other(*inputs(4)))
@@ -595,10 +599,10 @@ def test_load_compares_recordings_and_the_layers_in_them(tmp_path):
         return Model(lambda m, x: m.f(x * m.w) * factor, w=weights(1, 4), f=activation())
 
     opened = shipped(model(2, nn.Relu), path := tmp_path / "model", features(2))
-    with pytest.warns(RuntimeWarning, match="Tanh 'f' was saved as Relu"):
+    with pytest.raises(st.InvalidArgument, match="Tanh 'f' was saved as Relu"):
         model(2, nn.Tanh).load(path)
     model(3, nn.Relu).save(path, example=features(2))
-    with pytest.warns(RuntimeWarning, match="saved with another forward"):
+    with pytest.raises(st.InvalidArgument, match="saved with another forward"):
         opened.load(path)
 
 

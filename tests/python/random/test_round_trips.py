@@ -47,7 +47,8 @@ OTHERWISE |= {"_Comparison", "_IndexData", "_TensorData"}
 # Objects with state or resources. All others are plain data.
 NOT_PICKLED = """CallProgress Communicator DataIterator FitState KVCache Metric
 ModuleTrainer ParamGroup ProgressScope Scope Server ShardedEmbedding ShardedHierarchy
-SpiralDifferentialTrace SpiralSession Table TableFit TextEncoder _ProgressLine skip_init"""
+SpiralDifferentialTrace SpiralSession Table TableFit TextEncoder _ProgressLine _ReadLock
+skip_init"""
 
 
 def test_every_plain_result_can_be_pickled():

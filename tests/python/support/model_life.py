@@ -230,7 +230,8 @@ class Life:
     def resume(self):
         """Continues with the same layers, modes and frozen parts, and nothing else of the run."""
         self.model = copy.deepcopy(self.model)
-        self.model.load_state_dict({k: v * 0.5 for k, v in self.model.state_dict().items()})
+        state = self.model.state_dict()
+        self.model.load_state_dict({k: v * 0.5 for k, v in state.items() if "::curvature" not in k})
         self.model.set_metadata("table", "")
         st.manual_seed(12345)
         self.new_trainer()

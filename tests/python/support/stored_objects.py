@@ -247,6 +247,7 @@ def loaded(thing, path):
     if not isinstance(thing, core.Module):
         return type(thing).load(path)
     other = pickle.loads(pickle.dumps(thing))
-    other.load_state_dict({name: value * 0 for name, value in other.state_dict().items()})
+    tensors = [*other.named_parameters(), *other.named_buffers()]
+    other.load_state_dict({name: value.detach() * 0 for name, value in tensors})
     other.load(path)
     return other

@@ -65,6 +65,7 @@ TEST_CASE("a deep copy has the state of its original, and shares nothing with it
   CHECK((*copy)(ids).data() == before);
 
   StateDict halved = copy->state_dict();
+  std::erase_if(halved, [](const auto& entry) { return entry.first.ends_with("::curvature"); });
   for (auto& [name, value] : halved) value *= 0.5;
   copy->load_state_dict(halved);
   CHECK((*copy)(ids).data() != before);
