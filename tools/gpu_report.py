@@ -53,7 +53,7 @@ BENCHMARKS = {  # the program with its arguments, and what it needs beside PyTor
 # With -v, a failed test is named at once, before a later one can crash or hang.
 PYTEST = [sys.executable, "-m", "pytest", "-v", "-rfEs", "--tb=short", "-p", "no:cacheprovider"]
 TORCH_TESTS = {  # the files in tests/python/bridges, and the number of processes that share them
-    "`test_torch_cuda.py`": (["test_torch_cuda.py"], 14),
+    "`test_torch_cuda.py`": (["test_torch_cuda.py", "test_torch_cuda_or_cpu.py"], 14),
     "layers for PyTorch under stress": (
         [f"test_torch_cuda_{x}.py" for x in ("sums", "graphs", "blocks", "masks", "threads")],
         6,

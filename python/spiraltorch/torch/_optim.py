@@ -83,7 +83,7 @@ class _Riemannian(torch.optim.Optimizer):
         if curvatures:
             self._prepare(curvatures)
             self._step_euclidean([x for _, x in found if id(x) not in ids])
-        if not any(map(_is_outside_its_ball, points)):
+        if not _has_point_outside(points):
             return ids
 
         for curvature, value, state in former:
@@ -207,10 +207,20 @@ def _curvatures_of(manifold: Any) -> list[torch.Tensor]:
     return [x for x in tensors if x is not None and x.requires_grad]
 
 
-def _is_outside_its_ball(x: Any) -> bool:
+def _is_outside_its_ball(x: Any) -> torch.Tensor:
+    kappa = x.manifold.c if hasattr(x.manifold, "c") else -x.manifold.curvature
+    is_outside: torch.Tensor = (x.square().sum(-1) * kappa >= 1).any()
+    return is_outside
+
+
+def _has_point_outside(parameters: list[Any]) -> bool:
+    """Whether any of these points lies outside its ball. All GPUs' answers are read at once."""
     with torch.no_grad():
-        kappa = x.manifold.c if hasattr(x.manifold, "c") else -x.manifold.curvature
-        return bool((x.square().sum(-1) * kappa >= 1).any())
+        answers = [_is_outside_its_ball(x) for x in parameters]
+    on_gpus = [x for x in answers if not x.is_cpu]
+    if any(x for x in answers if x.is_cpu):
+        return True
+    return bool(on_gpus and torch.stack([x.to(on_gpus[0].device) for x in on_gpus]).any())
 
 
 def _check_gradient(gradient: torch.Tensor) -> None:

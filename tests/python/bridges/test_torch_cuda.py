@@ -1,11 +1,13 @@
-"""PyTorch, CuPy and JAX on a real NVIDIA GPU. test_gpu_exchange.py emulates one."""
+"""PyTorch, CuPy and JAX on a real NVIDIA GPU.
+
+test_gpu_exchange.py and test_torch_emulated.py emulate one, and the second runs the same `checks`.
+A test that needs a GPU only as its device belongs in test_torch_cuda_or_cpu.py.
+"""
 
 import copy
 import gc
 import random
-import shutil
 
-import numpy as np
 import pytest
 
 import spiraltorch as st
@@ -18,6 +20,8 @@ import torch_attention_checks  # noqa: E402
 import torch_gpu_checks as checks  # noqa: E402
 import torch_mode_table as table  # noqa: E402
 from torch_cases import CASES, outcome  # noqa: E402
+from torch_gpu_counts import check_waits_of_a_step  # noqa: E402
+from torch_gpu_models import gradients_of, model_and_loss, network_of_layers  # noqa: E402
 
 import spiraltorch.torch as hyperbolic  # noqa: E402
 
@@ -30,29 +34,6 @@ pytestmark = pytest.mark.filterwarnings("ignore:Attempting to run cuBLAS")
 def delay(cycles=2_000_000):
     """Keeps the current stream busy, so that work without an ordering overtakes it."""
     torch.cuda._sleep(cycles)
-
-
-def test_pytorch_shares_memory_both_ways():
-    x = torch.randn(5, 8, device="cuda")
-    ours = st.Tensor.from_dlpack(x)
-    assert ours.device == "cuda" and torch.from_dlpack(ours).data_ptr() == x.data_ptr()
-    x.add_(1)
-    assert ours.tolist() == x.tolist()
-    own = st.Tensor.ones(2, 3, device="cuda")
-    torch.from_dlpack(own).mul_(3)
-    assert own.sum().item() == 18
-    assert np.array_equal(np.from_dlpack(own, device="cpu"), np.full((2, 3), 3))
-
-
-@pytest.mark.parametrize(
-    "dtype", ["float16", "bfloat16", "float32", "float64", "int8", "int64", "uint8", "bool"]
-)
-def test_other_types_and_layouts_are_converted_on_the_gpu(dtype):
-    x = (torch.randn(33, 70, device="cuda") * 40).to(getattr(torch, dtype))
-    for view in (x, x.mT, x[1:, 3::2], x[3], x[:1].expand(4, -1), x[:0]):
-        ours = st.Tensor(view)
-        assert ours.device == "cuda"
-        assert torch.equal(torch.from_dlpack(ours), torch.atleast_2d(view).float())
 
 
 def test_cupy_shares_memory_both_ways():
@@ -77,12 +58,6 @@ def test_jax_shares_memory_both_ways(monkeypatch):
     assert (values == expected[0]).all() and (columns == expected[1]).all()
     st.Tensor(x).fill_(0.0)  # a copy: JAX's arrays are immutable
     assert x.any()
-
-
-def test_the_geometry_takes_gpu_arrays():
-    x = torch.rand(100, 5, device="cuda") / 3
-    found = torch.from_dlpack(st.PoincareBall().dist(x, torch.zeros_like(x)))
-    torch.testing.assert_close(found[:, 0], 2 * x.norm(dim=1).atanh())
 
 
 def test_side_streams_and_early_frees():
@@ -139,46 +114,10 @@ def test_operations_and_gradients_are_those_of_the_formulas(kind, name, learnabl
         torch.testing.assert_close(found, expected, rtol=tolerance, atol=tolerance)
 
 
-@pytest.mark.parametrize("shape", [(1, 7), (3, 50_001), (64, 4096), (5, 3, 999)], ids=str)
-@pytest.mark.parametrize("dtype", [torch.float32, torch.float16, torch.bfloat16])
-def test_topk_equals_pytorchs(shape, dtype):
-    x = torch.randn(shape, device="cuda").to(dtype)
-    x[..., 2] = torch.nan
-    for view, largest in ((x, True), (x, False), (x[..., 1:], True)):
-        found, expected = (f(view, 5, largest=largest) for f in (hyperbolic.topk, torch.topk))
-        torch.testing.assert_close(found.values, expected.values, rtol=0, atol=0, equal_nan=True)
-        torch.testing.assert_close(view.gather(-1, found.indices), found.values, equal_nan=True)
-
-
-@pytest.mark.parametrize("cols, k", [(50_257, 5_000), (1_000_000, 2_048), (4_096, 300)])
-@pytest.mark.parametrize("dtype", [torch.float16, torch.bfloat16])
-def test_topk_orders_the_ties_of_half_precision_by_index(cols, k, dtype):
-    x = torch.randn(4, cols, device="cuda").to(dtype)
-    x[1], x[2, ::7], x[3] = x[1].round(), torch.nan, 1
-    for largest in (True, False):
-        expected = x.cpu().float().sort(descending=largest, stable=True).indices[:, :k]
-        assert torch.equal(hyperbolic.topk(x, k, largest=largest).indices.cpu(), expected)
-
-
-def model_and_step(kind, learnable=False):
-    torch.manual_seed(0)
-    space = kind(learnable=learnable).cuda()
-    layer = torch.nn.Linear(16, 8).cuda()
-    points = hyperbolic.ManifoldParameter(torch.randn(10, 8, device="cuda") / 9, space)
-    x = torch.randn(32, 16, device="cuda")
-
-    def loss():
-        places = space.geodesic(space.expmap0(layer(x)), space.gyromidpoint(points), 0.25)
-        distances = space.dist(places[:, None], points) + space.dist_matrix(places, points)
-        return hyperbolic.topk(distances, 3, largest=False).values.mean()
-
-    return [points, *layer.parameters(), *space.parameters()], loss
-
-
 @pytest.mark.parametrize("kind", [hyperbolic.PoincareBall, hyperbolic.Lorentz])
 @pytest.mark.parametrize("learnable", [False, True])
-def test_a_training_step_waits_for_nothing(kind, learnable):
-    parameters, loss = model_and_step(kind, learnable)
+def test_a_training_step_waits_only_to_check_a_learnable_ball(kind, learnable):
+    parameters, loss = model_and_loss(kind, "cuda", learnable)
     optimizer = hyperbolic.RiemannianAdam(parameters, lr=0.01)
     stream, losses = torch.cuda.Stream(), []
     torch.cuda.synchronize()
@@ -189,13 +128,19 @@ def test_a_training_step_waits_for_nothing(kind, learnable):
             optimizer.zero_grad()
             losses.append(loss())
             losses[-1].backward()
+            is_busy_before_the_step = not stream.query()
             optimizer.step()
-        assert not stream.query()
+        assert is_busy_before_the_step
+        assert (learnable and kind is hyperbolic.PoincareBall) or not stream.query()
         assert losses[-1].item() < losses[0].item()
 
 
+def test_a_step_reads_from_the_gpu_at_most_once():
+    check_waits_of_a_step(GPU)
+
+
 def test_a_cuda_graph_replays_forward_and_backward():
-    parameters, loss = model_and_step(hyperbolic.PoincareBall)
+    parameters, loss = model_and_loss(hyperbolic.PoincareBall, "cuda")
     stream, graph = torch.cuda.Stream(), torch.cuda.CUDAGraph()
     torch.cuda.synchronize()
     with torch.cuda.stream(stream):
@@ -206,30 +151,6 @@ def test_a_cuda_graph_replays_forward_and_backward():
         parameters[0].mul_(2)
     graph.replay()
     torch.testing.assert_close(replayed, torch.autograd.grad(loss(), parameters))
-
-
-@pytest.mark.filterwarnings("ignore")  # of PyTorch about its own
-@pytest.mark.skipif(shutil.which("cc") is None, reason="torch.compile needs a C compiler")
-@pytest.mark.parametrize("learnable", [False, True])
-def test_a_compiled_model_is_one_graph(learnable):
-    parameters, loss = model_and_step(hyperbolic.PoincareBall, learnable)
-    torch.compiler.reset()
-    results = [f() for f in (loss, torch.compile(loss, fullgraph=True))]
-    eager, compiled = (torch.autograd.grad(result, parameters) for result in results)
-    torch.testing.assert_close((results[1], compiled), (results[0], eager), rtol=1e-3, atol=1e-4)
-
-
-def test_autocast_and_results_that_are_changed_in_place():
-    ball, layer = hyperbolic.PoincareBall(), torch.nn.Linear(3, 3).cuda()
-    with torch.autocast("cuda", dtype=torch.float16):
-        v = layer(torch.randn(9, 3, device="cuda"))
-        y = ball.expmap0(v)
-    assert v.dtype is torch.float16 and y.dtype is torch.float32
-    torch.testing.assert_close(y.norm(dim=1), v.float().norm(dim=1).tanh())
-    y.mul_(2).sum().backward()
-    assert layer.weight.grad.any()
-    with pytest.raises(st.DeviceError, match="got tensors on cuda:0 and cpu"):
-        ball.dist(y, y.cpu())
 
 
 # The layers' kernels
@@ -315,31 +236,11 @@ def test_attention_in_float64_of_a_language_model_keeps_no_scores():
     torch_attention_checks.check_float64_keeps_no_scores(GPU, (16, 12, 1024, 64))
 
 
-def test_a_long_sequence_with_an_attention_sink(tokens=16_384):
-    """Most of each query's weight lies on the first key, and all queries get the same gradient."""
-    torch.manual_seed(0)
-    layer = hyperbolic.nn.LorentzMultiheadAttention(16, 1)
-    x = hyperbolic.nn.add_time(0.4 * torch.randn(1, tokens, 16, device="cuda"))
-    bias = torch.zeros(1, tokens, device="cuda")
-    bias[0, 0] = 12
-    grad_output = torch.randn(17, device="cuda").expand_as(x)
-    found = checks.attention_gradients(layer, x, grad_output, GPU.autocast, key_padding_mask=bias)
-    expected = checks.attention_gradients(layer, x, grad_output.double(), key_padding_mask=bias)
-    assert checks.relative_error(found, expected) < 0.05
-
-
 @pytest.mark.filterwarnings("ignore")  # of PyTorch about its own
 @pytest.mark.parametrize(("name", "mode"), table.CELLS, ids=str)
 def test_a_layer_in_a_pair_of_modes_equals_float64(name, mode):
     with torch.backends.cudnn.flags(enabled=True, allow_tf32=False):
         table.check_cell(name, mode, GPU)
-
-
-def test_an_embedding_takes_the_indices_of_its_rows():
-    hierarchy = st.Hierarchy.from_edges([("dog", "mammal"), ("cat", "mammal")])
-    layer = hierarchy.embed(dim=2).to_torch()
-    expected = layer(layer.rows(["cat", "dog"]))
-    assert torch.equal(layer.cuda()(layer.rows(["cat", "dog"])).cpu(), expected)
 
 
 @pytest.mark.parametrize("kind", checks.MANIFOLDS)
@@ -361,17 +262,6 @@ def test_centroids_by_a_matrix(size):
 
 def test_cones_of_all_pairs():
     checks.check_cones_of_all_pairs(GPU, 200, 70)
-
-
-@pytest.mark.parametrize("name", ["LorentzAvgPool1d", "LorentzAvgPool2d"])
-def test_the_formula_of_pooling_with_padding(name):
-    """Float64 has no kernel. PyTorch's own pooling has a wrong gradient for such an input."""
-    row = checks.layer(name, "point:bll", 3, 2, 1)
-    model, inputs = checks.Model(row, learnable=True), [torch.randn(4, 16, 16, 8)]
-    found, expected = (
-        checks.results_of(model, inputs, on, torch.float64) for on in ("cuda", "cpu")
-    )
-    torch.testing.assert_close(found, expected)
 
 
 def test_a_profiler_tells_the_kernels_apart():
@@ -398,29 +288,9 @@ def test_tensors_may_change_before_the_backward_pass():
     checks.check_tensors_may_change_before_the_backward_pass(GPU)
 
 
-def network_of_layers():
-    """Returns a model with most of the kernels, and its input."""
-    torch.manual_seed(0)
-    nn, space = hyperbolic.nn, hyperbolic.Lorentz(learnable=True)
-    model = torch.nn.Sequential(
-        nn.LorentzConv1d(8, 64, 3, manifold=space),
-        nn.LorentzBatchNorm(64, manifold=space),
-        nn.LorentzAvgPool1d(2, manifold=space),
-        nn.LorentzTransformerEncoderLayer(64, 2, 96, 0.0, "gelu", norm_first=True, manifold=space),
-        nn.LorentzMLR(64, 30, manifold=space),
-    )
-    return model.cuda(), nn.add_time(torch.randn(4, 34, 8, device="cuda"))
-
-
-def gradients_of(model, x, is_half, call=None):
-    with torch.autocast("cuda", torch.bfloat16, enabled=is_half, cache_enabled=False):
-        loss = (call or model)(x).sin().sum()
-    return torch.autograd.grad(loss, list(model.parameters()))
-
-
 @pytest.mark.parametrize("is_half", [False, True])
 def test_layers_run_on_another_stream_and_in_a_cuda_graph(is_half):
-    model, x = network_of_layers()
+    model, x = network_of_layers("cuda")
     expected = gradients_of(copy.deepcopy(model), x, is_half)
     stream, graph, own = torch.cuda.Stream(), torch.cuda.CUDAGraph(), torch.zeros_like(x)
     torch.cuda.synchronize()
@@ -436,19 +306,9 @@ def test_layers_run_on_another_stream_and_in_a_cuda_graph(is_half):
 
 @pytest.mark.parametrize("is_half", [False, True])
 def test_the_replicas_of_data_parallel_train_the_curvature(is_half):
-    model, x = network_of_layers()
+    model, x = network_of_layers("cuda")
     model[1].eval()  # each replica would have the statistics of its own part
     devices = [0, torch.cuda.device_count() - 1]
     parallel = torch.nn.DataParallel(model, devices)
     found, expected = (gradients_of(model, x, is_half, call) for call in (parallel, model))
-    assert checks.relative_error(found, expected) < (0.05 if is_half else 5e-3)
-
-
-@pytest.mark.filterwarnings("ignore")  # of PyTorch about its own
-@pytest.mark.parametrize("is_half", [False, True])
-def test_compiled_layers_are_one_graph(is_half):
-    model, x = network_of_layers()
-    torch.compiler.reset()
-    compiled = torch.compile(model, backend="aot_eager", fullgraph=True)
-    found, expected = (gradients_of(model, x, is_half, call) for call in (compiled, model))
     assert checks.relative_error(found, expected) < (0.05 if is_half else 5e-3)

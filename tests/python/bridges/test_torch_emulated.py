@@ -126,7 +126,7 @@ torch.use_deterministic_algorithms(True)  # fills new memory with NaN
 print("true")
 """
 LAYERS = """
-from torch_gpu_counts import check_captures, check_counts
+from torch_gpu_counts import check_captures, check_counts, check_waits_of_a_step
 
 for name in LAYERS:
     check_layer(gpu, name)
@@ -148,6 +148,7 @@ check_adam(gpu, learnable=True)
 check_a_step_may_change_the_curvature_before_the_backward_pass(gpu)
 check_tensors_may_change_before_the_backward_pass(gpu)
 check_counts(gpu)
+check_waits_of_a_step(gpu)
 check_captures(gpu, may_load=True)
 """
 TYPES = """

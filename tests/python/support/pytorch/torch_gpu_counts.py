@@ -11,7 +11,7 @@ from torch.utils._python_dispatch import TorchDispatchMode
 from torch_deployment_rows import Model
 from torch_layers import LAYERS
 
-from spiraltorch.torch import _internals
+from spiraltorch.torch import Lorentz, ManifoldParameter, PoincareBall, RiemannianSGD, _internals
 from spiraltorch.torch._fused.attention import half_formula
 from spiraltorch.torch._launch.gpu import _source_of, launchers
 
@@ -85,6 +85,19 @@ def counting_launches(launches):
         yield
 
 
+@contextlib.contextmanager
+def counting_waits():
+    """Gives a list that receives the calls which read a tensor's values."""
+    waits = []
+
+    def counting(method):
+        return lambda *given, **options: waits.append(method) or method(*given, **options)
+
+    methods = {key: counting(getattr(torch.Tensor, key)) for key in WAITING}
+    with mock.patch.multiple(torch.Tensor, **methods):
+        yield waits
+
+
 def counts_of(gpu, name, is_half):
     """Returns the launches, with one for each operation of PyTorch that computes, and the waits.
     They are counted in a second call, because the first one checks its points."""
@@ -100,15 +113,9 @@ def counts_of(gpu, name, is_half):
         found = (gpu.autocast(model.part) if is_half else model.part)(*operands)
         return found[0] if isinstance(found, tuple) else found
 
-    waits = []
-
-    def counting(method):
-        return lambda *given, **options: waits.append(method) or method(*given, **options)
-
-    methods = {key: counting(getattr(torch.Tensor, key)) for key in WAITING}
     with gpu.kernels() as launches:
         grad_output = torch.ones_like(result())
-        with mock.patch.multiple(torch.Tensor, **methods), counting_launches(launches):
+        with counting_waits() as waits, counting_launches(launches):
             torch.autograd.grad(result(), leaves, grad_output, allow_unused=True)
     return len(launches), len(waits)
 
@@ -119,6 +126,21 @@ def check_counts(gpu):
             launches, waits = counts_of(gpu, name, is_half)
             assert 0 < launches <= most_launches[is_half], (name, is_half, launches)
             assert waits == expected_waits, (name, is_half, waits)
+
+
+def check_waits_of_a_step(gpu):
+    """One read checks all points of all learnable balls, and other manifolds need none."""
+    for kind, learnable in itertools.product((Lorentz, PoincareBall), (False, True)):
+        spaces = torch.nn.ModuleList(kind(learnable=learnable) for _ in range(2)).to(gpu.device)
+        start = torch.full((3, 4), 0.1, device=gpu.device)
+        points = [ManifoldParameter(start.clone(), space) for space in (*spaces, *spaces)]
+        parameters = [*points, *spaces.parameters()]
+        for x in parameters:
+            x.grad = torch.ones_like(x)
+        optimizer = RiemannianSGD(parameters, lr=0.01)
+        with gpu.kernels(), counting_waits() as waits:
+            optimizer.step()
+        assert len(waits) == (learnable and kind is PoincareBall), (kind, learnable, waits)
 
 
 def check_captures(gpu, may_load):
