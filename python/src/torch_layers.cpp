@@ -213,6 +213,7 @@ st::detail::HyperplaneCall hyperplane_call(Call& in) {
           .gain = in.real("gain"),
           .gain_power = in.real("gain_power"),
           .offsets = in.vector("offset"),
+          .is_bias = in.flag("is_bias"),
           .saved = in.vector<double>("saved")};
 }
 

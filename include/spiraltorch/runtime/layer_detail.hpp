@@ -141,6 +141,9 @@ struct HyperplaneCall {
   double gain = 1.0;
   double gain_power = 0.0;
   const float* offsets = nullptr;  ///< null for hyperplanes through the origin
+  /// Whether `offsets` has biases b. A hyperplane with the normal z is then at the distance a with
+  /// sinh a = −√κ·`offset_unit`·b/‖z‖, or at 0 if z is zero.
+  bool is_bias = false;
   double* saved = nullptr;
 };
 

@@ -4,7 +4,7 @@
 // `saved` has a column for each hyperplane, then one for each point, and a last one for the layer.
 
 enum RowMap : i32 { kLinear, kBall, kClipped };
-enum PlaneTerm : i32 { kLength, kOffset, kSinh, kCosh, kSlope };
+enum PlaneTerm : i32 { kLength, kGrowth, kSinh, kCosh, kSlope };
 enum PointTerm : i32 { kNorm, kFactor, kTime, kElasticity, kSize };
 enum LayerTerm : i32 { kGain, kGainElasticity, kOffsetUnit };
 
@@ -95,12 +95,13 @@ DEVICE void describe(const Call& c) {
     const i32 j = padded < c.planes ? padded : kIdle;
     const Row<double> z = load<double>(c.weight.row(j));
     const double length = sqrt(dot(z, z));
-    const double offset = root * c.offset_unit * c.offset.at(j);
-    const double sine = sinh(offset), cosine = sqrt(1 + sine * sine);
+    const double position = root * c.offset_unit * c.offset.at(j);
+    const double sine = !c.is_bias ? sinh(position) : length == 0 ? 0 : -position / length;
+    const double cosine = sqrt(1 + sine * sine);
     store_operand(c.half_weight, padded, width, z, -sine / cosine * length, false);
     if (j == kIdle) return;
     c.saved.set(kLength, j, length);
-    c.saved.set(kOffset, j, offset);
+    c.saved.set(kGrowth, j, c.is_bias ? sine / cosine : position);
     c.saved.set(kSinh, j, sine);
     c.saved.set(kCosh, j, cosine);
     c.saved.set(kSlope, j, length == 0 ? 0 : cosine / length);
@@ -262,11 +263,14 @@ DEVICE double plane_gradient(const Call& c, i32 j) {
   if (j == kIdle) return 0;
 
   const double length = c.saved.get(kLength, j), sine = c.saved.get(kSinh, j);
-  const double radial = length == 0 ? 0 : (with_distance - along / length) / length;
-  const double grad_offset = length * (with_tanh * sine - with_time) / c.saved.get(kCosh, j);
+  const double cosine = c.saved.get(kCosh, j), growth = c.saved.get(kGrowth, j);
+  const double by_length = (with_tanh * sine - with_time) / cosine;
+  const double grad_length = with_distance - (c.is_bias ? by_length * growth : 0);
+  const double radial = length == 0 ? 0 : (grad_length - along / length) / length;
+  const double slope = c.is_bias && length != 0 ? -1 / cosine : length;
   store(c.grad_weight.row(j), fused(z, radial, product));
-  c.grad_offset.set_at(j, grad_offset * of_layer(kOffsetUnit));
-  return grad_offset * c.saved.get(kOffset, j) + of_layer(kGainElasticity) * with_distance * length;
+  c.grad_offset.set_at(j, by_length * slope * of_layer(kOffsetUnit));
+  return (by_length * growth + of_layer(kGainElasticity) * with_distance) * length;
 }
 
 template <class Call>

@@ -40,7 +40,7 @@ struct Point {
 };
 struct Plane {
   double length;  // ‖z‖
-  double offset;  // a
+  double growth;  // ∂a/∂log √κ
   double sinh;
   double cosh;
 };
@@ -91,10 +91,22 @@ Point clipped_point(const HyperplaneCall& call) {
   return has_one ? point_at(1, std::sqrt(call.kappa) * call.unit * call.limit) : Point{};
 }
 
-// Writes the saved values except for the normals' lengths, and returns the largest product of a
-// point's time and a hyperplane's cosh a.
+// `position` is the hyperplane's offset or bias at curvature −1.
+Plane plane_of(const HyperplaneCall& call, double length, double position) {
+  if (call.is_bias) {
+    const double sinh = length == 0 ? 0 : -position / length;
+    const double cosh = std::sqrt(1 + sinh * sinh);
+    return {length, sinh / cosh, sinh, cosh};
+  }
+  const double grown = std::expm1(std::abs(position));
+  const double half = grown / (2 * (1 + grown));
+  return {length, position, std::copysign(half * (2 + grown), position), 1 + half * grown};
+}
+
+// Writes the saved values, and returns the largest product of a point's time and a hyperplane's
+// cosh a.
 template <class T>
-double describe(const HyperplaneCall& call, detail::Rows<T> x, std::int64_t hyperplanes) {
+double describe(const HyperplaneCall& call, detail::Rows<T> x, detail::Rows<T> normals) {
   const Point clipped = clipped_point(call);
   Point* points = points_of(call);
   each_row(x.rows, block_rows(x.cols), [=](std::int64_t i) HWY_ATTR {
@@ -107,12 +119,12 @@ double describe(const HyperplaneCall& call, detail::Rows<T> x, std::int64_t hype
 
   Plane* planes = planes_of(call, x.rows);
   const double unit = std::sqrt(call.kappa) * call.offset_unit;
+  each_row(normals.rows, block_rows(normals.cols), [=](std::int64_t c) HWY_ATTR {
+    const double length = std::sqrt(squared_norm<T>(normals.row(c), normals.cols));
+    planes[c] = plane_of(call, length, call.offsets != nullptr ? unit * call.offsets[c] : 0);
+  });
   double largest_cosh = 1;
-  for (std::int64_t c = 0; c < hyperplanes; ++c) {
-    const double offset = call.offsets != nullptr ? unit * call.offsets[c] : 0;
-    const double grown = std::expm1(std::abs(offset));
-    const double half = grown / (2 * (1 + grown));
-    planes[c] = {0, offset, std::copysign(half * (2 + grown), offset), 1 + half * grown};
+  for (std::int64_t c = 0; c < normals.rows; ++c) {
     largest_cosh = std::max(largest_cosh, planes[c].cosh);
   }
   return largest_time * largest_cosh;
@@ -176,14 +188,11 @@ template <class T>
 bool logits(const HyperplaneCall& call, const HyperplaneMatrices<T>& in, FloatRows out,
             double limit) {
   const std::int64_t classes = out.cols;
-  if (describe(call, in.x, classes) > limit) {
+  if (describe(call, in.x, in.normals) > limit) {
     return false;
   }
   const Point* points = points_of(call);
-  Plane* planes = planes_of(call, out.rows);
-  each_row(classes, block_rows(in.normals.cols), [=](std::int64_t c) HWY_ATTR {
-    planes[c].length = std::sqrt(squared_norm<T>(in.normals.row(c), in.normals.cols));
-  });
+  const Plane* planes = planes_of(call, out.rows);
 
   const Gain gain(call, in.x.cols);
   const auto slopes = per_plane<T>(
@@ -293,17 +302,19 @@ class LogitsGradient {
     const double with_distance = gain_.common() * sums[0];
     const double with_tanh = gain_.common() * sums[classes_];
     const double with_time = gain_.common() * sums[2 * classes_];
+    const double by_length = (with_tanh * z.sinh - with_time) / z.cosh;  // a's gradient over ‖z‖
     if (out_.grad_normals.data != nullptr) {
-      const double grad_length = with_distance - with_tanh - z.sinh * with_time;
+      const double through_bias = call_.is_bias ? by_length * z.growth : 0;
+      const double grad_length = with_distance - with_tanh - z.sinh * with_time - through_bias;
       const auto radial = static_cast<T>(z.length == 0 ? 0 : grad_length / z.length);
       scale_row(in_.normals.row(c), in_.normals.cols, radial, out_.grad_normals.row(c));
     }
-    const double grad_offset = z.length * (with_tanh * z.sinh - with_time) / z.cosh;
     if (out_.grad_offsets != nullptr) {
+      const double slope = call_.is_bias && z.length != 0 ? -1 / z.cosh : z.length;
       out_.grad_offsets[c] =
-          static_cast<float>(grad_offset * std::sqrt(call_.kappa) * call_.offset_unit);
+          static_cast<float>(by_length * slope * std::sqrt(call_.kappa) * call_.offset_unit);
     }
-    return grad_offset * z.offset + gain_.elasticity() * with_distance * z.length;
+    return by_length * z.length * z.growth + gain_.elasticity() * with_distance * z.length;
   }
 
   HyperplaneCall call_;

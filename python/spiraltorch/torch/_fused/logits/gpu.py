@@ -121,6 +121,6 @@ def logits_gradient(
         x=x, weight=weight, saved=saved.terms, of_points=of_points, of_planes=of_planes,
         with_normals=with_normals, with_points=with_points, grad_x=grad_x, grad_weight=grad_weight,
         grad_offset=grad_offset, sums=sums, points=points, planes=planes, map=settings.map,
-        limit=float(settings.limit),
+        limit=float(settings.limit), is_bias=settings.is_bias,
     )  # fmt: skip
     return add_up(sums, kappa), grad_x, grad_weight, grad_offset

@@ -38,12 +38,13 @@ class Settings(NamedTuple):
     rim: float | None = None  # if set, the logits are mapped to a point of the ball with this rim
     half_type: torch.dtype | None = None  # a GPU uses it if the operands allow it
     may_wait: bool = True
+    is_bias: bool = False  # whether the operand `offset` has biases
 
     def arguments(self, kappa: Any, offset: Tensor | None, saved: Tensor) -> dict[str, Any]:
         return {
             "kappa": kappa, "offset": offset, "saved": saved, "map": self.map, "unit": self.unit,
             "limit": float(self.limit), "offset_unit": self.offset_unit, "gain": self.gain,
-            "gain_power": self.gain_power,
+            "gain_power": self.gain_power, "is_bias": self.is_bias,
         }  # fmt: skip
 
 
@@ -137,4 +138,13 @@ def offsets_and_gain(
         gain /= (
             asinh(sinh(radius) * cosine) if is_tensor else math.asinh(math.sinh(radius) * cosine)
         )
-    return times(offset, _product(curvature.root, settings.offset_unit)), gain
+    positions = times(offset, _product(curvature.root, settings.offset_unit))
+    return distances_of_biases(weight, positions) if settings.is_bias else positions, gain
+
+
+def distances_of_biases(weight: Tensor, biases: Tensor) -> Tensor:
+    """Returns the hyperplanes' distances from the origin, for biases at curvature −1. A zero normal
+    gets 0, where it has the gradient of a linear layer's weight."""
+    lengths = norm(weight)[:, 0]
+    is_zero = lengths == 0
+    return asinh(biases.masked_fill(is_zero, 0) / -lengths.masked_fill(is_zero, 1))

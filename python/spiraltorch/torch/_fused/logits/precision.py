@@ -63,6 +63,7 @@ def with_precision(x: Tensor, weight: Tensor, route: Route, settings: Settings) 
     return Settings(
         settings.map, settings.unit, settings.limit, settings.offset_unit, settings.gain,
         settings.gain_power, dtype, settings.has_time, settings.rim, half, route.may_wait,
+        settings.is_bias,
     )  # fmt: skip
 
 
