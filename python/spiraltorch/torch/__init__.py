@@ -19,6 +19,7 @@ Those with public classes keep their names, because stored pickles name them.
 - `_recomputation` gives second derivatives to kernels and to backward passes written by hand.
 - `_curvature` handles curvatures that are tensors, and `_curvature_gradient` their gradients.
 - `_stored_curvature` saves and loads a manifold's curvature.
+- `_offsets` converts the stored offsets of heads to biases.
 - `_torchscript` lets geoopt be imported where PyTorch has no `torch.jit.script`.
 - `_loading` initialises the tensors that a file of pretrained weights lacks.
 - `_internals` has most private names of PyTorch, and `_wrappers` all wrappers of its methods.

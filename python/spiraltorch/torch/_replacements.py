@@ -27,6 +27,7 @@ def _replacement(module: torch.nn.Module, name: str, new: torch.nn.Parameter) ->
         module._was_meta = is_loading
         if is_loading and is_stored(old) and not (old.is_meta or is_stored(new)):
             return old  # the manifold is shared by loaded layers and new ones
+    is_loading = is_loading or is_stored(new)  # `to_torch()` makes no meta tensors
 
     if isinstance(old, ManifoldParameter) and type(new) is torch.nn.Parameter:
         if id(module) in KEPT_MODULES:

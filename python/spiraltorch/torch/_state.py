@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 import math
-from collections import OrderedDict
-from typing import TYPE_CHECKING, Any, NamedTuple, cast
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
 
 from .. import _core, nn
 from .._core import _members, _parameter_identity  # type: ignore[attr-defined]
 from .._recorded_modules import OUTER_MEMBER
-from .._warnings import ModelWarning, warn
 from ._curvature import FIXED_CURVATURE
+from ._embedding import NAMES_CHECKSUM
 from ._manifolds import PoincareBall
+from ._offsets import bias_of, offset_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -37,6 +37,7 @@ class _Place(NamedTuple):
     curvature: float | None = None  # the layer's fixed curvature, if it has one
     has_manifold: bool = False  # whether the PyTorch layer loads `curvature`
     kernel_size: tuple[int, int] | None = None  # of a convolution's weight
+    head: Any = None  # the `HyperbolicHead` whose offset this is
 
     @property
     def manifold_name(self) -> str:
@@ -85,6 +86,8 @@ def _layer_places(layer: nn.Module, prefix: str) -> Iterator[_Place]:
         )
         if is_matrix and isinstance(layer, nn.Conv2d):
             place = place._replace(kernel_size=layer.kernel_size)
+        if short == "offset" and isinstance(layer, nn.HyperbolicHead):
+            place = place._replace(head=layer)
         yield place
 
 
@@ -145,9 +148,9 @@ def _places(module: nn.Module, prefix: str = "") -> Iterator[_Place]:
             yield _Place(prefix + name, buffer, is_vector=isinstance(module, nn.BatchNorm))
 
 
-def _warn_of_other_curvatures(places: Mapping[str, _Place], state: Mapping[str, Any]) -> None:
-    """Warns if the state has another curvature. A native layer keeps its own curvature, so the
-    loaded weights would compute a different function."""
+def _check_curvatures(places: Mapping[str, _Place], state: Mapping[str, Any]) -> None:
+    """Refuses a state with another curvature, because a native layer keeps its own. Up to 0.14.0,
+    `state_to_torch` put the curvatures into the metadata."""
     own = {
         place.manifold_name: place.curvature
         for place in places.values()
@@ -158,10 +161,9 @@ def _warn_of_other_curvatures(places: Mapping[str, _Place], state: Mapping[str, 
         key = f"{name}.{FIXED_CURVATURE}"
         given = state.get(key, metadata.get(name, {}).get(FIXED_CURVATURE, own[name]))
         if not math.isclose(stored := float(given), own[name], rel_tol=1e-6):
-            warn(
+            raise _core.InvalidArgument(
                 f"[state_from_torch] {key!r} is {stored:g}, but the module has the curvature "
-                f"{own[name]:g}: make the module with the stored one",
-                ModelWarning,
+                f"{own[name]:g}: make the module with the stored one"
             )
 
 
@@ -186,27 +188,41 @@ def _convert_batch_norms(places: Mapping[str, _Place], state: dict[str, Any]) ->
             state.update(zip((*keys[:3], f"{prefix}running_variance"), native, strict=True))
 
 
+def _convert_heads(
+    places: Mapping[str, _Place], state: dict[str, Any], source: str, target: str, convert: Any
+) -> None:
+    """Converts between the offsets of native heads and the biases of their counterparts."""
+    for name, place in places.items():
+        prefix = name.removesuffix("offset")
+        keys = [prefix + key for key in ("weight", "unclipped_weight") if prefix + key in state]
+        if place.head is None or prefix + source not in state or not keys:
+            continue
+        weight, position = (
+            torch.as_tensor(x) for x in (state[keys[0]], state.pop(prefix + source))
+        )
+        if position.shape == weight.shape[:-1]:  # the load refuses other shapes
+            unit = (-place.head.curvature() / weight.shape[-1]) ** 0.5
+            position = convert(weight.detach(), position.detach(), unit).float()
+        state[prefix + target] = position
+
+
 def state_to_torch(module: nn.Module) -> dict[str, torch.Tensor]:
     """Copies the weights of a SpiralTorch `module` for the same model in PyTorch.
 
-    The result has PyTorch's names and layouts, and is what its `load_state_dict` takes. Its
-    attribute `_metadata` has the curvature of each layer that `spiraltorch.torch` has too, and a
-    manifold with a fixed curvature adopts it. Other modules would reject a key for it. Graph
+    The result has PyTorch's names and layouts, and is what its `load_state_dict` takes. Each
+    hyperbolic layer that `spiraltorch.torch` has too gets the key `manifold.fixed_curvature`. A
+    manifold with a fixed curvature adopts it, and any other must already have that value. Graph
     layers have no counterpart in PyTorch, and their `weight` stays (inputs, outputs).
     """
     _check_flattening("state_to_torch", module)
-    state: Any = OrderedDict()
-    state._metadata = OrderedDict()
-    places = {place.name: place for place in _places(module)}
+    places, state = {place.name: place for place in _places(module)}, {}
     for place in places.values():
         state[place.name] = place.to_torch()
         if place.has_manifold and place.curvature is not None:
-            state._metadata[place.manifold_name] = {FIXED_CURVATURE: place.curvature}
-
-    # Batch norms convert their points before their manifold loads.
-    for prefix, ball in _batch_norms(places).items():
-        state._metadata[prefix[:-1]] = {FIXED_CURVATURE: ball.curvature}
-    return cast("dict[str, torch.Tensor]", state)
+            curvature = torch.tensor(place.curvature, dtype=torch.float64, device="cpu")
+            state[f"{place.manifold_name}.{FIXED_CURVATURE}"] = curvature
+    _convert_heads(places, state, "offset", "bias", bias_of)
+    return state
 
 
 def state_from_torch(module: nn.Module, state: Mapping[str, Any]) -> None:
@@ -218,14 +234,15 @@ def state_from_torch(module: nn.Module, state: Mapping[str, Any]) -> None:
         The model that receives them.
     state : dict
         A `state_dict`, also from `torch.load` or `safetensors.torch.load_file`. Both models
-        must have the same names. A fixed curvature that differs from the module's gets a warning.
+        must have the same names. A fixed curvature that differs from the module's is an error.
     """
     _check_flattening("state_from_torch", module)
     places = {place.name: place for place in _places(module)}
-    _warn_of_other_curvatures(places, state)
-    unused = FIXED_CURVATURE, "num_batches_tracked"
+    _check_curvatures(places, state)
+    unused = FIXED_CURVATURE, NAMES_CHECKSUM, "num_batches_tracked"
     state = {name: x for name, x in state.items() if name.rpartition(".")[2] not in unused}
     _convert_batch_norms(places, state)
+    _convert_heads(places, state, "bias", "offset", offset_of)
     missing, unexpected = sorted(places.keys() - state.keys()), sorted(state.keys() - places.keys())
     if missing or unexpected:
         raise _core.InvalidArgument(

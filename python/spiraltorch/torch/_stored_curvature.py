@@ -7,22 +7,34 @@ from __future__ import annotations
 import functools
 import math
 import weakref
-from typing import Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
 from torch.utils.weak import WeakIdKeyDictionary
 
 from .. import _bridge
-from .._warnings import ModelWarning, warn
+from .._core import InvalidArgument
 from . import _internals
 from ._curvature import FIXED_CURVATURE, unrounded, unrounded_tensor
 from ._loading import Loadable, is_stored, real_device
 from ._modes import ScriptModule, jit_export, jit_ignore
 from ._operands import can_wait_for
-from ._wrappers import wrap_for_manifolds
+from ._wrappers import without_half_precision, wrap_for_manifolds
 
-# Maps each manifold to a record of its latest load: the list of missing keys (which identifies the
-# load), the keys missing under each of the manifold's names, and the curvatures seen so far.
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+
+class _Load(NamedTuple):
+    """One call of `load_state_dict`, which visits a shared manifold under each of its names."""
+
+    missing: list[str]  # PyTorch's list of missing keys, which identifies the call
+    lacking: list[list[str]]  # the keys that are missing under each name
+    curvatures: dict[str, Any]  # those seen so far
+    callbacks: list[Callable[[], None]]
+
+
+# Maps each manifold to its latest load.
 _loads: Any = weakref.WeakKeyDictionary()
 # Maps each copy in a state to the view that PyTorch would have there, and to its first value.
 _views: Any = WeakIdKeyDictionary()
@@ -58,10 +70,24 @@ class StoredCurvature(Loadable):
         self._add_buffer()  # old pickles have no buffer
 
     def __setattr__(self, name: str, value: Any) -> None:
+        if self._was_meta and is_stored(value):  # `from_pretrained` assigns it under each name
+            seen = self.__dict__.setdefault("_pretrained_curvatures", {})
+            if conflict := _conflict(seen, name, name, value):
+                raise InvalidArgument(f"[from_pretrained] {conflict}")
         if name != FIXED_CURVATURE or name not in self._buffers:
             super().__setattr__(name, value)
         elif is_stored(value) or (value.is_cpu and not self._was_meta):  # value is initialised
             self._set_fixed(value)
+
+    def _has_pretrained_curvature(self) -> bool:
+        """Whether `from_pretrained` has read the curvature from its file, or is going to."""
+        tensors = *self._parameters.values(), *self._buffers.values()
+        return "_pretrained_curvatures" in vars(self) or any(map(is_stored, tensors))
+
+    def _call_when_loaded(self, missing: list[str], callback: Callable[[], None]) -> None:
+        """Calls back after each visit of the load that has this list of missing keys. Any one of a
+        shared manifold's names may have the curvature."""
+        _load_of(self, missing).callbacks.append(callback)
 
     def _set_fixed(self, stored: torch.Tensor) -> None:
         value = unrounded(stored, self._value)
@@ -87,7 +113,7 @@ class StoredCurvature(Loadable):
         """`to`, `half` and `to_empty` replace the buffer, but do not change the curvature. A
         learnable one stays in float32, since rounding it would move the rim past points."""
         if not self._is_fixed():
-            fn = functools.partial(_without_half_precision, fn)
+            fn = functools.partial(without_half_precision, fn)
         before = self._buffers.get(FIXED_CURVATURE)
         if before is not None and before is not self._own_buffer and not before.is_meta:
             self._set_fixed(before)
@@ -185,7 +211,7 @@ class StoredCurvature(Loadable):
     ) -> None:
         others = prefix, metadata, strict, missing, unexpected, errors
         key = prefix + FIXED_CURVATURE
-        if FIXED_CURVATURE in metadata and key not in state:  # a state from `state_to_torch`
+        if FIXED_CURVATURE in metadata and key not in state:  # by `state_to_torch` up to 0.14.0
             is_traced = isinstance(self, ScriptModule)
             if hasattr(self, FIXED_CURVATURE) if is_traced else self._is_fixed():
                 value = torch.tensor(metadata[FIXED_CURVATURE], dtype=torch.float64, device="cpu")
@@ -194,18 +220,21 @@ class StoredCurvature(Loadable):
             state = _state_for_trace(self, state, key, errors)
             _internals.load_as_plain_module(self, state, *others)
             return
-        if _loads.get(self, [None])[0] is not missing:
-            _loads[self] = missing, [], {}
-        _, lacking, curvatures = _loads[self]
+        _, lacking, curvatures, callbacks = _load_of(self, missing)
         for name in (*self._parameters, FIXED_CURVATURE):
             if prefix + name not in state:
                 continue
             stored = state[prefix + name] = _as_shared(state[prefix + name])
-            if not _is_view(stored, self._parameters.get(name)):
-                _warn_of_another_curvature(curvatures, name, prefix + name, stored)
+            if _is_view(stored, self._parameters.get(name)):
+                continue
+            if conflict := _conflict(curvatures, name, prefix + name, stored):
+                errors.append(f"[load_state_dict] {conflict}")
+                return
 
         if self._is_fixed() and key in state:
             self._set_fixed(state.pop(key))
+        elif key in state and _is_curvature_of(self, state[key]):
+            del state[key]  # any other value is an unexpected key
         start = len(missing)
         super()._load_from_state_dict(state, *others)
         if key in missing[start:]:  # it was read above, or 0.2.0 did not store it
@@ -216,28 +245,35 @@ class StoredCurvature(Loadable):
         if not all(lacking):
             excused = {key for keys in lacking for key in keys}
             missing[:] = [key for key in missing if key not in excused]
+        for callback in callbacks:
+            callback()
 
 
-def _without_half_precision(convert: Any, x: torch.Tensor) -> torch.Tensor:
-    converted: torch.Tensor = convert(x)
-    is_rounded = converted.dtype in (torch.float16, torch.bfloat16) and converted.dtype != x.dtype
-    return x.to(converted.device, torch.float32) if is_rounded else converted
+def _load_of(manifold: StoredCurvature, missing: list[str]) -> _Load:
+    if manifold not in _loads or _loads[manifold].missing is not missing:
+        _loads[manifold] = _Load(missing, [], {}, [])
+    load: _Load = _loads[manifold]
+    return load
 
 
-def _warn_of_another_curvature(seen: dict[str, Any], name: str, key: str, stored: Any) -> None:
-    """Warns if a state has different values for one tensor of a shared manifold."""
+def _is_curvature_of(manifold: StoredCurvature, stored: Any) -> bool:
+    own = torch.as_tensor(manifold.curvature).detach()
+    return not own.is_meta and math.isclose(float(stored), own.item(), rel_tol=1e-6)
+
+
+def _conflict(seen: dict[str, Any], name: str, key: str, stored: Any) -> str | None:
+    """Returns a message if a state has different values for one tensor of a shared manifold."""
     is_plain = type(stored) in (torch.Tensor, torch.nn.Parameter)
     if not (is_plain and stored.numel() == 1 and can_wait_for(stored)):
-        return
+        return None
     value = stored.item()
     other_key, other = seen.setdefault(name, (key, value))
-    if abs(value - other) > 1e-6 * (1 + abs(other)):
-        warn(
-            f"[load_state_dict] {other_key!r} is {other:g} and {key!r} is {value:g}, but both load "
-            "into one manifold, which keeps the last. To keep both, give these layers separate "
-            "manifolds",
-            ModelWarning,
-        )
+    if not abs(value - other) > 1e-6 * (1 + abs(other)):
+        return None
+    return (
+        f"{other_key!r} is {other:g} and {key!r} is {value:g}, but both curvatures load into one "
+        "manifold: give these layers separate manifolds"
+    )
 
 
 def _state_for_trace(traced: Any, state: Any, key: str, errors: list[str]) -> Any:

@@ -101,10 +101,18 @@ def wrap_for_manifolds() -> None:
             wrap(_internals.NamedMemberAccessor)
 
 
-def _converted(points_class: Any, convert: Any, x: torch.Tensor) -> Any:
-    """Returns `convert(x)`. Points that it leaves unchanged are returned as a plain tensor, which
-    `Parameter` accepts."""
-    result = convert(x)
+def without_half_precision(convert: Any, x: Tensor) -> Tensor:
+    """Returns `convert(x)`, but in float32 if that would round x to half precision."""
+    converted: Tensor = convert(x)
+    is_rounded = converted.dtype in (torch.float16, torch.bfloat16) and converted.dtype != x.dtype
+    return x.to(converted.device, torch.float32) if is_rounded else converted
+
+
+def _converted(points_class: Any, points: list[Any], convert: Any, x: Tensor) -> Any:
+    """Returns `convert(x)`. Curved points and their gradients avoid half precision, which cannot
+    tell far points apart. Points are returned as a plain tensor, which `Parameter` accepts."""
+    is_curved = any(x is own for own in points)
+    result = without_half_precision(convert, x) if is_curved else convert(x)
     return result.detach() if isinstance(result, points_class) else result
 
 
@@ -113,7 +121,7 @@ def _keeping_points(method: Any, points_class: type) -> Any:
 
     @functools.wraps(method)
     def keep_points(module: torch.nn.Module, *arguments: Any, **options: Any) -> Any:
-        before = [
+        before: list[Any] = [
             (name, x, type(x), x.__dict__)
             for name, x in module._parameters.items()
             if isinstance(x, points_class)
@@ -121,7 +129,10 @@ def _keeping_points(method: Any, points_class: type) -> Any:
         if not before:
             return method(module, *arguments, **options)
         if method.__name__ == "_apply" and arguments:
-            arguments = functools.partial(_converted, points_class, arguments[0]), *arguments[1:]
+            curved = [x for _, x, *_ in before if getattr(x.manifold, "name", "") != "Euclidean"]
+            curved += [x.grad for x in curved]
+            convert = functools.partial(_converted, points_class, curved, arguments[0])
+            arguments = convert, *arguments[1:]
         KEPT_MODULES.add(id(module))
         try:
             result = method(module, *arguments, **options)

@@ -343,10 +343,10 @@ def test_a_state_of_batch_norm_goes_to_the_native_layer_and_back(curvature):
     native.eval()
     assert_close(torch.from_dlpack(native(st.Tensor.from_array(x)).detach()), layer(x))
 
-    # A plain dictionary has no curvature, and a learnable one adopts none.
-    for state, learnable in (dict(state_to_torch(native)), False), (state_to_torch(native), True):
+    # A learnable curvature adopts none, and its key is missing.
+    for learnable in False, True:
         back = nn.PoincareBatchNorm(3, manifold=PoincareBall(curvature, learnable=learnable))
-        back.load_state_dict(state, strict=not learnable)
+        back.load_state_dict(state_to_torch(native), strict=not learnable)
         assert_close(back.eval()(x), layer(x))
     alone = nn.PoincareBatchNorm(3)
     alone.load_state_dict(state_to_torch(native))

@@ -153,10 +153,10 @@ def test_a_merged_and_reloaded_model_has_the_logits_of_its_adapter(name):
     assert_close(loaded(x), logits, rtol=1e-4, atol=1e-4)
 
 
-def test_two_curvatures_for_one_manifold_warn():
+def test_two_curvatures_for_one_manifold_are_refused():
     shared = True, lambda space: nn.HyperbolicHead(8, 3, manifold=space)
     merged, _ = merged_after_lora(Classifier(*shared), torch.randn(12, 5, 8))
-    with pytest.warns(RuntimeWarning, match="'head.manifold.log_curvature'.* one manifold"):
+    with pytest.raises(RuntimeError, match="'head.manifold.log_curvature'.* one manifold"):
         Classifier(*shared).load_state_dict(merged.state_dict())
 
 

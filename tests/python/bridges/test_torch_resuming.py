@@ -71,7 +71,9 @@ def test_points_keep_their_manifold(kind, parameter, option, way):
     ],
 )
 def test_a_resumed_run_equals_an_uninterrupted_one(kind, dtype, rule, options):
-    models = [Points(kind()).to(dtype) for _ in range(2)]
+    models = [Points(kind()) for _ in range(2)]
+    for model in models:
+        model.weight.data = model.weight.data.to(dtype)
     first, second = (rule(model.parameters(), lr=0.05, **options) for model in models)
     train(models[0], first, scale=0.01)
     models[1].load_state_dict(models[0].state_dict())
@@ -103,7 +105,7 @@ def test_an_average_follows_a_loaded_curvature(kind, use_buffers):
     assert average.state_dict()["module.space.fixed_curvature"] == -0.3
 
 
-def test_a_state_with_rows_in_another_order_warns(kind, tmp_path):
+def test_a_state_with_rows_in_another_order_is_refused(kind):
     def layer(edges):
         embedding = st.HierarchyEmbedding(
             dim=3, epochs=1, manifold="lorentz" if kind is Lorentz else "poincare"
@@ -113,13 +115,26 @@ def test_a_state_with_rows_in_another_order_warns(kind, tmp_path):
 
     edges = [("dog", "mammal"), ("cat", "mammal"), ("mammal", "animal")]
     saved, same, other = layer(edges), layer(edges), layer(edges[::-1])
-    torch.save(saved.state_dict(), tmp_path / "state.pt")
-    state = torch.load(tmp_path / "state.pt", weights_only=True)
+    state, before = dict(saved.state_dict()), other[0].weight.clone()
     same.load_state_dict(state)
-    same.load_state_dict(dict(state))
-    with pytest.warns(RuntimeWarning, match="'0.weight' was saved by a layer with other names"):
-        other.load_state_dict(state)
-    assert not torch.equal(other(other[0].rows("dog")), saved(saved[0].rows("dog")))
+    with pytest.raises(RuntimeError, match="'0.weight' was saved by a layer with other names"):
+        other.load_state_dict(state, strict=False)
+    assert torch.equal(other[0].weight, before)
+
+    del state["0.names_checksum"]  # as earlier versions stored it
+    same.load_state_dict(state)
+
+
+@pytest.mark.parametrize("dtype", [torch.float16, torch.bfloat16])
+def test_half_precision_leaves_points_and_their_gradients_in_float32(kind, dtype):
+    model = Points(kind())
+    model.flat = geoopt.ManifoldParameter(torch.ones(2))
+    model.plain = torch.nn.Parameter(torch.ones(2))
+    model().backward()
+    before = model.weight.detach().clone(), model.weight.grad.clone()
+    model.to(dtype)
+    assert_close((model.weight, model.weight.grad), before, rtol=0, atol=0)
+    assert model.flat.dtype is model.plain.dtype is dtype
 
 
 def test_a_plain_parameter_in_the_place_of_points_gives_a_warning(kind):

@@ -46,7 +46,7 @@ def binary_tree(size):
 @pytest.mark.parametrize("manifold", ["poincare", "lorentz"])
 @pytest.mark.parametrize("curvature", [-1.0, -0.3])
 @pytest.mark.parametrize("radius", [3, 13, 20])
-def test_to_torch_warns_exactly_if_it_clips(manifold, curvature, radius):
+def test_to_torch_refuses_exactly_what_it_would_clip(manifold, curvature, radius):
     np = pytest.importorskip("numpy")
     unit = (-curvature) ** -0.5
     point = (
@@ -58,16 +58,16 @@ def test_to_torch_warns_exactly_if_it_clips(manifold, curvature, radius):
     points = np.array([origin, point]) * unit
     embedding = st.HierarchyEmbedding.from_points(["root", "leaf"], points, manifold, curvature)
     if radius > 14.5:
-        with pytest.warns(RuntimeWarning, match="1 of 2 float64 points reach radius 14.5"):
+        with pytest.raises(st.InvalidArgument, match="1 of 2 float64 points reach radius 14.5"):
             embedding.to_torch()
     else:
         layer = embedding.to_torch()
         assert layer.manifold.dist(*layer.weight).item() == pytest.approx(radius * unit, rel=0.01)
 
 
-def test_to_torch_warns_of_a_construction_in_float64():
+def test_to_torch_refuses_a_construction_in_float64():
     embedding = binary_tree(64).embed(dim=4, method="construct", dtype="float64")
-    with pytest.warns(RuntimeWarning, match="of 64 float64 points"):
+    with pytest.raises(st.InvalidArgument, match="of 64 float64 points"):
         embedding.to_torch()
 
 
@@ -78,4 +78,3 @@ def test_a_table_adopts_the_curvature_of_a_native_one():
     layer.load_state_dict(state)
     found = layer.manifold.dist(*layer(layer.rows(["n3", "n6"])))
     assert found.item() == pytest.approx(ours.distance("n3", "n6"), rel=1e-3)
-    torch.nn.Embedding(7, 4).load_state_dict(state)

@@ -58,8 +58,8 @@ def test_geoopts_parameters_keep_their_curvature(library: str) -> None:
         assert index.curvature == pytest.approx(-4.0, rel=1e-5)
 
 
-def test_a_state_of_another_curvature_gets_a_warning() -> None:
+def test_a_state_of_another_curvature_is_refused() -> None:
     state = hyperbolic.nn.PoincareMLR(3, 2, manifold=hyperbolic.PoincareBall(-2.0)).state_dict()
     hyperbolic.state_from_torch(st.nn.PoincareMLR(3, 2, -2.0), state)
-    with pytest.warns(RuntimeWarning, match="is -2, but the module has the curvature -1"):
+    with pytest.raises(st.InvalidArgument, match="is -2, but the module has the curvature -1"):
         hyperbolic.state_from_torch(st.nn.PoincareMLR(3, 2), state)

@@ -349,12 +349,14 @@ class PoincareBatchNorm(_BatchNorm):
 
     def _load_from_state_dict(self, state: Any, prefix: str, metadata: Any, *others: Any) -> None:
         """Also takes the native layer's state, which has `running_variance`, and points in place of
-        tangent vectors. The manifold is loaded later, so its curvature comes from the metadata."""
+        tangent vectors. The manifold is loaded later, so the curvature comes from the state."""
         if f"{prefix}running_variance" in state and f"{prefix}running_var" not in state:
             own = self._manifold()
-            is_adopted = FIXED_CURVATURE in metadata and own._is_fixed()
+            # Up to 0.14.0, `state_to_torch` put it into the metadata.
+            stored = state.get(f"{prefix}manifold.{FIXED_CURVATURE}", metadata.get(FIXED_CURVATURE))
             with torch.no_grad():
-                curvature = metadata[FIXED_CURVATURE] if is_adopted else float(own._curvature())
+                is_adopted = stored is not None and own._is_fixed()
+                curvature = float(stored if is_adopted else own._curvature())
             ball = PoincareBall(curvature, rim=rim_of(own, torch.float32))
             state[f"{prefix}running_var"] = state.pop(f"{prefix}running_variance")
             for key in state.keys() & {f"{prefix}weight", f"{prefix}running_var"}:
