@@ -35,7 +35,7 @@ def main() -> None:
 
     sizes = options.features, options.classes
     head = nn.HyperbolicHead(*sizes)
-    torch.nn.init.normal_(head.offset)
+    torch.nn.init.normal_(head.bias)
     modules = torch.nn.Linear(*sizes), head, head.for_inference()
 
     print(f"PyTorch {torch.__version__}, MKL: {torch.backends.mkl.is_available()}")

@@ -21,7 +21,7 @@ MAX_NORMS = {"clipped": 1.0, "unclipped": None}
 def make(path: pathlib.Path, max_norm: float | None) -> None:
     torch.manual_seed(0)
     head = nn.HyperbolicHead(4, 3, manifold=PoincareBall(-0.7), max_norm=max_norm)
-    head.offset.detach().normal_()
+    head.bias.detach().normal_()
     state = {key: value.tolist() for key, value in head.for_inference().state_dict().items()}
     path.with_suffix(".pickle").write_bytes(pickle.dumps(head.for_inference()))
     path.write_text(json.dumps({"state": state, "logits": head(FEATURES).tolist()}) + "\n")

@@ -20,6 +20,7 @@ import pytest
         ("0.12.0/ball_layers.py",),
         ("0.13.0/ball_layers.py",),
         ("0.14.0/units.py",),
+        ("0.15.0/torch_keys.py",),
     ],
     ids=lambda check: check[0],
 )

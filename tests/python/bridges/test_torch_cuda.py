@@ -218,6 +218,10 @@ def test_heads_near_the_origin():
     checks.check_heads_near_the_origin(GPU)
 
 
+def test_a_head_with_zero_normals():
+    checks.check_a_head_with_zero_normals(GPU)
+
+
 def test_a_head_of_features_beyond_float16():
     checks.check_a_head_of_features_beyond_float16(GPU)
 

@@ -143,6 +143,7 @@ for kind in MANIFOLDS:
     check_gyromidpoint(gpu, kind)
 check_centroids_by_a_matrix(gpu)
 check_heads_near_the_origin(gpu)
+check_a_head_with_zero_normals(gpu)
 check_networks_in_the_ball(gpu, 5, WIDTH, rim=0.45)
 check_adam(gpu, learnable=True)
 check_a_step_may_change_the_curvature_before_the_backward_pass(gpu)

@@ -34,10 +34,12 @@ def seeded():
 def test_the_head_is_clipping_an_mlr_and_a_factor(kind, mlr_kind, learnable, dtype):
     space = kind(-0.7, learnable=learnable)
     head = nn.HyperbolicHead(9, 5, manifold=space, max_norm=1.5).to(dtype)
-    head.offset.detach().normal_(std=0.3)
+    head.bias.detach().normal_(std=0.1)
     mlr = mlr_kind(9, 5, manifold=space)
     del mlr.offset
-    mlr.weight, mlr.offset = head.weight, head.offset / 3
+    unit = torch.as_tensor(-space.curvature).sqrt() * (1 if kind is Lorentz else 2)
+    mlr.weight = head.weight
+    mlr.offset = -(head.bias / 3 * unit / head.weight.norm(dim=1)).asinh() / unit
     sizes = torch.tensor([0.01, 0.3, 0.7, 2, 100], dtype=dtype)[:, None]
     x = (torch.randn(2, 5, 9, dtype=dtype) * sizes).requires_grad_()
 
@@ -97,6 +99,35 @@ def test_the_head_learns_as_fast_as_a_linear_layer(kind, size, max_norm):
     assert accuracies[0] > max(0.7, accuracies[1] - 0.02)
 
 
+@pytest.mark.parametrize(
+    ("size", "rate", "weight", "bias"),
+    [(1, 1, 1, 0), (255, 0.1, 1, 0), (1, 0.1, 0, 0), (1, 0.1, 0, -2)],
+)
+@pytest.mark.parametrize("dtype", [torch.float32, torch.float64])
+def test_the_head_learns_at_high_rates_from_raw_pixels_and_from_zero(
+    size, rate, weight, bias, dtype
+):
+    datasets = pytest.importorskip("sklearn.datasets")
+    x, y = map(torch.from_numpy, datasets.load_digits(return_X_y=True))
+    x, batches, accuracies = x.to(dtype) * size / 16, torch.randint(1300, (300, 64)), []
+    for head in nn.HyperbolicHead(64, 10, dtype=dtype), torch.nn.Linear(64, 10, dtype=dtype):
+        head.weight.detach().mul_(weight)
+        head.bias.detach().fill_(bias)
+        optimizer = torch.optim.SGD(head.parameters(), rate, momentum=0.9)
+        for rows in batches:
+            optimizer.zero_grad()
+            functional.cross_entropy(head(x[rows]), y[rows]).backward()
+            optimizer.step()
+        accuracies.append((head(x[1300:]).argmax(1) == y[1300:]).float().mean())
+    assert accuracies[0] > accuracies[1] - 0.05
+
+
+def test_an_assigned_bias_is_the_logit_of_zero_features():
+    head = nn.HyperbolicHead(64, 2)
+    head.bias = torch.nn.Parameter(torch.tensor([-0.3, 0.2]))
+    assert_close(head(torch.zeros(64)), head.bias, rtol=0.01, atol=0)
+
+
 @pytest.mark.parametrize("kind", [Lorentz, PoincareBall, geoopt.PoincareBall])
 @pytest.mark.parametrize("learnable", [False, True])
 @pytest.mark.parametrize("size", [0.01, 1, 1e4])
@@ -104,12 +135,15 @@ def test_the_unclipped_head_has_the_logits_of_its_formula(kind, learnable, size)
     """Bdeir et al. (2024), for the point with the spatial coordinates x/3, times 3."""
     space = kind(0.7 if kind is geoopt.PoincareBall else -0.7, learnable=learnable)
     head = nn.HyperbolicHead(9, 5, manifold=space, max_norm=None)
-    head.offset.detach().normal_()
+    head.bias.detach().normal_()
     x = (torch.randn(2, 6, 9) * size).requires_grad_()
 
     root = torch.as_tensor(-space.curvature).double().sqrt()
-    point, offset = x.double() / 3 * root, head.offset.double() / 3 * root
-    time, length = (1 + point.square().sum(-1, True)).sqrt(), head.weight.double().norm(dim=1)
+    point, length = x.double() / 3 * root, head.weight.double().norm(dim=1)
+    time, offset = (
+        (1 + point.square().sum(-1, True)).sqrt(),
+        -(head.bias / 3 * root / length).asinh(),
+    )
     sine = point @ head.weight.double().T / length * offset.cosh() - time * offset.sinh()
     results = head(x), (3 * length * sine.asinh() / root).float()
     grad_output, leaves = (
@@ -158,7 +192,7 @@ def test_a_head_keeps_its_kind(made, assigned):
 def test_the_unclipped_head_has_a_weight_under_another_key():
     head, x = nn.HyperbolicHead(4, 3, max_norm=None), torch.randn(5, 4)
     head.weight = torch.nn.Parameter(torch.randn(3, 4))
-    assert list(dict(head.named_parameters())) == ["unclipped_weight", "offset"]
+    assert list(dict(head.named_parameters())) == ["unclipped_weight", "bias"]
     assert head.weight is next(head.parameters())
     with torch.device("meta"):
         loaded = nn.HyperbolicHead(4, 3, max_norm=None)

@@ -84,7 +84,10 @@ def test_the_heads_have_equal_logits_and_gradients(options, curvature, scale):
     y = theirs(x)
     y.backward(g)
 
+    # At the native head's fixed offset, the bias grows with the length of the normal.
+    weight, bias = theirs.weight.detach(), theirs.bias
+    along = 0 if bias is None else (bias.grad * bias.detach() / weight.square().sum(1))[:, None]
     native = st.Tensor(x.detach())
     found = [ours(native), ours.backward(native, st.Tensor(g)), ours.weight.grad.T]
-    for a, b in zip(found, (y.detach(), x.grad, theirs.weight.grad), strict=True):
+    for a, b in zip(found, (y.detach(), x.grad, theirs.weight.grad + along * weight), strict=True):
         np.testing.assert_allclose(a.tolist(), b, atol=1e-4 * b.abs().max().item() + 1e-7)

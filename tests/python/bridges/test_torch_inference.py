@@ -63,7 +63,7 @@ def test_it_has_the_logits_and_gradients_of_the_head(space, max_norm, bias, dtyp
 def test_a_large_head_takes_one_kernel(rows, max_norm, monkeypatch):
     torch.manual_seed(0)
     head, x = nn.HyperbolicHead(384, 1000, max_norm=max_norm), torch.randn(rows, 384)
-    head.offset.detach().normal_()
+    head.bias.detach().normal_()
     fast, expected = head.for_inference(), head(x)
     monkeypatch.delattr(_inference.InferenceHead, "_by_formula")
     assert_close(fast(x), expected, rtol=0, atol=1e-5)

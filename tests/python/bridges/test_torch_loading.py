@@ -377,7 +377,7 @@ def test_a_models_own_initialisation_prevails(bert, tmp_path):
     bert[0](torch.nn.Identity)(bert[1]).save_pretrained(tmp_path)
     head = Model.from_pretrained(tmp_path).ours
     assert head.weight.eq(0.25).all()
-    assert not head.offset.any()
+    assert not head.bias.any()
 
 
 def test_from_pretrained_names_the_option_of_a_clipped_head(bert, tmp_path):

@@ -44,24 +44,28 @@ def disturbed(layer):
 @pytest.mark.parametrize(
     "options", [{}, {"momentum": None}, {"affine": False}, {"track_running_stats": False}], ids=str
 )
-def test_the_batch_norm_is_pytorchs_on_the_coordinates(kind, dtype, options):
+def test_the_batch_norm_is_pytorchs_on_the_coordinates_in_units(kind, dtype, options):
     space = kind(-0.7)
     layer = disturbed(nn.HyperbolicBatchNorm(5, manifold=space, dtype=dtype, **options))
-    twin = torch.nn.BatchNorm2d(5, dtype=dtype, **options)
-    twin.load_state_dict(layer.norm.state_dict())
+    twin, unit = torch.nn.BatchNorm2d(5, dtype=dtype, **options), unit_of(5, space)
+    twin.load_state_dict(dict(layer.norm.named_parameters()), strict=False)
 
     for is_training in True, True, False:
         v = (torch.randn(3, 4, 2, 5, dtype=dtype) / 3).requires_grad_()
         found = layer.train(is_training)(points_of(v, space))
-        normalized = twin.train(is_training)(v.movedim(-1, 1)).movedim(1, -1)
-        expected = points_of(normalized * unit_of(5, space), space)
+        normalized = twin.train(is_training)(v.movedim(-1, 1) / unit).movedim(1, -1)
+        expected = points_of(normalized * unit, space)
         assert_close(found, expected)
         gradients = (
             torch.autograd.grad(y.sin().sum(), [v, *module.parameters()])
             for y, module in ((found, layer), (expected, twin))
         )
         assert_close(*gradients)
-    assert_close(layer.norm.state_dict(), twin.state_dict())
+    if twin.track_running_stats:
+        assert_close(layer.norm.running_mean, twin.running_mean * unit)
+        assert_close(layer.norm.running_var, twin.running_var * unit**2)
+        layer.reset_parameters()
+        assert_close(layer.norm.running_var, torch.full((5,), unit**2, dtype=dtype))
 
 
 @SPACES
@@ -98,7 +102,7 @@ def test_the_convolution_is_the_papers_with_a_scaled_bias(kind, dtype):
 def test_near_the_origin_the_classifier_is_linear_in_units(kind):
     space, features = kind(-1e-8), torch.randn(7, 6, dtype=torch.float64)
     layer = disturbed(nn.HyperbolicMLR(6, 3, manifold=space, dtype=torch.float64))
-    expected = functional.linear(features, layer.weight, -layer.offset * layer.weight.norm(dim=1))
+    expected = functional.linear(features, layer.weight, layer.bias)
     assert_close(layer(points_of(features * unit_of(6, space), space)), expected)
 
 

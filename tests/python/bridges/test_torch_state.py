@@ -7,7 +7,7 @@ from spiraltorch import nn
 
 torch = pytest.importorskip("torch")
 
-from spiraltorch.torch import Lorentz, state_from_torch, state_to_torch  # noqa: E402
+from spiraltorch.torch import Lorentz, geoopt, state_from_torch, state_to_torch  # noqa: E402
 from spiraltorch.torch import nn as layers  # noqa: E402
 
 
@@ -38,21 +38,50 @@ def test_a_layer_of_the_default_curvature_adopts_ours(name, is_nested):
     state_from_torch(ours, state_to_torch(ours))
 
 
-def test_a_twin_without_a_fixed_curvature_loads_strictly():
-    state = state_to_torch(nn.LorentzLinear(3, 4))
-    trained = Lorentz(torch.tensor(-1.0, requires_grad=True))
-    for twin in torch.nn.Linear(4, 4), layers.LorentzLinear(3, 4, manifold=trained):
-        twin.load_state_dict(state)
-        assert torch.equal(twin.weight, state["weight"])
+@pytest.mark.parametrize(
+    "make",
+    [lambda k: Lorentz(torch.tensor(k, requires_grad=True)), lambda k: geoopt.Lorentz(-1 / k)],
+)
+def test_a_twin_that_cannot_adopt_the_curvature_must_have_it(make):
+    state = state_to_torch(nn.LorentzLinear(3, 4, -0.25))
+    twin = layers.LorentzLinear(3, 4, manifold=make(-0.25))
+    twin.load_state_dict(state)
+    assert torch.equal(twin.weight, state["weight"])
+    with pytest.raises(RuntimeError, match="Unexpected key.*manifold.fixed_curvature"):
+        layers.LorentzLinear(3, 4, manifold=make(-1.0)).load_state_dict(state)
 
 
-def test_the_curvature_survives_torch_save(tmp_path):
-    torch.save(state_to_torch(nn.PoincareMLR(4, 3, -4.0)), tmp_path / "state")
-    state, twin = torch.load(tmp_path / "state", weights_only=True), layers.PoincareMLR(4, 3)
+def test_the_curvature_survives_safetensors():
+    files = pytest.importorskip("safetensors.torch")
+    state = files.load(files.save(state_to_torch(nn.PoincareMLR(4, 3, -4.0))))
+    twin, other = layers.PoincareMLR(4, 3), nn.PoincareMLR(4, 3)
     twin.load_state_dict(state)
     assert twin.manifold.curvature == -4
-    with pytest.warns(RuntimeWarning, match="is -4, but the module has the curvature -1"):
-        state_from_torch(nn.PoincareMLR(4, 3), state)
+
+    before = state_to_torch(other)
+    with pytest.raises(st.InvalidArgument, match="is -4, but the module has the curvature -1"):
+        state_from_torch(other, state)
+    torch.testing.assert_close(state_to_torch(other), before, rtol=0, atol=0)
+
+
+def test_two_fixed_curvatures_for_one_manifold_are_refused():
+    state = state_to_torch(nn.ModuleList([nn.LorentzMLR(4, 3, k) for k in (-1.0, -4.0)]))
+    shared = Lorentz()
+    twin = torch.nn.ModuleList(layers.LorentzMLR(4, 3, manifold=shared) for _ in range(2))
+    with pytest.raises(RuntimeError, match="is -1 and .* is -4, .* separate manifolds"):
+        twin.load_state_dict(state, strict=False)
+
+
+@pytest.mark.parametrize("max_norm", [None, 2.0])
+def test_the_offset_of_a_native_head_is_a_bias_in_pytorch(max_norm):
+    ours, back = (nn.HyperbolicHead(4, 3, curvature=-0.3, max_norm=max_norm) for _ in range(2))
+    ours.offset.detach().fill_(3.0)
+    state, theirs = state_to_torch(ours), layers.HyperbolicHead(4, 3, max_norm=max_norm)
+    assert state.keys() == theirs.state_dict().keys()
+    theirs.load_state_dict(state)
+    state_from_torch(back, theirs.state_dict())
+    for head in ours, back:
+        assert_equal_outputs(head, theirs, st.Tensor.randn(5, 4, seed=1))
 
 
 def test_an_opened_model_has_the_state_of_its_class(tmp_path):

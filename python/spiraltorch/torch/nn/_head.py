@@ -18,14 +18,14 @@ from .._fused.route import Route, route_of
 from .._internals import is_plain
 from .._loading import is_stored, is_written
 from .._manifolds import Lorentz, Manifold, PoincareBall
-from ._hyperplanes import _Hyperplanes
+from ._hyperplanes import _Head
 from ._inference import InferenceHead, checked_features
 from ._layer import check_curvature_is_loaded, checked_positive, checked_size
 
 _UNCLIPPED_WEIGHT = "unclipped_weight"
 
 
-class HyperbolicHead(_Hyperplanes):
+class HyperbolicHead(_Head):
     """A hyperbolic classifier in the place of `torch.nn.Linear`.
 
     Maps Euclidean features x (…, in_features) to logits (…, out_features). It maps x onto the
@@ -49,8 +49,7 @@ class HyperbolicHead(_Hyperplanes):
     in_features, out_features : int
         The numbers of features and of logits.
     bias : bool, default=True
-        Whether the hyperplanes have a trained `offset`; otherwise they contain the origin.
-        The head has no attribute `bias`, and one that is assigned has no effect.
+        Whether the hyperplanes have a trained `bias`; otherwise they contain the origin.
     manifold : Lorentz or PoincareBall, default=None
         None means the hyperboloid of curvature −1.
     max_norm : float or None, default=None
@@ -63,12 +62,14 @@ class HyperbolicHead(_Hyperplanes):
     weight : Parameter of shape (out_features, in_features)
         The normals of the hyperplanes. Without `max_norm` its key in the `state_dict` is
         `unclipped_weight`, and loading the weights of the other kind of head is an error.
-    offset : Parameter of shape (out_features,)
-        Their positions: the `offset` of the MLR layers times √in_features, and without clipping
-        that of `LorentzMLR` on either manifold. A larger offset lowers the logit.
+    bias : Parameter of shape (out_features,) or None
+        Their positions. Without `max_norm`, zero features get the logit r·asinh(bias/r), where r is
+        the norm of the normal times √(in_features/κ) at curvature −κ. That is close to the bias
+        while the bias is smaller than r, and 0 for a weight of zeros.
     """
 
     _kinds = Lorentz, PoincareBall
+    _got_other_weight = False  # whether `from_pretrained` found the weight of the other kind
 
     def __init__(
         self,
@@ -85,25 +86,38 @@ class HyperbolicHead(_Hyperplanes):
         check_flags(type(self), bias=bias)
         outputs = checked_size(type(self).__name__, "out_features", out_features)
         options = {"compute_dtype": compute_dtype, "device": device, "dtype": dtype}
-        super().__init__(in_features, outputs, manifold, 1.0, **options)
+        super().__init__(in_features, outputs, manifold, 1.0, bias=bias, **options)
         self.out_features = outputs
         self.max_norm = max_norm
         if max_norm is not None:
             self.max_norm = checked_positive(self._name, "max_norm", max_norm)
         else:  # record the lack of clipping in the weight's name, which every checkpoint keeps
             self._parameters[_UNCLIPPED_WEIGHT] = self._parameters.pop("weight")
-            self._parameters["offset"] = self._parameters.pop("offset")  # keep it last
+            self._parameters["bias"] = self._parameters.pop("bias")  # keep it last
             self.reset_parameters()
-        if not bias:
-            self.register_parameter("offset", None)
 
     def _weight_key(self) -> str:
         """Returns the weight's parameter name. `max_norm` is not yet set when the weight is
         made."""
         return _UNCLIPPED_WEIGHT if self.__dict__.get("max_norm", 1.0) is None else "weight"
 
+    def _other_weight_key(self) -> str:
+        return _UNCLIPPED_WEIGHT if self._weight_key() == "weight" else "weight"
+
+    def _is_loading_pretrained(self) -> bool:
+        return self._is_in_pretrained_model and self._was_meta
+
+    def _extra_keys(self) -> dict[str, Tensor]:
+        keys = super()._extra_keys()
+        if self._is_loading_pretrained():
+            keys[self._other_weight_key()] = self.weight
+        return keys
+
     def __getattr__(self, name: str) -> Any:
-        key = self._weight_key() if name == "weight" else name
+        is_weight = name == "weight" or (
+            name == _UNCLIPPED_WEIGHT and self._is_loading_pretrained()
+        )
+        key = self._weight_key() if is_weight else name
         found = self.__dict__.get("_parameters", {}).get(key)  # saves a Python call
         if found is not None:
             return found
@@ -116,6 +130,10 @@ class HyperbolicHead(_Hyperplanes):
                 f"[{self._name}] max_norm: got {value!r} for a head that was made with "
                 f"{self.max_norm!r}, but the two kinds have different weights: make a new head"
             )
+        if name == self._other_weight_key() and self._is_loading_pretrained():
+            self._got_other_weight = self._got_other_weight or is_stored(value)
+            if is_stored(value) or not isinstance(value, torch.nn.Parameter):  # the loader's
+                return
         super().__setattr__(self._weight_key() if name == "weight" else name, value)
 
     def _load_from_state_dict(
@@ -130,8 +148,9 @@ class HyperbolicHead(_Hyperplanes):
     ) -> None:
         """Refuses a clipped head's weights for an unclipped head and vice versa, even with
         `strict=False`. Nothing is copied then."""
-        is_clipped = self._weight_key() == "weight"
-        other_key = prefix + (_UNCLIPPED_WEIGHT if is_clipped else "weight")
+        other_key = prefix + self._other_weight_key()
+        if other_key in state and state[other_key].is_meta:  # from `_extra_keys`
+            del state[other_key]
         if other_key not in state:
             super()._load_from_state_dict(
                 state, prefix, metadata, strict, missing, unexpected, errors
@@ -149,9 +168,11 @@ class HyperbolicHead(_Hyperplanes):
         )
 
     def _reset_unwritten(self) -> None:
-        """`from_pretrained` reads only the offset of a head of the other kind."""
+        """Refuses a file with a head of the other kind. A stored `Linear` has no curvature."""
         weight = self._parameters.get(self._weight_key())
-        if is_stored(self.offset) and weight is not None and not is_written(weight):
+        has_part = self._got_other_weight or is_stored(self.bias) or is_stored(self._stored_offset)
+        is_head = has_part and self._manifold()._has_pretrained_curvature()
+        if is_head and weight is not None and not is_written(weight):
             raise InvalidArgument(self._other_kind_message("the stored weight"))
         super()._reset_unwritten()
 
@@ -167,12 +188,12 @@ class HyperbolicHead(_Hyperplanes):
         return x, route_of(x, curvature)
 
     def _settings(self, manifold: Manifold, dtype: torch.dtype) -> Settings:
-        # Scale the offset, or its update would move a logit as far as all weight updates together.
         unit, precision = self.in_features**-0.5, self.compute_dtype
         if self.max_norm is None:
-            return Settings(LINEAR, unit, 0.0, unit, 1 / unit, -0.5, precision)
+            return Settings(LINEAR, unit, 0.0, unit, 1 / unit, -0.5, precision, is_bias=True)
         metric = 2.0 if isinstance(manifold, PoincareBall) else 1.0  # λ at the origin
-        return Settings(CLIPPED, metric, self.max_norm, metric * unit, 1.0, 0.0, precision)
+        limit = self.max_norm
+        return Settings(CLIPPED, metric, limit, metric * unit, 1.0, 0.0, precision, is_bias=True)
 
     def for_inference(self) -> torch.nn.Module:
         """A copy of this head for serving, which is faster for a few rows.
@@ -204,7 +225,7 @@ class HyperbolicHead(_Hyperplanes):
         check_curvature_is_loaded(self._name, weight, self.manifold)
         wide, curvature = widened(weight), curvature_of(self._manifold())
         settings = self._settings(self.manifold, weight.dtype)
-        offsets, gain = offsets_and_gain(wide, self.offset, curvature, settings)
+        offsets, gain = offsets_and_gain(wide, self._converted_bias(), curvature, settings)
 
         # The map from features to points.
         one = wide.new_ones(())
@@ -230,4 +251,4 @@ class HyperbolicHead(_Hyperplanes):
 
     def extra_repr(self) -> str:
         max_norm = "None" if self.max_norm is None else f"{self.max_norm:g}"
-        return f"{super().extra_repr()}, bias={self.offset is not None}, max_norm={max_norm}"
+        return f"{super().extra_repr()}, bias={self.bias is not None}, max_norm={max_norm}"

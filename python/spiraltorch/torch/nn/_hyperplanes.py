@@ -20,6 +20,7 @@ from .._fused.route import Route
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._operations import rim_for
 from ._layer import Layer, checked_positive, checked_size
+from ._stored_offsets import ConvertsOffsets
 from ._units import distance_unit
 
 
@@ -67,6 +68,7 @@ def fully_connected(
 class _Hyperplanes(Layer):
     """A hyperplane for each output: a row of `weight` is its normal, `offset` its position."""
 
+    _position = "offset"  # the name of that parameter
     _kinds: tuple[type[Manifold], ...]
     _half_types: tuple[torch.dtype, ...] = HALF_TYPES  # those that `compute_dtype` may be
     _initial_gain = 1.0
@@ -84,15 +86,16 @@ class _Hyperplanes(Layer):
         dtype, bias = options.pop("compute_dtype"), options.pop("bias", True)
         self.compute_dtype = checked_compute_dtype(self._name, dtype, *self._half_types)
         self.weight = torch.nn.Parameter(torch.empty(outputs, in_features, **options))
-        self.offset = torch.nn.Parameter(torch.empty(outputs, **options)) if bias else None
+        position = torch.nn.Parameter(torch.empty(outputs, **options)) if bias else None
+        self.register_parameter(self._position, position)
         self.reset_parameters()
 
     def reset_parameters(self) -> None:
         """Draws the normals, and puts all hyperplanes through the origin."""
         bound = self._initial_bound()
         torch.nn.init.uniform_(self.weight, -bound, bound)
-        if self.offset is not None:
-            torch.nn.init.zeros_(self.offset)
+        if (position := getattr(self, self._position)) is not None:
+            torch.nn.init.zeros_(position)
 
     def _initial_bound(self) -> float:
         return float(self._initial_gain * self.gain * self.in_features**-0.5 / self._logit_scale)
@@ -115,6 +118,26 @@ class _Hyperplanes(Layer):
 
     def extra_repr(self) -> str:
         return f"{self.in_features}, {len(self.weight)}"
+
+
+class _Head(ConvertsOffsets, _Hyperplanes):
+    """Hyperplanes whose positions are biases, as in `torch.nn.Linear`. An offset multiplies the
+    length of its normal, so that training would diverge at rates that suit a linear layer."""
+
+    _position = "bias"
+
+    def reset_parameters(self) -> None:
+        """Draws the normals, and puts all hyperplanes through the origin."""
+        self._stored_offset = None
+        super().reset_parameters()
+
+    def _offset_unit(self) -> float:
+        return self._settings(self._manifold(), torch.float32).offset_unit
+
+    def forward(self, x: Tensor) -> Tensor:
+        x, route = self._checked_input(x)
+        settings = self._settings(self._manifold(), x.dtype)
+        return through_hyperplanes(x, self.weight, self._converted_bias(), route, settings)
 
 
 class _MLR(_Hyperplanes):
@@ -188,7 +211,7 @@ class PoincareMLR(_MLR):
     _kinds = (PoincareBall,)
 
 
-class HyperbolicMLR(_Hyperplanes):
+class HyperbolicMLR(_Head):
     """A classifier of points, in the place of a network's last `torch.nn.Linear`.
 
     Maps points x (…, in_features) of the ball, or such points of the hyperboloid with their time
@@ -201,7 +224,7 @@ class HyperbolicMLR(_Hyperplanes):
     in_features, out_features : int
         The numbers of spatial coordinates and of logits.
     bias : bool, default=True
-        Whether the hyperplanes have a trained `offset`; otherwise they contain the origin.
+        Whether the hyperplanes have a trained `bias`; otherwise they contain the origin.
     manifold : Lorentz or PoincareBall, default=None
         None means the hyperboloid of curvature −1.
     compute_dtype, device, dtype
@@ -211,8 +234,8 @@ class HyperbolicMLR(_Hyperplanes):
     ----------
     weight : Parameter of shape (out_features, in_features)
         The normals of the hyperplanes, drawn as the weight of `Linear` is.
-    offset : Parameter of shape (out_features,) or None
-        Their distances from the origin, in units. A larger offset lowers the logit.
+    bias : Parameter of shape (out_features,) or None
+        Their positions, as in `HyperbolicHead`.
     """
 
     _kinds = Lorentz, PoincareBall
@@ -236,10 +259,11 @@ class HyperbolicMLR(_Hyperplanes):
 
     def _settings(self, manifold: Manifold, dtype: torch.dtype) -> Settings:
         unit = distance_unit(self.in_features)
-        return super()._settings(manifold, dtype)._replace(offset_unit=unit, gain=1 / unit)
+        settings = super()._settings(manifold, dtype)
+        return settings._replace(offset_unit=unit, gain=1 / unit, is_bias=True)
 
     def extra_repr(self) -> str:
-        return super().extra_repr() + (", bias=False" if self.offset is None else "")
+        return super().extra_repr() + (", bias=False" if self.bias is None else "")
 
 
 class PoincareFC(_Hyperplanes):

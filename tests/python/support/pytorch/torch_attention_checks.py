@@ -197,7 +197,7 @@ def check_a_clipped_head_needs_no_float64(gpu):
     """A captured head is accurate in float32 also for distant hyperplanes."""
     torch.manual_seed(0)
     head, x = nn.HyperbolicHead(4, 7, max_norm=1), 3 * torch.randn(9, 4)
-    head.offset.detach().copy_(torch.tensor([0.0, 1, -2, 2.1, 6, -20, 40]))
+    head.bias.detach().copy_(torch.tensor([0.0, -0.3, 0.7, -0.8, -6, 6e3, -1e8]))
     expected, multiply, types = copy.deepcopy(head).double()(x.double()), torch.mm, set()
 
     def observed(a, *others, **options):

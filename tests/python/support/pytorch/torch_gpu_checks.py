@@ -185,7 +185,7 @@ def check_logits_of_many_classes(gpu, rows, dim, classes):
     )
     model, inputs = Model(row, learnable=True), [torch.randn(rows, dim)]
     model.part.reset_parameters()
-    model.part.offset.detach().normal_()
+    model.part.bias.detach().normal_(std=0.3)
     expected = results_of(model, inputs, dtype=torch.float64)
     with gpu.kernels():
         single = results_of(model, inputs, gpu.device)
@@ -207,6 +207,17 @@ def check_heads_near_the_origin(gpu):
             with gpu.kernels():
                 found = results_of(model, inputs, gpu.device, wrap=wrap)[1]
             assert ((found - expected).norm(dim=1) < bound * expected.norm(dim=1)).all(), name
+
+
+def check_a_head_with_zero_normals(gpu):
+    """They get the gradient of a linear layer's weight, whatever their bias."""
+    head, x = nn.HyperbolicHead(WIDTH, 3, device=gpu.device), torch.randn(7, WIDTH).to(gpu.device)
+    head.weight.detach().zero_()
+    head.bias.detach()[0] = 2
+    with gpu.kernels():
+        head(x).sum().backward()
+    assert_close(head.weight.grad, x.sum(0).expand(3, -1))
+    assert not head.bias.grad.any()
 
 
 def check_a_head_of_features_beyond_float16(gpu):

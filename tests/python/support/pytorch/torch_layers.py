@@ -169,7 +169,7 @@ LAYERS = {
         "HyperbolicConv2d", "point:bl5", WIDTH, 3, (3, 2), 2, 1, space=PoincareBall
     ),
     "HyperbolicMLR": layer(
-        "HyperbolicMLR", "point:bl", WIDTH, 3, calls=Calls((18, 20), (81, 106), True)
+        "HyperbolicMLR", "point:bl", WIDTH, 3, calls=Calls((18, 20), (109, 135), True)
     ),
     "HyperbolicMLR ball": layer("HyperbolicMLR", "point:b", WIDTH, 3, False, space=PoincareBall),
     "HyperbolicEmbedding": Row(embedding_layer, "indices:bl"),
@@ -179,7 +179,7 @@ LAYERS = {
         WIDTH,
         3,
         max_norm=1,
-        calls=Calls((16, 18), (121, 176), is_fused=True),
+        calls=Calls((16, 18), (152, 207), is_fused=True),
     ),
     "HyperbolicHead ball": layer(
         "HyperbolicHead", "features:b", WIDTH, 3, False, space=PoincareBall, max_norm=1
@@ -190,7 +190,7 @@ LAYERS = {
         WIDTH,
         3,
         max_norm=None,
-        calls=Calls((16, 18), (81, 106), is_fused=True),
+        calls=Calls((16, 18), (109, 135), is_fused=True),
     ),
     "HyperbolicHead first token": layer(
         "HyperbolicHead", "features:bl", WIDTH, 3, call=lambda head, x: head(x[:, 0])
