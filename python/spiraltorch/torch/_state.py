@@ -144,7 +144,8 @@ def _places(module: nn.Module, prefix: str = "") -> Iterator[_Place]:
                 curvature = getattr(value.manifold, "curvature", lambda: None)()
                 yield _Place(prefix + name, value, curvature=curvature)
     for name, buffer in module.named_buffers():
-        if "." not in name:  # a parameter of the model itself
+        # PyTorch's count of batches has no effect on the statistics, so it is not converted.
+        if "." not in name and name != "num_batches_tracked":
             yield _Place(prefix + name, buffer, is_vector=isinstance(module, nn.BatchNorm))
 
 
