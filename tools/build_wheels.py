@@ -209,6 +209,8 @@ def definitions(
         "SPIRALTORCH_WGPU_LIBRARY": library,
         "SPIRALTORCH_WEBGPU_INCLUDE": library.parent,
         "SKBUILD_SABI_COMPONENT": "Development.SABIModule" if version == STABLE else "",
+        # FindPython demands an emulator, but this interpreter is the host's and needs none.
+        "CMAKE_CROSSCOMPILING_EMULATOR": "env",
         "Python_EXECUTABLE": python_of("linux-64", version) / "bin" / f"python{version}",
         "Python_INCLUDE_DIR": include,
         "NB_SUFFIX": target.suffix.format(digits),
