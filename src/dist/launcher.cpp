@@ -120,25 +120,21 @@ std::optional<Endpoint> given_endpoint() {
   // In this mode torchrun itself listens on MASTER_PORT, so use an adjacent port.
   if (!own && text_in("TORCHELASTIC_USE_AGENT_STORE") == "True")
     out.port += out.port < kLastPort ? 1 : -1;
-  if (!out.token.empty()) return out;
-  require(is_loopback(out.hosts.front()), Errc::invalid_value, "init",
+  require(!out.token.empty() || is_loopback(out.hosts.front()), Errc::invalid_value, "init",
           "SPIRALTORCH_TOKEN is not set: give all ranks the same secret, as rank 0 listens to "
           "other hosts");
-  out.token = text_in("TORCHELASTIC_RUN_ID");
   return out;
 }
 
-// "none" is the default of torchrun's --rdzv-id. Hosts may share a home folder, so the file name
-// identifies the host as well as the port.
+// Hosts may share a home folder, so the file name identifies the host as well as the port.
 std::string token_file(const Endpoint& given) {
-  const bool is_secret = !given.token.empty() && given.token != "none";
-  const std::string home = system::cache_home();
-  if (is_secret || !is_loopback(given.hosts.front()) || home.empty()) return {};
-  const std::string folder = home + "/spiraltorch", host = system::process_space();
+  const std::string home = system::cache_home(), folder = home + "/spiraltorch";
   std::error_code ignored;
-  std::filesystem::create_directories(system::path_of(folder), ignored);
-  if (!system::is_writable(folder)) return {};
-  return text(folder, "/token-", hex_digits(checksum_of(host)), '-', given.port);
+  if (!home.empty()) std::filesystem::create_directories(system::path_of(folder), ignored);
+  require(!home.empty() && system::is_writable(folder), Errc::invalid_value, "init",
+          "SPIRALTORCH_TOKEN is not set, and the ranks cannot share a random token, because the "
+          "cache folder is not writable: give all ranks the same secret, or set XDG_CACHE_HOME");
+  return text(folder, "/token-", hex_digits(checksum_of(system::process_space())), '-', given.port);
 }
 
 Endpoint own_endpoint() {

@@ -27,7 +27,7 @@ struct Launched {
 [[nodiscard]] std::optional<Endpoint> given_endpoint();
 
 /// Returns the path of a file by which rank 0 hands a random token to the other ranks of its host.
-/// It is empty if the launcher gives a secret, the job has several hosts, or no folder is writable.
+/// Throws `invalid_value` if the cache folder is not writable.
 [[nodiscard]] std::string token_file(const Endpoint& given);
 
 /// Returns an endpoint on this host, with a fresh token and no port yet.

@@ -176,7 +176,8 @@ void connect_by_file(const std::string& path, Endpoint own, Rendezvous& rendezvo
 void connect_ranks(const Membership& member, const Launched& launch, bool needs_mpi,
                    Rendezvous& rendezvous) {
   if (auto given = needs_mpi ? std::nullopt : given_endpoint()) {
-    if (const std::string path = token_file(*given); !path.empty()) {
+    if (given->token.empty()) {
+      const std::string path = token_file(*given);
       return connect_by_file(path, {given->hosts, given->port, random_token()}, rendezvous,
                              text("it has left no token in '", path,
                                   "'; ranks with different cache folders or containers need "

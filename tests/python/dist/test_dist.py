@@ -288,7 +288,7 @@ ONE_HOST = {"MASTER_ADDR": "127.0.0.1", "WORLD_SIZE": "2", "LOCAL_WORLD_SIZE": "
 BY_HAND = {"MASTER_ADDR": "127.0.0.1", "WORLD_SIZE": "2"}
 
 
-@pytest.mark.parametrize(("place", "run_id"), [(ONE_HOST, ""), (ONE_HOST, "none"), (BY_HAND, "")])
+@pytest.mark.parametrize(("place", "run_id"), [(ONE_HOST, ""), (ONE_HOST, "job1"), (BY_HAND, "")])
 def test_the_default_token_is_a_secret_of_the_user(gpus, tmp_path, place, run_id):
     port = RANKS["free_port"]()
     job = os.environ | gpus | place | {"MASTER_PORT": str(port), "TORCHELASTIC_RUN_ID": run_id}
@@ -307,6 +307,16 @@ def test_the_default_token_is_a_secret_of_the_user(gpus, tmp_path, place, run_id
             assert json.loads(other_job.recv(99)) == {"known": False}
         assert start(1).wait() == 0 and first.wait() == 0
     assert not files[0].exists()
+
+
+@pytest.mark.parametrize("rank", "01")
+def test_ranks_that_cannot_share_a_token_do_not_start(gpus, tmp_path, rank):
+    (file := tmp_path / "no folder").touch()
+    own = {"MASTER_PORT": str(RANKS["free_port"]()), "RANK": rank, "XDG_CACHE_HOME": str(file)}
+    env = os.environ | gpus | ONE_HOST | own | {"TORCHELASTIC_RUN_ID": "job1"}
+    program = [sys.executable, "-c", SUM.format(0.3)]
+    done = subprocess.run(program, env=env, capture_output=True, text=True, check=False)
+    assert "SPIRALTORCH_TOKEN is not set" in done.stderr and "not writable" in done.stderr
 
 
 def test_a_rank_that_finds_no_token_names_the_remedy(gpus, tmp_path):
