@@ -75,12 +75,19 @@ bool flushes_gradients(OpId op) {
   }
 }
 
-// Hardware devices in the order of preference of "auto".
-DeviceId pick_auto() {
+// Returns the first usable GPU in the order of preference, or else the CPU.
+DeviceId first_gpu() {
   for (const DeviceType type : {DeviceType::cuda, DeviceType::hip, DeviceType::wgpu}) {
     if (device_status({type, 0}).available) return {type, 0};
   }
   return {};
+}
+
+// Metal must be asked for: it has never run on hardware, and a kernel can fail there silently.
+DeviceId pick_auto() {
+  const DeviceId found = first_gpu();
+  const auto is_metal = find_backend(found.type)->driver->is_metal;
+  return is_metal != nullptr && is_metal(found.index) ? DeviceId{} : found;
 }
 
 // "mps" is the first WebGPU adapter on Metal; without one, the request's ordinal stays.
@@ -105,11 +112,11 @@ struct Wish {
   DeviceRequest request;
 };
 
-// "gpu" is "auto" without the CPU: where there is none, it is a request that cannot be met.
+// "gpu" is the first GPU: where there is none, it is a request that cannot be met.
 DeviceRequest read_request(std::string_view op, std::string_view name) {
   const DeviceRequest request = place_metal(parse_device(op, name));
   if (!request.is_auto || request.device.is_cpu()) return request;
-  const DeviceId found = pick_auto();
+  const DeviceId found = first_gpu();
   return {.device = found.is_cpu() ? request.device : found};
 }
 

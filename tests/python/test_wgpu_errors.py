@@ -171,6 +171,13 @@ show(caps, t.to("mps").device, st.SpiralSession(device="mps").device)
     assert caps["driver"].startswith("Metal, ")
 
 
+def test_auto_leaves_metal_to_those_who_ask_for_a_gpu(fake):
+    source = "show(*(st.SpiralSession(d).device for d in ['auto', 'gpu', 'wgpu', 'mps']))"
+    adapters = two_adapters("metal:integrated")
+    assert run(source, **fake, **adapters) == ["cpu", "wgpu", "wgpu", "wgpu"]
+    assert run(source, **fake, **adapters, SPIRALTORCH_DEVICE="mps") == ["wgpu"] * 4
+
+
 def test_mps_without_an_adapter_on_metal(fake):
     source = """
 caps = st.describe_device("mps")

@@ -77,8 +77,8 @@ SPIRALTORCH_API void set_strict(bool strict);
 [[nodiscard]] SPIRALTORCH_API bool is_strict();
 
 /// The device that a string means, there or not; never warns. "auto" is what SPIRALTORCH_DEVICE
-/// says, where that is set, else the first usable of cuda, hip, wgpu and cpu. Throws
-/// `invalid_value`.
+/// says, where that is set, else the first usable of cuda, hip, wgpu and cpu, but never Metal.
+/// Throws `invalid_value`.
 [[nodiscard]] SPIRALTORCH_API DeviceId requested_device(std::string_view op, std::string_view name);
 
 /// Whether "mps" is meant and WebGPU has adapters, but none on Metal: `requested_device` names one
