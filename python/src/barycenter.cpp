@@ -4,7 +4,6 @@
 #include <cmath>
 #include <spiraltorch/base/progress.hpp>
 #include <spiraltorch/base/text.hpp>
-#include <spiraltorch/base/warning.hpp>
 #include <utility>
 
 #include "progress_end.hpp"
@@ -245,10 +244,10 @@ LazyBarycenter& barycenter_of(const char* op, nb::handle given) {
     is_unchanged = is_unchanged && stages[i].index == i && stages[i].of.is(stages[0].of);
   }
   if (!is_unchanged) {
-    st::warn_usage(st::text(
-        "[", op, "] barycenter: the dict's \"density\" or \"intermediates\" differ from what ",
-        "z_space_barycenter returned, and the original ones are used. Pass other tensors to ",
-        "with_infinity, and other stages to accumulate_barycenter_path"));
+    st::fail(st::Errc::invalid_value, op,
+             "barycenter: the dict's \"density\" or \"intermediates\" differ from what "
+             "z_space_barycenter returned. Pass other tensors to with_infinity, and other stages "
+             "to accumulate_barycenter_path");
   }
   return result;
 }

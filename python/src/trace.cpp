@@ -198,8 +198,7 @@ void bind_trace(nb::module_& m) {
       .def("__copy__", copy_of)
       .def("deform", &Trace::deform, "generator"_a, "direction"_a, kSelf, Unlocked(),
            "Extends the path by a geodesic of the ball, whose initial velocity is the elementwise "
-           "product generator * direction. The input and the baseline must lie inside the ball; "
-           "otherwise they are read as tangent vectors, with a warning.")
+           "product generator * direction. The input and the baseline must lie inside the ball.")
       .def(
           "via",
           [](Trace& t, const Tensor& kernel, std::optional<Tensor> source,

@@ -332,9 +332,8 @@ DifferentialResonance SpiralDifferentialTrace::evaluate() const {
     out.values_.emplace_back(label, checked_result(label, x, settings_.topos));
   };
   if (!deformations_.empty()) {
-    // A path gives the same warning.
-    const Tensor start =
-        has_path() ? PoincareBall(settings_.curvature).import(seed_) : entered("input", seed_);
+    // A path warns of the guard's saturation itself.
+    const Tensor start = has_path() ? in_ball("resonate", "input", seed_) : entered("input", seed_);
     Tensor flow = start;
     for (const Deformation& deformation : deformations_) flow = step(flow, deformation);
     put("homotopy_flow", flow);

@@ -327,8 +327,9 @@ void Hypergrad::accumulate_barycenter_path(List<BarycenterIntermediate> intermed
     const Tensor& target = stages.back();
     const Tensor reached = PoincareBall(curvature_, rim_).import(target);
     if (reached.sub(target).squared_l2_norm() > 1e-6 * target.squared_l2_norm()) {
-      warn_model(text('[', kName, "] the target lies outside the ball of curvature ", curvature_,
-                      ", so the weights approach another point: choose a curvature nearer to 0"));
+      fail(Errc::invalid_value, kName,
+           text("the target lies outside the ball of curvature ", curvature_,
+                ", so the weights cannot reach it: choose a curvature nearer to 0"));
     }
   }
   add_target(std::move(stages));

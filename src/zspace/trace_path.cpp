@@ -67,10 +67,10 @@ Tensor SpiralDifferentialTrace::in_ball(std::string_view op, std::string_view wh
   if (deformations_.empty()) return given;
   Tensor point = PoincareBall(settings_.curvature).import(given);
   if (!point.detach().allclose(given.detach(), 1e-4, 0.0)) {
-    warn_model(text('[', op, "] the ", what,
-                    " lies outside the ball, where deform cannot start, so the ",
-                    "trace takes such rows for tangent vectors and maps them into the ball. Scale "
-                    "it down, or leave out deform"));
+    fail(Errc::invalid_value, op,
+         text("the ", what,
+              " lies outside the ball, in which deform moves it. Map it into the "
+              "ball with expmap0, or leave out deform"));
   }
   return point;
 }

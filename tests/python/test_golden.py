@@ -16,9 +16,6 @@ from spiraltorch import (
     TensorBiome,
 )
 
-# One seed of the traces lies outside the ball.
-pytestmark = pytest.mark.filterwarnings("ignore:.resonate. the input lies outside the ball")
-
 
 def number(value):
     return float(value) if isinstance(value, str) else value
@@ -143,8 +140,14 @@ def halves():
     return [const(1, 2, [0.6, 0.4]), const(1, 2, [0.5, 0.5])]
 
 
-def homotopy(i):
+def seed_of(i):
+    """The reference takes a row outside the unit ball for a tangent vector."""
     seed = rows(i["seed"])
+    return st.where(seed.norm(dim=1, keepdim=True) > 1, st.PoincareBall().expmap0(seed), seed)
+
+
+def homotopy(i):
+    seed = seed_of(i)
     t = trace(seed, i["curvature"])
     for d in i["deforms"]:
         t.deform(rows(d["generator"]), rows(d["direction"]))
@@ -153,7 +156,7 @@ def homotopy(i):
 
 
 def commutator(i):
-    seed = rows(i["seed"])
+    seed = seed_of(i)
     t = trace(seed, i["curvature"])
     for which in ("first", "second"):
         t.deform(rows(i[which]["generator"]), rows(i[which]["direction"]))

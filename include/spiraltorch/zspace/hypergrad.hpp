@@ -156,15 +156,15 @@ class SPIRALTORCH_API Hypergrad {
   void accumulate_pair(const Tensor& prediction, const Tensor& target);
   /// `apply` moves the weights towards the next stage, by its learning rate's share of the way that
   /// is left and at most to there. Weights that are not on the path head straight for the
-  /// barycenter. Repeated, this arrives there from anywhere. Warns if the barycenter lies outside
-  /// the ball.
+  /// barycenter. Repeated, this arrives there from anywhere. `invalid_value` if the barycenter
+  /// lies outside the ball.
   void accumulate_barycenter_path(List<BarycenterIntermediate> intermediates);
   /// G ← sat(G + z), z the text's point: `apply` then moves away from the text.
   void absorb_text(const TextEncoder& encoder, std::string_view text);
   /// The same towards the text's point: the weights approach what was read.
   void approach_text(const TextEncoder& encoder, std::string_view text);
-  /// Riemannian SGD in place (Bonnabel 2013): w ← project(exp_w(−η g/λ_w²)) row by row after
-  /// import; a zero row of the buffer leaves an imported row bit for bit. In flat space w ← w − ηg.
+  /// Riemannian SGD in place (Bonnabel 2013): w ← project(exp_w(−η g/λ_w²)) row by row, of the
+  /// projected w; a zero row of the buffer leaves that bit for bit. In flat space w ← w − ηg.
   /// One step towards all paths and texts follows: the mean of the steps towards each, which for n
   /// targets cover 1 − (1 − η)ⁿ of the way. Their order does not matter.
   /// Then the buffer is zero. `non_finite` also where a step overflows. This is the plain step:

@@ -39,7 +39,7 @@ def test_an_empty_tape_leaves_points_of_its_own_space():
 
 @pytest.mark.parametrize("call", ["resonate", "objective_gradient"])
 @pytest.mark.parametrize("outside", ["input", "level", "barycenter"])
-def test_each_tensor_outside_the_ball_is_reported(outside, call):
+def test_each_tensor_outside_the_ball_is_refused(outside, call):
     def tensor(name):
         return st.Tensor([[0.1, 1.2 if name == outside else 0.3]])
 
@@ -47,7 +47,7 @@ def test_each_tensor_outside_the_ball_is_reported(outside, call):
     trace = session.trace(tensor("input")).deform(row(0.1, 0), row(0.1, 0))
     trace.compared_with(row(0, 0)).with_infinity([tensor("level")])
     trace.with_barycenter(st.z_space_barycenter([row(0.5, 0.5)]))
-    with pytest.warns(st.ModelWarning, match=rf"\[{call}\] the {outside} lies outside the ball"):
+    with pytest.raises(st.InvalidArgument, match=rf"\[{call}\] the {outside} lies outside"):
         getattr(trace, call)()
 
 
@@ -94,12 +94,12 @@ def test_a_builder_copies_its_coupling():
         lambda result: SESSION.align_hypergrad(SESSION.hypergrad(1, 2), result),
     ],
 )
-def test_an_edited_barycenter_is_reported(edit, use):
+def test_an_edited_barycenter_is_refused(edit, use):
     result = st.z_space_barycenter([row(0.7, 0.3), row(0.2, 0.8)])
     use(result)
     use(copy.deepcopy(result))
     edit(result)
-    with pytest.warns(st.UsageWarning, match="the original ones are used"):
+    with pytest.raises(st.InvalidArgument, match="differ from what z_space_barycenter returned"):
         use(result)
 
 

@@ -28,9 +28,8 @@ def whole_trace(seed, model, deformations=0, session=SESSION):
     return trace.with_barycenter(BARYCENTER).with_infinity(LEVELS)
 
 
-@pytest.mark.filterwarnings("ignore:.*outside the ball")
 @pytest.mark.parametrize("weights", [(1, 0, 0), (0, 1, 0), (0, 0, 1), (-2, 0.5, 0.25)])
-@pytest.mark.parametrize(("deformations", "scale"), [(0, 1), (2, 1), (1, 2.5)])
+@pytest.mark.parametrize(("deformations", "scale"), [(0, 1), (2, 1), (0, 2.5)])
 def test_the_gradient_agrees_with_finite_differences(weights, deformations, scale):
     model, seed, step = network(), SEED * scale, 2e-3
 

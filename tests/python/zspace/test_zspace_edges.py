@@ -60,17 +60,32 @@ def test_barycenter_paths_in_any_order_and_as_dicts(session):
 
 
 @pytest.mark.parametrize("what", ["input", "baseline"])
-def test_a_trace_warns_if_it_moves_a_point_into_the_ball(session, what):
+def test_a_deformed_trace_refuses_a_point_outside_the_ball(session, what):
     x, baseline = (row(3, 4), row(0.1, 0.1))[:: 1 if what == "input" else -1]
     trace = session.trace(x).compared_with(baseline).deform(row(1, 1), row(1e-6, 0))
-    with pytest.warns(RuntimeWarning, match=f"the {what} lies outside the ball"):
+    with pytest.raises(st.InvalidArgument, match=f"the {what} lies outside the ball"):
         trace.via(st.Tensor.ones(2, 1)).resonate()
 
 
-def test_a_trace_without_a_path_warns_of_its_input_too(session):
+def test_a_trace_without_a_path_refuses_such_an_input_too(session):
     trace = session.trace(row(3, 4)).deform(row(1, 1), row(1e-6, 0)).via(st.Tensor.eye(2))
-    with pytest.warns(RuntimeWarning, match="the input lies outside the ball"):
+    with pytest.raises(st.InvalidArgument, match="the input lies outside the ball"):
         trace.with_barycenter_from([1.0], [row(0.6, 0.4)]).resonate()
+
+
+def test_a_tape_refuses_a_target_outside_the_ball():
+    tape = st.Hypergrad(-4.0, 0.1, 1, 2)
+    with pytest.raises(st.InvalidArgument, match="the target lies outside the ball"):
+        tape.accumulate_barycenter_path(st.z_space_barycenter([row(0.9, 0.1)]))
+    assert tape.gradient() == [0, 0]
+
+
+@pytest.mark.parametrize("norm", [1.00005, 1.001, 1.5, 1e30])
+def test_a_tape_projects_a_row_outside_the_ball(norm):
+    point, tape = row(0.6 * norm, 0.8 * norm), st.Hypergrad(-1.0, 0.05, 1, 2)
+    tape.accumulate_wave(row(0.1, 0))
+    tape.apply(point)
+    assert point.data() == pytest.approx([0.6 * (1 - 1e-5), 0.8 * (1 - 1e-5)], abs=1e-6)
 
 
 def test_a_trace_s_spiral_has_at_most_64_steps_by_default(session):

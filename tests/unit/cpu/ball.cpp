@@ -51,8 +51,7 @@ Row expmap(const Row& point, const Row& v, long double k) {
 }
 
 Row sgd_step(const Row& w, const Row& g, long double k, long double rate) {
-  const long double s = std::sqrt(k * dot(w, w));
-  const Row x = projected(s >= 1 + 1e-4L ? scaled(w, std::tanh(s) / s) : w, k);
+  const Row x = projected(w, k);
   const long double inverse = (1 - k * dot(x, x)) / 2;
   return expmap(x, scaled(g, -rate * inverse * inverse), k);
 }

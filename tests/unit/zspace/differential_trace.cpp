@@ -28,7 +28,7 @@ SpiralDifferentialTrace& complete(SpiralDifferentialTrace& trace, const Tensor& 
 
 TEST_CASE("golden traces") {
   golden::each_case("Trace.homotopy_flow", [](const Json& in, const Json& one) {
-    const Tensor seed = golden::tensor(in.at("seed"));
+    const Tensor seed = PoincareBall().import(golden::tensor(in.at("seed")));
     auto trace = trace_of(seed);
     for (const Json& d : in.at("deforms")) {
       trace.deform(golden::tensor(d.at("generator")), golden::tensor(d.at("direction")));
@@ -38,7 +38,7 @@ TEST_CASE("golden traces") {
                     one);
   });
   golden::each_case("Trace.commutator", [](const Json& in, const Json& one) {
-    const Tensor seed = golden::tensor(in.at("seed"));
+    const Tensor seed = PoincareBall().import(golden::tensor(in.at("seed")));
     auto trace = trace_of(seed);
     for (const char* which : {"first", "second"}) {
       const Json& d = in.at(which);

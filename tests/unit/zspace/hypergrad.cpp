@@ -87,7 +87,7 @@ TEST_CASE("the README's first program") {
   });
   // The values that the README's program prints.
   const std::vector<double> printed{0.102244, 0.198776, 0.297597, 0.399899,
-                                    0.538524, 0.478817, 0.418839, 0.359103};
+                                    0.593436, 0.527499, 0.461562, 0.395624};
   for (std::size_t i = 0; i < 8; ++i) CHECK(std::abs(z.data()[i] - printed[i]) <= 5e-6);
   CHECK(std::abs(wave.norm().item() - 0.969501) <= 5e-6);
   CHECK(std::abs(wave.at(0, 2) + 0.092345) <= 5e-6);
@@ -123,7 +123,7 @@ TEST_CASE("the differential of half the squared distance with rate 1 lands on th
   }
 }
 
-TEST_CASE("sums saturate, rows outside the ball are imported") {
+TEST_CASE("sums saturate, rows outside the ball are projected") {
   Hypergrad tape(-1.0, 0.1, 1, 2, OpenTopos(-1.0, 1e-6, 2.0, 16, 2));
   tape.accumulate_wave(Tensor(1, 2, {3e38F, -1}));
   tape.accumulate_wave(Tensor(1, 2, {3e38F, -3}));

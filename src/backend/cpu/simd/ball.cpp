@@ -164,7 +164,7 @@ struct Expmap : Traits<2, false, 0> {
 struct SgdStep : Traits<2, false, 0> {
   static constexpr bool kProjectX = false;
   static HWY_INLINE Result apply(const Gram& g) {
-    const W px = import_factor(hn::Mul(g.root, hn::Sqrt(g.xx)), g.rim);
+    const W px = clamp_factor(hn::Mul(g.root, hn::Sqrt(g.xx)), g.rim);
     const W xx = hn::Mul(hn::Mul(px, px), g.xx);
     const W inverse = hn::Mul(set(0.5), hn::NegMulAdd(g.kappa, xx, set(1.0)));  // 1/λ
     const W length = hn::Mul(g.root, hn::Sqrt(g.yy));

@@ -55,7 +55,7 @@ const HAS_V: bool = OP == OP_EXPMAP || OP == OP_GYRATION || OP == OP_TRANSPORT |
 const HAS_T: bool = OP == OP_MOBIUS_SCALAR || OP == OP_GEODESIC;
 const HAS_G: bool = GRADIENT != 0u;
 const NEGATES_B: bool = HAS_B && OP != OP_MOBIUS_ADD && OP != OP_GYRATION;
-const IMPORTS: bool = OP == OP_IMPORT || OP == OP_SGD_STEP;
+const IMPORTS: bool = OP == OP_IMPORT;
 const IS_POINT: bool = OP != OP_EXPMAP0 && OP != OP_L_EXPMAP0 && !IMPORTS;
 const ADDS: bool = OP == OP_EXPMAP || OP == OP_GEODESIC || OP == OP_SGD_STEP;
 const CLAMPS: bool = ADDS || OP == OP_EXPMAP0 || OP == OP_IMPORT || OP == OP_MOBIUS_ADD ||
