@@ -4,7 +4,6 @@
 #include <set>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
-#include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/data/sources.hpp>
 #include <stdexcept>
 #include <string>
@@ -40,11 +39,11 @@ class PyDataIterator : NonCopyable {
     std::optional<st::Batch> batch;
     try {
       batch = unlocked([this] { return batches_->next(); });
-    } catch (const nb::python_error& error) {
+    } catch (nb::python_error& error) {
       if (!error.matches(PyExc_StopIteration)) throw;
-      st::warn_data(
-          "[DataLoader] the epoch ends early, because a function of map or from_arrow raised "
-          "StopIteration: check its calls of next(), or shorten the epoch with take()");
+      nb::raise_from(error, PyExc_RuntimeError,
+                     "[DataLoader] a function of map or from_arrow raised StopIteration: check its "
+                     "calls of next(), or shorten the epoch with take()");
     }
     if (!batch) throw nb::stop_iteration();
     return batch_for_python(*std::move(batch));
@@ -196,7 +195,11 @@ LoaderState loader_state(const PyDataLoader& d) {
 void set_loader_state(PyDataLoader& self, const LoaderState& state) {
   const auto& [settings, by_row, samples, functions] = state;
   st::DataLoader::Parts parts{.by_row = by_row, .settings = settings};
-  for (const nb::handle sample : samples) parts.samples.push_back(sample_of("DataLoader", sample));
+  for (const nb::handle sample : samples) {
+    // A stored target is a vector only if it was a flat column, whatever its input's rows.
+    parts.samples.push_back(sample_of("DataLoader", sample));
+    parts.samples.back().target = samples_in("DataLoader", nb::object(sample[1]));
+  }
   const st::DataLoader loader = st::DataLoader::from_parts(parts);
   auto out = std::make_unique<PyDataLoader>(PyDataLoader{loader.batched(1)});
   for (const nb::handle f : functions) {

@@ -5,7 +5,9 @@
 #include <cmath>
 #include <mutex>
 #include <numeric>
+#include <utility>
 
+#include "base/own_generator.hpp"
 #include "base/word_stream.hpp"
 #include "system/process.hpp"
 
@@ -24,6 +26,16 @@ constinit Global global;  // before any static object of a program, which may se
     (system::at_fork(Global::lock, Global::unlock, Global::unlock), true);
 void Global::lock() { global.mutex.lock(); }
 void Global::unlock() { global.mutex.unlock(); }
+
+constinit thread_local PhiloxState* own_generator = nullptr;
+
+// Calls `use` with the generator that this thread draws from.
+template <class Use>
+auto with_generator(const Use& use) {
+  if (own_generator != nullptr) return use(*own_generator);
+  const std::lock_guard lock(global.mutex);
+  return use(global.state);
+}
 
 // ln x for x in (0, 1]: x = m·2^e with m in [sqrt(1/2), sqrt(2)), ln m = 2 artanh((m-1)/(m+1)) as
 // its odd series; |s| <= 0.1716, so s^23 is below double precision.
@@ -87,26 +99,25 @@ Product multiply(std::uint64_t a, std::uint64_t b) noexcept {
 
 }  // namespace
 
-void manual_seed(std::uint64_t seed) {
-  const std::lock_guard lock(global.mutex);
-  global.state = {seed, 0};
-}
+OwnGenerator::OwnGenerator(std::uint64_t seed) noexcept
+    : state_{seed, 0}, outer_(std::exchange(own_generator, &state_)) {}
+
+OwnGenerator::~OwnGenerator() { own_generator = outer_; }
+
+void manual_seed(std::uint64_t seed) { set_rng_state({seed, 0}); }
 
 PhiloxState rng_state() {
-  const std::lock_guard lock(global.mutex);
-  return global.state;
+  return with_generator([](const PhiloxState& now) { return now; });
 }
 
 void set_rng_state(PhiloxState state) {
-  const std::lock_guard lock(global.mutex);
-  global.state = state;
+  with_generator([state](PhiloxState& now) { now = state; });
 }
 
 PhiloxState reserve_random_words(std::uint64_t words) {
-  const std::lock_guard lock(global.mutex);
-  const PhiloxState start = global.state;
-  global.state.block += (words + 3) / 4;
-  return start;
+  return with_generator([words](PhiloxState& now) {
+    return std::exchange(now, {now.seed, now.block + (words + 3) / 4});
+  });
 }
 
 std::array<double, 2> normals_from_words(std::uint32_t a, std::uint32_t b) noexcept {

@@ -7,6 +7,7 @@
 #include <span>
 #include <utility>
 
+#include "base/own_generator.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -85,6 +86,26 @@ void check_images(std::span<const Sample> samples) {
   }
 }
 
+// Refuses targets that would pass for those of the batch's tokens, although some belong to another
+// sample. Targets of one size are no such case: they belong to whole samples.
+void check_token_targets(std::span<const Sample> samples) {
+  std::int64_t surplus = 0;
+  bool have_one_size = true;
+  for (const Sample& sample : samples) {
+    if (sample.lengths) return;  // a batch, whose samples were checked
+    surplus += sample.target.rows() - sample.input.rows();
+    have_one_size = have_one_size && sample.target.rows() == samples[0].target.rows();
+  }
+  if (have_one_size || surplus != 0) return;
+  const auto odd = std::ranges::find_if(
+      samples, [](const Sample& sample) { return sample.target.rows() != sample.input.rows(); });
+  if (odd == samples.end()) return;
+  fail(Errc::shape_mismatch, "batch",
+       text("target ", odd - samples.begin(), " of the batch: got ", odd->target.rows(),
+            " rows for ", odd->input.rows(),
+            " tokens. Give each token a target, or give all targets one size"));
+}
+
 // Returns nothing if a sample has no rows, or is a batch that has lost its lengths.
 std::optional<Sequences> joined_lengths(std::span<const Sample> samples) {
   std::vector<std::int64_t> all;
@@ -138,6 +159,11 @@ Sample mapped(const char* op, const std::vector<const SampleMap*>& maps, Sample 
   }
   check_weights(op, sample, "");
   return sample;
+}
+
+std::uint64_t seed_at(PhiloxState place) {
+  const PhiloxBlock words = philox_block(place.seed, place.block);
+  return words[0] | (std::uint64_t{words[1]} << 32U);
 }
 
 // Copies shared samples, because a shuffle buffer holds them while the stream produces more.
@@ -218,9 +244,15 @@ Batch SampleJoin::take() {
   return concatenate(parts_);
 }
 
-BatchMaker::BatchMaker(std::shared_ptr<const DataLoader::Plan> plan, std::uint32_t epoch)
+std::uint64_t seed_of_pass(const DataLoader::Plan& plan) {
+  return plan.has_maps() ? seed_at(reserve_random_words(2)) : 0;
+}
+
+BatchMaker::BatchMaker(std::shared_ptr<const DataLoader::Plan> plan, std::uint32_t epoch,
+                       std::uint64_t seed)
     : plan_(std::move(plan)),
       epoch_(epoch),
+      seed_(seed),
       maps_(in_order(plan_->maps.get())),
       batch_maps_(in_order(plan_->batch_maps.get())) {}
 
@@ -231,6 +263,7 @@ void BatchMaker::start() {
   if (!source.sized() || streams(plan_->order)) {
     if (auto stream = source.stream()) {
       stream = std::make_unique<UnsharedStream>(std::move(stream));
+      if (!source.sized()) stream = plan_->row_order->watch(plan_->order, std::move(stream));
       // A part of a file leaves out added rows, and raises here if rows were lost.
       if (source.sized() && is_part(plan_->order)) {
         const Order first_rows{.kind = Order::Kind::take, .n = plan_->ordered_rows(source.size())};
@@ -274,6 +307,9 @@ bool BatchMaker::pass_over(std::int64_t batches) {
 }
 
 std::optional<Batch> BatchMaker::next() {
+  if (!plan_->has_maps()) return next_unmapped();
+  const std::int64_t place = plan_->first_batch + plan_->batch_stride * made_++;
+  const OwnGenerator of_maps(seed_at({seed_, static_cast<std::uint64_t>(place)}));
   std::optional<Batch> batch = next_unmapped();
   if (!batch || batch_maps_.empty()) return batch;
   return with_marked_input(mapped("map_batches", batch_maps_, unshared(*std::move(batch))));
@@ -342,6 +378,7 @@ Batch BatchMaker::draw_from_block(std::int64_t count) {
 Batch concatenate(List<Sample> samples) {
   require(!samples.empty(), Errc::empty_input, "batch", "samples must not be empty");
   data::check_images(samples);
+  data::check_token_targets(samples);
   return data::with_marked_input(
       {data::joined(samples, "input",
                     [](const Sample& sample) -> const Tensor& { return sample.input; }),

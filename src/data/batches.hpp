@@ -10,6 +10,7 @@
 
 #include "data/file_source.hpp"
 #include "data/order.hpp"
+#include "data/row_order.hpp"
 #include "spiraltorch/data/data_loader.hpp"
 #include "spiraltorch/data/sample.hpp"
 
@@ -27,6 +28,8 @@ struct MapList {
 struct DataLoader::Plan {
   std::shared_ptr<const SampleSource> source;
   data::OrderList order{};
+  /// All loaders that were made from one loader share it.
+  std::shared_ptr<data::RowOrder> row_order = std::make_shared<data::RowOrder>();
   std::shared_ptr<const MapList> maps{};
   std::shared_ptr<const MapList> batch_maps{};
   bool has_overlaps = false;  ///< whether the samples are windows that share tokens
@@ -45,6 +48,7 @@ struct DataLoader::Plan {
   Plan(const Plan& o)
       : source(o.source),
         order(o.order),
+        row_order(o.row_order),
         maps(o.maps),
         batch_maps(o.batch_maps),
         has_overlaps(o.has_overlaps),
@@ -113,11 +117,17 @@ class BlockSource : public SampleSource {
   [[nodiscard]] virtual bool is_column_major() const = 0;
 };
 
+/// Returns the seed for the maps of a new pass. It is drawn from the library's generator, unless
+/// the plan has no maps.
+[[nodiscard]] std::uint64_t seed_of_pass(const DataLoader::Plan& plan);
+
 /// Makes one epoch's batches, one after the other, on the calling thread. The order is computed
 /// with the first.
 class BatchMaker {
  public:
-  BatchMaker(std::shared_ptr<const DataLoader::Plan> plan, std::uint32_t epoch);
+  BatchMaker(std::shared_ptr<const DataLoader::Plan> plan, std::uint32_t epoch,
+             std::uint64_t seed = 0);
+  /// The maps' random numbers depend only on the seed and on the batch's place in the epoch.
   [[nodiscard]] std::optional<Batch> next();
   /// The next sample alone.
   [[nodiscard]] std::optional<Sample> next_sample();
@@ -136,6 +146,8 @@ class BatchMaker {
 
   std::shared_ptr<const DataLoader::Plan> plan_;
   std::uint32_t epoch_;
+  std::uint64_t seed_;
+  std::int64_t made_ = 0;  // batches with maps so far
   std::vector<const SampleMap*> maps_, batch_maps_;
   SourcePtr source_;  // this epoch's version of the plan's source, which `stream_` refers to
   std::unique_ptr<SampleStream> stream_;

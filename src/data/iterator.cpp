@@ -134,16 +134,17 @@ void Prefetcher::close() noexcept {
 }  // namespace data
 
 DataIterator::State::State(std::shared_ptr<const DataLoader::Plan> plan, std::uint32_t epoch) {
+  const std::uint64_t seed = data::seed_of_pass(*plan);
   if (plan->depth > 0) {
     try {
       prefetcher_ = std::make_unique<data::Prefetcher>(
-          std::make_unique<data::BatchMaker>(plan, epoch), plan->depth);
+          std::make_unique<data::BatchMaker>(plan, epoch, seed), plan->depth);
       return;
     } catch (const std::system_error&) {
       // The system allows no more threads: batches are made when they are asked for.
     }
   }
-  maker_ = std::make_unique<data::BatchMaker>(std::move(plan), epoch);
+  maker_ = std::make_unique<data::BatchMaker>(std::move(plan), epoch, seed);
 }
 
 std::optional<Batch> DataIterator::State::next() {

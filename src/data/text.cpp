@@ -8,7 +8,6 @@
 #include "data/records.hpp"
 #include "data/text_encoding.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/data/sources.hpp"
 
 namespace spiraltorch {
@@ -125,8 +124,9 @@ class TextPass final : public data::RecordPass {
       }
     }
     if (whole_ && form_.targets && index_ + 1 < std::ssize(*form_.targets)) {
-      warn_data(text("[from_text] targets: got ", form_.targets->size(), " for the ", index_ + 1,
-                     " lines of ", lines_.path(), ": the others are left out"));
+      fail(Errc::length_mismatch, kName,
+           text("targets: got ", form_.targets->size(), ", expected one for each of the ",
+                index_ + 1, " lines of ", lines_.path()));
     }
     return false;
   }

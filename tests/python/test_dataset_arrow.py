@@ -305,3 +305,42 @@ def test_ctrl_c_and_errors_in_a_batch_keep_their_type(tmp_path, monkeypatch, sou
     monkeypatch.setattr(pq.ParquetFile, "iter_batches", interrupted)
     with pytest.raises(error):
         whole(dataset.from_arrow(PARQUET_SOURCES[source](path), "x", "x").prefetch(depth))
+
+
+def query(*orders):
+    """A source whose passes have their ids in these orders."""
+    passes = iter(orders)
+    return dataset.from_arrow(lambda: pa.table({"id": list(next(passes))}), ["id"], ["id"])
+
+
+def ids(loader):
+    return [x.item() for x, _ in loader]
+
+
+PARTS = {
+    "take, skip": lambda rows: (rows.take(80), rows.skip(80)),
+    "skip, take": lambda rows: (rows.skip(80), rows.take(80)),
+    "with a gap": lambda rows: (rows.take(71), rows.skip(85).prefetch(2)),
+    "shuffled": lambda rows: (rows.shuffle(0, 9).take(80), rows.shuffle(0, 9).skip(80)),
+    "shards": lambda rows: (rows.shard(0, 2), rows.shard(1, 2)),
+}
+
+
+@pytest.mark.parametrize("parts", PARTS)
+def test_parts_of_a_query_never_overlap(parts):
+    order = list(range(100))
+    first, second = PARTS[parts](query(order, order))
+    assert not set(ids(first)) & set(ids(second))
+
+    swapped = [{70: 91, 91: 70}.get(i, i) for i in order]
+    first, second = PARTS[parts](query(order, swapped))
+    ids(first)
+    with pytest.raises(st.InvalidArgument, match="row 70 .* may overlap. Sort the query"):
+        ids(second)
+
+
+def test_a_stream_may_grow_and_an_undivided_one_may_change():
+    rows = query(range(4), range(6)).skip(2)
+    assert (ids(rows), ids(rows)) == ([2, 3], [2, 3, 4, 5])
+    rows = query(range(4), range(5, 9), range(9, 11))
+    assert (ids(rows.take(2)), ids(rows.take(2)), ids(rows)) == ([0, 1], [5, 6], [9, 10])

@@ -138,15 +138,15 @@ def test_a_new_class_is_not_read_as_true(tmp_path, number):
 
 
 @pytest.mark.parametrize("depth", [0, 2])
-def test_stop_iteration_in_map_warns(depth):
+def test_stop_iteration_in_map_does_not_end_the_epoch(depth):
     noise = iter(range(25))
 
     def add_noise(x, y):
         return x + next(noise), y
 
     loader = dataset.from_tensors(st.Tensor(100, 1), st.Tensor(100, 1)).map(add_noise)
-    with pytest.warns(RuntimeWarning, match="ends early.*StopIteration"):
-        assert len(list(loader.batched(10).prefetch(depth))) == 2
+    with pytest.raises(RuntimeError, match="raised StopIteration"):
+        list(loader.batched(10).prefetch(depth))
 
 
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="needs fork")

@@ -64,3 +64,24 @@ def test_overlapping_windows_are_not_divided_at_random():
             loader.split(0.8, seed=0)
     seen, held = ({token for _, y in part for token in y.data()} for part in apart.holdout(0.2))
     assert not seen & held
+
+
+def noisy(inputs, targets):
+    return inputs + st.randn(*inputs.shape), targets
+
+
+def test_the_random_numbers_of_maps_do_not_depend_on_prefetching():
+    def two_epochs(depth):
+        """The consumer draws numbers too, as a model with dropout does."""
+        st.manual_seed(0)
+        loader = dataset.from_tensors(X, X).map(noisy).batched(2).map_batches(noisy)
+        loader = loader.prefetch(depth)
+        return [(x.tolist(), st.rand(1).item()) for _ in range(2) for x, _ in loader]
+
+    assert two_epochs(0) == two_epochs(1) == two_epochs(5)
+
+
+def test_each_batch_of_each_pass_gets_other_random_numbers():
+    rows = dataset.from_tensors(0 * X, X)
+    passes = [iter(rows.map(noisy)) for _ in range(3)]
+    assert len({x.item() for batches in zip(*passes, strict=True) for x, _ in batches}) == 30

@@ -42,3 +42,9 @@ def test_a_generator_gives_a_target_for_each_text():
 def test_another_number_of_rows_is_refused():
     with pytest.raises(st.InvalidArgument, match="targets: got 2, expected 3"):
         dataset.from_text(TEXTS, ENCODER, ROWS[:2])
+
+
+def test_surplus_targets_of_a_file_are_refused(tmp_path):
+    (path := tmp_path / "texts.txt").write_text("\n".join(TEXTS[:2]))
+    with pytest.raises(st.InvalidArgument, match="got 3, expected one for each of the 2 lines"):
+        list(dataset.from_text(path, ENCODER, ROWS))

@@ -186,3 +186,20 @@ def test_a_model_remembers_its_sentence_encoder(tmp_path, sentence_encoder):
     opened.set_metadata("text_encoding", stored.replace('"fingerprint":"', '"fingerprint":"0'))
     with pytest.raises(st.InvalidArgument, match="has changed"):
         st.predict(opened, texts)
+
+
+def test_targets_of_another_sample_s_tokens_are_refused():
+    def batch(*rows):
+        samples = [(st.ones(tokens, 4), st.ones(targets, 1)) for tokens, targets in rows]
+        return next(iter(st.dataset.from_vec(samples).batched(2)))
+
+    with pytest.raises(st.InvalidArgument, match="target 0 of the batch: got 3 rows for 2 tokens"):
+        batch((2, 3), (3, 2))
+    assert batch((2, 2), (3, 3)).lengths == [2, 3]
+    assert batch((2, 3), (4, 3)).lengths == [2, 4]  # each has a forecast of three steps
+
+
+def test_a_pickled_loader_of_sequences_keeps_its_labels_a_vector():
+    loader = st.dataset.from_vec([(st.ones(2, 3), 0), (st.ones(4, 3), 1)]).batched(2)
+    [(_, labels)] = pickle.loads(pickle.dumps(loader))
+    assert labels.tolist() == [0, 1]
