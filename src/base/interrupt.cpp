@@ -21,6 +21,7 @@ struct State {
   InterruptScope* innermost = nullptr;
   std::int64_t due = 0;  // when the process-wide check runs next
   int suspended = 0;     // number of live NoInterrupts objects
+  int but_waits = 0;     // how many of those suspensions are by `InterruptOnlyWaits`
   std::uint64_t interrupted = 0;
 };
 constinit thread_local State state{};
@@ -114,6 +115,16 @@ InterruptCheck set_interrupt_check(InterruptCheck check) noexcept {
 NoInterrupt::NoInterrupt() noexcept { ++state.suspended; }
 NoInterrupt::~NoInterrupt() { --state.suspended; }
 
+InterruptOnlyWaits::InterruptOnlyWaits() noexcept {
+  ++state.suspended;
+  ++state.but_waits;
+}
+
+InterruptOnlyWaits::~InterruptOnlyWaits() {
+  --state.suspended;
+  --state.but_waits;
+}
+
 bool is_interruptible() noexcept {
   const State& s = state;
   return s.suspended == 0 &&
@@ -134,6 +145,16 @@ void check_interrupt_now() {
     scope->due_ = 1;
   }
   state.due = 1;
+  check_interrupt();
+}
+
+void check_interrupt_in_wait() {
+  if (state.suspended != state.but_waits) return;
+  struct Suspend {
+    int count;
+    ~Suspend() { state.suspended = state.but_waits = count; }
+  } const again{state.suspended};
+  state.suspended = state.but_waits = 0;
   check_interrupt();
 }
 

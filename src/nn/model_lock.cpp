@@ -7,8 +7,8 @@
 #include <unordered_set>
 #include <vector>
 
+#include "base/interruptions.hpp"
 #include "base/per_process.hpp"
-#include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/nn/detail.hpp"
 
 namespace spiraltorch::detail {
@@ -84,7 +84,7 @@ ModelLock::ModelLock(const nn::Module& model, Purpose purpose) {
     while (!PerProcess<LockRequests>::get().try_grant(request, polite_tries > 0)) {
       polite_tries = std::max(0, polite_tries - 1);
       std::this_thread::sleep_for(kPause);
-      check_interrupt();
+      check_interrupt_in_wait();
     }
   } catch (...) {
     PerProcess<LockRequests>::get().remove(this);

@@ -1,6 +1,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstring>
 #include <map>
@@ -18,6 +19,7 @@
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/early_gradients.hpp"
 #include "tensor/gradient_parts.hpp"
+#include "tensor/last_operation.hpp"
 #include "tensor/leaf_gradients.hpp"
 #include "tensor/object_numbers.hpp"
 #include "tensor/operand_devices.hpp"
@@ -478,6 +480,16 @@ bool detail::relabel_result(const Tensor& result, Shape shape) {
   return true;
 }
 
+std::string_view detail::last_operation(const Tensor& x) {
+  constexpr std::array<std::string_view, 6> kSkipped{"reshape", "transpose", "slice",
+                                                     "clone",   "to",        "clamp"};
+  const GraphNode* node = x.impl()->node.get();
+  while (node != nullptr && std::ranges::contains(kSkipped, node->op)) {
+    node = node->edges.front().node.get();
+  }
+  return node != nullptr ? node->op : std::string_view();
+}
+
 bool grad_enabled() noexcept { return recording; }
 void set_grad_enabled(bool enabled) noexcept { recording = enabled; }
 
@@ -573,8 +585,9 @@ void check_change(std::string_view op, const Tensor& target, Extent extent) {
   const bool is_needed = target.is_kept_by_graph() && !target.impl()->storage->is_of_parameter;
   if (is_needed || (is_shared(target) && detail::overlaps_saved_memory(target))) {
     refuse("a tensor saved by a live graph",
-           ". A result that was computed from it still exists, and needs it for backward. Compute "
-           "results that you keep under no_grad (C++: NoGrad), or keep their detach() instead");
+           ". A result that was computed from it still exists, and needs it for backward. Make a "
+           "new tensor, as in `h = h + layer(h)`. If that result needs no gradient, compute it "
+           "under no_grad (C++: NoGrad), or keep its detach() instead");
   }
   require(!target.impl()->storage->is_read_only_copy, Errc::invalid_value, op,
           "a selection, a loop's row or a value of a state_dict is a read-only copy. Write to the "

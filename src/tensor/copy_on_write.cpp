@@ -1,9 +1,10 @@
-// Buffers that reshaped tensors share until one of them is changed.
+// Buffers that reshaped and lent tensors share until they are changed.
 #include <mutex>
 #include <utility>
 
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "tensor/lending.hpp"
 
 namespace spiraltorch::detail {
 namespace {
@@ -43,6 +44,15 @@ Tensor reshaped(const Tensor& x, Shape shape) {
     }
   }
   return copy_of(x, shape);
+}
+
+Tensor lent(const Tensor& x) {
+  if (x.size() == 0) return x.detach();
+  Tensor out = x.detach();
+  out.impl()->storage = std::make_shared<Storage>();
+  out.impl()->storage->buffer = x.buffer();
+  out.impl()->storage->lent = true;
+  return marked(std::move(out), mark_of(x));
 }
 
 void unshare(const Tensor& x) {

@@ -1,9 +1,13 @@
 #include "train/batch.hpp"
 
+#include <utility>
+
 #include "base/type.hpp"
 #include "nn/token_rows.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/reduce.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
+#include "tensor/lending.hpp"
 #include "train/table_loss.hpp"
 
 namespace spiraltorch::train {
@@ -21,10 +25,20 @@ Tensor brought_to(const Tensor& x, DeviceId device) {
   return x.device() == device ? x.detach() : x.detach().to(device);
 }
 
+Tensor lent_to(const Tensor& x, DeviceId device) {
+  return x.device() == device ? detail::lent(x) : brought_to(x, device);
+}
+
 Batch beside(const Tensor& output, const Tensor& input, const Batch& batch) {
-  Batch out{input, brought_to(batch.target, output.device()), {}, batch.lengths};
-  if (batch.weight) out.weight = brought_to(*batch.weight, output.device());
+  Batch out{input, lent_to(batch.target, output.device()), {}, batch.lengths};
+  if (batch.weight) out.weight = lent_to(*batch.weight, output.device());
   return out;
+}
+
+Tensor unsqueezed(Tensor output, const Batch& batch) {
+  const bool is_one_row = batch.input.rows() == 1 && batch.target.rows() == 1;
+  if (!is_one_row || output.rows() < 2 || !detail::is_flat_column(output)) return output;
+  return detail::as_rows(std::move(output));
 }
 
 std::int64_t samples_in(const Batch& batch) {

@@ -39,9 +39,14 @@ struct StepResult {
 
 /// Moves a tensor to a device, detached from the graph.
 [[nodiscard]] Tensor brought_to(const Tensor& x, DeviceId device);
-/// Returns the batch with `input` as its input, and with its target and weights on the device of
-/// `output`.
+/// Works like `brought_to` for a module or a loss, which may change the result without changing x.
+[[nodiscard]] Tensor lent_to(const Tensor& x, DeviceId device);
+/// Returns the batch with `input` as its input, and with its target and weights lent to the device
+/// of `output`.
 [[nodiscard]] Batch beside(const Tensor& output, const Tensor& input, const Batch& batch);
+/// Returns the vector that a module gave for one row with one target as that row's outputs. A last
+/// `squeeze()` has then dropped the axis of the batch. Any other output is returned as it is.
+[[nodiscard]] Tensor unsqueezed(Tensor output, const Batch& batch);
 /// Returns the number of sequences if each has one target, and otherwise the input's rows.
 [[nodiscard]] std::int64_t samples_in(const Batch& batch);
 /// The device of a module's parameters, or nothing.

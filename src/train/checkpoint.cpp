@@ -32,6 +32,7 @@
 #include "train/checkpoint_json.hpp"
 #include "train/default_step.hpp"
 #include "train/pending_gradient.hpp"
+#include "train/rollback.hpp"
 #include "train/trainer_state.hpp"
 #include "zspace/tape_rows.hpp"
 #include "zspace/tape_step.hpp"
@@ -427,6 +428,7 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   const auto alone = hold("checkpoint");
   const NoGrad guard;
   const nn::ModulePtr module = module_for("checkpoint", given, state_->module);
+  const train::BeforeUnfinishedWork rewound(state_->unfinished);
   if (state_->step == 0) state_->take_over_tapes(*module);
   // Before the first epoch it is not; another module's rates are none of the running schedule.
   if (state_->module == nullptr || state_->module == module) state_->attach_scheduler(*module);
@@ -479,7 +481,8 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   }
   file.metadata.emplace("trainer", train::to_json(facts));
   check_resumable(named, file);
-  state_->ranks.write_checkpoint(file, StreamPath::output(path) == nullptr,
+  state_->ranks.write_checkpoint(file, facts.position.first_generator,
+                                 StreamPath::output(path) == nullptr,
                                  [&] { nn::write_state_file("checkpoint", path, kKind, file); });
   if (has_gradients) {
     warn_of_other_ranks(state_->ranks);
@@ -501,6 +504,7 @@ void ModuleTrainer::resume(const std::string& path, const nn::ModulePtr& given,
   train::RankState own =
       state_->ranks.take_own(file, train::all_parameters(*module, state_->options.optimizer.get()));
   facts.generator = own.generator.value_or(facts.generator);
+  if (own.first_generator) facts.position.first_generator = own.first_generator;
   Changes changes = gather(path, file, facts, *module, state_->options);
   nn::compare_settings("resume", path, file.metadata,
                        nn::describe_model(*module, module->named_parameters()), "", true);

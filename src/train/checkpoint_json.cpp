@@ -94,12 +94,20 @@ std::map<std::string, std::int64_t> counts_in(const Json& j, const char* key) {
   return out;
 }
 
+PhiloxState generator_in(const Json& j) {
+  return {j.at("seed").get<std::uint64_t>(), j.at("block").get<std::uint64_t>()};
+}
+
+Json json_of_generator(PhiloxState state) { return {{"seed", state.seed}, {"block", state.block}}; }
+
 CheckpointFacts facts_of(const Json& j) {
   CheckpointFacts f;
   f.epoch = j.at("epoch").get<std::int64_t>();
   f.step = j.at("step").get<std::int64_t>();
-  f.generator = {j.at("generator").at("seed").get<std::uint64_t>(),
-                 j.at("generator").at("block").get<std::uint64_t>()};
+  f.generator = generator_in(j.at("generator"));
+  if (const Json* first = j.find("first_generator")) {
+    f.position.first_generator = generator_in(*first);
+  }
   const Json& loader = j.at("loader");
   f.position.in_epoch = loader.at("in_epoch").get<bool>();
   f.position.loader_epoch = loader.at("epoch").get<std::uint64_t>();
@@ -154,7 +162,7 @@ CheckpointFacts facts_of(const Json& j) {
 std::string to_json(const CheckpointFacts& f) {
   Json out{{"epoch", f.epoch},
            {"step", f.step},
-           {"generator", {{"seed", f.generator.seed}, {"block", f.generator.block}}},
+           {"generator", json_of_generator(f.generator)},
            {"loader",
             {{"in_epoch", f.position.in_epoch},
              {"epoch", f.position.loader_epoch},
@@ -185,6 +193,9 @@ std::string to_json(const CheckpointFacts& f) {
     out.set("batches_dealt_to_others", f.position.dealt_to_others);
   if (f.position.in_epoch && f.position.batch_size > 0 && f.position.batch_size <= UINT32_MAX)
     out.set("batch_size", f.position.batch_size);
+  if (f.position.in_epoch && f.position.first_generator) {
+    out.set("first_generator", json_of_generator(*f.position.first_generator));
+  }
   return out.dump({.sorted = true});
 }
 

@@ -1,6 +1,7 @@
 // `ModuleTrainer::evaluate`: the loss and the metrics over a loader.
 #include <cmath>
 #include <set>
+#include <utility>
 
 #include "base/long_call.hpp"
 #include "nn/loss_reduction.hpp"
@@ -42,6 +43,7 @@ EvalStats ModuleTrainer::State::evaluate(const nn::ModulePtr& evaluated, const n
   train::Sums sums;
   std::string bad;  // describes the first non-finite value
   const auto measure = [&](Tensor output, Batch batch) {
+    output = train::unsqueezed(std::move(output), batch);
     train::select_tokens(loss, output, batch);
     const Tensor value = batch.weight ? loss.weighted(output, batch.target, *batch.weight).value
                                       : loss.forward(output, batch.target);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/checks.hpp"
+#include "base/interruptions.hpp"
 #include "base/long_call.hpp"
 #include "base/type.hpp"
 #include "nn/loss_reduction.hpp"
@@ -20,6 +21,7 @@
 #include "train/default_step.hpp"
 #include "train/direction.hpp"
 #include "train/ranks/replica.hpp"
+#include "train/rollback.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch {
@@ -243,6 +245,7 @@ class Fit {
     }
     HistoryEntry entry{*state_.last_stats};
     // Before the epoch's end: an interrupted validation is made anew after a resume.
+    std::optional<train::UnfinishedWork> validating(std::in_place, state_.unfinished);
     if (validation_) {
       entry.validation =
           state_.evaluate(seen_.module, loss_, *validation_, options_.metrics,
@@ -253,7 +256,7 @@ class Fit {
     const std::string on_direction = find_direction(entry);
     const double cost = cost_of(entry);
     if (group_) group_->agree(text("an epoch that early stopping judges by ", cost));
-    state_.end_epoch();
+    validating.reset();
     finish(entry, cost);
     looked_ = looked_ || look;
     train::advise(on_direction);
@@ -293,6 +296,8 @@ class Fit {
   }
 
   void finish(const HistoryEntry& entry, double cost) {
+    const NoInterrupt whole;
+    state_.end_epoch();
     FitProgress& fit = *progress_;
     const auto& early = options_.early_stopping;
     const bool best = !fit.best_epoch || better(cost, fit.best);
@@ -359,7 +364,7 @@ class Fit {
 
   void restore() {
     const NoGrad guard;
-    const NoInterrupt whole;
+    const InterruptOnlyWaits whole;
     const detail::ModelLock lock(*state_.module, detail::ModelLock::Purpose::write);
     const std::map<std::string, Tensor> best(progress_->best_values.begin(),
                                              progress_->best_values.end());

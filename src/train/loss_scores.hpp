@@ -7,6 +7,13 @@
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/train/scores.hpp"
 
+namespace spiraltorch {
+
+/// The key of the metadata that states what a module's outputs are.
+inline constexpr const char* kScoresKey = "scores";
+
+}  // namespace spiraltorch
+
 namespace spiraltorch::train {
 
 /// Returns whether the loss applies a softmax or a sigmoid itself.
@@ -16,6 +23,9 @@ namespace spiraltorch::train {
 /// loss takes logits, and the module returns probabilities.
 [[nodiscard]] Scores scores_under(std::string_view op, const nn::Module& module,
                                   const nn::Loss& loss);
+
+/// Throws if the loss takes logits, and a tracked output ends in a softmax or a sigmoid.
+void check_ending(std::string_view op, const Tensor& output, const nn::Loss& loss);
 
 /// Stores in the module's last layer which logits the loss trains it to return.
 void store_scores(std::string_view op, nn::Module& module, const nn::Loss& loss);

@@ -12,7 +12,6 @@
 #include "base/type.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/data/table_encoding.hpp"
 #include "train/class_metrics.hpp"
 #include "train/metric_inputs.hpp"
@@ -157,8 +156,9 @@ std::vector<double> class_weights(const DataLoader& loader, std::optional<std::i
   const auto& encoding = loader.encoding();
   if (encoding != nullptr && !encoding->classes().empty() &&
       classes > std::ssize(encoding->classes())) {
-    warn_data(
-        text("[class_weights] classes: got ", *classes, ", but the loader numbers only the ",
+    fail(
+        Errc::invalid_value, "class_weights",
+        text("classes: got ", *classes, ", but the loader numbers only the ",
              encoding->classes().size(),
              " classes of its own table. For a model's classes, pass loader.encoded_as(encoding)"));
   }

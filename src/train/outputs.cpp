@@ -23,7 +23,7 @@ void train::each_output_on(std::optional<DeviceId> device, nn::Module& module,
   detail::in_evaluation(module, [&] {
     const NextBatch next = batches.for_evaluation();
     while (const auto batch = next()) {
-      const Tensor input = brought_to(batch->input, device.value_or(batch->input.device()));
+      const Tensor input = lent_to(batch->input, device.value_or(batch->input.device()));
       const Tensor output = [&] {
         const detail::BatchScope samples(batch->lengths);
         return module(input);

@@ -106,14 +106,18 @@ std::int64_t rows_at_once(const nn::ModulePtr& module, const Tensor& rows) {
   return mixes_rows ? rows.rows() : rows_that_fit(module, rows);
 }
 
-// Rows that the module gets at once are one sequence, as in a call of it. That does not hold for a
-// loader's batch, or for the sequences of a `Packed`.
-bool may_be_one_sequence(const nn::Module& module, const Tensor& rows) {
+bool has_packed(const nn::Module& module) {
   const auto is_packed = [](const nn::ModulePtr& part) {
     return exact_type<nn::Packed>(*part) != nullptr;
   };
-  return !detail::joins_sequences(rows) && exact_type<nn::Packed>(module) == nullptr &&
-         std::ranges::none_of(module.descendants(), is_packed);
+  return exact_type<nn::Packed>(module) != nullptr ||
+         std::ranges::any_of(module.descendants(), is_packed);
+}
+
+// Rows that the module gets at once are one sequence, as in a call of it. That does not hold for a
+// loader's batch, or for the sequences of a `Packed`.
+bool may_be_one_sequence(const nn::Module& module, const Tensor& rows) {
+  return !detail::joins_sequences(rows) && !has_packed(module);
 }
 
 EpochSource batches_to_predict(const nn::ModulePtr& module, const Tensor& rows) {
@@ -142,14 +146,19 @@ Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
   const EpochSource source = train::to_predict("predict", *module, batches);
   std::vector<Tensor> outputs;
   const LongCall predicting("predict", train::known_batches(batches));
-  train::each_output_on(train::device_of(*module), *module, source,
-                        [&outputs](const Tensor& output, const Batch& batch) {
-                          const Tensor here = output.detach().to({});
-                          const bool is_input =
-                              // Clone an output that aliases the input, which its owner may change.
-                              here.buffer() == batch.input.buffer();
-                          outputs.push_back(is_input ? here.clone() : here);
-                        });
+  const auto keep = [&](const Tensor& output, const Batch& batch) {
+    Tensor here = output.detach().to({});
+    // The owner of the input may change it later.
+    if (here.buffer() == batch.input.buffer()) here = here.clone();
+
+    // A vector for one row may also have a number for each of its tokens.
+    if (batch.input.rows() == 1 &&
+        (outputs.empty() ? !has_packed(*module) : outputs.front().cols() > 1)) {
+      here = train::unsqueezed(std::move(here), batch);
+    }
+    outputs.push_back(std::move(here));
+  };
+  train::each_output_on(train::device_of(*module), *module, source, keep);
   require(!outputs.empty(), Errc::empty_input, "predict", "rows must not be empty");
   return Prediction(outputs.size() == 1 ? outputs[0] : Tensor::cat_rows(outputs), std::move(names),
                     scores);

@@ -18,6 +18,7 @@
 #include "spiraltorch/nn/linear.hpp"
 #include "spiraltorch/nn/lorentz.hpp"
 #include "spiraltorch/train/table_model.hpp"
+#include "tensor/last_operation.hpp"
 #include "train/label_metrics.hpp"
 #include "train/loss_scores.hpp"
 
@@ -31,6 +32,17 @@ constexpr std::array<std::string_view, 4> kScoresNames{"logits", "probabilities"
 template <class... Layers>
 bool is_layer_of(const nn::Module& layer) {
   return ((find_type<const Layers>(&layer) != nullptr) || ...);
+}
+
+// Log-probabilities are logits only for a softmax.
+void refuse_probabilities(std::string_view op, Scores stated, const nn::Loss& loss) {
+  const bool has_labels = train::has_label_for_each_output(loss);
+  if (stated == Scores::probabilities || (stated == Scores::log_probabilities && has_labels)) {
+    fail(Errc::invalid_value, op,
+         text(loss.repr(), " takes logits and applies ", has_labels ? "sigmoid" : "softmax",
+              " itself, but the module returns ", stated == Scores::probabilities ? "" : "log-",
+              "probabilities: leave out its last sigmoid or softmax"));
+  }
 }
 
 }  // namespace
@@ -60,17 +72,17 @@ Scores train::scores_under(std::string_view op, const nn::Module& module, const 
   if (find_type<const nn::FermiDiracLoss>(&loss) != nullptr) return Scores::logits;  // converted
   const Scores stated = scores_of(module);
   if (!takes_logits(loss)) return stated;
-
-  // Log-probabilities are logits only for a softmax.
-  const bool has_labels = has_label_for_each_output(loss);
-  if (stated == Scores::probabilities || (stated == Scores::log_probabilities && has_labels)) {
-    fail(Errc::invalid_value, op,
-         text(loss.repr(), " takes logits and applies ", has_labels ? "sigmoid" : "softmax",
-              " itself, but the module returns ", stated == Scores::probabilities ? "" : "log-",
-              "probabilities: leave out its last sigmoid or softmax"));
-  }
+  refuse_probabilities(op, stated, loss);
   if (stated == Scores::log_probabilities) return stated;
-  return has_labels ? Scores::independent_logits : Scores::logits;
+  return has_label_for_each_output(loss) ? Scores::independent_logits : Scores::logits;
+}
+
+void train::check_ending(std::string_view op, const Tensor& output, const nn::Loss& loss) {
+  const std::string_view last = detail::last_operation(output);
+  const bool is_log = last == "log_softmax";
+  if ((is_log || last == "softmax" || last == "sigmoid") && takes_logits(loss)) {
+    refuse_probabilities(op, is_log ? Scores::log_probabilities : Scores::probabilities, loss);
+  }
 }
 
 void train::store_scores(std::string_view op, nn::Module& module, const nn::Loss& loss) {

@@ -262,7 +262,7 @@ void StandardLayers::observe(Layer& layer, const Call& call) {
 
 Tensor StandardLayers::counted_targets(DeviceId device) const {
   if (!batch_->target.defined()) return {};
-  return detail::counted_rows(brought_to(batch_->target, device), weights_);
+  return detail::counted_rows(lent_to(batch_->target, device), weights_);
 }
 
 bool StandardLayers::is_regression(Layer& layer) const {
@@ -282,10 +282,11 @@ bool StandardLayers::is_regression(Layer& layer) const {
 Tensor StandardLayers::forward(nn::Module& module, const Tensor& input) {
   const bool is_weightless =
       !weights_.empty() && std::ranges::none_of(weights_, [](float w) { return w > 0; });
-  if (layers_.empty() || (is_weightless && !is_pooled_)) return module(input);
+  const auto call = [&] { return unsqueezed(module(input), *batch_); };
+  if (layers_.empty() || (is_weightless && !is_pooled_)) return call();
   Tensor output = [&] {
     const Scope watching(*this);
-    return module(input);
+    return call();
   }();
   const double frozen_unit = unit_of_frozen_exit(output);
   if (is_pooled_) return output;

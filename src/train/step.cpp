@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/interruptions.hpp"
 #include "base/type.hpp"
 #include "nn/preprocessing.hpp"
 #include "ops/attention_parts.hpp"
@@ -16,6 +17,7 @@
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/host_copy.hpp"
 #include "tensor/recent_passes.hpp"
+#include "train/loss_scores.hpp"
 #include "train/pending_bands.hpp"
 #include "train/ranks/replica.hpp"
 #include "train/table_loss.hpp"
@@ -68,7 +70,9 @@ void Step::backward(const Work& work, const Tensor& gradient) {
 
 Tensor Step::output_for(const Batch& batch, const Tensor& input) {
   const detail::BatchScope samples(batch.lengths);
-  return update_.layers().forward(module_, input);
+  Tensor output = update_.layers().forward(module_, input);
+  check_ending("train_epoch", output, loss_);
+  return output;
 }
 
 nn::LossResult Step::loss_at(const Tensor& output, const Batch& batch) const {
@@ -164,7 +168,7 @@ void Step::by_fused_kernel(const DenseSteps& steps, std::span<const Batch> batch
 }
 
 std::span<StepResult> Step::run(std::span<const Batch> batches, std::int64_t index,
-                                Gathered* metrics) {
+                                Gathered* metrics, UnfinishedWork& work) {
   results_.clear();
   update_.refresh();
   if (was_declined_) batches = batches.first(1);  // each attempt uploads all that it is given
@@ -177,6 +181,7 @@ std::span<StepResult> Step::run(std::span<const Batch> batches, std::int64_t ind
   was_declined_ = results_.empty();
   if (was_declined_) {
     statistics_.save();
+    work.watch(statistics_);
     try {
       results_.push_back(by_operations(batches.front(), index, metrics));
     } catch (...) {
@@ -190,7 +195,7 @@ std::span<StepResult> Step::run(std::span<const Batch> batches, std::int64_t ind
 StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered* metrics) {
   const Recording recording;
   if (replica_ != nullptr) return with_ranks(batch, index, metrics);
-  const NoInterrupt whole;  // or not at all
+  const InterruptOnlyWaits whole;  // or not at all
   std::optional<detail::DeferredChecks> checks;
   if (update_.is_on_gpu()) {
     const PhiloxState generator = rng_state();
@@ -215,7 +220,7 @@ StepResult Step::attempt(const Batch& batch, std::int64_t index, Gathered* metri
                          std::optional<detail::DeferredChecks>& checks) {
   const std::uint64_t earlier_passes = detail::recorded_passes();
   StepResult result{.rows = samples_in(batch), .weights = weights_.of(batch)};
-  const Tensor input = brought_to(batch.input, device_);
+  const Tensor input = lent_to(batch.input, device_);
   const detail::HostCopy known_input(input, batch.input);
   StandardLayers& layers = update_.layers();
   layers.begin(batch, loss_);
@@ -255,7 +260,7 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
       statistics_.restore();
     }
     if (!batch.input.defined()) return Forward{};
-    const Tensor input = brought_to(batch.input, device_);
+    const Tensor input = lent_to(batch.input, device_);
     const detail::HostCopy known_input(input, batch.input);
     Forward out{.output = output_for(batch, input),
                 .result = {.rows = samples_in(batch), .weights = weights_.of(batch)}};

@@ -43,7 +43,7 @@ class Step {
   /// The steps of the first batches, at least of one. `index` names the first in errors. When it
   /// throws, only gradients, `metrics` and the random generator may have changed.
   [[nodiscard]] std::span<StepResult> run(std::span<const Batch> batches, std::int64_t index,
-                                          Gathered* metrics);
+                                          Gathered* metrics, UnfinishedWork& work);
   /// The parameters that the last `run` reached, and that neither module nor optimiser lists.
   [[nodiscard]] std::vector<Tensor> take_unlisted() { return std::exchange(unlisted_, {}); }
 

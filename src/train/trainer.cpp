@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/checks.hpp"
+#include "base/interruptions.hpp"
 #include "base/long_call.hpp"
 #include "data/batch_sharding.hpp"
 #include "nn/curvatures.hpp"
@@ -283,23 +284,26 @@ NextBatch ModuleTrainer::State::begin_epoch(const EpochSource& source, train::Re
       to_finish ? std::optional(to_finish->place) : std::nullopt;
   loader = source.loader();
   if (from && loader) loader->set_epoch(static_cast<std::int64_t>(from->loader_epoch));
-  position = {};
-  position.loader_epoch = loader ? loader->epoch() : (from ? from->loader_epoch : 0);
-  const std::int64_t done = from && from->in_epoch ? from->sums.batches + from->of_other_ranks : 0;
+  const bool is_resumed = from && from->in_epoch;
+  const std::uint64_t own_epoch = loader ? loader->epoch() : (from ? from->loader_epoch : 0);
+  position = is_resumed ? *from : train::Position{.loader_epoch = own_epoch};
+  const std::int64_t done = position.sums.batches + position.of_other_ranks;
+
+  // A resumed epoch begins with the random numbers that it had, and then skips its batches.
+  const train::UnfinishedWork starting(unfinished);
   const PhiloxState generator = rng_state();
+  position.first_generator = position.first_generator.value_or(generator);
+  if (is_resumed) set_rng_state(*position.first_generator);
   NextBatch next = replica != nullptr ? replica->next_epoch(source, done) : source.next_epoch();
   position.in_epoch = true;
   watch_for_own_loop();
-  if (from && from->in_epoch) {
-    position = *from;  // what a checkpoint stores if the way there is interrupted
-    for (std::int64_t i = 0; i < done && replica == nullptr; ++i) {
-      if (next()) continue;
-      if (i < from->least_batches()) train::refuse_short_epoch(i, from->least_batches());
-      next = [] { return std::optional<Batch>(); };  // some ranks had no batch in the last step
-      break;
-    }
-    if (done > 0) set_rng_state(generator);  // a `map` has drawn again for the skipped batches
+  for (std::int64_t i = 0; i < done && replica == nullptr; ++i) {
+    if (next()) continue;
+    if (i < from->least_batches()) train::refuse_short_epoch(i, from->least_batches());
+    next = [] { return std::optional<Batch>(); };  // some ranks had no batch in the last step
+    break;
   }
+  if (is_resumed) set_rng_state(generator);
   position.batch_size = loader ? loader->batch_size() : 0;
   to_finish.reset();  // not before: a source that does not fit may be followed by the right one
   return next;
@@ -311,7 +315,9 @@ train::StepResult ModuleTrainer::State::take_steps(train::Step& work,
   while (!batches.empty()) {
     const double rate = learning_rate();  // before a scheduler's step
     sample_weights.prepare(loader, batches.front());
-    for (train::StepResult& result : work.run(batches, position.sums.batches, hooks.metrics)) {
+    const auto results = work.run(batches, position.sums.batches, hooks.metrics, *unfinished);
+    unfinished->restart();
+    for (train::StepResult& result : results) {
       result.learning_rate = rate;
       position.sums.add(result);
       if (result.weights.of_loader.rows == 0) sample_weights.trained += result.weights.own;
@@ -428,15 +434,15 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
   const train::Stopwatch watch;
   nn::RimCounts rim;
   bool whole = true;
-  std::pair<std::int64_t, PhiloxState> before_batch{step, rng_state()};
   try {
     while (whole) {
-      before_batch = {step, rng_state()};
+      std::optional<train::UnfinishedWork> stepping(std::in_place, unfinished);
       const auto batches = pass.draw();
       if (batches.empty()) break;
       const nn::RimCounts::Scope counting(rim, sums.batches);
       const bool is_first = step == 0;
       const train::StepResult last = take_steps(work, batches, hooks);
+      stepping.reset();
       const std::string on_data = is_first ? examine_data(hooks.op, loss, batches[0], last) : "";
       sums.seconds = before + watch.seconds();
       const std::string on_lost = lost.after_step(hooks.op, *trained, work.take_unlisted());
@@ -453,9 +459,6 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
       check_interrupt();
     }
   } catch (...) {
-    // A batch that has failed gives its random numbers back, so that a checkpoint repeats it
-    // exactly.
-    if (step == before_batch.first) set_rng_state(before_batch.second);
     work.clear();
     publish_stats();
     throw;
@@ -478,6 +481,7 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
 std::string ModuleTrainer::State::examine_data(std::string_view op, const nn::Loss& loss,
                                                const Batch& batch, const train::StepResult& first) {
   if (!first.is_bounded) return {};
+  const NoInterrupt until_scheduled;  // a checkpoint here would lack the scheduler's step
   if (!first.has_standard_targets) {
     constant_loss = train::constant_loss_of_large_targets(loss, batch);
   }
@@ -585,7 +589,7 @@ double ModuleTrainer::apply_step(const nn::ModulePtr& module) {
     if (const auto group = state_->ranks.group()) {
       result = state_->apply_with_ranks(*group, update);
     } else {
-      const NoInterrupt whole;  // or not at all
+      const InterruptOnlyWaits whole;  // or not at all
       update.measure(result, "gradient norm");
       update.apply(result);
     }

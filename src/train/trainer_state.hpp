@@ -27,6 +27,7 @@ namespace train {
 class Direction;
 class Replica;
 class Step;
+class UnfinishedWork;
 class Update;
 
 /// Running sums of an epoch.
@@ -55,6 +56,8 @@ struct Position {
   std::int64_t of_other_ranks = 0;   ///< batches beside these, or turns without one
   std::int64_t dealt_to_others = 0;  ///< those of them that came from the same source
   std::int64_t batch_size = 0;       ///< of the loader whose batches are counted; 0: unknown
+  /// The generator at the start of the running epoch, from which its source drew its seed.
+  std::optional<PhiloxState> first_generator{};
 
   /// Counts the same samples in this loader's batches, after which the counts beside `sums` may be
   /// negative. `invalid_value` where they end amid a batch.
@@ -189,6 +192,7 @@ struct ModuleTrainer::State {
   std::optional<DataLoader> loader{};  ///< used last
   train::Position position{};
   std::optional<train::Interrupted> to_finish{};
+  train::UnfinishedWork* unfinished = nullptr;  ///< what a checkpoint must leave out
   /// Since the last resume or start of an epoch: whether `apply_step` was called, and the epoch at
   /// which the trainer left its loader.
   bool has_own_steps = false;

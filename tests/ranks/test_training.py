@@ -240,7 +240,7 @@ def test_an_epoch_has_the_samples_of_one_process_and_a_rank_makes_its_own_alone(
     assert (seen[0] == np.bincount(expected, minlength=131)).all()
 
 
-def test_omitted_or_repeated_data_warns(comm, folder):
+def test_omitted_data_warn(comm, folder):
     path = folder / f"{comm.rank}.csv"
     path.write_text(f"a,b,c,d,y\n{comm.rank},0,0,0,1\n")
     for batches, advice in [
@@ -252,7 +252,7 @@ def test_omitted_or_repeated_data_warns(comm, folder):
             st.dataset.from_tensors(X[: 20 + comm.rank], CLASSES[: 20 + comm.rank]).batched(50),
             "data that differ",
         ),
-        (DATA.shard(0, 20), "the same shard"),
+        (from_arrow(X + comm.rank).shard(comm.rank, comm.world_size), "streams that begin with"),
     ]:
         net, trainer = plain()
         with pytest.warns(RuntimeWarning, match=f"batches: got {advice}"):
@@ -260,6 +260,35 @@ def test_omitted_or_repeated_data_warns(comm, folder):
         if iter(batches) is not batches:
             with pytest.warns(RuntimeWarning, match=f"validation: got {advice}"):
                 trainer.fit(net, nn.CrossEntropy(), DATA.batched(50), 1, batches, progress=False)
+
+
+def test_the_same_shard_on_several_ranks_is_refused(comm):
+    net, trainer = plain()
+    with pytest.raises(st.InvalidArgument, match="batches: got the same shard"):
+        trainer.train_epoch(net, nn.CrossEntropy(), DATA.shard(0, 20))
+    with pytest.raises(st.InvalidArgument, match="validation: got the same shard"):
+        trainer.fit(net, nn.CrossEntropy(), DATA.batched(50), 1, DATA.shard(0, 20), progress=False)
+
+
+def test_ranks_with_their_own_seeds_resume_their_augmentation(comm, folder):
+    def add_noise(x, y):
+        return x + st.randn(*x.shape), y
+
+    class Save:
+        def on_batch_end(self, state):
+            if (state.epoch, state.batch) == (1, 1):
+                state.trainer.checkpoint(folder / "noisy")
+
+    def fit(resumes):
+        net, trainer = plain()
+        st.manual_seed(comm.rank)
+        if resumes:
+            trainer.resume(folder / "noisy", net)
+        data, callbacks = DATA.batched(4).map_batches(add_noise).prefetch(2), [Save()][resumes:]
+        trainer.fit(net, nn.CrossEntropy(), data, 2, progress=False, callbacks=callbacks)
+        return weights(net).tolist()
+
+    assert fit(False) == fit(True)
 
 
 def from_arrow(x):

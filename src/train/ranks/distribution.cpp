@@ -13,6 +13,7 @@ namespace train {
 namespace {
 
 constexpr const char* kGenerators = "generators";  // metadata key for each rank's seed and block
+constexpr const char* kFirstGenerators = "first_generators";  // the same at the epoch's start
 using Generators = std::vector<std::array<std::uint64_t, 2>>;
 
 std::string residual_name(std::size_t rank, std::string_view parameter) {
@@ -20,9 +21,13 @@ std::string residual_name(std::size_t rank, std::string_view parameter) {
 }
 
 void add_ranks(Packets all, nn::StateFile& file) {
-  Generators generators;
+  Generators generators, first_generators;
   for (Packet& from : all) {
     const auto [seed, block] = from.take<PhiloxState>();
+    if (from.take<bool>()) {
+      const auto first = from.take<PhiloxState>();
+      first_generators.push_back({first.seed, first.block});
+    }
     while (!from.is_read()) {
       std::string name = residual_name(generators.size(), from.take_text());
       file.tensors.emplace_back(std::move(name), take_tensor(from));
@@ -30,15 +35,18 @@ void add_ranks(Packets all, nn::StateFile& file) {
     generators.push_back({seed, block});
   }
   file.metadata.emplace(kGenerators, Json(generators).dump());
+  if (first_generators.size() == generators.size()) {
+    file.metadata.emplace(kFirstGenerators, Json(first_generators).dump());
+  }
 }
 
-Generators generators_in(const nn::StateFile& file) {
-  const auto found = file.metadata.find(kGenerators);
+Generators generators_in(const nn::StateFile& file, const char* key) {
+  const auto found = file.metadata.find(key);
   if (found == file.metadata.end()) return {};
   try {
     return Json::parse(found->second).get<Generators>();
   } catch (const JsonError& error) {
-    throw FormatError("resume", text("generators: got ", error.what(), ", expected each rank's"));
+    throw FormatError("resume", text(key, ": got ", error.what(), ", expected each rank's"));
   }
 }
 
@@ -70,8 +78,8 @@ std::shared_ptr<distributed::Group> Distribution::group() const {
   return options.compression || !residuals.empty() ? distributed::Communicator().group() : nullptr;
 }
 
-void Distribution::write_checkpoint(nn::StateFile& file, bool together,
-                                    const std::function<void()>& write) const {
+void Distribution::write_checkpoint(nn::StateFile& file, std::optional<PhiloxState> first_generator,
+                                    bool together, const std::function<void()>& write) const {
   auto ranks = group();
   if (!ranks) return write();
   if (!together || ranks->is_closed() || ranks->has_failed()) {
@@ -85,6 +93,8 @@ void Distribution::write_checkpoint(nn::StateFile& file, bool together,
   ranks->together("checkpoint", "", [&] {
     Packets out = ranks->empty_packets(), in;
     out.front().put(rng_state());
+    out.front().put(first_generator.has_value());
+    if (first_generator) out.front().put(*first_generator);
     for (const auto& [name, residual] : residuals) {
       out.front().put_list(name);
       put_tensor(out.front(), residual);
@@ -104,9 +114,11 @@ RankState Distribution::take_own(nn::StateFile& file, const nn::NamedParameters&
   const auto ranks = group();
   const auto own = static_cast<std::size_t>(ranks ? ranks->rank() : 0);
   const auto count = static_cast<std::size_t>(ranks ? ranks->ranks() : 1);
-  const Generators stored = generators_in(file);
+  const Generators stored = generators_in(file, kGenerators);
+  const Generators first = generators_in(file, kFirstGenerators);
   RankState out;
   if (own < stored.size()) out.generator = {stored[own][0], stored[own][1]};
+  if (own < first.size()) out.first_generator = {first[own][0], first[own][1]};
   std::map<std::string, Tensor> left(file.tensors.begin(), file.tensors.end());
   for (std::size_t rank = 0; rank < stored.size(); ++rank) {
     for (const auto& [name, parameter] : all) {

@@ -19,6 +19,7 @@ using Residuals = std::map<std::string, Tensor>;
 /// One rank's state in a checkpoint.
 struct RankState {
   std::optional<PhiloxState> generator{};
+  std::optional<PhiloxState> first_generator{};  ///< at the start of the running epoch
   Residuals residuals{};
 };
 
@@ -35,8 +36,8 @@ struct Distribution {
   /// Adds each rank's own state to a checkpoint. Rank 0 writes the file, and all ranks learn
   /// whether that succeeded. After a failure, or if `together` is false, this process writes only
   /// its local state.
-  void write_checkpoint(nn::StateFile& file, bool together,
-                        const std::function<void()>& write) const;
+  void write_checkpoint(nn::StateFile& file, std::optional<PhiloxState> first_generator,
+                        bool together, const std::function<void()>& write) const;
   /// Removes the ranks' states from a loaded file, and returns this rank's.
   [[nodiscard]] RankState take_own(nn::StateFile& file, const nn::NamedParameters& all) const;
 };

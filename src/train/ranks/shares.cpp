@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "data/batch_sharding.hpp"
+#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
@@ -57,15 +58,18 @@ NextBatch Share::next_epoch(std::int64_t done) const {
 void Share::compare_data(const std::optional<Sample>& first) const {
   const auto& loader = source_.loader();
   Packet own;
-  own.put_list(
-      text(first ? checksum_of(first->input) : 0, loader ? data::describe_order(*loader) : ""));
+  const std::uint64_t checksum = first ? checksum_of(first->input) : 0;
+  own.put(checksum);
+  own.put_list(text(checksum, loader ? data::describe_order(*loader) : ""));
   // Send the source's length, or -1 if it is unknown, as for a file before its first pass.
   own.put<std::int64_t>(!loader                       ? source_.num_batches().value_or(-1)
                         : loader->known_num_batches() ? loader->num_samples().value()
                                                       : -1);
+  std::set<std::uint64_t> first_rows;
   std::set<std::string> kinds;
   std::set<std::int64_t> lengths;
   for (Packet& from : group_.gather(own)) {
+    first_rows.insert(from.take<std::uint64_t>());
     kinds.emplace(from.take_text());
     lengths.insert(from.take<std::int64_t>());
   }
@@ -77,9 +81,21 @@ void Share::compare_data(const std::optional<Sample>& first) const {
         group_.ranks(),
         ". Give all ranks the same data in the same order, or call distribute with shard false"));
   }
-  if (!loader || !data::is_shard(*loader) || std::ssize(kinds) == group_.ranks()) return;
-  warn_data(text("[distribute] ", name_,
-                 ": got the same shard on several ranks, and each of them uses all of it"));
+  if (!loader || !data::is_shard(*loader)) return;
+  group_.same([&] {
+    if (std::ssize(kinds) == group_.ranks()) return;
+    fail(Errc::invalid_value, "distribute",
+         text(name_,
+              ": got the same shard on several ranks. Give each rank its own, as in "
+              "shard(comm.rank, comm.world_size), or leave out shard"));
+  });
+
+  // Each host may have a stream of its own, which its ranks divide.
+  if (first_rows.size() > 1 && lengths.empty()) {
+    warn_data(text("[distribute] ", name_,
+                   ": got streams that begin with different rows. If they are one query, its "
+                   "shards overlap: sort it"));
+  }
 }
 
 void Share::evaluate(DeviceId device, nn::Module& module,

@@ -29,7 +29,7 @@ class Share {
         std::string_view name = "batches");
 
   /// Returns this rank's batches of the next epoch, after skipping the first `done` batches,
-  /// counted over all ranks. Warns if the ranks omit or repeat data.
+  /// counted over all ranks. Warns if their data differ, and throws if two have the same shard.
   [[nodiscard]] NextBatch next_epoch(std::int64_t done) const;
   /// Evaluates this rank's batches, and visits the outcomes of all ranks in order. `measure` runs
   /// on the rank that computed the output, since a loss may read the module's cached input.

@@ -129,7 +129,7 @@ def test_augmented_operators_write_in_place_and_through_a_subscript():
 
 def test_a_write_fails_if_a_gradient_needs_the_old_values():
     w, h = st.ones(2, requires_grad=True), st.ones(2)
-    with pytest.raises(st.InvalidArgument, match="saved by a live graph"):
+    with pytest.raises(st.InvalidArgument, match=r"saved by a live graph.*`h = h \+ "):
         h += w * h
 
 

@@ -331,7 +331,7 @@ def test_finding_the_encoding_does_not_call_a_map():
 
 def test_class_weights_say_whose_classes_they_number():
     loader = from_table(rows_with(WORDS[:3] * 8, ("b", "c", "c")), "y").loader()
-    with pytest.warns(RuntimeWarning, match="encoded_as"):
+    with pytest.raises(st.InvalidArgument, match="encoded_as"):
         st.class_weights(loader, 3)
     weights = st.class_weights(loader.encoded_as(encoding_of(trained(FIRST))), 3)
     assert weights[1] == 2 * weights[2]

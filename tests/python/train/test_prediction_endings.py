@@ -193,3 +193,49 @@ def test_a_trainer_refuses_probabilities_for_a_loss_that_takes_logits(name, endi
             continue
         with pytest.raises(st.InvalidArgument, match="leave out its last sigmoid or softmax"):
             use(model, loss, batches)
+
+
+@pytest.mark.parametrize(
+    ("ending", "loss", "target"),
+    [
+        (lambda x: x.softmax(1), nn.CrossEntropy, CLASSES),
+        (lambda x: x.softmax(0), nn.CrossEntropy, CLASSES),
+        (lambda x: x.softmax(1)[:, 1], nn.BinaryCrossEntropy, CLASSES),
+        (lambda x: x.sigmoid(), nn.BinaryCrossEntropy, LABELS),
+        (lambda x: x.sigmoid().clamp(1e-6, 1 - 1e-6), nn.BinaryCrossEntropy, LABELS),
+        (lambda x: x[:, :1].sigmoid().squeeze(), nn.BinaryCrossEntropy, CLASSES),
+        (lambda x: x.log_softmax(1), nn.BinaryCrossEntropy, LABELS),
+    ],
+)
+def test_a_trainer_sees_the_ending_of_a_forward(ending, loss, target):
+    model = nn.Sequential(nn.Linear(2, 2), Own(ending))
+    before = model(X).tolist()
+    with pytest.raises(st.InvalidArgument, match="leave out its last sigmoid or softmax"):
+        st.ModuleTrainer().fit(model, loss(), [(X, target)], 1, progress=False)
+    assert model(X).tolist() == before and "scores" not in model[1].metadata()
+
+
+@pytest.mark.parametrize(
+    ("ending", "loss"),
+    [
+        (lambda x: x.log_softmax(1), nn.CrossEntropy),
+        (lambda x: x * x.sigmoid(), nn.CrossEntropy),
+        (lambda x: x[:, :1].sigmoid(), nn.MSELoss),
+    ],
+)
+def test_other_endings_are_trained(ending, loss):
+    model = nn.Sequential(nn.Linear(2, 2), Own(ending))
+    assert st.ModuleTrainer().train_epoch(model, loss(), [(X, CLASSES)]).batches == 1
+
+
+def test_a_last_squeeze_changes_nothing_for_a_batch_of_one():
+    def results(ending):
+        st.manual_seed(0)
+        model, trainer = nn.Sequential(nn.Linear(2, 2), Own(ending)), st.ModuleTrainer()
+        batches = st.dataset.from_tensors(X, CLASSES).batched(3)
+        trainer.fit(model, nn.CrossEntropy(), batches, 2, progress=False)
+        stats = trainer.evaluate(model, nn.CrossEntropy(), batches, metrics="accuracy")
+        outputs = [st.predict(model, rows).outputs.tolist() for rows in (batches, X[:1])]
+        return stats.mean_loss, stats.metrics, outputs
+
+    assert results(st.Tensor.squeeze) == results(lambda x: x)
