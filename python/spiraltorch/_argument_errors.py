@@ -96,9 +96,8 @@ def _problem(spec: ast.arguments, positional: list[str], keywords: Parameters) -
     bound.pop("self", None)
     verdicts = {name: _accepts(types[name], given) for name, given in bound.items()}
     wrong = [name for name in bound if verdicts[name] is False]
-    doubtful = [name for name in bound if verdicts[name] is None]
-    if wrong or len(doubtful) == 1:
-        name = (wrong or doubtful)[0]
+    if wrong or list(verdicts.values()) == [None]:
+        name = (wrong or list(bound))[0]
         return _type_problem(name, types[name], bound[name])
     if not bound:
         return "cannot be called on this object"

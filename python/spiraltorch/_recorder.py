@@ -541,6 +541,12 @@ class Recorder:
         return self._constant(tensor.reshape(-1, 1) if is_column else tensor)
 
     def _constant(self, x: Any) -> dict[str, str]:
+        if isinstance(x, Tensor) and x.requires_grad:
+            self._refuse(
+                "uses a tracked tensor that is neither a registered parameter nor computed in this "
+                "call, so the file would keep only its values. Empty such a cache before saving, "
+                "or use its detach()"
+            )
         stored = _native._constant_json(x)
         return {"constant": self._constants.setdefault(stored, stored)}  # one copy for all uses
 

@@ -40,26 +40,6 @@ void enter_python() {
 }
 #endif
 
-// Python may also end a thread inside a callback, while the library's frames are on its stack. A
-// cleanup handler whose buffer is not on the stack runs before glibc unwinds any frame, so one
-// handler per thread covers all callbacks. The caller holds the GIL.
-void guard_callbacks() {
-#if defined(__GLIBC__)
-  thread_local _pthread_cleanup_buffer buffer{};
-  const auto sleep_during_finalisation = [](void*) {
-    while (is_in_python && Py_IsInitialized() == 0) {
-      pause();
-    }
-  };
-  if (buffer.__routine == nullptr) {
-    _pthread_cleanup_push(&buffer, sleep_during_finalisation, nullptr);
-  }
-  if (!is_in_python && Py_IsInitialized() != 0) {
-    enter_python();
-  }
-#endif
-}
-
 // On other platforms, a thread ends without unwinding.
 template <class F>
 void sleep_on_thread_exit(const F& take_lock) {
@@ -77,6 +57,26 @@ void sleep_on_thread_exit(const F& take_lock) {
 }
 
 }  // namespace
+
+// Python may also end a thread inside a callback, while the library's frames are on its stack. A
+// cleanup handler whose buffer is not on the stack runs before glibc unwinds any frame, so one
+// handler per thread covers all callbacks.
+void guard_callbacks() {
+#if defined(__GLIBC__)
+  thread_local _pthread_cleanup_buffer buffer{};
+  const auto sleep_during_finalisation = [](void*) {
+    while (is_in_python && Py_IsInitialized() == 0) {
+      pause();
+    }
+  };
+  if (buffer.__routine == nullptr) {
+    _pthread_cleanup_push(&buffer, sleep_during_finalisation, nullptr);
+  }
+  if (!is_in_python && Py_IsInitialized() != 0) {
+    enter_python();
+  }
+#endif
+}
 
 void restore_thread(PyThreadState* state) noexcept {
   sleep_on_thread_exit([state] { PyEval_RestoreThread(state); });

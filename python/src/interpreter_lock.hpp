@@ -10,3 +10,6 @@ void restore_thread(PyThreadState* state) noexcept;
 
 /// `PyGILState_Ensure`, which never returns during finalisation.
 [[nodiscard]] PyGILState_STATE ensure_thread_state() noexcept;
+
+/// Protects this thread's callbacks into Python without releasing the GIL, which the caller holds.
+void guard_callbacks();

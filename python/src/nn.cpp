@@ -7,7 +7,6 @@
 #include <memory>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
-#include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/nn/detail.hpp>
 #include <spiraltorch/nn/open.hpp>
 #include <spiraltorch/nn/sequence.hpp>
@@ -625,10 +624,9 @@ void bind_open(nb::module_& m) {
         "The settings of a built-in layer as JSON, by the names of its constructor's parameters.");
 }
 
-// Lengths that add up to the rows are not reported here, because they may group words whose
+// Lengths that add up to the rows are accepted, because they may group words whose
 // characters the `Packed` reads.
-void warn_if_packed_ignores(const st::Sequences& lengths, const Module& module,
-                            const Tensor& input) {
+void check_packed_uses(const st::Sequences& lengths, const Module& module, const Tensor& input) {
   const Module* first = &module;
   while (const auto* list = dynamic_cast<const st::nn::Sequential*>(first)) {
     first = list->size() == 0 ? nullptr : (*list)[0].get();
@@ -641,8 +639,9 @@ void warn_if_packed_ignores(const st::Sequences& lengths, const Module& module,
   const bool are_whole_rows = lengths.count() == input.rows() && lengths.longest() == length &&
                               total == input.rows() * length;
   if (!are_whole_rows) {
-    st::warn_usage(
-        "[Sequential] lengths: the first layer is a Packed, which divides the input itself and "
+    st::fail(
+        st::Errc::invalid_value, "Sequential",
+        "lengths: the first layer is a Packed, which divides the input itself and "
         "does not use them. To leave tokens out, give the Packed a `padding` and omit `lengths`");
   }
 }
@@ -657,21 +656,31 @@ std::optional<st::Sequences> sequences_of(nb::handle lengths, std::int64_t rows)
   if (!nb::isinstance<nb::iterable>(lengths)) {
     return st::Sequences::uniform(rows, integer("Sequences", "lengths", lengths));
   }
+
+  // Each sequence has a row, though a module may first turn few rows into many.
+  constexpr std::int64_t kMostOfFewRows = 1 << 20;
   std::vector<std::int64_t> all;
-  for (const nb::handle length : lengths) all.push_back(integer("Sequences", "lengths", length));
+  for (const nb::handle length : lengths) {
+    if (std::ssize(all) == std::max(rows, kMostOfFewRows)) {
+      st::fail(st::Errc::length_mismatch, "Sequences",
+               st::text("lengths: got more than ", all.size(), " sequences for ", rows, " rows"));
+    }
+    all.push_back(integer("Sequences", "lengths", length));
+  }
   return all;
 }
 
 st::Tensor forward_with_lengths(st::nn::Module& module, const st::Tensor& input,
                                 GivenLengths lengths) {
   const auto sequences = sequences_of(lengths, ndim_of(input) == 2 ? input.rows() : input.size());
-  if (sequences) warn_if_packed_ignores(*sequences, module, input);
+  if (sequences) check_packed_uses(*sequences, module, input);
   const st::SequenceScope scope(sequences);
   const Unlock unlock;
   return st::detail::forward_of(module, input);
 }
 
 nb::object call_module(nb::handle self, const nb::args& args, nb::kwargs kwargs) {
+  guard_callbacks();
   std::optional<st::KVCache::Step> step;
   const auto is_cache = [](nb::handle value) { return nb::isinstance<st::KVCache>(value); };
   nb::object cache = nb::borrow(PyDict_GetItemString(kwargs.ptr(), "cache"));

@@ -1,7 +1,6 @@
 #include <cmath>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
-#include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/ops/reduce.hpp>
 #include <spiraltorch/ops/statistics.hpp>
 #include <string>
@@ -18,14 +17,14 @@ st::Axis axis_of(nb::handle axis, int ndim) {
   if (axis.is_none()) return st::Axis::all;
   if (PyLong_Check(axis.ptr()) == 0) throw nb::type_error("axis: expected None, 0 or 1");
   const auto value = nb::cast<std::int64_t>(axis);
+  if (PyBool_Check(axis.ptr())) {
+    raise_type_error("axis: got ", nb::str(axis).c_str(), ", expected None, 0 or 1. ",
+                     "For PyTorch's unbiased in var and std, pass ddof=", value);
+  }
   if (ndim == 2 ? value < -2 || value > 1 : value != 0 && value != -1) {
     st::fail(st::Errc::out_of_range, "axis",
              st::text("axis: got ", value,
                       ndim == 2 ? ", expected 0 or 1" : ", expected 0, the only axis of a vector"));
-  }
-  if (PyBool_Check(axis.ptr())) {
-    st::warn_usage(st::text("axis: got ", nb::str(axis).c_str(), ", which is read as the axis ",
-                            value, ". For PyTorch's unbiased in var and std, pass ddof=", value));
   }
   return ndim == 2 && value % 2 == 0 ? st::Axis::rows : st::Axis::cols;
 }

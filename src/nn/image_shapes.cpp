@@ -1,5 +1,6 @@
 #include "nn/image_shapes.hpp"
 
+#include <algorithm>
 #include <array>
 #include <vector>
 
@@ -40,20 +41,32 @@ KnownShape follow_images(const Module& module, KnownShape shape, bool connects) 
   return is_any_of<Relu, Gelu, SiLU, Tanh, Sigmoid, Dropout>(module) ? shape : std::nullopt;
 }
 
+bool has_image_layer(const Module& module) {
+  const auto takes_images = [](const auto& part) {
+    return find_type<const ImageLayer>(&*part) != nullptr;
+  };
+  return takes_images(&module) || std::ranges::any_of(module.descendants(), takes_images);
+}
+
 }  // namespace
 
 std::string shown_shape(const ImageShape& shape) {
   return text("(", shape.height, ", ", shape.width, ", ", shape.channels, ")");
 }
 
-void connect_images(std::span<const ModulePtr> layers, std::size_t first) {
+void connect_images(const Sequential& chain, std::size_t position, const Module& layer) {
+  if (position == chain.size() && !has_image_layer(layer)) return;
+
   // The search goes back to the nearest layer whose result does not depend on its input's shape.
   KnownShape shape;
-  for (std::size_t i = first; i-- > 0;) {
-    shape = output_shape(*layers[i]);
-    if (shape || !follow_images(*layers[i], ImageShape{}, false)) break;
+  for (std::size_t i = position; i-- > 0;) {
+    shape = output_shape(*chain[i]);
+    if (shape || !follow_images(*chain[i], ImageShape{}, false)) break;
   }
-  for (const ModulePtr& layer : layers.subspan(first)) shape = follow_images(*layer, shape, true);
+  shape = follow_images(layer, shape, true);
+  for (std::size_t i = position + 1; i < chain.size(); ++i) {
+    shape = follow_images(*chain[i], shape, true);
+  }
 }
 
 std::optional<ImageShape> output_shape(const Module& module) {

@@ -2,17 +2,18 @@
 #pragma once
 
 #include <optional>
-#include <span>
 #include <string>
 
 #include "spiraltorch/nn/images.hpp"
+#include "spiraltorch/nn/sequential.hpp"
 
 namespace spiraltorch::nn {
 
 /// Returns "(height, width, channels)".
 [[nodiscard]] std::string shown_shape(const ImageShape& shape);
 
-/// Gives the layers from `first` on the shape of the images that reach them from the earlier ones.
-void connect_images(std::span<const ModulePtr> layers, std::size_t first);
+/// Gives a layer that is about to take this position, and the later layers, the shape of the images
+/// that reach them from the earlier ones.
+void connect_images(const Sequential& chain, std::size_t position, const Module& layer);
 
 }  // namespace spiraltorch::nn

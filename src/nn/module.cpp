@@ -254,21 +254,21 @@ void Module::put(std::string_view op, std::string_view name,
   is_moved_from_ = false;  // a container can be filled again
 }
 
-void Module::warn_if_taken(std::string_view op, std::string_view name,
-                           const std::variant<Parameter, ModulePtr>& part) const {
+void Module::check_free_name(std::string_view op, std::string_view name,
+                             const std::variant<Parameter, ModulePtr>& part) const {
   const auto found = std::ranges::find(entries_, name, &Entry::name);
   const bool is_buffer = std::ranges::count(buffers_, name, &StateDict::value_type::first) > 0;
   if (!is_buffer && (found == entries_.end() || identity_of(found->part) == identity_of(part)))
     return;
-  warn_usage(
-      text('[', op, "] the name '", shown(name),
-           "' is registered twice, so its former part is neither trained nor saved. Give each "
-           "part its own name, or call replace_module or replace_parameter if that is intended"));
+  fail(Errc::invalid_value, op,
+       text("the name '", shown(name),
+            "' is registered twice, so its former part would be neither trained nor saved. Give "
+            "each part its own name, or call replace_module or replace_parameter"));
 }
 
 Parameter Module::register_parameter(std::string_view name, const Parameter& parameter) {
   warn_of_options_as_name(name);
-  warn_if_taken("register_parameter", name, parameter);
+  check_free_name("register_parameter", name, parameter);
   put("register_parameter", name, parameter);
   return parameter;
 }
@@ -296,7 +296,7 @@ void Module::share_parameter(std::string_view name, const Parameter& parameter) 
 
 ModulePtr Module::register_module(std::string_view name, const ModulePtr& module) {
   check_child("register_module", module);
-  warn_if_taken("register_module", name, module);
+  check_free_name("register_module", name, module);
   put("register_module", name, module);
   return module;
 }
@@ -304,6 +304,16 @@ ModulePtr Module::register_module(std::string_view name, const ModulePtr& module
 void Module::replace_module(std::string_view name, const ModulePtr& module) {
   check_child("register_module", module);
   put("replace_module", name, module);
+}
+
+// The search for the name is needed only if parts were registered or removed by hand.
+void Module::push_module(const ModulePtr& module) {
+  const std::size_t count = entries_.size();
+  if (count == 0 || entries_.back().name != text(count - 1) || !buffers_.empty()) {
+    register_module(text(count), module);
+    return;
+  }
+  entries_.push_back({text(count), module});
 }
 
 ModulePtr Module::get_submodule(std::string_view name) const {

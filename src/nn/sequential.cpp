@@ -1,6 +1,5 @@
 #include "spiraltorch/nn/sequential.hpp"
 
-#include <algorithm>
 #include <optional>
 #include <set>
 #include <variant>
@@ -53,11 +52,8 @@ Sequential& Sequential::append(const ModulePtr& layer) {
 void Sequential::replace(std::size_t i, const ModulePtr& layer) {
   check_child(i == size() ? "append" : "replace", layer);
   if (i > size()) (void)(*this)[i];
-  std::vector<ModulePtr> all = layers();
-  all.resize(std::max(size(), i + 1));
-  all[i] = layer;
-  connect_images(all, i);
-  replace_module(text(i), layer);
+  connect_images(*this, i, *layer);
+  i == size() ? push_module(layer) : replace_module(text(i), layer);
 }
 
 const ModulePtr& Sequential::operator[](std::size_t i) const {
@@ -103,7 +99,7 @@ Tensor ModuleList::forward(const Tensor& /*input*/) {
 
 ModuleList& ModuleList::append(const ModulePtr& module) {
   check_child("append", module);
-  register_module(text(size()), module);
+  push_module(module);
   return *this;
 }
 

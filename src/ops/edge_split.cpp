@@ -205,6 +205,11 @@ EdgeSplit split_edges(const IndexTensor& edges, const EdgeSplitOptions& options)
   const std::size_t held = tested + held_out_pairs("validation", options.validation, pairs.size());
   require(held < pairs.size(), Errc::invalid_value, kSplitEdges,
           "no edge is left for training: validation and test must add up to less than 1");
+  if (held > 0 && !options.targets && (has_two_kinds(graph, false) || has_two_kinds(graph, true))) {
+    fail(Errc::invalid_value, kSplitEdges,
+         "the graph is bipartite, and negatives that join two nodes of one kind would inflate the "
+         "score. Number each kind from 0, and pass nodes=(sources, targets), or `targets` in C++");
+  }
 
   // Split the shuffled pairs into test, validation and training edges.
   WordStream random(detail::seed_or_drawn(options.seed), 0, PhiloxDomain::split);
@@ -223,12 +228,6 @@ EdgeSplit split_edges(const IndexTensor& edges, const EdgeSplitOptions& options)
   const EdgeEnds negatives =
       negatives_among_nodes(graph, std::ssize(pairs), wanted, options, random);
   const auto middle = negatives.begin() + std::ssize(test);
-  if (!options.targets && (has_two_kinds(graph, false) || has_two_kinds(graph, true))) {
-    warn_data(
-        "[split_edges] the graph is bipartite, and negatives that join two nodes of one "
-        "kind inflate the score. Number each kind from 0, and pass nodes=(sources, targets), or "
-        "`targets` in C++");
-  }
 
   // Count the held-out edges with a node that has no training edge.
   const std::int64_t isolated =

@@ -172,8 +172,7 @@ class SPIRALTORCH_API Module {
 
   /// What a class calls for its parts, and gets back to keep:
   /// `std::shared_ptr<Linear> inner_ = register_module("inner", Linear(8, 8));`
-  /// A name given again takes the new object at its old place, with a warning, since the former
-  /// one is then neither trained nor saved.
+  /// `invalid_value` if another part has this name.
   Parameter register_parameter(std::string_view name, const Parameter& parameter);
   /// Puts another module's parameter into the place of an own one, so that both train the same
   /// numbers: `decoder.share_parameter("linear::weight", encoder.weight())`. `out_of_range` for a
@@ -239,6 +238,8 @@ class SPIRALTORCH_API Module {
   [[nodiscard]] virtual std::vector<Parameter*> kept_parameters() { return {}; }
   /// `invalid_value` for null, this module, or one that holds it.
   void check_child(std::string_view op, const ModulePtr& module) const;
+  /// Registers a container's next module under the number of its position, in constant time.
+  void push_module(const ModulePtr& module);
   /// Throws `invalid_value` if this module's parts were moved to another one.
   void check_not_moved_from() const;
   /// Refuses from now on to replace or unregister the modules that are registered here. A layer
@@ -255,8 +256,8 @@ class SPIRALTORCH_API Module {
   void put(std::string_view op, std::string_view name, std::variant<Parameter, ModulePtr> part);
   void release_part(std::string_view op, const Entry& entry,
                     const std::variant<Parameter, ModulePtr>* next);
-  void warn_if_taken(std::string_view op, std::string_view name,
-                     const std::variant<Parameter, ModulePtr>& part) const;
+  void check_free_name(std::string_view op, std::string_view name,
+                       const std::variant<Parameter, ModulePtr>& part) const;
   [[nodiscard]] static std::uint64_t next_instance_number() noexcept;
   std::vector<Entry> entries_;
   StateDict buffers_;

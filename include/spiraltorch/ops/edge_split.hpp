@@ -41,9 +41,9 @@ struct EdgeSplit {
 /// Repeated edges count once, self-loops are left out, and the two directions of a pair stay
 /// together. The result does not depend on the order of the edges. Without `nodes`, negatives join
 /// only numbers that occur in an edge. It warns if `isolated` is not 0, since such edges can be
-/// predicted only from features, and if a graph without `targets` seems to be bipartite. Throws
-/// `InvalidArgument` if the fractions leave no edge for training or none for a requested part, or
-/// if too few pairs lack an edge, and `OutOfRange` for an unknown node.
+/// predicted only from features. Throws `InvalidArgument` if a graph without `targets` is
+/// bipartite by its columns, if the fractions leave no edge for training or none for a requested
+/// part, or if too few pairs lack an edge, and `OutOfRange` for an unknown node.
 ///
 /// @code
 ///   const EdgeSplit split = split_edges(edges, {.seed = 0});

@@ -146,6 +146,18 @@ PROGRAMS = {
         os.late = Late()
         print(True)
     """,
+    "the end while a thread calls a module that computes nothing": """
+        inside = threading.Event()
+        class Layer(st.nn.Module):
+            def forward(self, x):
+                inside.set()
+                while True: time.sleep(0.001)
+        class Late:
+            def __del__(self, sleep=time.sleep): sleep(0.1)
+        threading.Thread(target=Layer(), args=[st.Tensor(1, 1)], daemon=True).start()
+        os.late = Late()
+        print(inside.wait(60))
+    """,
     "no more threads to be had": """
         x = st.Tensor.ones(2000, 1000)
         resource.setrlimit(resource.RLIMIT_AS, (1 << 30, 1 << 30))

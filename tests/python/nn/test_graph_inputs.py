@@ -123,11 +123,11 @@ def test_a_bipartite_split_can_draw_every_pair_without_an_edge(shape):
         st.split_edges(edges, shape, test=0.3)
 
 
-def test_two_kinds_of_node_in_one_numbering_are_noticed():
+def test_two_kinds_of_node_in_one_numbering_are_refused():
     pairs = np.random.default_rng(0).integers((40, 20), size=(600, 2))
     joined, interleaved = pairs + (0, 40), 2 * pairs + (0, 1)
     for edges in (joined, interleaved, np.vstack([joined, joined[:, ::-1]])):
-        with pytest.warns(RuntimeWarning, match=r"bipartite.*nodes=\(sources, targets\)"):
+        with pytest.raises(st.InvalidArgument, match=r"bipartite.*nodes=\(sources, targets\)"):
             st.split_edges(edges, seed=0)
     with pytest.raises(st.OutOfRange, match="target of edge 0.*number each kind from 0"):
         st.split_edges(joined, (40, 20))

@@ -60,10 +60,12 @@ def test_a_cached_weight_is_trained_and_loaded(weight, in_container, tmp_path):
 
 
 @pytest.mark.parametrize("compute", [rounded, lambda m: Linear(6, 4).weight[:4]])
-def test_a_tensor_that_was_computed_before_saving_is_a_constant(compute, tmp_path):
+def test_a_tensor_that_was_computed_before_saving_must_be_detached(compute, tmp_path):
     model = model_of(lambda m: m.table, False)
     model.table = compute(model)
-    assert not model.table.is_leaf
+    with pytest.raises(st.Unsupported, match="tracked tensor.*detach"):
+        model.save(tmp_path / "model", example=features(2))
+    model.table = model.table.detach()
     opened = shipped(model, tmp_path / "model", features(2))
     opened.load_state_dict({name: -x for name, x in model.state_dict().items()})
     assert bits(opened(features(5))) == bits(features(5) @ model.table)

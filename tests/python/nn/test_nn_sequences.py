@@ -350,15 +350,19 @@ def test_a_copied_model_keeps_weights_mode_and_optimiser(duplicate):
 @pytest.mark.parametrize(
     "wrap", [nn.Sequential, lambda m: nn.Sequential(nn.Sequential(m), nn.Relu())]
 )
-def test_lengths_that_a_packed_does_not_use_are_reported(wrap, lengths):
+def test_lengths_that_a_packed_does_not_use_are_refused(wrap, lengths):
     model = wrap(nn.Packed(nn.Sequential(nn.Embedding(7, 4), nn.TransformerBlock(4, 2))))
     ids = st.Tensor([[1, 2, 3], [4, 5, 6]])
-    with pytest.warns(RuntimeWarning, match="does not use them"):
-        out = model(ids, lengths=lengths)
-    assert out.tolist() == model(ids).tolist()
+    with pytest.raises(st.InvalidArgument, match="does not use them"):
+        model(ids, lengths=lengths)
 
 
-def test_lengths_for_the_layers_behind_a_packed_are_not_reported():
+def test_endless_lengths_are_refused():
+    with pytest.raises(st.InvalidArgument, match=r"more than \d+ sequences for 5 rows"):
+        nn.MeanPooling()(st.ones(5, 4), lengths=range(1, 2**62))
+
+
+def test_lengths_for_the_layers_behind_a_packed_are_accepted():
     embedding, ids = nn.Embedding(7, 4), st.Tensor([[1, 2, 3], [4, 5, 6]])
     vectors = array(embedding(ids.reshape(-1, 1)))
     tokens = nn.Sequential(nn.Packed(embedding), nn.MeanPooling())

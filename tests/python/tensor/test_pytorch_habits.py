@@ -64,9 +64,9 @@ def test_an_axis_is_given_once():
             call()
 
 
-def test_a_truth_value_as_axis_warns():
-    with pytest.warns(RuntimeWarning, match="axis: got False, which is read as the axis 0.*ddof=0"):
-        assert X.std(False).tolist() == X.std(axis=0).tolist()
+def test_a_truth_value_as_axis_is_refused():
+    with pytest.raises(TypeError, match="axis: got False.*ddof=0"):
+        X.std(False)
 
 
 @pytest.mark.parametrize("axis", [None, 0, 1])

@@ -137,7 +137,8 @@ TEST_CASE("options may take the place of a layer's name") {
   CHECK(heard[0].find("{.bias = false}") != std::string::npos);
 }
 
-TEST_CASE("a name that is registered twice warns, unless the part is the same or is replaced") {
+TEST_CASE(
+    "a name that is registered twice is refused, unless the part is the same or is replaced") {
   SmallDecoder model;
   const Parameter gain(Tensor::ones(1, 1));
   const auto quiet = warnings_during([&] {
@@ -151,14 +152,13 @@ TEST_CASE("a name that is registered twice warns, unless the part is the same or
   CHECK(quiet.empty());
   CHECK(model.children().at(0)->repr() == "Relu()");
 
-  const auto heard = warnings_during([&] {
-    model.register_module("tokens", Tanh());
-    model.register_parameter("gain", gain);
-    model.register_parameter("body", gain);
-    model.register_parameter("scale", gain);
-  });
-  REQUIRE(heard.size() == 4);
-  CHECK(heard[0].find("'tokens' is registered twice") != std::string::npos);
+  check_fails(Errc::invalid_value, {"'tokens' is registered twice"},
+              [&] { model.register_module("tokens", Tanh()); });
+  for (const char* name : {"gain", "body", "scale"}) {
+    check_fails(Errc::invalid_value, {"registered twice"},
+                [&] { model.register_parameter(name, gain); });
+  }
+  CHECK(model.children().at(0)->repr() == "Relu()");
 }
 
 TEST_CASE("a module that was moved from throws") {
