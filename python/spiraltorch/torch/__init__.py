@@ -1,7 +1,8 @@
 """Hyperbolic geometry inside PyTorch models: operations that PyTorch differentiates through.
 
-`nn` has the layers and losses, and `geoopt` has geoopt's interface. The other modules are private.
-Those with public classes keep their names, because stored pickles name them.
+`nn` has the layers and losses, `geoopt` has geoopt's interface, and `huggingface` lets transformers
+open models with hyperbolic attention. The other modules are private. Those with public classes keep
+their names, because stored pickles name them.
 
 - `_manifolds`, `_parameters`, `_optim`, `_embedding`, `_distributions`, `_topk` and `_state` define
   the public names.

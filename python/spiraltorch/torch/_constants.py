@@ -12,6 +12,7 @@ from torch.nn.modules.module import register_module_module_registration_hook
 from ._curvature import FIXED_CURVATURE
 from ._embedding import NAMES_CHECKSUM, HyperbolicEmbedding
 from ._manifolds import Manifold
+from .nn import HyperbolicMultiheadAttention
 
 
 def _exclude_constants(parent: torch.nn.Module, name: str, child: torch.nn.Module | None) -> None:
@@ -24,6 +25,8 @@ def _exclude_constants(parent: torch.nn.Module, name: str, child: torch.nn.Modul
                 ignored.add(f"{path}.{FIXED_CURVATURE}".lstrip("."))
             elif isinstance(module, HyperbolicEmbedding):
                 ignored.add(f"{path}.{NAMES_CHECKSUM}".lstrip("."))
+            elif isinstance(module, HyperbolicMultiheadAttention):
+                ignored.update(name for name, _ in module.named_buffers(path, recurse=False))
 
 
 register_module_module_registration_hook(_exclude_constants)

@@ -276,3 +276,115 @@ DEVICE void half_heads_gradient(const Call& c) {
   });
   store_sum(c.sums, kGradLogKappa, grad_log_kappa);
 }
+
+// Attention of features. A row has a head's features, then its height, then zeros (see heights.py).
+
+// Returns √κ for a head.
+template <class Call>
+DEVICE float root_of(const Call& c, i32 head) {
+  const float curvature = c.curvatures ? c.curvatures.at(head) : static_cast<float>(c.curvature);
+  return sqrt(-curvature / c.width);
+}
+
+// Converts a gradient with respect to √κ to one with respect to the head's curvature.
+DEVICE float by_curvature(float grad_root, float root, i32 width) {
+  return grad_root / (-2 * root * width);
+}
+
+struct HeadPoint {
+  Row<float> space;
+  float square, time, height;  // `time` is in units of the origin's
+
+  template <class T>
+  DEVICE HeadPoint(Span<T> from, float root) : space(load<float>(from)) {
+    square = dot(space, space);
+    time = sqrt(1 + root * root * square);
+    height = root * square / (1 + time);
+  }
+};
+
+template <class Call, class T>
+DEVICE void write_heights(const Call& c, Role role, Matrix<T> from, Matrix<T> to, i32 tokens) {
+  each_row(c.sequences * tokens * c.heads, [&](i32 i) {
+    const HeadOfToken place(i, c.heads, tokens);
+    const float root = root_of(c, place.head);
+    const HeadPoint point(from.part(place.token, place.head * c.width, c.width), root);
+    float height = role == kQuery ? -point.height : point.height;
+    if (role == kKey) {
+      height -= HeadPoint(from.part(place.first_token, place.head * c.width, c.width), root).height;
+    }
+    store(to.part(i, 0, c.width), point.space);
+    fill(to.part(i, c.width, to.cols - c.width), [&](i32 j) { return j == 0 ? height : 0.0F; });
+  });
+}
+
+template <class Call>
+DEVICE void height_rows(const Call& c) {
+  write_heights(c, kQuery, c.q, c.queries, c.query_tokens);
+  write_heights(c, kKey, c.k, c.keys, c.key_tokens);
+  write_heights(c, kValue, c.v, c.values, c.key_tokens);
+}
+
+// `shares` has the rows of the queries, then those of the keys, and then those of the values.
+template <class Call, class T>
+DEVICE void write_height_gradients(const Call& c, Role role, Matrix<T> from, Matrix<T> grad_rows,
+                                   Matrix<T> to, i32 tokens) {
+  const i32 earlier = role == kQuery ? 0 : c.query_tokens + (role == kValue ? c.key_tokens : 0);
+  each_row(c.sequences * tokens * c.heads, [&](i32 i) {
+    const HeadOfToken place(i, c.heads, tokens);
+    const float root = root_of(c, place.head);
+    const HeadPoint point(from.part(place.token, place.head * c.width, c.width), root);
+    const float rate = grad_rows.get(i, c.width) / (role == kQuery ? -point.time : point.time);
+    store(to.row(i), fused(point.space, rate * root, load<float>(grad_rows.part(i, 0, c.width))));
+    c.shares.set(i == kIdle ? kIdle : c.sequences * earlier + place.token, place.head,
+                 by_curvature(rate * point.square / (1 + point.time), root, c.width));
+  });
+}
+
+template <class Call>
+DEVICE void height_rows_gradient(const Call& c) {
+  write_height_gradients(c, kQuery, c.q, c.grad_queries, c.grad_q, c.query_tokens);
+  write_height_gradients(c, kKey, c.k, c.grad_keys, c.grad_k, c.key_tokens);
+  write_height_gradients(c, kValue, c.v, c.grad_values, c.grad_v, c.key_tokens);
+}
+
+// A weighted mean of values, and the factor that scales it onto the hyperboloid.
+struct MeanOfValues {
+  Row<float> space;
+  float root, height, square, time, length, factor;  // `length` is the squared Minkowski length
+
+  template <class Call>
+  DEVICE MeanOfValues(const Call& c, i32 i) : space(load<float>(c.means.part(i, 0, c.width))) {
+    root = root_of(c, i == kIdle ? 0 : i % c.heads);
+    height = c.means.get(i, c.width);
+    square = dot(space, space);
+    time = 1 + root * height;
+    length = time * time - root * root * square;
+    factor = 1 / sqrt(at_least(length, 1.0F));
+  }
+};
+
+template <class Call>
+DEVICE void height_centroids(const Call& c) {
+  each_row(c.rows, [&](i32 i) {
+    const MeanOfValues mean(c, i);
+    store(c.result.row(i), mean.space * mean.factor);
+  });
+}
+
+template <class Call>
+DEVICE void height_centroids_gradient(const Call& c) {
+  each_row(c.rows, [&](i32 i) {
+    const MeanOfValues mean(c, i);
+    const Row<float> g = load<float>(c.grad_output.row(i));
+    const float along = dot(g, mean.space) * mean.factor * mean.factor * mean.factor;
+    const float rate = mean.length < 1 ? 0 : along;  // −2 times the gradient of `length`
+
+    store(c.grad_means.part(i, 0, c.width),
+          fused(mean.space, rate * mean.root * mean.root, g * mean.factor));
+    fill(c.grad_means.part(i, c.width, c.grad_means.cols - c.width),
+         [&](i32 j) { return j == 0 ? -rate * mean.time * mean.root : 0.0F; });
+    const float grad_root = rate * (mean.root * mean.square - mean.time * mean.height);
+    c.shares.set_at(i, by_curvature(grad_root, mean.root, c.width));
+  });
+}

@@ -6,6 +6,7 @@ Points are along the last axis, on the hyperboloid with the time coordinate firs
 
 from ._attention import LorentzMultiheadAttention, lorentz_attention
 from ._batch_norm import HyperbolicBatchNorm
+from ._conversion import to_hyperbolic_attention
 from ._convolution import (
     HyperbolicConv2d,
     LorentzAvgPool1d,
@@ -18,6 +19,7 @@ from ._convolution import (
     PoincareGlobalAvgPool2d,
 )
 from ._head import HyperbolicHead
+from ._hyperbolic_attention import HyperbolicMultiheadAttention, hyperbolic_attention
 from ._hyperplanes import HyperbolicMLR, LorentzMLR, PoincareFC, PoincareMLR
 from ._linear import LorentzLinear
 from ._losses import EntailmentConeLoss, HyperbolicContrastiveLoss
@@ -43,6 +45,7 @@ __all__ = [
     "HyperbolicConv2d",
     "HyperbolicHead",
     "HyperbolicMLR",
+    "HyperbolicMultiheadAttention",
     "LorentzActivation",
     "LorentzAvgPool1d",
     "LorentzAvgPool2d",
@@ -66,7 +69,9 @@ __all__ = [
     "PoincareGlobalAvgPool2d",
     "PoincareMLR",
     "add_time",
+    "hyperbolic_attention",
     "lorentz_attention",
     "lorentz_cat",
     "lorentz_centroid",
+    "to_hyperbolic_attention",
 ]

@@ -18,7 +18,7 @@ from ..._flags import check_flags
 from ..._warnings import UsageWarning, warn
 from .._fused.attention import cache
 from .._fused.attention.choice import attend
-from .._fused.attention.masks import additive, future, per_head
+from .._fused.attention.masks import additive, future, merged, per_head
 from .._fused.attention.options import Options, limits_of_projections
 from .._fused.attention.sdpa import weights_of
 from .._fused.curvature import curvature_of
@@ -44,18 +44,18 @@ from ._linear import Projection
 _INPUT_PROJECTIONS = "q_proj", "k_proj", "v_proj"
 
 
-def _unfitting_sequences(name: str, sequences: Any, expected: str) -> InvalidArgument:
+def unfitting_sequences(name: str, sequences: Any, expected: str) -> InvalidArgument:
     shapes = ", ".join(str(tuple(x.shape)) for x in sequences)
     found = f"[{name}] query, key and value: got shapes {shapes}"
     return InvalidArgument(f"{found}, expected as many keys as values, and {expected}")
 
 
-def _leading_axes(name: str, sequences: list[Tensor], has_groups: bool) -> tuple[int, ...]:
+def leading_axes(name: str, sequences: list[Tensor], has_groups: bool) -> tuple[int, ...]:
     """Returns the broadcast leading axes of query, key and value. With `has_groups`, a group of
     query heads shares a key head."""
     query, key, value = (x[..., :0, :0] for x in sequences)
     if has_groups:
-        key, value = (_for_each_head(x, query.shape[-3]) for x in (key, value))
+        key, value = (for_each_head(x, query.shape[-3]) for x in (key, value))
     try:
         corners = torch.broadcast_tensors(query, key, value)
     except RuntimeError:
@@ -63,10 +63,10 @@ def _leading_axes(name: str, sequences: list[Tensor], has_groups: bool) -> tuple
     if corners and sequences[1].shape[-2] == sequences[2].shape[-2]:
         return tuple(corners[0].shape[:-2])
     expected = "batch axes that can be broadcast, or enable_gqa=True"
-    raise _unfitting_sequences(name, sequences, expected)
+    raise unfitting_sequences(name, sequences, expected)
 
 
-def _for_each_head(x: Tensor, heads: int) -> Tensor:
+def for_each_head(x: Tensor, heads: int) -> Tensor:
     return x.repeat_interleave(heads // x.shape[-3], -3) if 1 < x.shape[-3] < heads else x
 
 
@@ -140,7 +140,7 @@ def lorentz_attention(
     key = checked_points(name, "key", key, space, checks)
     value = checked_points(name, "value", value, space, checks)
     has_groups = enable_gqa and min(x.ndim for x in (query, key, value)) > 2
-    leading = _leading_axes(name, [query, key, value], has_groups)
+    leading = leading_axes(name, [query, key, value], has_groups)
     query = query.expand(*leading, -1, -1)
     if query.shape[-1] != key.shape[-1]:
         raise InvalidArgument(
@@ -168,7 +168,7 @@ def lorentz_attention(
             return points
 
     if has_groups:
-        key, value = (_for_each_head(x, leading[-1]) for x in (key, value))
+        key, value = (for_each_head(x, leading[-1]) for x in (key, value))
     key, value = (x.expand(*leading, -1, -1) for x in (key, value))
     q, k, v = (x[None, None, ..., 1:].flatten(0, -4).transpose(1, 2) for x in (query, key, value))
     if torch.is_grad_enabled() and route.reads(q, k, v):  # the caller may change its tensors
@@ -310,8 +310,8 @@ class LorentzMultiheadAttention(Layer):
         sequences = (sequences[0].rows,) * 3 if is_padded else sequences
         query, key, value = sequences if self.batch_first else (x.movedim(0, -2) for x in sequences)
         if query.shape[:-2] != key.shape[:-2] or key.shape[:-1] != value.shape[:-1]:
-            raise _unfitting_sequences(self._name, sequences, "equal batch axes")
-        mask = self._mask(query, key, key_padding_mask, attn_mask)
+            raise unfitting_sequences(self._name, sequences, "equal batch axes")
+        mask = merged(self._name, self.num_heads, query, key, key_padding_mask, attn_mask)
         if is_causal and (route.has_kernels or is_eager()) and query.shape[-2] < key.shape[-2]:
             warn(
                 f"[{self._name}] is_causal=True with {query.shape[-2]} queries and "
@@ -418,32 +418,6 @@ class LorentzMultiheadAttention(Layer):
         """Spatial coordinates (batch, tokens, heads, head_dim)."""
         space = cast(projection(for_weight(x, projection.weight)), x.dtype)
         return self._by_heads(space, self.num_heads)
-
-    def _mask(self, query: Tensor, key: Tensor, padding: Any, attn_mask: Any) -> Tensor | None:
-        """Both masks as one, to add to scores (batch, heads, queries, keys)."""
-        batch, mask = query.shape[:-2], None
-        if attn_mask is not None:
-            mask = additive(self._name, "attn_mask", attn_mask, query)
-            if mask.ndim == 3:
-                if mask.shape[0] != math.prod(batch) * self.num_heads:
-                    raise InvalidArgument(
-                        f"[{self._name}] attn_mask: got shape {tuple(mask.shape)}, expected batch "
-                        f"size × num_heads = {math.prod(batch) * self.num_heads} matrices"
-                    )
-                mask = mask.unflatten(0, (*batch, self.num_heads))
-            shape = (*batch, self.num_heads, query.shape[-2], key.shape[-2])
-            mask = per_head(self._name, mask, shape)
-        if padding is None:
-            return mask
-
-        padding = additive(self._name, "key_padding_mask", padding, query)
-        if padding.shape != key.shape[:-1]:
-            raise InvalidArgument(
-                f"[{self._name}] key_padding_mask: got shape {tuple(padding.shape)}, expected "
-                f"{tuple(key.shape[:-1])}"
-            )
-        hidden: Tensor = padding.reshape(math.prod(batch), 1, 1, key.shape[-2])
-        return hidden if mask is None else mask + hidden
 
     def extra_repr(self) -> str:
         return f"{self.embed_dim}, {self.num_heads}, dropout={self.dropout:g}"

@@ -12,7 +12,7 @@ from torch.nn import functional
 from ..._core import DTypeError, InvalidArgument
 from .._curvature import CurvatureParameter
 from .._fused.curvature import curvature_of
-from .._fused.precision import HALF_TYPES
+from .._fused.precision import HALF_TYPES, at_least_float32
 from .._fused.route import Route, route_of
 from .._launch.calls import are_readable, run
 from .._loading import Loadable
@@ -85,8 +85,8 @@ def checked_manifold(name: str, manifold: Any, *kinds: type[Manifold]) -> Manifo
     return manifold
 
 
-def checked_tensor(name: str, argument: str, x: Any, axes: int = 1) -> Tensor:
-    """Returns x in float32 or float64, after checking that it has at least `axes` axes."""
+def checked_features(name: str, argument: str, x: Any, axes: int = 1) -> Tensor:
+    """Returns x, after checking that it is dense, and has floats and at least `axes` axes."""
     if not isinstance(x, Tensor):
         raise not_a_tensor(name, argument, x)
     if x.dtype not in (torch.float32, torch.float64, *HALF_TYPES):
@@ -101,7 +101,12 @@ def checked_tensor(name: str, argument: str, x: Any, axes: int = 1) -> Tensor:
         raise InvalidArgument(
             f"[{name}] {argument}: got shape {tuple(x.shape)}, expected at least {axes} axes"
         )
-    return x.float() if x.dtype in HALF_TYPES else x
+    return x
+
+
+def checked_tensor(name: str, argument: str, x: Any, axes: int = 1) -> Tensor:
+    """Like `checked_features`, but returns x in float32 or float64."""
+    return at_least_float32(checked_features(name, argument, x, axes))
 
 
 def check_broadcast(name: str, x: Tensor, y: Tensor) -> None:

@@ -42,3 +42,37 @@ def per_head(name: str, mask: Tensor, shape: tuple[int, ...]) -> Tensor:
         )
     mask = mask[(None,) * (max(4, len(shape)) - mask.ndim)]
     return mask if mask.ndim == 4 else mask.expand(*shape[:-3], -1, -1, -1).flatten(0, -4)
+
+
+def merged(
+    name: str, heads: int, query: Tensor, key: Tensor, padding: Any, attn_mask: Any
+) -> Tensor | None:
+    """Both masks of a multi-head layer as one, to add to scores (batch, heads, queries, keys)."""
+    batch, mask = query.shape[:-2], None
+    if attn_mask is not None:
+        mask = additive(name, "attn_mask", attn_mask, query)
+        if mask.ndim == 3:
+            if mask.shape[0] != math.prod(batch) * heads:
+                raise InvalidArgument(
+                    f"[{name}] attn_mask: got shape {tuple(mask.shape)}, expected batch "
+                    f"size × num_heads = {math.prod(batch) * heads} matrices"
+                )
+            mask = mask.unflatten(0, (*batch, heads))
+        mask = per_head(name, mask, (*batch, heads, query.shape[-2], key.shape[-2]))
+    if padding is None:
+        return mask
+
+    padding = additive(name, "key_padding_mask", padding, query)
+    if padding.shape != key.shape[:-1]:
+        raise InvalidArgument(
+            f"[{name}] key_padding_mask: got shape {tuple(padding.shape)}, expected "
+            f"{tuple(key.shape[:-1])}"
+        )
+    hidden: Tensor = padding.reshape(math.prod(batch), 1, 1, key.shape[-2])
+    return hidden if mask is None else mask + hidden
+
+
+def softmax(scores: Tensor) -> Tensor:
+    """Returns the weights for masked scores. A query whose keys are all masked gets zeros."""
+    is_blind = scores.isneginf().all(-1, keepdim=True)
+    return scores.masked_fill(is_blind, 0).softmax(-1).masked_fill(is_blind, 0)

@@ -19,9 +19,9 @@ from ..centroids import normalize
 from ..curvature import Curvature, scalar_like
 from ..lift import lift_formula
 from ..operation import Fused, Wanted, apply, empty_like
-from ..precision import can_branch, cast, widest_type
+from ..precision import HALF_TYPES, can_branch, cast, widest_type
 from .blocks import dropout_seeds, weighted_sums
-from .masks import future
+from .masks import future, softmax
 from .options import Options
 
 _HAS_SAFE_SOFTMAX = torch.__version__ >= "2.5"
@@ -85,6 +85,43 @@ def _unfused_sums(q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
     return weighted_sums(scores, v.transpose(1, 2), mask, options.dropout, seeds).transpose(1, 2)
 
 
+def fused_sums(
+    q: Tensor,
+    k: Tensor,
+    v: Tensor,
+    mask: Tensor | None,
+    dropout: float,
+    is_causal: bool,
+    scale: float = 1.0,
+) -> Tensor:
+    """PyTorch's attention of rows (batch, tokens, heads, columns) in their own type, with an
+    additive mask and with derivatives of every kind."""
+    mask, is_blind = None if mask is None else cast(mask, q.dtype), None
+
+    # ONNX, cuDNN and older versions of PyTorch need not give zeros to a query that sees no key.
+    may_use_cudnn = q.is_cuda and q.dtype in HALF_TYPES
+    if mask is not None and (is_exporting() or may_use_cudnn or not _HAS_SAFE_SOFTMAX):
+        is_blind = mask.isneginf().all(-1, keepdim=True)
+        mask = mask.masked_fill(is_blind, 0)
+
+    def attend(q: Tensor, k: Tensor, v: Tensor, mask: Any, is_fused: bool = False) -> Tensor:
+        kernels = contextlib.nullcontext() if is_fused else sdpa_kernel(SDPBackend.MATH)
+        with kernels, without_autocast(q):
+            return functional.scaled_dot_product_attention(
+                q, k, v, mask, dropout, is_causal=is_causal, scale=scale
+            )
+
+    # The fused kernels support neither vmap, jvp nor second derivatives. With dropout, a
+    # recomputation would draw a different mask.
+    q, k, v = (x.transpose(1, 2) for x in (q, k, v))
+    if mask is not None and q.is_cuda and can_branch() and mask.stride(-1) != 1:
+        mask = mask.contiguous()  # without it, plain products would replace the fused kernel
+    sums = attend(q, k, v, mask, is_fused=not is_transforming())
+    if dropout == 0:
+        sums = with_second_derivative(sums, attend, q, k, v, mask)
+    return (sums if is_blind is None else sums.masked_fill(is_blind, 0)).transpose(1, 2)
+
+
 def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
     """Returns the attention-weighted sums of the points v (batch, tokens, heads, coordinates)."""
     is_unfused = options.dropout > 0 or (options.mask is not None and options.mask.requires_grad)
@@ -94,32 +131,8 @@ def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: Options) -> Tensor:
     width = v.shape[-1]
     if q.is_cuda:  # CUDA's fused kernels need rows that are a multiple of 16 bytes
         q, k, v = (functional.pad(x, (0, -x.shape[-1] % 4)) for x in (q, k, v))
-
-    # ONNX and older versions of PyTorch give NaN to a query that sees no key.
-    mask, is_blind = options.mask, None
-    if mask is not None and (is_exporting() or not _HAS_SAFE_SOFTMAX):
-        is_blind = mask.isneginf().all(-1, keepdim=True)
-        mask = mask.masked_fill(is_blind, 0)
-
-    def attend(q: Tensor, k: Tensor, v: Tensor, mask: Any, is_fused: bool = False) -> Tensor:
-        kernels = contextlib.nullcontext() if is_fused else sdpa_kernel(SDPBackend.MATH)
-        with kernels, without_autocast(q):
-            return functional.scaled_dot_product_attention(
-                q, k, v, mask, dropout, is_causal=is_causal, scale=1.0
-            )
-
-    # The fused kernels support neither vmap, jvp nor second derivatives. With dropout, a
-    # recomputation would draw a different mask.
-    dropout, is_causal = options.dropout, options.is_causal
-    q, k, v = (x.transpose(1, 2) for x in (q, k, v))
-    mask = None if mask is None else cast(mask, q.dtype)
-    if mask is not None and q.is_cuda and can_branch() and mask.stride(-1) != 1:
-        mask = mask.contiguous()  # without it, plain products would replace the fused kernel
-    sums = attend(q, k, v, mask, is_fused=not is_transforming())
-    if dropout == 0:
-        sums = with_second_derivative(sums, attend, q, k, v, mask)
-    sums = sums if is_blind is None else sums.masked_fill(is_blind, 0)
-    return (sums if sums.shape[-1] == width else sums[..., :width]).transpose(1, 2)
+    sums = fused_sums(q, k, v, options.mask, options.dropout, options.is_causal)
+    return sums if sums.shape[-1] == width else sums[..., :width]
 
 
 def attend(q: Tensor, k: Tensor, v: Tensor, options: Options, is_finite: bool) -> Tensor:
@@ -146,5 +159,4 @@ def weights_of(q: Tensor, k: Tensor, options: Options) -> Tensor:
     scores = torch.einsum("bqhc,bkhc->bhqk", queries, keys)
     scores = scores + (future(q.shape[1], k.shape[1], q) if options.is_causal else 0)
     scores = scores if options.mask is None else scores + options.mask
-    is_blind = scores.isneginf().all(-1, keepdim=True)
-    return scores.masked_fill(is_blind, 0).softmax(-1).masked_fill(is_blind, 0).to(q.dtype)
+    return softmax(scores).to(q.dtype)
