@@ -277,114 +277,66 @@ DEVICE void half_heads_gradient(const Call& c) {
   store_sum(c.sums, kGradLogKappa, grad_log_kappa);
 }
 
-// Attention of features. A row has a head's features, then its height, then zeros (see heights.py).
+// Attention of features (see heights.py). A row of `x` has all heads of a token.
 
-// Returns √κ for a head.
-template <class Call>
-DEVICE float root_of(const Call& c, i32 head) {
-  const float curvature = c.curvatures ? c.curvatures.at(head) : static_cast<float>(c.curvature);
-  return sqrt(-curvature / c.width);
-}
+constexpr i32 kMean = 3;  // a further role: a weighted mean of the values' rows
 
-// Converts a gradient with respect to √κ to one with respect to the head's curvature.
-DEVICE float by_curvature(float grad_root, float root, i32 width) {
-  return grad_root / (-2 * root * width);
-}
-
+// A head's point, or a mean of points. `time` and `length` are in units of the origin's time.
 struct HeadPoint {
   Row<float> space;
-  float square, time, height;  // `time` is in units of the origin's
-
-  template <class T>
-  DEVICE HeadPoint(Span<T> from, float root) : space(load<float>(from)) {
-    square = dot(space, space);
-    time = sqrt(1 + root * root * square);
-    height = root * square / (1 + time);
-  }
-};
-
-template <class Call, class T>
-DEVICE void write_heights(const Call& c, Role role, Matrix<T> from, Matrix<T> to, i32 tokens) {
-  each_row(c.sequences * tokens * c.heads, [&](i32 i) {
-    const HeadOfToken place(i, c.heads, tokens);
-    const float root = root_of(c, place.head);
-    const HeadPoint point(from.part(place.token, place.head * c.width, c.width), root);
-    float height = role == kQuery ? -point.height : point.height;
-    if (role == kKey) {
-      height -= HeadPoint(from.part(place.first_token, place.head * c.width, c.width), root).height;
-    }
-    store(to.part(i, 0, c.width), point.space);
-    fill(to.part(i, c.width, to.cols - c.width), [&](i32 j) { return j == 0 ? height : 0.0F; });
-  });
-}
-
-template <class Call>
-DEVICE void height_rows(const Call& c) {
-  write_heights(c, kQuery, c.q, c.queries, c.query_tokens);
-  write_heights(c, kKey, c.k, c.keys, c.key_tokens);
-  write_heights(c, kValue, c.v, c.values, c.key_tokens);
-}
-
-// `shares` has the rows of the queries, then those of the keys, and then those of the values.
-template <class Call, class T>
-DEVICE void write_height_gradients(const Call& c, Role role, Matrix<T> from, Matrix<T> grad_rows,
-                                   Matrix<T> to, i32 tokens) {
-  const i32 earlier = role == kQuery ? 0 : c.query_tokens + (role == kValue ? c.key_tokens : 0);
-  each_row(c.sequences * tokens * c.heads, [&](i32 i) {
-    const HeadOfToken place(i, c.heads, tokens);
-    const float root = root_of(c, place.head);
-    const HeadPoint point(from.part(place.token, place.head * c.width, c.width), root);
-    const float rate = grad_rows.get(i, c.width) / (role == kQuery ? -point.time : point.time);
-    store(to.row(i), fused(point.space, rate * root, load<float>(grad_rows.part(i, 0, c.width))));
-    c.shares.set(i == kIdle ? kIdle : c.sequences * earlier + place.token, place.head,
-                 by_curvature(rate * point.square / (1 + point.time), root, c.width));
-  });
-}
-
-template <class Call>
-DEVICE void height_rows_gradient(const Call& c) {
-  write_height_gradients(c, kQuery, c.q, c.grad_queries, c.grad_q, c.query_tokens);
-  write_height_gradients(c, kKey, c.k, c.grad_keys, c.grad_k, c.key_tokens);
-  write_height_gradients(c, kValue, c.v, c.grad_values, c.grad_v, c.key_tokens);
-}
-
-// A weighted mean of values, and the factor that scales it onto the hyperboloid.
-struct MeanOfValues {
-  Row<float> space;
-  float root, height, square, time, length, factor;  // `length` is the squared Minkowski length
+  float root, square, time, height;  // `root` is √κ
+  float length, factor;  // the squared Minkowski length, and what scales it onto the hyperboloid
 
   template <class Call>
-  DEVICE MeanOfValues(const Call& c, i32 i) : space(load<float>(c.means.part(i, 0, c.width))) {
-    root = root_of(c, i == kIdle ? 0 : i % c.heads);
-    height = c.means.get(i, c.width);
+  DEVICE HeadPoint(const Call& c, i32 token, i32 head) {
+    const i32 first = head * (c.x.cols / c.heads);
+    const bool is_mean = c.role == kMean;
+    root = sqrt((c.curvatures.at(head) + static_cast<float>(c.curvature)) / -c.width);
+    space = load<float>(c.x.part(token, first, c.width));
     square = dot(space, space);
+    height = is_mean ? c.x.get(token, first + c.width)
+                     : root * square / (1 + sqrt(1 + root * root * square));
     time = 1 + root * height;
     length = time * time - root * root * square;
-    factor = 1 / sqrt(at_least(length, 1.0F));
+    factor = is_mean ? 1 / sqrt(at_least(length, 1.0F)) : 1;
   }
 };
 
-template <class Call>
-DEVICE void height_centroids(const Call& c) {
-  each_row(c.rows, [&](i32 i) {
-    const MeanOfValues mean(c, i);
-    store(c.result.row(i), mean.space * mean.factor);
-  });
+// Writes a head's features, and then `column` and zeros if the row is longer.
+template <class T>
+DEVICE void store_head(Matrix<T> to, i32 i, i32 width, const Row<float>& features, float column) {
+  store(to.part(i, 0, width), features);
+  fill(to.part(i, width, to.cols - width), [&](i32 j) { return j == 0 ? column : 0.0F; });
 }
 
 template <class Call>
-DEVICE void height_centroids_gradient(const Call& c) {
+DEVICE void heights(const Call& c) {
   each_row(c.rows, [&](i32 i) {
-    const MeanOfValues mean(c, i);
-    const Row<float> g = load<float>(c.grad_output.row(i));
-    const float along = dot(g, mean.space) * mean.factor * mean.factor * mean.factor;
-    const float rate = mean.length < 1 ? 0 : along;  // −2 times the gradient of `length`
+    const HeadOfToken place(i, c.heads, c.tokens);
+    const HeadPoint x(c, place.token, place.head);
+    const float first = c.role == kKey ? HeadPoint(c, place.first_token, place.head).height : 0;
+    const float column = c.role == kQuery ? -x.height : x.height - first;
+    store_head(c.result, i, c.width, x.space * x.factor, column);
+  });
+}
 
-    store(c.grad_means.part(i, 0, c.width),
-          fused(mean.space, rate * mean.root * mean.root, g * mean.factor));
-    fill(c.grad_means.part(i, c.width, c.grad_means.cols - c.width),
-         [&](i32 j) { return j == 0 ? -rate * mean.time * mean.root : 0.0F; });
-    const float grad_root = rate * (mean.root * mean.square - mean.time * mean.height);
-    c.shares.set_at(i, by_curvature(grad_root, mean.root, c.width));
+// `shares` receives each row's share of the gradient with respect to its head's curvature.
+template <class Call>
+DEVICE void heights_gradient(const Call& c) {
+  each_row(c.rows, [&](i32 i) {
+    const HeadOfToken place(i, c.heads, c.tokens);
+    const HeadPoint x(c, place.token, place.head);
+    const Row<float> g = load<float>(c.grad_output.part(i, 0, c.width));
+    float rate = 0, grad_root = 0;  // the features' gradient has the term rate·√κ·x
+    if (c.role == kMean) {
+      const float along = dot(g, x.space) * x.factor * x.factor * x.factor * (x.length >= 1);
+      rate = along * x.root;
+      grad_root = along * (x.root * x.square - x.time * x.height);
+    } else {
+      rate = c.grad_output.get(i, c.width) / (c.role == kQuery ? -x.time : x.time);
+      grad_root = rate * x.square / (1 + x.time);
+    }
+    store_head(c.grad_x, i, c.width, fused(x.space, rate * x.root, g * x.factor), -rate * x.time);
+    c.shares.set_at(i, grad_root / (-2 * x.root * c.width));
   });
 }

@@ -54,7 +54,7 @@ def _attention_in(module: torch.nn.Module, path: str) -> list[Any]:
 
 
 def to_hyperbolic_attention(model: _Model, curvature: float = -0.01) -> _Model:
-    """Gives a model `hyperbolic_attention` in place, and keeps its weights.
+    """Gives a model `hyperbolic_attention` in place, with the same weights, and returns it.
 
     Each `torch.nn.MultiheadAttention` becomes a `HyperbolicMultiheadAttention`, whose curvatures
     are new parameters unless the layer is frozen. So convert before you create the optimiser.
@@ -69,11 +69,6 @@ def to_hyperbolic_attention(model: _Model, curvature: float = -0.01) -> _Model:
         the name of its class, or by a call of PyTorch's attention functions in its `forward`.
     curvature : float, default=-0.01
         The default hardly changes a trained model's results. For a new model, choose −1.
-
-    Returns
-    -------
-    torch.nn.Module
-        The model itself.
     """
     if not isinstance(model, torch.nn.Module):
         raise TypeError(f"[{_NAME}] model: got {type(model).__name__}, expected a torch.nn.Module")
@@ -82,10 +77,11 @@ def to_hyperbolic_attention(model: _Model, curvature: float = -0.01) -> _Model:
         expected = "one with torch.nn.MultiheadAttention, or a transformer of Hugging Face"
         raise InvalidArgument(f"[{_NAME}] model: got one without attention, expected {expected}")
 
-    if "transformers.modeling_utils" in sys.modules:  # else the model has no part of transformers
+    is_pretrained = any(hasattr(x, "save_pretrained") or uses_registry(x) for x in model.modules())
+    if is_pretrained and "transformers.modeling_utils" in sys.modules:
         from ..huggingface import _convert
 
-        _convert(model, [layer for layer in found if uses_registry(layer)], curvature)
+        _convert(model, curvature)
     for layer in found:
         if not uses_registry(layer):
             layer.__class__ = HyperbolicMultiheadAttention

@@ -12,7 +12,7 @@ from torch.nn import functional, init
 
 from ..._core import DTypeError, InvalidArgument
 from ..._flags import check_flags
-from .._fused.attention.heights import HeadCurvature, centroids, rows
+from .._fused.attention.heights import centroids, rows
 from .._fused.attention.masks import additive, future, merged, per_head, softmax
 from .._fused.attention.sdpa import fused_sums
 from .._fused.precision import at_least_float32, cast
@@ -29,17 +29,6 @@ def checked_curvature(name: str, value: Any) -> float:
     if not isinstance(value, numbers.Real) or not -math.inf < float(value) < 0:
         raise InvalidArgument(f"[{name}] curvature: got {value!r}, expected a negative number")
     return float(value)
-
-
-def _curvature_of_heads(name: str, curvature: Any, heads: int, like: Tensor) -> HeadCurvature:
-    if not isinstance(curvature, Tensor):
-        return checked_curvature(name, curvature)
-    if curvature.ndim > 1 or curvature.numel() not in (1, heads):
-        raise InvalidArgument(
-            f"[{name}] curvature: got shape {tuple(curvature.shape)}, expected one number, or a "
-            f"vector with one for each of the {heads} heads"
-        )
-    return curvature.to(like.device).expand(heads)
 
 
 def hyperbolic_attention(
@@ -70,14 +59,9 @@ def hyperbolic_attention(
         Ordinary features. Leading axes are broadcast.
     attn_mask, dropout_p, is_causal, scale, enable_gqa
         As in `torch.nn.functional.scaled_dot_product_attention`. The weight that dropout removes
-        goes to the origin.
+        goes to the origin, and a query that sees no key gives zeros.
     curvature : float or Tensor of shape (heads,), default=-1.0
         A negative number, or one for each head of the query. A tensor's values are not checked.
-
-    Returns
-    -------
-    Tensor
-        The features for each query, which are zeros if it sees no key.
     """
     name = "hyperbolic_attention"
     check_flags(hyperbolic_attention, is_causal=is_causal, enable_gqa=enable_gqa)
@@ -88,7 +72,14 @@ def hyperbolic_attention(
     if query.shape[-1] != key.shape[-1]:
         raise unfitting_sequences(name, (query, key, value), "keys as wide as the queries")
     dropout = specialized(checked_fraction(name, "dropout_p", dropout_p))
-    curvature = _curvature_of_heads(name, curvature, leading[-1] if leading else 1, query)
+    heads = leading[-1] if leading else 1
+    if not isinstance(curvature, Tensor):
+        curvature = checked_curvature(name, curvature)
+    elif curvature.ndim > 1 or curvature.numel() not in (1, heads):
+        found = f"[{name}] curvature: got shape {tuple(curvature.shape)}"
+        raise InvalidArgument(f"{found}, expected one number, or one for each of the {heads} heads")
+    else:
+        curvature = curvature.to(query.device).expand(heads)
     if attn_mask is not None:
         mask = additive(name, "attn_mask", attn_mask, query, hides=False)
         attn_mask = per_head(name, mask, (*leading, query.shape[-2], key.shape[-2]))
@@ -97,7 +88,7 @@ def hyperbolic_attention(
 
     # Give all operands the axes (batch, tokens, heads, n).
     if has_groups:
-        key, value = (for_each_head(x, leading[-1]) for x in (key, value))
+        key, value = (for_each_head(x, heads) for x in (key, value))
     operands = (x.expand(*leading, -1, -1)[None, None].flatten(0, -4) for x in (query, key, value))
     q, k, v = rows(*(x.transpose(1, 2) for x in operands), curvature=curvature)
     if not q.dtype == k.dtype == v.dtype:
@@ -106,7 +97,7 @@ def hyperbolic_attention(
 
     scale = int(query.shape[-1]) ** -0.5 if scale is None else scale
     means = fused_sums(q, k, v, attn_mask, dropout, bool(is_causal) and attn_mask is None, scale)
-    result = centroids(means, value.shape[-1], curvature).transpose(1, 2)
+    result: Tensor = centroids(means, value.shape[-1], curvature).transpose(1, 2)
     return result.reshape(*leading, query.shape[-2], value.shape[-1])
 
 
@@ -131,12 +122,7 @@ class HyperbolicMultiheadAttention(torch.nn.MultiheadAttention, Loadable):
         The initial curvature of each head. For trained weights, choose about −0.01.
     learnable : bool, default=True
         Whether the curvatures are trained. They stay negative, and weight decay pulls them towards
-        their initial value.
-
-    Attributes
-    ----------
-    initial_curvature, log_curvature_ratio : Tensor of shape (num_heads,)
-        A head's curvature is the first times the exponential of the second, which is trained.
+        their initial value, because the parameter is `log_curvature_ratio`.
     """
 
     initial_curvature: Tensor

@@ -60,6 +60,11 @@ class LorentzTransformerEncoderLayer(Layer):
     dropout act on spatial coordinates. The block has no attributes `activation`, `dropout1` and
     `dropout2`, and assigning them has no effect.
 
+    It learns more slowly than PyTorch's block after `to_hyperbolic_attention`. `norm_first=True`
+    narrows that gap. With up to 12 post-norm blocks, so does a stronger attention branch:
+    `torch.nn.init.constant_(block.residual1.weight, 3.0)`. With 32 blocks, that ruins the training.
+    Pool tokens by the mean of their spatial coordinates, because their centroid is near the origin.
+
     The residual connections add spatial coordinates, and their weights are stored as
     `sum_weight`. A layer norm of that sum is the layer norm of the centroid (He et al. 2025),
     apart from `layer_norm_eps`. They are centroids after the block has loaded a state that

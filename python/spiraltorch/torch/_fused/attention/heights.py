@@ -1,162 +1,114 @@
 """Attention whose heads are hyperboloids, and whose flat limit is PyTorch's attention.
 
-A head's n features are the spatial coordinates of a point at the curvature −κ = c/n. The point's
-*height* is its time minus the origin's. With the heights as one more column, ordinary attention
-computes the scores, and the weighted means from which the values' centroid follows.
-
-All tensors are (batch, tokens, heads, columns). The curvature c is a number, or has one per head.
+With the points' heights (see `hyperbolic_attention`) as one more column, ordinary attention gives
+the means from which the centroids follow. All tensors are (batch, tokens, heads, columns).
 """
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 import torch
 from torch import Tensor
-from torch.nn import functional
+from torch.nn.functional import pad
 
-from ..._launch.gpu import grid_of, launch
+from ..._launch.gpu import fits_a_launch, grid_of, launch
 from ..._modes import autocast_type, specialized
-from ..curvature import UNIT_CURVATURE, Curvature
+from ..curvature import UNIT_CURVATURE
 from ..operation import Fused, Wanted, apply, empty_like
 from ..precision import at_least_float32, cast
 from ..route import route_of
 
-HeadCurvature: TypeAlias = float | Tensor
-
-_ALIGNMENT = 8  # a GPU's fused attention needs a multiple of so many columns
+_QUERY, _KEY, _VALUE, _MEAN = range(4)  # the roles in attention.cuh
 
 
 class _Settings(NamedTuple):
-    width: int  # the number of the values' features
-    curvature: float  # it serves unless the operands have a tensor of curvatures
+    roles: tuple[int, ...]  # of the operands, which are followed by the heads' curvatures or None
+    width: int  # the number of a mean's features
+    curvature: float  # 0 beside a tensor of curvatures
 
 
-def _root(curvatures: Tensor | None, settings: _Settings, x: Tensor) -> Any:
-    """Returns √κ for features x in float32 or float64."""
-    if curvatures is None:
-        return (-settings.curvature / int(x.shape[-1])) ** 0.5
-    return (cast(curvatures, x.dtype)[:, None] / -int(x.shape[-1])).sqrt()
+def _zeros(width: int) -> int:
+    """Returns the padding after the height, because a GPU's attention needs a multiple of 8."""
+    return -(width + 1) % 8
 
 
-def _height(x: Tensor, curvatures: Tensor | None, settings: _Settings) -> Tensor:
-    """Returns √(1/κ + ‖x‖²) − 1/√κ, without its cancellation."""
-    x = at_least_float32(x)
-    root = _root(curvatures, settings, x)
-    scaled = root * (x * x).sum(-1, keepdim=True)
-    height: Tensor = scaled / (1 + (1 + root * scaled).sqrt())
-    return height
+def _mapped(x: Tensor, role: int, curvatures: Tensor | None, settings: _Settings) -> Tensor:
+    """Maps features to their row, and a mean of rows to its centroid (Law et al. 2019)."""
+    n = settings.width if role == _MEAN else int(x.shape[-1])
+    wide = at_least_float32(x)
+    space, *rest = wide.split([n, 1, _zeros(n)], -1) if role == _MEAN else [wide]
+    curvature = settings.curvature if curvatures is None else cast(curvatures, space.dtype)[:, None]
+    root = (curvature / -n) ** 0.5
+    scaled = root * (space * space).sum(-1, keepdim=True)
+    if role == _MEAN:  # only dropout and rounding make the squared length less than 1
+        length = (1 + root * rest[0]).square() - root * scaled
+        return cast(space * length.clamp_min(1).rsqrt(), x.dtype)
+
+    # The softmax ignores the first key's height. Without it, what the keys have in common neither
+    # magnifies rounding errors, nor makes all scores so negative that cuDNN fails.
+    height = scaled / (1 + (1 + root * scaled).sqrt())
+    height = height - height[:, :1].detach() if role == _KEY else height
+    column = cast(-height if role == _QUERY else height, x.dtype)
+    return torch.cat([x, pad(column, (0, _zeros(n)))], -1)
 
 
-def _with_column(x: Tensor, column: Tensor) -> Tensor:
-    zeros = -(int(x.shape[-1]) + 1) % _ALIGNMENT
-    return torch.cat([x, functional.pad(cast(column, x.dtype), (0, zeros))], -1)
+def _result(tensors: list[Tensor]) -> Any:
+    return tensors[0] if len(tensors) == 1 else tuple(tensors)
 
 
-def _rows_formula(
-    _: Curvature, q: Tensor, k: Tensor, v: Tensor, curvatures: Any, settings: _Settings
-) -> tuple[Tensor, Tensor, Tensor]:
-    """The keys' heights are relative to the first one's, which the softmax ignores. What they have
-    in common then neither magnifies rounding errors, nor makes all scores very negative."""
-    of_q, of_k, of_v = (_height(x, curvatures, settings) for x in (q, k, v))
-    of_k = of_k - of_k[:, :1].detach()
-    return _with_column(q, -of_q), _with_column(k, of_k), _with_column(v, of_v)
+def _formula(_: Any, *operands: Any) -> Any:
+    pairs = zip(operands[:-2], operands[-1].roles, strict=True)
+    return _result([_mapped(*pair, *operands[-2:]) for pair in pairs])
 
 
-def _centroids_formula(_: Curvature, means: Tensor, curvatures: Any, settings: _Settings) -> Tensor:
-    """The mean of points lies inside the hyperboloid, so only dropout and rounding reach the bound
-    of 1. The weight that dropout removes goes to the origin."""
-    space, height = at_least_float32(means).split([settings.width, 1, _padding(settings)], -1)[:2]
-    root = _root(curvatures, settings, space)
-    time = 1 + root * height
-    square = time * time - root * root * (space * space).sum(-1, keepdim=True)
-    return cast(space * square.clamp_min(1).rsqrt(), means.dtype)
+def _launch(name: str, x: Tensor, role: int, operands: Any, **tensors: Any) -> None:
+    curvatures, (_, width, curvature) = operands[-2:]
+    grid = grid_of(x.shape[:-1].numel(), width if role == _MEAN else x.shape[-1], True, items=8)
+    given = {"x": x.flatten(2), "role": role, "tokens": x.shape[1], "heads": x.shape[2]}
+    launch(name, x, grid, curvatures=curvatures, curvature=curvature, **given, **tensors)
 
 
-def _padding(settings: _Settings) -> int:
-    return -(settings.width + 1) % _ALIGNMENT
+def _forward(_: Any, *operands: Any) -> Any:
+    results, settings = [], operands[-1]
+    for x, role in zip(operands, settings.roles, strict=False):
+        columns = settings.width if role == _MEAN else x.shape[-1] + 1 + _zeros(x.shape[-1])
+        results.append(x.new_empty((*x.shape[:-1], columns)))
+        _launch("attention.heights", x, role, operands, result=results[-1])
+    return _result(results), ()
 
 
-# A GPU's kernels. Their backward passes write each row's share of the curvatures' gradient.
+def _backward(grad_outputs: Any, wanted: Wanted, _: Any, *operands: Any) -> Any:
+    tensors, roles = operands[:-2], operands[-1].roles
+    found, counts = [empty_like(x) for x in tensors], [len(x) * x.shape[1] for x in tensors]
+    shares = tensors[0].new_empty((sum(counts), tensors[0].shape[2]), dtype=torch.float32)
+    grad_outputs = (grad_outputs,) if isinstance(grad_outputs, Tensor) else grad_outputs
+    for i, part in enumerate(shares.split_with_sizes(counts)):
+        given = {"grad_output": grad_outputs[i], "grad_x": found[i], "shares": part}
+        _launch("attention.heights_gradient", tensors[i], roles[i], operands, **given)
+    return 0.0, *found, shares.sum(0) if wanted[len(tensors)] else None
 
 
-def _launch(name: str, x: Tensor, curvatures: Any, settings: _Settings, **arguments: Any) -> None:
-    grid = grid_of(x.shape[:-1].numel(), settings.width, True, items=8)
-    given = {"heads": x.shape[2], "curvatures": curvatures, "curvature": settings.curvature}
-    launch(f"attention.{name}", x, grid, **given, **arguments)
+def _fits(*operands: Any) -> bool:
+    return all(x.is_cuda and fits_a_launch(x) for x in operands[:-2])
 
 
-def _launch_on_operands(name: str, operands: Any, **arguments: Any) -> None:
-    """A row of each operand is a token, so that the parts of one projection are read in place."""
-    q, k, v, curvatures, settings = operands
-    sizes = {"sequences": q.shape[0], "query_tokens": q.shape[1], "key_tokens": k.shape[1]}
-    tensors = {"q": q.flatten(2), "k": k.flatten(2), "v": v.flatten(2)}
-    longest = q if q.shape[1] > k.shape[1] else k
-    _launch(name, longest, curvatures, settings, **sizes, **tensors, **arguments)
+_HEIGHTS = Fused(_formula, _forward, _backward, _fits)
 
 
-def _rows_fit(q: Tensor, k: Tensor, v: Tensor, *_: Any) -> bool:
-    has_equal_heads = k.shape == v.shape and q.shape[0] == k.shape[0] and q.shape[2:] == k.shape[2:]
-    return q.is_cuda and has_equal_heads and q.dtype is k.dtype is v.dtype and k.numel() < 2**31
-
-
-def _rows_forward(_: Any, *operands: Any) -> Any:
-    columns = operands[-1].width + 1 + _padding(operands[-1])
-    queries, keys, values = (x.new_empty((*x.shape[:-1], columns)) for x in operands[:3])
-    _launch_on_operands("height_rows", operands, queries=queries, keys=keys, values=values)
-    return (queries, keys, values), ()
-
-
-def _rows_backward(grad_rows: Any, wanted: Wanted, _: Any, *operands: Any) -> Any:
-    q, k, shares = *operands[:2], None
-    if wanted[3]:
-        tokens = q.shape[0] * (q.shape[1] + 2 * k.shape[1])
-        shares = q.new_empty((tokens, q.shape[2]), dtype=torch.float32)
-    found = [empty_like(x) for x in operands[:3]]
-    names = "grad_queries", "grad_keys", "grad_values", "grad_q", "grad_k", "grad_v"
-    gradients = dict(zip(names, (*grad_rows, *found), strict=True))
-    _launch_on_operands("height_rows_gradient", operands, shares=shares, **gradients)
-    return 0.0, *found, None if shares is None else shares.sum(0)
-
-
-def _centroids_forward(_: Any, means: Tensor, curvatures: Any, settings: _Settings) -> Any:
-    result = means.new_empty((*means.shape[:-1], settings.width))
-    _launch("height_centroids", means, curvatures, settings, means=means, result=result)
-    return result, ()
-
-
-def _centroids_backward(grad_output: Tensor, wanted: Wanted, _: Any, *operands: Any) -> Any:
-    means, grad_means = operands[0], empty_like(operands[0])
-    shares = means.new_empty(means.shape[:-1], dtype=torch.float32) if wanted[1] else None
-    tensors = {"means": means, "grad_output": grad_output, "grad_means": grad_means}
-    _launch("height_centroids_gradient", *operands, shares=shares, **tensors)
-    return 0.0, grad_means, None if shares is None else shares.sum((0, 1))
-
-
-_ROWS = Fused(_rows_formula, _rows_forward, _rows_backward, _rows_fit)
-_CENTROIDS = Fused(
-    _centroids_formula, _centroids_forward, _centroids_backward, lambda means, *_: means.is_cuda
-)
-
-
-def _apply(operation: Fused, width: int, curvature: HeadCurvature, *tensors: Tensor) -> Any:
+def _apply(tensors: Any, roles: tuple[int, ...], width: int, curvature: float | Tensor) -> Any:
+    given = (curvature, 0.0) if isinstance(curvature, Tensor) else (None, specialized(curvature))
     route = route_of(tensors[0], UNIT_CURVATURE)
-    if isinstance(curvature, Tensor):
-        return apply(operation, route, *tensors, curvature, _Settings(int(width), 0.0))
-    return apply(operation, route, *tensors, None, _Settings(int(width), specialized(curvature)))
+    return apply(_HEIGHTS, route, *tensors, given[0], _Settings(roles, width, given[1]))
 
 
-def rows(q: Tensor, k: Tensor, v: Tensor, curvature: HeadCurvature) -> tuple[Tensor, ...]:
+def rows(q: Tensor, k: Tensor, v: Tensor, curvature: float | Tensor) -> Any:
     """Returns the queries, keys and values for ordinary attention, in the type that it uses."""
     dtype = autocast_type(q)
-    if dtype is not None:
-        q, k, v = (x if x.dtype is torch.float64 else cast(x, dtype) for x in (q, k, v))
-    found: tuple[Tensor, ...] = _apply(_ROWS, v.shape[-1], curvature, q, k, v)
-    return found
+    found = [x if dtype is None or x.dtype is torch.float64 else cast(x, dtype) for x in (q, k, v)]
+    return _apply(found, (_QUERY, _KEY, _VALUE), 0, curvature)
 
 
-def centroids(means: Tensor, width: int, curvature: HeadCurvature) -> Tensor:
-    """Maps weighted means of the values' rows to the `width` features of their Lorentzian centroids
-    (Law et al. 2019)."""
-    found: Tensor = _apply(_CENTROIDS, width, curvature, means)
-    return found
+def centroids(means: Tensor, width: int, curvature: float | Tensor) -> Any:
+    """Maps weighted means of the values' rows to the `width` features of their centroids."""
+    return _apply([means], (_MEAN,), int(width), curvature)
