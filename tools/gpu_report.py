@@ -55,7 +55,10 @@ PYTEST = [sys.executable, "-m", "pytest", "-v", "-rfEs", "--tb=short", "-p", "no
 TORCH_TESTS = {  # the files in tests/python/bridges, and the number of processes that share them
     "`test_torch_cuda.py`": (["test_torch_cuda.py", "test_torch_cuda_or_cpu.py"], 14),
     "layers for PyTorch under stress": (
-        [f"test_torch_cuda_{x}.py" for x in ("sums", "graphs", "blocks", "masks", "threads")],
+        [
+            f"test_torch_cuda_{x}.py"
+            for x in ("sums", "graphs", "blocks", "masks", "threads", "heights")
+        ],
         6,
     ),
     # Each of these tests needs most of the GPU's memory, so they run one by one.

@@ -184,6 +184,7 @@ def test_a_native_manifold_is_named_in_other_places(native):
 NATIVE_TENSOR = "got a native spiraltorch.Tensor, expected a torch.Tensor"
 IGNORING_AN_OPERAND = {"Lorentz.inner": [0], "PoincareBall.proju": [0, 1]}
 IGNORING_AN_OPERAND["lorentz_attention trained mask"] = [1]  # the row itself transposes it
+IGNORING_AN_OPERAND["to_hyperbolic_attention"] = [0]  # the block is PyTorch's
 IGNORING_AN_OPERAND["Lorentz.expmap0"] = [0]  # the row itself pads it
 
 

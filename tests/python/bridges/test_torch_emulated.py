@@ -216,6 +216,12 @@ def test_other_paths_of_attention_and_heads(gpu):
 
 
 @ON_CUDA
+def test_hyperbolic_attention_equals_its_definition(gpu):
+    program = "from torch_heights_checks import check_kernels\ncheck_kernels(gpu, 8, 5)"
+    assert run(gpu, CHECKS.format(program), FAKE_GPU_UNIFIED="1")
+
+
+@ON_CUDA
 @pytest.mark.parametrize("count", ["20", pytest.param("len(cells)", marks=pytest.mark.tier("gpu"))])
 def test_layers_in_pairs_of_modes_equal_float64(gpu, count):
     assert run(gpu, CHECKS.format(MODES.format(count)), FAKE_GPU_UNIFIED="1")

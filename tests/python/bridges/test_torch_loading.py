@@ -100,6 +100,8 @@ def test_distributed_training_broadcasts_no_constant(tmp_path):
     try:
         block = nn.LorentzTransformerEncoderLayer(4, 2, 8)
         assert not torch.nn.parallel.DistributedDataParallel(block).will_sync_module_buffers()
+        heads = nn.HyperbolicMultiheadAttention(4, 2, learnable=False)
+        assert not torch.nn.parallel.DistributedDataParallel(heads).will_sync_module_buffers()
         norm = torch.nn.parallel.DistributedDataParallel(nn.LorentzBatchNorm(4))
         assert set(norm.named_module_buffers) == {"running_mean", "running_var"}
     finally:

@@ -156,6 +156,8 @@ def undescribed(name, thing):
 def test_every_public_name_has_a_description(name):
     for library in {"torch", "jax", "sklearn"} & {*name.split(".")}:
         pytest.importorskip(library)
+    if name.endswith("huggingface"):
+        pytest.importorskip("transformers")
     module = importlib.import_module(name)
     missing = []
     for public in (public for public in dir(module) if not public.startswith("_")):

@@ -31,6 +31,7 @@ BOUNDS = {
     "HyperbolicConv2d": (18, 21, 0),
     "HyperbolicHead": (13, 13, 1),
     "HyperbolicMLR": (13, 13, 1),
+    "HyperbolicMultiheadAttention": (28, 38, 0),
     "LorentzActivation": (5, 5, 0),
     "LorentzAvgPool1d": (10, 10, 0),
     "LorentzAvgPool2d": (10, 10, 0),

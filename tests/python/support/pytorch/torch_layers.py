@@ -100,6 +100,23 @@ def inference_head(inputs, space=Lorentz, **options):
     return Row(make, inputs, space)
 
 
+def attending(inputs, *sizes, call=None, calls=None, is_training=False, **options):
+    """Returns a row for `HyperbolicMultiheadAttention`, which has curvatures of its own. They are
+    learnable if the manifold's is. By default it is called for self-attention."""
+
+    def make(manifold):
+        own = {"curvature": -0.7, "learnable": any(True for _ in manifold.parameters())}
+        made = nn.HyperbolicMultiheadAttention(WIDTH, 2, *sizes, batch_first=True, **own, **options)
+        return Calling(made, call or (lambda part, x: part(x, x, x, need_weights=False)))
+
+    return Row(make, inputs, is_training=is_training, calls=calls)
+
+
+def converted_block(_):
+    block = torch.nn.TransformerEncoderLayer(WIDTH, 2, 6, 0.0, "gelu", batch_first=True)
+    return nn.to_hyperbolic_attention(block, -0.7)
+
+
 def embedding_layer(_):
     embedding = st.HierarchyEmbedding(dim=WIDTH, epochs=2)
     embedding.fit(st.Hierarchy.from_edges([("dog", "mammal"), ("cat", "mammal")]))
@@ -116,6 +133,7 @@ def layer_classes():
 
 
 BLOCK, ATTENTION = "LorentzTransformerEncoderLayer", "LorentzMultiheadAttention"
+OF_FEATURES = "HyperbolicMultiheadAttention"
 CONTRASTIVE, CONES = "HyperbolicContrastiveLoss", "EntailmentConeLoss"
 
 # The first word of a name is the public name that the row covers.
@@ -201,6 +219,13 @@ LAYERS = {
     "HyperbolicHead for inference": inference_head("features:bl", max_norm=1),
     "HyperbolicHead for inference unclipped": inference_head(
         "features:b", PoincareBall, max_norm=None
+    ),
+    OF_FEATURES: attending("features:bl", calls=Calls((200, 262), (200, 262))),
+    f"{OF_FEATURES} added keys and weights": attending(
+        "features:b3 features:bl flags:bl",
+        add_bias_kv=True,
+        add_zero_attn=True,
+        call=lambda part, x, y, padding: part(x, y, y, padding),
     ),
     "LorentzActivation": layer(
         "LorentzActivation", "point:bl", calls=Calls((5, 7), (16, 23), is_fused=True)
@@ -373,6 +398,10 @@ LAYERS = {
     "WrappedNormal ball": function(log_density, "point:b1 numbers:4 point:bl", PoincareBall),
     "add_time": function(lambda space, x: nn.add_time(x, space), "features:bl"),
     "add_time default": function(lambda _, x: nn.add_time(x), "features:bl"),
+    "hyperbolic_attention": function(
+        lambda space, *operands: nn.hyperbolic_attention(*operands, curvature=space._curvature()),
+        "features:b23 features:b1l features:b1l flags:3l",
+    ),
     "lorentz_attention": function(
         lambda space, *operands: nn.lorentz_attention(*operands, manifold=space),
         "point:b23 point:b1l point:b1l flags:3l",
@@ -389,5 +418,6 @@ LAYERS = {
     "lorentz_centroid matrix": function(
         lambda space, x, weights: nn.lorentz_centroid(x, weights, space), "point:bl numbers:b3l"
     ),
+    "to_hyperbolic_attention": Row(converted_block, "features:bl"),
     "topk": function(lambda _, x: tuple(topk(x, 2, 1)), "features:bl"),
 }

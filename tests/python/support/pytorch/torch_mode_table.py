@@ -16,7 +16,7 @@ import torch
 from torch.nn.attention import SDPBackend, sdpa_kernel
 from torch.utils.checkpoint import checkpoint
 from torch_deployment_rows import OPERATIONS, Model
-from torch_layers import ATTENTION, BLOCK, LAYERS, WIDTH, function, layer
+from torch_layers import ATTENTION, BLOCK, LAYERS, OF_FEATURES, WIDTH, attending, function, layer
 from torch_nn_cases import relative_error
 
 from spiraltorch.torch import nn
@@ -110,6 +110,24 @@ def attention(mode, **options):
     return function(call, "point:bl")
 
 
+def multihead_of_features(mode, need_weights=False):
+    def call(part, x):
+        padding, mask, is_causal = masks_of(mode, x)
+        return part(x, x, x, padding, need_weights, mask, is_causal=is_causal)
+
+    return attending("features:bl", RARE * mode.has_dropout, call=call, is_training=True)
+
+
+def attention_of_features(mode):
+    def call(space, x):
+        padding, mask, is_causal = masks_of(mode, x)
+        mask = mask if padding is None else ~padding[:, None]
+        options = RARE * mode.has_dropout, is_causal
+        return nn.hyperbolic_attention(x, x, x, mask, *options, curvature=space._curvature())
+
+    return function(call, "features:bl")
+
+
 # These rows depend on the mode's dropout and mask.
 ATTENDING = {
     f"{ATTENTION} in all modes": multihead,
@@ -121,6 +139,9 @@ ATTENDING = {
     "lorentz_attention in all modes": attention,
     "lorentz_attention in float16": partial(attention, compute_dtype=torch.float16),
     "lorentz_attention in float64": partial(attention, compute_dtype=torch.float64),
+    f"{OF_FEATURES} in all modes": multihead_of_features,
+    f"{OF_FEATURES} with weights": partial(multihead_of_features, need_weights=True),
+    "hyperbolic_attention in all modes": attention_of_features,
 }
 OTHERS = {name: row for name, row in LAYERS.items() if name not in ("topk", "HyperbolicEmbedding")}
 WITH_PRODUCTS = "mean", "batches", "matvec"
@@ -136,6 +157,7 @@ CELLS += itertools.product(OTHERS, PLAIN_MODES)
 
 # The layers whose products follow autocast on every device, and those that do so on a GPU.
 ROUNDING = (ATTENTION, BLOCK, "LorentzLinear", "LorentzConv1d", "LorentzConv2d", "HyperbolicConv2d")
+ROUNDING += (OF_FEATURES, "hyperbolic_attention", "to_hyperbolic_attention")
 ROUNDING_ON_A_GPU = ("HyperbolicHead", "HyperbolicMLR", "LorentzMLR", "PoincareMLR")
 
 
@@ -154,7 +176,7 @@ def tolerance_of(name, mode, is_gpu):
     if mode.autocast and kind in ROUNDING + ROUNDING_ON_A_GPU * is_gpu and not is_in_ball:
         types.append(mode.autocast)
     types += [getattr(torch, word) for word in name.split() if word.endswith("float16")]
-    roundings = 8 if kind == BLOCK else 4
+    roundings = 8 if kind in (BLOCK, "to_hyperbolic_attention") else 4
     return max((roundings * torch.finfo(dtype).eps for dtype in types), default=1e-4)
 
 
