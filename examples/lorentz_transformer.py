@@ -1,6 +1,7 @@
-"""A character-level transformer on the hyperboloid in PyTorch, beside a Euclidean one.
+"""A character-level transformer with hyperbolic attention in PyTorch, beside a Euclidean one.
 
-Both train on the names of WordNet's mammals. Prints the loss per character on held-out names.
+The first model is the second after `to_hyperbolic_attention`. A third has the Lorentz layers of the
+papers. All train on the names of WordNet's mammals. Prints the held-out loss per character.
 
     pip install torch
     python examples/lorentz_transformer.py [epochs] [seed]
@@ -25,12 +26,12 @@ LENGTH, DIM, HEADS = max(map(len, NAMES)) + 1, 32, 4
 class LanguageModel(torch.nn.Module):
     """Maps letters (batch, tokens) to logits of the next letters."""
 
-    def __init__(self, is_hyperbolic: bool) -> None:
+    def __init__(self, is_lorentz: bool) -> None:
         super().__init__()
         self.letters = torch.nn.Embedding(len(LETTERS), DIM)
         self.positions = torch.nn.Parameter(torch.zeros(LENGTH, DIM))
-        self.space = Lorentz(learnable=True) if is_hyperbolic else None
-        if is_hyperbolic:
+        self.space = Lorentz(learnable=True) if is_lorentz else None
+        if is_lorentz:
             block = nn.LorentzTransformerEncoderLayer
             blocks = [block(DIM, HEADS, 4 * DIM, manifold=self.space) for _ in range(2)]
             self.head = nn.LorentzMLR(DIM, len(LETTERS), logit_scale=10, manifold=self.space)
@@ -62,10 +63,12 @@ def loss_of(model: LanguageModel, names: Tensor) -> Tensor:
 def main(epochs: int = 10, seed: int = 0) -> None:
     rows = [[LETTERS.index(c) for c in f"\n{name}\n"] + [0] * LENGTH for name in NAMES]
     names = torch.tensor([row[: LENGTH + 1] for row in rows])
-    for title, is_hyperbolic in (("Lorentz", True), ("Euclidean", False)):
+    for title in "Hyperbolic attention", "Euclidean", "Lorentz":
         torch.manual_seed(seed)
         train, test = names[torch.randperm(len(names))].split(len(names) * 4 // 5)
-        model = LanguageModel(is_hyperbolic)
+        model = LanguageModel(is_lorentz=title == "Lorentz")
+        if title == "Hyperbolic attention":
+            nn.to_hyperbolic_attention(model, curvature=-1.0)
         optimizer = torch.optim.AdamW(model.parameters(), lr=5e-3)  # no parameter is a point
         for _ in range(epochs):
             for batch in train[torch.randperm(len(train))].split(32):

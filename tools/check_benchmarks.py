@@ -22,7 +22,8 @@ MAMMALS = "data/wordnet_mammals.tsv"
 
 ONLY_HELP = """ball_gpu gpu rank embedding_tables default_step dimensions graph graph_nodes
     raw_tables torch_baselines torch_heads torch_scores classify compression networks
-    prepare_data published search semantic semantic_scale serve text accuracy_torch_resnet"""
+    prepare_data published search semantic semantic_scale serve text accuracy_torch_resnet
+    torch_conversion"""
 ONLY_IMPORTED = ("train_device",)  # it needs a GPU, and has no --help
 REHEARSED = "generation gpu_training tapes torch_cuda torch_modes torch_nn"
 ARGUMENTS = {
@@ -44,6 +45,7 @@ ARGUMENTS = {
     "read": "formats --nodes 1000 --runs 1",
     "shards": "--nodes 1000 --ranks 0",
     "table_exchange": "--rows 1000 --steps 2",
+    "torch_attention": "steps losses --device cpu --width 4 --length 4 --steps 2",
     "update": "mixed --seeds 1",
 }
 

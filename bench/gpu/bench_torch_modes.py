@@ -32,6 +32,7 @@ import twin_models
 MODES = "eager", "compiled", "captured"
 KINDS = "twin", "default", "half precision"
 STRONG_ATTENTION = "with weight 3"  # a further kind: the attention branch starts at this weight
+CONVERTED = "hyperbolic attention"  # a further kind: the twin after `to_hyperbolic_attention`
 
 
 class Training(NamedTuple):
@@ -44,6 +45,7 @@ class Training(NamedTuple):
     depth: int = 4
     norm_first: bool = True
     rate: float = 2e-3
+    seed: int = 0
 
 
 LARGER_MODELS = (
@@ -89,6 +91,18 @@ class LanguageModel(torch.nn.Module):
         return functional.cross_entropy(logits.flatten(0, 1), text[:, 1:].flatten())
 
 
+def language_model(kind: str, shape: tuple[int, ...], **options: Any) -> LanguageModel:
+    model = LanguageModel(kind not in ("twin", CONVERTED), shape, **options)
+    if kind == CONVERTED:
+        nn.to_hyperbolic_attention(model, curvature=-1.0)
+    if kind == "half precision":
+        use_half_precision(model)
+    if kind == STRONG_ATTENTION:
+        for block in model.blocks:
+            torch.nn.init.constant_(block.get_parameter("residual1.weight"), 3.0)
+    return model
+
+
 def use_half_precision(model: torch.nn.Module) -> None:
     for layer in model.modules():
         if isinstance(layer, nn.LorentzMultiheadAttention):
@@ -118,7 +132,7 @@ def step_of(
 
     def step() -> None:
         optimizer.zero_grad()
-        with torch.autocast(device, torch.bfloat16):
+        with torch.autocast(device, torch.bfloat16, enabled=is_gpu):
             value = loss()
         value.backward()
         if clips:
@@ -171,6 +185,13 @@ def standard_library(device: str) -> tuple[Tensor, Tensor]:
     return codes[: len(codes) * 19 // 20], codes[len(codes) * 19 // 20 :]
 
 
+def loss_of_frequencies() -> float:
+    """Returns the held-out loss of predicting each byte by its frequency."""
+    known, held_out = standard_library("cpu")
+    frequencies = (known.bincount(minlength=256) + 1) / (len(known) + 256)
+    return float(-frequencies.log()[held_out].mean())
+
+
 def trained(
     kind: str, mode: str, training: Training, options: argparse.Namespace
 ) -> tuple[float, float]:
@@ -179,19 +200,12 @@ def trained(
     sizes = training.batch, training.length, training.width, training.depth
     batch, length, width, depth = map(options.size, sizes)
     count = 2 if options.rehearse else training.steps
-    torch.manual_seed(0)
+    torch.manual_seed(training.seed)
     with torch.device(options.device):
-        shape, block_options = (length, width, depth, 256), {"dropout": options.dropout}
-        model = LanguageModel(
-            kind != "twin", shape, norm_first=training.norm_first, **block_options
-        )
+        shape = length, width, depth, 256
+        model = language_model(kind, shape, norm_first=training.norm_first, dropout=options.dropout)
         rate, window = torch.tensor(0.0), torch.arange(length + 1)
         starts = torch.randint(len(known) - length, (count, batch, 1))
-    if kind == "half precision":
-        use_half_precision(model)
-    if kind == STRONG_ATTENTION:
-        for block in model.blocks:
-            torch.nn.init.constant_(block.get_parameter("residual1.weight"), 3.0)
 
     # A captured step reads its batch and its rate from the same memory each time.
     text, timed = known[starts[0] + window], max(count // 10, 1)
@@ -207,16 +221,14 @@ def trained(
     wait_for_torch()
     duration = (time.perf_counter() - start) / timed * 1e3
 
-    sequences = held_out.unfold(0, length + 1, (len(held_out) - length - 1) // batch)[:batch]
+    sequences = held_out.unfold(0, length + 1, (len(held_out) - length - 1) // 128)[:128]
     with torch.no_grad(), torch.compiler.set_stance("force_eager"):
         return model.eval()(sequences).item(), duration
 
 
 def text(options: argparse.Namespace) -> None:
-    known, held_out = standard_library("cpu")
-    frequencies = (known.bincount(minlength=256) + 1) / (len(known) + 256)
     header("trained model, mode", "held-out loss", "last steps, ms", "÷ twin")
-    row("the frequencies of bytes", f"{-frequencies.log()[held_out].mean():.3f}", "", "")
+    row("the frequencies of bytes", f"{loss_of_frequencies():.3f}", "", "")
     for mode in options.modes:
         results = [trained(kind, mode, Training(options.steps), options) for kind in KINDS]
         for kind, (loss, duration) in zip(KINDS, results, strict=True):

@@ -9,6 +9,7 @@ gene_ontology.tsv     GO.sqlite of Debian 12's r-bioc-go.db
 clinc150.tsv.gz       a clone of github.com/clinc/oos-eval
 banking77.tsv.gz      a clone of github.com/jianguoz/Few-Shot-Intent-Detection
 nlupp.tsv             a clone of github.com/PolyAI-LDN/task-specific-datasets
+definitions.tsv.gz    /usr/share/wordnet/data.noun of Debian's wordnet-base
 """
 
 # mypy: disable-error-code="import-not-found, no-untyped-call"
@@ -16,7 +17,9 @@ nlupp.tsv             a clone of github.com/PolyAI-LDN/task-specific-datasets
 import argparse
 import gzip
 import json
+import random
 import sys
+from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -75,12 +78,40 @@ def nlupp(clone: Path) -> Rows:
                 yield ";".join(row["intents"]), row["text"]
 
 
+def definitions(file: Path) -> Rows:
+    """Definitions of nouns with their ancestors at the depths 4 and 6, by first hypernyms. Each
+    class that has 130 nouns gives 100 of them for training and 30 for the test."""
+    parents, texts = {}, {}
+    for line in lines_of(file):
+        if not line.startswith(" "):  # the licence is indented
+            fields, gloss = line.split(" | ", 1)
+            offset, *words = fields.split()
+            texts[offset] = gloss.split(";")[0]
+            if "@" in words:
+                parents[offset] = words[words.index("@") + 1]
+
+    classes = defaultdict(list)
+    for offset, text in texts.items():
+        path = [offset]
+        while path[0] in parents:
+            path.insert(0, parents[path[0]])
+        if len(path) > 7:
+            classes[path[4], path[6]].append(text)
+
+    yield "split", "group", "class", "text"
+    for (group, label), members in classes.items():
+        if len(members) >= 130:
+            for number, text in enumerate(random.Random(0).sample(members, 130)):
+                yield "train" if number < 100 else "test", group, label, text
+
+
 CONVERTERS = {
     "product_taxonomy.tsv": product_taxonomy,
     "gene_ontology.tsv": gene_ontology,
     "clinc150.tsv.gz": clinc150,
     "banking77.tsv.gz": banking77,
     "nlupp.tsv": nlupp,
+    "definitions.tsv.gz": definitions,
 }
 
 
