@@ -29,13 +29,14 @@ def _curvature_of(module: Any) -> float | None:
     return getattr(module.config, "attention_curvature", None)
 
 
-def _attend(module: Any, *operands: Any, scaling: float | None = None, **options: Any) -> Any:
+def _attend(module: Any, query: Any, key: Any, value: Any, *others: Any, **options: Any) -> Any:
     """The function of transformers applies masks, biases of positions and groups of heads."""
     curvature = checked_curvature(__name__, _curvature_of(module))
-    q, k, v = (x.transpose(1, 2) for x in operands[:3])
-    scaling = int(q.shape[-1]) ** -0.5 if scaling is None else scaling
+    q, k, v = (x.transpose(1, 2) for x in (query, key, value))
+    if options.get("scaling") is None:
+        options["scaling"] = int(q.shape[-1]) ** -0.5
     extended = (x.transpose(1, 2) for x in rows(q, k, v, curvature))
-    means, _ = sdpa_attention_forward(module, *extended, *operands[3:], scaling=scaling, **options)
+    means, _ = sdpa_attention_forward(module, *extended, *others, **options)
     return centroids(means, v.shape[-1], curvature).contiguous(), None
 
 
