@@ -22,6 +22,7 @@ their names, because stored pickles name them.
 - `_stored_curvature` saves and loads a manifold's curvature.
 - `_offsets` converts the stored offsets of heads to biases.
 - `_torchscript` lets geoopt be imported where PyTorch has no `torch.jit.script`.
+- `_inspection` recognises the attention of models that are to be converted.
 - `_loading` initialises the tensors that a file of pretrained weights lacks.
 - `_internals` has most private names of PyTorch, and `_wrappers` all wrappers of its methods.
 - `_replacements` and `_constants` install hooks for loaders and for `DistributedDataParallel`.

@@ -16,7 +16,7 @@ from transformers.masking_utils import sdpa_mask
 
 from .._core import Unsupported
 from ._fused.attention.heights import centroids, rows
-from .nn._conversion import refusal, uses_registry
+from ._inspection import refusal, uses_registry
 from .nn._hyperbolic_attention import checked_curvature
 
 # Saved models have this name. Without this module, transformers shows it in its error.

@@ -1,37 +1,19 @@
 """Gives an existing model hyperbolic attention."""
 
-from __future__ import annotations
-
-import inspect
 import re
 import sys
 from typing import Any, TypeVar
 
 import torch
 
-from ..._core import InvalidArgument, Unsupported
+from ..._core import InvalidArgument
+from .._inspection import names_in_forward, refusal, uses_registry
 from ._hyperbolic_attention import HyperbolicMultiheadAttention, checked_curvature
 
 _Model = TypeVar("_Model", bound=torch.nn.Module)
 
 _NAME = "to_hyperbolic_attention"
 _ATTENTION_FUNCTIONS = {"scaled_dot_product_attention", "multi_head_attention_forward"}
-
-
-def _names_in_forward(module: torch.nn.Module) -> tuple[str, ...]:
-    """Returns the globals and the attributes that the code of a module's `forward` names."""
-    forward = inspect.unwrap(inspect.getattr_static(type(module), "forward"))
-    return forward.__code__.co_names if inspect.isfunction(forward) else ()
-
-
-def uses_registry(module: torch.nn.Module) -> bool:
-    """Whether a module takes its attention function from the registry of transformers."""
-    return "ALL_ATTENTION_FUNCTIONS" in _names_in_forward(module) and hasattr(module, "config")
-
-
-def refusal(path: str, module: torch.nn.Module, reason: str) -> Exception:
-    subject = f"the module {path!r}" if path else "the model"
-    return Unsupported(f"[{_NAME}] {subject} ({type(module).__name__}) {reason}")
 
 
 def _attention_in(module: torch.nn.Module, path: str) -> list[Any]:
@@ -46,7 +28,7 @@ def _attention_in(module: torch.nn.Module, path: str) -> list[Any]:
     found = [part for child in children for part in _attention_in(*child)]
     kind = getattr(module, "original_name", type(module).__name__)  # TorchScript keeps the name so
     is_named_so = re.search("Attention|Attn", kind) is not None and not found
-    is_own = not _ATTENTION_FUNCTIONS.isdisjoint(_names_in_forward(module))
+    is_own = not _ATTENTION_FUNCTIONS.isdisjoint(names_in_forward(module))
     if is_named_so or is_own or isinstance(module, torch.nn.MultiheadAttention):
         advice = "call hyperbolic_attention in its code, or convert only other parts of the model"
         raise refusal(path, module, f"computes attention in its own way: {advice}")
