@@ -88,11 +88,11 @@ def step_of_model(
 
 def steps(options: argparse.Namespace) -> None:
     header("blocks, mode", "twin, ms", f"{CONVERTED} ÷ twin")
-    for given, *settings in TIMED:
+    for given, words, dropout in TIMED:
         training = resized(given, options)
         for mode in options.modes:
             with torch.device(options.device):
-                calls = [step_of_model(kind, mode, training, *settings) for kind in KINDS]
+                calls = [step_of_model(kind, mode, training, words, dropout) for kind in KINDS]
             twin, own = least_times(calls, 6, clock=time.perf_counter)
             row(f"{title_of(training)}, {mode}", f"{twin * 100:.2f}", f"{own / twin:.2f}")
 

@@ -9,7 +9,7 @@ part "tuning" fine-tunes an encoder to classify the texts. Its head starts at th
 vectors, and its embeddings are frozen. A seed fixes the examples and their order.
 """
 
-# mypy: disable-error-code="import-not-found, no-untyped-call"
+# mypy: disable-error-code="import-not-found, no-untyped-call, untyped-decorator"
 
 import argparse
 import copy
