@@ -7,13 +7,6 @@
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/train/scores.hpp"
 
-namespace spiraltorch {
-
-/// The key of the metadata that states what a module's outputs are.
-inline constexpr const char* kScoresKey = "scores";
-
-}  // namespace spiraltorch
-
 namespace spiraltorch::train {
 
 /// Returns whether the loss applies a softmax or a sigmoid itself.

@@ -4,6 +4,7 @@
 #include <cstddef>
 
 #include "base/interruptions.hpp"
+#include "nn/stated_scores.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
@@ -24,7 +25,8 @@ SavedSettings::SavedSettings(nn::ModulePtr module)
       modes_(nn::modes_of(*module)),
       preprocessing_(nn::PreprocessingAccess::of(*module)) {
   modules_.push_back(std::move(module));
-  for (const nn::ModulePtr& part : modules_) scores_.push_back(metadata_entry(*part, kScoresKey));
+  for (const nn::ModulePtr& part : modules_)
+    scores_.push_back(metadata_entry(*part, nn::kScoresKey));
 }
 
 // Only a change waits for the lock, because a prediction on another thread may hold it for long.
@@ -35,14 +37,14 @@ void SavedSettings::restore() const {
     return nn::PreprocessingAccess::of(model).*entry.second == preprocessing_.*entry.second;
   };
   const auto scores_in = [](const nn::ModulePtr& part) {
-    return metadata_entry(*part, kScoresKey);
+    return metadata_entry(*part, nn::kScoresKey);
   };
   if (!std::ranges::all_of(nn::Preprocessing::kEntries, is_restored) ||
       !std::ranges::equal(modules_, scores_, {}, scores_in)) {
     const detail::ModelLock lock(model, detail::ModelLock::Purpose::write);
     nn::PreprocessingAccess::set(model, preprocessing_);
     for (std::size_t i = 0; i < modules_.size(); ++i) {
-      modules_[i]->set_metadata(kScoresKey, scores_[i]);
+      modules_[i]->set_metadata(nn::kScoresKey, scores_[i]);
     }
   }
   for (auto mode = modes_.rbegin(); mode != modes_.rend(); ++mode) mode->restore();
