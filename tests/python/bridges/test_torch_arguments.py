@@ -30,6 +30,7 @@ def required_arguments(function, title):
     """Valid ones, by their names. Points are on the hyperboloid where the title names it."""
     x = torch.tensor([[0.1, 0.2, 0.0], [0.0, -0.3, 0.1]])
     x = nn.add_time(x[:, 1:]) if "lorentz" in title.lower() else x
+    x = x[:, 1:] if "HyperbolicMultiheadAttention" in title else x  # features have no time
     known = {
         "embedding": embedding,
         "params": lambda: [torch.nn.Parameter(x)],
