@@ -2627,9 +2627,8 @@ class Hypergrad:
 
     Notes
     -----
-    A row of the weights that lies outside the ball, from 1.0001 radii on, is read as a tangent vector
-    and mapped into the ball. A norm of 1.01 thus becomes 0.77. `x[0]` is a copy, so `apply(x[0])`
-    leaves `x` unchanged.
+    A row of the weights that lies outside the ball is projected to its boundary. `x[0]` is a copy, so
+    `apply(x[0])` leaves `x` unchanged.
 
     A barycenter can be reached only if it lies inside the ball, which a curvature above -1 ensures.
     A tensor that starts on the path to a barycenter passes through its stages. Any other heads straight
@@ -2879,7 +2878,7 @@ class SpiralDifferentialTrace:
     - `compared_with(reference)` sets the baseline, such as the mean of the training data. The default
       is zero. A trace through matrices alone computes contributions only after this call.
     - `deform(generator, direction)` extends the path beyond the seed, along a geodesic of the ball.
-      Rows of the seed, the baseline or the tower outside the ball are then read as tangent vectors.
+      The seed, the baseline and the tower must then lie inside the ball.
     - `with_barycenter` and `with_infinity` set a barycenter and reference tensors (the *tower*), from
       which the path's distances are measured. `with_barycenter_from` computes that barycenter with the
       session's settings, and `with_barycenter_with` does so with another coupling.
@@ -2914,7 +2913,7 @@ class SpiralDifferentialTrace:
 
     def deform(self, generator: spiraltorch.typing.TensorLike, direction: spiraltorch.typing.TensorLike) -> SpiralDifferentialTrace:
         """
-        Extends the path by a geodesic of the ball, whose initial velocity is the elementwise product generator * direction. The input and the baseline must lie inside the ball; otherwise they are read as tangent vectors, with a warning.
+        Extends the path by a geodesic of the ball, whose initial velocity is the elementwise product generator * direction. The input and the baseline must lie inside the ball.
         """
 
     @overload

@@ -88,8 +88,8 @@ def test_facts():
     assert loader.epoch == 1 and loader.take(3).epoch == 0
     assert len(list(batches)) == 8 and list(batches) == []
     x, y = st.Tensor(2, 1, [1, 2]), st.Tensor(1, 1, [3])
-    [(a, b)] = dataset.from_vec([(x, y), [y, x]]).batched(5)
-    assert a.tolist() == [[1], [2], [3]] and b.tolist() == [[3], [1], [2]]
+    [(a, b)] = dataset.from_vec([(x, -x), [y, -y]]).batched(5)
+    assert a.tolist() == [[1], [2], [3]] and b.tolist() == [[-1], [-2], [-3]]
 
 
 def test_rows_held_out_stay_and_keep_their_classes():

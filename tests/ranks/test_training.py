@@ -285,7 +285,7 @@ def test_ranks_with_their_own_seeds_resume_their_augmentation(comm, folder):
         if resumes:
             trainer.resume(folder / "noisy", net)
         data, callbacks = DATA.batched(4).map_batches(add_noise).prefetch(2), [Save()][resumes:]
-        trainer.fit(net, nn.CrossEntropy(), data, 2, progress=False, callbacks=callbacks)
+        trainer.fit(net, nn.CrossEntropy(), data, 9, progress=False, callbacks=callbacks)
         return weights(net).tolist()
 
     assert fit(False) == fit(True)

@@ -340,6 +340,7 @@ EXAMPLES = {
     # Z-space.
     **for_each("z_space_barycenter-positions SpiralSession.barycenter-positions", mode="transport"),
     "ZSpaceBarycenter.view": {"colors": [row[:3] for row in MATRIX]},
+    "SpiralDifferentialTrace.deform": {"self": lambda: trace(st.Tensor(MATRIX) / 4)},
     "SpiralDifferentialTrace.with_infinity": {
         "levels": lambda: [tensor()] * 4,
         "curvatures": [-x for x in NUMBERS],

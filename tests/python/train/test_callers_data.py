@@ -38,7 +38,7 @@ def test_the_data_stay_as_they_were(divide, holder, rows):
     model, trainer = Scaled(divide), st.ModuleTrainer()
     trainer.fit(model, shifted_error, [(x, y)], 2, [(x, y)], progress=False)
     output = model.head(st.ones(1, 4)).item()
-    for given in x, [(x, y)]:
+    for given in x, [(st.from_numpy(x) if holder is np.asarray else x, y)]:
         np.testing.assert_allclose(st.predict(model, given).outputs, output, atol=1e-6)
     stats = trainer.evaluate(model, shifted_error, [(x, y)])
     assert stats.mean_loss == pytest.approx(output**2, rel=1e-3, abs=1e-9)

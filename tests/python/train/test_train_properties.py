@@ -184,13 +184,13 @@ def test_a_checkpoint_has_the_targets_of_tapes_and_training_warns_of_them(tmp_pa
         session.trainer().train_epoch(other, nn.MeanSquaredError(), batches(4, X[:, :2], X[:, 2:]))
 
 
-@pytest.mark.parametrize(("curvature", "warnings"), [(-1.9, 0), (-2.1, 1)])
-def test_a_tape_warns_once_of_a_target_outside_its_ball(recwarn, curvature, warnings):
-    session = st.SpiralSession(device="cpu", curvature=curvature)
-    tape, path = session.hypergrad(1, 2), session.barycenter([tensor([0.5, 0.5])])  # norm² = 1/2
-    for _ in range(3):
-        session.align_hypergrad(tape, path)
-    assert ["outside the ball" in str(one.message) for one in recwarn] == [True] * warnings
+def test_a_tape_refuses_a_target_outside_its_ball():
+    path = st.z_space_barycenter([tensor([0.5, 0.5])])  # norm² = 1/2
+    st.Hypergrad(-1.9, 0.1, 1, 2).accumulate_barycenter_path(path)
+    tape = st.Hypergrad(-2.1, 0.1, 1, 2)
+    with pytest.raises(st.InvalidArgument, match="the target lies outside the ball"):
+        tape.accumulate_barycenter_path(path)
+    assert tape.gradient() == [0, 0]
 
 
 @pytest.mark.parametrize("ids", [[[1, 2, 0], [3, 0, 0]], [[1, 0, 0], [3, 0, 0]]])

@@ -73,13 +73,6 @@ def test_a_trace_without_a_path_refuses_such_an_input_too(session):
         trace.with_barycenter_from([1.0], [row(0.6, 0.4)]).resonate()
 
 
-def test_a_tape_refuses_a_target_outside_the_ball():
-    tape = st.Hypergrad(-4.0, 0.1, 1, 2)
-    with pytest.raises(st.InvalidArgument, match="the target lies outside the ball"):
-        tape.accumulate_barycenter_path(st.z_space_barycenter([row(0.9, 0.1)]))
-    assert tape.gradient() == [0, 0]
-
-
 @pytest.mark.parametrize("norm", [1.00005, 1.001, 1.5, 1e30])
 def test_a_tape_projects_a_row_outside_the_ball(norm):
     point, tape = row(0.6 * norm, 0.8 * norm), st.Hypergrad(-1.0, 0.05, 1, 2)

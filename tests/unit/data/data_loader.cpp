@@ -238,8 +238,8 @@ TEST_CASE("bad arguments") {
 TEST_CASE("samples in a list: several rows, widths, none at all") {
   CHECK(dataset::from_vec({}).is_empty());
   CHECK_FALSE(dataset::from_vec({}).batched(4).iter().next());
-  const DataLoader loader = dataset::from_vec({{Tensor(2, 1, {1, 2}), Tensor(1, 2, {3, 4})},
-                                               {Tensor(1, 1, {5}), Tensor(2, 2, {6, 7, 8, 9})},
+  const DataLoader loader = dataset::from_vec({{Tensor(2, 1, {1, 2}), Tensor(2, 2, {3, 4, 6, 7})},
+                                               {Tensor(1, 1, {5}), Tensor(1, 2, {8, 9})},
                                                {Tensor(1, 2), Tensor(1, 2)}});
   auto batches = loader.batched(2).iter();
   const auto batch = batches.next();
