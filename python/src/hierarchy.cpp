@@ -85,8 +85,9 @@ Hierarchy read_any(GivenPaths path, const std::optional<std::vector<ColumnOrPair
                    std::optional<Column> id, const std::optional<Columns>& label,
                    std::optional<Column> definition, const std::optional<Texts>& children,
                    std::optional<std::string> language, const std::optional<std::string>& quotechar,
-                   const std::optional<Columns>& parents, bool guard_formulas) {
+                   const std::optional<Columns>& parents, bool guard_formulas, bool synonyms) {
   st::ReadOptions options;
+  options.synonyms = synonyms;
   options.guard_formulas = guard_formulas;
   options.parents = listed(parents);
   st::require(!parents || !options.parents.empty(), st::Errc::invalid_value, "read",
@@ -354,7 +355,7 @@ void bind_hierarchy(nb::module_& m) {
           "lengths"_a = false, "layout"_a = nb::none(), nb::kw_only(), "id"_a = nb::none(),
           "label"_a = nb::none(), "definition"_a = nb::none(), "children"_a = nb::none(),
           "language"_a = nb::none(), "quotechar"_a = nb::none(), "parents"_a = nb::none(),
-          "guard_formulas"_a = true,
+          "guard_formulas"_a = true, "synonyms"_a = false,
           "Reads a hierarchy in any supported format: a table of children and parents, an outline, "
           "paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; "
           "compressed or not. The "
@@ -373,6 +374,7 @@ void bind_hierarchy(nb::module_& m) {
           "nodes. language: that of the labels and "
           "definitions. Columns such as prefLabel@fr, altLabel and notation are read too. "
           "guard_formulas=False keeps the apostrophe that write puts before a formula. "
+          "synonyms=True: further rows of an id may give it other labels, as its synonyms. "
           "report()['options'] repeats a reading. "
           "relation: those to read, such as 'part_of'. part: a sheet, or a "
           "file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a "

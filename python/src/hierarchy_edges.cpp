@@ -48,9 +48,9 @@ std::optional<std::string> name_of(const char* op, const std::string& where, nb:
            st::text(where, ": got ", shown(object), ", expected a string or an integer", advice));
 }
 
-// Reads an edge's weight from a number or a networkx data dict. None gives 1.
-double weight_of(const std::string& where, nb::handle object) {
-  if (object.is_none()) return 1.0;
+// Reads an edge's weight from a number or a networkx data dict, if it has one.
+std::optional<double> weight_of(const std::string& where, nb::handle object) {
+  if (object.is_none()) return {};
   if (PyDict_Check(object.ptr())) return weight_of(where, object.attr("get")("weight"));
   if (!is_text(object) && PyNumber_Check(object.ptr()) != 0) return number(kName, object);
   st::fail(st::Errc::dtype, kName,
@@ -97,7 +97,7 @@ class Edges {
     }
     const nb::object all = owned(PySequence_Tuple(o));  // iterate: a frame's row has labels
     const auto part = [&](Py_ssize_t i) { return owned(PySequence_GetItem(all.ptr(), i)); };
-    add(where, part(0), part(1), parts == 3 ? weight_of(where, part(2)) : 1.0);
+    add(where, part(0), part(1), parts == 3 ? weight_of(where, part(2)) : std::nullopt);
   }
 
   // Adds the edges of one dict item: a node with its parent, a list or set of parents, or None.
@@ -105,10 +105,10 @@ class Edges {
     PyObject* o = parents.ptr();
     const std::string where = "key " + shown(child);
     if (!PyList_Check(o) && !PyTuple_Check(o) && !PyAnySet_Check(o)) {
-      return add(where, child, parents, 1.0);
+      return add(where, child, parents, {});
     }
     if (nb::len(parents) == 0) add_node(child);
-    for (nb::handle parent : parents) add(where, child, parent, 1.0);
+    for (nb::handle parent : parents) add(where, child, parent, {});
   }
 
   void add_node(nb::handle node) {
@@ -117,11 +117,12 @@ class Edges {
 
   Hierarchy finish() {
     const Unlock unlock;
-    return Hierarchy::from_edges(edges_);
+    return st::detail::hierarchy_of_edges(edges_, has_weights_);
   }
 
  private:
-  void add(const std::string& where, nb::handle first, nb::handle second, double weight) {
+  void add(const std::string& where, nb::handle first, nb::handle second,
+           std::optional<double> weight) {
     const nb::handle child = reverse_ ? second : first;
     const nb::handle parent = reverse_ ? first : second;
     auto low = name_of(kName, where, child);
@@ -129,10 +130,13 @@ class Edges {
       st::fail(st::Errc::invalid_value, kName,
                where + ": the child is missing (only a root's parent may be None)");
     }
-    edges_.push_back({std::move(*low), name_of(kName, where, parent).value_or(""), weight});
+    has_weights_ = has_weights_ || weight;
+    edges_.push_back(
+        {std::move(*low), name_of(kName, where, parent).value_or(""), weight.value_or(1.0)});
   }
 
   bool reverse_;
+  bool has_weights_ = false;
   std::vector<NamedEdge> edges_;
 };
 

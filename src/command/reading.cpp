@@ -68,6 +68,10 @@ void add_column_options(CLI::App& command, Reading& into) {
       into.options.label, columns);
   command.add_flag("--no-label", into.options.no_label, "read no column of labels")
       ->group(kReading);
+  command
+      .add_flag("--synonyms", into.options.synonyms,
+                "read other labels in further rows of an id as its synonyms")
+      ->group(kReading);
   add("--definition-column", "COLUMN", "the column of the definitions", into.options.definition,
       one_column);
 }

@@ -1,11 +1,14 @@
 #include "spiraltorch/hierarchy/hierarchy.hpp"
 
+#include <algorithm>
+
 #include "base/safetensors.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/hierarchy/detail.hpp"
 
 namespace spiraltorch {
 
@@ -16,14 +19,20 @@ const std::vector<std::string>& Hierarchy::nodes() const& noexcept {
   return names_ ? names_->names() : kNone;
 }
 
-Hierarchy Hierarchy::from_edges(List<NamedEdge> edges) {
+Hierarchy detail::hierarchy_of_edges(List<NamedEdge> edges, bool has_weights) {
   HierarchyBuilder builder("from_edges");
+  builder.has_weights = has_weights;
   for (std::size_t i = 0; i < edges.size(); ++i) {
     builder.edge(edges[i].child, edges[i].parent, edges[i].weight, "edge",
                  static_cast<std::int64_t>(i));
   }
   read::add_warnings(builder);
   return builder.finish();
+}
+
+Hierarchy Hierarchy::from_edges(List<NamedEdge> edges) {
+  const auto has_weight = [](const NamedEdge& edge) { return edge.weight != 1.0; };
+  return detail::hierarchy_of_edges(edges, std::ranges::any_of(edges, has_weight));
 }
 
 Hierarchy Hierarchy::from_edges(std::initializer_list<NamedEdge> edges) {

@@ -181,6 +181,7 @@ void HierarchyBuilder::edge(std::int32_t child, std::int32_t parent, double weig
   const std::int64_t found = seen_.find(out_.edges_, child, parent);
   if (found >= 0) {
     ++out_.report_.duplicate_edges;
+    if (!has_weights) return;
     double& sum = out_.edges_[static_cast<std::size_t>(found)].weight;
     sum += weight;
     if (std::isfinite(sum)) return;

@@ -97,6 +97,9 @@ class HierarchyBuilder {
  public:
   explicit HierarchyBuilder(std::string_view op) : op_(op), names_(std::make_shared<NodeNames>()) {}
 
+  /// Whether the input gives weights. Only then does a repeated edge add to its first occurrence.
+  bool has_weights = false;
+
   /// Returns a hierarchy's table of node names.
   [[nodiscard]] static std::shared_ptr<const NodeNames> names_of(const Hierarchy& hierarchy) {
     return hierarchy.names_ ? hierarchy.names_ : std::make_shared<const NodeNames>();

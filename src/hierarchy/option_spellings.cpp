@@ -7,6 +7,7 @@
 #include "base/shell_word.hpp"
 #include "base/shown.hpp"
 #include "base/strings.hpp"
+#include "hierarchy/read/table_layout.hpp"
 #include "hierarchy/readers.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -56,7 +57,7 @@ std::string cpp_initialiser(const ReadOptions& options) {
   const Json json = Json::parse(options.json());
   std::vector<std::string> out;
   for (const char* name : {"columns", "header", "reverse", "format", "layout", "level_labels", "id",
-                           "label", "definition", "children", "parents"}) {
+                           "label", "definition", "children", "parents", "synonyms"}) {
     const bool is_half = name == std::string_view("level_labels");
     const Json* value = json.find(is_half ? "columns" : name);
     if (value == nullptr || (is_half && std::ranges::none_of(*value, &Json::is_array))) continue;
@@ -127,6 +128,7 @@ void refuse_readings(const io::Table& table, std::string_view cause,
   for (const auto& [purpose, options] : readings) {
     message += text(". To ", purpose, ", pass ", pasteable(options));
   }
+  if (dynamic_cast<const io::TableHead*>(&table) != nullptr) message += read::kOtherLayout;
   table.fail_file(message);
 }
 

@@ -60,6 +60,7 @@ Hierarchy Hierarchy::from_parts(HierarchyParts parts) {
     }
     if (parts.edges.empty()) builder.root(i);
   }
+  builder.has_weights = true;
   for (const Edge& e : parts.edges) {
     check(e.child, "edges");
     check(e.parent, "edges");

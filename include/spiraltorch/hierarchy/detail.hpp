@@ -1,6 +1,6 @@
 #pragma once
 
-// What the Python package needs to read an open file. It is not part of the API.
+// What the Python package needs to read open files and lists. It is not part of the API.
 
 #include <string>
 #include <string_view>
@@ -15,5 +15,8 @@ namespace spiraltorch::detail {
 [[nodiscard]] SPIRALTORCH_API Hierarchy read_hierarchy_content(const std::string& name,
                                                                std::string_view content,
                                                                const ReadOptions& options);
+
+/// Like `Hierarchy::from_edges`. With `has_weights`, the weights of a repeated edge are added.
+[[nodiscard]] SPIRALTORCH_API Hierarchy hierarchy_of_edges(List<NamedEdge> edges, bool has_weights);
 
 }  // namespace spiraltorch::detail

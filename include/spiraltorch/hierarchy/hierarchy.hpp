@@ -84,7 +84,7 @@ enum class CyclePolicy : std::uint8_t {
 struct HierarchyReport {
   std::int64_t nodes = 0;
   std::int64_t edges = 0;
-  /// The number of repeated edges. The weight of each is added to that of its first occurrence.
+  /// The number of repeated edges. If the input has weights, those of one edge are added.
   std::int64_t duplicate_edges = 0;
   /// The number of self-loops, which are dropped. A node with a self-loop and no other parent
   /// becomes a root.
@@ -185,7 +185,8 @@ struct WriteOptions {
 /// @endcode
 class SPIRALTORCH_API Hierarchy {
  public:
-  /// Builds a hierarchy from a list of edges.
+  /// Builds a hierarchy from a list of edges. If all have the default weight, a repeated edge
+  /// counts once.
   [[nodiscard]] static Hierarchy from_edges(List<NamedEdge> edges);
   [[nodiscard]] static Hierarchy from_edges(std::initializer_list<NamedEdge> edges);
   /// Builds a hierarchy from (child, parent) pairs.

@@ -61,6 +61,8 @@ struct ReadOptions {
   std::vector<Column> parents{};
   /// For CSV and TSV, strips the apostrophes that `WriteOptions::guard_formulas` adds.
   bool guard_formulas = true;
+  /// Whether further rows of an id may give it other labels, which become its synonyms.
+  bool synonyms = false;
 
   /// Returns the options that are set, as a JSON object of Python's keyword arguments.
   [[nodiscard]] SPIRALTORCH_API std::string json() const;

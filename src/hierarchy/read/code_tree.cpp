@@ -1,6 +1,7 @@
 #include "hierarchy/read/code_tree.hpp"
 
 #include <algorithm>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -96,12 +97,14 @@ class CodeTreeFinder {
     return known < 0 ? CodeTree::kRoot : codes_[at(known)];
   }
 
-  // Removes final points, "1.2.", and the check digits of CPV, "03100000-2".
+  // Removes final points, "1.2.", fillers, "113///", and the check digits of CPV, "03100000-2".
   void trim_keys() {
     constexpr std::size_t kCpvDigits = 8;
     out_.is_padded = true;
     for (string_view& key : keys_) {
       if (key.size() > 1 && key.ends_with('.')) key.remove_suffix(1);
+      const string_view unfilled = key.substr(0, key.find_last_not_of("/-") + 1);
+      if (is_whole(unfilled)) key = unfilled;
       if (key.size() == kCpvDigits + 2 && key.find_first_not_of(kCodeDigits) == kCpvDigits &&
           key[kCpvDigits] == '-') {
         key.remove_suffix(2);
@@ -216,8 +219,33 @@ class CodeTreeFinder {
                            : is_code_separator(next) && is_digit(keys_[i].back()) ? 2
                                                                                   : 0;
     }
-    if (!is_cut || (is_ordered && (!is_in_preorder() || std::ranges::count(kinds, 3) > 0)))
+    if (!is_cut || (is_ordered && (!is_in_preorder() || std::ranges::count(kinds, 3) > 0)) ||
+        !may_cut_numbers()) {
       (void)link_prefixes(false);
+    }
+  }
+
+  // Whether codes with points may be cut inside their numbers. They must have fixed places, which
+  // a leading zero or letter proves: "01.11" is below "01.1". Notes a cut that lacks this proof.
+  bool may_cut_numbers() {
+    std::set<std::size_t> places;  // of the first point
+    bool has_proof = false;
+    for (const string_view key : keys_) {
+      if (!key.contains('.') || key.contains(' ')) continue;
+      places.insert(key.find('.'));
+      has_proof = has_proof || key[0] == '0' || !is_digit(key[0]);
+    }
+    for (std::size_t i = 0; i < keys_.size() && !places.empty() && !has_proof; ++i) {
+      const string_view parent = out_.parents[i] < 0 ? "" : keys_[at(out_.parents[i])];
+      if (parent.empty() || !is_digit(parent.back()) || !is_digit(keys_[i][parent.size()]))
+        continue;
+      if (places.size() == 1 && !parent.contains('.')) continue;
+      out_.cut_code = keys_[i];
+      out_.cut_parent = parent;
+      out_.is_cut = places.size() == 1 && *places.begin() > 1;
+      return out_.is_cut;
+    }
+    return true;
   }
 
   // The length of the top level's codes. One digit is no level if most two-digit codes lack a

@@ -17,6 +17,9 @@ struct CodeTree {
   std::vector<std::int32_t> doubtful{};
   bool is_serial = false;  ///< whether the codes count up like row numbers: 9, 10, 11
   bool is_padded = false;  ///< whether the codes have one width, and end in zeros
+  /// A code such as 1.10 that only may be below one such as 1.1, and whether it was put there.
+  std::string cut_code{}, cut_parent{};
+  bool is_cut = false;
 };
 
 /// Infers the tree of distinct `codes`, given in file order. `are_codes` states that they are

@@ -135,6 +135,16 @@ std::unordered_map<std::string_view, std::string_view> ColumnStats::map_values(
   return out;
 }
 
+std::unordered_map<std::string_view, std::string_view> ColumnStats::map_extensions(
+    std::size_t column) const {
+  std::unordered_map<std::string_view, std::string_view> out;
+  for (const std::string_view v : sets_[column]) {
+    const std::string_view start = stripped(v.substr(0, v.find_last_of(":/>")));
+    if (start != v && sets_[column].contains(start)) out.emplace(v, start);
+  }
+  return out;
+}
+
 std::optional<std::string_view> ColumnStats::find_conflict(std::size_t column,
                                                            std::size_t of) const {
   const auto first = map_values(column, of);

@@ -107,6 +107,9 @@ class ColumnStats {
   /// Maps each value of a column to the value of `to` in its first record.
   [[nodiscard]] std::unordered_map<std::string_view, std::string_view> map_values(
       std::size_t column, std::size_t to) const;
+  /// Maps each value that extends another by a step to that one: "Assets:Cash" to "Assets".
+  [[nodiscard]] std::unordered_map<std::string_view, std::string_view> map_extensions(
+      std::size_t column) const;
   /// Returns the first value of a column that occurs with several values of `of`.
   [[nodiscard]] std::optional<std::string_view> find_conflict(std::size_t column,
                                                               std::size_t of) const;

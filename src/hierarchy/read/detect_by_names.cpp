@@ -392,9 +392,10 @@ Match match_one_level(const Evidence& e) {
   if (e.is_key(level) || find_foreign_key(e) || find_doubtful_link(e)) return {};
   if (Match layout = match_indented_levels(e)) return layout;
   if (Match layout = find_nested_levels(e); layout && layout->levels.size() > 2) return layout;
+  const Columns texts = e.select_columns([&](std::size_t c) { return !e[c].numbers; });
   const bool groups = e.any_column([&](std::size_t c) {
     const bool plain = e.words[c].kind == NameKind::plain;
-    return c != level && e.is_key(c) && (!plain || (!e[c].numbers && e.usable.size() == 2));
+    return c != level && e.is_key(c) && (!plain || (!e[c].numbers && texts.size() == 2));
   });
   if (!groups || e.leader || e.words[level].is_leaf || e[level].numbers || !e.is_filled(level)) {
     return {};

@@ -125,7 +125,7 @@ Match reject_one_column(const Evidence& e) {
   if (e.usable.size() > 1) return {};
   (void)reject_leader(e);
   const bool is_text = e.sample.format() == "CSV";
-  const std::string_view other_format = is_text ? kOtherFormat : "";
+  const std::string other_format = text(kOtherLayout, is_text ? kOtherFormat : "");
   if (const std::string advice = suggest_options(e); !advice.empty()) {
     e.sample.fail_file(text("no hierarchy was found in its one column. Pass ", advice,
                             "else add a column of parents", other_format));

@@ -285,7 +285,10 @@ std::optional<std::size_t> Evidence::find_label(std::size_t id) const {
     if (word.kind != NameKind::label || (*this)[c].filled == 0) continue;
     if ((word.role == Role::parent) != parent) continue;
     const bool same = word.stem == words[id].stem;
-    if (!same && (parent || !is_id)) continue;
+    // Beside "source" and "target", or if it repeats, a column "label" describes the edges.
+    const bool names_any = (word.word == "label" || word.word == "name") &&
+                           !words[id].is_edge_end && is_one_to_one(id, c);
+    if (!same && (parent || !(is_id || names_any))) continue;
     const int fit = 1 + (same ? 4 : 0) + (word.stem.empty() ? 2 : 0) + (word.is_name() ? 1 : 0);
     if (fit > most) best = c;
     most = std::max(most, fit);

@@ -343,6 +343,7 @@ void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& lay
     layout.titles = e.titles;
   }
   layout.given_relations = options.relations;
+  layout.synonyms = options.synonyms;
   layout.restarts_numbers = restarts_numbers(e, layout.levels);
   if (!layout.is_verbatim) layout.missing_level = find_missing_level(e, layout);
   const std::array without_ids{LayoutKind::children, LayoutKind::lines, LayoutKind::codes};

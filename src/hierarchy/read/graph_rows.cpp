@@ -86,6 +86,7 @@ class GraphRows {
     GraphEdge link{child, node(above), -1, 1.0};
     if (const auto weight = io::number_of(record.text(GraphTable::kWeight))) {
       if (std::isfinite(*weight) && *weight > 0) link.weight = *weight;
+      builder_.has_weights = true;
     }
     const std::string_view relation = stripped(record.text(GraphTable::kRelation));
     if (!relation.empty()) {

@@ -32,7 +32,7 @@ bool has_row_names(const io::TableHead& sample, std::size_t first, std::size_t w
 }
 
 // Whether a record's values (in the columns `some`, or all) occur in no other record, apart from
-// its exact copies.
+// its exact copies. A caption above the record may repeat one of `some`.
 bool has_unique_values(const io::TableHead& sample, std::size_t row,
                        const std::vector<bool>& some = {}) {
   const auto same = [&](std::size_t other) {
@@ -46,7 +46,7 @@ bool has_unique_values(const io::TableHead& sample, std::size_t row,
     const std::string_view value = sample.value(row, c);
     if (!value.empty() && (some.empty() || some[c])) values.insert(value);
   }
-  for (std::size_t r = row + 1; r < sample.rows(); ++r) {
+  for (std::size_t r = some.empty() ? 0 : row + 1; r < sample.rows(); ++r) {
     if (same(r)) continue;
     for (std::size_t c = 0; c < sample.columns(); ++c) {
       if (values.contains(sample.value(r, c))) return false;

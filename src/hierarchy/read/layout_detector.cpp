@@ -88,7 +88,10 @@ TableLayout match_rules(const Evidence& e) try {
 void complete_layout(const Evidence& e, TableLayout& layout) {
   if (layout.is_verbatim) return;
   if (e.options.reverse) put_parents_first(layout);
-  if (layout.kind == TableLayout::Kind::levels && !layout.label) complete_levels(e, layout);
+  if (layout.kind != TableLayout::Kind::levels || layout.label) return;
+  complete_levels(e, layout);
+  const std::size_t next = layout.levels.back().id + 1;  // the rule took it for no level
+  layout.is_closed = layout.has_further_levels() && next < e.sample.columns() && e.is_filled(next);
 }
 
 TableLayout detect_layout(const Evidence& e) {

@@ -254,6 +254,17 @@ struct Export {
   bool is_tree = false;
 };
 
+// Whether a labelled level repeats an id of the level above, whose labels other files may give.
+// They decide whether that is padding, but are only joined later.
+bool repeats_unlabelled_id(const Export& one, const io::TableOptions& table) {
+  const auto repeats = [&](const TableLayout::Level& above, const TableLayout::Level& level) {
+    if (above.label || !level.label) return false;
+    const io::TableHead head = sample_of(one.file, table);
+    return ColumnStats(head, one.layout->skip).has_equal_cells(above.id, level.id);
+  };
+  return std::ranges::adjacent_find(one.layout->levels, repeats) != one.layout->levels.end();
+}
+
 // Decides by their titles which exports hold parents. One such as "code,name" does only if the
 // options name its columns, or if it has a layout and no other export holds parents.
 std::vector<Export> assign_roles(const std::vector<ExportParts>& all, const io::TableOptions& table,
@@ -293,12 +304,14 @@ void add_trees(const std::vector<Export>& exports, const io::TableOptions& table
   const bool is_joined = std::ranges::count_if(exports, &Export::is_tree) > 1;
   for (const Export& one : exports) {
     if (!one.is_tree) continue;
-    if (is_joined && one.layout && one.layout->restarts_numbers) {
+    if (one.layout && ((is_joined && one.layout->restarts_numbers) ||
+                       (exports.size() > 1 && repeats_unlabelled_id(one, table)))) {
       refuse_tables(one.file.path, "the same ids on two levels",
                     text("ids that tell the nodes of all files apart", kJoinAdvice));
     }
     const Hierarchy tree =
         read_table(origin_of_part(one.file, listed), *one.file.open(table), options);
+    to.builder().has_weights |= one.layout && one.layout->weight;
     to.add(tree, one.file.path, one.layout && is_edge_list(*one.layout, options));
     read_as += text(read_as.empty() ? "" : ", ", HierarchyBuilder::report_of(tree).read_as, " of ",
                     shown(one.file.name));

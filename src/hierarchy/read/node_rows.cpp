@@ -142,9 +142,12 @@ void LevelRows::take(const io::Table& record) {
   const bool has_path = layout_.kind == TableLayout::Kind::paths;
   const std::int32_t node = has_path ? follow_path(record) : follow_levels(record);
   if (node == TreeNames::kNoParent) return;
-  if (has_path && layout_.label)
-    check_label(record, node, names_(record, layout_.child), label(record));
-  if (const std::string_view title = label(record); !title.empty()) nodes_.set_label(node, title);
+  const std::string_view title = label(record);
+  if (has_path && check_label(record, node, names_(record, layout_.child), title)) {
+    aliases_.emplace_back(node, title);
+  } else if (!title.empty()) {
+    nodes_.set_label(node, title);
+  }
   describe(node, record);
 }
 
@@ -254,7 +257,7 @@ std::int32_t LevelRows::follow_levels(const io::Table& record) {
       if (nodes_.is_padding(last, !column && is_last ? label(record) : title)) continue;
     }
     last = nodes_.path(last, name, title);
-    check_label(record, last, name, title);
+    if (check_label(record, last, name, title)) aliases_.emplace_back(last, title);
   }
   return last;
 }

@@ -102,10 +102,6 @@ class NodeNormalizer {
   void find_header() {
     check_interrupt();
     const std::vector<Edge>& edges = builder_.edges();
-    if (is_title()) {
-      move(0, kGone);
-      skip_records(text("title ('", shown(name(0)), "')"), 1);
-    }
     if (edges.empty() || edges[0].child != 0 || edges[0].parent != 1 || lists_.contains(1)) return;
     if (has_digit(name(0)) && has_digit(name(1))) return;  // column titles rarely have digits
     if (edges.size() < 2 || edges.size() + builder_.roots().size() < 3) return;
@@ -141,17 +137,6 @@ class NodeNormalizer {
       readings.push_back({"read lines of the form 'parent: child, child'", {.format = "arrows"}});
     }
     refuse_readings(source_, cause, readings);
-  }
-
-  // Whether the first record is a title: it has one cell, and only it is linked to no other record.
-  [[nodiscard]] bool is_title() const {
-    if (builder_.roots().empty() || builder_.roots()[0] != 0 || builder_.edges().size() < 3 ||
-        builder_.names().label(0) != name(0)) {
-      return false;
-    }
-    std::vector<bool> linked(at(count()), false);
-    for (const Edge& e : builder_.edges()) linked[at(e.child)] = linked[at(e.parent)] = true;
-    return !linked[0] && std::find(linked.begin() + 1, linked.end(), false) == linked.end();
   }
 
   // Restores the removed parents, which are all root marks, and lists them in `marks`.
@@ -257,12 +242,13 @@ class NodeNormalizer {
   // Resolves parents that are given by label to the records with those labels.
   void find_labels() {
     check_interrupt();
-    std::int64_t unclear = 0;
     for (std::int32_t i = 0; i < count(); ++i) {
       if (sides_[at(i)] != kParent) continue;
       const std::int32_t record = find_labelled(name(i));
       if (record >= 0) move(i, record);
-      unclear += record == NodeNames::kSeveral ? 1 : 0;
+      if (record != NodeNames::kSeveral || !holds_name(name(i))) continue;
+      source_.fail_file(text("the parent '", shown(name(i)),
+                             "' is the label of several records. Give it by its id"));
     }
 
     // A label such as "None" is a real parent, unless the record with that label lies below it.
@@ -271,9 +257,6 @@ class NodeNormalizer {
       if (is_mark && into_[at(i)] != i && !is_gone(i) && !is_above_its_record(i))
         sides_[at(i)] |= kChild;
     }
-    if (unclear == 0) return;
-    builder_.add_warning(unclear,
-                         " parents are called like several records, and are nodes of their own");
   }
 
   // In a table that lists its roots, a parent without a row is the only record with that label.
@@ -502,8 +485,9 @@ class NodeNormalizer {
     for (const auto& [node, definition] : names.definitions) {
       if (ids[at(node)] != kGone) out.names().definitions.emplace(ids[at(node)], definition);
     }
+    const bool only_name_parents = layout_.kind == TableLayout::Kind::pairs && !layout_.synonyms;
     for (const auto& [alias, node] : names.synonyms()) {
-      if (layout_.kind == TableLayout::Kind::pairs || ids[at(node)] == kGone) continue;
+      if (only_name_parents || ids[at(node)] == kGone) continue;
       out.names().add_alias(ids[at(node)], names.others()[alias]);
     }
     if (names.statements) add_statements(out.names(), *names.statements, names.names(), ids);
@@ -555,6 +539,7 @@ class NodeNormalizer {
     for (const auto& [list, parts] : lists_) move(list, kGone);
 
     HierarchyBuilder out(builder_.op());
+    out.has_weights = builder_.has_weights;
     const Ids ids = copy_nodes(out);
     copy_texts(ids, out);
     copy_edges(ids, out);

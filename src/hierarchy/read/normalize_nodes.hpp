@@ -44,21 +44,20 @@ struct Shape {
 };
 [[nodiscard]] Shape shape_of(const HierarchyBuilder& builder);
 
-// The following three describe why a reading is doubtful, or return "".
+// The following four describe why a reading is doubtful, or return "".
 /// For edges from two columns without evidence: a flat forest of pairs, or measurements.
 [[nodiscard]] std::string find_unrelated_columns(const HierarchyBuilder& builder);
 /// For an outline or a list of paths: only the first name has no edge, so it may be a header.
 [[nodiscard]] std::string find_stray_root(const HierarchyBuilder& builder);
+/// For paths: their first steps all differ and their last steps are shared, as in "dog > mammal"
+/// and "cat > mammal".
+[[nodiscard]] std::string find_rising_paths(const HierarchyBuilder& builder);
 /// For a mapping from keys to lists: it would have two levels, but a few keys are also items.
 [[nodiscard]] std::string find_key_among_items(const HierarchyBuilder& builder);
 
 /// For staircases: warns of roots without children, since the first column may hold both sections
 /// and divisions.
 void warn_of_childless_roots(HierarchyBuilder& builder);
-
-/// Warns if paths seem to run from leaf to root: their first steps all differ and their last steps
-/// are shared, as in "dog > mammal" and "cat > mammal".
-void warn_of_rising_paths(HierarchyBuilder& builder);
 
 /// The weight of an edge of a closure that is not known to be direct.
 inline constexpr double kIndirectWeight = 1e-12;

@@ -79,6 +79,7 @@ std::string ReadOptions::json() const {
   if (no_label) out.set("label", Json::array());
   if (reverse) out.set("reverse", true);
   if (lengths) out.set("lengths", true);
+  if (synonyms) out.set("synonyms", true);
   if (!guard_formulas) out.set("guard_formulas", false);
   return out.dump({.repair = true});
 }
@@ -93,6 +94,7 @@ ReadOptions ReadOptions::from_json(std::string_view json) try {
   get("layout", out.layout);
   get("reverse", out.reverse);
   get("lengths", out.lengths);
+  get("synonyms", out.synonyms);
   get("guard_formulas", out.guard_formulas);
   out.no_label = given.contains("label") && out.label.empty();
   const Json columns = given.contains("columns") ? given["columns"] : Json::array();

@@ -6,7 +6,6 @@
 #include "base/index.hpp"
 #include "base/json.hpp"
 #include "base/shown.hpp"
-#include "base/small_letters.hpp"
 #include "base/strings.hpp"
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/read/header.hpp"
@@ -14,6 +13,7 @@
 #include "hierarchy/read/rows.hpp"
 #include "hierarchy/totals.hpp"
 #include "io/number.hpp"
+#include "io/spellings.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -32,15 +32,6 @@ bool replace_hash(std::size_t& stored, std::string_view text) {
   return before != 0 && before != stored;
 }
 
-// A hash (FNV-1a) that ignores ASCII case and spaces, and is not 0.
-std::uint32_t loose_hash(std::string_view text) {
-  std::uint32_t out = 2166136261U;
-  for (const char c : text) {
-    if (c != ' ') out = (out ^ static_cast<unsigned char>(small_letter(c))) * 16777619U;
-  }
-  return out | 1U;
-}
-
 }  // namespace
 
 Rows::Rows(const io::Table& table, const TableLayout& layout, std::string_view op)
@@ -50,50 +41,42 @@ Rows::Rows(const io::Table& table, const TableLayout& layout, std::string_view o
       builder_(op),
       spelling_{layout.dialect, layout.missing_level, layout.fill_down} {}
 
-bool Rows::check_label(const io::Table& record, std::int32_t node, std::string_view id,
-                       std::string_view label) {
-  if (!unread_) {
-    unread_.emplace();
-    for (std::size_t c = 0; c < std::max(record.size(), layout_.titles.size()); ++c) {
-      if (!layout_.uses(c)) unread_->push_back(c);
-    }
-  }
-
-  LabelledRow own;
-  if (!layout_.parents.empty()) own.parent = loose_hash(cell_text(record, layout_.parents[0]));
-  for (const std::size_t c : *unread_) own.others = 31 * own.others + loose_hash(record.text(c));
-  return replace_row(labelled_, own, record, node, id, label);
-}
-
 void Rows::check_parent_label(const io::Table& record, std::int32_t parent,
                               std::string_view label) {
   const std::string& id = builder_.names()[parent];
-  if (holds_name(id)) replace_row(labelled_parents_, {}, record, parent, id, label);
+  if (holds_name(id)) compare_label(labelled_parents_, record, parent, id, label);
 }
 
-bool Rows::replace_row(std::vector<LabelledRow>& rows, LabelledRow own, const io::Table& record,
-                       std::int32_t node, std::string_view id, std::string_view label) {
+bool Rows::compare_label(std::vector<LabelledRow>& rows, const io::Table& record, std::int32_t node,
+                         std::string_view id, std::string_view label) {
   if (!holds_name(label)) return false;
   if (const auto language =
           layout_.record_language ? layout_.record_language : layout_.label_language) {
     node = translations_.intern(text(node, '\n', cell_text(record, *language)));
   }
-  own.label = loose_hash(label);
-  own.part = static_cast<std::uint32_t>(file_index.value_or(0));
-
+  const auto part = static_cast<std::uint32_t>(file_index.value_or(0));
   rows.resize(std::max(rows.size(), at(node) + 1));
-  const LabelledRow before = std::exchange(rows[at(node)], own);
-  if (before.label == 0) return false;
-  const bool is_synonym =
-      before.part == own.part && before.parent == own.parent && before.others != own.others;
-  if (before.label == own.label || is_synonym) return is_synonym;
-  throw FormatError(builder_.op(),
-                    text(record.where(), ": the id '", shown(id), "' has another label than '",
-                         shown(label), "' in an earlier ", before.part == own.part ? "row" : "file",
-                         ". Give each node its own id, or read one version alone. "
-                         "To read one node for each id, without labels, pass ",
-                         pasteable({.no_label = true})),
-                    Errc::invalid_value);
+  LabelledRow& first = rows[at(node)];
+  if (first.size == 0) {
+    first = {labels_.size(), static_cast<std::uint32_t>(label.size()), part};
+    labels_ += label;
+  }
+
+  const std::string_view before = std::string_view(labels_).substr(first.begin, first.size);
+  if (before == label ||
+      io::without_case_and_spaces(before) == io::without_case_and_spaces(label)) {
+    return false;
+  }
+  if (layout_.synonyms) return true;
+  throw FormatError(
+      builder_.op(),
+      text(record.where(), ": the id '", shown(id), "' has another label than '", shown(label),
+           "' in an earlier ", first.part == part ? "row" : "file",
+           ". Give each node its own id, or read one version alone. "
+           "To read one node for each id, without labels, pass ",
+           pasteable({.no_label = true}), ". To read further labels as synonyms, pass ",
+           pasteable({.synonyms = true})),
+      Errc::invalid_value);
 }
 
 void Rows::add_amount(std::int32_t node, const io::Table& record) {
@@ -245,7 +228,7 @@ void PairRows::edges(const io::Table& record, std::int32_t child) {
     if (layout_.parent_label && column == layout_.parents[0]) {
       const std::string_view label = cell_text(record, *layout_.parent_label);
       set_label(parent, label);
-      if (!is_synonym_) check_parent_label(record, parent, label);
+      check_parent_label(record, parent, label);
     }
     if (inverse_) {
       builder_.edge(parent, child, weight);
@@ -365,7 +348,7 @@ void PairRows::describe(std::int32_t node, const io::Table& record) {
   if (layout_.label) set_label(node, label(record));
   if (!definition(record).empty()) builder_.names().definitions.emplace(node, definition(record));
   if (layout_.has_statements()) take_statements(node, record);
-  is_synonym_ = layout_.label && check_label(record, node, builder_.names()[node], label(record));
+  if (layout_.label) check_label(record, node, builder_.names()[node], label(record));
   add_amount(node, record);
   if (layout_.has_statements()) check_texts(node, record);
 }
@@ -381,13 +364,19 @@ void PairRows::check_texts(std::int32_t node, const io::Table& record) {
   std::string texts = text(label(record), '\n', definition(record));
   for (const ConceptColumn& column : layout_.concept_columns)
     texts.append("\n").append(stripped(record.text(column.column)));
-  if (stripped(texts).empty() || layout_.record_language) return;
+  if (stripped(texts).empty() || layout_.record_language || layout_.synonyms) return;
 
   hashes_.resize(at(builder_.names().size()));
   RecordHashes& before = hashes_[at(node)];
   const bool has_other_parent = replace_hash(before.parent, cell_text(record, layout_.parents[0]));
   const bool has_other_texts = replace_hash(before.texts, texts);
-  if (has_other_parent && has_other_texts) disagreeing_.push_back(name);
+  if (!has_other_parent || !has_other_texts) return;
+  throw FormatError(builder_.op(),
+                    text(record.where(), ": the rows of the id '", shown(name),
+                         "' disagree. Give each concept its own id, and the same texts in all its "
+                         "rows. To merge them, pass ",
+                         pasteable({.synonyms = true})),
+                    Errc::invalid_value);
 }
 
 HierarchyBuilder PairRows::finish() {
@@ -396,11 +385,6 @@ HierarchyBuilder PairRows::finish() {
                                    describe_other_children());
     if (!layout_.given) throw FormatError(builder_.op(), cause, Errc::invalid_value);
     builder_.add_warning("some rows were not read: ", cause);
-  }
-  if (!disagreeing_.empty()) {
-    builder_.add_warning(
-        "the rows of one id disagree, and were merged: ", shown_names(disagreeing_),
-        ". Give each concept its own id, and the same texts in all its rows");
   }
   if (!untagged_.empty()) {
     builder_.add_warning("the labels of ", shown_names(untagged_), " have no language: fill in '",

@@ -5,6 +5,7 @@
 
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/layout_rules.hpp"
+#include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/readers.hpp"
 
 namespace spiraltorch::read {
@@ -98,16 +99,16 @@ bool begins_with_title(const io::TableHead& sample, std::size_t column,
 }
 
 // Whether at least 90% of the multi-step paths consist of another record's path and name.
-bool leads_to_parents(const Evidence& e, const TableLayout& layout) {
+bool leads_to_parents(const Evidence& e, const Link& link, const io::PathDialect& dialect) {
   std::unordered_set<std::string> records;
   std::vector<std::string> paths;
   io::TextLines names;
   for (std::size_t r = 0; r < e.rows(); ++r) {
-    io::split_path(e.value(r, layout.child), layout.dialect, names);
+    io::split_path(e.value(r, link.parent), dialect, names);
     std::string path;
     for (const std::string_view name : names) path.append(name) += '\n';
     if (names.size() > 1) paths.push_back(path);
-    records.insert(path.append(e.value(r, layout.levels[0].id)) + '\n');
+    records.insert(path.append(e.value(r, link.child)) + '\n');
   }
   const auto known = std::ranges::count_if(paths, [&](auto& p) { return records.contains(p); });
   return known > 0 && 10 * known >= 9 * std::ssize(paths);
@@ -234,25 +235,32 @@ TableLayout given_parent_paths(const Evidence& e, const Columns& given) {
 
 Match match_parent_paths(const Evidence& e) {
   if (e.options.reverse) return {};
-  Columns titled = e.compared();
-  std::erase_if(titled, [&e](std::size_t p) {
-    const bool is_only_parent = std::ranges::all_of(e.parents, [p](auto c) { return c == p; });
-    return !io::names_paths(e.title(p)) || !is_only_parent;
+  Columns columns = e.compared();
+  std::erase_if(columns, [&e](std::size_t p) {
+    return std::ranges::any_of(e.parents, [p](auto c) { return c != p; });
   });
-  for (const std::size_t p : titled) {
+  for (const std::size_t p : columns) {
+    const auto dialect = io::declared_path_dialect(column_as_lines(e, p));
+    // Without a title of paths, "a|b" and "a;b" list two parents.
+    const bool has_lists = dialect && (dialect->separator == "|" || dialect->separator == ";");
+    if (!dialect || e.holds_dates(p) || (has_lists && !io::names_paths(e.title(p)))) continue;
     for (const std::size_t c : e.compared()) {
-      if (c == p || e[c].filled < e.rows()) continue;
-      if (TableLayout out = given_parent_paths(e, {p, c}); leads_to_parents(e, out)) return out;
+      if (c == p || e[c].filled < e.rows() || !leads_to_parents(e, {c, p}, *dialect)) continue;
+      if (e.maybe_header && !dialect->titled && resembles_header(e.sample)) {
+        refuse_first_line(e.sample, e.value(0, c), e.value(0, p));
+      }
+      return given_parent_paths(e, {p, c});
     }
   }
   if (!e.options.layout) return {};
 
   // Titles suffice if the layout is given, since the parents need no records then. But a qualified
   // title, such as "image_path", may mean other paths than those of the hierarchy.
-  const auto paths = std::ranges::find_if(titled, [&e](std::size_t p) {
-    return io::names_paths(e.words[p].word) || e.any_value(p, is_joined);
+  const auto paths = std::ranges::find_if(columns, [&e](std::size_t p) {
+    return io::names_paths(e.title(p)) &&
+           (io::names_paths(e.words[p].word) || e.any_value(p, is_joined));
   });
-  if (paths == titled.end() || !has_nodes(e, e.usable[0])) return match_joined_column(e);
+  if (paths == columns.end() || !has_nodes(e, e.usable[0])) return match_joined_column(e);
   return given_parent_paths(e, {*paths, e.usable[0]});
 }
 
@@ -287,8 +295,8 @@ Match match_paths(const Evidence& e) {
   if (!other || repeats_cells(e, *paths, *other)) return paths;
   if (!other->by_values && !other->by_position) return other;
   apply_roles(e, e.options, *paths);
-  refuse_readings(
-      e.sample,
+  refuse_detected(
+      e,
       text("the table is ambiguous: ", e.describe(paths->child),
            " holds paths, and the other columns may hold another hierarchy"),
       {{"read the paths", spell_out(e, *paths)}, {"read the other columns", spell_out(e, *other)}});

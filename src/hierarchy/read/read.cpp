@@ -39,7 +39,7 @@ std::optional<std::size_t> find_amount_column(const io::TableHead& sample,
 }
 
 // Lets typed formats skip the conversion of unused columns. Text formats must split every record
-// anyway. Beside labels, any cell may tell a synonym from a copied row, if the format converts it.
+// anyway.
 void select_columns(const io::TableHead& sample, io::Table& table, const TableLayout& layout) {
   if (table.delimiter() != 0 || layout.kind != TableLayout::Kind::pairs) return;
   std::vector<std::size_t> columns = layout.other_children;
@@ -47,8 +47,7 @@ void select_columns(const io::TableHead& sample, io::Table& table, const TableLa
     if (more) columns.push_back(*more);
   }
   for (std::size_t c = 0; c < sample.columns(); ++c) {
-    const bool is_compared = layout.label && sample.cell(0, c).kind != io::Cell::Kind::absent;
-    if (layout.uses(c) || is_compared) columns.push_back(c);
+    if (layout.uses(c)) columns.push_back(c);
   }
   table.only(columns);
 }
@@ -177,7 +176,6 @@ HierarchyBuilder read_graph(const TableOrigin& origin, io::GraphTable& table,
   if (builder.edges().empty()) fail_empty(origin);
   report_skipped_lines(builder, table.skipped(), 0);
 
-  if (!options.format && table.title().starts_with("paths,")) read::warn_of_rising_paths(builder);
   if (!options.format && table.may_be_paths()) {
     builder.add_warning(
         "lines share their last names, so these were taken for the parents. Pass format='arrows' "
@@ -218,8 +216,13 @@ void check_graph(const io::GraphTable& table, const ReadOptions& options,
   }
   if (options.format || options.layout || table.node_names() != io::GraphTable::Names::paths)
     return;
+  const bool has_paths = table.title().starts_with("paths");
+  if (const std::string cause = has_paths ? read::find_rising_paths(builder) : ""; !cause.empty()) {
+    refuse_readings(table, cause,
+                    {{"read it as their parent", {.format = "arrows"}},
+                     {"read paths from the root down", {.format = "paths"}}});
+  }
   if (const std::string cause = read::find_stray_root(builder); !cause.empty()) {
-    const bool has_paths = table.title().starts_with("paths");
     std::vector<PlausibleReading> readings{
         {"read it as a node", {.format = has_paths ? "paths" : "outline"}}};
     if (has_paths) readings.push_back({"skip it", {.header = true, .layout = "paths"}});
@@ -274,9 +277,7 @@ void report_options(const read::Evidence& e, TableLayout layout, HierarchyBuilde
   // Missing cells may occur after the sampled records.
   layout.is_lenient |= builder.trace().has_gaps;
   const bool marks = has_marks(builder, layout);
-  if (has_skipped("title (")) {
-    report.options = e.options;
-  } else if (layout.skip > e.skip) {
+  if (layout.skip > e.skip) {
     report.options = read::repeating_options({e.sample, titled}, layout, marks);
   } else {
     report.options = read::repeating_options(e, layout, marks);
@@ -370,8 +371,11 @@ Hierarchy read_table(const TableOrigin& origin, io::Table& table, const ReadOpti
     // One object that is no table may be a tree of names, such as "Kids", that resemble titles.
     const bool is_open = !names_columns(options) && !options.layout && options.format != "json" &&
                          origin.warnings == WarningKinds::all;
-    if (!is_open || sample.format() != "JSON" || sample.rows() != 1 || !sample.is_complete() ||
-        !io::json_names_dialect(sample.line(0))) {
+    const auto is_known = [](const std::string& name) { return read::parse_title(name).known; };
+    const bool has_titles = std::ranges::any_of(sample.names(), read::is_parent_title) &&
+                            std::ranges::count_if(sample.names(), is_known) > 1;
+    if (!is_open || has_titles || sample.format() != "JSON" || sample.rows() != 1 ||
+        !sample.is_complete() || !io::json_names_dialect(sample.line(0))) {
       throw;
     }
   }

@@ -2,6 +2,7 @@
 // one that is likely to be wrong.
 #include <algorithm>
 
+#include "base/shown.hpp"
 #include "base/strings.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/read/reading_search.hpp"
@@ -43,6 +44,47 @@ std::string find_rows_without_id(const Evidence& e, const TableLayout& layout) {
   if (count == 0) return {};
   return text(count, " of the first ", e.rows(), " rows have texts but would be skipped: fill in ",
               e.describe(layout.child));
+}
+
+// Describes a column in which a quarter of the cells extend another, if the edges ignore that.
+std::string find_unsplit_paths(const Evidence& e, const TableLayout& layout,
+                               const HierarchyBuilder& result) {
+  const NodeNames& names = result.names();
+  const bool has_flat_paths = layout.kind == TableLayout::Kind::paths && shape_of(result).is_flat();
+  for (const std::size_t c : e.compared()) {
+    const bool has_nodes = layout.kind == TableLayout::Kind::pairs &&
+                           (c == layout.child || contains(layout.parents, c));
+    if (!has_nodes && !(has_flat_paths && !layout.uses(c))) continue;
+    const auto steps = e.map_extensions(c);
+    const auto is_step = [&](const Edge& edge) {
+      const auto step = steps.find(names[layout.is_turned ? edge.parent : edge.child]);
+      return step != steps.end() &&
+             step->second == names[layout.is_turned ? edge.child : edge.parent];
+    };
+    const auto extends = [&](std::size_t r) { return steps.contains(e.value(r, c)); };
+    if (steps.empty() || 4 * e.count_rows(extends) < e[c].filled ||
+        std::ranges::any_of(result.edges(), is_step)) {
+      continue;
+    }
+    const auto [path, start] = *std::ranges::min_element(steps);
+    return text(e.describe(c), " may hold paths, but '", shown(path), "' would not be below '",
+                shown(start), "'");
+  }
+  return {};
+}
+
+// Describes codes such as 1.1 and 1.10, which may be parent and child, or siblings. It is only a
+// warning if they have fixed places, as in a classification.
+std::string find_cut_numbers(const Evidence& e, const TableLayout& layout,
+                             HierarchyBuilder& result) {
+  const CodeTree tree =
+      layout.kind == TableLayout::Kind::codes ? code_tree_of(e, layout.child) : CodeTree{};
+  if (tree.cut_code.empty()) return {};
+  const std::string pair = text("'", shown(tree.cut_code), "' ", tree.is_cut ? "is read" : "may be",
+                                " below '", shown(tree.cut_parent), "'");
+  if (!tree.is_cut) return pair + ". If it is, put a point between all levels of the codes";
+  result.add_warning(pair, ". If they are siblings, write their numbers with one width");
+  return {};
 }
 
 // Warns of lists with an unexpected separator, which would silently become one synonym.
@@ -114,6 +156,8 @@ void check_reading(const Evidence& e, const TableLayout& layout, HierarchyBuilde
   std::string cause = search.is_grave ? join(search.advice, ". Also, ") : "";
   if (search.advice.empty()) cause = find_skipped_rows(e, layout);
   if (cause.empty()) cause = find_rows_without_id(e, layout);
+  if (cause.empty()) cause = find_unsplit_paths(e, layout, result);
+  if (cause.empty()) cause = find_cut_numbers(e, layout, result);
   if (cause.empty() && layout.by_position) cause = find_unrelated_columns(result);
   if (!cause.empty()) refuse_detected(e, cause, {{"read it as detected", own}});
 

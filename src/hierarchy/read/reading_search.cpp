@@ -114,9 +114,7 @@ std::string suggest_options(const Evidence& e) {
   offer_layouts(search);
   std::string out = join(search.advice, "");
   if (e.usable.size() < 2) return out;
-  return text(out,
-              "columns=(child, parent), by name or number, if two columns are edges (--columns",
-              out.empty() ? ")" : ", --layout)");
+  return out + "columns=(child, parent), by name or number, if two columns are edges";
 }
 
 void refuse_detected(const Evidence& e, std::string cause,
@@ -149,7 +147,7 @@ void refuse_cycle(const Evidence& e, const TableLayout& layout, const Hierarchy&
 void refuse_table(const Evidence& e, const std::string& reason) {
   check_cyclic_key(e);
   e.sample.fail_file(text("no hierarchy was found in ", e.describe_columns(), reason, ". Pass ",
-                          suggest_options(e)));
+                          suggest_options(e), kOtherLayout));
 }
 
 void refuse_links(const Evidence& e, const Link& one, const Link& other) {

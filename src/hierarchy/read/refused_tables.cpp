@@ -71,14 +71,6 @@ bool is_no_id_path(std::string_view value) {
   return !value.starts_with('/') || value.find_first_not_of("/0123456789") != value.npos;
 }
 
-// Whether one value extends another after a separator, as "Assets:Cash" extends "Assets".
-bool has_paths(const Evidence& e, std::size_t column) {
-  return !e[column].numbers && e.any_value(column, [&](std::string_view v) {
-    const std::size_t end = v.find_last_of(":/>");
-    return end != v.npos && end > 0 && e.count(column, io::stripped(v.substr(0, end))) > 0;
-  });
-}
-
 bool has_indents(const Evidence& e, std::size_t column) {
   const auto is_indented = [&](std::size_t r) {
     return indent_of(e.sample.untrimmed(e.record(r), column)) > 0;
@@ -116,11 +108,12 @@ void offer_node_layouts(ReadingSearch& search) {
   for (const std::size_t c : e.compared()) {
     const auto child =
         std::ranges::find_if(names, [&](auto n) { return n != c && e.overlap(c, n); });
+    const bool has_paths = !e.map_extensions(c).empty();
     if (!e.any_value(c, is_no_id_path)) {
       offer_layout(search, "paths", {c}, "these are paths of ids", name);
-    } else if (has_paths(e, c) && child != names.end()) {
+    } else if (has_paths && child != names.end()) {
       offer_layout(search, "parent_paths", {c, *child}, "each path leads to the parent");
-    } else if (has_paths(e, c)) {
+    } else if (has_paths) {
       offer_layout(search, "paths", {c}, "these are paths");
     } else if (has_indents(e, c)) {
       offer_layout(search, "indented", {c}, "the indents are depths");
@@ -136,7 +129,9 @@ void offer_columns_in_order(ReadingSearch& search) {
   const Evidence& e = search.e;
   const auto is_word = [](std::string_view v) { return has_letter(v) && !has_digit(v); };
   Columns levels = e.compared();
-  std::erase_if(levels, [&](auto c) { return e.words[c].known || !e.any_value(c, is_word); });
+  std::erase_if(levels, [&](std::size_t c) {
+    return e.words[c].known || e.words[c].has("description") || !e.any_value(c, is_word);
+  });
 
   // Attributes follow the levels. They repeat a few values, and so divide no level.
   const auto is_attribute = [&](std::size_t c, std::size_t before) {

@@ -56,10 +56,12 @@ class Rows {
   [[nodiscard]] const TableLayout::Spelling& spelling() const {
     return file_index && !layout_.spellings.empty() ? layout_.spellings[*file_index] : spelling_;
   }
-  /// Refuses a second label for `node` in one language. It is a synonym instead, and the result is
-  /// true, if both rows are in one file, have the same parent, and differ in an unread column.
+  /// Refuses a second label for `node` in one language. With the option `synonyms`, it returns
+  /// true instead.
   bool check_label(const io::Table& record, std::int32_t node, std::string_view id,
-                   std::string_view label);
+                   std::string_view label) {
+    return compare_label(labelled_, record, node, id, label);
+  }
   /// Refuses a parent's label that differs from the one in an earlier row of that language.
   void check_parent_label(const io::Table& record, std::int32_t parent, std::string_view label);
   void add_amount(std::int32_t node, const io::Table& record);
@@ -81,19 +83,18 @@ class Rows {
   std::vector<double> amounts_;  // by node; see `RecordTrace`
 
  private:
-  struct LabelledRow {  // the hashes of a node's latest row with a label
-    std::uint32_t label = 0, parent = 0, others = 0, part = 0;
+  struct LabelledRow {      // a node's first row with a label
+    std::size_t begin = 0;  // of its label in `labels_`
+    std::uint32_t size = 0, part = 0;
   };
 
-  /// Stores `own` as the latest row of a node in the record's language, and checks its label.
-  bool replace_row(std::vector<LabelledRow>& rows, LabelledRow own, const io::Table& record,
-                   std::int32_t node, std::string_view id, std::string_view label);
+  bool compare_label(std::vector<LabelledRow>& rows, const io::Table& record, std::int32_t node,
+                     std::string_view id, std::string_view label);
   void other_width(const io::Table& record);
   TableLayout::Spelling spelling_;
   std::vector<LabelledRow> labelled_, labelled_parents_;
   NameTable translations_;  // the nodes with their languages, if records have one
-  std::optional<std::vector<std::size_t>> unread_;  // the columns without a role
-  std::string joined_label_;
+  std::string labels_, joined_label_;
 };
 
 /// The base of the row readers whose nodes are identified by their position in a tree.
@@ -109,8 +110,6 @@ class TreeRows : public Rows {
 
   TreeNames nodes_;
   std::vector<Edge> further_edges_;  // edges to additional parents
-
- private:
   std::vector<std::pair<std::int32_t, std::string>> aliases_, definitions_;
 };
 
@@ -120,6 +119,7 @@ class PairRows : public Rows {
  public:
   PairRows(const io::Table& table, const TableLayout& layout, std::string_view op)
       : Rows(table, layout, op) {
+    builder_.has_weights = layout.weight || layout.is_closure;
     if (layout.skip > 0 && layout.child < layout.titles.size()) {
       title_ = layout.titles[layout.child];
     }
@@ -152,11 +152,9 @@ class PairRows : public Rows {
   std::string relation_ = "\n";  // the previous record's relation
   bool is_selected_ = true;      // whether edges of `relation_` are read
   bool inverse_ = false;
-  bool is_synonym_ = false;           // whether the record gives further names to an earlier one
-  std::vector<std::int32_t> lines_;   // node of each record
-  std::vector<RecordHashes> hashes_;  // by node
-  // Names of records whose texts conflict, and of records whose label lacks a language.
-  std::vector<std::string> disagreeing_, untagged_;
+  std::vector<std::int32_t> lines_;     // node of each record
+  std::vector<RecordHashes> hashes_;    // by node
+  std::vector<std::string> untagged_;   // the records whose label lacks a language
   std::int64_t displaced_ = 0;          // records whose child is in another column
   std::set<std::size_t> displaced_to_;  // the columns that hold those children
 };

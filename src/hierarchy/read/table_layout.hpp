@@ -67,6 +67,7 @@ struct TableLayout {
   std::string language{};                        ///< the requested language, or empty
   std::optional<std::size_t> record_language{};  ///< the column of each record's language
   bool chooses_label = false;  ///< `label` is one of the preferred labels: the language decides
+  bool synonyms = false;       ///< further rows of an id may give it other labels
   bool is_closure = false;     ///< the parents are all ancestors, and `depth` is their distance
 
   bool has_children = false;      ///< `parents` holds the children of each record instead
@@ -118,6 +119,11 @@ struct TableLayout {
 /// The end of the error message for a text that may not be a table at all.
 inline constexpr std::string_view kOtherFormat =
     ". If this is no table, pass format= (--format), such as format='outline'";
+
+/// The end of every error message about a table's layout.
+inline constexpr std::string_view kOtherLayout =
+    ". For any other reading, pass layout= and columns= (--layout, --columns), as \"Tables\" in "
+    "docs/input-formats.md shows";
 
 /// Returns a text such as "columns not used: 'price', 'stock'".
 [[nodiscard]] std::string describe_unused(std::vector<std::string> columns);

@@ -28,7 +28,7 @@ struct PartLayout {
     TableLayout& r = table;
     f(heading, width, delimiter, has_keys, has_row_names, r.skip, r.titles, r.child, r.parents,
       r.weight, r.relation, r.label, r.parent_label, r.direction_stated, r.relations, r.given,
-      r.own_records);
+      r.own_records, r.synonyms);
   }
 };
 

@@ -236,20 +236,19 @@ std::string find_stray_root(const HierarchyBuilder& builder) {
               "', is the only one without an edge, so it may be a header");
 }
 
-void warn_of_rising_paths(HierarchyBuilder& builder) {
+std::string find_rising_paths(const HierarchyBuilder& builder) {
   const Shape shape = shape_of(builder);
   const NodeNames& names = builder.names();
-  if (shape.roots != shape.leaves || shape.isolated > 0 || !names.has_labels()) return;
+  if (shape.roots != shape.leaves || shape.isolated > 0 || !names.has_labels()) return {};
   std::vector<bool> is_parent(at(shape.nodes), false);
   for (const Edge& e : builder.edges()) is_parent[at(e.parent)] = true;
   std::unordered_set<std::string_view> ends;
   for (const Edge& e : builder.edges()) {
     if (is_parent[at(e.child)] || ends.insert(names.label(e.child)).second) continue;
-    return builder.add_warning(
-        "paths are read from the root down, so '", shown(names.label(e.child)), "' is below '",
-        shown(names.label(e.parent)),
-        "' and below other roots. If it is their parent, pass format='arrows'");
+    return text("the lines may lead upwards: as paths, they put '", shown(names.label(e.child)),
+                "' below '", shown(names.label(e.parent)), "' and below other roots");
   }
+  return {};
 }
 
 std::string find_key_among_items(const HierarchyBuilder& builder) {

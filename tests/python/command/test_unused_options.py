@@ -234,6 +234,7 @@ SILENT = {
     "--separator": "the classifier stores it to join the paths that it predicts",
     "--keep-off-topic": "the classifier stores it for its predictions",
     "--no-label": "the tables have no labels",
+    "--synonyms": "no id has two labels",
     "--iris": "the tables have no paths",
     "--no-guard-formulas": "the tables have no formulas",
     "--cycles": "the hierarchies have no cycle",

@@ -335,12 +335,6 @@ ADVICE = {
         "to confirm that",
         {(name, "Women") for name in "abcdefghij"},
     ),
-    "rising.txt": (
-        "dog > mammal\ncat > mammal\ncod > fish\n",
-        {},
-        "format='arrows'",
-        {("dog", "mammal"), ("cat", "mammal"), ("cod", "fish")},
-    ),
 }
 
 

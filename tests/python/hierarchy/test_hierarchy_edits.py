@@ -193,7 +193,6 @@ def test_every_writer_is_read_back_with_its_texts(tmp_path, suffix, layout):
 @pytest.mark.parametrize(
     ("node", "cells", "message"),
     [
-        ("shears", {"scopeNote@en": "Sharp"}, "rows of one id disagree.*/shears'"),
         ("garden", {"parent": "Tools"}, "no top concepts: '.*/garden'"),
         ("jigsaws", {"label_language": ""}, "/jigsaws' have no language"),
         ("jigsaws", {"inScheme": ""}, "in no scheme.*/jigsaws'"),
@@ -214,6 +213,7 @@ def test_doubtful_edits_of_a_table_of_edges_warn(workshop, tmp_path, node, cells
     ("node", "cells", "message"),
     [
         ("shears", {"label": "Clippers"}, "/shears' has another label"),
+        ("shears", {"scopeNote@en": "Sharp"}, "rows of the id .*/shears' disagree"),
         ("lasers", {"id": f"{V}saws"}, "/saws' has another label"),
         ("jigsaws", {"parent": "Gardn"}, "no record: 'Gardn'"),
     ],

@@ -96,9 +96,14 @@ def test_a_root_called_zero_may_be_the_only_parent(tmp_path):
     assert set(Hierarchy.read(path).edges_by_name()) == {("1", "0"), ("2", "0")}
 
 
-def test_the_summary_quotes_a_skipped_title_unchanged():
-    table = io.StringIO("Classes of ships,\nyawl,boat\nketch,boat\nsloop,boat\n")
-    assert "skipped title ('Classes of ships'): 1" in st.Hierarchy.read(table).summary()
+def test_a_first_root_without_children_is_no_caption():
+    table = io.StringIO("Paint,\nTools,\nSaws,Tools\nDrills,Tools\nJigsaws,Saws\n")
+    assert Hierarchy.read(table).roots() == ["Paint", "Tools"]
+
+
+def test_a_line_that_names_a_node_above_it_is_no_header():
+    table = io.StringIO("Food,\nShop,Food\nGarden,\nCars,Garden\nLamps,Garden\n")
+    assert Hierarchy.read(table).parents("Shop") == ["Food"]
 
 
 def test_the_refusal_of_a_line_that_was_taken_for_a_header_names_the_option(tmp_path):

@@ -178,7 +178,7 @@ def test_three_levels_whose_ids_count_from_1_are_refused(tmp_path: Path) -> None
         "subcategory_id,subcategory_name,category_id\n1,Saws,1\n2,Drills,1\n",
         "product_id,product_name,subcategory_id\n1,Jigsaw,1\n2,Hacksaw,1\n3,Auger,2\n",
     ]
-    with pytest.raises(ValueError, match=r"2\.csv: .* join the tables first"):
+    with pytest.raises(ValueError, match=r"1\.csv: .* join the tables first"):
         read(tmp_path, texts)
 
 

@@ -193,10 +193,11 @@ def test_read_parent_paths_warns_of_a_split_name(tmp_path: Path) -> None:
         Hierarchy.read(path, layout="parent_paths", columns=["path", "name"])
 
 
-def test_read_paths_with_a_common_end_from_the_root_down(tmp_path: Path) -> None:
+def test_read_refuses_paths_with_a_common_end(tmp_path: Path) -> None:
     path = saved(tmp_path, "Hats > Women / Shirts > Women", "paths.txt")
-    with pytest.warns(RuntimeWarning, match="format='arrows'"):
-        assert labelled(Hierarchy.read(path)) == edges("Hats>Women Shirts>Women")
+    with pytest.raises(st.FormatError, match="format='arrows'.*format='paths'"):
+        Hierarchy.read(path)
+    assert labelled(Hierarchy.read(path, format="paths")) == edges("Hats>Women Shirts>Women")
     assert labelled(Hierarchy.read(path, format="arrows")) == edges("Women>Hats,Shirts")
 
 

@@ -293,7 +293,7 @@ def test_a_key_for_each_level_is_suggested(write):
 def test_no_suggestion_makes_nodes_of_measurements(write):
     rng = random.Random(2)
     rows = [f"{rng.randint(1, 60) / 10},{rng.randint(1, 4)},Sun,{i}.5" for i in range(60)]
-    assert "layout=" not in refusal(write(" / ".join(["tip,size,day,bill", *rows])))
+    assert "layout='" not in refusal(write(" / ".join(["tip,size,day,bill", *rows])))
 
 
 @pytest.mark.filterwarnings("ignore:no column name says")

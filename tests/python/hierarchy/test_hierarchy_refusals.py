@@ -33,6 +33,35 @@ def reader(folder, files):
 
 
 RIGHT = {
+    "paths of parents under a category": (
+        "name,Category|Tools,|Saws,Tools|Drills,Tools|Jig,Tools > Saws",
+        "Tools>Drills Tools>Saws>Jig",
+    ),
+    "paths in a column of parents": (
+        "name,parent|Tools,|Saws,Tools|Drills,Tools|Jig,Tools > Saws",
+        "Tools>Drills Tools>Saws>Jig",
+    ),
+    "paths of parents without a header": (
+        "Shop,|Men,Shop|Ties,Shop > Men|Hats,Shop",
+        "Shop>Hats Shop>Men>Ties",
+    ),
+    "dates beside a pivot table": (
+        "Tools,Saws,Jig,2024-03-10|,,Bow,2024-03-11|,Drills,Bit,2024-03-11|,,Awl,2024-03-12",
+        "Tools>Drills>Awl Tools>Drills>Bit Tools>Saws>Bow Tools>Saws>Jig",
+    ),
+    "a label beside any nodes": (
+        "slug,parent,name|t,,Tools|s,t,Saws|d,t,Drills",
+        "Tools>Drills Tools>Saws",
+    ),
+    "a job's title": ("person,boss,title|Ann,,Chief|Bo,Ann,Cook|Cy,Ann,Clerk", "Ann>Bo Ann>Cy"),
+    "a category beside a price": (
+        "skill,category,price|Saws,Tools,3|Drills,Tools,4|Tea,Food,2|Jam,Food,3",
+        "Food>Jam Food>Tea Tools>Drills Tools>Saws",
+    ),
+    "codes with fillers": (
+        "naics,description|11////,Farming|113///,Forestry|1131//,Timber|114///,Fishing",
+        "Farming>Fishing Farming>Forestry>Timber",
+    ),
     "paths of images": (
         "category,subcategory,image_path|Tools,Saws,img/1.png|Tools,Drills,img/2.png",
         "Tools>Drills Tools>Saws",
@@ -52,10 +81,6 @@ RIGHT = {
     "a named parent without a row": (
         "name,parent|Shop,|Men,Shop|Saws,Tools",
         "Shop>Men Tools>Saws",
-    ),
-    "synonyms": (
-        "id,name,parent_id,kind|1,Shop,,main|2,Men,1,main|2,Gents,1,old",
-        "Shop>Men",
     ),
     "a column beside titled parents": (
         "name,parent,area|Saws,Tools,Home|Bits,Tools,Home|Gloss,Paint,Home|Rakes,Yard,Garden"
@@ -204,11 +229,6 @@ REFUSED = {
         "'BOB'.*matches 'Bob'",
         ["Ann>Bob>Cem BOB>Dee"],
     ),
-    "the paths of parents": (
-        "Shop,|Men,Shop|Ties,Shop > Men|Hats,Shop",
-        "no record: 'Shop > Men'",
-        ["Shop>Hats Shop>Men>Ties", "Shop > Men>Ties Shop>Hats Shop>Men"],
-    ),
     "depths before names": (
         "1,Wear|2,Men|3,Ties|3,Hats|2,Kids",
         "more roots than leaves",
@@ -240,7 +260,7 @@ REFUSED = {
             '{"id": 2, "name": "Hats", "parent_id": 1, "sold": true}]'
         },
         "id '2'",
-        ["1>2"],
+        ["1>2", "Shop>Men"],
     ),
     "the direction": (
         "source,target|Shop,Men|Shop,Women|Men,Ties|Women,Ties|Women,Hats",
@@ -250,11 +270,15 @@ REFUSED = {
             "Hats>Women>Shop Ties>Men>Shop Ties>Women>Shop",
         ],
     ),
-    "an id with two labels": ("id,name,parent_id|1,Shop,|2,Men,1|2,Hats,1", "id '2'", ["1>2"]),
+    "an id with two labels": (
+        "id,name,parent_id|1,Shop,|2,Men,1|2,Hats,1",
+        "id '2'",
+        ["1>2", "Shop>Men"],
+    ),
     "a code with two titles": (
         "code,title|1,A|11,B|12,C|12,D|2,E|21,F",
         "id '12'",
-        ["1>11 1>12 2>21"],
+        ["1>11 1>12 2>21", "A>B A>C E>F"],
     ),
     "a moved node": (
         {
@@ -489,3 +513,78 @@ def test_advice_does_not_repeat_a_very_long_name(tmp_path):
     with pytest.raises(st.Error, match="children= with names that are too long to show") as error:
         Hierarchy.read(path)
     assert len(str(error.value)) < 1000
+
+
+ADVISED = {  # the table, the cause of its refusal, and its leaves
+    "paths beside a status": (
+        "Tools,on|Tools/Saws,on|Tools/Drills,off|Tools/Saws/Jig,on|Paint,off",
+        "may hold paths",
+        "Paint Tools>Drills Tools>Saws>Jig",
+    ),
+    "descriptions are no level": (
+        "skill_group,skill_name,skill_description|Cook,Bake,In an oven|Cook,Fry,In a pan"
+        "|Build,Saw,Cut wood|Build,Glue,Join wood",
+        "no hierarchy",
+        "Build>Glue Build>Saw Cook>Bake Cook>Fry",
+    ),
+    "numbers of sections": (
+        "code,title|1.10,Tea|1,Shop|1.1,Saws|2,Home|1.2,Jam|2.1,Beds",
+        "'1.10' may be below '1.1'",
+        "Home>Beds Shop>Jam Shop>Saws Shop>Tea",
+    ),
+    "paths of parents below unknown titles": (
+        "what,where|Tools,|Saws,Tools|Jig,Tools > Saws",
+        "first line",
+        "Tools>Saws>Jig",
+    ),
+    "lines that lead upwards": (
+        {"pets.txt": "dog > mammal|cat > mammal|cod > fish"},
+        "may lead upwards",
+        "fish>cod mammal>cat mammal>dog",
+    ),
+}
+
+
+@pytest.mark.parametrize("case", ADVISED)
+def test_the_first_advice_gives_the_tree(tmp_path, case):
+    files, cause, expected = ADVISED[case]
+    assert leaves(readings(reader(tmp_path, files), cause)[0]) == expected
+
+
+@pytest.mark.parametrize("table", ["name|Ann|Bo", "id,name|1,Ann|2,Bo|3,Cy", "1,a|2,b|2,c|2,d|3,e"])
+def test_a_refusal_names_the_options_of_any_layout(tmp_path, table):
+    with pytest.raises(st.FormatError, match="layout= and columns="):
+        reader(tmp_path, table)()
+
+
+LOSSES = {
+    "ids that count from 1 in each file": (
+        {
+            "a.csv": "category_id,category_name|1,Tools",
+            "b.csv": "subcategory_id,subcategory_name,category_id|1,Saws,1|2,Drills,1",
+        },
+        "the same ids on two levels",
+    ),
+    "columns of unequal length": (
+        {"a.json": '{"child": ["dog", "cat", "mammal"], "parent": ["mammal", "animal"]}'},
+        "a list",
+    ),
+    "a parent with namesakes": (
+        "uri,prefLabel,broader|x:1,Shop,|x:2,Other,Shop|x:3,Other,Shop|x:4,Nails,Other",
+        "'Other'",
+    ),
+}
+
+
+@pytest.mark.parametrize("case", LOSSES)
+def test_a_reading_that_would_lose_or_invent_nodes_is_refused(tmp_path, case):
+    files, cause = LOSSES[case]
+    with pytest.raises(st.FormatError, match=cause):
+        reader(tmp_path, files)()
+
+
+def test_a_cut_inside_a_number_needs_a_leading_zero_or_warns(tmp_path):
+    table = "code,title|{0},Shop|{0}.1,Saws|{0}.10,Jig|{0}.2,Food|{0}.21,Tea"
+    assert reader(tmp_path, table.format("01"))().report()["warnings"] == []
+    with pytest.warns(RuntimeWarning, match="'12.10' is read below '12.1'"):
+        reader(tmp_path, table.format("12"))()

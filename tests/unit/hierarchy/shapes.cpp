@@ -128,6 +128,7 @@ TEST_CASE("ancestors of a random forest are those found by walking up") {
 
 TEST_CASE("names and edges stay distinct through many growths of their tables") {
   HierarchyBuilder builder("test");
+  builder.has_weights = true;
   for (int round = 0; round < 2; ++round) {
     for (std::int32_t i = 1; i < 50'000; ++i) {
       builder.edge(text("node ", i), text("node ", i / 2), 1.0, "edge", i);
