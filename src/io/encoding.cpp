@@ -134,7 +134,12 @@ std::string converter_name(std::string_view encoding) {
   for (const auto& [name, spellings] : kEncodingNames) {
     if (is_listed(spellings, spelling)) return std::string(name);
   }
-  return std::string(encoding);
+
+  // glibc's Shift JIS changes '~' and '\'. Its superset CP932 keeps them, but older musl lacks it.
+  if (is_listed("shiftjis sjis", spelling) && system::Encoding("CP932").is_known()) return "CP932";
+  std::string name(encoding);
+  if (!system::Encoding(name).is_known()) std::ranges::replace(name, '_', '-');
+  return name;
 }
 
 std::optional<std::size_t> utf8_offset(std::string_view head,

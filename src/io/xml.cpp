@@ -8,12 +8,10 @@
 #include <vector>
 
 #include "base/shown.hpp"
-#include "base/unicode.hpp"
 #include "io/encoding.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "system/encoding.hpp"
 
 namespace spiraltorch::io {
 namespace {
@@ -36,28 +34,31 @@ std::int64_t byte_index(XML_Parser parser) {
 
 constexpr char kJoint = ' ';  // separates namespace and name, since URIs have no spaces
 
-// Maps the bytes of a single-byte encoding that expat does not know.
-int map_encoding(void*, const XML_Char* name, XML_Encoding* info) {
-  system::Encoding converter(converter_name(name));
-  if (!converter.is_known()) return XML_STATUS_ERROR;
-  for (int byte = 0; byte < 256; ++byte) {
-    std::string character;
-    converter.decode(std::string(1, static_cast<char>(byte)), character);
-    converter.finish(character);
-    const auto code = first_code_point(character);
-    info->map[byte] = code ? static_cast<int>(*code) : -1;
-  }
-  info->data = nullptr;
-  info->convert = nullptr;
-  info->release = nullptr;
-  return XML_STATUS_OK;
-}
-
 // Skips white space before a document, whose XML declaration must come first.
 std::string_view without_xml_blanks(std::string_view text) {
   const std::size_t mark = text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0;
   const std::size_t first = std::min(text.find_first_not_of(" \t\r\n", mark), text.size());
   return first == mark ? text : text.substr(first);
+}
+
+// The encoding in a document's XML declaration.
+std::optional<std::string> declared_encoding(std::string_view head) {
+  head = without_xml_blanks(head);
+  head = head.starts_with("<?xml") ? head.substr(0, head.find("?>")) : "";
+  const std::size_t quote = head.find_first_of("\"'", head.find("encoding"));
+  if (quote == head.npos) return {};
+  return std::string(head.substr(quote + 1, head.find(head[quote], quote + 1) - quote - 1));
+}
+
+// Decodes a document by its byte order mark, or else by the option, or else by its declaration.
+std::unique_ptr<ByteSource> decoded_xml(const char* op, const std::string& path,
+                                        std::unique_ptr<ByteSource> from,
+                                        const TableOptions& options) {
+  constexpr std::size_t kLongestDeclaration = 1024;
+  auto bytes = std::make_unique<Lookahead>(std::move(from));
+  const auto encoding =
+      options.encoding ? options.encoding : declared_encoding(bytes->ahead(kLongestDeclaration));
+  return decoded(op, path, std::move(bytes), encoding, options.code);
 }
 
 }  // namespace
@@ -154,17 +155,15 @@ XmlReader::XmlReader(const char* op, std::string path, std::unique_ptr<ByteSourc
                      const TableOptions& options, XmlEvents& events)
     : op_(op),
       path_(std::move(path)),
-      from_(std::move(bytes)),
+      from_(decoded_xml(op, path_, std::move(bytes), options)),
       longest_(options.longest),
       code_(options.code),
       events_(events) {
-  if (options.encoding) from_ = decoded(op_, path_, std::move(from_), options.encoding, code_);
-  parser_ = XML_ParserCreateNS(options.encoding ? "UTF-8" : nullptr, kJoint);
+  parser_ = XML_ParserCreateNS("UTF-8", kJoint);
   if (parser_ == nullptr) throw std::bad_alloc();
   XML_SetUserData(parser_, this);
   XML_SetElementHandler(parser_, Handlers::begin, Handlers::end);
   XML_SetCharacterDataHandler(parser_, Handlers::text);
-  XML_SetUnknownEncodingHandler(parser_, map_encoding, nullptr);
   XML_SetNotStandaloneHandler(parser_, Handlers::note_unread_dtd);
   XML_SetEntityDeclHandler(parser_, Handlers::declare);
   XML_SetSkippedEntityHandler(parser_, Handlers::skipped);
@@ -243,18 +242,23 @@ std::string xml_root(std::string_view head) {
   constexpr std::size_t kMark = 4;  // most bytes of a byte-order mark
   head = without_xml_blanks(head);
   if (head.find('<') > kMark) return {};
-  Root root{XML_ParserCreateNS(nullptr, kJoint), {}};
+  std::string document(head.substr(0, kLongest));
+  try {
+    document =
+        decoded_xml("read", "", std::make_unique<TextBytes>(head.substr(0, kLongest)), {})->next();
+  } catch (const Error&) {  // NOLINT(bugprone-empty-catch): the reader reports it, with its line
+  }
+
+  Root root{XML_ParserCreateNS("UTF-8", kJoint), {}};
   if (root.parser == nullptr) throw std::bad_alloc();
   XML_SetUserData(root.parser, &root);
-  XML_SetUnknownEncodingHandler(root.parser, map_encoding, nullptr);
   XML_SetStartElementHandler(root.parser, [](void* user, const XML_Char* name, const XML_Char**) {
     auto& found = *static_cast<Root*>(user);
     if (!found.name.empty()) return;
     found.name.assign(name, std::min(std::string_view(name).size(), std::size_t{1000}));
     XML_StopParser(found.parser, XML_FALSE);
   });
-  head = head.substr(0, kLongest);
-  (void)XML_Parse(root.parser, head.data(), static_cast<int>(head.size()), 0);
+  (void)XML_Parse(root.parser, document.data(), static_cast<int>(document.size()), 0);
   XML_ParserFree(root.parser);
   return root.name;
 }

@@ -141,3 +141,23 @@ def test_icd_10_cm(tmp_path):
             right.add((code, parent))
     assert set(h.edges_by_name()) == right
     assert h.labels[h.nodes.index("A00.0")] == icd.get_description("A00.0")
+
+
+def outline(declared, name):
+    body = f'<outline text="top"><outline text="{name}"/></outline>'
+    return f'<?xml version="1.0" encoding="{declared}"?><opml><body>{body}</body></opml>'
+
+
+@pytest.mark.parametrize(
+    ("declared", "used", "name"),
+    [
+        ("ISO-8859-1", "utf-8-sig", "Café"),  # the byte order mark decides
+        ("utf8", "utf-8", "Café"),
+        ("Shift_JIS", "shift_jis", "工具~"),
+        ("GB2312", "gb2312", "工具"),
+        ("EUC-KR", "euc_kr", "도구"),
+    ],
+)
+def test_xml_is_decoded_like_other_texts(tmp_path, declared, used, name):
+    (tmp_path / "a.xml").write_bytes(outline(declared, name).encode(used))
+    assert Hierarchy.read(tmp_path / "a.xml").edges_by_name() == [(name, "top")]

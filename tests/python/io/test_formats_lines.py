@@ -96,3 +96,12 @@ def test_a_byte_order_mark_does_not_change_the_dialect(tmp_path, text, encoding)
         h = Hierarchy.read(tmp_path / "pets.txt")
         label = dict(zip(h.nodes, h.labels or h.nodes, strict=True))
         assert sorted((label[child], label[parent]) for child, parent in h.edges_by_name()) == PETS
+
+
+@pytest.mark.parametrize(
+    ("encoding", "name"),
+    [("shift_jis", "ねじ M3~M6\\2"), ("euc_kr", "도구"), ("iso8859_7", "Ωμέγα")],
+)
+def test_an_encoding_means_what_it_does_in_python(tmp_path, encoding, name):
+    (tmp_path / "a.csv").write_bytes(f"child,parent\n{name},top\n".encode(encoding))
+    assert Hierarchy.read(tmp_path / "a.csv", encoding=encoding).nodes == [name, "top"]
