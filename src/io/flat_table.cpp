@@ -250,10 +250,10 @@ void FlatTable::put(const std::string& name, Cell cell) {
   if (const auto found = columns_.find(name); found != columns_.end()) {
     cells_[found->second] = cell;
   } else if (fixed_after_) {
-    if (!late_columns_.insert(name).second) return;
-    warn_data(spiraltorch::text("[", op_, "] ", where_is(line_), ": column '", shown(name),
-                                "' begins behind the first ", *fixed_after_,
-                                " rows and is left out"));
+    if (ignores_new_keys_) return;
+    fail_file(spiraltorch::text(
+        "line ", line_, ": the column '", shown(name), "' begins behind the first ", *fixed_after_,
+        " rows. Give the first record this key too, with null as its value"));
   } else {
     columns_.emplace(name, names_.size());
     names_.push_back(name);

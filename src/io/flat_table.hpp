@@ -8,7 +8,6 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
-#include <unordered_set>
 
 #include "io/bytes.hpp"
 #include "io/table.hpp"
@@ -43,9 +42,10 @@ class FlatTable final : public Table {
   [[nodiscard]] bool is_sparse() const noexcept { return dialect_ == Dialect::sparse; }
   /// The number of blank records and comments with which the table began.
   [[nodiscard]] std::size_t preamble() const noexcept { return preamble_; }
-  /// Freezes the columns. Afterwards, a new JSON key is skipped with a warning, and a new LIBSVM
-  /// index is an error.
+  /// Freezes the columns. Afterwards, a new LIBSVM index is an error, and so is a new JSON key
+  /// until `ignore_new_keys` is called.
   void fix_columns() noexcept { fixed_after_ = records_; }
+  void ignore_new_keys() noexcept { ignores_new_keys_ = true; }
 
   /// Describes a location for messages: "penguins.csv, line 3", or "row 2" for a data frame.
   [[nodiscard]] std::string where_is(std::int64_t line) const;
@@ -66,8 +66,7 @@ class FlatTable final : public Table {
   std::size_t most_columns_;
   std::size_t records_ = 0, preamble_ = 0;
   std::optional<std::size_t> fixed_after_;
-  // Columns that are skipped because they first appear after the record `fixed_after_`.
-  std::unordered_set<std::string> late_columns_;
+  bool ignores_new_keys_ = false;
   std::int64_t line_ = 0;
   std::unordered_map<std::string, std::size_t> columns_;  // column indices by name
   std::deque<std::string> nested_;                        // the storage of flattened values

@@ -31,7 +31,7 @@ struct TableChoices {
   /// The columns to encode as vectors, each with the vectors to use.
   std::map<std::string, NamedPoints> points{};
   std::vector<std::string> gaps{};  ///< further texts that mark a missing value
-  /// The order of day and month in dates such as 03/04/2021: "dmy" or "mdy".
+  /// The order of day, month and year in dates such as 03/04/21: "dmy", "mdy" or "ymd".
   std::optional<std::string> dates{};
   /// The maximum number of columns that sparse input may have, since it is converted to dense rows.
   std::int64_t most_columns = 4096;

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "base/small_letters.hpp"
+#include "base/unicode_nfc.hpp"
 #include "io/number.hpp"
 #include "io/number_cell.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -48,6 +49,10 @@ bool CellFormat::is_missing(std::string_view text) const {
   return (literal ? text.empty() : is_usual_missing(text, signs)) ||
          is_given_missing(text, missing_values, by_value || !has_names()) ||
          (has_impossible_dates && is_impossible_date(text));
+}
+
+std::string CellFormat::normalised(std::string_view text) const {
+  return composes && may_compose(text) ? composed(text) : std::string(text);
 }
 
 std::optional<Moment> CellFormat::moment_of(std::string_view text) const {

@@ -36,7 +36,8 @@ struct CellFormat {
   bool signs = false;     ///< "-" and "." are ordinary values like "+", not missing values
   bool literal = false;   ///< "NA" and the other standard missing-value markers are ordinary values
   bool has_indicators = false;  ///< a text is a category too, whose indicators follow its n-grams
-  bool has_rare_dates = false;  ///< the forms of `in_usual_form` are dates too
+  bool composes = false;  ///< names and texts are read in Unicode's form NFC, as from version 7 on
+  bool has_rare_dates = false;                ///< the forms of `in_usual_form` are dates too
   bool has_impossible_dates = false;          ///< dates such as "0000-00-00" are missing values
   std::vector<std::string> missing_values{};  ///< further markers of missing values
   double smallest = 0.0;                      ///< the range of magnitudes in the training table
@@ -47,6 +48,8 @@ struct CellFormat {
   }
   [[nodiscard]] char other_decimal() const noexcept { return decimal == '.' ? ',' : '.'; }
   [[nodiscard]] bool is_missing(std::string_view text) const;
+  /// Returns a name or a text in the column's Unicode form.
+  [[nodiscard]] std::string normalised(std::string_view text) const;
   /// Parses a date or a time.
   [[nodiscard]] std::optional<Moment> moment_of(std::string_view text) const;
   /// Returns the name of the category or point in a cell. `typed` means that the file format stores

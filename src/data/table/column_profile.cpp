@@ -106,7 +106,9 @@ ColumnProfile::ColumnProfile(const NamedRows& rows, std::size_t column,
   };
   values_.erase(std::remove_if(values_.begin(), values_.end(), is_missing), values_.end());
   for (const auto& [value, count] : values_) filled_ += count;
-  profile_dates(choices.dates == "mdy" ? DateOrder::month_always : DateOrder::month_first);
+  profile_dates(choices.dates == "ymd"   ? DateOrder::year_first
+                : choices.dates == "mdy" ? DateOrder::month_always
+                                         : DateOrder::month_first);
   profile_numbers();
   if (!numbers()) {
     for (const auto& [value, count] : values_) multi_word_ += has_several_words(value) ? count : 0;
@@ -114,12 +116,13 @@ ColumnProfile::ColumnProfile(const NamedRows& rows, std::size_t column,
   check_interrupt();
 }
 
-void ColumnProfile::profile_dates(DateOrder month_first) {
+void ColumnProfile::profile_dates(DateOrder other_order) {
   std::size_t dated = 0;  // number of rows with a date
   std::size_t words = 0;  // number of distinct other words
   std::vector<std::string_view> impossible;
   for (const auto& [value, count] : values_) {
-    if (read_date(value, DateOrder::day_first) || read_date(value, month_first)) {
+    if (read_date(value, DateOrder::day_first) || read_date(value, other_order) ||
+        (other_order == DateOrder::year_first && read_date(value, DateOrder::month_first))) {
       dated += count;
     } else if (value.find_first_of("0123456789") == std::string_view::npos) {
       ++words;

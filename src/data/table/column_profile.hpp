@@ -72,7 +72,7 @@ class ColumnProfile {
 
  private:
   void profile_numbers();
-  void profile_dates(DateOrder month_first);
+  void profile_dates(DateOrder other_order);
   [[nodiscard]] bool is_typed(std::string_view value) const {
     return typed_ || typed_values_.contains(value);
   }

@@ -64,6 +64,8 @@ class Finder {
   [[nodiscard]] bool settle_detected_dates(FoundColumn& column) const;
   void settle_rare_dates(FoundColumn& column) const;
   [[nodiscard]] DateEvidence admit_rare_dates(FoundColumn& column) const;
+  [[nodiscard]] std::optional<double> span_of(const FoundColumn& column, DateOrder order) const;
+  void check_year_last(const FoundColumn& column) const;
   [[noreturn]] void refuse_order(const FoundColumn& column, std::string_view cell) const;
   template <class F>
   void take_words_as_missing(FoundColumn& column, const char* what, F&& is_value) const;
@@ -82,6 +84,7 @@ class Finder {
 
 FoundColumn Finder::begin(std::size_t place) const {
   FoundColumn out{.name = rows_.names()[place], .place = place, .format = {}};
+  out.format.composes = true;
   out.format.missing_values = choices_.gaps;
   out.format.signs = looks_[place].signs();
   constexpr std::size_t kExamples = 3;
@@ -186,10 +189,41 @@ void Finder::settle_number(FoundColumn& column) const {
   });
 }
 
+// Returns the time from a column's first date to its last, if all of them fit this order.
+std::optional<double> Finder::span_of(const FoundColumn& column, DateOrder order) const {
+  std::vector<double> dates;
+  for (const auto& [value, count] : looks_[column.place].values()) {
+    if (const auto moment = read_rare_date(value, order)) {
+      dates.push_back(moment->seconds);
+    } else if (is_date(in_usual_form(value)) || read_date(value, DateOrder::year_first)) {
+      return {};
+    }
+  }
+  if (dates.empty()) return {};
+  return std::ranges::max(dates) - std::ranges::min(dates);
+}
+
+// Refuses dates such as 21/03/15 that lie closer together with the year first than with it last.
+void Finder::check_year_last(const FoundColumn& column) const {
+  const auto span = span_of(column, DateOrder::year_first);
+  if (!span || !(span < span_of(column, column.format.order))) return;
+  refuse_order(column, looks_[column.place].values().front().first);
+}
+
 void Finder::refuse_order(const FoundColumn& column, std::string_view cell) const {
+  constexpr std::array kOrders{std::pair("dmy", DateOrder::day_first),
+                               std::pair("mdy", DateOrder::month_first),
+                               std::pair("ymd", DateOrder::year_first)};
+  std::string options;
+  for (const auto& [name, order] : kOrders) {
+    if (span_of(column, order))
+      options += text(options.empty() ? "" : " or ", "dates=\"", name, '"');
+  }
+  const char* other =
+      span_of(column, DateOrder::year_first) ? ", a month or a year" : " or a month";
   rows_.refuse(text("column '", shown(column.name), "': got '", shown(cell),
-                    "', whose first number is a day or a month, expected dates=\"dmy\" or "
-                    "dates=\"mdy\" with it"));
+                    "', whose first number is a day", other, ", expected ",
+                    options.empty() ? "one order in all cells" : options + " with it"));
 }
 
 // Lets a column of dates have the forms of `in_usual_form`, if it needs them. Returns what its
@@ -220,7 +254,9 @@ void Finder::settle_date(FoundColumn& column) const {
   const std::string_view doubtful = evidence.doubtful();
   if (choices_.dates == "dmy") {
     column.format.order = DateOrder::day_first;
-  } else if (choices_.dates) {
+  } else if (choices_.dates == "ymd" && span_of(column, DateOrder::year_first)) {
+    column.format.order = DateOrder::year_first;
+  } else if (choices_.dates == "mdy") {
     // If a date such as "15.01.2023" is valid only day-first, read all dotted dates that way.
     const auto& values = looks_[column.place].values();
     const bool dotted_days = std::any_of(values.begin(), values.end(), [](const auto& value) {
@@ -236,6 +272,7 @@ void Finder::settle_date(FoundColumn& column) const {
   } else if (!doubtful.empty()) {
     refuse_order(column, doubtful);
   }
+  if (!choices_.dates) check_year_last(column);
   take_words_as_missing(column, "a date", [&column](std::string_view value) {
     const CellFormat& format = column.format;
     return format.moment_of(value) || (format.has_impossible_dates && is_impossible_date(value));
@@ -248,8 +285,10 @@ void Finder::settle_short_years(FoundColumn& column) const {
   for (const auto& [value, count] : looks_[column.place].values()) {
     if (const auto moment = column.format.moment_of(value)) window.add(*moment);
   }
-  const int first = column.format.first_year = window.first_year();
-  if (first != kUsualFirstYear) column.why += text(", two-digit years from ", first);
+  column.format.first_year = window.first_year();
+  if (window.own_first_year() != kUsualFirstYear) {
+    column.why += text(", two-digit years from ", column.format.first_year);
+  }
 }
 
 // Returns whether a column is a data frame's index: an unnamed first column of distinct integers.

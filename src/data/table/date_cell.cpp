@@ -126,6 +126,10 @@ std::optional<Date> after_number(Cursor& text, const Digits& first, DateOrder or
   if (is_year(first) && (third.count == 1 || third.count == 2)) {
     return Date{first.value, second.value, third.value};
   }
+  if (order == DateOrder::year_first) {
+    if (first.count != 2 || third.count > 2) return {};
+    return Date{full_year(first), second.value, third.value, true};
+  }
   if (first.count > 2 || (!is_year(third) && (third.count != 2 || mark == '-'))) return {};
   const int year = full_year(third);
   const bool month_first =

@@ -10,16 +10,16 @@
 namespace spiraltorch::table {
 
 /// The order of day and month in a date such as 03/04/2021. A dotted date such as 03.04.2021 is
-/// day-first unless the order is `month_always`.
-enum class DateOrder : std::uint8_t { day_first, month_first, month_always };
+/// day-first unless the order is `month_always`. With `year_first`, 21/03/04 is a day of 2021.
+enum class DateOrder : std::uint8_t { day_first, month_first, month_always, year_first };
 
 inline constexpr double kDay = 86400.0;  // seconds
 
 /// Two-digit years name one of a hundred years, which by default begin with this one, as in POSIX.
 inline constexpr int kUsualFirstYear = 1969;
-/// The earliest window. From it on, whether a two-digit year is a leap year does not depend on the
-/// window.
-inline constexpr int kLeastFirstYear = 1901;
+/// The earliest and the latest window. Between them, whether a two-digit year is a leap year does
+/// not depend on the window.
+inline constexpr int kLeastFirstYear = 1901, kMostFirstYear = 2000;
 
 struct Moment {
   double seconds =

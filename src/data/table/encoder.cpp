@@ -7,9 +7,11 @@
 #include "base/near_names.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
+#include "base/unicode_nfc.hpp"
 #include "data/table/date_cell.hpp"
 #include "data/table/encoding.hpp"
 #include "data/table/rows.hpp"
+#include "io/formulas.hpp"
 #include "io/number.hpp"
 #include "io/number_cell.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -86,7 +88,7 @@ std::string other_name_of_time(const TimeType& type, const std::string& name) {
 }
 
 std::string loose_name(const std::string& name) {
-  return std::string(io::trimmed(name_as_in_file(name)));
+  return composed(io::trimmed(name_as_in_file(name)));
 }
 
 // Writes a column's inputs for a number, or for a date in seconds.
@@ -242,7 +244,9 @@ Encoder::Encoder(std::shared_ptr<const dataset::TableEncoding::State> encoding,
     const bool may_be_time =
         column.unit != TimeUnit::seconds && (column.format.numeric || step.time.is_period());
     for (const std::string& name : field->names.texts()) {
-      std::int32_t& place = step.places.emplace_back(column.places().find(name));
+      std::int32_t& place =
+          step.places.emplace_back(column.places().find(column.format.normalised(name)));
+      if (place < 0 && field->lacks_guards) place = column.places().find(io::guarded(name));
       if (place < 0 && may_be_time) {
         place = column.places().find(other_name_of_time(step.time, name));
       }

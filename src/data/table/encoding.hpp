@@ -97,7 +97,8 @@ void check_zones_agree(std::string_view op, const Field& field);
 [[nodiscard]] bool is_rounding_noise(double least, double most);
 
 /// Finds a column by its name, or else by one that differs only in what a data frame changes in a
-/// file's names: surrounding spaces, and the name of a column without a title.
+/// file's names: surrounding spaces, and the name of a column without a title. Unicode forms count
+/// as one.
 class ColumnIndex {
  public:
   explicit ColumnIndex(const std::vector<std::string>& names) {
@@ -183,6 +184,8 @@ struct TableEncoding::State final : detail::RowEncoding {
   std::string text_encoding{};   ///< the training file's text encoding, if one was given
   /// the encoding was stored in format version 1, and follows that version's rules
   bool first_version = false;
+  /// before format version 7, cells kept their Unicode form and their guard against formulas
+  bool has_raw_cells = false;
   std::vector<EncodedColumn> columns{};
   std::int64_t width = 0;
   std::uint64_t hash = 0;  ///< of the input columns with their scales and categories

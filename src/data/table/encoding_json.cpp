@@ -15,9 +15,9 @@ namespace {
 
 using dataset::NamedPoints;
 // Version 3 adds the norms of texts, version 4 their indicators, version 5 further rules for dates,
-// and version 6 the numbers of categories. Earlier readers would misread these, so an encoding is
-// written in the earliest version that has what it needs.
-constexpr int kVersion = 6;
+// version 6 the numbers of categories, and version 7 cells in NFC and without guards. An encoding
+// with raw cells is written in the earliest version that has what it needs.
+constexpr int kVersion = 7;
 
 bool has_number_of_category(const LearntColumn& column) {
   return column.format.kind == ColumnKind::category && column.deviation > 0.0;
@@ -28,6 +28,7 @@ bool has_own_date_rules(const LearntColumn& column) {
 }
 
 int version_of(const dataset::TableEncoding::State& encoding) {
+  if (!encoding.has_raw_cells) return 7;
   const auto has_indicators = [](const LearntColumn& c) { return c.format.has_indicators; };
   if (std::ranges::any_of(encoding.learnt, has_number_of_category)) return 6;
   if (std::ranges::any_of(encoding.learnt, has_own_date_rules)) return 5;
@@ -104,6 +105,7 @@ Json written(const LearntColumn& column) {
   Json out{{"kind", kind_name(column.format.kind)},
            {"decimal", std::string(1, column.format.decimal)},
            {"month first", column.format.order != DateOrder::day_first}};
+  if (column.format.order == DateOrder::year_first) out.set("year first", true);
   if (column.format.order == DateOrder::month_always) out.set("month always", true);
   if (column.format.first_year != kUsualFirstYear) out.set("first year", column.format.first_year);
   if (const auto& range = column.far_dates) {
@@ -154,9 +156,10 @@ LearntColumn column_of(const Json& json, bool first_version) {
   out.format.decimal = json.at("decimal").string() == "," ? ',' : '.';
   if (json.at("month first").get<bool>()) out.format.order = DateOrder::month_first;
   if (json.find("month always") != nullptr) out.format.order = DateOrder::month_always;
+  if (json.find("year first") != nullptr) out.format.order = DateOrder::year_first;
   out.format.first_year = json.value<int>("first year", kUsualFirstYear);
-  if (out.format.first_year < kLeastFirstYear || out.format.first_year > kUsualFirstYear) {
-    throw JsonError("a window of two-digit years that begins outside 1901 to 1969");
+  if (out.format.first_year < kLeastFirstYear || out.format.first_year > kMostFirstYear) {
+    throw JsonError("a window of two-digit years that begins outside 1901 to 2000");
   }
   if (const Json* range = json.find("far dates")) out.far_dates = far_dates_of(*range);
   if (const Json* zones = json.find("zones")) out.zones = zones->get<bool>();
@@ -210,6 +213,7 @@ dataset::TableEncoding dataset::TableEncoding::from_json(std::string_view json) 
     if (version < 1 || version > table::kVersion) throw JsonError("another version");
     auto state = std::make_shared<State>();
     state->first_version = version == 1;
+    state->has_raw_cells = version < 7;
     if (const Json* code = all.find("delimiter"))
       state->delimiter = static_cast<char>(code->get<int>());
     if (const Json* name = all.find("encoding")) name->get_to(state->text_encoding);
@@ -222,6 +226,7 @@ dataset::TableEncoding dataset::TableEncoding::from_json(std::string_view json) 
     all.at("width").get_to(state->table_width);
     for (const Json& column : all.at("columns")) {
       state->learnt.push_back(table::column_of(column, state->first_version));
+      state->learnt.back().format.composes = !state->has_raw_cells;
     }
     state->count();
     return TableEncoding(std::move(state));

@@ -47,8 +47,10 @@ std::optional<FieldConversion> FieldConversion::find(const Field& from, const Ce
 }
 
 bool FieldConversion::has_other_window() const {
-  return to_.format.kind == ColumnKind::date && from_->has_short_years &&
-         from_->format.first_year != to_.format.first_year;
+  if (to_.format.kind != ColumnKind::date || !from_->has_short_years) return false;
+  const int first = to_.format.first_year;
+  return from_->format.first_year != first &&
+         (year_of(from_->least) < first || year_of(from_->most) >= first + 100);
 }
 
 // Converts the field's names, and returns whether all of them are valid in the model's format.
@@ -104,7 +106,7 @@ void FieldConversion::convert_name(std::int32_t name, char* to) const {
   } else if (std::isnan(value)) {
     std::memset(to, 0, kTextBytes);
   } else {
-    pack_text(texts_, from_->names.texts()[index], to);
+    pack_text(texts_, to_.format.normalised(from_->names.texts()[index]), to);
   }
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/shown.hpp"
+#include "base/unicode_nfc.hpp"
 #include "io/number_cell.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -190,8 +191,11 @@ std::int32_t Packer::name_of(Field& field, std::string_view text) const {
 void Packer::pack(Field& field, char* to) {
   if (field.format.kind == ColumnKind::skip && !field.lenient) return;
   if (field.has_too_many_names()) return store(to, std::int32_t{-2});
-  const std::string_view text = rows_[field.place];
+  std::string_view text = rows_[field.place];
   const bool missing = field.format.is_missing(text);
+  std::string whole;
+  const bool has_text = field.format.has_names() || field.format.kind == ColumnKind::text;
+  if (has_text && may_compose(text)) text = whole = field.format.normalised(text);
   field.missing_values += missing ? 1 : 0;
   switch (field.format.kind) {
     case ColumnKind::number:

@@ -82,6 +82,9 @@ struct Field {
   DecimalNotes notes{};
   const Spellings* spellings = nullptr;  ///< for cells that are stored as numbers
 
+  /// whether the cells of a CSV file lost the guards against formulas that their encoding has
+  bool lacks_guards = false;
+
   [[nodiscard]] std::size_t bytes() const noexcept;
   /// Returns the offset of the index of a name, or of a text with indicators.
   [[nodiscard]] std::size_t name_offset() const noexcept {

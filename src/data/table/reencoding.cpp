@@ -115,6 +115,7 @@ class TableConversion {
     for (const LearntColumn& column : encoding_.learnt) {
       out->inputs.push_back(std::move(conversions_[out->inputs.size()].field()));
       out->inputs.back().name = column.name;
+      out->inputs.back().lacks_guards = encoding_.has_raw_cells && table.delimiter != 0;
     }
     out->target = std::move(conversions_[out->inputs.size()].field());
     if (table.weight) out->weight = std::move(conversions_.back().field());

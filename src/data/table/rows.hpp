@@ -91,6 +91,8 @@ class NamedRows {
 
   // --- rows -----------------------------------------------------------------------------------
   bool next();
+  /// Skips the JSON keys that the buffered records lack, instead of refusing them.
+  void ignore_new_keys() noexcept { table_.ignore_new_keys(); }
   [[nodiscard]] std::string_view operator[](std::size_t column) const noexcept {
     return text_of((*row_)[column]);
   }

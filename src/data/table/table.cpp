@@ -9,6 +9,7 @@
 #include "base/long_call.hpp"
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
+#include "base/unicode_nfc.hpp"
 #include "data/batches.hpp"
 #include "data/holdout.hpp"
 #include "data/table/batch.hpp"
@@ -34,7 +35,7 @@ constexpr const char* kName = "from_table";
 void check_choices(const TableChoices& choices) {
   if (choices.task) check_word(kName, "task", *choices.task, {"classes", "number"});
   check_word(kName, "categories", choices.categories, {"indicators", "indices"});
-  if (choices.dates) check_word(kName, "dates", *choices.dates, {"dmy", "mdy"});
+  if (choices.dates) check_word(kName, "dates", *choices.dates, {"dmy", "mdy", "ymd"});
   if (choices.decimal) check_word(kName, "decimal", {&*choices.decimal, 1}, {".", ","});
   for (const auto& [name, named] : choices.points) {
     if (std::cmp_equal(named.names.size(), named.points.rows())) continue;
@@ -279,8 +280,22 @@ std::pair<DataLoader, DataLoader> loaders_of(const std::shared_ptr<const Table::
           loader_of(state, encoding, std::make_shared<const Rows>(std::move(second)))};
 }
 
+// Cells are read in Unicode's form NFC, so each point needs its name in that form too.
+void add_composed_names(dataset::NamedPoints& points) {
+  const auto add = [&points](const std::string& name, std::int64_t row) {
+    if (may_compose(name) && composed(name) != name) points.also.emplace(composed(name), row);
+  };
+  for (const auto& [name, row] : points.also) add(name, row);
+  for (std::size_t i = 0; i < points.names.size(); ++i) {
+    add(points.names[i], static_cast<std::int64_t>(i));
+  }
+}
+
 io::TableOptions reading(const TableChoices& choices) {
-  return {.delimiter = choices.delimiter, .encoding = choices.encoding, .of_samples = true};
+  return {.delimiter = choices.delimiter,
+          .encoding = choices.encoding,
+          .of_samples = true,
+          .guard_formulas = true};
 }
 
 }  // namespace
@@ -296,6 +311,7 @@ Table read_table(std::unique_ptr<io::Table> opened, const std::string& path,
   NamedRows rows(kName, path, std::move(opened), choices.most_columns);
   auto state = std::make_shared<Table::State>();
   state->choices = choices;
+  for (auto& [column, points] : state->choices.points) add_composed_names(points);
   state->path = path;
   state->found = find_columns(rows, target, choices);
   state->width = rows.names().size();

@@ -234,7 +234,6 @@ std::uint64_t hash_of(const LearntColumn& c, std::uint64_t seed) {
       c.name, checksum_of(kind_name(c.format.kind), seed + static_cast<std::uint64_t>(c.width())));
   seed = checksum_of(std::as_bytes(std::span(flags)),
                      checksum_of(std::as_bytes(std::span(numbers)), seed));
-  if (c.format.first_year != kUsualFirstYear) seed = checksum_of(text(c.format.first_year), seed);
   if (const auto& range = c.far_dates) {
     seed = checksum_of(text(range->earliest, ' ', range->latest, ' ', range->deviation), seed);
   }
@@ -259,6 +258,7 @@ Tensor encode_rows(const std::shared_ptr<const TableEncoding::State>& encoding,
   NamedRows rows(kEncode, path, std::move(opened), kMostColumns);
   require(rows.seen() > 0, Errc::empty_input, kEncode, "rows must not be empty");
   std::vector<Field> fields = find_fields(rows, *encoding);
+  rows.ignore_new_keys();
   Packer packer(rows, fields, -1);
   const RecordStore records(kEncode, packer);
   require(records.rows() > 0, Errc::empty_input, kEncode, "rows must not be empty");
@@ -335,6 +335,7 @@ Tensor TableEncoding::encode(const std::string& path,
                              const std::optional<std::string>& encoding) const {
   const auto read = [&](const std::optional<std::string>& name) {
     io::TableOptions options{.encoding = name, .of_samples = true};
+    options.guard_formulas = !state_->has_raw_cells;
     options.relayout = [this](std::string_view head, char line_end, const io::Layout& found) {
       return table::layout_of_new_rows(*state_, head, line_end, found);
     };

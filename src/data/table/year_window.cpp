@@ -15,14 +15,27 @@ void YearWindow::add(const Moment& moment) {
   }
 }
 
-int YearWindow::spare_years(int first_year) const {
+std::pair<int, int> YearWindow::range(int first_year) const {
   std::vector<int> years(full_years_.begin(), full_years_.end());
   for (const int year : short_years_) years.push_back(year_in_window(year, first_year));
   const auto [earliest, latest] = std::ranges::minmax(years);
+  return {earliest, latest};
+}
+
+int YearWindow::spare_years(int first_year) const {
+  const auto [earliest, latest] = range(first_year);
   return std::max(99 - (latest - earliest), 0);
 }
 
 int YearWindow::first_year() const {
+  if (short_years_.empty() && full_years_.empty()) return kUsualFirstYear;
+  const int own = own_first_year();
+  const auto [earliest, latest] = range(own);
+  if (!short_years_.empty() && latest - earliest > 99) return own;
+  return std::clamp((earliest + latest + 1) / 2 - 50, kLeastFirstYear, kMostFirstYear);
+}
+
+int YearWindow::own_first_year() const {
   if (short_years_.empty()) return kUsualFirstYear;
 
   // Find the latest run of windows that leave the most years spare.

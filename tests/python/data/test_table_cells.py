@@ -351,3 +351,28 @@ def test_fit_table_skips_the_numbers_of_rows(name):
 )
 def test_the_reason_for_a_text_names_the_first_cell_that_does_not_fit(cells, remark):
     assert remark in from_table({"x": cells, "y": [*"ab"] * 30}, "y").columns[0].why
+
+
+def test_cells_are_read_in_one_unicode_form():
+    composed, decomposed = "M\u00e1laga", "Ma\u0301laga"
+    table = from_table({"x": [composed, decomposed, "Oslo"], "y": [*"aab"]}, "y")
+    encoding = stored_again(table.loader().encoding)
+    assert encoding.columns[0].categories == [composed, "Oslo"]
+    assert encoding.encode({"x": [composed, decomposed]}).tolist() == [[1, 0], [1, 0]]
+
+
+def test_only_csv_files_lose_their_guard_against_formulas(write):
+    encoding = from_table(write("x,y\n'+3 days,a\n+3 days,a\nnow,b\n"), "y").loader().encoding
+    assert encoding.columns[0].categories == ["+3 days", "now"]
+    assert encoding.encode(write("x\n'+3 days\n")).tolist() == [[1, 0]]
+    assert encoding.encode({"x": ["'+3 days"]}).tolist() == [[0, 0]]
+
+
+def test_a_key_behind_the_inspected_records_is_refused_in_training(tmp_path):
+    path = tmp_path / "rows.jsonl"
+    rows = '{"x": 1, "y": "a"}\n{"x": 2, "y": "b"}\n' * 2**15
+    path.write_text(rows + '{"x": 1, "y": "a", "z": 3}\n')
+    with pytest.raises(st.FormatError, match="the column 'z' begins behind"):
+        from_table(path, "y")
+    encoding = from_table({"x": [1.5, 2.5], "y": [*"ab"]}, "y").loader().encoding
+    assert len(encoding.encode(path)) == 2**16 + 1

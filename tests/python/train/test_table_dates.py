@@ -56,8 +56,8 @@ def test_two_digit_years_stay_in_their_order(years, form):
     "days, window",
     [
         (table((1950, 2000), "%m/%d/%y")["day"], (1925, 2024)),
-        (table((1950, 2000), "%m/%d/%Y")["day"], (1969, 2068)),
-        (["01/13/70", *table((2020, 2025), "%m/%d/%y")["day"]], (1969, 2068)),
+        (table((1950, 2000), "%m/%d/%Y")["day"], (1925, 2024)),
+        (["01/13/70", *table((2020, 2025), "%m/%d/%y")["day"]], (1947, 2046)),
     ],
 )
 def test_later_rows_are_read_in_the_models_window(days, window):
@@ -112,3 +112,12 @@ def test_an_ambiguous_form_is_refused(form, option, options):
         encoding_of(rows)
     found = times(encoding_of(rows, **options), rows["day"])
     assert found == pytest.approx(standardised(rows["y"]), abs=0.01)
+
+
+@pytest.mark.parametrize("form", ["%y-%m-%d", "%y/%m/%d", "%y.%m.%d"])
+def test_a_short_year_may_come_first(form):
+    rows = table((2021, 2024), form)
+    with pytest.raises(st.FormatError, match='expected dates="dmy" or .*dates="ymd"'):
+        encoding_of(rows)
+    found = times(encoding_of(rows, dates="ymd"), rows["day"])
+    assert found == pytest.approx(standardised(rows["y"]), abs=1e-4)
