@@ -124,11 +124,8 @@ class ColumnMatcher:
         if not self._required:
             return list(names)
         others = [name for name in names if name not in trained]
-        if len(others) == len(missing) == 1:
-            order = [others[0] if name in missing else name for name in self._trained]
-        elif self._what == "features" and len(missing) == 1 and others:
-            order = list(names)  # in a file, one column may hold a list of features
-        else:
+        # In a file, one column may hold a list of features.
+        if self._what != "features" or len(missing) > 1 or len(others) < 2:
             raise InvalidArgument(
                 f"[{self._op}] {self._what}: got columns without {_shown(missing)}, expected those "
                 f"of the training: {_shown(self._trained)}. Rename the columns"
@@ -138,7 +135,7 @@ class ColumnMatcher:
             f"{_shown(others)} are read in their place, by position",
             DataWarning,
         )
-        return order
+        return list(names)
 
 
 def check_label_names(op: str, labels: Any, *inputs: Iterable[str]) -> None:

@@ -7,6 +7,7 @@ import re
 from numbers import Integral
 from typing import Any
 
+from ._core import InvalidArgument
 from ._warnings import DataWarning, warn
 
 _NUMBER = re.compile(r"[-+]?[\d.,]+")
@@ -35,18 +36,19 @@ def label_order(op: str, what: str, series: Any, may_ascend: bool) -> list[int]:
             )
         return order
 
-    # The positions are in doubt if the weights' labels are unsorted, or if a parent is a label.
-    if may_ascend:
-        is_clear = index.is_unique and index.tolist() == _sorted(index.tolist())
-        remedy = "Call sort_index() if the classes are numbered in the order of their labels"
-    else:
-        is_clear = positions.keys().isdisjoint(series.tolist())
-        remedy = "Pass to_dict() as edges if the labels are ids"
-    if not is_clear:
-        labels = ", ".join(map(repr, index[:3].tolist())) + (" …" if len(index) > 3 else "")
+    # The positions are in doubt if a parent is a label, or if the weights' labels are unsorted.
+    labels = ", ".join(map(repr, index[:3].tolist())) + (" …" if len(index) > 3 else "")
+    cause = f"its labels {labels} are not the numbers 0 to {len(index) - 1}"
+    if not may_ascend and not positions.keys().isdisjoint(series.tolist()):
+        raise InvalidArgument(
+            f"[{op}] {what}: the Series may hold ids or positions, because {cause}. Pass "
+            "to_dict() to from_edges if the labels are ids, or tolist() to read it by position"
+        )
+    if may_ascend and not (index.is_unique and index.tolist() == _sorted(index.tolist())):
         warn(
-            f"[{op}] {what}: the Series is read by position, because its labels {labels} are not "
-            f"the numbers 0 to {len(index) - 1}. {remedy}, or call tolist() for the same result",
+            f"[{op}] {what}: the Series is read by position, because {cause}. Call sort_index() if "
+            "the classes are numbered in the order of their labels, or call tolist() for the same "
+            "result",
             DataWarning,
         )
     return list(range(len(index)))

@@ -71,10 +71,15 @@ class Labeller {
     bool has_more = read_chunk(reader);
     width_ = reader.names().size();
     put(header(reader.names()));
-    for (put(labelled()); has_more; put(labelled())) has_more = read_chunk(reader);
-    if (reader.names().size() > width_) {
-      warn_data(text("label_file: '", shown(reader.names()[width_]),
-                     "' is not copied, nor any other key that the first records lack"));
+    put(labelled());
+    while (has_more) {
+      has_more = read_chunk(reader);
+      if (reader.names().size() > width_) {
+        reader.record().fail_file(text(
+            "the first records lack the key '", shown(reader.names()[width_]),
+            "', so it has no column. Give the first record all keys, with null as their value"));
+      }
+      put(labelled());
     }
     return rows_;
   }

@@ -456,13 +456,16 @@ void LabelReader::warn_of_labels() const {
       break;
     }
   }
-  if (const auto list = std::ranges::find_if(siblings[kTop], is_list);
+  const auto has_items = [](std::string_view name) {  // unlike "[unknown]"
+    return is_list(name) && name.find_first_of("\"',") != name.npos;
+  };
+  if (const auto list = std::ranges::find_if(siblings[kTop], has_items);
       list != siblings[kTop].end()) {
-    warn_data(
-        text(op_, ": '", shown(*list),
-             "' is read as one label; for lists, pass multilabel=True (--multilabel) and write "
-             "them as JSON. If a list is a path, join its levels by '",
-             shown(separator_), "'"));
+    fail(Errc::invalid_value, op_,
+         text("the label '", shown(*list),
+              "' is a list. For several labels, pass multilabel=True (--multilabel) and write "
+              "them as JSON. If a list is a path, join its levels by '",
+              shown(separator_), "'"));
   }
   warn_of_unsplit_paths(op_, siblings[kTop], tree_.size() - 1 - siblings[kTop].size());
 }

@@ -268,8 +268,8 @@ void TableReader::warn_of_columns() const {
   for (const ColumnList* list : {&columns_.text, &columns_.label, &columns_.features}) {
     for (const std::string& name : *list) {
       if (std::count(names().begin(), names().end(), name) > 1) {
-        warn_data(
-            text(op_, ": several columns are named '", shown(name), "'; the first one is read"));
+        table_->fail_file(
+            text("several columns are named '", shown(name), "'. Give each a name of its own"));
       }
     }
   }

@@ -125,11 +125,15 @@ def test_eval_of_held_out_edges_and_of_a_sample(trained, tmp_path, mammals):
     train, test = Hierarchy.from_edges(pairs[:1100]), Hierarchy.from_edges(pairs[1100:])
     train.write_tsv(tmp_path / "train.tsv")
     test.write_tsv(tmp_path / "test.tsv")
-    done = command("eval", out, tmp_path / "train.tsv", "--links", tmp_path / "test.tsv", "--json")
+    links = tmp_path / "train.tsv", "--links", tmp_path / "test.tsv", "--json"
+    done = command("eval", out, *links)
+    assert done.returncode != 0 and "fitted to 82 of the 82 edges" in done.stderr
+    seen = HierarchyEmbedding.load(out)
+    points = HierarchyEmbedding.from_points(seen.names, seen.to_poincare())  # these have no edges
+    points.save(tmp_path / "points.safetensors")
+    done = command("eval", tmp_path / "points.safetensors", *links)
     assert done.returncode == 0, done.stderr
-    assert "fitted to 82 of the 82 edges" in done.stderr
-    with pytest.warns(RuntimeWarning, match="fitted to 82 of the 82 edges"):
-        want = HierarchyEmbedding.load(out).evaluate_links(train, test)
+    want = points.evaluate_links(train, test)
     found = json.loads(done.stdout)
     assert (found["map"], found["pairs"]) == (want.map, want.pairs) and found["pairs"] == 82
     some = json.loads(command("eval", out, mammals, "--sample", "50", "--json").stdout)

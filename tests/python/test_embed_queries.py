@@ -103,8 +103,10 @@ def test_link_prediction(tree, trained):
     train = Hierarchy.from_edges([e for i, e in enumerate(named) if i % 3])
     test = Hierarchy.from_edges(named[::3])
     seen = len(set(named[::3]) & set(TREE))
-    with pytest.warns(RuntimeWarning, match=f"fitted to {seen} of the {len(named[::3])} edges"):
-        result = trained.evaluate_links(train, test)
+    with pytest.raises(ValueError, match=f"fitted to {seen} of the {len(named[::3])} edges"):
+        trained.evaluate_links(train, test)
+    points = HierarchyEmbedding.from_points(trained.names, trained.to_poincare())
+    result = points.evaluate_links(train, test)
     rank, precision = figures(trained, links(trained, test), links(trained, train))
     assert result.mean_rank == pytest.approx(rank) and result.map == pytest.approx(precision)
     assert result.pairs == len(test.edges)

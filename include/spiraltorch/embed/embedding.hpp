@@ -441,7 +441,8 @@ class SPIRALTORCH_API HierarchyEmbedding {
   /// Link prediction: each held-out edge (u, v) of `test` ranked among all nodes not linked to u in
   /// train or test. Edges are taken as given, not closed; depths are those of train and test
   /// together. The result also scores the edges that train does not imply by transitivity.
-  /// `invalid_value` for an edge in both and for a cycle.
+  /// `invalid_value` for an edge in both, for one that the embedding was fitted to, and for a
+  /// cycle.
   [[nodiscard]] EmbeddingEvaluation evaluate_links(const Hierarchy& train,
                                                    const Hierarchy& test) const;
   /// How well distances follow the lengths of the hierarchy's shortest paths, along edges in either

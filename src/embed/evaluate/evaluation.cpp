@@ -128,8 +128,8 @@ EmbeddingEvaluation evaluated(const PointTable& places, const EmbeddedNodes& nod
   return rank_ancestors("evaluate", places, hierarchy, rows, sample, seed, ranked).figures();
 }
 
-// Warns if test edges were trained on, since their scores do not measure prediction.
-void warn_of_leakage(const EmbeddedNodes& nodes, const Hierarchy& fitted, const Hierarchy& test) {
+// Refuses test edges that were trained on, since their scores do not measure prediction.
+void check_leakage(const EmbeddedNodes& nodes, const Hierarchy& fitted, const Hierarchy& test) {
   const std::vector<std::int64_t> fitted_rows = rows_in(nodes, fitted);
   const std::vector<std::int64_t> test_rows = rows_in(nodes, test);
   std::vector<std::pair<std::int64_t, std::int64_t>> seen;
@@ -143,9 +143,9 @@ void warn_of_leakage(const EmbeddedNodes& nodes, const Hierarchy& fitted, const 
         seen, std::pair(test_rows[at(edge.child)], test_rows[at(edge.parent)]));
   });
   if (leaked == 0) return;
-  warn_model(text("[evaluate_links] the embedding was fitted to ", leaked, " of the ",
-                  test.edges().size(),
-                  " edges of test, so its scores are too good: fit it to train alone"));
+  fail(Errc::invalid_value, "evaluate_links",
+       text("the embedding was fitted to ", leaked, " of the ", test.edges().size(),
+            " edges of test, so its scores would be too good: fit it to train alone"));
 }
 
 // Held-out edges that do not follow from the known ones by transitivity.
@@ -346,9 +346,10 @@ EmbeddingEvaluation HierarchyEmbedding::evaluate_links(const Hierarchy& train,
         "them by the other pairs. Training with the goal 'links' gives those a better mean rank");
   }
   EmbeddingEvaluation result = links_evaluated(places(now, false), *now->nodes, train, test);
-  // Warn of leakage from the fitted hierarchy. Edges shared with `train` were rejected earlier.
-  if (now->hierarchy && now->hierarchy.get() != &train)
-    warn_of_leakage(*now->nodes, *now->hierarchy, test);
+  // Refuse leakage from the fitted hierarchy. Edges shared with `train` were rejected earlier.
+  if (now->hierarchy && now->hierarchy.get() != &train) {
+    check_leakage(*now->nodes, *now->hierarchy, test);
+  }
   return result;
 }
 

@@ -215,17 +215,17 @@ void append_record(const io::Table& table, std::size_t first, std::size_t cells,
   into.may_lack_names = into.may_lack_names && !table.quoted(0);
 }
 
-// Warns of an ambiguous first row: pandas numbers an array's columns from 0, but a point may have
+// Refuses an ambiguous first row: pandas numbers an array's columns from 0, but a point may have
 // these coordinates too.
-void warn_of_numbered_header(const io::Table& table) {
+void check_first_row(const io::Table& table) {
   const std::size_t first = table.text(0) == "0" ? 0 : 1;
   if (table.size() < first + 2) return;
   for (std::size_t i = first; i < table.size(); ++i) {
     if (table.text(i) != std::to_string(i - first)) return;
   }
-  warn_data(text('[', kRead,
-                 "] the first line, whose cells count from 0, is read as a point; if it is ",
-                 "a header, leave it out or give the columns names"));
+  table.fail_file(
+      "the first line, whose cells count from 0, may be a header or a point. If it is a header, "
+      "leave it out or give the columns names. If it is a point, put such a header above it");
 }
 
 // Reads the tables that `export_csv` and `export_table` write. In a file from pandas, the column of
@@ -246,7 +246,7 @@ NamedRows read_table(const std::string& path, char delimiter, bool guard_formula
   const std::size_t first = has_header && table.text(1) == "label" ? 2 : 1;
   out.may_lack_names = !is_index && table.text(0) != "id" && table.text(0) != "name";
   if (!has_header) {
-    warn_of_numbered_header(table);
+    check_first_row(table);
     append_record(table, first, cells, out);
   }
   while (table.next()) {

@@ -297,9 +297,8 @@ def test_label_lists_with_numbers_and_missing_values(labels, classes):
 @pytest.mark.parametrize("cell", ["['a', 3]", "['a', ['b', 'c']]", '["a", {"b": 1}]', "['a]"])
 def test_no_list_is_read_in_part(cell):
     classifier = PathClassifier(multilabel=True)
-    with pytest.warns(RuntimeWarning, match="is read as one label"):
+    with pytest.raises(ValueError, match="is a list"):
         classifier.fit(["x"], [cell])
-    assert classifier.classes == [(cell,)]
 
 
 def test_a_threshold_of_zero_gives_all_labels(tmp_path, monkeypatch):

@@ -102,8 +102,10 @@ def test_labels_that_look_like_paths_warn_and_the_advice_splits_them(separator):
 
 
 def test_one_warning_about_labels_hides_no_other():
-    labels = ['["Home >> Rugs"]', '["Home >> rugs"]', '["Home >> Lamps"]']
+    labels = ["Home >> Rugs", "Home >> rugs", "Home >> Lamps"]
     with pytest.warns(RuntimeWarning) as caught:
         st.PathClassifier().fit(["rug", "mat", "lamp"], labels)
-    spellings, lists, paths = (str(one.message) for one in caught)
-    assert "Rugs" in spellings and "join its levels by ' > '" in lists and "separator=" in paths
+    spellings, paths = (str(one.message) for one in caught)
+    assert "Rugs" in spellings and "separator=" in paths
+    with pytest.raises(ValueError, match="is a list.*join its levels by ' > '"):
+        st.PathClassifier().fit(["rug", "lamp"], ['["Home", "Rugs"]', '["Home", "Lamps"]'])

@@ -175,11 +175,9 @@ def test_columns_with_names_are_matched_by_name(method, form):
     assert result(make, list(table)[::-1], LABEL, list(table)[::-1]) == expected
     with pytest.raises(st.InvalidArgument, match="got columns without 'name'"):
         result(make, ["brand"], LABEL, FEATURES)
-    if method == "fit":
-        return  # an update stores the new name
     table["title"] = table["name"]
-    with pytest.warns(RuntimeWarning, match="'title' are read in their place"):
-        assert result(make, ["brand", "title"], LABEL, FEATURES) == expected
+    with pytest.raises(st.InvalidArgument, match="got columns without 'name'"):
+        result(make, ["brand", "title"], LABEL, FEATURES)
 
 
 @FORMATS
@@ -396,12 +394,15 @@ def test_no_sheet_cell_or_line_is_left_out_silently(tmp_path):
         (workbook({**table, "name": ["#N/A", *table["name"][1:]]}), "cells with an error: 1"),
         (b"\n".join([*lines[:9], b"---,---", *lines[9:]]), "such as '---': 1"),
         (b"\n".join([b"Stock,,,,,", *lines]), "above it is left out"),
-        (b"\n".join(line + b"," + line.split(b",")[0] for line in lines), "several columns"),
     ):
         path.write_bytes(content)
         for call in file_calls(path):
             with pytest.warns(RuntimeWarning, match=message):
                 call()
+    path.write_bytes(b"\n".join(line + b"," + line.split(b",")[0] for line in lines))
+    for call in file_calls(path):
+        with pytest.raises(st.FormatError, match="several columns"):
+            call()
     path.write_text('{"t": "a", "y": 1, "e0": 1}\n{"t": "b", "y": 2, "e0": 2, "e1": 3}')
     with pytest.warns(RuntimeWarning, match="'e1' is not among the features"):
         PathClassifier().fit_file(path, "t", "y", features="e*")

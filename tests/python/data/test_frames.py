@@ -136,12 +136,12 @@ def test_parents_are_read_by_label(read):
     with pytest.warns(RuntimeWarning, match="read by its labels"):
         assert set(read(pd.Series(parents)).edges_by_name()) == expected
 
-    # Other labels are read by position, with a warning if a parent is among them.
+    # Other labels are read by position, unless a parent is among them.
     rows, edges = [-1, 0, 0, 1], {("1", "0"), ("2", "0"), ("3", "1")}
     for index in list("dcba"), range(100, 104):
         assert set(read(pd.Series(rows, index=index)).edges_by_name()) == edges
-    with pytest.warns(st.DataWarning, match="labels 1, 2, 3 … are not the numbers 0 to 3"):
-        assert set(read(pd.Series(rows, index=[1, 2, 3, 4])).edges_by_name()) == edges
+    with pytest.raises(st.InvalidArgument, match="labels 1, 2, 3 … are not the numbers 0 to 3"):
+        read(pd.Series(rows, index=[1, 2, 3, 4]))
 
 
 MASK = [False, False, True, False, True, True]

@@ -320,10 +320,12 @@ def test_a_loaded_embedding_of_distances_trains_again_without_a_warning():
 
 
 @pytest.mark.parametrize("header", ["node,0,1", "0,1,2"])
-def test_a_first_line_that_may_be_a_header_of_pandas_warns(header, tmp_path):
+def test_a_first_line_that_may_be_a_header_of_pandas_is_refused(header, tmp_path):
     (tmp_path / "p.csv").write_text(f"{header}\n7,0.5,0.25\n")
-    with pytest.warns(RuntimeWarning, match="is read as a point"):
-        assert len(HierarchyEmbedding.read_points("p.csv", manifold="euclidean")) == 2
+    with pytest.raises(ValueError, match="may be a header or a point"):
+        HierarchyEmbedding.read_points("p.csv", manifold="euclidean")
+    (tmp_path / "p.csv").write_text(f"name,x,y\n{header}\n7,0.5,0.25\n")
+    assert len(HierarchyEmbedding.read_points("p.csv", manifold="euclidean")) == 2
 
 
 def test_exported_names_read_back_or_warn():

@@ -25,6 +25,12 @@ HierarchyEmbedding trained() {
   return e;
 }
 
+// The points without their hierarchy, whose edges could not be held out.
+HierarchyEmbedding trained_points() {
+  const HierarchyEmbedding e = trained();
+  return HierarchyEmbedding::from_points(e.names(), e.vectors());
+}
+
 struct Expected {
   double ranks = 0, precisions = 0;
   std::int64_t pairs = 0, nodes = 0;
@@ -84,7 +90,7 @@ Hierarchy part(std::size_t of, bool held_out) {
 }  // namespace
 
 TEST_CASE("held-out edges are ranked among the nodes linked in neither part") {
-  const HierarchyEmbedding e = trained();
+  const HierarchyEmbedding e = trained_points();
   const Hierarchy train = part(4, false), test = part(4, true);
   const auto result = e.evaluate_links(train, test);
   Parents known, hits;
@@ -115,7 +121,7 @@ TEST_CASE("held-out edges are ranked among the nodes linked in neither part") {
 }
 
 TEST_CASE("held-out edges that the training edges do not imply are also scored alone") {
-  const HierarchyEmbedding e = trained();
+  const HierarchyEmbedding e = trained_points();
   const Hierarchy train = Hierarchy::from_edges({{"7", "3"}, {"3", "1"}, {"8", "0"}});
   const auto result =
       e.evaluate_links(train, Hierarchy::from_edges({{"7", "1"}, {"7", "0"}, {"8", "3"}}));
@@ -133,7 +139,7 @@ TEST_CASE("held-out edges that the training edges do not imply are also scored a
 }
 
 TEST_CASE("a split's parts in one are the reconstruction") {
-  const HierarchyEmbedding e = trained();
+  const HierarchyEmbedding e = trained_points();
   const auto whole = e.evaluate(binary_tree(kNodes));
   // One edge of train, from a node that has no other.
   const auto rest = e.evaluate_links(Hierarchy::from_edges({{"1", "0"}}), [] {
@@ -220,6 +226,7 @@ TEST_CASE("edges that cannot be evaluated") {
   check_error(Errc::invalid_value, links({{"3", "1"}, {"3", "0"}}, {{"3", "0"}}));
   check_error(Errc::invalid_value, links({{"3", "1"}}, {{"1", "3"}}));
   check_error(Errc::invalid_value, links({{"3", "1"}, {"1", "3"}}, {{"5", "0"}}));
+  check_error(Errc::invalid_value, links({{"3", "0"}}, {{"3", "1"}}));  // a fitted edge
   check_error(Errc::out_of_range, links({{"x", "1"}}, {{"3", "1"}}));
   check_error(Errc::out_of_range, links({{"3", "1"}}, {{"3", "x"}}));
   check_error(Errc::empty_input, [] {
