@@ -146,15 +146,15 @@ std::vector<std::int32_t> sole_namesakes(const NameList& from, const NameList& t
 enum class Precedence : std::uint8_t { none, unique_name, unique_label, confirmed };
 
 /// Why two names with one key may still mean different things, from most to least doubtful.
-enum class Doubt : std::uint8_t { ending, acronym, homonym, none };
+enum class Doubt : std::uint8_t { ending, order, acronym, homonym };
 
-// "News" is not "New", "IT" is not "It", the synonym "MS" stands for many things, and "Apple" for
-// two. In a longer name, the other words settle the meaning.
+// "News" is not "New", a "cup of tea" is no "tea cup", "IT" is not "It", the synonym "MS" stands
+// for many things, and "Apple" for two.
 Doubt doubt_of(const NameList& ours, std::int32_t a, const NameList& theirs, std::int32_t b,
                Shared kind) {
-  if (ours.stems[at(a)].size() > 1 || theirs.stems[at(b)].size() > 1) return Doubt::none;
   const std::string_view one = ours.side.texts.texts[at(a)], other = theirs.side.texts.texts[at(b)];
   if (differ_in_ending(one, other)) return Doubt::ending;
+  if (joined(ours.stems[at(a)]) != joined(theirs.stems[at(b)])) return Doubt::order;
   const bool are_alike = kind == Shared::label && has_acronym(one) == has_acronym(other);
   return !are_alike && (ours.is_acronym(a) || theirs.is_acronym(b)) ? Doubt::acronym
                                                                     : Doubt::homonym;
@@ -407,10 +407,11 @@ class Aligner {
     if (pair.precedence == Precedence::none && pair.score < kEqualNames)
       return result(false, "ambiguous name");
     if (pair.doubt == Doubt::ending) return result(false, "other ending");
+    if (pair.doubt == Doubt::order) return result(false, "other word order");
     if (pair.doubt == Doubt::acronym) return result(false, "acronym");
-    if (pair.doubt == Doubt::homonym &&
-        changes_branch(source_[pair.v].parent, target_[pair.y].parent))
+    if (changes_branch(source_[pair.v].parent, target_[pair.y].parent)) {
       return result(false, "other branch");
+    }
     return result(true, pair.shared == Shared::label ? "same label" : "same synonym");
   }
 

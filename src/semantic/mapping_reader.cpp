@@ -39,7 +39,8 @@ constexpr std::string_view kOwnColumns =
     "predicate_modifier object_id object_label mapping_justification similarity_score other";
 constexpr auto kReasons = std::to_array<std::string_view>(
     {"reviewed", "closest", "same label", "same synonym", "related synonym", "ambiguous name",
-     "similar names", "name in another language", "other ending", "acronym", "other branch"});
+     "similar names", "name in another language", "other ending", "acronym", "other branch",
+     "other word order"});
 
 // The YAML of the `curie_map` in a file's first comments. The other comments may be free text, so
 // only their line breaks are kept.

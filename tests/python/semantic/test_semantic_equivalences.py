@@ -208,7 +208,10 @@ def grade(ours, theirs, node):
         ("WHO", "Who", ("close", "acronym")),
         ("DVD", "DVD", ("exact", "same label")),
         ("Tables", "tables", ("exact", "same label")),
-        ("Hearing aids", "Hearing aid", ("exact", "same label")),
+        ("Hearing aids", "Hearing aid", ("close", "other ending")),
+        ("Glass cases", "Glasses cases", ("close", "other ending")),
+        ("Cup of tea", "Tea cup", ("close", "other word order")),
+        ("Note books", "notebooks", ("exact", "same label")),
     ],
 )
 def test_only_names_that_mean_the_same_are_exact(ours, theirs, expected):

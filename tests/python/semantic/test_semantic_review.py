@@ -30,12 +30,11 @@ def among_siblings(ours: str, theirs: str) -> HierarchyMapping:
     ("ours", "theirs"),
     [
         ("type 1 diabetes", "Type I diabetes"),
-        ("Louis XIV chairs", "Louis 14 chair"),
-        ("T-shirts", "T shirt"),
-        ("Head of department", "Department head"),
+        ("Louis XIV chairs", "Louis 14 chairs"),
+        ("T-shirts", "T shirts"),
         ("Note books", "Notebooks"),
         ("Salt & pepper", "Salt and Pepper"),
-        ("Men\u2019s shoes", "Mens shoes"),
+        ("Men\u2019s shoes", "men's shoes"),
         ("Freezer \u221220 C", "freezer -20 C"),
         ("Vitamin B12", "Vitamin B-12"),
     ],
@@ -44,6 +43,14 @@ def test_match_grades_equal_names_as_exact(ours: str, theirs: str) -> None:
     mapping = among_siblings(ours, theirs)
     assert mapping[ours][0][0] == theirs
     assert (mapping.tier(ours), mapping.reason(ours)) == ("exact", "same label")
+
+
+@pytest.mark.parametrize(
+    ("ours", "theirs"), [("T-shirts", "T shirt"), ("Head of department", "Department head")]
+)
+def test_another_ending_or_order_still_matches(ours: str, theirs: str) -> None:
+    mapping = among_siblings(ours, theirs)
+    assert (mapping[ours][0][0], mapping.tier(ours)) == (theirs, "close")
 
 
 @pytest.mark.parametrize(
@@ -349,7 +356,8 @@ def thesaurus(folder: Path, name: str, header: str, cells: str) -> Hierarchy:
             True,
         ),
         (("prefLabel@en,altLabel@en", "Poison,Toxin"), ("label", "toxin"), True),
-        (("label", "Benches No. 5"), ("label", "bench no 5"), True),
+        (("label", "Benches No. 5"), ("label", "bench no 5"), False),
+        (("label", "Benches No. 5"), ("label", "benches no 5"), True),
     ],
 )
 def test_an_exact_match_needs_the_same_name_in_the_same_language(
