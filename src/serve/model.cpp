@@ -32,24 +32,38 @@ std::string absolute_path(const std::string& path) {
   return system::text_of(fs::absolute(system::path_of(path)));
 }
 
-// Returns the files' identities, sizes and modification times. A folder contributes its files.
+// The regular files among these paths. A folder contributes its files.
+std::vector<fs::path> files_in(const std::vector<std::string>& paths) {
+  std::vector<fs::path> out;
+  std::error_code unknown;
+  for (const std::string& path : paths) {
+    out.push_back(system::path_of(path));
+    for (fs::directory_iterator entry(system::path_of(path), unknown), end; entry != end;
+         entry.increment(unknown)) {
+      out.push_back(entry->path());
+    }
+  }
+  std::erase_if(out, [&](const fs::path& file) { return !fs::is_regular_file(file, unknown); });
+  return out;
+}
+
+// Returns the files' identities, sizes and modification times.
 std::string stamp_of(const std::vector<std::string>& paths) {
   std::string out;
   std::error_code unknown;
-  const auto add = [&](const fs::path& file) {
-    if (!fs::is_regular_file(file, unknown)) return;
+  for (const fs::path& file : files_in(paths)) {
     for (const auto part : system::identity_of(system::text_of(file))) out += text(part, ' ');
     const auto time = fs::last_write_time(file, unknown).time_since_epoch().count();
     out += text(fs::file_size(file, unknown), '@', static_cast<std::int64_t>(time), ';');
-  };
-  for (const std::string& path : paths) {
-    add(system::path_of(path));
-    for (fs::directory_iterator entry(system::path_of(path), unknown), end; entry != end;
-         entry.increment(unknown)) {
-      add(entry->path());
-    }
   }
   return out;
+}
+
+bool have_writer(const std::vector<std::string>& paths) {
+  return std::ranges::any_of(files_in(paths), [](const fs::path& file) {
+    return !system::text_of(file.filename()).starts_with('.') &&  // such as an editor's swap file
+           system::has_writer(system::text_of(file));
+  });
 }
 
 // The tree of a classifier. Its nodes are named by their ids if it has any, and else by their
@@ -219,6 +233,10 @@ ModelFiles::ModelFiles(const std::vector<std::string>& paths) {
 
 std::string ModelFiles::stamp() const {
   return stamp_of(taxonomy_files_) + stamp_of({classifier_});
+}
+
+bool ModelFiles::are_being_written() const {
+  return have_writer(taxonomy_files_) || have_writer({classifier_});
 }
 
 std::shared_ptr<const Taxonomy> ModelFiles::load_taxonomy(

@@ -72,6 +72,8 @@ class ModelFiles {
   explicit ModelFiles(const std::vector<std::string>& paths);
   /// Returns a string that changes whenever one of the files changes.
   [[nodiscard]] std::string stamp() const;
+  /// Whether one of the files is still open for writing.
+  [[nodiscard]] bool are_being_written() const;
   /// Shares the taxonomy of `former` if its files have not changed.
   [[nodiscard]] std::shared_ptr<const Model> load(const ServerOptions& options,
                                                   const Model* former) const;

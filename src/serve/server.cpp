@@ -125,6 +125,7 @@ struct Server::State {
     const std::lock_guard one_at_a_time(loading);
     try {
       const std::string before = files.stamp();
+      require(!files.are_being_written(), Errc::io, "Server", "a file is still open for writing");
       auto loaded = files.load(options, reuse ? current().get() : nullptr);
       require(files.stamp() == before, Errc::io, "Server", "a file changed while it was read");
       ++metrics.reloads;
@@ -141,7 +142,7 @@ struct Server::State {
     }
   }
 
-  // Reloads files that have changed and then stayed the same for one interval.
+  // Reloads files that have changed, stayed the same for one interval, and been closed.
   void watch() {
     const InterruptScope scope([this] {
       if (stopping) throw Interrupted();
@@ -156,7 +157,7 @@ struct Server::State {
       const std::string former = std::exchange(seen, files.stamp());
       if (seen != former) retry = {};
       try {
-        if (seen == former && seen != served && retry.is_due()) {
+        if (seen == former && seen != served && !files.are_being_written() && retry.is_due()) {
           reload(true);
           log("reloaded: " + current()->taxonomy->hierarchy.summary());
         }

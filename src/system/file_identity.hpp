@@ -24,6 +24,9 @@ struct FileStamp {
 /// Opens a file for reading. A system without stamps denies writers while it is open, and fails
 /// with EBUSY if there is one already.
 [[nodiscard]] int open_without_writers(const std::string& path);
+/// Whether some process has a file open for writing. It is false if the system does not tell, as
+/// on macOS, and on Linux for the files of another user.
+[[nodiscard]] bool has_writer(const std::string& path);
 /// Whether this value of `errno` says that another machine has replaced an open file, as on NFS.
 [[nodiscard]] bool is_stale(int error) noexcept;
 

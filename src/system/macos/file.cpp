@@ -4,6 +4,7 @@
 
 #include <cerrno>
 
+#include "system/file_identity.hpp"
 #include "system/posix/file_parts.hpp"
 
 namespace spiraltorch::system {
@@ -15,6 +16,8 @@ bool copy_access_list(const char* former, int file) {
   (void)::acl_free(list);
   return done;
 }
+
+bool has_writer(const std::string& /*path*/) { return false; }
 
 timespec status_change_of(const struct stat& status) { return status.st_ctimespec; }
 timespec modification_of(const struct stat& status) { return status.st_mtimespec; }

@@ -168,6 +168,13 @@ std::array<std::uint64_t, 2> identity_of(const std::string& path) {
 
 std::optional<FileStamp> stamp_of(int /*file*/) { return {}; }
 
+bool has_writer(const std::string& path) {
+  const int file = open_without_writers(path);
+  if (file < 0) return errno == EBUSY;
+  (void)close(file);
+  return false;
+}
+
 int open_without_writers(const std::string& path) {
   const int file = ::_wsopen(wide(path).c_str(), _O_RDONLY | kPlain, _SH_DENYWR);
   if (file < 0 && errno == EACCES && _doserrno == ERROR_SHARING_VIOLATION) errno = EBUSY;

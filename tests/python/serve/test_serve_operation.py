@@ -7,6 +7,7 @@ import signal
 import subprocess
 import sys
 import threading
+import time
 
 import pytest
 from conftest import ROOT, run_program
@@ -113,6 +114,21 @@ def test_a_replacement_of_the_same_size_and_time_is_loaded(tmp_path):
     with Server(tmp_path / "tree.csv", port=0, reload_interval=0.01) as server:
         publish("b")
         wait_until(lambda: get(server, "/node", node="b").status == 200)
+
+
+@pytest.mark.skipif(sys.platform == "darwin", reason="macOS does not reveal a file's writers")
+def test_a_file_is_not_loaded_before_its_writer_closes_it(tmp_path):
+    path = tmp_path / "tree.csv"
+    path.write_text("child,parent\na,root\nb,root\n")
+    with Server(path, port=0, reload_interval=0.005) as server:
+        with path.open("w") as file:
+            print("child,parent\na,root", file=file, flush=True)
+            time.sleep(0.3)
+            assert get(server, "/node", node="b").status == 200
+            with pytest.raises(OSError, match="still open for writing"):
+                server.reload()
+            print("b,root\nc,root", file=file)
+        wait_until(lambda: get(server, "/node", node="c").status == 200)
 
 
 FAILING_ACCEPT = """
