@@ -533,7 +533,7 @@ ADVISED = {  # the table, the cause of its refusal, and its leaves
         "Home>Beds Shop>Jam Shop>Saws Shop>Tea",
     ),
     "paths of parents below unknown titles": (
-        "what,where|Tools,|Saws,Tools|Jig,Tools > Saws",
+        "Account,where|Tools,|Saws,Tools|Jig,Tools > Saws",
         "first line",
         "Tools>Saws>Jig",
     ),

@@ -30,7 +30,6 @@ def among_siblings(ours: str, theirs: str) -> HierarchyMapping:
     ("ours", "theirs"),
     [
         ("type 1 diabetes", "Type I diabetes"),
-        ("Louis XIV chairs", "Louis 14 chairs"),
         ("T-shirts", "T shirts"),
         ("Note books", "Notebooks"),
         ("Salt & pepper", "Salt and Pepper"),
@@ -46,7 +45,12 @@ def test_match_grades_equal_names_as_exact(ours: str, theirs: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("ours", "theirs"), [("T-shirts", "T shirt"), ("Head of department", "Department head")]
+    ("ours", "theirs"),
+    [
+        ("Louis XIV chairs", "Louis 14 chair"),
+        ("T-shirts", "T shirt"),
+        ("Head of department", "Department head"),
+    ],
 )
 def test_another_ending_or_order_still_matches(ours: str, theirs: str) -> None:
     mapping = among_siblings(ours, theirs)
