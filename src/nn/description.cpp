@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <ranges>
 #include <set>
 
 #include "base/shown.hpp"
@@ -241,7 +240,7 @@ std::optional<Description> stored_description(const SafetensorsMetadata& metadat
   return layers;
 }
 
-std::map<std::string, std::string> stored_paths(const SafetensorsMetadata& metadata) try {
+std::map<std::string, std::string> stored_places(const SafetensorsMetadata& metadata) try {
   constexpr std::size_t kLongestPath = 4096;  // keeps the memory linear in a file's size
   const Description layers = stored_description(metadata).value_or(Description());
   std::vector<std::string> places(layers.size());
@@ -249,8 +248,14 @@ std::map<std::string, std::string> stored_paths(const SafetensorsMetadata& metad
   for (std::size_t i = layers.size(); i-- > 0;) {
     if (places[i].size() > kLongestPath) continue;
     for (const auto& [own, name] : layers[i].parameters) out[name] = places[i] + own;
-    for (const auto& [name, part] : layers[i].parts | std::views::reverse) {
-      places[part] = text(places[i], name, '.');
+    for (const auto& [own, name] : layers[i].buffers) out[name] = places[i] + own;
+
+    const bool is_chain = !layers[i].is_custom && layers[i].type == "Sequential";
+    int step = 0;
+    for (const auto& [name, part] : layers[i].parts) {
+      if (!layers[part].is_custom && layers[part].type == "Dropout") continue;
+      const std::string place = text(places[i], is_chain ? text(step++) : name, '.');
+      if (places[part].empty()) places[part] = place;
     }
   }
   return out;

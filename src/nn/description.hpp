@@ -81,9 +81,9 @@ void store_description(const Module& model, const NamedParameters& named,
 /// Names a module for a message, with the path to it: "Linear '2.inner'".
 [[nodiscard]] std::string shown_layer(const Description& layers, std::size_t position);
 
-/// Maps the names of a file's parameters to their names with all positions of `Sequential`s. The
-/// result is empty if the file has no valid description.
-[[nodiscard]] std::map<std::string, std::string> stored_paths(const SafetensorsMetadata& metadata);
+/// Maps the names of a file's tensors to their places. A place is a name with all positions of
+/// `Sequential`s, which do not count dropouts. The result is empty without a valid description.
+[[nodiscard]] std::map<std::string, std::string> stored_places(const SafetensorsMetadata& metadata);
 
 /// Freezes the parameters that were frozen when the file was written. Throws `FormatError` if
 /// their list is malformed.

@@ -260,6 +260,10 @@ class SettingsComparison {
     const bool are_recorded =
         is_built_in(mine, "RecordedModule") && is_built_in(theirs, "RecordedModule");
     if (are_recorded || (!is_opaque(mine) && !is_opaque(theirs))) compare(own, {saved});
+    if (is_built_in(mine, "ModuleList") && is_built_in(theirs, "ModuleList") &&
+        mine.parts.size() != theirs.parts.size()) {
+      found_.emplace(own, text("was saved with ", theirs.parts.size(), " modules"));
+    }
     if (found_.contains(own)) return;
 
     const std::string_view weight = own_least_[own], stored = saved_least_[saved];

@@ -22,7 +22,7 @@ StatisticsUpdate::StatisticsUpdate(const Module& layer, const Tensor& mean, cons
   is_finite_ = total - total <= 0.0;
 
   const Tensor next = count + 1.0;
-  share_ = ops::clamp(1.0 / next, momentum, 1.0);
+  share_ = ops::clamp(1.0 / next, momentum, momentum > 0 ? 1.0 : 0.0);
   assign(count, next);
 }
 

@@ -12,8 +12,8 @@ namespace spiraltorch::nn {
 inline constexpr std::string_view kBatchCount = "num_batches_tracked";
 
 /// The update of a layer's statistics by one batch. The t-th batch has the share max(momentum,
-/// 1/t), so nothing remains of the initial values. A batch whose moments are not finite changes
-/// nothing. No step reads from a GPU.
+/// 1/t), so nothing remains of the initial values, unless a momentum of 0 freezes them. A batch
+/// whose moments are not finite changes nothing. No step reads from a GPU.
 class StatisticsUpdate {
  public:
   /// Counts the batch in the layer's buffer.

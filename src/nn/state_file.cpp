@@ -124,15 +124,15 @@ enum class Source : std::uint8_t { shared, temporary };
 struct Match {
   Match(std::string_view op, std::string_view what, const Module& module,
         const std::vector<StoredName>& stored, bool strict)
-      : named(under_stored_names(op, module, stored)), facts(module, named) {
+      : own(under_stored_names(op, module, stored)), facts(module, own.parameters) {
     std::vector<std::string> names;
     for (const StoredName& entry : stored) {
       if (!facts.has(entry.name)) names.push_back(entry.name);
     }
-    left = compare_names(op, what, named, module.named_buffers(), names, strict);
+    left = compare_names(op, what, own.parameters, own.buffers, names, strict);
   }
 
-  NamedParameters named;  // under the names of the state
+  NamedTensors own;  // under the names of the state
   StateFacts facts;
   LoadReport left;
 };
@@ -148,8 +148,8 @@ std::optional<Tensor> stored_buffer(const Entries& given, const std::string& nam
 }
 
 // Checks all values, and then copies them into the module. Returns the encodings that they carry.
-std::set<std::shared_ptr<const Preprocessing>> copy_values(Module& module, const Match& match,
-                                                           const Entries& given, Source source) {
+std::set<std::shared_ptr<const Preprocessing>> copy_values(const Match& match, const Entries& given,
+                                                           Source source) {
   constexpr std::string_view kName = "load_state_dict";
 
   // A parameter without memory gets it here, so that nothing can fail after the first change.
@@ -160,7 +160,7 @@ std::set<std::shared_ptr<const Preprocessing>> copy_values(Module& module, const
   };
   std::vector<Change> changes;
   std::set<std::shared_ptr<const Preprocessing>> sources;
-  for (const auto& [name, parameter] : match.named) {
+  for (const auto& [name, parameter] : match.own.parameters) {
     const auto found = given.find(name);
     if (found == given.end()) continue;
     const auto origin = origin_of(found->second);
@@ -171,7 +171,7 @@ std::set<std::shared_ptr<const Preprocessing>> copy_values(Module& module, const
                        coordinates_after_loading(parameter, origin.get())});
     sources.insert(origin != nullptr ? origin->preprocessing : nullptr);
   }
-  for (const auto& [name, buffer] : module.named_buffers()) {
+  for (const auto& [name, buffer] : match.own.buffers) {
     const std::optional<Tensor> value = stored_buffer(given, name);
     if (!value) continue;
     check_same_shape(kName, name, value->shape(), buffer.shape());
@@ -204,7 +204,7 @@ void load_state(Module& module, Match& match, const Entries& given, bool has_pre
   for (const auto& [name, value] : given) {
     if (match.facts.has(name)) match.facts.read("load_state_dict", name, value);
   }
-  const auto sources = copy_values(module, match, given, source);
+  const auto sources = copy_values(match, given, source);
   if (!match.left.missing.empty()) return;
   if (match.left.unexpected.empty()) match.facts.restore_scores(module);
 
@@ -592,7 +592,7 @@ namespace {
 // Returns the names and shapes of the model's tensors in a file.
 std::vector<StoredName> stored_names_in(const SafetensorsFile& raw) {
   const std::string_view scope = scope_of_model(raw);
-  std::map<std::string, std::string> paths = stored_paths(raw.metadata);
+  std::map<std::string, std::string> places = stored_places(raw.metadata);
   std::vector<StoredName> out;
   for (const SafetensorsEntry& entry : raw.entries) {
     if (!entry.name.starts_with(scope)) continue;
@@ -601,7 +601,7 @@ std::vector<StoredName> stored_names_in(const SafetensorsFile& raw) {
                         : dims.size() == 2 ? Shape{dims[0], dims[1]}
                                            : Shape{};
     const std::string name = entry.name.substr(scope.size());
-    out.push_back({name, shape, std::move(paths[name])});
+    out.push_back({name, shape, std::move(places[name])});
   }
   return out;
 }
@@ -644,7 +644,7 @@ LoadReport load_stored_state(std::string_view op, const std::string& path,
   const std::string scope = text(scope_of_model(raw), options.prefix);
   Match match(op, text("file '", path, "', names"), module,
               names_below(op, options.prefix, stored_names_in(raw)), options.strict);
-  const NamedParameters& named = match.named;
+  const NamedParameters& named = match.own.parameters;
   check_manifolds(op, numbers_in(op, path, raw, kManifolds), named, scope);
   check_hyperboloids(op, numbers_in(op, path, raw, kHyperboloids), named, scope);
   check_rims(op, numbers_in(op, path, raw, kRims), named, scope);

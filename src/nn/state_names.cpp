@@ -4,15 +4,17 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <ranges>
 #include <set>
 #include <utility>
 
 #include "base/shown.hpp"
+#include "base/type.hpp"
 #include "nn/description.hpp"
 #include "nn/running_statistics.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/regularise.hpp"
+#include "spiraltorch/nn/sequential.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -35,7 +37,8 @@ bool omits_positions(std::string_view name, std::string_view path) {
 
 // The tensors of one layer, by the rest of their names, such as "::weight".
 struct LayerTensors {
-  std::string path{};  // with all positions; empty if they are unknown
+  std::string path{};                  // of a module's layer, with all positions
+  std::optional<std::string> place{};  // as in `stored_places`
   std::map<std::string, Shape, std::less<>> shapes{};
 
   // Returns whether the layers have a tensor in common, and each such tensor has one shape.
@@ -53,45 +56,54 @@ struct LayerTensors {
 
 using LayersByName = std::map<std::string, LayerTensors, std::less<>>;
 
-LayersByName layers_in(const std::vector<StoredName>& tensors) {
-  LayersByName out;
-  for (const auto& [name, shape, path] : tensors) {
-    LayerTensors& layer = out[std::string(layer_of(name))];
-    layer.path = layer_of(path);
-    layer.shapes.emplace(name.substr(layer_of(name).size()), shape);
-  }
-  return out;
+// Returns the part of a tensor's name that all tensors of its layer have.
+using Stem = std::string_view (*)(std::string_view);
+
+std::string_view layer_of_buffer(std::string_view name) {
+  return name.substr(0, name.rfind('.') + 1);
 }
 
-LayersByName layers_in(const Module& module, const NamedParameters& named) {
-  std::map<std::uintptr_t, std::string> paths;
-  const auto add_paths = [&paths](const std::string& path, const Module& layer) {
-    for (const auto& [name, parameter] : detail::ModuleParts::parameters(layer)) {
-      paths.emplace(parameter.identity(), path + name);
+// Where a module holds a tensor.
+struct Position {
+  std::string path, place;
+};
+using PositionsByTensor = std::map<std::uintptr_t, Position>;
+
+void add_positions(const Module& module, const Position& at, std::set<const Module*>& seen,
+                   PositionsByTensor& out) {
+  if (!seen.insert(&module).second) return;
+  const auto add = [&](const auto& tensors) {
+    for (const auto& [name, tensor] : tensors) {
+      out.emplace(tensor.identity(), Position{at.path + name, at.place + name});
     }
   };
-  add_paths("", module);
-  for (const auto& [path, layer] : module.named_descendants()) add_paths(path, *layer);
+  add(detail::ModuleParts::parameters(module));
+  add(detail::ModuleParts::buffers(module));
 
-  std::vector<StoredName> tensors;
-  tensors.reserve(named.size());
-  for (const auto& [name, parameter] : named) {
-    tensors.push_back({name, parameter.shape(), paths[parameter.identity()]});
+  const bool is_chain = exact_type<Sequential>(module) != nullptr;
+  int step = 0;
+  for (const auto& [name, part] : detail::ModuleParts::modules(module)) {
+    if (exact_type<Dropout>(*part) != nullptr) continue;
+    const std::string place = is_chain ? text(step++) : name;
+    add_positions(*part, {text(at.path, name, '.'), text(at.place, place, '.')}, seen, out);
   }
-  return layers_in(tensors);
 }
 
-// Returns the names of the module's layers that a stored layer may be. One at the stored place
-// excludes the others.
-std::vector<std::string> candidates_for(std::string_view name, const LayerTensors& stored,
-                                        const LayersByName& own) {
-  std::vector<std::string> out;
-  for (const auto& [own_name, layer] : own) {
-    if (!omits_positions(name, layer.path) || !layer.fits(stored)) continue;
-    if (layer.path == stored.path || layer.path == name) return {own_name};
-    out.push_back(own_name);
-  }
-  return out;
+// How a stored layer is related to one of the module's, from the strongest evidence on.
+enum class Evidence : std::uint8_t { same_place, same_name, same_path, same_end, some_positions };
+
+bool are_related(Evidence evidence, const LayersByName::value_type& own,
+                 const LayersByName::value_type& stored) {
+  const std::string_view path = own.second.path, name = stored.first;
+  if (evidence == Evidence::same_name) return own.first == name;
+  const bool is_named_alike = [&] {
+    if (evidence == Evidence::same_place) return own.second.place == stored.second.place;
+    if (evidence == Evidence::same_path) return path == name;
+    if (evidence == Evidence::some_positions) return omits_positions(name, path);
+    return (path.ends_with(name) && omits_positions(name, path)) ||
+           (name.ends_with(path) && omits_positions(path, name));
+  }();
+  return is_named_alike && own.second.fits(stored.second);
 }
 
 [[noreturn]] void refuse_ambiguous(std::string_view op, const std::vector<std::string>& stored,
@@ -101,6 +113,62 @@ std::vector<std::string> candidates_for(std::string_view name, const LayerTensor
             shown_names(own),
             ". Put the layer's position before the stored names, or give the layers names of "
             "their own"));
+}
+
+// Maps the names of the module's layers to those of the stored ones.
+std::map<std::string, std::string, std::less<>> pair_layers(std::string_view op, LayersByName own,
+                                                            LayersByName stored) {
+  using enum Evidence;
+  std::map<std::string, std::string, std::less<>> out;
+  for (const Evidence evidence : {same_place, same_name, same_path, same_end, some_positions}) {
+    for (const auto& theirs : stored) {
+      std::vector<std::string> found;
+      for (const auto& mine : own) {
+        if (are_related(evidence, mine, theirs)) found.push_back(mine.first);
+      }
+      if (found.empty()) continue;
+      if (found.size() > 1) refuse_ambiguous(op, {theirs.first}, found);
+      const auto [first, is_new] = out.emplace(found.front(), theirs.first);
+      if (!is_new) refuse_ambiguous(op, {first->second, theirs.first}, found);
+    }
+    for (const auto& [mine, theirs] : out) {
+      own.erase(mine);
+      stored.erase(theirs);
+    }
+  }
+  return out;
+}
+
+// Gives tensors the names of their stored layers.
+template <class Tensors>
+void rename_tensors(std::string_view op, Tensors& tensors, const PositionsByTensor& positions,
+                    const std::vector<StoredName>& stored, Stem stem) {
+  LayersByName own, theirs;
+  for (const auto& [name, tensor] : tensors) {
+    const auto found = positions.find(tensor.identity());
+    const Position at = found != positions.end() ? found->second : Position{name, name};
+    LayerTensors& layer = own[std::string(stem(name))];
+    layer.path = stem(at.path);
+    layer.place = stem(at.place);
+    layer.shapes.emplace(name.substr(stem(name).size()), tensor.shape());
+  }
+  for (const auto& [name, shape, place] : stored) {
+    LayerTensors& layer = theirs[std::string(stem(name))];
+    if (!place.empty()) layer.place = stem(place);
+    layer.shapes.emplace(name.substr(stem(name).size()), shape);
+  }
+
+  // A layer whose name another one has taken is called by its path.
+  const auto pairs = pair_layers(op, own, theirs);
+  for (auto& [name, tensor] : tensors) {
+    const std::string layer(stem(name));
+    if (const auto found = pairs.find(layer); found != pairs.end()) {
+      name.replace(0, layer.size(), found->second);
+    } else if (theirs.contains(layer)) {
+      const std::string& path = own.at(layer).path;
+      name.replace(0, layer.size(), theirs.contains(path) ? "new:" + path : path);
+    }
+  }
 }
 
 // The path that all of `inner`, put behind it, have in `outer`; the first one tells the candidates.
@@ -150,32 +218,36 @@ void refuse_other_head(std::string_view op, const LoadReport& left) {
 
 std::string_view layer_of(std::string_view name) { return name.substr(0, name.rfind("::")); }
 
-NamedParameters under_stored_names(std::string_view op, const Module& module,
-                                   const std::vector<StoredName>& stored) {
-  NamedParameters named = module.named_parameters();
+NamedTensors under_stored_names(std::string_view op, const Module& module,
+                                const std::vector<StoredName>& stored) {
+  NamedTensors own{module.named_parameters(), module.named_buffers()};
 
-  // Layers whose names are equal need no search.
-  LayersByName theirs = layers_in(stored);
-  const auto is_stored = [&](const auto& own) { return theirs.contains(layer_of(own.first)); };
-  if (std::ranges::all_of(named, is_stored)) return named;
-  LayersByName own = layers_in(module, named);
-  std::erase_if(own, [&](const auto& layer) { return theirs.erase(layer.first) > 0; });
-
-  // Each other stored layer goes to its one candidate.
-  std::map<std::string, std::string, std::less<>> stored_names;
-  for (const auto& [name, layer] : theirs) {
-    const std::vector<std::string> found = candidates_for(name, layer, own);
-    if (found.empty()) continue;
-    if (found.size() > 1) refuse_ambiguous(op, {name}, found);
-    const auto [first, is_new] = stored_names.emplace(found.front(), name);
-    if (!is_new) refuse_ambiguous(op, {first->second, name}, found);
+  // The usual case of equal names needs no search.
+  Names given;
+  for (const StoredName& entry : stored) given.insert(entry.name);
+  const auto is_given = [&](const auto& tensor) {
+    return given.contains(tensor.first) || is_batch_count(tensor.first);
+  };
+  if (std::ranges::all_of(own.parameters, is_given) && std::ranges::all_of(own.buffers, is_given)) {
+    return own;
   }
 
-  for (std::string& name : named | std::views::keys) {
-    const auto found = stored_names.find(layer_of(name));
-    if (found != stored_names.end()) name.replace(0, found->first.size(), found->second);
-  }
-  return named;
+  PositionsByTensor positions;
+  std::set<const Module*> seen;
+  add_positions(module, {}, seen, positions);
+  rename_tensors(op, own.parameters, positions, stored, layer_of);
+
+  // The names of buffers have all positions, so their layers are paired on their own.
+  std::vector<StoredName> others = stored;
+  Names of_parameters, of_buffers;
+  for (const auto& [name, parameter] : own.parameters) of_parameters.insert(name);
+  for (const auto& [name, buffer] : own.buffers) of_buffers.insert(name);
+  std::erase_if(others, [&](const StoredName& entry) {
+    return of_parameters.contains(entry.name) ||
+           (entry.name.contains("::") && !of_buffers.contains(entry.name));
+  });
+  rename_tensors(op, own.buffers, positions, others, layer_of_buffer);
+  return own;
 }
 
 LoadReport compare_names(std::string_view op, std::string_view what,
@@ -231,11 +303,11 @@ std::vector<StoredName> names_below(std::string_view op, std::string_view prefix
                                     const std::vector<StoredName>& stored) {
   std::vector<StoredName> out;
   std::vector<std::string> names;
-  for (const auto& [name, shape, path] : stored) {
+  for (const auto& [name, shape, place] : stored) {
     names.push_back(name);
     if (!name.starts_with(prefix)) continue;
     out.push_back({name.substr(prefix.size()), shape,
-                   path.starts_with(prefix) ? path.substr(prefix.size()) : ""});
+                   place.starts_with(prefix) ? place.substr(prefix.size()) : ""});
   }
   if (!out.empty() || prefix.empty()) return out;
   fail(Errc::invalid_value, op,

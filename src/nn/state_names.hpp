@@ -12,18 +12,24 @@ namespace spiraltorch::nn {
 /// A tensor of a stored state.
 struct StoredName {
   std::string name;
-  Shape shape{};       ///< zeros if it is no matrix
-  std::string path{};  ///< the name with all positions of `Sequential`s, if the file records it
+  Shape shape{};        ///< zeros if it is no matrix
+  std::string place{};  ///< see `stored_places`; empty unless a file records it
 };
 
 /// Returns the part of a parameter's name that names its layer: "0.linear" for "0.linear::weight".
 [[nodiscard]] std::string_view layer_of(std::string_view name);
 
-/// Returns a module's parameters under the names that a state has for them. A `Sequential` puts
-/// positions before names only if two collide, so a name may have them on one side alone. Throws
-/// `invalid_value` if a stored layer fits several of the module's.
-[[nodiscard]] NamedParameters under_stored_names(std::string_view op, const Module& module,
-                                                 const std::vector<StoredName>& stored);
+/// A module's tensors.
+struct NamedTensors {
+  NamedParameters parameters;
+  StateDict buffers;
+};
+
+/// Returns a module's tensors under the names that a state has for them. A `Sequential` puts
+/// positions before the names of parameters only if two collide, so a name may have them on one
+/// side alone. Throws `invalid_value` if a stored layer fits several of the module's.
+[[nodiscard]] NamedTensors under_stored_names(std::string_view op, const Module& module,
+                                              const std::vector<StoredName>& stored);
 
 /// Reports missing and unexpected names. Throws `invalid_value` by the rules of
 /// `Module::load_state_dict`, with a hint if the names differ only by a prefix. `what` begins the

@@ -107,6 +107,37 @@ def test_a_body_loads_below_another_kind_of_head(way, heads, tmp_path):
     assert len(report.missing) == 2 and model.metadata() == {}
 
 
+def trained_body():
+    body = nn.Sequential(*[x for _ in range(2) for x in (nn.Linear(4, 4), nn.BatchNorm(4))])
+    body(st.randn(16, 4) + 3)
+    return body.eval()
+
+
+@pytest.mark.parametrize("way", ["file", "state"])
+def test_a_nested_body_gets_its_running_statistics(way, tmp_path):
+    saved, x = trained_body(), st.randn(3, 4)
+    model = nn.Sequential(trained_body(), nn.HyperbolicHead(4, 2))
+    assert load_from(saved, model, way, tmp_path / "net").unexpected == []
+    assert model[0](x).tolist() == saved(x).tolist()
+
+
+def test_a_bodys_weights_do_not_go_to_a_new_heads_layer_of_their_name(tmp_path):
+    saved = nn.Sequential(nn.Sequential(nn.Linear(4, 4), nn.ReLU()), nn.Linear(4, 2))
+    head = nn.Sequential(nn.Linear(4, 4), nn.ReLU(), nn.Linear(4, 3))
+    model, before = nn.Sequential(nn.Sequential(nn.Linear(4, 4)), head), head[0].weight.tolist()
+    load_from(saved, model, "file", tmp_path / "net")
+    assert model[0][0].weight.tolist() == saved[0][0].weight.tolist()
+    assert head[0].weight.tolist() == before
+
+
+def test_a_file_loads_into_a_model_with_further_dropouts(tmp_path):
+    saved, x = trained_body(), st.randn(3, 4)
+    saved.save(tmp_path / "net")
+    model = nn.Sequential([x for layer in trained_body() for x in (layer, nn.Dropout(0.5))])
+    model.load(tmp_path / "net")
+    assert model.eval()(x).tolist() == saved(x).tolist()
+
+
 def test_a_name_that_fits_two_positions_needs_the_files_description(tmp_path):
     saved = nn.Sequential(nn.ReLU(), nn.Linear(4, 4))
     model = nn.Sequential(nn.Linear(4, 4), nn.Linear(4, 4))

@@ -65,3 +65,9 @@ def test_statistics_that_were_stored_without_a_count_move_at_the_momentum():
     layer(st.Tensor([[-1.0], [1.0]]))
     assert layer.running_mean.item() == pytest.approx(0.9 * 10)
     assert layer.running_var.item() == pytest.approx(0.9 * 4 + 0.1 * 2)
+
+
+def test_a_momentum_of_zero_keeps_the_statistics():
+    layer = nn.BatchNorm(1, momentum=0)
+    layer(st.Tensor([[3.0], [7.0]]))
+    assert (layer.running_mean.item(), layer.running_var.item()) == (0, 1)
