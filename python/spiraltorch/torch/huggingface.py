@@ -23,6 +23,8 @@ from .nn._hyperbolic_attention import checked_curvature
 _IMPLEMENTATION = "hyperbolic (import spiraltorch.torch.huggingface)"
 _Model: Any = transformers.PreTrainedModel
 _choose = _Model.get_correct_attn_implementation
+_Config: Any = transformers.PretrainedConfig
+_implementation = _Config._attn_implementation
 
 
 def _curvature_of(module: Any) -> float | None:
@@ -63,19 +65,39 @@ def _convert(model: torch.nn.Module, curvature: float) -> None:
             if isinstance(value, transformers.PretrainedConfig):
                 setattr(module, name, config := copy.deepcopy(value, copies))
                 config.attention_curvature, config._attn_implementation = curvature, _IMPLEMENTATION
+                config.attn_implementation = _IMPLEMENTATION  # a part may be opened on its own
         if isinstance(module, _Model):
             module.name_or_path = ""
+            module.register_state_dict_pre_hook(_name_as_base)
         for adapter in vars(module).get("peft_config", {}).values():
             adapter.base_model_name_or_path = None
+
+
+def _name_as_base(model: Any, *_: Any) -> None:
+    """Runs before a save. An adapter that was loaded into the model still names its former base."""
+    for adapter in vars(model).get("peft_config", {}).values():
+        adapter.base_model_name_or_path = model.name_or_path or None
+
+
+def _check_request(requested: Any) -> None:
+    if requested not in (None, _IMPLEMENTATION):
+        found = f"attn_implementation: got {requested!r}"
+        raise Unsupported(f"[{__name__}] {found}, but the model has hyperbolic attention: omit it")
+
+
+def _set_implementation(config: Any, value: Any) -> None:
+    """Whisper's `generate` and many programs assign "eager" to a configuration directly."""
+    if getattr(config, "attention_curvature", None) is not None:
+        _check_request(value.get("") if isinstance(value, dict) else value)
+        value = _IMPLEMENTATION if value is None else value
+    _implementation.fset(config, value)
 
 
 @functools.wraps(_choose)
 def _choose_by_curvature(self: Any, requested_attention: Any, *others: Any, **options: Any) -> Any:
     if _curvature_of(self) is None:
         return _choose(self, requested_attention, *others, **options)
-    if requested_attention not in (None, _IMPLEMENTATION):
-        found = f"attn_implementation: got {requested_attention!r}"
-        raise Unsupported(f"[{__name__}] {found}, but the model has hyperbolic attention: omit it")
+    _check_request(requested_attention)
     return _IMPLEMENTATION
 
 
@@ -90,6 +112,8 @@ def _with_one_curvature(method: Any) -> Any:
             raise Unsupported(f"[{__name__}] a model's parts differ from it in curvature: {advice}")
         if curvature is not None:  # a configuration reads this key, but does not keep it
             self.config.attn_implementation = _IMPLEMENTATION
+            if _name_as_base not in self._state_dict_pre_hooks.values():
+                self.register_state_dict_pre_hook(_name_as_base)
         return method(self, *arguments, **options)
 
     return checked
@@ -98,5 +122,6 @@ def _with_one_curvature(method: Any) -> Any:
 transformers.AttentionInterface.register(_IMPLEMENTATION, _attend)
 transformers.AttentionMaskInterface.register(_IMPLEMENTATION, sdpa_mask)
 _Model.get_correct_attn_implementation = _choose_by_curvature
+_Config._attn_implementation = _implementation.setter(_set_implementation)
 _Model.post_init = _with_one_curvature(_Model.post_init)
 _Model.save_pretrained = _with_one_curvature(_Model.save_pretrained)

@@ -101,6 +101,7 @@ def test_lora_adapts_a_converted_layer(is_converted_first):
         model = peft.get_peft_model(to_hyperbolic_attention(model, -4.0), config)
     else:
         model = to_hyperbolic_attention(peft.get_peft_model(model, config), -4.0)
+    assert not model.self_attn.base_layer.curvature.requires_grad  # an adapter would lose it
     trained = model(x)
     with torch.no_grad():
         assert_close(model.eval()(x), trained)
@@ -311,3 +312,33 @@ def test_from_pretrained_gives_a_new_layer_its_curvature(hf, tmp_path):
 
     bert(hf).save_pretrained(tmp_path)
     assert Model.from_pretrained(tmp_path).pool.curvature.tolist() == [-3.0, -3.0]
+
+
+@pytest.mark.parametrize("is_reopened", [False, True])
+@pytest.mark.filterwarnings("ignore:Could not find a config file")
+def test_a_continued_adapter_forgets_its_flat_base(hf, tmp_path, is_reopened):
+    peft, load = pytest.importorskip("peft"), hf.LlamaForCausalLM.from_pretrained
+    llama(hf).save_pretrained(tmp_path / "flat")
+    config = peft.LoraConfig(task_type="CAUSAL_LM")
+    peft.get_peft_model(load(tmp_path / "flat"), config).save_pretrained(tmp_path / "first")
+    base, expected = to_hyperbolic_attention(load(tmp_path / "flat")), None
+    if is_reopened:
+        base.save_pretrained(expected := str(tmp_path / "base"))
+        base = load(expected)
+    peft.PeftModel.from_pretrained(base, tmp_path / "first").save_pretrained(tmp_path / "second")
+    assert peft.PeftConfig.from_pretrained(tmp_path / "second").base_model_name_or_path == expected
+
+
+def test_no_assignment_makes_a_model_flat(hf):
+    model = to_hyperbolic_attention(llama(hf), -1.0)
+    expected = logits_of(model)
+    with pytest.raises(st.Unsupported, match="has hyperbolic attention"):
+        model.config._attn_implementation = "eager"
+    model.config._attn_implementation = None
+    assert torch.equal(logits_of(model), expected)
+
+
+def test_each_part_of_a_configuration_names_the_attention(hf):
+    config = hf.CLIPConfig(text_config=SIZES, vision_config=SIZES | {"image_size": 64})
+    stored = to_hyperbolic_attention(hf.CLIPModel(config)).config.to_diff_dict()
+    assert "hyperbolic" in stored["text_config"]["attn_implementation"]

@@ -47,11 +47,11 @@ SPACES = {
 }
 
 
-@pytest.mark.parametrize("assign", [False, True])
+@pytest.mark.parametrize(("assign", "device"), [(False, "cpu"), (True, "cpu"), (True, "meta")])
 @pytest.mark.parametrize("space", SPACES)
-def test_an_offset_becomes_a_bias_at_the_stored_curvature(space, assign):
+def test_an_offset_becomes_a_bias_at_the_stored_curvature(space, assign, device):
     saved = nn.HyperbolicHead(4, 3, manifold=SPACES[space](3.0))
-    with torch.device("meta" if assign else "cpu"):
+    with torch.device(device):
         head = nn.HyperbolicHead(4, 3, manifold=SPACES[space](1.0))
     state = with_offset(saved.state_dict())
     before = copy.deepcopy(state)
@@ -279,3 +279,33 @@ def test_from_pretrained_refuses_the_rows_of_other_names(reload):
     assert loaded.weight.manifold is loaded.manifold
     with pytest.raises(st.InvalidArgument, match="other names"):
         reload(state, other.to_torch)
+
+
+@pytest.mark.parametrize("loader", ["peft", "transformers"])
+@pytest.mark.filterwarnings("ignore:Could not find a config file")
+def test_an_adapter_converts_the_offset_of_its_head(tmp_path, loader):
+    peft, hf = pytest.importorskip("peft"), pytest.importorskip("transformers", minversion="5")
+    safetensors = pytest.importorskip("safetensors.torch")
+
+    class Model(hf.PreTrainedModel):
+        config_class = hf.PretrainedConfig
+
+        def __init__(self, config):
+            super().__init__(config)
+            self.body = torch.nn.Linear(4, 4)
+            self.head = nn.HyperbolicHead(4, 3, manifold=Lorentz(-3.0))
+            self.post_init()
+
+    config = peft.LoraConfig(target_modules=["body"], modules_to_save=["head"])
+    saved = peft.get_peft_model(Model(hf.PretrainedConfig()), config)
+    saved.save_pretrained(tmp_path)
+    file = tmp_path / "adapter_model.safetensors"
+    state = {key: x.clone() for key, x in safetensors.load_file(file).items()}
+    safetensors.save_file(with_offset(state, "base_model.model.head."), file)
+
+    model = Model(hf.PretrainedConfig())
+    if loader == "peft":
+        model = peft.PeftModel.from_pretrained(model, tmp_path)
+    else:
+        assert not model.load_adapter(str(tmp_path)).missing_keys
+    assert_close(model.head(FEATURES), logits_with_offset(saved.head.weight, 3.0))

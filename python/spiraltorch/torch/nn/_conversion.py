@@ -67,5 +67,7 @@ def to_hyperbolic_attention(model: _Model, curvature: float = -0.01) -> _Model:
     for layer in found:
         if not uses_registry(layer):
             layer.__class__ = HyperbolicMultiheadAttention
-            layer._curve(curvature, any(x.requires_grad for x in layer.parameters()))
+            # LoRA's parameters in `out_proj` do not count, since an adapter stores no curvature.
+            own = layer.named_parameters(recurse=False)
+            layer._curve(curvature, any(x.requires_grad for name, x in own if "weight" in name))
     return model

@@ -12,6 +12,7 @@ from torch.nn.modules.module import register_module_module_registration_hook
 
 from .._loading import is_stored, is_written
 from .._offsets import convert_into, forget_conversion
+from ._adapter_offsets import wrap_loaders_of_adapters
 from ._layer import Layer
 
 
@@ -70,7 +71,9 @@ class ConvertsOffsets(Layer):
         elif prefix + "bias" in state and self.bias is not None:
             self._stored_offset = None
             forget_conversion(self.bias)
+        waiting = self._stored_offset
         super()._load_from_state_dict(state, prefix, metadata, *others)
+        self._stored_offset = waiting  # `assign=True` sets the bias, which forgets it
 
         if self._stored_offset is not None and prefix + self._weight_key() in state:
             missing, offset = others[1], self._stored_offset
@@ -143,4 +146,13 @@ def _excuse_extra_keys(parent: torch.nn.Module, name: str, child: torch.nn.Modul
             vars(parent)["_keys_to_ignore_on_load_missing"] = type(known)([*known, *patterns])
 
 
+def _notice_peft(parent: torch.nn.Module, _: str, child: torch.nn.Module | None) -> None:
+    """PEFT wraps a module of `modules_to_save` before it loads an adapter."""
+    if child is None or not hasattr(type(parent), "adapter_state_dict_load_map"):
+        return
+    if any(isinstance(x, ConvertsOffsets) for x in child.modules()):
+        wrap_loaders_of_adapters(ConvertsOffsets)
+
+
 register_module_module_registration_hook(_excuse_extra_keys)
+register_module_module_registration_hook(_notice_peft)
