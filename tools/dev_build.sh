@@ -8,12 +8,13 @@ build_requirements="scikit-build-core==1.2.1 nanobind==3.1.0 wgpu==0.33.0"
 
 # doctest, WordNet's database, a software Vulkan adapter, an MPI, and a browser and Node.js for the view.
 # tools/areas.py says which area needs which of these packages.
+# tokenizers stays at 0.x, with which the encoders were trained: it is the reference for our tokenizer.
 test_packages="doctest-dev wordnet-base mesa-vulkan-drivers libvulkan1 git pkg-config chromium chromium-driver
   nodejs libopenmpi-dev openmpi-bin"
 test_requirements="numpy==2.4.6 pyarrow==27.0.0 pytest==9.2.0 pytest-xdist==3.9.0
   safetensors==0.8.0 scikit-learn==1.9.1 networkx==3.6.1 pandas==3.1.2
   polars==2.2.0 biopython==1.89 rdflib==7.6.0 openpyxl==3.1.5 pydot==4.0.1 pyyaml==6.0.5
-  huggingface_hub==2.10.0 tokenizers==1.0.1 hiclass==5.0.8 schemathesis==4.32.5 jsonschema==4.26.0
+  huggingface_hub==2.10.0 tokenizers==0.23.3 hiclass==5.0.8 schemathesis==4.32.5 jsonschema==4.26.0
   cloudpickle==3.1.3 reconciler==0.2.2 prometheus-client==0.27.0 ipython==9.19.1"
 python=$PWD/build/venv/bin/python
 
