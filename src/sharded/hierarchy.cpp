@@ -243,11 +243,13 @@ Hierarchy ShardedHierarchy::gather() const {
     std::int64_t unweighted = 1;  // files that list the edge without a weight
   };
   std::map<std::pair<std::int32_t, std::int32_t>, Weight> weights;
+  bool has_weights = false;  // without any, a repeated edge counts once
   std::vector<NodeText> nodes(at(size()));
   for (Packet& from : packets) {
     for (const Edge& e : from.take_list<Edge>()) {
       Weight& weight = weights[{e.child, e.parent}];
       weight.given += e.weight;
+      has_weights = has_weights || e.weight != 0;
       weight.unweighted += e.weight == 0 ? 1 : -1;
     }
     while (!from.is_read()) {
@@ -263,7 +265,7 @@ Hierarchy ShardedHierarchy::gather() const {
     for (const std::int32_t parent : parts.skeleton.parents.row(child)) {
       const auto found = weights.find({child, parent});
       const auto [given, unweighted] = found == weights.end() ? Weight() : found->second;
-      out.distinct_edge(child, parent, given + static_cast<double>(unweighted));
+      out.distinct_edge(child, parent, has_weights ? given + static_cast<double>(unweighted) : 1.0);
     }
   }
   return out.finish();
