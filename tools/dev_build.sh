@@ -32,6 +32,7 @@ checks=(-DSPIRALTORCH_SERVER=AUTO)
 
 # announce PACKAGES REQUIREMENTS: says what a script is going to install, if there is a compiler.
 announce() {
+  check_system
   choose_compiler
   printf '%s\n' "This installs Debian packages where they are missing:" "  $1" \
     "and Python packages from PyPI into build/venv:" "  $2" \

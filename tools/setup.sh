@@ -39,13 +39,17 @@ ensure_cmake() {
 }
 export PATH=$PWD/build/bin:$PATH
 
+# Refuses a system whose packages these scripts cannot install.
+check_system() {
+  command -v dpkg-query >/dev/null && return
+  echo "This script installs packages of Debian or Ubuntu, and this system has no dpkg." >&2
+  echo "Install the packages that docs/install.md lists for your system, and run: pip install ." >&2
+  return 1
+}
+
 # ensure_packages NAME...: installs the Debian packages that are missing.
 ensure_packages() {
-  if ! command -v dpkg-query >/dev/null; then
-    echo "This script installs packages of Debian or Ubuntu, and this system has no dpkg." >&2
-    echo "Install the packages that docs/install.md lists for your system, and run: pip install ." >&2
-    return 1
-  fi
+  check_system || return
   missing=""
   for package in "$@"; do
     dpkg-query -W -f='${Status}' "$package" 2>/dev/null | grep -q 'install ok installed' ||
