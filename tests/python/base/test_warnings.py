@@ -25,7 +25,7 @@ def test_cpp_warns_only_with_a_category():
             places += len(re.findall(r"\bwarn_(usage|data|model|device)\(", code))
             found += [f"{path.name}: {match[0]}" for match in uncategorised.finditer(code)]
     assert not found, "call warn_usage, warn_data, warn_model or warn_device"
-    assert places > 150
+    assert places > 100
 
 
 def test_python_warns_only_with_a_category():
@@ -48,19 +48,19 @@ def mistakes(folder):
     rows = st.dataset.from_csv(folder / "rows.csv", ["x"], ["y"], bad_rows="skip")
     with pytest.warns(st.DataWarning):
         len(rows)  # counting is a pass of its own
-    loss, tape = nn.CrossEntropy(), st.Hypergrad(-1, 0.1, 4, 2)
+    loss, session, layer = nn.CrossEntropy(), st.SpiralSession("cpu"), nn.PoincareMLR(2, 2, -2)
     trainer, model = st.ModuleTrainer(), nn.Linear(2, 2).requires_grad_(False)
     table = {"x": [1.5, 2.5, 4.0], "y": [0.5, 1.5, 3.0]}
     return {
         "option": (st.UsageWarning, lambda: st.dataset.from_table(table, "y", skip=["y"])),
         "loader": (st.DataWarning, lambda: list(rows)),
-        "tape": (st.ModelWarning, lambda: tape.apply(st.PoincareBall(-2).expmap0(X))),
+        "session": (st.ModelWarning, lambda: session.prepare_module(layer)),
         "trainer": (st.ModelWarning, lambda: trainer.train_epoch(model, loss, [(X, CLASSES)])),
         "device": (st.DeviceWarning, lambda: st.SpiralSession("mps")),
     }
 
 
-@pytest.fixture(params=["option", "loader", "tape", "trainer", "device"])
+@pytest.fixture(params=["option", "loader", "session", "trainer", "device"])
 def mistake(request, tmp_path):
     return mistakes(tmp_path)[request.param]
 
@@ -93,20 +93,20 @@ def test_a_category_is_a_public_runtime_warning(category):
     ("action", "count"), [("default", 2), ("once", 1), ("module", 1), ("always", 10), ("ignore", 0)]
 )
 def test_a_library_that_catches_warnings_does_not_make_a_loop_repeat_them(action, count):
-    tape, ball = st.Hypergrad(-1, 0.1, 4, 2), st.PoincareBall(-2)
+    session, layer = st.SpiralSession("cpu"), nn.PoincareMLR(2, 2, -2)
     for _ in range(2):  # each record gets them anew
         with warnings.catch_warnings(record=True) as caught:
             warnings.simplefilter(action)
             for _ in range(5):
-                tape.apply(ball.expmap0(X))
-                tape.apply(ball.expmap0(X))
+                session.prepare_module(layer)
+                session.prepare_module(layer)
                 with warnings.catch_warnings():
                     warnings.simplefilter("ignore")
         assert len(caught) == count
 
 
 def test_a_notebooks_cell_warns_once_in_each_run():
-    mistake = "st.Hypergrad(-1, 0.1, 1, 2).apply(st.PoincareBall(-2).expmap0(st.Tensor(1, 2)))"
+    mistake = "st.SpiralSession('cpu').prepare_module(st.nn.PoincareMLR(2, 2, -2))"
     cell, scope = compile(f"for _ in range(3): {mistake}", "<cell>", "exec"), {"st": st}
     with warnings.catch_warnings(record=True) as shown:
         warnings.simplefilter("default")

@@ -371,7 +371,7 @@ def test_a_trace_leaves_buffers_as_they_were():
         trace(x).compared_with(reference).via(model).resonate()
     with pytest.raises(KeyError):
         trace(x).via(failing).resonate()
-    assert [buffer.data() for _, buffer in norm.named_buffers()] == [[0, 0], [1]]
+    assert [buffer.data() for _, buffer in norm.named_buffers()] == [[0, 0], [1], [0]]
     assert counting.calls.item() == failing.calls.item() == 0
     norm(x)
     assert dict(norm.named_buffers())["running_variance"].item() < 1
