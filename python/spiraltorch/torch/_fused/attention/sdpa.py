@@ -92,10 +92,12 @@ def fused_sums(
     mask: Tensor | None,
     dropout: float,
     is_causal: bool,
-    scale: float = 1.0,
+    scale: float | None = None,
 ) -> Tensor:
     """PyTorch's attention of rows (batch, tokens, heads, columns) in their own type, with an
-    additive mask and with derivatives of every kind."""
+    additive mask and with derivatives of every kind. Without a `scale`, the scores are not scaled."""
+    # A default of 1.0 would be a symbol in a dynamic graph, which `torch.cond` refuses.
+    scale = 1.0 if scale is None else scale
     mask, is_blind = None if mask is None else cast(mask, q.dtype), None
 
     # ONNX, cuDNN and older versions of PyTorch need not give zeros to a query that sees no key.
