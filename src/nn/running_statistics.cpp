@@ -1,6 +1,7 @@
 #include "nn/running_statistics.hpp"
 
-#include "nn/description.hpp"
+#include <algorithm>
+
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
@@ -12,10 +13,11 @@ namespace spiraltorch::nn {
 StatisticsUpdate::StatisticsUpdate(const Module& layer, const Tensor& mean, const Tensor& variance,
                                    double momentum) {
   const NoGrad guard;
-  const Tensor* buffer = detail::ModuleParts::member(layer, kBatchCount).tensor;
-  require(buffer != nullptr, Errc::out_of_range, "forward",
+  const StateDict buffers = layer.named_buffers();
+  const auto found = std::ranges::find(buffers, kBatchCount, &StateDict::value_type::first);
+  require(found != buffers.end(), Errc::out_of_range, "forward",
           "the buffers of the running statistics were removed: restore them with register_buffer");
-  Tensor count = *buffer;
+  Tensor count = found->second;
 
   // Only a finite number differs from itself by 0.
   const Tensor total = (mean + variance).sum().to(count.device());
