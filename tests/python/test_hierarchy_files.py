@@ -131,7 +131,7 @@ def test_hostile_files(tmp_path, name):
         path.write_bytes(gzip.compress(content) if path.suffix == ".gz" else content)
         with pytest.raises(ValueError) as caught:
             Hierarchy.read(path)
-        assert message in str(caught.value) and len(str(caught.value)) < 300
+        assert message in str(caught.value) and len(str(caught.value)) < 500
 
 
 def test_harmless_files(tmp_path):

@@ -55,7 +55,7 @@ COVERED = {
 # An error shows our spelling by the whole call, or by the name of our parameter. Python's own
 # errors of the functions for PyTorch name the argument that is not ours.
 OUR_SPELLING = re.compile(
-    r"Call it as |^\[\w+\] \w+(, position \d+)?: got |geodesic\(x, y, t\)|norm\(p=1"
+    r"Call it as |^\[\w+\] \w+(, position \d+)?: got |geodesic\(x, y, t\)|norm\(p=1|pass ddof="
 )
 OF_PYTHON = re.compile(r"unexpected keyword|multiple values|positional argument")
 

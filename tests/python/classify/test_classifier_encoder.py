@@ -124,7 +124,7 @@ def test_incompatible_options_are_refused(sentence_encoder):
     with pytest.raises(ValueError, match="features cannot be combined"):
         PathClassifier(encoder=sentence_encoder).fit(["a"], ["b"], features=[[1.0]])
     single = PathClassifier()
-    with pytest.warns(RuntimeWarning, match="multilabel=True"):
+    with pytest.raises(ValueError, match="multilabel=True"):
         single.fit(["a"], ["['b', 'c']"])
     with pytest.raises(ValueError, match="predicts one label"):
         single.predict_labels(["a"])

@@ -174,7 +174,7 @@ def test_files_keep_the_rim(tmp_path):
         narrow.load(tmp_path / "wide")
     other.load(tmp_path / "wide")
     assert other.distance(0, 1) == wide.distance(0, 1) and "rim=0.999999" in repr(other)
-    with pytest.warns(RuntimeWarning, match="beyond the boundary"):
+    with pytest.raises(ValueError, match="beyond the ball's rim"):
         narrow.load_state_dict(wide.state_dict())
     loss = st.nn.PoincareDistanceLoss(-1.0, rim=0.999999)
     value = loss.forward(other.weight, st.Tensor(2, 2))

@@ -133,7 +133,7 @@ TEST_CASE("loading checks everything before it writes") {
   CHECK(net.parameters()[3].data() == state[3].second.data());
 }
 
-TEST_CASE("a parameter on a ball is projected, when made and when loaded") {
+TEST_CASE("a parameter on a ball is projected when made, and loads no point outside") {
   const PoincareBall ball(-4.0);
   const Tensor outside(2, 2, {3, 4, 0.1F, 0.2F});
   Parameter p(outside, ball);
@@ -147,8 +147,8 @@ TEST_CASE("a parameter on a ball is projected, when made and when loaded") {
   CHECK_FALSE(Parameter::of(outside));
   User module;
   module.register_parameter("p", p);
-  module.load_state_dict({{"p", outside.scale(7.0)}});
-  CHECK(p.data() == ball.project(outside.scale(7.0)).data());
+  CHECK_THROWS_AS(module.load_state_dict({{"p", outside}}), InvalidArgument);
+  CHECK(p.data() == ball.project(outside).data());
 }
 
 TEST_CASE("a tape takes the summed contribution once") {

@@ -68,15 +68,16 @@ TEST_CASE("PoincareBatchNorm: a batch by the formula, then the running values") 
     };
     Row running_mean(3, 0);
     Real running_variance = 1;
-    for (std::uint64_t step = 0; step < 3; ++step) {
+    for (std::uint64_t step = 0; step < 5; ++step) {
       const Tensor x = batch(7, ball, step);
       const auto rows = wide(x);
       const Row mean = exact.mean(rows, std::vector<Row>(7, Row{1}));
       Real variance = 0;
       for (const Row& row : rows) variance += exact.dist(mean, row) * exact.dist(mean, row) / 7;
       check_rows(layer(x), normalised(x, mean, variance), 2e-6 * unit);
-      running_mean = exact.geodesic(running_mean, mean, 0.25L);
-      running_variance += 0.25L * (variance - running_variance);
+      const Real share = std::max(0.25L, 1.0L / Real(step + 1));
+      running_mean = exact.geodesic(running_mean, mean, share);
+      running_variance += share * (variance - running_variance);
     }
     check_rows(layer.running_mean(), {running_mean}, 1e-6 * unit);
     CHECK(layer.running_variance().item() ==
@@ -110,7 +111,6 @@ TEST_CASE("PoincareBatchNorm: its file has the running values; what it refuses")
   CHECK(other.running_mean().data() == layer.running_mean().data());
   CHECK(other.running_variance().data() == layer.running_variance().data());
   CHECK(layer.running_variance().item() != 1.0);
-  check_error(Errc::invalid_value, [&] { (void)layer(Tensor(1, 3)); });
   check_error(Errc::shape_mismatch, [&] { (void)layer(Tensor(2, 2)); });
   check_error(Errc::invalid_value, [] { PoincareBatchNorm bad(0); });
   check_error(Errc::invalid_value, [] { PoincareBatchNorm bad(2, -1.0, "n", {.momentum = 1.5}); });

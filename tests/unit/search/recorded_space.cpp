@@ -61,13 +61,10 @@ TEST_CASE("a parameter's manifold replaces the defaults") {
   CHECK(warnings == 0);
 }
 
-TEST_CASE("a stated curvature that differs is used with one warning, but not for a layer") {
-  int warnings = 0;
-  const WarningScope scope([&](std::string_view) { ++warnings; });
+TEST_CASE("a stated curvature that differs is refused") {
   const nn::Parameter table(two_points(), PoincareBall(-4.0));
-  CHECK(in_index(table, {.curvature = -2.0}) == distance_at(2));
-  CHECK(in_embedding(table, {.curvature = -2.0}) == distance_at(2));
-  CHECK(warnings == 2);
+  check_error(Errc::curvature_mismatch, [&] { (void)in_index(table, {.curvature = -2.0}); });
+  check_error(Errc::curvature_mismatch, [&] { (void)in_embedding(table, {.curvature = -2.0}); });
   CHECK_THROWS_AS((void)nn::PoincareEmbedding::from_pretrained(table, -1.0), Error);
 }
 

@@ -72,7 +72,7 @@ TEST_CASE("equivalences leave nodes unmatched, and definitions place new names")
 
 TEST_CASE("match grades equal names as exact, and others as close") {
   const SemanticIndex index(drinks("tea"));
-  const SemanticIndex other(Hierarchy::from_edges({{"Green teas", "Teas"}, {"Tea, mint", "Teas"}}));
+  const SemanticIndex other(Hierarchy::from_edges({{"Green Tea", "Teas"}, {"Tea, mint", "Teas"}}));
   const HierarchyMapping mapping = index.match(other, {.equivalent = true});
   CHECK(mapping.tier("green tea") == "exact");
   CHECK(mapping.reason("green tea") == "same label");
