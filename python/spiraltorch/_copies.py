@@ -132,7 +132,8 @@ class _EndOfCopy:
 def _reduce_module(self: Module, protocol: int) -> Any:
     end = _EndOfCopy(self)
     reduced = object.__reduce_ex__(self, protocol)
-    if type(self).__setstate__ is not _set_module_state or not isinstance(reduced, tuple):
+    kind: Any = type(self)
+    if kind.__setstate__ is not _set_module_state or not isinstance(reduced, tuple):
         return reduced
     if len(reduced) < 3 or not isinstance(reduced[2], dict):
         return reduced
@@ -261,7 +262,7 @@ def _set_module_state(self: Module, state: dict[str, Any]) -> None:
         _core.Module.register_buffer(self, name, tensor)
     # Batch norms from before 0.15.0 have no count, which loading their statistics supplies.
     if isinstance(self, _BATCH_NORMS) and "num_batches_tracked" not in state["buffers"]:
-        self._move_buffers(self.running_mean)
+        self._move_buffers(self.running_mean)  # type: ignore[union-attr]
         self.load_state_dict({"running_mean": self.running_mean.clone()}, strict=False)
     for key, text in state["metadata"].items():
         _core.Module.set_metadata(self, key, text)

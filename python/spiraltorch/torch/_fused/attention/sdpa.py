@@ -95,7 +95,7 @@ def fused_sums(
     scale: float | None = None,
 ) -> Tensor:
     """PyTorch's attention of rows (batch, tokens, heads, columns) in their own type, with an
-    additive mask and with derivatives of every kind. Without a `scale`, the scores are not scaled."""
+    additive mask and with derivatives of every kind. The default `scale` is 1."""
     # A default of 1.0 would be a symbol in a dynamic graph, which `torch.cond` refuses.
     scale = 1.0 if scale is None else scale
     mask, is_blind = None if mask is None else cast(mask, q.dtype), None
