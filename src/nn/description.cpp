@@ -26,6 +26,7 @@ std::vector<std::pair<std::string, nn::ModulePtr>> ModuleParts::modules(const nn
 
 std::vector<std::string> ModuleParts::names(const nn::Module& module) {
   std::vector<std::string> out;
+  out.reserve(module.entries_.size() + module.buffers_.size());
   for (const auto& [name, part] : module.entries_) out.push_back(name);
   for (const auto& [name, buffer] : module.buffers_) out.push_back(name);
   return out;

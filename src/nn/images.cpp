@@ -260,6 +260,7 @@ Tensor Flatten::forward(const Tensor& input) {
   const std::int64_t pixels = image.height * image.width;
   if (pixels == 1 || image.channels == 1) return input;
   std::vector<std::int64_t> columns;
+  columns.reserve(static_cast<std::size_t>(image.size()));
   for (std::int64_t i = 0; i < image.size(); ++i) {
     columns.push_back(i % pixels * image.channels + i / pixels);
   }

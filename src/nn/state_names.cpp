@@ -176,7 +176,7 @@ std::optional<std::string> path_to(const std::vector<std::string>& inner, const 
   if (inner.empty()) return {};
   for (const std::string& name : outer) {
     if (name.size() <= inner.front().size() || !name.ends_with(inner.front())) continue;
-    const std::string path = name.substr(0, name.size() - inner.front().size());
+    std::string path = name.substr(0, name.size() - inner.front().size());
     const bool all = std::all_of(inner.begin(), inner.end(),
                                  [&](const std::string& n) { return outer.contains(path + n); });
     if (all) return path;
