@@ -30,6 +30,7 @@ def test_values_and_gradients_are_those_of_pytorch(case, relu):
     ours = layer_of(case)
     theirs = (TWINS.get(name) or getattr(torch.nn, name))(*arguments, **options)
     theirs.load_state_dict(state_to_torch(ours))
+    theirs.momentum = None  # a batch norm then averages its first batches, as ours does
     x, g = (torch.from_numpy(a).movedim(-1, 1).contiguous() for a in operands_of(ours))
     y = theirs(x.requires_grad_())
     y = y.relu() if relu else y
@@ -39,7 +40,10 @@ def test_values_and_gradients_are_those_of_pytorch(case, relu):
     gradients = {name: p.grad for name, p in theirs.named_parameters()}
     if theirs.state_dict():
         state_from_torch(ours, theirs.state_dict() | gradients)
-    expected = [as_rows(y), as_rows(x.grad), *(v.tolist() for v in ours.state_dict().values())]
+    state = ours.state_dict() | (
+        {"num_batches_tracked": st.ones(1, 1)} if name == "BatchNorm" else {}
+    )
+    expected = [as_rows(y), as_rows(x.grad), *(v.tolist() for v in state.values())]
     for found, wanted in zip(results(case, "cpu", relu), expected, strict=True):
         np.testing.assert_allclose(found, wanted, rtol=1e-4, atol=1e-4)
 
