@@ -5,6 +5,7 @@ import importlib.metadata
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import sysconfig
@@ -153,3 +154,11 @@ def test_examples_in_docstrings():
 def test_the_modules_parse_on_the_oldest_python(root):
     for path in (root / "python" / "spiraltorch").glob("*.py"):
         ast.parse(path.read_text(encoding="utf-8"), feature_version=(3, 10))
+
+
+@pytest.mark.skipif(not shutil.which("readelf"), reason="readelf is not installed")
+def test_the_package_needs_no_cpp_runtime_of_its_host():
+    folder = pathlib.Path(st._core.__file__).parent
+    for library in [st._core.__file__, *folder.glob("libspiraltorch_*.so")]:
+        needed = subprocess.check_output(["readelf", "--dynamic", library], text=True)
+        assert "libc.so" in needed and "libstdc++" not in needed and "libgcc" not in needed
