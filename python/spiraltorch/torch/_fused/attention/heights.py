@@ -43,7 +43,7 @@ def _mapped(x: Tensor, role: int, curvatures: Tensor | None, settings: _Settings
     scaled = root * (space * space).sum(-1, keepdim=True)
     if role == _MEAN:  # only dropout and rounding make the squared length less than 1
         length = (1 + root * rest[0]).square() - root * scaled
-        return cast(space * length.clamp_min(1).rsqrt(), x.dtype)
+        return cast(space * torch.where(length < 1, 1, length).rsqrt(), x.dtype)
 
     # The softmax ignores the first key's height. Without it, what the keys have in common neither
     # magnifies rounding errors, nor makes all scores so negative that cuDNN fails.
