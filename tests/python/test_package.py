@@ -158,7 +158,7 @@ def test_the_modules_parse_on_the_oldest_python(root):
 
 @pytest.mark.skipif(not shutil.which("readelf"), reason="readelf is not installed")
 def test_the_package_needs_no_cpp_runtime_of_its_host():
-    folder = pathlib.Path(st._core.__file__).parent
-    for library in [st._core.__file__, *folder.glob("libspiraltorch_*.so")]:
+    module = pathlib.Path(importlib.import_module("spiraltorch._core").__file__)
+    for library in [module, *module.parent.glob("libspiraltorch_*.so")]:
         needed = subprocess.check_output(["readelf", "--dynamic", library], text=True)
         assert "libc.so" in needed and "libstdc++" not in needed and "libgcc" not in needed

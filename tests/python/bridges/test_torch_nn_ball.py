@@ -329,6 +329,9 @@ def test_batch_norm_loads_the_native_state_and_trains_like_that_layer():
     layers = nn.PoincareFC(3, 3, manifold=ball), nn.PoincareBatchNorm(3, manifold=ball)
     twin = torch.nn.Sequential(*layers)
     twin.load_state_dict(state_to_torch(native))
+
+    # Statistics without a count move at the momentum, as PyTorch's always do.
+    native.load_state_dict({k: v for k, v in native.state_dict().items() if "tracked" not in k})
     for mode in "eval", "train", "eval":
         getattr(native, mode)(), getattr(twin, mode)()
         assert_close(twin(torch.from_dlpack(x)), torch.from_dlpack(native(x).detach()))

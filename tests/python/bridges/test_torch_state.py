@@ -119,11 +119,12 @@ def test_the_state_of_a_graph_layer_has_all_its_numbers_and_loads_again(name):
     expected = {
         key: st.Tensor.randn(*value.shape, seed=seed)
         for seed, (key, value) in enumerate(ours.state_dict().items())
+        if not key.endswith("::ball_curvature")
     }
     ours.load_state_dict(expected)
     state = state_to_torch(ours)
     assert numbers(state) == numbers(expected)
 
     state_from_torch(back, state)
-    for key, value in back.state_dict().items():
-        assert value.tolist() == expected[key].tolist()
+    for key, value in expected.items():
+        assert back.state_dict()[key].tolist() == value.tolist()

@@ -126,6 +126,7 @@ def test_incompatible_options_are_refused(sentence_encoder):
     single = PathClassifier()
     with pytest.raises(ValueError, match="multilabel=True"):
         single.fit(["a"], ["['b', 'c']"])
+    single.fit(["a"], ["b"])
     with pytest.raises(ValueError, match="predicts one label"):
         single.predict_labels(["a"])
 
