@@ -119,7 +119,7 @@ def test_the_state_of_a_graph_layer_has_all_its_numbers_and_loads_again(name):
     expected = {
         key: st.Tensor.randn(*value.shape, seed=seed)
         for seed, (key, value) in enumerate(ours.state_dict().items())
-        if not key.endswith("::ball_curvature")
+        if not key.endswith("ball_curvature")
     }
     ours.load_state_dict(expected)
     state = state_to_torch(ours)
