@@ -91,7 +91,7 @@ void set_manifold(Hypergrad& tape, const Manifold& manifold) {
 
 Parameter::Parameter(const Tensor& tensor, const Manifold& manifold, bool requires_grad)
     : Tensor(detail::in_space(own_copy(tensor, manifold), detail::record_of(manifold))) {
-  impl()->ndim = static_cast<std::uint8_t>(std::min(detail::stored_ndim(tensor), 2));
+  impl()->resize(tensor.sizes());
   impl()->sink = std::make_shared<State>(manifold);
   impl()->storage->is_of_parameter = true;
   requires_grad_(requires_grad);

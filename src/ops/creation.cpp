@@ -12,6 +12,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/tensor/detail.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -47,7 +48,39 @@ std::uint64_t distance_between(std::int64_t low, std::int64_t high) {
   return high > low ? static_cast<std::uint64_t>(high) - static_cast<std::uint64_t>(low) : 0;
 }
 
+// Calls make(rows, cols), unless there are no elements.
+template <class Make>
+Tensor with_sizes(std::string_view op, const Sizes& sizes, TensorOptions options, const Make& make) {
+  detail::check_sizes(op, sizes);
+  const auto [rows, cols] = sizes.matrix();
+  Tensor out = sizes.numel() > 0 ? make(rows, cols) : Tensor::empty(rows, cols, options.device);
+  out.impl()->resize(sizes);
+  out.requires_grad_(options.requires_grad);
+  return out;
+}
+
 }  // namespace
+
+Tensor zeros(const Sizes& sizes, TensorOptions options) { return full(sizes, 0.0, options); }
+Tensor ones(const Sizes& sizes, TensorOptions options) { return full(sizes, 1.0, options); }
+
+Tensor full(const Sizes& sizes, double value, TensorOptions options) {
+  return with_sizes("full", sizes, options, [&](std::int64_t rows, std::int64_t cols) {
+    return Tensor::full(rows, cols, value, options);
+  });
+}
+
+Tensor rand(const Sizes& sizes, std::optional<std::uint64_t> seed, TensorOptions options) {
+  return with_sizes("rand", sizes, options, [&](std::int64_t rows, std::int64_t cols) {
+    return Tensor::rand(rows, cols, seed, options);
+  });
+}
+
+Tensor randn(const Sizes& sizes, std::optional<std::uint64_t> seed, TensorOptions options) {
+  return with_sizes("randn", sizes, options, [&](std::int64_t rows, std::int64_t cols) {
+    return Tensor::randn(rows, cols, seed, options);
+  });
+}
 
 IndexTensor arange(std::int64_t start, std::int64_t stop, std::int64_t step, DeviceId device) {
   require(step != 0, Errc::invalid_value, "arange", "step: got 0, expected another number");

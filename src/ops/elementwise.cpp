@@ -4,27 +4,30 @@
 #include <limits>
 
 #include "base/checks.hpp"
+#include "ops/broadcast.hpp"
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
-#include "spiraltorch/tensor/layout.hpp"
 #include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::ops {
 namespace {
 
-// The operands are defined, and on one device.
+// The operands are defined, on one device, and have at most two axes.
 Tensor run_binary(OpId op, const Tensor& a, const Tensor& b) {
   const Shape shape = broadcast_shape(op_info(op).name, a.shape(), b.shape());
   Tensor out = run_new(op, shape, a.device(), {operand_of(a, shape), operand_of(b, shape)});
-  return detail::with_layout_of(detail::with_layout_of(std::move(out), b), a);
+  out.impl()->sizes = sizes_beside(shape, a, b);
+  return out;
 }
 
 Tensor run_unary(OpId op, const Tensor& x, std::initializer_list<double> scalars = {}) {
-  return detail::with_layout_of(run_like(op, x, scalars), x);
+  Tensor out = run_like(op, x, scalars);
+  out.impl()->sizes = x.sizes();
+  return out;
 }
 
 // y = op(x) with gradient f(context), where the context holds the saved x or y.
@@ -81,6 +84,7 @@ Tensor sum_to_shape(const Tensor& gradient, Shape shape) {
 }
 
 Tensor add(const Tensor& a, const Tensor& b) {
+  if (has_axes(a, b)) return broadcast("add", add, a, b);
   if (const auto gpu = detail::gpu_to_follow("add", {&a, &b})) {
     return add(a.to(*gpu), b.to(*gpu));
   }
@@ -95,6 +99,7 @@ Tensor add(const Tensor& a, const Tensor& b) {
 }
 
 Tensor sub(const Tensor& a, const Tensor& b) {
+  if (has_axes(a, b)) return broadcast("sub", sub, a, b);
   if (const auto gpu = detail::gpu_to_follow("sub", {&a, &b})) {
     return sub(a.to(*gpu), b.to(*gpu));
   }
@@ -110,6 +115,7 @@ Tensor sub(const Tensor& a, const Tensor& b) {
 
 // Each factor is needed for the other's gradient alone.
 Tensor mul(const Tensor& a, const Tensor& b) {
+  if (has_axes(a, b)) return broadcast("mul", mul, a, b);
   if (const auto gpu = detail::gpu_to_follow("mul", {&a, &b})) {
     return mul(a.to(*gpu), b.to(*gpu));
   }
@@ -128,6 +134,7 @@ Tensor mul(const Tensor& a, const Tensor& b) {
 }
 
 Tensor div(const Tensor& a, const Tensor& b) {
+  if (has_axes(a, b)) return broadcast("div", div, a, b);
   if (const auto gpu = detail::gpu_to_follow("div", {&a, &b})) {
     return div(a.to(*gpu), b.to(*gpu));
   }
@@ -145,7 +152,9 @@ Tensor div(const Tensor& a, const Tensor& b) {
 Tensor scale(const Tensor& x, double value) {
   detail::check_devices("mul", {&x});
   const Tensor factor = Tensor::full(1, 1, value, {.requires_grad = false, .device = x.device()});
-  return record(run_binary(OpId::mul, x, factor), "scale", {x}, {},
+  Tensor out = run_new(OpId::mul, x.shape(), x.device(), {operand_of(x), operand_of(factor, x.shape())});
+  out.impl()->sizes = x.sizes();
+  return record(std::move(out), "scale", {x}, {},
                 [value](const BackwardContext& c) { return Gradients{scale(c.gradient, value)}; });
 }
 
@@ -166,7 +175,7 @@ Tensor pow(const Tensor& x, const Tensor& exponent) {
   const Tensor value = pow(x, exponent.item());
   if (!is_recorded({&exponent})) return value;
   const Tensor base = x.detach();
-  const Tensor zero = zeros({1, 1}, x.device());
+  const Tensor zero = detail::beside(x, 0.0);
   const Tensor slope = where(equal(base, zero), zero, mul(value.detach(), log(base)));
   return record(value.detach().clone(), "pow", {value, exponent}, {slope},
                 [](const BackwardContext& c) {
@@ -244,6 +253,7 @@ Tensor clamp(const Tensor& x, std::optional<double> min, std::optional<double> m
 }
 
 Tensor hypot(const Tensor& a, const Tensor& b) {
+  if (has_axes(a, b)) return broadcast("hypot", hypot, a, b);
   require(!is_recorded({&a, &b}), Errc::unsupported, "hypot",
           "operands: got a tracked tensor, expected constants: not differentiable");
   if (const auto gpu = detail::gpu_to_follow("hypot", {&a, &b})) {
@@ -253,6 +263,7 @@ Tensor hypot(const Tensor& a, const Tensor& b) {
 }
 
 Tensor atan2(const Tensor& a, const Tensor& b) {
+  if (has_axes(a, b)) return broadcast("atan2", atan2, a, b);
   if (const auto gpu = detail::gpu_to_follow("atan2", {&a, &b})) {
     return atan2(a.to(*gpu), b.to(*gpu));
   }
@@ -324,8 +335,14 @@ Tensor leaky_relu(const Tensor& x, double negative_slope) {
       });
 }
 
-Tensor maximum(const Tensor& a, const Tensor& b) { return extremum(OpId::maximum, a, b); }
-Tensor minimum(const Tensor& a, const Tensor& b) { return extremum(OpId::minimum, a, b); }
+Tensor maximum(const Tensor& a, const Tensor& b) {
+  return has_axes(a, b) ? broadcast("maximum", maximum, a, b) : extremum(OpId::maximum, a, b);
+}
+
+Tensor minimum(const Tensor& a, const Tensor& b) {
+  return has_axes(a, b) ? broadcast("minimum", minimum, a, b) : extremum(OpId::minimum, a, b);
+}
+
 
 Tensor floor(const Tensor& x) { return step_function(OpId::floor, x); }
 Tensor ceil(const Tensor& x) { return step_function(OpId::ceil, x); }

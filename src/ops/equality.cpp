@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "ops/broadcast.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/compare.hpp"
@@ -25,6 +26,17 @@ const char* sign_of(bool is_equal) { return is_equal ? "==" : "!="; }
 
 Shape shape_of(const Comparable& x) {
   return std::visit([](const auto& matrix) { return matrix.shape(); }, x);
+}
+
+Sizes sizes_of_any(const Comparable& x) {
+  const auto sizes = [](const auto& own) {
+    if constexpr (requires { own.sizes(); }) {
+      return own.sizes();
+    } else {
+      return Sizes(own.shape());
+    }
+  };
+  return std::visit(sizes, x);
 }
 
 bool broadcasts_to(Shape from, Shape to) {
@@ -143,21 +155,7 @@ std::optional<Mask> compare_if_on_gpu(const Comparable& a, const Comparable& b, 
   return (is_equal ? ops::equal : ops::not_equal)(there(*left), there(*right));
 }
 
-}  // namespace
-
-Comparable comparable_number(std::int64_t value) {
-  return IndexTensor::from_values(1, 1, {value}, ElementType::i64, {});
-}
-
-Comparable comparable_number(double value) {
-  return Tensor(1, 1, std::span<const double>(&value, 1), kOnHost);
-}
-
-Comparable comparable_number(std::complex<double> value) {
-  return ComplexTensor::adopt(Tensor(1, 2, {value.real(), value.imag()}, kOnHost));
-}
-
-Mask compare_elements(const Comparable& a, const Comparable& b, bool is_equal) {
+Mask compare_matrices(const Comparable& a, const Comparable& b, bool is_equal) {
   check_shapes(shape_of(a), shape_of(b), is_equal);
   if (std::optional<Mask> found = compare_if_on_gpu(a, b, is_equal)) return *std::move(found);
   const auto compare = [is_equal](const auto& whole, const auto& part) {
@@ -166,6 +164,53 @@ Mask compare_elements(const Comparable& a, const Comparable& b, bool is_equal) {
   };
   return broadcasts_to(shape_of(a), shape_of(b)) ? std::visit(compare, b, a)
                                                  : std::visit(compare, a, b);
+}
+
+Comparable as_matrix(const Comparable& x, const ops::Broadcast& plan) {
+  const auto matrix = [&plan](const auto& own) -> Comparable {
+    if constexpr (requires { own.sizes(); }) {
+      return plan.matrix(own);
+    } else {
+      if (own.size() > 1 && plan.sizes().ndim() > 2) refuse_axes("==", plan.sizes());
+      return own;
+    }
+  };
+  return std::visit(matrix, x);
+}
+
+}  // namespace
+
+Comparable comparable_number(std::int64_t value) {
+  return with_ndim(IndexTensor::from_values(1, 1, {value}, ElementType::i64, {}), 0);
+}
+
+Comparable comparable_number(double value) {
+  return with_ndim(Tensor(1, 1, std::span<const double>(&value, 1), kOnHost), 0);
+}
+
+Comparable comparable_number(std::complex<double> value) {
+  return ComplexTensor::adopt(Tensor(1, 2, {value.real(), value.imag()}, kOnHost));
+}
+
+Mask compare_elements(const Comparable& a, const Comparable& b, bool is_equal) {
+  const Sizes left = sizes_of_any(a), right = sizes_of_any(b);
+  if (ops::has_axes(left, right)) return compare_broadcasting(a, b, is_equal);
+  Mask found = compare_matrices(a, b, is_equal);
+  const Sizes sizes = ops::sizes_beside(found.shape(), left, right);
+  return relabelled(std::move(found), sizes);
+}
+
+Mask compare_broadcasting(const Comparable& a, const Comparable& b, bool is_equal) {
+  const ops::Broadcast plan(sign_of(is_equal), {sizes_of_any(a), sizes_of_any(b)});
+  Comparable left = as_matrix(a, plan), right = as_matrix(b, plan);
+
+  // One operand must have the result's shape.
+  const Shape all = broadcast_shape(sign_of(is_equal), shape_of(left), shape_of(right));
+  const auto expand = [&](auto& x) {
+    if constexpr (requires { x.sizes(); }) x = ops::expand(x, Sizes(all));
+  };
+  if (shape_of(left) != all && shape_of(right) != all) std::visit(expand, left);
+  return relabelled(compare_matrices(left, right, is_equal), plan.sizes());
 }
 
 }  // namespace spiraltorch::detail

@@ -37,6 +37,7 @@ Tensor gathered(const Tensor& x, const IndexTensor& rows) {
 }  // namespace
 
 Tensor index_select(const Tensor& x, const IndexTensor& rows) {
+  detail::check_matrices("index_select", x, rows);
   check_rows("index_select", rows);
   if (const auto gpu = detail::gpu_to_follow("index_select", {x.device(), rows.device()})) {
     return index_select(x.to(*gpu), rows.to(*gpu));
@@ -53,6 +54,7 @@ Tensor index_select(const Tensor& x, const IndexTensor& rows) {
 
 Tensor index_add(const Tensor& x, const IndexTensor& rows, const Tensor& source) {
   detail::check_devices("index_add", {&x, &source});
+  detail::check_matrices("index_add", x, rows, source);
   check_rows("index_add", rows);
   if (const auto gpu =
           detail::gpu_to_follow("index_add", {x.device(), rows.device(), source.device()})) {

@@ -15,6 +15,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/matrix.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/deferred_checks.hpp"
 
 namespace spiraltorch {
@@ -49,17 +50,6 @@ IndexTensor copied_integers(const ArrayView& array) {
   return *std::move(out);
 }
 
-// Copies the elements of x at first + i·row_step + j·col_step.
-IndexTensor strided_copy(const IndexTensor& x, Shape shape, std::int64_t first,
-                         std::int64_t row_step, std::int64_t col_step) {
-  IndexTensor out = IndexTensor::empty(shape.rows, shape.cols, x.type(), x.device());
-  if (out.size() == 0) return out;
-  const KernelOperand in{x.buffer().get(), shape.rows, shape.cols, row_step, col_step, x.type()};
-  ops::run(OpId::convert, {in}, out.operand(), ConvertCall{.first = first});
-  detail::set_known_range(out, detail::known_range(x));
-  return out;
-}
-
 // Converts on a GPU, or returns nullopt if an element does not fit. One read both checks the
 // elements and finds the bounds that the indices' next use needs.
 std::optional<IndexTensor> integers_on_gpu(const Tensor& x) {
@@ -89,7 +79,7 @@ KernelOperand as_words(const IndexTensor& x) {
 }  // namespace
 
 IndexTensor detail::flattened(const IndexTensor& x) {
-  return strided_copy(x, {1, x.size()}, 0, 0, 1);
+  return selected(x, Region::of({1, x.size()}));
 }
 
 IndexTensor detail::flat_positions(const IndexTensor& index, const FlatPositionsCall& steps,
@@ -147,7 +137,7 @@ IndexTensor detail::integers_of(std::string_view op, const Tensor& x, DeviceId d
 }
 
 IndexTensor ops::to_indices(const Tensor& x) {
-  return detail::integers_of("IndexTensor", x, x.device());
+  return detail::relabelled(detail::integers_of("IndexTensor", x, x.device()), x.sizes());
 }
 
 IndexTensor ops::to_indices(const ArrayView& array, DeviceId device) {
@@ -170,11 +160,12 @@ Tensor ops::to_tensor(const IndexTensor& x) {
          text("index: got ", high > kExactIntegers ? high : low,
               ", expected at most 2^24, beyond which float32 skips integers"));
   }
-  if (x.size() == 0) return Tensor::empty(x.rows(), x.cols(), x.device());
-  return run_new(OpId::convert, x.shape(), x.device(), {x.operand()});
+  if (x.size() == 0) return detail::empty_tensor(x.sizes(), x.device());
+  return detail::relabelled(run_new(OpId::convert, x.shape(), x.device(), {x.operand()}), x.sizes());
 }
 
 IndexTensor ops::select_index_rows(const IndexTensor& x, const IndexTensor& rows) {
+  detail::check_matrices("index", x, rows);
   if (rows.rows() > 1 && rows.cols() > 1) {
     fail(Errc::shape_mismatch, "index",
          text("rows: got shape ", to_text(rows.shape()), ", expected one row or column"));
@@ -193,12 +184,7 @@ IndexTensor ops::select_index_rows(const IndexTensor& x, const IndexTensor& rows
 }
 
 IndexTensor ops::slice_indices(const IndexTensor& x, Slice rows, Slice cols) {
-  const Range down = resolve("slice", rows, x.rows());
-  const Range across = resolve("slice", cols, x.cols());
-  // The step of a single row or column may be too large to multiply.
-  return strided_copy(x, {down.length, across.length}, down.start * x.cols() + across.start,
-                      down.length > 1 ? down.step * x.cols() : 0,
-                      across.length > 1 ? across.step : 0);
+  return detail::selected(x, block_of("slice", x.sizes(), rows, cols));
 }
 
 IndexTensor IndexTensor::slice(Slice rows, Slice cols) const {
@@ -206,7 +192,8 @@ IndexTensor IndexTensor::slice(Slice rows, Slice cols) const {
 }
 
 IndexTensor IndexTensor::transpose() const {
-  return strided_copy(*this, {cols(), rows()}, 0, 1, cols());
+  detail::check_matrices("transpose", *this);
+  return detail::selected(*this, {{cols(), rows()}, {1, cols()}});
 }
 
 IndexTensor IndexTensor::row(std::int64_t i) const {

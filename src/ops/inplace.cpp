@@ -1,11 +1,14 @@
 #include <cstdint>
 
 #include "base/element_index.hpp"
+#include "ops/broadcast.hpp"
 #include "ops/launch.hpp"
 #include "ops/range.hpp"
+#include "ops/selection.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/runtime/placeholder.hpp"
@@ -42,14 +45,9 @@ Tensor apart_from(const Tensor& target, const Tensor& x) {
   return overlaps(target, x) ? x.detach().clone() : x;
 }
 
-void check_repeats_to(std::string_view op, Shape value, Shape target) {
-  if ((value.rows == target.rows || value.rows == 1) &&
-      (value.cols == target.cols || value.cols == 1)) {
-    return;
-  }
-  fail(Errc::shape_mismatch, op,
-       text("value: got ", to_text(value), ", expected one that repeats to ", to_text(target),
-            value == Shape{target.cols, target.rows} ? ": transpose it, as in v.T" : ""));
+// A chain of assignments passes one buffer on, and each clears its elements.
+Tensor own_gradient(const BackwardContext& c) {
+  return detail::is_exclusive(c.gradient) ? c.gradient : c.gradient.clone();
 }
 
 // Precedes a write of all elements, whose source must have values.
@@ -63,8 +61,10 @@ void give_memory(const Tensor& target) {
 // an error is involved. Returns whether it did.
 bool changes_directly(OpId op, const Tensor& target, const Tensor& other) {
   const std::string_view name = op_info(op).name;
+  const bool is_by_rows = other.rows() == 1 || other.sizes() == target.sizes();
   if (target.size() == 0 || other.size() == 0 || target.device() != other.device() ||
       is_recorded({&target}) || has_history(target, &other) ||
+      (ops::has_axes(target, other) && !is_by_rows) ||
       broadcast_shape(name, target.shape(), other.shape()) != target.shape()) {
     return false;
   }
@@ -80,7 +80,7 @@ bool changes_directly(OpId op, const Tensor& target, const Tensor& other) {
 
 Tensor ops::placeholder(Shape shape, DeviceId device) {
   const auto impl = std::make_shared<detail::TensorImpl>();
-  impl->shape = shape;
+  impl->resize(Sizes(shape));
   impl->storage = std::make_shared<detail::Storage>();
   impl->storage->buffer =
       detail::placeholder_buffer(device, static_cast<std::size_t>(shape.size()) * sizeof(float));
@@ -101,7 +101,7 @@ void Tensor::add_scaled_inplace(const Tensor& o, double scale) {
     return add_scaled_inplace(o.to(device()), scale);
   }
   check_change("add_scaled_inplace", *this, Extent::part);
-  check_same_shape("add_scaled_inplace", "other", o.shape(), shape());
+  detail::check_same_sizes("add_scaled_inplace", "other", o.sizes(), sizes());
   const bool same = buffer()->native() == o.buffer()->native();  // element by element, then
   const Tensor source = same ? o : apart_from(*this, o);
   const KernelOperand self = operand_of(*this);
@@ -148,7 +148,7 @@ Tensor& Tensor::copy_(const Tensor& o) {
     return copy_(o.to(device()));
   }
   check_change("copy_", *this, Extent::whole);
-  check_same_shape("copy_", "other", o.shape(), shape());
+  detail::check_same_sizes("copy_", "other", o.sizes(), sizes());
   detail::check_has_values("copy_", *o.buffer());
   const Tensor source = apart_from(*this, o);
   const bool recorded = has_history(*this, &o);
@@ -172,6 +172,7 @@ Tensor& Tensor::fill_(double value) {
 }
 
 void Tensor::set_element(std::int64_t i, std::int64_t j, double value) {
+  detail::check_matrices("set", *this);
   const auto [r, c] = element_index("set", shape(), i, j);
   if (!device().is_cpu() || requires_grad() || has_history(*this, nullptr)) {
     set(Slice{r, r + 1}, Slice{c, c + 1}, value);
@@ -190,35 +191,65 @@ void Tensor::set(Slice rows, Slice cols, std::initializer_list<detail::Number> r
 }
 
 void Tensor::assign(Slice rows, Slice cols, const Tensor& value) {
-  if (detail::gpu_to_follow("assign", {this, &value})) {
-    return assign(rows, cols, value.to(device()));
+  ops::assign_region(*this, ops::block_of("assign", sizes(), rows, cols), value);
+}
+
+void ops::assign_region(Tensor& x, const detail::Region& region, const Tensor& value) {
+  if (detail::gpu_to_follow("assign", {&x, &value})) {
+    return assign_region(x, region, value.to(x.device()));
   }
-  const ops::Range r = ops::resolve("assign", rows, this->rows());
-  const ops::Range k = ops::resolve("assign", cols, this->cols());
-  const bool whole = r.length == this->rows() && k.length == this->cols();
-  check_change("assign", *this, whole ? Extent::whole : Extent::part);
-  check_repeats_to("assign", value.shape(), {r.length, k.length});
-  if (r.length == 0 || k.length == 0) return;
+  const bool whole = region.sizes.numel() == x.size();
+  check_change("assign", x, whole ? Extent::whole : Extent::part);
+  const detail::Region repeated = repeated_value(value.sizes(), region.sizes);
+  if (region.sizes.numel() == 0) return;
   detail::check_has_values("assign", *value.buffer());
-  const bool recorded = has_history(*this, &value);
+  const bool recorded = has_history(x, &value);
   const NoInterrupt all;
-  if (whole) give_memory(*this);
-  ops::put(apart_from(*this, value), *this, r, k);
+  if (whole) give_memory(x);
+  detail::copy_region(apart_from(x, value), repeated, x, region);
   if (!recorded) return;
-  const auto by_value = [r, k, part = value.shape()](const Tensor& gradient) {
-    return ops::sum_to_shape(ops::select(gradient, r, k), part);
+
+  const auto by_value = [region, sizes = value.sizes()](const Tensor& gradient) {
+    return sum_to_sizes(detail::copy_of_region(gradient, region), sizes);
   };
   if (whole) {
-    record_change(*this, "assign", {value},
+    record_change(x, "assign", {value},
                   [by_value](const BackwardContext& c) { return Gradients{by_value(c.gradient)}; });
     return;
   }
-  record_change(*this, "assign", {*this, value}, [r, k, by_value](const BackwardContext& c) {
+  record_change(x, "assign", {x, value}, [region, by_value](const BackwardContext& c) {
     Gradients out(2);
     if (c.needed[1]) out[1] = by_value(c.gradient);
-    if (c.needed[0]) {  // a chain of assignments passes one buffer on, and each clears its block
-      out[0] = detail::is_exclusive(c.gradient) ? c.gradient : c.gradient.clone();
-      ops::put(ops::zeros({1, 1}, c.gradient.device()), *out[0], r, k);
+    if (c.needed[0]) {
+      out[0] = own_gradient(c);
+      const Tensor zero = detail::beside(c.gradient, 0.0);
+      detail::copy_region(zero, detail::Region().expanded(region.sizes), *out[0], region);
+    }
+    return out;
+  });
+}
+
+void ops::assign_rows(Tensor& x, const IndexTensor& rows, const Tensor& value) {
+  check_change("assign", x, Extent::part);
+  if (value.size() == 0) return;
+  const Shape table{x.size() / value.cols(), value.cols()};
+  const auto put = [rows, table](const Tensor& source, const Tensor& to) {
+    run(OpId::put_rows, {operand_of(source), rows.operand()}, operand(*to.buffer(), table));
+  };
+  const bool recorded = has_history(x, &value);
+  const NoInterrupt all;
+  put(value, x);
+  if (!recorded) return;
+
+  record_change(x, "assign", {x, value}, [=, part = value.shape()](const BackwardContext& c) {
+    Gradients out(2);
+    if (c.needed[1]) {
+      out[1] = run_new(OpId::gather_rows, part, c.gradient.device(),
+                       {operand(*c.gradient.buffer(), table), rows.operand()});
+    }
+    if (c.needed[0]) {
+      out[0] = own_gradient(c);
+      put(zeros(part, c.gradient.device()), *out[0]);
     }
     return out;
   });
@@ -245,7 +276,7 @@ Tensor& Tensor::operator/=(const Tensor& o) {
 }
 
 Tensor& Tensor::operator+=(double value) {
-  return *this += full(1, 1, value, {.requires_grad = false, .device = device()});
+  return *this += detail::beside(*this, value);
 }
 
 Tensor& Tensor::operator-=(double value) { return *this += -value; }
@@ -253,7 +284,7 @@ Tensor& Tensor::operator-=(double value) { return *this += -value; }
 Tensor& Tensor::operator*=(double value) { return copy_(scale(value)); }
 
 Tensor& Tensor::operator/=(double value) {
-  return *this /= full(1, 1, value, {.requires_grad = false, .device = device()});
+  return *this /= detail::beside(*this, value);
 }
 
 }  // namespace spiraltorch

@@ -5,11 +5,11 @@
 #include <numeric>
 
 #include "ops/launch.hpp"
-#include "ops/range.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/ops/gather.hpp"
+#include "spiraltorch/tensor/region.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
 namespace spiraltorch::detail {
@@ -32,7 +32,7 @@ void check_room(std::int64_t sequences, std::int64_t capacity) {
 // Returns a view of the same elements with a different number of rows.
 Tensor with_rows(std::int64_t rows, const Tensor& x) {
   Tensor out = x.detach();
-  out.impl()->shape = {rows, x.size() / rows};
+  out.impl()->resize({rows, x.size() / rows});
   return out;
 }
 
@@ -49,7 +49,8 @@ Tensor copied_on_gpu(const Tensor& kv, std::int64_t count, std::span<const std::
                                        ElementType::i32, kv.device()));
   }
   Tensor out = Tensor::empty(chosen * capacity, kv.cols(), kv.device());
-  ops::put(rows, with_rows(chosen, out), {0, 1, chosen}, {0, 1, rows.cols()});
+  copy_region(rows, Region::of(rows.sizes()), out,
+              Region::of({chosen, out.size() / chosen}).narrowed(1, 0, rows.cols()));
   return out;
 }
 

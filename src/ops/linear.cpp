@@ -85,9 +85,11 @@ spiraltorch::Tensor spiraltorch::detail::linear_columns(const Tensor& x, const T
     const std::vector saved{c.saved[0], c.saved[1].slice({}, columns)};
     return ops::gradients({c.gradient, saved, c.needed}, false);
   };
-  std::vector<std::optional<GradientPlace>> places{
-      std::nullopt, SliceAssignCall{.rows = w.rows(), .col0 = first, .cols = count}};
-  if (b != nullptr) places.emplace_back(SliceAssignCall{.rows = 1, .col0 = first, .cols = count});
+  const auto columns_of = [=](const Tensor& all) {
+    return Region::of(Sizes(all.shape())).narrowed(1, first, count);
+  };
+  std::vector<std::optional<GradientPlace>> places{std::nullopt, columns_of(w)};
+  if (b != nullptr) places.emplace_back(columns_of(*b));
   return record_parts(ops::product_of(x, w, b, count, {.first_col = first}), "linear",
                       ops::inputs_of(x, w, b), std::move(places), {x, w}, backward);
 }

@@ -1,4 +1,5 @@
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/ops/reduce.hpp"
@@ -7,13 +8,6 @@
 
 // Tensor's methods and operators: the same functions under the names users expect.
 namespace spiraltorch {
-namespace {
-
-Tensor constant_like(const Tensor& x, double value) {
-  return Tensor::full(1, 1, value, {.requires_grad = false, .device = x.device()});
-}
-
-}  // namespace
 
 Tensor Tensor::cat_rows(List<Tensor> parts) { return ops::cat(parts, Axis::rows); }
 Tensor Tensor::cat_cols(List<Tensor> parts) { return ops::cat(parts, Axis::cols); }
@@ -27,6 +21,7 @@ const Tensor Tensor::transpose() const { return ops::transpose(*this); }
 const Tensor Tensor::reshape(std::int64_t r, std::int64_t c) const {
   return ops::reshape(*this, r, c);
 }
+const Tensor Tensor::reshape(const Sizes& sizes) const { return ops::reshape(*this, sizes); }
 const Tensor Tensor::slice(Slice r, Slice c) const { return ops::slice(*this, r, c); }
 const Tensor Tensor::row(std::int64_t i) const {
   return ops::slice(*this, ops::index_slice("row", "row", i, rows()), Slice{});
@@ -86,14 +81,14 @@ Tensor operator+(const Tensor& a, const Tensor& b) { return ops::add(a, b); }
 Tensor operator-(const Tensor& a, const Tensor& b) { return ops::sub(a, b); }
 Tensor operator*(const Tensor& a, const Tensor& b) { return ops::mul(a, b); }
 Tensor operator/(const Tensor& a, const Tensor& b) { return ops::div(a, b); }
-Tensor operator+(const Tensor& a, double b) { return ops::add(a, constant_like(a, b)); }
-Tensor operator-(const Tensor& a, double b) { return ops::sub(a, constant_like(a, b)); }
+Tensor operator+(const Tensor& a, double b) { return ops::add(a, detail::beside(a, b)); }
+Tensor operator-(const Tensor& a, double b) { return ops::sub(a, detail::beside(a, b)); }
 Tensor operator*(const Tensor& a, double b) { return ops::scale(a, b); }
-Tensor operator/(const Tensor& a, double b) { return ops::div(a, constant_like(a, b)); }
-Tensor operator+(double a, const Tensor& b) { return ops::add(constant_like(b, a), b); }
-Tensor operator-(double a, const Tensor& b) { return ops::sub(constant_like(b, a), b); }
+Tensor operator/(const Tensor& a, double b) { return ops::div(a, detail::beside(a, b)); }
+Tensor operator+(double a, const Tensor& b) { return ops::add(detail::beside(b, a), b); }
+Tensor operator-(double a, const Tensor& b) { return ops::sub(detail::beside(b, a), b); }
 Tensor operator*(double a, const Tensor& b) { return ops::scale(b, a); }
-Tensor operator/(double a, const Tensor& b) { return ops::div(constant_like(b, a), b); }
+Tensor operator/(double a, const Tensor& b) { return ops::div(detail::beside(b, a), b); }
 Tensor operator-(const Tensor& a) { return ops::neg(a); }
 
 }  // namespace spiraltorch

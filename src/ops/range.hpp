@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "spiraltorch/tensor/region.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch::ops {
@@ -17,13 +18,8 @@ struct Range {
 /// Python's slice rules; a step of 0 is `invalid_value`.
 [[nodiscard]] Range resolve(std::string_view op, const Slice& slice, std::int64_t length);
 
-/// The elements where both ranges meet, not recorded.
-[[nodiscard]] Tensor select(const Tensor& x, const Range& rows, const Range& cols);
-
-/// Writes x, whose sides of length 1 repeat, there.
-void put(const Tensor& x, const Tensor& to, const Range& rows, const Range& cols);
-
-/// Returns the shape of `size` elements with these sides, of which one may be -1.
-[[nodiscard]] Shape inferred_shape(std::int64_t size, Shape sides);
+/// The elements of a matrix where two slices meet.
+[[nodiscard]] detail::Region block_of(std::string_view op, const Sizes& sizes, Slice rows,
+                                      Slice cols);
 
 }  // namespace spiraltorch::ops

@@ -114,6 +114,12 @@ RankResult execute(std::string_view op, SharedPlan plan, const Tensor& x, bool s
 
 RankResult select(std::string_view op, RankKind kind, const Tensor& tensor, std::int64_t k,
                   const RankOptions& options) {
+  if (tensor.ndim() != 2 || options.axis != -1) {
+    RankOptions of_rows = options;
+    of_rows.axis = -1;
+    return detail::rank_along(tensor, options.axis,
+                              [&](const Tensor& rows) { return select(op, kind, rows, k, of_rows); });
+  }
   check_k(op, tensor, k);
   if (options.plan != nullptr && !options.device && follows_plan(**options.plan, tensor)) {
     return select(op, kind, tensor.to((*options.plan)->device), k, options);
@@ -156,6 +162,9 @@ RankResult bottomk(const Tensor& x, std::int64_t k, const RankOptions& options) 
 
 RankResult rank(const SharedPlan& plan, const Tensor& x, bool sorted, NanPolicy nan) {
   require(plan != nullptr, Errc::invalid_value, "rank", "plan must be a plan, not null");
+  if (x.ndim() != 2) {
+    return detail::rank_along(x, -1, [&](const Tensor& rows) { return rank(plan, rows, sorted, nan); });
+  }
   const RankPlanFields& p = **plan;
   if (follows_plan(p, x)) return rank(plan, x.to(p.device), sorted, nan);
   check_device("rank", p, x, ranking::caps_of(x.device()));

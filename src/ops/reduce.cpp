@@ -5,6 +5,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/region.hpp"
 #include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::ops {
@@ -16,15 +17,14 @@ Shape reduced_shape(Shape shape, Axis axis) {
 }
 
 Tensor run_reduce(OpId op, const Tensor& x, Axis axis, std::initializer_list<double> scalars = {}) {
+  if (axis != Axis::all) detail::check_matrices(op_info(op).name, x);
   return run_new(op, reduced_shape(x.shape(), axis), x.device(), {operand_of(x)}, scalars,
                  {static_cast<std::int64_t>(axis)});
 }
 
 // A reduced gradient repeated to the shape before the reduction.
 Tensor spread(const Tensor& gradient, Shape shape) {
-  const Tensor zero = zeros({1, 1}, gradient.device());
-  return run_new(OpId::add, shape, gradient.device(),
-                 {operand_of(zero, shape), operand_of(gradient, shape)});
+  return detail::copy_of_region(gradient, detail::Region::of(gradient.sizes()).expanded(Sizes(shape)));
 }
 
 Tensor extremum(OpId op, const Tensor& x, Axis axis) {
@@ -54,6 +54,7 @@ Tensor shared_extremum(const char* name, OpId op, const Tensor& x, Axis axis) {
 
 Tensor row_softmax(OpId op, OpId gradient_op, const Tensor& x) {
   Tensor out = run_like(op, x);
+  out.impl()->resize(x.sizes());
   if (!is_recorded({&x})) return out;
   return record(out, op_info(op).name, {x}, {out}, [gradient_op](const BackwardContext& c) {
     return Gradients{run_like(gradient_op, c.saved[0], c.gradient)};
@@ -118,6 +119,7 @@ Tensor log_softmax(const Tensor& x) {
 }
 
 Tensor weighted_sum(const Tensor& x, List<double> weights) {
+  detail::check_matrices("weighted_sum", x);
   if (!std::cmp_equal(weights.size(), x.rows())) {
     fail(Errc::length_mismatch, "weighted_sum",
          text("weights: got ", weights.size(), ", expected ", x.rows()));
@@ -139,7 +141,7 @@ bool allclose(const Tensor& a, const Tensor& b, double rtol, double atol, bool e
   if (const auto gpu = detail::gpu_to_follow("allclose", {&a, &b})) {
     return allclose(a.to(*gpu), b.to(*gpu), rtol, atol, equal_nan);
   }
-  check_same_shape("allclose", "other", b.shape(), a.shape());
+  detail::check_same_sizes("allclose", "other", b.sizes(), a.sizes());
   return read_scalar<std::int32_t>(OpId::all_close, {operand_of(a), operand_of(b)},
                                    ElementType::i32, a.device(), {rtol, atol},
                                    {equal_nan ? 1 : 0}) != 0;

@@ -54,6 +54,7 @@ Tensor running_sums(const Tensor& x, bool reversed) {
 }
 
 void check_choices(std::string_view op, const Tensor& x) {
+  detail::check_matrices(op, x);
   if (x.size() == 0 || x.cols() > std::numeric_limits<std::int32_t>::max()) {
     fail(
         Errc::invalid_shape, op,
@@ -108,6 +109,7 @@ void check_sampling_weights(std::string_view op, const Tensor& weights) {
 
 Tensor cumsum(const Tensor& x, Axis axis) {
   check_one_axis("cumsum", axis);
+  detail::check_matrices("cumsum", x);
   if (axis == Axis::rows) {
     return transpose(cumsum(transpose(x), Axis::cols));
   }
@@ -117,6 +119,7 @@ Tensor cumsum(const Tensor& x, Axis axis) {
 
 Tensor gather(const Tensor& x, Axis axis, const IndexTensor& index) {
   check_one_axis("gather", axis);
+  detail::check_matrices("gather", x, index);
   const IndexTensor positions = gathered_positions(x, axis, index);
   Tensor out = Tensor::empty(index.rows(), index.cols(), x.device());
   run(OpId::gather_rows, {as_column(x), positions.operand()}, as_column(out));

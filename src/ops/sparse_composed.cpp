@@ -47,7 +47,7 @@ Tensor row_totals(const SparsePattern& a, const Tensor& entries) {
 // Returns a view of the same memory with a different number of columns.
 Tensor with_columns(const Tensor& x, std::int64_t cols) {
   Tensor same = x.detach();
-  same.impl()->shape = {x.size() / cols, cols};
+  same.impl()->resize({x.size() / cols, cols});
   return same;
 }
 

@@ -14,6 +14,7 @@ namespace spiraltorch::ops {
 namespace {
 
 IndexTensor extreme(const char* op, const Tensor& x, Axis axis, bool is_least) {
+  if (axis != Axis::all) detail::check_matrices(op, x);
   const bool down = axis == Axis::rows;
   const std::int64_t count = axis == Axis::all ? x.size() : down ? x.rows() : x.cols();
   if (count == 0) {

@@ -47,7 +47,7 @@ bool is_sum(OpId op) {
 }  // namespace
 
 void settle_empty(OpId op, const KernelArgs& args) {
-  if (op == OpId::slice_assign) return;  // nothing to write
+  if (op == OpId::strided_copy) return;  // nothing to write
   for (const KernelOperand& out : args.out) {
     if (out.size() == 0) continue;
     if (op == OpId::all_close) {

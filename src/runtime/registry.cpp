@@ -57,7 +57,7 @@ bool flushes_gradients(OpId op) {
     case OpId::dropout:
     case OpId::add_scaled:
     case OpId::sum:
-    case OpId::slice_assign:
+    case OpId::strided_copy:
     case OpId::scatter_add_rows:
     case OpId::tanh_grad:
     case OpId::sigmoid_grad:

@@ -16,6 +16,7 @@
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/dimensions.hpp"
 #include "spiraltorch/tensor/joint_backward.hpp"
+#include "spiraltorch/tensor/origins.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/early_gradients.hpp"
 #include "tensor/gradient_parts.hpp"
@@ -176,15 +177,19 @@ void accept_gradient(const GraphNode& node, std::vector<std::optional<Tensor>>& 
   const GraphEdge& edge = node.edges[i];
   std::optional<Tensor>& part = parts[i];
   const bool has_place = !node.places.empty() && node.places[i];  // only the library's own do
-  if (!part || has_place || (part->shape() == edge.shape && part->device() == edge.device)) return;
-  const std::string what = text("gradient that backward returned for tensor input ", i);
-  check_same_shape(node.op, what, part->shape(), edge.shape);
-  part = detail::brought_to(node.op, edge.device, *part);
+  if (!part || has_place) return;
+  if (part->shape() != edge.shape || part->device() != edge.device) {
+    const std::string what = text("gradient that backward returned for tensor input ", i);
+    check_same_shape(node.op, what, part->shape(), edge.shape);
+    part = detail::brought_to(node.op, edge.device, *part);
+  }
+  part = detail::with_ndim(*std::move(part), 2);
 }
 
 Tensor gradient_of_result(const GraphNode& node, GradientSum& found) {
-  if (!node.computed_shape) return found.take_dense();
-  return detail::relabelled(found.take_dense(), *node.computed_shape, 2);
+  Tensor gradient = found.take_dense();
+  const Sizes computed(node.computed_shape.value_or(gradient.shape()));
+  return detail::relabelled(std::move(gradient), computed);
 }
 
 // Gradients found by one backward pass, added to the leaves only when all of it succeeded.
@@ -429,6 +434,7 @@ void save(GraphNode& node, const std::vector<Tensor>& saved) {
                   : same != saved.begin() + std::ssize(node.saved)
                       ? node.saved[static_cast<std::size_t>(same - saved.begin())].detach()
                       : x.detach().clone();
+    kept.impl()->resize(Sizes(x.shape()));
     kept.impl()->storage->kept.fetch_add(1);
     node.saved.push_back(std::move(kept));
   }
@@ -441,9 +447,8 @@ void remember(const Tensor& result) {
   result.impl()->node->as_recorded = result.detach().clone();
 }
 
-// Makes `result` the outcome of an operation on inputs of which some are tracked.
-void connect(const Tensor& result, std::string_view op, const std::vector<Tensor>& inputs,
-             const std::vector<Tensor>& saved, BackwardFunction backward) {
+std::shared_ptr<GraphNode> node_for(const Tensor& result, std::string_view op,
+                                    const std::vector<Tensor>& inputs, BackwardFunction backward) {
   auto node = std::make_shared<GraphNode>();
   node->op = op;
   node->backward = std::move(backward);
@@ -457,6 +462,13 @@ void connect(const Tensor& result, std::string_view op, const std::vector<Tensor
     node->edges.push_back({is_past ? nullptr : from, x.impl()->requires_grad ? x.impl() : nullptr,
                            x.shape(), x.device()});
   }
+  return node;
+}
+
+// Makes `result` the outcome of an operation on inputs of which some are tracked.
+void connect(const Tensor& result, std::string_view op, const std::vector<Tensor>& inputs,
+             const std::vector<Tensor>& saved, BackwardFunction backward) {
+  std::shared_ptr<GraphNode> node = node_for(result, op, inputs, std::move(backward));
   save(*node, saved);
   result.impl()->node = std::move(node);
   result.impl()->storage->result = result.impl();
@@ -472,12 +484,29 @@ void detail::add_outside_writer(const Tensor& x) {
   if (!result->node->as_recorded) remember(Tensor(result));
 }
 
-bool detail::relabel_result(const Tensor& result, Shape shape) {
+bool detail::relabel_result(const Tensor& result) {
   const std::shared_ptr<GraphNode>& node = result.impl()->node;
   if (node.use_count() != 1) return false;
   node->computed_shape = node->computed_shape.value_or(result.shape());
-  result.impl()->shape = shape;
   return true;
+}
+
+Tensor detail::viewed(const Tensor& x, const Sizes& sizes) {
+  if (!x.defined() || (sizes == x.sizes() && !is_flat_column(x))) return x;
+  Tensor out = marked(x.detach(), mark_with_sizes(x, sizes));
+  out.impl()->resize(sizes);
+  if (!is_recorded({&x})) return out;
+  if (!x.is_leaf() && out.shape() == x.shape()) {  // their gradients are the same matrix
+    out.impl()->node = x.impl()->node;
+    return out;
+  }
+
+  check_unwritten("reshape", x);
+  const auto backward = [before = Sizes(x.shape())](const BackwardContext& c) {
+    return std::vector<std::optional<Tensor>>{relabelled(c.gradient, before)};
+  };
+  out.impl()->node = node_for(out, "reshape", {x}, backward);
+  return out;
 }
 
 std::string_view detail::last_operation(const Tensor& x) {
@@ -589,9 +618,12 @@ void check_change(std::string_view op, const Tensor& target, Extent extent) {
            "new tensor, as in `h = h + layer(h)`. If that result needs no gradient, compute it "
            "under no_grad (C++: NoGrad), or keep its detach() instead");
   }
-  require(!target.impl()->storage->is_read_only_copy, Errc::invalid_value, op,
-          "a selection, a loop's row or a value of a state_dict is a read-only copy. Write to the "
-          "original, as in `x[i, j] = 7` or `x[i] += 1`, or change a `clone()`");
+  const bool is_lost = detail::WritingThrough::is_active()
+                           ? target.impl()->storage->is_read_only_copy
+                           : detail::is_dependent_copy(target);
+  require(!is_lost, Errc::invalid_value, op,
+          "this is a read-only copy, such as a value of a state_dict, or a selection whose origin "
+          "this change cannot reach. Change the original, or a `clone()`");
   if (target.impl()->requires_grad && recording) refuse("a tracked leaf outside no_grad");
   detail::unshare(target);
   target.impl()->storage->changes.fetch_add(1, std::memory_order_relaxed);
@@ -678,15 +710,16 @@ void Tensor::requires_grad_(bool flag) {
 bool Tensor::is_leaf() const noexcept { return impl()->node == nullptr; }
 bool Tensor::is_kept_by_graph() const noexcept { return impl()->storage->kept.load() > 0; }
 std::optional<Tensor> Tensor::grad() const {
-  if (detail::has_sink(*impl())) return detail::sink_gradient(*impl());
+  if (detail::has_sink(*impl())) return detail::relabelled(detail::sink_gradient(*impl()), sizes());
   detail::make_gradient_dense(*this);
-  return detail::stored_gradient(*impl()).dense;
+  std::optional<Tensor> stored = detail::stored_gradient(*impl()).dense;
+  return stored ? detail::relabelled(*std::move(stored), sizes()) : stored;
 }
 
 void Tensor::set_grad(std::optional<Tensor> grad) {
   if (grad) {
-    check_same_shape("grad", "gradient", grad->shape(), shape());
-    grad = detail::brought_to("grad", device(), grad->detach());
+    detail::check_same_sizes("grad", "gradient", grad->sizes(), sizes());
+    grad = detail::brought_to("grad", device(), detail::with_ndim(grad->detach(), 2));
   }
   if (detail::has_sink(*impl())) return detail::assign_to_sink(*impl(), grad);
   detail::store_gradient(own(), {std::move(grad), nullptr});
@@ -704,11 +737,11 @@ void Tensor::backward(const std::optional<Tensor>& gradient, bool retain_graph) 
   check_unwritten("backward", *this);
   if (!gradient && size() != 1) {
     fail(Errc::shape_mismatch, "backward",
-         text("the tensor has shape ", to_text(shape()),
+         text("the tensor has shape ", to_text(sizes()),
               ": pass a gradient of that shape, or reduce it to one element first"));
   }
   if (gradient) {
-    check_same_shape("backward", "gradient", gradient->shape(), shape());
+    detail::check_same_sizes("backward", "gradient", gradient->sizes(), sizes());
     if (gradient->requires_grad() && recording) {
       fail(Errc::unsupported, "backward",
            "gradient: got a tracked tensor, expected a constant: derivatives of derivatives are "
@@ -716,7 +749,7 @@ void Tensor::backward(const std::optional<Tensor>& gradient, bool retain_graph) 
     }
   }
   const NoGrad guard;
-  const Tensor start = gradient ? detail::brought_to("backward", device(), gradient->detach())
+  const Tensor start = gradient ? detail::brought_to("backward", device(), detail::folded(*gradient).detach())
                                 : Tensor::full(1, 1, 1.0, {.device = device()});
   if (impl()->node == nullptr) {
     const detail::FoundGradient found{impl(), start, {}};
@@ -752,7 +785,8 @@ std::optional<Tensor> gradient_by(const Tensor& leaf, const Tensor& result, cons
   const NoGrad guard;
   if (result.is_same(leaf)) return weights.clone();
   if (result.impl()->node == nullptr) return std::nullopt;
-  return Pass(result.impl()->node.get(), weights.detach()).run_to(*leaf.impl());
+  auto found = Pass(result.impl()->node.get(), weights.detach()).run_to(*leaf.impl());
+  return found ? detail::relabelled(*std::move(found), leaf.sizes()) : found;
 }
 
 }  // namespace spiraltorch

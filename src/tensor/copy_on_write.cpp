@@ -4,6 +4,7 @@
 
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "tensor/deferred_copy.hpp"
 #include "tensor/lending.hpp"
 
 namespace spiraltorch::detail {
@@ -11,8 +12,8 @@ namespace {
 
 constexpr std::int64_t kLeastLent = 4096;  // smaller tensors are copied in a microsecond
 
-Tensor copy_of(const Tensor& x, Shape shape) {
-  Tensor out = Tensor::empty(shape.rows, shape.cols, x.device());
+Tensor copy_of(const Tensor& x, const Sizes& sizes) {
+  Tensor out = empty_tensor(sizes, x.device());
   copy_bytes(*x.buffer(), 0, *out.buffer(), 0, static_cast<std::size_t>(x.size()) * sizeof(float));
   return out;
 }
@@ -21,7 +22,7 @@ Tensor copy_of(const Tensor& x, Shape shape) {
 // thread may be reading it.
 void stop_sharing(const Tensor& x, Storage& storage) {
   if (storage.lent && storage.buffer.use_count() > 1) {
-    storage.own = copy_of(x, x.shape()).buffer();
+    storage.own = copy_of(x, x.sizes()).buffer();
     storage.is_in_own = storage.pinned = true;
   }
   storage.lent = false;
@@ -29,21 +30,22 @@ void stop_sharing(const Tensor& x, Storage& storage) {
 
 }  // namespace
 
-Tensor reshaped(const Tensor& x, Shape shape) {
+Tensor reshaped(const Tensor& x, const Sizes& sizes) {
   // Parameters are not shared: their next step would leave them with two buffers permanently.
-  if (x.size() >= kLeastLent && x.device().is_cpu() && x.impl()->sink == nullptr) {
+  if (x.size() >= kLeastLent && x.buffer()->device().is_cpu() &&
+      !x.impl()->storage->is_of_parameter) {
     Storage& storage = *x.impl()->storage;
     const std::lock_guard lock(storage.lending);
     if (!storage.pinned && storage.writers == 0) {
       Tensor out(std::make_shared<TensorImpl>());
-      out.impl()->shape = shape;
+      out.impl()->resize(sizes);
       out.impl()->storage = std::make_shared<Storage>();
       out.impl()->storage->buffer = storage.buffer;
       out.impl()->storage->lent = storage.lent = true;
       return out;
     }
   }
-  return copy_of(x, shape);
+  return copy_of(x, sizes);
 }
 
 Tensor lent(const Tensor& x) {
@@ -57,6 +59,7 @@ Tensor lent(const Tensor& x) {
 
 void unshare(const Tensor& x) {
   Storage& storage = *x.impl()->storage;
+  settle_copies_of(storage);
   if (!storage.lent) return;
   const NoInterrupt locked;
   const std::lock_guard lock(storage.lending);
@@ -65,6 +68,7 @@ void unshare(const Tensor& x) {
 
 void pin(const Tensor& x) {
   Storage& storage = *x.impl()->storage;
+  settle_copies_of(storage);
   if (storage.pinned) return;
   const NoInterrupt locked;
   const std::lock_guard lock(storage.lending);

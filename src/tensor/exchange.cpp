@@ -9,6 +9,7 @@
 #include "spiraltorch/runtime/stream.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/dimensions.hpp"
+#include "spiraltorch/tensor/origins.hpp"
 #include "tensor/dlpack.hpp"
 
 namespace spiraltorch {
@@ -22,25 +23,23 @@ Tensor imported(const DLTensor& t, bool writable, std::shared_ptr<void> owner, C
          text("the array is on DLPack device type ", static_cast<int>(t.device.device_type),
               ": copy it to the CPU first"));
   }
-  if (t.ndim < 0 || t.ndim > 2) {
-    fail(Errc::invalid_shape, kOp, text("axes: got ", t.ndim, ", expected at most 2"));
-  }
+  require(t.ndim >= 0, Errc::invalid_shape, kOp, "axes: got a negative number");
   const auto type = number_type(t.dtype.code, t.dtype.bits, t.dtype.lanes);
   if (!type) {
     fail(Errc::dtype, kOp,
          text("elements: got DLPack type code ", static_cast<int>(t.dtype.code), " of ",
               static_cast<int>(t.dtype.bits), " bits, expected real numbers"));
   }
-  const std::int64_t rows = t.ndim == 2 ? t.shape[0] : 1;
-  const std::int64_t cols = t.ndim >= 1 ? t.shape[t.ndim - 1] : 1;
+  const auto count = static_cast<std::size_t>(t.ndim);
+  const Sizes sizes(std::span(t.shape, count));
+  detail::check_sizes(kOp, sizes);
+  Sizes strides =
+      t.strides != nullptr ? Sizes(std::span(t.strides, count)) : detail::Region::of(sizes).strides;
+  for (int axis = 0; axis < t.ndim; ++axis) strides[axis] *= byte_size(*type);
   const auto* data = static_cast<const std::byte*>(t.data);
-  ArrayView out(data == nullptr ? nullptr : data + t.byte_offset, *type, rows, cols);
-  if (t.strides != nullptr && t.ndim >= 1) {
-    out.col_stride = t.strides[t.ndim - 1] * byte_size(*type);
-    if (t.ndim == 2) out.row_stride = t.strides[0] * byte_size(*type);
-  }
-  out.writable = writable;
-  return adopt_array(out, *device, std::move(owner), copy);
+  const detail::StridedArray array{data == nullptr ? nullptr : data + t.byte_offset, *type, sizes,
+                                   strides, writable};
+  return detail::adopt_strided(array, *device, std::move(owner), copy);
 }
 
 ForeignLayout layout_of(const ArrayView& array) {
@@ -72,27 +71,24 @@ template <class Managed>
 struct Export {
   std::shared_ptr<Buffer> buffer;
   std::optional<detail::OutsideWriter> writer{};
-  std::array<std::int64_t, 2> shape{};
-  std::array<std::int64_t, 2> strides{};
+  detail::Region layout{};
   Managed managed{};
 };
 
 template <class Managed, class Matrix>
 Export<Managed>* exported(const std::shared_ptr<Buffer>& buffer, const Matrix& x, DLDataType type) {
-  const Shape shape = x.shape();
   const DeviceId device = buffer->device();
   const auto [device_type, index] = dlpack_device(device);
   if (!device.is_cpu()) sharing_of("to_dlpack", device).mark_exported(*buffer);
   auto out = std::make_unique<Export<Managed>>(Export<Managed>{.buffer = buffer});
-  out->shape = {shape.rows, shape.cols};
-  out->strides = {shape.cols, 1};
+  out->layout = detail::Region::of(x.sizes());
   DLTensor& t = out->managed.dl_tensor;
   t.data = address_of(*buffer);
   t.device = {static_cast<DLDeviceType>(device_type), index};
-  t.ndim = std::min(detail::stored_ndim(x), 2);
+  t.ndim = x.ndim();
   t.dtype = type;
-  t.shape = out->shape.data() + (t.ndim < 2 ? 1 : 0);
-  t.strides = out->strides.data() + (t.ndim < 2 ? 1 : 0);
+  t.shape = &out->layout.sizes[0];
+  t.strides = &out->layout.strides[0];
   out->managed.manager_ctx = out.get();
   out->managed.deleter = [](Managed* self) {
     delete static_cast<Export<Managed>*>(self->manager_ctx);
@@ -118,9 +114,6 @@ Managed* exported(const IndexTensor& x, bool copies) {
   const auto bits = static_cast<std::uint8_t>(8 * size_of(x.type()));
   return &exported<Managed>(buffer, x, {kDLInt, bits, 1})->managed;
 }
-
-// Tracked tensors, and storage that a live graph will read, are shared read-only.
-bool is_frozen(const Tensor& x) { return x.requires_grad() || x.is_kept_by_graph(); }
 
 }  // namespace
 
@@ -183,11 +176,53 @@ Tensor adopt_array(const ArrayView& array, DeviceId device, std::shared_ptr<void
     return out;
   }
   auto impl = std::make_shared<detail::TensorImpl>();
-  impl->shape = layout.shape;
+  impl->resize(Sizes(layout.shape));
   impl->storage = std::make_shared<detail::Storage>();
   impl->storage->buffer = buffer;
   impl->storage->writers = 1;  // the library that provided the memory
   return Tensor(std::move(impl));
+}
+
+std::optional<ArrayView> detail::StridedArray::as_matrix() const {
+  const Shape shape = sizes.matrix();
+  const int leading = std::max(sizes.ndim() - 1, 0);
+  const Region rows{sizes.part(0, leading), strides.part(0, leading)};
+  const std::optional<Region> joined = rows.reshaped({shape.rows});
+  if (!joined) return {};
+  ArrayView out(data, type, shape.rows, shape.cols, joined->strides[0],
+                sizes.ndim() > 0 ? strides[-1] : byte_size(type));
+  if (shape.rows <= 1) out.row_stride = shape.cols * byte_size(type);
+  out.writable = writable;
+  return out;
+}
+
+ArrayView detail::StridedArray::gathered(std::vector<std::byte>& memory) const {
+  if (const std::optional<ArrayView> matrix = as_matrix()) return *matrix;
+  const std::int64_t width = byte_size(type);
+  memory.resize(static_cast<std::size_t>(sizes.numel() * width));
+  std::byte* next = memory.data();
+  const auto gather = [&](const auto& self, const std::byte* first, int axis) -> void {
+    for (std::int64_t i = 0; i < sizes[axis]; ++i, first += strides[axis]) {
+      if (axis + 1 < sizes.ndim()) {
+        self(self, first, axis + 1);
+      } else {
+        next = std::copy_n(first, width, next);
+      }
+    }
+  };
+  gather(gather, static_cast<const std::byte*>(data), 0);
+  return {static_cast<const void*>(memory.data()), type, sizes.matrix().rows, sizes[-1]};
+}
+
+Tensor detail::adopt_strided(const StridedArray& array, DeviceId device,
+                             std::shared_ptr<void> owner, CopyPolicy copy) {
+  if (const std::optional<ArrayView> matrix = array.as_matrix()) {
+    return relabelled(adopt_array(*matrix, device, std::move(owner), copy), array.sizes);
+  }
+  require(device.is_cpu() && copy != CopyPolicy::never, Errc::no_copy, "from_array",
+          "the array's leading axes are permuted or sliced: pass its contiguous copy");
+  std::vector<std::byte> memory;
+  return relabelled(from_array(array.gathered(memory), kOnHost), array.sizes);
 }
 
 Tensor from_dlpack(DLManagedTensorVersioned* array, CopyPolicy copy) {
@@ -213,7 +248,7 @@ DLManagedTensorVersioned* to_dlpack(const Tensor& x, CopyPolicy copy) {
           "copy=False: got a tensor of a live graph, expected a free one");
   const bool copies = in_graph || copy == CopyPolicy::always;
   // A requested copy is writable. An implicit copy is read-only, as writes to it would be lost.
-  const bool read_only = is_frozen(x) && copy != CopyPolicy::always;
+  const bool read_only = detail::is_read_only(x) && copy != CopyPolicy::always;
   auto* out = exported<DLManagedTensorVersioned>(copies ? x.detach().clone() : x, read_only);
   out->version = {1, 0};
   out->flags = (read_only ? DLPACK_FLAG_BITMASK_READ_ONLY : 0) |
@@ -223,7 +258,7 @@ DLManagedTensorVersioned* to_dlpack(const Tensor& x, CopyPolicy copy) {
 
 DLManagedTensor* to_dlpack_unversioned(const Tensor& x, CopyPolicy copy) {
   const bool copies = copy == CopyPolicy::always;
-  require(copies || !is_frozen(x), Errc::graph, "to_dlpack",
+  require(copies || !(x.requires_grad() || x.is_kept_by_graph()), Errc::graph, "to_dlpack",
           "this consumer has no read-only arrays, and the tensor is tracked or saved by a live "
           "graph: pass detach().clone()");
   return exported<DLManagedTensor>(copies ? x.detach().clone() : x, false);

@@ -113,6 +113,10 @@ std::optional<std::string> rounded_integer(std::string_view dtype,
                           : std::nullopt;
 }
 
+std::vector<std::int64_t> stored_axes(const Tensor& x) {
+  return {x.sizes().begin(), x.sizes().end()};
+}
+
 // Allocates the tensor of an entry.
 Tensor tensor_for(std::string_view op, const std::string& path, const SafetensorsEntry& entry) {
   if (!type_of(entry.dtype) && entry.dtype != "F8_E4M3" && entry.dtype != "F8_E5M2") {
@@ -121,13 +125,9 @@ Tensor tensor_for(std::string_view op, const std::string& path, const Safetensor
         text("file '", path, "', entry '", entry.name, "': got type ", entry.dtype,
              ", expected real numbers: F64, F32, F16, BF16, F8_E4M3, F8_E5M2, integers or BOOL"));
   }
-  Shape shape{1, 1};
-  for (const std::int64_t side : entry.shape) {
-    shape = {shape.size(), side};
-    check_axes(op, shape.rows, shape.cols);
-  }
-  const auto ndim = static_cast<int>(std::min<std::size_t>(entry.shape.size(), 2));
-  return detail::with_ndim(Tensor::empty(shape.rows, shape.cols, default_device()), ndim);
+  const Sizes sizes(entry.shape);
+  detail::check_sizes(op, sizes);
+  return detail::empty_tensor(sizes, default_device());
 }
 
 // Reads the entries for which `is_wanted` holds.
@@ -210,13 +210,6 @@ std::string SafetensorsHeader::repr() const {
 }
 
 std::map<std::string, Tensor> load_safetensors(const std::string& path, std::string_view prefix) {
-  std::map<std::string, Tensor> out = detail::load_all_with_dimensions(path, prefix);
-  for (auto& [name, tensor] : out) tensor = detail::as_rows(std::move(tensor));
-  return out;
-}
-
-std::map<std::string, Tensor> detail::load_all_with_dimensions(const std::string& path,
-                                                               std::string_view prefix) {
   constexpr std::string_view kOp = "load_safetensors";
   SafetensorsReader reader(kOp, path);
   std::vector<std::string> names;
@@ -264,7 +257,7 @@ void save_safetensors_with_shapes(const std::map<std::string, Tensor>& tensors,
   for (const auto& [name, tensor] : tensors) {
     values.push_back(tensor.host());
     const std::span numbers(values.back().get(), static_cast<std::size_t>(tensor.size()));
-    const auto axes = shapes.contains(name) ? shapes.at(name) : detail::stored_axes(tensor);
+    const auto axes = shapes.contains(name) ? shapes.at(name) : stored_axes(tensor);
     entries.push_back({name, "F32", axes, std::as_bytes(numbers)});
 
     // Only stored points record their space. Loading rejects a mismatched space, and computed
@@ -301,16 +294,12 @@ void Tensor::save(const std::string& path) const {
 
   const auto values = host();
   write_safetensors("save", path,
-                    {{kName, "F32", detail::stored_axes(*this),
+                    {{kName, "F32", stored_axes(*this),
                       std::as_bytes(std::span(values.get(), static_cast<std::size_t>(size())))}},
                     metadata);
 }
 
 Tensor Tensor::load(const std::string& path) {
-  return detail::as_rows(detail::load_with_dimensions(path));
-}
-
-Tensor detail::load_with_dimensions(const std::string& path) {
   SafetensorsReader reader("load", path);
   const SafetensorsFile& file = reader.header();
 
@@ -324,12 +313,9 @@ Tensor detail::load_with_dimensions(const std::string& path) {
 
   return reader.checked([&] {
     const auto count = std::ranges::count_if(file.entries, is_wanted);
-    if (count != 1 || std::ranges::find_if(file.entries, is_wanted)->shape.size() > 2) {
-      throw FormatError(
-          "load",
-          text("file '", path, "': got ", count, " tensors",
-               count == 1 ? " of more than two axes" : "",
-               ", expected one matrix (Module::load reads a model's, and load_safetensors any)"));
+    if (count != 1) {
+      throw FormatError("load", text("file '", path, "': got ", count, " tensors, expected one "
+                                     "(Module::load reads a model's, and load_safetensors any)"));
     }
     Tensor out = read_tensors("load", path, reader, is_wanted).begin()->second;
     if (is_embedding) warn_if_unfinished("load", file, path);

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "runtime/calls/call.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "tensor/leaf_gradients.hpp"
 
@@ -28,11 +29,14 @@ bool is_worth_listing(std::int64_t sliced_rows, Shape table, DeviceId device) {
          has_short_row_numbers(table);
 }
 
-IndexTensor rows_of(const SliceAssignCall& block, DeviceId device) {
+IndexTensor rows_of(const Region& block, std::int64_t cols, DeviceId device) {
+  const std::int64_t count = block.sizes.matrix().rows;
   std::vector<std::int64_t> rows;
-  rows.reserve(static_cast<std::size_t>(block.rows));
-  for (std::int64_t i = 0; i < block.rows; ++i) rows.push_back(block.row0 + i * block.row_step);
-  return IndexTensor::from_values(1, block.rows, rows, ElementType::i32, device);
+  rows.reserve(static_cast<std::size_t>(count));
+  for (std::int64_t i = 0; i < count; ++i) {
+    rows.push_back((block.offset + i * block.strides[0]) / cols);
+  }
+  return IndexTensor::from_values(1, count, rows, ElementType::i32, device);
 }
 
 void add_elements(const Tensor& values, const IndexTensor& positions, const Tensor& to) {
@@ -47,9 +51,8 @@ void add_part(const Tensor& values, const GradientPlace& place, Tensor& to, bool
   } else if (const auto* elements = std::get_if<ListedElements>(&place)) {
     add_elements(values, elements->positions, to);
   } else {
-    SliceAssignCall block = std::get<SliceAssignCall>(place);
-    block.accumulate = !is_zero;
-    launch(OpId::slice_assign, std::array{operand_of(values)}, std::array{operand_of(to)}, block);
+    const auto& block = std::get<Region>(place);
+    copy_region(values, Region::of(block.sizes), to, block, !is_zero);
   }
 }
 
@@ -102,17 +105,19 @@ std::vector<RowGradient> GradientSum::take_rows() {
   std::int64_t sliced_rows = 0;
   for (const auto& [values, place] : pending_) {
     if (std::holds_alternative<ListedRows>(place)) continue;
-    const auto* block = std::get_if<SliceAssignCall>(&place);
-    if (block == nullptr || block->cols != shape_.cols || block->col_step != 1) return {};
-    sliced_rows += block->rows;
+    const auto* block = std::get_if<Region>(&place);
+    if (block == nullptr || block->sizes.ndim() > 2 || !block->has_whole_rows(shape_.cols)) {
+      return {};
+    }
+    sliced_rows += values.rows();
     if (!is_worth_listing(sliced_rows, shape_, values.device())) return {};
   }
 
   std::vector<RowGradient> out;
   for (const auto& [values, place] : std::exchange(pending_, {})) {
-    const auto* block = std::get_if<SliceAssignCall>(&place);
+    const auto* block = std::get_if<Region>(&place);
     out.push_back(
-        {block != nullptr ? rows_of(*block, values.device()) : std::get<ListedRows>(place).rows,
+        {block != nullptr ? rows_of(*block, shape_.cols, values.device()) : std::get<ListedRows>(place).rows,
          values});
   }
   return out;

@@ -9,8 +9,8 @@
 #include <variant>
 #include <vector>
 
-#include "runtime/calls/data.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/region.hpp"
 #include "spiraltorch/tensor/row_gradient.hpp"
 
 namespace spiraltorch::detail {
@@ -25,8 +25,8 @@ struct ListedElements {
   IndexTensor positions;
 };
 
-/// Where a part lies in its tensor: in a strided block, or in listed rows or elements.
-using GradientPlace = std::variant<SliceAssignCall, ListedRows, ListedElements>;
+/// Where a part lies in its tensor: in a region without repetitions, or in listed rows or elements.
+using GradientPlace = std::variant<Region, ListedRows, ListedElements>;
 
 /// Works like `record`, for an operation that reads only parts of some inputs. For an input that
 /// has a place, `backward` returns the gradient of that part. `places` has one entry for each

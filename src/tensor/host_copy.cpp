@@ -31,7 +31,7 @@ Tensor HostCopy::or_same(const Tensor& x) {
     if (known->copy_.impl()->storage.get() == storage && known->original_.device().is_cpu() &&
         changes_of_both(x, known->original_) == known->changes_) {
       Tensor same = known->original_.detach();
-      same.impl()->shape = x.shape();
+      same.impl()->resize(x.sizes());
       return same;
     }
   }

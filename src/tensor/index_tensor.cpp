@@ -10,7 +10,9 @@
 #include "base/element_index.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/index_ranges.hpp"
+#include "tensor/nested_text.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -62,26 +64,6 @@ std::vector<std::int64_t> listed_values(std::initializer_list<detail::ListedInte
   return out;
 }
 
-// Of a long list only the ends.
-template <class T>
-std::string list_text(const std::vector<T>& list) {
-  constexpr std::size_t kMost = 12;
-  std::string out = "[";
-  for (std::size_t j = 0; j < list.size(); ++j) {
-    if (list.size() > kMost && j == kMost / 2) {
-      out += "..., ";
-      j = list.size() - kMost / 2;
-    }
-    if constexpr (std::is_integral_v<T>) {
-      out += text(list[j]);
-    } else {
-      out += list_text(list[j]);
-    }
-    if (j + 1 < list.size()) out += ", ";
-  }
-  return out + "]";
-}
-
 }  // namespace
 
 // What the host knows about an index tensor on a GPU.
@@ -127,6 +109,30 @@ bool detail::lies_within(const IndexTensor& x, IndexRange range) {
   return low >= range.low && high <= range.high;
 }
 
+struct detail::IndexAccess {
+  static bool is_flat_column(const IndexTensor& x) noexcept { return x.is_flat_column_; }
+
+  static IndexTensor relabelled(IndexTensor x, const Sizes& sizes, bool is_flat_column) noexcept {
+    x.sizes_ = sizes;
+    x.shape_ = sizes.matrix();
+    x.is_flat_column_ = is_flat_column;
+    return x;
+  }
+};
+
+bool detail::is_flat_column(const IndexTensor& x) noexcept {
+  return IndexAccess::is_flat_column(x);
+}
+
+IndexTensor detail::relabelled(IndexTensor x, const Sizes& sizes) {
+  return IndexAccess::relabelled(std::move(x), sizes, false);
+}
+
+IndexTensor detail::flat_column(IndexTensor x) {
+  const Sizes column{x.size(), 1};
+  return IndexAccess::relabelled(std::move(x), column, true);
+}
+
 IndexTensor::IndexTensor() noexcept : shape_{}, type_(ElementType::i32) {
   // Never freed: static tensors may outlive any other static object.
   static const auto& none =
@@ -144,14 +150,15 @@ IndexTensor& IndexTensor::operator=(IndexTensor&& other) noexcept {
     std::swap(taken.bounds_, to->bounds_);
     std::swap(taken.shape_, to->shape_);
     std::swap(taken.type_, to->type_);
-    std::swap(taken.ndim_, to->ndim_);
+    std::swap(taken.sizes_, to->sizes_);
+    std::swap(taken.is_flat_column_, to->is_flat_column_);
   }
   return *this;
 }
 IndexTensor::~IndexTensor() = default;
 
 IndexTensor::IndexTensor(std::shared_ptr<Buffer> buffer, Shape shape, ElementType type)
-    : buffer_(std::move(buffer)), shape_(shape), type_(type) {
+    : buffer_(std::move(buffer)), sizes_(shape), shape_(shape), type_(type) {
   if (!buffer_->device().is_cpu()) bounds_ = std::make_shared<Bounds>();
 }
 
@@ -218,6 +225,7 @@ std::vector<std::int64_t> IndexTensor::data() const {
 }
 
 std::vector<std::vector<std::int64_t>> IndexTensor::tolist() const {
+  detail::check_matrices("tolist", *this);
   const auto values = data();
   std::vector<std::vector<std::int64_t>> out;
   out.reserve(static_cast<std::size_t>(rows()));
@@ -230,12 +238,13 @@ std::vector<std::vector<std::int64_t>> IndexTensor::tolist() const {
 std::int64_t IndexTensor::item() const {
   if (size() != 1) {
     fail(Errc::shape_mismatch, "item",
-         text("shape: got ", to_text(shape_), ", expected (1, 1). x.data() lists all elements"));
+         text("shape: got ", to_text(sizes_), ", expected one element. x.data() lists all elements"));
   }
   return data().front();
 }
 
 std::int64_t IndexTensor::at(std::int64_t i, std::int64_t j) const {
+  detail::check_matrices("at", *this);
   const auto [r, c] = element_index("at", shape_, i, j);
   const auto offset = static_cast<std::size_t>(r * cols() + c);
   if (type_ == ElementType::i64) {
@@ -250,7 +259,7 @@ std::int64_t IndexTensor::at(std::int64_t i, std::int64_t j) const {
 
 IndexTensor IndexTensor::to(DeviceId device) const {
   if (device == buffer_->device()) return *this;
-  return from_values(rows(), cols(), data(), type_, device);
+  return detail::like(from_values(rows(), cols(), data(), type_, device), *this);
 }
 
 std::pair<std::int64_t, std::int64_t> IndexTensor::bounds() const {
@@ -263,9 +272,9 @@ std::pair<std::int64_t, std::int64_t> IndexTensor::bounds() const {
 }
 
 std::string IndexTensor::repr() const {
-  const std::string values = ndim_ == 0   ? text(item())
-                             : ndim_ == 1 ? list_text(data())
-                                          : list_text(tolist());
+  const std::vector<std::int64_t> all = data();
+  const std::string values = detail::nested_text(
+      sizes_, {.whole = 12, .ends = 6}, [&all](std::int64_t i) { return text(all.data()[i]); });
   return text("IndexTensor(", values, ", dtype=", dtype(), ")");
 }
 

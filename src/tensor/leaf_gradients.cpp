@@ -43,7 +43,7 @@ class Contribution {
         next_.dense = found.dense->clone();
       } else {
         const bool is_own = is_exclusive(*found.dense);
-        next_.dense = is_own ? *found.dense : reshaped(*found.dense, leaf_->shape);
+        next_.dense = is_own ? *found.dense : reshaped(*found.dense, Sizes(leaf_->shape));
       }
     } else if (before_.dense) {
       next_.dense = before_.dense->clone();

@@ -69,6 +69,10 @@ Mark mark_of(const Tensor& x) noexcept {
   return is_in_doubt && has_contradicting_row(x, impl.mark) ? Mark{} : impl.mark;
 }
 
+Mark mark_with_sizes(const Tensor& x, const Sizes& sizes) noexcept {
+  return sizes.matrix() == x.shape() || x.impl()->is_flat_column ? mark_of(x) : Mark{};
+}
+
 Tensor marked(Tensor x, const Mark& mark) {
   if (x.defined()) {
     TensorImpl& impl = *x.impl();

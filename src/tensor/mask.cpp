@@ -51,6 +51,7 @@ struct Mask::Values {
 struct detail::MaskAccess {
   static Mask of_flags(Tensor flags) {
     Mask out;
+    out.sizes_ = flags.sizes();
     out.shape_ = flags.shape();
     out.values_ = std::make_shared<Mask::Values>();
     out.values_->flags = std::move(flags);
@@ -62,14 +63,15 @@ struct detail::MaskAccess {
     return mask.values_ != nullptr ? mask.values_->flags : std::nullopt;
   }
 
-  static int ndim(const Mask& mask) noexcept { return mask.ndim_; }
+  static bool is_flat_column(const Mask& mask) noexcept { return mask.is_flat_column_; }
 
-  static Mask relabelled(Mask mask, Shape shape, int ndim) {
-    if (const auto flags = shape != mask.shape_ ? flags_of(mask) : std::nullopt) {
-      mask = of_flags(detail::relabelled(*flags, shape, 2));
+  static Mask relabelled(Mask mask, const Sizes& sizes, bool is_flat_column) {
+    if (const auto flags = sizes != mask.sizes_ ? flags_of(mask) : std::nullopt) {
+      mask = of_flags(detail::relabelled(*flags, sizes));
     }
-    mask.shape_ = shape;
-    mask.ndim_ = static_cast<std::uint8_t>(ndim);
+    mask.sizes_ = sizes;
+    mask.shape_ = sizes.matrix();
+    mask.is_flat_column_ = is_flat_column;
     return mask;
   }
 };
@@ -92,14 +94,14 @@ template <class OnHost, class OnGpu>
 Mask combined(const Mask& a, const Mask& b, OnHost on_host, OnGpu on_gpu) {
   const std::optional<Tensor> of_a = detail::gpu_flags(a);
   const std::optional<Tensor> of_b = detail::gpu_flags(b);
-  check_same_shape("Mask", "other", b.shape(), a.shape());
+  detail::check_same_sizes("Mask", "other", b.sizes(), a.sizes());
   if (of_a || of_b) {
     const DeviceId device = of_a ? of_a->device() : of_b->device();
-    return on_gpu(detail::flags_on(a, device), detail::flags_on(b, device));
+    return detail::like(on_gpu(detail::flags_on(a, device), detail::flags_on(b, device)), a);
   }
   std::vector<std::uint8_t> out(a.span().begin(), a.span().end());
   std::transform(out.begin(), out.end(), b.span().begin(), out.begin(), on_host);
-  return {a.rows(), a.cols(), std::move(out)};
+  return detail::like(Mask(a.rows(), a.cols(), std::move(out)), a);
 }
 
 template <OpId op>
@@ -134,14 +136,19 @@ Tensor detail::flags_on(const Mask& mask, DeviceId device) {
   return flags && flags->device() == device ? flags->detach() : mask.to_tensor(device);
 }
 
-int detail::stored_ndim(const Mask& x) noexcept { return MaskAccess::ndim(x); }
+bool detail::is_flat_column(const Mask& x) noexcept { return MaskAccess::is_flat_column(x); }
 
-Mask detail::relabelled(Mask x, Shape shape, int ndim) {
-  return MaskAccess::relabelled(std::move(x), shape, ndim);
+Mask detail::relabelled(Mask x, const Sizes& sizes) {
+  return MaskAccess::relabelled(std::move(x), sizes, false);
+}
+
+Mask detail::flat_column(Mask x) {
+  const Sizes column{x.size(), 1};
+  return MaskAccess::relabelled(std::move(x), column, true);
 }
 
 Mask::Mask(std::int64_t rows, std::int64_t cols, std::vector<std::uint8_t> values)
-    : shape_{rows, cols} {
+    : sizes_{rows, cols}, shape_{rows, cols} {
   check_axes("Mask", rows, cols);
   if (std::ssize(values) != shape_.size()) {
     fail(Errc::length_mismatch, "Mask",
@@ -159,6 +166,7 @@ std::span<const std::uint8_t> Mask::span() const& {
 }
 
 bool Mask::at(std::int64_t i, std::int64_t j) const {
+  detail::check_matrices("at", *this);
   const std::int64_t row = place("row", i, rows());
   return span()[static_cast<std::size_t>(row * cols() + place("column", j, cols()))] != 0;
 }
@@ -166,8 +174,8 @@ bool Mask::at(std::int64_t i, std::int64_t j) const {
 Mask::operator bool() const {
   if (size() == 1) return all();
   fail(Errc::shape_mismatch, "Mask",
-       text("truth value: got shape ", to_text(shape()),
-            ", expected (1, 1): any() or all() reduce several"));
+       text("truth value: got shape ", to_text(sizes()),
+            ", expected one element: any() or all() reduce several"));
 }
 
 std::int64_t Mask::count() const {
@@ -191,15 +199,17 @@ IndexTensor Mask::positions(DeviceId device) const {
 }
 
 Tensor Mask::to_tensor(DeviceId device) const {
-  if (size() == 0) return Tensor::empty(rows(), cols(), device);
+  if (size() == 0) return detail::empty_tensor(sizes(), device);
   if (const auto flags = detail::gpu_flags(*this); flags && flags->device() == device) {
-    return detail::reshaped(*flags, shape());  // a copy, which the caller may change
+    return detail::reshaped(*flags, sizes());  // a copy, which the caller may change
   }
   const std::vector<float> numbers(span().begin(), span().end());
-  return {rows(), cols(), std::span<const float>(numbers), {.device = device}};
+  return detail::relabelled(
+      Tensor(rows(), cols(), std::span<const float>(numbers), {.device = device}), sizes());
 }
 
 Mask Mask::transpose() const {
+  detail::check_matrices("transpose", *this);
   if (const auto flags = detail::gpu_flags(*this)) {
     return launched_mask(OpId::transpose, std::array{detail::operand_of(*flags)}, {cols(), rows()});
   }
@@ -213,17 +223,18 @@ Mask Mask::transpose() const {
 }
 
 std::string Mask::repr() const {
-  const std::string numbers = detail::like(to_tensor(), *this).repr();
+  const std::string numbers = to_tensor().repr();
   return "Mask" + numbers.substr(numbers.find('('));
 }
 
 Mask Mask::operator~() const {
   if (const auto flags = detail::gpu_flags(*this)) {
-    return differing_flags(*flags, Tensor::ones(1, 1, {.device = flags->device()}));
+    const Tensor one = Tensor::ones(1, 1, {.device = flags->device()});
+    return detail::like(differing_flags(*flags, one), *this);
   }
   std::vector<std::uint8_t> out(span().begin(), span().end());
   for (std::uint8_t& value : out) value ^= 1;
-  return {rows(), cols(), std::move(out)};
+  return detail::like(Mask(rows(), cols(), std::move(out)), *this);
 }
 
 Mask Mask::operator&(const Mask& other) const {

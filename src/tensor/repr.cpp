@@ -1,43 +1,18 @@
-#include <vector>
+#include <algorithm>
 
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/complex_tensor.hpp"
-#include "spiraltorch/tensor/dimensions.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
+#include "tensor/nested_text.hpp"
 
 namespace spiraltorch {
 namespace {
 
-constexpr std::int64_t kShownWhole = 8;  // an axis longer than this shows its ends only
-constexpr std::int64_t kShownEnds = 3;
-
-// [[…], …] of any element printer; "..." stands where indices are left out.
-template <class Print>
-std::string nested(Shape shape, int ndim, Print&& print) {
-  if (ndim == 0) return print(0, 0);
-  const auto join = [&](std::int64_t length, auto&& item) {
-    std::string out = "[";
-    for (std::int64_t i = 0; i < length; ++i) {
-      if (i > 0) out += ", ";
-      if (i == kShownEnds && length > kShownWhole) {
-        out += "..., ";
-        i = length - kShownEnds;
-      }
-      out += item(i);
-    }
-    return out + "]";
-  };
-  const auto row = [&](std::int64_t i) {
-    return join(shape.cols, [&](std::int64_t j) { return print(i, j); });
-  };
-  return ndim == 1 ? row(0) : join(shape.rows, row);
-}
-
-std::string tail(Shape shape, int ndim, bool requires_grad, DeviceId device) {
+std::string tail(const Sizes& sizes, bool requires_grad, DeviceId device) {
+  const auto is_cut = [](std::int64_t size) { return size > detail::ShownPositions().whole; };
+  const bool hides_axes = sizes.ndim() > 2 && sizes.numel() == 0;
   std::string out;
-  if (shape.rows > kShownWhole || shape.cols > kShownWhole) {
-    out += ndim == 1 ? text(", shape=(", shape.cols, ",)") : text(", shape=", to_text(shape));
-  }
+  if (hides_axes || std::ranges::any_of(sizes, is_cut)) out += text(", shape=", to_text(sizes));
   if (requires_grad) out += ", requires_grad=True";
   if (!device.is_cpu()) out += text(", device='", to_text(device), "'");
   return out + ")";
@@ -51,22 +26,36 @@ std::string complex_text(float re, float im) {
 
 }  // namespace
 
+std::string detail::nested_text(const Sizes& sizes, ShownPositions shown,
+                                const std::function<std::string(std::int64_t)>& print) {
+  if (sizes.ndim() == 0) return print(0);
+  const Sizes inner = sizes.part(1, sizes.ndim());
+  std::string out = "[";
+  for (std::int64_t i = 0; i < sizes[0]; ++i) {
+    if (i > 0) out += ", ";
+    if (i == shown.ends && sizes[0] > shown.whole) {
+      out += "..., ";
+      i = sizes[0] - shown.ends;
+    }
+    out += nested_text(inner, shown, [&](std::int64_t j) { return print(i * inner.numel() + j); });
+  }
+  return out + "]";
+}
+
 std::string Tensor::repr() const {
   const auto values = host();
-  const auto print = [&](std::int64_t i, std::int64_t j) {
-    return to_text(values.get()[i * cols() + j]);
-  };
-  const int ndim = detail::stored_ndim(*this);
-  return "Tensor(" + nested(shape(), ndim, print) + tail(shape(), ndim, requires_grad(), device());
+  const auto print = [&](std::int64_t i) { return to_text(values.get()[i]); };
+  return "Tensor(" + detail::nested_text(sizes(), {}, print) +
+         tail(sizes(), requires_grad(), device());
 }
 
 std::string ComplexTensor::repr() const {
   const auto values = values_.host();
-  const auto print = [&](std::int64_t i, std::int64_t j) {
-    const float* z = values.get() + (i * cols() + j) * 2;
-    return complex_text(z[0], z[1]);
+  const auto print = [&](std::int64_t i) {
+    return complex_text(values.get()[2 * i], values.get()[2 * i + 1]);
   };
-  return "ComplexTensor(" + nested(shape(), 2, print) + tail(shape(), 2, false, device());
+  const Sizes sizes(shape());
+  return "ComplexTensor(" + detail::nested_text(sizes, {}, print) + tail(sizes, false, device());
 }
 
 }  // namespace spiraltorch

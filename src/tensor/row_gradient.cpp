@@ -32,11 +32,10 @@ IndexTensor joined_rows(std::span<const RowGradient> parts, std::int64_t count, 
     const std::int64_t n = part.rows.size(), step = part.rows.type() == ElementType::i64 ? 2 : 1;
     if (n == 0) continue;
     const IndexTensor rows = part.rows.to(device);
-    const KernelOperand low_words{rows.buffer().get(), n, 1, step, 1};
+    const KernelOperand words = operand(*rows.buffer(), {n, step});
     const KernelOperand column = operand(*out.buffer(), {count, 1});
-    launch(OpId::slice_assign, {&low_words, 1}, {&column, 1},
-           SliceAssignCall{
-               .row0 = first, .row_step = 1, .rows = n, .col0 = 0, .col_step = 1, .cols = 1});
+    launch(OpId::strided_copy, {&words, 1}, {&column, 1},
+           StridedCopyCall{.to_first = first}.add_axis({n, step, 1}));
     first += n;
   }
   return out;

@@ -4,7 +4,6 @@
 #include <cmath>
 
 #include "base/element_index.hpp"
-#include "runtime/calls/data.hpp"
 #include "runtime/calls/random.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/philox.hpp"
@@ -13,6 +12,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/dimensions.hpp"
+#include "tensor/deferred_copy.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -26,6 +26,7 @@ std::shared_ptr<TensorImpl> make_impl(std::shared_ptr<Buffer> buffer, Shape shap
   storage->buffer = std::move(buffer);
   auto impl = std::make_shared<TensorImpl>();
   impl->storage = std::move(storage);
+  impl->sizes = Sizes(shape);
   impl->shape = shape;
   impl->requires_grad = requires_grad;
   return impl;
@@ -119,12 +120,7 @@ Tensor Tensor::eye(std::int64_t n, std::optional<std::int64_t> cols, TensorOptio
     return out;
   }
 
-  // The diagonal is a strided slice of the flattened matrix.
-  const Tensor one = ones(1, 1, {.device = o.device});
-  const KernelOperand in = detail::operand_of(one, {1, length});
-  const KernelOperand flat = operand(*out.buffer(), {1, out.size()});
-  launch(OpId::slice_assign, {&in, 1}, {&flat, 1},
-         SliceAssignCall{.rows = 1, .col_step = step, .cols = length});
+  detail::copy_region(ones(1, 1, {.device = o.device}), {{length}, {0}}, out, {{length}, {step}});
   return out;
 }
 
@@ -202,6 +198,14 @@ Tensor Tensor::empty(std::int64_t rows, std::int64_t cols, DeviceId device) {
   return Tensor(make_impl(Buffer::allocate(device, bytes), shape, false));
 }
 
+Tensor detail::empty_tensor(const Sizes& sizes, DeviceId device) {
+  if (sizes.ndim() > 2) check_sizes("empty", sizes);
+  const Shape shape = sizes.matrix();
+  Tensor out = Tensor::empty(shape.rows, shape.cols, device);
+  out.impl()->sizes = sizes;
+  return out;
+}
+
 const std::shared_ptr<TensorImpl>& Tensor::undefined() noexcept {
   // Never freed: static tensors may outlive any other static object.
   static const auto& none = *new const std::shared_ptr<TensorImpl>(
@@ -214,13 +218,15 @@ TensorImpl& Tensor::own() {
   return *impl_;
 }
 
+const Sizes& Tensor::sizes() const noexcept { return impl()->sizes; }
 std::int64_t Tensor::rows() const noexcept { return impl()->shape.rows; }
 std::int64_t Tensor::cols() const noexcept { return impl()->shape.cols; }
 std::int64_t Tensor::size() const noexcept { return impl()->shape.size(); }
 Shape Tensor::shape() const noexcept { return impl()->shape; }
-DeviceId Tensor::device() const noexcept { return buffer()->device(); }
+DeviceId Tensor::device() const noexcept { return impl()->storage->buffer->device(); }
 const std::shared_ptr<Buffer>& Tensor::buffer() const noexcept {
-  const Storage& storage = *impl()->storage;
+  Storage& storage = *impl()->storage;
+  if (storage.is_deferred) detail::settle(storage);
   return storage.is_in_own ? storage.own : storage.buffer;
 }
 
@@ -264,6 +270,7 @@ std::vector<float> Tensor::data() const {
 }
 
 std::vector<std::vector<double>> Tensor::tolist() const {
+  detail::check_matrices("tolist", *this);
   const auto values = host();
   std::vector<std::vector<double>> out;
   out.reserve(static_cast<std::size_t>(rows()));
@@ -277,12 +284,13 @@ std::vector<std::vector<double>> Tensor::tolist() const {
 double Tensor::item() const {
   if (size() != 1) {
     fail(Errc::shape_mismatch, "item",
-         text("shape: got ", to_text(shape()), ", expected (1, 1). x.data() lists all elements"));
+         text("shape: got ", to_text(sizes()), ", expected one element. x.data() lists all elements"));
   }
   return *host();
 }
 
 double Tensor::at(std::int64_t i, std::int64_t j) const {
+  detail::check_matrices("at", *this);
   const auto [r, c] = element_index("at", shape(), i, j);
   if (const void* view = host_view(*buffer())) {
     return static_cast<const float*>(view)[r * cols() + c];
@@ -297,6 +305,7 @@ double Tensor::at(std::int64_t i, std::int64_t j) const {
 Tensor Tensor::detach() const {
   auto alias = std::make_shared<TensorImpl>();
   alias->storage = impl()->storage;
+  alias->sizes = impl()->sizes;
   alias->shape = impl()->shape;
   alias->mark = impl()->mark;
   alias->changes_at_mark = impl()->changes_at_mark;

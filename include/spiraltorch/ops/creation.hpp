@@ -1,4 +1,4 @@
-// Evenly spaced numbers, random integers and permutations.
+// Tensors with any axes, evenly spaced numbers, random integers and permutations.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,13 @@
 
 /// The host computes these numbers, so they are the same on every device.
 namespace spiraltorch::ops {
+
+/// These are the functions of `Tensor` with the same names, for any sizes.
+[[nodiscard]] SPIRALTORCH_API Tensor zeros(const Sizes& sizes, TensorOptions options = {});
+[[nodiscard]] SPIRALTORCH_API Tensor ones(const Sizes& sizes, TensorOptions options = {});
+[[nodiscard]] SPIRALTORCH_API Tensor full(const Sizes& sizes, double value, TensorOptions options = {});
+[[nodiscard]] SPIRALTORCH_API Tensor rand(const Sizes& sizes, std::optional<std::uint64_t> seed = {}, TensorOptions options = {});
+[[nodiscard]] SPIRALTORCH_API Tensor randn(const Sizes& sizes, std::optional<std::uint64_t> seed = {}, TensorOptions options = {});
 
 /// Returns one row of the integers start, start + step, … before `stop`. Throws `InvalidArgument`
 /// if `step` is 0.

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -49,7 +50,14 @@ struct RankOptions {
   bool sorted = true;                   ///< false: ascending index
   NanPolicy nan = NanPolicy::last;
   SharedPlan plan{};  ///< by default the memo's plan for the problem
+  std::int64_t axis = -1;  ///< the axis to select from, which has the length k in the results
 };
+
+namespace detail {
+/// Applies a selection from rows to any axis.
+[[nodiscard]] RankResult rank_along(const Tensor& x, std::int64_t axis,
+                                    const std::function<RankResult(const Tensor&)>& of_rows);
+}  // namespace detail
 
 /// `topk`: the k largest elements of each row, the largest first. `bottomk`: the k smallest, the
 /// smallest first. `midk`: the k central ones, ascending; k = 1 is the lower median.

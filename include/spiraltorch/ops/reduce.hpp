@@ -23,10 +23,23 @@ namespace spiraltorch::ops {
 [[nodiscard]] SPIRALTORCH_API Tensor amin(const Tensor& x, Axis axis = Axis::all);
 /// Euclidean norm; derivative 0 at 0.
 [[nodiscard]] SPIRALTORCH_API Tensor norm(const Tensor& x, Axis axis = Axis::all);
-/// Over each row, row maximum subtracted.
+
+/// The same reductions over any axes, as in `sum(x, {1, 2})`. The result lacks these axes, or with
+/// `keepdim` has them with the length 1.
+[[nodiscard]] SPIRALTORCH_API Tensor sum(const Tensor& x, const Axes& axes, bool keepdim = false);
+[[nodiscard]] SPIRALTORCH_API Tensor mean(const Tensor& x, const Axes& axes, bool keepdim = false);
+[[nodiscard]] SPIRALTORCH_API Tensor max(const Tensor& x, const Axes& axes, bool keepdim = false);
+[[nodiscard]] SPIRALTORCH_API Tensor min(const Tensor& x, const Axes& axes, bool keepdim = false);
+[[nodiscard]] SPIRALTORCH_API Tensor amax(const Tensor& x, const Axes& axes, bool keepdim = false);
+[[nodiscard]] SPIRALTORCH_API Tensor amin(const Tensor& x, const Axes& axes, bool keepdim = false);
+[[nodiscard]] SPIRALTORCH_API Tensor norm(const Tensor& x, const Axes& axes, bool keepdim = false);
+
+/// Along the last axis or the given one, its maximum subtracted.
 [[nodiscard]] SPIRALTORCH_API Tensor softmax(const Tensor& x);
+[[nodiscard]] SPIRALTORCH_API Tensor softmax(const Tensor& x, std::int64_t axis);
 /// The logarithm of softmax, without the loss of small probabilities.
 [[nodiscard]] SPIRALTORCH_API Tensor log_softmax(const Tensor& x);
+[[nodiscard]] SPIRALTORCH_API Tensor log_softmax(const Tensor& x, std::int64_t axis);
 
 /// Σ_i w_i x_i over the rows, (1,c), rounded once; one weight a row. Not differentiable.
 [[nodiscard]] SPIRALTORCH_API Tensor weighted_sum(const Tensor& x, List<double> weights);

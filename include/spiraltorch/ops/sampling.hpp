@@ -13,11 +13,15 @@ namespace spiraltorch::ops {
 /// Returns the running sums down the columns (`Axis::rows`) or along the rows (`Axis::cols`).
 /// Differentiable. Throws `InvalidArgument` for `Axis::all`.
 [[nodiscard]] SPIRALTORCH_API Tensor cumsum(const Tensor& x, Axis axis);
+/// The same along any axis.
+[[nodiscard]] SPIRALTORCH_API Tensor cumsum(const Tensor& x, std::int64_t axis);
 
 /// Returns, in the shape of `index`, x(i, index(i, j)) for `Axis::cols` and x(index(i, j), j) for
 /// `Axis::rows`, as PyTorch's `gather` does. Differentiable. Throws `OutOfRange` for an index that
 /// x lacks, and `InvalidArgument` for `Axis::all` or if `index` is larger than x on the other axis.
 [[nodiscard]] SPIRALTORCH_API Tensor gather(const Tensor& x, Axis axis, const IndexTensor& index);
+/// The same along any axis. `index` has as many axes as x.
+[[nodiscard]] SPIRALTORCH_API Tensor gather(const Tensor& x, std::int64_t axis, const IndexTensor& index);
 
 /// Samples column indices from each row in proportion to its weights, and returns them as (rows,
 /// num_samples). Without `seed` it uses the library's generator. Throws `InvalidArgument` if a

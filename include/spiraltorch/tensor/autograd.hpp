@@ -30,7 +30,7 @@ class NoGrad {
   bool before_;
 };
 
-/// What a backward function gets.
+/// What a backward function gets. Its tensors are matrices: leading axes are folded into the rows.
 struct BackwardContext {
   const Tensor& gradient;            ///< of the result, in its shape
   const std::vector<Tensor>& saved;  ///< as given to `record`

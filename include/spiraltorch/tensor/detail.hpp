@@ -6,6 +6,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <vector>
 
 #include "spiraltorch/base/shape.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
@@ -21,6 +22,8 @@ struct TensorImpl;
 struct RowGradient;
 struct FoundGradient;
 struct StateOrigin;
+struct Origins;
+struct DeferredCopy;
 
 /// Memory shared by handles, detached tensors and exchange partners.
 struct Storage {
@@ -34,7 +37,8 @@ struct Storage {
   std::function<void()> explain;  ///< called by a reader on the host who finds a NaN
   std::atomic<bool> is_of_parameter{false};   ///< whether changes in place keep the mark
   std::shared_ptr<const StateOrigin> origin;  ///< of a tensor of a module's state
-  bool is_read_only_copy = false;  ///< Python refuses writes, which would not reach the original
+  bool is_read_only_copy = false;  ///< writes are refused, as they would not reach the original
+  std::shared_ptr<const Origins> origins;  ///< see origins.hpp
 
   // Copy on write: see `reshaped`.
   std::mutex lending;               ///< guards changes of these members
@@ -43,16 +47,25 @@ struct Storage {
   std::shared_ptr<Buffer> own;      ///< a copy made by `pin`, while others may be reading `buffer`
   std::atomic<bool> is_in_own{false};  ///< the elements are in that copy from now on
 
+  // Copy on read: see src/tensor/deferred_copy.hpp. `lending` guards these members too.
+  std::atomic<bool> is_deferred{false};
+  std::atomic<bool> has_deferred_copies{false};
+  std::shared_ptr<const DeferredCopy> deferred;
+  std::vector<std::weak_ptr<Storage>> deferred_copies;
+
   /// Returns the origin, or null if the values may have changed since it was set.
   [[nodiscard]] std::shared_ptr<const StateOrigin> valid_origin() const {
     return changes == 0 && !pinned ? origin : nullptr;
   }
 };
 
+/// Returns a tensor with uninitialised memory.
+[[nodiscard]] SPIRALTORCH_API Tensor empty_tensor(const Sizes& sizes, DeviceId device);
+
 /// Returns x's elements in another shape, as a constant that no later change of x reaches. A large
 /// tensor on the host shares its buffer with the result until either is changed, unless it is a
 /// parameter.
-[[nodiscard]] SPIRALTORCH_API Tensor reshaped(const Tensor& x, Shape shape);
+[[nodiscard]] SPIRALTORCH_API Tensor reshaped(const Tensor& x, const Sizes& sizes);
 /// Gives x a buffer that no reshaped tensor shares. It precedes every change in place.
 SPIRALTORCH_API void unshare(const Tensor& x);
 /// The same for good. It precedes every export of the elements' address.
@@ -92,10 +105,16 @@ class GradientSink {
 };
 
 struct TensorImpl {
+  void resize(const Sizes& given) noexcept {
+    sizes = given;
+    shape = given.matrix();
+    is_flat_column = false;
+  }
+
   std::shared_ptr<Storage> storage;
-  Shape shape;
-  std::uint8_t ndim = 2;      // see dimensions.hpp
-  bool is_subscript = false;  // the result of `x[key]`, which Python assigns back after `+=`
+  Sizes sizes{Shape{}};
+  Shape shape;                  // `sizes.matrix()`
+  bool is_flat_column = false;  // see dimensions.hpp
   bool requires_grad = false;
   std::optional<Tensor> grad;                   // leaves only
   std::shared_ptr<const RowGradient> row_grad;  // the same of few rows; then `grad` is absent

@@ -9,6 +9,7 @@
 #include <span>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/tensor/index_tensor.hpp"
@@ -163,6 +164,24 @@ SPIRALTORCH_API void copy_array(const ArrayView& array, std::span<double> to);
 namespace detail {
 /// Exports the indices read-only and without a copy, for a consumer that demands that.
 [[nodiscard]] SPIRALTORCH_API DLManagedTensorVersioned* shared_dlpack(const IndexTensor& x);
+
+/// Another library's array with any axes. Its strides are in bytes.
+struct SPIRALTORCH_API StridedArray {
+  const void* data = nullptr;
+  NumberType type = NumberType::float32;
+  Sizes sizes{};
+  Sizes strides{};
+  bool writable = false;
+
+  /// Returns the matrix of `sizes.matrix()`, if its rows are evenly spaced.
+  [[nodiscard]] std::optional<ArrayView> as_matrix() const;
+  /// Returns that matrix of an array on the host. It is copied into `memory` if necessary.
+  [[nodiscard]] ArrayView gathered(std::vector<std::byte>& memory) const;
+};
+
+/// Works like `adopt_array`, and keeps the axes.
+[[nodiscard]] SPIRALTORCH_API Tensor adopt_strided(const StridedArray& array, DeviceId device,
+                                                   std::shared_ptr<void> owner, CopyPolicy copy);
 }  // namespace detail
 
 /// Calls the deleter of an exported tensor that no consumer took.

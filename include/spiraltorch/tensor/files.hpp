@@ -14,16 +14,15 @@ namespace spiraltorch {
 
 /// Reads the tensors whose names begin with `prefix` onto the default device, and returns them by
 /// their names without the prefix. Floating-point numbers of 8 to 64 bits, integers and Booleans
-/// are rounded to float32, with a warning if that changes an integer. The last axis becomes the
-/// columns, and all other axes are flattened into the rows. It needs little more memory than the
-/// result.
+/// are rounded to float32, with a warning if that changes an integer. They keep their axes, of
+/// which they may have six. It needs little more memory than the result.
 ///
 /// Throws `IoError` or `FormatError` if the file cannot be read, and `InvalidArgument` if no name
 /// begins with `prefix`.
 [[nodiscard]] SPIRALTORCH_API std::map<std::string, Tensor> load_safetensors(
     const std::string& path, std::string_view prefix = {});
 
-/// Writes the tensors as float32 matrices, together with `metadata` and a checksum. The write is
+/// Writes the tensors as float32, together with `metadata` and a checksum. The write is
 /// atomic. Throws `IoError` if the file cannot be written.
 SPIRALTORCH_API void save_safetensors(const std::map<std::string, Tensor>& tensors,
                                       const std::string& path,

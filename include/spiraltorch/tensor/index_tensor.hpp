@@ -44,7 +44,7 @@ struct ListedInteger {
 };
 }  // namespace detail
 
-/// A two-dimensional, row-major matrix of integers: rows to select, edges, or the columns that
+/// A row-major array of integers, with up to six axes: rows to select, edges, or the columns that
 /// top-k selection found. It is int32, or int64 where an element may exceed that. Copies share
 /// their storage, and axes may be 0. `ops/indices.hpp` converts it from and to other arrays.
 ///
@@ -95,6 +95,9 @@ class SPIRALTORCH_API IndexTensor {
   IndexTensor& operator=(IndexTensor&& other) noexcept;
   ~IndexTensor();
 
+  /// The length of each axis. `rows`, `cols` and `shape` describe `sizes().matrix()`.
+  [[nodiscard]] const Sizes& sizes() const noexcept { return sizes_; }
+  [[nodiscard]] int ndim() const noexcept { return sizes_.ndim(); }
   [[nodiscard]] std::int64_t rows() const noexcept { return shape_.rows; }
   [[nodiscard]] std::int64_t cols() const noexcept { return shape_.cols; }
   [[nodiscard]] std::int64_t size() const noexcept { return shape_.size(); }
@@ -148,9 +151,10 @@ class SPIRALTORCH_API IndexTensor {
 
   std::shared_ptr<Buffer> buffer_;
   std::shared_ptr<Bounds> bounds_;  // of memory on a device
+  Sizes sizes_{Shape{}};
   Shape shape_;
   ElementType type_;
-  std::uint8_t ndim_ = 2;  // see dimensions.hpp
+  bool is_flat_column_ = false;  // see dimensions.hpp
 };
 
 }  // namespace spiraltorch

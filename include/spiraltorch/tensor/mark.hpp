@@ -6,6 +6,7 @@
 
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/tensor/recorded_space.hpp"
+#include "spiraltorch/tensor/sizes.hpp"
 
 namespace spiraltorch::detail {
 
@@ -37,8 +38,6 @@ struct Mark {
   /// The space of points and coordinates. A learnable curvature is stored as 0.
   RecordedSpace space{};
   std::shared_ptr<const RowEncoding> encoding{};  ///< of `table_rows`
-  /// The rows of a batch that joins several samples of several rows, and otherwise 0.
-  std::int64_t joined_rows = 0;
 
   [[nodiscard]] bool has_space() const noexcept {
     return content >= Content::points && content <= Content::coordinates;
@@ -48,6 +47,8 @@ struct Mark {
 };
 
 [[nodiscard]] SPIRALTORCH_API Mark mark_of(const Tensor& x) noexcept;
+/// Returns the mark that x's elements have with other sizes. Only whole rows keep it.
+[[nodiscard]] Mark mark_with_sizes(const Tensor& x, const Sizes& sizes) noexcept;
 /// Sets the mark of a new tensor, and returns it.
 [[nodiscard]] SPIRALTORCH_API Tensor marked(Tensor x, const Mark& mark);
 /// Marks a new tensor as `computed_points` of this space, and returns it.

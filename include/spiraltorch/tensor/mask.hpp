@@ -19,7 +19,7 @@ namespace detail {
 struct MaskAccess;
 }  // namespace detail
 
-/// An immutable, row-major Boolean matrix. Copies share the values. Axes may be 0.
+/// An immutable, row-major Boolean array of up to six axes. Copies share the values. Axes may be 0.
 ///
 /// A mask combines with tensors of any device. One that a GPU has computed stays there until the
 /// host reads its elements.
@@ -31,6 +31,9 @@ class SPIRALTORCH_API Mask {
   /// (`length_mismatch`) if there are not rows·cols of them.
   Mask(std::int64_t rows, std::int64_t cols, std::vector<std::uint8_t> values);
 
+  /// Returns the length of each axis. `rows`, `cols` and `shape` describe `sizes().matrix()`.
+  [[nodiscard]] const Sizes& sizes() const noexcept { return sizes_; }
+  [[nodiscard]] int ndim() const noexcept { return sizes_.ndim(); }
   [[nodiscard]] std::int64_t rows() const noexcept { return shape_.rows; }
   [[nodiscard]] std::int64_t cols() const noexcept { return shape_.cols; }
   [[nodiscard]] std::int64_t size() const noexcept { return shape_.size(); }
@@ -59,7 +62,7 @@ class SPIRALTORCH_API Mask {
   [[nodiscard]] std::string repr() const;
 
   // The logical operators work element by element, and throw `InvalidArgument` if the shapes
-  // differ.
+  // differ. `ops::expand` broadcasts a mask.
   [[nodiscard]] Mask operator~() const;
   [[nodiscard]] Mask operator!() const { return ~*this; }
   [[nodiscard]] Mask operator&(const Mask& other) const;
@@ -70,9 +73,10 @@ class SPIRALTORCH_API Mask {
   friend struct detail::MaskAccess;
   struct Values;
 
+  Sizes sizes_{Shape{}};
   Shape shape_{0, 0};
   std::shared_ptr<Values> values_;
-  std::uint8_t ndim_ = 2;  // see dimensions.hpp
+  bool is_flat_column_ = false;  // see dimensions.hpp
 };
 
 }  // namespace spiraltorch

@@ -18,6 +18,7 @@
 #include "spiraltorch/base/list.hpp"
 #include "spiraltorch/base/shape.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
+#include "spiraltorch/tensor/sizes.hpp"
 
 namespace spiraltorch {
 
@@ -60,7 +61,9 @@ struct Number {
 
 class TensorRow;
 
-/// A two-dimensional, row-major float32 matrix: each row is a point or a sample.
+/// A row-major float32 array of up to six axes. The constructors make matrices, in which each row
+/// is a point or a sample. `reshape` and the functions of ops/axes.hpp give other axes. Functions
+/// that name rows and columns, or take an `Axis`, refuse more than two.
 ///
 /// A Tensor is a handle: copies share storage, flags and gradient; `clone()` copies the data. One
 /// that was made without a shape, or moved from, is undefined until it is assigned to: it has no
@@ -143,6 +146,10 @@ class SPIRALTORCH_API Tensor {
   ~Tensor();
 
   // --- facts and host access ----------------------------------------------------------------
+  /// The length of each axis.
+  [[nodiscard]] const Sizes& sizes() const noexcept;
+  [[nodiscard]] int ndim() const noexcept { return sizes().ndim(); }
+  /// `rows`, `cols` and `shape` describe `sizes().matrix()`, in which a vector is one row.
   [[nodiscard]] std::int64_t rows() const noexcept;
   [[nodiscard]] std::int64_t cols() const noexcept;
   [[nodiscard]] std::int64_t size() const noexcept;
@@ -184,7 +191,7 @@ class SPIRALTORCH_API Tensor {
   /// and others.
   void save(const std::string& path) const;
   void save(std::ostream& out) const;
-  /// Of such a file, or any that holds one tensor of at most two axes: other number types are
+  /// Of such a file, or any that holds one tensor: other number types are
   /// rounded to float32. FormatError for others.
   [[nodiscard]] static Tensor load(const std::string& path);
   [[nodiscard]] static Tensor load(std::istream& in);
@@ -201,6 +208,8 @@ class SPIRALTORCH_API Tensor {
   [[nodiscard]] const Tensor transpose() const;
   /// Same elements in another shape (a copy); -1 for one side infers it.
   [[nodiscard]] const Tensor reshape(std::int64_t rows, std::int64_t cols) const;
+  /// The same with any axes.
+  [[nodiscard]] const Tensor reshape(const Sizes& sizes) const;
   /// Returns a copy of the rows and columns that Python's slices would select. An empty selection
   /// is `invalid_shape`.
   [[nodiscard]] const Tensor slice(Slice rows, Slice cols) const;
@@ -215,7 +224,7 @@ class SPIRALTORCH_API Tensor {
   /// Row i, a copy, of which [j] is an element without a gradient; `slice` keeps the gradient.
   [[nodiscard]] const TensorRow operator[](std::int64_t i) const;
 
-  // --- arithmetic (broadcasting: (1,c), (r,1), (1,1)) ---------------------------------------
+  // --- arithmetic (broadcasting as in NumPy) ------------------------------------------------
   [[nodiscard]] Tensor add(const Tensor& o) const;
   [[nodiscard]] Tensor sub(const Tensor& o) const;
   [[nodiscard]] Tensor hadamard(const Tensor& o) const;

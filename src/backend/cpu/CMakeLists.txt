@@ -13,6 +13,7 @@ target_sources(spiraltorch PRIVATE
   convolution.cpp
   cpu.cpp
   data.cpp
+  strided_copy.cpp
   elementwise.cpp
   embed.cpp
   embed_nearest.cpp
@@ -43,7 +44,7 @@ target_sources(spiraltorch PRIVATE
 spiraltorch_apart(ball.cpp ball_mean.cpp linear.cpp mlr.cpp optim.cpp pair_distances.cpp
   reduce.cpp)
 # Their loops are vectorised from -O3 on.
-spiraltorch_apart(convolution.cpp data.cpp elementwise.cpp entry_loss.cpp gather.cpp indices.cpp metrics.cpp pointwise.cpp)
+spiraltorch_apart(convolution.cpp data.cpp elementwise.cpp entry_loss.cpp gather.cpp indices.cpp metrics.cpp pointwise.cpp reduce.cpp strided_copy.cpp)
 # Two files whose private names collide stand in different units.
 spiraltorch_kernels(points simd/ball.cpp)
 spiraltorch_kernels(steps simd/gemm.cpp simd/optim.cpp simd/embed.cpp)

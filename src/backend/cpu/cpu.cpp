@@ -19,6 +19,7 @@ KernelTable make_table() {
   cpu::register_reduce(table);
   cpu::register_softmax(table);
   cpu::register_data(table);
+  cpu::register_strided_copy(table);
   cpu::register_gather(table);
   cpu::register_sparse(table);
   cpu::register_matmul(table);

@@ -13,6 +13,7 @@ void register_elementwise(KernelTable& table);
 void register_reduce(KernelTable& table);
 void register_softmax(KernelTable& table);
 void register_data(KernelTable& table);
+void register_strided_copy(KernelTable& table);
 void register_gather(KernelTable& table);
 void register_sparse(KernelTable& table);
 void register_matmul(KernelTable& table);

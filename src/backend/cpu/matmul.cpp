@@ -552,13 +552,26 @@ void matmul(const KernelArgs& args) {
   const KernelOperand& y = args.in[1];
   const auto call = read_call<MatmulCall>(args);
   const KernelOperand& out = args.out[0];
-  multiply({.a = view_of(data<const float>(x), x.cols, call.trans_a),
-            .b = view_of(data<const float>(y), y.cols, call.trans_b),
-            .c = data<float>(out),
-            .m = out.rows,
-            .n = out.cols,
-            .k = call.trans_a ? x.rows : x.cols,
-            .accumulate = call.accumulate});
+  const std::int64_t count = call.batches, inner = call.trans_a ? x.rows / count : x.cols;
+  const auto each = [&](std::int64_t begin, std::int64_t end) {
+    for (std::int64_t i = begin; i < end; ++i) {
+      const auto matrix = [&](const KernelOperand& all) {
+        return data<float>(all) + i * (all.size() / count);
+      };
+      multiply({.a = view_of(matrix(x), x.cols, call.trans_a),
+                .b = view_of(matrix(y), y.cols, call.trans_b),
+                .c = matrix(out),
+                .m = out.rows / count,
+                .n = out.cols,
+                .k = inner,
+                .accumulate = call.accumulate});
+    }
+  };
+
+  // Threads share a few products, and take whole ones of many.
+  constexpr std::int64_t kFewProducts = 8;
+  if (count < kFewProducts) return each(0, count);
+  parallel_for(count, 1 + 16 * kParallelGrain / (out.size() / count * inner), each);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <array>
 #include <atomic>
 #include <cmath>
+#include <functional>
 #include <limits>
 #include <vector>
 
@@ -71,6 +72,15 @@ void reduce_rows(Kind kind, const KernelOperand& x, double* out) {
               {.rows = x.rows, .cols = x.cols, .x = in, .results = out});
 }
 
+// A NaN replaces any number, and then stays. The loop has no branch, so that it is vectorised.
+template <class Beats>
+void keep_extremes(const float* x, double* out, std::int64_t n) {
+  for (std::int64_t j = 0; j < n; ++j) {
+    const double value = x[j];
+    out[j] = (Beats()(value, out[j]) | std::isnan(value)) ? value : out[j];
+  }
+}
+
 void add_rows(Kind kind, const float* x, std::int64_t rows, std::int64_t stride, double* out,
               std::int64_t n) {
   const ReduceTable& table = reduce_table();
@@ -82,7 +92,7 @@ void add_rows(Kind kind, const float* x, std::int64_t rows, std::int64_t stride,
     if (kind == Kind::squares) {
       table.add_squares_to(x, out, n);
     } else {
-      for (std::int64_t j = 0; j < n; ++j) out[j] = pick(kind, static_cast<float>(out[j]), x[j]);
+      (kind == Kind::max ? keep_extremes<std::greater<>> : keep_extremes<std::less<>>)(x, out, n);
     }
   }
 }
@@ -129,6 +139,21 @@ void reduce_columns(Kind kind, const KernelOperand& x, const float* in, double* 
   }
 }
 
+// Down the columns of each of several matrices.
+template <class Finish>
+void reduce_batches(Kind kind, const KernelOperand& x, std::int64_t count, float* out,
+                    const Finish& finish) {
+  const std::int64_t rows = x.rows / count, cols = x.cols;
+  parallel_for(count, 1 + kParallelGrain / (rows * cols), [&](std::int64_t begin, std::int64_t end) {
+    std::vector<double> wide(static_cast<std::size_t>(cols));
+    for (std::int64_t i = begin; i < end; ++i) {
+      std::ranges::fill(wide, start_of(kind));
+      add_whole_rows(kind, data<const float>(x) + i * rows * cols, rows, cols, wide.data());
+      std::ranges::transform(wide, out + i * cols, finish);
+    }
+  });
+}
+
 template <Kind kind, bool root>
 void reduce(const KernelArgs& args) {
   const KernelOperand& x = args.in[0];
@@ -144,6 +169,7 @@ void reduce(const KernelArgs& args) {
     *out = finish(reduce_run(kind, data<const float>(x), x.size()));
     return;
   }
+  if (args.ints.size() > 1) return reduce_batches(kind, x, args.ints[1], out, finish);
   std::vector<double> wide(static_cast<std::size_t>(args.out[0].size()));
   if (args.ints[0] == 0) {
     reduce_columns(kind, x, data<const float>(x), wide.data());

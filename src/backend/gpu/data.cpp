@@ -1,8 +1,12 @@
 // Launches the shaders that copy, transpose, slice and fill tensors.
 #include "runtime/calls/data.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cmath>
+#include <optional>
+#include <span>
+#include <utility>
 
 #include "backend/gpu/kernels.hpp"
 #include "backend/gpu/parts.hpp"
@@ -23,26 +27,88 @@ const Shader kJoin{"complex_join", {wgsl::complex_join}};
 const Shader kUniform{"philox_uniform", {wgsl::philox_words, wgsl::philox, wgsl::philox_uniform}};
 const Shader kDropout{"dropout", {wgsl::philox_words, wgsl::philox, wgsl::philox_dropout}};
 
-void move(const KernelArgs& args, const Place& from, const Place& to, std::int64_t rows,
-          std::int64_t cols, bool adds = false) {
-  Device& device = device_of(args);
-  const Walk walks[] = {{args.in[0], from}, {args.out[0], to}};
-  in_areas(device, walks, {0, rows, 0, cols}, [&](const Area& area) {
-    const std::int64_t count = area.rows * area.cols;
-    const std::int64_t blocks = ceil_div(count, kThreads * kEach);
-    Task task(device, kStrided, {{"WG", kThreads}, {"EACH", kEach}, {"ADDS", adds ? 1 : 0}});
-    const Place positions[] = {bind_area(device, task, walks[0], area),
-                               bind_area(device, task, walks[1], area)};
-    task.u(count).u(area.cols).u(kThreads / area.cols).u(kThreads % area.cols).u(blocks);
-    for (const Place& position : positions) task.u(position.first).u(position.row).u(position.col);
-    task.run(static_cast<std::uint64_t>(blocks));
-  });
+// The shader walks the columns and four further axes.
+constexpr std::size_t kMostWalked = 5;
+
+// Returns the lowest and the highest index that one side of a copy touches.
+std::pair<std::int64_t, std::int64_t> touched(const StridedCopyCall& call, std::int64_t first,
+                                              std::int64_t CopiedAxis::* side) {
+  std::pair ends{first, first};
+  for (const CopiedAxis& axis : call.axes) {
+    (axis.*side < 0 ? ends.first : ends.second) += (axis.size - 1) * (axis.*side);
+  }
+  return ends;
 }
+
+// Returns the axis to halve, if one dispatch cannot make the copy.
+std::optional<std::size_t> axis_to_halve(const Device& device, const KernelArgs& args,
+                                         const StridedCopyCall& call) {
+  const std::span axes(call.axes.data(), call.count);
+  const auto place = [axes](auto axis) { return static_cast<std::size_t>(axis - axes.begin()); };
+  if (call.count > kMostWalked) return place(std::ranges::min_element(axes, {}, &CopiedAxis::size));
+  for (const auto side : {&CopiedAxis::from, &CopiedAxis::to}) {
+    const auto [low, high] = touched(call, 0, side);
+    if (fits_whole(device, side == &CopiedAxis::from ? args.in[0] : args.out[0]) ||
+        (high - low + 1) * 4 <= most_part_bytes(device)) {
+      continue;
+    }
+    return place(std::ranges::max_element(
+        axes, {}, [side](const CopiedAxis& a) { return (a.size - 1) * std::abs(a.*side); }));
+  }
+  return {};
+}
+
+StridedCopyCall part_of_copy(const StridedCopyCall& call, std::size_t axis, std::int64_t start,
+                             std::int64_t count) {
+  StridedCopyCall out{call.accumulate, call.from_first + start * call.axes.at(axis).from,
+                      call.to_first + start * call.axes.at(axis).to};
+  for (std::size_t i = 0; i < call.count; ++i) {
+    out.add_axis({i == axis ? count : call.axes.at(i).size, call.axes.at(i).from,
+                  call.axes.at(i).to});
+  }
+  return out;
+}
+
+void move(const KernelArgs& args, const StridedCopyCall& call) {
+  Device& device = device_of(args);
+  if (const auto axis = axis_to_halve(device, args, call)) {
+    const std::int64_t size = call.axes.at(*axis).size;
+    move(args, part_of_copy(call, *axis, 0, size / 2));
+    return move(args, part_of_copy(call, *axis, size / 2, size - size / 2));
+  }
+
+  std::array<CopiedAxis, kMostWalked> axes{};  // the fastest first
+  std::reverse_copy(call.axes.data(), call.axes.data() + call.count, axes.data());
+  std::int64_t count = 1;
+  for (const CopiedAxis& axis : axes) count *= axis.size;
+  const std::int64_t blocks = ceil_div(count, kThreads * kEach), cols = axes[0].size;
+
+  Task task(device, kStrided,
+            {{"WG", kThreads},
+             {"EACH", kEach},
+             {"ADDS", call.accumulate ? 1 : 0},
+             {"AXES", call.count > 2 ? 4 : 1}});
+  const auto bound = [&](const KernelOperand& x, std::int64_t first, auto side) {
+    const auto [low, high] = touched(call, first, side);
+    return first - bind_elements(device, task, x, low, high + 1);
+  };
+  const std::int64_t from = bound(args.in[0], call.from_first, &CopiedAxis::from);
+  const std::int64_t to = bound(args.out[0], call.to_first, &CopiedAxis::to);
+  task.u(count).u(cols).u(kThreads / cols).u(kThreads % cols).u(blocks);
+  task.u(from).u(to).u(axes[0].from).u(axes[0].to);
+  for (const CopiedAxis& axis : std::span(axes).subspan(1, 3)) {
+    task.u(axis.size).u(axis.from).u(axis.to);
+  }
+  task.u(axes.back().from).u(axes.back().to).run(static_cast<std::uint64_t>(blocks));
+}
+
+void strided_copy(const KernelArgs& args) { move(args, read_call<StridedCopyCall>(args)); }
 
 void transpose(const KernelArgs& args) {
   const KernelOperand& x = args.in[0];
-  if (x.cols <= kThin) return move(args, {0, x.cols, 1}, {0, 1, x.rows}, x.rows, x.cols);
-  if (x.rows <= kThin) return move(args, {0, 1, x.cols}, {0, x.rows, 1}, x.cols, x.rows);
+  const CopiedAxis rows{x.rows, x.cols, 1}, cols{x.cols, 1, x.rows};
+  if (x.cols <= kThin) return move(args, StridedCopyCall().add_axis(rows).add_axis(cols));
+  if (x.rows <= kThin) return move(args, StridedCopyCall().add_axis(cols).add_axis(rows));
   Device& device = device_of(args);
   const Walk walks[] = {{x, {0, x.cols, 1}}, {args.out[0], {0, 1, x.rows}}};
   in_areas(device, walks, {0, x.rows, 0, x.cols}, [&](const Area& area) {
@@ -57,25 +123,8 @@ void transpose(const KernelArgs& args) {
   });
 }
 
-void slice(const KernelArgs& args) {
-  const std::int64_t x_cols = args.in[0].cols;
-  const KernelOperand& y = args.out[0];
-  const auto call = read_call<SliceCall>(args);
-  move(args, {call.row0 * x_cols + call.col0, call.row_step * x_cols, call.col_step},
-       {0, y.cols, 1}, y.rows, y.cols);
-}
-
-void slice_assign(const KernelArgs& args) {
-  const KernelOperand& x = args.in[0];
-  const std::int64_t y_cols = args.out[0].cols;
-  const auto call = read_call<SliceAssignCall>(args);
-  move(args, {0, x.row_stride, x.col_stride},
-       {call.row0 * y_cols + call.col0, call.row_step * y_cols, call.col_step}, call.rows,
-       call.cols, call.accumulate);
-}
-
 void complex_plane(const KernelArgs& args) {
-  move(args, {args.ints[0], 0, 2}, {0, 0, 1}, 1, args.out[0].size());
+  move(args, StridedCopyCall{.from_first = args.ints[0]}.add_axis({args.out[0].size(), 2, 1}));
 }
 
 void complex_join(const KernelArgs& args) {
@@ -127,8 +176,7 @@ void dropout(const KernelArgs& args) {
 
 void register_data(KernelTable& table) {
   set_kernel(table, OpId::transpose, transpose);
-  set_kernel(table, OpId::slice, slice);
-  set_kernel(table, OpId::slice_assign, slice_assign);
+  set_kernel(table, OpId::strided_copy, strided_copy);
   set_kernel(table, OpId::complex_plane, complex_plane);
   set_kernel(table, OpId::complex_join, complex_join);
   set_kernel(table, OpId::philox_uniform, philox_uniform);

@@ -69,7 +69,8 @@ class TiledProduct {
         first_col_(first_col),
         device_(device_of(args)),
         out_(args.out[0]),
-        inner_(call.trans_a ? args.in[0].rows : args.in[0].cols),
+        rows_(out_.rows / call.batches),
+        inner_(call.trans_a ? args.in[0].rows / call.batches : args.in[0].cols),
         side_(tile_side()),
         piece_length_(ceil_div(ceil_div(inner_, wanted_pieces()), kInnerSlice) * kInnerSlice),
         pieces_(ceil_div(inner_, piece_length_)) {}
@@ -91,7 +92,7 @@ class TiledProduct {
 
  private:
   [[nodiscard]] std::int64_t tiles(std::int64_t side) const {
-    return ceil_div(out_.rows, side) * ceil_div(out_.cols, side);
+    return call_.batches * ceil_div(rows_, side) * ceil_div(out_.cols, side);
   }
 
   // Chooses the tile size. Thin results with contiguous operands use one workgroup per element, and
@@ -99,7 +100,7 @@ class TiledProduct {
   [[nodiscard]] std::int64_t tile_side() const {
     const bool along_a = !call_.trans_a || args_.in[0].cols == 1;
     const bool along_b = call_.trans_b || args_.in[1].cols == 1;
-    const std::int64_t shorter = std::min(out_.rows, out_.cols);
+    const std::int64_t shorter = std::min(rows_, out_.cols);
     if (along_a && along_b && shorter <= 8 && inner_ >= 64) return 1;
     return (shorter > 64 || out_.cols <= kNarrowCols) && tiles(128) >= kBusyTiles ? 128 : 64;
   }
@@ -113,20 +114,21 @@ class TiledProduct {
   // long enough to justify a second dispatch.
   [[nodiscard]] std::int64_t wanted_pieces() const {
     const std::int64_t most = inner_ / (side_ == 1 ? 32 * kDotThreads : 8 * kInnerSlice);
-    if (tiles(side_) >= kBusyTiles || most < 4) return 1;
+    if (tiles(side_) >= kBusyTiles || most < 4 || call_.batches > 1) return 1;
     const auto room = static_cast<std::int64_t>(device_.limits().binding_bytes / 4) / out_.size();
     return std::max<std::int64_t>(1, std::min({most, room, 4 * kBusyTiles / tiles(side_)}));
   }
 
   void multiply_tiles(const KernelOperand& to, bool accumulate, const ProductEnd& end) const {
     const Constant adds{"ACCUMULATE", accumulate}, split{"SPLIT", pieces_ > 1};
+    const Constant batched{"BATCHED", call_.batches > 1};
     const Constant bias{"BIAS", end.bias != nullptr}, relu{"RELU", end.relu};
     const Constant trans_a{"TRANS_A", call_.trans_a}, trans_b{"TRANS_B", call_.trans_b};
     const Constant rows{"TILE_ROWS", side_}, cols{"TILE_COLS", tile_cols()};
     const Shader& dot = device_.limits().subgroups ? kDotSubgroup : kDot;
-    Task task = side_ == 1 ? Task(device_, dot, {{"WG", kDotThreads}, split, adds, bias, relu})
+    Task task = side_ == 1 ? Task(device_, dot, {{"WG", kDotThreads}, split, batched, adds, bias, relu})
                            : Task(device_, tiled_shader(args_, call_, first_col_, tile_cols()),
-                                  {rows, cols, trans_a, trans_b, split, adds, bias, relu});
+                                  {rows, cols, trans_a, trans_b, split, batched, adds, bias, relu});
     task.bind(args_.in[0]).bind(args_.in[1]).bind(to);
     dispatch(task, end, pieces_ * tiles(side_));
   }
@@ -135,8 +137,10 @@ class TiledProduct {
     const KernelOperand& a = args_.in[0];
     const KernelOperand& b = args_.in[1];
     task.bind(end.bias != nullptr ? *end.bias : b);
-    task.u(out_.rows).u(out_.cols).u(inner_).u(a.rows).u(a.cols).u(b.rows).u(b.cols);
-    task.u(ceil_div(out_.cols, side_)).u(tiles(side_)).u(pieces_).u(piece_length_).u(first_col_);
+    const std::int64_t count = call_.batches;
+    task.u(rows_).u(out_.cols).u(inner_).u(a.rows / count).u(a.cols).u(b.rows / count).u(b.cols);
+    task.u(ceil_div(out_.cols, side_)).u(tiles(side_) / count).u(pieces_ * count);
+    task.u(piece_length_).u(first_col_);
     task.run(static_cast<std::uint64_t>(workgroups));
   }
 
@@ -145,7 +149,7 @@ class TiledProduct {
   std::int64_t first_col_;
   Device& device_;
   const KernelOperand& out_;
-  std::int64_t inner_, side_, piece_length_, pieces_;
+  std::int64_t rows_, inner_, side_, piece_length_, pieces_;
 };
 
 // out[0] = op(in[0])·op(in[1]).

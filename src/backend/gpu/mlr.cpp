@@ -90,8 +90,8 @@ void rows_gradient(const Call& call, const KernelOperand& g, const KernelOperand
   run_op(OpId::matmul, {parts.by_product.operand, call.units.operand}, {by_rows.operand},
          MatmulCall{.trans_b = true});
   run_op(OpId::sum, {parts.second.operand}, {by_time.operand}, {1});
-  run_op(OpId::slice_assign, {by_time.operand}, {by_rows.operand},
-         SliceAssignCall{.rows = call.x.rows, .cols = 1});
+  run_op(OpId::strided_copy, {by_time.operand}, {by_rows.operand},
+         StridedCopyCall().add_axis({call.x.rows, 1, call.x.cols + 1}));
   run_op(OpId::ball_grad, {call.x, by_rows.operand}, {by_x},
          BallGradCall{.ball = call.ball, .op = OpId::ball_to_lorentz, .wanted = 1});
 }

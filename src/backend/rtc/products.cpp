@@ -22,7 +22,8 @@ const gpu::Shader kFinishLinear{"linear", {native::linear_finish}, true};
 bool multiply_by_vendor(const KernelArgs& args, const MatmulCall& call) {
   const KernelOperand& out = args.out[0];
   const std::int64_t inner = call.trans_a ? args.in[0].rows : args.in[0].cols;
-  if (static_cast<double>(out.size()) * static_cast<double>(inner) < kLeastMultiplications ||
+  if (call.batches > 1 ||
+      static_cast<double>(out.size()) * static_cast<double>(inner) < kLeastMultiplications ||
       std::max({out.rows, out.cols, inner}) > std::numeric_limits<std::int32_t>::max()) {
     return false;
   }

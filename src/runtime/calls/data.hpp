@@ -1,6 +1,8 @@
-// The arguments of the kernels that slice tensors.
+// The arguments of the kernel that copies strided elements.
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <tuple>
 
@@ -8,27 +10,40 @@
 
 namespace spiraltorch {
 
-/// `slice`
-struct SliceCall {
-  std::int64_t row0 = 0;
-  std::int64_t row_step = 1;
-  std::int64_t col0 = 0;
-  std::int64_t col_step = 1;
-
-  auto fields() { return std::tie(row0, row_step, col0, col_step); }
+/// An axis of a strided copy: its length, and its strides in the source and in the result.
+struct CopiedAxis {
+  std::int64_t size = 1;
+  std::int64_t from = 0;
+  std::int64_t to = 0;
 };
 
-/// `slice_assign`
-struct SliceAssignCall {
-  std::int64_t row0 = 0;
-  std::int64_t row_step = 1;
-  std::int64_t rows = 0;
-  std::int64_t col0 = 0;
-  std::int64_t col_step = 1;
-  std::int64_t cols = 0;
-  bool accumulate = false;  ///< adds to the block instead of replacing it
+/// `strided_copy`
+struct StridedCopyCall {
+  bool accumulate = false;  ///< adds to the result's elements instead of replacing them
+  std::int64_t from_first = 0;
+  std::int64_t to_first = 0;
+  std::size_t count = 0;
+  std::array<CopiedAxis, 7> axes{};  ///< those of a tensor, and the two words of an int64
 
-  auto fields() { return std::tie(row0, row_step, rows, col0, col_step, cols, accumulate); }
+  /// Appends an axis. It is merged with the previous one if their elements are evenly spaced.
+  StridedCopyCall& add_axis(const CopiedAxis& axis) {
+    if (axis.size == 1) return *this;
+    CopiedAxis& last = axes[count > 0 ? count - 1 : 0];
+    if (count > 0 && last.from == axis.from * axis.size && last.to == axis.to * axis.size) {
+      last = {last.size * axis.size, axis.from, axis.to};
+    } else {
+      axes.at(count++) = axis;
+    }
+    return *this;
+  }
+
+  auto fields() {
+    const auto tied = [this](auto&... axis) {
+      return std::tuple_cat(std::tie(accumulate, from_first, to_first, count),
+                            std::tie(axis.size, axis.from, axis.to)...);
+    };
+    return std::apply(tied, axes);
+  }
 };
 
 }  // namespace spiraltorch

@@ -4,7 +4,7 @@
 
 fn load_a(i: u32, j: u32) -> vec4<f32> {
   let quads = p.a_cols / 4u;
-  return a[min(i, p.a_rows - 1u) * quads + min(j / 4u, quads - 1u)];
+  return a[(batch * p.a_rows + min(i, p.a_rows - 1u)) * quads + min(j / 4u, quads - 1u)];
 }
 
 // An operand whose columns are loaded uses matmul_a_words.wgsl instead.

@@ -4,7 +4,7 @@
 
 fn load_b(i: u32, j: u32) -> vec4<f32> {
   let quads = p.b_cols / 4u;
-  return b[min(i, p.b_rows - 1u) * quads + min(j / 4u, quads - 1u)];
+  return b[(batch * p.b_rows + min(i, p.b_rows - 1u)) * quads + min(j / 4u, quads - 1u)];
 }
 
 // An operand whose columns are loaded uses matmul_b_words.wgsl instead.

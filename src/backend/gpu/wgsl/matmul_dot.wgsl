@@ -8,12 +8,13 @@ fn run(group: u32, lane: u32) {
   if (group >= p.pieces * p.tiles) {
     return;
   }
-  let piece = select(0u, group / p.tiles, SPLIT == 1u);
+  let piece = select(0u, group / p.tiles, SPLIT + BATCHED == 1u);
+  if (BATCHED == 1u) { batch = piece; }
   let tile = group - piece * p.tiles;
-  let begin = piece * p.piece_length;
+  let begin = (piece - batch) * p.piece_length;
   let end = select(p.k, min(begin + p.piece_length, p.k), SPLIT == 1u);
-  let row = tile / p.n * p.k;
-  let col = tile % p.n * p.k;
+  let row = (batch * p.m + tile / p.n) * p.k;
+  let col = (batch * p.n + tile % p.n) * p.k;
   var even = 0.0;
   var odd = 0.0;
   for (var l = begin + lane; l < end; l += 2u * WG) {

@@ -1,5 +1,6 @@
 // Parameters of c (m,n) = op(a)·op(b). If the inner dimension k is split into several pieces, c
-// holds one matrix per piece, and matmul_join.wgsl adds them.
+// holds one matrix per piece, and matmul_join.wgsl adds them. If BATCHED, each piece is instead the
+// product of other matrices of a and b.
 struct Params {
   m: u32,
   n: u32,
@@ -16,6 +17,8 @@ struct Params {
 }
 @group(0) @binding(0) var<uniform> p: Params;
 @group(0) @binding(4) var<storage, read_write> bias: array<f32>;
+
+var<private> batch: u32;
 
 // Adds the column's bias and applies ReLU by the sign bit, so that NaN propagates.
 fn finished(sum: f32, col: u32) -> f32 {

@@ -67,9 +67,10 @@ fn run(group: u32, lane: u32) {
   if (group >= p.pieces * p.tiles) {
     return;
   }
-  let piece = select(0u, group / p.tiles, SPLIT == 1u);
+  let piece = select(0u, group / p.tiles, SPLIT + BATCHED == 1u);
+  if (BATCHED == 1u) { batch = piece; }
   let tile = group - piece * p.tiles;
-  let begin = piece * p.piece_length;
+  let begin = (piece - batch) * p.piece_length;
   let end = select(p.k, min(begin + p.piece_length, p.k), SPLIT == 1u);
   let row0 = tile / p.tiles_n * TILE_ROWS;
   let col0 = tile % p.tiles_n * TILE_COLS;
