@@ -14,9 +14,10 @@ namespace {
 
 template <class Layer>
 void print_time(Layer layer, std::int64_t count, const nn::ImageShape& shape) {
-  layer.set_input_shape(shape);
-  const st::Tensor x = st::Tensor::randn(count, shape.size());
-  const st::Tensor gradient = st::Tensor::randn(count, nn::output_dim(layer));
+  const st::Tensor x = st::Tensor::randn(count, shape.size())
+                           .reshape({count, shape.height, shape.width, shape.channels});
+  const st::Sizes result = layer(x).sizes();
+  const st::Tensor gradient = st::Tensor::randn(1, result.numel()).reshape(result);
   const double time = median_seconds([&] {
     layer.zero_grad();
     (void)layer.backward(x, gradient);

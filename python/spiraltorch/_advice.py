@@ -25,10 +25,13 @@ LOADERS = "write `st.dataset.from_tensors(x, y).shuffle(0).batched(32)`"
 ADVICE: dict[type | str, dict[str, str]] = {
     Tensor: {
         "view_as reshape_as": "write `x.reshape(x.shape)`, with the shape of the other tensor",
-        "t permute": "write `x.T`",
-        "contiguous": "every tensor is contiguous, so leave the call out; `x.clone()` copies",
-        "expand expand_as repeat": "operands broadcast; for copies, write `st.cat([x] * 2)`",
-        "split chunk": "take slices, as in `x[:2], x[2:]`",
+        "t": "write `x.T`",
+        "expand_as": "write `x.expand(x.shape)`, with the shape of the other tensor",
+        "repeat_interleave": "index with repeated positions, as in `x[[0, 0, 1, 1]]`",
+        "mT swapaxes": "write `x.transpose(-2, -1)`",
+        "movedim moveaxis": "write `x.permute(1, 0)`, which names all axes",
+        "narrow select": "take a slice, as in `x[:, 1:3]`",
+        "unflatten": "write `x.reshape(len(x), 1, -1)`",
         "double half int bool type type_as astype": _TYPES,
         "cuda is_cuda": _DEVICES,
         "nelement": "write `x.numel()`",
@@ -36,9 +39,8 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "mul div neg square": "write the operator, as in `x * x`, `x / 2` or `-x`",
         "gt ge lt le": "write the operator, as in `x > 0`",
         "any all": "compare first, as in `(x != 0).any()`",
-        "masked_fill masked_fill_": "write `x = st.where(mask, 0.0, x)`",
+        "masked_fill_": "write `x = x.masked_fill(mask, 0.0)`",
         "values indices": "write `values, indices = x.max(dim=1)`",
-        "topk": "write `values, indices = st.topk(x, 2)`",
         "sort argsort": _SORT,
         "relu_ exp_ sqrt_": "copy the result in, as in `x.copy_(x.relu())`",
         "normal_ uniform_": _INITIALISE,
@@ -51,7 +53,6 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "median": (
             "write `st.midk(x.flatten(), 1).values`, or `st.midk(x, 1).values` for each row"
         ),
-        "flip": "write `x[::-1]`, or `x[:, ::-1]` for the columns",
         "nonzero": "for a vector, write `st.arange(len(x[0]))[x[0] != 0]`",
         "scatter scatter_": "assign to pairs of indices, as in `x[[0, 1], [2, 0]] = 1`",
         "prod mode unique": _BY_NUMPY,
@@ -108,16 +109,13 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "mm": "write the operator, as in `x @ layer.weight`",
         "add sub mul div eq": "write the operator, as in `x * x` or `x == 0`",
         "equal all any": "write `(x == x).all()`",
-        "reshape transpose squeeze unsqueeze": "call the method, as in `x.reshape(-1)`",
         "sign": "write `(x > 0).float() - (x < 0).float()`",
         "isnan": "write `x != x`",
         "nonzero": "for a vector, write `st.arange(len(x[0]))[x[0] != 0]`",
-        "tril triu": "multiply by a mask, such as `st.arange(3)[:, None] >= st.arange(3)[None, :]`",
         "diag": "write `st.eye(3) * x[0]`, or `layer.weight[st.arange(3), st.arange(3)]`",
         "bincount": "count three classes by `st.eye(3)[indices].sum(0)`",
         "einsum": "write products and sums, as in `x @ x.T` or `(x * x).sum(1)`",
         "unique mode": _BY_NUMPY,
-        "bmm": "it needs the three dimensions of PyTorch; for attention, see `st.attention`",
         "cdist": "write `nn.Euclidean.dist_matrix(x, x)`",
         "is_tensor": "write `isinstance(x, st.Tensor)`",
         "inference_mode": "write `st.no_grad()`",
@@ -160,7 +158,7 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "conv2d max_pool2d avg_pool2d": (
             "make a layer such as `nn.MaxPool2d(2, input_shape=(8, 8))` in __init__, and call it"
         ),
-        "conv1d pad": _IN_PYTORCH,
+        "conv1d": _IN_PYTORCH,
     },
     "spiraltorch.autograd": {
         "grad": "write `loss.backward()`, and read `w.grad`. Second derivatives need PyTorch",

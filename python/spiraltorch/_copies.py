@@ -14,6 +14,7 @@ from ._core import (  # type: ignore[attr-defined]
     _own_buffers,
     _parameter_identity,
     _ReadLock,
+    _set_is_flat,
     _set_is_mode_default,
 )
 
@@ -164,7 +165,10 @@ def _make(name: str, arguments: list[Any], options: dict[str, Any]) -> Any:
     """Constructs an object of the core. Layers skip initialisation, as the state has the
     weights."""
     with _core.skip_init():
-        return getattr(_core, name)(*arguments, **options)
+        out = getattr(_core, name)(*arguments, **{k: v for k, v in options.items() if k != "flat"})
+    if isinstance(out, _core.Module):  # pickles up to 0.14.0 lack the setting
+        _set_is_flat(out, options.get("flat", True))
+    return out
 
 
 def _reduce_by_text(self: Any) -> tuple[Any, ...]:

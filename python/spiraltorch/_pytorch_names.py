@@ -6,6 +6,7 @@ Each is a thin layer over the core, so a model that uses it can be recorded like
 from __future__ import annotations
 
 import builtins
+import functools
 import math
 
 from . import _core
@@ -72,25 +73,19 @@ def _asks_for_integers(options: Options) -> bool:
     return getattr(dtype, "__name__", dtype) == int64 and not options.get("requires_grad")
 
 
-def _shape_in(function: str, size: Sequence[Any]) -> Sequence[Any]:
-    shape = size[0] if len(size) == 1 and isinstance(size[0], tuple | list) else size
-    if len(shape) > 2:
-        raise InvalidArgument(
-            f"[{function}] size: got {tuple(shape)}, expected at most two axes. Store each image, "
-            "or each token of a sequence, as a row"
-        )
-    return shape
+def _shape_in(size: Sequence[Any]) -> Sequence[Any]:
+    return size[0] if len(size) == 1 and isinstance(size[0], tuple | list) else size
 
 
-def _made(function: str, size: Sequence[Any], options: Options, *values: float) -> Tensor:
-    shape, make = _shape_in(function, size), getattr(Tensor, function)
-    if options:
-        options = _checked(function, options)
-    if len(shape) == 2:
-        made: Tensor = make(*shape, *values, **options)
-    else:
-        made = _native._set_ndim(make(1, *shape or [1], *values, **options), len(shape))
-    return made
+def _filled(function: str, size: Sequence[Any], value: float, options: Options) -> Any:
+    dtype = options.get("dtype")
+    if dtype is None:
+        return _native._filled(_shape_in(size), value, **_checked(function, options))
+    if getattr(dtype, "__name__", dtype) == "bool":
+        return _native._filled(_shape_in(size), value, device=options.get("device")) != 0
+    if _asks_for_integers(options):
+        return IndexTensor(_native._filled(_shape_in(size), value, device=options.get("device")))
+    return _native._filled(_shape_in(size), value, **_checked(function, options))
 
 
 def tensor(data: TensorLike | float, **options: Unpack[Options]) -> Any:
@@ -113,27 +108,32 @@ def from_numpy(array: TensorLike) -> Tensor:
 
 def zeros(*size: int | Sequence[int], **options: Unpack[Options]) -> Tensor:
     """Returns zeros. `size` is the length of each axis, or a tuple of them."""
-    return _made("zeros", size, options)
+    made: Tensor = _filled("zeros", size, 0.0, options)
+    return made
 
 
 def ones(*size: int | Sequence[int], **options: Unpack[Options]) -> Tensor:
     """Returns ones, with the arguments of `zeros`."""
-    return _made("ones", size, options)
+    made: Tensor = _filled("ones", size, 1.0, options)
+    return made
 
 
 def rand(*size: int | Sequence[int], **options: Unpack[Options]) -> Tensor:
     """Returns uniform random numbers from [0, 1), with the arguments of `zeros`."""
-    return _made("rand", size, options)
+    made: Tensor = _native._rand(_shape_in(size), **_checked("rand", options))
+    return made
 
 
 def randn(*size: int | Sequence[int], **options: Unpack[Options]) -> Tensor:
     """Returns standard normal random numbers, with the arguments of `zeros`."""
-    return _made("randn", size, options)
+    made: Tensor = _native._randn(_shape_in(size), **_checked("randn", options))
+    return made
 
 
 def full(size: Sequence[int], fill_value: float, **options: Unpack[Options]) -> Tensor:
     """Returns `fill_value` in every element of the shape `size`."""
-    return _made("full", [size], options, fill_value)
+    made: Tensor = _filled("full", [size], fill_value, options)
+    return made
 
 
 def arange(
@@ -177,9 +177,8 @@ def randint(
     given: list[Any] = [0, *(x for x in (low, high, size) if x is not None)][-3:]
     if len(given) < 3 or not isinstance(given[2], tuple | list):
         raise TypeError("[randint] size: expected a tuple, as in `st.randint(0, 10, (5,))`")
-    shape = _shape_in("randint", given[2])
-    made: IndexTensor = _native._randint(*given[:2], *(1, 1, *shape)[-2:], seed=seed, device=device)
-    return made.reshape(shape)
+    made: IndexTensor = _native._randint(*given, seed=seed, device=device)
+    return made
 
 
 def randperm(n: int, *, seed: int | None = None, device: str | None = None) -> IndexTensor:
@@ -193,50 +192,44 @@ def eye(n: int, m: int | None = None, **options: Unpack[Options]) -> Tensor:
     return Tensor.eye(n, m, **_checked("eye", options))
 
 
-def _like(make: Callable[..., Tensor], x: Tensor) -> Tensor:
-    shape = x.shape
-    if len(shape) == 2:
-        return make(*shape, device=x.device)
-    made: Tensor = _native._set_ndim(make(1, *shape or [1], device=x.device), len(shape))
-    return made
-
-
 def zeros_like(input: Tensor) -> Tensor:
     """Returns zeros with the shape and the device of `input`."""
-    return _like(Tensor.zeros, input)
+    return zeros(input.shape, device=input.device)
 
 
 def ones_like(input: Tensor) -> Tensor:
     """Returns ones with the shape and the device of `input`."""
-    return _like(Tensor.ones, input)
+    return ones(input.shape, device=input.device)
 
 
 def randn_like(input: Tensor) -> Tensor:
     """Returns standard normal random numbers with the shape and the device of `input`."""
-    return _like(Tensor.randn, input)
+    return randn(input.shape, device=input.device)
 
 
-def _joined(join: Callable[..., Tensor], parts: Any, dim: int) -> Any:
+def _joined(name: str, parts: Any, dim: int) -> Any:
     """Joins tensors. Indices stay indices, and masks stay masks, if all parts are of that kind."""
-    for x in parts if isinstance(parts, (list, tuple)) else ():
-        if type(x) is not Tensor:
-            break
-    else:
-        return join(parts, dim)
-    joined = join([_as_tensor(x) for x in parts], dim)
-    if all(isinstance(x, Mask | bool) for x in parts):
-        return joined > 0
-    return IndexTensor(joined) if all(isinstance(x, IndexTensor | int) for x in parts) else joined
+    parts = parts if isinstance(parts, list | tuple) else [*parts]
+    if not all(type(x) is Tensor for x in parts):
+        if all(isinstance(x, Mask | bool) for x in parts):
+            name = f"masks_{name}"
+            parts = [x if isinstance(x, Mask) else _as_tensor(x) > 0 for x in parts]
+        elif all(isinstance(x, IndexTensor | int) for x in parts):
+            name = f"indices_{name}"
+            parts = [x if isinstance(x, IndexTensor) else IndexTensor(int(x)) for x in parts]
+        else:
+            parts = [_as_tensor(x) for x in parts]
+    return getattr(_native, f"_{name}")(parts, dim)
 
 
 def cat(tensors: Sequence[TensorLike], dim: int = 0) -> Any:
-    """Joins `tensors` along their axis `dim`: vectors end to end, matrices by rows or columns."""
-    return _joined(_native._cat, tensors, dim)
+    """Joins `tensors` along their axis `dim`. Their other axes must agree."""
+    return _joined("cat", tensors, dim)
 
 
 def stack(tensors: Sequence[TensorLike | float], dim: int = 0) -> Any:
-    """Joins `tensors` along a new axis `dim`: numbers to a vector, and vectors to a matrix."""
-    return _joined(_native._stack, tensors, dim)
+    """Joins `tensors` of one shape along a new axis `dim`."""
+    return _joined("stack", tensors, dim)
 
 
 # Methods of Tensor as functions.
@@ -250,9 +243,10 @@ def _as_tensor(x: Any) -> Tensor:
     return Tensor(float(x) if isinstance(x, int) else x)
 
 
-def _function(name: str) -> Callable[..., Any]:
+def _function(name: str, keeps_type: bool = False) -> Callable[..., Any]:
     def function(input: TensorLike, *args: Any, **kwargs: Any) -> Any:
-        return getattr(_as_tensor(input), name)(*args, **kwargs)
+        is_own = keeps_type and isinstance(input, IndexTensor | Mask) and hasattr(input, name)
+        return getattr(input if is_own else _as_tensor(input), name)(*args, **kwargs)
 
     function.__name__ = function.__qualname__ = name
     function.__doc__ = f"Returns `input.{name}(...)`, with the other arguments of that method."
@@ -287,6 +281,17 @@ if TYPE_CHECKING:
     norm = Tensor.norm
     dot = Tensor.dot
     outer = Tensor.outer
+    reshape = Tensor.reshape
+    squeeze = Tensor.squeeze
+    unsqueeze = Tensor.unsqueeze
+    transpose = Tensor.transpose
+    permute = Tensor.permute
+    flip = Tensor.flip
+    split = Tensor.split
+    chunk = Tensor.chunk
+    unbind = Tensor.unbind
+    tril = Tensor.tril
+    triu = Tensor.triu
 else:
     abs, exp, log, sqrt = map(_function, ("abs", "exp", "log", "sqrt"))
     sin, cos, tanh = map(_function, ("sin", "cos", "tanh"))
@@ -297,11 +302,44 @@ else:
     floor, ceil, round = map(_function, ("floor", "ceil", "round"))
     max, min, argmin, norm = map(_function, ("max", "min", "argmin", "norm"))
     dot, outer = map(_function, ("dot", "outer"))
+    _of_any = functools.partial(_function, keeps_type=True)
+    reshape, squeeze, unsqueeze = map(_of_any, ("reshape", "squeeze", "unsqueeze"))
+    transpose, permute, flip = map(_of_any, ("transpose", "permute", "flip"))
+    split, chunk, unbind = map(_of_any, ("split", "chunk", "unbind"))
+    tril, triu = map(_of_any, ("tril", "triu"))
 
 
-def flatten(input: Dense, start_dim: int = 0) -> Dense:
-    """Returns `input.flatten(start_dim)`."""
-    return input.flatten(start_dim)
+def flatten(input: Dense, start_dim: int = 0, end_dim: int = -1) -> Dense:
+    """Returns `input.flatten(start_dim, end_dim)`."""
+    return input.flatten(start_dim, end_dim)
+
+
+def bmm(input: TensorLike, mat2: TensorLike) -> Tensor:
+    """Returns `input @ mat2` for two batches of equally many matrices."""
+    a, b = _as_tensor(input), _as_tensor(mat2)
+    if a.ndim != 3 or b.ndim != 3 or a.shape[0] != b.shape[0]:
+        raise InvalidArgument(
+            f"[bmm] got the shapes {a.shape} and {b.shape}, expected (B, n, k) and (B, k, m). "
+            "`a @ b` broadcasts other shapes"
+        )
+    return a.matmul(b)
+
+
+def pad(
+    input: TensorLike, pad: Sequence[int], mode: str = "constant", value: float | None = None
+) -> Tensor:
+    """Surrounds `input` with `value`, which is 0 by default. The only `mode` is "constant".
+
+    `pad` has the widths before and after the last axis, then those of the axis before it, and so
+    on. A negative width removes elements.
+    """
+    if mode != "constant":
+        raise InvalidArgument(
+            f"[pad] mode: got {mode!r}, expected 'constant'. To reflect or repeat the border, join "
+            "slices with `st.cat`"
+        )
+    padded: Tensor = _native._pad(_as_tensor(input), pad, 0.0 if value is None else value)
+    return padded
 
 
 def cross_entropy(input: TensorLike, target: TensorLike, **options: Any) -> Tensor:
@@ -359,8 +397,8 @@ def _dim(self: Tensor) -> int:
 
 
 def _ravel(self: Tensor) -> Tensor:
-    """Returns `flatten()`."""
-    return self.flatten()
+    """Returns `reshape(-1)`."""
+    return self.reshape(-1)
 
 
 def _check_vectors(function: str, *vectors: Tensor) -> None:
@@ -383,6 +421,11 @@ def _outer(self: Tensor, other: TensorLike) -> Tensor:
     return self.unsqueeze(1) * vector.unsqueeze(0)
 
 
+def _topk(self: Tensor, k: int, dim: int = -1, largest: bool = True, sorted: bool = True) -> Any:
+    """Returns `st.topk(self, k, dim=dim, sorted=sorted)`, or `st.bottomk` unless `largest`."""
+    return (_core.topk if largest else _core.bottomk)(self, k, dim=dim, sorted=sorted)
+
+
 def _zero_(self: Tensor) -> Tensor:
     """Sets every element to 0, and returns the tensor."""
     return self.fill_(0)
@@ -390,7 +433,7 @@ def _zero_(self: Tensor) -> Tensor:
 
 def _clamp_(self: Tensor, min: float | None = None, max: float | None = None) -> Tensor:
     """Cuts the elements to [`min`, `max`] in place, and returns the tensor."""
-    return self.copy_((self.clone() if self.requires_grad else self).clamp(min, max))
+    return self.copy_(_native._present(self).clamp(min, max))
 
 
 def _cpu(self: Tensor) -> Tensor:
@@ -496,7 +539,7 @@ def install() -> None:
     orderings = {f"__{name}__": _by_floats(f"__{name}__") for name in ("lt", "le", "gt", "ge")}
     of_floats = {"pow": _pow, "dot": _dot, "outer": _outer, "zero_": _zero_, "clamp_": _clamp_}
     members: dict[type, dict[str, Any]] = {
-        Tensor: {**shared, **of_floats, "cpu": _cpu, "__pos__": _float},
+        Tensor: {**shared, **of_floats, "cpu": _cpu, "topk": _topk, "__pos__": _float},
         IndexTensor: {**shared, **arithmetic, **exact, **orderings, "cpu": _cpu, "eq": _eq},
         Mask: {**shared, **arithmetic, "item": _item},
         Linear: {

@@ -30,10 +30,14 @@ REFLECTED |= {"Tensor.__rmatmul__"}
 # Operations that change their first operand. A recording gives it a new value instead.
 IN_PLACE = {"__iadd__": "add", "__isub__": "sub", "__imul__": "mul", "__itruediv__": "div"}
 IN_PLACE |= {"add_": "add", "sub_": "sub", "mul_": "mul", "div_": "div"}
+IN_PLACE |= {"__ipow__": "pow", "__imatmul__": "matmul"}
 _SPELLINGS = {
     **IN_PLACE,
-    **dict.fromkeys(("view", "flatten", "squeeze", "unsqueeze"), "reshape"),
-    **{"_cat": "cat_rows", "_stack": "cat_rows", "_arange": "arange", "_item": "index"},
+    **dict.fromkeys(("split", "chunk", "unbind"), "part"),
+    **{"view": "reshape", "_present": "clone", "Tensor.index_select": "index"},
+    **{f"_{name}": name for name in ("cat", "stack", "arange", "filled", "pad")},
+    **{f"_indices_{name}": f"indices.{name}" for name in ("cat", "stack")},
+    **{f"_masks_{name}": f"mask.{name}" for name in ("cat", "stack")},
     **{"__add__": "add", "__sub__": "sub", "__mul__": "mul", "__truediv__": "div"},
     **{"__radd__": "add", "__rsub__": "sub", "__rmul__": "mul", "__rtruediv__": "div"},
     **{"__matmul__": "matmul", "__pow__": "pow", "__neg__": "neg", "__abs__": "abs"},
@@ -51,7 +55,7 @@ _EQUALITIES = {"__eq__": "equal", "__ne__": "not_equal"}
 
 SIZES = {"rows", "cols", "shape", "__len__"}
 # Calls that do not change any value. A loaded model keeps all its tensors on one device.
-ALIASES = {"to", "__copy__", "_set_ndim"}
+ALIASES = {"to", "__copy__", "contiguous"}
 # Calls that neither read nor compute tensor values.
 FACTS = {"device", "dtype", "ndim", "requires_grad", "is_leaf", "manifold", "rim", "log_curvature"}
 FACTS |= {"__repr__", "__eq__", "__ne__"}
@@ -91,11 +95,11 @@ _REFUSED_NAMES = {
     "__bool__ __int__ __float__ __index__ __contains__ __getstate__ __deepcopy__ "
     "__reduce_ex__",
     LEAVES_LIBRARY: "numpy to_scipy __array__ __array_interface__ __array_ufunc__ __jax_array__ "
-    "__array_function__ __dlpack__ __dlpack_device__ __buffer__ __release_buffer__",
+    "__dlpack__ __dlpack_device__ __buffer__ __release_buffer__",
     LOOPS: "__iter__",
     WRITES: "__setitem__ add_row_inplace add_scaled_inplace copy_ fill_",
     DRAWS: "rand randn multinomial sample_logits sample_neighbors sample_negative_edges "
-    "split_edges _randint _randperm",
+    "split_edges _rand _randn _randint _randperm",
     "builds a sparse matrix from the model's tensors. Give the matrix to forward as an input, or "
     "use with_values of a fixed one": "from_coo from_csr from_edges from_edge_index "
     "from_hierarchy from_scipy",
@@ -120,8 +124,6 @@ def operation_of(owner: str, name: str) -> str | None:
     """Returns a function's name in the core's table of operations, or None."""
     if owner in _COMPARED and name in _EQUALITIES:
         return _EQUALITIES[name]
-    if owner == "Mask" and _SPELLINGS.get(name) == "index":  # as a tensor, too
-        return "index"
     if owner not in PREFIXES:
         return None
     found = PREFIXES[owner] + _SPELLINGS.get(f"{owner}.{name}", _SPELLINGS.get(name, name))

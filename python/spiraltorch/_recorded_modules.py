@@ -32,12 +32,6 @@ def key_of(part: Any) -> tuple[bool, int]:
     return is_module, id(part) if is_module else _native._handle_identity(part)
 
 
-def stored_sides(x: Any) -> tuple[int, int]:
-    """Returns the rows and columns that the core stores, for which a vector is one row."""
-    rows, cols = (1, 1, *x.shape)[-2:]
-    return rows, cols
-
-
 # Inputs and outputs. A layout says how they are nested in tuples, lists and dictionaries.
 
 
@@ -171,6 +165,6 @@ def reduced(module: RecordedModule | ManifoldMap) -> tuple[Any, ...]:
         if isinstance(part, Parameter):
             members[name] = _one_handle(part)
         else:
-            members[name] = part if isinstance(part, Module) else stored_sides(part)
+            members[name] = part if isinstance(part, Module) else tuple(part.shape)
     program = json.dumps(json.loads(_native._layer_settings(module))["program"])
     return make_recorded, (module.class_name, members, program), state

@@ -20,8 +20,8 @@ from ._autograd import set_grad_enabled
 from ._core import IndexTensor, Mask, Module, SparseMatrix, Tensor, Unsupported
 from ._elements import Extrema
 from ._functions_as_layers import manifold_map
-from ._recorded_modules import OUTER_MEMBER, flattened, key_of, stored_sides
-from ._recorded_vectors import MatrixSteps
+from ._recorded_modules import OUTER_MEMBER, flattened, key_of
+from ._recorded_steps import Steps
 from ._traces import Event, Formula, Size, Trace, refusal, user_instruction, user_line
 
 _native: Any = _core
@@ -49,6 +49,10 @@ def leaves(x: Any) -> Iterator[Any]:
             yield from leaves(item)
     else:
         yield x
+
+
+def _listed(x: Any) -> Any:
+    return [*x] if isinstance(x, range) else x
 
 
 def _with_numbers(x: Any, number_of: Callable[[Size], float]) -> Any:
@@ -149,8 +153,8 @@ class Recorder:
         self._trace = Trace(None)
 
     @property
-    def _steps(self) -> MatrixSteps:
-        return MatrixSteps(self._add_step, self._sides_of)
+    def _steps(self) -> Steps:
+        return Steps(self._add_step)
 
     def record(self, arguments: tuple[Any, ...]) -> None:
         """Adds the traces of one call of the model."""
@@ -239,7 +243,7 @@ class Recorder:
         enclosing, self._trace = self._trace, Trace(module)
         try:
             for x in leaves(arguments):
-                self._trace.inputs.append((str(type_of(x)), *stored_sides(x), len(x.shape)))
+                self._trace.inputs.append((str(type_of(x)), tuple(x.shape)))
                 self._add_value(x)
             for name, x in zip(_argument_names(module, len(arguments)), arguments, strict=True):
                 self._trace.arguments[name] = _layout(x, self._followed)
@@ -285,12 +289,10 @@ class Recorder:
         if not isinstance(results, list | tuple | _core.RankResult):
             self._refuse(calls.LEAVES_LIBRARY)
         named = {"axis" if k == "dim" else k: x for k, x in kwargs.items() if x is not None}
-        named.pop("keepdim", None)  # the steps keep all axes
-        named.pop("keepdims", None)
+        if named.pop("keepdims", False):
+            named["keepdim"] = True
         named.pop("device", None)  # a loaded model keeps all its tensors on one device
         named.pop("requires_grad", None)  # the gradient of a new tensor cannot be read
-        if isinstance(result, _core.RankResult):
-            named.pop("axis", None)  # always the last axis
 
         self._steps.add(name, operation, args, named, results)
         if before is not None:
@@ -303,6 +305,9 @@ class Recorder:
         is_own = value and value.trace is self._trace and value.step and value.step[0] != "detach"
         if self._is_followed(target) and not is_own:
             self._refuse(calls.WRITES)
+
+        # A recording keeps every origin alive. If the write to one matters, the outputs will differ.
+        _native._end_link(target)
         return target if value else target.clone()
 
     def _call_of_module(self, function: Any, name: str, args: Any, kwargs: Any) -> Any:
@@ -333,7 +338,7 @@ class Recorder:
             )
 
         if isinstance(layer, _core.RecordedModule):
-            inputs = [*map(self._steps.with_dimensions, flattened(layer, tuple(inputs), kwargs))]
+            inputs = [*flattened(layer, tuple(inputs), kwargs)]
             self._steps.add("forward", "call", [layer, inputs], {}, [result])
             return result
 
@@ -346,8 +351,6 @@ class Recorder:
         if isinstance(inputs[0], Mask):
             mask, inputs[0] = inputs[0], inputs[0].to_tensor()
             self._add_step("mask.to_tensor", [mask], {}, inputs[:1])
-        if len(inputs) == 1:
-            inputs = [self._steps.with_dimensions(inputs[0])]
         self._steps.add("forward", "call", [layer, inputs], named, [result])
         return returned
 
@@ -376,7 +379,11 @@ class Recorder:
             )
         if value is None or not value.depends_on_input:
             return size
-        trace, sides = value.trace, self._sides_of(value.kept)[2 - len(value.kept.shape) :]
+        trace = value.trace
+        sides = [
+            Size(length, trace, ("size.of", value.number, axis))
+            for axis, length in enumerate(value.kept.shape)
+        ]
         if name == "__len__":
             read = [trace.add_size(sides[0].formula), size]
             trace.events.append(Event("len", read, user_line(), instruction=user_instruction()))
@@ -384,13 +391,6 @@ class Recorder:
             trace.hides_sizes = True
             return size
         return tuple(sides) if name == "shape" else sides[name == "cols"]
-
-    def _sides_of(self, x: Any) -> list[Any]:
-        """Returns the stored rows and columns, as sizes if they depend on the input."""
-        value, sides = self._value_of(x), stored_sides(x)
-        if value is None or not value.depends_on_input:
-            return [*sides]
-        return [Size(n, value.trace, ("size.of", value.number, i)) for i, n in enumerate(sides)]
 
     # Values and steps.
 
@@ -441,7 +441,7 @@ class Recorder:
         checks: list[Any] = [value.size_checks for value in sources]
         checks += [{size.check()} for size in sizes]
         has_weights = operation == "call" or any(map(self._is_member, operands))
-        selects = operation == "index" and any(
+        selects = operation.endswith("index") and any(
             isinstance(x, Mask) and self._value_of(x) for x in operands
         )
         facts = {
@@ -452,7 +452,7 @@ class Recorder:
         }
         tensors = list(results)
         step = Event(
-            operation, arguments, user_line(), stored_sides(tensors[0]), user_instruction()
+            operation, arguments, user_line(), tuple(tensors[0].shape), user_instruction()
         )
         self._trace.events.append(step)
         if operation == "detach" and "value" in arguments[0]:
@@ -481,20 +481,22 @@ class Recorder:
                 self._refuse("returns constant indices, masks or matrices. Leave them out", end)
             result, stored = result.clone(), result
             self._add_step("clone", [stored], {}, [result])
-        return self._followed(self._steps.with_dimensions(result))
+        return self._followed(result)
 
     # Operands.
 
     def _operand(self, x: Any, types: list[str], name: str) -> Any:
         """Encodes an argument for a parameter that takes these types."""
-        if x is None:
-            return None
+        if x is None or x is ...:
+            return None if x is None else "..."
+        if name == "key":  # only the ellipsis is a word
+            types = [kind for kind in types if kind != "word"]
         if isinstance(x, Size) and x.trace is self._trace and "word" not in types:
             if "int" in types or "number" in types:
                 return self._trace.add_size(x.formula)
             if "tensor" in types:  # as in `x / x.rows`
-                number = Tensor.full(1, 1, x.value)
-                self._add_step("full", [1, 1, x], {}, [number])
+                number = Tensor(float(x.value))
+                self._add_step("filled", [[], x], {}, [number])
                 return self._followed(number)
         if isinstance(x, Module):
             return self._member(x) if self._is_member(x) else self._unregistered_layer(x)
@@ -531,14 +533,12 @@ class Recorder:
         if "int" in types and is_scalar:
             return int(operator.index(x))
 
-        first = next(leaves(x.tolist() if hasattr(x, "tolist") else x), None)
+        first = next(leaves(x.tolist() if hasattr(x, "tolist") else _listed(x)), None)
         if "mask" in types and isinstance(first, bool):
             return self._constant(Tensor(x) > 0)
-        if "indices" in types and isinstance(first, int):
+        if "indices" in types and isinstance(first, int | None):
             return self._constant(IndexTensor(x))
-        tensor = Tensor.full(1, 1, float(x)) if is_scalar else Tensor(x)
-        is_column = "number" in types and stored_sides(tensor)[0] == 1  # a number for each row
-        return self._constant(tensor.reshape(-1, 1) if is_column else tensor)
+        return self._constant(Tensor(float(x) if is_scalar else x))
 
     def _constant(self, x: Any) -> dict[str, str]:
         if isinstance(x, Tensor) and x.requires_grad:

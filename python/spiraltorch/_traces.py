@@ -59,7 +59,7 @@ class Event(NamedTuple):
     name: str
     arguments: list[Any]
     line: str
-    shape: tuple[int, int] = (0, 0)  # the result's shape
+    shape: tuple[int, ...] = ()  # the result's shape
     instruction: tuple[CodeType, int] | None = None
 
 
@@ -69,8 +69,8 @@ class Trace:
 
     module: Any
     arguments: dict[str, Any] = dataclasses.field(default_factory=dict)  # layouts, by name
-    # The type, the stored rows and columns, and the dimensions of each input.
-    inputs: list[tuple[str, int, int, int]] = dataclasses.field(default_factory=list)
+    # The type and the shape of each input.
+    inputs: list[tuple[str, tuple[int, ...]]] = dataclasses.field(default_factory=list)
     events: list[Event] = dataclasses.field(default_factory=list)
     # The value that holds each formula of a size.
     sizes: dict[Formula, int] = dataclasses.field(default_factory=dict)
@@ -96,7 +96,7 @@ class Trace:
 
 
 class Size:
-    """A symbolic row or column count, or a number computed from such counts.
+    """A symbolic length of an axis, or a number computed from such lengths.
 
     An operation records its formula. A comparison, and any use as a plain number, becomes a step
     that refuses the inputs for which it would turn out otherwise. It is no subclass of int, because
@@ -200,7 +200,7 @@ _OTHER_CONSTANT = (
     "or make it an input"
 )
 _OTHER_DIMENSIONS = (
-    "gets inputs with other numbers of dimensions. Give it matrices in every call, or vectors"
+    "gets inputs with other numbers of dimensions. Give it as many axes in every call"
 )
 _OTHER_CALLS = (
     "makes other calls for another input, as a loop over the rows does. Compute with all rows at "
@@ -210,7 +210,7 @@ _OTHER_CALLS = (
 
 _UNCLEAR_LEN = (
     "reads the number of rows with len(), which can be followed only directly into a reshape, as "
-    "in x.reshape(len(x), -1). Write x.rows instead"
+    "in x.reshape(len(x), -1). Write x.shape[0] instead"
 )
 
 # Name prefixes of the bytecode instructions that prepare a call's arguments. They neither store a
@@ -251,19 +251,23 @@ def _common_reshape(
     `reads` has each trace's call of `len` among the arguments, or is empty.
     """
     first = events[0]
-    sides = first.arguments[1:]
-    for axis in 0, 1:
-        given = [event.arguments[1 + axis] for event in events]
+    sides = [*first.arguments[1]]
+    if any(len(event.arguments[1]) != len(sides) for event in events):
+        raise refusal(first.line, _OTHER_CONSTANT)
+    for axis in range(len(sides)):
+        given = [event.arguments[1][axis] for event in events]
         if all(side == given[0] for side in given):
             continue
-        other_sides = {event.shape[1 - axis] for event in events}
+        other_sides = {event.shape[:axis] + event.shape[axis + 1 :] for event in events}
         if [read.arguments[1] for read in reads] == given:
             sides[axis] = reads[0].arguments[0]
         elif has_one_input and len(other_sides) == 1:  # the size can be inferred
-            return [first.arguments[0], *([-1, *other_sides] if axis == 0 else [*other_sides, -1])]
+            fixed = [-1 if own == axis else length for own, length in enumerate(first.shape)]
+            symbolic = [s if isinstance(s, dict) else n for s, n in zip(sides, fixed, strict=True)]
+            return [first.arguments[0], symbolic]
         else:
             raise refusal(first.line, _UNCLEAR_LEN if reads else _OTHER_CONSTANT)
-    return [first.arguments[0], *sides]
+    return [first.arguments[0], sides]
 
 
 def _why_arguments_vary(events: tuple[Event, ...]) -> str:
@@ -308,13 +312,12 @@ def _common_inputs(traces: list[Trace]) -> list[dict[str, Any]]:
     hides_sizes = any(trace.hides_sizes for trace in traces)
     inputs = []
     for seen in zip(*(trace.inputs for trace in traces), strict=True):
-        types, rows, cols, ndims = map(set, zip(*seen, strict=True))
-        fixed = [sizes.pop() if hides_sizes and len(sizes) == 1 else None for sizes in (rows, cols)]
-        inputs.append({"type": types.pop(), "rows": fixed[0], "cols": fixed[1]})
-        if len(ndims) > 1:
+        types, shapes = zip(*seen, strict=True)
+        if len({len(shape) for shape in shapes}) > 1:
             raise refusal(f"the start of {type(traces[0].module).__name__}", _OTHER_DIMENSIONS)
-        if ndims != {2}:
-            inputs[-1]["ndim"] = ndims.pop()
+        lengths = map(set, zip(*shapes, strict=True))
+        sizes = [own.pop() if hides_sizes and len(own) == 1 else None for own in lengths]
+        inputs.append({"type": types[0], "sizes": sizes})
     return inputs
 
 
@@ -336,7 +339,7 @@ def common_program(traces: list[Trace]) -> dict[str, Any]:
 
     steps = numbered(steps)
     return {
-        "version": 2,
+        "version": 3,
         "inputs": _common_inputs(traces),
         "arguments": traces[0].arguments,
         "constants": [json.loads(constant) for constant in constants],

@@ -74,15 +74,17 @@ def apply(ufunc: Any, method: str, inputs: tuple[Any, ...], options: dict[str, A
         if name not in _STEPS:
             _refuse(name, "operand")
 
-    if method == "at" and isinstance(inputs[0], Tensor) and inputs[0].device != "cpu":
-        # NumPy would write to the copy, although that is read-only.
-        raise Unsupported(
-            f"[numpy.{name}.at] NumPy cannot change a tensor on {inputs[0].device} in place: use "
-            "`index_add`, or assign to its elements"
-        )
-
     def plain(x: Any) -> Any:
+        if isinstance(x, Tensor) and x.requires_grad:  # what remains has no gradient to lose
+            return x.numpy()
         return np.asarray(x) if isinstance(x, _MATRICES) else x
+
+    if method == "at" and isinstance(inputs[0], _MATRICES) and not plain(inputs[0]).flags.writeable:
+        # NumPy would write to the array, although that is read-only.
+        raise Unsupported(
+            f"[numpy.{name}.at] NumPy cannot change a tensor in place that is tracked, selected "
+            "from another or on a GPU: use `index_add`, or assign to its elements"
+        )
 
     if "out" in options:
         options["out"] = tuple(plain(x) for x in options["out"])

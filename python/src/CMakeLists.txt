@@ -13,7 +13,7 @@ spiraltorch_sources(_core
   "cells.cpp dataset_table.cpp frames.cpp sequences.cpp table_rows.cpp"
   train_table.cpp "embed_construction.cpp embed_growth.cpp" "hierarchy_queries.cpp node_arguments.cpp"
   "nn_recorded.cpp observer.cpp"
-  "creation.cpp dimensions.cpp tensor_writes.cpp"
+  "creation.cpp dimensions.cpp tensor_writes.cpp" tensor_axes.cpp
   "batches.cpp nn_images.cpp" nn_sequences.cpp "semantic.cpp serve.cpp"
   "embed_predictions.cpp embed_points.cpp point_rows.cpp search.cpp"
   "nn_ball.cpp nn_graph.cpp nn_lorentz.cpp autograd.cpp integer_arrays.cpp sparse.cpp"

@@ -49,22 +49,24 @@ void check_untracked(const char* op, nb::handle object) {
   refuse_dual(op, object);
 }
 
-st::ArrayView layout_of(const char* op, const nb::ndarray<nb::ro>& array) {
-  const std::size_t axes = array.ndim();
-  if (axes > 2) fail_axes(op, axes);
+st::detail::StridedArray strided_layout_of(const char* op, const nb::ndarray<nb::ro>& array) {
   const nb::dlpack::dtype dtype = array.dtype();
   const auto type = st::number_type(dtype.code, dtype.bits, dtype.lanes);
   if (!type) {
     fail_dtype(op, st::text("DLPack type code ", dtype.code, " of ", dtype.bits, " bits"));
   }
-  const auto bytes = static_cast<std::int64_t>(array.itemsize());
-  const auto side = [&](std::size_t axis) { return static_cast<std::int64_t>(array.shape(axis)); };
-  return {array.data(),
-          *type,
-          axes == 2 ? side(0) : 1,
-          axes >= 1 ? side(axes - 1) : 1,
-          axes == 2 ? array.stride(0) * bytes : 0,
-          axes >= 1 ? array.stride(axes - 1) * bytes : bytes};
+  st::detail::StridedArray out{array.data(), *type};
+  for (std::size_t axis = 0; axis < array.ndim(); ++axis) {
+    out.sizes.push_back(static_cast<std::int64_t>(array.shape(axis)));
+    out.strides.push_back(array.stride(axis) * static_cast<std::int64_t>(array.itemsize()));
+  }
+  st::detail::check_sizes(op, out.sizes);
+  return out;
+}
+
+st::ArrayView layout_of(const char* op, const nb::ndarray<nb::ro>& array) {
+  if (array.ndim() > 2) fail_axes(op, array.ndim());
+  return strided_layout_of(op, array).as_matrix().value();
 }
 
 bool is_dual(nb::handle object) {
@@ -109,24 +111,14 @@ CopyPolicy copy_policy(nb::handle copy) {
   return nb::cast<bool>(copy) ? CopyPolicy::always : CopyPolicy::never;
 }
 
-bool warn_of_constant(nb::handle number) {
-  if (PyFloat_CheckExact(number.ptr()) != 0 || PyLong_CheckExact(number.ptr()) != 0) return true;
-  const st::Tensor* tensor = tensor_in(number);
+bool would_lose_gradient(nb::handle number) {
+  if (PyFloat_CheckExact(number.ptr()) != 0 || PyLong_CheckExact(number.ptr()) != 0) return false;
+  if (const st::Tensor* tensor = tensor_in(number)) return st::is_recorded({tensor});
   try {
-    if (is_dual(number)) {
-      st::warn_usage(
-          "a tensor with a tangent of forward mode is used as a plain number here: "
-          "the tangent is lost (detach() it if that is meant)");
-    } else if (tensor != nullptr && st::is_recorded({tensor})) {
-      st::warn_usage(
-          "a tracked tensor, or an element of one, is taken for a plain number here: its "
-          "gradient stays behind (float() it if that is meant)");
-    }
-  } catch (nb::python_error& error) {
-    error.restore();
-    return false;
+    return is_dual(number);
+  } catch (const nb::python_error&) {
+    return true;
   }
-  return true;
 }
 
 st::Tensor* tensor_in(nb::handle object) {

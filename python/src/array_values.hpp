@@ -37,7 +37,9 @@ template <class Array>
 using st::CopyPolicy;
 [[nodiscard]] CopyPolicy copy_policy(nb::handle copy);
 
-/// The type, shape and strides of an array on any device; read-only.
+/// The type, sizes and strides of an array on any device; read-only.
+[[nodiscard]] st::detail::StridedArray strided_layout_of(const char* op, const nb::ndarray<nb::ro>& array);
+/// The same for at most two axes.
 [[nodiscard]] st::ArrayView layout_of(const char* op, const nb::ndarray<nb::ro>& array);
 
 /// Returns the Tensor that a Python object wraps, or null for other objects.

@@ -15,39 +15,35 @@
 
 #include "dimensions.hpp"
 #include "dlpack.hpp"
+#include "linked_copies.hpp"
 #include "objects.hpp"
 #include "observer.hpp"
 
 using st::ArrayView;
 using st::CopyPolicy;
+using st::detail::StridedArray;
 
 namespace {
 
 using Array = nb::ndarray<>;
 using ReadOnly = nb::ndarray<nb::ro>;
 
-ArrayView view_of(const char* op, const ReadOnly& array) {
+void check_on_host(const char* op, const ReadOnly& array) {
   if (!is_in_host_memory(array)) {
     st::fail(st::Errc::device, op,
              st::text("the array is on DLPack device type ", array.device_type(),
                       ": copy it to the CPU first"));
   }
-  return layout_of(op, array);
 }
 
-// Long copies let other threads run, and can be interrupted.
-template <class F>
-auto copied(const ArrayView& view, F copy) {
-  constexpr std::int64_t kLong = 1 << 14;
-  if (view.rows * view.cols < kLong) return copy();
-  const Unlock unlock;
-  return copy();
+ArrayView view_of(const char* op, const ReadOnly& array) {
+  check_on_host(op, array);
+  return layout_of(op, array);
 }
 
 // The array interface (version 3) of objects that offer neither DLPack nor a buffer.
 struct InterfaceArray {
-  ArrayView view;
-  std::size_t axes;
+  StridedArray array;
   std::shared_ptr<Py_buffer> buffer{};  ///< where the elements are, unless they have an address
 };
 
@@ -74,9 +70,8 @@ std::optional<InterfaceArray> try_interface(const char* op, nb::handle object) {
   if (!nb::hasattr(object, "__array_interface__")) return {};
   const nb::dict d = nb::cast<nb::dict>(object.attr("__array_interface__"));
   const auto name = nb::cast<std::string>(d["typestr"]);
-  const nb::tuple shape = nb::cast<nb::tuple>(d["shape"]);
-  const std::size_t axes = shape.size();
-  if (axes > 2) fail_axes(op, axes);
+  const st::Sizes sizes = nb::cast<std::vector<std::int64_t>>(d["shape"]);
+  st::detail::check_sizes(op, sizes);
   const auto type = type_of(name);
   if (!type) {
     const bool is_real =
@@ -85,27 +80,28 @@ std::optional<InterfaceArray> try_interface(const char* op, nb::handle object) {
     if (is_real || (name == "|O" && nb::hasattr(object, "tolist"))) return {};
     fail_dtype(op, st::text("type '", name, "'"));
   }
-  const auto rows = axes == 2 ? nb::cast<std::int64_t>(shape[0]) : 1;
-  const auto cols = axes >= 1 ? nb::cast<std::int64_t>(shape[axes - 1]) : 1;
-  std::optional<std::int64_t> row_stride, col_stride;
-  if (axes >= 1 && d.contains("strides") && !d["strides"].is_none()) {
-    const nb::tuple strides = nb::cast<nb::tuple>(d["strides"]);
-    col_stride = nb::cast<std::int64_t>(strides[axes - 1]);
-    if (axes == 2) row_stride = nb::cast<std::int64_t>(strides[0]);
+
+  StridedArray array{nullptr, *type, sizes, st::detail::Region::of(sizes).strides};
+  for (int axis = 0; axis < sizes.ndim(); ++axis) {
+    const bool is_given = d.contains("strides") && !d["strides"].is_none();
+    array.strides[axis] = is_given ? nb::cast<std::int64_t>(d["strides"][axis])
+                                   : array.strides[axis] * st::byte_size(*type);
   }
   const nb::object data = d.get("data", nb::none());
   if (nb::isinstance<nb::tuple>(data)) {
-    const auto* address = reinterpret_cast<const void*>(nb::cast<std::uintptr_t>(data[0]));
-    ArrayView view(address, *type, rows, cols, row_stride, col_stride);
-    view.writable = !nb::cast<bool>(data[1]);
-    return InterfaceArray{view, axes};
+    array.data = reinterpret_cast<const void*>(nb::cast<std::uintptr_t>(data[0]));
+    array.writable = !nb::cast<bool>(data[1]);
+    return InterfaceArray{array};
   }
-  auto buffer = buffer_of(data.is_none() ? object : nb::handle(data));  // another's, or its own
+
+  // The elements are in a buffer, whose bounds are checked for a matrix.
+  auto buffer = buffer_of(data.is_none() ? object : nb::handle(data));
   const std::span memory(static_cast<const std::byte*>(buffer->buf),
                          static_cast<std::size_t>(buffer->len));
-  const auto offset = nb::cast<std::int64_t>(d.get("offset", nb::int_(0)));
-  const ArrayView matrix(nullptr, *type, rows, cols, row_stride, col_stride);
-  return InterfaceArray{matrix.within(memory, offset), axes, buffer};
+  const std::optional<ArrayView> matrix = array.as_matrix();
+  if (!matrix) fail_axes(op, static_cast<std::size_t>(sizes.ndim()));
+  array.data = matrix->within(memory, nb::cast<std::int64_t>(d.get("offset", nb::int_(0)))).data;
+  return InterfaceArray{array, buffer};
 }
 
 // Whether an array may be written as far as its library says. DLPack before 1.0 had no word for
@@ -163,9 +159,9 @@ nb::object host_copy_of(nb::handle object) {
 // WebGPU's tensors export no memory. Like the others, they are shared unless they are read-only.
 st::Tensor from_webgpu(nb::handle object, const st::Tensor& x, CopyPolicy copy) {
   observe_export(object.ptr());
-  const bool is_read_only = x.requires_grad() || x.is_kept_by_graph();
+  const bool is_read_only = st::detail::is_read_only(x);
   if (is_read_only && copy == CopyPolicy::never) fail_no_copy("a read-only tensor");
-  return like(is_read_only || copy == CopyPolicy::always ? x.detach().clone() : x.detach(), x);
+  return is_read_only || copy == CopyPolicy::always ? x.detach().clone() : x.detach();
 }
 
 // An array whose elements are read; nothing for lists and other objects.
@@ -186,29 +182,32 @@ std::optional<ReadOnly> try_read(const char* op, nb::handle object) {
   return array;
 }
 
-// What `view` shows of memory that `owner` keeps.
+// Shares or copies an array whose memory `owner` keeps.
 template <class Owner>
-st::Tensor taken(const ArrayView& view, std::size_t axes, Owner&& owner, CopyPolicy copy) {
-  const auto ndim = static_cast<int>(axes);
-  if (copy != CopyPolicy::always && view.is_shareable()) {
-    return with_ndim(st::adopt_array(view, keep_alive(std::forward<Owner>(owner))), ndim);
+st::Tensor taken(const StridedArray& array, Owner&& owner, CopyPolicy copy) {
+  const std::optional<ArrayView> matrix = array.as_matrix();
+  if (copy != CopyPolicy::always && matrix && matrix->is_shareable()) {
+    return st::detail::adopt_strided(array, {}, keep_alive(std::forward<Owner>(owner)), copy);
   }
   if (copy == CopyPolicy::never) fail_no_copy("another type, layout or read-only memory");
-  return with_ndim(copied(view, [&] { return st::from_array(view, st::kOnHost); }), ndim);
+  return unlocked_if_large(array.sizes.numel(), [&] {
+    return st::detail::adopt_strided(array, {}, nullptr, CopyPolicy::always);
+  });
 }
 
 // Any object that has a buffer or speaks DLPack.
 std::optional<st::Tensor> try_array(nb::handle object, CopyPolicy copy) {
   Array array;
   if (copy != CopyPolicy::always && nb::try_cast(object, array, false)) {
-    ArrayView view = view_of("from_array", ReadOnly(array));
-    view.writable = true;
-    view.writable = view.is_shareable() && is_writable(object);
-    return taken(view, array.ndim(), array, copy);
+    check_on_host("from_array", ReadOnly(array));
+    StridedArray strided = strided_layout_of("from_array", ReadOnly(array));
+    strided.writable = strided.type == st::NumberType::float32 && is_writable(object);
+    return taken(strided, array, copy);
   }
   ReadOnly fixed;
   if (nb::try_cast(object, fixed, false)) {
-    return taken(view_of("from_array", fixed), fixed.ndim(), fixed, copy);
+    check_on_host("from_array", fixed);
+    return taken(strided_layout_of("from_array", fixed), fixed, copy);
   }
   PyErr_Clear();
   return {};
@@ -221,17 +220,15 @@ st::Tensor from_sequence(nb::handle object) {
   }
   refuse_sparse("from_array", object);
   if (!is_sequence(object)) fail_type("from_array", object, "an array or a sequence of numbers");
-  const auto count = static_cast<std::int64_t>(nb::len(object));
-  if (count > 0 && is_row_of_numbers(object[0])) {
-    if (const nb::object row = object[0]; nb::len(row) > 0 && is_row_of_numbers(*row.begin())) {
-      fail_axes("from_array", 3);
-    }
-    std::vector<std::vector<double>> rows;
-    for (nb::handle row : object) rows.push_back(numbers("from_array", row));
-    return st::Tensor::from_rows(rows);
-  }
-  const auto flat = numbers("from_array", object);
-  return with_ndim(st::Tensor(1, count, std::span<const double>(flat)), 1);
+  const st::Sizes sizes = nested_sizes(object);
+  const auto [rows, cols] = sizes.matrix();
+  st::detail::check_sizes("from_array", sizes);
+  std::vector<double> values;
+  each_row("from_array", object, sizes, [&](nb::handle row) {
+    const std::vector<double> own = numbers("from_array", row, sizes[-1]);
+    values.insert(values.end(), own.begin(), own.end());
+  });
+  return st::detail::relabelled(st::Tensor(rows, cols, std::span<const double>(values)), sizes);
 }
 
 }  // namespace
@@ -248,7 +245,7 @@ st::Tensor import_array(nb::handle object, CopyPolicy copy, bool only_dlpack, bo
   st::Tensor* own = tensor_in(object);
   if (own != nullptr && st::is_recorded({own})) {
     if (copy == CopyPolicy::never) fail_no_copy("a tracked tensor");
-    return like(own->clone(), *own);  // with its gradient
+    return own->clone();  // with its gradient
   }
   if (own != nullptr && own->device().type == st::DeviceType::wgpu) {
     return from_webgpu(object, *own, copy);
@@ -261,7 +258,7 @@ st::Tensor import_array(nb::handle object, CopyPolicy copy, bool only_dlpack, bo
   if (auto found = try_gpu_array(object, copy, only_read)) return *std::move(found);
   if (auto found = try_array(object, copy)) return *std::move(found);
   if (const auto found = try_interface("from_array", object)) {
-    return taken(found->view, found->axes, nb::borrow(object), copy);
+    return taken(found->array, nb::borrow(object), copy);
   }
   if (copy == CopyPolicy::never) fail_no_copy("a sequence");
   if (nb::hasattr(object, "tolist") && nb::hasattr(object, "__array_interface__")) {
@@ -291,7 +288,7 @@ std::optional<ArrayNumbers> try_numbers(const char* op, nb::handle object) {
   if (!array) return {};
   const ArrayView view = view_of(op, *array);
   std::vector<double> out(static_cast<std::size_t>(view.rows * view.cols));
-  copied(view, [&] { st::copy_array(view, out); });
+  unlocked_if_large(view.rows * view.cols, [&] { st::copy_array(view, out); });
   return ArrayNumbers{std::move(out), view.rows};
 }
 
@@ -303,5 +300,5 @@ std::optional<st::Tensor> try_tensor(const char* op, nb::handle object, st::Shap
   if (view.rows * view.cols != shape.size()) return {};
   if (view.is_contiguous()) view = {view.data, view.type, shape.rows, shape.cols};
   if (view.rows != shape.rows) return {};
-  return copied(view, [&] { return st::from_array(view, options); });
+  return unlocked_if_large(view.rows * view.cols, [&] { return st::from_array(view, options); });
 }

@@ -29,17 +29,17 @@ void note_collection(std::string_view phase, const nb::dict& info) {
   operations_to_follow = is_full ? std::numeric_limits<std::size_t>::max() : kNearOperations;
 }
 
-std::vector<Dims> dims_of_each(const std::vector<Tensor>& tensors) {
-  std::vector<Dims> out;
+std::vector<st::Sizes> dims_of_each(const std::vector<Tensor>& tensors) {
+  std::vector<st::Sizes> out;
   out.reserve(tensors.size());
   for (const Tensor& x : tensors) out.push_back(dims_of(x));
   return out;
 }
 
 // Gives the matrices that C++ has made of Python's tensors their dimensions again.
-std::vector<Tensor> with_dims(std::vector<Tensor> tensors, const std::vector<Dims>& shapes) {
+std::vector<Tensor> with_dims(std::vector<Tensor> tensors, const std::vector<st::Sizes>& shapes) {
   for (std::size_t i = 0; i < tensors.size(); ++i) {
-    tensors[i] = st::detail::relabelled(std::move(tensors[i]), shapes[i].sides, shapes[i].ndim);
+    tensors[i] = st::detail::relabelled(std::move(tensors[i]), shapes[i]);
   }
   return tensors;
 }

@@ -145,7 +145,7 @@ void def_ball_operations(nb::class_<Space, Bases...>& c) {
         "Returns\n-------\n"
         "Tensor\n"
         "    Points.");
-  c.def("mobius_matvec", mapped_points<Space>, "m"_a, "x"_a, Unlocked(), kBallMatvecDoc);
+  c.def("mobius_matvec", &Space::mobius_matvec, "m"_a, "x"_a, Unlocked(), kBallMatvecDoc);
   c.def("gyration", of_points(&Space::gyration), "a"_a, "b"_a, "v"_a,
         "Rotates the rows of `v` by gyr[a, b], for the points in the rows of `a` and `b`.");
   c.def("product_dist", &Space::product_dist, "x"_a, "y"_a, Unlocked(),

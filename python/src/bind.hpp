@@ -129,11 +129,10 @@ class Lock : NonCopyable {
   Free free_{false};
 };
 
-/// Warns where a tracked tensor is taken for a plain number, as its gradient stays behind; false
-/// where warnings are errors, with that error set.
-[[nodiscard]] bool warn_of_constant(nb::handle number);
+/// Whether a number is a tracked tensor, or has a tangent of PyTorch's forward mode.
+[[nodiscard]] bool would_lose_gradient(nb::handle number);
 
-/// The same conversion as nanobind's, with that warning.
+/// The same conversion as nanobind's, but not of such a number.
 template <>
 struct nanobind::detail::type_caster<double> {
   NB_TYPE_CASTER(double, const_name("float"))
@@ -142,8 +141,7 @@ struct nanobind::detail::type_caster<double> {
     type_caster<long double> inner;
     if (!inner.from_python(src, flags, cleanup)) return false;
     value = static_cast<double>(inner.value);
-    if (!warn_of_constant(src)) PyErr_WriteUnraisable(src.ptr());  // no way to raise from here
-    return true;
+    return !would_lose_gradient(src);
   }
   static handle from_cpp(double x, rv_policy, cleanup_list*) noexcept {
     return PyFloat_FromDouble(x);

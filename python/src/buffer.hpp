@@ -1,29 +1,29 @@
 #pragma once
 
+#include <algorithm>
 #include <memory>
+#include <spiraltorch/tensor/region.hpp>
 #include <utility>
 
 #include "bind.hpp"
 #include "dimensions.hpp"
 #include "observer.hpp"
 
-/// What one export by the buffer protocol says: a C-contiguous matrix, or its only row or element.
+/// What one export by the buffer protocol says: a C-contiguous array.
 struct BufferLayout {
   void* data;
-  Py_ssize_t rows;
-  Py_ssize_t cols;
+  st::Sizes sizes;
   Py_ssize_t item_size;
   char* format;  ///< static storage
   bool read_only;
-  int ndim = 2;
 };
 
 /// What a consumer holds: a handle that keeps the memory, and the arrays that Py_buffer points to.
 template <class Handle>
 struct ExportedBuffer {
   Handle handle;
-  Py_ssize_t shape[2];
-  Py_ssize_t strides[2];
+  Py_ssize_t shape[st::kMostAxes]{};
+  Py_ssize_t strides[st::kMostAxes]{};
 };
 
 /// Refuses with a BufferError.
@@ -49,22 +49,24 @@ int export_buffer(PyObject* self, Py_buffer* view, int flags, Handle handle,
   const auto wants = [flags](int what) { return (flags & what) == what; };
   const bool by_columns =
       wants(PyBUF_F_CONTIGUOUS) && !wants(PyBUF_C_CONTIGUOUS) && !wants(PyBUF_ANY_CONTIGUOUS);
-  if (by_columns && layout.rows > 1 && layout.cols > 1) {
+  if (by_columns && std::ranges::count_if(layout.sizes, [](std::int64_t n) { return n > 1; }) > 1) {
     return refuse_buffer(view, "the elements are row-major, not column-major");
   }
-  auto exported = std::make_unique<ExportedBuffer<Handle>>(
-      ExportedBuffer<Handle>{std::move(handle),
-                             {layout.rows, layout.cols},
-                             {layout.cols * layout.item_size, layout.item_size}});
+  auto exported = std::make_unique<ExportedBuffer<Handle>>(std::move(handle));
+  const int ndim = layout.sizes.ndim();
+  const st::Sizes strides = st::detail::Region::of(layout.sizes).strides;
+  for (int axis = 0; axis < ndim; ++axis) {
+    exported->shape[axis] = layout.sizes[axis];
+    exported->strides[axis] = strides[axis] * layout.item_size;
+  }
   view->buf = layout.data;
-  view->len = layout.rows * layout.cols * layout.item_size;
+  view->len = layout.sizes.numel() * layout.item_size;
   view->itemsize = layout.item_size;
   view->readonly = layout.read_only ? 1 : 0;
-  view->ndim = wants(PyBUF_ND) ? layout.ndim : 1;
+  view->ndim = wants(PyBUF_ND) ? ndim : 1;
   view->format = (flags & PyBUF_FORMAT) != 0 ? layout.format : nullptr;
-  const int first = 2 - layout.ndim;
-  view->shape = wants(PyBUF_ND) && layout.ndim > 0 ? exported->shape + first : nullptr;
-  view->strides = wants(PyBUF_STRIDES) && layout.ndim > 0 ? exported->strides + first : nullptr;
+  view->shape = wants(PyBUF_ND) && ndim > 0 ? exported->shape : nullptr;
+  view->strides = wants(PyBUF_STRIDES) && ndim > 0 ? exported->strides : nullptr;
   view->suboffsets = nullptr;
   view->internal = exported.release();
   view->obj = Py_NewRef(self);
@@ -94,9 +96,9 @@ inline void* host_memory(const st::Buffer& buffer) {
   return data;
 }
 
-/// NumPy's `__array_interface__` of a C-contiguous matrix. One on a GPU lacks the attribute, so
+/// NumPy's `__array_interface__` of a C-contiguous array. One on a GPU lacks the attribute, so
 /// that NumPy calls `__array__`.
-inline AnyDict interface_of(const st::Buffer& buffer, Dims shape, const char* type,
+inline AnyDict interface_of(const st::Buffer& buffer, const st::Sizes& shape, const char* type,
                             bool read_only) {
   if (!buffer.device().is_cpu()) {
     throw nb::attribute_error("a tensor on a GPU has no __array_interface__: call numpy()");

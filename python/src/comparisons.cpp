@@ -51,30 +51,11 @@ std::optional<Comparable> list_in(nb::handle object) {
   }
 }
 
-Dims dims_of_any(const Comparable& x) {
-  return std::visit([](const auto& matrix) { return dims_of(matrix); }, x);
-}
-
-// C++ refuses to compare a column with a row, so the column is repeated first.
-Comparable repeated_column(const Comparable& column, std::int64_t count) {
-  const st::IndexTensor first(std::vector<std::int64_t>(static_cast<std::size_t>(count)));
-  if (const auto* indices = std::get_if<st::IndexTensor>(&column)) {
-    return st::ops::select_index_rows(indices->transpose(), first).transpose();
-  }
-  if (const auto* mask = std::get_if<Mask>(&column)) {
-    return repeated_column(st::detail::flags_of(*mask), count);
-  }
-  const auto* tensor = std::get_if<st::Tensor>(&column);
-  if (tensor == nullptr) return column;
-  return tensor->detach() + st::Tensor(1, count, {.device = tensor->device()});
-}
-
 nb::object compare(nb::handle self, nb::handle other, bool is_equal) {
   std::optional<Comparable> a = matrix_in(self);
   std::optional<Comparable> b = matrix_in(other);
   if (!b) b = list_in(other);
-  const bool is_number = !b;
-  if (is_number) b = python_number_in(other);
+  if (!b) b = python_number_in(other);
   if (!a || !b) {
     // pandas leaves `frame == x` to x, so Python would otherwise compare their identities.
     const bool is_left_to_it =
@@ -84,14 +65,7 @@ nb::object compare(nb::handle self, nb::handle other, bool is_equal) {
     return answer_to_array(self, other, is_equal ? "__eq__" : "__ne__");
   }
 
-  const Dims left = dims_of_any(*a);
-  const Dims right = is_number ? Dims{0} : dims_of_any(*b);
-  const Dims both = broadcast_dims(is_equal ? "==" : "!=", left, right);
-  if (both.sides != left.sides && both.sides != right.sides) {
-    Comparable& column = left.sides.cols == 1 ? *a : *b;
-    column = repeated_column(column, both.sides.cols);
-  }
-  return nb::cast(with_ndim(st::detail::compare_elements(*a, *b, is_equal), both.ndim));
+  return nb::cast(st::detail::compare_broadcasting(*a, *b, is_equal));
 }
 
 template <class Class>

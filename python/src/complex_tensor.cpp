@@ -168,7 +168,7 @@ int get_buffer(const ComplexTensor& z, PyObject* self, Py_buffer* view, int flag
   if (data == nullptr) return refuse_buffer(view, "the tensor does not live in host memory");
   static char format[] = "Zf";
   return export_buffer(self, view, flags, z,
-                       {data, z.rows(), z.cols(), sizeof(Complex), format, false});
+                       {data, dims_of(z), sizeof(Complex), format, false});
 }
 
 void bind_exchange(nb::class_<ComplexTensor>& c) {

@@ -10,6 +10,7 @@
 #include <tuple>
 #include <utility>
 #include <vector>
+#include <spiraltorch/tensor/samples.hpp>
 
 #include "batches.hpp"
 #include "dimensions.hpp"
@@ -104,8 +105,9 @@ PyType_Slot slots[] = {{Py_tp_traverse, reinterpret_cast<void*>(&traverse<T>)},
                        {Py_tp_clear, reinterpret_cast<void*>(&clear<T>)},
                        {0, nullptr}};
 
-// (input, target) or (input, target, weight) of a caller's sequence.
-Sample sample_of(const char* op, nb::handle object, bool is_batch = false) {
+// (input, target) or (input, target, weight) of a caller's sequence. With `has_numbers`, an input
+// that is a vector has a number for each sample, and otherwise it is one row.
+Sample sample_of(const char* op, nb::handle object, bool has_numbers = false) {
   const bool sequence = PyTuple_Check(object.ptr()) != 0 || PyList_Check(object.ptr()) != 0;
   const std::size_t size = sequence ? nb::len(object) : 0;
   bool fits = size == 2 || size == 3;
@@ -124,11 +126,14 @@ Sample sample_of(const char* op, nb::handle object, bool is_batch = false) {
   };
 
   // A number is a flat target, and so is a vector with a number for each row of a matrix.
-  const auto with_images = is_batch ? images_as_rows : image_as_row;
-  const Tensor input = part(with_images(op, nb::object(object[0]))), target = part(object[1]);
-  const bool is_flat = ndim_of(target) == 0 || (ndim_of(target) == 1 && ndim_of(input) == 2 &&
-                                                target.size() == input.rows());
-  Sample out{as_rows(input), with_ndim(target, is_flat ? kFlatColumn : 2)};
+  Tensor input = part(object[0]), target = part(object[1]);
+  const bool has_rows = ndim_of(input) == 2 || (has_numbers && ndim_of(input) > 0);
+  const bool is_flat =
+      ndim_of(target) == 0 ||
+      (ndim_of(target) == 1 && (has_rows ? target.size() == st::detail::sample_count(input)
+                                         : ndim_of(input) > 2 && target.size() == 1));
+  Sample out{has_numbers ? as_samples(std::move(input)) : as_rows(std::move(input)),
+             is_flat ? flat_column(std::move(target)) : as_rows(std::move(target))};
   if (size == 3) out.weight = as_samples(part(object[2]));
   out.lengths = lengths_of_batch(object);
   return out;
@@ -158,7 +163,15 @@ PyDataLoader mapped(const char* op, DataLoader (DataLoader::*adapt)(st::SampleMa
     const nb::object f = nb::borrow(slot->object);
     if (!f.is_valid())
       throw std::runtime_error("[map] the loaders of this function no longer exist");
-    return sample_of(op, f(std::move(sample.input), std::move(sample.target)), is_batch);
+    const bool was_number = st::detail::is_flat_column(sample.input);
+    Sample out = sample_of(op, f(std::move(sample.input), std::move(sample.target)),
+                           is_batch || was_number);
+
+    // One sample's number may have become a row of features.
+    if (!is_batch && st::detail::is_flat_column(out.input) && out.input.size() > 1) {
+      out.input = as_rows(std::move(out.input));
+    }
+    return out;
   });
   return out;
 }
@@ -197,7 +210,7 @@ void set_loader_state(PyDataLoader& self, const LoaderState& state) {
   st::DataLoader::Parts parts{.by_row = by_row, .settings = settings};
   for (const nb::handle sample : samples) {
     // A stored target is a vector only if it was a flat column, whatever its input's rows.
-    parts.samples.push_back(sample_of("DataLoader", sample));
+    parts.samples.push_back(sample_of("DataLoader", sample, by_row));
     parts.samples.back().target = samples_in("DataLoader", nb::object(sample[1]));
   }
   const st::DataLoader loader = st::DataLoader::from_parts(parts);
@@ -296,7 +309,7 @@ void bind_adapters(nb::class_<PyDataLoader>& c) {
       "needs.");
   c.def(
       "map", map, "fn"_a,
-      "Applies fn(input, target) -> (input, target) when a sample is drawn. A weight stays, unless "
+      "Applies fn(input, target) -> (input, target) to each sample, as a batch of one. A weight stays, unless "
       "fn returns one as third. It must precede `batched`.");
   c.def("map_batches", map_batches, "fn"_a,
         "Applies fn(inputs, targets) -> (inputs, targets) when a batch is drawn. The weights stay, "
@@ -370,19 +383,17 @@ void bind_dataset(nb::module_& m) {
   bind_loader(m);
   m.def("from_vec", from_vec, "samples"_a,
         "A loader over pairs (input, target) of tensors, or triples with a weight. An input of "
-        "several rows is a sequence, and an array of the shape (H, W, C) is an image, which "
-        "becomes a row.");
+        "several rows is a sequence, and a batch packs these rows. Inputs of three or more axes, "
+        "such as images, are stacked with their targets.");
   m.def(
       "from_tensors",
       [](GivenTensor inputs, GivenTensor targets, GivenTensor weights) {
         std::optional<Tensor> counts;
         if (!weights.is_none()) counts = samples_in("from_tensors", weights);
-        return PyDataLoader{st::dataset::from_tensors(inputs_in("from_tensors", inputs),
+        return PyDataLoader{st::dataset::from_tensors(samples_in("from_tensors", inputs),
                                                       samples_in("from_tensors", targets), counts)};
       },
       "inputs"_a, "targets"_a, nb::kw_only(), "weights"_a = nb::none(),
-      "A loader whose sample i is row i of each. A vector has a number for each sample, and "
-      "inputs of the shape (N, H, W) or (N, H, W, C) have an image for each. weights, "
-      "numbers >= 0: how much each "
-      "row counts in the loss.");
+      "A loader that cuts `inputs` and `targets` along their first axis, and keeps the others. "
+      "`weights` are numbers >= 0, which say how much each sample counts in the loss.");
 }

@@ -83,7 +83,7 @@ std::optional<std::vector<Tensor>> targets_of(nb::handle given) {
     const Tensor* tensor = tensor_in(item);
     out.push_back(tensor != nullptr && ndim_of(*tensor) > 0
                       ? as_rows(*tensor)
-                      : with_ndim(Tensor::full(1, 1, number("from_text", item)), kFlatColumn));
+                      : flat_column(Tensor::full(1, 1, number("from_text", item))));
   }
   return out;
 }

@@ -1,86 +1,96 @@
-// NumPy's shapes for the tensors, index tensors and masks that Python holds.
+// The sizes of the tensors, index tensors and masks that Python holds.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <spiraltorch/tensor/complex_tensor.hpp>
 #include <spiraltorch/tensor/dimensions.hpp>
 #include <string>
 #include <tuple>
 #include <utility>
+#include <variant>
+#include <vector>
 
 #include "bind.hpp"
 
 using st::detail::as_rows;
 using st::detail::as_samples;
-using st::detail::kFlatColumn;
+using st::detail::flat_column;
 using st::detail::like;
 using st::detail::ndim_of;
 using st::detail::with_ndim;
 
-/// A shape as Python sees it. `sides` has a 1 in front for each missing axis.
-struct Dims {
-  int ndim = 2;
-  st::Shape sides{1, 1};
-};
-
 template <class T>
-[[nodiscard]] Dims dims_of(const T& x) {
-  return {ndim_of(x), x.shape()};
+[[nodiscard]] st::Sizes dims_of(const T& x) {
+  return st::detail::sizes_of(x);
 }
-[[nodiscard]] inline Dims dims_of(const st::ComplexTensor& x) { return {2, x.shape()}; }
+[[nodiscard]] inline st::Sizes dims_of(const st::ComplexTensor& x) { return st::Sizes(x.shape()); }
 
-/// "()", "(3,)" or "(2, 3)".
-[[nodiscard]] std::string shape_text(Dims x);
-[[nodiscard]] nb::typed<nb::tuple, int, nb::ellipsis> shape_tuple(Dims x);
+[[nodiscard]] nb::typed<nb::tuple, int, nb::ellipsis> shape_tuple(const st::Sizes& sizes);
+/// Reads integers that are given one by one, or as one sequence.
+[[nodiscard]] std::vector<std::int64_t> given_integers(const char* op, const char* what,
+                                                       const nb::args& given);
+/// Returns the sizes of nested sequences, from their first items.
+[[nodiscard]] st::Sizes nested_sizes(nb::handle sequence);
+/// Calls visit(row) for each innermost sequence of nested ones. Throws `length_mismatch` unless
+/// they have these sizes, of which there is at least one.
+void each_row(const char* op, nb::handle nested, const st::Sizes& sizes,
+              const std::function<void(nb::handle)>& visit);
 
-/// Returns the shape of an elementwise result. Throws `shape_mismatch` if the operands do not
-/// broadcast, and for a vector beside a column of its length.
-[[nodiscard]] Dims broadcast_dims(const char* op, Dims a, Dims b);
-/// The same check for the operands of a NumPy function, of which one may be any array or list.
+/// Refuses the operands of a NumPy function if `broadcast_sizes` finds them ambiguous. One may be
+/// any array or list.
 void check_no_vector_beside_column(const char* op, nb::handle a, nb::handle b);
 
 /// Throws `invalid_shape` unless x is a matrix, which alone has `what`.
-void check_matrix(const char* what, Dims x);
+void check_matrix(const char* what, const st::Sizes& x);
 /// Throws `shape_mismatch` unless x has one element, which alone has a truth value.
-void check_truth(Dims x);
+void check_truth(const st::Sizes& x);
 
-/// Returns the matrix product, with NumPy's rules for vectors. `multiply` takes the right factor.
+/// Returns the product of a matrix with a matrix or a vector. `multiply` takes the right factor.
 template <class Multiply>
 [[nodiscard]] st::Tensor product_with(int left_ndim, const st::Tensor& right,
                                       const Multiply& multiply) {
   const int right_ndim = ndim_of(right);
+  st::detail::check_matrices("matmul", right);
   st::require(left_ndim > 0 && right_ndim > 0, st::Errc::invalid_shape, "matmul",
               "operand: got a number, expected a vector or a matrix. To scale, write `a * b`");
   return with_ndim(multiply(as_samples(right)), left_ndim + right_ndim - 2);
 }
 
-/// Returns x on a device, with its dimensions.
+/// Returns x on a device.
 template <class T>
 [[nodiscard]] T moved(const T& x, st::DeviceId device) {
-  if constexpr (std::is_same_v<T, st::ComplexTensor>) {
-    return x.to(device);
-  } else {
-    return like(x.to(device), x);
-  }
+  return x.to(device);
 }
 
 /// Returns an element as a Python number that also has `item()`.
 [[nodiscard]] Result<"spiraltorch.typing.Number"> element_object(double value);
 [[nodiscard]] Result<"spiraltorch.typing.Whole"> element_object(std::int64_t value);
 
-/// Binds `reshape`, `squeeze` and their kin.
+/// Binds `reshape`, `permute`, `split` and their kin.
 template <class T>
 void def_reshaping(nb::class_<T>& c);
 
-/// Gives a row the dimensions that a pickle states. Throws `invalid_value` if they do not fit.
+/// Gives a matrix the sizes that a pickle states: their tuple, or the number of axes of a vector or
+/// a number. Throws `invalid_value` if they do not fit.
 template <class T>
-[[nodiscard]] T with_stored_ndim(T row, int ndim) {
-  st::require(row.rows() == 1 && (ndim == 1 || (ndim == 0 && row.size() == 1)),
+[[nodiscard]] T with_stored_sizes(T matrix, nb::handle stored) {
+  const bool is_count = nb::isinstance<nb::int_>(stored);
+  const st::Sizes sizes = !is_count ? st::Sizes(nb::cast<std::vector<std::int64_t>>(stored))
+                          : nb::cast<int>(stored) == 0 ? st::Sizes()
+                                                       : st::Sizes{matrix.size()};
+  st::detail::check_sizes("Tensor", sizes);
+  st::require(sizes.matrix() == matrix.shape() && (!is_count || nb::cast<int>(stored) == sizes.ndim()),
               st::Errc::invalid_value, "Tensor", "the pickled state is damaged");
-  return with_ndim(std::move(row), ndim);
+  return st::detail::relabelled(std::move(matrix), sizes);
 }
 
-/// Binds pickling. The state of a vector or a number is a pair of a matrix's state and `ndim`.
+/// Returns what `with_stored_sizes` takes.
+[[nodiscard]] inline nb::object stored_sizes(const st::Sizes& sizes) {
+  return sizes.ndim() < 2 ? nb::object(nb::int_(sizes.ndim())) : nb::object(shape_tuple(sizes));
+}
+
+/// Binds pickling. Unless it is a matrix, the state is a pair of a matrix's state and the sizes.
 template <class Place, class T, class State>
 void def_pickling(nb::class_<T>& c, State (*get)(const T&), T (*make)(const State&)) {
   const auto construct = [](Place self, T value) {
@@ -91,10 +101,12 @@ void def_pickling(nb::class_<T>& c, State (*get)(const T&), T (*make)(const Stat
     }
   };
   c.def("__getstate__", [get](const T& x) -> AnyTuple {
-    return ndim_of(x) == 2 ? nb::tuple(nb::cast(get(x))) : nb::make_tuple(get(x), ndim_of(x));
+    if (x.ndim() == 2) return nb::tuple(nb::cast(get(x)));
+    return nb::make_tuple(get(x), stored_sizes(x.sizes()));
   });
   c.def("__setstate__", [=](Place self, const State& state) { construct(self, make(state)); });
-  c.def("__setstate__", [=](Place self, const std::pair<State, int>& state) {
-    construct(self, with_stored_ndim(make(state.first), state.second));
+  using StoredSizes = std::variant<int, std::vector<std::int64_t>>;
+  c.def("__setstate__", [=](Place self, const std::pair<State, StoredSizes>& state) {
+    construct(self, with_stored_sizes(make(state.first), nb::cast(state.second)));
   });
 }

@@ -121,10 +121,9 @@ st::Tensor adopted(const AnyArray& array, bool writable, CopyPolicy copy) {
   const auto device = st::device_of_dlpack(array.device_type(), array.device_id());
   st::require(device.has_value(), st::Errc::device, "from_array",
               "the array is not on the CPU or a CUDA or HIP device: copy it to the CPU first");
-  st::ArrayView view = layout_of("from_array", array);
-  view.writable = writable;
-  return with_ndim(st::adopt_array(view, *device, keep_alive(array), copy),
-                   static_cast<int>(array.ndim()));
+  st::detail::StridedArray strided = strided_layout_of("from_array", array);
+  strided.writable = writable;
+  return st::detail::adopt_strided(strided, *device, keep_alive(array), copy);
 }
 
 AnyArray opened(nb::handle capsule) {
@@ -139,6 +138,7 @@ AnyArray opened(nb::handle capsule) {
 // in-place changes.
 st::Tensor guarded_operand(const AnyArray& array) {
   st::Tensor x = as_rows(adopted(array, true, CopyPolicy::if_needed));
+  st::detail::check_matrices("from_array", x);
   x.impl()->storage->writers = 0;
   return x;
 }

@@ -22,7 +22,7 @@ int get_buffer(const HierarchyEmbedding& embedding, PyObject* self, Py_buffer* v
     static char format[] = "d";
     return export_buffer<Values>(
         self, view, flags, values,
-        {values->data(), rows, std::ssize(*values) / rows, sizeof(double), format, false});
+        {values->data(), {rows, std::ssize(*values) / rows}, sizeof(double), format, false});
   } catch (const std::exception& error) {
     return refuse_buffer(view, error.what());
   }

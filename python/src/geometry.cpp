@@ -40,7 +40,7 @@ void bind_wrapped_normal(nb::module_& m) {
       .def(
           "log_prob",
           [](const WrappedNormal& n, const Tensor& x) {
-            return one_for_each(n.log_prob(x), ndim_of_all(x, n.mean()));
+            return one_for_each(n.log_prob(x));
           },
           "x"_a, Unlocked(),
           "A vector: the logarithm of the density at each row, by the ball's own volume.")

@@ -30,8 +30,8 @@ int get_buffer(const IndexTensor& t, PyObject* self, Py_buffer* view, int flags)
   static char narrow[] = "i";
   static char wide[] = "q";
   return export_buffer(self, view, flags, t,
-                       {data, t.rows(), t.cols(), is_narrow(t) ? 4 : 8,
-                        is_narrow(t) ? narrow : wide, true, ndim_of(t)});
+                       {data, t.sizes(), is_narrow(t) ? 4 : 8,
+                        is_narrow(t) ? narrow : wide, true});
 }
 
 AnyDict array_interface(const IndexTensor& t) {
@@ -45,7 +45,7 @@ void construct_indices(IndexTensor* self,
       PyIndex_Check(data.ptr()) != 0 && !is_row_of_numbers(data) && !nb::inst_check(data);
   const IndexTensor given =
       is_number ? with_ndim(index_tensor_of("IndexTensor", "data", nb::make_tuple(data)), 0)
-                : index_tensor_of("IndexTensor", "data", data);
+                : any_indices("IndexTensor", "data", data);
   const bool stays = !device && !given.device().is_cpu();
   new (self) IndexTensor(stays ? given : moved(given, new_device("IndexTensor", device)));
 }
@@ -79,19 +79,21 @@ IndexTensor indices_from_state(const State& state) {
 void bind_index_tensor(nb::module_& m) {
   nb::class_<IndexTensor> c(
       m, "IndexTensor",
-      "Integers in zero, one or two dimensions: rows to select, edges, or the "
+      "Integers with up to six axes: rows to select, edges, or the "
       "columns that top-k selection found.",
       nb::type_slots(buffer_slots<IndexTensor, IndexTensor, get_buffer>));
   c.def(
       "__init__", construct_indices, "data"_a, nb::kw_only(), "device"_a = nb::none(),
-      "Copies an integer, an integer array, a list, a list of rows, or a Tensor of whole numbers.");
+      "Copies an integer, an integer array, nested lists, or a Tensor of whole numbers.");
   c.def(
-      "to_tensor", [](const IndexTensor& t) { return like(st::ops::to_tensor(t), t); }, Unlocked(),
+      "to_tensor", [](const IndexTensor& t) { return st::ops::to_tensor(t); }, Unlocked(),
       "The indices as a Tensor; at most 2^24.");
   c.def_prop_ro(
       "device", [](const IndexTensor& t) { return st::to_text(t.device()); },
       "Where the elements live.");
-  c.def_prop_ro("dtype", &IndexTensor::dtype, "int32 or int64.");
+  c.def_prop_ro(
+      "dtype", [](const IndexTensor& t) -> AnyResult { return numpy_type(t.dtype().c_str()); },
+      "int32 or int64, as NumPy has it.");
   c.def(
       "data",
       [](const IndexTensor& t) {
@@ -99,12 +101,17 @@ void bind_index_tensor(nb::module_& m) {
         return NumberLists<std::int64_t>().flat(std::span(values));
       },
       "Flat row-major list.");
-  c.def("tolist", nested_indices, "A list of rows, a flat list or a number, by the dimensions.");
+  c.def("tolist", nested_indices, "Nested lists, or a number without axes.");
   c.def("item", &IndexTensor::item, "The only element.");
   def_reshaping(c);
   c.def("__array_ufunc__", apply_ufunc, nb::sig(kArrayUfunc));
   c.def("__int__", &IndexTensor::item);
-  c.def("__index__", &IndexTensor::item);
+  c.def("__index__", [](const IndexTensor& t) {
+    // Otherwise NumPy would drop the axis of a batch of one in `names[indices]`.
+    if (t.ndim() == 0) return t.item();
+    raise_type_error("only an IndexTensor without axes is an integer, but this one has the shape ",
+                     st::to_text(t.sizes()), ": call item()");
+  });
   c.def("__float__", [](const IndexTensor& t) { return static_cast<double>(t.item()); });
   c.def("__bool__", [](const IndexTensor& t) {
     check_truth(dims_of(t));

@@ -34,11 +34,17 @@ class NumberLists {
     return out;
   }
 
-  /// Returns a list of rows, a flat list or a number, as NumPy's `tolist` does.
+  /// Returns nested lists or a number, as NumPy's `tolist` does.
   template <class T>
-  AnyResult nested(std::span<const T> values, Dims shape) {
-    if (shape.ndim == 2) return nb::object(rows(values, shape.sides.rows));
-    return shape.ndim == 1 ? nb::object(flat(values)) : nb::cast(values[0]);
+  AnyResult nested(std::span<const T> values, const st::Sizes& sizes) {
+    if (sizes.ndim() < 2) return sizes.ndim() == 1 ? nb::object(flat(values)) : nb::cast(values[0]);
+    const st::Sizes inner = sizes.part(1, sizes.ndim());
+    const auto count = static_cast<std::size_t>(inner.numel());
+    nb::list out;
+    for (std::size_t i = 0; std::cmp_less(i, sizes[0]); ++i) {
+      out.append(nested(values.subspan(i * count, count), inner));
+    }
+    return nb::object(out);
   }
 
  private:

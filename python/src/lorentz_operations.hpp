@@ -76,7 +76,7 @@ void def_lorentz_operations(nb::class_<Space, Bases...>& c) {
         "Returns\n-------\n"
         "Tensor\n"
         "    Points.");
-  c.def("mobius_matvec", mapped_points<Space>, "m"_a, "x"_a, Unlocked(),
+  c.def("mobius_matvec", &Space::mobius_matvec, "m"_a, "x"_a, Unlocked(),
         "A linear map in the tangent space at the origin.\n\n"
         "Parameters\n----------\n"
         "m : Tensor of shape (c, q)\n"

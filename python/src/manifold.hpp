@@ -27,14 +27,14 @@ void def_distances(nb::class_<Space, Bases...>& c) {
         "The geodesic distances of corresponding rows.\n\n"
         "Parameters\n----------\n"
         "x, y : Tensor\n"
-        "    Points, one in each of r rows. A single row is repeated.\n"
+        "    Points along the last axis. The other axes broadcast.\n"
         "squared : bool, default False\n"
         "    Whether to return the squares.\n"
         "keepdim : bool, default False\n"
-        "    Whether to return a column.\n\n"
+        "    Whether to keep the last axis, with the length 1.\n\n"
         "Returns\n-------\n"
-        "Tensor of shape (r,)\n"
-        "    The distances, or a number for two vectors.");
+        "Tensor\n"
+        "    The distances, without the last axis.");
   c.def("dist_matrix", &Space::dist_matrix, "x"_a, "y"_a = nb::none(), Unlocked(),
         "The geodesic distances of all pairs of rows.\n\n"
         "Parameters\n----------\n"
@@ -75,9 +75,8 @@ void def_geodesics(nb::class_<Space, Bases...>& c, const char* expmap0) {
         st::require(x.cols() > 1 || y.cols() == 1, st::Errc::shape_mismatch, "geodesic",
                     "x: got one column, expected points as in y. The position comes last: "
                     "geodesic(x, y, t)");
-        const int ndim = std::max(ndim_of_all(x, y), ndim_of_points(t));
         const Unlock unlock;
-        return with_ndim(space.geodesic(x, y, at), ndim);
+        return space.geodesic(x, y, at);
       },
       "x"_a, "y"_a, "t"_a,
       "A point of the geodesic through two points.\n\n"
@@ -138,9 +137,8 @@ void def_model(nb::class_<Space, Bases...>& c, const ModelDocs& docs) {
       "mobius_scalar",
       [](const Space& space, GivenOperand t, const st::Tensor& x) {
         const st::Scalars factor = scalars_of("mobius_scalar", t);
-        const int ndim = std::max(ndim_of_all(x), ndim_of_points(t));
         const Unlock unlock;
-        return with_ndim(space.mobius_scalar(factor, x), ndim);
+        return space.mobius_scalar(factor, x);
       },
       "t"_a, "x"_a, docs.mobius_scalar);
   c.def(

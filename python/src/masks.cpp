@@ -6,6 +6,7 @@
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/ops/compare.hpp>
+#include <spiraltorch/ops/reduce.hpp>
 #include <tuple>
 #include <utility>
 
@@ -33,8 +34,7 @@ int get_buffer(const Mask& mask, PyObject* self, Py_buffer* view, int flags) {
   }
   static char format[] = "?";
   return export_buffer(self, view, flags, mask,
-                       {const_cast<std::uint8_t*>(mask.span().data()), mask.rows(), mask.cols(), 1,
-                        format, true, ndim_of(mask)});
+                       {const_cast<std::uint8_t*>(mask.span().data()), mask.sizes(), 1, format, true});
 }
 
 AnyResult nested_flags(const Mask& mask) {
@@ -55,7 +55,7 @@ Mask mask_from_state(const MaskState& state) {
   return {rows, cols, {first, first + bytes.size()}};
 }
 
-Tensor numbers_of_mask(const Mask& x) { return like(x.to_tensor(st::default_device()), x); }
+Tensor numbers_of_mask(const Mask& x) { return x.to_tensor(st::default_device()); }
 
 void bind_reductions(nb::class_<Mask>& c) {
   c.def("any", &Mask::any, "Whether any element is true.");
@@ -75,7 +75,10 @@ void bind_reductions(nb::class_<Mask>& c) {
   def_reduction(c, "all", st::ops::all_along,
                 "The same along `axis` or `dim`, which `keepdim` or `keepdims` keeps.");
   def_reduction(
-      c, "sum", [](const Mask& x, st::Axis axis) { return numbers_of_mask(x).sum(axis); },
+      c, "sum",
+      +[](const Mask& x, const st::Axes& axes, bool keepdim) {
+        return st::ops::sum(numbers_of_mask(x), axes, keepdim);
+      },
       "The counts along `axis` or `dim` as a Tensor. `keepdim` or `keepdims` keeps that axis.");
   for (const char* name : {"any", "all", "sum", "mean"}) def_numpy_call(c, name);
 }
@@ -85,9 +88,7 @@ void def_logical(nb::class_<Mask>& c, const char* name, const char* sign,
   c.def(
       name,
       [sign, combine](const Mask& a, const Mask& b) {
-        using st::detail::broadcast_beside;
-        const int ndim = broadcast_dims(sign, dims_of(a), dims_of(b)).ndim;
-        return with_ndim((broadcast_beside(a, b).*combine)(broadcast_beside(b, a)), ndim);
+        return st::detail::combine_broadcasting(sign, a, b, combine);
       },
       nb::is_operator(), nb::sig(st::text("def ", name, "(self, other: Mask, /) -> Mask").c_str()));
 }
@@ -95,7 +96,7 @@ void def_logical(nb::class_<Mask>& c, const char* name, const char* sign,
 void bind_mask(nb::module_& m) {
   nb::class_<Mask> c(
       m, "Mask", nb::type_slots(buffer_slots<Mask, Mask, get_buffer>),
-      "Truth values in zero, one or two dimensions, the result of comparing tensors.\n\n"
+      "Truth values with up to six axes, the result of comparing tensors.\n\n"
       ">>> x = Tensor(1, 3, [1.0, -2.0, 3.0])\n>>> x[x > 0].tolist()\n[1.0, 3.0]");
   c.def_prop_ro(
       "dtype",
@@ -105,7 +106,7 @@ void bind_mask(nb::module_& m) {
   def_reshaping(c);
   c.def("__array_ufunc__", apply_ufunc, nb::sig(kArrayUfunc));
   c.def("count", &Mask::count, "The number of true elements.");
-  c.def("tolist", nested_flags, "A list of rows, a flat list or a bool, by the dimensions.");
+  c.def("tolist", nested_flags, "Nested lists, or a bool without axes.");
   def_array(c, "BoolArray", "The mask as a read-only NumPy array.");
   c.def("to_tensor", numbers_of_mask, "1 for true and 0 for false.");
   def_selection(c);
@@ -119,7 +120,7 @@ void bind_mask(nb::module_& m) {
   });
   c.def("__int__", [](const Mask& x) { return x ? 1 : 0; });
   c.def("__float__", [](const Mask& x) { return x ? 1.0 : 0.0; });
-  c.def("__invert__", [](const Mask& x) { return like(~x, x); });
+  c.def("__invert__", [](const Mask& x) { return ~x; });
   def_logical(c, "__and__", "&", &Mask::operator&);
   def_logical(c, "__or__", "|", &Mask::operator|);
   def_logical(c, "__xor__", "^", &Mask::operator^);
@@ -140,36 +141,27 @@ std::optional<Mask> mask_of_array(nb::handle object) {
     return {};
   }
   if (array.dtype().code != static_cast<std::uint8_t>(nb::dlpack::dtype_code::Bool)) return {};
-  const std::vector<double> numbers = ::numbers("index", object);
-  const std::vector<std::uint8_t> values(numbers.begin(), numbers.end());
-  const st::ArrayView layout = layout_of("index", array);
-  return with_ndim(Mask(layout.rows, layout.cols, values), static_cast<int>(array.ndim()));
+  const Tensor flags = import_array(object, CopyPolicy::always).to({});
+  return flags > 0.0;
 }
 
-// Converts a list of Booleans or a list of rows of Booleans to a mask.
+// Converts nested lists of Booleans to a mask.
 std::optional<Mask> mask_of_list(nb::handle object) {
-  const auto count = static_cast<std::int64_t>(nb::len(object));
-  const nb::object first = count > 0 ? nb::object(object[0]) : nb::none();
-  const bool nested = PyList_Check(first.ptr()) != 0;
-  const auto cols = nested ? static_cast<std::int64_t>(nb::len(first)) : 1;
-  std::vector<std::uint8_t> values;
-  const auto add = [&values](nb::handle item) {
-    const auto truth = truth_in(item);
-    if (truth) values.push_back(*truth ? 1 : 0);
-    return truth.has_value();
-  };
-  for (const nb::handle item : object) {
-    if (!nested) {
-      if (!add(item)) return {};
-      continue;
-    }
-    if (PyList_Check(item.ptr()) == 0 || std::cmp_not_equal(nb::len(item), cols)) return {};
-    for (const nb::handle cell : item) {
-      if (!add(cell)) return {};
-    }
+  nb::object first = nb::borrow(object);
+  for (int axis = 0; axis < st::kMostAxes && PyList_Check(first.ptr()) != 0 && nb::len(first) > 0; ++axis) {
+    first = nb::object(first[0]);
   }
-  if (values.empty()) return {};
-  return with_ndim(Mask(count, cols, std::move(values)), nested ? 2 : 1);
+  if (!truth_in(first)) return {};
+
+  const st::Sizes sizes = nested_sizes(object);
+  std::vector<std::uint8_t> values;
+  each_row("Mask", object, sizes, [&values](nb::handle row) {
+    for (const nb::handle item : row) {
+      if (const auto truth = truth_in(item)) values.push_back(*truth ? 1 : 0);
+    }
+  });
+  if (std::ssize(values) != sizes.numel()) return {};
+  return st::detail::relabelled(Mask(1, sizes.numel(), std::move(values)), sizes);
 }
 
 // Also accepts an array of dtype `object` with Python Booleans, as a pandas merge produces.
@@ -196,7 +188,7 @@ std::vector<std::int64_t> true_ones(const char* op, const Mask& mask, const char
                                     std::int64_t length) {
   if (mask.size() != length || (mask.rows() != 1 && mask.cols() != 1)) {
     st::fail(st::Errc::shape_mismatch, op,
-             st::text(axis, ": got a mask of shape ", shape_text(dims_of(mask)), " for an axis of ",
+             st::text(axis, ": got a mask of shape ", st::to_text(dims_of(mask)), " for an axis of ",
                       length, ", expected as many truth values"));
   }
   return mask.positions().data();
@@ -229,37 +221,17 @@ st::IndexTensor rows_named_by(const char* op, const char* what, nb::handle objec
   return st::IndexTensor::from_values(1, std::ssize(rows), rows, st::ElementType::i64, {});
 }
 
-ListedPositions positions_in(nb::handle key, const char* axis, std::int64_t length) {
-  if (const auto mask = try_mask(key)) {
-    if (ndim_of(*mask) != 1) {
-      st::fail(
-          st::Errc::shape_mismatch, "index",
-          st::text(axis, ": got a mask of shape ", shape_text(dims_of(*mask)),
-                   ", expected a vector, such as `mask.flatten()`, or a mask of all elements"));
-    }
-    std::vector<std::int64_t> found = true_ones("index", *mask, axis, length);
-    const Dims shape{1, {1, std::ssize(found)}};
-    return {std::move(found), shape};
-  }
+st::Index listed_index(nb::handle key) {
+  if (nb::isinstance<st::IndexTensor>(key)) return nb::cast<const st::IndexTensor&>(key);
+  if (auto mask = try_mask(key)) return *std::move(mask);
   if (tensor_in(key) != nullptr || !is_array_like(key)) {
     fail_type("index", key,
               "numbers, a slice, a list of numbers or a mask. Convert a Tensor of row numbers by "
               "`rows.long()`, and one of truth values by `flags != 0`");
   }
-
-  const bool is_listed = PyList_Check(key.ptr()) != 0 || nb::isinstance<st::IndexTensor>(key);
-  const auto listed =
-      is_listed ? index_tensor_of("index", axis, key) : try_integer_array("index", key);
-  if (!listed) return positions_in(items_of(unframed(key)), axis, length);
-  ListedPositions out{listed->data(), dims_of(*listed)};
-  for (std::int64_t& i : out.positions) {
-    if (i < -length || i >= length) {
-      st::fail(st::Errc::out_of_range, "index",
-               st::text(axis, ": got ", i, ", expected one of an axis of ", length));
-    }
-    if (i < 0) i += length;
-  }
-  return out;
+  if (PyList_Check(key.ptr()) != 0) return any_indices("index", "key", key);
+  if (auto listed = try_integer_array("index", key, st::kMostAxes)) return *std::move(listed);
+  return listed_index(items_of(unframed(key)));
 }
 
 void bind_masks(nb::module_& m, nb::class_<Tensor>& c) {
@@ -271,9 +243,9 @@ void bind_masks(nb::module_& m, nb::class_<Tensor>& c) {
         [name, f](const Tensor& t, GivenOperand other) {
           const auto operand = try_any_operand(other, t);
           if (!operand) fail_type(name, other, "a Tensor, an array or a number");
-          const int ndim = broadcast_dims(name, dims_of(t), dims_of(*operand)).ndim;
+          (void)st::broadcast_sizes(name, t.sizes(), operand->sizes());
           const Unlock unlock;
-          return with_ndim(f(t, *operand), ndim);
+          return f(t, *operand);
         },
         "other"_a, doc);
   };
@@ -281,6 +253,17 @@ void bind_masks(nb::module_& m, nb::class_<Tensor>& c) {
       "The Mask of the elements that equal `other`, which is a tensor, an array or a\n"
       "number.");
   def("ne", st::ops::not_equal, "The Mask of the elements that differ from `other`; see `eq`.");
+  c.def(
+      "masked_fill",
+      [](const Tensor& t, Given<"Mask | spiraltorch.typing.ListLike[bool]"> mask, GivenOperand value) {
+        const auto holds = try_mask(mask);
+        if (!holds) fail_type("masked_fill", mask, "a Mask or an array of truth values", "mask");
+        const auto filler = try_operand(value, t);
+        if (!filler) fail_type("masked_fill", value, "a number", "value");
+        const Unlock unlock;
+        return st::ops::masked_fill(t, *holds, *filler);
+      },
+      "mask"_a, "value"_a, "A copy with `value` where `mask` is true. The mask broadcasts.");
   m.def(
       "where",
       [](Given<"Mask | spiraltorch.typing.ListLike[bool]"> mask, GivenOperand a, GivenOperand b) {
@@ -292,11 +275,11 @@ void bind_masks(nb::module_& m, nb::class_<Tensor>& c) {
         const auto no = try_any_operand(b, home);
         if (!yes) fail_type("where", a, "a Tensor, an array or a number");
         if (!no) fail_type("where", b, "a Tensor, an array or a number");
-        (void)broadcast_dims("where", dims_of(*holds), dims_of(*yes));
-        (void)broadcast_dims("where", dims_of(*holds), dims_of(*no));
-        const int ndim = broadcast_dims("where", dims_of(*yes), dims_of(*no)).ndim;
+        (void)st::broadcast_sizes("where", dims_of(*holds), dims_of(*yes));
+        (void)st::broadcast_sizes("where", dims_of(*holds), dims_of(*no));
+        (void)st::broadcast_sizes("where", dims_of(*yes), dims_of(*no));
         const Unlock unlock;
-        return with_ndim(st::ops::where(*holds, *yes, *no), std::max(ndim, ndim_of(*holds)));
+        return st::ops::where(*holds, *yes, *no);
       },
       "mask"_a, "a"_a, "b"_a,
       "Selects each element from one of two operands, with their gradients.\n\n"

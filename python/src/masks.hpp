@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <spiraltorch/ops/indexing.hpp>
 #include <spiraltorch/tensor/index_tensor.hpp>
 #include <spiraltorch/tensor/mask.hpp>
 #include <vector>
@@ -18,13 +19,5 @@
 [[nodiscard]] st::IndexTensor rows_named_by(const char* op, const char* what, nb::handle object,
                                             std::int64_t length);
 
-/// Positions on an axis, row by row, and the shape of their list.
-struct ListedPositions {
-  std::vector<std::int64_t> positions;
-  Dims shape;
-};
-
-/// Returns the indices that one part of a subscript selects on an axis of size `length`. The key
-/// holds integers (negative ones count from the end) or Booleans. Throws `out_of_range` or
-/// TypeError.
-[[nodiscard]] ListedPositions positions_in(nb::handle key, const char* axis, std::int64_t length);
+/// Converts a part of a subscript that holds integers or Booleans. Raises TypeError for others.
+[[nodiscard]] st::Index listed_index(nb::handle key);

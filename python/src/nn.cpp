@@ -12,10 +12,10 @@
 #include <spiraltorch/nn/sequence.hpp>
 #include <spiraltorch/nn/sequential.hpp>
 #include <spiraltorch/nn/skip_init.hpp>
-#include <spiraltorch/nn/vectors.hpp>
 #include <spiraltorch/ops/kv_cache.hpp>
 #include <spiraltorch/tensor/autograd.hpp>
-#include <spiraltorch/tensor/layout.hpp>
+#include <spiraltorch/tensor/origins.hpp>
+#include <spiraltorch/tensor/samples.hpp>
 #include <string>
 #include <vector>
 
@@ -25,6 +25,7 @@
 #include "observer.hpp"
 #include "points.hpp"
 #include "rank.hpp"
+#include "sequences.hpp"
 
 using st::Tensor;
 using st::nn::LoadReport;
@@ -55,23 +56,20 @@ nb::object with_active_cache(nb::handle self, const nb::tuple& args, const nb::d
 
 // A module whose forward is written in Python.
 class PyModule final : public Module,
-                       public st::detail::HasEquivalentLayer,
-                       public st::detail::TakesVectors {
+                       public st::detail::HasEquivalentLayer {
  public:
   NB_TRAMPOLINE(Module);
 
   Tensor forward(const Tensor& input) override {
     const Lock lock;
     const nb::handle self = nb_trampoline.base(), recorder = thread_recorder();
-    nb::object out = recorder.is_valid() ? recorder.attr("on_layer")(self, input)
+    const nb::object out = recorder.is_valid() ? recorder.attr("on_layer")(self, input)
                      : st::KVCache::active() == nullptr
                          ? self.attr("forward")(input)
                          : with_active_cache(self, nb::make_tuple(input), {});
     const Tensor* tensor = tensor_in(out);
     if (tensor == nullptr) throw nb::type_error("[forward] result: expected a Tensor");
-    Tensor result = *tensor;
-    out.reset();  // without another handle, a vector becomes a column in place
-    return as_samples(std::move(result));
+    return *tensor;
   }
 
   void train(bool mode) override {
@@ -156,14 +154,14 @@ void set_plain(nb::handle self, nb::handle name, nb::handle value) {
 
 // Pickled: as a tensor, then the curvature and the rim of its ball. A curvature of 0 is flat space,
 // and a rim of 1, which no ball has, is the hyperboloid. The count of its steps and its
-// standard coordinates follow, and then the dimensions of a vector or a number.
+// standard coordinates follow, and then the axes of what is no matrix.
 AnyTuple parameter_state(const Parameter& p) {
   const auto values = p.data();
   const nb::tuple state =
       nb::make_tuple(p.rows(), p.cols(), nb::bytes(values.data(), values.size() * sizeof(float)),
                      p.requires_grad(), st::curvature_of(p.manifold()), st::rim_of(p.manifold()),
                      st::detail::steps_taken(p), st::detail::coordinates_text(p));
-  return ndim_of(p) == 2 ? state : nb::tuple(state + nb::make_tuple(ndim_of(p)));
+  return ndim_of(p) == 2 ? state : nb::tuple(state + nb::make_tuple(stored_sizes(p.sizes())));
 }
 
 Parameter restored_parameter(const Tensor& values, const st::Manifold& manifold, bool requires_grad,
@@ -188,7 +186,7 @@ void set_parameter_state(Parameter& self, const AnyTuple& state) {
   std::memcpy(values.data(), bytes.data(), values.size() * sizeof(float));
   Tensor tensor(nb::cast<std::int64_t>(state[0]), nb::cast<std::int64_t>(state[1]),
                 std::span<const float>(values));
-  if (state.size() == 9) tensor = with_stored_ndim(tensor, nb::cast<int>(state[8]));
+  if (state.size() == 9) tensor = with_stored_sizes(tensor, state[8]);
   st::Manifold manifold;
   if (state.size() > 4 && nb::cast<double>(state[4]) != 0.0) {
     const auto curvature = nb::cast<double>(state[4]);
@@ -219,7 +217,7 @@ bool has_buffer(const Module& module, const std::string& name) {
 }
 
 // A tensor that is another buffer already, as in `self.before = self.now`, is copied: each has
-// values of its own. So is a read-only selection, because loading writes to a buffer.
+// values of its own. So is a selection of another tensor, because loading writes to a buffer.
 nb::object own_buffer(const Module& module, const std::string& name, nb::handle value) {
   const auto buffers = module.named_buffers();
   const auto& tensor = nb::cast<const Tensor&>(value);
@@ -227,8 +225,8 @@ nb::object own_buffer(const Module& module, const std::string& name, nb::handle 
     return own.first != name && own.first.find('.') == std::string::npos &&
            own.second.identity() == tensor.identity();
   });
-  const bool is_read_only = tensor.impl()->storage->is_read_only_copy;
-  return taken || is_read_only ? nb::cast(like(tensor.clone(), tensor)) : nb::borrow(value);
+  const bool is_copied = taken || st::detail::is_dependent_copy(tensor);
+  return is_copied ? nb::cast(tensor.clone()) : nb::borrow(value);
 }
 
 // Parameters and modules among a Python class' attributes register themselves, and so does a tensor
@@ -315,10 +313,10 @@ void bind_parameter(nb::module_& m) {
           "dist_matrix", &st::Euclidean::dist_matrix, "x"_a, "y"_a = nb::none(), Unlocked(),
           "The distances of all pairs of a row of `x` and one of `y`, which is `x` by default.")
       .def_static(
-          "expmap0", [](const Tensor& v) { return like(st::Euclidean::expmap0(v), v); }, "v"_a,
+          "expmap0", [](const Tensor& v) { return st::Euclidean::expmap0(v); }, "v"_a,
           Unlocked(), "A copy of `v`.")
       .def_static(
-          "logmap0", [](const Tensor& y) { return like(st::Euclidean::logmap0(y), y); }, "y"_a,
+          "logmap0", [](const Tensor& y) { return st::Euclidean::logmap0(y); }, "y"_a,
           Unlocked(), "A copy of `y`.")
       .def("__repr__", [](const st::Euclidean& e) { return st::to_text(st::Manifold(e)); })
       .def(
@@ -345,7 +343,7 @@ void bind_parameter(nb::module_& m) {
       .def(
           "__deepcopy__",
           [](const Parameter& p, GivenMemo) {
-            return restored_parameter(like(p.detach(), p), p.manifold(), p.requires_grad(),
+            return restored_parameter(p.detach(), p.manifold(), p.requires_grad(),
                                       st::detail::steps_taken(p), st::detail::coordinates_text(p));
           },
           "memo"_a)
@@ -396,7 +394,7 @@ Tensor forward(Module& module, const Tensor& input) {
   st::require(dynamic_cast<PyModule*>(&module) == nullptr, st::Errc::unsupported, "forward",
               "the class must define forward(input)");
   const Unlock unlock;
-  return ndim_of(input) == 2 ? module(input) : st::detail::forward_of(module, input);
+  return module(input);
 }
 
 // Whether the `forward` of a Python class takes the keyword `cache`.
@@ -406,16 +404,17 @@ bool takes_cache(nb::handle self) {
   return nb::cast<bool>(helpers.attr("takes_cache")(self.attr("forward")));
 }
 
-// Removes `lengths` from a call of a Python class whose `forward` lacks that keyword, and returns
-// them for the layers in it.
-std::optional<st::Sequences> take_lengths(nb::handle self, const Tensor& input,
-                                          nb::kwargs& kwargs) {
+// Returns the `lengths` of a call of a Python class, for the layers in it. They leave the call if
+// its `forward` lacks that keyword.
+std::optional<st::Sequences> take_lengths(nb::handle self, nb::handle input, nb::kwargs& kwargs) {
   if (!kwargs.contains("lengths")) return {};
   if (dynamic_cast<PyModule*>(nb::inst_ptr<Module>(self)) == nullptr) return {};
+  const nb::object lengths = kwargs["lengths"];
   const nb::module_ helpers = nb::module_::import_("spiraltorch._batch");
-  if (nb::cast<bool>(helpers.attr("takes_lengths")(self.attr("forward")))) return {};
-  const nb::object lengths = kwargs.attr("pop")("lengths");
-  return sequences_of(lengths, ndim_of(input) == 2 ? input.rows() : input.size());
+  if (!nb::cast<bool>(helpers.attr("takes_lengths")(self.attr("forward")))) {
+    nb::del(kwargs["lengths"]);
+  }
+  return sequences_of(lengths, static_cast<std::int64_t>(length_or_zero(input)));
 }
 
 constexpr const char* kSaveDoc =
@@ -529,7 +528,7 @@ void bind_module_class(nb::module_& m) {
   c.def(
       "backward",
       [](Module& module, const Tensor& input, const Tensor& grad_output) {
-        return like(module.backward(input, grad_output), input);
+        return module.backward(input, grad_output);
       },
       "input"_a, "grad_output"_a, Unlocked(),
       "Forward, then the vector-Jacobian product: accumulates the parameters' gradients, returns "
@@ -672,11 +671,11 @@ std::optional<st::Sequences> sequences_of(nb::handle lengths, std::int64_t rows)
 
 st::Tensor forward_with_lengths(st::nn::Module& module, const st::Tensor& input,
                                 GivenLengths lengths) {
-  const auto sequences = sequences_of(lengths, ndim_of(input) == 2 ? input.rows() : input.size());
-  if (sequences) check_packed_uses(*sequences, module, input);
+  const auto sequences = sequences_of(lengths, st::detail::sample_count(input));
+  if (sequences) check_packed_uses(*sequences, module, st::detail::sample_rows(input));
   const st::SequenceScope scope(sequences);
   const Unlock unlock;
-  return st::detail::forward_of(module, input);
+  return module.forward(input);
 }
 
 nb::object call_module(nb::handle self, const nb::args& args, nb::kwargs kwargs) {
@@ -699,15 +698,12 @@ nb::object call_module(nb::handle self, const nb::args& args, nb::kwargs kwargs)
   std::optional<st::detail::ModuleInput> checked;
   const st::Tensor* rows = is_ready && args.size() > 0 ? tensor_in(args[0]) : nullptr;
   if (rows != nullptr) checked.emplace(*nb::inst_ptr<Module>(self), *rows);
-  const st::SequenceScope scope(rows != nullptr ? take_lengths(self, *rows, kwargs) : std::nullopt);
+  const st::SequenceScope scope(is_ready && args.size() > 0 ? take_lengths(self, args[0], kwargs) : std::nullopt);
   const bool is_nested = is_ready && !step && st::KVCache::active() != nullptr &&
                          dynamic_cast<PyModule*>(nb::inst_ptr<Module>(self)) != nullptr;
   nb::object out =
       is_nested ? with_active_cache(self, args, kwargs) : self.attr("forward")(*args, **kwargs);
   if (step) step->commit();
-  if (const st::Tensor* result = tensor_in(out); result != nullptr && rows != nullptr) {
-    st::detail::keep_sequences(*result, *rows);
-  }
   return out;
 }
 

@@ -11,6 +11,11 @@ using GivenModuleOrFunction = Given<"spiraltorch.typing.Layer">;
 using GivenLengths = Given<"collections.abc.Iterable[int] | int">;
 /// Nothing for None. One number is the length of every sequence.
 [[nodiscard]] std::optional<st::Sequences> sequences_of(nb::handle lengths, std::int64_t rows);
+/// The same for lengths that divide the first axis of tokens. A vector is one token.
+[[nodiscard]] inline std::optional<st::Sequences> sequences_of(nb::handle lengths,
+                                                               const st::Tensor& tokens) {
+  return sequences_of(lengths, tokens.ndim() > 2 ? tokens.sizes()[0] : tokens.rows());
+}
 st::Tensor forward_with_lengths(st::nn::Module& module, const st::Tensor& input,
                                 GivenLengths lengths);
 
@@ -23,8 +28,8 @@ st::Tensor forward_with_lengths(st::nn::Module& module, const st::Tensor& input,
 template <class Class>
 void def_forward_with_lengths(Class& c) {
   c.def("forward", forward_with_lengths, nb::arg("input"), nb::arg("lengths").none() = nb::none(),
-        "The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one "
-        "number for all.");
+        "The output. For sequence layers, the input is (B, T, D), or packed rows. Then lengths "
+        "lists the sequences' numbers of rows, or is one number for all.");
 }
 
 /// Constructs a layer in `self`.

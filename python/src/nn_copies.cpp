@@ -31,6 +31,12 @@ void bind_nn_copies(nb::module_& m) {
       .def("release", &ReadLock::release, "Lets them go on.");
   m.def("_own_buffers", &st::detail::own_buffers, "module"_a,
         "The (name, tensor) pairs that are registered in this module itself.");
+  m.def(
+      "_set_is_flat",
+      [](st::nn::Module& layer, bool is_flat) {
+        if (auto* own = dynamic_cast<st::detail::FlatSetting*>(&layer)) own->is_flat = is_flat;
+      },
+      "layer"_a, "is_flat"_a, "Gives an embedding or an image layer its stored setting `flat`.");
   m.def("_is_mode_default", &ModeAccess::is_default, "module"_a,
         "Whether the library chose the module's evaluation mode, so that trainers do not keep it.");
   m.def("_set_is_mode_default", &ModeAccess::set_is_default, "module"_a, "is_default"_a,

@@ -123,8 +123,7 @@ void bind_entailment_cones(nb::module_& m) {
         return one_for_each(
             ball.index() == 0
                 ? st::nn::entailment_energy(parent, child, std::get<0>(ball), aperture)
-                : st::nn::learnable_entailment_energy(parent, child, *std::get<1>(ball), aperture),
-            ndim_of_all(parent, child));
+                : st::nn::learnable_entailment_energy(parent, child, *std::get<1>(ball), aperture));
       },
       "parent"_a, "child"_a, "ball"_a = nb::none(), "aperture"_a = 0.1,
       "The angle by which each child lies outside its parent's cone, and 0 inside it.\n\n"

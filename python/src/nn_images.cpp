@@ -55,8 +55,8 @@ std::optional<ImageShape> image_shape_of(const char* op, nb::handle given) {
 
 constexpr const char* kInputShapeDoc = R"(
 input_shape : tuple of int, optional
-    The images' (height, width, channels), or (height, width) for one channel. In a `Sequential`,
-    only the first image layer needs it.)";
+    The images' (height, width, channels), or (height, width) for one channel. With it, the layer
+    also takes each image as a row, refuses other sizes, and knows its `output_shape`.)";
 
 // `doc` ends with the parameters before `input_shape`.
 template <class Layer>
@@ -64,7 +64,7 @@ nb::class_<Layer, Module> image_layer(nb::module_& m, const char* name, const st
   nb::class_<Layer, Module> c(m, name, nb::is_final(), (doc + kInputShapeDoc).c_str());
   c.def_prop_ro(
       "input_shape", [](const Layer& layer) { return shape_for_python(layer.input_shape()); },
-      "The (height, width, channels) of the input's images, or None if they are not known yet.");
+      "The (height, width, channels) of the input's images, or None if the layer takes any.");
   def_output_shape(c);
   return c;
 }
@@ -88,7 +88,7 @@ constexpr const char* kDilationDoc =
 
 constexpr const char* kConv2dDoc = R"(A two-dimensional convolution, with the results of PyTorch's.
 
-An image is one row, with its channels last.
+Images have their channels last: a batch has the shape (N, H, W, C).
 
 Parameters
 ----------
@@ -239,9 +239,9 @@ void bind_whole_images(nb::module_& m, const char* name, const char* doc) {
 }
 
 constexpr const char* kBatchNormDoc =
-    R"(Standardises each column, or each channel of images, and applies a weight and a bias.
+    R"(Standardises each position of the last axis, and applies a weight and a bias.
 
-It serves as PyTorch's `BatchNorm1d`, and with an `input_shape` as its `BatchNorm2d`. In training
+It serves as PyTorch's `BatchNorm1d` and `BatchNorm2d`, with the channels last. In training
 it uses the statistics of the batch, which `fit` and `train_epoch` pool over the ranks. It uses its
 running statistics in evaluation mode, in a trace, for a batch of one row, and while its weight and
 bias are both frozen. The t-th batch has the share max(momentum, 1/t) in them.
@@ -329,11 +329,12 @@ void bind_nn_images(nb::module_& m) {
   bind_convolution(m);
   bind_pools(m);
   bind_whole_images<st::nn::GlobalAvgPool2d>(m, "GlobalAvgPool2d",
-                                             "Each channel's mean over the whole image.");
+                                             "Each channel's mean over the whole image, of the shape (N, C).");
   bind_whole_images<st::nn::Flatten>(
       m, "Flatten",
-      "Orders an image's columns by channels, as PyTorch's `Flatten` does.\n\n"
-      "Images are rows already, so only a model that exchanges its weights with PyTorch needs it.");
+      "Returns each sample as one row.\n\n"
+      "It orders an image's features by channel, as PyTorch's weights need, whereas `x.flatten(1)`\n"
+      "keeps the order of the memory. Without an `input_shape`, images need four axes.");
   bind_batch_norm(m);
   bind_head(m);
 }

@@ -8,9 +8,7 @@
 #include <spiraltorch/nn/module_list.hpp>
 #include <spiraltorch/nn/regularise.hpp>
 #include <spiraltorch/nn/sequential.hpp>
-#include <spiraltorch/nn/vectors.hpp>
 
-#include "axes.hpp"
 #include "dimensions.hpp"
 #include "integer_arrays.hpp"
 #include "nn.hpp"
@@ -42,7 +40,8 @@ st::nn::GeluKind gelu_of(const std::string& approximate) {
 void bind_linear(nb::module_& m) {
   using st::nn::Linear;
   nb::class_<Linear, Module>(m, "Linear", nb::is_final(),
-                             "Y = XW + b; W is input_dim × output_dim.")
+                             "Y = XW + b along the last axis; W is input_dim × output_dim.\n\n"
+ "If the last axis does not fit but a whole sample does, as with an image, each sample is one row. With one input, a vector is a column.")
       .def(
           "__init__",
           [](Linear* self, std::int64_t in, std::int64_t out, std::string name, bool bias,
@@ -174,13 +173,8 @@ void bind_list(nb::module_& m, const char* name, const char* parameter, const ch
 template <class Layer>
 void bind_softmax(nb::module_& m, const char* name, const char* doc) {
   nb::class_<Layer, Module>(m, name, nb::is_final(), doc)
-      .def(
-          "__init__",
-          [name](Layer* self, std::int64_t dim) {
-            check_last_dim(name, dim);
-            new (self) Layer();
-          },
-          "dim"_a = -1);
+      .def(nb::init<std::int64_t>(), "dim"_a = -1)
+      .def_prop_ro("dim", &Layer::dim, "The axis along which it normalises.");
 }
 
 void bind_activations(nb::module_& m) {
@@ -190,9 +184,9 @@ void bind_activations(nb::module_& m) {
   nb::class_<st::nn::Sigmoid, Module>(m, "Sigmoid", nb::is_final(), "1/(1 + exp(-x)).")
       .def(nb::init<>());
   nb::class_<st::nn::SiLU, Module>(m, "SiLU", nb::is_final(), "x·sigmoid(x).").def(nb::init<>());
-  bind_softmax<st::nn::Softmax>(m, "Softmax", "Softmax over each row, so `dim` is 1 or -1.");
+  bind_softmax<st::nn::Softmax>(m, "Softmax", "The softmax along the axis `dim`.");
   bind_softmax<st::nn::LogSoftmax>(
-      m, "LogSoftmax", "The logarithm of the softmax of each row, so `dim` is 1 or -1.");
+      m, "LogSoftmax", "The logarithm of the softmax along the axis `dim`.");
   nb::class_<st::nn::Gelu, Module>(m, "Gelu", nb::is_final(),
                                    "x·Φ(x); approximate='tanh' for its usual approximation.")
       .def(
@@ -238,42 +232,11 @@ void bind_regularisers(nb::module_& m) {
       .def_prop_ro("weight", &RMSNorm::weight);
 }
 
-// A (nested) sequence of integers: a vector, or rows of equal length.
-st::IndexTensor integers_of(nb::handle given, std::int64_t rows) {
-  const nb::object object = unframed(given);
-  if (auto array = try_integer_array("Embedding", object)) return *std::move(array);
-  if (PyIndex_Check(object.ptr()) != 0 && !is_row_of_numbers(object)) {
-    return with_ndim(integers_of(nb::make_tuple(object), rows), 0);
-  }
-  if (PySequence_Check(object.ptr()) == 0 || PyUnicode_Check(object.ptr())) {
-    throw nb::type_error(
-        "[Embedding] input: expected a Tensor, an IndexTensor or a sequence of integers");
-  }
-  std::vector<std::int64_t> values;
-  const auto take = [&values, rows](nb::handle row) {
-    for (nb::handle item : row) {
-      values.push_back(row_number("index_select", item, std::ssize(values), rows));
-    }
-  };
-  const auto length = nb::len(object);
-  const bool nested = length > 0 && is_row_of_numbers(first_item(object));
-  if (!nested) {
-    take(object);
-    return with_ndim(
-        st::IndexTensor::from_values(1, std::ssize(values), values, st::ElementType::i64), 1);
-  }
-  const auto width = nb::len(first_item(object));
-  for (nb::handle row : object) {
-    if (nb::len(row) != width) {
-      st::fail(st::Errc::length_mismatch, "Embedding",
-               st::text("input: got rows of ", width, " and ", nb::len(row),
-                        " numbers, expected equal lengths"));
-    }
-    take(row);
-  }
-  return st::IndexTensor::from_values(static_cast<std::int64_t>(length),
-                                      static_cast<std::int64_t>(width), values,
-                                      st::ElementType::i64);
+st::IndexTensor integers_of(nb::handle given) {
+  const bool is_number = PyIndex_Check(given.ptr()) != 0 && !is_row_of_numbers(given) &&
+                         !nb::isinstance<st::IndexTensor>(given);
+  if (!is_number) return any_indices("Embedding", "input", given);
+  return with_ndim(any_indices("Embedding", "input", nb::make_tuple(given)), 0);
 }
 
 template <class Layer>
@@ -281,13 +244,11 @@ st::Tensor look_up(Layer& layer, Given<"Tensor | spiraltorch.typing.RowNumbers |
   if (nb::isinstance<st::Tensor>(input)) {
     const auto& numbers = nb::cast<const st::Tensor&>(input);
     const Unlock unlock;
-    return st::detail::forward_of(layer, numbers);
+    return layer.forward(numbers);
   }
-  const st::IndexTensor numbers = nb::isinstance<st::IndexTensor>(input)
-                                      ? nb::cast<const st::IndexTensor&>(input)
-                                      : integers_of(unframed(input), layer.weight().rows());
+  const st::IndexTensor numbers = integers_of(input);
   const Unlock unlock;
-  return with_ndim(layer.forward(as_samples(numbers)), ndim_of(numbers) == 0 ? 1 : 2);
+  return layer.forward(numbers);
 }
 
 std::shared_ptr<st::nn::PoincareEmbedding> pretrained_table(GivenTensor given,
@@ -310,8 +271,8 @@ void bind_embeddings(nb::module_& m) {
   using st::nn::Embedding;
   using st::nn::PoincareEmbedding;
   constexpr const char* kForward =
-      "Rows by number, from a Tensor of integers, an IndexTensor or a sequence; the vectors of a "
-      "row's L indices are concatenated.";
+      "Rows by number, from a Tensor of integers, an IndexTensor or a sequence. The result has "
+      "one more axis, but with `lengths` or in a `Packed` a column of n tokens gives n rows.";
   nb::class_<Embedding, Module>(
       m, "Embedding", nb::is_final(),
       "Rows of a table by number.\n\n"

@@ -17,59 +17,40 @@ using st::nn::Loss;
 
 namespace {
 
-// A prediction and a target, with a sample in each row.
-struct LossOperands {
-  st::Tensor prediction, target;
-  Dims shape;  // of the prediction as it was given
-  bool is_one_row;
-  bool is_by_row;  // whether the loss compares whole rows, and not elements
-
-  [[nodiscard]] st::Tensor like_prediction(st::Tensor gradient) const {
-    return st::detail::relabelled(std::move(gradient), shape.sides, shape.ndim);
-  }
-};
-
-// A vector has a number for each sample, but it is one sample's row of logits or coordinates.
-LossOperands loss_operands(const Loss& loss, nb::handle prediction, nb::handle target) {
+std::pair<st::Tensor, st::Tensor> loss_operands(nb::handle prediction, nb::handle target) {
   auto x = try_tensor_like(prediction);
   if (!x) fail_type("Loss", prediction, "a Tensor or an array");
   auto y = tensor_in(target) != nullptr || is_array_like(target) ? try_tensor_like(target)
                                                                  : try_operand(target, *x);
   if (!y) fail_type("Loss", target, "a Tensor or an array");
-  const std::type_info& kind = typeid(loss);
-  const bool is_by_row = kind == typeid(st::nn::CrossEntropy) ||
-                         kind == typeid(st::nn::PoincareDistanceLoss) ||
-                         kind == typeid(st::nn::EntailmentConeLoss);
-  if (is_by_row && ndim_of(*x) == 1) return {*x, *y, dims_of(*x), true, true};
-  const Dims shape = dims_of(*x);
-  return {as_samples(*std::move(x)), as_samples(*std::move(y)), shape, false, is_by_row};
+  return {*std::move(x), *std::move(y)};
 }
 
 st::Tensor value_of_loss(const Loss& loss, GivenTensor prediction, GivenOperand target) {
-  const LossOperands given = loss_operands(loss, prediction, target);
+  const auto [x, y] = loss_operands(prediction, target);
   const Unlock unlock;
-  st::Tensor out = loss.forward(given.prediction, given.target);
-  if (loss.reduction() != st::nn::LossReduction::none || given.is_one_row) {
-    return with_ndim(std::move(out), 0);
-  }
-  const int fewest = std::min(given.shape.ndim, std::max(ndim_of(given.target), 1));
-  const int ndim = given.is_by_row && out.cols() == 1 ? 1 : fewest;
-  return with_ndim(std::move(out), ndim);
+  st::Tensor out = loss.forward(x, y);
+  if (loss.reduction() != st::nn::LossReduction::none) return with_ndim(std::move(out), 0);
+
+  // For two matrices, C++ gives the rows' cross entropies as a column.
+  const bool is_column = typeid(loss) == typeid(st::nn::CrossEntropy) && x.ndim() == 2 &&
+                         out.ndim() == 2 && out.cols() == 1;
+  return is_column ? with_ndim(std::move(out), 1) : out;
 }
 
 st::Tensor gradient_of_loss(const Loss& loss, GivenTensor prediction, GivenOperand target) {
-  const LossOperands given = loss_operands(loss, prediction, target);
+  const auto [x, y] = loss_operands(prediction, target);
   const Unlock unlock;
-  return given.like_prediction(loss.backward(given.prediction, given.target));
+  return loss.backward(x, y);
 }
 
 std::pair<st::Tensor, st::Tensor> weighted_loss(const Loss& loss, GivenTensor prediction,
                                                 GivenOperand target, GivenTensor weight) {
-  const LossOperands given = loss_operands(loss, prediction, target);
+  const auto [x, y] = loss_operands(prediction, target);
   const st::Tensor weights = samples_in("Loss", weight);
   const Unlock unlock;
-  const auto result = loss.weighted(given.prediction, given.target, weights);
-  return {with_ndim(result.value, 0), given.like_prediction(result.gradient)};
+  const auto result = loss.weighted(x, y, weights);
+  return {with_ndim(result.value, 0), result.gradient};
 }
 
 st::nn::LossReduction reduction_named(const std::string& name) {
@@ -98,8 +79,8 @@ void bind_reduced_loss(nb::module_& m, const char* name, const char* doc) {
 void bind_nn_losses(nb::module_& m) {
   nb::class_<Loss>(m, "Loss", "A differentiable number that is to be made small.")
       .def("forward", value_of_loss, "prediction"_a, "target"_a,
-           "The loss, a tensor without dimensions. With the reduction 'none', it is a vector of "
-           "the samples' losses, or a matrix if the target has one for each element.")
+           "The loss, a tensor without dimensions. With the reduction 'none', it has the "
+           "target's shape: a loss for each class number, or for each element.")
       .def("__call__", value_of_loss, "prediction"_a, "target"_a)
       .def("backward", gradient_of_loss, "prediction"_a, "target"_a,
            "The derivative by the prediction.")
@@ -112,8 +93,8 @@ void bind_nn_losses(nb::module_& m) {
                                               "Mean of (prediction - target)².");
   nb::class_<st::nn::CrossEntropy, Loss>(
       m, "CrossEntropy", nb::is_final(),
-      "Of softmax(prediction) and class numbers, or rows of probabilities. Rows of the "
-      "class ignore_index are left out.\n\n"
+      "The cross entropy of logits (…, C) and class numbers (…), or probabilities (…, C). The "
+      "class ignore_index is left out.\n\n"
       "`class_weights` has a weight for each class. A pandas Series, such as\n"
       "`1 / y.value_counts()`, is read by label if its labels are the class numbers, and\n"
       "otherwise by position.\n\n"
@@ -153,7 +134,7 @@ void bind_nn_losses(nb::module_& m) {
   m.def(
       "fermi_dirac",
       [](const st::Tensor& distance, double radius, double temperature) {
-        return like(st::nn::fermi_dirac(distance, radius, temperature), distance);
+        return st::nn::fermi_dirac(distance, radius, temperature);
       },
       "distance"_a, "radius"_a = 2.0, "temperature"_a = 1.0, Unlocked(),
       "1/(1 + exp((distance - radius)/temperature)).");

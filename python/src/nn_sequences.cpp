@@ -80,10 +80,10 @@ Result<"tuple[Tensor, None]"> cross_attention(const st::nn::MultiheadAttention& 
                                               const Tensor& query, const Tensor& key,
                                               const Tensor& value, GivenLengths lengths,
                                               GivenLengths key_lengths) {
-  const st::SequenceScope scope(sequences_of(lengths, query.rows()));
-  const auto keys = sequences_of(key_lengths, key.rows());
+  const st::SequenceScope scope(sequences_of(lengths, query));
+  const auto keys = sequences_of(key_lengths, key);
   Tensor out =
-      unlocked([&] { return like(layer.cross_attention(query, key, value, keys), query); });
+      unlocked([&] { return layer.cross_attention(query, key, value, keys); });
   return nb::object(nb::make_tuple(std::move(out), nb::none()));
 }
 
@@ -195,8 +195,8 @@ void bind_cache(nb::module_& m) {
 constexpr const char* kTransformerBlockDoc =
     "Self-attention and a feed-forward network, as in PyTorch's\n"
     "TransformerEncoderLayer.\n\n"
-    "Each has a residual connection and a LayerNorm. The input has one row for each\n"
-    "token.\n\n"
+    "Each has a residual connection and a LayerNorm. The input has the shape\n"
+    "(B, T, dim), or one row for each token with `lengths`.\n\n"
     "Parameters\n----------\n"
     "dim : int\n"
     "    The columns of a token.\n"
@@ -229,14 +229,14 @@ constexpr const char* kTransformerBlockDoc =
 constexpr const char* kAttentionDoc =
     "Scaled dot-product attention, softmax(q·kᵀ/√d)·v, within each sequence and head.\n\n"
     "Parameters\n----------\n"
-    "q, k, v : Tensor of shape (tokens, D)\n"
-    "    The queries, keys and values of all sequences, stacked by rows. There may be\n"
-    "    more or fewer queries than keys.\n"
+    "q, k, v : Tensor of shape (B, T, D) or (tokens, D)\n"
+    "    The queries, keys and values of a batch, or of sequences that are packed as\n"
+    "    rows. There may be more or fewer queries than keys.\n"
     "heads : int, default 1\n"
     "    The number of heads, each with d = D/heads columns.\n"
     "lengths : int or list of int, optional\n"
-    "    The rows of each sequence. By default they are those of a surrounding\n"
-    "    `nn.Packed`, or else all rows are one sequence.\n"
+    "    The rows of each packed sequence. By default they are those of the surrounding\n"
+    "    call or `nn.Packed`.\n"
     "causal : bool, default False\n"
     "    Whether a token attends only to itself and to earlier ones. The last query sees\n"
     "    the last key, as with PyTorch's `causal_lower_right`.\n"
@@ -246,11 +246,11 @@ constexpr const char* kAttentionDoc =
     "    The heads of k and v, which then have kv_heads·d columns. Each serves consecutive\n"
     "    heads of q, as with PyTorch's `enable_gqa`.\n\n"
     "Returns\n-------\n"
-    "Tensor of shape (queries, D)\n"
-    "    The weighted values.";
+    "Tensor\n"
+    "    The weighted values, of the shape of `q`.";
 
 constexpr const char* kMultiheadDoc =
-    "Attention between an input and an output projection, on (tokens, dim) tensors.\n\n"
+    "Attention between an input and an output projection.\n\n"
     "`layer(x)` is self-attention, and `out, _ = layer(query, key, value)` attends to other\n"
     "sequences.\n\n"
     "Parameters\n----------\n"
@@ -265,7 +265,10 @@ constexpr const char* kMultiheadDoc =
     "kv_heads : int, optional\n"
     "    The heads of keys and values, which must divide `heads`; by default `heads`.\n"
     "rotary_base : float, optional\n"
-    "    If given, queries and keys get `RotaryPositions` of this base, such as 10000.";
+    "    If given, queries and keys get `RotaryPositions` of this base, such as 10000.\n"
+    "batch_first : bool, default False\n"
+    "    Whether the layer takes (B, T, dim). Otherwise it takes only packed rows, because\n"
+    "    PyTorch's layer would read three axes as (T, B, dim).";
 
 constexpr const char* kGatedDoc =
     R"(A gated feed-forward network: down(activation(gate(x)) * up(x)), by default SwiGLU.
@@ -291,14 +294,13 @@ from here gives the same results with a cache and without, at any depth of a mod
 Parameters
 ----------
 tokens : Tensor
-    Anything with one row for each token.
+    A batch of the shape (B, T, D), or one row for each token.
 lengths : int or list of int, optional
-    The rows of each sequence. By default they are those of a surrounding `Packed`, or else all
-    rows are one sequence.
+    The rows of each packed sequence. By default they are those of the surrounding call or `Packed`.
 
 Returns
 -------
-Tensor of shape (tokens, 1)
+Tensor of shape (B, T, 1) or (tokens, 1)
     The positions from 0, on the device of `tokens`.
 
 Examples
@@ -351,7 +353,7 @@ void bind_positions(nb::module_& m) {
   m.def(
       "positions",
       [](const Tensor& tokens, GivenLengths lengths) {
-        const st::SequenceScope scope(sequences_of(lengths, tokens.rows()));
+        const st::SequenceScope scope(sequences_of(lengths, tokens));
         return st::nn::positions(tokens);
       },
       "tokens"_a, "lengths"_a.none() = nb::none(), kPositionsDoc);
@@ -364,8 +366,8 @@ void bind_attention(nb::module_& m) {
       "attention",
       [](const Tensor& q, const Tensor& k, const Tensor& v, std::int64_t heads,
          GivenLengths lengths, bool causal, GivenLengths key_lengths, OptionalCount kv_heads) {
-        const st::ops::AttentionOptions options{heads, sequences_of(lengths, q.rows()), causal,
-                                                sequences_of(key_lengths, k.rows()), kv_heads};
+        const st::ops::AttentionOptions options{heads, sequences_of(lengths, q), causal,
+                                                sequences_of(key_lengths, k), kv_heads};
         const Unlock unlock;
         return st::ops::attention(q, k, v, options);
       },
@@ -379,12 +381,12 @@ void bind_attention(nb::module_& m) {
       .def(
           "__init__",
           [](MultiheadAttention* self, std::int64_t dim, std::int64_t heads, bool causal, bool bias,
-             OptionalCount kv_heads, std::optional<double> rotary_base) {
+             OptionalCount kv_heads, std::optional<double> rotary_base, bool batch_first) {
             construct_layer(self, dim, heads, causal,
-                            st::nn::MultiheadOptions{kv_heads, rotary_base, bias});
+                            st::nn::MultiheadOptions{kv_heads, rotary_base, bias, batch_first});
           },
           "dim"_a, "heads"_a, nb::kw_only(), "causal"_a = false, "bias"_a = true,
-          "kv_heads"_a = nb::none(), "rotary_base"_a = nb::none())
+          "kv_heads"_a = nb::none(), "rotary_base"_a = nb::none(), "batch_first"_a = false)
       .def("forward", cross_attention, "query"_a, "key"_a, "value"_a, nb::kw_only(),
            "lengths"_a.none() = nb::none(), "key_lengths"_a.none() = nb::none(),
            "Attends from `query` to `key` and `value`, such as an encoder's output. For several "

@@ -54,7 +54,9 @@ double number(const char* op, nb::handle object) {
     fail_dtype(op, class_name(object));
   }
   refuse_dual(op, object);
-  if (!warn_of_constant(object)) nb::raise_python_error();
+  st::require(!would_lose_gradient(object), st::Errc::unsupported, op,
+              "got a tracked tensor where a plain number would lose its gradient. Join tensors by "
+              "`st.stack`, or pass `float(x)` for the value");
   const double value = PyFloat_AsDouble(object.ptr());
   if (value == -1.0 && PyErr_Occurred() != nullptr) {
     if (PyErr_ExceptionMatches(PyExc_OverflowError) != 0) {

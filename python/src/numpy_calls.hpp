@@ -44,6 +44,10 @@ inline void check_copy_for_numpy(st::DeviceId gpu, nb::handle copy) {
 /// because a write to it would be lost.
 template <class Class>
 [[nodiscard]] nb::object memory_for_numpy(nb::handle self, nb::handle copy) {
+  const st::Tensor* tensor = tensor_in(self);
+  st::require(tensor == nullptr || !st::is_recorded({tensor}), st::Errc::unsupported, "__array__",
+              "got a tracked tensor, whose gradient an array would lose. Use the methods of "
+              "Tensor, or pass `x.detach()` or `x.numpy()` for its values");
   if constexpr (requires(const Class& x) { x.device(); }) {
     if (Class* x = nullptr; nb::try_cast(self, x, false) && x != nullptr && !x->device().is_cpu()) {
       check_copy_for_numpy(x->device(), copy);
@@ -56,11 +60,11 @@ template <class Class>
 }
 
 /// Returns the length of the first axis. Raises a TypeError for a number.
-[[nodiscard]] inline std::int64_t length_of(Dims x) {
-  if (x.ndim == 0) {
+[[nodiscard]] inline std::int64_t length_of(const st::Sizes& x) {
+  if (x.ndim() == 0) {
     throw nb::type_error("a tensor without dimensions has no length and no items: call item()");
   }
-  return x.ndim == 2 ? x.sides.rows : x.sides.cols;
+  return x[0];
 }
 
 /// Binds the shape, `numpy()` and `__array__` of a matrix with a buffer. Without `__array__`,
@@ -84,11 +88,12 @@ void def_array(nb::class_<Class>& c, const char* array, const char* doc) {
   c.def("__len__", [](const Class& x) { return length_of(dims_of(x)); });
   c.def("__repr__", &Class::repr);
   c.def_prop_ro(
-      "ndim", [](const Class& x) { return dims_of(x).ndim; }, "The number of axes: 0, 1 or 2.");
+      "ndim", [](const Class& x) { return dims_of(x).ndim(); }, "The number of axes.");
   c.def(
       "numpy",
       [](const Class& x) {
         const nb::object asarray = nb::module_::import_("numpy").attr("asarray");
+        const st::NoGrad wanted;  // the caller asks for values without a gradient
         if constexpr (requires { x.device(); }) {
           return asarray(moved(x, {}));
         } else {
@@ -193,14 +198,18 @@ void def_numpy_call(nb::class_<Class>& c, const char* name, bool keeps_gradient 
         if (int small = 0;
             PyLong_Check(axis.ptr()) != 0 && !nb::try_cast(nb::handle(axis), small)) {
           st::fail(st::Errc::out_of_range, name,
-                   "axis: got a number beyond 32 bits, expected 0 or 1");
+                   "axis: got a number beyond 32 bits, expected an axis");
         }
         const st::Tensor* tensor = keeps_gradient ? tensor_in(self) : nullptr;
         if (tensor != nullptr && st::is_recorded({tensor})) {
           return nb::module_::import_("spiraltorch._ufuncs")
               .attr("reduce")(name, self, axis, nb::arg("out") = out, **options);
         }
-        const nb::object array = nb::module_::import_("numpy").attr("asarray")(self);
+        const nb::object array = [&] {
+          std::optional<st::NoGrad> positions;  // they have no gradient to lose
+          if (std::string_view(name).starts_with("arg")) positions.emplace();
+          return nb::module_::import_("numpy").attr("asarray")(self);
+        }();
         try {
           return array.attr(name)(nb::arg("axis") = axis, nb::arg("out") = out, **options);
         } catch (const nb::python_error& error) {

@@ -45,9 +45,8 @@
 [[noreturn]] inline void fail_axes(const char* op, std::size_t count) {
   st::fail(st::Errc::invalid_shape, op,
            st::text("axes: got ", count,
-                    ", expected at most 2. Store each image as a row, as in `images.reshape(len("
-                    "images), -1)`. Store each token of a sequence as a row, as in `tokens.reshape("
-                    "-1, dim)`, and give the layers their `lengths`"));
+                    ", expected at most 2. `x.reshape(-1, x.shape[-1])` makes a row of each last "
+                    "axis, and `x.reshape(len(x), -1)` a row of each sample"));
 }
 
 /// Returns a str as UTF-8. `what` is the argument's name, for the error about a lone surrogate.

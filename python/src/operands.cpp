@@ -2,6 +2,7 @@
 #include <memory>
 #include <optional>
 #include <spiraltorch/base/error.hpp>
+#include <spiraltorch/ops/compare.hpp>
 #include <spiraltorch/runtime/backend.hpp>
 #include <spiraltorch/tensor/detail.hpp>
 #include <string>
@@ -20,8 +21,7 @@ std::optional<st::Tensor> try_operand(nb::handle object, const st::Tensor& besid
     return {};
   }
   const double value = number("operand", object);
-  return with_ndim(
-      st::Tensor::full(1, 1, value, {.requires_grad = false, .device = beside.device()}), 0);
+  return st::detail::beside(beside, value);
 }
 
 bool is_array_like(nb::handle object) {
@@ -97,7 +97,10 @@ st::Tensor& changed_argument(ImportedTensor& argument) {
 
 st::Weights weights_of(nb::handle object) {
   if (object.is_none()) return {};
-  if (const st::Tensor* tensor = tensor_in(object)) return as_samples(*tensor);
+  if (const st::Tensor* tensor = tensor_in(object)) {
+    st::detail::check_matrices("weights", *tensor);
+    return as_samples(*tensor);
+  }
   return numbers("weights", object);
 }
 

@@ -6,16 +6,10 @@
 
 #include "dimensions.hpp"
 
-/// Returns the dimensions of points that are computed from these: a matrix if any of them is one.
-template <class... Points>
-[[nodiscard]] int ndim_of_all(const Points&... points) {
-  return std::max({1, ndim_of(points)...});
-}
-
-/// Returns a column with a number for each row of the points: a vector, or a number for one point.
-[[nodiscard]] inline st::Tensor one_for_each(st::Tensor column, int ndim_of_points,
-                                             bool keepdim = false) {
-  return with_ndim(std::move(column), keepdim ? ndim_of_points : ndim_of_points - 1);
+/// Drops the last axis of a result that has a number for each point, unless it is to be kept.
+[[nodiscard]] inline st::Tensor one_for_each(st::Tensor numbers, bool keepdim = false) {
+  const st::Sizes sizes = numbers.sizes().part(0, std::max(numbers.ndim() - 1, 0));
+  return keepdim ? std::move(numbers) : st::detail::relabelled(std::move(numbers), sizes);
 }
 
 /// Wraps a method that maps points to points, and runs it without the interpreter lock.
@@ -23,22 +17,17 @@ template <class Space, class... Points>
 auto of_points(st::Tensor (Space::*method)(Points...) const) {
   return [method](const Space& space, Points... points) {
     const Unlock unlock;
-    return with_ndim((space.*method)(points...), ndim_of_all(points...));
+    return (space.*method)(points...);
   };
 }
 
 template <class Space>
 st::Tensor distances(const Space& space, const st::Tensor& x, const st::Tensor& y, bool squared,
                      bool keepdim) {
-  return one_for_each(space.dist(x, y, squared), ndim_of_all(x, y), keepdim);
+  return one_for_each(space.dist(x, y, squared), keepdim);
 }
 
 template <class Space>
 st::Tensor conformal_factors(const Space& space, const st::Tensor& x, bool keepdim) {
-  return one_for_each(space.conformal_factor(x), ndim_of_all(x), keepdim);
-}
-
-template <class Space>
-st::Tensor mapped_points(const Space& space, const st::Tensor& matrix, const st::Tensor& x) {
-  return with_ndim(space.mobius_matvec(matrix, x), ndim_of_all(x));
+  return one_for_each(space.conformal_factor(x), keepdim);
 }

@@ -54,13 +54,6 @@ st::RankOptions options_of(const char* op, const Options& o) {
   return out;
 }
 
-st::RankResult selected_from(const Tensor& x, st::RankResult found) {
-  if (ndim_of(x) == 2) return found;
-  found.values = with_ndim(std::move(found.values), 1);
-  found.indices = with_ndim(std::move(found.indices), 1);
-  return found;
-}
-
 using Select = st::RankResult (*)(const Tensor&, std::int64_t, const st::RankOptions&);
 
 template <Select select>
@@ -74,12 +67,11 @@ void def_select(nb::module_& m, const char* name, const char* doc) {
           raise_type_error("[", name, "] axis: got dim as well, expected one of them");
         }
         const Tensor x = tensor_of(name, tensor);
-        const bool is_only_axis = ndim_of(x) == 1 && axis.value_or(dim) == 0;
-        if (!is_only_axis) check_last_dim(name, axis.value_or(dim), axis ? "axis" : "dim");
         const std::int64_t count = integer(name, "k", k);
-        const st::RankOptions options = options_of(name, {device, plan, sorted, nan});
+        st::RankOptions options = options_of(name, {device, plan, sorted, nan});
+        options.axis = axis.value_or(dim);
         const Unlock unlock;
-        return selected_from(x, select(x, count, options));
+        return select(x, count, options);
       },
       "tensor"_a, "k"_a, nb::kw_only(), "device"_a = nb::none(), "sorted"_a = true,
       "nan"_a = "last", "plan"_a = nb::none(), "dim"_a = -1, "axis"_a = nb::none(), doc);
@@ -95,7 +87,7 @@ nb::object part_of(const st::RankResult& r, Py_ssize_t i) {
 void bind_results(nb::module_& m) {
   nb::class_<st::RankResult> r(
       m, "RankResult",
-      "Unpacks as (values, indices), each of shape (rows, k), or (k,) for a vector. Slots that "
+      "Unpacks as (values, indices), whose selected axis has the length k. Slots that "
       "no element fills hold NaN and index -1.",
       nb::sig("class RankResult(tuple[Tensor, IndexTensor])"));
   r.def_ro("values", &st::RankResult::values, "The input's elements.");
@@ -170,7 +162,7 @@ void bind_rank(nb::module_& m) {
         const Tensor x = tensor_of("rank", tensor);
         const st::NanPolicy policy = st::parse_nan_policy("rank", nan);
         const Unlock unlock;
-        return selected_from(x, st::rank(plan.plan, x, sorted, policy));
+        return st::rank(plan.plan, x, sorted, policy);
       },
       "plan"_a, "tensor"_a, nb::kw_only(), "sorted"_a = true, "nan"_a = "last",
       "Executes a plan; kind and k are the plan's.");

@@ -77,23 +77,19 @@ Examples
 using GivenIndex = Given<"Tensor | spiraltorch.typing.RowNumbers">;
 
 Tensor running_sums(const Tensor& x, GivenInteger dim, GivenInteger axis) {
-  const st::Axis along = axis_in("cumsum", axis, dim, ndim_of(x));
+  const std::optional<std::int64_t> along = axis_in("cumsum", axis, dim);
+  st::require(along || x.ndim() < 2, st::Errc::invalid_value, "cumsum",
+              "dim: got none, expected an axis. For all elements, write `x.flatten().cumsum(0)`");
   const Unlock unlock;
-  return like(st::ops::cumsum(x, ndim_of(x) < 2 ? st::Axis::cols : along), x);
+  return st::ops::cumsum(x, along.value_or(0));
 }
 
 Tensor gathered(const Tensor& x, GivenInteger dim, GivenIndex index) {
-  const st::Axis along = axis_in("gather", nb::none(), dim, ndim_of(x));
-  const st::IndexTensor positions = index_tensor_of("gather", "index", index);
-  if (ndim_of(positions) != ndim_of(x)) {
-    st::fail(
-        st::Errc::shape_mismatch, "gather",
-        st::text("index: got shape ", shape_text(dims_of(positions)), " for a tensor of ",
-                 shape_text(dims_of(x)),
-                 ", expected as many axes. For one element of each row, write `index[:, None]`"));
-  }
+  const std::optional<std::int64_t> along = axis_in("gather", nb::none(), dim);
+  st::require(along.has_value(), st::Errc::invalid_value, "gather", "dim: got none, expected an axis");
+  const st::IndexTensor positions = any_indices("gather", "index", index);
   const Unlock unlock;
-  return like(st::ops::gather(x, along, positions), x);
+  return st::ops::gather(x, *along, positions);
 }
 
 st::IndexTensor drawn_columns(const Tensor& weights, std::int64_t count, bool replacement,
@@ -130,7 +126,7 @@ void bind_sampling(nb::module_& m) {
       "sample_logits",
       [](const Tensor& logits, double temperature, std::optional<std::int64_t> top_k, double top_p,
          Seed seed) {
-        return like(st::ops::sample_logits(logits, {temperature, top_k, top_p, seed}), logits);
+        return with_ndim(st::ops::sample_logits(logits, {temperature, top_k, top_p, seed}), logits.ndim());
       },
       "logits"_a, nb::kw_only(), "temperature"_a = 1.0, "top_k"_a = nb::none(), "top_p"_a = 1.0,
       "seed"_a = nb::none(), Unlocked(), kSampleLogitsDoc);

@@ -8,6 +8,7 @@
 #include <spiraltorch/ops/elementwise.hpp>
 #include <spiraltorch/runtime/backend.hpp>
 #include <spiraltorch/tensor/autograd.hpp>
+#include <spiraltorch/tensor/origins.hpp>
 #include <spiraltorch/tensor/tensor.hpp>
 #include <string_view>
 #include <utility>
@@ -41,6 +42,7 @@ void construct(NewTensor self, std::int64_t rows, std::int64_t cols, GivenNumber
   }
   if (is_list_of_lists(data)) {
     const Tensor matrix = import_array(data, st::CopyPolicy::always);
+    st::detail::check_matrices("Tensor", matrix);
     st::check_same_shape("Tensor", "data", matrix.shape(), {rows, cols});
     const std::vector<float> values = matrix.data();
     new (self.place) Tensor(rows, cols, std::span<const float>(values), options);
@@ -55,7 +57,7 @@ Tensor imported(GivenArray object, Given<"bool"> copy, bool requires_grad,
   Tensor out = import_array(object, copy_policy(copy));
   if (device || out.device().is_cpu()) out = moved(out, new_device("Tensor", device));
   if (!requires_grad) return out;
-  if (!out.is_leaf()) out = like(out.detach(), out);
+  if (!out.is_leaf()) out = out.detach();
   out.requires_grad_();
   return out;
 }
@@ -117,7 +119,7 @@ void bind_constructors(nb::class_<Tensor>& c) {
         "Zeros, or rows·cols numbers in row-major order from a sequence or buffer (copied).");
   c.def("__init__", construct_from, "data"_a, nb::kw_only(), "copy"_a = nb::none(),
         "requires_grad"_a = false, "device"_a = nb::none(),
-        "An array or a list of rows, as from_array has it.");
+        "An array or nested lists, as from_array has it.");
   def_factory<&Tensor::zeros, std::int64_t, std::int64_t>(c, "zeros", "Zeros.", "rows"_a, "cols"_a);
   def_factory<&Tensor::ones, std::int64_t, std::int64_t>(c, "ones", "Ones.", "rows"_a, "cols"_a);
   def_factory<&Tensor::full, std::int64_t, std::int64_t, double>(c, "full", "One value everywhere.",
@@ -155,19 +157,19 @@ void bind_constructors(nb::class_<Tensor>& c) {
                "Tensors beside each other.");
 }
 
-// Calls a method without the interpreter lock. Its result has the dimensions of the tensor.
+// Calls a method without the interpreter lock.
 template <class... Arguments>
 auto of_each_element(Tensor (Tensor::*method)(Arguments...) const) {
   return [method](const Tensor& t, Arguments... arguments) {
     const Unlock unlock;
-    return like((t.*method)(arguments...), t);
+    return (t.*method)(arguments...);
   };
 }
 
 auto of_each_element(Tensor (*function)(const Tensor&)) {
   return [function](const Tensor& t) {
     const Unlock unlock;
-    return like(function(t), t);
+    return function(t);
   };
 }
 
@@ -201,7 +203,7 @@ void bind_facts(nb::class_<Tensor>& c) {
         const std::span all(values.get(), static_cast<std::size_t>(t.size()));
         return NumberLists<double>().nested(all, dims_of(t));
       },
-      "A list of rows, a flat list or a number, by the dimensions.");
+      "Nested lists, or a number without axes.");
   c.def("item", &Tensor::item, "The only element.");
   c.def("__float__", &Tensor::item);
   c.def("__int__", [](const Tensor& t) { return nb::int_(nb::float_(t.item())); });
@@ -214,7 +216,9 @@ void bind_facts(nb::class_<Tensor>& c) {
   c.def("squared_l2_norm", &Tensor::squared_l2_norm, Unlocked(), "Sum of squares as a number.");
   c.def("allclose", &Tensor::allclose, "other"_a, "rtol"_a = 1e-5, "atol"_a = 1e-8,
         "equal_nan"_a = false, Unlocked(), "Whether all |a - b| <= atol + rtol·|b|.");
-  c.def("project_to_poincare", of_each_element(&Tensor::project_to_poincare), "curvature"_a,
+  c.def("project_to_poincare",
+        [](const Tensor& t, double curvature) { return like(t.project_to_poincare(curvature), t); },
+        "curvature"_a, Unlocked(),
         "Row-wise exponential map at the origin of the ball.");
   c.def("hyperbolic_distance", &Tensor::hyperbolic_distance, "other"_a, "curvature"_a, Unlocked(),
         "Distance in the product of balls, one a row.");
@@ -228,46 +232,25 @@ std::optional<Tensor> tracked_factor(const char* op, nb::handle object) {
   return {};
 }
 
-// Returns a function of two tensors that broadcast, whose result has NumPy's dimensions.
+// C++ lets a vector meet a column, because it sees both as matrices.
 template <class F>
 auto broadcasting(const char* op, F f) {
   return [op, f](const Tensor& a, const Tensor& b) {
-    const int ndim = broadcast_dims(op, dims_of(a), dims_of(b)).ndim;
-    return with_ndim(std::invoke(f, a, b), ndim);
+    (void)st::broadcast_sizes(op, a.sizes(), b.sizes());
+    return std::invoke(f, a, b);
   };
 }
 
-Tensor product(const Tensor& a, const Tensor& b) {
-  return product_with(ndim_of(a), b, [&a](const Tensor& right) { return a.matmul(right); });
-}
-
-Tensor transposed(const Tensor& t) {
-  check_matrix("transpose", dims_of(t));
-  const Unlock unlock;
-  return t.transpose();
-}
+Tensor product(const Tensor& a, const Tensor& b) { return a.matmul(b); }
 
 void bind_functions(nb::class_<Tensor>& c) {
   c.def("clone", of_each_element(&Tensor::clone), "A copy with its own storage.");
   c.def(
-      "detach", [](const Tensor& t) { return like(t.detach(), t); },
+      "detach", [](const Tensor& t) { return t.detach(); },
       "The same storage, not tracked.");
   c.def(
       "to", [](const Tensor& t, const char* d) { return moved(t, st::resolve_device("to", d)); },
       "device"_a, "The tensor itself if it is there already, else a copy on the device.");
-  c.def("transpose", transposed, "The transposed matrix.");
-  c.def(
-      "transpose",
-      [](const Tensor& t, std::int64_t dim0, std::int64_t dim1) {
-        if (std::min(dim0, dim1) < -2 || std::max(dim0, dim1) > 1 || (dim0 - dim1) % 2 == 0) {
-          st::fail(st::Errc::out_of_range, "transpose",
-                   st::text("dim1: got ", dim1, " beside ", dim0,
-                            ", expected 0 and 1, because a matrix has two axes"));
-        }
-        return transposed(t);
-      },
-      nb::arg(), nb::arg(), nb::sig("def transpose(self, dim0: int, dim1: int, /) -> Tensor"),
-      "The same, with PyTorch's two axes `dim0` and `dim1`.");
   def_reshaping(c);
   const auto named = [&c](const char* name, Tensor (Tensor::*f)(const Tensor&) const,
                           const char* doc) {
@@ -293,13 +276,13 @@ void bind_functions(nb::class_<Tensor>& c) {
       "scale",
       [](const Tensor& t, GivenFactor value) {
         if (const auto factor = tracked_factor("scale", value)) {
-          return like(t * *factor, t);
+          return t * st::detail::viewed(*factor, st::Sizes());
         }
         return of_each_element(&Tensor::scale)(t, nb::cast<double>(value));
       },
       "value"_a, "Every element times a number.");
   c.def("matmul", product, "other"_a, Unlocked(),
-        "The matrix product, with NumPy's rules for vectors.");
+        "The matrix product, with NumPy's rules for vectors and batches.");
   c.def("exp", of_each_element(&Tensor::exp), "Elementwise exponential.");
   c.def("log", of_each_element(&Tensor::log), "Elementwise natural logarithm.");
   c.def("tanh", of_each_element(&Tensor::tanh), "Elementwise hyperbolic tangent.");
@@ -410,16 +393,16 @@ void def_operator(nb::class_<Tensor>& c, const char* op, const char* name, const
 nb::object power(const Tensor& t, GivenFactor exponent) {
   const Tensor* tensor = tensor_in(exponent);
   if (tensor != nullptr && tensor->size() != 1) {
-    raise_type_error("[pow] exponent: got a tensor of the shape ", shape_text(dims_of(*tensor)),
+    raise_type_error("[pow] exponent: got a tensor of the shape ", st::to_text(dims_of(*tensor)),
                      ", expected one number. For positive x, write `(y * x.log()).exp()`");
   }
-  const int ndim = std::max(ndim_of(t), tensor != nullptr ? ndim_of(*tensor) : 0);
+  const st::Sizes sizes = tensor != nullptr ? st::broadcast_sizes("pow", t.sizes(), tensor->sizes()) : t.sizes();
   if (const auto tracked = tracked_factor("pow", exponent)) {
-    return nb::cast(with_ndim(st::ops::pow(t, *tracked), ndim));
+    return nb::cast(st::detail::relabelled(st::ops::pow(t, *tracked), sizes));
   }
   double number = 0.0;
   if (!nb::try_cast(exponent, number)) return not_implemented();
-  return nb::cast(unlocked([&] { return with_ndim(t.pow(number), ndim); }));
+  return nb::cast(unlocked([&] { return st::detail::relabelled(t.pow(number), sizes); }));
 }
 
 void bind_operators(nb::class_<Tensor>& c) {
@@ -437,14 +420,6 @@ void bind_operators(nb::class_<Tensor>& c) {
         return apply_ufunc(self, ufunc, method, inputs, options);
       },
       nb::sig(kArrayUfunc));
-  c.def(
-      "__array_function__",
-      [](nb::handle, nb::handle function, nb::handle, nb::handle arguments, nb::handle options) {
-        return nb::module_::import_("spiraltorch._array_functions")
-            .attr("call")(function, arguments, options);
-      },
-      nb::sig("def __array_function__(self, function: typing.Any, types: typing.Any, arguments: "
-              "typing.Any, options: typing.Any, /) -> typing.Any"));
   def_operator(c, "add", "__add__", "__radd__", st::operator+);
   def_operator(c, "sub", "__sub__", "__rsub__", st::operator-);
   def_operator(c, "mul", "__mul__", "__rmul__", st::operator*);
@@ -488,17 +463,11 @@ void bind_operators(nb::class_<Tensor>& c) {
 void set_requires_grad(Tensor& t, bool flag) {
   const bool becomes_leaf = flag && !t.requires_grad();
   t.requires_grad_(flag);
-  if (becomes_leaf) t.impl()->is_subscript = t.impl()->storage->is_read_only_copy = false;
-}
-
-std::optional<Tensor> gradient_of(const Tensor& t) {
-  std::optional<Tensor> gradient = t.grad();
-  if (!gradient) return {};
-  return st::detail::relabelled(*std::move(gradient), t.shape(), ndim_of(t));
+  if (becomes_leaf) st::detail::end_link(t);
 }
 
 void set_gradient(Tensor& t, const std::optional<Tensor>& gradient) {
-  const bool is_read_only = gradient && gradient->impl()->storage->is_read_only_copy;
+  const bool is_read_only = gradient && st::detail::is_dependent_copy(*gradient);
   t.set_grad(is_read_only ? gradient->clone() : gradient);
 }
 
@@ -507,7 +476,7 @@ void set_gradient(Tensor& t, const std::optional<Tensor>& gradient) {
 void bind_tensor(nb::module_& m) {
   auto c = nb::class_<Tensor>(
       m, "Tensor", tensor_slots(),
-      "A number, a vector or a matrix of float32; each row of a matrix is a point.\n\n"
+      "An array of float32 with up to six axes. Points lie along the last one.\n\n"
       ">>> Tensor(1, 2, [0.5, 0.25]) + 1\nTensor([[1.5, 1.25]])");
   bind_constructors(c);
   bind_facts(c);
@@ -528,7 +497,7 @@ void bind_tensor(nb::module_& m) {
       "flag"_a = true, "Sets requires_grad; returns the tensor.");
   c.def_prop_ro("is_leaf", &Tensor::is_leaf, "Whether no recorded operation made this tensor.");
   c.def_prop_rw(
-      "grad", gradient_of, [](Tensor& t, const std::optional<Tensor>& g) { set_gradient(t, g); },
+      "grad", &Tensor::grad, [](Tensor& t, const std::optional<Tensor>& g) { set_gradient(t, g); },
       nb::for_setter(nb::arg("grad").none()), "Gradient accumulated by backward, or None.");
   c.def("zero_grad", &Tensor::zero_grad, "Sets grad to None.");
   c.def("backward", &Tensor::backward, "gradient"_a = nb::none(), "retain_graph"_a = false,

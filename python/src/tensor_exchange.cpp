@@ -4,6 +4,7 @@
 #include <spiraltorch/runtime/placeholder.hpp>
 #include <spiraltorch/tensor/detail.hpp>
 #include <spiraltorch/tensor/exchange.hpp>
+#include <spiraltorch/tensor/origins.hpp>
 #include <spiraltorch/tensor/tensor.hpp>
 #include <tuple>
 
@@ -18,9 +19,6 @@ using st::Tensor;
 
 namespace {
 
-// Tracked tensors, and storage that a live graph will read, are shared read-only.
-bool is_frozen(const Tensor& t) { return t.requires_grad() || t.is_kept_by_graph(); }
-
 // What a consumer holds. Graphs keep copies of what it may write.
 struct Export {
   Export(const Tensor& t, bool writes) : tensor(t) {
@@ -34,24 +32,30 @@ int get_buffer(const Tensor& t, PyObject* self, Py_buffer* view, int flags) {
   if (st::detail::is_placeholder(*t.buffer())) {  // no exception may leave this function
     return refuse_buffer(view, "the parameter has no values: load it, or do without skip_init");
   }
+  if (st::is_recorded({&t})) {
+    return refuse_buffer(view, "the tensor is tracked, and its gradient would be lost: detach() it");
+  }
   st::detail::pin(t);
   void* data = st::host_view(*t.buffer());
   if (data == nullptr) return refuse_buffer(view, "the tensor does not live in host memory");
-  const bool frozen = is_frozen(t);
+  const bool frozen = st::detail::is_read_only(t);
   if (frozen && (flags & PyBUF_WRITABLE) != 0) {
     return refuse_buffer(view,
-                         "the tensor is tracked or saved by a live graph, and so is read-only");
+                         "the tensor is read-only: it is tracked, saved by a live graph, or a selection");
   }
   static char format[] = "f";
   return export_buffer(self, view, flags, Export(t, !frozen),
-                       {data, t.rows(), t.cols(), sizeof(float), format, frozen, ndim_of(t)});
+                       {data, t.sizes(), sizeof(float), format, frozen});
 }
 
 AnyDict array_interface(const Tensor& t) {
+  if (st::is_recorded({&t})) {  // NumPy then calls `__array__`, which explains it
+    throw nb::attribute_error("a tracked tensor has no __array_interface__: call numpy()");
+  }
   st::detail::pin(t);
   // Nothing tells when its consumer lets go.
-  if (!is_frozen(t)) st::detail::add_outside_writer(t);
-  return interface_of(*t.buffer(), dims_of(t), "<f4", is_frozen(t));
+  if (!st::detail::is_read_only(t)) st::detail::add_outside_writer(t);
+  return interface_of(*t.buffer(), dims_of(t), "<f4", st::detail::is_read_only(t));
 }
 
 // Pickled: shape, little-endian float32 bytes and, for leaves, requires_grad.
@@ -95,13 +99,13 @@ void bind_tensor_exchange(nb::class_<Tensor>& c) {
       [](const Tensor&)->Result<"spiraltorch.typing.Float32Type"> { return numpy_type("float32"); },
       "float32, as NumPy has it.");
   def_array(c, "Float32Array",
-            "A NumPy array that shares the memory, read-only if the tensor is tracked; a copy if "
+            "A NumPy array that shares the memory, read-only if the tensor is tracked or a selection; a copy if "
             "it is on a GPU.");
   c.def("save", on_file(&Tensor::save), "path"_a,
         "Writes a safetensors file that holds the elements as 'tensor', replaced whole or not at "
         "all.");
   c.def_static(
-      "load", on_file(st::detail::load_with_dimensions), "path"_a,
+      "load", on_file(static_cast<Tensor (*)(const std::string&)>(Tensor::load)), "path"_a,
       "The tensor of such a file, or of any that holds one tensor; other number types are rounded "
       "to float32.");
   def_pickling<NewTensor>(c, get_state, tensor_from_state);
@@ -109,7 +113,7 @@ void bind_tensor_exchange(nb::class_<Tensor>& c) {
   c.def(
       "__deepcopy__",
       [](const Tensor& t, GivenMemo) {
-        Tensor out = like(t.detach().clone(), t);
+        Tensor out = t.detach().clone();
         if (t.is_leaf() && t.requires_grad()) out.requires_grad_();
         return out;
       },

@@ -158,7 +158,7 @@ void bind_tensor_files(nb::module_& m) {
       [](GivenPath path, const std::string& prefix) {
         const std::string file = path_of(path);
         const Unlock unlock;
-        return st::detail::load_all_with_dimensions(file, prefix);
+        return st::load_safetensors(file, prefix);
       },
       "path"_a, nb::kw_only(), "prefix"_a = "", kLoadSafetensorsDoc);
   m.def("save_safetensors", save_tensors, "tensors"_a, "path"_a, "metadata"_a = nb::none(),

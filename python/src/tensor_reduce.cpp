@@ -5,47 +5,47 @@
 #include <spiraltorch/ops/statistics.hpp>
 #include <string>
 
+#include "array_values.hpp"
 #include "axes.hpp"
 #include "numpy_calls.hpp"
+#include "objects.hpp"
 #include "tensor_parts.hpp"
 
 using st::Tensor;
 
 namespace {
 
-st::Axis axis_of(nb::handle axis, int ndim) {
-  if (axis.is_none()) return st::Axis::all;
-  if (PyLong_Check(axis.ptr()) == 0) throw nb::type_error("axis: expected None, 0 or 1");
-  const auto value = nb::cast<std::int64_t>(axis);
+std::int64_t axis_number(const char* op, nb::handle axis) {
   if (PyBool_Check(axis.ptr())) {
-    raise_type_error("axis: got ", nb::str(axis).c_str(), ", expected None, 0 or 1. ",
-                     "For PyTorch's unbiased in var and std, pass ddof=", value);
+    raise_type_error("axis: got ", nb::str(axis).c_str(), ", expected None or an axis. ",
+                     "For PyTorch's unbiased in var and std, pass ddof=", nb::cast<int>(axis));
   }
-  if (ndim == 2 ? value < -2 || value > 1 : value != 0 && value != -1) {
-    st::fail(st::Errc::out_of_range, "axis",
-             st::text("axis: got ", value,
-                      ndim == 2 ? ", expected 0 or 1" : ", expected 0, the only axis of a vector"));
-  }
-  return ndim == 2 && value % 2 == 0 ? st::Axis::rows : st::Axis::cols;
+  return integer(op, "axis", axis);
+}
+
+// `dim` is PyTorch's name for `axis`.
+nb::handle either_axis(const char* op, nb::handle axis, nb::handle dim) {
+  if (dim.is_none() || axis.is_none()) return dim.is_none() ? axis : dim;
+  raise_type_error("[", op, "] axis: got dim as well, expected one of them");
 }
 
 // Binds `max` or `min`. PyTorch's `dim` form also returns the indices, but NumPy's `axis=` form
 // does not. A positional axis has its own overload, so that it is treated as `dim`.
 void def_extremum(nb::class_<Tensor>& c, const char* name,
-                  Tensor (*values)(const Tensor&, st::Axis),
-                  st::IndexTensor (*indices)(const Tensor&, st::Axis), const char* doc) {
+                  Tensor (*values)(const Tensor&, const st::Axes&, bool),
+                  st::IndexTensor (*indices)(const Tensor&, const st::Axes&, bool), const char* doc) {
   const auto reduce = [=](const Tensor& t, GivenInteger axis, GivenInteger dim, bool keepdim,
                           bool keepdims) -> AnyResult {
-    const st::Axis over = axis_in(name, axis, dim, ndim_of(t));
-    nb::object found = nb::cast(reduced(t, over, keepdim || keepdims, values));
+    const st::Axes over = axes_in(name, axis, dim);
+    nb::object found = nb::cast(unlocked([&] { return values(t, over, keepdim || keepdims); }));
     if (dim.is_none()) return found;
     const nb::object pair = nb::module_::import_("spiraltorch._elements").attr("Extrema");
-    return pair(found, reduced(t, over, keepdim || keepdims, indices));
+    return pair(found, unlocked([&] { return indices(t, over, keepdim || keepdims); }));
   };
   const auto by_position = [name, reduce](const Tensor& t, GivenInteger dim, bool keepdim,
                                           bool keepdims) {
     if (nb::isinstance<Tensor>(dim)) {
-      raise_type_error("[", name, "] axis: got a Tensor, expected None, 0 or 1. ",
+      raise_type_error("[", name, "] axis: got a Tensor, expected None or an axis. ",
                        "To compare two tensors, call ", name, "imum");
     }
     return reduce(t, GivenInteger(nb::none()), dim, keepdim, keepdims);
@@ -65,24 +65,24 @@ void def_extremum(nb::class_<Tensor>& c, const char* name,
         doc);
 }
 
-Tensor norm_of_order(const Tensor& t, double p, GivenInteger dim, GivenInteger axis, bool keepdim,
+Tensor norm_of_order(const Tensor& t, double p, GivenAxes dim, GivenAxes axis, bool keepdim,
                      bool keepdims) {
   if (p != 1.0 && p != 2.0 && p != HUGE_VAL) {
     st::fail(st::Errc::invalid_value, "norm",
              st::text("p: got ", p,
                       ", expected the order 1, 2 or inf. For an axis, write `norm(dim=0)`"));
   }
-  return reduced(
-      t, axis_in("norm", axis, dim, ndim_of(t)), keepdim || keepdims,
-      [p](const Tensor& x, st::Axis over) {
-        return p == 2.0 ? x.norm(over) : p == 1.0 ? x.abs().sum(over) : x.abs().amax(over);
-      });
+  const st::Axes over = axes_in("norm", axis, dim);
+  const Unlock unlock;
+  if (p == 2.0) return st::ops::norm(t, over, keepdim || keepdims);
+  return p == 1.0 ? st::ops::sum(t.abs(), over, keepdim || keepdims)
+                  : st::ops::amax(t.abs(), over, keepdim || keepdims);
 }
 
 void def_norm(nb::class_<Tensor>& c, const char* doc) {
   c.def(
       "norm",
-      [](const Tensor& t, double p, GivenInteger dim, GivenInteger axis, bool keepdim,
+      [](const Tensor& t, double p, GivenAxes dim, GivenAxes axis, bool keepdim,
          bool keepdims) {
         st::require(p != 1.0 || !dim.is_none() || !axis.is_none(), st::Errc::invalid_value, "norm",
                     "a 1 alone may be an order or an axis: write `norm(p=1)` or `norm(dim=1)`");
@@ -97,15 +97,14 @@ void def_norm(nb::class_<Tensor>& c, const char* doc) {
         "axis"_a = nb::none(), "keepdim"_a = false, "keepdims"_a = false, doc);
 }
 
-// The softmax along the rows, or down the columns.
-void def_softmax(nb::class_<Tensor>& c, const char* name, Tensor (Tensor::*f)() const,
+void def_softmax(nb::class_<Tensor>& c, const char* name, Tensor (*f)(const Tensor&, std::int64_t),
                  const char* doc) {
   c.def(
       name,
       [name, f](const Tensor& t, GivenInteger dim, GivenInteger axis) {
-        const bool is_down = axis_in(name, axis, dim, ndim_of(t)) == st::Axis::rows;
+        const std::int64_t along = axis_in(name, axis, dim).value_or(-1);
         const Unlock unlock;
-        return is_down ? Tensor((t.transpose().*f)().transpose()) : like((t.*f)(), t);
+        return f(t, along);
       },
       "dim"_a = nb::none(), nb::kw_only(), "axis"_a = nb::none(), doc);
 }
@@ -114,9 +113,8 @@ void def_softmax(nb::class_<Tensor>& c, const char* name, Tensor (Tensor::*f)() 
 std::string with_axes(const char* summary, const char* more = "") {
   return std::string(summary) +
          "\n\nParameters\n----------\n"
-         "axis, dim : {None, 0, 1}\n"
-         "    Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives\n"
-         "    a vector with an element for each column, and 1 for each row.\n"
+         "axis, dim : int or tuple of int, optional\n"
+         "    The axes to reduce, by either name. By default all elements give one number.\n"
          "keepdim, keepdims : bool, default False\n"
          "    Whether the reduced axes stay, with the length 1." +
          more;
@@ -124,18 +122,18 @@ std::string with_axes(const char* summary, const char* more = "") {
 
 }  // namespace
 
-// `dim` is PyTorch's name for `axis`.
-st::Axis axis_in(const char* op, nb::handle axis, nb::handle dim, int ndim) {
-  if (dim.is_none()) return axis_of(axis, ndim);
-  if (axis.is_none()) return axis_of(dim, ndim);
-  raise_type_error("[", op, "] axis: got dim as well, expected one of them");
+st::Axes axes_in(const char* op, nb::handle axis, nb::handle dim) {
+  const nb::handle given = either_axis(op, axis, dim);
+  if (given.is_none()) return st::Axes::all();
+  if (PyTuple_Check(given.ptr()) == 0 && PyList_Check(given.ptr()) == 0) return axis_number(op, given);
+  std::vector<std::int64_t> listed;
+  for (const nb::handle item : given) listed.push_back(axis_number(op, item));
+  return listed;
 }
 
-void check_last_dim(const char* op, std::int64_t dim, const char* name) {
-  if (dim != 1 && dim != -1) {
-    raise_type_error("[", op, "] ", name, ": got ", dim,
-                     ", expected 1 or -1: transpose the tensor for its columns");
-  }
+std::optional<std::int64_t> axis_in(const char* op, nb::handle axis, nb::handle dim) {
+  const nb::handle given = either_axis(op, axis, dim);
+  return given.is_none() ? std::nullopt : std::optional(axis_number(op, given));
 }
 
 void bind_tensor_reductions(nb::class_<Tensor>& c) {
@@ -158,14 +156,15 @@ void bind_tensor_reductions(nb::class_<Tensor>& c) {
                   .c_str());
   for (const char* name : {"sum", "mean", "max", "min"}) def_numpy_call(c, name, true);
 
-  const auto def = [&](const char* name, Tensor (*f)(const Tensor&, st::Axis, double),
+  const auto def = [&](const char* name, Tensor (*f)(const Tensor&, const st::Axes&, double, bool),
                        const char* summary) {
     c.def(
         name,
-        [name, f](const Tensor& t, GivenInteger axis, double ddof, GivenInteger dim, bool keepdim,
+        [name, f](const Tensor& t, GivenAxes axis, double ddof, GivenAxes dim, bool keepdim,
                   bool keepdims) {
-          return reduced(t, axis_in(name, axis, dim, ndim_of(t)), keepdim || keepdims,
-                         [f, ddof](const Tensor& x, st::Axis over) { return f(x, over, ddof); });
+          const st::Axes over = axes_in(name, axis, dim);
+          const Unlock unlock;
+          return f(t, over, ddof, keepdim || keepdims);
         },
         "axis"_a = nb::none(), nb::kw_only(), "ddof"_a = 0.0, "dim"_a = nb::none(),
         "keepdim"_a = false, "keepdims"_a = false,
@@ -183,10 +182,10 @@ void bind_tensor_reductions(nb::class_<Tensor>& c) {
   def_reduction(
       c, "argmin", st::ops::argmin,
       with_axes("The position of the first smallest element, as an IndexTensor.").c_str());
-  def_softmax(c, "softmax", &Tensor::softmax,
-              "Softmax over each row, or over each column if `dim` or `axis` is 0.");
-  def_softmax(c, "log_softmax", &Tensor::log_softmax,
-              "Logarithm of the softmax of each row, or of each column if `dim` or `axis` is 0.");
+  def_softmax(c, "softmax", st::ops::softmax,
+              "Softmax along `dim` or `axis`, which is the last one by default.");
+  def_softmax(c, "log_softmax", st::ops::log_softmax,
+              "Logarithm of the softmax along `dim` or `axis`, which is the last one by default.");
   bind_tensor_sampling(c);
   for (const char* name : {"argmax", "argmin"}) def_numpy_call(c, name);
 }

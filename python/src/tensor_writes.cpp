@@ -1,4 +1,7 @@
 // Binds the methods and operators that change a tensor in place.
+#include <functional>
+#include <spiraltorch/ops/elementwise.hpp>
+#include <spiraltorch/ops/indexing.hpp>
 #include <spiraltorch/tensor/autograd.hpp>
 
 #include "arrays.hpp"
@@ -14,22 +17,35 @@ namespace {
 using Changed = nb::pointer_and_handle<Tensor>;
 using Change = Tensor& (Tensor::*)(const Tensor&);
 
-void check_fits_in_place(const char* op, const Tensor& x, const Tensor& other) {
-  const Dims both = broadcast_dims(op, dims_of(x), dims_of(other));
-  if (both.ndim == ndim_of(x) && both.sides == x.shape()) return;
+void check_fits_in_place(const char* op, const Tensor& x, const st::Sizes& result) {
+  if (result == x.sizes()) return;
   st::fail(st::Errc::shape_mismatch, op,
-           st::text("a result of shape ", shape_text(both), " does not fit into a tensor of ",
-                    shape_text(dims_of(x)), ". Make a new tensor, as in `a = a + b`"));
+           st::text("a result of shape ", st::to_text(result), " does not fit into a tensor of ",
+                    st::to_text(x.sizes()), ". Make a new tensor, as in `a = a + b`"));
+}
+
+// Only a matrix and a vector of one row stand for each other.
+void check_same_axes(const char* op, const Tensor& x, const Tensor& other) {
+  if (std::max(x.ndim(), other.ndim()) <= 2 || x.sizes() == other.sizes()) return;
+  st::fail(st::Errc::shape_mismatch, op,
+           st::text("other: got ", st::to_text(other.sizes()), ", expected ", st::to_text(x.sizes())));
+}
+
+SelfResult written(Changed self, const std::function<void(Tensor&)>& change) {
+  unlocked([&] { st::detail::change_through(*self.p, change); });
+  return nb::borrow(self.h);
+}
+
+void check_no_leaf(const char* op, const Tensor& x) {
+  st::require(!(x.requires_grad() && x.is_leaf() && st::grad_enabled()), st::Errc::invalid_value, op,
+              "got a tracked leaf outside no_grad. Make a new tensor, as in `a = a + b`, or change "
+              "it inside `with st.no_grad():`");
 }
 
 SelfResult changed_by(const char* op, Changed self, Change change, const Tensor& other) {
-  check_fits_in_place(op, *self.p, other);
-  st::require(!(self.p->requires_grad() && self.p->is_leaf() && st::grad_enabled()),
-              st::Errc::invalid_value, op,
-              "got a tracked leaf outside no_grad. Make a new tensor, as in `a = a + b`, or change "
-              "it inside `with st.no_grad():`");
-  unlocked([&] { (self.p->*change)(other); });
-  return nb::borrow(self.h);
+  check_fits_in_place(op, *self.p, st::broadcast_sizes(op, self.p->sizes(), other.sizes()));
+  check_no_leaf(op, *self.p);
+  return written(self, [&](Tensor& x) { (x.*change)(other); });
 }
 
 Tensor written_operand(const char* op, nb::handle other, const Tensor& beside) {
@@ -38,21 +54,37 @@ Tensor written_operand(const char* op, nb::handle other, const Tensor& beside) {
   return *std::move(operand);
 }
 
-// `x[i] += 1` assigns the result to `x[i]`, so a selection returns a new tensor instead of failing.
-void def_augmented(nb::class_<Tensor>& c, const char* name, const char* sign, Change change,
-                   Tensor (*compute)(const Tensor&, const Tensor&)) {
+template <class Write>
+void def_in_place(nb::class_<Tensor>& c, const char* name, Write write) {
   c.def(
       name,
-      [=](Changed self, nb::handle other) -> nb::object {
+      [write](Changed self, nb::handle other) -> nb::object {
         const auto operand = try_any_operand(other, *self.p);
-        if (!operand) return not_implemented();
-        if (!self.p->impl()->is_subscript) return changed_by(sign, self, change, *operand);
-        check_fits_in_place(sign, *self.p, *operand);
-        return nb::cast(unlocked([&] { return like(compute(*self.p, *operand), *self.p); }));
+        return operand ? nb::object(write(self, *operand)) : not_implemented();
       },
       nb::is_operator(),
       nb::sig(st::text("def ", name, "(self, other: Tensor | float, /) -> typing_extensions.Self")
                   .c_str()));
+}
+
+void def_augmented(nb::class_<Tensor>& c, const char* name, const char* sign, Change change) {
+  def_in_place(c, name, [=](Changed self, const Tensor& other) {
+    return changed_by(sign, self, change, other);
+  });
+}
+
+// The gradient of such an operation reads the former values, so it gets a copy of them.
+void def_replacing(nb::class_<Tensor>& c, const char* name, const char* sign,
+                   Tensor (*compute)(const Tensor&, const Tensor&)) {
+  def_in_place(c, name, [=](Changed self, const Tensor& other) {
+    check_no_leaf(sign, *self.p);
+    return written(self, [&](Tensor& x) {
+      const Tensor before = st::is_recorded({&x, &other}) ? x.clone() : x;
+      const Tensor result = compute(before, other.is_same(x) ? before : other);
+      check_fits_in_place(sign, x, result.sizes());
+      x.copy_(result);
+    });
+  });
 }
 
 void def_scaled_change(nb::class_<Tensor>& c, const char* name, Change change, const char* doc) {
@@ -61,7 +93,7 @@ void def_scaled_change(nb::class_<Tensor>& c, const char* name, Change change, c
       [name, change](Changed self, GivenOperand other, double alpha) {
         const Tensor operand = written_operand(name, other, *self.p);
         return changed_by(name, self, change,
-                          alpha == 1.0 ? operand : like(operand * alpha, operand));
+                          alpha == 1.0 ? operand : operand * alpha);
       },
       "other"_a, nb::kw_only(), "alpha"_a = 1.0, doc);
 }
@@ -78,10 +110,12 @@ void def_change(nb::class_<Tensor>& c, const char* name, Change change, const ch
 }  // namespace
 
 void bind_tensor_writes(nb::class_<Tensor>& c) {
-  def_augmented(c, "__iadd__", "+=", &Tensor::operator+=, st::operator+);
-  def_augmented(c, "__isub__", "-=", &Tensor::operator-=, st::operator-);
-  def_augmented(c, "__imul__", "*=", &Tensor::operator*=, st::operator*);
-  def_augmented(c, "__itruediv__", "/=", &Tensor::operator/=, st::operator/);
+  def_augmented(c, "__iadd__", "+=", &Tensor::operator+=);
+  def_augmented(c, "__isub__", "-=", &Tensor::operator-=);
+  def_augmented(c, "__imul__", "*=", &Tensor::operator*=);
+  def_augmented(c, "__itruediv__", "/=", &Tensor::operator/=);
+  def_replacing(c, "__ipow__", "**=", st::ops::pow);
+  def_replacing(c, "__imatmul__", "@=", [](const Tensor& a, const Tensor& b) { return a.matmul(b); });
   def_scaled_change(c, "add_", &Tensor::operator+=,
                     "Adds `alpha` times `other` in place, and returns the tensor.");
   def_scaled_change(c, "sub_", &Tensor::operator-=,
@@ -91,28 +125,35 @@ void bind_tensor_writes(nb::class_<Tensor>& c) {
   def_change(c, "div_", &Tensor::operator/=,
              "Divides by `other` in place, and returns the tensor.");
 
-  c.def("add_scaled_inplace", &Tensor::add_scaled_inplace, "other"_a, "scale"_a, Unlocked(),
-        "self += scale·other.");
+  c.def(
+      "add_scaled_inplace",
+      [](Changed self, const Tensor& other, double scale) {
+        check_same_axes("add_scaled_inplace", *self.p, other);
+        written(self, [&](Tensor& x) { x.add_scaled_inplace(other, scale); });
+      },
+      "other"_a, "scale"_a, "self += scale·other.");
   c.def(
       "add_row_inplace",
-      [](Tensor& t, GivenNumbers bias) {
-        if (const Tensor* row = tensor_in(bias)) return t.add_row_inplace(*row);
+      [](Changed self, GivenNumbers bias) {
+        if (const Tensor* row = tensor_in(bias)) {
+          written(self, [row](Tensor& x) { x.add_row_inplace(*row); });
+          return;
+        }
         const auto values = numbers("add_row_inplace", bias);
-        t.add_row_inplace(std::span<const double>(values));
+        written(self, [&](Tensor& x) { x.add_row_inplace(std::span<const double>(values)); });
       },
       "bias"_a, "Every row += bias, a vector, a (1, cols) tensor or a sequence.");
   c.def(
       "copy_",
       [](Changed self, const Tensor& other) -> SelfResult {
-        unlocked([&] { self.p->copy_(other); });
-        return nb::borrow(self.h);
+        check_same_axes("copy_", *self.p, other);
+        return written(self, [&](Tensor& x) { x.copy_(other); });
       },
       "other"_a, "Copies the elements of `other`, and returns the tensor.");
   c.def(
       "fill_",
       [](Changed self, double value) -> SelfResult {
-        unlocked([&] { self.p->fill_(value); });
-        return nb::borrow(self.h);
+        return written(self, [value](Tensor& x) { x.fill_(value); });
       },
       "value"_a, "Sets every element to `value`, and returns the tensor.");
 }

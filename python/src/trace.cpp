@@ -1,6 +1,5 @@
 #include <spiraltorch/nn/module.hpp>
 #include <spiraltorch/sot/plan.hpp>
-#include <spiraltorch/tensor/dimensions.hpp>
 #include <spiraltorch/zspace/differential_trace.hpp>
 
 #include "arrays.hpp"
@@ -55,14 +54,13 @@ Result<"SpiralDifferentialTrace"> copy_of(const Trace& trace) {
   return copy;
 }
 
-// Any Python function of a tensor. A vector that it returns may have a number for each row.
+// Any Python function of a tensor.
 Tensor call(nb::handle function, const Tensor& x) {
   const Lock lock;
   const nb::object out = function(x);
   const Tensor* tensor = tensor_in(out);
   if (tensor == nullptr) throw nb::type_error("[via] the module must return a Tensor");
-  const bool is_by_row = tensor->size() == x.rows();
-  return st::detail::with_ndim(is_by_row ? st::detail::as_samples(*tensor) : *tensor, 2);
+  return *tensor;
 }
 
 Trace& via_module(Trace& trace, Given<"Module | collections.abc.Callable[[Tensor], Tensor]"> module,
@@ -162,7 +160,7 @@ void bind_resonance(nb::module_& m) {
   c.def("path_tower_distances", &DifferentialResonance::path_tower_distances,
         "(n, L): distance of each point from each reference tensor of with_infinity.");
   c.def("contributions", &DifferentialResonance::contributions,
-        "(r, c): each input's contribution to the change in the output.");
+        "Each input's contribution to the change in the output, in the seed's shape.");
   c.def("unexplained", &DifferentialResonance::unexplained,
         "The largest difference between a sum of contributions and the change that it explains.");
   c.def("mixes_rows", &DifferentialResonance::mixes_rows,

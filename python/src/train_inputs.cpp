@@ -35,7 +35,7 @@ std::string type_of(nb::handle object) { return nb::type_name(object.type()).c_s
 Tensor number_in(const nb::object& out) {
   const Tensor* tensor = tensor_in(out);
   if (tensor != nullptr && tensor->size() == 1) return *tensor;
-  const std::string got = tensor != nullptr ? shape_text(dims_of(*tensor)) : type_of(out);
+  const std::string got = tensor != nullptr ? st::to_text(dims_of(*tensor)) : type_of(out);
   raise_type_error("[loss] result: got ", got, ", expected a Tensor of one element");
 }
 
@@ -86,7 +86,7 @@ st::Batch batch_of(nb::handle object) {
                      ", expected tensors (input, target) or (input, target, weight)", kMakeBatches);
   }
   const auto part = [&](int i) { return samples_in("train", nb::object(object[i])); };
-  st::Batch batch{inputs_in("train", nb::object(object[0])), part(1), {}, lengths_of_batch(object)};
+  st::Batch batch{part(0), part(1), {}, lengths_of_batch(object)};
   if (parts == 3 && !object[2].is_none()) batch.weight = part(2);
   return batch;
 }

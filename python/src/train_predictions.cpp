@@ -39,8 +39,9 @@ constexpr const char* kPredictDoc =
     "Parameters\n----------\n"
     "module : Module\n"
     "    The model.\n"
-    "rows : array, DataLoader or iterable of batches\n"
-    "    The inputs. A loader gives its epoch 0. A module that was trained with a\n"
+    "rows : array, list of arrays, DataLoader or iterable of batches\n"
+    "    The inputs, with the samples along the first axis. An array in a list is one\n"
+    "    sequence or image. A loader gives its epoch 0. A module that was trained with a\n"
     "    table's loader also takes a path, a data frame, a dict of columns or a list of\n"
     "    dicts. One that was trained with a loader of `from_text` takes a list of texts.\n"
     "    An empty table is an error, so skip empty partitions.\n\n"
@@ -124,7 +125,7 @@ void bind_prediction(nb::module_& m) {
 st::Tensor probabilities_of(const Prediction& p) {
   const auto kept =
       nb::cast<st::Tensor>(cached(p, "probabilities", [&p] { return p.probabilities(); }));
-  return st::detail::reshaped(kept, kept.shape());
+  return st::detail::reshaped(kept, kept.sizes());
 }
 
 void bind_predicted_values() {

@@ -2,7 +2,7 @@
 
 #include <memory>
 #include <spiraltorch/base/error.hpp>
-#include <spiraltorch/tensor/layout.hpp>
+#include <spiraltorch/tensor/samples.hpp>
 
 #include "arrays.hpp"
 #include "batches.hpp"
@@ -18,33 +18,44 @@ bool is_list(nb::handle object) {
   return nb::isinstance<nb::list>(object) || nb::isinstance<nb::tuple>(object);
 }
 
-const Tensor* input_in(nb::handle item) {
-  const nb::object first =
-      is_list(item) && nb::len(item) > 0 ? nb::object(item[0]) : nb::borrow(item);
-  return tensor_in(first);  // valid as long as the item lives
+nb::object input_in(nb::handle item) {
+  return is_list(item) && nb::len(item) > 0 ? nb::object(item[0]) : nb::borrow(item);
 }
 
-// A tensor that stands alone is one sequence, as in a call of the module.
-st::Batch batch_to_predict(nb::handle item, const Tensor& rows) {
-  st::Batch out{rows, Tensor(1, 1), {}, lengths_of_batch(item)};
-  if (!is_list(item) && !st::detail::joins_sequences(rows))
-    out.lengths = st::Sequences{rows.rows()};
-  return out;
+// Numbers and arrays of one axis are rather parts of a nested list.
+bool is_input(nb::handle object) {
+  return tensor_in(object) != nullptr || nb::isinstance<st::IndexTensor>(object) ||
+         (!is_list(object) && axes_of(object).value_or(0) > 1);
+}
+
+st::Batch batch_to_predict(nb::handle item, bool is_in_list) {
+  const nb::object given = input_in(item);
+  if (!is_input(given) && !(is_list(item) && is_array(given) && is_array_like(given))) {
+    raise_type_error("[predict] batch: got a ", nb::type_name(item.type()).c_str(),
+                     ", expected a Tensor, an array or a tuple that begins with one");
+  }
+  Tensor input = *try_tensor_like(given);
+  if (is_list(item)) return {as_samples(std::move(input)), Tensor(1, 1), {}, lengths_of_batch(item)};
+
+  // A matrix that stands alone is one sequence.
+  input = as_rows(std::move(input));
+  if (input.ndim() == 2) return {input, Tensor(1, 1), {}, st::Sequences{input.rows()}};
+  const bool lacks_first = is_in_list && st::detail::sample_count(input) != 1;
+  const st::Sizes sizes = lacks_first ? input.sizes().replaced(0, 0, {1}) : input.sizes();
+  return {st::detail::relabelled(std::move(input), sizes), Tensor(1, 1)};
 }
 
 st::NextBatch pass_over(const std::shared_ptr<nb::object>& iterable) {
   const Lock lock;
   const auto iterator = keep_alive(nb::iter(*iterable));
-  return [iterator]() -> std::optional<st::Batch> {
+  return [iterator, is_in_list = is_list(*iterable)]() -> std::optional<st::Batch> {
     const Lock held;
     const nb::object item = nb::steal(PyIter_Next(iterator->ptr()));
     if (!item.is_valid()) {
       if (PyErr_Occurred() != nullptr) nb::raise_python_error();
       return {};
     }
-    if (const Tensor* input = input_in(item)) return batch_to_predict(item, as_rows(*input));
-    raise_type_error("[predict] batch: got a ", nb::type_name(item.type()).c_str(),
-                     ", expected a Tensor or a tuple that begins with one");
+    return batch_to_predict(item, is_in_list);
   };
 }
 
@@ -69,24 +80,16 @@ Tensor samples_in(const char* op, nb::handle object) {
   return as_samples(*std::move(tensor));
 }
 
-Tensor inputs_in(const char* op, nb::handle object) {
-  return with_ndim(samples_in(op, images_as_rows(op, object)), 2);
-}
-
 std::variant<Tensor, st::EpochSource> rows_to_predict(nb::handle object) {
   if (nb::isinstance<PyDataLoader>(object)) {
     return st::EpochSource(nb::cast<const PyDataLoader&>(object).loader);
   }
-  const nb::object rows = [object] {
-    const st::DeviceScope on_host(st::DeviceId{});  // only a batch at a time goes to a GPU
-    return images_as_rows("predict", object);
-  }();
-  if (Tensor* tensor = tensor_in(rows)) return as_rows(*tensor);
+  if (Tensor* tensor = tensor_in(object)) return *tensor;
   st::require(!is_list(object) || nb::len(object) > 0, st::Errc::empty_input, "predict",
               "rows must not be empty");
-  const bool batches = is_list(object) && input_in(object[0]) != nullptr;
+  const bool batches = is_list(object) && is_input(input_in(nb::object(object[0])));
   if (!batches && (is_list(object) || is_array(object))) {
-    return as_rows(import_array(object, CopyPolicy::if_needed));
+    return import_array(object, CopyPolicy::if_needed);
   }
   if (PyUnicode_Check(object.ptr()) != 0 || PyDict_Check(object.ptr()) != 0 ||
       PyType_GetSlot(Py_TYPE(object.ptr()), Py_tp_iter) == nullptr) {

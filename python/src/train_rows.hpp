@@ -18,11 +18,9 @@
 /// A Tensor or an array as by `rows_or_column`. A host array moves to the default
 /// device, and a GPU array stays on its GPU. TypeError for other objects.
 [[nodiscard]] st::Tensor samples_in(const char* op, nb::handle object);
-/// The same for a model's inputs, which are always a matrix.
-[[nodiscard]] st::Tensor inputs_in(const char* op, nb::handle object);
 
-/// The input of `predict`: a Tensor or array of rows, or else batches from a loader or an iterable
-/// of tensors or tuples.
+/// The input of `predict`: a Tensor or an array, or else batches from a loader or an iterable. A
+/// tuple begins with a batch. An item of a list that stands alone is a sample, as in `from_vec`.
 [[nodiscard]] std::variant<st::Tensor, st::EpochSource> rows_to_predict(nb::handle object);
 
 /// Encodes raw rows (a path, a data frame, a dict of columns, a list of dicts) with the module's

@@ -12,32 +12,45 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/detail.hpp"
-#include "spiraltorch/tensor/dimensions.hpp"
-#include "spiraltorch/tensor/layout.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 #include "spiraltorch/tensor/mark.hpp"
+#include "spiraltorch/ops/axes.hpp"
 
 namespace spiraltorch {
 namespace data {
 namespace {
 
-[[noreturn]] void refuse_columns(const char* name, std::int64_t number, const Tensor& got,
-                                 std::int64_t cols) {
+using detail::sample_count;
+
+// Whether two tensors differ only in their first axis.
+bool are_joinable(const Tensor& a, const Tensor& b) {
+  if (a.ndim() <= 2 && b.ndim() <= 2) return a.cols() == b.cols();
+  return a.ndim() == b.ndim() && a.sizes().part(1, a.ndim()) == b.sizes().part(1, b.ndim());
+}
+
+void check_joinable(const char* name, std::int64_t number, const Tensor& got, const Tensor& first) {
+  if (are_joinable(got, first)) return;
   fail(Errc::shape_mismatch, "batch",
-       text(name, " ", number, " of the batch: got ", to_text(got.shape()), ", expected ", cols,
-            " columns. A sequence needs a row for each token, so give token ids as a column"));
+       text(name, " ", number, " of the batch: got ", to_text(got.sizes()), ", expected ",
+            got.ndim() > 2 || first.ndim() > 2
+                ? text(to_text(first.sizes().replaced(0, 1, {1})), ". Give all samples one size")
+                : text(first.cols(), " columns. A sequence needs a row for each token, so give ",
+                       "token ids as a column")));
 }
 
 // `side` gives a sample's tensor.
 template <class Side>
 Tensor joined(std::span<const Sample> samples, const char* name, Side side) {
-  const std::int64_t cols = side(samples[0]).cols();
-  std::int64_t rows = 0;
+  const Tensor& first = side(samples[0]);
+  const std::int64_t cols = first.cols();
+  std::int64_t rows = 0, count = 0;
   bool plain = true;
-  detail::Mark mark = detail::mark_of(side(samples[0]));
+  detail::Mark mark = detail::mark_of(first);
   for (std::size_t i = 0; i < samples.size(); ++i) {
     const Tensor& part = side(samples[i]);
-    if (part.cols() != cols) refuse_columns(name, static_cast<std::int64_t>(i), part, cols);
+    check_joinable(name, static_cast<std::int64_t>(i), part, first);
     rows += part.rows();
+    count += sample_count(part);
     plain = plain && is_plain(part);
     if (mark.content != detail::Content::unknown) {
       mark = mark.joined(detail::mark_of(part));
@@ -46,7 +59,7 @@ Tensor joined(std::span<const Sample> samples, const char* name, Side side) {
   if (!plain) {
     std::vector<Tensor> parts;
     for (const Sample& sample : samples) parts.push_back(side(sample));
-    return Tensor::cat_rows(parts);
+    return first.ndim() > 2 ? ops::cat(parts, 0) : Tensor::cat_rows(parts);
   }
   check_shape("batch", rows, cols);
   Tensor out = Tensor::empty(rows, cols);
@@ -58,7 +71,8 @@ Tensor joined(std::span<const Sample> samples, const char* name, Side side) {
                 static_cast<std::size_t>(part.size()) * sizeof(float));
     to += part.size();
   }
-  return detail::marked(detail::flat_like(std::move(out), side(samples[0])), mark);
+  if (first.ndim() > 2) out = detail::relabelled(std::move(out), first.sizes().replaced(0, 1, {count}));
+  return detail::marked(detail::flat_like(std::move(out), first), mark);
 }
 
 std::optional<Tensor> joined_weights(std::span<const Sample> samples) {
@@ -74,25 +88,14 @@ std::optional<Tensor> joined_weights(std::span<const Sample> samples) {
                 [](const Sample& sample) -> const Tensor& { return *sample.weight; });
 }
 
-// An upright and a sideways image have rows of the same length.
-void check_images(std::span<const Sample> samples) {
-  const auto first = detail::image_axes(samples[0].input);
-  for (std::size_t i = 1; i < samples.size() && !first.empty(); ++i) {
-    const auto own = detail::image_axes(samples[i].input);
-    if (own.empty() || detail::have_same_order(own, first)) continue;
-    fail(Errc::shape_mismatch, "batch",
-         text("input ", i, " of the batch: got an image of the shape ", detail::shown_axes(own),
-              ", expected ", detail::shown_axes(first), ". Give all images the same size"));
-  }
-}
-
 // Refuses targets that would pass for those of the batch's tokens, although some belong to another
 // sample. Targets of one size are no such case: they belong to whole samples.
 void check_token_targets(std::span<const Sample> samples) {
   std::int64_t surplus = 0;
   bool have_one_size = true;
   for (const Sample& sample : samples) {
-    if (sample.lengths) return;  // a batch, whose samples were checked
+    // A batch's samples were checked, and stacked ones have no tokens.
+    if (sample.lengths || sample.input.ndim() > 2 || sample.target.ndim() > 2) return;
     surplus += sample.target.rows() - sample.input.rows();
     have_one_size = have_one_size && sample.target.rows() == samples[0].target.rows();
   }
@@ -106,7 +109,7 @@ void check_token_targets(std::span<const Sample> samples) {
             " tokens. Give each token a target, or give all targets one size"));
 }
 
-// Returns nothing if a sample has no rows, or is a batch that has lost its lengths.
+// Returns nothing if a sample has no rows.
 std::optional<Sequences> joined_lengths(std::span<const Sample> samples) {
   std::vector<std::int64_t> all;
   all.reserve(samples.size());
@@ -114,22 +117,11 @@ std::optional<Sequences> joined_lengths(std::span<const Sample> samples) {
     if (sample.input.rows() == 0) return {};
     if (sample.lengths) {
       std::ranges::copy(sample.lengths->lengths(), std::back_inserter(all));
-    } else if (detail::joins_sequences(sample.input)) {
-      return {};
     } else {
-      all.push_back(sample.input.rows());
+      all.push_back(sample.input.ndim() > 2 ? sample_count(sample.input) : sample.input.rows());
     }
   }
   return all;
-}
-
-// Lets a module refuse the input if it is called without the lengths. The input must be new.
-Batch with_marked_input(Batch batch) {
-  if (!batch.lengths || batch.lengths->longest() == 1 || batch.lengths->count() == 1) return batch;
-  detail::Mark mark = detail::mark_of(batch.input);
-  mark.joined_rows = batch.input.rows();
-  batch.input = detail::marked(std::move(batch.input), mark);
-  return batch;
 }
 
 void copy_if_shared(Tensor& x) {
@@ -145,13 +137,20 @@ std::vector<const SampleMap*> in_order(const MapList* last) {
   return out;
 }
 
-Sample mapped(const char* op, const std::vector<const SampleMap*>& maps, Sample sample) {
+Sample mapped(const char* op, const std::vector<const SampleMap*>& maps, Sample sample,
+              bool is_batch) {
   for (const SampleMap* f : maps) {
     std::optional<Tensor> weight = sample.weight;
     const std::optional<Sequences> lengths = sample.lengths;
     sample = (*f)(std::move(sample));
+    if (is_batch) {
+      sample.input = detail::as_samples(std::move(sample.input));
+      sample.target = detail::as_samples(std::move(sample.target));
+    } else {
+      sample = stacked(std::move(sample));
+    }
     if (!sample.lengths) sample.lengths = lengths;
-    if (sample.lengths && sample.lengths->offsets().back() != sample.input.rows()) {
+    if (sample.lengths && sample.lengths->offsets().back() != sample_count(sample.input)) {
       sample.lengths.reset();
     }
     if (!sample.weight) sample.weight = std::exchange(weight, std::nullopt);
@@ -190,9 +189,21 @@ Sample unshared(Sample sample) {
   return sample;
 }
 
+Sample stacked(Sample sample) {
+  const bool is_stacked = sample.input.ndim() > 2;
+  for (Tensor* x : {&sample.input, &sample.target}) {
+    const bool lacks_first =
+        x->ndim() < 2 || ((x->ndim() > 2 || is_stacked) && sample_count(*x) != 1);
+    if (!lacks_first) continue;
+    const Sizes sizes = x->ndim() < 2 ? Sizes(x->shape()) : x->sizes().replaced(0, 0, {1});
+    *x = detail::relabelled(std::move(*x), sizes);
+  }
+  return sample;
+}
+
 void check_weights(const char* op, const Sample& sample, std::string_view which) {
   if (!sample.weight) return;
-  const Shape wanted{sample.target.rows(), 1};
+  const Shape wanted{sample_count(sample.target), 1};
   if (sample.weight->shape() != wanted) {
     fail(Errc::shape_mismatch, op,
          text("weights", which, ": got ", to_text(sample.weight->shape()), ", expected ",
@@ -211,7 +222,7 @@ bool is_plain(const Tensor& x) { return !x.requires_grad() && host_view(*x.buffe
 
 void SampleJoin::add(Sample sample) {
   check_interrupt();
-  samples_.push_back(std::move(sample));
+  samples_.push_back(stacked(std::move(sample)));
   if (!is_joining_ || std::ssize(samples_) < kPart) return;
   is_joining_ = std::all_of(samples_.begin(), samples_.end(),
                             [this](const Sample& one) { return fits(one); });
@@ -224,15 +235,13 @@ bool SampleJoin::fits(const Sample& sample) const {
   const Sample& first = parts_.empty() ? samples_.front() : parts_.front();
   return is_plain(sample.input) && is_plain(sample.target) &&
          sample.weight.has_value() == first.weight.has_value() &&
-         sample.input.cols() == first.input.cols() && sample.target.cols() == first.target.cols();
+         are_joinable(sample.input, first.input) && are_joinable(sample.target, first.target);
 }
 
 void SampleJoin::check_columns(Tensor Sample::* side, const char* name) const {
-  const std::int64_t cols = (parts_.front().*side).cols();
   std::int64_t number = std::ssize(parts_) * kPart;
   for (const Sample& sample : samples_) {
-    if ((sample.*side).cols() != cols) refuse_columns(name, number, sample.*side, cols);
-    ++number;
+    check_joinable(name, number++, sample.*side, parts_.front().*side);
   }
 }
 
@@ -291,7 +300,7 @@ std::optional<Sample> BatchMaker::next_sample() {
   } else if (drawn_ < positions_.count) {
     sample = block_rows_ > 0 ? draw_from_block(1) : unshared(source_->at(positions_.at(drawn_++)));
   }
-  if (sample && !maps_.empty()) sample = mapped("map", maps_, std::move(*sample));
+  if (sample && !maps_.empty()) sample = mapped("map", maps_, stacked(std::move(*sample)), false);
   return sample;
 }
 
@@ -312,7 +321,7 @@ std::optional<Batch> BatchMaker::next() {
   const OwnGenerator of_maps(seed_at({seed_, static_cast<std::uint64_t>(place)}));
   std::optional<Batch> batch = next_unmapped();
   if (!batch || batch_maps_.empty()) return batch;
-  return with_marked_input(mapped("map_batches", batch_maps_, unshared(*std::move(batch))));
+  return mapped("map_batches", batch_maps_, unshared(*std::move(batch)), true);
 }
 
 std::optional<Batch> BatchMaker::next_unmapped() {
@@ -355,7 +364,7 @@ Batch BatchMaker::gather_next(std::int64_t count) const {
 }
 
 Batch BatchMaker::draw_from_block(std::int64_t count) {
-  if (!block_ || drawn_of_block_ == block_->input.rows()) {
+  if (!block_ || drawn_of_block_ == sample_count(block_->input)) {
     // The first block is one batch, so that a look at the data stays cheap.
     const std::int64_t rows = block_ ? block_rows_ : plan_->batch;
     block_.reset();
@@ -366,9 +375,10 @@ Batch BatchMaker::draw_from_block(std::int64_t count) {
   drawn_ += count;
   const auto rows_of = [&](const Tensor& x) {
     const auto values = x.host();
-    const std::span part(values.get() + first * x.cols(),
-                         static_cast<std::size_t>(count * x.cols()));
-    return detail::flat_like(Tensor(count, x.cols(), part, kOnHost), x);
+    const std::int64_t width = detail::sample_rows(x).cols();
+    const std::span part(values.get() + first * width, static_cast<std::size_t>(count * width));
+    return detail::with_sample_axes(detail::flat_like(Tensor(count, width, part, kOnHost), x),
+                                    x.sizes());
   };
   return {rows_of(block_->input), rows_of(block_->target)};
 }
@@ -377,14 +387,12 @@ Batch BatchMaker::draw_from_block(std::int64_t count) {
 
 Batch concatenate(List<Sample> samples) {
   require(!samples.empty(), Errc::empty_input, "batch", "samples must not be empty");
-  data::check_images(samples);
   data::check_token_targets(samples);
-  return data::with_marked_input(
-      {data::joined(samples, "input",
-                    [](const Sample& sample) -> const Tensor& { return sample.input; }),
-       data::joined(samples, "target",
-                    [](const Sample& sample) -> const Tensor& { return sample.target; }),
-       data::joined_weights(samples), data::joined_lengths(samples)});
+  return {data::joined(samples, "input",
+                       [](const Sample& sample) -> const Tensor& { return sample.input; }),
+          data::joined(samples, "target",
+                       [](const Sample& sample) -> const Tensor& { return sample.target; }),
+          data::joined_weights(samples), data::joined_lengths(samples)};
 }
 
 }  // namespace spiraltorch

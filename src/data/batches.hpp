@@ -81,6 +81,9 @@ namespace data {
 /// change it in place, and its source may fill the same memory with the next sample.
 [[nodiscard]] Sample unshared(Sample sample);
 
+/// Returns a sample as a batch of one: see `Sample`.
+[[nodiscard]] Sample stacked(Sample sample);
+
 /// Throws unless the sample's weights, if any, are a column of finite numbers >= 0, one a row of
 /// the target. `which` says whose they are.
 void check_weights(const char* op, const Sample& sample, std::string_view which);

@@ -66,8 +66,8 @@ class JsonPass final : public data::RecordPass {
     std::vector<float> out;
     if (!value->is_array()) {
       add(*value, key, out);
-      const int ndim = &key == &keys_.target ? detail::kFlatColumn : 2;
-      return detail::with_ndim(Tensor(1, 1, std::span<const float>(out), kOnHost), ndim);
+      Tensor number(1, 1, std::span<const float>(out), kOnHost);
+      return &key == &keys_.target ? detail::flat_column(std::move(number)) : number;
     }
     if (value->empty() || !value->at(std::size_t{0}).is_array()) {
       add_row(*value, key, out);

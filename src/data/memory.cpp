@@ -9,7 +9,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/data/sources.hpp"
 #include "spiraltorch/ops/gather.hpp"
-#include "spiraltorch/tensor/dimensions.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 
 namespace spiraltorch {
@@ -18,6 +18,10 @@ namespace {
 constexpr std::int64_t kThreadFloats = 65536;  // a copy of so many is an operation on all threads
 
 Tensor rows_of(const Tensor& x, std::span<const std::int64_t> numbers) {
+  if (x.ndim() > 2) {
+    Tensor rows = rows_of(detail::sample_rows(x), numbers);
+    return detail::marked(detail::with_sample_axes(std::move(rows), x.sizes()), detail::mark_of(x));
+  }
   if (!data::is_plain(x) || std::ssize(numbers) * x.cols() >= kThreadFloats) {
     const std::vector<std::int64_t> values(numbers.begin(), numbers.end());
     return ops::index_select(
@@ -69,7 +73,7 @@ class TensorSource final : public SampleSource {
  public:
   TensorSource(Tensor inputs, Tensor targets, std::optional<Tensor> weights)
       : inputs_(std::move(inputs)), targets_(std::move(targets)), weights_(std::move(weights)) {}
-  [[nodiscard]] std::int64_t size() const override { return inputs_.rows(); }
+  [[nodiscard]] std::int64_t size() const override { return detail::sample_count(inputs_); }
   [[nodiscard]] Sample at(std::int64_t i) const override { return gather({&i, 1}); }
   [[nodiscard]] Batch gather(std::span<const std::int64_t> indices) const override {
     Batch out{rows_of(inputs_, indices), rows_of(targets_, indices)};
@@ -113,6 +117,7 @@ namespace dataset {
 
 DataLoader from_vec(std::vector<Sample> samples) {
   for (std::size_t i = 0; i < samples.size(); ++i) {
+    samples[i] = data::stacked(std::move(samples[i]));
     if (samples[i].weight) data::check_weights("from_vec", samples[i], text(" of sample ", i));
   }
   return DataLoader(std::make_shared<VectorSource>(std::move(samples)));
@@ -126,13 +131,16 @@ DataLoader from_fn(std::int64_t size, std::function<Sample(std::int64_t)> sample
 
 DataLoader from_tensors(const Tensor& inputs, const Tensor& targets,
                         const std::optional<Tensor>& weights) {
-  if (inputs.rows() != targets.rows()) {
+  const std::int64_t count = detail::sample_count(inputs);
+  if (detail::sample_count(targets) != count) {
     fail(Errc::shape_mismatch, "from_tensors",
-         text("targets: got ", to_text(targets.shape()), ", expected ", inputs.rows(),
+         text("targets: got ", to_text(targets.sizes()), ", expected ", count,
               " rows, as many as inputs"));
   }
-  data::check_weights("from_tensors", {inputs, targets, weights}, "");
-  return DataLoader(std::make_shared<TensorSource>(inputs, targets, weights));
+  Sample all{detail::as_samples(inputs), detail::as_samples(targets), weights};
+  if (weights) all.weight = detail::as_samples(*weights);
+  data::check_weights("from_tensors", all, "");
+  return DataLoader(std::make_shared<TensorSource>(all.input, all.target, all.weight));
 }
 
 }  // namespace dataset

@@ -16,7 +16,7 @@
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/data/sources.hpp"
-#include "spiraltorch/tensor/dimensions.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -100,6 +100,12 @@ class Array {
     return out;
   }
 
+  /// The same with the file's axes.
+  [[nodiscard]] Tensor samples(std::span<const WantedRow> wanted) const {
+    if (sizes_.ndim() == 1) return detail::flat_column(gather(wanted));
+    return detail::with_sample_axes(gather(wanted), sizes_);
+  }
+
   [[nodiscard]] bool is_column_major() const { return !axes_.empty() && cols > 1; }
 
   /// Makes a row of each element, in the order of the file.
@@ -110,7 +116,6 @@ class Array {
 
   std::int64_t rows = 0;
   std::int64_t cols = 1;
-  bool is_flat = false;
 
  private:
   [[nodiscard]] static std::size_t count_near(std::span<const WantedRow> wanted,
@@ -262,8 +267,11 @@ class Array {
       at = end;
     }
     if (axes.empty()) bad(file_, "got no axis, expected rows");
+    if (axes.size() > kMostAxes) {
+      bad(file_, text("got ", axes.size(), " axes, expected at most ", kMostAxes));
+    }
+    sizes_ = axes;
     rows = axes[0];
-    is_flat = axes.size() == 1;
     for (std::size_t i = 1; i < axes.size(); ++i) {
       if (axes[i] == 0 || cols > kMaxElements / axes[i]) {
         bad(file_, text("got an axis of ", axes[i], ", expected 1 to 2**40 elements a row"));
@@ -284,6 +292,7 @@ class Array {
   };
 
   File file_;
+  Sizes sizes_;
   std::vector<Axis> axes_;  // none: a row is contiguous
   std::uint64_t start_ = 0;
   io::ReadElement read_ = nullptr;
@@ -307,12 +316,11 @@ class NpySource final : public data::BlockSource {
   [[nodiscard]] Sample at(std::int64_t i) const override { return gather({&i, 1}); }
   [[nodiscard]] Batch gather(std::span<const std::int64_t> numbers) const override {
     const std::vector<WantedRow> wanted = in_file_order(numbers);
-    return {inputs_.gather(wanted),
-            detail::with_ndim(targets_.gather(wanted), targets_.is_flat ? detail::kFlatColumn : 2)};
+    return {inputs_.samples(wanted), targets_.samples(wanted)};
   }
   [[nodiscard]] std::optional<Tensor> targets(
       std::span<const std::int64_t> numbers) const override {
-    return targets_.gather(in_file_order(numbers));
+    return targets_.samples(in_file_order(numbers));
   }
   [[nodiscard]] std::int64_t block_rows() const override {
     constexpr std::int64_t kBookkeeping = sizeof(WantedRow) + sizeof(std::int64_t);

@@ -14,6 +14,7 @@
 #include "spiraltorch/data/data_loader.hpp"
 #include "spiraltorch/data/sources.hpp"
 #include "spiraltorch/data/table_encoding.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 
 // Splits a loader into samples and settings, from which another process can rebuild it.
 namespace spiraltorch {
@@ -81,7 +82,7 @@ DataLoader::Parts DataLoader::parts() const {
   if (!numbers.empty()) {
     Batch all = source.gather(numbers);
     out.by_row =
-        all.input.rows() == std::ssize(numbers) && all.target.rows() == std::ssize(numbers);
+        detail::sample_count(all.input) == std::ssize(numbers) && detail::sample_count(all.target) == std::ssize(numbers);
     if (out.by_row) out.samples.push_back(std::move(all));
   }
   if (!out.by_row) {

@@ -12,6 +12,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/sampling.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -65,7 +66,8 @@ DataLoader loader_of_windows(std::shared_ptr<const SampleSource> windows, std::i
 
 DataLoader dataset::from_tokens(const Tensor& tokens, std::int64_t seq_len,
                                 std::optional<std::int64_t> stride) {
-  const auto read = [x = tokens.detach()](std::span<const std::int64_t> positions) {
+  detail::check_matrices(kFromTokens, tokens);
+  const auto read = [x = detail::folded(tokens.detach())](std::span<const std::int64_t> positions) {
     const bool is_row = x.rows() == 1;
     const std::int64_t count = std::ssize(positions);
     const IndexTensor index = IndexTensor::from_values(is_row ? 1 : count, is_row ? count : 1,

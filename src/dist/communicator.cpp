@@ -109,6 +109,7 @@ void Communicator::broadcast(Tensor& tensor, int root) const {
 }
 
 Tensor Communicator::all_gather(const Tensor& tensor) const {
+  detail::check_matrices("all_gather", tensor);
   constexpr const char* kOp = "all_gather";
   Tensor out;
   group_->together(kOp, shape_of(kOp, tensor), [&] {
@@ -119,6 +120,7 @@ Tensor Communicator::all_gather(const Tensor& tensor) const {
 }
 
 Tensor Communicator::reduce_scatter(const Tensor& tensor, std::string_view op) const {
+  detail::check_matrices("reduce_scatter", tensor);
   constexpr const char* kOp = "reduce_scatter";
   const Fold fold = fold_of(kOp, op);
   const std::int64_t rows = tensor.rows() / world_size();

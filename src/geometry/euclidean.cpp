@@ -15,6 +15,7 @@
 #include "tensor/deferred_checks.hpp"
 #include "tensor/device_mask.hpp"
 #include "tensor/operand_devices.hpp"
+#include "spiraltorch/ops/reduce.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -92,13 +93,14 @@ Tensor scaled_distances(const Tensor& x, const std::optional<Tensor>& y, const S
 Tensor Euclidean::dist(const Tensor& x, const Tensor& y, bool squared) {
   check_flat_points("dist", x, y);
   const Tensor difference = x - y;
-  return squared ? (difference * difference).sum(Axis::cols) : difference.norm(Axis::cols);
+  return squared ? ops::sum(difference * difference, -1, true) : ops::norm(difference, -1, true);
 }
 
 // Scales the points to within 2⁻¹³ of the origin, where the ball's distance is twice the Euclidean
 // one to float32 precision. The ball's kernels avoid the cancellation of ‖x‖² + ‖y‖² − 2⟨x, y⟩ for
 // close points, on every device.
 Tensor Euclidean::dist_matrix(const Tensor& x, const std::optional<Tensor>& y) {
+  detail::check_matrices("dist_matrix", x, y.value_or(x));
   check_flat_points("dist_matrix", x, y.value_or(x));
   if (const auto gpu = detail::gpu_to_follow("dist_matrix", {&x, y ? &*y : nullptr})) {
     return dist_matrix(x.to(*gpu), y.value_or(x).to(*gpu));

@@ -196,6 +196,7 @@ Tensor means_on_gpu(const Tensor& x, const Groups& groups, const PoincareBall& b
 
 Tensor group_means(const Tensor& x, const IndexTensor& groups, const PoincareBall& ball,
                    const GroupMeansOptions& options) {
+  spiraltorch::detail::check_matrices(kGroupMeans, x, groups);
   check_mean_options(kGroupMeans, options.tol, options.max_iter);
   const bool is_list = groups.rows() == 1 || groups.cols() == 1;
   if (!is_list || groups.size() != x.rows()) {

@@ -23,6 +23,7 @@
 #include "spiraltorch/tensor/detail.hpp"
 #include "tensor/deferred_checks.hpp"
 #include "tensor/operand_devices.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -38,9 +39,9 @@ Gradients gradients_of(const LorentzInfo& info, double kappa, const std::vector<
                                  LorentzRowsGradCall{kappa, info.op, 0});
 }
 
-// Runs an operation on operands that fit `rows` rows, of which the first has the columns of all.
-Tensor run_rows(LorentzOp op, double kappa, const std::vector<Tensor>& operands,
-                std::int64_t rows) {
+Tensor run_rows(LorentzOp op, double kappa, const geometry::PointRows& given) {
+  const std::vector<Tensor>& operands = given.matrices;
+  const std::int64_t rows = given.shape.rows;
   const LorentzInfo& info = lorentz_info(op);
   const std::int64_t space = lorentz_space(info, operands[0].cols());
   if (space < 1) {
@@ -56,16 +57,14 @@ Tensor run_rows(LorentzOp op, double kappa, const std::vector<Tensor>& operands,
   if (info.result == LorentzResult::point || op == LorentzOp::to_poincare) {
     out = detail::computed_in(std::move(out), {op != LorentzOp::to_poincare, -kappa});
   }
-  return record(std::move(out), info.name, operands, operands,
-                [&info, kappa](const BackwardContext& c) {
-                  return gradients_of(info, kappa, c.saved, c.gradient, c.needed);
-                });
+  const auto backward = [&info, kappa](const BackwardContext& c) {
+    return gradients_of(info, kappa, c.saved, c.gradient, c.needed);
+  };
+  return given.unfolded(record(std::move(out), info.name, operands, operands, backward));
 }
 
 Tensor run(LorentzOp op, double kappa, Operands operands) {
-  const std::string_view name = lorentz_info(op).name;
-  const std::vector<Tensor> rows = detail::on_one_device(name, operands);
-  return run_rows(op, kappa, rows, geometry::common_rows(name, operands).rows);
+  return run_rows(op, kappa, {lorentz_info(op).name, operands});
 }
 
 // By y, of the distances of all pairs. The CPU's kernel sums over the rows of x. For small sets, a
@@ -151,7 +150,7 @@ Tensor geometry::expmap0_of_tangents(const Lorentz& hyperboloid, const Tensor& v
 }
 Tensor Lorentz::expmap0(const Tensor& v) const {
   Tensor points = geometry::expmap0_of_tangents(*this, v);
-  check_tangent_at_origin(v.detach());
+  check_tangent_at_origin(detail::folded(v.detach()));
   return points;
 }
 Tensor Lorentz::logmap0(const Tensor& y) const {
@@ -187,8 +186,8 @@ Tensor Lorentz::from_poincare_tangent(const Tensor& p, const Tensor& w) const {
 Tensor Lorentz::from_poincare(const Tensor& p) const { return ball().to_lorentz(p); }
 
 Tensor Lorentz::lift(const Tensor& t) const {
-  const std::array parts{Tensor::zeros(t.rows(), 1, {.device = t.device()}), t};
-  return Tensor::cat_cols(parts);
+  const std::array parts{Tensor::zeros(t.rows(), 1, {.device = t.device()}), detail::folded(t)};
+  return detail::unfolded(Tensor::cat_cols(parts), t.sizes());
 }
 
 Tensor Lorentz::drop(const Tensor& t) const {
@@ -196,18 +195,16 @@ Tensor Lorentz::drop(const Tensor& t) const {
     fail(Errc::shape_mismatch, "drop",
          text("columns: got ", t.cols(), ", expected time and at least one of space"));
   }
-  return t.slice({}, {.start = 1});
+  return detail::unfolded(Tensor(detail::folded(t).slice({}, {.start = 1})), t.sizes());
 }
 
 Tensor Lorentz::geodesic(const Tensor& x, const Tensor& y, const Scalars& t) const {
-  std::int64_t rows = geometry::common_rows("geodesic", {&x, &y}).rows;
-  const Tensor column = geometry::as_column("geodesic", t, rows, x.device());
-  const std::vector<Tensor> operands = detail::on_one_device("geodesic", {&x, &y, &column});
-  return run_rows(LorentzOp::geodesic, -curvature_, operands, rows);
+  return run_rows(LorentzOp::geodesic, -curvature_, {"geodesic", {&x, &y}, &t});
 }
 
 Tensor Lorentz::dist_matrix(const Tensor& x, const std::optional<Tensor>& y) const {
   const Tensor& other = y ? *y : x;
+  detail::check_matrices("dist_matrix", x, other);
   if (const auto gpu = detail::gpu_to_follow("dist_matrix", {&x, &other})) {
     return dist_matrix(x.to(*gpu), other.to(*gpu));
   }

@@ -7,6 +7,9 @@
 #include "base/checks.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/axes.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
+#include "tensor/operand_devices.hpp"
 
 namespace spiraltorch::geometry {
 namespace {
@@ -22,33 +25,72 @@ std::vector<double> weight_values(std::string_view op, const Weights& weights, s
   return {data.begin(), data.end()};
 }
 
-}  // namespace
-
-Shape common_rows(std::string_view op, Operands operands) {
-  Shape shape = (*operands.begin())->shape();
-  for (const Tensor* x : operands) shape.rows = std::max(shape.rows, x->rows());
-  for (const Tensor* x : operands) {
-    if (x->cols() == shape.cols && (x->rows() == shape.rows || x->rows() == 1)) continue;
+Shape common_rows(std::string_view op, const std::vector<Tensor>& points) {
+  Shape shape = points.front().shape();
+  for (const Tensor& x : points) shape.rows = std::max(shape.rows, x.rows());
+  const auto has_axes = [](const Tensor& x) { return x.ndim() > 2; };
+  const bool broadcasts = std::ranges::any_of(points, has_axes);
+  for (const Tensor& x : points) {
+    if (x.cols() == shape.cols && (broadcasts || x.rows() == shape.rows || x.rows() == 1)) continue;
     fail(Errc::shape_mismatch, op,
-         text("operands: got ", to_text((*operands.begin())->shape()), " and ", to_text(x->shape()),
+         text("operands: got ", to_text(points.front().sizes()), " and ", to_text(x.sizes()),
               ", expected equal shapes or a (1,", shape.cols, ") row"));
   }
   return shape;
 }
 
-Tensor as_column(std::string_view op, const Scalars& t, std::int64_t& rows, DeviceId device) {
+// Returns t with a last axis of length 1, unless it is a number.
+Tensor scalars_beside(std::string_view op, const Scalars& t, const Tensor& points,
+                      std::int64_t rows) {
   if (const auto* value = std::get_if<double>(&t)) {
-    return Tensor::full(1, 1, *value, {.requires_grad = false, .device = device});
+    const TensorOptions beside{.requires_grad = false, .device = points.device()};
+    return detail::with_ndim(Tensor::full(1, 1, *value, beside), 0);
   }
-  const auto& column = std::get<Tensor>(t);
-  const bool fits =
-      column.cols() == 1 && (column.rows() == rows || column.rows() == 1 || rows == 1);
-  if (!fits) {
+  const Tensor& given = std::get<Tensor>(t);
+  const bool lacks_last = given.ndim() == 1 || (given.ndim() > 1 && given.ndim() < points.ndim());
+  const Tensor column =
+      lacks_last ? detail::viewed(given, detail::unsqueezed_sizes(given.sizes(), -1)) : given;
+  const bool broadcasts = column.ndim() > 2 || points.ndim() > 2;
+  if (column.cols() != 1 || !(broadcasts || column.rows() == rows || column.rows() == 1 || rows == 1)) {
     fail(Errc::shape_mismatch, op,
-         text("t: got ", to_text(column.shape()), ", expected a number or (", rows, ", 1)"));
+         text("t: got ", to_text(given.sizes()), ", expected a number or ",
+              broadcasts ? to_text(points.sizes().with_last(1)) : text("(", rows, ", 1)")));
   }
-  rows = std::max(rows, column.rows());
   return column;
+}
+
+}  // namespace
+
+PointRows::PointRows(std::string_view op, Operands points, const Scalars* t)
+    : matrices(detail::on_one_device(op, points)), shape(common_rows(op, matrices)) {
+  if (t != nullptr) {
+    const Tensor& widest = *std::ranges::max_element(matrices, {}, &Tensor::ndim);
+    const Tensor column = scalars_beside(op, *t, widest, shape.rows);
+    const DeviceId device = detail::gpu_to_follow(op, {&widest, &column}).value_or(widest.device());
+    matrices.push_back(column);
+    for (Tensor& x : matrices) x = x.to(device);
+    shape.rows = std::max(shape.rows, column.rows());
+  }
+
+  const int ndim = std::ranges::max_element(matrices, {}, &Tensor::ndim)->ndim();
+  if (ndim < 2) sizes_ = Sizes{shape.cols};
+  if (ndim > 2) fold(op, shape.cols);
+}
+
+// A kernel repeats a single row itself. Any other operand is expanded.
+void PointRows::fold(std::string_view op, std::int64_t cols) {
+  Sizes all;
+  for (const Tensor& x : matrices) all = broadcast_sizes(op, all, x.sizes().with_last(cols));
+  shape = all.matrix();
+  for (Tensor& x : matrices) {
+    const bool fits = x.rows() == 1 || x.rows() == shape.rows;
+    x = detail::folded(fits ? x : ops::expand(x, all.with_last(x.cols())));
+  }
+  sizes_ = all;
+}
+
+Tensor PointRows::unfolded(Tensor result) const {
+  return sizes_ ? detail::unfolded(std::move(result), *sizes_) : std::move(result);
 }
 
 std::vector<double> checked_weights(std::string_view op, const Weights& weights,

@@ -5,6 +5,7 @@
 #include <initializer_list>
 #include <string_view>
 #include <vector>
+#include <optional>
 
 #include "spiraltorch/geometry/poincare_ball.hpp"
 
@@ -12,12 +13,25 @@ namespace spiraltorch::geometry {
 
 using Operands = std::initializer_list<const Tensor*>;
 
-/// r of operands that are (r,c) or (1,c).
-[[nodiscard]] Shape common_rows(std::string_view op, Operands operands);
+/// The operands of a row-wise operation as matrices on one device. Their leading axes broadcast.
+class PointRows {
+ public:
+  /// `t` is a number, or has one for each point. Throws `shape_mismatch` unless the operands fit.
+  PointRows(std::string_view op, Operands points, const Scalars* t = nullptr);
 
-/// t as a (1,1) or (r,1) tensor beside operands of r rows; `rows` becomes the larger number.
-[[nodiscard]] Tensor as_column(std::string_view op, const Scalars& t, std::int64_t& rows,
-                               DeviceId device);
+  /// Gives a result, which has a row for each point, the leading axes.
+  [[nodiscard]] Tensor unfolded(Tensor result) const;
+
+  /// The points as (r,c) or (1,c), and then t as (r,1) or (1,1).
+  std::vector<Tensor> matrices;
+  /// The largest number of rows, and the columns of a point.
+  Shape shape;
+
+ private:
+  void fold(std::string_view op, std::int64_t cols);
+
+  std::optional<Sizes> sizes_;  // of the broadcast points, unless they are a matrix
+};
 
 /// The given weights as one number for each row. Throws `length_mismatch`, `shape_mismatch`,
 /// `non_finite` or `invalid_value`.

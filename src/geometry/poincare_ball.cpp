@@ -19,14 +19,14 @@
 #include "spiraltorch/tensor/detail.hpp"
 #include "tensor/deferred_checks.hpp"
 #include "tensor/operand_devices.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch {
 namespace {
 
 using detail::operand_of;
-using geometry::as_column;
-using geometry::common_rows;
 using geometry::Operands;
+using geometry::PointRows;
 using geometry::points_of;
 using geometry::space_of;
 
@@ -38,22 +38,21 @@ void refuse_tracked(std::string_view op, Operands operands) {
       "number");
 }
 
-// Runs a row-wise operation on operands that fit `rows` rows.
-Tensor run_rows(const geometry::RowCall& call, const std::vector<Tensor>& operands, Shape shape) {
-  Tensor out = Tensor::empty(shape.rows, shape.cols, operands[0].device());
+// Runs a row-wise operation. Its result has the points' columns, unless `out_cols` is given.
+Tensor run_rows(const geometry::RowCall& call, const PointRows& operands,
+                std::int64_t out_cols = 0) {
+  const auto [rows, cols] = operands.shape;
+  Tensor out = Tensor::empty(rows, out_cols != 0 ? out_cols : cols, operands.matrices[0].device());
   std::vector<KernelOperand> in;
-  for (const Tensor& x : operands) in.push_back(geometry::repeated(x, shape.rows));
+  for (const Tensor& x : operands.matrices) in.push_back(geometry::repeated(x, rows));
   const KernelOperand result = operand_of(out);
   // Of the others none reads `squared`.
   launch(call.op, in, {&result, 1}, BallDistCall{call.ball, call.squared});
-  return geometry::record_rows(std::move(out), call, operands);
+  return operands.unfolded(geometry::record_rows(std::move(out), call, operands.matrices));
 }
 
 Tensor run(const geometry::RowCall& call, Operands operands, std::int64_t out_cols = 0) {
-  const std::vector<Tensor> rows = detail::on_one_device(call.name, operands);
-  Shape shape = common_rows(call.name, operands);
-  if (out_cols != 0) shape.cols = out_cols;
-  return run_rows(call, rows, shape);
+  return run_rows(call, PointRows(call.name, operands), out_cols);
 }
 
 // The column of weights, checked; scaled to a largest one of 1, so that none overflows float32.
@@ -98,6 +97,7 @@ std::optional<WeightColumn> device_weight_column(std::string_view op, const Weig
 }
 
 WeightColumn weight_column(std::string_view op, const Weights& weights, const Tensor& x) {
+  detail::check_matrices(op, x);
   if (std::holds_alternative<std::monostate>(weights)) {
     return {Tensor::ones(x.rows(), 1, {.requires_grad = false, .device = x.device()})};
   }
@@ -114,7 +114,7 @@ double product_distance(std::string_view op, const Tensor& x, const Tensor& y,
   if (const auto gpu = detail::gpu_to_follow(op, {&x, &y})) {
     return product_distance(op, x.to(*gpu), y.to(*gpu), ball);
   }
-  check_same_shape(op, "other", y.shape(), x.shape());
+  detail::check_same_sizes(op, "other", y.sizes(), x.sizes());
   const auto count = static_cast<std::size_t>(x.rows());
   const auto buffer = Buffer::allocate(x.device(), count * sizeof(double));
   ops::run(OpId::ball_dist, {operand_of(x), operand_of(y)},
@@ -193,28 +193,26 @@ Tensor PoincareBall::to_lorentz(const Tensor& x) const {
 }
 
 Tensor PoincareBall::mobius_matvec(const Tensor& m, const Tensor& x) const {
+  detail::check_matrices("mobius_matvec", m);
   check_row_count("mobius_matvec", "matrix", m.shape(), x.cols());
-  return expmap0(ops::matmul(logmap0(x), m));
+  return expmap0(ops::matmul(logmap0(x), detail::folded(m)));
 }
 
 Tensor PoincareBall::mobius_scalar(const Scalars& t, const Tensor& x) const {
-  Shape shape = x.shape();
-  const Tensor column = as_column("mobius_scalar", t, shape.rows, x.device());
-  const std::vector<Tensor> operands = detail::on_one_device("mobius_scalar", {&column, &x});
-  return points_of(*this, run_rows({OpId::ball_mobius_scalar, "mobius_scalar", space_of(*this)},
-                                   operands, shape));
+  PointRows operands("mobius_scalar", {&x}, &t);
+  std::swap(operands.matrices[0], operands.matrices[1]);  // the kernel takes t first
+  return points_of(
+      *this, run_rows({OpId::ball_mobius_scalar, "mobius_scalar", space_of(*this)}, operands));
 }
 
 Tensor PoincareBall::geodesic(const Tensor& x, const Tensor& y, const Scalars& t) const {
-  Shape shape = common_rows("geodesic", {&x, &y});
-  const Tensor column = as_column("geodesic", t, shape.rows, x.device());
-  const std::vector<Tensor> operands = detail::on_one_device("geodesic", {&x, &y, &column});
-  return points_of(*this,
-                   run_rows({OpId::ball_geodesic, "geodesic", space_of(*this)}, operands, shape));
+  return points_of(*this, run_rows({OpId::ball_geodesic, "geodesic", space_of(*this)},
+                                   PointRows("geodesic", {&x, &y}, &t)));
 }
 
 Tensor PoincareBall::dist_matrix(const Tensor& x, const std::optional<Tensor>& y) const {
   const Tensor& other = y ? *y : x;
+  detail::check_matrices("dist_matrix", x, other);
   if (const auto gpu = detail::gpu_to_follow("dist_matrix", {&x, &other})) {
     return dist_matrix(x.to(*gpu), other.to(*gpu));
   }

@@ -77,6 +77,7 @@ Tensor dist_of_copies(const ops::SampledPairs& pairs, const Manifold& manifold, 
 
 Tensor sampled_dist(const Tensor& queries, const Tensor& table, const IndexTensor& rows,
                     const Manifold& manifold, bool squared) {
+  spiraltorch::detail::check_matrices("sampled_dist", queries, table, rows);
   const bool is_lorentz = std::holds_alternative<Lorentz>(manifold);
   const ops::SampledPairs pairs("sampled_dist", queries, table, rows, is_lorentz ? 1 : 0);
   spiraltorch::detail::check_same_manifold("sampled_dist", table, manifold);

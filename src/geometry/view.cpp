@@ -302,6 +302,7 @@ void check_view(const Tensor& points, const BallViewOptions& o) {
 
 void PoincareBall::view(const Tensor& points, const std::string& path,
                         const BallViewOptions& options) const {
+  detail::check_matrices("view", points);
   const Tensor here = points.detach().to({});
   check_points(*this, here);
   check_view(here, options);

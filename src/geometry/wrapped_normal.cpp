@@ -16,6 +16,7 @@
 #include "spiraltorch/tensor/detail.hpp"
 #include "tensor/operand_devices.hpp"
 #include "tensor/value_checks.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -30,6 +31,7 @@ Tensor scale_tensor(const Scalars& scale, const Tensor& mean) {
 }
 
 void check_scale(const Tensor& scale, const Tensor& mean) {
+  detail::check_matrices(kWrapped, mean, scale);
   detail::check_devices(kWrapped, {&mean, &scale});
   const bool rows_fit = scale.rows() == 1 || mean.rows() == 1 || scale.rows() == mean.rows();
   if (!rows_fit || (scale.cols() != 1 && scale.cols() != mean.cols())) {
@@ -58,7 +60,7 @@ void check_scale_values(const Scalars& scale) {
 // Computes ln(sinh(t·x)/(t·x)) by a kernel, since a composition in float32 would cancel near 0.
 Tensor log_sinhc(const Tensor& x, double t) {
   check_shape("log_prob", x.rows(), x.cols());
-  Tensor value = Tensor::empty(x.rows(), x.cols(), x.device());
+  Tensor value = detail::empty_tensor(x.sizes(), x.device());
   const Tensor slope = Tensor::empty(x.rows(), x.cols(), x.device());
   const std::array in{detail::operand_of(x)};
   const std::array out{detail::operand_of(value), detail::operand_of(slope)};
@@ -104,12 +106,14 @@ Tensor WrappedNormal::log_prob(const Tensor& x) const {
   const auto dim = static_cast<double>(mean_.cols());
   const Tensor vector =
       ops::scale(ball_.parallel_transport(mean_, origin_of(mean_), ball_.logmap(mean_, x)), 2.0);
-  const Tensor squares = ops::sum(ops::pow(ops::div(vector, scale_), 2.0), Axis::cols);
+  const Tensor squares = ops::sum(ops::pow(ops::div(vector, scale_), 2.0), -1, true);
   const Tensor widths =
-      ops::scale(ops::sum(ops::log(scale_), Axis::cols), dim / static_cast<double>(scale_.cols()));
+      ops::scale(ops::sum(ops::log(detail::folded(scale_)), -1, true), dim / static_cast<double>(scale_.cols()));
   const Tensor stretch =
-      ops::scale(log_sinhc(ops::norm(vector, Axis::cols), 1.0 / ball_.radius()), dim - 1.0);
-  return -0.5 * dim * std::log(2.0 * std::numbers::pi) - squares * 0.5 - widths - stretch;
+      ops::scale(log_sinhc(ops::norm(vector, -1, true), 1.0 / ball_.radius()), dim - 1.0);
+  Tensor out = -0.5 * dim * std::log(2.0 * std::numbers::pi) - squares * 0.5 - widths - stretch;
+  const bool is_one_point = std::max({x.ndim(), mean_.ndim(), scale_.rows() > 1 ? 2 : 0}) < 2;
+  return is_one_point ? detail::with_ndim(std::move(out), 1) : out;
 }
 
 }  // namespace spiraltorch

@@ -6,7 +6,7 @@ target_sources(spiraltorch
           sequence.cpp sequential.cpp state_file.cpp transformer.cpp zspace_projector.cpp
           entailment_cones.cpp graph.cpp graph_hyperbolic.cpp hyperplanes.cpp learnable_lorentz.cpp lorentz.cpp
           description.cpp layer_types.cpp open.cpp other_settings.cpp preprocessing.cpp row_wise.cpp
-          coordinates.cpp loss_reduction.cpp model_lock.cpp vectors.cpp
+          coordinates.cpp loss_reduction.cpp loss_rows.cpp model_lock.cpp vectors.cpp
           batch_norm.cpp hyperbolic_head.cpp image_settings.cpp image_shapes.cpp images.cpp layer_settings.cpp
           running_statistics.cpp state_facts.cpp state_names.cpp stated_scores.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include

@@ -2,6 +2,7 @@
 
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/reduce.hpp"
+#include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::nn {
 
@@ -9,11 +10,19 @@ Tensor Relu::forward(const Tensor& input) { return ops::relu(input); }
 Tensor SiLU::forward(const Tensor& input) { return ops::silu(input); }
 Tensor Tanh::forward(const Tensor& input) { return ops::tanh(input); }
 Tensor Sigmoid::forward(const Tensor& input) { return ops::sigmoid(input); }
-Tensor Softmax::forward(const Tensor& input) { return ops::softmax(input); }
-Tensor LogSoftmax::forward(const Tensor& input) { return ops::log_softmax(input); }
+Tensor Softmax::forward(const Tensor& input) { return ops::softmax(input, dim_); }
+Tensor LogSoftmax::forward(const Tensor& input) { return ops::log_softmax(input, dim_); }
 
 Tensor Gelu::forward(const Tensor& input) {
   return kind_ == GeluKind::exact ? ops::gelu(input) : ops::gelu_tanh(input);
+}
+
+std::string Softmax::repr() const {
+  return dim_ == -1 ? "Softmax()" : text("Softmax(dim=", dim_, ")");
+}
+
+std::string LogSoftmax::repr() const {
+  return dim_ == -1 ? "LogSoftmax()" : text("LogSoftmax(dim=", dim_, ")");
 }
 
 std::string Gelu::repr() const {

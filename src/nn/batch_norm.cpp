@@ -13,15 +13,16 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
 #include "tensor/operand_devices.hpp"
+#include "nn/layer_rows.hpp"
 
 namespace spiraltorch::nn {
 
 BatchNorm::BatchNorm(std::int64_t num_features, BatchNormOptions options)
-    : ImageLayer("BatchNorm"), features_(num_features), options_(std::move(options)) {
+    : ImageLayer("BatchNorm", options.input_shape), features_(num_features), options_(std::move(options)) {
   check_size(kind(), "num_features", num_features);
   check_positive(kind(), "eps", options_.eps);
   check_momentum(kind(), options_.momentum);
-  if (options_.input_shape) set_input_shape(*options_.input_shape);
+  check_input_shape();
   if (options_.affine) {
     weight_ = register_parameter(options_.name + "::weight",
                                  Parameter(constant_weight(1, num_features, 1.0)));
@@ -37,7 +38,8 @@ ImageShape BatchNorm::shape_after(const ImageShape& input) const {
   if (features_ != input.channels && features_ != input.size()) {
     fail(Errc::shape_mismatch, kind(),
          text("it gets images of the shape ", shown_shape(input), ", which is (height, width, ",
-              "channels), so num_features must be ", input.channels, " and not ", features_));
+              "channels), so num_features must be ", input.channels, " and not ", features_,
+              kMoveChannelsLast));
   }
   return input;
 }
@@ -52,18 +54,21 @@ Tensor BatchNorm::statistic(std::string_view name) const {
   return found->second;
 }
 
-void BatchNorm::check_input(const Tensor& input) const {
+Tensor BatchNorm::forward(const Tensor& input, bool relu) const {
   if (input_shape()) {
-    checked_shape(input);
-  } else if (input.cols() != features_) {
-    fail(Errc::shape_mismatch, kind(),
-         text("input: got ", to_text(input.shape()), ", expected ", features_,
-              " columns. For images, pass input_shape=(height, width, ", features_, ")"));
+    const ImageShape image = checked_shape(input);
+    return as_images(normalised(image_rows(input, image), relu), image, input);
   }
+  if (input.ndim() == 4 && input.cols() != features_ && !is_flat) {
+    fail(Errc::shape_mismatch, kind(),
+         text("input: got ", to_text(input.sizes()), ", expected ", features_, " channels",
+              kMoveChannelsLast));
+  }
+  const LayerRows x(kind(), is_flat ? detail::sample_rows(input) : input, features_);
+  return x.unfolded(normalised(x.rows, relu));
 }
 
-Tensor BatchNorm::forward(const Tensor& input, bool relu) const {
-  check_input(input);
+Tensor BatchNorm::normalised(const Tensor& input, bool relu) const {
   const Tensor mean = running_mean(), variance = running_var();
   const TensorOptions beside{.device = mean.device()};
   const Tensor weight = weight_ ? Tensor(*weight_) : Tensor::full(1, features_, 1.0, beside);

@@ -15,16 +15,28 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/recorded_space.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
+#include "ops/attention_parts.hpp"
+#include "nn/layer_rows.hpp"
 
 namespace spiraltorch {
 
-Tensor detail::look_up(const Tensor& table, const IndexTensor& input) {
+Tensor detail::look_up(const Tensor& table, const IndexTensor& input, const FlatSetting& layer) {
   // The backward pass needs a copy of a host column, which its owner may change. A GPU's cannot be.
   const bool is_list = input.rows() == 1 || (input.cols() == 1 && !input.device().is_cpu());
-  const IndexTensor flat = is_list ? input : flattened(input);
-  const Tensor found = ops::index_select(table, flat.to(table.device()));
-  if (input.cols() == 1) return found;
-  return detail::in_space_of(ops::reshape(found, input.rows(), input.cols() * table.cols()), found);
+  const IndexTensor flat = is_list ? folded(input) : flattened(input);
+  Tensor found = ops::index_select(table, flat.to(table.device()));
+
+  Sizes sizes = sizes_of(input);
+  const Sequences* tokens = surrounding_sequences();
+  const bool has_rows_of_tokens = tokens != nullptr && tokens->offsets().back() == input.rows();
+  if (sizes == Sizes{input.rows(), 1} && (layer.is_flat || has_rows_of_tokens)) return found;
+  if (layer.is_flat && sizes.ndim() > 1) {
+    const std::int64_t width = sizes.product(1, sizes.ndim()) * table.cols();
+    return in_space_of(ops::reshape(found, sizes[0], width), found);
+  }
+  sizes.push_back(table.cols());
+  return relabelled(std::move(found), sizes);
 }
 
 }  // namespace spiraltorch
@@ -39,12 +51,13 @@ IndexTensor table_rows(std::string_view op, const Tensor& input, const Tensor& t
   const std::int64_t count = table.rows();
   if (input.device().is_cpu() || input.device() != table.device() || input.size() == 0 ||
       count == 0) {
-    return detail::integers_of(op, input, {});
+    return detail::like(detail::integers_of(op, input, {}), input);
   }
-  return detail::checked_row_numbers(
+  IndexTensor rows = detail::checked_row_numbers(
       detail::operand_of(input), count, [op, count, given = input.detach()] {
         detail::check_row_numbers("index_select", detail::integers_of(op, given, {}), count);
       });
+  return detail::like(std::move(rows), input);
 }
 
 Tensor normal_table(std::int64_t count, std::int64_t dim, double deviation) {
@@ -83,8 +96,8 @@ TiedLinear::TiedLinear(std::shared_ptr<Embedding> embedding) : embedding_(std::m
 
 Tensor TiedLinear::forward(const Tensor& input) {
   check_not_moved_from();
-  check_columns("TiedLinear", input, embedding_->weight().cols());
-  return ops::matmul(input, embedding_->weight(), false, true);
+  const LayerRows x("TiedLinear", input, embedding_->weight().cols());
+  return x.unfolded(ops::matmul(x.rows, embedding_->weight(), false, true));
 }
 
 std::string TiedLinear::repr() const {
@@ -122,6 +135,7 @@ std::shared_ptr<PoincareEmbedding> PoincareEmbedding::from_pretrained(const Tens
 std::shared_ptr<PoincareEmbedding> PoincareEmbedding::from_pretrained(const Tensor& points,
                                                                       const PoincareBall& ball,
                                                                       std::string name) {
+  detail::check_matrices("from_pretrained", points);
   if (const std::int64_t bad = ops::first_non_finite(points); bad >= 0) {
     const std::int64_t row = bad / points.cols();
     fail(Errc::non_finite, "from_pretrained",

@@ -6,6 +6,8 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/manifold.hpp"
+#include "nn/loss_rows.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -22,7 +24,12 @@ constexpr double kLeastAxisNorm = 1e-15;
 Tensor entailment_energy(const Tensor& parent, const Tensor& child, const PoincareBall& ball,
                          double aperture) {
   check_positive("entailment_energy", "aperture", aperture);
-  check_same_shape("entailment_energy", "child", child.shape(), parent.shape());
+  detail::check_same_sizes("entailment_energy", "child", child.sizes(), parent.sizes());
+  if (!are_matrices(parent, child)) {
+    return detail::unfolded(
+        entailment_energy(detail::folded(parent), detail::folded(child), ball, aperture),
+        (parent.ndim() < child.ndim() ? child : parent).sizes());
+  }
   const Tensor x = ball.project(parent);
   const Tensor norm = x.norm(Axis::cols);
 
@@ -71,12 +78,14 @@ Tensor EntailmentConeLoss::row_losses(const Tensor& prediction, const Tensor& ta
 }
 
 Tensor EntailmentConeLoss::forward(const Tensor& prediction, const Tensor& target) const {
+  if (!are_matrices(prediction, target)) return value_by_rows(*this, prediction, target);
   check_target(kConeLoss, prediction, target, false);
   return row_losses(prediction, target).mean();
 }
 
 LossResult EntailmentConeLoss::weighted(const Tensor& prediction, const Tensor& target,
                                         const Tensor& weight) const {
+  if (!are_matrices(prediction, target)) return result_by_rows(*this, prediction, target, weight);
   return weighted_mean(kConeLoss, prediction, weight,
                        [&](const Tensor& leaf) { return row_losses(leaf, target.detach()); });
 }

@@ -10,6 +10,7 @@
 #include "spiraltorch/nn/loss.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/operand_devices.hpp"
+#include "nn/loss_rows.hpp"
 
 // Losses that are a mean over entries.
 namespace spiraltorch::nn {
@@ -43,6 +44,7 @@ Tensor recorded_difference(std::string_view op, LossResult result, const Tensor&
 }  // namespace
 
 Tensor MeanAbsoluteError::forward(const Tensor& prediction, const Tensor& target) const {
+  if (!are_matrices(prediction, target)) return value_by_rows(*this, prediction, target);
   check_target("MeanAbsoluteError", prediction, target, true);
   if (!is_mean(*this)) {
     check_same_shape("MeanAbsoluteError", "target", target.shape(), prediction.shape());
@@ -53,11 +55,13 @@ Tensor MeanAbsoluteError::forward(const Tensor& prediction, const Tensor& target
 }
 LossResult MeanAbsoluteError::value_and_gradient(const Tensor& prediction,
                                                  const Tensor& target) const {
+  if (!are_matrices(prediction, target)) return result_by_rows(*this, prediction, target);
   if (!is_mean(*this)) return Loss::value_and_gradient(prediction, target);
   return absolute(prediction, target, nullptr);
 }
 LossResult MeanAbsoluteError::weighted(const Tensor& prediction, const Tensor& target,
                                        const Tensor& weight) const {
+  if (!are_matrices(prediction, target)) return result_by_rows(*this, prediction, target, weight);
   require_mean("weighted", *this);
   return absolute(prediction, target, &weight);
 }
@@ -70,20 +74,24 @@ Huber::Huber(double delta) : delta_(delta) {
   fail(Errc::invalid_value, "Huber", text("delta: got ", delta, ", expected a finite number > 0"));
 }
 Tensor Huber::forward(const Tensor& prediction, const Tensor& target) const {
+  if (!are_matrices(prediction, target)) return value_by_rows(*this, prediction, target);
   check_target("Huber", prediction, target, true);
   return recorded_difference("huber", huber(prediction, target, nullptr, delta_), prediction,
                              target);
 }
 LossResult Huber::value_and_gradient(const Tensor& prediction, const Tensor& target) const {
+  if (!are_matrices(prediction, target)) return result_by_rows(*this, prediction, target);
   return huber(prediction, target, nullptr, delta_);
 }
 LossResult Huber::weighted(const Tensor& prediction, const Tensor& target,
                            const Tensor& weight) const {
+  if (!are_matrices(prediction, target)) return result_by_rows(*this, prediction, target, weight);
   return huber(prediction, target, &weight, delta_);
 }
 std::string Huber::repr() const { return text("Huber(", delta_, ")"); }
 
 Tensor BinaryCrossEntropy::forward(const Tensor& prediction, const Tensor& target) const {
+  if (!are_matrices(prediction, target)) return value_by_rows(*this, prediction, target);
   check_target("BinaryCrossEntropy", prediction, target, true);
   check_binary(prediction, target);
   if (!is_mean(*this) || is_recorded({&target})) {
@@ -97,6 +105,7 @@ Tensor BinaryCrossEntropy::forward(const Tensor& prediction, const Tensor& targe
 }
 LossResult BinaryCrossEntropy::value_and_gradient(const Tensor& prediction,
                                                   const Tensor& target) const {
+  if (!are_matrices(prediction, target)) return result_by_rows(*this, prediction, target);
   if (!is_mean(*this)) return Loss::value_and_gradient(prediction, target);
   detail::check_devices("BinaryCrossEntropy", {&prediction, &target});
   check_binary(prediction, target);
@@ -104,6 +113,7 @@ LossResult BinaryCrossEntropy::value_and_gradient(const Tensor& prediction,
 }
 LossResult BinaryCrossEntropy::weighted(const Tensor& prediction, const Tensor& target,
                                         const Tensor& weight) const {
+  if (!are_matrices(prediction, target)) return result_by_rows(*this, prediction, target, weight);
   require_mean("weighted", *this);
   check_binary(prediction, target);
   return weighted_logistic("BinaryCrossEntropy", prediction, target, weight, {});

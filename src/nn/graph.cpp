@@ -36,6 +36,7 @@ GraphLayer::GraphLayer(const char* type, Shape weight, std::string name, bool bi
 }
 
 Tensor GraphLayer::forward(const Tensor& input, const SparseMatrix& adjacency) {
+  detail::check_matrices(type_, input);
   check_columns(type_, input, weight_.rows());
   detail::check_devices(type_, {&input, &weight_});
   check_graph(input.shape(), input.device(), adjacency);

@@ -21,6 +21,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
 #include "tensor/operand_devices.hpp"
+#include "nn/layer_rows.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -67,6 +68,7 @@ PoincareLinear::PoincareLinear(std::int64_t input_dim, std::int64_t output_dim, 
 }
 
 Tensor PoincareLinear::forward(const Tensor& input) {
+  if (input.ndim() != 2) return forward_by_rows(*this, {"PoincareLinear", input, weight_.rows()});
   check_columns("PoincareLinear", input, weight_.rows());
   detail::check_devices("PoincareLinear", {&input, &weight_});
   return hyperbolic_output(
@@ -100,6 +102,7 @@ PoincareMLR::PoincareMLR(std::int64_t dim, std::int64_t classes, double curvatur
 }
 
 Tensor PoincareMLR::forward(const Tensor& input) {
+  if (input.ndim() != 2) return forward_by_rows(*this, {"PoincareMLR", input, weight_.rows()});
   check_columns("PoincareMLR", input, weight_.rows());
   detail::check_devices("PoincareMLR", {&input, &weight_});
   const Tensor logits = geometry::hyperplane_logits(ball_, input, weight_, offset_);
@@ -129,6 +132,7 @@ PoincareFC::PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double c
 }
 
 Tensor PoincareFC::forward(const Tensor& input) {
+  if (input.ndim() != 2) return forward_by_rows(*this, {"PoincareFC", input, weight_.rows()});
   check_columns("PoincareFC", input, weight_.rows());
   detail::check_devices("PoincareFC", {&input, &weight_});
   const double radius = ball_.radius();
@@ -195,6 +199,7 @@ bool PoincareBatchNorm::has_fixed_statistics() const {
 }
 
 Tensor PoincareBatchNorm::forward(const Tensor& input) {
+  if (input.ndim() != 2) return forward_by_rows(*this, {kBatchNorm, input, bias_.cols()});
   check_columns(kBatchNorm, input, bias_.cols());
   detail::check_devices(kBatchNorm, {&input, &bias_});
   const bool is_frozen = !weight_.requires_grad() && !bias_.requires_grad();

@@ -9,6 +9,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "tensor/operand_devices.hpp"
+#include "nn/layer_rows.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -38,6 +39,9 @@ HyperbolicHead::HyperbolicHead(std::int64_t input_dim, std::int64_t classes,
 }
 
 Tensor HyperbolicHead::forward(const Tensor& input) {
+  if (input.ndim() != 2) {
+    return forward_by_rows(*this, LayerRows::of_head(kHead, input, weight_.rows()));
+  }
   check_columns(kHead, input, weight_.rows());
   detail::check_devices(kHead, {&input, &weight_});
 

@@ -17,6 +17,7 @@
 #include "spiraltorch/tensor/detail.hpp"
 #include "tensor/operand_devices.hpp"
 #include "tensor/value_checks.hpp"
+#include "nn/loss_rows.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -68,6 +69,7 @@ ops::LossParts HyperbolicCrossEntropy::evaluate(const Tensor& prediction, const 
 }
 
 Tensor HyperbolicCrossEntropy::forward(const Tensor& prediction, const Tensor& target) const {
+  if (!are_matrices(prediction, target)) return value_by_rows(*this, prediction, target);
   check_target("HyperbolicCrossEntropy", prediction, target, false);
   return recorded("logistic_loss", evaluate(prediction, target, is_recorded({&prediction})),
                   {prediction});
@@ -75,11 +77,13 @@ Tensor HyperbolicCrossEntropy::forward(const Tensor& prediction, const Tensor& t
 
 LossResult HyperbolicCrossEntropy::value_and_gradient(const Tensor& prediction,
                                                       const Tensor& target) const {
+  if (!are_matrices(prediction, target)) return result_by_rows(*this, prediction, target);
   return result_of(evaluate(prediction, target, true));
 }
 
 LossResult HyperbolicCrossEntropy::weighted(const Tensor& prediction, const Tensor& target,
                                             const Tensor& weight) const {
+  if (!are_matrices(prediction, target)) return result_by_rows(*this, prediction, target, weight);
   check_space(*this, prediction, {curvature_});
   const ops::LogisticOptions options{
       .slope = std::sqrt(-curvature_), .low = epsilon_, .high = 1.0 - epsilon_};
@@ -91,6 +95,7 @@ std::string HyperbolicCrossEntropy::repr() const {
 }
 
 Tensor PoincareDistanceLoss::forward(const Tensor& prediction, const Tensor& target) const {
+  if (!are_matrices(prediction, target)) return value_by_rows(*this, prediction, target);
   check_same_shape("PoincareDistanceLoss", "target", target.shape(), prediction.shape());
   check_target("PoincareDistanceLoss", prediction, target, true);
   check_space(*this, prediction, {ball_.curvature()});
@@ -101,6 +106,7 @@ Tensor PoincareDistanceLoss::forward(const Tensor& prediction, const Tensor& tar
 
 LossResult PoincareDistanceLoss::weighted(const Tensor& prediction, const Tensor& target,
                                           const Tensor& weight) const {
+  if (!are_matrices(prediction, target)) return result_by_rows(*this, prediction, target, weight);
   check_same_shape("PoincareDistanceLoss", "target", target.shape(), prediction.shape());
   check_space(*this, prediction, {ball_.curvature()});
   check_space(*this, target, {ball_.curvature()});
@@ -131,6 +137,7 @@ ops::LossParts FermiDiracLoss::evaluate(const Tensor& prediction, const Tensor& 
 }
 
 Tensor FermiDiracLoss::forward(const Tensor& prediction, const Tensor& target) const {
+  if (!are_matrices(prediction, target)) return value_by_rows(*this, prediction, target);
   check_target("FermiDiracLoss", prediction, target, false);
   return recorded("logistic_loss", evaluate(prediction, target, is_recorded({&prediction})),
                   {prediction});
@@ -138,11 +145,13 @@ Tensor FermiDiracLoss::forward(const Tensor& prediction, const Tensor& target) c
 
 LossResult FermiDiracLoss::value_and_gradient(const Tensor& prediction,
                                               const Tensor& target) const {
+  if (!are_matrices(prediction, target)) return result_by_rows(*this, prediction, target);
   return result_of(evaluate(prediction, target, true));
 }
 
 LossResult FermiDiracLoss::weighted(const Tensor& prediction, const Tensor& target,
                                     const Tensor& weight) const {
+  if (!are_matrices(prediction, target)) return result_by_rows(*this, prediction, target, weight);
   check_same_shape("FermiDiracLoss", "target", target.shape(), prediction.shape());
   const auto explain = [p = prediction.detach(), t = target.detach()] { check_edges(p, t); };
   detail::check_if_outside(prediction, 0.0F, std::numeric_limits<float>::infinity(), explain);

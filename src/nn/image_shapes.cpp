@@ -1,8 +1,6 @@
 #include "nn/image_shapes.hpp"
 
-#include <algorithm>
-#include <array>
-#include <vector>
+#include <utility>
 
 #include "base/type.hpp"
 #include "nn/init.hpp"
@@ -12,7 +10,7 @@
 #include "spiraltorch/nn/regularise.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/nn/transformer.hpp"
-#include "spiraltorch/tensor/layout.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -24,53 +22,37 @@ bool is_any_of(const Module& layer) {
   return (... || (exact_type<Layers>(layer) != nullptr));
 }
 
-// Returns the shape of a module's result. With `connects`, its image layers get their inputs'.
-KnownShape follow_images(const Module& module, KnownShape shape, bool connects) {
+// Returns the shape of a module's result, for images of a shape that may be unknown.
+KnownShape follow_images(const Module& module, KnownShape shape) {
   if (const auto* layer = find_type<const ImageLayer>(&module)) {
-    if (connects && shape) const_cast<ImageLayer*>(layer)->set_input_shape(*shape);
-    return layer->output_shape();
+    return shape && !layer->input_shape() ? layer->shape_after(*shape) : layer->output_shape();
   }
   if (const auto* chain = exact_type<Sequential>(module)) {
-    for (const ModulePtr& layer : *chain) shape = follow_images(*layer, shape, connects);
+    for (const ModulePtr& layer : *chain) shape = follow_images(*layer, shape);
     return shape;
   }
   if (const auto* residual = exact_type<Residual>(module)) {
-    const KnownShape inner = follow_images(*residual->module(), shape, connects);
-    return shape ? shape : inner;
+    return shape ? shape : follow_images(*residual->module(), shape);
   }
   return is_any_of<Relu, Gelu, SiLU, Tanh, Sigmoid, Dropout>(module) ? shape : std::nullopt;
 }
 
-bool has_image_layer(const Module& module) {
-  const auto takes_images = [](const auto& part) {
-    return find_type<const ImageLayer>(&*part) != nullptr;
-  };
-  return takes_images(&module) || std::ranges::any_of(module.descendants(), takes_images);
-}
-
 }  // namespace
+
+void check_image_sizes(std::string_view op, const ImageShape& image) {
+  for (const std::int64_t size : {image.height, image.width, image.channels}) {
+    check_size(op, "input_shape", size);
+  }
+  check_shape(op, image.height, image.width);
+  check_shape(op, image.height * image.width, image.channels);
+}
 
 std::string shown_shape(const ImageShape& shape) {
   return text("(", shape.height, ", ", shape.width, ", ", shape.channels, ")");
 }
 
-void connect_images(const Sequential& chain, std::size_t position, const Module& layer) {
-  if (position == chain.size() && !has_image_layer(layer)) return;
-
-  // The search goes back to the nearest layer whose result does not depend on its input's shape.
-  KnownShape shape;
-  for (std::size_t i = position; i-- > 0;) {
-    shape = output_shape(*chain[i]);
-    if (shape || !follow_images(*chain[i], ImageShape{}, false)) break;
-  }
-  shape = follow_images(layer, shape, true);
-  for (std::size_t i = position + 1; i < chain.size(); ++i) {
-    shape = follow_images(*chain[i], shape, true);
-  }
-}
-
 std::optional<ImageShape> output_shape(const Module& module) {
-  return follow_images(module, std::nullopt, false);
+  return follow_images(module, std::nullopt);
 }
 
 std::int64_t output_dim(const Module& module) {
@@ -86,45 +68,44 @@ std::optional<ImageShape> ImageLayer::output_shape() const {
   return shape_after(*input_shape_);
 }
 
-void ImageLayer::set_input_shape(const ImageShape& shape) {
-  if (input_shape_ && *input_shape_ != shape) {
-    fail(Errc::shape_mismatch, kind_,
-         text("the layer takes images of the shape ", shown_shape(*input_shape_), ", but gets ",
-              shown_shape(shape), ". Leave out its input_shape, and use each layer only once"));
-  }
-  const auto check_sizes = [this](const ImageShape& image) {
-    for (const std::int64_t size : {image.height, image.width, image.channels}) {
-      check_size(kind_, "input_shape", size);
-    }
-    check_shape(kind_, image.height, image.width);
-    check_shape(kind_, image.height * image.width, image.channels);
-  };
-  check_sizes(shape);
-  check_sizes(shape_after(shape));
-  input_shape_ = shape;
+void ImageLayer::check_input_shape() const {
+  if (!input_shape_) return;
+  check_image_sizes(kind_, *input_shape_);
+  check_image_sizes(kind_, shape_after(*input_shape_));
 }
 
 ImageShape ImageLayer::checked_shape(const Tensor& input) const {
   check_not_moved_from();
-  require(input_shape_.has_value(), Errc::invalid_value, kind_,
-          "the shape of its images is unknown. Pass input_shape=(height, width, channels), such as "
-          "the output_shape of the layer before it. A Sequential passes that on through "
-          "activations, but not through a Linear, a function or a module of your own");
-  if (input.cols() != input_shape_->size()) {
+  const Sizes& sizes = input.sizes();
+  if (!input_shape_) {
+    if (sizes.ndim() == 4 && sizes.product(1, 4) > 0) return {sizes[1], sizes[2], sizes[3]};
     fail(Errc::shape_mismatch, kind_,
-         text("input: got ", to_text(input.shape()), ", expected a row of ", input_shape_->size(),
-              " columns for each image of the shape ", shown_shape(*input_shape_)));
+         text("input: got ", to_text(sizes), ", expected images of the shape (N, height, width, ",
+              "channels). x[..., None] adds one channel, and x[None] a batch of one. For images in ",
+              "rows, pass input_shape=(height, width, channels)"));
   }
-  const std::array own{input_shape_->height, input_shape_->width, input_shape_->channels};
-  if (const auto given = detail::image_axes(input);
-      !given.empty() && !detail::have_same_order(given, own)) {
-    fail(
-        Errc::shape_mismatch, kind_,
-        text("input: got images of the shape ", detail::shown_axes(given), ", expected ",
-             shown_shape(*input_shape_), ", which is (height, width, channels). Correct the ",
-             "input_shape, or move the axes, as np.moveaxis(x, -3, -1) does for PyTorch's images"));
-  }
-  return *input_shape_;
+
+  const ImageShape& own = *input_shape_;
+  const bool fits = sizes.ndim() <= 2
+                        ? input.cols() == own.size()
+                        : detail::have_same_order(sizes.part(1, sizes.ndim()),
+                                                  {own.height, own.width, own.channels});
+  if (fits) return own;
+  fail(Errc::shape_mismatch, kind_,
+       text("input: got ", to_text(sizes), ", expected images of the shape ", shown_shape(own),
+            ", which is (height, width, channels), or a row of ", own.size(),
+            " columns for each. Without an input_shape, the layer takes any size",
+            sizes.ndim() == 4 && sizes[3] != own.channels ? kMoveChannelsLast : ""));
+}
+
+Tensor ImageLayer::image_rows(const Tensor& input, const ImageShape& image) {
+  return detail::viewed(input, Shape{input.size() / image.size(), image.size()});
+}
+
+Tensor ImageLayer::as_images(Tensor rows, const ImageShape& result, const Tensor& input) const {
+  if (is_flat) return detail::with_ndim(std::move(rows), input.ndim() == 1 ? 1 : 2);
+  const Sizes sizes{rows.size() / result.size(), result.height, result.width, result.channels};
+  return detail::relabelled(std::move(rows), sizes);
 }
 
 std::string ImageLayer::shown(const std::string& arguments) const {

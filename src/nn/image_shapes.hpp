@@ -1,19 +1,19 @@
-// How containers pass the shape of images from layer to layer.
+// What the image layers share to check and to name shapes.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "spiraltorch/nn/images.hpp"
-#include "spiraltorch/nn/sequential.hpp"
 
 namespace spiraltorch::nn {
 
+inline constexpr const char* kMoveChannelsLast =
+    ". The channels come last: convert PyTorch's images with x.permute(0, 2, 3, 1)";
+
+/// Throws unless all sizes are positive, and a tensor can hold such an image.
+void check_image_sizes(std::string_view op, const ImageShape& image);
+
 /// Returns "(height, width, channels)".
 [[nodiscard]] std::string shown_shape(const ImageShape& shape);
-
-/// Gives a layer that is about to take this position, and the later layers, the shape of the images
-/// that reach them from the earlier ones.
-void connect_images(const Sequential& chain, std::size_t position, const Module& layer);
 
 }  // namespace spiraltorch::nn

@@ -13,6 +13,9 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/gather.hpp"
+#include "spiraltorch/ops/axes.hpp"
+#include "spiraltorch/ops/reduce.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -79,7 +82,7 @@ struct Sliding {
       const Pixels span{(kernel_size.height - 1) * dilation.height + 1,
                         (kernel_size.width - 1) * dilation.width + 1};
       fail(Errc::shape_mismatch, op,
-           text("input_shape: got ", shown_shape(image), ", expected at least ", span.height, " × ",
+           text("images: got the shape ", shown_shape(image), ", expected at least ", span.height, " × ",
                 span.width, " pixels with the padding. The order is (height, width, channels)"));
     }
     return {call.out_height, call.out_width, channels};
@@ -137,16 +140,22 @@ Tensor joined_groups(const Tensor& weight, std::int64_t channels, std::int64_t g
                     Tensor(1, 1, {.device = device}));
 }
 
+// Views images as (N, pixels, channels).
+Tensor by_pixels(const Tensor& input, const ImageShape& image) {
+  return detail::viewed(
+      input, Sizes{input.size() / image.size(), image.height * image.width, image.channels});
+}
+
 }  // namespace
 
 Conv2d::Conv2d(std::int64_t in_channels, std::int64_t out_channels, Pixels kernel_size,
                Conv2dOptions options)
-    : ImageLayer("Conv2d"),
+    : ImageLayer("Conv2d", options.input_shape),
       in_channels_(in_channels),
       kernel_size_(kernel_size),
       options_(std::move(options)),
       weight_(initial_filters(in_channels, out_channels, kernel_size, options_)) {
-  if (options_.input_shape) set_input_shape(*options_.input_shape);
+  check_input_shape();
   register_parameter(options_.name + "::weight", weight_);
   mark_as_initial(weight_);
   if (!options_.bias) return;
@@ -159,28 +168,34 @@ ImageShape Conv2d::shape_after(const ImageShape& input) const {
   if (input.channels != in_channels_) {
     fail(Errc::shape_mismatch, kind(),
          text("it gets images of the shape ", shown_shape(input), ", which is (height, width, ",
-              "channels), so in_channels must be ", input.channels, " and not ", in_channels_));
+              "channels), so in_channels must be ", input.channels, " and not ", in_channels_,
+              kMoveChannelsLast));
   }
   return sliding_of(kernel_size_, options_).result(kind(), input, out_channels());
 }
 
 Tensor Conv2d::forward(const Tensor& input, bool relu) const {
-  checked_shape(input);
-  Tensor out = LinearWatcher::watched({weight_, bias_, input, relu, this});
-  return out.defined() ? out : convolve(input, weight_, bias_ ? &*bias_ : nullptr, relu);
+  const ImageShape image = checked_shape(input), result = shape_after(image);
+  const Tensor rows = image_rows(input, image);
+  Tensor out = LinearWatcher::watched({weight_, bias_, rows, relu, this, image});
+  if (!out.defined()) out = convolve(rows, image, weight_, bias_ ? &*bias_ : nullptr, relu);
+  return as_images(std::move(out), result, input);
 }
 
-Tensor Conv2d::convolve(const Tensor& input, const Tensor& weight, const Tensor* bias,
-                        bool relu) const {
-  WindowCall windows = sliding_of(kernel_size_, options_).over(checked_shape(input));
+Tensor Conv2d::convolve(const Tensor& rows, const ImageShape& image, const Tensor& weight,
+                        const Tensor* bias, bool relu) const {
+  check_image_sizes(kind(), image);
+  check_columns(kind(), rows, image.size());
+  (void)shape_after(image);
+  WindowCall windows = sliding_of(kernel_size_, options_).over(image);
   check_same_shape(kind(), "weight", weight.shape(), weight_.shape());
   if (bias != nullptr) check_same_shape(kind(), "bias", bias->shape(), {1, out_channels()});
   windows.relu = relu;
   const std::int64_t groups = options_.groups;
   windows.is_depthwise = groups > 1 && groups == in_channels_ && groups == out_channels() &&
-                         input.device().is_cpu() && weight.device().is_cpu();
+                         rows.device().is_cpu() && weight.device().is_cpu();
   const bool is_joined = groups > 1 && !windows.is_depthwise;
-  return ops::conv2d(input, is_joined ? joined_groups(weight, in_channels_, groups) : weight, bias,
+  return ops::conv2d(rows, is_joined ? joined_groups(weight, in_channels_, groups) : weight, bias,
                      windows);
 }
 
@@ -197,9 +212,9 @@ std::string Conv2d::repr() const {
 }
 
 MaxPool2d::MaxPool2d(Pixels kernel_size, MaxPool2dOptions options)
-    : ImageLayer("MaxPool2d"), kernel_size_(kernel_size), options_(options) {
+    : ImageLayer("MaxPool2d", options.input_shape), kernel_size_(kernel_size), options_(options) {
   sliding_of(kernel_size, options).check_as_pooling(kind());
-  if (options.input_shape) set_input_shape(*options.input_shape);
+  check_input_shape();
 }
 
 ImageShape MaxPool2d::shape_after(const ImageShape& input) const {
@@ -207,7 +222,9 @@ ImageShape MaxPool2d::shape_after(const ImageShape& input) const {
 }
 
 Tensor MaxPool2d::forward(const Tensor& input) {
-  return ops::max_pool2d(input, sliding_of(kernel_size_, options_).over(checked_shape(input)));
+  const ImageShape image = checked_shape(input), result = shape_after(image);
+  const WindowCall windows = sliding_of(kernel_size_, options_).over(image);
+  return as_images(ops::max_pool2d(image_rows(input, image), windows), result, input);
 }
 
 std::string MaxPool2d::repr() const {
@@ -215,9 +232,9 @@ std::string MaxPool2d::repr() const {
 }
 
 AvgPool2d::AvgPool2d(Pixels kernel_size, AvgPool2dOptions options)
-    : ImageLayer("AvgPool2d"), kernel_size_(kernel_size), options_(options) {
+    : ImageLayer("AvgPool2d", options.input_shape), kernel_size_(kernel_size), options_(options) {
   sliding_of(kernel_size, options).check_as_pooling(kind());
-  if (options.input_shape) set_input_shape(*options.input_shape);
+  check_input_shape();
 }
 
 ImageShape AvgPool2d::shape_after(const ImageShape& input) const {
@@ -225,9 +242,10 @@ ImageShape AvgPool2d::shape_after(const ImageShape& input) const {
 }
 
 Tensor AvgPool2d::forward(const Tensor& input) {
-  WindowCall windows = sliding_of(kernel_size_, options_).over(checked_shape(input));
+  const ImageShape image = checked_shape(input), result = shape_after(image);
+  WindowCall windows = sliding_of(kernel_size_, options_).over(image);
   windows.counts_padding = options_.count_include_pad;
-  return ops::avg_pool2d(input, windows);
+  return as_images(ops::avg_pool2d(image_rows(input, image), windows), result, input);
 }
 
 std::string AvgPool2d::repr() const {
@@ -236,8 +254,8 @@ std::string AvgPool2d::repr() const {
 }
 
 GlobalAvgPool2d::GlobalAvgPool2d(std::optional<ImageShape> input_shape)
-    : ImageLayer("GlobalAvgPool2d") {
-  if (input_shape) set_input_shape(*input_shape);
+    : ImageLayer("GlobalAvgPool2d", input_shape) {
+  check_input_shape();
 }
 
 ImageShape GlobalAvgPool2d::shape_after(const ImageShape& input) const {
@@ -246,26 +264,24 @@ ImageShape GlobalAvgPool2d::shape_after(const ImageShape& input) const {
 
 Tensor GlobalAvgPool2d::forward(const Tensor& input) {
   const ImageShape image = checked_shape(input);
-  return ops::avg_pool2d(input, Sliding{{image.height, image.width}, 1, 0}.over(image));
+  Tensor means = ops::mean(by_pixels(input, image), 1);
+  return detail::with_ndim(std::move(means), input.ndim() == 1 ? 1 : 2);
 }
 
-Flatten::Flatten(std::optional<ImageShape> input_shape) : ImageLayer("Flatten") {
-  if (input_shape) set_input_shape(*input_shape);
+Flatten::Flatten(std::optional<ImageShape> input_shape) : ImageLayer("Flatten", input_shape) {
+  check_input_shape();
 }
 
 ImageShape Flatten::shape_after(const ImageShape& input) const { return {1, 1, input.size()}; }
 
 Tensor Flatten::forward(const Tensor& input) {
-  const ImageShape image = checked_shape(input);
-  const std::int64_t pixels = image.height * image.width;
-  if (pixels == 1 || image.channels == 1) return input;
-  std::vector<std::int64_t> columns;
-  columns.reserve(static_cast<std::size_t>(image.size()));
-  for (std::int64_t i = 0; i < image.size(); ++i) {
-    columns.push_back(i % pixels * image.channels + i / pixels);
+  const bool has_channels = input_shape() || input.ndim() > 3;
+  const ImageShape image = has_channels ? checked_shape(input) : ImageShape{};
+  const Sizes sizes = detail::sample_rows(input).sizes();
+  if (image.channels == 1 || image.channels == image.size()) {
+    return input.ndim() <= 2 ? input : ops::reshape(input, sizes);
   }
-  return ops::index_select(input.transpose(), detail::constant_indices(columns, input.device()))
-      .transpose();
+  return detail::relabelled(ops::transpose(by_pixels(input, image), 1, 2), sizes);
 }
 
 }  // namespace spiraltorch::nn

@@ -100,14 +100,15 @@ void check_momentum(std::string_view op, double momentum) {
 void check_columns(std::string_view op, const Tensor& x, std::int64_t cols) {
   if (x.cols() == cols) return;
   fail(Errc::shape_mismatch, op,
-       text("input: got ", to_text(x.shape()), ", expected ", cols, " columns"));
+       text("input: got ", to_text(x.sizes()), ", expected ", cols,
+            x.ndim() > 2 ? " as the length of the last axis" : " columns"));
 }
 
 void check_tokens(std::string_view op, const Tensor& x, std::int64_t cols) {
   if (x.cols() == cols) return;
   fail(Errc::shape_mismatch, op,
-       text("the input has shape ", to_text(x.shape()), ", but needs one row of ", cols,
-            " columns per token. If its rows are whole sequences, wrap the model in Packed"));
+       text("the input has shape ", to_text(x.sizes()), ", but a token needs ", cols,
+            " columns. Give a batch of sequences the shape (B, T, ", cols, ")"));
 }
 
 }  // namespace spiraltorch::nn

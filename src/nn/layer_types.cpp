@@ -227,6 +227,18 @@ struct BuiltInLayers {
     return nn::Gelu(nn::enumerator_of<nn::GeluKind>(a.word("approximate"), nn::kGeluNames));
   }
 
+  static Settings settings(const nn::Softmax& layer) { return {.compared = {{"dim", layer.dim()}}}; }
+  static nn::Softmax make(Tag<nn::Softmax> /*tag*/, const Arguments& a) {
+    return nn::Softmax(a.settings->value<std::int64_t>("dim", -1));
+  }
+
+  static Settings settings(const nn::LogSoftmax& layer) {
+    return {.compared = {{"dim", layer.dim()}}};
+  }
+  static nn::LogSoftmax make(Tag<nn::LogSoftmax> /*tag*/, const Arguments& a) {
+    return nn::LogSoftmax(a.settings->value<std::int64_t>("dim", -1));
+  }
+
   static Settings settings(const nn::Dropout& layer) { return {.uncompared = {{"p", layer.p()}}}; }
   static nn::Dropout make(Tag<nn::Dropout> /*tag*/, const Arguments& a) {
     return nn::Dropout(a.number("p"));
@@ -287,6 +299,7 @@ struct BuiltInLayers {
     const nn::MultiheadOptions& o = layer.options_;
     return {.uncompared = {{"dim", layer.dim_},
                            {"bias", o.bias},
+                           {"batch_first", o.batch_first},
                            {"kv_heads", nn::value_or_null(o.kv_heads)}},
             .compared = {{"heads", layer.heads_},
                          {"causal", layer.causal_},
@@ -298,7 +311,8 @@ struct BuiltInLayers {
             a.flag("causal"),
             {.kv_heads = a.optional<std::int64_t>("kv_heads"),
              .rotary_base = a.optional<double>("rotary_base"),
-             .bias = a.flag("bias")}};
+             .bias = a.flag("bias"),
+             .batch_first = a.settings->value<bool>("batch_first", false)}};
   }
 
   static Settings settings(const nn::GatedFeedForward& layer) {
@@ -577,11 +591,19 @@ template <class Layer>
 constexpr LayerType layer_row(std::string_view name, bool is_composite = false) {
   using Table = std::conditional_t<std::derived_from<Layer, ImageLayer>, ImageSettings,
                                    detail::BuiltInLayers>;
-  return {name, &typeid(Layer), is_composite,
-          [](const Module& m) { return Table::settings(dynamic_cast<const Layer&>(m)); },
-          [](const LayerArguments& a) -> ModulePtr {
-            return std::make_shared<Layer>(Table::make(std::type_identity<Layer>(), a));
-          }};
+  constexpr bool kMayBeFlat = std::derived_from<Layer, detail::FlatSetting>;
+  const auto settings = [](const Module& module) {
+    const auto& layer = dynamic_cast<const Layer&>(module);
+    LayerSettings out = Table::settings(layer);
+    if constexpr (kMayBeFlat) out.uncompared.set("flat", layer.is_flat);
+    return out;
+  };
+  const auto make = [](const LayerArguments& a) -> ModulePtr {
+    auto layer = std::make_shared<Layer>(Table::make(std::type_identity<Layer>(), a));
+    if constexpr (kMayBeFlat) layer->is_flat = a.settings->template value<bool>("flat", true);
+    return layer;
+  };
+  return {name, &typeid(Layer), is_composite, settings, make};
 }
 
 constexpr bool kComposite = true;

@@ -8,6 +8,7 @@
 #include "nn/linear_watcher.hpp"
 #include "ops/linear.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "nn/layer_rows.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -55,9 +56,10 @@ Linear::Linear(std::int64_t input_dim, std::int64_t output_dim, std::string name
 Tensor Linear::forward(const Tensor& input) { return forward(input, false); }
 
 Tensor Linear::forward(const Tensor& input, bool relu) const {
-  check_columns("Linear", input, weight_.rows());
-  Tensor out = LinearWatcher::watched({weight_, bias_, input, relu});
-  return out.defined() ? out : ops::linear(input, weight_, bias_ ? &*bias_ : nullptr, relu);
+  const auto x = LayerRows::of_head("Linear", input, weight_.rows());
+  Tensor out = LinearWatcher::watched({weight_, bias_, x.rows, relu});
+  if (!out.defined()) out = ops::linear(x.rows, weight_, bias_ ? &*bias_ : nullptr, relu);
+  return x.unfolded(std::move(out));
 }
 
 std::vector<Parameter*> Linear::kept_parameters() {

@@ -16,6 +16,7 @@ class LinearWatcher {
     const Tensor& input;
     bool relu;
     const Conv2d* convolution = nullptr;  ///< null for a `Linear` layer
+    ImageShape image{};                   ///< of each row of a convolution's input
   };
 
   virtual ~LinearWatcher() = default;

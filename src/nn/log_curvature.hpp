@@ -6,6 +6,7 @@
 
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::nn {
 
@@ -14,9 +15,9 @@ namespace spiraltorch::nn {
   return Tensor::full(1, 1, std::log(-curvature));
 }
 
-/// Returns √κ, the factor that converts lengths to those at curvature −1.
+/// Returns √κ as a number, the factor that converts lengths to those at curvature −1.
 [[nodiscard]] inline Tensor unit_factor(const Tensor& log_curvature) {
-  return log_curvature.scale(0.5).exp();
+  return detail::with_ndim(log_curvature.scale(0.5).exp(), 0);
 }
 
 }  // namespace spiraltorch::nn

@@ -11,6 +11,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/operand_devices.hpp"
+#include "nn/layer_rows.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -20,7 +21,7 @@ void check_points(std::string_view op, const Tensor& input, const Tensor& weight
   detail::check_devices(op, {&input, &weight});
   if (input.cols() == dim + 1) return;
   fail(Errc::shape_mismatch, op,
-       text("input: got ", to_text(input.shape()), ", expected points with time and ", dim,
+       text("input: got ", to_text(input.sizes()), ", expected points with time and ", dim,
             " spatial columns; expmap0(lift(x)) makes points of features"));
 }
 
@@ -50,6 +51,7 @@ LorentzLinear::LorentzLinear(std::int64_t input_dim, std::int64_t output_dim, do
 
 Tensor LorentzLinear::forward(const Tensor& input) {
   check_points("LorentzLinear", input, weight_, weight_.rows() - 1);
+  if (input.ndim() != 2) return forward_by_rows(*this, {"LorentzLinear", input, input.cols()});
   const Tensor space =
       ops::linear(hyperboloid_.project(input), weight_, bias_ ? &*bias_ : nullptr, false);
   return hyperbolic_output(*this, input, hyperboloid_.project(hyperboloid_.lift(space)));
@@ -84,6 +86,7 @@ LorentzMLR::LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature,
 
 Tensor LorentzMLR::forward(const Tensor& input) {
   check_points("LorentzMLR", input, weight_, weight_.rows());
+  if (input.ndim() != 2) return forward_by_rows(*this, {"LorentzMLR", input, input.cols()});
   const double radius = hyperboloid_.radius();
   return hyperbolic_output(
       *this, input,

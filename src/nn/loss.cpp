@@ -21,6 +21,9 @@
 #include "tensor/host_copy.hpp"
 #include "tensor/operand_devices.hpp"
 #include "tensor/value_checks.hpp"
+#include "nn/loss_rows.hpp"
+#include "spiraltorch/tensor/samples.hpp"
+#include "spiraltorch/ops/creation.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -130,7 +133,7 @@ LossResult Loss::value_and_gradient(const Tensor& prediction, const Tensor& targ
   // A penalty on the weights alone leaves the prediction without a gradient.
   const auto gradient = leaf.grad();
   return {value.detach(),
-          gradient ? *gradient : Tensor(leaf.rows(), leaf.cols(), {.device = leaf.device()})};
+          gradient ? *gradient : ops::zeros(leaf.sizes(), {.device = leaf.device()})};
 }
 
 Tensor Loss::backward(const Tensor& prediction, const Tensor& target) const {
@@ -172,6 +175,7 @@ LossResult result_of(ops::LossParts parts) {
 }
 
 Tensor MeanSquaredError::forward(const Tensor& prediction, const Tensor& target) const {
+  if (!are_matrices(prediction, target)) return value_by_rows(*this, prediction, target);
   if (!is_mean(*this)) {
     check_same_shape("MeanSquaredError", "target", target.shape(), prediction.shape());
     const Tensor error = prediction - target;
@@ -183,12 +187,14 @@ Tensor MeanSquaredError::forward(const Tensor& prediction, const Tensor& target)
 
 LossResult MeanSquaredError::value_and_gradient(const Tensor& prediction,
                                                 const Tensor& target) const {
+  if (!are_matrices(prediction, target)) return result_by_rows(*this, prediction, target);
   if (!is_mean(*this)) return Loss::value_and_gradient(prediction, target);
   return result_of(squares(prediction, target, true));
 }
 
 LossResult MeanSquaredError::weighted(const Tensor& prediction, const Tensor& target,
                                       const Tensor& weight) const {
+  if (!are_matrices(prediction, target)) return result_by_rows(*this, prediction, target, weight);
   require_mean("weighted", *this);
   return mean_of_entries("MeanSquaredError", prediction, target, &weight,
                          {.kind = EntryLoss::squared});
@@ -223,10 +229,7 @@ CrossEntropy::CrossEntropy(std::vector<double> class_weights, double label_smoot
 TokenRows flat_tokens(TokenRows given) {
   auto& [prediction, target, weight, selected] = given;
   if (target.cols() > 1 && target.size() == prediction.rows()) {
-    if (weight && weight->shape() == Shape{target.rows(), 1}) {
-      const Tensor zeros(target.rows(), target.cols(), {.device = weight->device()});
-      weight = (zeros + *weight).reshape(-1, 1);
-    }
+    if (weight) weight = weights_of_rows(*weight, target.rows(), target.size());
     target = target.reshape(-1, 1);
   }
   return given;
@@ -279,6 +282,7 @@ void check_token_rows(const CrossEntropy& loss, const TokenRows& rows) {
 
 // The gradient is (softmax(p)·Σt - t)/B: exact also where a row's sum is not quite 1.
 Tensor CrossEntropy::forward(const Tensor& prediction, const Tensor& target) const {
+  if (!are_matrices(prediction, target)) return value_by_rows(*this, prediction, target);
   const bool has_probabilities = target.shape() == prediction.shape();
   check_target("CrossEntropy", prediction, target, has_probabilities);
   if (!is_mean(*this) || is_recorded({&target}))
@@ -291,12 +295,14 @@ Tensor CrossEntropy::forward(const Tensor& prediction, const Tensor& target) con
 }
 
 LossResult CrossEntropy::value_and_gradient(const Tensor& prediction, const Tensor& target) const {
+  if (!are_matrices(prediction, target)) return result_by_rows(*this, prediction, target);
   if (!is_mean(*this)) return Loss::value_and_gradient(prediction, target);
   return evaluate(prediction, target, nullptr);
 }
 
 LossResult CrossEntropy::weighted(const Tensor& prediction, const Tensor& target,
                                   const Tensor& weight) const {
+  if (!are_matrices(prediction, target)) return result_by_rows(*this, prediction, target, weight);
   require_mean("weighted", *this);
   return evaluate(prediction, target, &weight);
 }
@@ -360,7 +366,7 @@ FunctionLoss::FunctionLoss(Function function, Weighted weighted, std::string nam
 Tensor FunctionLoss::forward(const Tensor& prediction, const Tensor& target) const {
   if (function_ != nullptr) return checked(function_(prediction, target));
   return checked(weighted_(prediction, target,
-                           Tensor::ones(prediction.rows(), 1, {.device = prediction.device()})));
+                           Tensor::ones(detail::sample_count(prediction), 1, {.device = prediction.device()})));
 }
 
 LossResult FunctionLoss::weighted(const Tensor& prediction, const Tensor& target,

@@ -14,11 +14,10 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/nn/detail.hpp"
-#include "spiraltorch/nn/vectors.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
-#include "spiraltorch/tensor/dimensions.hpp"
 #include "spiraltorch/tensor/recording.hpp"
+#include "spiraltorch/ops/creation.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -41,7 +40,7 @@ std::uintptr_t identity_of(const std::variant<Parameter, ModulePtr>& part) {
 // Throws unless the parameter can take the place of the former one in a layer.
 void check_like(std::string_view op, std::string_view name, const Parameter& parameter,
                 const Parameter& before) {
-  check_same_shape(op, name, parameter.shape(), before.shape());
+  detail::check_same_sizes(op, name, parameter.sizes(), before.sizes());
   if (parameter.manifold() == before.manifold()) return;
   fail(Errc::curvature_mismatch, op,
        text("'", name, "': got a parameter on ", to_text(parameter.manifold()), ", expected ",
@@ -181,16 +180,13 @@ void Module::requires_grad_(bool requires_grad) {
 
 Tensor Module::backward(const Tensor& input, const Tensor& grad_output) {
   const Recording recording;
-  Tensor leaf = detail::like(input.detach(), input);
+  Tensor leaf = input.detach();
   leaf.requires_grad_();
-  Tensor output = detail::forward_of(*this, leaf);
-  if (detail::ndim_of(grad_output) == 1 && detail::is_flat_column(output)) {
-    output = detail::with_ndim(std::move(output), 1);
-  }
-  check_same_shape("backward", "grad_output", grad_output.shape(), output.shape());
+  const Tensor output = forward(leaf);
+  detail::check_same_sizes("backward", "grad_output", grad_output.sizes(), output.sizes());
   if (output.requires_grad()) output.backward(grad_output.detach());
   const auto gradient = leaf.grad();
-  return gradient ? *gradient : Tensor(input.rows(), input.cols(), {.device = input.device()});
+  return gradient ? *gradient : ops::zeros(input.sizes(), {.device = input.device()});
 }
 
 std::string Module::repr() const {

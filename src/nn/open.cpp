@@ -25,6 +25,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -81,11 +82,15 @@ void refuse_custom_parts(const std::string& path, const Description& layers) {
   }
 }
 
+Tensor placeholder_of(const Sizes& sizes) {
+  return detail::relabelled(ops::placeholder(sizes.matrix(), default_device()), sizes);
+}
+
 // Builds the layers of a description without values. Throws `JsonError` if it is inconsistent, or
 // does not fit the shapes of the model's tensors.
 class ModelBuilder {
  public:
-  ModelBuilder(const Description& layers, const std::map<std::string, Shape>& shapes,
+  ModelBuilder(const Description& layers, const std::map<std::string, Sizes>& shapes,
                const std::vector<const Module*>& originals = {})
       : layers_(layers), built_(layers.size()) {
     const SkipInitOfBuffers skip;
@@ -137,7 +142,7 @@ class ModelBuilder {
   }
 
   // The first layer that names a tensor provides it, and later ones share it.
-  void connect_tensors(std::size_t i, const std::map<std::string, Shape>& shapes) {
+  void connect_tensors(std::size_t i, const std::map<std::string, Sizes>& shapes) {
     Module& layer = *built_[i];
     const auto stored_shape = [&](const std::string& name) {
       const auto found = shapes.find(name);
@@ -145,7 +150,7 @@ class ModelBuilder {
       return found->second;
     };
     const auto first_of_name = [&](const std::string& name, const Tensor& own) {
-      check_same_shape("open", shown(name), stored_shape(name), own.shape());
+      check_same_shape("open", shown(name), stored_shape(name).matrix(), own.shape());
       return tensors_.emplace(name, own).first->second;
     };
 
@@ -162,8 +167,7 @@ class ModelBuilder {
     for (const auto& [own, name] : layers_[i].buffers) {
       const auto found = std::ranges::find(created, own, &StateDict::value_type::first);
       const Tensor buffer = first_of_name(
-          name, found != created.end() ? found->second
-                                       : ops::placeholder(stored_shape(name), default_device()));
+          name, found != created.end() ? found->second : placeholder_of(stored_shape(name)));
       if (Parameter::of(buffer)) throw JsonError("a parameter as its buffer");
       layer.register_buffer(own, buffer);
     }
@@ -225,7 +229,7 @@ ModulePtr model_without_values(const std::string& path, const SafetensorsFile& r
 }
 
 ModelBuilder builder_of_copy(const DescribedModel& described,
-                             const std::map<std::string, Shape>& shapes) try {
+                             const std::map<std::string, Sizes>& shapes) try {
   return {described.layers, shapes, described.modules};
 } catch (const JsonError& error) {
   fail(Errc::unsupported, "deep_copy",
@@ -271,9 +275,9 @@ nn::ModulePtr deep_copy_of(const nn::Module* module) {
   }
 
   // Build the same layers.
-  std::map<std::string, Shape> shapes;
-  for (const auto& [name, parameter] : parameters) shapes.emplace(name, parameter.shape());
-  for (const auto& [name, buffer] : buffers) shapes.emplace(name, buffer.shape());
+  std::map<std::string, Sizes> shapes;
+  for (const auto& [name, parameter] : parameters) shapes.emplace(name, parameter.sizes());
+  for (const auto& [name, buffer] : buffers) shapes.emplace(name, buffer.sizes());
   const nn::ModelBuilder copy = nn::builder_of_copy(described, shapes);
 
   // Copy the state of the layers.

@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 #include <vector>
+#include <span>
 
 #include "base/shown.hpp"
 #include "nn/description.hpp"
@@ -150,6 +151,48 @@ std::map<std::string_view, Positions> by_class(const Description& layers, const 
   return out;
 }
 
+bool is_one_of(const LayerRecord& layer, std::initializer_list<std::string_view> types) {
+  return !layer.is_custom && std::ranges::count(types, layer.type) > 0;
+}
+
+bool is_flat(const LayerRecord& layer) {
+  const Json* flat = layer.settings.find("flat");
+  return flat == nullptr || *flat != false;
+}
+
+// Returns the columns that a layer takes, or null if it does not say.
+const Json* input_width(const LayerRecord& layer) {
+  const Json* width = layer.settings.find("input_dim");
+  return width != nullptr || is_one_of(layer, {"Softmax", "LogSoftmax"})
+             ? width
+             : layer.settings.find("dim");
+}
+
+// Whether the layer at a place of a chain returns several pixels or tokens as one row, because it
+// was stored up to 0.14.0. Only a later layer's width shows how many tokens an embedding gets.
+bool joins_points(const Description& layers, std::span<const std::size_t> from_it) {
+  const LayerRecord& layer = layers[from_it.front()];
+  if (!is_flat(layer)) return false;
+  if (is_one_of(layer, {"Conv2d", "MaxPool2d", "AvgPool2d"})) return true;
+  if (!is_one_of(layer, {"Embedding", "PoincareEmbedding"})) return false;
+  for (const std::size_t later : from_it.subspan(1)) {
+    const Json* width = input_width(layers[later]);
+    const Json* dim = input_width(layer);
+    if (width != nullptr) return dim == nullptr || *width != *dim;
+  }
+  return false;
+}
+
+// Whether a layer maps whole rows of any width, so that it would take single pixels without a word.
+bool maps_any_rows(const LayerRecord& layer) {
+  return is_one_of(layer, {"Softmax", "LogSoftmax", "ManifoldMap", "ZSpaceProjector",
+                           "LearnableBall", "LearnableLorentz"});
+}
+
+bool keeps_columns(const LayerRecord& layer) {
+  return is_one_of(layer, {"Relu", "Gelu", "SiLU", "Tanh", "Sigmoid", "BatchNorm", "Residual"});
+}
+
 class SettingsComparison {
  public:
   // Without `is_whole`, it compares only the layers that get weights.
@@ -166,6 +209,7 @@ class SettingsComparison {
     pair_by_weights();
     if (const auto root = module_at(saved, prefix); root && is_whole) {
       pair_chains(own_.size() - 1, *root);
+      find_added_flatten();
     }
   }
 
@@ -240,12 +284,33 @@ class SettingsComparison {
     return has_new && has_lost;
   }
 
+  // No chain shows a `Flatten` that a module of the user's calls, but it reorders the features.
+  void find_added_flatten() {
+    const auto is_flatten = [](const LayerRecord& layer) { return is_built_in(layer, "Flatten"); };
+    const auto added = std::ranges::find_if(own_, is_flatten);
+    if (added == own_.end() || !found_.empty() || std::ranges::any_of(saved_, is_flatten)) return;
+    found_.emplace(added - own_.begin(), "is not among the saved layers");
+  }
+
+  void find_maps_of_whole_samples(const Positions& mine, const Positions& theirs) {
+    bool are_joined = false;
+    for (std::size_t i = 0; i < mine.size(); ++i) {
+      const LayerRecord& layer = saved_[theirs[i]];
+      if (are_joined && maps_any_rows(layer)) {
+        found_.emplace(mine[i], "acts on each pixel or token, but was saved acting on whole samples");
+      }
+      if (keeps_columns(layer)) continue;
+      are_joined = !is_flat(own_[mine[i]]) && joins_points(saved_, std::span(theirs).subspan(i));
+    }
+  }
+
   // Compares the layers that two modules apply in turn.
   void pair_chains(std::size_t own, std::size_t saved) {
     if (!visited_.emplace(own, saved).second) return;
     const Positions mine = evaluated_layers(own_, own), theirs = evaluated_layers(saved_, saved);
     if (mine.size() == theirs.size() && !has_moved_opaque(mine, theirs)) {
       for (std::size_t i = 0; i < mine.size(); ++i) pair_layers(mine[i], theirs[i]);
+      find_maps_of_whole_samples(mine, theirs);
     } else if (!may_stand_for(own_, mine, saved_, theirs) &&
                !may_stand_for(saved_, theirs, own_, mine)) {
       found_.emplace(own, text("applies ", shown_chain(own_, mine), ", but was saved as ",

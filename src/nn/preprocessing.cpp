@@ -4,11 +4,9 @@
 #include <utility>
 
 #include "base/type.hpp"
-#include "ops/attention_parts.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/nn/transformer.hpp"
-#include "spiraltorch/tensor/layout.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
 
 namespace spiraltorch {
@@ -71,14 +69,7 @@ bool nn::takes_as_given(const Module& module, const Tensor& rows) {
 
 detail::ModuleInput::ModuleInput(const nn::Module& module, const Tensor& rows)
     : outer_(checked_input) {
-  if (!rows.defined()) return;
-  if (joins_sequences(rows)) {
-    unknown_lengths_ = std::make_shared<const UnknownLengths>(
-        "the input is a batch of several sequences, which would see each other. Pass their "
-        "lengths, as in model(x, lengths=batch.lengths). In C++, call the model inside a "
-        "SequenceScope(batch.lengths)");
-  }
-  if (!has_table_encoding(module)) return;
+  if (!rows.defined() || !has_table_encoding(module)) return;
   encoding_ = mark_of(rows).encoding.get();
   if (outer_ != nullptr && outer_->encoding_ == encoding_) return;
   require(!has_other_encoding(module, encoding_), Errc::invalid_value, "forward",

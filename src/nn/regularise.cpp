@@ -13,6 +13,8 @@
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
+#include "nn/layer_rows.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::nn {
 
@@ -40,6 +42,7 @@ LayerNorm::LayerNorm(std::int64_t dim, double eps, std::string name, LayerNormOp
 }
 
 Tensor LayerNorm::forward(const Tensor& input) {
+  if (input.ndim() != 2) return forward_by_rows(*this, {"LayerNorm", input, dim_});
   check_columns("LayerNorm", input, dim_);
   return ops::layer_norm(input, weight_ ? &*weight_ : nullptr, bias_ ? &*bias_ : nullptr, eps_);
 }
@@ -68,6 +71,7 @@ RMSNorm::RMSNorm(std::int64_t dim, std::optional<double> eps, std::string name,
 }
 
 Tensor RMSNorm::forward(const Tensor& input) {
+  if (input.ndim() != 2) return forward_by_rows(*this, {"RMSNorm", input, dim_});
   check_columns("RMSNorm", input, dim_);
 
   // √(mean(x²) + ε) as the norm of two numbers, so that no square overflows.

@@ -8,6 +8,7 @@
 #include "spiraltorch/nn/images.hpp"
 #include "spiraltorch/nn/manifold_map.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
+#include "spiraltorch/nn/activation.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -29,9 +30,19 @@ constexpr auto kRowWiseMaps = std::to_array<std::string_view>(
     {"conformal_factor", "drop", "expmap0", "from_poincare", "from_unit", "lift", "logmap0",
      "project", "to_lorentz", "to_poincare", "to_unit"});
 
+// An axis that counts from the end may be the first.
+template <class Layer>
+bool may_normalise_samples(const nn::Module& module) {
+  const auto* layer = exact_type<Layer>(module);
+  return layer != nullptr && layer->dim() < 1 && layer->dim() != -1;
+}
+
 bool treats_rows_alone(const nn::Module& module) {
   const nn::LayerType* type = nn::layer_type_of(module);
-  if (type == nullptr) return false;
+  if (type == nullptr || may_normalise_samples<nn::Softmax>(module) ||
+      may_normalise_samples<nn::LogSoftmax>(module)) {
+    return false;
+  }
   const auto has = [](const auto& names, std::string_view name) {
     return std::ranges::find(names, name) != names.end();
   };

@@ -14,6 +14,8 @@
 #include "spiraltorch/ops/gather.hpp"
 #include "tensor/host_copy.hpp"
 #include "zspace/seed_padding.hpp"
+#include "spiraltorch/tensor/samples.hpp"
+#include "spiraltorch/ops/reduce.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -34,6 +36,7 @@ Shape position_shape(std::string_view op, std::int64_t max_len, std::int64_t dim
 
 Tensor add_positions(std::string_view op, const Tensor& x, const Tensor& table) {
   check_tokens(op, x, table.cols());
+  const SequenceScope scope(Sequences::of(op, x));
   const std::vector<std::int64_t> positions = detail::token_positions(op, x.rows());
   const bool is_cached = detail::KVCacheState::current() != nullptr;
   if (const std::int64_t longest = std::ranges::max(positions) + 1; longest > table.rows()) {
@@ -41,10 +44,16 @@ Tensor add_positions(std::string_view op, const Tensor& x, const Tensor& table) 
          text("a sequence has ", longest, " tokens", is_cached ? " with the cache's" : "",
               ", but max_len is ", table.rows()));
   }
-  return x + ops::index_select(table, constant_indices(positions, table.device()));
+  Tensor added = ops::index_select(table, constant_indices(positions, table.device()));
+  return x + detail::like(std::move(added), x);
 }
 
 thread_local std::uint64_t poolings = 0;  // forward passes of pooling layers
+
+// A vector is one token, and gives a vector.
+Tensor pooled_like(Tensor rows, const Tensor& input) {
+  return input.ndim() < 2 ? detail::like(std::move(rows), input) : rows;
+}
 
 void refuse_cache(std::string_view op) {
   require(detail::KVCacheState::current() == nullptr, Errc::invalid_value, op,
@@ -110,10 +119,18 @@ Tensor SequenceModule::operator()(const Tensor& input, const Sequences& lengths)
 }
 
 Tensor positions(const Tensor& tokens) {
-  const std::vector<std::int64_t> all = detail::token_positions("positions", tokens.rows());
-  const std::vector<double> numbers(all.begin(), all.end());
-  const Tensor column = detail::constant_tensor({tokens.rows(), 1}, numbers, tokens.device());
-  return tokens.device().is_cpu() ? column : column.clone();
+  const bool may_be_ids = tokens.ndim() <= 2 && tokens.cols() > 1 &&
+                          detail::surrounding_sequences() == nullptr &&
+                          !detail::runs_matrix_program();
+  require(!may_be_ids, Errc::invalid_value, "positions",
+          "tokens: got a matrix without `lengths`, whose rows may be tokens or sequences of ids. "
+          "Give it the shape (B, T, D), as ids[..., None] does, or pass the lengths");
+  return detail::by_tokens("positions", tokens, [](const Tensor& x) {
+    const std::vector<std::int64_t> all = detail::token_positions("positions", x.rows());
+    const std::vector<double> numbers(all.begin(), all.end());
+    const Tensor column = detail::constant_tensor({x.rows(), 1}, numbers, x.device());
+    return x.device().is_cpu() ? column : column.clone();
+  });
 }
 
 // The default deviation equals that of an `Embedding`, whose token vectors would dominate smaller
@@ -168,7 +185,9 @@ Tensor RotaryPositions::forward(const Tensor& input) {
     fail(Errc::shape_mismatch, "RotaryPositions",
          text("cannot divide ", input.cols(), " columns into heads of ", head_dim_));
   }
-  return detail::rotated("RotaryPositions", input, input.cols(), {head_dim_, base_});
+  return detail::by_tokens("RotaryPositions", input, [this](const Tensor& x) {
+    return detail::rotated("RotaryPositions", x, x.cols(), {head_dim_, base_});
+  });
 }
 
 std::string RotaryPositions::repr() const {
@@ -178,7 +197,8 @@ std::string RotaryPositions::repr() const {
 Tensor MeanPooling::forward(const Tensor& input) {
   refuse_cache("MeanPooling");
   ++poolings;
-  const Sequences sequences = Sequences::current("MeanPooling", input.rows());
+  const Sequences sequences = Sequences::of("MeanPooling", input);
+  if (input.ndim() == 3) return ops::mean(input, 1);
   const auto& offsets = sequences.offsets();
   std::vector<std::int64_t> owners;
   std::vector<double> lengths;
@@ -186,26 +206,26 @@ Tensor MeanPooling::forward(const Tensor& input) {
     owners.resize(static_cast<std::size_t>(offsets[s]), std::ssize(lengths));
     lengths.push_back(static_cast<double>(offsets[s] - offsets[s - 1]));
   }
-  return sum_into(sequences.count(), owners, input) /
-         detail::constant_tensor({sequences.count(), 1}, lengths, input.device());
+  const Tensor counts = detail::constant_tensor({sequences.count(), 1}, lengths, input.device());
+  return pooled_like(sum_into(sequences.count(), owners, detail::folded(input)) / counts, input);
 }
 
 Tensor FirstTokenPooling::forward(const Tensor& input) {
   refuse_cache("FirstTokenPooling");
   ++poolings;
-  auto starts = Sequences::current("FirstTokenPooling", input.rows()).offsets();
+  auto starts = Sequences::of("FirstTokenPooling", input).offsets();
   starts.pop_back();
-  return ops::index_select(input, constant_indices(starts, input.device()));
+  return pooled_like(ops::index_select(detail::folded(input), constant_indices(starts, input.device())), input);
 }
 
 Tensor LastTokenPooling::forward(const Tensor& input) {
   ++poolings;
-  auto ends = Sequences::current("LastTokenPooling", input.rows()).offsets();
+  auto ends = Sequences::of("LastTokenPooling", input).offsets();
   ends.erase(ends.begin());
   for (std::int64_t& end : ends) {
     --end;
   }
-  return ops::index_select(input, constant_indices(ends, input.device()));
+  return pooled_like(ops::index_select(detail::folded(input), constant_indices(ends, input.device())), input);
 }
 
 Packed::Packed(const ModulePtr& module, PackedOptions options) : options_(options) {
@@ -219,6 +239,11 @@ Packed::Packed(const ModulePtr& module, PackedOptions options) : options_(option
 }
 
 Tensor Packed::forward(const Tensor& input) {
+  if (input.ndim() != 2) {
+    const bool has_sequences = input.ndim() == 3 && options_.seq_len == input.sizes()[1];
+    if (options_.seq_len && !has_sequences) detail::check_matrices("Packed", input);
+    return forward(detail::folded(has_sequences ? input : detail::sample_rows(input)));
+  }
   if (input.cols() % options_.token_dim != 0) {
     fail(Errc::shape_mismatch, "Packed",
          text("cannot divide ", input.cols(), " columns into tokens of ", options_.token_dim));
@@ -231,7 +256,7 @@ Tensor Packed::forward(const Tensor& input) {
 
   const Tensor tokens = options_.seq_len ? input : input.reshape(-1, options_.token_dim);
   const SequenceScope scope(Sequences::uniform(tokens.rows(), length));
-  if (!options_.padding) return module()->forward(tokens);
+  if (!options_.padding) return detail::as_samples(module()->forward(tokens));
   const detail::HostCopy on_host(tokens, detail::HostCopy::or_same(input));
   return without_padding(tokens, length, static_cast<float>(*options_.padding));
 }
@@ -261,18 +286,20 @@ Tensor Packed::without_padding(const Tensor& tokens, std::int64_t length, float 
 
   const SequenceScope scope(lengths);
   const std::uint64_t before = poolings;
-  Tensor out =
-      module()->forward(ops::index_select(tokens, constant_indices(rows, tokens.device())));
+  Tensor out = detail::as_samples(
+      module()->forward(ops::index_select(tokens, constant_indices(rows, tokens.device()))));
   const auto spread = [&out](std::int64_t all, const std::vector<std::int64_t>& places) {
-    return detail::marked(sum_into(all, places, out), detail::mark_of(out));
+    Tensor spaced = sum_into(all, places, detail::sample_rows(out));
+    return detail::marked(detail::with_sample_axes(std::move(spaced), out.sizes()),
+                          detail::mark_of(out));
   };
 
   // With one token per sequence, the number of rows does not show whether pooling took place.
   const bool has_pooled = rows.size() == lengths.size() && poolings != before;
-  if (out.rows() == std::ssize(rows) && !has_pooled) {
+  if (detail::sample_count(out) == std::ssize(rows) && !has_pooled) {
     return spread(tokens.rows(), rows);
   }
-  return out.rows() == std::ssize(present) && !present.empty() ? spread(count, present) : out;
+  return detail::sample_count(out) == std::ssize(present) && !present.empty() ? spread(count, present) : out;
 }
 
 std::string Packed::repr() const {

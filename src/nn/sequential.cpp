@@ -1,21 +1,15 @@
 #include "spiraltorch/nn/sequential.hpp"
 
-#include <optional>
 #include <set>
 #include <variant>
 
 #include "base/type.hpp"
 #include "nn/fused_relu.hpp"
-#include "nn/image_shapes.hpp"
 #include "nn/repr.hpp"
-#include "ops/attention_parts.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/activation.hpp"
 #include "spiraltorch/nn/module_list.hpp"
-#include "spiraltorch/nn/sequence.hpp"
-#include "spiraltorch/nn/vectors.hpp"
-#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::nn {
 
@@ -27,21 +21,15 @@ Sequential::Sequential(const std::vector<ModulePtr>& layers) {
 Tensor Sequential::forward(const Tensor& input) {
   check_not_moved_from();
   const detail::ModuleInput checked(*this, input);
-  std::optional<detail::UnknownLengths> after_packed;
   Tensor x = input;
   for (std::size_t i = 0; i < size(); ++i) {
     const ModulePtr layer = (*this)[i];
     const bool precedes_relu = i + 1 < size() && exact_type<Relu>(*(*this)[i + 1]) != nullptr;
-    Tensor fused = precedes_relu && detail::ndim_of(x) == 2 ? with_fused_relu(*layer, x) : Tensor();
+    Tensor fused = precedes_relu ? with_fused_relu(*layer, x) : Tensor();
     i += fused.defined() ? 1 : 0;
-    x = fused.defined() ? std::move(fused) : detail::forward_of(*layer, x);
-    if (exact_type<Packed>(*layer) != nullptr && !after_packed) {
-      after_packed.emplace(
-          "the layer follows a Packed, so it would take the whole batch as one sequence. Put all "
-          "sequence layers inside one Packed");
-    }
+    x = fused.defined() ? std::move(fused) : layer->forward(x);
   }
-  return detail::as_samples(std::move(x));
+  return x;
 }
 
 Sequential& Sequential::append(const ModulePtr& layer) {
@@ -52,7 +40,6 @@ Sequential& Sequential::append(const ModulePtr& layer) {
 void Sequential::replace(std::size_t i, const ModulePtr& layer) {
   check_child(i == size() ? "append" : "replace", layer);
   if (i > size()) (void)(*this)[i];
-  connect_images(*this, i, *layer);
   i == size() ? push_module(layer) : replace_module(text(i), layer);
 }
 

@@ -66,9 +66,10 @@ void check_loadable(std::string_view op, const std::string& name, const Paramete
   check_finite_entry(op, name, value);
   const auto* ball = std::get_if<PoincareBall>(&parameter.manifold());
   if (ball == nullptr) return;
-  if (value.norm(Axis::cols).max().item() < ball->rim() * ball->radius()) return;
+  const Tensor points = detail::folded(value);
+  if (points.norm(Axis::cols).max().item() < ball->rim() * ball->radius()) return;
   check_inside(
-      std::string(op), name.c_str(), value, {.curvature = ball->curvature()},
+      std::string(op), name.c_str(), points, {.curvature = ball->curvature()},
       "Give the module the points' curvature, or move them inside with the ball's project");
   if (ball->rim() < kWidestRim && moves_inner_points(value, ball->project(value), *ball)) {
     fail(Errc::invalid_value, op,
@@ -79,7 +80,7 @@ void check_loadable(std::string_view op, const std::string& name, const Paramete
 
 // What replaces a parameter's elements, after the checks of one entry.
 Tensor checked_value(const std::string& name, const Parameter& parameter, const Tensor& value) {
-  check_same_shape("load_state_dict", name, value.shape(), parameter.shape());
+  check_stored_sizes("load_state_dict", name, value, parameter);
   detail::check_same_manifold("load_state_dict", value, parameter.manifold());
   check_loadable("load_state_dict", name, parameter, value.detach());
   Tensor here = value.detach().to(parameter.device());
@@ -174,7 +175,7 @@ std::set<std::shared_ptr<const Preprocessing>> copy_values(const Match& match, c
   for (const auto& [name, buffer] : match.own.buffers) {
     const std::optional<Tensor> value = stored_buffer(given, name);
     if (!value) continue;
-    check_same_shape(kName, name, value->shape(), buffer.shape());
+    check_stored_sizes(kName, name, *value, buffer);
     changes.push_back({buffer, value->detach().to(buffer.device())});
   }
 
@@ -275,22 +276,28 @@ void check_type(std::string_view op, const SafetensorsEntry& entry, bool cast) {
             is_float ? " (cast=True rounds it)" : ""));
 }
 
-Shape shape_of(std::string_view op, const SafetensorsEntry& entry) {
+// Returns the sizes of an entry, with a vector as one row, or nothing if no tensor has them.
+std::optional<Sizes> stored_sizes_of(const SafetensorsEntry& entry) {
   const auto& dims = entry.shape;
-  if (dims.size() == 1 && dims[0] > 0) return {1, dims[0]};
-  if (dims.size() == 2 && dims[0] > 0 && dims[1] > 0) return {dims[0], dims[1]};
+  if (dims.empty() || dims.size() > kMostAxes || std::ranges::min(dims) < 1) return {};
+  return dims.size() == 1 ? Sizes{1, dims[0]} : Sizes(dims);
+}
+
+Sizes shape_of(std::string_view op, const SafetensorsEntry& entry) {
+  if (const auto sizes = stored_sizes_of(entry)) return *sizes;
+  const auto& dims = entry.shape;
   std::string got;
   for (const std::int64_t d : dims) got += text(got.empty() ? "" : ", ", d);
   fail(Errc::shape_mismatch, op,
-       text("entry '", entry.name, "': got shape [", got, "], expected [rows, cols]"));
+       text("entry '", entry.name, "': got shape [", got, "], expected 1 to ", kMostAxes, " axes with elements"));
 }
 
 // Adds the tensor of an entry to a state, and returns the function that fills it.
 SafetensorsReader::Take add_entry(std::string_view op, const SafetensorsEntry& entry,
                                   const std::string& name, bool cast, StateDict& state) {
-  const Shape shape = shape_of(op, entry);
+  const Sizes sizes = shape_of(op, entry);
   check_type(op, entry, cast);
-  state.emplace_back(name, Tensor::empty(shape.rows, shape.cols, DeviceId{}));
+  state.emplace_back(name, detail::empty_tensor(sizes, DeviceId{}));
   return detail::filler_of(state.back().second, entry.dtype);
 }
 
@@ -344,12 +351,12 @@ StateDict Module::state_dict() const {
   const NamedParameters named = named_parameters();
   for (const auto& [name, parameter] : named) {
     ops::check_loaded("state_dict", name, parameter);
-    out.emplace_back(name, detail::like(parameter.clone(), parameter));
+    out.emplace_back(name, parameter.clone());
     out.back().second.impl()->storage->origin = std::make_shared<StateOrigin>(
         StateOrigin{known_steps(parameter), preprocessing, coordinates_of(parameter)});
   }
   for (const auto& [name, buffer] : named_buffers()) {
-    out.emplace_back(name, detail::like(buffer.clone(), buffer));
+    out.emplace_back(name, buffer.clone());
   }
   StateFacts(*this, named).add_to(out);
   return out;
@@ -372,6 +379,15 @@ LoadReport Module::load_state_dict(const StateDict& state, bool strict, std::str
   Match match(kName, "names", *this, names_below(kName, prefix, stored), strict);
   load_state(*this, match, given, !prefix.empty(), Source::shared);
   return std::move(match.left);
+}
+
+void check_stored_sizes(std::string_view op, std::string_view name, const Tensor& value,
+                        const Tensor& own) {
+  const bool are_matrices = value.ndim() <= 2 && own.ndim() <= 2;
+  if (are_matrices) return check_same_shape(op, name, value.shape(), own.shape());
+  if (value.sizes() == own.sizes()) return;
+  fail(Errc::shape_mismatch, op,
+       text(name, ": got ", to_text(value.sizes()), ", expected ", to_text(own.sizes())));
 }
 
 void check_finite_entry(std::string_view op, std::string_view name, const Tensor& value) {
@@ -407,7 +423,8 @@ void write_state_file(std::string_view op, const std::string& path, std::string_
     ops::check_loaded(op, name, tensor);
     kept.push_back(tensor.host());
     const std::span values(kept.back().get(), static_cast<std::size_t>(tensor.size()));
-    entries.push_back({name, "F32", {tensor.rows(), tensor.cols()}, std::as_bytes(values)});
+    const Sizes sizes = tensor.ndim() > 2 ? tensor.sizes() : Sizes(tensor.shape());
+    entries.push_back({name, "F32", {sizes.begin(), sizes.end()}, std::as_bytes(values)});
   }
   write_safetensors(op, path, std::move(entries), metadata);
 }
@@ -577,9 +594,9 @@ std::string_view scope_of_model(const SafetensorsFile& raw) {
   return has("format", "spiraltorch") && has("kind", "checkpoint") ? "model/" : "";
 }
 
-std::map<std::string, Shape> shapes_of_model(std::string_view op, const SafetensorsFile& raw) {
+std::map<std::string, Sizes> shapes_of_model(std::string_view op, const SafetensorsFile& raw) {
   const std::string_view scope = scope_of_model(raw);
-  std::map<std::string, Shape> out;
+  std::map<std::string, Sizes> out;
   for (const SafetensorsEntry& entry : raw.entries) {
     if (!entry.name.starts_with(scope)) continue;
     out.emplace(entry.name.substr(scope.size()), shape_of(op, entry));
@@ -596,10 +613,8 @@ std::vector<StoredName> stored_names_in(const SafetensorsFile& raw) {
   std::vector<StoredName> out;
   for (const SafetensorsEntry& entry : raw.entries) {
     if (!entry.name.starts_with(scope)) continue;
-    const auto& dims = entry.shape;
-    const Shape shape = dims.size() == 1   ? Shape{1, dims[0]}
-                        : dims.size() == 2 ? Shape{dims[0], dims[1]}
-                                           : Shape{};
+    const std::optional<Sizes> sizes = stored_sizes_of(entry);
+    const Shape shape = sizes ? sizes->matrix() : Shape{};
     const std::string name = entry.name.substr(scope.size());
     out.push_back({name, shape, std::move(places[name])});
   }

@@ -66,4 +66,8 @@ SPIRALTORCH_API void check_hyperboloids(std::string_view op,
 SPIRALTORCH_API void check_rims(std::string_view op, const std::map<std::string, double>& rims,
                                 const NamedParameters& named, std::string_view prefix = {});
 
+/// Throws `shape_mismatch` unless a stored value fits a tensor. A file has a vector as one row.
+void check_stored_sizes(std::string_view op, std::string_view name, const Tensor& value,
+                        const Tensor& own);
+
 }  // namespace spiraltorch::nn

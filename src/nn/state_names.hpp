@@ -12,7 +12,7 @@ namespace spiraltorch::nn {
 /// A tensor of a stored state.
 struct StoredName {
   std::string name;
-  Shape shape{};        ///< zeros if it is no matrix
+  Shape shape{};        ///< of its matrix; zeros if no tensor has its sizes
   std::string place{};  ///< see `stored_places`; empty unless a file records it
 };
 

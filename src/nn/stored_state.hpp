@@ -23,7 +23,7 @@ struct LoadOptions {
 [[nodiscard]] std::string_view scope_of_model(const SafetensorsFile& raw);
 
 /// Returns the shapes of the model's tensors, keyed by their names within the model.
-[[nodiscard]] std::map<std::string, Shape> shapes_of_model(std::string_view op,
+[[nodiscard]] std::map<std::string, Sizes> shapes_of_model(std::string_view op,
                                                            const SafetensorsFile& raw);
 
 /// Implements `Module::load`. `op` and `path` are for messages.

@@ -2,6 +2,7 @@
 
 #include <cmath>
 #include <utility>
+#include <algorithm>
 
 #include "base/type.hpp"
 #include "nn/epilogue.hpp"
@@ -13,6 +14,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "nn/layer_rows.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -30,7 +32,7 @@ std::string shown_options(const MultiheadOptions& o) {
 }
 
 MultiheadOptions attention_options(const TransformerOptions& o) {
-  return {.kv_heads = o.kv_heads, .rotary_base = o.rotary_base, .bias = o.bias};
+  return {.kv_heads = o.kv_heads, .rotary_base = o.rotary_base, .bias = o.bias, .batch_first = true};
 }
 
 // Throws if a part that was replaced gives another shape, which could broadcast silently.
@@ -61,8 +63,17 @@ Residual::Residual(const ModulePtr& module) { register_module("module", module);
 Tensor Residual::forward(const Tensor& input) {
   const detail::ModuleInput checked(*this, input);
   const Tensor change = module()->forward(input);
-  check_same_shape("Residual", "the module's output", change.shape(), input.shape());
-  return input + change;
+  const Sizes& sizes = change.sizes();
+  if (sizes == input.sizes()) return input + change;
+
+  // One side may have each sample as a row, as an image layer with an `input_shape` takes them.
+  const bool has_rows = std::min(input.ndim(), change.ndim()) == 2 &&
+                        detail::sample_rows(change).sizes() == detail::sample_rows(input).sizes();
+  if (!has_rows && detail::sizes_of(change) != detail::sizes_of(input)) {
+    fail(Errc::shape_mismatch, "Residual",
+         text("the module's output: got ", to_text(sizes), ", expected ", to_text(input.sizes())));
+  }
+  return detail::viewed(input, sizes) + change;
 }
 
 std::string Residual::repr() const { return text("Residual(", module()->repr(), ")"); }
@@ -105,11 +116,22 @@ Tensor MultiheadAttention::project(const Tensor& x, std::int64_t first, std::int
   return is_whole ? all : all.slice({}, {first, first + count});
 }
 
-Tensor MultiheadAttention::forward(const Tensor& input) { return self_attention(input, {}); }
+void MultiheadAttention::check_input(const Tensor& tokens) const {
+  check_not_moved_from();
+  check_tokens("MultiheadAttention", tokens, dim_);
+  require(tokens.ndim() != 3 || options_.batch_first, Errc::shape_mismatch, "MultiheadAttention",
+          "input: got three axes, which PyTorch reads as (T, B, D) by default. Create the layer "
+          "with batch_first=True, and give it (B, T, D)");
+}
+
+Tensor MultiheadAttention::forward(const Tensor& input) {
+  check_input(input);
+  return detail::by_tokens("MultiheadAttention", input,
+                           [this](const Tensor& x) { return self_attention(x, {}); });
+}
 
 Tensor MultiheadAttention::self_attention(const Tensor& input, const Epilogue& steps) const {
-  check_not_moved_from();
-  check_tokens("MultiheadAttention", input, dim_);
+  check_input(input);
   Tensor qkv = project(input, 0, projected_dim());
   if (options_.rotary_base) {
     const std::int64_t of_q_and_k = (dim_ + qkv.cols()) / 2;
@@ -127,33 +149,31 @@ Tensor MultiheadAttention::self_attention(const Tensor& input, const Epilogue& s
 Tensor MultiheadAttention::cross_attention(const Tensor& query, const Tensor& key,
                                            const Tensor& value,
                                            const std::optional<Sequences>& key_lengths) const {
-  check_not_moved_from();
   constexpr std::string_view kOp = "MultiheadAttention";
+  for (const Tensor* x : {&query, &key, &value}) check_input(*x);
   const std::int64_t dim = dim_, key_dim = (projected_dim() - dim) / 2;
   if (key.identity() == query.identity() && value.identity() == query.identity() && !key_lengths) {
-    return self_attention(query, {});
+    return detail::by_tokens(kOp, query, [this](const Tensor& x) { return self_attention(x, {}); });
   }
   require(
       !options_.rotary_base, Errc::invalid_value, kOp,
       "rotary positions compare the tokens of one sequence: to attend to other sequences, use a "
       "layer without rotary_base");
-  for (const Tensor* x : {&query, &key, &value}) {
-    check_tokens(kOp, *x, dim);
-  }
-  check_same_shape("attention", "v", value.shape(), key.shape());
+  detail::check_same_sizes("attention", "v", value.sizes(), key.sizes());
 
   // Without key lengths, equal numbers of keys and queries would be mistaken for self-attention.
-  const bool is_one = Sequences::current(kOp, query.rows()).count() == 1;
-  require(is_one || key_lengths, Errc::shape_mismatch, kOp,
+  const auto [queries, known] = detail::attended_sequences(kOp, query, key, key_lengths, true);
+  require(queries.count() == 1 || known, Errc::shape_mismatch, kOp,
           "the queries are several sequences: give key_lengths, the rows of key for each of them");
-  const Sequences keys = key_lengths ? *key_lengths : Sequences::uniform(key.rows(), key.rows());
+  const Sequences keys = known ? *known : Sequences::uniform(key.rows(), key.rows());
+  const SequenceScope scope(queries);
 
   // A cache reuses the projected keys and values while their source tensors stay the same.
   const auto keys_and_values = [&] {
     if (key.identity() == value.identity()) {
-      return project(key, dim, 2 * key_dim);
+      return project(detail::folded(key), dim, 2 * key_dim);
     }
-    return Tensor::cat_cols({project(key, dim, key_dim), project(value, dim + key_dim, key_dim)});
+    return Tensor::cat_cols({project(detail::folded(key), dim, key_dim), project(detail::folded(value), dim + key_dim, key_dim)});
   };
   detail::KVCacheState* cache = detail::KVCacheState::current();
   const auto projection = [this] {
@@ -164,14 +184,14 @@ Tensor MultiheadAttention::cross_attention(const Tensor& query, const Tensor& ke
 
   const ops::AttentionOptions options{
       .heads = heads_, .causal = causal_, .key_lengths = keys, .kv_heads = options_.kv_heads};
-  return get_submodule("out_proj")
-      ->forward(detail::attention_to(project(query, 0, dim), kv, options));
+  const Tensor mixed = detail::attention_to(project(detail::folded(query), 0, dim), kv, options);
+  return detail::unfolded(get_submodule("out_proj")->forward(mixed), query.sizes());
 }
 
 std::string MultiheadAttention::repr() const {
   check_not_moved_from();
   return text("MultiheadAttention(", dim_, ", ", heads_, causal_ ? ", causal=True" : "",
-              shown_options(options_), ")");
+              shown_options(options_), options_.batch_first ? ", batch_first=True)" : ")");
 }
 
 GatedFeedForward::GatedFeedForward(std::int64_t dim, std::int64_t dim_feedforward,
@@ -192,6 +212,7 @@ GatedFeedForward::GatedFeedForward(std::int64_t dim, std::int64_t dim_feedforwar
 Tensor GatedFeedForward::forward(const Tensor& input) {
   check_not_moved_from();
   constexpr std::string_view kOp = "GatedFeedForward";
+  if (input.ndim() != 2) return forward_by_rows(*this, {kOp, input, dim_});
   check_columns(kOp, input, dim_);
   const Tensor gate = finished(*get_submodule("gate_proj"), input, {options_.activation});
   const Tensor up = get_submodule("up_proj")->forward(input);
@@ -243,6 +264,11 @@ Tensor TransformerBlock::feed_forward(const Tensor& x, const Epilogue& steps) co
 Tensor TransformerBlock::forward(const Tensor& input) {
   check_not_moved_from();
   check_tokens("TransformerBlock", input, dim_);
+  return detail::by_tokens("TransformerBlock", input,
+                           [this](const Tensor& x) { return of_rows(x); });
+}
+
+Tensor TransformerBlock::of_rows(const Tensor& input) const {
   const ModulePtr attention = get_submodule("self_attn"), dropout = get_submodule("dropout");
   const auto residual = [&](const Tensor& x, const ModulePtr& norm, const auto& branch) {
     const Epilogue steps{.dropout = dropout.get(), .residual = &x};

@@ -16,6 +16,7 @@
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "zspace/scatter.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -80,6 +81,7 @@ const LanguageWaveEncoder& ZSpaceProjector::encoder() const {
 
 Tensor ZSpaceProjector::forward(const Tensor& input) {
   check_not_moved_from();
+  if (input.ndim() != 2) return detail::unfolded(forward(detail::folded(input)), input.sizes());
   const bool row_fits = input.cols() <= topos_.max_volume();
   const OpenTopos guard(curvature(), topos_.tolerance(), topos_.saturation(), topos_.max_depth(),
                         std::max(topos_.max_volume(), row_fits ? input.size() : 0));

@@ -22,7 +22,39 @@ namespace {
 
 thread_local const Sequences* scoped_sequences = nullptr;
 thread_local const Sequences* sequences_of_batch = nullptr;
-thread_local const char* advice_on_lengths = nullptr;  // null unless they are unknown
+thread_local bool is_in_batch = false;
+
+// Returns the number of sequences in the cache of this thread's step, or −1 without a step.
+std::int64_t cached_sequences() {
+  const detail::KVCacheState* cache = detail::KVCacheState::current();
+  return cache != nullptr ? std::ssize(cache->tokens.lengths) : -1;
+}
+
+[[noreturn]] void refuse_rows_without_lengths(std::string_view op, std::int64_t rows) {
+  fail(Errc::invalid_value, op,
+       text("the input is a matrix of ", rows, " rows, and nothing says which belong to one ",
+            "sequence. Give a batch the shape (B, T, D), as x[None] does for one sequence, or ",
+            "pass the `lengths` of packed rows (C++: a SequenceScope). ",
+            is_in_batch ? "A loader knows them if from_vec got a sample for each sequence. "
+                        : "A loader's are batch.lengths. ",
+            "A Packed gives them only to the layers inside it"));
+}
+
+// Returns the sequences of a (B, T, D) tensor. `stated` are lengths that divide its first axis.
+Sequences sequences_along_axes(std::string_view op, const Tensor& x, const Sequences* stated) {
+  if (x.ndim() != 3) {
+    fail(Errc::shape_mismatch, op,
+         text("input: got ", to_text(x.sizes()), ", expected sequences of the shape (B, T, D)"));
+  }
+  require(x.rows() > 0, Errc::empty_input, op, "the input has no rows");
+  if (stated != nullptr && stated->longest() > 1) {
+    fail(Errc::shape_mismatch, op,
+         text("lengths divide the first axis, but the input of the shape ", to_text(x.sizes()),
+              " has a whole sequence at each of its positions. Leave out the lengths, or pack ",
+              "the tokens as rows, with their ids as a column. For padded sequences, use Packed"));
+  }
+  return Sequences::uniform(x.rows(), x.sizes()[1]);
+}
 
 // Returns the attention output and the log-sum-exps for queries of `dim` columns. `kv` holds the
 // keys and values.
@@ -112,7 +144,9 @@ Sequences Sequences::uniform(std::int64_t rows, std::int64_t length) {
 Sequences Sequences::current(std::string_view op, std::int64_t rows) {
   require(rows > 0, Errc::empty_input, op, "the input has no rows");
   if (scoped_sequences == nullptr) {
-    if (advice_on_lengths != nullptr && rows > 1) fail(Errc::invalid_value, op, advice_on_lengths);
+    const bool is_one = rows == 1 || cached_sequences() == 0 || cached_sequences() == 1 ||
+                        (detail::runs_matrix_program() && !is_in_batch);
+    if (!is_one) refuse_rows_without_lengths(op, rows);
     return {rows};
   }
   if (const std::int64_t total = scoped_sequences->offsets().back(); total != rows) {
@@ -120,6 +154,20 @@ Sequences Sequences::current(std::string_view op, std::int64_t rows) {
          text("the lengths add up to ", total, " tokens, but the input has ", rows, " rows"));
   }
   return *scoped_sequences;
+}
+
+Sequences Sequences::of(std::string_view op, const Tensor& tokens) {
+  if (tokens.ndim() <= 2) return current(op, tokens.rows());
+  Sequences out = sequences_along_axes(op, tokens, scoped_sequences);
+  const std::int64_t count = out.count();
+  if (out.longest() == 1 && count > 1 && scoped_sequences == nullptr &&
+      cached_sequences() != count) {
+    fail(Errc::invalid_value, op,
+         text("input: got ", to_text(tokens.sizes()), ", which may be a column of one sequence. ",
+              "Give a sequence's ids as a row, as in [[3, 1, 4]], or pass `lengths`: [", count,
+              "] for one sequence, and 1 for sequences of one token"));
+  }
+  return out;
 }
 
 std::vector<std::int64_t> Sequences::lengths() const {
@@ -151,21 +199,36 @@ SequenceScope::~SequenceScope() { scoped_sequences = before_; }
 
 const Sequences* detail::surrounding_sequences() noexcept { return scoped_sequences; }
 
-detail::UnknownLengths::UnknownLengths(const char* advice) noexcept
-    : outer_(std::exchange(advice_on_lengths, advice)) {}
+bool& detail::runs_matrix_program() noexcept {
+  thread_local bool runs = false;
+  return runs;
+}
 
-detail::UnknownLengths::~UnknownLengths() { advice_on_lengths = outer_; }
+detail::AttendedSequences detail::attended_sequences(std::string_view op, const Tensor& q,
+                                                     const Tensor& k,
+                                                     const std::optional<Sequences>& key_lengths,
+                                                     bool is_cross) {
+  if (k.ndim() <= 2) return {Sequences::of(op, q), key_lengths};
+  const Sequences keys = sequences_along_axes(op, k, key_lengths ? &*key_lengths : nullptr);
+
+  // Keys of several tokens each show that (B, 1, D) queries are a batch.
+  const bool is_batch = q.ndim() == 3 && keys.longest() > 1;
+  const Sequences queries =
+      is_batch ? sequences_along_axes(op, q, scoped_sequences) : Sequences::of(op, q);
+  const bool are_same_tokens = !is_cross && !key_lengths && keys.offsets() == queries.offsets();
+  return {queries, are_same_tokens ? std::nullopt : std::optional(keys)};
+}
 
 detail::BatchScope::BatchScope(const std::optional<Sequences>& lengths)
     : has_own_lengths_(lengths && scoped_sequences == nullptr),
       known_(has_own_lengths_ ? lengths : std::nullopt),
-      unknown_(
-          "the batch does not say which rows belong to one sequence, so its samples would see each "
-          "other. Give from_vec a sample for each sequence, with a row for each token. Or wrap the "
-          "model in Packed: Packed(model, seq_len=T) makes every T rows a sequence"),
+      was_in_batch_(std::exchange(is_in_batch, true)),
       outer_(std::exchange(sequences_of_batch, has_own_lengths_ ? scoped_sequences : nullptr)) {}
 
-detail::BatchScope::~BatchScope() { sequences_of_batch = outer_; }
+detail::BatchScope::~BatchScope() {
+  sequences_of_batch = outer_;
+  is_in_batch = was_in_batch_;
+}
 
 const Sequences* detail::BatchScope::samples() noexcept {
   return sequences_of_batch == scoped_sequences ? sequences_of_batch : nullptr;
@@ -188,6 +251,15 @@ Tensor ops::attention(const Tensor& q, const Tensor& k, const Tensor& v,
   if (const auto gpu = detail::gpu_to_follow("attention", {&q, &k, &v})) {
     return attention(q.to(*gpu), k.to(*gpu), v.to(*gpu), options);
   }
+  if (q.ndim() != 2 || k.ndim() != 2 || v.ndim() != 2) {
+    detail::check_same_sizes("attention", "v", v.sizes(), k.sizes());
+    const SequenceScope scope(options.lengths);
+    auto [queries, keys] = detail::attended_sequences("attention", q, k, options.key_lengths, false);
+    const AttentionOptions of_rows{options.heads, queries, options.causal, keys, options.kv_heads};
+    return detail::unfolded(
+        attention(detail::folded(q), detail::folded(k), detail::folded(v), of_rows), q.sizes());
+  }
+
   std::int64_t key_dim = q.cols();
   if (options.kv_heads) {
     const auto kv_heads =
@@ -240,6 +312,13 @@ Tensor detail::attention_to(const Tensor& q, const Tensor& kv,
 }
 
 Tensor ops::attention(const Tensor& qkv, const AttentionOptions& options) {
+  if (qkv.ndim() != 2) {
+    const SequenceScope scope(options.lengths);
+    AttentionOptions of_rows = options;
+    of_rows.lengths = Sequences::of("attention", qkv);
+    return detail::unfolded(attention(detail::folded(qkv), of_rows), qkv.sizes());
+  }
+
   const std::int64_t heads = options.heads;
   const std::int64_t sharing =
       options.kv_heads

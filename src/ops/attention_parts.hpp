@@ -8,6 +8,7 @@
 
 #include "base/non_copyable.hpp"
 #include "spiraltorch/ops/attention.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::detail {
 
@@ -20,16 +21,26 @@ namespace spiraltorch::detail {
 /// Returns the sequences of the innermost `SequenceScope`, or null.
 [[nodiscard]] const Sequences* surrounding_sequences() noexcept;
 
-/// While it lives, the rows of this thread are not one sequence by default: without a
-/// `SequenceScope`, operations on sequences throw `invalid_value` with this advice.
-class UnknownLengths : NonCopyable {
- public:
-  explicit UnknownLengths(const char* advice) noexcept;
-  ~UnknownLengths();
+/// Whether this thread is in a `MatrixProgramScope`.
+[[nodiscard]] bool& runs_matrix_program() noexcept;
 
- private:
-  const char* outer_;
+/// The sequences of an attention's queries, and those of its keys if they are other tokens.
+struct AttendedSequences {
+  Sequences queries;
+  std::optional<Sequences> keys;
 };
+/// Returns them for operands of any axes. With `is_cross`, the keys are never the queries' tokens.
+[[nodiscard]] AttendedSequences attended_sequences(std::string_view op, const Tensor& q,
+                                                   const Tensor& k,
+                                                   const std::optional<Sequences>& key_lengths,
+                                                   bool is_cross);
+
+/// Returns `compute(rows)` for the tokens as a matrix whose sequences are in scope, with their axes.
+template <class Compute>
+[[nodiscard]] Tensor by_tokens(std::string_view op, const Tensor& tokens, const Compute& compute) {
+  const SequenceScope scope(Sequences::of(op, tokens));
+  return tokens.ndim() == 2 ? compute(tokens) : unfolded(compute(folded(tokens)), tokens.sizes());
+}
 
 /// Divides a batch into its samples, unless the caller has a `SequenceScope` already.
 class BatchScope : NonCopyable {
@@ -42,7 +53,7 @@ class BatchScope : NonCopyable {
  private:
   bool has_own_lengths_;
   SequenceScope known_;
-  UnknownLengths unknown_;
+  bool was_in_batch_;
   const Sequences* outer_;
 };
 

@@ -1,6 +1,5 @@
 
 #include "ops/launch.hpp"
-#include "ops/range.hpp"
 #include "runtime/calls/pointwise.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
@@ -44,6 +43,7 @@ ComplexTensor quotients(std::initializer_list<KernelOperand> in, const ComplexDi
 }  // namespace
 
 ComplexTensor ComplexTensor::from_parts(const Tensor& re, const Tensor& im) {
+  detail::check_matrices("from_parts", re, im);
   check_same_shape("ComplexTensor", "imaginary part", im.shape(), re.shape());
   check_constant({&re, &im});
   if (const auto gpu = detail::gpu_to_follow("ComplexTensor", {re.device(), im.device()})) {
@@ -54,6 +54,7 @@ ComplexTensor ComplexTensor::from_parts(const Tensor& re, const Tensor& im) {
 }
 
 ComplexTensor ComplexTensor::from_tensor(const Tensor& interleaved) {
+  detail::check_matrices("from_tensor", interleaved);
   check_constant({&interleaved});
   return adopt(interleaved.clone());
 }

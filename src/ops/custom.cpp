@@ -10,7 +10,9 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/creation.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "spiraltorch/tensor/joint_backward.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/operand_devices.hpp"
@@ -91,7 +93,7 @@ std::vector<std::vector<float>> recorded_jacobian(const Tensor& leaf,
     check_interrupt();
     Tensor unit(output.rows(), output.cols(), {.device = output.device()});
     unit.set(k / output.cols(), k % output.cols(), 1.0);
-    const Tensor zeros(leaf.rows(), leaf.cols(), {.device = leaf.device()});
+    const Tensor zeros = ops::zeros(leaf.sizes(), {.device = leaf.device()});
     Tensor sum = gradient_by(leaf, output, unit).value_or(zeros);
     if (original) sum = sum + gradient_by(*original, output, unit).value_or(zeros);
     rows.push_back(sum.data());
@@ -113,7 +115,7 @@ std::optional<std::string> find_mismatch(const CheckedFunction& function,
     const Shape at{e / leaf.cols(), e % leaf.cols()};
     const auto evaluate = [&](float value) {
       inputs[which] = leaf.clone();
-      inputs[which].set(at.rows, at.cols, value);
+      detail::folded(inputs[which]).set(at.rows, at.cols, value);
       std::optional<Substitution> substitution;
       if (given) substitution.emplace(*given, inputs[which]);
       const Tensor result = function(inputs);
@@ -123,7 +125,7 @@ std::optional<std::string> find_mismatch(const CheckedFunction& function,
 
     // The step size is the difference of the rounded end points that the function actually
     // received.
-    const double x = leaf.at(at.rows, at.cols);
+    const double x = detail::folded(leaf).at(at.rows, at.cols);
     const auto low = static_cast<float>(x - options.eps * std::max(1.0, std::abs(x)));
     const auto high = static_cast<float>(x + options.eps * std::max(1.0, std::abs(x)));
     const double step = double{high} - low;

@@ -171,7 +171,7 @@ Comparable as_matrix(const Comparable& x, const ops::Broadcast& plan) {
     if constexpr (requires { own.sizes(); }) {
       return plan.matrix(own);
     } else {
-      if (own.size() > 1 && plan.sizes().ndim() > 2) refuse_axes("==", plan.sizes());
+      if (own.shape().size() > 1 && plan.sizes().ndim() > 2) refuse_axes("==", plan.sizes());
       return own;
     }
   };

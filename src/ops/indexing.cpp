@@ -157,10 +157,15 @@ void detail::put_through(Tensor& x, List<Index> key, const Tensor& value) {
   put_everywhere(x, std::move(origins), key, value);
 }
 
+Tensor detail::present_values(const Tensor& x) {
+  const std::vector<WriteTarget> origins = origins_of(x);
+  return origins.empty() ? x.clone() : selected(origins.front().tensor, origins.front().region);
+}
+
 void detail::change_through(Tensor& x, const std::function<void(Tensor&)>& change) {
   std::vector<WriteTarget> origins = origins_of(x);
   if (origins.empty()) return change(x);
-  Tensor present = selected(origins.front().tensor, origins.front().region);
+  Tensor present = present_values(x);
   change(present);
   put_everywhere(x, std::move(origins), {}, present);
 }

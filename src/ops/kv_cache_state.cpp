@@ -267,8 +267,8 @@ Tensor KVCacheState::projected(Projection by, const Tensor& key, const Tensor& v
        equals_snapshot(value, memory.value))) {
     return memory.kv;
   }
-  const Tensor of_key = reshaped(key, key.shape());
-  memory = {of_key, has_one_source ? of_key : reshaped(value, value.shape()), project(), by};
+  const Tensor of_key = reshaped(key, key.sizes());
+  memory = {of_key, has_one_source ? of_key : reshaped(value, value.sizes()), project(), by};
   return memory.kv;
 }
 

@@ -5,6 +5,7 @@
 #include "ops/launch.hpp"
 #include "runtime/calls/random.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::detail {
 
@@ -21,7 +22,7 @@ Tensor dropout(const Tensor& x, double p, PhiloxState first) {
   const auto dropped = [call](const Tensor& all) {
     return ops::run_new(OpId::dropout, all.shape(), all.device(), {operand_of(all)}, call);
   };
-  return record(dropped(x), "dropout", {x}, {}, [dropped](const BackwardContext& c) {
+  return record(like(dropped(x), x), "dropout", {x}, {}, [dropped](const BackwardContext& c) {
     return ops::Gradients{dropped(c.gradient)};
   });
 }

@@ -54,6 +54,7 @@ Tensor recorded(const Tensor& x, Tensor values, const std::vector<std::int64_t>&
 }  // namespace
 
 CompactResult compact_range(const Tensor& x, double low, double high) {
+  detail::check_matrices("compact_range", x);
   for (const double bound : {low, high}) {
     require(!std::isnan(bound), Errc::invalid_value, "compact_range",
             "bound: got NaN, expected numbers");
@@ -120,6 +121,7 @@ Tensor band_scale(const Tensor& gradient, const BandMap& map,
 
 BandSplit band_split(const Tensor& gradient, std::int64_t above, std::int64_t beneath,
                      double tolerance) {
+  detail::check_matrices("band_split", gradient);
   const BandMap map = band_map(gradient, above, beneath, tolerance);
   BandSplit split{{}, map.sums};
   split.bands.reserve(static_cast<std::size_t>(gradient.size()));

@@ -181,6 +181,7 @@ Tensor SampledPairs::recorded(Tensor result, Slopes slopes) const {
 
 SampledProducts sampled_products(const Tensor& queries, const Tensor& table,
                                  const IndexTensor& rows) {
+  detail::check_matrices("sampled_products", queries, table, rows);
   const SampledPairs pairs("sampled_products", queries, table, rows);
   const std::int64_t n = rows.rows();
   const std::int64_t k = rows.cols();

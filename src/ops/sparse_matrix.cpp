@@ -93,6 +93,7 @@ detail::EdgeList detail::read_edges(std::string_view op, const IndexTensor& edge
 
 SparseMatrix SparseMatrix::from_coo(const IndexTensor& rows, const IndexTensor& cols,
                                     const Tensor& values, Shape shape) {
+  detail::check_matrices("from_coo", rows, cols, values);
   check_sparse_shape(shape);
   require(rows.size() <= kMostIndices, Errc::invalid_shape, kSparse,
           "a sparse matrix holds fewer than 2^31 entries: split the graph");
@@ -117,6 +118,7 @@ SparseMatrix SparseMatrix::from_coo(const IndexTensor& rows, const IndexTensor& 
 
 SparseMatrix SparseMatrix::from_csr(const IndexTensor& indptr, const IndexTensor& indices,
                                     const Tensor& values, Shape shape) {
+  detail::check_matrices("from_csr", indptr, indices, values);
   check_sparse_shape(shape);
   check_vector("indptr", indptr.shape(), shape.rows + 1);
   const Indices offsets = indptr.data();
@@ -229,6 +231,7 @@ std::string SparseMatrix::repr() const {
 }
 
 SparseMatrix SparseMatrix::with_values(const Tensor& values) const {
+  detail::check_matrices("with_values", values);
   check_same_shape("with_values", "values", values.shape(), values_.shape());
   if (const auto gpu = detail::gpu_to_follow("with_values", {&values_, &values})) {
     return to(*gpu).with_values(values.to(*gpu));

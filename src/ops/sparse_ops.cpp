@@ -43,6 +43,7 @@ Tensor sampled_product(const SparsePattern& a, const Tensor& x, const Tensor& gr
 }  // namespace
 
 Tensor SparseMatrix::matmul(const Tensor& x) const {
+  detail::check_matrices("matmul", x);
   check_row_count("matmul", "tensor", x.shape(), cols());
   if (const auto gpu = detail::gpu_to_follow("matmul", {device(), x.device()})) {
     return to(*gpu).matmul(x.to(*gpu));

@@ -10,6 +10,7 @@
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "tensor/listed_rows.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::optim {
 namespace {
@@ -91,7 +92,9 @@ HyperboloidStep::HyperboloidStep(const Lorentz& hyperboloid, const OptimStepCall
   }
 
   std::vector<Tensor> before;
-  for (const Tensor& x : state_) before.push_back(rows_ ? detail::listed_rows(x, *rows_) : x);
+  for (const Tensor& x : state_) {
+    before.push_back(rows_ ? detail::listed_rows(x, *rows_) : detail::folded(x));
+  }
   after_ = stepped_state(hyperboloid, rule, gradient, before);
   for (std::size_t i = 0; moving && i < after_.size(); ++i) {
     after_[i] = ops::where(*moving, after_[i], before[i]);

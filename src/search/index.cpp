@@ -82,6 +82,7 @@ float rounded_distance(const SegmentedTree& segments, double radius, double orde
 }
 
 PointRows::PointRows(const Tensor& points) : rows(points.rows()), space(detail::space_of(points)) {
+  detail::check_matrices("points", points);
   const std::vector<float> all = points.data();
   values.assign(all.begin(), all.end());
 }

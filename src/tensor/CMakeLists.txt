@@ -8,6 +8,6 @@ target_sources(spiraltorch
          FILES ${inc}/autograd.hpp ${inc}/complex_tensor.hpp ${inc}/detail.hpp ${inc}/exchange.hpp ${inc}/files.hpp
                ${inc}/index_tensor.hpp ${inc}/mark.hpp ${inc}/mask.hpp
                ${inc}/dimensions.hpp ${inc}/joint_backward.hpp ${inc}/origins.hpp ${inc}/region.hpp ${inc}/sizes.hpp
-               ${inc}/recorded_space.hpp ${inc}/recording.hpp ${inc}/row_gradient.hpp ${inc}/tensor.hpp)
+               ${inc}/samples.hpp ${inc}/recorded_space.hpp ${inc}/recording.hpp ${inc}/row_gradient.hpp ${inc}/tensor.hpp)
 # Conversions between types need the vectoriser, which this folder's unit lacks.
 spiraltorch_apart(arrays.cpp)

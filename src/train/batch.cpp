@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "base/type.hpp"
-#include "nn/token_rows.hpp"
+#include "nn/loss_rows.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/reduce.hpp"
-#include "spiraltorch/tensor/dimensions.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 #include "tensor/lending.hpp"
 #include "train/table_loss.hpp"
 
@@ -30,20 +30,36 @@ Tensor lent_to(const Tensor& x, DeviceId device) {
 }
 
 Batch beside(const Tensor& output, const Tensor& input, const Batch& batch) {
-  Batch out{input, lent_to(batch.target, output.device()), {}, batch.lengths};
-  if (batch.weight) out.weight = lent_to(*batch.weight, output.device());
+  Batch out{input, detail::as_samples(lent_to(batch.target, output.device())), {}, batch.lengths};
+  if (batch.weight) out.weight = detail::as_samples(lent_to(*batch.weight, output.device()));
   return out;
 }
 
 Tensor unsqueezed(Tensor output, const Batch& batch) {
-  const bool is_one_row = batch.input.rows() == 1 && batch.target.rows() == 1;
+  const bool is_one_row =
+      detail::sample_count(batch.input) == 1 && detail::sample_count(batch.target) == 1;
+  output = detail::as_samples(std::move(output));
   if (!is_one_row || output.rows() < 2 || !detail::is_flat_column(output)) return output;
   return detail::as_rows(std::move(output));
 }
 
 std::int64_t samples_in(const Batch& batch) {
-  const bool is_pooled = batch.lengths && batch.lengths->count() == batch.target.rows();
-  return is_pooled ? batch.target.rows() : batch.input.rows();
+  const std::int64_t targets = detail::sample_count(batch.target);
+  const bool is_pooled = batch.lengths && batch.lengths->count() == targets;
+  return is_pooled ? targets : detail::sample_count(batch.input);
+}
+
+FoldedTargets::FoldedTargets(const Batch& given, const nn::Loss& loss) : batch_(given), loss_(loss) {
+  batch_.target = detail::as_samples(given.target);
+  const Sizes sizes = given.target.sizes();
+  if (sizes.ndim() <= 2) return;
+  batch_.target = detail::folded(given.target.detach());
+  if (given.weight) batch_.weight = nn::weights_of_rows(*given.weight, sizes[0], batch_.target.rows());
+  if (exact_type<nn::FunctionLoss>(loss) == nullptr) return;
+  unfolding_.emplace([&loss, of_any = sizes.replaced(0, 1, {-1})](const Tensor& prediction,
+                                                                  const Tensor& target) {
+    return loss(prediction.reshape(of_any), target.reshape(of_any));
+  });
 }
 
 std::optional<DeviceId> device_of(const nn::Module& module) {
@@ -55,7 +71,8 @@ std::optional<DeviceId> device_of(const nn::Module& module) {
 void select_tokens(const nn::Loss& loss, Tensor& output, Batch& batch, bool keeps_ignored) {
   const auto* entropy = find_type<const nn::CrossEntropy>(&loss);
   if (entropy == nullptr) return;
-  const nn::TokenRows all{output, batch.target, batch.weight};
+  const nn::TokenRows all = nn::folded_operands(
+      "CrossEntropy", {output, batch.target, batch.weight}, nn::TargetForm::classes);
   const nn::TokenRows rows = keeps_ignored ? nn::flat_tokens(all) : nn::token_rows(*entropy, all);
   output = rows.prediction;
   batch.target = rows.target;
@@ -127,7 +144,7 @@ double RequestedDivisor::result(const detail::Readout& readout) const {
 std::string bad_row(const Batch& batch, std::string_view name) {
   const auto row = [](const Tensor& x, std::string_view what) {
     const std::int64_t bad = ops::first_non_finite(x);
-    return bad < 0 ? std::string() : text("row ", bad / x.cols(), " of the ", what);
+    return bad < 0 ? std::string() : text("row ", bad / detail::sample_rows(x).cols(), " of the ", what);
   };
   const std::string input = row(batch.input, name);
   return input.empty() ? row(batch.target, "target") : input;

@@ -45,10 +45,23 @@ struct StepResult {
 /// of `output`.
 [[nodiscard]] Batch beside(const Tensor& output, const Tensor& input, const Batch& batch);
 /// Returns the vector that a module gave for one row with one target as that row's outputs. A last
-/// `squeeze()` has then dropped the axis of the batch. Any other output is returned as it is.
+/// `squeeze()` has then dropped the axis of the batch. Any other vector becomes a flat column.
 [[nodiscard]] Tensor unsqueezed(Tensor output, const Batch& batch);
-/// Returns the number of sequences if each has one target, and otherwise the input's rows.
+/// Returns the number of sequences if each has one target, and otherwise that of the samples.
 [[nodiscard]] std::int64_t samples_in(const Batch& batch);
+/// A batch and a loss as the default step sees them, with a row for each token or pixel of the
+/// targets. A loss of the user's still gets their axes.
+class FoldedTargets {
+ public:
+  FoldedTargets(const Batch& given, const nn::Loss& loss);
+  [[nodiscard]] const Batch& batch() const noexcept { return batch_; }
+  [[nodiscard]] const nn::Loss& loss() const noexcept { return unfolding_ ? *unfolding_ : loss_; }
+
+ private:
+  Batch batch_;
+  const nn::Loss& loss_;
+  std::optional<nn::FunctionLoss> unfolding_;
+};
 /// The device of a module's parameters, or nothing.
 [[nodiscard]] std::optional<DeviceId> device_of(const nn::Module& module);
 /// Receives a module's output for a batch; both are on the module's device.

@@ -304,7 +304,7 @@ Changes gather(const std::string& path, const nn::StateFile& file, const Checkpo
     auto value = reader.try_take("model/" + name);
     if (!value && nn::is_batch_count(name)) value = nn::count_of_old_statistics();
     if (!value) continue;
-    check_same_shape("resume", name, value->shape(), buffer.shape());
+    nn::check_stored_sizes("resume", name, *value, buffer);
     check_inplace("resume", buffer);
     changes.buffers.emplace_back(buffer, value->to(buffer.device()));
   }
@@ -313,7 +313,7 @@ Changes gather(const std::string& path, const nn::StateFile& file, const Checkpo
     const auto& [name, parameter] = all[i];
     auto value = reader.try_take("other/" + name);  // older checkpoints lack them
     if (!value) continue;
-    check_same_shape("resume", name, value->shape(), parameter.shape());
+    nn::check_stored_sizes("resume", name, *value, parameter);
     check_inplace("resume", parameter);
     changes.values.emplace_back(parameter, value->to(parameter.device()));
     gather_gradient(reader, facts, name, parameter, changes);

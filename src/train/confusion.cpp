@@ -17,6 +17,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/data/table_encoding.hpp"
 #include "train/metric_inputs.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -351,7 +352,8 @@ ConfusionMatrix confusion_matrix(const Prediction& prediction, const DataLoader&
   while (const auto batch = pass.next()) {
     const Tensor& given = batch->target;
     const bool has_tokens =
-        given.cols() > 1 && targets.num_samples().value_or(0) * given.cols() == std::ssize(said);
+        given.cols() > 1 &&
+        targets.num_samples().value_or(0) * detail::sample_rows(given).cols() == std::ssize(said);
     const auto part = train::classes_in(kConfusion, text("batch ", number++, ", targets, "),
                                         has_tokens ? given.reshape(-1, 1) : given, classes,
                                         by_name ? std::nullopt : std::optional(ignore_index));

@@ -9,6 +9,7 @@
 #include "spiraltorch/nn/hyperbolic_head.hpp"
 #include "spiraltorch/nn/images.hpp"
 #include "spiraltorch/nn/linear.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -74,7 +75,7 @@ std::optional<double> constant_loss_of_large_targets(const nn::Loss& loss, const
   constexpr std::int64_t kFewestRows = 8;  // to estimate a variance
   const bool has_rows = batch.input.defined() && batch.target.rows() >= kFewestRows;
   if (!has_rows || find_type<const nn::MeanSquaredError>(&loss) == nullptr) return {};
-  const Tensor targets = batch.target.detach();
+  const Tensor targets = detail::folded(batch.target.detach());
   if (targets.abs().mean().item() <= kLargeValue) return {};
   const Tensor deviations = targets - targets.mean(Axis::rows);
   return (deviations * deviations).mean().item();

@@ -72,7 +72,7 @@ std::optional<DenseSteps> DenseSteps::find(const nn::Module& module, const nn::L
 
 std::optional<dense::Loss> DenseSteps::loss_for(const Batch& batch) const {
   const auto is_within_reach = [&](const Tensor& x) {
-    return x.defined() && x.size() > 0 && (x.device() == device_ || x.device() == DeviceId{});
+    return x.ndim() == 2 && x.size() > 0 && (x.device() == device_ || x.device() == DeviceId{});
   };
   if (batch.weight || !is_within_reach(batch.input) || !is_within_reach(batch.target) ||
       batch.input.cols() != layers_.front().linear->weight().rows() ||

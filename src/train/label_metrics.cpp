@@ -11,6 +11,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 #include "train/class_metrics.hpp"
+#include "train/metric_inputs.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -32,6 +33,9 @@ std::unique_ptr<Metric> LabelMetric::fresh() const {
 }
 
 void LabelMetric::update(const Tensor& prediction, const Batch& batch) {
+if (!nn::are_matrices(prediction, batch.target)) {
+return update_by_rows(*this, prediction, batch, nn::TargetForm::classes);
+}
   if (prediction.cols() == 1 || batch.target.shape() != prediction.shape()) {
     return classes_->update(prediction, batch);
   }

@@ -57,6 +57,13 @@ void refuse_unstated_scores(std::string_view op) {
        "scores of Prediction or metric_named");
 }
 
+void update_by_rows(Metric& metric, const Tensor& prediction, const Batch& batch,
+                    nn::TargetForm form) {
+  const nn::TokenRows rows = nn::folded_operands(
+      metric.name(), {prediction.detach(), batch.target.detach(), batch.weight}, form);
+  metric.update(rows.prediction, {batch.input, rows.target, rows.weight, batch.lengths});
+}
+
 std::int64_t largest(const float* row, std::int64_t count) {
   return std::max_element(row, row + count) - row;
 }

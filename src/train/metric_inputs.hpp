@@ -11,6 +11,8 @@
 #include "spiraltorch/data/sample.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 #include "spiraltorch/train/prediction.hpp"
+#include "nn/loss_rows.hpp"
+#include "spiraltorch/train/metric.hpp"
 
 namespace spiraltorch::train {
 
@@ -44,5 +46,9 @@ void check_class_scores(std::string_view op, std::string_view where, const Tenso
 
 /// The argmax of a row; the first one for ties.
 [[nodiscard]] std::int64_t largest(const float* row, std::int64_t count);
+
+/// Updates a built-in metric with the matrices of operands that have other axes.
+void update_by_rows(Metric& metric, const Tensor& prediction, const Batch& batch,
+                    nn::TargetForm form);
 
 }  // namespace spiraltorch::train

@@ -15,6 +15,7 @@
 #include "spiraltorch/data/table_encoding.hpp"
 #include "train/class_metrics.hpp"
 #include "train/metric_inputs.hpp"
+#include "spiraltorch/ops/axes.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -66,7 +67,7 @@ class MeasuredMetric final : public Metric {
   }
   [[nodiscard]] double value() const override {
     if (predictions_.empty()) return std::numeric_limits<double>::quiet_NaN();
-    return measure_(Tensor::cat_rows(predictions_), Tensor::cat_rows(targets_));
+    return measure_(ops::cat(predictions_, 0), ops::cat(targets_, 0));
   }
 
  private:

@@ -9,6 +9,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "train/batch.hpp"
 #include "train/model_encoding.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch {
 
@@ -26,7 +27,7 @@ void train::each_output_on(std::optional<DeviceId> device, nn::Module& module,
       const Tensor input = lent_to(batch->input, device.value_or(batch->input.device()));
       const Tensor output = [&] {
         const detail::BatchScope samples(batch->lengths);
-        return module(input);
+        return detail::as_samples(module(input));
       }();
       visit(output, beside(output, input, *batch));
       LongCall::step();

@@ -18,11 +18,17 @@
 #include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/sequence.hpp"
 #include "spiraltorch/nn/sequential.hpp"
-#include "spiraltorch/tensor/layout.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 #include "spiraltorch/train/prediction.hpp"
 #include "spiraltorch/train/trainer.hpp"
 #include "train/batch.hpp"
 #include "train/trainer_state.hpp"
+#include "spiraltorch/ops/axes.hpp"
+#include "ops/attention_parts.hpp"
+#include "nn/description.hpp"
+#include "spiraltorch/nn/batch_norm.hpp"
+#include "spiraltorch/nn/linear.hpp"
+#include "spiraltorch/nn/hyperbolic_head.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -60,9 +66,13 @@ std::vector<std::string> class_names_of(const nn::Module& module) {
   }
 }
 
-// Returns the module's output for the rows from `begin` to `kFewestAtOnce`.
+Tensor samples_between(const Tensor& x, std::int64_t begin, std::int64_t end) {
+  return detail::selected(x.detach(), detail::Region::of(x.sizes()).narrowed(0, begin, end - begin));
+}
+
+// Returns the module's output for the samples from `begin` to `kFewestAtOnce`.
 Tensor output_for_few(nn::Module& module, const Tensor& rows, std::int64_t begin) {
-  const Batch few{rows.detach().slice({begin, kFewestAtOnce}, {}), Tensor(1, 1, kOnHost)};
+  const Batch few{samples_between(rows, begin, kFewestAtOnce), Tensor(1, 1, kOnHost)};
   Tensor out;
   train::each_output_on(train::device_of(module), module, {few},
                         [&](const Tensor& output, const Batch&) { out = output; });
@@ -71,39 +81,23 @@ Tensor output_for_few(nn::Module& module, const Tensor& rows, std::int64_t begin
 
 // Returns how many rows fit into the memory of one batch, judged by a call with a few of them.
 std::int64_t rows_that_fit(const nn::ModulePtr& module, const Tensor& rows) try {
-  if (rows.rows() <= 8 * kFewestAtOnce) return kRowsAtOnce;
+  if (detail::sample_count(rows) <= 8 * kFewestAtOnce) return kRowsAtOnce;
   const std::uint64_t before = detail::bytes_allocated_here();
   const Tensor output = output_for_few(*module, rows, 0);
   const std::uint64_t bytes = std::max<std::uint64_t>(detail::bytes_allocated_here() - before, 1);
   const auto times = static_cast<std::int64_t>(kBytesAtOnce / bytes);
   const std::int64_t fitting = std::max(times * kFewestAtOnce, kFewestAtOnce);
-  if (fitting >= std::min(rows.rows(), kRowsAtOnce)) return kRowsAtOnce;
+  if (fitting >= std::min(detail::sample_count(rows), kRowsAtOnce)) return kRowsAtOnce;
 
   // Smaller batches would change the result of a module whose rows depend on each other.
   const Tensor alone = output_for_few(*module, rows, kFewestAtOnce / 2);
-  const Tensor together = output.slice({output.rows() / 2}, {});
+  const std::int64_t count = detail::sample_count(output);
+  const Tensor together = samples_between(output, count / 2, count);
   return alone.allclose(together, 1e-4, 1e-4) ? fitting : kRowsAtOnce;
 } catch (const Interrupted&) {
   throw;
 } catch (const Error&) {
   return kRowsAtOnce;  // the module may need all rows, as one with a graph of its own does
-}
-
-// The batch size for prediction: whole sequences, or all rows if their lengths are unknown.
-std::int64_t rows_at_once(const nn::ModulePtr& module, const Tensor& rows) {
-  if (const auto* packed = find_type<const nn::Packed>(module.get())) {
-    const nn::PackedOptions& o = packed->options();
-    const std::int64_t length = o.seq_len.value_or(rows.cols() / o.token_dim);
-    return std::max<std::int64_t>(1, kRowsAtOnce / std::max<std::int64_t>(1, length)) *
-           o.seq_len.value_or(1);
-  }
-  auto parts = module->descendants();
-  parts.push_back(module);
-  const bool mixes_rows = std::any_of(parts.begin(), parts.end(), [](const nn::ModulePtr& part) {
-    return find_type<const nn::SequenceModule>(part.get()) != nullptr ||
-           exact_type<nn::Packed>(*part) != nullptr;
-  });
-  return mixes_rows ? rows.rows() : rows_that_fit(module, rows);
 }
 
 bool has_packed(const nn::Module& module) {
@@ -114,24 +108,46 @@ bool has_packed(const nn::Module& module) {
          std::ranges::any_of(module.descendants(), is_packed);
 }
 
-// Rows that the module gets at once are one sequence, as in a call of it. That does not hold for a
-// loader's batch, or for the sequences of a `Packed`.
-bool may_be_one_sequence(const nn::Module& module, const Tensor& rows) {
-  return !detail::joins_sequences(rows) && !has_packed(module);
+// The batch size for prediction: whole sequences, or all rows if several may form one.
+std::int64_t rows_at_once(const nn::ModulePtr& module, const Tensor& rows) {
+  if (const auto* packed = find_type<const nn::Packed>(module.get())) {
+    const nn::PackedOptions& o = packed->options();
+    const std::int64_t length = o.seq_len.value_or(detail::sample_rows(rows).cols() / o.token_dim);
+    return std::max<std::int64_t>(1, kRowsAtOnce / std::max<std::int64_t>(1, length)) *
+           (rows.ndim() == 2 ? o.seq_len.value_or(1) : 1);
+  }
+  const bool may_join_rows = has_packed(*module) || detail::surrounding_sequences() != nullptr;
+  return may_join_rows ? detail::sample_count(rows) : rows_that_fit(module, rows);
 }
 
-EpochSource batches_to_predict(const nn::ModulePtr& module, const Tensor& rows) {
-  const std::int64_t most = rows_at_once(module, rows);
-  if (rows.rows() > 0 && rows.rows() <= most) {
-    Batch whole{rows, Tensor(1, 1, kOnHost)};
-    if (may_be_one_sequence(*module, rows)) whole.lengths = Sequences{rows.rows()};
-    return {whole};
+// A vector is one row, except for a model whose first layer with weights takes a single column.
+Tensor as_batch(const nn::Module& module, const Tensor& given) {
+  if (given.ndim() >= 2) return given;
+  std::vector<const nn::Module*> parts{&module};
+  for (const nn::ModulePtr& part : module.descendants()) parts.push_back(part.get());
+  for (const nn::Module* part : parts) {
+    const nn::NamedParameters own = detail::ModuleParts::parameters(*part);
+    if (own.empty()) continue;
+    const bool is_column = exact_type<nn::BatchNorm>(*part) != nullptr
+                               ? own.front().second.size() == 1
+                               : own.front().second.rows() == 1 &&
+                                     (exact_type<nn::Linear>(*part) != nullptr ||
+                                      exact_type<nn::HyperbolicHead>(*part) != nullptr);
+    if (is_column && !has_packed(module)) return detail::flat_column(given.detach());
+    break;
   }
-  return EpochSource([rows, most]() -> NextBatch {
-    return [rows, most, begin = std::int64_t{0}]() mutable -> std::optional<Batch> {
-      if (begin >= rows.rows()) return {};
-      const std::int64_t end = std::min(rows.rows(), begin + most);
-      return Batch{rows.slice({std::exchange(begin, end), end}, {}), Tensor(1, 1, kOnHost)};
+  return detail::as_rows(given);
+}
+
+EpochSource batches_to_predict(const nn::ModulePtr& module, const Tensor& given) {
+  const Tensor rows = as_batch(*module, given);
+  const std::int64_t count = detail::sample_count(rows), most = rows_at_once(module, rows);
+  if (count > 0 && count <= most) return {Batch{rows, Tensor(1, 1, kOnHost)}};
+  return EpochSource([rows, count, most]() -> NextBatch {
+    return [rows, count, most, begin = std::int64_t{0}]() mutable -> std::optional<Batch> {
+      if (begin >= count) return {};
+      const std::int64_t end = std::min(count, begin + most);
+      return Batch{samples_between(rows, std::exchange(begin, end), end), Tensor(1, 1, kOnHost)};
     };
   });
 }
@@ -152,15 +168,15 @@ Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
     if (here.buffer() == batch.input.buffer()) here = here.clone();
 
     // A vector for one row may also have a number for each of its tokens.
-    if (batch.input.rows() == 1 &&
+    if (detail::sample_count(batch.input) == 1 &&
         (outputs.empty() ? !has_packed(*module) : outputs.front().cols() > 1)) {
       here = train::unsqueezed(std::move(here), batch);
     }
-    outputs.push_back(std::move(here));
+    outputs.push_back(here.ndim() == 0 ? detail::folded(here) : std::move(here));
   };
   train::each_output_on(train::device_of(*module), *module, source, keep);
   require(!outputs.empty(), Errc::empty_input, "predict", "rows must not be empty");
-  return Prediction(outputs.size() == 1 ? outputs[0] : Tensor::cat_rows(outputs), std::move(names),
+  return Prediction(outputs.size() == 1 ? outputs[0] : ops::cat(outputs, 0), std::move(names),
                     scores);
 }
 

@@ -85,11 +85,16 @@ std::vector<double> values_of_classes(const std::vector<std::string>& names) {
   return out;
 }
 
+// Returns a copy on the host, in which a vector is a column.
+Tensor own_outputs(const Tensor& given) {
+  Tensor copy = given.device().is_cpu() ? given.detach().clone() : given.detach().to({});
+  return copy.ndim() > 2 ? copy : detail::with_ndim(detail::as_samples(std::move(copy)), 2);
+}
+
 }  // namespace
 
 Prediction::Prediction(const Tensor& outputs, std::vector<std::string> names, Scores scores)
-    : outputs_(detail::with_ndim(
-          outputs.device().is_cpu() ? outputs.detach().clone() : outputs.detach().to({}), 2)),
+    : outputs_(own_outputs(outputs)),
       names_(std::move(names)),
       scores_(scores) {
   const std::int64_t cols = outputs_.cols();
@@ -181,7 +186,7 @@ Tensor Prediction::probabilities() const {
     check_interrupt();
     for (const double share : shares(i)) out.push_back(static_cast<float>(share));
   }
-  return {rows(), count, std::span<const float>(out), kOnHost};
+  return detail::unfolded(Tensor(rows(), count, std::span<const float>(out), kOnHost), outputs_.sizes());
 }
 
 std::vector<std::vector<Choice>> Prediction::top(std::int64_t count) const {
@@ -230,7 +235,7 @@ std::vector<double> Prediction::values() const {
 std::string Prediction::repr() const {
   const std::int64_t seen = std::min(rows(), kMostShownRows);
   const bool is_unknown = is_ambiguous(outputs_, scores_);
-  const Prediction first(outputs_.slice({0, seen}, {}), names_,
+  const Prediction first(detail::folded(outputs_).slice({0, seen}, {}), names_,
                          scores_ == Scores::unstated ? Scores::logits : scores_);
   const auto numbers = first.outputs_.data();
   const bool is_valid = !is_unknown && train::first_invalid_score(first.outputs_, scores_) < 0;

@@ -19,6 +19,7 @@
 #include "train/pending_gradient.hpp"
 #include "train/ranks/distribution.hpp"
 #include "zspace/tape_rows.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -153,7 +154,7 @@ Tensor StandardLayers::Layer::product(const Call& call) const {
   const Tensor matrix = in_place_of(weight, now.rebased.weight);
   const Tensor* offset = bias ? &shift : nullptr;
   return call.convolution != nullptr
-             ? call.convolution->convolve(call.input, matrix, offset, call.relu)
+             ? call.convolution->convolve(call.input, call.image, matrix, offset, call.relu)
              : ops::linear(call.input, matrix, offset, call.relu);
 }
 
@@ -306,8 +307,8 @@ Tensor StandardLayers::forward(nn::Module& module, const Tensor& input) {
     now.is_settled = false;
     if (is_exit && now.stored.is_young) {
       layer.settle();
-      output = detail::marked(layer.product({layer.weight, layer.bias, now.input, false}),
-                              detail::mark_of(output));
+      Tensor rows = layer.product({layer.weight, layer.bias, now.input, false});
+      output = detail::marked(detail::like(std::move(rows), output), detail::mark_of(output));
     }
   }
   return output;

@@ -22,6 +22,7 @@
 #include "train/ranks/replica.hpp"
 #include "train/table_loss.hpp"
 #include "train/trainer_state.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::train {
 
@@ -76,8 +77,10 @@ Tensor Step::output_for(const Batch& batch, const Tensor& input) {
 }
 
 nn::LossResult Step::loss_at(const Tensor& output, const Batch& batch) const {
-  if (!batch.weight) return loss_.value_and_gradient(output.detach(), batch.target);
-  return loss_.weighted(output.detach(), batch.target, *batch.weight);
+  nn::LossResult at = batch.weight ? loss_.weighted(output.detach(), batch.target, *batch.weight)
+                                   : loss_.value_and_gradient(output.detach(), batch.target);
+  if (at.gradient.ndim() != 2) at.gradient = detail::folded(at.gradient);
+  return at;
 }
 
 double Step::checked_loss(const Work& work) const {
@@ -223,7 +226,8 @@ StepResult Step::attempt(const Batch& batch, std::int64_t index, Gathered* metri
   const Tensor input = lent_to(batch.input, device_);
   const detail::HostCopy known_input(input, batch.input);
   StandardLayers& layers = update_.layers();
-  layers.begin(batch, loss_);
+  const FoldedTargets folded(batch, loss_);
+  layers.begin(folded.batch(), folded.loss());
   Tensor output = output_for(batch, input);
   Batch here = beside(output, input, batch);
   const detail::HostCopy known_target(here.target, batch.target);
@@ -253,7 +257,8 @@ StepResult Step::attempt(const Batch& batch, std::int64_t index, Gathered* metri
 
 StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* metrics) {
   StandardLayers& layers = update_.layers();
-  layers.begin(batch, loss_);
+  const FoldedTargets folded(batch, loss_);
+  layers.begin(folded.batch(), folded.loss());
   const auto forward = [&](bool is_repeated) {
     if (is_repeated) {
       update_.clear();

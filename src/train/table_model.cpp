@@ -24,6 +24,7 @@
 #include "spiraltorch/ops/matrix.hpp"
 #include "train/random_stream.hpp"
 #include "train/trainer_state.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -150,6 +151,8 @@ std::int64_t TableModel::add_pieces(train::RandomStream* random) {
 
 Tensor TableModel::forward(const Tensor& input) {
   const detail::ModuleInput checked(*this, input);
+  detail::check_matrices("TableModel", input);
+  if (input.ndim() < 2) return detail::unfolded(forward(detail::folded(input)), input.sizes());
   if (input.cols() != encoding_.width()) {
     fail(Errc::shape_mismatch, "TableModel",
          text("input: got ", to_text(input.shape()), ", expected ", encoding_.width(),
@@ -160,7 +163,7 @@ Tensor TableModel::forward(const Tensor& input) {
     std::vector<Tensor> parts;
     for (const Piece& piece : pieces_) {
       Tensor part = input.slice({}, {piece.first, piece.last});
-      parts.push_back(piece.embedding == nullptr ? part : piece.embedding->forward(part));
+      parts.push_back(piece.embedding == nullptr ? part : piece.embedding->forward(detail::flat_column(part)));
     }
     x = ops::cat(parts, Axis::cols);
   }

@@ -9,6 +9,7 @@
 #include "base/long_call.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
+#include "spiraltorch/tensor/autograd.hpp"
 #include "zspace/checks.hpp"
 #include "zspace/density_sums.hpp"
 #include "zspace/gpu_barycenter.hpp"
@@ -351,6 +352,11 @@ BarycenterMode parse_barycenter_mode(std::string_view name) {
 
 ZSpaceBarycenter z_space_barycenter(List<Tensor> densities, const std::optional<Numbers>& given,
                                     const BarycenterOptions& options) {
+  for (const Tensor& density : densities) {
+    detail::check_matrices("z_space_barycenter", density);
+    require(!is_recorded({&density}), Errc::unsupported, "z_space_barycenter",
+            "densities: got a tracked tensor, but a barycenter has no gradient: detach() it");
+  }
   Numbers weights = given ? *given : Numbers(densities.size(), 1.0);
   check_weights(densities, weights, options);
   const Shape shape = densities[0].shape();

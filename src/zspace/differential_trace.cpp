@@ -12,6 +12,7 @@
 #include "spiraltorch/tensor/mark.hpp"
 #include "tensor/operand_devices.hpp"
 #include "zspace/checks.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -57,7 +58,8 @@ void restore_buffers(std::vector<std::pair<Tensor, Tensor>>& saved) {
 bool is_tracing() noexcept { return running_traces > 0; }
 
 SpiralDifferentialTrace::SpiralDifferentialTrace(const Tensor& seed, TraceSettings settings)
-    : seed_(seed.detach().clone()), settings_(std::move(settings)) {
+    : sizes_(seed.ndim() > 2 ? seed.sizes() : Sizes(seed.shape())),
+      seed_(detail::folded(detail::sample_rows(seed.detach())).clone()), settings_(std::move(settings)) {
   zspace::check_finite("trace", "seed", seed_);
   if (settings_.topos) settings_.topos->guard_tensor("seed", seed_);
 }
@@ -67,11 +69,22 @@ std::string SpiralDifferentialTrace::repr() const {
               ", cols=", seed_.cols(), ", deformations=", deformations_.size(), ")");
 }
 
+// Returns a tensor of the seed's sizes, or of its rows, with a row for each sample.
+Tensor SpiralDifferentialTrace::given_rows(std::string_view op, std::string_view what,
+                                           const Tensor& tensor) const {
+  if (tensor.ndim() > 2 && !detail::have_same_order(tensor.sizes(), sizes_)) {
+    fail(Errc::shape_mismatch, op,
+         text(what, ": got ", to_text(tensor.sizes()), ", expected ", to_text(sizes_)));
+  }
+  if (tensor.ndim() <= 2) check_same_shape(op, what, tensor.shape(), seed_.shape());
+  return detail::viewed(tensor.detach(), seed_.shape());
+}
+
 Tensor SpiralDifferentialTrace::checked_copy(std::string_view op, std::string_view what,
                                              const Tensor& tensor) const {
-  check_same_shape(op, what, tensor.shape(), seed_.shape());
-  zspace::check_finite(op, what, tensor);
-  return detail::brought_to(op, seed_.device(), tensor.detach()).clone();
+  const Tensor rows = given_rows(op, what, tensor);
+  zspace::check_finite(op, what, rows);
+  return detail::brought_to(op, seed_.device(), rows).clone();
 }
 
 SpiralDifferentialTrace& SpiralDifferentialTrace::deform(const Tensor& generator,
@@ -86,6 +99,7 @@ SpiralDifferentialTrace& SpiralDifferentialTrace::via(const Tensor& kernel,
                                                       const std::optional<Tensor>& source,
                                                       std::optional<std::int64_t> output) {
   const NoGrad guard;
+  detail::check_matrices("via", kernel);
   const Tensor* before = model_.empty() ? nullptr : std::get_if<Tensor>(&model_.back());
   if (before != nullptr || model_.empty()) {  // what a module gives is known when it is asked
     const std::int64_t inner = before != nullptr ? before->cols() : seed_.cols();
@@ -99,9 +113,9 @@ SpiralDifferentialTrace& SpiralDifferentialTrace::via(const Tensor& kernel,
   std::optional<Tensor> new_source = source_;
   if (source) new_source = checked_copy("via", "source", *source);
   if (before != nullptr) {
-    model_.back() = before->matmul(kernel);
+    model_.back() = before->matmul(detail::folded(kernel));
   } else {
-    model_.emplace_back(kernel.detach().clone());
+    model_.emplace_back(detail::folded(kernel.detach()).clone());
   }
   source_ = std::move(new_source);
   if (output) output_ = output;
@@ -134,14 +148,17 @@ std::int64_t SpiralDifferentialTrace::row_wise_width() const {
       width = layers->width();
     }
     if (width == 0) return 0;
-    widest = std::max(widest, width);
+    widest = std::max(widest, width * sizes_.product(1, sizes_.ndim() - 1));
   }
   return widest;
 }
 
-SpiralDifferentialTrace& SpiralDifferentialTrace::compared_with(const Tensor& reference) {
-  const bool is_row = reference.rows() == 1 && reference.cols() == seed_.cols();
-  if (!is_row) check_same_shape("compared_with", "reference", reference.shape(), seed_.shape());
+SpiralDifferentialTrace& SpiralDifferentialTrace::compared_with(const Tensor& given) {
+  const bool is_row = (given.rows() == 1 && given.cols() == seed_.cols()) ||
+                      (sizes_.ndim() > 2 &&
+                       detail::have_same_order(given.sizes(), sizes_.part(1, sizes_.ndim())));
+  const Tensor reference = is_row ? detail::viewed(given.detach(), Shape{1, seed_.cols()})
+                                  : given_rows("compared_with", "reference", given);
   if (detail::gpu_to_follow("compared_with", {&seed_, &reference})) {
     return compared_with(reference.detach().to(seed_.device()));
   }
@@ -279,17 +296,22 @@ bool SpiralDifferentialTrace::has_path() const {
 }
 
 Tensor SpiralDifferentialTrace::answer(const Tensor& x) const {
-  Tensor out = x;
+  Tensor out = sizes_.ndim() > 2 ? detail::viewed(x, sizes_.replaced(0, 1, {x.rows()})) : x;
   for (const auto& part : model_) {
-    const auto* kernel = std::get_if<Tensor>(&part);
-    if (kernel == nullptr) {
-      out = std::get<Function>(part)(out);
+    if (const auto* kernel = std::get_if<Tensor>(&part)) {
+      out = detail::sample_rows(out);
+      check_row_count("resonate", "kernel", kernel->shape(), out.cols());
+      out = out.matmul(*kernel);
       continue;
     }
-    check_row_count("resonate", "kernel", kernel->shape(), out.cols());
-    out = out.matmul(*kernel);
+
+    // A vector has a number for each sample, or else is one row.
+    out = std::get<Function>(part)(out);
+    if (out.ndim() < 2) {
+      out = detail::viewed(out, out.size() == x.rows() ? Shape{x.rows(), 1} : out.shape());
+    }
   }
-  return out;
+  return detail::folded(detail::sample_rows(out));
 }
 
 // Runs work that calls the model, and leaves the modules' buffers as they were.
@@ -353,6 +375,12 @@ DifferentialResonance SpiralDifferentialTrace::evaluate() const {
     put("infinity_energy", energy);
   }
   if (has_path()) add_path(out);
+  for (auto& [name, value] : out.values_) {
+    const bool has_samples = name == "contributions" || name == "path_points" ||
+                             name == "homotopy_flow" || name == "commutator" ||
+                             (name == "infinity_projection" && value.shape() == seed_.shape());
+    if (has_samples) value = detail::with_sample_axes(std::move(value), sizes_);
+  }
   return out;
 }
 

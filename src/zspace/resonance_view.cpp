@@ -8,6 +8,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/zspace/resonance.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -296,12 +297,12 @@ void check_options(const Tensor& seed, const ResonanceViewOptions& o) {
 
 void DifferentialResonance::view(const std::string& path,
                                  const ResonanceViewOptions& options) const {
-  const Tensor all_shares = value("contributions");
+  const Tensor all_shares = detail::sample_rows(value("contributions"));
   check_options(seed_, options);
   const Numbers shares = row_of(all_shares, options.row);
   const Numbers inputs = row_of(seed_, options.row);
   const Tensor answers = value("path_answers").transpose();
-  const Tensor points = value("path_points");
+  const Tensor points = detail::sample_rows(value("path_points"));
   const Curve curve{row_of(value("path_positions").transpose(), 0),
                     row_of(answers, answers.rows() == seed_.rows() ? options.row : 0),
                     row_of(points, points.rows() - seed_.rows() + options.row) == inputs};

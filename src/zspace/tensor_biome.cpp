@@ -53,6 +53,7 @@ void check_inside(std::string_view op, std::string_view label, const Tensor& ten
 }  // namespace
 
 void TensorBiome::absorb_weighted(std::string_view label, const Tensor& tensor, double weight) {
+  detail::check_matrices("absorb", tensor);
   check_positive("absorb_weighted", "weight", weight);
   require(!is_recorded({&tensor}), Errc::unsupported, "absorb",
           "tensor: got a tracked tensor, expected a constant: its gradient would be lost (detach() "

@@ -7,6 +7,7 @@
 #include "spiraltorch/zspace/differential_trace.hpp"
 #include "zspace/checks.hpp"
 #include "zspace/contributions.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -88,7 +89,7 @@ Tensor SpiralDifferentialTrace::objective_gradient(const TraceWeights& weights) 
   const Tensor one = Tensor::ones(1, 1, {.device = seed_.device()});
   Tensor out = gradient_by(seed, sum, one).value_or(seed_ * 0.0).detach();
   zspace::check_finite(kObjectiveGradient, "gradient", out);
-  return out;
+  return detail::with_sample_axes(std::move(out), sizes_);
 }
 
 }  // namespace spiraltorch

@@ -46,7 +46,7 @@ Tensor points_between(const Tensor& start, const Tensor& end,
   const std::int64_t count = std::ssize(fractions);
   Tensor points = as_row(end - start) * matrix(fractions, count, start.device());
   points.add_row_inplace(as_row(start));
-  return detail::relabelled(points, {count * start.rows(), start.cols()}, 2);
+  return detail::relabelled(points, {count * start.rows(), start.cols()});
 }
 
 // Checks all points with one wait for a GPU, and returns them within the guard's saturation.

@@ -17,12 +17,13 @@
 
 namespace spiraltorch {
 
-/// An input and its target, usually of one row; a batch is the same with more rows. As
-/// `auto [input, target]` it is a pair.
+/// An input and its target, as a batch of one: a row, or a tensor whose first axis has the length
+/// 1. A matrix of several rows is a sequence. A sample of three or more axes gets that first axis
+/// if it lacks it, and so does the target of such an input. As `auto [input, target]` it is a pair.
 struct Sample {
   Tensor input;
   Tensor target;
-  std::optional<Tensor> weight{};  ///< a column: how much each row counts in the loss
+  std::optional<Tensor> weight{};  ///< a column: how much each target counts in the loss
   /// The rows of the input that each sample of a batch has. Trainers and `predict` pass them to the
   /// sequence layers, which refuse a batch without them.
   std::optional<Sequences> lengths{};
@@ -40,7 +41,7 @@ template <std::size_t I>
 [[nodiscard]] Tensor&& get(Sample&& sample) noexcept {
   return std::move(I == 0 ? sample.input : sample.target);
 }
-/// Several samples, one a row.
+/// Several samples along the first axis.
 using Batch = Sample;
 /// A result without a weight keeps the sample's. A batch keeps its lengths if it keeps its rows.
 using SampleMap = std::function<Sample(Sample)>;
@@ -82,7 +83,7 @@ class SPIRALTORCH_API SampleSource {
   [[nodiscard]] virtual std::unique_ptr<SampleStream> stream() const;
 };
 
-/// Inputs, targets and weights, each concatenated by rows, with the inputs' `lengths`;
+/// Inputs, targets and weights, each concatenated along the first axis, with the inputs' `lengths`;
 /// `shape_mismatch` for unequal widths and where only some have weights.
 [[nodiscard]] SPIRALTORCH_API Batch concatenate(List<Sample> samples);
 

@@ -54,18 +54,28 @@ class SPIRALTORCH_API Sigmoid final : public Module {
   [[nodiscard]] std::string repr() const override { return "Sigmoid()"; }
 };
 
-/// Over each row, the maximum subtracted.
+/// The softmax along the axis `dim`. A negative one counts from the end.
 class SPIRALTORCH_API Softmax final : public Module {
  public:
+  explicit Softmax(std::int64_t dim = -1) : dim_(dim) {}
   Tensor forward(const Tensor& input) override;
-  [[nodiscard]] std::string repr() const override { return "Softmax()"; }
+  [[nodiscard]] std::int64_t dim() const noexcept { return dim_; }
+  [[nodiscard]] std::string repr() const override;
+
+ private:
+  std::int64_t dim_;
 };
 
-/// The logarithm of the softmax of each row.
+/// The logarithm of the softmax along the axis `dim`.
 class SPIRALTORCH_API LogSoftmax final : public Module {
  public:
+  explicit LogSoftmax(std::int64_t dim = -1) : dim_(dim) {}
   Tensor forward(const Tensor& input) override;
-  [[nodiscard]] std::string repr() const override { return "LogSoftmax()"; }
+  [[nodiscard]] std::int64_t dim() const noexcept { return dim_; }
+  [[nodiscard]] std::string repr() const override;
+
+ private:
+  std::int64_t dim_;
 };
 
 }  // namespace spiraltorch::nn

@@ -17,12 +17,11 @@ struct BatchNormOptions {
   double eps = 1e-5;      ///< added to the variance
   double momentum = 0.1;  ///< the share of a batch in the running statistics
   bool affine = true;     ///< whether there are a weight and a bias
-  /// The shape of images. Without one, the layer takes rows of `num_features` columns.
-  std::optional<ImageShape> input_shape{};
+  std::optional<ImageShape> input_shape{};  ///< see `ImageLayer`
   std::string name = "batch_norm";
 };
 
-/// Standardises each column, or each channel of images, and then applies a weight and a bias (Ioffe
+/// Standardises each position of the last axis over all other axes, and then applies a weight and a bias (Ioffe
 /// and Szegedy 2015). In training it uses the statistics of the batch, which a trainer pools over
 /// its ranks. It uses the buffers "running_mean" and "running_var" in evaluation mode, in a trace,
 /// while its weight and bias are both frozen, and for a batch with one value for each channel. The
@@ -48,12 +47,12 @@ class SPIRALTORCH_API BatchNorm final : public ImageLayer {
     return options_;
   }
   [[nodiscard]] std::string repr() const override;
+  [[nodiscard]] ImageShape shape_after(const ImageShape& input) const override;
 
  private:
-  [[nodiscard]] ImageShape shape_after(const ImageShape& input) const override;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override;
   [[nodiscard]] Tensor statistic(std::string_view name) const;
-  void check_input(const Tensor& input) const;
+  [[nodiscard]] Tensor normalised(const Tensor& input, bool relu) const;
   std::int64_t features_;
   BatchNormOptions options_;
   std::optional<Parameter> weight_, bias_;

@@ -16,19 +16,20 @@ namespace spiraltorch::detail {
 template <class Rows>
 concept DeducedIndices = std::convertible_to<const Rows&, IndexTensor>;
 
-/// Returns the (B, L·dim) rows of a table for (B, L) numbers.
-[[nodiscard]] SPIRALTORCH_API Tensor look_up(const Tensor& table, const IndexTensor& input);
+/// Returns the rows of a table that the numbers name, along a new last axis.
+[[nodiscard]] SPIRALTORCH_API Tensor look_up(const Tensor& table, const IndexTensor& input,
+                                             const FlatSetting& layer);
 
 }  // namespace spiraltorch::detail
 
 namespace spiraltorch::nn {
 
-/// Rows of a table by number: (B, L) numbers give (B, L·dim), the L rows side by side. Gradients
-/// are summed in ascending source order.
+/// Rows of a table by number: (B, L) numbers give (B, L, dim). Under a `SequenceScope` or a
+/// `Packed`, rows are tokens, so a column of n numbers gives (n, dim). Gradients are summed in ascending source order.
 ///
 /// Errors: `out_of_range` for a number outside [0, count), `invalid_value` for one that is no
 /// integer.
-class SPIRALTORCH_API Embedding final : public Module {
+class SPIRALTORCH_API Embedding final : public Module, public detail::FlatSetting {
  public:
   /// The weights start as normal numbers with the standard deviation `deviation`, which must be
   /// positive. A table that a `TiedLinear` shares needs about 0.02.
@@ -39,7 +40,7 @@ class SPIRALTORCH_API Embedding final : public Module {
   Tensor forward(const Tensor& input) override;
   template <detail::DeducedIndices Rows = IndexTensor>
   Tensor forward(const Rows& input) {
-    return detail::look_up(weight_, input);
+    return detail::look_up(weight_, input, *this);
   }
   /// Two integers in braces are two rows to look up, and not the shape of a tensor of zeros.
   template <std::integral I, std::size_t N>
@@ -102,7 +103,7 @@ class SPIRALTORCH_API TiedLinear final : public Module {
 
 /// The lookup of `Embedding` in a table of points (Nickel & Kiela 2017), at first symmetric within
 /// init_radius/√κ. `rim` as of `PoincareBall`.
-class SPIRALTORCH_API PoincareEmbedding final : public Module {
+class SPIRALTORCH_API PoincareEmbedding final : public Module, public detail::FlatSetting {
  public:
   PoincareEmbedding(std::int64_t count, std::int64_t dim, double curvature = -1.0,
                     double init_radius = 1e-3, std::string name = "poincare_embedding",
@@ -122,7 +123,7 @@ class SPIRALTORCH_API PoincareEmbedding final : public Module {
   Tensor forward(const Tensor& input) override;
   template <detail::DeducedIndices Rows = IndexTensor>
   Tensor forward(const Rows& input) {
-    return detail::look_up(weight_, input);
+    return detail::look_up(weight_, input, *this);
   }
   /// Two integers in braces are two rows to look up, and not the shape of a tensor of zeros.
   template <std::integral I, std::size_t N>

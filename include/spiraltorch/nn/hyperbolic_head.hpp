@@ -25,7 +25,7 @@ struct HyperbolicHeadOptions {
 /// `LorentzMLR`, times √input_dim. Near the origin that is a linear function, and far from it the
 /// logits grow as a logarithm. The results are those of `spiraltorch.torch.nn.HyperbolicHead`.
 /// Without `max_norm` the weight is stored as "unclipped_weight", so neither kind of head loads the
-/// other's.
+/// other's. It reads its input's axes as `Linear` does.
 class SPIRALTORCH_API HyperbolicHead final : public Module {
  public:
   HyperbolicHead(std::int64_t input_dim, std::int64_t classes, HyperbolicHeadOptions options = {});

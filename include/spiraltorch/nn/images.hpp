@@ -1,5 +1,4 @@
-// Layers for images. An image is one row, with its channels last: the channel c of the pixel (y, x)
-// is in the column (y·width + x)·channels + c.
+// Layers for images, which have their channels last: a batch has the shape (N, H, W, C).
 #pragma once
 
 #include <cstdint>
@@ -19,7 +18,7 @@ struct ImageShape {
   std::int64_t width = 1;
   std::int64_t channels = 1;
 
-  /// Returns the columns of the image's row.
+  /// Returns the number of the image's elements.
   [[nodiscard]] std::int64_t size() const noexcept { return height * width * channels; }
   bool operator==(const ImageShape&) const = default;
 };
@@ -33,26 +32,30 @@ struct Pixels {
   std::int64_t height, width;
 };
 
-/// A layer that takes images of one shape. Give that shape to the first such layer of a
-/// `Sequential`, which passes the following ones theirs. `forward` throws `InvalidArgument` if the
-/// shape is unknown, or the input has other columns (`shape_mismatch`).
-class SPIRALTORCH_API ImageLayer : public Module {
+/// A layer of images, which reads their sizes in each call. With an `input_shape`, it also takes
+/// each image as a row, or as a matrix if it has one channel, and refuses other sizes. `forward`
+/// throws `InvalidArgument` (`shape_mismatch`) for images that do not fit.
+class SPIRALTORCH_API ImageLayer : public Module, public detail::FlatSetting {
  public:
   [[nodiscard]] std::optional<ImageShape> input_shape() const noexcept { return input_shape_; }
-  /// Returns the shape of the result, if that of the input is known.
+  /// Returns the shape of the result, if the layer has an `input_shape`.
   [[nodiscard]] std::optional<ImageShape> output_shape() const;
-  /// Sets the input's shape. Throws `InvalidArgument` (`shape_mismatch`) if the layer has another
-  /// one, or cannot take such images.
-  void set_input_shape(const ImageShape& shape);
+  /// Returns the shape of the result, or throws if the layer cannot take such images.
+  [[nodiscard]] virtual ImageShape shape_after(const ImageShape& input) const = 0;
 
  protected:
   /// `kind` is a string literal that names the class in errors.
-  explicit ImageLayer(std::string_view kind) : kind_(kind) {}
+  ImageLayer(std::string_view kind, std::optional<ImageShape> input_shape)
+      : kind_(kind), input_shape_(input_shape) {}
   [[nodiscard]] std::string_view kind() const noexcept { return kind_; }
-  /// Returns the shape of the result, or throws if the layer cannot take such images.
-  [[nodiscard]] virtual ImageShape shape_after(const ImageShape& input) const = 0;
-  /// Checks the input's columns, and returns the shape of its images.
-  ImageShape checked_shape(const Tensor& input) const;
+  /// Throws unless the layer can take its own `input_shape`. Constructors call it.
+  void check_input_shape() const;
+  /// Returns the shape of the input's images, or throws if the layer cannot take them.
+  [[nodiscard]] ImageShape checked_shape(const Tensor& input) const;
+  /// Returns a row for each of these images.
+  [[nodiscard]] static Tensor image_rows(const Tensor& input, const ImageShape& image);
+  /// Gives such rows of results their axes.
+  [[nodiscard]] Tensor as_images(Tensor rows, const ImageShape& result, const Tensor& input) const;
   /// Returns the constructor's form, from the arguments before `input_shape`.
   [[nodiscard]] std::string shown(const std::string& arguments) const;
 
@@ -61,10 +64,11 @@ class SPIRALTORCH_API ImageLayer : public Module {
   std::optional<ImageShape> input_shape_;
 };
 
-/// Returns the shape of the images that a layer, or a container of layers, gives. It is unknown
-/// after a layer that may change it, such as a `Linear` or a module of your own.
+/// Returns the shape of the images that a layer, or a container of layers, gives. It follows from
+/// an `input_shape`, and is unknown after a layer that may change it, such as a `Linear` or a
+/// module of your own.
 [[nodiscard]] SPIRALTORCH_API std::optional<ImageShape> output_shape(const Module& module);
-/// Returns the columns of those images, which a following head takes. Throws `InvalidArgument` if
+/// Returns the elements of such an image, which a following head takes. Throws `InvalidArgument` if
 /// they are unknown.
 [[nodiscard]] SPIRALTORCH_API std::int64_t output_dim(const Module& module);
 
@@ -87,10 +91,8 @@ struct Conv2dOptions {
 /// has a column for each output channel, and the rows (y·kernel width + x)·in_channels/groups + c.
 ///
 /// @code
-///   auto features = sequential({Conv2d(1, 16, 3, {.padding = 1, .input_shape = ImageShape{28,
-///   28}}),
-///                               Relu(), MaxPool2d(2)});
-///   auto model = sequential({features, Linear(output_dim(*features), 10)});
+///   auto model = sequential({Conv2d(1, 16, 3), Relu(), GlobalAvgPool2d(), Linear(16, 10)});
+///   Tensor logits = (*model)(Tensor::randn(8, 28 * 28).reshape({8, 28, 28, 1}));
 /// @endcode
 class SPIRALTORCH_API Conv2d final : public ImageLayer {
  public:
@@ -99,9 +101,10 @@ class SPIRALTORCH_API Conv2d final : public ImageLayer {
   Tensor forward(const Tensor& input) override { return forward(input, false); }
   /// Followed by Relu in the same operation.
   [[nodiscard]] Tensor forward(const Tensor& input, bool relu) const;
-  /// Convolves with other values of the parameters' shapes. `bias` may be null.
-  [[nodiscard]] Tensor convolve(const Tensor& input, const Tensor& weight, const Tensor* bias,
-                                bool relu) const;
+  /// Convolves images of one row each with other values of the parameters' shapes, and returns such
+  /// rows. `bias` may be null.
+  [[nodiscard]] Tensor convolve(const Tensor& rows, const ImageShape& image, const Tensor& weight,
+                                const Tensor* bias, bool relu) const;
 
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
   [[nodiscard]] const std::optional<Parameter>& bias() const noexcept SPIRALTORCH_BOUND {
@@ -112,9 +115,9 @@ class SPIRALTORCH_API Conv2d final : public ImageLayer {
   [[nodiscard]] Pixels kernel_size() const noexcept { return kernel_size_; }
   [[nodiscard]] const Conv2dOptions& options() const noexcept SPIRALTORCH_BOUND { return options_; }
   [[nodiscard]] std::string repr() const override;
+  [[nodiscard]] ImageShape shape_after(const ImageShape& input) const override;
 
  private:
-  [[nodiscard]] ImageShape shape_after(const ImageShape& input) const override;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override;
   std::int64_t in_channels_;
   Pixels kernel_size_;
@@ -142,9 +145,9 @@ class SPIRALTORCH_API MaxPool2d final : public ImageLayer {
     return options_;
   }
   [[nodiscard]] std::string repr() const override;
+  [[nodiscard]] ImageShape shape_after(const ImageShape& input) const override;
 
  private:
-  [[nodiscard]] ImageShape shape_after(const ImageShape& input) const override;
   Pixels kernel_size_;
   MaxPool2dOptions options_;
 };
@@ -168,33 +171,30 @@ class SPIRALTORCH_API AvgPool2d final : public ImageLayer {
     return options_;
   }
   [[nodiscard]] std::string repr() const override;
+  [[nodiscard]] ImageShape shape_after(const ImageShape& input) const override;
 
  private:
-  [[nodiscard]] ImageShape shape_after(const ImageShape& input) const override;
   Pixels kernel_size_;
   AvgPool2dOptions options_;
 };
 
-/// Returns each channel's mean over the whole image, so the result has a column for each channel.
+/// Returns each channel's mean over the whole image, so the result has the shape (N, C).
 class SPIRALTORCH_API GlobalAvgPool2d final : public ImageLayer {
  public:
   explicit GlobalAvgPool2d(std::optional<ImageShape> input_shape = {});
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] std::string repr() const override { return shown(""); }
-
- private:
   [[nodiscard]] ImageShape shape_after(const ImageShape& input) const override;
 };
 
-/// Orders an image's columns by channels, as PyTorch's `Flatten` does. Images are rows already, so
-/// only a model that exchanges its weights with PyTorch needs it.
+/// Returns each sample as one row. It orders an image's features by channel, as PyTorch's `Flatten`
+/// does, whereas `ops::flatten(x, 1)` keeps the order of the memory. Without an `input_shape`, an
+/// input of fewer than four axes has no channels.
 class SPIRALTORCH_API Flatten final : public ImageLayer {
  public:
   explicit Flatten(std::optional<ImageShape> input_shape = {});
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] std::string repr() const override { return shown(""); }
-
- private:
   [[nodiscard]] ImageShape shape_after(const ImageShape& input) const override;
 };
 

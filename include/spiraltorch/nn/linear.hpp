@@ -20,7 +20,9 @@ struct LinearOptions {
   double gain = 1.0;          ///< a factor of W's first values
 };
 
-/// Y = XW + 1bᵀ, W of shape (input_dim, output_dim). O(B·in·out).
+/// Y = XW + 1bᵀ, W of shape (input_dim, output_dim). It acts on the last axis. If that does not
+/// fit but a whole sample does, as with an image, it reads each sample as one row. With one input,
+/// it reads a vector as a column.
 class SPIRALTORCH_API Linear final : public Module {
  public:
   /// Sizes ≥ 1, gain finite and > 0: `invalid_value`, `non_finite`.

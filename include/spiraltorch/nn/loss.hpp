@@ -31,6 +31,9 @@ enum class LossReduction : std::uint8_t { mean, sum, none };
 /// prediction. `MeanSquaredError`, `MeanAbsoluteError`, `Huber` and both cross entropies also
 /// differentiate a tracked target. For other losses it is `unsupported` unless they say otherwise.
 ///
+/// The operands may have any axes, which must agree apart from those of length 1. A sample's weight
+/// counts for each of its tokens or pixels.
+///
 /// Errors: `shape_mismatch` for shapes that do not fit, `invalid_value` for values that do not.
 class SPIRALTORCH_API Loss {
  public:
@@ -212,7 +215,7 @@ class SPIRALTORCH_API BinaryCrossEntropy final : public Loss {
 
 /// -(1/B)ΣΣ t·log softmax(p). The prediction has at least two columns; the target is a column of
 /// class numbers, or rows of probabilities: >= 0, with sum 1 ± 10⁻⁴. A prediction of B·T tokens
-/// also takes (B, T) class numbers.
+/// also takes (B, T) class numbers. Logits of the shape (…, C) take classes of the shape (…).
 ///
 /// With weights c of the classes, -ΣΣ c_j·t_j·log softmax(p)_j over the sum of the targets' weights
 /// (B for probabilities); with smoothing s, t becomes (1 - s)·t + s/C (Szegedy et al. 2016).

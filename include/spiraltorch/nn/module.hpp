@@ -32,8 +32,7 @@ struct ModuleParts;
 struct PreprocessingAccess;
 
 /// Checks the input of one call of a module: rows of a table must have the module's encoding.
-/// While this object lives, the module's parts do not check the same rows again, and sequence
-/// layers refuse to take a batch of several samples as one sequence.
+/// While this object lives, the module's parts do not check the same rows again.
 class SPIRALTORCH_API ModuleInput {
  public:
   [[nodiscard]] ModuleInput(const nn::Module& module, const Tensor& rows);
@@ -44,7 +43,12 @@ class SPIRALTORCH_API ModuleInput {
  private:
   const RowEncoding* encoding_ = nullptr;  // of the rows; null if they are not marked
   const ModuleInput* outer_;               // the last one that checked rows on this thread
-  std::shared_ptr<const void> unknown_lengths_;
+};
+
+/// The setting "flat" of embeddings and image layers, which have it if they were stored up to
+/// 0.14.0. Such a layer returns each sample as one row.
+struct FlatSetting {
+  bool is_flat = false;
 };
 }  // namespace spiraltorch::detail
 
@@ -104,7 +108,7 @@ class SPIRALTORCH_API Module {
   Module& operator=(const Module&) = delete;
   virtual ~Module() = default;
 
-  /// The module's answer to a batch, which has a sample in each row.
+  /// The module's answer to a batch, whose samples lie along the first axis.
   virtual Tensor forward(const Tensor& input) = 0;
   Tensor operator()(const Tensor& input) {
     check_not_moved_from();
@@ -151,7 +155,7 @@ class SPIRALTORCH_API Module {
   void save(std::ostream& out) const;
   /// Reads any valid safetensors file with the right names, by the rules of `load_state_dict`, and
   /// a trainer's checkpoint, of which it takes the module alone. A tensor of rank 1 is one row,
-  /// other float types than F32 are rounded with `cast` only (`dtype` otherwise), recorded
+  /// one of rank 3 or more needs the same sizes, other float types than F32 are rounded with `cast` only (`dtype` otherwise), recorded
   /// curvatures must match (`curvature_mismatch`). `FormatError` for malformed files. All checks
   /// come first. With `strict` it refuses built-in layers that would give other outputs in
   /// evaluation mode than the saved ones (`invalid_value`).

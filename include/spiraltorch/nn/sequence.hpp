@@ -15,9 +15,9 @@
 
 namespace spiraltorch::nn {
 
-/// A layer whose input has one row per token. The lengths of the sequences come from the call, a
-/// trainer's batch, a surrounding `Packed` or a `SequenceScope`. Otherwise the input is one
-/// sequence, except that a batch is refused.
+/// A layer of sequences. Its input has the shape (B, T, D), or one row per token. The lengths of
+/// such packed rows come from the call, a trainer's batch, a surrounding `Packed` or a
+/// `SequenceScope`. `Sequences::of` has the rules.
 class SPIRALTORCH_API SequenceModule : public Module {
  public:
   using Module::operator();
@@ -25,7 +25,9 @@ class SPIRALTORCH_API SequenceModule : public Module {
   Tensor operator()(const Tensor& input, const Sequences& lengths);
 };
 
-/// Returns the position of each row of `tokens` in its sequence, as a column on the same device.
+/// Returns the position of each token in its sequence, on the same device and with a last axis
+/// of length 1. A matrix of several columns needs lengths, because its rows might be whole
+/// sequences of ids.
 /// During a step of a `KVCache`, positions continue after the cached tokens. So a module of your
 /// own that takes its positions from here gives the same results with and without a cache.
 [[nodiscard]] SPIRALTORCH_API Tensor positions(const Tensor& tokens);
@@ -107,7 +109,7 @@ struct PackedOptions {
 
 /// Runs a module on the tokens of a batch of B sequences of T tokens, one row per token, and passes
 /// the lengths to the sequence layers in it. The result has B rows after pooling, otherwise B·T,
-/// with zeros for padding. `forward` throws `InvalidArgument` (`shape_mismatch`) if the input does
+/// with zeros for padding. A (B, T, D) input needs `token_dim` D. `forward` throws `InvalidArgument` (`shape_mismatch`) if the input does
 /// not fit the options, and `InvalidArgument` if a sequence is all padding. With a `KVCache`, a
 /// sequence of only padding is allowed as long as another one continues: it gets no new token, and
 /// its output rows are zeros.

@@ -23,8 +23,7 @@ class SPIRALTORCH_API Sequential final : public Module {
   Tensor forward(const Tensor& input) override;
   /// Adds a layer at the end, and returns this container.
   Sequential& append(const ModulePtr& layer);
-  /// Puts a layer at a position, which may be the end. Like `append`, it gives image layers the
-  /// shapes of their inputs. `out_of_range`.
+  /// Puts a layer at a position, which may be the end. `out_of_range`.
   void replace(std::size_t i, const ModulePtr& layer);
   /// Appends anything that the constructor takes: a layer as a value, a shared one, or a function.
   void push_back(const AnyModule& layer) { append(layer.get()); }

@@ -36,6 +36,9 @@ struct MultiheadOptions {
   /// If given, queries and keys get `RotaryPositions` of this base, such as 10,000.
   std::optional<double> rotary_base{};
   bool bias = true;  ///< whether the two projections have a bias
+  /// Whether the layer takes (B, T, D). Otherwise it refuses three axes, which PyTorch's layer
+  /// would read as (T, B, D).
+  bool batch_first = false;
 };
 
 /// Multi-head attention between two `Linear` layers: "in_proj", whose output is q, k and v
@@ -48,7 +51,7 @@ class SPIRALTORCH_API MultiheadAttention final : public SequenceModule {
   Tensor forward(const Tensor& input) override;
   /// Attends from the tokens of `query` to those of other sequences, such as an encoder's output.
   /// `key_lengths` divides the rows of `key` and `value` into sequences, and is not needed for a
-  /// single sequence. A `KVCache` stores their projections. With the same tensor three times and no
+  /// single sequence or for (B, S, D). A `KVCache` stores their projections. With the same tensor three times and no
   /// `key_lengths`, this equals `forward`. Otherwise it throws `InvalidArgument` if the layer has
   /// rotary positions.
   [[nodiscard]] Tensor cross_attention(const Tensor& query, const Tensor& key, const Tensor& value,
@@ -60,6 +63,7 @@ class SPIRALTORCH_API MultiheadAttention final : public SequenceModule {
   friend class TransformerBlock;
   [[nodiscard]] Tensor self_attention(const Tensor& input, const Epilogue& steps) const;
 
+  void check_input(const Tensor& tokens) const;
   [[nodiscard]] std::int64_t projected_dim() const;
   [[nodiscard]] Tensor project(const Tensor& x, std::int64_t first, std::int64_t count) const;
 
@@ -124,6 +128,7 @@ class SPIRALTORCH_API TransformerBlock final : public SequenceModule {
 
  private:
   friend struct detail::BuiltInLayers;
+  [[nodiscard]] Tensor of_rows(const Tensor& input) const;
   [[nodiscard]] Tensor feed_forward(const Tensor& x, const Epilogue& steps) const;
   std::int64_t dim_, heads_;
   TransformerOptions options_;

@@ -1,4 +1,4 @@
-// How modules are called with vectors and numbers (tensor/dimensions.hpp). Not part of the API.
+// How recorded programs call layers. Not part of the API.
 #pragma once
 
 #include "spiraltorch/base/api.hpp"
@@ -6,14 +6,22 @@
 
 namespace spiraltorch::detail {
 
-/// The base of a module of another language, whose `forward` gets its input as it is.
-class SPIRALTORCH_API TakesVectors {
- public:
-  virtual ~TakesVectors();
-};
+/// Calls a layer with an input of any axes. A vector that it returns is no flat column.
+[[nodiscard]] inline Tensor forward_of(nn::Module& layer, const Tensor& input) {
+  return layer.forward(input);
+}
 
-/// Calls `forward`, and returns a vector as a flat column. A built-in layer reads a vector as one
-/// row, and returns a vector. An embedding gives a row for each of its numbers.
-[[nodiscard]] SPIRALTORCH_API Tensor forward_of(nn::Module& layer, const Tensor& input);
+/// While it lives, this thread reads a matrix without lengths as one sequence, as the programs that
+/// were recorded up to 0.14.0 expect. The batches of trainers and of `predict` are still refused.
+class SPIRALTORCH_API MatrixProgramScope {
+ public:
+  [[nodiscard]] MatrixProgramScope() noexcept;
+  ~MatrixProgramScope();
+  MatrixProgramScope(const MatrixProgramScope&) = delete;
+  MatrixProgramScope& operator=(const MatrixProgramScope&) = delete;
+
+ private:
+  bool before_;
+};
 
 }  // namespace spiraltorch::detail

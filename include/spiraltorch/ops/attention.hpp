@@ -1,4 +1,4 @@
-// Scaled dot-product attention over packed sequences of any lengths.
+// Scaled dot-product attention over batches of sequences, or packed ones of any lengths.
 #pragma once
 
 #include <cstdint>
@@ -26,9 +26,14 @@ class SPIRALTORCH_API Sequences {
   /// Divides `rows` tokens into sequences of one length. Throws `InvalidArgument`
   /// (`shape_mismatch`) if `length` does not divide `rows`.
   [[nodiscard]] static Sequences uniform(std::int64_t rows, std::int64_t length);
-  /// Returns the sequences of the innermost `SequenceScope`, or else all rows as one sequence.
-  /// Throws `InvalidArgument` (`shape_mismatch`) if the lengths do not add up to `rows`.
+  /// Returns the sequences of the innermost `SequenceScope`. Throws `InvalidArgument` if its lengths
+  /// do not add up to `rows`. Without a scope, several rows are one sequence only during a step of
+  /// a `KVCache` that holds at most one, and are refused otherwise.
   [[nodiscard]] static Sequences current(std::string_view op, std::int64_t rows);
+  /// Returns the sequences of a (B, T, D) tensor, or `current` for a matrix. A scope divides the
+  /// first axis, so its lengths must then be 1. Without one, (B, 1, D) may be a column of one
+  /// sequence, and is refused unless B is 1 or a `KVCache` holds B sequences.
+  [[nodiscard]] static Sequences of(std::string_view op, const Tensor& tokens);
 
   [[nodiscard]] std::int64_t count() const noexcept { return std::ssize(offsets()) - 1; }
   [[nodiscard]] std::int64_t longest() const noexcept;
@@ -65,10 +70,10 @@ namespace ops {
 /// Settings of `attention`.
 struct AttentionOptions {
   std::int64_t heads = 1;              ///< each head has D/heads consecutive columns
-  std::optional<Sequences> lengths{};  ///< by default `Sequences::current`
+  std::optional<Sequences> lengths{};  ///< by default `Sequences::of`
   bool causal = false;                 ///< whether a token attends only to itself and earlier ones
-  /// The sequence lengths of the keys and values, for cross-attention. They are required if there
-  /// are several sequences and k and q differ in their number of rows. With `causal`, the last
+  /// The sequence lengths of the keys and values, for cross-attention. A matrix k needs them
+  /// if there are several sequences and q has another number of rows. With `causal`, the last
   /// query attends to the last key.
   std::optional<Sequences> key_lengths{};
   /// The number of heads of k and v, which must divide `heads` and equals it by default. Each is
@@ -77,7 +82,8 @@ struct AttentionOptions {
 };
 
 /// Computes softmax(q·kᵀ/√d)·v within each sequence and head (Vaswani et al. 2017), where q and the
-/// result are (queries, D), k and v are (keys, kv_heads·d), and d = D/heads. Scores are never
+/// result are (queries, D), k and v are (keys, kv_heads·d), and d = D/heads. Each may also have a first
+/// axis for the batch, which the result then has as q does. Scores are never
 /// stored, so memory is linear in the length (Dao et al. 2022). Throws `InvalidArgument` if the
 /// shapes or options do not fit, and `DeviceError` if the tensors are on different GPUs. During
 /// a step of a `KVCache`, causal self-attention uses the cache. The only other attention allowed

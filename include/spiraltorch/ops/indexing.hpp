@@ -49,6 +49,8 @@ namespace detail {
 
 /// Works like `ops::index_put`, and also writes to the origins of x (tensor/origins.hpp).
 SPIRALTORCH_API void put_through(Tensor& x, List<Index> key, const Tensor& value);
+/// Returns a copy of x that is read again from its origin, if it has one.
+[[nodiscard]] SPIRALTORCH_API Tensor present_values(const Tensor& x);
 /// Changes x in place. If it has origins, `change` gets their present elements, and its result is
 /// written to them too.
 SPIRALTORCH_API void change_through(Tensor& x, const std::function<void(Tensor&)>& change);

@@ -69,6 +69,9 @@ struct TraceWeights {
 /// return the trace; a failed one leaves it unchanged. All tensors given are copied and must be
 /// finite; modules are shared. A model gets tensors of its own, which it may keep and change.
 ///
+/// A seed of three or more axes has its samples along the first. The model gets these axes, and the
+/// contributions have them. Otherwise each sample counts as one row, and so does its output.
+///
 /// @code
 ///   auto why = session.trace(house).compared_with(houses.mean(Axis::rows)).via(model).resonate();
 ///   Tensor shares = why.contributions();  // they add up to the change in the answer
@@ -166,7 +169,7 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   /// @endcode
   [[nodiscard]] Tensor objective_gradient(const TraceWeights& weights = {}) const;
 
-  [[nodiscard]] Tensor seed() const { return seed_.clone(); }
+  [[nodiscard]] Tensor seed() const { return seed_.reshape(sizes_); }
   /// The spiral plan that the session attached (sot/plan.hpp), or null.
   [[nodiscard]] const std::shared_ptr<const SoT3DPlan>& sot_plan() const noexcept {
     return sot_plan_;
@@ -192,6 +195,8 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   void via_layers(Function model, std::function<std::int64_t()> width, RowCheck check,
                   std::optional<std::int64_t> output);
   [[nodiscard]] std::int64_t row_wise_width() const;
+  [[nodiscard]] Tensor given_rows(std::string_view op, std::string_view what,
+                                  const Tensor& tensor) const;
   [[nodiscard]] Tensor checked_copy(std::string_view op, std::string_view what,
                                     const Tensor& tensor) const;
   [[nodiscard]] Tensor step(const Tensor& from, const Deformation& by) const;
@@ -207,7 +212,8 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   [[nodiscard]] Tensor distances(const Path& path, std::string_view what, List<Tensor> from) const;
   void add_path(DifferentialResonance& out) const;
 
-  Tensor seed_;
+  Sizes sizes_;  // of the seed as it was given
+  Tensor seed_;  // with each sample as one row, like all other tensors here
   TraceSettings settings_;
   std::vector<Deformation> deformations_;
   std::vector<std::variant<Tensor, Function>> model_;  // neighbouring kernels as their product

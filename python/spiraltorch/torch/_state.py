@@ -24,7 +24,6 @@ _TURNED |= {"HyperbolicHead"}
 # Layers whose counterparts in `spiraltorch.torch` have their curvature in their state.
 _WITH_MANIFOLD = {"LorentzLinear", "LorentzMLR", "PoincareEmbedding", "PoincareFC", "PoincareMLR"}
 _WITH_MANIFOLD |= {"HyperbolicHead", "PoincareBatchNorm"}
-_IMAGE_LAYERS = nn.Conv2d, nn.MaxPool2d, nn.AvgPool2d, nn.BatchNorm
 
 
 class _Place(NamedTuple):
@@ -92,24 +91,40 @@ def _layer_places(layer: nn.Module, prefix: str) -> Iterator[_Place]:
 
 
 def _check_flattening(operation: str, model: nn.Module) -> None:
-    """Refuses a matrix that may read images without `Flatten`, whose columns have another order in
-    PyTorch."""
+    """Refuses a matrix that may read images in another order of columns than PyTorch's."""
     layers = model.modules()
-    flattened = {layer.input_shape for layer in layers if isinstance(layer, nn.Flatten)}
-    pooled = {layer.input_shape for layer in layers if isinstance(layer, nn.GlobalAvgPool2d)}
-    shapes = {layer.output_shape for layer in layers if isinstance(layer, _IMAGE_LAYERS)}
-    read_on = {
-        x.input_shape
-        for x in layers
-        if isinstance(x, _IMAGE_LAYERS) and x.input_shape != x.output_shape
-    }
-    widths = {x.parameters()[0].shape[0] for x in layers if type(x).__name__ in _TURNED}
-    for shape in shapes - flattened - pooled - read_on:
-        if shape and 1 < shape[2] < math.prod(shape) and math.prod(shape) in widths:
-            raise _core.InvalidArgument(
-                f"[{operation}] PyTorch flattens images with their channels first: put "
-                f"nn.Flatten(input_shape={shape}) before the layer with {math.prod(shape)} inputs"
-            )
+    convolutions = [layer for layer in layers if isinstance(layer, nn.Conv2d)]
+    is_fed = bool(convolutions) or any(isinstance(layer, nn.Embedding) for layer in layers)
+    if not is_fed and any(isinstance(x, nn.Flatten) and not x.input_shape for x in layers):
+        raise _core.InvalidArgument(
+            f"[{operation}] a Flatten of the model's input cannot tell whether the channels come "
+            "first or last: give it input_shape=(height, width, channels)"
+        )
+
+    # Only a Sequential shows the order in which layers are called.
+    own_classes = [x for x in layers if type(x).__module__ != _core.__name__]
+    own_classes += [x for x in layers if isinstance(x, nn.RecordedModule)]
+    if any(isinstance(part, nn.Flatten) for x in own_classes for part in x.children()):
+        return
+    channels = convolutions[-1].out_channels if convolutions and model in own_classes else 1
+    widths: set[int] = set()  # of the features that have no order to get wrong
+    is_pooled = False
+    for layer in layers:
+        if isinstance(layer, nn.Conv2d):
+            channels, widths, is_pooled = layer.out_channels, set(), False
+        elif isinstance(layer, nn.Flatten):
+            channels = 1
+        elif isinstance(layer, nn.GlobalAvgPool2d):
+            is_pooled = True
+        elif type(layer).__name__ in _TURNED:
+            inputs, outputs = layer.parameters()[0].shape
+            if 1 < channels < inputs and inputs not in widths and not is_pooled:
+                raise _core.InvalidArgument(
+                    f"[{operation}] PyTorch flattens images with their channels first: put "
+                    f"nn.Flatten() before the layer with {inputs} inputs, in place of a reshape"
+                )
+            widths.add(outputs)
+            is_pooled = False
 
 
 def _named_children(model: nn.Module) -> Iterator[tuple[str, nn.Module]]:

@@ -86,7 +86,7 @@ class TableSource final : public SampleSource {
       const auto name = load<std::int32_t>(record + offset);
       return static_cast<double>(state_->class_of[static_cast<std::size_t>(name)]);
     });
-    return detail::with_ndim(std::move(out), state_->classes.empty() ? 2 : detail::kFlatColumn);
+    return state_->classes.empty() ? out : detail::flat_column(std::move(out));
   }
 
   std::shared_ptr<const Table::State> state_;

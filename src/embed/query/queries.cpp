@@ -97,6 +97,7 @@ Found HierarchyEmbedding::nearest(std::string_view name, std::int64_t k) const {
 // Converts a point from the convention of `coordinates` to the Poincaré ball, or to Euclidean
 // space.
 std::vector<double> HierarchyEmbedding::placed(std::string_view op, const Tensor& point) const {
+  detail::check_matrices(op, point);
   const bool lorentz = options_.manifold == "lorentz";
   const std::int64_t width = options_.dim + (lorentz ? 1 : 0);
   if (point.shape() != Shape{1, width}) {

@@ -8,6 +8,7 @@
 #include "base/shown.hpp"
 #include "nn/recorded/program.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::detail {
 namespace {
@@ -54,9 +55,9 @@ SparseMatrix stored_sparse(const Json& stored, Shape shape) {
 }  // namespace
 
 Json constant_as_json(const AnyTensor& constant) {
-  const Shape shape = std::visit([](const auto& x) { return x.shape(); }, constant);
+  const Sizes sizes = sizes_of_any(constant);
   Json out{{"type", kTensorTypes.at(constant.index())},
-           {"shape", Json::array({shape.rows, shape.cols})}};
+           {"shape", std::vector<std::int64_t>(sizes.begin(), sizes.end())}};
   if (const auto* tensor = std::get_if<Tensor>(&constant)) {
     out.set("data", as_base64(tensor->data()));
   } else if (const auto* indices = std::get_if<IndexTensor>(&constant)) {
@@ -65,7 +66,7 @@ Json constant_as_json(const AnyTensor& constant) {
     out.set("data", as_base64(mask->span()));
   } else {
     const auto& sparse = std::get<SparseMatrix>(constant);
-    std::vector<std::int64_t> offsets(static_cast<std::size_t>(shape.rows) + 1);
+    std::vector<std::int64_t> offsets(static_cast<std::size_t>(sizes[0]) + 1);
     for (const std::int64_t row : sparse.row_indices().data()) {
       ++offsets[static_cast<std::size_t>(row) + 1];
     }
@@ -78,17 +79,21 @@ Json constant_as_json(const AnyTensor& constant) {
 }
 
 AnyTensor constant_from_json(const Json& stored) {
-  const auto [rows, cols] = stored.at("shape").get<std::array<std::int32_t, 2>>();
-  if (rows < 0 || cols < 0) throw JsonError("a constant of a negative size");
-  const Shape shape{rows, cols};
+  const auto lengths = stored.at("shape").get<std::vector<std::int32_t>>();
+  if (lengths.size() > kMostAxes || std::ranges::any_of(lengths, [](int n) { return n < 0; })) {
+    throw JsonError("a constant of a negative size, or of too many axes");
+  }
+  const Sizes sizes = std::vector<std::int64_t>(lengths.begin(), lengths.end());
+  check_sizes("open", sizes);
+  const Shape shape = sizes.matrix();
   const std::string& type = stored.at("type").string();
   if (stored.size() != (type == "sparse" ? 5 : 3)) throw JsonError("a constant with other members");
 
   const Json& data = stored.at("data");
-  if (type == "tensor") return stored_tensor(data, shape);
-  if (type == "indices") return host_indices(from_base64<std::int64_t>(data, shape.size()), shape);
-  if (type == "mask") return Mask(rows, cols, from_base64<std::uint8_t>(data, shape.size()));
-  if (type == "sparse") return stored_sparse(stored, shape);
+  if (type == "tensor") return relabelled(stored_tensor(data, shape), sizes);
+  if (type == "indices") return relabelled(host_indices(from_base64<std::int64_t>(data, shape.size()), shape), sizes);
+  if (type == "mask") return relabelled(Mask(shape.rows, shape.cols, from_base64<std::uint8_t>(data, shape.size())), sizes);
+  if (type == "sparse" && sizes.ndim() == 2) return stored_sparse(stored, shape);
   throw JsonError(text("a constant of the type '", shown(type), "'"));
 }
 

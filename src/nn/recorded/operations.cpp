@@ -1,5 +1,5 @@
 // The table of the operations that a recorded `forward` may use. Files store their names and
-// parameter order, so a changed operation needs a new name. Parameters are named as in Python,
+// parameter order, so a changed operation needs a new name or version. Parameters are named as in Python,
 // where the recorder reads this table, and null means Python's default.
 #include <algorithm>
 #include <bit>
@@ -9,7 +9,7 @@
 #include <type_traits>
 
 #include "base/shown.hpp"
-#include "nn/recorded/program.hpp"
+#include "nn/recorded/table.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/sampled_dist.hpp"
@@ -34,52 +34,19 @@
 namespace spiraltorch::detail {
 namespace {
 
-using OperationTable = std::map<std::string, Operation, std::less<>>;
-using Integers = std::vector<std::int64_t>;
-
 // Argument readers that several operations share.
-
-std::int64_t integer_at(const StepCall& c, std::size_t i, std::int64_t otherwise = 0) {
-  return c.integer(c[i]).value_or(otherwise);
-}
-
-bool flag_at(const StepCall& c, std::size_t i) { return c.literal<bool>(i).value_or(false); }
-
-Axis axis_at(const StepCall& c, std::size_t i) {
-  if (c.is(i, "null")) return Axis::all;
-  const std::int64_t axis = integer_at(c, i);
-  require(axis >= -2 && axis <= 1, Errc::out_of_range, "axis", "axis must be 0 or 1");
-  return axis % 2 == 0 ? Axis::rows : Axis::cols;
-}
-
-template <class T>
-std::vector<T> literals_at(const StepCall& c, std::size_t i) {
-  std::vector<T> out;
-  for (const Operand& item : c[i].items) {
-    require(!item.literal.is_string(), Errc::non_finite, "forward", "a list's entry is not finite");
-    if constexpr (std::is_integral_v<T>) out.push_back(c.integer(item).value_or(0));
-    if constexpr (!std::is_integral_v<T>) out.push_back(c.number(item).value_or(0));
-  }
-  return out;
-}
-
-std::vector<Tensor> tensors_at(const StepCall& c, std::size_t i) {
-  std::vector<Tensor> out;
-  for (const Operand& item : c[i].items) out.push_back(c.tensor(item));
-  return out;
-}
 
 std::optional<Tensor> optional_tensor_at(const StepCall& c, std::size_t i) {
   return c.is(i, "null") ? std::nullopt : std::optional(c.tensor(i));
 }
 
 Scalars scalars_at(const StepCall& c, std::size_t i) {
-  return c.is(i, "tensor") ? Scalars(c.tensor(i)) : Scalars(c.number(i).value_or(0.0));
+  return c.is(i, "tensor") ? Scalars(as_samples(c.tensor(i))) : Scalars(c.number(i).value_or(0.0));
 }
 
 Weights weights_at(const StepCall& c, std::size_t i) {
   if (c.is(i, "null")) return {};
-  return c.is(i, "tensor") ? Weights(c.tensor(i)) : Weights(literals_at<double>(c, i));
+  return c.is(i, "tensor") ? Weights(as_samples(c.tensor(i))) : Weights(literals_at<double>(c, i));
 }
 
 std::optional<Sequences> lengths_at(const StepCall& c, std::size_t i, const AnyTensor& tokens) {
@@ -89,82 +56,7 @@ std::optional<Sequences> lengths_at(const StepCall& c, std::size_t i, const AnyT
   return Sequences::uniform(rows, integer_at(c, i));
 }
 
-// Indexing, as by Python's `x[rows, cols]`.
-
-Slice slice_at(const StepCall& c, std::size_t i, std::int64_t length) {
-  if (c.is(i, "slice")) {
-    const std::vector<Operand>& bounds = c[i].items;
-    return {c.integer(bounds[0]), c.integer(bounds[1]), c.integer(bounds[2]).value_or(1)};
-  }
-  if (!c.is(i, "int")) return {};
-  return ops::index_slice("index", i == 1 ? "row" : "column", integer_at(c, i), length);
-}
-
-// Returns nothing for a number or a slice. Negative positions count from the end.
-std::optional<Integers> positions_at(const StepCall& c, std::size_t i, std::int64_t length) {
-  if (c.is(i, "mask")) {
-    const Mask& mask = c.mask(i);
-    require(mask.size() == length && (mask.rows() == 1 || mask.cols() == 1), Errc::shape_mismatch,
-            "index", "a mask needs one truth value for each position of its axis");
-    return mask.positions().data();
-  }
-  if (!c.is(i, "indices")) return {};
-  Integers out = c.indices(i).data();
-  for (std::int64_t& position : out) {
-    if (position < -length || position >= length) {
-      fail(Errc::out_of_range, "index",
-           text("got ", position, ", expected a position in an axis of ", length));
-    }
-    if (position < 0) position += length;
-  }
-  return out;
-}
-
-Tensor indexed(const StepCall& c) {
-  const Tensor& x = c.tensor(0);
-  const auto list = [&](const Integers& all) {
-    const ElementType type = x.size() <= INT32_MAX ? ElementType::i32 : ElementType::i64;
-    return IndexTensor::from_values(1, std::ssize(all), all, type, x.device());
-  };
-
-  // A mask as the only index selects elements if it has x's shape, and columns if it is one row.
-  const bool is_wide_mask = c.is(1, "mask") && c.is(2, "null") && c.mask(1).cols() != 1;
-  if (is_wide_mask && c.mask(1).shape() == x.shape()) return ops::masked_select(x, c.mask(1));
-  auto rows = is_wide_mask ? std::nullopt : positions_at(c, 1, x.rows());
-  const auto cols = positions_at(c, is_wide_mask ? 1 : 2, x.cols());
-
-  if (rows && cols) {
-    require(rows->size() == cols->size(), Errc::shape_mismatch, "index",
-            "lists of rows and of columns must have equal lengths");
-    for (std::size_t i = 0; i < rows->size(); ++i) (*rows)[i] = (*rows)[i] * x.cols() + (*cols)[i];
-    return ops::take(x, list(*rows));
-  }
-  if (rows) {
-    const Tensor selected = ops::index_select(x, list(*rows));
-    const Slice part = slice_at(c, 2, x.cols());
-    return !part.start && !part.stop && part.step == 1 ? selected : selected.slice({}, part);
-  }
-  if (!cols) return x.slice(slice_at(c, 1, x.rows()), slice_at(c, 2, x.cols()));
-  const Tensor columns = x.slice(slice_at(c, 1, x.rows()), {}).transpose();
-  return ops::index_select(columns, list(*cols)).transpose();
-}
-
-IndexTensor indexed_indices(const StepCall& c) {
-  const IndexTensor x = c.indices(0);
-  if (c.is(1, "indices")) return ops::select_index_rows(x, c.indices(1));
-  return ops::slice_indices(x, slice_at(c, 1, x.rows()), slice_at(c, 2, x.cols()));
-}
-
-// Sizes that come from a tensor's shape. Each is an index tensor of one element.
-
-IndexTensor as_size(std::int64_t size) {
-  return IndexTensor::from_values(1, 1, {size}, ElementType::i64, {});
-}
-
-IndexTensor size_of_axis(const StepCall& c) {
-  const Shape shape = std::visit([](const auto& x) { return x.shape(); }, c.any(c[0]));
-  return as_size(axis_at(c, 1) == Axis::rows ? shape.rows : shape.cols);
-}
+// Arithmetic on the sizes that come from shapes.
 
 // Computes a size with Python's integer arithmetic, in which division rounds down.
 IndexTensor computed_size(const StepCall& c, char sign) {
@@ -185,8 +77,6 @@ IndexTensor as_real(double number) {
           "its arithmetic on the inputs' sizes has no finite result");
   return as_size(std::bit_cast<std::int64_t>(number));
 }
-
-double real_at(const StepCall& c, std::size_t i) { return c.number(i).value_or(0.0); }
 
 // The steps hold only for inputs that give a comparison of sizes the recorded outcome.
 IndexTensor checked_size(const StepCall& c) {
@@ -211,45 +101,12 @@ template <Tensor (*by_tensor)(const Tensor&, const Tensor&),
 Tensor with_factor(const StepCall& c) {
   if (!c.is(1, "tensor")) return by_number(c.tensor(0), c.number(1).value_or(0.0));
   const Tensor& factor = c.tensor(1);
-  return factor.size() == 1 && is_recorded({&factor}) ? by_tensor(c.tensor(0), factor)
+  return factor.size() == 1 && is_recorded({&factor}) ? by_tensor(c.tensor(0), viewed(factor, Sizes()))
                                                       : by_number(c.tensor(0), factor.item());
-}
-
-template <class T>
-T reshaped_by(const StepCall& c, const T& x) {
-  return reshaped_copy(x, {integer_at(c, 1), integer_at(c, 2)}, 2);
-}
-
-// Steps compute with matrices. Only a layer's input and an output are given fewer dimensions.
-template <class T>
-T as_vector_or_number(const StepCall& c, const T& x) {
-  return integer_at(c, 1) == 0 ? reshaped_copy(x, {1, 1}, 0)
-                               : reshaped_copy(x, {-1, 1}, kFlatColumn);
-}
-
-template <class Operator>
-Mask combined_masks(const StepCall& c) {
-  return Operator()(broadcast_beside(c.mask(0), c.mask(1)), broadcast_beside(c.mask(1), c.mask(0)));
 }
 
 Tensor filled(const StepCall& c, double value) {
   return Tensor::full(integer_at(c, 0), integer_at(c, 1), value, {.device = c.device()});
-}
-
-template <Tensor (*along_rows)(const Tensor&)>
-Tensor along_axis(const StepCall& c) {
-  return axis_at(c, 1) == Axis::rows ? along_rows(c.tensor(0).transpose()).transpose()
-                                     : along_rows(c.tensor(0));
-}
-
-template <RankResult (*select)(const Tensor&, std::int64_t, const RankOptions&)>
-Tensor selection(StepCall& c) {
-  const RankOptions options{
-      .sorted = c.literal<bool>(2).value_or(true),
-      .nan = parse_nan_policy("topk", c.literal<std::string>(3).value_or("last"))};
-  RankResult found = select(c.tensor(0), integer_at(c, 1), options);
-  c.second = std::move(found.indices);
-  return found.values;
 }
 
 Tensor products_of_rows(StepCall& c) {
@@ -339,28 +196,11 @@ std::vector<std::string_view> pieces(std::string_view whole, char separator) {
   return out;
 }
 
-// A signature has the form "name:type|type name -> type type". Parameters and results without a
-// type are tensors.
-Operation operation_of(std::string_view signature, AnyTensor (*run)(StepCall&)) {
-  const std::size_t arrow = std::min(signature.find(" -> "), signature.size());
-  Operation out{{}, {"tensor"}, run};
-  if (arrow < signature.size()) out.results = pieces(signature.substr(arrow + 4), ' ');
-  for (const std::string_view parameter : pieces(signature.substr(0, arrow), ' ')) {
-    const auto halves = pieces(parameter, ':');
-    out.parameters.push_back({halves[0], pieces(halves.size() > 1 ? halves[1] : "tensor", '|')});
-  }
-  return out;
-}
-
 // NOLINTBEGIN(bugprone-macro-parentheses): the arguments are names and whole expressions
-#define ROW(name, signature, ...) \
-  table.emplace(name, operation_of(signature, [](StepCall& c) -> AnyTensor { return __VA_ARGS__; }))
 #define UNARY(name) ROW(#name, "input", c.tensor(0).name())
 #define ROUNDING(name) ROW(#name, "input", ops::name(c.tensor(0)))
 #define BINARY(name) ROW(#name, "input other", ops::name(c.tensor(0), c.tensor(1)))
 #define COMPARISON(name) ROW(#name, "input other -> mask", ops::name(c.tensor(0), c.tensor(1)))
-#define REDUCTION(name, result) \
-  ROW(#name, "input axis:int|null -> " result, ops::name(c.tensor(0), axis_at(c, 1)))
 #define MANIFOLD(name, signature, ...)                                  \
   ROW("manifold." #name, "manifold:" signature,                         \
       on_manifold(c,                                                    \
@@ -415,46 +255,13 @@ void add_elementwise(OperationTable& table) {
   ROW("where", "mask:mask a b", ops::where(c.mask(0), c.tensor(1), c.tensor(2)));
 }
 
-void add_reductions(OperationTable& table) {
-  REDUCTION(amax, "tensor");
-  REDUCTION(amin, "tensor");
-  REDUCTION(argmax, "indices");
-  REDUCTION(argmin, "indices");
-  REDUCTION(cumsum, "tensor");
-  REDUCTION(max, "tensor");
-  REDUCTION(mean, "tensor");
-  REDUCTION(min, "tensor");
-  REDUCTION(norm, "tensor");
-  REDUCTION(sum, "tensor");
-  ROW("std", "input axis:int|null ddof:number|null",
-      ops::stddev(c.tensor(0), axis_at(c, 1), c.number(2).value_or(0.0)));
-  ROW("var", "input axis:int|null ddof:number|null",
-      ops::var(c.tensor(0), axis_at(c, 1), c.number(2).value_or(0.0)));
-  ROW("log_softmax", "input axis:int|null", along_axis<ops::log_softmax>(c));
-  ROW("softmax", "input axis:int|null", along_axis<ops::softmax>(c));
-
-  constexpr auto kSelection = "tensor k:int sorted:flag|null nan:word|null -> tensor indices";
-  ROW("bottomk", kSelection, selection<bottomk>(c));
-  ROW("midk", kSelection, selection<midk>(c));
-  ROW("topk", kSelection, selection<topk>(c));
-}
-
 void add_rearrangements(OperationTable& table) {
   UNARY(clone);
   UNARY(detach);
-  UNARY(transpose);
-  ROW("cat_cols", "tensors:[tensor]", Tensor::cat_cols(tensors_at(c, 0)));
-  ROW("cat_rows", "tensors:[tensor]", Tensor::cat_rows(tensors_at(c, 0)));
-  ROW("gather", "input axis:int index:indices|tensor",
-      ops::gather(c.tensor(0), axis_at(c, 1), c.indices(2)));
-  ROW("index", "input rows:int|slice|indices|mask cols:int|slice|indices|mask|null", indexed(c));
+  ROW("cat_cols", "tensors:[tensor]", Tensor::cat_cols(tensors_at<Tensor>(c, 0)));
+  ROW("cat_rows", "tensors:[tensor]", Tensor::cat_rows(tensors_at<Tensor>(c, 0)));
   ROW("index_add", "input rows:indices source",
-      ops::index_add(c.tensor(0), c.indices(1), c.tensor(2)));
-  ROW("index_select", "input rows:indices", ops::index_select(c.tensor(0), c.indices(1)));
-  ROW("reshape", "input rows:int|indices cols:int|indices", reshaped_by(c, c.tensor(0)));
-  ROW("with_ndim", "input ndim:int", as_vector_or_number(c, c.tensor(0)));
-  ROW("arange", "start:int stop:int step:int -> indices",
-      ops::arange(integer_at(c, 0), integer_at(c, 1), integer_at(c, 2), c.device()));
+      like(ops::index_add(as_samples(c.tensor(0)), c.indices(1), as_samples(c.tensor(2))), c.tensor(0)));
   ROW("eye", "n:int cols:int|null",
       Tensor::eye(integer_at(c, 0), c.integer(c[1]), {.device = c.device()}));
   ROW("full", "rows:int cols:int value:number", filled(c, real_at(c, 2)));
@@ -467,7 +274,6 @@ void add_rearrangements(OperationTable& table) {
   ROW("size.floordiv", kTwoSizes, computed_size(c, '/'));
   ROW("size.mod", kTwoSizes, computed_size(c, '%'));
   ROW("size.mul", kTwoSizes, computed_size(c, '*'));
-  ROW("size.of", "input:tensor|indices|mask|sparse axis:int -> indices", size_of_axis(c));
   ROW("size.sub", kTwoSizes, computed_size(c, '-'));
 
   constexpr auto kTwoReals = "a:number b:number -> indices";
@@ -478,33 +284,20 @@ void add_rearrangements(OperationTable& table) {
   ROW("real.truediv", kTwoReals, as_real(real_at(c, 0) / real_at(c, 1)));
 
   ROW("indices.from", "data:indices|tensor -> indices", c.indices(0));
-  ROW("indices.index", "input:indices rows:int|slice|indices cols:int|slice|null -> indices",
-      indexed_indices(c));
-  ROW("indices.reshape", "input:indices rows:int cols:int -> indices",
-      reshaped_by(c, c.indices(0)));
-  ROW("indices.with_ndim", "input:indices ndim:int -> indices",
-      as_vector_or_number(c, c.indices(0)));
   ROW("indices.to_tensor", "input:indices", ops::to_tensor(c.indices(0)));
-  ROW("indices.transpose", "input:indices -> indices", c.indices(0).transpose());
 
-  ROW("mask.all", "input:mask axis:int|null -> mask", ops::all_along(c.mask(0), axis_at(c, 1)));
-  ROW("mask.any", "input:mask axis:int|null -> mask", ops::any_along(c.mask(0), axis_at(c, 1)));
-  ROW("mask.and", "input:mask other:mask -> mask", combined_masks<std::bit_and<>>(c));
+  ROW("mask.and", "input:mask other:mask -> mask", combine_broadcasting("&", c.mask(0), c.mask(1), &Mask::operator&));
   ROW("mask.not", "input:mask -> mask", ~c.mask(0));
-  ROW("mask.or", "input:mask other:mask -> mask", combined_masks<std::bit_or<>>(c));
-  ROW("mask.reshape", "input:mask rows:int cols:int -> mask", reshaped_by(c, c.mask(0)));
-  ROW("mask.with_ndim", "input:mask ndim:int -> mask", as_vector_or_number(c, c.mask(0)));
-  ROW("mask.sum", "input:mask axis:int|null", c.mask(0).to_tensor(c.device()).sum(axis_at(c, 1)));
+  ROW("mask.or", "input:mask other:mask -> mask", combine_broadcasting("|", c.mask(0), c.mask(1), &Mask::operator|));
   ROW("mask.to_tensor", "input:mask", c.mask(0).to_tensor(c.device()));
-  ROW("mask.transpose", "input:mask -> mask", c.mask(0).transpose());
-  ROW("mask.xor", "input:mask other:mask -> mask", combined_masks<std::bit_xor<>>(c));
+  ROW("mask.xor", "input:mask other:mask -> mask", combine_broadcasting("^", c.mask(0), c.mask(1), &Mask::operator^));
 }
 
 void add_sparse(OperationTable& table) {
   ROW("sparse.col_indices", "input:sparse -> indices", c.sparse(0).col_indices());
   ROW("sparse.index_select", "input:sparse rows:indices|tensor -> sparse",
       c.sparse(0).index_select(c.indices(1)));
-  ROW("sparse.matmul", "input:sparse x", c.sparse(0).matmul(c.tensor(1)));
+  ROW("sparse.matmul", "input:sparse x", c.sparse(0).matmul(as_samples(c.tensor(1))));
   ROW("sparse.normalize", "input:sparse kind:word|null -> sparse",
       c.sparse(0).normalize(normalization_at(c, 1)));
   ROW("sparse.rmatmul", "input:sparse x",
@@ -515,7 +308,7 @@ void add_sparse(OperationTable& table) {
   ROW("sparse.transpose", "input:sparse -> sparse", c.sparse(0).transpose());
   ROW("sparse.values", "input:sparse", c.sparse(0).values());
   ROW("sparse.with_self_loops", "input:sparse -> sparse", c.sparse(0).with_self_loops());
-  ROW("sparse.with_values", "input:sparse values -> sparse", c.sparse(0).with_values(c.tensor(1)));
+  ROW("sparse.with_values", "input:sparse values -> sparse", c.sparse(0).with_values(with_ndim(as_samples(c.tensor(1)), 2)));
 }
 
 void add_functions(OperationTable& table) {
@@ -591,27 +384,52 @@ void add_manifolds(OperationTable& table) {
 }
 
 #undef MANIFOLD
-#undef REDUCTION
 #undef COMPARISON
 #undef BINARY
 #undef ROUNDING
 #undef UNARY
-#undef ROW
 
 }  // namespace
 
-const OperationTable& operations() {
-  static const OperationTable all = [] {
+Operation operation_of(std::string_view signature, AnyTensor (*run)(StepCall&)) {
+  const std::size_t arrow = std::min(signature.find(" -> "), signature.size());
+  Operation out{{}, {"tensor"}, run};
+  if (arrow < signature.size()) out.results = pieces(signature.substr(arrow + 4), ' ');
+  for (const std::string_view parameter : pieces(signature.substr(0, arrow), ' ')) {
+    const auto halves = pieces(parameter, ':');
+    out.parameters.push_back({halves[0], pieces(halves.size() > 1 ? halves[1] : "tensor", '|')});
+  }
+  return out;
+}
+
+Tensor ranked(StepCall& c, RankResult (*select)(const Tensor&, std::int64_t, const RankOptions&),
+              std::int64_t axis) {
+  const RankOptions options{
+      .sorted = c.literal<bool>(2).value_or(true),
+      .nan = parse_nan_policy("topk", c.literal<std::string>(3).value_or("last")),
+      .axis = axis};
+  RankResult found = select(c.tensor(0), integer_at(c, 1), options);
+  c.second = std::move(found.indices);
+  return found.values;
+}
+
+const OperationTable& operations(int version) {
+  const auto table_with = [](void (*add_own)(OperationTable&)) {
     OperationTable table;
+    add_own(table);
     add_elementwise(table);
-    add_reductions(table);
     add_rearrangements(table);
     add_sparse(table);
     add_functions(table);
     add_manifolds(table);
     return table;
-  }();
-  return all;
+  };
+  if (version < kFirstVersionWithAxes) {
+    static const OperationTable on_matrices = table_with(add_operations_on_matrices);
+    return on_matrices;
+  }
+  static const OperationTable on_axes = table_with(add_operations_on_axes);
+  return on_axes;
 }
 
 }  // namespace spiraltorch::detail

@@ -14,7 +14,6 @@
 namespace spiraltorch::detail {
 namespace {
 
-constexpr int kProgramVersion = 2;
 constexpr std::size_t kMostInputs = 20'000;
 constexpr std::size_t kKeptValue = SIZE_MAX;  // the "last reader" of a value that is returned
 
@@ -28,6 +27,22 @@ void check_members(const Json& object, std::initializer_list<std::string_view> k
 
 std::optional<std::int64_t> integer_or_null(const Json& stored) {
   return stored.is_null() ? std::nullopt : std::optional(stored.get<std::int64_t>());
+}
+
+std::vector<std::optional<std::int64_t>> stored_input_sizes(const Json& stored, int version) {
+  std::vector<std::optional<std::int64_t>> out;
+  if (version >= kFirstVersionWithAxes) {
+    check_members(stored, {"type", "sizes"});
+    for (const Json& size : stored.at("sizes")) out.push_back(integer_or_null(size));
+    if (out.size() > kMostAxes) throw JsonError("an input of too many axes");
+    return out;
+  }
+
+  check_members(stored, {"type", "rows", "cols", "ndim"});
+  const int ndim = stored.value("ndim", 2);
+  if (ndim < 0 || ndim > 2) throw JsonError("an input of other dimensions");
+  out = {integer_or_null(stored.at("rows")), integer_or_null(stored.at("cols"))};
+  return {out.end() - ndim, out.end()};
 }
 
 Operand literal_operand(const Json& stored) {
@@ -114,14 +129,10 @@ class Program::Reader {
   Reader(Program& program, const nn::Module& owner) : program_(program), owner_(owner) {}
 
   void add_input(const Json& stored) {
-    check_members(stored, {"type", "rows", "cols", "ndim"});
-    const int ndim = stored.value("ndim", 2);
-    if (ndim < 0 || ndim > 2) throw JsonError("an input of other dimensions");
     const auto* const type = std::ranges::find(kTensorTypes, stored.at("type").string());
     if (type == kTensorTypes.end()) throw JsonError("an input of an unknown type");
     program_.inputs_.push_back({static_cast<std::size_t>(type - kTensorTypes.begin()),
-                                integer_or_null(stored.at("rows")),
-                                integer_or_null(stored.at("cols")), ndim});
+                                stored_input_sizes(stored, program_.version_)});
     add_value(*type);
   }
 
@@ -146,8 +157,9 @@ class Program::Reader {
 
   void add_step(const Json& stored) {
     const std::string& name = stored.at(0).string();
-    const auto found = operations().find(name);
-    if (found == operations().end()) {
+    const OperationTable& table = operations(program_.version_);
+    const auto found = table.find(name);
+    if (found == table.end()) {
       throw JsonError(text("the operation '", shown(name), "', which this release does not have"));
     }
     const Operation& operation = found->second;
@@ -253,9 +265,9 @@ class Program::Reader {
 };
 
 Program::Program(Json stored, const nn::Module& owner) : stored_(std::move(stored)) {
-  if (const int version = stored_.at("version").get<int>();
-      version < 1 || version > kProgramVersion) {
-    throw JsonError(text("a program of version ", version, ", which needs a later release"));
+  version_ = stored_.at("version").get<int>();
+  if (version_ < 1 || version_ > kProgramVersion) {
+    throw JsonError(text("a program of version ", version_, ", which needs a later release"));
   }
   check_members(
       stored_, {"version", "inputs", "arguments", "constants", "steps", "output", "refuses_cache"});

@@ -46,8 +46,16 @@ struct Operation {
   AnyTensor (*run)(StepCall&);
 };
 
-/// Returns the operations by name.
-[[nodiscard]] const std::map<std::string, Operation, std::less<>>& operations();
+using OperationTable = std::map<std::string, Operation, std::less<>>;
+
+inline constexpr int kFirstVersionWithAxes = 3;
+inline constexpr int kProgramVersion = 3;
+
+/// Returns the operations that a program of this version may use, by name.
+[[nodiscard]] const OperationTable& operations(int version = kProgramVersion);
+
+/// Returns the sizes that Python sees.
+[[nodiscard]] Sizes sizes_of_any(const AnyTensor& x);
 
 /// An argument of a step, or an output.
 struct Operand {
@@ -88,9 +96,9 @@ class Program {
   friend class StepCall;
   class Reader;
   struct Input {
-    std::size_t type;                        // an index into kTensorTypes
-    std::optional<std::int64_t> rows, cols;  // set if the steps are valid only for this size
-    int ndim = 2;                            // of the example
+    std::size_t type;  // an index into kTensorTypes
+    // For each axis of the example, its length if the steps are valid only for that.
+    std::vector<std::optional<std::int64_t>> sizes{};
   };
   struct Step {
     const Operation* operation;
@@ -100,6 +108,7 @@ class Program {
 
   /// Returns whether a vector was read as one row of a matrix.
   [[nodiscard]] bool check_inputs(std::string_view name, std::vector<AnyTensor>& inputs) const;
+  void prepare_output(AnyTensor& output, bool is_one_row) const;
   void run_steps(StepCall& call, std::vector<AnyTensor>& values) const;
   [[nodiscard]] const std::vector<AnyTensor>& constants_on(DeviceId device) const;
 
@@ -111,6 +120,7 @@ class Program {
   std::vector<Step> steps_;
   std::vector<Operand> outputs_;
   std::size_t value_count_ = 0;
+  int version_ = kProgramVersion;
   bool refuses_cache_ = false;
   mutable std::mutex uploading_;
   mutable std::list<std::pair<DeviceId, std::vector<AnyTensor>>> uploaded_;

@@ -180,8 +180,9 @@ nn::LayerSettings RecordedLayers::settings(const nn::Module& module) {
       members.push_back(name);
       continue;
     }
-    Json stored{{"name", name}, {"shape", Json::array({tensor->rows(), tensor->cols()})}};
-    if (stored_ndim(*tensor) < 2) stored.set("ndim", stored_ndim(*tensor));
+    const Sizes sizes = tensor->ndim() < 2 ? Sizes(tensor->shape()) : tensor->sizes();
+    Json stored{{"name", name}, {"shape", std::vector<std::int64_t>(sizes.begin(), sizes.end())}};
+    if (tensor->ndim() < 2) stored.set("ndim", tensor->ndim());
     if (const auto parameter = nn::Parameter::of(*tensor)) {
       stored.set("manifold", manifold_as_json(parameter->manifold()));
     }
@@ -207,13 +208,17 @@ nn::ModulePtr RecordedLayers::from_settings(const nn::LayerArguments& a) {
       ++part;
       continue;
     }
-    const auto [rows, cols] = stored.at("shape").get<std::array<std::int64_t, 2>>();
+    const Sizes sizes = stored.at("shape").get<std::vector<std::int64_t>>();
+    check_sizes("open", sizes);
+    const auto [rows, cols] = sizes.matrix();
     check_shape("open", rows, cols);
-    const int ndim = stored.value("ndim", 2);
-    if (ndim != 2 && (rows != 1 || (ndim != 1 && (ndim != 0 || cols != 1)))) {
+    const int ndim = stored.value("ndim", sizes.ndim());
+    const bool is_row = sizes.ndim() == 2 && rows == 1 && (ndim == 1 || (ndim == 0 && cols == 1));
+    if (sizes.ndim() < 2 || (ndim != sizes.ndim() && !is_row)) {
       throw JsonError("a member of other dimensions");
     }
-    Tensor tensor = with_ndim(ops::placeholder({rows, cols}, default_device()), ndim);
+    Tensor tensor = relabelled(ops::placeholder({rows, cols}, default_device()),
+                               sizes.part(sizes.ndim() - ndim, sizes.ndim()));
     if (const Json* manifold = stored.find("manifold")) {
       tensor = nn::Parameter(tensor, manifold_from_json(*manifold));
     }

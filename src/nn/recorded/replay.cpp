@@ -9,6 +9,7 @@
 #include "nn/recorded/program.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/vectors.hpp"
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/indices.hpp"
 #include "spiraltorch/ops/kv_cache.hpp"
@@ -45,24 +46,20 @@ void change_dense(AnyTensor& value, const Change& change) {
       value);
 }
 
-// Returns a row for a program whose example was a vector. C++ gives a row or a column for one.
-template <class T>
-T row_of_vector(std::string_view name, std::size_t place, T x, int ndim) {
-  const Shape row{1, x.size()};
-  if (ndim == 0 ? x.size() != 1 : x.rows() != 1 && x.cols() != 1) {
-    fail(
-        Errc::shape_mismatch, name,
-        text("input ", place, ": got shape ", to_text(x.shape()), ", expected a ",
-             ndim == 0 ? "number" : "vector", ", as in the example that the model was saved with"));
-  }
-  return relabelled(std::move(x), row, 2);
-}
-
-// A model that read a vector as one row returns its one row as a vector, as any layer does.
-void return_as_vector(AnyTensor& output) {
-  change_dense(output, [](auto& x) {
-    if (x.rows() == 1 && ndim_of(x) == 2) x = with_ndim(std::move(x), kFlatColumn);
-  });
+// Returns the sizes with which a program takes an input. C++ gives a row or a column for a vector,
+// and a vector is one row of a matrix. Programs on matrices read each sample as a row.
+Sizes sizes_for_program(std::string_view name, std::size_t place, const Sizes& given, int ndim,
+                        bool has_axes) {
+  if (given.ndim() == ndim) return given;
+  const std::int64_t count = given.numel();
+  const bool is_line = given.ndim() < 2 || (given.ndim() == 2 && std::ranges::contains(given, 1));
+  if (ndim < 2 && is_line && (ndim == 1 || count == 1)) return ndim == 1 ? Sizes{count} : Sizes();
+  if (ndim == 2 && given.ndim() < 2) return {1, count};
+  if (ndim == 2 && !has_axes) return {given[0], given.product(1, given.ndim())};
+  fail(Errc::shape_mismatch, name,
+       text("input ", place, ": got shape ", to_text(given), ", expected ",
+            ndim == 0 ? "a number" : ndim == 1 ? "a vector" : text(ndim, " axes"),
+            ", as in the example that the model was saved with"));
 }
 
 // Returns the device for constants: that of the model's weights, or else of its input.
@@ -82,6 +79,17 @@ DeviceId device_of_run(const nn::Module& owner, const std::vector<AnyTensor>& in
 }
 
 }  // namespace
+
+Sizes sizes_of_any(const AnyTensor& x) {
+  const auto sizes = []<class T>(const T& own) {
+    if constexpr (std::is_same_v<T, SparseMatrix>) {
+      return Sizes(own.shape());
+    } else {
+      return sizes_of(own);
+    }
+  };
+  return std::visit(sizes, x);
+}
 
 Member member_at(const nn::Module& owner, std::span<const std::string> path) {
   Member found;
@@ -189,11 +197,15 @@ bool Program::check_inputs(std::string_view name, std::vector<AnyTensor>& inputs
 
   bool is_one_row = false;
   for (std::size_t i = 0; i < inputs.size(); ++i) {
-    const auto& [type, rows, cols, ndim] = inputs_[i];
+    const auto& [type, fixed] = inputs_[i];
     AnyTensor& input = inputs[i];
-    change_dense(input, [&, expected = ndim](auto& x) {
-      is_one_row = is_one_row || (expected == 2 && ndim_of(x) == 1);
-      x = expected == 2 ? as_rows(std::move(x)) : row_of_vector(name, i, std::move(x), expected);
+    const int ndim = static_cast<int>(fixed.size());
+    const bool has_axes = version_ >= kFirstVersionWithAxes;
+    const Sizes given = sizes_of_any(input);
+    const Sizes sizes = sizes_for_program(name, i, given, ndim, has_axes);
+    is_one_row = is_one_row || (ndim == 2 && given.ndim() == 1);
+    change_dense(input, [&](auto& x) {
+      x = relabelled(std::move(x), has_axes ? sizes : Sizes(sizes.matrix()));
     });
     convert(input, type);
     if (input.index() != type) {
@@ -202,21 +214,34 @@ bool Program::check_inputs(std::string_view name, std::vector<AnyTensor>& inputs
                 with_article(type)));
     }
 
-    if (!rows && !cols) continue;
-    const Shape shape = std::visit([](const auto& x) { return x.shape(); }, input);
-    const Shape expected{rows.value_or(shape.rows), cols.value_or(shape.cols)};
-    if (shape == expected) continue;
+    Sizes expected = sizes;
+    for (int axis = 0; axis < ndim; ++axis) {
+      expected[axis] = fixed[static_cast<std::size_t>(axis)].value_or(sizes[axis]);
+    }
+    if (sizes == expected) continue;
     fail(Errc::shape_mismatch, name,
-         text("input ", i, ": got shape ", to_text(shape), ", expected ", to_text(expected),
+         text("input ", i, ": got shape ", to_text(sizes), ", expected ", to_text(expected),
               ", because forward reads the shape of a tensor and was recorded with this size"));
   }
   return is_one_row;
 }
 
+// A model that read a vector as one row returns its one row as a vector, as any layer does.
+void Program::prepare_output(AnyTensor& output, bool is_one_row) const {
+  change_dense(output, [&](auto& x) {
+    if (version_ < kFirstVersionWithAxes && x.ndim() == 1) x = with_ndim(std::move(x), 2);
+    const bool is_row = ndim_of(x) == 2 && x.rows() == 1;
+    if (x.ndim() == 1 || (is_one_row && is_row)) x = flat_column(std::move(x));
+  });
+}
+
 void Program::run_steps(StepCall& call, std::vector<AnyTensor>& values) const {
+  std::optional<MatrixProgramScope> on_matrices;
+  if (version_ < kFirstVersionWithAxes) on_matrices.emplace();
   for (const Step& step : steps_) {
     call.arguments = step.arguments;
     values.push_back(step.operation->run(call));
+    if (!on_matrices) change_dense(values.back(), [](auto& x) { x = as_vector(std::move(x)); });
     if (step.operation->results.size() == 2) values.push_back(std::exchange(call.second, {}));
     for (const std::size_t value : step.released) values[value].emplace<Tensor>();
   }
@@ -232,7 +257,7 @@ std::vector<AnyTensor> Program::run(std::string_view name, const nn::Module& own
   std::vector<AnyTensor> out;
   out.reserve(outputs_.size());
   for (const Operand& output : outputs_) out.push_back(values[output.index]);
-  if (is_one_row) std::ranges::for_each(out, return_as_vector);
+  for (AnyTensor& output : out) prepare_output(output, is_one_row);
   return out;
 }
 
@@ -250,7 +275,7 @@ Tensor Program::forward(std::string_view name, const nn::Module& owner, const Te
   StepCall call(*this, owner, values);
   run_steps(call, values);
   AnyTensor& output = values[outputs_[0].index];
-  if (is_one_row) return_as_vector(output);
+  prepare_output(output, is_one_row);
   return std::get<Tensor>(std::move(output));
 }
 

@@ -7,6 +7,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/dist/communicator.hpp"
+#include "spiraltorch/tensor/detail.hpp"
 
 namespace spiraltorch {
 namespace train {
@@ -55,7 +56,7 @@ Generators generators_in(const nn::StateFile& file, const char* key) {
 void put_tensor(Packet& packet, const Tensor& x) {
   packet.put(x.defined());
   if (!x.defined()) return;
-  packet.put(x.shape());
+  packet.put(x.sizes());
   const detail::Mark mark = detail::mark_of(x);
   packet.put(mark.content);
   packet.put(mark.space);
@@ -64,9 +65,9 @@ void put_tensor(Packet& packet, const Tensor& x) {
 
 Tensor take_tensor(Packet& packet) {
   if (!packet.take<bool>()) return {};
-  const auto shape = packet.take<Shape>();
+  const auto sizes = packet.take<Sizes>();
   const detail::Mark mark{packet.take<detail::Content>(), packet.take<detail::RecordedSpace>()};
-  Tensor out = detail::marked(Tensor::empty(shape.rows, shape.cols), mark);
+  Tensor out = detail::marked(detail::empty_tensor(sizes, {}), mark);
   std::copy_n(packet.take<float>(static_cast<std::size_t>(out.size())), out.size(),
               static_cast<float*>(out.buffer()->native()));
   return out;

@@ -40,46 +40,39 @@ TEST_CASE("transpose and complex planes: shapes") {
   }
 }
 
-TEST_CASE("slice: steps of both signs") {
+// The arguments are `accumulate`, both first positions, the number of axes, and for each axis its
+// length and both strides.
+TEST_CASE("strided_copy: steps of both signs") {
   if (!adapter_here()) return;
   const In x = any_bits(257, 129, 4);
-  check(OpId::slice, {x}, {{257, 129}}, {0, 1, 0, 1});
-  check(OpId::slice, {x}, {{100, 129}}, {30, 1, 0, 1});
-  check(OpId::slice, {x}, {{257, 129}}, {256, -1, 128, -1});
-  check(OpId::slice, {x}, {{100, 40}}, {250, -2, 120, -3});
-  check(OpId::slice, {x}, {{5, 1}}, {0, 64, 7, 1});
-  check(OpId::slice, {x}, {{1, 43}}, {256, 1, 2, 3});
-  check(OpId::slice, {any_bits(4, 65537, 5)}, {{2, 32769}}, {3, -3, 65536, -2});
+  check(OpId::strided_copy, {x}, {{1, 1}}, {0, 77, 0, 0});
+  check(OpId::strided_copy, {x}, {{100, 129}}, {0, 30 * 129, 0, 1, 12900, 1, 1});
+  check(OpId::strided_copy, {x}, {{257, 129}}, {0, 257 * 129 - 1, 0, 1, 257 * 129, -1, 1});
+  check(OpId::strided_copy, {x}, {{100, 40}}, {0, 250 * 129 + 120, 0, 2, 100, -258, 40, 40, -3, 1});
+  check(OpId::strided_copy, {any_bits(4, 65537, 5)}, {{2, 32769}},
+        {0, 4 * 65537 - 1, 0, 2, 2, -3 * 65537, 32769, 32769, -2, 1});
 }
 
-TEST_CASE("slice_assign: adding to a block") {
+TEST_CASE("strided_copy: reversing the order of up to seven axes") {
+  if (!adapter_here()) return;
+  for (std::int64_t axes = 3, count = 27; axes <= 7; ++axes, count *= 3) {
+    std::vector<std::int64_t> ints{0, 0, 0, axes};
+    for (std::int64_t stride = 1; stride < count; stride *= 3) {
+      ints.insert(ints.end(), {3, stride, count / 3 / stride});
+    }
+    check(OpId::strided_copy, {any_bits(1, count, 5)}, {{1, count}}, ints);
+  }
+}
+
+TEST_CASE("strided_copy: repeating and adding, while the rest stays") {
   if (!adapter_here()) return;
   const Out base{{257, 129}, {}, normal(257, 129, 6).words};
-  check(OpId::slice_assign, {normal(100, 40, 7)}, base, {250, -2, 100, 120, -3, 40, 1});
-  check(OpId::slice_assign, {normal(3, 129, 8)}, base, {7, 1, 3, 0, 1, 129, 1});
-}
-
-TEST_CASE("slice_assign: the rest stays") {
-  if (!adapter_here()) return;
-  const In base = any_bits(257, 129, 6);
-  const auto onto = [&](const In& x, std::vector<std::int64_t> ints) {
-    check(OpId::slice_assign, {x}, {{257, 129}, {}, base.words}, ints);
-  };
-  onto(any_bits(100, 40, 7), {250, -2, 100, 120, -3, 40});
-  onto(any_bits(3, 129, 7), {7, 1, 3, 0, 1, 129});
-  onto(repeated_row(any_bits(1, 40, 8), 100), {0, 2, 100, 5, 1, 40});
-  onto(repeated_column(any_bits(100, 1, 9), 40), {256, -1, 100, 128, -2, 40});
-  In one = any_bits(1, 1, 10);
-  one.rows = 20;
-  one.cols = 30;
-  one.row_stride = one.col_stride = 0;
-  onto(one, {11, 5, 20, 0, 4, 30});
-  In turned = any_bits(40, 100, 11);  // read as its transpose
-  turned.rows = 100;
-  turned.cols = 40;
-  turned.row_stride = 1;
-  turned.col_stride = 100;
-  onto(turned, {0, 1, 100, 0, 1, 40});
+  const In x = normal(100, 40, 7);
+  for (const std::int64_t adds : {0, 1}) {
+    check(OpId::strided_copy, {x}, base, {adds, 0, 250 * 129 + 120, 2, 100, 40, -258, 40, 1, -3});
+    check(OpId::strided_copy, {x}, base, {adds, 0, 5, 2, 100, 0, 258, 40, 1, 1});
+    check(OpId::strided_copy, {x}, base, {adds, 9, 11 * 129, 2, 20, 0, 645, 30, 0, 4});
+  }
 }
 
 TEST_CASE("philox_uniform: the bits of the CPU") {

@@ -70,10 +70,9 @@ TEST_CASE("CPU fallback: in place, repeated operands, parts of a result") {
                    kGpu);
   CHECK(as_floats(get(*a)) == std::vector<float>{11, 22, 33, 44, 15, 26, 37, 48, 19, 30, 41, 52});
   const auto c = put(kGpu, floats(1, 1, {7}).words);
-  KernelOperand seven = operand(*c, {2, 1});
-  seven.row_stride = 0;
-  const std::array<std::int64_t, 6> second_column{0, 1, 2, 1, 1, 1};
-  fall_back_to_cpu(OpId::slice_assign,
+  const KernelOperand seven = operand(*c, {1, 1});
+  const std::array<std::int64_t, 7> second_column{0, 0, 1, 1, 2, 0, x.cols};
+  fall_back_to_cpu(OpId::strided_copy,
                    {.in = {&seven, 1}, .out = {&x, 1}, .scalars = {}, .ints = second_column}, kGpu);
   CHECK(as_floats(get(*a)) == std::vector<float>{11, 7, 33, 44, 15, 7, 37, 48, 19, 30, 41, 52});
 }

@@ -91,14 +91,12 @@ TEST_CASE("parts: cuts, transposes and copies") {
   for (const Shape s : kShapes) {
     const In x = normal(s.rows, s.cols, 1);
     check({OpId::transpose, {x}, {{s.cols, s.rows}}});
-    check({OpId::slice, {x}, {s}, {0, 1, 0, 1}});
-    check({OpId::slice, {x}, {s}, {s.rows - 1, -1, s.cols - 1, -1}});
-    check({OpId::slice, {x}, {{1, 1}}, {s.rows - 1, 1, s.cols - 1, 1}});
-    check({OpId::slice, {x}, {{(s.rows + 2) / 3, (s.cols + 1) / 2}}, {0, 3, 0, 2}});
-    check({OpId::slice_assign,
-           {normal(1, s.cols, 2)},
-           {s, {}, x.words},
-           {s.rows / 2, 1, 1, 0, 1, s.cols}});
+    const Shape part{(s.rows + 2) / 3, (s.cols + 1) / 2};
+    check({OpId::strided_copy, {x}, {s}, {0, 0, 0, 1, s.size(), 1, 1}});
+    check({OpId::strided_copy, {x}, {s}, {0, s.size() - 1, 0, 1, s.size(), -1, 1}});
+    check({OpId::strided_copy, {x}, {{1, 1}}, {0, s.size() - 1, 0, 0}});
+    check({OpId::strided_copy, {x}, {part}, {0, 0, 0, 2, part.rows, 3 * s.cols, part.cols, part.cols, 2, 1}});
+    check({OpId::strided_copy, {normal(1, s.cols, 2)}, {s, {}, x.words}, {0, 0, s.rows / 2 * s.cols, 1, s.cols, 1, 1}});
     check({OpId::complex_join, {x, normal(s.rows, s.cols, 3)}, {{s.rows, 2 * s.cols}}});
   }
   check({OpId::complex_plane, {normal(300, 2002, 1)}, {{300, 1001}}, {1}});
