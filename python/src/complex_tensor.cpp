@@ -268,7 +268,10 @@ void bind_unary(nb::class_<ComplexTensor>& c) {
   c.def(
       "sum",
       [](const ComplexTensor& z, GivenInteger axis, GivenInteger dim) {
-        return z.sum(axis_in("sum", axis, dim));
+        const auto over = axis_in("sum", axis, dim);
+        if (!over) return z.sum(st::Axis::all);
+        const bool is_first = st::detail::axis_position("sum", *over, 2) == 0;
+        return z.sum(is_first ? st::Axis::rows : st::Axis::cols);
       },
       "axis"_a = nb::none(), nb::kw_only(), "dim"_a = nb::none(),
       "The sum of all elements, or of each column (`axis` or `dim` 0) or row (1). The result has "

@@ -164,14 +164,14 @@ PyDataLoader mapped(const char* op, DataLoader (DataLoader::*adapt)(st::SampleMa
     if (!f.is_valid())
       throw std::runtime_error("[map] the loaders of this function no longer exist");
     const bool was_number = st::detail::is_flat_column(sample.input);
-    Sample out = sample_of(op, f(std::move(sample.input), std::move(sample.target)),
+    Sample result = sample_of(op, f(std::move(sample.input), std::move(sample.target)),
                            is_batch || was_number);
 
     // One sample's number may have become a row of features.
-    if (!is_batch && st::detail::is_flat_column(out.input) && out.input.size() > 1) {
-      out.input = as_rows(std::move(out.input));
+    if (!is_batch && st::detail::is_flat_column(result.input) && result.input.size() > 1) {
+      result.input = as_rows(std::move(result.input));
     }
-    return out;
+    return result;
   });
   return out;
 }
