@@ -18,7 +18,6 @@ _DEVICES = 'devices are names, as in `x.to("cpu")`, and `st.devices()` lists the
 _BY_NUMPY = "compute it with NumPy on `x.numpy()`, and convert the result by `st.tensor(array)`"
 _SORT = "write `values, indices = st.bottomk(x, x.shape[-1])`, which sorts a vector or each row"
 _IN_PYTORCH = "it exists only in PyTorch, for which spiraltorch.torch has the hyperbolic layers"
-_INITIALISE = "copy the values in, as in `layer.weight.data.copy_(st.randn(3, 3) * 0.02)`"
 LOADERS = "write `st.dataset.from_tensors(x, y).shuffle(0).batched(32)`"
 
 # The owners are classes and the names of modules. Names that share their advice stand together.
@@ -43,7 +42,6 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "values indices": "write `values, indices = x.max(dim=1)`",
         "sort argsort": _SORT,
         "relu_ exp_ sqrt_": "copy the result in, as in `x.copy_(x.relu())`",
-        "normal_ uniform_": _INITIALISE,
         "new_zeros new_ones": "write `st.zeros(2, 3, device=x.device)`",
         "retain_grad register_hook": (
             "only leaves get a gradient, so cut the graph by `h = x.detach().requires_grad_()`"
@@ -86,7 +84,7 @@ ADVICE: dict[type | str, dict[str, str]] = {
             "`with` block of a session"
         ),
         "float double half": "every parameter is float32, so use `model` as it is",
-        "apply named_modules named_children": "loop over `model.modules()` or `model.children()`",
+        "named_modules named_children": "loop over `model.modules()` or `model.children()`",
         "buffers": "write `model.named_buffers()`",
         "add_module register_parameter": "assign an attribute, or use `nn.ModuleList([layer])`",
     },
@@ -124,41 +122,31 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "utils": LOADERS,
     },
     "spiraltorch.nn": {
-        "init": _INITIALISE,
         "utils": "write `st.optim.clip_grad_norm_(model.parameters(), 1.0)`",
         "BCELoss": "leave the sigmoid out, and give the logits to `nn.BCEWithLogitsLoss()`",
         "NLLLoss": "write `nn.CrossEntropyLoss()`, which also takes log-probabilities",
         "SmoothL1Loss HuberLoss": "write `nn.Huber(1.0)`",
         "LeakyReLU": "write `nn.Lambda(lambda x: x.leaky_relu(0.01))`",
         "Softplus": "write `nn.Lambda(lambda x: x.softplus())`",
-        "Identity": "write `nn.Lambda(lambda x: x)`",
         "ModuleDict ParameterList": "assign each to an attribute, or use `nn.ModuleList([layer])`",
-        "BatchNorm1d BatchNorm2d": "write `nn.BatchNorm(3)`, which also takes images",
         "AdaptiveAvgPool2d": "for one pixel, write `nn.GlobalAvgPool2d()`",
         "TransformerEncoder TransformerEncoderLayer": "write `nn.TransformerBlock(8, 2)`",
-        "Conv1d ConvTranspose2d Dropout2d": _IN_PYTORCH,
-        "RNN LSTM GRU RNNCell LSTMCell GRUCell Transformer ELU": _IN_PYTORCH,
+        "Dropout2d ELU Transformer": _IN_PYTORCH,
+        "AdaptiveMaxPool1d AdaptiveAvgPool1d": "pool over time by `x[None].amax(1)` or `mean(1)`",
+        "RNN RNNCell LSTMCell GRUCell": "write `nn.GRU(3, 8, batch_first=True)`, or use nn.LSTM",
     },
     "spiraltorch.nn.functional": {
-        "dropout": "make the layer `nn.Dropout(0.5)` in __init__, and call it",
-        "gelu silu": "write `nn.GELU()(x)` or `nn.SiLU()(x)`",
         "softplus": "write `x.softplus()`",
         "linear": (
             "write `x @ weight.T + bias`. A Linear layer's own weight is already transposed, so "
             "it needs `x @ layer.weight + layer.bias`"
         ),
-        "normalize": "write `x / x.norm(dim=1, keepdim=True)`",
         "one_hot": "write `st.eye(3)[indices]`",
         "nll_loss": "write `nn.functional.cross_entropy(x.log_softmax(1), y)`",
         "smooth_l1_loss huber_loss": "write `nn.Huber(1.0)(x, x)`",
         "l1_loss": "write `nn.L1Loss()(x, x)`",
-        "binary_cross_entropy binary_cross_entropy_with_logits": (
-            "give the logits to `nn.BCEWithLogitsLoss()`"
-        ),
-        "conv2d max_pool2d avg_pool2d": (
-            "make a layer such as `nn.MaxPool2d(2, input_shape=(8, 8))` in __init__, and call it"
-        ),
-        "conv1d": _IN_PYTORCH,
+        "binary_cross_entropy": "give the logits to `nn.BCEWithLogitsLoss()`",
+        "conv1d conv2d": "make a layer such as `nn.Conv2d(1, 4, 3)` in __init__, and call it",
     },
     "spiraltorch.autograd": {
         "grad": "write `loss.backward()`, and read `w.grad`. Second derivatives need PyTorch",

@@ -14,6 +14,7 @@ from ._core import (  # type: ignore[attr-defined]
     _own_buffers,
     _parameter_identity,
     _ReadLock,
+    _replace_module,
     _set_is_flat,
     _set_is_mode_default,
 )
@@ -37,7 +38,8 @@ _ARGUMENTS = {
 _PLAN = ("total_steps", "base_radius", "radial_growth", "base_height", "meso_gain", "micro_gain")
 # Layers that are built from given modules, and layers that create their own submodules.
 _CONTAINERS = (_core.Sequential, _core.ModuleList, _core.Residual, _core.Packed, _core.TiedLinear)
-_COMPOSITES = (_core.MultiheadAttention, _core.TransformerBlock, _core.GatedFeedForward)
+_TRANSFORMERS = (_core.MultiheadAttention, _core.TransformerBlock, _core.GatedFeedForward)
+_COMPOSITES = (*_TRANSFORMERS, _core.Conv1d, _core.GRU, _core.LSTM)
 # Layers whose Poincaré balls may be modules that are shared with other layers.
 _WITH_BALLS = (_core.HyperbolicGraphConv, _core.HyperbolicGraphAttention)
 _BATCH_NORMS = (_core.BatchNorm, _core.PoincareBatchNorm)
@@ -254,7 +256,7 @@ def _set_module_state(self: Module, state: dict[str, Any]) -> None:
     for name, value in state.get("attributes", {}).items():
         _core.Module.__setattr__(self, name, value)
     for name, part in state.get("modules", {}).items():
-        setattr(self, name, part)
+        _replace_module(self, name, part)
     # Pickles from before 0.14.0 hold the states of a transformer layer's parts.
     for part, own in zip(self.children(), state.get("parts", ()), strict=False):
         _set_module_state(part, own)

@@ -261,7 +261,7 @@ class Tensor:
 
     @overload
     def __init__(self, data: spiraltorch.typing.ArrayLike, *, copy: bool | None = None, requires_grad: bool = False, device: str | None = None) -> None:
-        """An array or a list of rows, as from_array has it."""
+        """An array or nested lists, as from_array has it."""
 
     @staticmethod
     def zeros(rows: int, cols: int, *, requires_grad: bool = False, device: str | None = None) -> Tensor:
@@ -317,7 +317,7 @@ class Tensor:
         """Flat row-major list."""
 
     def tolist(self) -> Any:
-        """A list of rows, a flat list or a number, by the dimensions."""
+        """Nested lists, or a number without axes."""
 
     def item(self) -> float:
         """The only element."""
@@ -356,40 +356,87 @@ class Tensor:
         """The tensor itself if it is there already, else a copy on the device."""
 
     @overload
-    def transpose(self) -> Tensor:
-        """The transposed matrix."""
-
-    @overload
-    def transpose(self, dim0: int, dim1: int, /) -> Tensor:
-        """The same, with PyTorch's two axes `dim0` and `dim1`."""
-
-    @overload
     def reshape(self, rows: int, cols: int) -> Tensor:
-        """A copy as a matrix of `rows` and `cols`; -1 for one of them infers it."""
+        """The elements as a matrix of `rows` and `cols`; -1 for one infers it."""
 
     @overload
     def reshape(self, *shape: int | Sequence[int]) -> Tensor:
         """
-        A copy in a `shape` of up to two axes, as in `x.reshape(-1)` or `x.reshape(y.shape)`.
+        The elements in another `shape`, as in `x.reshape(2, -1, 4)`; -1 infers a length.
         """
 
     def view(self, *shape: int | Sequence[int]) -> Tensor:
-        """A read-only copy in another `shape`, as `reshape` takes it."""
-
-    def flatten(self, start_dim: int = 0) -> Tensor:
-        """A copy as a vector. With `start_dim` 1, a matrix keeps its shape."""
-
-    def squeeze(self, dim: int | None = None) -> Tensor:
         """
-        A copy without the axis `dim` if its length is 1, or by default without all such axes.
+        The elements in another `shape`, as in `x.reshape(2, -1, 4)`; -1 infers a length.
         """
+
+    def flatten(self, start_dim: int = 0, end_dim: int = -1) -> Tensor:
+        """Joins the axes from `start_dim` to `end_dim`. The result is read-only."""
+
+    def squeeze(self, dim: int | Sequence[int] | None = None) -> Tensor:
+        """Removes the axes `dim`, or by default all, whose length is 1."""
 
     def unsqueeze(self, dim: int) -> Tensor:
-        """A copy with a new axis of length 1 at `dim`."""
+        """Inserts an axis of length 1 at `dim`."""
+
+    def contiguous(self) -> Self:
+        """
+        The same elements, of which a write reaches no origin. All tensors are contiguous.
+        """
 
     @property
     def T(self) -> Tensor:
-        """The transposed matrix, a copy."""
+        """The transposed matrix."""
+
+    @overload
+    def transpose(self, axes: Sequence[int] | None = None) -> Tensor:
+        """The transposed matrix. As in NumPy, a tuple of `axes` permutes."""
+
+    @overload
+    def transpose(self, dim0: int, dim1: int) -> Tensor:
+        """Exchanges the axes `dim0` and `dim1`."""
+
+    def permute(self, *dims: int | Sequence[int]) -> Tensor:
+        """Reorders the axes: axis i of the result is axis `dims[i]`."""
+
+    def flip(self, *dims: int | Sequence[int]) -> Tensor:
+        """A copy in reverse order along the axes `dims`."""
+
+    def expand(self, *shape: int | Sequence[int]) -> Tensor:
+        """
+        Broadcasts to a `shape`, in which -1 keeps a length. The result is read-only.
+        """
+
+    def repeat(self, *counts: int | Sequence[int]) -> Tensor:
+        """
+        Tiles the whole `counts` times along each axis, as PyTorch's `repeat` and NumPy's `tile`.
+        """
+
+    @overload
+    def split(self, split_size: int, dim: int = 0) -> tuple[Tensor, ...]:
+        """
+        Cuts the axis `dim` into parts of the length `split_size`. The last may be shorter.
+        """
+
+    @overload
+    def split(self, split_size: Sequence[int], dim: int = 0) -> tuple[Tensor, ...]:
+        """Cuts the axis `dim` into parts of the lengths that `split_size` lists."""
+
+    def chunk(self, chunks: int, dim: int = 0) -> tuple[Tensor, ...]:
+        """Cuts the axis `dim` into at most `chunks` parts of equal length."""
+
+    def unbind(self, dim: int = 0) -> tuple[Tensor, ...]:
+        """The part at each position of the axis `dim`, without that axis."""
+
+    def tril(self, diagonal: int = 0) -> Tensor:
+        """
+        Keeps what lies on and below a `diagonal` of the last two axes. The rest becomes 0.
+        """
+
+    def triu(self, diagonal: int = 0) -> Tensor:
+        """
+        Keeps what lies on and above a `diagonal` of the last two axes. The rest becomes 0.
+        """
 
     def add(self, other: spiraltorch.typing.TensorLike | float) -> Tensor:
         """Elementwise sum with a tensor or a number."""
@@ -413,7 +460,7 @@ class Tensor:
         """Every element times a number."""
 
     def matmul(self, other: spiraltorch.typing.TensorLike) -> Tensor:
-        """The matrix product, with NumPy's rules for vectors."""
+        """The matrix product, with NumPy's rules for vectors and batches."""
 
     def exp(self) -> Tensor:
         """Elementwise exponential."""
@@ -494,8 +541,6 @@ class Tensor:
 
     def __array_ufunc__(self, ufunc: Any, method: str, *inputs: Any, **options: Any) -> Any: ...
 
-    def __array_function__(self, function: Any, types: Any, arguments: Any, options: Any, /) -> Any: ...
-
     def __add__(self, other: Tensor | float, /) -> Tensor: ...
 
     def __radd__(self, other: Tensor | float, /) -> Tensor: ...
@@ -537,6 +582,10 @@ class Tensor:
     def __imul__(self, other: Tensor | float, /) -> Self: ...
 
     def __itruediv__(self, other: Tensor | float, /) -> Self: ...
+
+    def __ipow__(self, other: Tensor | float, /) -> Self: ...
+
+    def __imatmul__(self, other: Tensor | float, /) -> Self: ...
 
     def add_(self, other: spiraltorch.typing.TensorLike | float, *, alpha: float = 1.0) -> Self:
         """Adds `alpha` times `other` in place, and returns the tensor."""
@@ -592,15 +641,14 @@ class Tensor:
         """
 
     @overload
-    def sum(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
+    def sum(self, axis: int | Sequence[int] | None = None, *, dim: int | Sequence[int] | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
         The sum of the elements.
 
         Parameters
         ----------
-        axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
-            a vector with an element for each column, and 1 for each row.
+        axis, dim : int or tuple of int, optional
+            The axes to reduce, by either name. By default all elements give one number.
         keepdim, keepdims : bool, default False
             Whether the reduced axes stay, with the length 1.
         """
@@ -613,15 +661,14 @@ class Tensor:
         """
 
     @overload
-    def mean(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
+    def mean(self, axis: int | Sequence[int] | None = None, *, dim: int | Sequence[int] | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
         The mean of the elements.
 
         Parameters
         ----------
-        axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
-            a vector with an element for each column, and 1 for each row.
+        axis, dim : int or tuple of int, optional
+            The axes to reduce, by either name. By default all elements give one number.
         keepdim, keepdims : bool, default False
             Whether the reduced axes stay, with the length 1.
         """
@@ -646,9 +693,8 @@ class Tensor:
 
         Parameters
         ----------
-        axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
-            a vector with an element for each column, and 1 for each row.
+        axis, dim : int or tuple of int, optional
+            The axes to reduce, by either name. By default all elements give one number.
         keepdim, keepdims : bool, default False
             Whether the reduced axes stay, with the length 1.
         """
@@ -670,9 +716,8 @@ class Tensor:
 
         Parameters
         ----------
-        axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
-            a vector with an element for each column, and 1 for each row.
+        axis, dim : int or tuple of int, optional
+            The axes to reduce, by either name. By default all elements give one number.
         keepdim, keepdims : bool, default False
             Whether the reduced axes stay, with the length 1.
         """
@@ -684,28 +729,26 @@ class Tensor:
         other `options` are NumPy's.
         """
 
-    def amax(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
+    def amax(self, axis: int | Sequence[int] | None = None, *, dim: int | Sequence[int] | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
         The values of `max`; equal elements share the gradient.
 
         Parameters
         ----------
-        axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
-            a vector with an element for each column, and 1 for each row.
+        axis, dim : int or tuple of int, optional
+            The axes to reduce, by either name. By default all elements give one number.
         keepdim, keepdims : bool, default False
             Whether the reduced axes stay, with the length 1.
         """
 
-    def amin(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
+    def amin(self, axis: int | Sequence[int] | None = None, *, dim: int | Sequence[int] | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
         The values of `min`; equal elements share the gradient.
 
         Parameters
         ----------
-        axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
-            a vector with an element for each column, and 1 for each row.
+        axis, dim : int or tuple of int, optional
+            The axes to reduce, by either name. By default all elements give one number.
         keepdim, keepdims : bool, default False
             Whether the reduced axes stay, with the length 1.
         """
@@ -714,15 +757,14 @@ class Tensor:
     def norm(self, p: float, /, dim: int | None = None, *, axis: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor: ...
 
     @overload
-    def norm(self, *, p: float = 2.0, dim: int | None = None, axis: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
+    def norm(self, *, p: float = 2.0, dim: int | Sequence[int] | None = None, axis: int | Sequence[int] | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
         The norm of the elements.
 
         Parameters
         ----------
-        axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
-            a vector with an element for each column, and 1 for each row.
+        axis, dim : int or tuple of int, optional
+            The axes to reduce, by either name. By default all elements give one number.
         keepdim, keepdims : bool, default False
             Whether the reduced axes stay, with the length 1.
         p : {2, 1, inf}, default 2
@@ -730,15 +772,14 @@ class Tensor:
         """
 
     @overload
-    def var(self, axis: int | None = None, *, ddof: float = 0.0, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
+    def var(self, axis: int | Sequence[int] | None = None, *, ddof: float = 0.0, dim: int | Sequence[int] | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
         The variance of the elements.
 
         Parameters
         ----------
-        axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
-            a vector with an element for each column, and 1 for each row.
+        axis, dim : int or tuple of int, optional
+            The axes to reduce, by either name. By default all elements give one number.
         keepdim, keepdims : bool, default False
             Whether the reduced axes stay, with the length 1.
         ddof : float, default 0
@@ -753,15 +794,14 @@ class Tensor:
         """
 
     @overload
-    def std(self, axis: int | None = None, *, ddof: float = 0.0, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
+    def std(self, axis: int | Sequence[int] | None = None, *, ddof: float = 0.0, dim: int | Sequence[int] | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
         The standard deviation of the elements.
 
         Parameters
         ----------
-        axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
-            a vector with an element for each column, and 1 for each row.
+        axis, dim : int or tuple of int, optional
+            The axes to reduce, by either name. By default all elements give one number.
         keepdim, keepdims : bool, default False
             Whether the reduced axes stay, with the length 1.
         ddof : float, default 0
@@ -776,15 +816,14 @@ class Tensor:
         """
 
     @overload
-    def argmax(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> IndexTensor:
+    def argmax(self, axis: int | Sequence[int] | None = None, *, dim: int | Sequence[int] | None = None, keepdim: bool = False, keepdims: bool = False) -> IndexTensor:
         """
         The position of the first largest element, as an IndexTensor.
 
         Parameters
         ----------
-        axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
-            a vector with an element for each column, and 1 for each row.
+        axis, dim : int or tuple of int, optional
+            The axes to reduce, by either name. By default all elements give one number.
         keepdim, keepdims : bool, default False
             Whether the reduced axes stay, with the length 1.
         """
@@ -797,15 +836,14 @@ class Tensor:
         """
 
     @overload
-    def argmin(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> IndexTensor:
+    def argmin(self, axis: int | Sequence[int] | None = None, *, dim: int | Sequence[int] | None = None, keepdim: bool = False, keepdims: bool = False) -> IndexTensor:
         """
         The position of the first smallest element, as an IndexTensor.
 
         Parameters
         ----------
-        axis, dim : {None, 0, 1}
-            Give one of the two. None reduces all elements to a number. Of a matrix, 0 gives
-            a vector with an element for each column, and 1 for each row.
+        axis, dim : int or tuple of int, optional
+            The axes to reduce, by either name. By default all elements give one number.
         keepdim, keepdims : bool, default False
             Whether the reduced axes stay, with the length 1.
         """
@@ -818,11 +856,11 @@ class Tensor:
         """
 
     def softmax(self, dim: int | None = None, *, axis: int | None = None) -> Tensor:
-        """Softmax over each row, or over each column if `dim` or `axis` is 0."""
+        """Softmax along `dim` or `axis`, which is the last one by default."""
 
     def log_softmax(self, dim: int | None = None, *, axis: int | None = None) -> Tensor:
         """
-        Logarithm of the softmax of each row, or of each column if `dim` or `axis` is 0.
+        Logarithm of the softmax along `dim` or `axis`, which is the last one by default.
         """
 
     @overload
@@ -892,6 +930,9 @@ class Tensor:
     def ne(self, other: spiraltorch.typing.TensorLike | float) -> Mask:
         """The Mask of the elements that differ from `other`; see `eq`."""
 
+    def masked_fill(self, mask: Mask | spiraltorch.typing.ListLike[bool], value: spiraltorch.typing.TensorLike | float) -> Tensor:
+        """A copy with `value` where `mask` is true. The mask broadcasts."""
+
     @overload
     def __getitem__(self, key: int | tuple[int, int]) -> Any: ...
 
@@ -903,7 +944,7 @@ class Tensor:
     def __setitem__(self, key: spiraltorch.typing.Subscript | None, value: spiraltorch.typing.TensorLike | float) -> None: ...
 
     def index_select(self, rows: spiraltorch.typing.Indices) -> Tensor:
-        """The `rows` of a matrix, or elements of a vector, that integers list."""
+        """The items of the first axis that the integers `rows` list."""
 
     def index_add(self, rows: spiraltorch.typing.Indices, source: spiraltorch.typing.TensorLike) -> Tensor:
         """A copy with source[i] added to self[rows[i]], for every i ascending."""
@@ -937,11 +978,11 @@ class Tensor:
 
     @property
     def ndim(self) -> int:
-        """The number of axes: 0, 1 or 2."""
+        """The number of axes."""
 
     def numpy(self) -> spiraltorch.typing.Float32Array:
         """
-        A NumPy array that shares the memory, read-only if the tensor is tracked; a copy if it is on a GPU.
+        A NumPy array that shares the memory, read-only if the tensor is tracked or a selection; a copy if it is on a GPU.
         """
 
     def __array__(self, dtype: Any = None, copy: Any = None) -> spiraltorch.typing.Float32Array: ...
@@ -963,7 +1004,7 @@ class Tensor:
     def __setstate__(self, arg: tuple[int, int, bytes, bool], /) -> None: ...
 
     @overload
-    def __setstate__(self, arg: tuple[tuple[int, int, bytes, bool], int], /) -> None: ...
+    def __setstate__(self, arg: tuple[tuple[int, int, bytes, bool], int | Sequence[int]], /) -> None: ...
 
     def __copy__(self) -> Tensor: ...
 
@@ -986,7 +1027,7 @@ class Tensor:
         """Returns `ndim`."""
 
     def ravel(self) -> Tensor:
-        """Returns `flatten()`."""
+        """Returns `reshape(-1)`."""
 
     def dot(self, other: spiraltorch.typing.TensorLike) -> Tensor:
         """Returns the inner product of this vector and the vector `other`."""
@@ -996,6 +1037,17 @@ class Tensor:
 
     def zero_(self) -> Tensor:
         """Sets every element to 0, and returns the tensor."""
+
+    def normal_(self, mean: float = 0.0, std: float = 1.0) -> Tensor:
+        """Fills the tensor with normal random numbers of this `mean` and `std`, and returns it."""
+
+    def uniform_(self, a: float = 0.0, b: float = 1.0) -> Tensor:
+        """Fills the tensor with uniform random numbers between `a` and `b`, and returns it."""
+
+    def __array_function__(self, function: Any, types: Any, arguments: Any, options: Any, /) -> Any: ...
+
+    def topk(self, k: int, dim: int = -1, largest: bool = True, sorted: bool = True) -> RankResult:
+        """Returns `st.topk(self, k, dim=dim, sorted=sorted)`, or `st.bottomk` unless `largest`."""
 
     def clamp_(self, min: float | None = None, max: float | None = None) -> Tensor:
         """Cuts the elements to [`min`, `max`] in place, and returns the tensor."""
@@ -1018,7 +1070,7 @@ class Tensor:
 
 class Mask:
     """
-    Truth values in zero, one or two dimensions, the result of comparing tensors.
+    Truth values with up to six axes, the result of comparing tensors.
 
     >>> x = Tensor(1, 3, [1.0, -2.0, 3.0])
     >>> x[x > 0].tolist()
@@ -1034,7 +1086,7 @@ class Mask:
         """Whether any element is true."""
 
     @overload
-    def any(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Mask:
+    def any(self, axis: int | Sequence[int] | None = None, *, dim: int | Sequence[int] | None = None, keepdim: bool = False, keepdims: bool = False) -> Mask:
         """The same along `axis` or `dim`, which `keepdim` or `keepdims` keeps."""
 
     @overload
@@ -1049,7 +1101,7 @@ class Mask:
         """Whether all elements are true."""
 
     @overload
-    def all(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Mask:
+    def all(self, axis: int | Sequence[int] | None = None, *, dim: int | Sequence[int] | None = None, keepdim: bool = False, keepdims: bool = False) -> Mask:
         """The same along `axis` or `dim`, which `keepdim` or `keepdims` keeps."""
 
     @overload
@@ -1064,7 +1116,7 @@ class Mask:
         """The number of true elements."""
 
     @overload
-    def sum(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
+    def sum(self, axis: int | Sequence[int] | None = None, *, dim: int | Sequence[int] | None = None, keepdim: bool = False, keepdims: bool = False) -> Tensor:
         """
         The counts along `axis` or `dim` as a Tensor. `keepdim` or `keepdims` keeps that axis.
         """
@@ -1089,31 +1141,86 @@ class Mask:
 
     @overload
     def reshape(self, rows: int, cols: int) -> Mask:
-        """A copy as a matrix of `rows` and `cols`; -1 for one of them infers it."""
+        """The elements as a matrix of `rows` and `cols`; -1 for one infers it."""
 
     @overload
     def reshape(self, *shape: int | Sequence[int]) -> Mask:
         """
-        A copy in a `shape` of up to two axes, as in `x.reshape(-1)` or `x.reshape(y.shape)`.
+        The elements in another `shape`, as in `x.reshape(2, -1, 4)`; -1 infers a length.
         """
 
     def view(self, *shape: int | Sequence[int]) -> Mask:
-        """A read-only copy in another `shape`, as `reshape` takes it."""
-
-    def flatten(self, start_dim: int = 0) -> Mask:
-        """A copy as a vector. With `start_dim` 1, a matrix keeps its shape."""
-
-    def squeeze(self, dim: int | None = None) -> Mask:
         """
-        A copy without the axis `dim` if its length is 1, or by default without all such axes.
+        The elements in another `shape`, as in `x.reshape(2, -1, 4)`; -1 infers a length.
         """
+
+    def flatten(self, start_dim: int = 0, end_dim: int = -1) -> Mask:
+        """Joins the axes from `start_dim` to `end_dim`. The result is read-only."""
+
+    def squeeze(self, dim: int | Sequence[int] | None = None) -> Mask:
+        """Removes the axes `dim`, or by default all, whose length is 1."""
 
     def unsqueeze(self, dim: int) -> Mask:
-        """A copy with a new axis of length 1 at `dim`."""
+        """Inserts an axis of length 1 at `dim`."""
+
+    def contiguous(self) -> Self:
+        """
+        The same elements, of which a write reaches no origin. All tensors are contiguous.
+        """
 
     @property
     def T(self) -> Mask:
-        """The transposed matrix, a copy."""
+        """The transposed matrix."""
+
+    @overload
+    def transpose(self, axes: Sequence[int] | None = None) -> Mask:
+        """The transposed matrix. As in NumPy, a tuple of `axes` permutes."""
+
+    @overload
+    def transpose(self, dim0: int, dim1: int) -> Mask:
+        """Exchanges the axes `dim0` and `dim1`."""
+
+    def permute(self, *dims: int | Sequence[int]) -> Mask:
+        """Reorders the axes: axis i of the result is axis `dims[i]`."""
+
+    def flip(self, *dims: int | Sequence[int]) -> Mask:
+        """A copy in reverse order along the axes `dims`."""
+
+    def expand(self, *shape: int | Sequence[int]) -> Mask:
+        """
+        Broadcasts to a `shape`, in which -1 keeps a length. The result is read-only.
+        """
+
+    def repeat(self, *counts: int | Sequence[int]) -> Mask:
+        """
+        Tiles the whole `counts` times along each axis, as PyTorch's `repeat` and NumPy's `tile`.
+        """
+
+    @overload
+    def split(self, split_size: int, dim: int = 0) -> tuple[Mask, ...]:
+        """
+        Cuts the axis `dim` into parts of the length `split_size`. The last may be shorter.
+        """
+
+    @overload
+    def split(self, split_size: Sequence[int], dim: int = 0) -> tuple[Mask, ...]:
+        """Cuts the axis `dim` into parts of the lengths that `split_size` lists."""
+
+    def chunk(self, chunks: int, dim: int = 0) -> tuple[Mask, ...]:
+        """Cuts the axis `dim` into at most `chunks` parts of equal length."""
+
+    def unbind(self, dim: int = 0) -> tuple[Mask, ...]:
+        """The part at each position of the axis `dim`, without that axis."""
+
+    def tril(self, diagonal: int = 0) -> Mask:
+        """
+        Keeps what lies on and below a `diagonal` of the last two axes. The rest becomes 0.
+        """
+
+    def triu(self, diagonal: int = 0) -> Mask:
+        """
+        Keeps what lies on and above a `diagonal` of the last two axes. The rest becomes 0.
+        """
 
     def __array_ufunc__(self, ufunc: Any, method: str, *inputs: Any, **options: Any) -> Any: ...
 
@@ -1121,7 +1228,7 @@ class Mask:
         """The number of true elements."""
 
     def tolist(self) -> Any:
-        """A list of rows, a flat list or a bool, by the dimensions."""
+        """Nested lists, or a bool without axes."""
 
     @property
     def rows(self) -> int:
@@ -1141,7 +1248,7 @@ class Mask:
 
     @property
     def ndim(self) -> int:
-        """The number of axes: 0, 1 or 2."""
+        """The number of axes."""
 
     def numpy(self) -> spiraltorch.typing.BoolArray:
         """The mask as a read-only NumPy array."""
@@ -1165,7 +1272,7 @@ class Mask:
     def __setstate__(self, arg: tuple[int, int, bytes], /) -> None: ...
 
     @overload
-    def __setstate__(self, arg: tuple[tuple[int, int, bytes], int], /) -> None: ...
+    def __setstate__(self, arg: tuple[tuple[int, int, bytes], int | Sequence[int]], /) -> None: ...
 
     def __copy__(self) -> Mask: ...
 
@@ -1202,7 +1309,7 @@ class Mask:
         """Returns `ndim`."""
 
     def ravel(self) -> Mask:
-        """Returns `flatten()`."""
+        """Returns `reshape(-1)`."""
 
     def __add__(self, other: IndexTensor | float, /) -> Tensor: ...
 
@@ -1424,7 +1531,7 @@ class ComplexTensor:
 
     @property
     def ndim(self) -> int:
-        """The number of axes: 0, 1 or 2."""
+        """The number of axes."""
 
     def numpy(self) -> spiraltorch.typing.ComplexArray:
         """
@@ -1554,16 +1661,16 @@ class PoincareBall:
         Parameters
         ----------
         x, y : Tensor
-            Points, one in each of r rows. A single row is repeated.
+            Points along the last axis. The other axes broadcast.
         squared : bool, default False
             Whether to return the squares.
         keepdim : bool, default False
-            Whether to return a column.
+            Whether to keep the last axis, with the length 1.
 
         Returns
         -------
-        Tensor of shape (r,)
-            The distances, or a number for two vectors.
+        Tensor
+            The distances, without the last axis.
         """
 
     def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
@@ -1933,16 +2040,16 @@ class Lorentz:
         Parameters
         ----------
         x, y : Tensor
-            Points, one in each of r rows. A single row is repeated.
+            Points along the last axis. The other axes broadcast.
         squared : bool, default False
             Whether to return the squares.
         keepdim : bool, default False
-            Whether to return a column.
+            Whether to keep the last axis, with the length 1.
 
         Returns
         -------
-        Tensor of shape (r,)
-            The distances, or a number for two vectors.
+        Tensor
+            The distances, without the last axis.
         """
 
     def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
@@ -2834,7 +2941,9 @@ class DifferentialResonance:
         """
 
     def contributions(self) -> Tensor:
-        """(r, c): each input's contribution to the change in the output."""
+        """
+        Each input's contribution to the change in the output, in the seed's shape.
+        """
 
     def unexplained(self) -> float:
         """
@@ -2849,9 +2958,9 @@ class DifferentialResonance:
     def outputs(self) -> list[int]:
         """The explained column of the model's output, for each of its rows."""
 
-    def view(self, path: spiraltorch.typing.AnyPath, shape: tuple[int, int] | None = None, names: Sequence[str] | None = None, title: str | None = None, row: int = 0) -> None:
+    def view(self, path: spiraltorch.typing.AnyPath, shape: Sequence[int] | None = None, names: Sequence[str] | None = None, title: str | None = None, row: int = 0) -> None:
         """
-        Draws the contributions and the output along the path as an SVG file: a heat map if the seed's row is an image of this shape, else bars with the columns' names.
+        Draws the contributions and the output along the path as an SVG file: a heat map if the seed has images, or rows that are images of this `shape`, and else bars with the columns' `names`. Token ids are also drawn as a coloured text, whose words are the `names`.
         """
 
     def as_dict(self) -> dict[str, Tensor]:
@@ -3258,12 +3367,12 @@ def plan_topk(rows: int, cols: int, k: int, device: str | None = None) -> RankPl
 
 class IndexTensor:
     """
-    Integers in zero, one or two dimensions: rows to select, edges, or the columns that top-k selection found.
+    Integers with up to six axes: rows to select, edges, or the columns that top-k selection found.
     """
 
     def __init__(self, data: Tensor | spiraltorch.typing.RowNumbers | int, *, device: str | None = None) -> None:
         """
-        Copies an integer, an integer array, a list, a list of rows, or a Tensor of whole numbers.
+        Copies an integer, an integer array, nested lists, or a Tensor of whole numbers.
         """
 
     def to_tensor(self) -> Tensor:
@@ -3274,45 +3383,90 @@ class IndexTensor:
         """Where the elements live."""
 
     @property
-    def dtype(self) -> str:
-        """int32 or int64."""
+    def dtype(self) -> Any:
+        """int32 or int64, as NumPy has it."""
 
     def data(self) -> list[int]:
         """Flat row-major list."""
 
     def tolist(self) -> Any:
-        """A list of rows, a flat list or a number, by the dimensions."""
+        """Nested lists, or a number without axes."""
 
     def item(self) -> int:
         """The only element."""
 
     @overload
     def reshape(self, rows: int, cols: int) -> IndexTensor:
-        """A copy as a matrix of `rows` and `cols`; -1 for one of them infers it."""
+        """The elements as a matrix of `rows` and `cols`; -1 for one infers it."""
 
     @overload
     def reshape(self, *shape: int | Sequence[int]) -> IndexTensor:
         """
-        A copy in a `shape` of up to two axes, as in `x.reshape(-1)` or `x.reshape(y.shape)`.
+        The elements in another `shape`, as in `x.reshape(2, -1, 4)`; -1 infers a length.
         """
 
     def view(self, *shape: int | Sequence[int]) -> IndexTensor:
-        """A read-only copy in another `shape`, as `reshape` takes it."""
-
-    def flatten(self, start_dim: int = 0) -> IndexTensor:
-        """A copy as a vector. With `start_dim` 1, a matrix keeps its shape."""
-
-    def squeeze(self, dim: int | None = None) -> IndexTensor:
         """
-        A copy without the axis `dim` if its length is 1, or by default without all such axes.
+        The elements in another `shape`, as in `x.reshape(2, -1, 4)`; -1 infers a length.
         """
+
+    def flatten(self, start_dim: int = 0, end_dim: int = -1) -> IndexTensor:
+        """Joins the axes from `start_dim` to `end_dim`. The result is read-only."""
+
+    def squeeze(self, dim: int | Sequence[int] | None = None) -> IndexTensor:
+        """Removes the axes `dim`, or by default all, whose length is 1."""
 
     def unsqueeze(self, dim: int) -> IndexTensor:
-        """A copy with a new axis of length 1 at `dim`."""
+        """Inserts an axis of length 1 at `dim`."""
+
+    def contiguous(self) -> Self:
+        """
+        The same elements, of which a write reaches no origin. All tensors are contiguous.
+        """
 
     @property
     def T(self) -> IndexTensor:
-        """The transposed matrix, a copy."""
+        """The transposed matrix."""
+
+    @overload
+    def transpose(self, axes: Sequence[int] | None = None) -> IndexTensor:
+        """The transposed matrix. As in NumPy, a tuple of `axes` permutes."""
+
+    @overload
+    def transpose(self, dim0: int, dim1: int) -> IndexTensor:
+        """Exchanges the axes `dim0` and `dim1`."""
+
+    def permute(self, *dims: int | Sequence[int]) -> IndexTensor:
+        """Reorders the axes: axis i of the result is axis `dims[i]`."""
+
+    def flip(self, *dims: int | Sequence[int]) -> IndexTensor:
+        """A copy in reverse order along the axes `dims`."""
+
+    def expand(self, *shape: int | Sequence[int]) -> IndexTensor:
+        """
+        Broadcasts to a `shape`, in which -1 keeps a length. The result is read-only.
+        """
+
+    def repeat(self, *counts: int | Sequence[int]) -> IndexTensor:
+        """
+        Tiles the whole `counts` times along each axis, as PyTorch's `repeat` and NumPy's `tile`.
+        """
+
+    @overload
+    def split(self, split_size: int, dim: int = 0) -> tuple[IndexTensor, ...]:
+        """
+        Cuts the axis `dim` into parts of the length `split_size`. The last may be shorter.
+        """
+
+    @overload
+    def split(self, split_size: Sequence[int], dim: int = 0) -> tuple[IndexTensor, ...]:
+        """Cuts the axis `dim` into parts of the lengths that `split_size` lists."""
+
+    def chunk(self, chunks: int, dim: int = 0) -> tuple[IndexTensor, ...]:
+        """Cuts the axis `dim` into at most `chunks` parts of equal length."""
+
+    def unbind(self, dim: int = 0) -> tuple[IndexTensor, ...]:
+        """The part at each position of the axis `dim`, without that axis."""
 
     def __array_ufunc__(self, ufunc: Any, method: str, *inputs: Any, **options: Any) -> Any: ...
 
@@ -3363,7 +3517,7 @@ class IndexTensor:
 
     @property
     def ndim(self) -> int:
-        """The number of axes: 0, 1 or 2."""
+        """The number of axes."""
 
     def numpy(self) -> spiraltorch.typing.IntArray:
         """
@@ -3380,7 +3534,7 @@ class IndexTensor:
     def __setstate__(self, arg: tuple[int, int, Sequence[int], bool], /) -> None: ...
 
     @overload
-    def __setstate__(self, arg: tuple[tuple[int, int, Sequence[int], bool], int], /) -> None: ...
+    def __setstate__(self, arg: tuple[tuple[int, int, Sequence[int], bool], int | Sequence[int]], /) -> None: ...
 
     def __eq__(self, other: object, /) -> Mask: ...  # type: ignore[override]
 
@@ -3399,7 +3553,7 @@ class IndexTensor:
         """Returns `ndim`."""
 
     def ravel(self) -> IndexTensor:
-        """Returns `flatten()`."""
+        """Returns `reshape(-1)`."""
 
     def __add__(self, other: IndexTensor | float, /) -> Tensor: ...
 
@@ -4260,6 +4414,9 @@ class Module:
     def metadata(self) -> dict[str, str]:
         """The module's own texts by key, a copy."""
 
+    def apply(self, fn: Callable[[Module], object]) -> Self:
+        """Calls `fn` with each module below this one and then with this one, which it returns."""
+
 class skip_init:
     """
     A context manager in which built-in layers skip the initialisation of their parameters.
@@ -4327,7 +4484,7 @@ class Conv2d(Module):
     """
     A two-dimensional convolution, with the results of PyTorch's.
 
-    An image is one row, with its channels last.
+    Images have their channels last: a batch has the shape (N, H, W, C).
 
     Parameters
     ----------
@@ -4342,15 +4499,14 @@ class Conv2d(Module):
     dilation : int or pair of int, default 1
         The distance between two pixels of a window.
     groups : int, default 1
-        The number of groups of channels that are convolved apart. Only a depthwise convolution on the
-        CPU, with a group for each channel, is faster for it.
+        The number of groups of channels that are convolved apart.
     bias : bool, default True
         Whether each output channel has a bias.
     name : str
         The prefix of the parameters' names in `state_dict`.
     input_shape : tuple of int, optional
-        The images' (height, width, channels), or (height, width) for one channel. In a `Sequential`,
-        only the first image layer needs it.
+        The images' (height, width, channels), or (height, width) for one channel. With it, the layer
+        also takes each image as a row, refuses other sizes, and knows its `output_shape`.
     """
 
     def __init__(self, in_channels: int, out_channels: int, kernel_size: int | Sequence[int], stride: int | Sequence[int] = 1, padding: int | Sequence[int] | str = 0, dilation: int | Sequence[int] = 1, groups: int = 1, bias: bool = True, *, input_shape: Sequence[int] | None = None, name: str = 'conv') -> None: ...
@@ -4358,7 +4514,7 @@ class Conv2d(Module):
     @property
     def input_shape(self) -> tuple[int, int, int] | None:
         """
-        The (height, width, channels) of the input's images, or None if they are not known yet.
+        The (height, width, channels) of the input's images, or None if the layer takes any.
         """
 
     @property
@@ -4392,10 +4548,6 @@ class Conv2d(Module):
         """A row with a number for each output channel, or None."""
 
     @property
-    def padding(self) -> tuple[int, int] | str:
-        """The zeros above and to the left of an image, or 'same'."""
-
-    @property
     def stride(self) -> tuple[int, int]:
         """The distance between two windows, down and across."""
 
@@ -4406,6 +4558,10 @@ class Conv2d(Module):
     @property
     def groups(self) -> int:
         """The number of groups of channels."""
+
+    @property
+    def padding(self) -> tuple[int, int] | str:
+        """The zeros above and to the left of an image, or 'same'."""
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -4426,8 +4582,8 @@ class MaxPool2d(Module):
     dilation : int or pair of int, default 1
         The distance between two pixels of a window.
     input_shape : tuple of int, optional
-        The images' (height, width, channels), or (height, width) for one channel. In a `Sequential`,
-        only the first image layer needs it.
+        The images' (height, width, channels), or (height, width) for one channel. With it, the layer
+        also takes each image as a row, refuses other sizes, and knows its `output_shape`.
     """
 
     def __init__(self, kernel_size: int | Sequence[int], stride: int | Sequence[int] | None = None, padding: int | Sequence[int] = 0, dilation: int | Sequence[int] = 1, *, ceil_mode: bool = False, input_shape: Sequence[int] | None = None) -> None: ...
@@ -4435,7 +4591,7 @@ class MaxPool2d(Module):
     @property
     def input_shape(self) -> tuple[int, int, int] | None:
         """
-        The (height, width, channels) of the input's images, or None if they are not known yet.
+        The (height, width, channels) of the input's images, or None if the layer takes any.
         """
 
     @property
@@ -4487,8 +4643,8 @@ class AvgPool2d(Module):
     count_include_pad : bool, default True
         Whether the zeros of the padding count in the mean.
     input_shape : tuple of int, optional
-        The images' (height, width, channels), or (height, width) for one channel. In a `Sequential`,
-        only the first image layer needs it.
+        The images' (height, width, channels), or (height, width) for one channel. With it, the layer
+        also takes each image as a row, refuses other sizes, and knows its `output_shape`.
     """
 
     def __init__(self, kernel_size: int | Sequence[int], stride: int | Sequence[int] | None = None, padding: int | Sequence[int] = 0, ceil_mode: bool = False, count_include_pad: bool = True, *, input_shape: Sequence[int] | None = None) -> None: ...
@@ -4496,7 +4652,7 @@ class AvgPool2d(Module):
     @property
     def input_shape(self) -> tuple[int, int, int] | None:
         """
-        The (height, width, channels) of the input's images, or None if they are not known yet.
+        The (height, width, channels) of the input's images, or None if the layer takes any.
         """
 
     @property
@@ -4533,13 +4689,13 @@ class AvgPool2d(Module):
 
 class GlobalAvgPool2d(Module):
     """
-    Each channel's mean over the whole image.
+    Each channel's mean over the whole image, of the shape (N, C).
 
     Parameters
     ----------
     input_shape : tuple of int, optional
-        The images' (height, width, channels), or (height, width) for one channel. In a `Sequential`,
-        only the first image layer needs it.
+        The images' (height, width, channels), or (height, width) for one channel. With it, the layer
+        also takes each image as a row, refuses other sizes, and knows its `output_shape`.
     """
 
     def __init__(self, *, input_shape: Sequence[int] | None = None) -> None: ...
@@ -4547,7 +4703,7 @@ class GlobalAvgPool2d(Module):
     @property
     def input_shape(self) -> tuple[int, int, int] | None:
         """
-        The (height, width, channels) of the input's images, or None if they are not known yet.
+        The (height, width, channels) of the input's images, or None if the layer takes any.
         """
 
     @property
@@ -4564,15 +4720,16 @@ class GlobalAvgPool2d(Module):
 
 class Flatten(Module):
     """
-    Orders an image's columns by channels, as PyTorch's `Flatten` does.
+    Returns each sample as one row.
 
-    Images are rows already, so only a model that exchanges its weights with PyTorch needs it.
+    It orders an image's features by channel, as PyTorch's weights need, whereas `x.flatten(1)`
+    keeps the order of the memory. Without an `input_shape`, images need four axes.
 
     Parameters
     ----------
     input_shape : tuple of int, optional
-        The images' (height, width, channels), or (height, width) for one channel. In a `Sequential`,
-        only the first image layer needs it.
+        The images' (height, width, channels), or (height, width) for one channel. With it, the layer
+        also takes each image as a row, refuses other sizes, and knows its `output_shape`.
     """
 
     def __init__(self, *, input_shape: Sequence[int] | None = None) -> None: ...
@@ -4580,7 +4737,7 @@ class Flatten(Module):
     @property
     def input_shape(self) -> tuple[int, int, int] | None:
         """
-        The (height, width, channels) of the input's images, or None if they are not known yet.
+        The (height, width, channels) of the input's images, or None if the layer takes any.
         """
 
     @property
@@ -4597,9 +4754,9 @@ class Flatten(Module):
 
 class BatchNorm(Module):
     """
-    Standardises each column, or each channel of images, and applies a weight and a bias.
+    Standardises each position of the last axis, and applies a weight and a bias.
 
-    It serves as PyTorch's `BatchNorm1d`, and with an `input_shape` as its `BatchNorm2d`. In training
+    It serves as PyTorch's `BatchNorm1d` and `BatchNorm2d`, with the channels last. In training
     it uses the statistics of the batch, which `fit` and `train_epoch` pool over the ranks. It uses its
     running statistics in evaluation mode, in a trace, for a batch of one row, and while its weight and
     bias are both frozen. The t-th batch has the share max(momentum, 1/t) in them.
@@ -4617,8 +4774,8 @@ class BatchNorm(Module):
     name : str
         The prefix of the parameters' names in `state_dict`.
     input_shape : tuple of int, optional
-        The images' (height, width, channels), or (height, width) for one channel. In a `Sequential`,
-        only the first image layer needs it.
+        The images' (height, width, channels), or (height, width) for one channel. With it, the layer
+        also takes each image as a row, refuses other sizes, and knows its `output_shape`.
     """
 
     def __init__(self, num_features: int, eps: float = 1e-05, momentum: float = 0.1, affine: bool = True, *, input_shape: Sequence[int] | None = None, name: str = 'batch_norm') -> None: ...
@@ -4626,7 +4783,7 @@ class BatchNorm(Module):
     @property
     def input_shape(self) -> tuple[int, int, int] | None:
         """
-        The (height, width, channels) of the input's images, or None if they are not known yet.
+        The (height, width, channels) of the input's images, or None if the layer takes any.
         """
 
     @property
@@ -4712,6 +4869,315 @@ class HyperbolicHead(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
+class Upsample(Module):
+    """
+    Resizes images (N, H, W, C) or sequences (B, T, C), with the results of PyTorch's layer.
+
+    Parameters
+    ----------
+    size : int or pair of int, optional
+        The height and width of the result.
+    scale_factor : float or pair of float, optional
+        The factor of the height and width. Give either this or `size`.
+    mode : {'nearest', 'nearest-exact', 'linear', 'bilinear'}, default 'nearest'
+        How values are found. 'linear' is for sequences, and 'bilinear' for images.
+    align_corners : bool, optional
+        Whether the linear modes put the centres of the corner pixels onto each other.
+    """
+
+    def __init__(self, size: int | Sequence[int] | None = None, scale_factor: float | Sequence[float] | None = None, mode: str = 'nearest', align_corners: bool | None = None) -> None: ...
+
+    @property
+    def mode(self) -> str:
+        """How values are found."""
+
+    @property
+    def align_corners(self) -> bool:
+        """Whether the corners coincide."""
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
+
+class ConvTranspose2d(Module):
+    """
+    The transpose of a two-dimensional convolution, with the results of PyTorch's.
+
+    Images have their channels last: a batch has the shape (N, H, W, C).
+
+    Parameters
+    ----------
+    in_channels, out_channels : int
+        The channels of the input and of the result.
+    kernel_size : int or pair of int
+        The height and width of a filter.
+    stride : int or pair of int, default 1
+        The distance in the result between the windows of two pixels.
+    padding : int or pair of int, default 0
+        The pixels that are cut from each side of the result.
+    output_padding : int or pair of int, default 0
+        The pixels that are added at the end, fewer than the stride or the dilation.
+    groups : int, default 1
+        The number of groups of channels that are convolved apart.
+    bias : bool, default True
+        Whether each output channel has a bias.
+    dilation : int or pair of int, default 1
+        The distance between two pixels of a window.
+    name : str
+        The prefix of the parameters' names in `state_dict`.
+    input_shape : tuple of int, optional
+        The images' (height, width, channels), or (height, width) for one channel. With it, the layer
+        also takes each image as a row, refuses other sizes, and knows its `output_shape`.
+    """
+
+    def __init__(self, in_channels: int, out_channels: int, kernel_size: int | Sequence[int], stride: int | Sequence[int] = 1, padding: int | Sequence[int] = 0, output_padding: int | Sequence[int] = 0, groups: int = 1, bias: bool = True, dilation: int | Sequence[int] = 1, *, input_shape: Sequence[int] | None = None, name: str = 'conv') -> None: ...
+
+    @property
+    def input_shape(self) -> tuple[int, int, int] | None:
+        """
+        The (height, width, channels) of the input's images, or None if the layer takes any.
+        """
+
+    @property
+    def output_shape(self) -> tuple[int, int, int] | None:
+        """
+        The (height, width, channels) of the result's images, or None if they are unknown.
+        """
+
+    @property
+    def output_dim(self) -> int:
+        """The columns of the result's images, which a following head takes."""
+
+    @property
+    def in_channels(self) -> int:
+        """The channels of the input."""
+
+    @property
+    def out_channels(self) -> int:
+        """The channels of the result."""
+
+    @property
+    def kernel_size(self) -> tuple[int, int]:
+        """The height and width of a filter."""
+
+    @property
+    def weight(self) -> Parameter:
+        """The filters as columns. A filter has its channels last, like an image."""
+
+    @property
+    def bias(self) -> Parameter | None:
+        """A row with a number for each output channel, or None."""
+
+    @property
+    def stride(self) -> tuple[int, int]:
+        """The distance between two windows, down and across."""
+
+    @property
+    def dilation(self) -> tuple[int, int]:
+        """The distance between two pixels of a window, down and across."""
+
+    @property
+    def groups(self) -> int:
+        """The number of groups of channels."""
+
+    @property
+    def padding(self) -> tuple[int, int]:
+        """The pixels that are cut from each side."""
+
+    @property
+    def output_padding(self) -> tuple[int, int]:
+        """The pixels added at the end."""
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
+
+class GRU(Module):
+    """
+    Gated recurrent units, with the results of PyTorch's.
+
+    The input is (B, T, D), or packed rows with their `lengths`, which may be unequal. In a
+    `Sequential`, the layer returns its output alone. The parameters are attributes with PyTorch's
+    names, such as `weight_hh_l0`, and a weight has the shape (inputs, outputs).
+
+    Parameters
+    ----------
+    input_size, hidden_size : int
+        The widths of a token and of the hidden state.
+    num_layers : int, default 1
+        The number of stacked layers.
+    bias : bool, default True
+        Whether the gates have biases.
+    batch_first : bool, default False
+        It must be true for an input of three axes, which PyTorch would otherwise read as (T, B, D).
+    dropout : float, default 0
+        The dropout of the outputs of all layers but the last.
+    bidirectional : bool, default False
+        Whether each layer also runs backwards. The outputs of both directions are joined.
+    """
+
+    def __init__(self, input_size: int, hidden_size: int, num_layers: int = 1, bias: bool = True, batch_first: bool = False, dropout: float = 0.0, bidirectional: bool = False) -> None: ...
+
+    @property
+    def input_size(self) -> int:
+        """The width of a token."""
+
+    @property
+    def hidden_size(self) -> int:
+        """The width of the hidden state."""
+
+    @property
+    def num_layers(self) -> int:
+        """The number of stacked layers."""
+
+    @property
+    def bias(self) -> bool:
+        """Whether the gates have biases."""
+
+    @property
+    def batch_first(self) -> bool:
+        """Whether it takes (B, T, D)."""
+
+    @property
+    def dropout(self) -> float:
+        """The dropout between the layers."""
+
+    @property
+    def bidirectional(self) -> bool:
+        """Whether it also runs back."""
+
+    def forward(self, input: spiraltorch.typing.TensorLike, hx: spiraltorch.typing.TensorLike | None = None, *, lengths: Iterable[int] | int | None = None) -> tuple[Tensor, Tensor]:
+        """
+        Returns the output and the last hidden state, of the shape (num_layers × directions, B, hidden_size). `hx` is the first such state, and zeros by default.
+        """
+
+    def __getattr__(self, name: str) -> Any:
+        """Returns a part such as `ih_l0`, or a parameter by PyTorch's name, such as `weight_ih_l0`."""
+
+class LSTM(Module):
+    """
+    Long short-term memory, with the results of PyTorch's.
+
+    The input is (B, T, D), or packed rows with their `lengths`, which may be unequal. In a
+    `Sequential`, the layer returns its output alone. The parameters are attributes with PyTorch's
+    names, such as `weight_hh_l0`, and a weight has the shape (inputs, outputs).
+
+    Parameters
+    ----------
+    input_size, hidden_size : int
+        The widths of a token and of the hidden state.
+    num_layers : int, default 1
+        The number of stacked layers.
+    bias : bool, default True
+        Whether the gates have biases.
+    batch_first : bool, default False
+        It must be true for an input of three axes, which PyTorch would otherwise read as (T, B, D).
+    dropout : float, default 0
+        The dropout of the outputs of all layers but the last.
+    bidirectional : bool, default False
+        Whether each layer also runs backwards. The outputs of both directions are joined.
+    """
+
+    def __init__(self, input_size: int, hidden_size: int, num_layers: int = 1, bias: bool = True, batch_first: bool = False, dropout: float = 0.0, bidirectional: bool = False) -> None: ...
+
+    @property
+    def input_size(self) -> int:
+        """The width of a token."""
+
+    @property
+    def hidden_size(self) -> int:
+        """The width of the hidden state."""
+
+    @property
+    def num_layers(self) -> int:
+        """The number of stacked layers."""
+
+    @property
+    def bias(self) -> bool:
+        """Whether the gates have biases."""
+
+    @property
+    def batch_first(self) -> bool:
+        """Whether it takes (B, T, D)."""
+
+    @property
+    def dropout(self) -> float:
+        """The dropout between the layers."""
+
+    @property
+    def bidirectional(self) -> bool:
+        """Whether it also runs back."""
+
+    def forward(self, input: spiraltorch.typing.TensorLike, hx: tuple[spiraltorch.typing.TensorLike, spiraltorch.typing.TensorLike] | None = None, *, lengths: Iterable[int] | int | None = None) -> tuple[Tensor, tuple[Tensor, Tensor]]:
+        """
+        Returns the output and the pair of the last hidden and cell states, of the shape (num_layers × directions, B, hidden_size). `hx` is the first such pair, and zeros by default.
+        """
+
+    def __getattr__(self, name: str) -> Any:
+        """Returns a part such as `ih_l0`, or a parameter by PyTorch's name, such as `weight_ih_l0`."""
+
+class Conv1d(Module):
+    """
+    A one-dimensional convolution, with the results of PyTorch's.
+
+    Sequences have their channels last: a batch has the shape (B, T, C). If the layer keeps the length
+    of a sequence, it also takes packed rows with their `lengths`.
+
+    Parameters
+    ----------
+    in_channels, out_channels : int
+        The channels of the input and of the result.
+    kernel_size : int
+        The tokens of a window.
+    stride : int, default 1
+        The distance between two windows.
+    padding : int, 'valid' or 'same', default 0
+        The zeros at each end. 'same' keeps the length, and needs a stride of 1.
+    dilation : int, default 1
+        The distance between two tokens of a window.
+    groups : int, default 1
+        The number of groups of channels that are convolved apart.
+    bias : bool, default True
+        Whether each output channel has a bias.
+    """
+
+    def __init__(self, in_channels: int, out_channels: int, kernel_size: int, stride: int = 1, padding: int | str = 0, dilation: int = 1, groups: int = 1, bias: bool = True) -> None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
+        """
+        The output. For sequence layers, the input is (B, T, D), or packed rows. Then lengths lists the sequences' numbers of rows, or is one number for all.
+        """
+
+    @property
+    def in_channels(self) -> int:
+        """The channels of the input."""
+
+    @property
+    def out_channels(self) -> int:
+        """The channels of the result."""
+
+    @property
+    def kernel_size(self) -> int:
+        """The tokens of a window."""
+
+    @property
+    def stride(self) -> int:
+        """The distance between two windows."""
+
+    @property
+    def dilation(self) -> int:
+        """The distance between a window's tokens."""
+
+    @property
+    def groups(self) -> int:
+        """The number of groups of channels."""
+
+    @property
+    def weight(self) -> Parameter:
+        """
+        The filters as columns. A filter has its channels last, like a sequence.
+        """
+
+    @property
+    def bias(self) -> Parameter | None:
+        """A row with a number for each output channel, or None."""
+
 class Linear(Module):
     """
     A fully connected layer, which computes input @ weight + bias.
@@ -4793,7 +5259,7 @@ class Sequential(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
         """
-        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        The output. For sequence layers, the input is (B, T, D), or packed rows. Then lengths lists the sequences' numbers of rows, or is one number for all.
         """
 
     @property
@@ -4854,6 +5320,13 @@ class Relu(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
+class Identity(Module):
+    """Returns its input."""
+
+    def __init__(self) -> None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
+
 class Tanh(Module):
     """Elementwise hyperbolic tangent."""
 
@@ -4876,16 +5349,24 @@ class SiLU(Module):
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class Softmax(Module):
-    """Softmax over each row, so `dim` is 1 or -1."""
+    """The softmax along the axis `dim`."""
 
     def __init__(self, dim: int = -1) -> None: ...
+
+    @property
+    def dim(self) -> int:
+        """The axis along which it normalises."""
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class LogSoftmax(Module):
-    """The logarithm of the softmax of each row, so `dim` is 1 or -1."""
+    """The logarithm of the softmax along the axis `dim`."""
 
     def __init__(self, dim: int = -1) -> None: ...
+
+    @property
+    def dim(self) -> int:
+        """The axis along which it normalises."""
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -4946,7 +5427,7 @@ class Embedding(Module):
 
     def forward(self, input: Tensor | spiraltorch.typing.RowNumbers | int) -> Tensor:
         """
-        Rows by number, from a Tensor of integers, an IndexTensor or a sequence; the vectors of a row's L indices are concatenated.
+        Rows by number, from a Tensor of integers, an IndexTensor or a sequence. The result has one more axis, but with `lengths` or in a `Packed` a column of n tokens gives n rows.
         """
 
     @property
@@ -4982,7 +5463,7 @@ class PoincareEmbedding(Module):
 
     def forward(self, input: Tensor | spiraltorch.typing.RowNumbers | int) -> Tensor:
         """
-        Rows by number, from a Tensor of integers, an IndexTensor or a sequence; the vectors of a row's L indices are concatenated.
+        Rows by number, from a Tensor of integers, an IndexTensor or a sequence. The result has one more axis, but with `lengths` or in a `Packed` a column of n tokens gives n rows.
         """
 
     def distance(self, i: int, j: int) -> float:
@@ -5206,16 +5687,16 @@ class LearnableBall(Module):
         Parameters
         ----------
         x, y : Tensor
-            Points, one in each of r rows. A single row is repeated.
+            Points along the last axis. The other axes broadcast.
         squared : bool, default False
             Whether to return the squares.
         keepdim : bool, default False
-            Whether to return a column.
+            Whether to keep the last axis, with the length 1.
 
         Returns
         -------
-        Tensor of shape (r,)
-            The distances, or a number for two vectors.
+        Tensor
+            The distances, without the last axis.
         """
 
     def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
@@ -5588,14 +6069,14 @@ def attention(q: spiraltorch.typing.TensorLike, k: spiraltorch.typing.TensorLike
 
     Parameters
     ----------
-    q, k, v : Tensor of shape (tokens, D)
-        The queries, keys and values of all sequences, stacked by rows. There may be
-        more or fewer queries than keys.
+    q, k, v : Tensor of shape (B, T, D) or (tokens, D)
+        The queries, keys and values of a batch, or of sequences that are packed as
+        rows. There may be more or fewer queries than keys.
     heads : int, default 1
         The number of heads, each with d = D/heads columns.
     lengths : int or list of int, optional
-        The rows of each sequence. By default they are those of a surrounding
-        `nn.Packed`, or else all rows are one sequence.
+        The rows of each packed sequence. By default they are those of the surrounding
+        call or `nn.Packed`.
     causal : bool, default False
         Whether a token attends only to itself and to earlier ones. The last query sees
         the last key, as with PyTorch's `causal_lower_right`.
@@ -5607,13 +6088,13 @@ def attention(q: spiraltorch.typing.TensorLike, k: spiraltorch.typing.TensorLike
 
     Returns
     -------
-    Tensor of shape (queries, D)
-        The weighted values.
+    Tensor
+        The weighted values, of the shape of `q`.
     """
 
 class MultiheadAttention(Module):
     """
-    Attention between an input and an output projection, on (tokens, dim) tensors.
+    Attention between an input and an output projection.
 
     `layer(x)` is self-attention, and `out, _ = layer(query, key, value)` attends to other
     sequences.
@@ -5632,14 +6113,17 @@ class MultiheadAttention(Module):
         The heads of keys and values, which must divide `heads`; by default `heads`.
     rotary_base : float, optional
         If given, queries and keys get `RotaryPositions` of this base, such as 10000.
+    batch_first : bool, default False
+        Whether the layer takes (B, T, dim). Otherwise it takes only packed rows, because
+        PyTorch's layer would read three axes as (T, B, dim).
     """
 
-    def __init__(self, dim: int, heads: int, *, causal: bool = False, bias: bool = True, kv_heads: int | None = None, rotary_base: float | None = None) -> None: ...
+    def __init__(self, dim: int, heads: int, *, causal: bool = False, bias: bool = True, kv_heads: int | None = None, rotary_base: float | None = None, batch_first: bool = False) -> None: ...
 
     @overload
     def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
         """
-        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        The output. For sequence layers, the input is (B, T, D), or packed rows. Then lengths lists the sequences' numbers of rows, or is one number for all.
         """
 
     @overload
@@ -5717,8 +6201,8 @@ class TransformerBlock(Module):
     Self-attention and a feed-forward network, as in PyTorch's
     TransformerEncoderLayer.
 
-    Each has a residual connection and a LayerNorm. The input has one row for each
-    token.
+    Each has a residual connection and a LayerNorm. The input has the shape
+    (B, T, dim), or one row for each token with `lengths`.
 
     Parameters
     ----------
@@ -5757,7 +6241,7 @@ class TransformerBlock(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
         """
-        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        The output. For sequence layers, the input is (B, T, D), or packed rows. Then lengths lists the sequences' numbers of rows, or is one number for all.
         """
 
     @property
@@ -5816,7 +6300,7 @@ class Residual(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
         """
-        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        The output. For sequence layers, the input is (B, T, D), or packed rows. Then lengths lists the sequences' numbers of rows, or is one number for all.
         """
 
     @property
@@ -5882,7 +6366,7 @@ class LearnedPositions(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
         """
-        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        The output. For sequence layers, the input is (B, T, D), or packed rows. Then lengths lists the sequences' numbers of rows, or is one number for all.
         """
 
     @property
@@ -5905,7 +6389,7 @@ class SinusoidalPositions(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
         """
-        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        The output. For sequence layers, the input is (B, T, D), or packed rows. Then lengths lists the sequences' numbers of rows, or is one number for all.
         """
 
 class RotaryPositions(Module):
@@ -5927,7 +6411,7 @@ class RotaryPositions(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
         """
-        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        The output. For sequence layers, the input is (B, T, D), or packed rows. Then lengths lists the sequences' numbers of rows, or is one number for all.
         """
 
 def positions(tokens: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
@@ -5940,14 +6424,13 @@ def positions(tokens: spiraltorch.typing.TensorLike, lengths: Iterable[int] | in
     Parameters
     ----------
     tokens : Tensor
-        Anything with one row for each token.
+        A batch of the shape (B, T, D), or one row for each token.
     lengths : int or list of int, optional
-        The rows of each sequence. By default they are those of a surrounding `Packed`, or else all
-        rows are one sequence.
+        The rows of each packed sequence. By default they are those of the surrounding call or `Packed`.
 
     Returns
     -------
-    Tensor of shape (tokens, 1)
+    Tensor of shape (B, T, 1) or (tokens, 1)
         The positions from 0, on the device of `tokens`.
 
     Examples
@@ -5963,7 +6446,7 @@ class MeanPooling(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
         """
-        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        The output. For sequence layers, the input is (B, T, D), or packed rows. Then lengths lists the sequences' numbers of rows, or is one number for all.
         """
 
 class FirstTokenPooling(Module):
@@ -5973,7 +6456,7 @@ class FirstTokenPooling(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
         """
-        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        The output. For sequence layers, the input is (B, T, D), or packed rows. Then lengths lists the sequences' numbers of rows, or is one number for all.
         """
 
 class LastTokenPooling(Module):
@@ -5983,7 +6466,7 @@ class LastTokenPooling(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
         """
-        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        The output. For sequence layers, the input is (B, T, D), or packed rows. Then lengths lists the sequences' numbers of rows, or is one number for all.
         """
 
 class Loss:
@@ -5991,7 +6474,7 @@ class Loss:
 
     def forward(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike | float) -> Tensor:
         """
-        The loss, a tensor without dimensions. With the reduction 'none', it is a vector of the samples' losses, or a matrix if the target has one for each element.
+        The loss, a tensor without dimensions. With the reduction 'none', it has the target's shape: a loss for each class number, or for each element.
         """
 
     def __call__(self, prediction: spiraltorch.typing.TensorLike, target: spiraltorch.typing.TensorLike | float) -> Tensor: ...
@@ -6038,7 +6521,7 @@ class MeanSquaredError(Loss):
 
 class CrossEntropy(Loss):
     """
-    Of softmax(prediction) and class numbers, or rows of probabilities. Rows of the class ignore_index are left out.
+    The cross entropy of logits (…, C) and class numbers (…), or probabilities (…, C). The class ignore_index is left out.
 
     `class_weights` has a weight for each class. A pandas Series, such as
     `1 / y.value_counts()`, is read by label if its labels are the class numbers, and
@@ -6221,16 +6704,16 @@ class LearnableLorentz(Module):
         Parameters
         ----------
         x, y : Tensor
-            Points, one in each of r rows. A single row is repeated.
+            Points along the last axis. The other axes broadcast.
         squared : bool, default False
             Whether to return the squares.
         keepdim : bool, default False
-            Whether to return a column.
+            Whether to keep the last axis, with the length 1.
 
         Returns
         -------
-        Tensor of shape (r,)
-            The distances, or a number for two vectors.
+        Tensor
+            The distances, without the last axis.
         """
 
     def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
@@ -6754,9 +7237,10 @@ class EntailmentConeLoss(Loss):
     """
     The margin loss of entailment cones (Ganea et al. 2018).
 
-    Each row of the prediction holds a parent's point and then its child's. The target
-    t is 1 for a true pair and 0 for a negative one. The loss is the mean of t·E + (1
-    - t)·max(0, margin - E), for the `entailment_energy` E.
+    The prediction has a parent's point and then its child's for each pair, in the shape
+    (pairs, 2, dim) or side by side in a row. The target t is 1 for a true pair and 0 for a
+    negative one. The loss is the mean of t·E + (1 - t)·max(0, margin - E), for the
+    `entailment_energy` E.
 
     Parameters
     ----------
@@ -7708,7 +8192,7 @@ class DataLoader:
 
     def map(self, fn: Callable[[Tensor, Tensor], Sequence[Tensor]]) -> DataLoader:
         """
-        Applies fn(input, target) -> (input, target) when a sample is drawn. A weight stays, unless fn returns one as third. It must precede `batched`.
+        Applies fn(input, target) -> (input, target) to each sample, as a batch of one. A weight stays, unless fn returns one as third. It must precede `batched`.
         """
 
     def map_batches(self, fn: Callable[[Tensor, Tensor], Sequence[Tensor]]) -> DataLoader:
@@ -7784,12 +8268,12 @@ class DataLoader:
 
 def from_vec(samples: Iterable[Sequence[spiraltorch.typing.TensorLike | float]]) -> DataLoader:
     """
-    A loader over pairs (input, target) of tensors, or triples with a weight. An input of several rows is a sequence, and an array of the shape (H, W, C) is an image, which becomes a row.
+    A loader over pairs (input, target) of tensors, or triples with a weight. An input of several rows is a sequence, and a batch packs these rows. Inputs of three or more axes, such as images, are stacked with their targets.
     """
 
 def from_tensors(inputs: spiraltorch.typing.TensorLike, targets: spiraltorch.typing.TensorLike, *, weights: spiraltorch.typing.TensorLike | None = None) -> DataLoader:
     """
-    A loader whose sample i is row i of each. A vector has a number for each sample, and inputs of the shape (N, H, W) or (N, H, W, C) have an image for each. weights, numbers >= 0: how much each row counts in the loss.
+    A loader that cuts `inputs` and `targets` along their first axis, and keeps the others. `weights` are numbers >= 0, which say how much each sample counts in the loss.
     """
 
 def from_csv(path: spiraltorch.typing.AnyPath, inputs: spiraltorch.typing.Columns, targets: spiraltorch.typing.Columns, delimiter: str | None = None, header: bool = True, decimal: str | None = None, encoding: str | None = None, *, weights: str | int | None = None, bad_rows: str = 'raise') -> DataLoader:
@@ -8865,8 +9349,9 @@ class ModuleTrainer:
         ----------
         module : Module
             The model.
-        rows : array, DataLoader or iterable of batches
-            The inputs. A loader gives its epoch 0. A module that was trained with a
+        rows : array, list of arrays, DataLoader or iterable of batches
+            The inputs, with the samples along the first axis. An array in a list is one
+            sequence or image. A loader gives its epoch 0. A module that was trained with a
             table's loader also takes a path, a data frame, a dict of columns or a list of
             dicts. One that was trained with a loader of `from_text` takes a list of texts.
             An empty table is an error, so skip empty partitions.
@@ -8976,8 +9461,9 @@ def predict(module: Module, rows: spiraltorch.typing.AnyRows | spiraltorch.typin
     ----------
     module : Module
         The model.
-    rows : array, DataLoader or iterable of batches
-        The inputs. A loader gives its epoch 0. A module that was trained with a
+    rows : array, list of arrays, DataLoader or iterable of batches
+        The inputs, with the samples along the first axis. An array in a list is one
+        sequence or image. A loader gives its epoch 0. A module that was trained with a
         table's loader also takes a path, a data frame, a dict of columns or a list of
         dicts. One that was trained with a loader of `from_text` takes a list of texts.
         An empty table is an error, so skip empty partitions.

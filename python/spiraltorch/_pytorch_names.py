@@ -10,6 +10,7 @@ import functools
 import math
 
 from . import _core
+from ._array_functions import array_function
 from ._core import (
     BinaryCrossEntropy,
     CrossEntropy,
@@ -20,6 +21,7 @@ from ._core import (
     Mask,
     MeanAbsoluteError,
     MeanSquaredError,
+    Module,
     OutOfRange,
     Tensor,
 )
@@ -528,6 +530,35 @@ def _exactly(name: str) -> Callable[[Any, Any], Any]:
     return method
 
 
+def _normal_(self: Tensor, mean: float = 0.0, std: float = 1.0) -> Tensor:
+    """Fills the tensor with normal random numbers of this `mean` and `std`, and returns it."""
+    return self.copy_(mean + std * randn_like(self))
+
+
+def _uniform_(self: Tensor, a: float = 0.0, b: float = 1.0) -> Tensor:
+    """Fills the tensor with uniform random numbers between `a` and `b`, and returns it."""
+    return self.copy_(a + (b - a) * rand(self.shape, device=self.device))
+
+
+def _apply(self: Module, fn: Callable[[Module], object]) -> Module:
+    """Calls `fn` with each module below this one and then with this one, which it returns."""
+    for child in self.children():
+        _apply(child, fn)
+    fn(self)
+    return self
+
+
+def _recurrent_part(self: Module, name: str) -> Any:
+    """Returns a part such as `ih_l0`, or a parameter by PyTorch's name, such as `weight_ih_l0`."""
+    parts = dict(_native._members(self))
+    kind, _, part = name.partition("_")
+    if kind in ("weight", "bias") and part in parts:
+        return getattr(parts[part], kind)
+    if name not in parts:
+        raise AttributeError(f"'{type(self).__name__}' object has no attribute '{name}'")
+    return parts[name]
+
+
 def install() -> None:
     """Adds the members to the core's classes."""
     shared = {"size": property(_size), "numel": _numel, "float": _float, "long": _long}
@@ -537,11 +568,15 @@ def install() -> None:
     arithmetic = {f"__{name}__": _by_floats(f"__{name}__") for name in signs}
     exact = {f"__{name}__": _exactly(f"__{name}__") for name in signs if "div" not in name}
     orderings = {f"__{name}__": _by_floats(f"__{name}__") for name in ("lt", "le", "gt", "ge")}
-    of_floats = {"pow": _pow, "dot": _dot, "outer": _outer, "zero_": _zero_, "clamp_": _clamp_}
+    of_floats: dict[str, Any] = {"pow": _pow, "dot": _dot, "outer": _outer, "zero_": _zero_, "clamp_": _clamp_}
+    of_floats |= {"normal_": _normal_, "uniform_": _uniform_, "__array_function__": array_function}
     members: dict[type, dict[str, Any]] = {
         Tensor: {**shared, **of_floats, "cpu": _cpu, "topk": _topk, "__pos__": _float},
         IndexTensor: {**shared, **arithmetic, **exact, **orderings, "cpu": _cpu, "eq": _eq},
         Mask: {**shared, **arithmetic, "item": _item},
+        Module: {"apply": _apply},
+        _core.GRU: {"__getattr__": _recurrent_part},
+        _core.LSTM: {"__getattr__": _recurrent_part},
         Linear: {
             "in_features": property(lambda x: x.weight.rows, doc="The width of the inputs."),
             "out_features": property(lambda x: x.weight.cols, doc="The width of the outputs."),

@@ -95,7 +95,7 @@ _REFUSED_NAMES = {
     "__bool__ __int__ __float__ __index__ __contains__ __getstate__ __deepcopy__ "
     "__reduce_ex__",
     LEAVES_LIBRARY: "numpy to_scipy __array__ __array_interface__ __array_ufunc__ __jax_array__ "
-    "__dlpack__ __dlpack_device__ __buffer__ __release_buffer__",
+    "__array_function__ __dlpack__ __dlpack_device__ __buffer__ __release_buffer__",
     LOOPS: "__iter__",
     WRITES: "__setitem__ add_row_inplace add_scaled_inplace copy_ fill_",
     DRAWS: "rand randn multinomial sample_logits sample_neighbors sample_negative_edges "

@@ -62,6 +62,14 @@ class Steps:
         else:
             self._add_step(operation, args, named, results)
 
+    def add_recurrent(self, layer: Any, args: Any, named: dict[str, Any], results: Any) -> None:
+        """Adds a call of a GRU or an LSTM, whose results are its output and its last states."""
+        given = dict(zip(("input", "hx"), args, strict=False)) | named
+        states = given.get("hx")
+        states = states if isinstance(states, list | tuple) else [states]
+        operands = [layer, given["input"], given.get("lengths"), *states]
+        self._add_step(type(layer).__name__.lower(), operands, {}, results)
+
     def _step(
         self, operation: str, args: list[Any], like: Any, named: dict[str, Any] | None = None
     ) -> Any:

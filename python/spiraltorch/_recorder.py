@@ -330,6 +330,10 @@ class Recorder:
     def _call_of_layer(self, function: Any, args: Any, kwargs: Any) -> Any:
         layer, *inputs = args
         returned = function(*args, **kwargs)
+        if isinstance(layer, _core.GRU | _core.LSTM):
+            self._steps.add_recurrent(layer, inputs, kwargs, [*leaves(returned)])
+            return returned
+
         is_pair = isinstance(layer, _core.MultiheadAttention) and isinstance(returned, tuple)
         result = returned[0] if is_pair else returned
         if not isinstance(result, Tensor):

@@ -187,8 +187,8 @@ for _function in int, float, hash, round, divmod, math.trunc:
 
 _USES_ROWS = (
     "uses a size that differs between inputs, such as the number of rows, in a loop or as a plain "
-    "number. Use only operators and operations on it, as in x.rows ** 0.5 or table[: x.rows], and "
-    "compute with all rows at once. To fix that size instead, pass an other_example that has it too"
+    "number. Use only operators and operations on it, as in x.shape[0] ** 0.5, and compute "
+    "with all rows at once. To fix that size instead, pass an other_example that has it too"
 )
 _BRANCHES_ON_ROWS = (
     "compares a size, such as the number of rows, with another outcome for each example. A file "

@@ -14,7 +14,7 @@ spiraltorch_sources(_core
   train_table.cpp "embed_construction.cpp embed_growth.cpp" "hierarchy_queries.cpp node_arguments.cpp"
   "nn_recorded.cpp observer.cpp"
   "creation.cpp dimensions.cpp tensor_writes.cpp" tensor_axes.cpp
-  "batches.cpp nn_images.cpp" nn_sequences.cpp "semantic.cpp serve.cpp"
+  "batches.cpp nn_images.cpp nn_upsampling.cpp" "nn_recurrent.cpp nn_sequences.cpp" "semantic.cpp serve.cpp"
   "embed_predictions.cpp embed_points.cpp point_rows.cpp search.cpp"
   "nn_ball.cpp nn_graph.cpp nn_lorentz.cpp autograd.cpp integer_arrays.cpp sparse.cpp"
   "dist.cpp dist_cost.cpp dist_shards.cpp"

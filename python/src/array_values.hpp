@@ -38,7 +38,8 @@ using st::CopyPolicy;
 [[nodiscard]] CopyPolicy copy_policy(nb::handle copy);
 
 /// The type, sizes and strides of an array on any device; read-only.
-[[nodiscard]] st::detail::StridedArray strided_layout_of(const char* op, const nb::ndarray<nb::ro>& array);
+[[nodiscard]] st::detail::StridedArray strided_layout_of(const char* op,
+                                                         const nb::ndarray<nb::ro>& array);
 /// The same for at most two axes.
 [[nodiscard]] st::ArrayView layout_of(const char* op, const nb::ndarray<nb::ro>& array);
 

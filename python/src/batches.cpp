@@ -1,6 +1,5 @@
 #include "batches.hpp"
 
-
 #include "dimensions.hpp"
 
 namespace {

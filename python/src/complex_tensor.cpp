@@ -167,8 +167,7 @@ int get_buffer(const ComplexTensor& z, PyObject* self, Py_buffer* view, int flag
   void* data = st::host_view(*z.storage().buffer());
   if (data == nullptr) return refuse_buffer(view, "the tensor does not live in host memory");
   static char format[] = "Zf";
-  return export_buffer(self, view, flags, z,
-                       {data, dims_of(z), sizeof(Complex), format, false});
+  return export_buffer(self, view, flags, z, {data, dims_of(z), sizeof(Complex), format, false});
 }
 
 void bind_exchange(nb::class_<ComplexTensor>& c) {

@@ -23,7 +23,9 @@ void def_join(nb::module_& m, const char* name, Join join) {
   const auto of_kind = [&]<class T>(std::type_identity<T>, const char* prefix) {
     m.def(
         st::text(prefix, name).c_str(),
-        [join](const std::vector<T>& parts, std::int64_t dim) { return join(st::List<T>(parts), dim); },
+        [join](const std::vector<T>& parts, std::int64_t dim) {
+          return join(st::List<T>(parts), dim);
+        },
         Unlocked());
   };
   m.def(st::text("_", name).c_str(), [join](GivenTensors given, std::int64_t dim) {
@@ -39,7 +41,8 @@ void def_random(nb::module_& m, const char* name,
                 Tensor (*draw)(const st::Sizes&, OptionalSeed, st::TensorOptions)) {
   m.def(
       name,
-      [draw](const GivenSizes& sizes, OptionalSeed seed, bool requires_grad, const NamedDevice& device) {
+      [draw](const GivenSizes& sizes, OptionalSeed seed, bool requires_grad,
+             const NamedDevice& device) {
         const st::TensorOptions options = tensor_options(requires_grad, device);
         const Unlock unlock;
         return draw(sizes, seed, options);

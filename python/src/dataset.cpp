@@ -5,12 +5,12 @@
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/data/sources.hpp>
+#include <spiraltorch/tensor/samples.hpp>
 #include <stdexcept>
 #include <string>
 #include <tuple>
 #include <utility>
 #include <vector>
-#include <spiraltorch/tensor/samples.hpp>
 
 #include "batches.hpp"
 #include "dimensions.hpp"
@@ -164,8 +164,8 @@ PyDataLoader mapped(const char* op, DataLoader (DataLoader::*adapt)(st::SampleMa
     if (!f.is_valid())
       throw std::runtime_error("[map] the loaders of this function no longer exist");
     const bool was_number = st::detail::is_flat_column(sample.input);
-    Sample result = sample_of(op, f(std::move(sample.input), std::move(sample.target)),
-                           is_batch || was_number);
+    Sample result =
+        sample_of(op, f(std::move(sample.input), std::move(sample.target)), is_batch || was_number);
 
     // One sample's number may have become a row of features.
     if (!is_batch && st::detail::is_flat_column(result.input) && result.input.size() > 1) {
@@ -307,10 +307,10 @@ void bind_adapters(nb::class_<PyDataLoader>& c) {
       "Takes the positions rank, rank + world, … With `even`, up to world - 1 samples at the end "
       "are left out, so that all ranks have equally many batches, as a loop with `apply_step` "
       "needs.");
-  c.def(
-      "map", map, "fn"_a,
-      "Applies fn(input, target) -> (input, target) to each sample, as a batch of one. A weight stays, unless "
-      "fn returns one as third. It must precede `batched`.");
+  c.def("map", map, "fn"_a,
+        "Applies fn(input, target) -> (input, target) to each sample, as a batch of one. A weight "
+        "stays, unless "
+        "fn returns one as third. It must precede `batched`.");
   c.def("map_batches", map_batches, "fn"_a,
         "Applies fn(inputs, targets) -> (inputs, targets) when a batch is drawn. The weights stay, "
         "unless fn returns others as third.");

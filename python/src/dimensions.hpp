@@ -80,8 +80,9 @@ template <class T>
                           : nb::cast<int>(stored) == 0 ? st::Sizes()
                                                        : st::Sizes{matrix.size()};
   st::detail::check_sizes("Tensor", sizes);
-  st::require(sizes.matrix() == matrix.shape() && (!is_count || nb::cast<int>(stored) == sizes.ndim()),
-              st::Errc::invalid_value, "Tensor", "the pickled state is damaged");
+  st::require(
+      sizes.matrix() == matrix.shape() && (!is_count || nb::cast<int>(stored) == sizes.ndim()),
+      st::Errc::invalid_value, "Tensor", "the pickled state is damaged");
   return st::detail::relabelled(std::move(matrix), sizes);
 }
 

@@ -39,9 +39,7 @@ void bind_wrapped_normal(nb::module_& m) {
            "Points, by default one for each mean; without a seed from the process-wide generator.")
       .def(
           "log_prob",
-          [](const WrappedNormal& n, const Tensor& x) {
-            return one_for_each(n.log_prob(x));
-          },
+          [](const WrappedNormal& n, const Tensor& x) { return one_for_each(n.log_prob(x)); },
           "x"_a, Unlocked(),
           "A vector: the logarithm of the density at each row, by the ball's own volume.")
       .def_prop_ro("mean", &WrappedNormal::mean, "The mean point, or points.")

@@ -30,8 +30,7 @@ int get_buffer(const IndexTensor& t, PyObject* self, Py_buffer* view, int flags)
   static char narrow[] = "i";
   static char wide[] = "q";
   return export_buffer(self, view, flags, t,
-                       {data, t.sizes(), is_narrow(t) ? 4 : 8,
-                        is_narrow(t) ? narrow : wide, true});
+                       {data, t.sizes(), is_narrow(t) ? 4 : 8, is_narrow(t) ? narrow : wide, true});
 }
 
 AnyDict array_interface(const IndexTensor& t) {
@@ -77,14 +76,12 @@ IndexTensor indices_from_state(const State& state) {
 }  // namespace
 
 void bind_index_tensor(nb::module_& m) {
-  nb::class_<IndexTensor> c(
-      m, "IndexTensor",
-      "Integers with up to six axes: rows to select, edges, or the "
-      "columns that top-k selection found.",
-      nb::type_slots(buffer_slots<IndexTensor, IndexTensor, get_buffer>));
-  c.def(
-      "__init__", construct_indices, "data"_a, nb::kw_only(), "device"_a = nb::none(),
-      "Copies an integer, an integer array, nested lists, or a Tensor of whole numbers.");
+  nb::class_<IndexTensor> c(m, "IndexTensor",
+                            "Integers with up to six axes: rows to select, edges, or the "
+                            "columns that top-k selection found.",
+                            nb::type_slots(buffer_slots<IndexTensor, IndexTensor, get_buffer>));
+  c.def("__init__", construct_indices, "data"_a, nb::kw_only(), "device"_a = nb::none(),
+        "Copies an integer, an integer array, nested lists, or a Tensor of whole numbers.");
   c.def(
       "to_tensor", [](const IndexTensor& t) { return st::ops::to_tensor(t); }, Unlocked(),
       "The indices as a Tensor; at most 2^24.");

@@ -46,7 +46,8 @@ std::optional<st::IndexTensor> try_integer_array(const char* op, nb::handle obje
     // A data frame's column is converted through `__array__`.
     const bool is_column = nb::hasattr(object, "to_numpy") && nb::hasattr(object, "__array__") &&
                            !nb::hasattr(object, "columns");
-    return is_column ? try_integer_array(op, nb::object(object.attr("__array__")()), most_axes) : std::nullopt;
+    return is_column ? try_integer_array(op, nb::object(object.attr("__array__")()), most_axes)
+                     : std::nullopt;
   }
   const auto code = static_cast<nb::dlpack::dtype_code>(array.dtype().code);
   const bool is_integer =

@@ -8,7 +8,8 @@
 
 /// Copies a host array of integers through its buffer, with its dimensions. Returns
 /// nullopt for all other objects, which the caller reads item by item.
-[[nodiscard]] std::optional<st::IndexTensor> try_integer_array(const char* op, nb::handle object, int most_axes = 2);
+[[nodiscard]] std::optional<st::IndexTensor> try_integer_array(const char* op, nb::handle object,
+                                                               int most_axes = 2);
 
 /// Returns an IndexTensor as it is, and converts a Tensor of whole numbers, an integer array, a
 /// sequence of integers or a sequence of such rows. `what` names the argument in errors.

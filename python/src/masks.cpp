@@ -33,8 +33,9 @@ int get_buffer(const Mask& mask, PyObject* self, Py_buffer* view, int flags) {
     return refuse_buffer(view, error.what());
   }
   static char format[] = "?";
-  return export_buffer(self, view, flags, mask,
-                       {const_cast<std::uint8_t*>(mask.span().data()), mask.sizes(), 1, format, true});
+  return export_buffer(
+      self, view, flags, mask,
+      {const_cast<std::uint8_t*>(mask.span().data()), mask.sizes(), 1, format, true});
 }
 
 AnyResult nested_flags(const Mask& mask) {
@@ -94,10 +95,9 @@ void def_logical(nb::class_<Mask>& c, const char* name, const char* sign,
 }
 
 void bind_mask(nb::module_& m) {
-  nb::class_<Mask> c(
-      m, "Mask", nb::type_slots(buffer_slots<Mask, Mask, get_buffer>),
-      "Truth values with up to six axes, the result of comparing tensors.\n\n"
-      ">>> x = Tensor(1, 3, [1.0, -2.0, 3.0])\n>>> x[x > 0].tolist()\n[1.0, 3.0]");
+  nb::class_<Mask> c(m, "Mask", nb::type_slots(buffer_slots<Mask, Mask, get_buffer>),
+                     "Truth values with up to six axes, the result of comparing tensors.\n\n"
+                     ">>> x = Tensor(1, 3, [1.0, -2.0, 3.0])\n>>> x[x > 0].tolist()\n[1.0, 3.0]");
   c.def_prop_ro(
       "dtype",
       [](const Mask&)->Result<"spiraltorch.typing.BoolType"> { return numpy_type("bool"); },
@@ -148,7 +148,8 @@ std::optional<Mask> mask_of_array(nb::handle object) {
 // Converts nested lists of Booleans to a mask.
 std::optional<Mask> mask_of_list(nb::handle object) {
   nb::object first = nb::borrow(object);
-  for (int axis = 0; axis < st::kMostAxes && PyList_Check(first.ptr()) != 0 && nb::len(first) > 0; ++axis) {
+  for (int axis = 0; axis < st::kMostAxes && PyList_Check(first.ptr()) != 0 && nb::len(first) > 0;
+       ++axis) {
     first = nb::object(first[0]);
   }
   if (!truth_in(first)) return {};
@@ -188,8 +189,8 @@ std::vector<std::int64_t> true_ones(const char* op, const Mask& mask, const char
                                     std::int64_t length) {
   if (mask.size() != length || (mask.rows() != 1 && mask.cols() != 1)) {
     st::fail(st::Errc::shape_mismatch, op,
-             st::text(axis, ": got a mask of shape ", st::to_text(dims_of(mask)), " for an axis of ",
-                      length, ", expected as many truth values"));
+             st::text(axis, ": got a mask of shape ", st::to_text(dims_of(mask)),
+                      " for an axis of ", length, ", expected as many truth values"));
   }
   return mask.positions().data();
 }
@@ -255,7 +256,8 @@ void bind_masks(nb::module_& m, nb::class_<Tensor>& c) {
   def("ne", st::ops::not_equal, "The Mask of the elements that differ from `other`; see `eq`.");
   c.def(
       "masked_fill",
-      [](const Tensor& t, Given<"Mask | spiraltorch.typing.ListLike[bool]"> mask, GivenOperand value) {
+      [](const Tensor& t, Given<"Mask | spiraltorch.typing.ListLike[bool]"> mask,
+         GivenOperand value) {
         const auto holds = try_mask(mask);
         if (!holds) fail_type("masked_fill", mask, "a Mask or an array of truth values", "mask");
         const auto filler = try_operand(value, t);

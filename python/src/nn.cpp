@@ -55,8 +55,7 @@ nb::object with_active_cache(nb::handle self, const nb::tuple& args, const nb::d
 }
 
 // A module whose forward is written in Python.
-class PyModule final : public Module,
-                       public st::detail::HasEquivalentLayer {
+class PyModule final : public Module, public st::detail::HasEquivalentLayer {
  public:
   NB_TRAMPOLINE(Module);
 
@@ -64,9 +63,9 @@ class PyModule final : public Module,
     const Lock lock;
     const nb::handle self = nb_trampoline.base(), recorder = thread_recorder();
     const nb::object out = recorder.is_valid() ? recorder.attr("on_layer")(self, input)
-                     : st::KVCache::active() == nullptr
-                         ? self.attr("forward")(input)
-                         : with_active_cache(self, nb::make_tuple(input), {});
+                           : st::KVCache::active() == nullptr
+                               ? self.attr("forward")(input)
+                               : with_active_cache(self, nb::make_tuple(input), {});
     const Tensor* tensor = tensor_in(out);
     if (tensor == nullptr) throw nb::type_error("[forward] result: expected a Tensor");
     return *tensor;
@@ -313,11 +312,11 @@ void bind_parameter(nb::module_& m) {
           "dist_matrix", &st::Euclidean::dist_matrix, "x"_a, "y"_a = nb::none(), Unlocked(),
           "The distances of all pairs of a row of `x` and one of `y`, which is `x` by default.")
       .def_static(
-          "expmap0", [](const Tensor& v) { return st::Euclidean::expmap0(v); }, "v"_a,
-          Unlocked(), "A copy of `v`.")
+          "expmap0", [](const Tensor& v) { return st::Euclidean::expmap0(v); }, "v"_a, Unlocked(),
+          "A copy of `v`.")
       .def_static(
-          "logmap0", [](const Tensor& y) { return st::Euclidean::logmap0(y); }, "y"_a,
-          Unlocked(), "A copy of `y`.")
+          "logmap0", [](const Tensor& y) { return st::Euclidean::logmap0(y); }, "y"_a, Unlocked(),
+          "A copy of `y`.")
       .def("__repr__", [](const st::Euclidean& e) { return st::to_text(st::Manifold(e)); })
       .def(
           "__eq__", [](const st::Euclidean&, const st::Euclidean&) { return true; },
@@ -698,7 +697,8 @@ nb::object call_module(nb::handle self, const nb::args& args, nb::kwargs kwargs)
   std::optional<st::detail::ModuleInput> checked;
   const st::Tensor* rows = is_ready && args.size() > 0 ? tensor_in(args[0]) : nullptr;
   if (rows != nullptr) checked.emplace(*nb::inst_ptr<Module>(self), *rows);
-  const st::SequenceScope scope(is_ready && args.size() > 0 ? take_lengths(self, args[0], kwargs) : std::nullopt);
+  const st::SequenceScope scope(is_ready && args.size() > 0 ? take_lengths(self, args[0], kwargs)
+                                                            : std::nullopt);
   const bool is_nested = is_ready && !step && st::KVCache::active() != nullptr &&
                          dynamic_cast<PyModule*>(nb::inst_ptr<Module>(self)) != nullptr;
   nb::object out =

@@ -37,6 +37,14 @@ void bind_nn_copies(nb::module_& m) {
         if (auto* own = dynamic_cast<st::detail::FlatSetting*>(&layer)) own->is_flat = is_flat;
       },
       "layer"_a, "is_flat"_a, "Gives an embedding or an image layer its stored setting `flat`.");
+  m.def("_filter_taps", st::detail::filter_taps, "parameter"_a,
+        "The pixels of a filter, 1 for a weight of the shape (inputs, outputs), and otherwise 0.");
+  m.def(
+      "_replace_module",
+      [](st::nn::Module& layer, const std::string& name, const st::nn::ModulePtr& part) {
+        layer.replace_module(name, part);
+      },
+      "layer"_a, "name"_a, "part"_a, "Replaces a part that a built-in layer has created.");
   m.def("_is_mode_default", &ModeAccess::is_default, "module"_a,
         "Whether the library chose the module's evaluation mode, so that trainers do not keep it.");
   m.def("_set_is_mode_default", &ModeAccess::set_is_default, "module"_a, "is_default"_a,

@@ -100,9 +100,10 @@ void bind_entailment_cones(nb::module_& m) {
   nb::class_<st::nn::EntailmentConeLoss, st::nn::Loss>(
       m, "EntailmentConeLoss", nb::is_final(),
       "The margin loss of entailment cones (Ganea et al. 2018).\n\n"
-      "Each row of the prediction holds a parent's point and then its child's. The target\n"
-      "t is 1 for a true pair and 0 for a negative one. The loss is the mean of t·E + (1\n"
-      "- t)·max(0, margin - E), for the `entailment_energy` E.\n\n"
+      "The prediction has a parent's point and then its child's for each pair, in the shape\n"
+      "(pairs, 2, dim) or side by side in a row. The target t is 1 for a true pair and 0 for a\n"
+      "negative one. The loss is the mean of t·E + (1 - t)·max(0, margin - E), for the\n"
+      "`entailment_energy` E.\n\n"
       "Parameters\n----------\n"
       "curvature : float, default -1.0\n"
       "    The negative curvature.\n"

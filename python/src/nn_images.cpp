@@ -16,75 +16,12 @@ namespace {
 using st::nn::ImageShape;
 using st::nn::Module;
 using st::nn::Pixels;
-using GivenPixels = Given<"int | collections.abc.Sequence[int]">;
 using GivenPadding = Given<"int | collections.abc.Sequence[int] | str">;
-using GivenImageShape = Given<"collections.abc.Sequence[int]">;
-
-std::vector<std::int64_t> sizes_in(const char* op, const char* name, nb::handle given) {
-  if (!nb::isinstance<nb::iterable>(given)) return {integer(op, name, given)};
-  std::vector<std::int64_t> out;
-  for (const nb::handle size : given) out.push_back(integer(op, name, size));
-  return out;
-}
-
-Pixels pixels_of(const char* op, const char* name, nb::handle given) {
-  const std::vector<std::int64_t> sizes = sizes_in(op, name, given);
-  if (sizes.empty() || sizes.size() > 2) {
-    st::fail(st::Errc::invalid_value, op,
-             st::text(name, ": got ", sizes.size(), " numbers, expected one, or (height, width)"));
-  }
-  return {sizes.front(), sizes.back()};
-}
 
 std::optional<Pixels> stride_of(const char* op, nb::handle given) {
   if (given.is_none()) return {};
   return pixels_of(op, "stride", given);
 }
-
-std::optional<ImageShape> image_shape_of(const char* op, nb::handle given) {
-  if (given.is_none()) return {};
-  const std::vector<std::int64_t> sizes = sizes_in(op, "input_shape", given);
-  if (sizes.size() != 2 && sizes.size() != 3) {
-    st::fail(st::Errc::invalid_value, op,
-             st::text("input_shape: got ", sizes.size(),
-                      " numbers, expected (height, width, channels), or (height, width) for one "
-                      "channel"));
-  }
-  return ImageShape{sizes[0], sizes[1], sizes.size() == 3 ? sizes[2] : 1};
-}
-
-constexpr const char* kInputShapeDoc = R"(
-input_shape : tuple of int, optional
-    The images' (height, width, channels), or (height, width) for one channel. With it, the layer
-    also takes each image as a row, refuses other sizes, and knows its `output_shape`.)";
-
-// `doc` ends with the parameters before `input_shape`.
-template <class Layer>
-nb::class_<Layer, Module> image_layer(nb::module_& m, const char* name, const std::string& doc) {
-  nb::class_<Layer, Module> c(m, name, nb::is_final(), (doc + kInputShapeDoc).c_str());
-  c.def_prop_ro(
-      "input_shape", [](const Layer& layer) { return shape_for_python(layer.input_shape()); },
-      "The (height, width, channels) of the input's images, or None if the layer takes any.");
-  def_output_shape(c);
-  return c;
-}
-
-std::pair<std::int64_t, std::int64_t> as_pair(Pixels size) { return {size.height, size.width}; }
-
-// Offers an option as a read-only attribute of its name in PyTorch.
-template <class Layer, class Options, class Value>
-void def_option(nb::class_<Layer, Module>& c, const char* name, Value Options::* option,
-                const char* doc) {
-  if constexpr (std::is_same_v<Value, Pixels>) {
-    c.def_prop_ro(name, [option](const Layer& l) { return as_pair(l.options().*option); }, doc);
-  } else {
-    c.def_prop_ro(name, [option](const Layer& l) { return l.options().*option; }, doc);
-  }
-}
-
-constexpr const char* kStrideDoc = "The distance between two windows, down and across.";
-constexpr const char* kDilationDoc =
-    "The distance between two pixels of a window, down and across.";
 
 constexpr const char* kConv2dDoc = R"(A two-dimensional convolution, with the results of PyTorch's.
 
@@ -103,8 +40,7 @@ padding : int, pair of int, 'valid' or 'same', default 0
 dilation : int or pair of int, default 1
     The distance between two pixels of a window.
 groups : int, default 1
-    The number of groups of channels that are convolved apart. Only a depthwise convolution on the
-    CPU, with a group for each channel, is faster for it.
+    The number of groups of channels that are convolved apart.
 bias : bool, default True
     Whether each output channel has a bias.
 name : str
@@ -118,9 +54,7 @@ void bind_convolution(nb::module_& m) {
                             std::string name) {
     constexpr const char* kOp = "Conv2d";
     const bool is_word = nb::isinstance<nb::str>(padding);
-    const bool is_same =
-        is_word && parse_option<bool>(kOp, "padding", nb::cast<std::string>(padding),
-                                      {{"valid", false}, {"same", true}});
+    const bool is_same = is_same_padding(kOp, padding);
     construct_layer(self, in, out, pixels_of(kOp, "kernel_size", size),
                     st::nn::Conv2dOptions{pixels_of(kOp, "stride", stride),
                                           is_word ? Pixels(0) : pixels_of(kOp, "padding", padding),
@@ -130,15 +64,8 @@ void bind_convolution(nb::module_& m) {
   auto c = image_layer<Conv2d>(m, "Conv2d", kConv2dDoc);
   c.def("__init__", construct, "in_channels"_a, "out_channels"_a, "kernel_size"_a, "stride"_a = 1,
         "padding"_a = 0, "dilation"_a = 1, "groups"_a = 1, "bias"_a = true, nb::kw_only(),
-        "input_shape"_a = nb::none(), "name"_a = "conv")
-      .def_prop_ro("in_channels", &Conv2d::in_channels, "The channels of the input.")
-      .def_prop_ro("out_channels", &Conv2d::out_channels, "The channels of the result.")
-      .def_prop_ro(
-          "kernel_size", [](const Conv2d& layer) { return as_pair(layer.kernel_size()); },
-          "The height and width of a filter.")
-      .def_prop_ro("weight", &Conv2d::weight,
-                   "The filters as columns. A filter has its channels last, like an image.")
-      .def_prop_ro("bias", &Conv2d::bias, "A row with a number for each output channel, or None.");
+        "input_shape"_a = nb::none(), "name"_a = "conv");
+  def_filters(c);
 
   using Padding = std::variant<std::pair<std::int64_t, std::int64_t>, std::string>;
   c.def_prop_ro(
@@ -148,9 +75,6 @@ void bind_convolution(nb::module_& m) {
         return as_pair(layer.options().padding);
       },
       "The zeros above and to the left of an image, or 'same'.");
-  def_option(c, "stride", &st::nn::Conv2dOptions::stride, kStrideDoc);
-  def_option(c, "dilation", &st::nn::Conv2dOptions::dilation, kDilationDoc);
-  def_option(c, "groups", &st::nn::Conv2dOptions::groups, "The number of groups of channels.");
 }
 
 constexpr const char* kWindowsDoc = R"(
@@ -325,15 +249,50 @@ void bind_head(nb::module_& m) {
 
 }  // namespace
 
+std::vector<std::int64_t> sizes_in(const char* op, const char* name, nb::handle given) {
+  if (!nb::isinstance<nb::iterable>(given)) return {integer(op, name, given)};
+  std::vector<std::int64_t> out;
+  for (const nb::handle size : given) out.push_back(integer(op, name, size));
+  return out;
+}
+
+Pixels pixels_of(const char* op, const char* name, nb::handle given) {
+  const std::vector<std::int64_t> sizes = sizes_in(op, name, given);
+  if (sizes.empty() || sizes.size() > 2) {
+    st::fail(st::Errc::invalid_value, op,
+             st::text(name, ": got ", sizes.size(), " numbers, expected one, or (height, width)"));
+  }
+  return {sizes.front(), sizes.back()};
+}
+
+std::optional<ImageShape> image_shape_of(const char* op, nb::handle given) {
+  if (given.is_none()) return {};
+  const std::vector<std::int64_t> sizes = sizes_in(op, "input_shape", given);
+  if (sizes.size() != 2 && sizes.size() != 3) {
+    st::fail(st::Errc::invalid_value, op,
+             st::text("input_shape: got ", sizes.size(),
+                      " numbers, expected (height, width, channels), or (height, width) for one "
+                      "channel"));
+  }
+  return ImageShape{sizes[0], sizes[1], sizes.size() == 3 ? sizes[2] : 1};
+}
+
+bool is_same_padding(const char* op, nb::handle padding) {
+  return nb::isinstance<nb::str>(padding) &&
+         parse_option<bool>(op, "padding", nb::cast<std::string>(padding),
+                            {{"valid", false}, {"same", true}});
+}
+
 void bind_nn_images(nb::module_& m) {
   bind_convolution(m);
   bind_pools(m);
-  bind_whole_images<st::nn::GlobalAvgPool2d>(m, "GlobalAvgPool2d",
-                                             "Each channel's mean over the whole image, of the shape (N, C).");
+  bind_whole_images<st::nn::GlobalAvgPool2d>(
+      m, "GlobalAvgPool2d", "Each channel's mean over the whole image, of the shape (N, C).");
   bind_whole_images<st::nn::Flatten>(
       m, "Flatten",
       "Returns each sample as one row.\n\n"
-      "It orders an image's features by channel, as PyTorch's weights need, whereas `x.flatten(1)`\n"
+      "It orders an image's features by channel, as PyTorch's weights need, whereas "
+      "`x.flatten(1)`\n"
       "keeps the order of the memory. Without an `input_shape`, images need four axes.");
   bind_batch_norm(m);
   bind_head(m);

@@ -41,7 +41,8 @@ void bind_linear(nb::module_& m) {
   using st::nn::Linear;
   nb::class_<Linear, Module>(m, "Linear", nb::is_final(),
                              "Y = XW + b along the last axis; W is input_dim × output_dim.\n\n"
- "If the last axis does not fit but a whole sample does, as with an image, each sample is one row. With one input, a vector is a column.")
+                             "If the last axis does not fit but a whole sample does, as with an "
+                             "image, each sample is one row. With one input, a vector is a column.")
       .def(
           "__init__",
           [](Linear* self, std::int64_t in, std::int64_t out, std::string name, bool bias,
@@ -179,14 +180,16 @@ void bind_softmax(nb::module_& m, const char* name, const char* doc) {
 
 void bind_activations(nb::module_& m) {
   nb::class_<st::nn::Relu, Module>(m, "Relu", nb::is_final(), "max(x, 0).").def(nb::init<>());
+  nb::class_<st::nn::Identity, Module>(m, "Identity", nb::is_final(), "Returns its input.")
+      .def(nb::init<>());
   nb::class_<st::nn::Tanh, Module>(m, "Tanh", nb::is_final(), "Elementwise hyperbolic tangent.")
       .def(nb::init<>());
   nb::class_<st::nn::Sigmoid, Module>(m, "Sigmoid", nb::is_final(), "1/(1 + exp(-x)).")
       .def(nb::init<>());
   nb::class_<st::nn::SiLU, Module>(m, "SiLU", nb::is_final(), "x·sigmoid(x).").def(nb::init<>());
   bind_softmax<st::nn::Softmax>(m, "Softmax", "The softmax along the axis `dim`.");
-  bind_softmax<st::nn::LogSoftmax>(
-      m, "LogSoftmax", "The logarithm of the softmax along the axis `dim`.");
+  bind_softmax<st::nn::LogSoftmax>(m, "LogSoftmax",
+                                   "The logarithm of the softmax along the axis `dim`.");
   nb::class_<st::nn::Gelu, Module>(m, "Gelu", nb::is_final(),
                                    "x·Φ(x); approximate='tanh' for its usual approximation.")
       .def(
@@ -347,6 +350,8 @@ void bind_hyperbolic(nb::module_& m) {
 
 void bind_nn_layers(nb::module_& m) {
   bind_nn_images(m);
+  bind_nn_upsampling(m);
+  bind_nn_recurrent(m);
   bind_linear(m);
   bind_list<st::nn::Sequential>(
       m, "Sequential", "layers",

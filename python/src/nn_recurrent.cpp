@@ -92,8 +92,8 @@ void bind_recurrent_layers(nb::module_& m) {
             st::nn::RecurrentState initial;
             if (hx) initial = {hx->first, hx->second};
             const auto [output, last] = run_recurrent(layer, input, initial, lengths);
-            return std::pair(output,
-                             TwoStates(last.hidden.value_or(Tensor()), last.cell.value_or(Tensor())));
+            return std::pair(
+                output, TwoStates(last.hidden.value_or(Tensor()), last.cell.value_or(Tensor())));
           },
           "input"_a, "hx"_a = nb::none(), nb::kw_only(), "lengths"_a.none() = nb::none(),
           "Returns the output and the pair of the last hidden and cell states, of the shape "

@@ -82,8 +82,7 @@ Result<"tuple[Tensor, None]"> cross_attention(const st::nn::MultiheadAttention& 
                                               GivenLengths key_lengths) {
   const st::SequenceScope scope(sequences_of(lengths, query));
   const auto keys = sequences_of(key_lengths, key);
-  Tensor out =
-      unlocked([&] { return layer.cross_attention(query, key, value, keys); });
+  Tensor out = unlocked([&] { return layer.cross_attention(query, key, value, keys); });
   return nb::object(nb::make_tuple(std::move(out), nb::none()));
 }
 

@@ -87,8 +87,7 @@ void def_array(nb::class_<Class>& c, const char* array, const char* doc) {
       "shape", [](const Class& x) { return shape_tuple(dims_of(x)); }, "The length of each axis.");
   c.def("__len__", [](const Class& x) { return length_of(dims_of(x)); });
   c.def("__repr__", &Class::repr);
-  c.def_prop_ro(
-      "ndim", [](const Class& x) { return dims_of(x).ndim(); }, "The number of axes.");
+  c.def_prop_ro("ndim", [](const Class& x) { return dims_of(x).ndim(); }, "The number of axes.");
   c.def(
       "numpy",
       [](const Class& x) {

@@ -86,7 +86,8 @@ Tensor running_sums(const Tensor& x, GivenInteger dim, GivenInteger axis) {
 
 Tensor gathered(const Tensor& x, GivenInteger dim, GivenIndex index) {
   const std::optional<std::int64_t> along = axis_in("gather", nb::none(), dim);
-  st::require(along.has_value(), st::Errc::invalid_value, "gather", "dim: got none, expected an axis");
+  st::require(along.has_value(), st::Errc::invalid_value, "gather",
+              "dim: got none, expected an axis");
   const st::IndexTensor positions = any_indices("gather", "index", index);
   const Unlock unlock;
   return st::ops::gather(x, *along, positions);
@@ -126,7 +127,8 @@ void bind_sampling(nb::module_& m) {
       "sample_logits",
       [](const Tensor& logits, double temperature, std::optional<std::int64_t> top_k, double top_p,
          Seed seed) {
-        return with_ndim(st::ops::sample_logits(logits, {temperature, top_k, top_p, seed}), logits.ndim());
+        return with_ndim(st::ops::sample_logits(logits, {temperature, top_k, top_p, seed}),
+                         logits.ndim());
       },
       "logits"_a, nb::kw_only(), "temperature"_a = 1.0, "top_k"_a = nb::none(), "top_p"_a = 1.0,
       "seed"_a = nb::none(), Unlocked(), kSampleLogitsDoc);

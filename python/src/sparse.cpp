@@ -248,8 +248,9 @@ void bind_sparse_operations(nb::class_<SparseMatrix>& c) {
   c.def(
       "__rmatmul__",
       [](const SparseMatrix& a, const Tensor& x) {
+        st::detail::check_matrices("matmul", x);
         st::check_same_shape("matmul", "tensor", x.shape(), {x.rows(), a.rows()});
-        return like(Tensor(a.transpose().matmul(x.transpose()).transpose()), x);
+        return st::detail::unfolded(a.transpose().matmul(st::detail::folded(x).transpose()).transpose(), x.sizes());
       },
       "x"_a, Unlocked());
   c.attr("__array_ufunc__") = nb::none();  // makes NumPy defer `array @ matrix`

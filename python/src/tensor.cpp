@@ -216,10 +216,10 @@ void bind_facts(nb::class_<Tensor>& c) {
   c.def("squared_l2_norm", &Tensor::squared_l2_norm, Unlocked(), "Sum of squares as a number.");
   c.def("allclose", &Tensor::allclose, "other"_a, "rtol"_a = 1e-5, "atol"_a = 1e-8,
         "equal_nan"_a = false, Unlocked(), "Whether all |a - b| <= atol + rtol·|b|.");
-  c.def("project_to_poincare",
-        [](const Tensor& t, double curvature) { return like(t.project_to_poincare(curvature), t); },
-        "curvature"_a, Unlocked(),
-        "Row-wise exponential map at the origin of the ball.");
+  c.def(
+      "project_to_poincare",
+      [](const Tensor& t, double curvature) { return like(t.project_to_poincare(curvature), t); },
+      "curvature"_a, Unlocked(), "Row-wise exponential map at the origin of the ball.");
   c.def("hyperbolic_distance", &Tensor::hyperbolic_distance, "other"_a, "curvature"_a, Unlocked(),
         "Distance in the product of balls, one a row.");
 }
@@ -245,9 +245,7 @@ Tensor product(const Tensor& a, const Tensor& b) { return a.matmul(b); }
 
 void bind_functions(nb::class_<Tensor>& c) {
   c.def("clone", of_each_element(&Tensor::clone), "A copy with its own storage.");
-  c.def(
-      "detach", [](const Tensor& t) { return t.detach(); },
-      "The same storage, not tracked.");
+  c.def("detach", [](const Tensor& t) { return t.detach(); }, "The same storage, not tracked.");
   c.def(
       "to", [](const Tensor& t, const char* d) { return moved(t, st::resolve_device("to", d)); },
       "device"_a, "The tensor itself if it is there already, else a copy on the device.");
@@ -396,7 +394,8 @@ nb::object power(const Tensor& t, GivenFactor exponent) {
     raise_type_error("[pow] exponent: got a tensor of the shape ", st::to_text(dims_of(*tensor)),
                      ", expected one number. For positive x, write `(y * x.log()).exp()`");
   }
-  const st::Sizes sizes = tensor != nullptr ? st::broadcast_sizes("pow", t.sizes(), tensor->sizes()) : t.sizes();
+  const st::Sizes sizes =
+      tensor != nullptr ? st::broadcast_sizes("pow", t.sizes(), tensor->sizes()) : t.sizes();
   if (const auto tracked = tracked_factor("pow", exponent)) {
     return nb::cast(st::detail::relabelled(st::ops::pow(t, *tracked), sizes));
   }

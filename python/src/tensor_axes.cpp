@@ -62,7 +62,8 @@ nb::typed<nb::tuple, T, nb::ellipsis> parts_of(const T& x, const Cut& cut) {
 
 template <class T>
 auto split_into(const T& x, const std::vector<std::int64_t>& lengths, std::int64_t dim) {
-  return parts_of(x, [&](const Region& all) { return st::detail::split_regions(all, lengths, dim); });
+  return parts_of(x,
+                  [&](const Region& all) { return st::detail::split_regions(all, lengths, dim); });
 }
 
 template <class T>
@@ -91,7 +92,8 @@ void def_sizes(nb::class_<T>& c) {
   c.def(
       "squeeze",
       [](const T& x, GivenAxes dim) {
-        return in_shape(x, st::detail::squeezed_sizes(x.sizes(), axes_in("squeeze", nb::none(), dim)));
+        return in_shape(x,
+                        st::detail::squeezed_sizes(x.sizes(), axes_in("squeeze", nb::none(), dim)));
       },
       "dim"_a = nb::none(), "Removes the axes `dim`, or by default all, whose length is 1.");
   c.def(
@@ -183,7 +185,8 @@ void def_parts(nb::class_<T>& c) {
   c.def(
       "unbind",
       [](const T& x, std::int64_t dim) {
-        return parts_of(x, [dim](const Region& all) { return st::detail::unbound_regions(all, dim); });
+        return parts_of(x,
+                        [dim](const Region& all) { return st::detail::unbound_regions(all, dim); });
       },
       "dim"_a = 0, "The part at each position of the axis `dim`, without that axis.");
 }

@@ -33,15 +33,16 @@ int get_buffer(const Tensor& t, PyObject* self, Py_buffer* view, int flags) {
     return refuse_buffer(view, "the parameter has no values: load it, or do without skip_init");
   }
   if (st::is_recorded({&t})) {
-    return refuse_buffer(view, "the tensor is tracked, and its gradient would be lost: detach() it");
+    return refuse_buffer(view,
+                         "the tensor is tracked, and its gradient would be lost: detach() it");
   }
   st::detail::pin(t);
   void* data = st::host_view(*t.buffer());
   if (data == nullptr) return refuse_buffer(view, "the tensor does not live in host memory");
   const bool frozen = st::detail::is_read_only(t);
   if (frozen && (flags & PyBUF_WRITABLE) != 0) {
-    return refuse_buffer(view,
-                         "the tensor is read-only: it is tracked, saved by a live graph, or a selection");
+    return refuse_buffer(
+        view, "the tensor is read-only: it is tracked, saved by a live graph, or a selection");
   }
   static char format[] = "f";
   return export_buffer(self, view, flags, Export(t, !frozen),
@@ -99,7 +100,8 @@ void bind_tensor_exchange(nb::class_<Tensor>& c) {
       [](const Tensor&)->Result<"spiraltorch.typing.Float32Type"> { return numpy_type("float32"); },
       "float32, as NumPy has it.");
   def_array(c, "Float32Array",
-            "A NumPy array that shares the memory, read-only if the tensor is tracked or a selection; a copy if "
+            "A NumPy array that shares the memory, read-only if the tensor is tracked or a "
+            "selection; a copy if "
             "it is on a GPU.");
   c.def("save", on_file(&Tensor::save), "path"_a,
         "Writes a safetensors file that holds the elements as 'tensor', replaced whole or not at "

@@ -132,7 +132,8 @@ IndexTensor rows_of(const char* op, nb::handle object, const Tensor& table) {
 // Returns the items along the first axis as rows.
 Tensor items_as_rows(const Tensor& t) {
   const int first = std::min(t.ndim(), 1);
-  return st::detail::viewed(t, st::Shape{t.sizes().product(0, first), t.sizes().product(first, t.ndim())});
+  return st::detail::viewed(
+      t, st::Shape{t.sizes().product(0, first), t.sizes().product(first, t.ndim())});
 }
 
 }  // namespace
@@ -141,8 +142,7 @@ std::pair<AxisIndex, AxisIndex> read_key(nb::handle key, st::Shape shape) {
   if (PyTuple_Check(key.ptr()) == 0) return {read_axis(key, "row", shape.rows), AxisIndex{}};
   const auto parts = nb::borrow<nb::tuple>(key);
   if (parts.size() != 2) throw nb::type_error("[index] expected one or two indices");
-  return {read_axis(parts[0], "row", shape.rows),
-          read_axis(parts[1], "column", shape.cols)};
+  return {read_axis(parts[0], "row", shape.rows), read_axis(parts[1], "column", shape.cols)};
 }
 
 template <class T>
@@ -151,8 +151,8 @@ void def_selection(nb::class_<T>& c) {
         nb::sig("def __getitem__(self, key: spiraltorch.typing.Subscript) -> typing.Any"));
   c.def("__iter__", [](nb::pointer_and_handle<T> self) -> nb::typed<nb::iterator, nb::any> {
     const nb::dict builtins = nb::builtins();
-    return nb::iter(
-        builtins["map"](self.h.attr("__getitem__"), builtins["range"](length_of(dims_of(*self.p)))));
+    return nb::iter(builtins["map"](self.h.attr("__getitem__"),
+                                    builtins["range"](length_of(dims_of(*self.p)))));
   });
 }
 
@@ -178,8 +178,9 @@ void bind_tensor_index(nb::class_<Tensor>& c) {
         const Tensor items = items_as_rows(t);
         const IndexTensor numbers = rows_of("index_add", rows, items);
         if (std::max(t.ndim(), source.ndim()) > 2) {
-          st::detail::check_same_sizes("index_add", "source", source.sizes(),
-                                       t.sizes().replaced(0, std::min(t.ndim(), 1), {numbers.size()}));
+          st::detail::check_same_sizes(
+              "index_add", "source", source.sizes(),
+              t.sizes().replaced(0, std::min(t.ndim(), 1), {numbers.size()}));
         }
         const Unlock unlock;
         const Tensor added = t.ndim() == 2 ? source : items_as_rows(source);

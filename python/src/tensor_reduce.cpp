@@ -33,7 +33,8 @@ nb::handle either_axis(const char* op, nb::handle axis, nb::handle dim) {
 // does not. A positional axis has its own overload, so that it is treated as `dim`.
 void def_extremum(nb::class_<Tensor>& c, const char* name,
                   Tensor (*values)(const Tensor&, const st::Axes&, bool),
-                  st::IndexTensor (*indices)(const Tensor&, const st::Axes&, bool), const char* doc) {
+                  st::IndexTensor (*indices)(const Tensor&, const st::Axes&, bool),
+                  const char* doc) {
   const auto reduce = [=](const Tensor& t, GivenInteger axis, GivenInteger dim, bool keepdim,
                           bool keepdims) -> AnyResult {
     const st::Axes over = axes_in(name, axis, dim);
@@ -82,8 +83,7 @@ Tensor norm_of_order(const Tensor& t, double p, GivenAxes dim, GivenAxes axis, b
 void def_norm(nb::class_<Tensor>& c, const char* doc) {
   c.def(
       "norm",
-      [](const Tensor& t, double p, GivenAxes dim, GivenAxes axis, bool keepdim,
-         bool keepdims) {
+      [](const Tensor& t, double p, GivenAxes dim, GivenAxes axis, bool keepdim, bool keepdims) {
         st::require(p != 1.0 || !dim.is_none() || !axis.is_none(), st::Errc::invalid_value, "norm",
                     "a 1 alone may be an order or an axis: write `norm(p=1)` or `norm(dim=1)`");
         return norm_of_order(t, p, dim, axis, keepdim, keepdims);
@@ -125,7 +125,8 @@ std::string with_axes(const char* summary, const char* more = "") {
 st::Axes axes_in(const char* op, nb::handle axis, nb::handle dim) {
   const nb::handle given = either_axis(op, axis, dim);
   if (given.is_none()) return st::Axes::all();
-  if (PyTuple_Check(given.ptr()) == 0 && PyList_Check(given.ptr()) == 0) return axis_number(op, given);
+  if (PyTuple_Check(given.ptr()) == 0 && PyList_Check(given.ptr()) == 0)
+    return axis_number(op, given);
   std::vector<std::int64_t> listed;
   for (const nb::handle item : given) listed.push_back(axis_number(op, item));
   return listed;

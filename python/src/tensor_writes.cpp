@@ -27,8 +27,9 @@ void check_fits_in_place(const char* op, const Tensor& x, const st::Sizes& resul
 // Only a matrix and a vector of one row stand for each other.
 void check_same_axes(const char* op, const Tensor& x, const Tensor& other) {
   if (std::max(x.ndim(), other.ndim()) <= 2 || x.sizes() == other.sizes()) return;
-  st::fail(st::Errc::shape_mismatch, op,
-           st::text("other: got ", st::to_text(other.sizes()), ", expected ", st::to_text(x.sizes())));
+  st::fail(
+      st::Errc::shape_mismatch, op,
+      st::text("other: got ", st::to_text(other.sizes()), ", expected ", st::to_text(x.sizes())));
 }
 
 SelfResult written(Changed self, const std::function<void(Tensor&)>& change) {
@@ -37,7 +38,8 @@ SelfResult written(Changed self, const std::function<void(Tensor&)>& change) {
 }
 
 void check_no_leaf(const char* op, const Tensor& x) {
-  st::require(!(x.requires_grad() && x.is_leaf() && st::grad_enabled()), st::Errc::invalid_value, op,
+  st::require(!(x.requires_grad() && x.is_leaf() && st::grad_enabled()), st::Errc::invalid_value,
+              op,
               "got a tracked leaf outside no_grad. Make a new tensor, as in `a = a + b`, or change "
               "it inside `with st.no_grad():`");
 }
@@ -92,8 +94,7 @@ void def_scaled_change(nb::class_<Tensor>& c, const char* name, Change change, c
       name,
       [name, change](Changed self, GivenOperand other, double alpha) {
         const Tensor operand = written_operand(name, other, *self.p);
-        return changed_by(name, self, change,
-                          alpha == 1.0 ? operand : operand * alpha);
+        return changed_by(name, self, change, alpha == 1.0 ? operand : operand * alpha);
       },
       "other"_a, nb::kw_only(), "alpha"_a = 1.0, doc);
 }
@@ -115,7 +116,8 @@ void bind_tensor_writes(nb::class_<Tensor>& c) {
   def_augmented(c, "__imul__", "*=", &Tensor::operator*=);
   def_augmented(c, "__itruediv__", "/=", &Tensor::operator/=);
   def_replacing(c, "__ipow__", "**=", st::ops::pow);
-  def_replacing(c, "__imatmul__", "@=", [](const Tensor& a, const Tensor& b) { return a.matmul(b); });
+  def_replacing(c, "__imatmul__",
+                "@=", [](const Tensor& a, const Tensor& b) { return a.matmul(b); });
   def_scaled_change(c, "add_", &Tensor::operator+=,
                     "Adds `alpha` times `other` in place, and returns the tensor.");
   def_scaled_change(c, "sub_", &Tensor::operator-=,

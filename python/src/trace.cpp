@@ -1,4 +1,8 @@
+#include <numeric>
+#include <functional>
+#include <spiraltorch/base/error.hpp>
 #include <spiraltorch/nn/module.hpp>
+#include <spiraltorch/tensor/samples.hpp>
 #include <spiraltorch/sot/plan.hpp>
 #include <spiraltorch/zspace/differential_trace.hpp>
 
@@ -115,12 +119,23 @@ Tensor objective_gradient(const Trace& trace, std::optional<double> output,
 }
 
 void view(const DifferentialResonance& r, GivenPath path,
-          std::optional<std::pair<std::int64_t, std::int64_t>> shape,
+          std::optional<std::vector<std::int64_t>> shape,
           std::optional<std::vector<std::string>> names, std::optional<std::string> title,
           std::int64_t row) {
   st::ResonanceViewOptions options{
       {}, std::move(names).value_or(std::vector<std::string>{}), std::move(title), row};
-  if (shape) options.shape = st::Shape{shape->first, shape->second};
+  if (shape) {
+    const std::int64_t channels = shape->size() == 3 ? shape->back() : 1;
+    const Tensor shares = st::detail::sample_rows(r.contributions());
+    const double size = std::accumulate(shape->begin(), shape->end(), 1.0, std::multiplies<double>());
+    if (shape->size() < 2 || shape->size() > 3 || (channels != 1 && channels != 3) ||
+        size != static_cast<double>(shares.cols())) {
+      st::fail(st::Errc::shape_mismatch, "view",
+               st::text("shape: expected (height, width), or (height, width, 3) for colours, of ",
+                        shares.cols(), " elements"));
+    }
+    options.shape = st::Shape{shape->front(), (*shape)[1]};
+  }
   const std::string file = path_of(path);
   const Unlock unlock;
   r.view(file, options);
@@ -171,7 +186,8 @@ void bind_resonance(nb::module_& m) {
   c.def("view", view, "path"_a, "shape"_a = nb::none(), "names"_a = nb::none(),
         "title"_a = nb::none(), "row"_a = 0,
         "Draws the contributions and the output along the path as an SVG file: a heat map if the "
-        "seed's row is an image of this shape, else bars with the columns' names.");
+        "seed has images, or rows that are images of this `shape`, and else bars with the columns' "
+        "`names`. Token ids are also drawn as a coloured text, whose words are the `names`.");
   c.def(
       "as_dict",
       [](const DifferentialResonance& r) -> nb::typed<nb::dict, nb::str, Tensor> {

@@ -35,7 +35,8 @@ st::Batch batch_to_predict(nb::handle item, bool is_in_list) {
                      ", expected a Tensor, an array or a tuple that begins with one");
   }
   Tensor input = *try_tensor_like(given);
-  if (is_list(item)) return {as_samples(std::move(input)), Tensor(1, 1), {}, lengths_of_batch(item)};
+  if (is_list(item))
+    return {as_samples(std::move(input)), Tensor(1, 1), {}, lengths_of_batch(item)};
 
   // A matrix that stands alone is one sequence.
   input = as_rows(std::move(input));

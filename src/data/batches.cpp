@@ -11,10 +11,10 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/tensor/detail.hpp"
-#include "spiraltorch/tensor/samples.hpp"
-#include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/ops/axes.hpp"
+#include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/mark.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 
 namespace spiraltorch {
 namespace data {
@@ -71,7 +71,8 @@ Tensor joined(std::span<const Sample> samples, const char* name, Side side) {
                 static_cast<std::size_t>(part.size()) * sizeof(float));
     to += part.size();
   }
-  if (first.ndim() > 2) out = detail::relabelled(std::move(out), first.sizes().replaced(0, 1, {count}));
+  if (first.ndim() > 2)
+    out = detail::relabelled(std::move(out), first.sizes().replaced(0, 1, {count}));
   return detail::marked(detail::flat_like(std::move(out), first), mark);
 }
 

@@ -9,8 +9,8 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/data/sources.hpp"
 #include "spiraltorch/ops/gather.hpp"
-#include "spiraltorch/tensor/samples.hpp"
 #include "spiraltorch/tensor/mark.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 
 namespace spiraltorch {
 namespace {

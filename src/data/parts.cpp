@@ -81,8 +81,8 @@ DataLoader::Parts DataLoader::parts() const {
   std::iota(numbers.begin(), numbers.end(), 0);
   if (!numbers.empty()) {
     Batch all = source.gather(numbers);
-    out.by_row =
-        detail::sample_count(all.input) == std::ssize(numbers) && detail::sample_count(all.target) == std::ssize(numbers);
+    out.by_row = detail::sample_count(all.input) == std::ssize(numbers) &&
+                 detail::sample_count(all.target) == std::ssize(numbers);
     if (out.by_row) out.samples.push_back(std::move(all));
   }
   if (!out.by_row) {

@@ -11,11 +11,11 @@
 #include "spiraltorch/geometry/manifold.hpp"
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
+#include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/deferred_checks.hpp"
 #include "tensor/device_mask.hpp"
 #include "tensor/operand_devices.hpp"
-#include "spiraltorch/ops/reduce.hpp"
 
 namespace spiraltorch {
 namespace {

@@ -21,9 +21,9 @@
 #include "spiraltorch/runtime/kernel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/deferred_checks.hpp"
 #include "tensor/operand_devices.hpp"
-#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch {
 namespace {

@@ -51,7 +51,8 @@ Tensor scalars_beside(std::string_view op, const Scalars& t, const Tensor& point
   const Tensor column =
       lacks_last ? detail::viewed(given, detail::unsqueezed_sizes(given.sizes(), -1)) : given;
   const bool broadcasts = column.ndim() > 2 || points.ndim() > 2;
-  if (column.cols() != 1 || !(broadcasts || column.rows() == rows || column.rows() == 1 || rows == 1)) {
+  if (column.cols() != 1 ||
+      !(broadcasts || column.rows() == rows || column.rows() == 1 || rows == 1)) {
     fail(Errc::shape_mismatch, op,
          text("t: got ", to_text(given.sizes()), ", expected a number or ",
               broadcasts ? to_text(points.sizes().with_last(1)) : text("(", rows, ", 1)")));

@@ -3,9 +3,9 @@
 
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <string_view>
 #include <vector>
-#include <optional>
 
 #include "spiraltorch/geometry/poincare_ball.hpp"
 

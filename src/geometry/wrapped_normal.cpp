@@ -14,9 +14,9 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/operand_devices.hpp"
 #include "tensor/value_checks.hpp"
-#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -107,8 +107,8 @@ Tensor WrappedNormal::log_prob(const Tensor& x) const {
   const Tensor vector =
       ops::scale(ball_.parallel_transport(mean_, origin_of(mean_), ball_.logmap(mean_, x)), 2.0);
   const Tensor squares = ops::sum(ops::pow(ops::div(vector, scale_), 2.0), -1, true);
-  const Tensor widths =
-      ops::scale(ops::sum(ops::log(detail::folded(scale_)), -1, true), dim / static_cast<double>(scale_.cols()));
+  const Tensor widths = ops::scale(ops::sum(ops::log(detail::folded(scale_)), -1, true),
+                                   dim / static_cast<double>(scale_.cols()));
   const Tensor stretch =
       ops::scale(log_sinhc(ops::norm(vector, -1, true), 1.0 / ball_.radius()), dim - 1.0);
   Tensor out = -0.5 * dim * std::log(2.0 * std::numbers::pi) - squares * 0.5 - widths - stretch;

@@ -8,6 +8,7 @@ target_sources(spiraltorch
           description.cpp layer_types.cpp open.cpp other_settings.cpp preprocessing.cpp row_wise.cpp
           coordinates.cpp loss_reduction.cpp loss_rows.cpp model_lock.cpp vectors.cpp
           batch_norm.cpp hyperbolic_head.cpp image_settings.cpp image_shapes.cpp images.cpp layer_settings.cpp
+          conv1d.cpp conv_transpose.cpp recurrent.cpp sequence_settings.cpp sliding.cpp upsample.cpp
           running_statistics.cpp state_facts.cpp state_names.cpp stated_scores.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/activation.hpp ${inc}/detail.hpp ${inc}/embedding.hpp ${inc}/hyperbolic.hpp
@@ -17,5 +18,6 @@ target_sources(spiraltorch
                ${inc}/sequence.hpp ${inc}/sequential.hpp ${inc}/skip_init.hpp
                ${inc}/open.hpp ${inc}/transformer.hpp ${inc}/vectors.hpp ${inc}/zspace_projector.hpp
                ${inc}/entailment_cones.hpp ${inc}/graph.hpp ${inc}/learnable_lorentz.hpp ${inc}/lorentz.hpp
-               ${inc}/batch_norm.hpp ${inc}/hyperbolic_head.hpp ${inc}/images.hpp)
+               ${inc}/batch_norm.hpp ${inc}/hyperbolic_head.hpp ${inc}/images.hpp
+               ${inc}/conv1d.hpp ${inc}/recurrent.hpp ${inc}/upsampling.hpp)
 add_subdirectory(recorded)

@@ -1,8 +1,8 @@
 #include "spiraltorch/nn/activation.hpp"
 
+#include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/reduce.hpp"
-#include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::nn {
 

@@ -5,6 +5,7 @@
 
 #include "nn/image_shapes.hpp"
 #include "nn/init.hpp"
+#include "nn/layer_rows.hpp"
 #include "nn/running_statistics.hpp"
 #include "ops/batch_norm.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -13,12 +14,13 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
 #include "tensor/operand_devices.hpp"
-#include "nn/layer_rows.hpp"
 
 namespace spiraltorch::nn {
 
 BatchNorm::BatchNorm(std::int64_t num_features, BatchNormOptions options)
-    : ImageLayer("BatchNorm", options.input_shape), features_(num_features), options_(std::move(options)) {
+    : ImageLayer("BatchNorm", options.input_shape),
+      features_(num_features),
+      options_(std::move(options)) {
   check_size(kind(), "num_features", num_features);
   check_positive(kind(), "eps", options_.eps);
   check_momentum(kind(), options_.momentum);

@@ -55,7 +55,8 @@ ImageShape ConvTranspose2d::shape_after(const ImageShape& input) const {
                        out_channels_};
   if (out.height < 1 || out.width < 1) {
     fail(Errc::shape_mismatch, kind(),
-         text("images: got the shape ", shown_shape(input), ", of which the padding leaves nothing"));
+         text("images: got the shape ", shown_shape(input),
+              ", of which the padding leaves nothing"));
   }
   check_image_sizes(kind(), out);
   return out;
@@ -66,10 +67,9 @@ Tensor ConvTranspose2d::forward(const Tensor& input) {
   WindowCall windows = sliding_of(kernel_size_, options_).over(result);
   windows.out_height = image.height;
   windows.out_width = image.width;
-  windows.groups = options_.groups;
-  return as_images(
-      ops::conv_transpose2d(image_rows(input, image), weight_, bias_ ? &*bias_ : nullptr, windows),
-      result, input);
+  return as_images(ops::conv_transpose2d(image_rows(input, image), weight_,
+                                         bias_ ? &*bias_ : nullptr, windows, options_.groups),
+                   result, input);
 }
 
 std::vector<Parameter*> ConvTranspose2d::kept_parameters() {

@@ -6,6 +6,8 @@
 
 #include "nn/curvatures.hpp"
 #include "nn/init.hpp"
+#include "nn/layer_rows.hpp"
+#include "ops/attention_parts.hpp"
 #include "ops/index_parts.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -14,10 +16,9 @@
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/detail.hpp"
-#include "spiraltorch/tensor/recorded_space.hpp"
 #include "spiraltorch/tensor/dimensions.hpp"
-#include "ops/attention_parts.hpp"
-#include "nn/layer_rows.hpp"
+#include "spiraltorch/tensor/recorded_space.hpp"
+#include "zspace/token_path.hpp"
 
 namespace spiraltorch {
 
@@ -81,7 +82,8 @@ Embedding::Embedding(std::int64_t count, std::int64_t dim, std::string name, dou
 }
 
 Tensor Embedding::forward(const Tensor& input) {
-  return forward(table_rows("Embedding", input, weight_));
+  return zspace::TokenPath::embedded(
+      input, [this](const Tensor& ids) { return forward(table_rows("Embedding", ids, weight_)); });
 }
 
 std::string Embedding::repr() const {
@@ -163,7 +165,8 @@ std::shared_ptr<PoincareEmbedding> PoincareEmbedding::from_pretrained(const Tens
 }
 
 Tensor PoincareEmbedding::forward(const Tensor& input) {
-  return forward(table_rows("PoincareEmbedding", input, weight_));
+  return zspace::TokenPath::embedded(
+      input, [this](const Tensor& ids) { return forward(table_rows("PoincareEmbedding", ids, weight_)); });
 }
 
 double PoincareEmbedding::distance(std::int64_t i, std::int64_t j) const {

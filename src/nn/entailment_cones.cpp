@@ -3,10 +3,10 @@
 #include "base/checks.hpp"
 #include "nn/curvatures.hpp"
 #include "nn/loss_parts.hpp"
+#include "nn/loss_rows.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/manifold.hpp"
-#include "nn/loss_rows.hpp"
 #include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::nn {

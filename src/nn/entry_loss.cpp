@@ -5,12 +5,12 @@
 
 #include "nn/loss_parts.hpp"
 #include "nn/loss_reduction.hpp"
+#include "nn/loss_rows.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/loss.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/operand_devices.hpp"
-#include "nn/loss_rows.hpp"
 
 // Losses that are a mean over entries.
 namespace spiraltorch::nn {

@@ -30,6 +30,7 @@ Tensor glorot_weight(std::string_view op, Shape shape) {
 GraphLayer::GraphLayer(const char* type, Shape weight, std::string name, bool bias)
     : type_(type), name_(std::move(name)), weight_(glorot_weight(type, weight)) {
   register_parameter(name_ + "::weight", weight_);
+  set_filter_taps(weight_);
   if (bias) {
     bias_ = register_parameter(name_ + "::bias", Parameter(constant_weight(1, weight.cols, 0.0)));
   }

@@ -8,6 +8,7 @@
 #include "nn/curvatures.hpp"
 #include "nn/hyperplanes.hpp"
 #include "nn/init.hpp"
+#include "nn/layer_rows.hpp"
 #include "nn/modes.hpp"
 #include "nn/running_statistics.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -21,7 +22,6 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
 #include "tensor/operand_devices.hpp"
-#include "nn/layer_rows.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -62,6 +62,7 @@ PoincareLinear::PoincareLinear(std::int64_t input_dim, std::int64_t output_dim, 
       weight_(near_identity(uniform_weight("PoincareLinear", input_dim, output_dim, options.gain),
                             options.gain)) {
   register_parameter(name_ + "::weight", weight_);
+  set_filter_taps(weight_);
   if (!options.bias) return;
   bias_.emplace(constant_weight(1, output_dim, 0.0), ball_);
   register_parameter(name_ + "::bias", *bias_);
@@ -98,6 +99,7 @@ PoincareMLR::PoincareMLR(std::int64_t dim, std::int64_t classes, double curvatur
       weight_(head_weight("PoincareMLR", {dim, classes}, options.gain, options.logit_scale)),
       offset_(constant_weight(1, classes, 0.0)) {
   register_parameter(name_ + "::weight", weight_);
+  set_filter_taps(weight_);
   register_parameter(name_ + "::offset", offset_);
 }
 
@@ -128,6 +130,7 @@ PoincareFC::PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double c
                             options.gain / 2)),
       offset_(constant_weight(1, output_dim, 0.0)) {
   register_parameter(name_ + "::weight", weight_);
+  set_filter_taps(weight_);
   register_parameter(name_ + "::offset", offset_);
 }
 

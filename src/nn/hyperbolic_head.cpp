@@ -6,10 +6,10 @@
 
 #include "nn/hyperplanes.hpp"
 #include "nn/init.hpp"
+#include "nn/layer_rows.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "tensor/operand_devices.hpp"
-#include "nn/layer_rows.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -32,6 +32,7 @@ HyperbolicHead::HyperbolicHead(std::int64_t input_dim, std::int64_t classes,
     : options_(std::move(options)), weight_(initial_normals(input_dim, classes, options_)) {
   register_parameter(options_.name + (options_.max_norm ? "::weight" : "::unclipped_weight"),
                      weight_);
+  set_filter_taps(weight_);
   if (options_.bias) {
     offset_ =
         register_parameter(options_.name + "::offset", Parameter(constant_weight(1, classes, 0.0)));

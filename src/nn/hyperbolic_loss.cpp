@@ -8,6 +8,7 @@
 #include "nn/curvatures.hpp"
 #include "nn/init.hpp"
 #include "nn/loss_parts.hpp"
+#include "nn/loss_rows.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/manifold.hpp"
@@ -17,7 +18,6 @@
 #include "spiraltorch/tensor/detail.hpp"
 #include "tensor/operand_devices.hpp"
 #include "tensor/value_checks.hpp"
-#include "nn/loss_rows.hpp"
 
 namespace spiraltorch::nn {
 namespace {

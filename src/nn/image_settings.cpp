@@ -28,6 +28,38 @@ LayerSettings settings_of_pool(const Pool& layer) {
   return out;
 }
 
+template <class Convolution>
+LayerSettings settings_of_convolution(const Convolution& layer) {
+  const auto& o = layer.options();
+  LayerSettings out = ImageSettings::settings(static_cast<const ImageLayer&>(layer));
+  out.uncompared.set("in_channels", layer.in_channels());
+  out.uncompared.set("out_channels", layer.out_channels());
+  out.uncompared.set("bias", o.bias);
+  out.uncompared.set("name", o.name);
+  out.compared = {{"kernel_size", pixels_as_json(layer.kernel_size())},
+                  {"stride", pixels_as_json(o.stride)},
+                  {"padding", pixels_as_json(o.padding)},
+                  {"dilation", pixels_as_json(o.dilation)},
+                  {"groups", o.groups}};
+  return out;
+}
+
+// An empty list is stored as null.
+template <class T>
+Json numbers_as_json(const std::vector<T>& numbers) {
+  Json out = numbers.empty() ? Json() : Json::array();
+  for (const T number : numbers) out.push_back(number);
+  return out;
+}
+
+template <class T>
+std::vector<T> stored_numbers(const LayerArguments& a, std::string_view name) {
+  std::vector<T> out;
+  if (a.settings->at(name).is_null()) return out;
+  for (const Json& number : a.settings->at(name)) out.push_back(number.get<T>());
+  return out;
+}
+
 }  // namespace
 
 // The shape is not compared, because the same weights serve images of other sizes.
@@ -40,17 +72,8 @@ LayerSettings ImageSettings::settings(const ImageLayer& layer) {
 }
 
 LayerSettings ImageSettings::settings(const Conv2d& layer) {
-  const Conv2dOptions& o = layer.options();
-  LayerSettings out = settings(static_cast<const ImageLayer&>(layer));
-  out.uncompared.set("in_channels", layer.in_channels());
-  out.uncompared.set("out_channels", layer.out_channels());
-  out.uncompared.set("bias", o.bias);
-  out.uncompared.set("name", o.name);
-  out.compared = {{"kernel_size", pixels_as_json(layer.kernel_size())},
-                  {"stride", pixels_as_json(o.stride)},
-                  {"padding", o.same_padding ? Json("same") : pixels_as_json(o.padding)},
-                  {"dilation", pixels_as_json(o.dilation)},
-                  {"groups", o.groups}};
+  LayerSettings out = settings_of_convolution(layer);
+  if (layer.options().same_padding) out.compared.set("padding", "same");
   return out;
 }
 
@@ -67,6 +90,41 @@ Conv2d ImageSettings::make(Tag<Conv2d> /*tag*/, const LayerArguments& a) {
            .bias = a.flag("bias"),
            .input_shape = stored_image_shape(a),
            .name = a.word("name")}};
+}
+
+LayerSettings ImageSettings::settings(const ConvTranspose2d& layer) {
+  LayerSettings out = settings_of_convolution(layer);
+  out.compared.set("output_padding", pixels_as_json(layer.options().output_padding));
+  return out;
+}
+
+ConvTranspose2d ImageSettings::make(Tag<ConvTranspose2d> /*tag*/, const LayerArguments& a) {
+  return {a.integer("in_channels"),
+          a.integer("out_channels"),
+          stored_pixels(a, "kernel_size"),
+          {.stride = stored_pixels(a, "stride"),
+           .padding = stored_pixels(a, "padding"),
+           .output_padding = stored_pixels(a, "output_padding"),
+           .groups = a.integer("groups"),
+           .bias = a.flag("bias"),
+           .dilation = stored_pixels(a, "dilation"),
+           .input_shape = stored_image_shape(a),
+           .name = a.word("name")}};
+}
+
+LayerSettings ImageSettings::settings(const Upsample& layer) {
+  const UpsampleOptions& o = layer.options();
+  return {.compared = {{"size", numbers_as_json(o.size)},
+                       {"scale_factor", numbers_as_json(o.scale_factor)},
+                       {"mode", o.mode},
+                       {"align_corners", o.align_corners}}};
+}
+
+Upsample ImageSettings::make(Tag<Upsample> /*tag*/, const LayerArguments& a) {
+  return Upsample({.size = stored_numbers<std::int64_t>(a, "size"),
+                   .scale_factor = stored_numbers<double>(a, "scale_factor"),
+                   .mode = a.word("mode"),
+                   .align_corners = a.flag("align_corners")});
 }
 
 LayerSettings ImageSettings::settings(const MaxPool2d& layer) {

@@ -6,6 +6,7 @@
 #include "nn/layer_settings.hpp"
 #include "spiraltorch/nn/batch_norm.hpp"
 #include "spiraltorch/nn/images.hpp"
+#include "spiraltorch/nn/upsampling.hpp"
 
 namespace spiraltorch::nn {
 
@@ -14,6 +15,8 @@ struct ImageSettings {
   using Tag = std::type_identity<Layer>;
 
   static LayerSettings settings(const Conv2d& layer);
+  static LayerSettings settings(const ConvTranspose2d& layer);
+  static LayerSettings settings(const Upsample& layer);
   static LayerSettings settings(const MaxPool2d& layer);
   static LayerSettings settings(const AvgPool2d& layer);
   static LayerSettings settings(const BatchNorm& layer);
@@ -21,6 +24,8 @@ struct ImageSettings {
   static LayerSettings settings(const ImageLayer& layer);
 
   static Conv2d make(Tag<Conv2d> tag, const LayerArguments& a);
+  static ConvTranspose2d make(Tag<ConvTranspose2d> tag, const LayerArguments& a);
+  static Upsample make(Tag<Upsample> tag, const LayerArguments& a);
   static MaxPool2d make(Tag<MaxPool2d> tag, const LayerArguments& a);
   static AvgPool2d make(Tag<AvgPool2d> tag, const LayerArguments& a);
   static BatchNorm make(Tag<BatchNorm> tag, const LayerArguments& a);

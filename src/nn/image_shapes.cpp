@@ -34,7 +34,8 @@ KnownShape follow_images(const Module& module, KnownShape shape) {
   if (const auto* residual = exact_type<Residual>(module)) {
     return shape ? shape : follow_images(*residual->module(), shape);
   }
-  return is_any_of<Relu, Gelu, SiLU, Tanh, Sigmoid, Dropout>(module) ? shape : std::nullopt;
+  return is_any_of<Relu, Gelu, SiLU, Tanh, Sigmoid, Dropout, Identity>(module) ? shape
+                                                                               : std::nullopt;
 }
 
 }  // namespace
@@ -45,6 +46,14 @@ void check_image_sizes(std::string_view op, const ImageShape& image) {
   }
   check_shape(op, image.height, image.width);
   check_shape(op, image.height * image.width, image.channels);
+}
+
+void check_channels(std::string_view op, const ImageShape& image, std::int64_t in_channels) {
+  if (image.channels == in_channels) return;
+  fail(Errc::shape_mismatch, op,
+       text("it gets images of the shape ", shown_shape(image), ", which is (height, width, ",
+            "channels), so in_channels must be ", image.channels, " and not ", in_channels,
+            kMoveChannelsLast));
 }
 
 std::string shown_shape(const ImageShape& shape) {
@@ -79,10 +88,11 @@ ImageShape ImageLayer::checked_shape(const Tensor& input) const {
   const Sizes& sizes = input.sizes();
   if (!input_shape_) {
     if (sizes.ndim() == 4 && sizes.product(1, 4) > 0) return {sizes[1], sizes[2], sizes[3]};
-    fail(Errc::shape_mismatch, kind_,
-         text("input: got ", to_text(sizes), ", expected images of the shape (N, height, width, ",
-              "channels). x[..., None] adds one channel, and x[None] a batch of one. For images in ",
-              "rows, pass input_shape=(height, width, channels)"));
+    fail(
+        Errc::shape_mismatch, kind_,
+        text("input: got ", to_text(sizes), ", expected images of the shape (N, height, width, ",
+             "channels). x[..., None] adds one channel, and x[None] a batch of one. For images in ",
+             "rows, pass input_shape=(height, width, channels)"));
   }
 
   const ImageShape& own = *input_shape_;

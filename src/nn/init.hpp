@@ -7,6 +7,7 @@
 
 #include "base/checks.hpp"
 #include "base/non_copyable.hpp"
+#include "spiraltorch/nn/parameter.hpp"
 #include "spiraltorch/nn/skip_init.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
@@ -48,6 +49,8 @@ class SkipInitOfBuffers : NonCopyable {
 /// of such layers passes its input on (van Spengler et al. 2023), and the noise keeps layers
 /// different.
 [[nodiscard]] Tensor near_identity(const Tensor& random, double scale);
+/// Notes that a layer's weight has the shape (inputs, outputs), for `detail::filter_taps`.
+void set_filter_taps(const Parameter& weight, std::int64_t taps = 1);
 /// `invalid_value` unless ≥ 1.
 inline void check_size(std::string_view op, std::string_view what, std::int64_t value) {
   check_count(op, what, value, 1);

@@ -15,6 +15,7 @@
 #include "base/type.hpp"
 #include "nn/image_settings.hpp"
 #include "nn/recorded/rows.hpp"
+#include "nn/sequence_settings.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/activation.hpp"
@@ -227,7 +228,9 @@ struct BuiltInLayers {
     return nn::Gelu(nn::enumerator_of<nn::GeluKind>(a.word("approximate"), nn::kGeluNames));
   }
 
-  static Settings settings(const nn::Softmax& layer) { return {.compared = {{"dim", layer.dim()}}}; }
+  static Settings settings(const nn::Softmax& layer) {
+    return {.compared = {{"dim", layer.dim()}}};
+  }
   static nn::Softmax make(Tag<nn::Softmax> /*tag*/, const Arguments& a) {
     return nn::Softmax(a.settings->value<std::int64_t>("dim", -1));
   }
@@ -589,8 +592,13 @@ namespace {
 
 template <class Layer>
 constexpr LayerType layer_row(std::string_view name, bool is_composite = false) {
-  using Table = std::conditional_t<std::derived_from<Layer, ImageLayer>, ImageSettings,
-                                   detail::BuiltInLayers>;
+  constexpr bool kIsOfImages =
+      std::derived_from<Layer, ImageLayer> || std::same_as<Layer, Upsample>;
+  constexpr bool kReadsInOrder =
+      std::derived_from<Layer, RecurrentLayer> || std::same_as<Layer, Conv1d>;
+  using Table = std::conditional_t<
+      kIsOfImages, ImageSettings,
+      std::conditional_t<kReadsInOrder, SequenceSettings, detail::BuiltInLayers>>;
   constexpr bool kMayBeFlat = std::derived_from<Layer, detail::FlatSetting>;
   const auto settings = [](const Module& module) {
     const auto& layer = dynamic_cast<const Layer&>(module);
@@ -611,11 +619,14 @@ constexpr bool kComposite = true;
 constexpr std::array kLayerTypes{
     layer_row<AvgPool2d>("AvgPool2d"),
     layer_row<BatchNorm>("BatchNorm"),
+    layer_row<Conv1d>("Conv1d", kComposite),
     layer_row<Conv2d>("Conv2d"),
+    layer_row<ConvTranspose2d>("ConvTranspose2d"),
     layer_row<Dropout>("Dropout"),
     layer_row<Embedding>("Embedding"),
     layer_row<FirstTokenPooling>("FirstTokenPooling"),
     layer_row<Flatten>("Flatten"),
+    layer_row<GRU>("GRU", kComposite),
     layer_row<GatedFeedForward>("GatedFeedForward", kComposite),
     layer_row<Gelu>("Gelu"),
     layer_row<GlobalAvgPool2d>("GlobalAvgPool2d"),
@@ -624,6 +635,8 @@ constexpr std::array kLayerTypes{
     layer_row<HyperbolicGraphAttention>("HyperbolicGraphAttention"),
     layer_row<HyperbolicGraphConv>("HyperbolicGraphConv"),
     layer_row<HyperbolicHead>("HyperbolicHead"),
+    layer_row<Identity>("Identity"),
+    layer_row<LSTM>("LSTM", kComposite),
     layer_row<LastTokenPooling>("LastTokenPooling"),
     layer_row<LayerNorm>("LayerNorm"),
     layer_row<LearnableBall>("LearnableBall"),
@@ -659,6 +672,7 @@ constexpr std::array kLayerTypes{
     layer_row<Tanh>("Tanh"),
     layer_row<TiedLinear>("TiedLinear"),
     layer_row<TransformerBlock>("TransformerBlock", kComposite),
+    layer_row<Upsample>("Upsample"),
     layer_row<ZSpaceProjector>("ZSpaceProjector"),
 };
 

@@ -5,10 +5,10 @@
 
 #include "nn/coordinates.hpp"
 #include "nn/init.hpp"
+#include "nn/layer_rows.hpp"
 #include "nn/linear_watcher.hpp"
 #include "ops/linear.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "nn/layer_rows.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -44,6 +44,7 @@ Linear::Linear(std::int64_t input_dim, std::int64_t output_dim, std::string name
       options_(options),
       weight_(initial_weight(input_dim, output_dim, options)) {
   register_parameter(name_ + "::weight", weight_);
+  set_filter_taps(weight_);
   mark_as_initial(weight_);
   if (!options.bias) return;
   bias_.emplace(options.init == Init::kaiming

@@ -5,8 +5,8 @@
 #include <string_view>
 
 #include "spiraltorch/geometry/poincare_ball.hpp"
-#include "spiraltorch/tensor/tensor.hpp"
 #include "spiraltorch/tensor/dimensions.hpp"
+#include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch::nn {
 

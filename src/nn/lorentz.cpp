@@ -5,13 +5,13 @@
 #include "nn/curvatures.hpp"
 #include "nn/hyperplanes.hpp"
 #include "nn/init.hpp"
+#include "nn/layer_rows.hpp"
 #include "ops/launch.hpp"
 #include "ops/linear.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/operand_devices.hpp"
-#include "nn/layer_rows.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -44,6 +44,7 @@ LorentzLinear::LorentzLinear(std::int64_t input_dim, std::int64_t output_dim, do
       gain_(options.gain),
       weight_(lorentz_weight(input_dim, output_dim, options.gain)) {
   register_parameter(name_ + "::weight", weight_);
+  set_filter_taps(weight_);
   if (options.bias) {
     bias_ = register_parameter(name_ + "::bias", Parameter(constant_weight(1, output_dim, 0.0)));
   }
@@ -81,6 +82,7 @@ LorentzMLR::LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature,
       weight_(head_weight("LorentzMLR", {dim, classes}, options.gain, options.logit_scale)),
       offset_(constant_weight(1, classes, 0.0)) {
   register_parameter(name_ + "::weight", weight_);
+  set_filter_taps(weight_);
   register_parameter(name_ + "::offset", offset_);
 }
 

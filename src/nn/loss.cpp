@@ -9,21 +9,21 @@
 
 #include "nn/loss_parts.hpp"
 #include "nn/loss_reduction.hpp"
+#include "nn/loss_rows.hpp"
 #include "nn/token_rows.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/creation.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/recording.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 #include "tensor/deferred_checks.hpp"
 #include "tensor/host_copy.hpp"
 #include "tensor/operand_devices.hpp"
 #include "tensor/value_checks.hpp"
-#include "nn/loss_rows.hpp"
-#include "spiraltorch/tensor/samples.hpp"
-#include "spiraltorch/ops/creation.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -365,8 +365,9 @@ FunctionLoss::FunctionLoss(Function function, Weighted weighted, std::string nam
 
 Tensor FunctionLoss::forward(const Tensor& prediction, const Tensor& target) const {
   if (function_ != nullptr) return checked(function_(prediction, target));
-  return checked(weighted_(prediction, target,
-                           Tensor::ones(detail::sample_count(prediction), 1, {.device = prediction.device()})));
+  return checked(weighted_(
+      prediction, target,
+      Tensor::ones(detail::sample_count(prediction), 1, {.device = prediction.device()})));
 }
 
 LossResult FunctionLoss::weighted(const Tensor& prediction, const Tensor& target,

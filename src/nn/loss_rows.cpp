@@ -1,7 +1,7 @@
 #include "nn/loss_rows.hpp"
 
-#include <utility>
 #include <algorithm>
+#include <utility>
 
 #include "base/type.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -19,7 +19,8 @@ bool has_one_target_a_row(const Loss& loss) {
          exact_type<EntailmentConeLoss>(loss) != nullptr;
 }
 
-// For these losses a vector is one sample's logits or coordinates, and not a number for each sample.
+// For these losses a vector is one sample's logits or coordinates, and not a number for each
+// sample.
 bool compares_whole_rows(const Loss& loss) {
   return has_one_target_a_row(loss) || exact_type<PoincareDistanceLoss>(loss) != nullptr;
 }
@@ -36,7 +37,17 @@ bool has_classes_of(const Tensor& target, const Tensor& prediction) {
          (prediction.ndim() == 2 || sizes_agree(target.sizes(), leading));
 }
 
+// A table returns the two points of a pair along an axis of their own, and the pair has one target.
+Tensor with_pairs_as_rows(const Tensor& points, const Tensor& target) {
+  const int ndim = points.ndim();
+  if (ndim < 3 || points.sizes()[-2] != 2 || points.rows() != 2 * target.size()) return points;
+  return detail::viewed(points, points.sizes().replaced(ndim - 2, ndim, {2 * points.cols()}));
+}
+
 TokenRows rows_for(const Loss& loss, TokenRows given) {
+  if (exact_type<EntailmentConeLoss>(loss) != nullptr) {
+    given.prediction = with_pairs_as_rows(given.prediction, given.target);
+  }
   if (given.prediction.ndim() == 1 && compares_whole_rows(loss)) {
     given.prediction = detail::folded(given.prediction);
     if (given.target.ndim() < 2) given.target = detail::folded(given.target);
@@ -48,7 +59,8 @@ TokenRows rows_for(const Loss& loss, TokenRows given) {
 // Returns the sizes of the losses that the reduction `none` gives.
 Sizes sizes_of_losses(const Loss& loss, const Tensor& prediction, const Tensor& target) {
   const Sizes own = detail::sizes_of(prediction), given = detail::sizes_of(target);
-  if (!compares_whole_rows(loss)) return given.ndim() > 0 && given.ndim() < own.ndim() ? given : own;
+  if (!compares_whole_rows(loss))
+    return given.ndim() > 0 && given.ndim() < own.ndim() ? given : own;
   const bool is_packed = own.ndim() == 2 && given.ndim() > 2 && target.size() == prediction.rows();
   return is_packed ? given : own.part(0, std::max(own.ndim() - 1, 0));
 }

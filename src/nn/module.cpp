@@ -7,6 +7,7 @@
 
 #include "base/shown.hpp"
 #include "nn/description.hpp"
+#include "nn/init.hpp"
 #include "nn/modes.hpp"
 #include "nn/preprocessing.hpp"
 #include "nn/repr.hpp"
@@ -14,10 +15,10 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/nn/detail.hpp"
+#include "spiraltorch/ops/creation.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/recording.hpp"
-#include "spiraltorch/ops/creation.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -45,6 +46,12 @@ void check_like(std::string_view op, std::string_view name, const Parameter& par
   fail(Errc::curvature_mismatch, op,
        text("'", name, "': got a parameter on ", to_text(parameter.manifold()), ", expected ",
             to_text(before.manifold())));
+}
+
+// Makes a layer's handle refer to another parameter, which then has that layer's layout.
+void take_over(Parameter& handle, const Parameter& successor) {
+  if (detail::filter_taps(successor) == 0) set_filter_taps(successor, detail::filter_taps(handle));
+  handle = successor;
 }
 
 }  // namespace
@@ -230,7 +237,7 @@ void Module::release_part(std::string_view op, const Entry& entry,
   }
 
   if (!handles.empty()) check_like(op, entry.name, *successor, *before);
-  for (Parameter* handle : handles) *handle = *successor;
+  for (Parameter* handle : handles) take_over(*handle, *successor);
 }
 
 void Module::put(std::string_view op, std::string_view name,
@@ -285,7 +292,7 @@ void Module::share_parameter(std::string_view name, const Parameter& parameter) 
   const Parameter before = std::get<Parameter>(found->part);
   check_like(kName, name, parameter, before);
   for (Parameter* kept : kept_parameters()) {
-    if (kept->identity() == before.identity()) *kept = parameter;
+    if (kept->identity() == before.identity()) take_over(*kept, parameter);
   }
   found->part = parameter;
 }

@@ -6,10 +6,10 @@
 #include <optional>
 #include <ranges>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
-#include <span>
 
 #include "base/shown.hpp"
 #include "nn/description.hpp"
@@ -116,7 +116,7 @@ Positions evaluated_layers(const Description& layers, std::size_t module) {
         pending.push_back(part);
         ++visits;
       }
-    } else if (!is_built_in(layers[next], "Dropout")) {
+    } else if (!is_built_in(layers[next], "Dropout") && !is_built_in(layers[next], "Identity")) {
       out.push_back(next);
     }
   }
@@ -297,7 +297,8 @@ class SettingsComparison {
     for (std::size_t i = 0; i < mine.size(); ++i) {
       const LayerRecord& layer = saved_[theirs[i]];
       if (are_joined && maps_any_rows(layer)) {
-        found_.emplace(mine[i], "acts on each pixel or token, but was saved acting on whole samples");
+        found_.emplace(mine[i],
+                       "acts on each pixel or token, but was saved acting on whole samples");
       }
       if (keeps_columns(layer)) continue;
       are_joined = !is_flat(own_[mine[i]]) && joins_points(saved_, std::span(theirs).subspan(i));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/checks.hpp"
+#include "nn/init.hpp"
 #include "nn/parameter_history.hpp"
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -58,6 +59,7 @@ class State final : public detail::GradientSink {
   }
 
   Manifold manifold;
+  std::int64_t filter_taps = 0;
   std::shared_ptr<Hypergrad> tape;
   std::shared_ptr<Hypergrad> hidden_tape;  // see `step_tape`
   std::int64_t steps = 0;                  // taken so far; a tape counts them while there is one
@@ -192,6 +194,10 @@ Coordinates coordinates_of(const Parameter& parameter) {
   return state.coordinates;
 }
 
+void set_filter_taps(const Parameter& weight, std::int64_t taps) {
+  state_of(weight).filter_taps = taps;
+}
+
 void set_coordinates(const Parameter& parameter, Coordinates coordinates) {
   const bool is_initial = coordinates.is_young && detail::steps_taken(parameter) == 0 &&
                           parameter.device().is_cpu() && !ops::is_placeholder(parameter);
@@ -254,3 +260,7 @@ void set_steps_taken(const nn::Parameter& parameter, std::int64_t count) {
 }
 
 }  // namespace spiraltorch::detail
+
+std::int64_t spiraltorch::detail::filter_taps(const nn::Parameter& parameter) {
+  return nn::state_of(parameter).filter_taps;
+}

@@ -48,7 +48,8 @@ RecurrentLayer::RecurrentLayer(bool is_lstm, std::int64_t input_size, std::int64
   check_shape(kind(), hidden_size, hidden_size);
   if (options.num_layers < 1 || options.num_layers > kMostRecurrentLayers) {
     fail(Errc::invalid_value, kind(),
-         text("num_layers: got ", options.num_layers, ", expected from 1 to ", kMostRecurrentLayers));
+         text("num_layers: got ", options.num_layers, ", expected from 1 to ",
+              kMostRecurrentLayers));
   }
   check_dropout(kind(), "dropout", options.dropout);
 

@@ -7,13 +7,13 @@
 
 #include "nn/epilogue.hpp"
 #include "nn/init.hpp"
+#include "nn/layer_rows.hpp"
 #include "ops/norm.hpp"
 #include "ops/random.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
-#include "nn/layer_rows.hpp"
 #include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::nn {

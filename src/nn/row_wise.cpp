@@ -5,10 +5,10 @@
 
 #include "base/type.hpp"
 #include "nn/layer_types.hpp"
+#include "spiraltorch/nn/activation.hpp"
 #include "spiraltorch/nn/images.hpp"
 #include "spiraltorch/nn/manifold_map.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
-#include "spiraltorch/nn/activation.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -23,7 +23,8 @@ constexpr auto kRowWiseLayers =
                                      "PoincareMLR",     "RMSNorm",          "Relu",
                                      "Residual",        "Sequential",       "SiLU",
                                      "Sigmoid",         "Softmax",          "Tanh",
-                                     "ZSpaceProjector"});
+                                     "ZSpaceProjector", "Identity",         "ConvTranspose2d",
+                                     "Upsample"});
 constexpr auto kRowWiseInEvaluation =
     std::to_array<std::string_view>({"BatchNorm", "PoincareBatchNorm"});
 constexpr auto kRowWiseMaps = std::to_array<std::string_view>(

@@ -12,10 +12,10 @@
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/gather.hpp"
+#include "spiraltorch/ops/reduce.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 #include "tensor/host_copy.hpp"
 #include "zspace/seed_padding.hpp"
-#include "spiraltorch/tensor/samples.hpp"
-#include "spiraltorch/ops/reduce.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -215,7 +215,8 @@ Tensor FirstTokenPooling::forward(const Tensor& input) {
   ++poolings;
   auto starts = Sequences::of("FirstTokenPooling", input).offsets();
   starts.pop_back();
-  return pooled_like(ops::index_select(detail::folded(input), constant_indices(starts, input.device())), input);
+  return pooled_like(
+      ops::index_select(detail::folded(input), constant_indices(starts, input.device())), input);
 }
 
 Tensor LastTokenPooling::forward(const Tensor& input) {
@@ -225,7 +226,8 @@ Tensor LastTokenPooling::forward(const Tensor& input) {
   for (std::int64_t& end : ends) {
     --end;
   }
-  return pooled_like(ops::index_select(detail::folded(input), constant_indices(ends, input.device())), input);
+  return pooled_like(
+      ops::index_select(detail::folded(input), constant_indices(ends, input.device())), input);
 }
 
 Packed::Packed(const ModulePtr& module, PackedOptions options) : options_(options) {
@@ -299,7 +301,9 @@ Tensor Packed::without_padding(const Tensor& tokens, std::int64_t length, float 
   if (detail::sample_count(out) == std::ssize(rows) && !has_pooled) {
     return spread(tokens.rows(), rows);
   }
-  return detail::sample_count(out) == std::ssize(present) && !present.empty() ? spread(count, present) : out;
+  return detail::sample_count(out) == std::ssize(present) && !present.empty()
+             ? spread(count, present)
+             : out;
 }
 
 std::string Packed::repr() const {

@@ -289,7 +289,8 @@ Sizes shape_of(std::string_view op, const SafetensorsEntry& entry) {
   std::string got;
   for (const std::int64_t d : dims) got += text(got.empty() ? "" : ", ", d);
   fail(Errc::shape_mismatch, op,
-       text("entry '", entry.name, "': got shape [", got, "], expected 1 to ", kMostAxes, " axes with elements"));
+       text("entry '", entry.name, "': got shape [", got, "], expected 1 to ", kMostAxes,
+            " axes with elements"));
 }
 
 // Adds the tensor of an entry to a state, and returns the function that fills it.

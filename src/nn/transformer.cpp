@@ -1,12 +1,13 @@
 #include "spiraltorch/nn/transformer.hpp"
 
+#include <algorithm>
 #include <cmath>
 #include <utility>
-#include <algorithm>
 
 #include "base/type.hpp"
 #include "nn/epilogue.hpp"
 #include "nn/init.hpp"
+#include "nn/layer_rows.hpp"
 #include "ops/attention_parts.hpp"
 #include "ops/kv_cache_state.hpp"
 #include "ops/linear_columns.hpp"
@@ -14,7 +15,6 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/tensor/detail.hpp"
-#include "nn/layer_rows.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -32,7 +32,8 @@ std::string shown_options(const MultiheadOptions& o) {
 }
 
 MultiheadOptions attention_options(const TransformerOptions& o) {
-  return {.kv_heads = o.kv_heads, .rotary_base = o.rotary_base, .bias = o.bias, .batch_first = true};
+  return {
+      .kv_heads = o.kv_heads, .rotary_base = o.rotary_base, .bias = o.bias, .batch_first = true};
 }
 
 // Throws if a part that was replaced gives another shape, which could broadcast silently.
@@ -173,7 +174,8 @@ Tensor MultiheadAttention::cross_attention(const Tensor& query, const Tensor& ke
     if (key.identity() == value.identity()) {
       return project(detail::folded(key), dim, 2 * key_dim);
     }
-    return Tensor::cat_cols({project(detail::folded(key), dim, key_dim), project(detail::folded(value), dim + key_dim, key_dim)});
+    return Tensor::cat_cols({project(detail::folded(key), dim, key_dim),
+                             project(detail::folded(value), dim + key_dim, key_dim)});
   };
   detail::KVCacheState* cache = detail::KVCacheState::current();
   const auto projection = [this] {

@@ -94,7 +94,8 @@ std::string shown_numbers(const std::vector<T>& all) {
 Upsample::Upsample(UpsampleOptions options) : options_(std::move(options)) {
   const UpsampleOptions& o = options_;
   require(o.size.empty() != o.scale_factor.empty() && o.size.size() + o.scale_factor.size() <= 2,
-          Errc::invalid_value, kUpsample, "give either size or scale_factor, with one or two numbers");
+          Errc::invalid_value, kUpsample,
+          "give either size or scale_factor, with one or two numbers");
   for (const std::int64_t size : o.size) check_size(kUpsample, "size", size);
   for (const double factor : o.scale_factor) check_positive(kUpsample, "scale_factor", factor);
 

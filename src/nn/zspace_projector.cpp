@@ -15,8 +15,8 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
-#include "zspace/scatter.hpp"
 #include "spiraltorch/tensor/dimensions.hpp"
+#include "zspace/scatter.hpp"
 
 namespace spiraltorch {
 namespace {

@@ -4,7 +4,7 @@ target_sources(spiraltorch
           rank_plans.cpp rank_range.cpp rank_tune.cpp reduce.cpp select.cpp statistics.cpp
           filtered_ranks.cpp kv_cache.cpp kv_cache_state.cpp positions.cpp sampled.cpp sampling.cpp
           cached_uploads.cpp creation.cpp dimensions.cpp epilogue.cpp random.cpp
-          batch_norm.cpp images.cpp
+          batch_norm.cpp images.cpp grouped_convolution.cpp recurrence.cpp
           along_axes.cpp axes.cpp broadcast.cpp indexing.cpp join.cpp matmul.cpp selection.cpp
           custom.cpp edge_split.cpp indices.cpp negative_edges.cpp sampled_neighbors.cpp sparse_composed.cpp sparse_matrix.cpp sparse_ops.cpp sparse_pattern.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include

@@ -56,7 +56,8 @@ auto reduced_after_moving(const Tensor& x, const Reduction& r, const OfMatrix& o
   }
   const std::int64_t kept = r.result.numel();
   const Shape shape = is_last_reduced ? Shape{kept, r.length} : Shape{r.length, kept};
-  return of_matrix(viewed(ops::permute(x, order), shape), is_last_reduced ? Axis::cols : Axis::rows);
+  return of_matrix(viewed(ops::permute(x, order), shape),
+                   is_last_reduced ? Axis::cols : Axis::rows);
 }
 
 template <class OfMatrix>

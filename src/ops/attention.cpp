@@ -254,7 +254,8 @@ Tensor ops::attention(const Tensor& q, const Tensor& k, const Tensor& v,
   if (q.ndim() != 2 || k.ndim() != 2 || v.ndim() != 2) {
     detail::check_same_sizes("attention", "v", v.sizes(), k.sizes());
     const SequenceScope scope(options.lengths);
-    auto [queries, keys] = detail::attended_sequences("attention", q, k, options.key_lengths, false);
+    auto [queries, keys] =
+        detail::attended_sequences("attention", q, k, options.key_lengths, false);
     const AttentionOptions of_rows{options.heads, queries, options.causal, keys, options.kv_heads};
     return detail::unfolded(
         attention(detail::folded(q), detail::folded(k), detail::folded(v), of_rows), q.sizes());

@@ -35,7 +35,8 @@ struct AttendedSequences {
                                                    const std::optional<Sequences>& key_lengths,
                                                    bool is_cross);
 
-/// Returns `compute(rows)` for the tokens as a matrix whose sequences are in scope, with their axes.
+/// Returns `compute(rows)` for the tokens as a matrix whose sequences are in scope, with their
+/// axes.
 template <class Compute>
 [[nodiscard]] Tensor by_tokens(std::string_view op, const Tensor& tokens, const Compute& compute) {
   const SequenceScope scope(Sequences::of(op, tokens));

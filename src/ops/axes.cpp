@@ -38,10 +38,9 @@ Tensor recorded_selection(Tensor out, const Tensor& x, const Region& region) {
     return ops::sum_to_sizes(detail::viewed(gradient, sizes), distinct.sizes);
   };
   if (distinct.sizes.numel() != x.size()) {
-    return detail::record_parts(std::move(out), "slice", {x}, {distinct}, {},
-                                [summed](const BackwardContext& c) {
-                                  return ops::Gradients{summed(c.gradient)};
-                                });
+    return detail::record_parts(
+        std::move(out), "slice", {x}, {distinct}, {},
+        [summed](const BackwardContext& c) { return ops::Gradients{summed(c.gradient)}; });
   }
 
   const auto backward = [summed, distinct, all = Sizes(x.shape())](const BackwardContext& c) {
@@ -64,7 +63,8 @@ T tiled(T x, const Sizes& counts) {
   if (counts.ndim() < x.ndim()) {
     fail(Errc::shape_mismatch, "repeat",
          text("counts: got ", to_text(counts), ", expected one for each axis of ",
-              to_text(x.sizes()), ". To repeat each element of an axis, index it with repeated "
+              to_text(x.sizes()),
+              ". To repeat each element of an axis, index it with repeated "
               "positions"));
   }
   Sizes sizes = x.sizes();
@@ -225,16 +225,18 @@ Tensor ops::pad(const Tensor& x, List<std::int64_t> widths, double value) {
     const std::int64_t before = widths[2 * pair], after = widths[2 * pair + 1];
     detail::check_sizes("pad", {added(before), 0});
     detail::check_sizes("pad", {added(after), 0});
-    require(std::min(before, after) >= -sizes[axis] && added(-before) + added(-after) <= sizes[axis],
-            Errc::invalid_value, "pad", "negative widths remove more elements than the axis has");
+    require(
+        std::min(before, after) >= -sizes[axis] && added(-before) + added(-after) <= sizes[axis],
+        Errc::invalid_value, "pad", "negative widths remove more elements than the axis has");
     kept = kept.narrowed(axis, added(-before), sizes[axis] - added(-before) - added(-after));
     sizes[axis] += before + after;
     place[static_cast<std::size_t>(axis)] = Slice{added(before), added(before) + kept.sizes[axis]};
   }
 
   Tensor out = full(sizes, value, {.device = x.device()});
-  index_put(out, place, kept.sizes == x.sizes() ? x : detail::selected(x, kept));
-  return out;
+  const Tensor remainder = kept.sizes == x.sizes() ? x : detail::selected(x, kept);
+  index_put(out, place, remainder);
+  return remainder.size() > 0 ? out : out + remainder.sum();  // an empty write is not recorded
 }
 
 Tensor ops::tril(const Tensor& x, std::int64_t diagonal) {

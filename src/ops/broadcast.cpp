@@ -12,7 +12,8 @@ Broadcast::Broadcast(std::string_view op, std::initializer_list<Sizes> operands)
     for (const Sizes* earlier = operands.begin(); earlier != x; ++earlier) {
       (void)broadcast_sizes(op, *earlier, *x);
     }
-    if (x->ndim() > sizes_.ndim()) sizes_ = x->replaced(x->ndim() - sizes_.ndim(), x->ndim(), sizes_);
+    if (x->ndim() > sizes_.ndim())
+      sizes_ = x->replaced(x->ndim() - sizes_.ndim(), x->ndim(), sizes_);
     for (int axis = -x->ndim(); axis < 0; ++axis) {
       if (sizes_[axis] == 1) sizes_[axis] = (*x)[axis];
     }

@@ -50,7 +50,8 @@ std::uint64_t distance_between(std::int64_t low, std::int64_t high) {
 
 // Calls make(rows, cols), unless there are no elements.
 template <class Make>
-Tensor with_sizes(std::string_view op, const Sizes& sizes, TensorOptions options, const Make& make) {
+Tensor with_sizes(std::string_view op, const Sizes& sizes, TensorOptions options,
+                  const Make& make) {
   detail::check_sizes(op, sizes);
   const auto [rows, cols] = sizes.matrix();
   Tensor out = sizes.numel() > 0 ? make(rows, cols) : Tensor::empty(rows, cols, options.device);

@@ -5,6 +5,7 @@
 #include "spiraltorch/ops/axes.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/device_mask.hpp"
+#include "tensor/same_count.hpp"
 
 namespace spiraltorch::detail {
 namespace {
@@ -18,6 +19,7 @@ bool is_unseen(const Tensor& x) {
 
 Tensor relabelled(Tensor x, const Sizes& sizes) {
   if (!x.defined() || (sizes == x.sizes() && !is_flat_column(x))) return x;
+  check_same_count(x.size(), sizes);
   const bool has_shape = sizes.matrix() == x.shape();
   if (is_unseen(x) && has_shape) {
     x.impl()->resize(sizes);

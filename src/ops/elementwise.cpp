@@ -152,7 +152,8 @@ Tensor div(const Tensor& a, const Tensor& b) {
 Tensor scale(const Tensor& x, double value) {
   detail::check_devices("mul", {&x});
   const Tensor factor = Tensor::full(1, 1, value, {.requires_grad = false, .device = x.device()});
-  Tensor out = run_new(OpId::mul, x.shape(), x.device(), {operand_of(x), operand_of(factor, x.shape())});
+  Tensor out =
+      run_new(OpId::mul, x.shape(), x.device(), {operand_of(x), operand_of(factor, x.shape())});
   out.impl()->sizes = x.sizes();
   return record(std::move(out), "scale", {x}, {},
                 [value](const BackwardContext& c) { return Gradients{scale(c.gradient, value)}; });
@@ -342,7 +343,6 @@ Tensor maximum(const Tensor& a, const Tensor& b) {
 Tensor minimum(const Tensor& a, const Tensor& b) {
   return has_axes(a, b) ? broadcast("minimum", minimum, a, b) : extremum(OpId::minimum, a, b);
 }
-
 
 Tensor floor(const Tensor& x) { return step_function(OpId::floor, x); }
 Tensor ceil(const Tensor& x) { return step_function(OpId::ceil, x); }

@@ -37,7 +37,7 @@ Gradients convolution_gradients(const BackwardContext& c, WindowCall windows) {
 
 }  // namespace
 
-Tensor conv2d(const Tensor& x, const Tensor& w, const Tensor* b, const WindowCall& windows) {
+Tensor plain_conv2d(const Tensor& x, const Tensor& w, const Tensor* b, const WindowCall& windows) {
   const std::vector<Tensor> inputs = detail::on_one_device("conv2d", {&x, &w, b});
   Tensor out = empty_images(inputs[0], windows, w.cols());
   if (x.rows() == 0) return out;
@@ -50,6 +50,33 @@ Tensor conv2d(const Tensor& x, const Tensor& w, const Tensor* b, const WindowCal
   if (windows.relu) saved.push_back(out);
   return record(std::move(out), "conv2d", inputs, saved,
                 [windows](const BackwardContext& c) { return convolution_gradients(c, windows); });
+}
+
+// The convolution's gradient for its input is the result, and the convolution is the gradient.
+Tensor plain_conv_transpose2d(const Tensor& x, const Tensor& w, const WindowCall& windows) {
+  const std::vector<Tensor> inputs = detail::on_one_device("conv_transpose2d", {&x, &w});
+  const auto by_kernel = [windows](const KernelOperand& image, const Tensor& weight,
+                                   const Tensor& small, const Tensor& out, std::int64_t wanted) {
+    WindowCall call = windows;
+    call.wanted = wanted;
+    run(OpId::conv2d_grad, {image, operand_of(weight), operand_of(small)}, operand_of(out), call);
+    return out;
+  };
+  const Tensor out = Tensor::empty(x.rows(), windows.height * windows.width * windows.channels,
+                                   inputs[0].device());
+  if (x.rows() == 0) return out;
+
+  by_kernel(operand_of(out), inputs[1], inputs[0], out, 1);
+  return record(out, "conv_transpose2d", inputs, inputs, [=](const BackwardContext& c) {
+    const Tensor &small = c.saved[0], &weight = c.saved[1];
+    Gradients found(2);
+    if (c.needed[0]) found[0] = plain_conv2d(c.gradient, weight, nullptr, windows);
+    if (c.needed[1]) {
+      found[1] = by_kernel(operand_of(c.gradient), weight, small,
+                           Tensor::empty(weight.rows(), weight.cols(), weight.device()), 2);
+    }
+    return found;
+  });
 }
 
 Tensor max_pool2d(const Tensor& x, const WindowCall& windows) {

@@ -161,7 +161,8 @@ Tensor ops::to_tensor(const IndexTensor& x) {
               ", expected at most 2^24, beyond which float32 skips integers"));
   }
   if (x.size() == 0) return detail::empty_tensor(x.sizes(), x.device());
-  return detail::relabelled(run_new(OpId::convert, x.shape(), x.device(), {x.operand()}), x.sizes());
+  return detail::relabelled(run_new(OpId::convert, x.shape(), x.device(), {x.operand()}),
+                            x.sizes());
 }
 
 IndexTensor ops::select_index_rows(const IndexTensor& x, const IndexTensor& rows) {

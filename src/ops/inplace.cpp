@@ -275,16 +275,12 @@ Tensor& Tensor::operator/=(const Tensor& o) {
   return copy_((is_recorded({this, &o}) ? clone() : *this).div(o));
 }
 
-Tensor& Tensor::operator+=(double value) {
-  return *this += detail::beside(*this, value);
-}
+Tensor& Tensor::operator+=(double value) { return *this += detail::beside(*this, value); }
 
 Tensor& Tensor::operator-=(double value) { return *this += -value; }
 
 Tensor& Tensor::operator*=(double value) { return copy_(scale(value)); }
 
-Tensor& Tensor::operator/=(double value) {
-  return *this /= detail::beside(*this, value);
-}
+Tensor& Tensor::operator/=(double value) { return *this /= detail::beside(*this, value); }
 
 }  // namespace spiraltorch

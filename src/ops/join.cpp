@@ -31,13 +31,13 @@ struct Join {
 [[noreturn]] void refuse_part(std::string_view op, std::size_t i, const Sizes& got,
                               const Sizes& first, int axis, Joining joining) {
   const std::string expected =
-      got.ndim() != first.ndim()
-          ? text("equally many axes as in ", to_text(first),
-                 ". `v[None, :]` is a row, and `v[:, None]` a column")
+      got.ndim() != first.ndim() ? text("equally many axes as in ", to_text(first),
+                                        ". `v[None, :]` is a row, and `v[:, None]` a column")
       : joining == Joining::along_new_axis ? to_text(first)
       : got.ndim() == 2 ? text(first[1 - axis], axis == 0 ? " columns" : " rows")
                         : text("the shape ", to_text(first), " except on axis ", axis);
-  fail(Errc::shape_mismatch, op, text("tensor ", i, ": got ", to_text(got), ", expected ", expected));
+  fail(Errc::shape_mismatch, op,
+       text("tensor ", i, ": got ", to_text(got), ", expected ", expected));
 }
 
 template <class T>

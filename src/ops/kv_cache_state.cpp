@@ -9,8 +9,8 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/ops/gather.hpp"
-#include "spiraltorch/tensor/region.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/region.hpp"
 
 namespace spiraltorch::detail {
 namespace {

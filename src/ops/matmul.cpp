@@ -1,10 +1,11 @@
 // The matrix product, of vectors, matrices and batches of matrices.
+#include "runtime/calls/matmul.hpp"
+
 #include <utility>
 #include <vector>
 
 #include "base/subnormals.hpp"
 #include "ops/launch.hpp"
-#include "runtime/calls/matmul.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/axes.hpp"
@@ -132,7 +133,8 @@ Tensor matmul(const Tensor& a, const Tensor& b, bool transpose_a, bool transpose
                                   transpose_a != of_a.has_value(), transpose_b != of_b.has_value());
   if (!drops_rows && !drops_cols) return out;
   const int ndim = out.ndim();
-  const Sizes sizes = out.sizes().replaced(ndim - (drops_rows ? 2 : 1), ndim - (drops_cols ? 0 : 1), {});
+  const Sizes sizes =
+      out.sizes().replaced(ndim - (drops_rows ? 2 : 1), ndim - (drops_cols ? 0 : 1), {});
   return detail::relabelled(std::move(out), sizes);
 }
 

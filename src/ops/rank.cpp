@@ -117,8 +117,9 @@ RankResult select(std::string_view op, RankKind kind, const Tensor& tensor, std:
   if (tensor.ndim() != 2 || options.axis != -1) {
     RankOptions of_rows = options;
     of_rows.axis = -1;
-    return detail::rank_along(tensor, options.axis,
-                              [&](const Tensor& rows) { return select(op, kind, rows, k, of_rows); });
+    return detail::rank_along(tensor, options.axis, [&](const Tensor& rows) {
+      return select(op, kind, rows, k, of_rows);
+    });
   }
   check_k(op, tensor, k);
   if (options.plan != nullptr && !options.device && follows_plan(**options.plan, tensor)) {
@@ -163,7 +164,8 @@ RankResult bottomk(const Tensor& x, std::int64_t k, const RankOptions& options) 
 RankResult rank(const SharedPlan& plan, const Tensor& x, bool sorted, NanPolicy nan) {
   require(plan != nullptr, Errc::invalid_value, "rank", "plan must be a plan, not null");
   if (x.ndim() != 2) {
-    return detail::rank_along(x, -1, [&](const Tensor& rows) { return rank(plan, rows, sorted, nan); });
+    return detail::rank_along(x, -1,
+                              [&](const Tensor& rows) { return rank(plan, rows, sorted, nan); });
   }
   const RankPlanFields& p = **plan;
   if (follows_plan(p, x)) return rank(plan, x.to(p.device), sorted, nan);

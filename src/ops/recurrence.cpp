@@ -1,5 +1,5 @@
-// The sequences are sorted by falling length, so those that still have a token are the first rows of
-// the state. A step is one matrix product and one kernel, and so is its gradient.
+// The sequences are sorted by falling length, so those that still have a token are the first rows
+// of the state. A step is one matrix product and one kernel, and so is its gradient.
 #include "ops/recurrence.hpp"
 
 #include <algorithm>
@@ -45,15 +45,15 @@ Gradients recurrence_gradients(const BackwardContext& c, const CellSteps& steps)
   const auto gates = [&](std::int64_t rows) { return Tensor::empty(rows, weight.cols(), device); };
 
   // Go back through the steps. Both terms of an LSTM's gate have the same gradient.
-  const Tensor by_state =
-      detail::copy_of_region(c.gradient, row_range(c.gradient, 0, c.gradient.rows() - saved.rows()));
+  const Tensor by_state = detail::copy_of_region(
+      c.gradient, row_range(c.gradient, 0, c.gradient.rows() - saved.rows()));
   const Tensor of_step = gates(steps.counts.front()), by_input = gates(saved.rows());
   const Tensor by_hidden = steps.is_lstm ? by_input : gates(saved.rows());
   const Tensor turned =
       run_new(OpId::transpose, {weight.cols(), weight.rows()}, device, {operand_of(weight)});
   for (std::size_t step = steps.counts.size(); step-- > 0;) {
     const KernelOperand own = top_rows(of_step, steps.counts[step]);
-    const std::array in{operand_of(saved), operand_of(c.gradient), operand_of(steps.first_rows)};
+    const std::array in{operand_of(saved), operand_of(c.gradient), steps.first_rows.operand()};
     const std::array out{operand_of(by_state), own, operand_of(by_input), operand_of(by_hidden)};
     launch(OpId::recurrent_cell_grad, in, std::span(out).first(steps.is_lstm ? 3 : 4),
            steps.call(step));
@@ -98,9 +98,8 @@ Tensor sorted_recurrence(const std::vector<Tensor>& inputs, const CellSteps& ste
                              operand_of(inputs.back())};
     launch(OpId::linear, std::span(factors).first(inputs.size() - 1), std::array{own},
            LinearCall{});
-    launch(OpId::recurrent_cell,
-           std::array{operand_of(of_input), own, operand_of(steps.first_rows)}, out,
-           steps.call(step));
+    launch(OpId::recurrent_cell, std::array{operand_of(of_input), own, steps.first_rows.operand()},
+           out, steps.call(step));
   }
   return record(result, steps.is_lstm ? "lstm" : "gru", inputs, saved,
                 [steps](const BackwardContext& c) { return recurrence_gradients(c, steps); });
@@ -119,9 +118,9 @@ Tensor reordered_state(const Tensor& state, const std::vector<std::int64_t>& ord
 }  // namespace
 
 RecurrenceResult recurrence(const Recurrence& job, const Sequences& sequences) {
-  std::vector<Tensor> inputs =
-      detail::on_one_device("recurrence", {&job.of_input, &job.weight, &job.state,
-                                           job.bias.defined() ? &job.bias : nullptr});
+  std::vector<Tensor> inputs = detail::on_one_device(
+      "recurrence",
+      {&job.of_input, &job.weight, &job.state, job.bias.defined() ? &job.bias : nullptr});
 
   // Sort the sequences, and count those of each step.
   const std::vector<std::int64_t> lengths = sequences.lengths();

@@ -24,7 +24,8 @@ Tensor run_reduce(OpId op, const Tensor& x, Axis axis, std::initializer_list<dou
 
 // A reduced gradient repeated to the shape before the reduction.
 Tensor spread(const Tensor& gradient, Shape shape) {
-  return detail::copy_of_region(gradient, detail::Region::of(gradient.sizes()).expanded(Sizes(shape)));
+  return detail::copy_of_region(gradient,
+                                detail::Region::of(gradient.sizes()).expanded(Sizes(shape)));
 }
 
 Tensor extremum(OpId op, const Tensor& x, Axis axis) {

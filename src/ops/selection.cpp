@@ -57,8 +57,8 @@ int unnamed_axes(const Sizes& sizes, List<Index> key) {
   require(ellipses <= 1, Errc::out_of_range, "index", "got `...` twice, expected it at most once");
   if (named <= sizes.ndim()) return sizes.ndim() - named;
   fail(Errc::out_of_range, "index",
-       text("indices: got ", named, " for a tensor of shape ", to_text(sizes), ", expected at most ",
-            sizes.ndim(),
+       text("indices: got ", named, " for a tensor of shape ", to_text(sizes),
+            ", expected at most ", sizes.ndim(),
             sizes.ndim() == 0   ? ". Its number is `x.item()`"
             : sizes.ndim() == 1 ? ". An element of a vector is `v[j]`"
                                 : ""));
@@ -159,7 +159,8 @@ ops::SelectedRows ops::selected_rows(const Selection& selection, std::int64_t co
   // The last axes form a row if they are contiguous, and all rows begin at multiples of its width.
   std::int64_t width = 1;
   int end = region.sizes.ndim();
-  while (end > selection.place && (region.sizes[end - 1] == 1 || region.strides[end - 1] == width)) {
+  while (end > selection.place &&
+         (region.sizes[end - 1] == 1 || region.strides[end - 1] == width)) {
     width *= region.sizes[--end];
   }
   const auto is_aligned = [width](std::int64_t offset) { return offset % width == 0; };

@@ -9,9 +9,9 @@
 namespace spiraltorch::ops {
 
 struct Selection {
-  detail::Region region;  ///< the axes that no index tensor or mask names
-  Sizes listed{};         ///< the common sizes of the index tensors
-  int place = 0;          ///< the axis of the region before which they stand
+  detail::Region region;                ///< the axes that no index tensor or mask names
+  Sizes listed{};                       ///< the common sizes of the index tensors
+  int place = 0;                        ///< the axis of the region before which they stand
   std::vector<std::int64_t> offsets{};  ///< of each listed position, from the region's elements
 
   [[nodiscard]] Sizes sizes() const { return region.sizes.replaced(place, place, listed); }

@@ -7,8 +7,8 @@
 
 namespace spiraltorch::optim {
 
-/// The accumulated gradient, as a matrix. A tape that nothing came to has its zeros on the host, wherever the
-/// parameter is.
+/// The accumulated gradient, as a matrix. A tape that nothing came to has its zeros on the host,
+/// wherever the parameter is.
 inline std::optional<Tensor> gradient_of(const nn::Parameter& p) {
   auto gradient = p.grad();
   if (gradient && p.ndim() != 2) gradient = detail::folded(*gradient);

@@ -9,8 +9,8 @@
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/reduce.hpp"
-#include "tensor/listed_rows.hpp"
 #include "spiraltorch/tensor/dimensions.hpp"
+#include "tensor/listed_rows.hpp"
 
 namespace spiraltorch::optim {
 namespace {

@@ -26,6 +26,7 @@
 #include "tensor/operand_devices.hpp"
 #include "tensor/recent_passes.hpp"
 #include "tensor/saved_foreign_memory.hpp"
+#include "tensor/same_count.hpp"
 
 namespace spiraltorch {
 
@@ -493,6 +494,7 @@ bool detail::relabel_result(const Tensor& result) {
 
 Tensor detail::viewed(const Tensor& x, const Sizes& sizes) {
   if (!x.defined() || (sizes == x.sizes() && !is_flat_column(x))) return x;
+  check_same_count(x.size(), sizes);
   Tensor out = marked(x.detach(), mark_with_sizes(x, sizes));
   out.impl()->resize(sizes);
   if (!is_recorded({&x})) return out;
@@ -749,8 +751,9 @@ void Tensor::backward(const std::optional<Tensor>& gradient, bool retain_graph) 
     }
   }
   const NoGrad guard;
-  const Tensor start = gradient ? detail::brought_to("backward", device(), detail::folded(*gradient).detach())
-                                : Tensor::full(1, 1, 1.0, {.device = device()});
+  const Tensor start =
+      gradient ? detail::brought_to("backward", device(), detail::folded(*gradient).detach())
+               : Tensor::full(1, 1, 1.0, {.device = device()});
   if (impl()->node == nullptr) {
     const detail::FoundGradient found{impl(), start, {}};
     return detail::add_to_leaves({&found, 1});

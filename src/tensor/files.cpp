@@ -314,7 +314,8 @@ Tensor Tensor::load(const std::string& path) {
   return reader.checked([&] {
     const auto count = std::ranges::count_if(file.entries, is_wanted);
     if (count != 1) {
-      throw FormatError("load", text("file '", path, "': got ", count, " tensors, expected one "
+      throw FormatError("load", text("file '", path, "': got ", count,
+                                     " tensors, expected one "
                                      "(Module::load reads a model's, and load_safetensors any)"));
     }
     Tensor out = read_tensors("load", path, reader, is_wanted).begin()->second;

@@ -116,9 +116,9 @@ std::vector<RowGradient> GradientSum::take_rows() {
   std::vector<RowGradient> out;
   for (const auto& [values, place] : std::exchange(pending_, {})) {
     const auto* block = std::get_if<Region>(&place);
-    out.push_back(
-        {block != nullptr ? rows_of(*block, shape_.cols, values.device()) : std::get<ListedRows>(place).rows,
-         values});
+    out.push_back({block != nullptr ? rows_of(*block, shape_.cols, values.device())
+                                    : std::get<ListedRows>(place).rows,
+                   values});
   }
   return out;
 }

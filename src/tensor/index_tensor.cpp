@@ -13,6 +13,7 @@
 #include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/index_ranges.hpp"
 #include "tensor/nested_text.hpp"
+#include "tensor/same_count.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -125,6 +126,7 @@ bool detail::is_flat_column(const IndexTensor& x) noexcept {
 }
 
 IndexTensor detail::relabelled(IndexTensor x, const Sizes& sizes) {
+  check_same_count(x.size(), sizes);
   return IndexAccess::relabelled(std::move(x), sizes, false);
 }
 
@@ -238,7 +240,8 @@ std::vector<std::vector<std::int64_t>> IndexTensor::tolist() const {
 std::int64_t IndexTensor::item() const {
   if (size() != 1) {
     fail(Errc::shape_mismatch, "item",
-         text("shape: got ", to_text(sizes_), ", expected one element. x.data() lists all elements"));
+         text("shape: got ", to_text(sizes_),
+              ", expected one element. x.data() lists all elements"));
   }
   return data().front();
 }

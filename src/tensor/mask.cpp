@@ -15,6 +15,7 @@
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/device_mask.hpp"
+#include "tensor/same_count.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -139,6 +140,7 @@ Tensor detail::flags_on(const Mask& mask, DeviceId device) {
 bool detail::is_flat_column(const Mask& x) noexcept { return MaskAccess::is_flat_column(x); }
 
 Mask detail::relabelled(Mask x, const Sizes& sizes) {
+  check_same_count(x.size(), sizes);
   return MaskAccess::relabelled(std::move(x), sizes, false);
 }
 

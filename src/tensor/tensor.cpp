@@ -284,7 +284,8 @@ std::vector<std::vector<double>> Tensor::tolist() const {
 double Tensor::item() const {
   if (size() != 1) {
     fail(Errc::shape_mismatch, "item",
-         text("shape: got ", to_text(sizes()), ", expected one element. x.data() lists all elements"));
+         text("shape: got ", to_text(sizes()),
+              ", expected one element. x.data() lists all elements"));
   }
   return *host();
 }

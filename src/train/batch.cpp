@@ -49,17 +49,19 @@ std::int64_t samples_in(const Batch& batch) {
   return is_pooled ? targets : detail::sample_count(batch.input);
 }
 
-FoldedTargets::FoldedTargets(const Batch& given, const nn::Loss& loss) : batch_(given), loss_(loss) {
+FoldedTargets::FoldedTargets(const Batch& given, const nn::Loss& loss)
+    : batch_(given), loss_(loss) {
   batch_.target = detail::as_samples(given.target);
   const Sizes sizes = given.target.sizes();
   if (sizes.ndim() <= 2) return;
   batch_.target = detail::folded(given.target.detach());
-  if (given.weight) batch_.weight = nn::weights_of_rows(*given.weight, sizes[0], batch_.target.rows());
+  if (given.weight)
+    batch_.weight = nn::weights_of_rows(*given.weight, sizes[0], batch_.target.rows());
   if (exact_type<nn::FunctionLoss>(loss) == nullptr) return;
-  unfolding_.emplace([&loss, of_any = sizes.replaced(0, 1, {-1})](const Tensor& prediction,
-                                                                  const Tensor& target) {
-    return loss(prediction.reshape(of_any), target.reshape(of_any));
-  });
+  unfolding_.emplace(
+      [&loss, of_any = sizes.replaced(0, 1, {-1})](const Tensor& prediction, const Tensor& target) {
+        return loss(prediction.reshape(of_any), target.reshape(of_any));
+      });
 }
 
 std::optional<DeviceId> device_of(const nn::Module& module) {
@@ -144,7 +146,8 @@ double RequestedDivisor::result(const detail::Readout& readout) const {
 std::string bad_row(const Batch& batch, std::string_view name) {
   const auto row = [](const Tensor& x, std::string_view what) {
     const std::int64_t bad = ops::first_non_finite(x);
-    return bad < 0 ? std::string() : text("row ", bad / detail::sample_rows(x).cols(), " of the ", what);
+    return bad < 0 ? std::string()
+                   : text("row ", bad / detail::sample_rows(x).cols(), " of the ", what);
   };
   const std::string input = row(batch.input, name);
   return input.empty() ? row(batch.target, "target") : input;

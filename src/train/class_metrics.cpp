@@ -291,9 +291,9 @@ std::unique_ptr<Metric> ClassMetric::fresh() const {
 }
 
 void ClassMetric::update(const Tensor& prediction, const Batch& batch) {
-if (!nn::are_matrices(prediction, batch.target)) {
-return update_by_rows(*this, prediction, batch, nn::TargetForm::classes);
-}
+  if (!nn::are_matrices(prediction, batch.target)) {
+    return update_by_rows(*this, prediction, batch, nn::TargetForm::classes);
+  }
   const std::int64_t classes = std::max<std::int64_t>(prediction.cols(), 2);
   if (classes_ != 0 && (classes != classes_ || prediction.cols() != cols_)) {
     fail(Errc::shape_mismatch, name_,

@@ -16,8 +16,8 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/data/table_encoding.hpp"
-#include "train/metric_inputs.hpp"
 #include "spiraltorch/tensor/samples.hpp"
+#include "train/metric_inputs.hpp"
 
 namespace spiraltorch {
 namespace {

@@ -33,9 +33,9 @@ std::unique_ptr<Metric> LabelMetric::fresh() const {
 }
 
 void LabelMetric::update(const Tensor& prediction, const Batch& batch) {
-if (!nn::are_matrices(prediction, batch.target)) {
-return update_by_rows(*this, prediction, batch, nn::TargetForm::classes);
-}
+  if (!nn::are_matrices(prediction, batch.target)) {
+    return update_by_rows(*this, prediction, batch, nn::TargetForm::classes);
+  }
   if (prediction.cols() == 1 || batch.target.shape() != prediction.shape()) {
     return classes_->update(prediction, batch);
   }

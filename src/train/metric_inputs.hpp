@@ -7,12 +7,12 @@
 #include <string_view>
 #include <vector>
 
+#include "nn/loss_rows.hpp"
 #include "runtime/calls/metrics.hpp"
 #include "spiraltorch/data/sample.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
-#include "spiraltorch/train/prediction.hpp"
-#include "nn/loss_rows.hpp"
 #include "spiraltorch/train/metric.hpp"
+#include "spiraltorch/train/prediction.hpp"
 
 namespace spiraltorch::train {
 

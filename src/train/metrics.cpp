@@ -13,9 +13,9 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/data/table_encoding.hpp"
+#include "spiraltorch/ops/axes.hpp"
 #include "train/class_metrics.hpp"
 #include "train/metric_inputs.hpp"
-#include "spiraltorch/ops/axes.hpp"
 
 namespace spiraltorch {
 namespace {

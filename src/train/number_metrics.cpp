@@ -80,9 +80,9 @@ class NumberMetric final : public Metric {
   }
 
   void update(const Tensor& prediction, const Batch& batch) override {
-if (!nn::are_matrices(prediction, batch.target)) {
-return update_by_rows(*this, prediction, batch, nn::TargetForm::elements);
-}
+    if (!nn::are_matrices(prediction, batch.target)) {
+      return update_by_rows(*this, prediction, batch, nn::TargetForm::elements);
+    }
     const Tensor& target = batch.target;
     if (prediction.shape() != target.shape() ||
         (!columns_.empty() && columns_.size() != static_cast<std::size_t>(prediction.cols()))) {

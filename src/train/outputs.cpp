@@ -7,9 +7,9 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "train/batch.hpp"
 #include "train/model_encoding.hpp"
-#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch {
 

@@ -9,26 +9,26 @@
 #include "base/long_call.hpp"
 #include "base/shown.hpp"
 #include "base/type.hpp"
+#include "nn/description.hpp"
 #include "nn/preprocessing.hpp"
+#include "ops/attention_parts.hpp"
 #include "runtime/allocated.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/activation.hpp"
+#include "spiraltorch/nn/batch_norm.hpp"
 #include "spiraltorch/nn/detail.hpp"
+#include "spiraltorch/nn/hyperbolic_head.hpp"
+#include "spiraltorch/nn/linear.hpp"
 #include "spiraltorch/nn/sequence.hpp"
 #include "spiraltorch/nn/sequential.hpp"
+#include "spiraltorch/ops/axes.hpp"
 #include "spiraltorch/tensor/samples.hpp"
 #include "spiraltorch/train/prediction.hpp"
 #include "spiraltorch/train/trainer.hpp"
 #include "train/batch.hpp"
 #include "train/trainer_state.hpp"
-#include "spiraltorch/ops/axes.hpp"
-#include "ops/attention_parts.hpp"
-#include "nn/description.hpp"
-#include "spiraltorch/nn/batch_norm.hpp"
-#include "spiraltorch/nn/linear.hpp"
-#include "spiraltorch/nn/hyperbolic_head.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -67,7 +67,8 @@ std::vector<std::string> class_names_of(const nn::Module& module) {
 }
 
 Tensor samples_between(const Tensor& x, std::int64_t begin, std::int64_t end) {
-  return detail::selected(x.detach(), detail::Region::of(x.sizes()).narrowed(0, begin, end - begin));
+  return detail::selected(x.detach(),
+                          detail::Region::of(x.sizes()).narrowed(0, begin, end - begin));
 }
 
 // Returns the module's output for the samples from `begin` to `kFewestAtOnce`.
@@ -128,11 +129,11 @@ Tensor as_batch(const nn::Module& module, const Tensor& given) {
   for (const nn::Module* part : parts) {
     const nn::NamedParameters own = detail::ModuleParts::parameters(*part);
     if (own.empty()) continue;
-    const bool is_column = exact_type<nn::BatchNorm>(*part) != nullptr
-                               ? own.front().second.size() == 1
-                               : own.front().second.rows() == 1 &&
-                                     (exact_type<nn::Linear>(*part) != nullptr ||
-                                      exact_type<nn::HyperbolicHead>(*part) != nullptr);
+    const bool is_column =
+        exact_type<nn::BatchNorm>(*part) != nullptr
+            ? own.front().second.size() == 1
+            : own.front().second.rows() == 1 && (exact_type<nn::Linear>(*part) != nullptr ||
+                                                 exact_type<nn::HyperbolicHead>(*part) != nullptr);
     if (is_column && !has_packed(module)) return detail::flat_column(given.detach());
     break;
   }

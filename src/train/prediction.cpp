@@ -94,9 +94,7 @@ Tensor own_outputs(const Tensor& given) {
 }  // namespace
 
 Prediction::Prediction(const Tensor& outputs, std::vector<std::string> names, Scores scores)
-    : outputs_(own_outputs(outputs)),
-      names_(std::move(names)),
-      scores_(scores) {
+    : outputs_(own_outputs(outputs)), names_(std::move(names)), scores_(scores) {
   const std::int64_t cols = outputs_.cols();
   const auto count = static_cast<std::int64_t>(names_.size());
   if (count == 1) {
@@ -186,7 +184,8 @@ Tensor Prediction::probabilities() const {
     check_interrupt();
     for (const double share : shares(i)) out.push_back(static_cast<float>(share));
   }
-  return detail::unfolded(Tensor(rows(), count, std::span<const float>(out), kOnHost), outputs_.sizes());
+  return detail::unfolded(Tensor(rows(), count, std::span<const float>(out), kOnHost),
+                          outputs_.sizes());
 }
 
 std::vector<std::vector<Choice>> Prediction::top(std::int64_t count) const {

@@ -14,12 +14,12 @@
 #include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/linear.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/host_copy.hpp"
 #include "train/pending_gradient.hpp"
 #include "train/ranks/distribution.hpp"
 #include "zspace/tape_rows.hpp"
-#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::train {
 namespace {

@@ -14,6 +14,7 @@
 #include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/reduce.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/host_copy.hpp"
 #include "tensor/recent_passes.hpp"
@@ -22,7 +23,6 @@
 #include "train/ranks/replica.hpp"
 #include "train/table_loss.hpp"
 #include "train/trainer_state.hpp"
-#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::train {
 

@@ -22,9 +22,9 @@
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/nn/skip_init.hpp"
 #include "spiraltorch/ops/matrix.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "train/random_stream.hpp"
 #include "train/trainer_state.hpp"
-#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -163,7 +163,8 @@ Tensor TableModel::forward(const Tensor& input) {
     std::vector<Tensor> parts;
     for (const Piece& piece : pieces_) {
       Tensor part = input.slice({}, {piece.first, piece.last});
-      parts.push_back(piece.embedding == nullptr ? part : piece.embedding->forward(detail::flat_column(part)));
+      parts.push_back(
+          piece.embedding == nullptr ? part : piece.embedding->forward(detail::flat_column(part)));
     }
     x = ops::cat(parts, Axis::cols);
   }

@@ -5,7 +5,7 @@ target_sources(spiraltorch
           hypergrad.cpp language_wave_encoder.cpp ngram_encoder.cpp open_topos.cpp
           resonance.cpp resonance_view.cpp scatter.cpp sparse_kernel.cpp tape_rows.cpp
           column_moments.cpp standard_step.cpp tape_step.cpp tensor_biome.cpp
-          text_encoder.cpp text_view.cpp seed_padding.cpp trace_gradient.cpp trace_path.cpp
+          text_encoder.cpp text_view.cpp seed_padding.cpp token_path.cpp trace_gradient.cpp trace_path.cpp
           transport.cpp transport_cells.cpp transport_plan.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/barycenter.hpp ${inc}/differential_trace.hpp ${inc}/hypergrad.hpp

@@ -10,9 +10,9 @@
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/mark.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 #include "tensor/operand_devices.hpp"
 #include "zspace/checks.hpp"
-#include "spiraltorch/tensor/samples.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -59,7 +59,8 @@ bool is_tracing() noexcept { return running_traces > 0; }
 
 SpiralDifferentialTrace::SpiralDifferentialTrace(const Tensor& seed, TraceSettings settings)
     : sizes_(seed.ndim() > 2 ? seed.sizes() : Sizes(seed.shape())),
-      seed_(detail::folded(detail::sample_rows(seed.detach())).clone()), settings_(std::move(settings)) {
+      seed_(detail::folded(detail::sample_rows(seed.detach())).clone()),
+      settings_(std::move(settings)) {
   zspace::check_finite("trace", "seed", seed_);
   if (settings_.topos) settings_.topos->guard_tensor("seed", seed_);
 }
@@ -154,9 +155,9 @@ std::int64_t SpiralDifferentialTrace::row_wise_width() const {
 }
 
 SpiralDifferentialTrace& SpiralDifferentialTrace::compared_with(const Tensor& given) {
-  const bool is_row = (given.rows() == 1 && given.cols() == seed_.cols()) ||
-                      (sizes_.ndim() > 2 &&
-                       detail::have_same_order(given.sizes(), sizes_.part(1, sizes_.ndim())));
+  const bool is_row =
+      (given.rows() == 1 && given.cols() == seed_.cols()) ||
+      (sizes_.ndim() > 2 && detail::have_same_order(given.sizes(), sizes_.part(1, sizes_.ndim())));
   const Tensor reference = is_row ? detail::viewed(given.detach(), Shape{1, seed_.cols()})
                                   : given_rows("compared_with", "reference", given);
   if (detail::gpu_to_follow("compared_with", {&seed_, &reference})) {

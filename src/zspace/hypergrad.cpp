@@ -291,7 +291,9 @@ void Hypergrad::accumulate_complex_wave(const ComplexTensor& wave) {
 }
 
 void Hypergrad::accumulate_pair(const Tensor& prediction, const Tensor& target) {
-  detail::check_same_sizes("accumulate_pair", "target", target.sizes(), prediction.sizes());
+  if (target.ndim() > 2) {
+    detail::check_same_sizes("accumulate_pair", "target", target.sizes(), prediction.sizes());
+  }
   const NoGrad guard;
   check_same_shape("accumulate_pair", "prediction", prediction.shape(), shape());
   if (target.shape() != shape() && target.rows() != 1) {

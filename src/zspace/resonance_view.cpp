@@ -7,8 +7,8 @@
 #include "base/svg.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/zspace/resonance.hpp"
 #include "spiraltorch/tensor/samples.hpp"
+#include "spiraltorch/zspace/resonance.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -138,16 +138,16 @@ void draw_title(Svg& svg, std::string_view title, double room) {
   svg.label({kMargin, 48}, rest, kStyle);
 }
 
-// An image whose cells are coloured by `colour(value)`.
+// An image whose cells have the style `colour(number of the pixel)`.
 template <class F>
-void draw_cells(Svg& svg, Svg::Point corner, Shape shape, const Numbers& values, F&& colour) {
+void draw_cells(Svg& svg, Svg::Point corner, Shape shape, F&& colour) {
   const double cell = cell_size(shape);
   for (std::int64_t i = 0; i < shape.rows; ++i) {
     for (std::int64_t j = 0; j < shape.cols; ++j) {
-      const double value = values[static_cast<std::size_t>(i * shape.cols + j)];
+      const auto pixel = static_cast<std::size_t>(i * shape.cols + j);
       svg.rect(
           {corner[0] + cell * static_cast<double>(j), corner[1] + cell * static_cast<double>(i)},
-          cell, cell, text(colour(value), " shape-rendering=\"crispEdges\""));
+          cell, cell, text(colour(pixel), " shape-rendering=\"crispEdges\""));
     }
   }
   svg.rect(corner, cell * static_cast<double>(shape.cols), cell * static_cast<double>(shape.rows),
@@ -168,20 +168,75 @@ void draw_scale(Svg& svg, Svg::Point corner, double largest) {
             kQuietEnd);
 }
 
-// Draws the input image and the attribution of each of its cells.
-void draw_image(Svg& svg, Shape shape, const Numbers& inputs, const Numbers& shares) {
-  const auto [low, high] = std::minmax_element(inputs.begin(), inputs.end());
-  const double lowest = *low, span = *high > *low ? *high - *low : 1.0;
+// Returns the sum of each pixel's channels.
+Numbers pixel_sums(const Numbers& values, std::size_t channels) {
+  Numbers out(values.size() / channels);
+  for (std::size_t i = 0; i < values.size(); ++i) out[i / channels] += values[i];
+  return out;
+}
+
+// Draws the input image and the attribution of each of its pixels. Three channels are colours.
+void draw_image(Svg& svg, Shape shape, const Numbers& inputs, const Numbers& of_channels) {
+  const std::size_t channels = inputs.size() / static_cast<std::size_t>(shape.size());
+  const Numbers levels = channels == 3 ? inputs : pixel_sums(inputs, channels);
+  const auto [lowest, highest] = std::ranges::minmax(levels);
+  const double span = highest > lowest ? highest - lowest : 1.0;
+  const auto level = [&](std::size_t i) { return (levels[i] - lowest) / span; };
   svg.label({kMargin, kTop - 14}, "the input", kQuiet);
-  draw_cells(svg, {kMargin, kTop}, shape, inputs,
-             [=](double v) { return fill(kInk, (v - lowest) / span); });
+  draw_cells(svg, {kMargin, kTop}, shape, [&](std::size_t i) {
+    if (channels != 3) return fill(kInk, level(i));
+    return fill({255 * level(3 * i), 255 * level(3 * i + 1), 255 * level(3 * i + 2)}, 1.0);
+  });
+
+  const Numbers shares = pixel_sums(of_channels, channels);
   const double left = kMargin + kPanel + kMargin;
   const double largest = largest_of(shares);
   svg.label({left, kTop - 14}, "contribution to the output", kQuiet);
-  draw_cells(svg, {left, kTop}, shape, shares, [=](double v) { return fill_of_share(v, largest); });
+  draw_cells(svg, {left, kTop}, shape,
+             [&](std::size_t i) { return fill_of_share(shares[i], largest); });
   const double bottom = kTop + cell_size(shape) * static_cast<double>(shape.rows);
   draw_scale(svg, {left, bottom + 10}, largest);
 }
+
+// The tokens of a text in their order, broken into lines.
+class TokenLines {
+ public:
+  TokenLines(const Numbers& ids, const std::vector<std::string>& names) {
+    Svg::Point next{0, 0};
+    for (std::size_t i = 0; i < ids.size(); ++i) {
+      std::string name = fitting(names.empty() ? plain(ids[i]) : names[i], kNames);
+      const double width = Svg::width_of(name) + 10;
+      if (next[0] + width > kNames + kBarsWidth) next = {0, next[1] + kLine};
+      tokens_.push_back({std::move(name), next, width});
+      next[0] += width + 3;
+    }
+  }
+
+  [[nodiscard]] double height() const { return tokens_.empty() ? 0 : tokens_.back().at[1] + 3 * kLine; }
+
+  // Gives each token the colour of its contribution.
+  void draw(Svg& svg, double top, const Numbers& shares) const {
+    if (tokens_.empty()) return;
+    svg.label({kMargin, top + 0.6 * kLine}, "the tokens: orange raises, and blue lowers", kQuiet);
+    const double largest = largest_of(shares);
+    for (std::size_t i = 0; i < tokens_.size(); ++i) {
+      const auto& [name, at, width] = tokens_[i];
+      const Svg::Point corner{kMargin + at[0], top + kLine + at[1]};
+      svg.rect(corner, width, kLine - 4, fill_of_share(0.7 * shares[i], largest), plain(shares[i]));
+      svg.label({corner[0] + 0.5 * width, corner[1] + 15}, name,
+                "fill=\"#222\" text-anchor=\"middle\"");
+    }
+  }
+
+ private:
+  static constexpr double kLine = 26.0;
+  struct Token {
+    std::string name;
+    Svg::Point at;
+    double width;
+  };
+  std::vector<Token> tokens_;
+};
 
 struct Curve {
   Numbers positions, answers;
@@ -282,8 +337,12 @@ void check_options(const Tensor& seed, const ResonanceViewOptions& o) {
   if (o.row < 0 || o.row >= seed.rows()) {
     fail(Errc::out_of_range, "view", text("row: got ", o.row, ", expected 0 to ", seed.rows() - 1));
   }
-  if (o.shape && (o.shape->rows < 1 || o.shape->cols < 1 || seed.cols() % o.shape->cols != 0 ||
-                  seed.cols() / o.shape->cols != o.shape->rows)) {
+  const auto has_channels = [&](std::int64_t count) {
+    const std::int64_t pixels = seed.cols() / count;
+    return seed.cols() % count == 0 && pixels % o.shape->cols == 0 &&
+           pixels / o.shape->cols == o.shape->rows;
+  };
+  if (o.shape && (o.shape->rows < 1 || o.shape->cols < 1 || !(has_channels(1) || has_channels(3)))) {
     fail(Errc::shape_mismatch, "view",
          text("shape: got ", to_text(*o.shape), ", expected one of ", seed.cols(), " elements"));
   }
@@ -297,9 +356,9 @@ void check_options(const Tensor& seed, const ResonanceViewOptions& o) {
 
 void DifferentialResonance::view(const std::string& path,
                                  const ResonanceViewOptions& options) const {
-  const Tensor all_shares = detail::sample_rows(value("contributions"));
+  const Tensor all_shares = value("contributions");
   check_options(seed_, options);
-  const Numbers shares = row_of(all_shares, options.row);
+  const Numbers shares = row_of(detail::sample_rows(all_shares), options.row);
   const Numbers inputs = row_of(seed_, options.row);
   const Tensor answers = value("path_answers").transpose();
   const Tensor points = detail::sample_rows(value("path_points"));
@@ -310,18 +369,24 @@ void DifferentialResonance::view(const std::string& path,
   const std::string title =
       options.title.value_or(first == last ? text("Why the output stays ", last)
                                            : text("Why the output is ", last, " and not ", first));
+
+  // Lay out an image or bars, then the curve, and any tokens below them.
+  std::optional<Shape> image = options.shape;
+  if (!image && all_shares.ndim() == 4) image = {all_shares.sizes()[1], all_shares.sizes()[2]};
+  const TokenLines tokens(find("token_ids") != nullptr ? inputs : Numbers(), options.names);
   const auto bars = strongest(shares, inputs, options.names);
-  const double left = options.shape ? 2.0 * (kPanel + kMargin) : kNames + kBarsWidth;
+  const double left = image ? 2.0 * (kPanel + kMargin) : kNames + kBarsWidth;
   const double height =
-      options.shape ? kPanel
+      image ? kPanel
                     : std::max(kPanel, bar_height(bars.size()) * static_cast<double>(bars.size()));
   const Svg::Point corner{kMargin + left + std::max(56.0, 20.0 + Svg::width_of(first)), kTop};
   const double width = corner[0] + kPanel + std::max(64.0, 20.0 + Svg::width_of(last));
-  Svg svg(width, kTop + height + 52);
+  Svg svg(width, kTop + height + 52 + tokens.height());
+
   draw_title(svg, title, width - 2.0 * kMargin);
   svg.label({corner[0], kTop - 14}, "the output along the path", kQuiet);
-  if (options.shape) {
-    draw_image(svg, *options.shape, inputs, shares);
+  if (image) {
+    draw_image(svg, *image, inputs, shares);
   } else {
     svg.label({kMargin + kNames, kTop - 14}, "what each input adds", kQuietEnd);
     draw_bars(svg, bars);
@@ -330,6 +395,7 @@ void DifferentialResonance::view(const std::string& path,
   if (unexplained_ > 0.01 * largest_of(shares)) {
     svg.label({kMargin, kTop + height + 36}, text("unexplained: ", plain(unexplained_)), kQuiet);
   }
+  tokens.draw(svg, kTop + height + 52, shares);
   write_svg(path, svg.text());
 }
 

@@ -4,10 +4,10 @@
 
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/recording.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
 #include "zspace/checks.hpp"
 #include "zspace/contributions.hpp"
-#include "spiraltorch/tensor/samples.hpp"
 
 namespace spiraltorch {
 namespace {

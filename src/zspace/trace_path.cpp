@@ -10,6 +10,7 @@
 #include "spiraltorch/zspace/differential_trace.hpp"
 #include "zspace/checks.hpp"
 #include "zspace/contributions.hpp"
+#include "zspace/token_path.hpp"
 
 // The path of a trace, and the values that are computed along it.
 namespace spiraltorch {
@@ -176,9 +177,11 @@ void SpiralDifferentialTrace::add_path(DifferentialResonance& out) const {
   if (!levels_.empty()) tower = distances(way, "level", levels_);
   if (tower) put("path_tower_distances", *tower);
   if (model_.empty()) return;
-  const zspace::ExplainedOutputs outputs([this](const Tensor& x) { return answer(x); }, seed_,
-                                         output_, "resonate", row_wise_width());
+  zspace::TokenPath model([this](const Tensor& x) { return answer(x); }, way.points.at(0));
+  const zspace::ExplainedOutputs outputs(std::ref(model), seed_, output_, "resonate",
+                                         row_wise_width());
   const zspace::Contributions found = zspace::contributions(outputs, way.points);
+  if (model.has_tokens()) put("token_ids", seed_);
   put("path_answers", matrix(found.answers, count, seed_.device()));
   put("contributions", matrix(found.shares, seed_.rows(), seed_.device()));
   out.outputs_ = outputs.columns();

@@ -216,6 +216,9 @@ class Tensor:
     def clone(self) -> Tensor:
         return Tensor.made(Cells.of(self.read().value, 0, self.read().sway), self)
 
+    def contiguous(self) -> Tensor:
+        return self
+
     def reshape(self, rows: int, cols: int) -> Tensor:
         x = self.read()
         return Tensor.made(

@@ -13,7 +13,7 @@ NUMBERS = ["2.0", "0.5", "-1.5", "3", "np.float32(0.5)", "np.float64(-2.0)", "np
 # to the shape of {x} or the other way round, {s}: of the same shape, {m}: that {x} may be
 # multiplied with, {e}: a tracked (1, 1) tensor, {a}: an array that is to be written, {A}: any
 # array, {n}: a number, {o}: an operator, {f}: a reduction, {k}: a key of {x}, {K}: of the array,
-# {r}: rows of {x}
+# {r}: rows of {x}. `contiguous` keeps a write to a selection from reaching its origin.
 MAKE = [
     *(["st.Tensor({shape}, {values})"] * 4),
     *(["st.Tensor({shape}, {values}, requires_grad=True)"] * 6),
@@ -36,7 +36,7 @@ USE = [
     *(f"{{x}}.{f}({{y}})" for f in ("atan2", "maximum", "minimum")),
     "(lambda x, r: st.SparseMatrix.from_coo(list(range(len(r))), r, x.index_select(r)[:, :1], "
     "(len(r), x.rows)) @ x)({x}, {r})",
-    *("-{x}", "{x}.T", "{x}.softmax()", "{x}.log_softmax()", "{x}.clone()", "{x}.detach()"),
+    *("-{x}", "{x}.T.contiguous()", "{x}.softmax()", "{x}.log_softmax()", "{x}.clone()", "{x}.detach()"),
     *("{x}.clamp(-0.5, 0.75)", "{x} ** 2.0", "{x} ** -1.0", "{x} ** 0.5", "{x}.scale({n})"),
     *(["{x}.{f}"] * 4),
     *(["{x} {o} {y}"] * 6),
@@ -49,11 +49,11 @@ USE = [
         "{x} @ {m}",
         "{x} @ {x}.T",
     ),
-    *(["{x}[{k}]"] * 5),
+    *(["{x}[{k}].contiguous()"] * 5),
     *(
         "{x}.index_select({r})",
         "{x}.index_add({r}, {x}.index_select({r}))",
-        "{x}.reshape({reshape})",
+        "{x}.reshape({reshape}).contiguous()",
     ),
     *("st.Tensor.cat_rows([{x}, {s}])", "st.Tensor.cat_cols([{x}, {s}, {x}])"),
     *("st.topk({x}, {count}).values", "st.bottomk({x}, {count}).values"),
@@ -93,7 +93,7 @@ CHANGE = [
 # A third of the programs is about memory that several hands write.
 SHARE = [
     *("np.asarray({x})", "np.asarray({x})[{K}]", "st.Tensor.from_array({A})", "{x}.detach()"),
-    *("{x} * {n}", "{x} * {s}", "{x}.tanh()", "{x}[{k}]"),
+    *("{x} * {n}", "{x} * {s}", "{x}.tanh()", "{x}[{k}].contiguous()"),
 ]
 
 

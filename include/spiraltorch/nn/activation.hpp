@@ -41,6 +41,13 @@ class SPIRALTORCH_API SiLU final : public Module {
   [[nodiscard]] std::string repr() const override { return "SiLU()"; }
 };
 
+/// Returns its input, as a placeholder for a layer.
+class SPIRALTORCH_API Identity final : public Module {
+ public:
+  Tensor forward(const Tensor& input) override { return input; }
+  [[nodiscard]] std::string repr() const override { return "Identity()"; }
+};
+
 class SPIRALTORCH_API Tanh final : public Module {
  public:
   Tensor forward(const Tensor& input) override;

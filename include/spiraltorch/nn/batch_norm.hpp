@@ -14,19 +14,19 @@ namespace spiraltorch::nn {
 
 /// Settings of `BatchNorm`, named as in PyTorch.
 struct BatchNormOptions {
-  double eps = 1e-5;      ///< added to the variance
-  double momentum = 0.1;  ///< the share of a batch in the running statistics
-  bool affine = true;     ///< whether there are a weight and a bias
+  double eps = 1e-5;                        ///< added to the variance
+  double momentum = 0.1;                    ///< the share of a batch in the running statistics
+  bool affine = true;                       ///< whether there are a weight and a bias
   std::optional<ImageShape> input_shape{};  ///< see `ImageLayer`
   std::string name = "batch_norm";
 };
 
-/// Standardises each position of the last axis over all other axes, and then applies a weight and a bias (Ioffe
-/// and Szegedy 2015). In training it uses the statistics of the batch, which a trainer pools over
-/// its ranks. It uses the buffers "running_mean" and "running_var" in evaluation mode, in a trace,
-/// while its weight and bias are both frozen, and for a batch with one value for each channel. The
-/// t-th batch has the share max(momentum, 1/t) in them, unless its moments are not finite. The
-/// buffer "num_batches_tracked" counts these batches.
+/// Standardises each position of the last axis over all other axes, and then applies a weight and a
+/// bias (Ioffe and Szegedy 2015). In training it uses the statistics of the batch, which a trainer
+/// pools over its ranks. It uses the buffers "running_mean" and "running_var" in evaluation mode,
+/// in a trace, while its weight and bias are both frozen, and for a batch with one value for each
+/// channel. The t-th batch has the share max(momentum, 1/t) in them, unless its moments are not
+/// finite. The buffer "num_batches_tracked" counts these batches.
 class SPIRALTORCH_API BatchNorm final : public ImageLayer {
  public:
   explicit BatchNorm(std::int64_t num_features, BatchNormOptions options = {});

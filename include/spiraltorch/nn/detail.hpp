@@ -37,6 +37,10 @@ SPIRALTORCH_API void set_steps_taken(const nn::Parameter& parameter, std::int64_
 /// (`invalid_value`) if they are damaged.
 SPIRALTORCH_API void set_coordinates_text(const nn::Parameter& parameter, std::string_view json);
 
+/// Returns the pixels of a filter if the parameter is a convolution's weight, 1 for another layer's
+/// weight of the shape (inputs, outputs), and otherwise 0. Initialisers need it for their fans.
+[[nodiscard]] SPIRALTORCH_API std::int64_t filter_taps(const nn::Parameter& parameter);
+
 /// Returns whether `projected` differs from `points` by rounding alone. If so, copies and loaded
 /// models keep the unprojected points, so that their outputs equal those of the original.
 [[nodiscard]] inline bool is_rounding_of(const Tensor& projected, const Tensor& points) {

@@ -25,7 +25,8 @@ concept DeducedIndices = std::convertible_to<const Rows&, IndexTensor>;
 namespace spiraltorch::nn {
 
 /// Rows of a table by number: (B, L) numbers give (B, L, dim). Under a `SequenceScope` or a
-/// `Packed`, rows are tokens, so a column of n numbers gives (n, dim). Gradients are summed in ascending source order.
+/// `Packed`, rows are tokens, so a column of n numbers gives (n, dim). Gradients are summed in
+/// ascending source order.
 ///
 /// Errors: `out_of_range` for a number outside [0, count), `invalid_value` for one that is no
 /// integer.

@@ -79,9 +79,7 @@ struct Conv2dOptions {
   /// Whether to pad so that the result has the input's height and width, as with "same" in PyTorch.
   bool same_padding = false;
   Pixels dilation = 1;
-  /// The number of groups of channels that are convolved apart. Only a depthwise convolution on the
-  /// CPU, with a group for each channel, is faster for it.
-  std::int64_t groups = 1;
+  std::int64_t groups = 1;  ///< the number of groups of channels that are convolved apart
   bool bias = true;
   std::optional<ImageShape> input_shape{};
   std::string name = "conv";

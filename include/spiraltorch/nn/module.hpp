@@ -155,10 +155,10 @@ class SPIRALTORCH_API Module {
   void save(std::ostream& out) const;
   /// Reads any valid safetensors file with the right names, by the rules of `load_state_dict`, and
   /// a trainer's checkpoint, of which it takes the module alone. A tensor of rank 1 is one row,
-  /// one of rank 3 or more needs the same sizes, other float types than F32 are rounded with `cast` only (`dtype` otherwise), recorded
-  /// curvatures must match (`curvature_mismatch`). `FormatError` for malformed files. All checks
-  /// come first. With `strict` it refuses built-in layers that would give other outputs in
-  /// evaluation mode than the saved ones (`invalid_value`).
+  /// one of rank 3 or more needs the same sizes, other float types than F32 are rounded with `cast`
+  /// only (`dtype` otherwise), recorded curvatures must match (`curvature_mismatch`). `FormatError`
+  /// for malformed files. All checks come first. With `strict` it refuses built-in layers that
+  /// would give other outputs in evaluation mode than the saved ones (`invalid_value`).
   LoadReport load(const std::string& path, bool strict = true, bool cast = false,
                   std::string_view prefix = {});
   LoadReport load(std::istream& in, bool strict = true, bool cast = false,

@@ -41,8 +41,8 @@ class SPIRALTORCH_API RecurrentLayer : public SequenceModule {
  public:
   /// Returns the output alone, so that the layer fits into a `Sequential`.
   Tensor forward(const Tensor& input) override { return run(input).output; }
-  /// Continues from a state, whose missing parts are zeros. Throws `InvalidArgument` if a shape does
-  /// not fit, and during a step of a `KVCache`.
+  /// Continues from a state, whose missing parts are zeros. Throws `InvalidArgument` if a shape
+  /// does not fit, and during a step of a `KVCache`.
   [[nodiscard]] RecurrentResult run(const Tensor& input, const RecurrentState& initial = {}) const;
 
   [[nodiscard]] std::int64_t input_size() const noexcept { return input_size_; }

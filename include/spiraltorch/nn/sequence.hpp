@@ -109,10 +109,10 @@ struct PackedOptions {
 
 /// Runs a module on the tokens of a batch of B sequences of T tokens, one row per token, and passes
 /// the lengths to the sequence layers in it. The result has B rows after pooling, otherwise B·T,
-/// with zeros for padding. A (B, T, D) input needs `token_dim` D. `forward` throws `InvalidArgument` (`shape_mismatch`) if the input does
-/// not fit the options, and `InvalidArgument` if a sequence is all padding. With a `KVCache`, a
-/// sequence of only padding is allowed as long as another one continues: it gets no new token, and
-/// its output rows are zeros.
+/// with zeros for padding. A (B, T, D) input needs `token_dim` D. `forward` throws
+/// `InvalidArgument` (`shape_mismatch`) if the input does not fit the options, and
+/// `InvalidArgument` if a sequence is all padding. With a `KVCache`, a sequence of only padding is
+/// allowed as long as another one continues: it gets no new token, and its output rows are zeros.
 ///
 /// @code
 ///   Packed model(sequential({Embedding(100, 32), TransformerBlock(32, 4), MeanPooling()}),

@@ -51,9 +51,9 @@ class SPIRALTORCH_API MultiheadAttention final : public SequenceModule {
   Tensor forward(const Tensor& input) override;
   /// Attends from the tokens of `query` to those of other sequences, such as an encoder's output.
   /// `key_lengths` divides the rows of `key` and `value` into sequences, and is not needed for a
-  /// single sequence or for (B, S, D). A `KVCache` stores their projections. With the same tensor three times and no
-  /// `key_lengths`, this equals `forward`. Otherwise it throws `InvalidArgument` if the layer has
-  /// rotary positions.
+  /// single sequence or for (B, S, D). A `KVCache` stores their projections. With the same tensor
+  /// three times and no `key_lengths`, this equals `forward`. Otherwise it throws `InvalidArgument`
+  /// if the layer has rotary positions.
   [[nodiscard]] Tensor cross_attention(const Tensor& query, const Tensor& key, const Tensor& value,
                                        const std::optional<Sequences>& key_lengths = {}) const;
   [[nodiscard]] std::string repr() const override;

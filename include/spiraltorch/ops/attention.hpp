@@ -26,9 +26,9 @@ class SPIRALTORCH_API Sequences {
   /// Divides `rows` tokens into sequences of one length. Throws `InvalidArgument`
   /// (`shape_mismatch`) if `length` does not divide `rows`.
   [[nodiscard]] static Sequences uniform(std::int64_t rows, std::int64_t length);
-  /// Returns the sequences of the innermost `SequenceScope`. Throws `InvalidArgument` if its lengths
-  /// do not add up to `rows`. Without a scope, several rows are one sequence only during a step of
-  /// a `KVCache` that holds at most one, and are refused otherwise.
+  /// Returns the sequences of the innermost `SequenceScope`. Throws `InvalidArgument` if its
+  /// lengths do not add up to `rows`. Without a scope, several rows are one sequence only during a
+  /// step of a `KVCache` that holds at most one, and are refused otherwise.
   [[nodiscard]] static Sequences current(std::string_view op, std::int64_t rows);
   /// Returns the sequences of a (B, T, D) tensor, or `current` for a matrix. A scope divides the
   /// first axis, so its lengths must then be 1. Without one, (B, 1, D) may be a column of one
@@ -82,12 +82,12 @@ struct AttentionOptions {
 };
 
 /// Computes softmax(q·kᵀ/√d)·v within each sequence and head (Vaswani et al. 2017), where q and the
-/// result are (queries, D), k and v are (keys, kv_heads·d), and d = D/heads. Each may also have a first
-/// axis for the batch, which the result then has as q does. Scores are never
-/// stored, so memory is linear in the length (Dao et al. 2022). Throws `InvalidArgument` if the
-/// shapes or options do not fit, and `DeviceError` if the tensors are on different GPUs. During
-/// a step of a `KVCache`, causal self-attention uses the cache. The only other attention allowed
-/// then is non-causal cross-attention with `key_lengths`.
+/// result are (queries, D), k and v are (keys, kv_heads·d), and d = D/heads. Each may also have a
+/// first axis for the batch, which the result then has as q does. Scores are never stored, so
+/// memory is linear in the length (Dao et al. 2022). Throws `InvalidArgument` if the shapes or
+/// options do not fit, and `DeviceError` if the tensors are on different GPUs. During a step of a
+/// `KVCache`, causal self-attention uses the cache. The only other attention allowed then is
+/// non-causal cross-attention with `key_lengths`.
 ///
 /// @code
 ///   Tensor y = ops::attention(q, k, v, {.heads = 4, .lengths = Sequences{5, 3}, .causal = true});

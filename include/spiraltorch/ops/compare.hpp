@@ -35,16 +35,20 @@ namespace ops {
 [[nodiscard]] SPIRALTORCH_API Mask any_along(const Mask& mask, Axis axis);
 /// Returns whether all elements are true: of the whole mask, of each column or of each row.
 [[nodiscard]] SPIRALTORCH_API Mask all_along(const Mask& mask, Axis axis);
-/// The same two along any axes. The result lacks them, or with `keepdim` has them with the length 1.
-[[nodiscard]] SPIRALTORCH_API Mask any_along(const Mask& mask, const Axes& axes, bool keepdim = false);
-[[nodiscard]] SPIRALTORCH_API Mask all_along(const Mask& mask, const Axes& axes, bool keepdim = false);
+/// The same two along any axes. The result lacks them, or with `keepdim` has them with the
+/// length 1.
+[[nodiscard]] SPIRALTORCH_API Mask any_along(const Mask& mask, const Axes& axes,
+                                             bool keepdim = false);
+[[nodiscard]] SPIRALTORCH_API Mask all_along(const Mask& mask, const Axes& axes,
+                                             bool keepdim = false);
 
 /// Returns a where the mask is true, else b. Each element's gradient flows to the operand that
 /// supplied it.
 [[nodiscard]] SPIRALTORCH_API Tensor where(const Mask& mask, const Tensor& a, const Tensor& b);
 
 /// Returns x with `value` where the mask is true. The mask broadcasts to the sizes of x.
-[[nodiscard]] SPIRALTORCH_API Tensor masked_fill(const Tensor& x, const Mask& mask, const Tensor& value);
+[[nodiscard]] SPIRALTORCH_API Tensor masked_fill(const Tensor& x, const Mask& mask,
+                                                 const Tensor& value);
 [[nodiscard]] SPIRALTORCH_API Tensor masked_fill(const Tensor& x, const Mask& mask, double value);
 
 /// Returns the elements where a mask of x's shape is true, row by row, (1,n). A mask of one column
@@ -107,7 +111,8 @@ template <class T>
 [[nodiscard]] SPIRALTORCH_API Mask compare_broadcasting(const Comparable& a, const Comparable& b,
                                                         bool is_equal);
 /// Returns `combine` of two masks that broadcast.
-[[nodiscard]] SPIRALTORCH_API Mask combine_broadcasting(std::string_view op, const Mask& a, const Mask& b,
+[[nodiscard]] SPIRALTORCH_API Mask combine_broadcasting(std::string_view op, const Mask& a,
+                                                        const Mask& b,
                                                         Mask (Mask::*combine)(const Mask&) const);
 }  // namespace detail
 

@@ -14,9 +14,14 @@ namespace spiraltorch::ops {
 /// These are the functions of `Tensor` with the same names, for any sizes.
 [[nodiscard]] SPIRALTORCH_API Tensor zeros(const Sizes& sizes, TensorOptions options = {});
 [[nodiscard]] SPIRALTORCH_API Tensor ones(const Sizes& sizes, TensorOptions options = {});
-[[nodiscard]] SPIRALTORCH_API Tensor full(const Sizes& sizes, double value, TensorOptions options = {});
-[[nodiscard]] SPIRALTORCH_API Tensor rand(const Sizes& sizes, std::optional<std::uint64_t> seed = {}, TensorOptions options = {});
-[[nodiscard]] SPIRALTORCH_API Tensor randn(const Sizes& sizes, std::optional<std::uint64_t> seed = {}, TensorOptions options = {});
+[[nodiscard]] SPIRALTORCH_API Tensor full(const Sizes& sizes, double value,
+                                          TensorOptions options = {});
+[[nodiscard]] SPIRALTORCH_API Tensor rand(const Sizes& sizes,
+                                          std::optional<std::uint64_t> seed = {},
+                                          TensorOptions options = {});
+[[nodiscard]] SPIRALTORCH_API Tensor randn(const Sizes& sizes,
+                                           std::optional<std::uint64_t> seed = {},
+                                           TensorOptions options = {});
 
 /// Returns one row of the integers start, start + step, … before `stop`. Throws `InvalidArgument`
 /// if `step` is 0.

@@ -11,9 +11,9 @@
 namespace spiraltorch::ops {
 
 /// a·b with a, b transposed on demand; `shape_mismatch` unless inner sizes agree. O(r·k·c);
-/// |error| ≤ k·2⁻²⁴·Σ|a||b| for inner length k. As in NumPy, axes before the last two broadcast, and
-/// without a transposition a vector is a row on the left and a column on the right, whose axis the
-/// result lacks.
+/// |error| ≤ k·2⁻²⁴·Σ|a||b| for inner length k. As in NumPy, axes before the last two broadcast,
+/// and without a transposition a vector is a row on the left and a column on the right, whose axis
+/// the result lacks.
 [[nodiscard]] SPIRALTORCH_API Tensor matmul(const Tensor& a, const Tensor& b,
                                             bool transpose_a = false, bool transpose_b = false);
 /// Rows become columns.

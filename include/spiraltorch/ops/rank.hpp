@@ -49,7 +49,7 @@ struct RankOptions {
   std::optional<std::string> device{};  ///< moves the tensor there first; results stay there
   bool sorted = true;                   ///< false: ascending index
   NanPolicy nan = NanPolicy::last;
-  SharedPlan plan{};  ///< by default the memo's plan for the problem
+  SharedPlan plan{};       ///< by default the memo's plan for the problem
   std::int64_t axis = -1;  ///< the axis to select from, which has the length k in the results
 };
 

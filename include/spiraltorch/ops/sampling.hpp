@@ -21,7 +21,8 @@ namespace spiraltorch::ops {
 /// x lacks, and `InvalidArgument` for `Axis::all` or if `index` is larger than x on the other axis.
 [[nodiscard]] SPIRALTORCH_API Tensor gather(const Tensor& x, Axis axis, const IndexTensor& index);
 /// The same along any axis. `index` has as many axes as x.
-[[nodiscard]] SPIRALTORCH_API Tensor gather(const Tensor& x, std::int64_t axis, const IndexTensor& index);
+[[nodiscard]] SPIRALTORCH_API Tensor gather(const Tensor& x, std::int64_t axis,
+                                            const IndexTensor& index);
 
 /// Samples column indices from each row in proportion to its weights, and returns them as (rows,
 /// num_samples). Without `seed` it uses the library's generator. Throws `InvalidArgument` if a

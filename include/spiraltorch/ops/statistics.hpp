@@ -25,9 +25,13 @@ namespace spiraltorch::ops {
 
 /// The same along any axis, or any axes for `var` and `stddev`. The result lacks them, or with
 /// `keepdim` has them with the length 1.
-[[nodiscard]] SPIRALTORCH_API IndexTensor argmax(const Tensor& x, const Axes& axis, bool keepdim = false);
-[[nodiscard]] SPIRALTORCH_API IndexTensor argmin(const Tensor& x, const Axes& axis, bool keepdim = false);
-[[nodiscard]] SPIRALTORCH_API Tensor var(const Tensor& x, const Axes& axes, double ddof = 0, bool keepdim = false);
-[[nodiscard]] SPIRALTORCH_API Tensor stddev(const Tensor& x, const Axes& axes, double ddof = 0, bool keepdim = false);
+[[nodiscard]] SPIRALTORCH_API IndexTensor argmax(const Tensor& x, const Axes& axis,
+                                                 bool keepdim = false);
+[[nodiscard]] SPIRALTORCH_API IndexTensor argmin(const Tensor& x, const Axes& axis,
+                                                 bool keepdim = false);
+[[nodiscard]] SPIRALTORCH_API Tensor var(const Tensor& x, const Axes& axes, double ddof = 0,
+                                         bool keepdim = false);
+[[nodiscard]] SPIRALTORCH_API Tensor stddev(const Tensor& x, const Axes& axes, double ddof = 0,
+                                            bool keepdim = false);
 
 }  // namespace spiraltorch::ops

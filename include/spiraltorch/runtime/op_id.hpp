@@ -192,6 +192,9 @@ enum class OpId : std::uint16_t {
   avg_pool2d_grad,
   channel_sums,
   channel_affine,
+  // recurrent layers
+  recurrent_cell,
+  recurrent_cell_grad,
   count_
 };
 
@@ -370,6 +373,8 @@ inline constexpr std::array kOps{
     OpInfo{OpId::avg_pool2d_grad, "avg_pool2d_grad", 1, false},
     OpInfo{OpId::channel_sums, "channel_sums", 3, false},
     OpInfo{OpId::channel_affine, "channel_affine", 6, false},
+    OpInfo{OpId::recurrent_cell, "recurrent_cell", 3, true},
+    OpInfo{OpId::recurrent_cell_grad, "recurrent_cell_grad", 3, false},
 };
 
 /// The number of operations.

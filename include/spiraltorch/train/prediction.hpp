@@ -25,8 +25,8 @@ struct Choice {
 /// A module's predictions for some rows. Classification has a column for each class, or one column
 /// for two named classes. One column without names is a regression. Methods throw `Unsupported` if
 /// they do not apply to these outputs, and `InvalidArgument` (`non_finite`) if an output that they
-/// need is not finite. Outputs of more axes have a row for each token or pixel, and lists have these
-/// rows in order.
+/// need is not finite. Outputs of more axes have a row for each token or pixel, and lists have
+/// these rows in order.
 ///
 /// @code
 ///   const Prediction p = predict(model, rows);
@@ -77,10 +77,10 @@ class SPIRALTORCH_API Prediction {
   Scores scores_;
 };
 
-/// Predicts for each sample along the first axis, in evaluation mode and without gradients. It needs no trainer. Class
-/// names come from the module's metadata "classes", a JSON list. `scores_of` says what the outputs
-/// are. Throws `InvalidArgument` (`empty_input`) if there is no row. A vector is one row, unless the
-/// first layer with weights has a single input.
+/// Predicts for each sample along the first axis, in evaluation mode and without gradients. It
+/// needs no trainer. Class names come from the module's metadata "classes", a JSON list.
+/// `scores_of` says what the outputs are. Throws `InvalidArgument` (`empty_input`) if there is no
+/// row. A vector is one row, unless the first layer with weights has a single input.
 [[nodiscard]] SPIRALTORCH_API Prediction predict(const nn::ModulePtr& module, const Tensor& rows);
 /// Predicts for the inputs of batches (a loader's epoch 0); targets are ignored.
 [[nodiscard]] SPIRALTORCH_API Prediction predict(const nn::ModulePtr& module,

@@ -5,7 +5,9 @@ from .._core import (
     AvgPool2d,
     BatchNorm,
     BinaryCrossEntropy,
+    Conv1d,
     Conv2d,
+    ConvTranspose2d,
     CrossEntropy,
     Dropout,
     Embedding,
@@ -14,6 +16,7 @@ from .._core import (
     FermiDiracLoss,
     FirstTokenPooling,
     Flatten,
+    GRU,
     GatedFeedForward,
     Gelu,
     GlobalAvgPool2d,
@@ -24,7 +27,9 @@ from .._core import (
     HyperbolicGraphAttention,
     HyperbolicGraphConv,
     HyperbolicHead,
+    Identity,
     KVCache,
+    LSTM,
     LanguageWaveEncoder,
     LastTokenPooling,
     LayerNorm,
@@ -67,6 +72,7 @@ from .._core import (
     Tanh,
     TiedLinear,
     TransformerBlock,
+    Upsample,
     ZSpaceProjector,
     doubtful,
     entailment_energy,
@@ -78,17 +84,23 @@ from .._core import open as open
 from .._functions_as_layers import Lambda
 from .._pytorch_names import BCEWithLogitsLoss, CrossEntropyLoss, L1Loss, MSELoss
 from . import functional as functional
+from . import init as init
 
 ReLU = Relu
 GELU = Gelu
+BatchNorm1d = BatchNorm2d = BatchNorm
 
 # `open` is left out, so that `from spiraltorch.nn import *` does not hide the built-in function.
 __all__ = [
     "AvgPool2d",
     "BCEWithLogitsLoss",
     "BatchNorm",
+    "BatchNorm1d",
+    "BatchNorm2d",
     "BinaryCrossEntropy",
+    "Conv1d",
     "Conv2d",
+    "ConvTranspose2d",
     "CrossEntropy",
     "CrossEntropyLoss",
     "Dropout",
@@ -98,6 +110,7 @@ __all__ = [
     "FermiDiracLoss",
     "FirstTokenPooling",
     "Flatten",
+    "GRU",
     "GELU",
     "GatedFeedForward",
     "Gelu",
@@ -109,7 +122,9 @@ __all__ = [
     "HyperbolicGraphAttention",
     "HyperbolicGraphConv",
     "HyperbolicHead",
+    "Identity",
     "KVCache",
+    "LSTM",
     "L1Loss",
     "Lambda",
     "LanguageWaveEncoder",
@@ -156,6 +171,7 @@ __all__ = [
     "Tanh",
     "TiedLinear",
     "TransformerBlock",
+    "Upsample",
     "ZSpaceProjector",
     "doubtful",
     "entailment_energy",

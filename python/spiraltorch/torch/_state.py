@@ -24,6 +24,7 @@ _TURNED |= {"HyperbolicHead"}
 # Layers whose counterparts in `spiraltorch.torch` have their curvature in their state.
 _WITH_MANIFOLD = {"LorentzLinear", "LorentzMLR", "PoincareEmbedding", "PoincareFC", "PoincareMLR"}
 _WITH_MANIFOLD |= {"HyperbolicHead", "PoincareBatchNorm"}
+_CONVOLUTIONS = nn.Conv2d, nn.ConvTranspose2d
 
 
 class _Place(NamedTuple):
@@ -35,7 +36,7 @@ class _Place(NamedTuple):
     is_vector: bool = False
     curvature: float | None = None  # the layer's fixed curvature, if it has one
     has_manifold: bool = False  # whether the PyTorch layer loads `curvature`
-    kernel_size: tuple[int, int] | None = None  # of a convolution's weight
+    kernel_size: tuple[int, ...] | None = None  # of a convolution's weight
     head: Any = None  # the `HyperbolicHead` whose offset this is
 
     @property
@@ -47,9 +48,8 @@ class _Place(NamedTuple):
         if self.is_vector:
             tensor = tensor[0]
         if self.kernel_size:
-            return (
-                tensor.view(*self.kernel_size, -1, tensor.shape[1]).permute(3, 2, 0, 1).contiguous()
-            )
+            filters = tensor.view(*self.kernel_size, -1, tensor.shape[1])
+            return filters.movedim((-1, -2), (0, 1)).contiguous()
         return tensor.mT.contiguous() if self.is_turned else tensor
 
     def from_torch(self, given: Any) -> _core.Tensor:
@@ -57,12 +57,12 @@ class _Place(NamedTuple):
         if self.is_vector and tensor.ndim == 1:
             tensor = tensor[None]
         if self.kernel_size:
-            if tensor.ndim != 4 or tensor.shape[2:] != self.kernel_size:
+            if tensor.shape[2:] != self.kernel_size:
                 raise _core.InvalidArgument(
                     f"[state_from_torch] {self.name!r}: got the shape {tuple(tensor.shape)}, "
                     f"expected filters of the size {self.kernel_size}"
                 )
-            tensor = tensor.permute(2, 3, 1, 0).flatten(0, 2).contiguous()
+            tensor = tensor.movedim((0, 1), (-1, -2)).flatten(0, -2).contiguous()
         return _core.Tensor.from_array((tensor.mT if self.is_turned else tensor).clone())
 
 
@@ -83,7 +83,7 @@ def _layer_places(layer: nn.Module, prefix: str) -> Iterator[_Place]:
         place = _Place(
             prefix + short, parameter, is_matrix and is_turned, is_vector, fixed, has_twin
         )
-        if is_matrix and isinstance(layer, nn.Conv2d):
+        if is_matrix and isinstance(layer, _CONVOLUTIONS):
             place = place._replace(kernel_size=layer.kernel_size)
         if short == "offset" and isinstance(layer, nn.HyperbolicHead):
             place = place._replace(head=layer)
@@ -93,7 +93,7 @@ def _layer_places(layer: nn.Module, prefix: str) -> Iterator[_Place]:
 def _check_flattening(operation: str, model: nn.Module) -> None:
     """Refuses a matrix that may read images in another order of columns than PyTorch's."""
     layers = model.modules()
-    convolutions = [layer for layer in layers if isinstance(layer, nn.Conv2d)]
+    convolutions = [layer for layer in layers if isinstance(layer, _CONVOLUTIONS)]
     is_fed = bool(convolutions) or any(isinstance(layer, nn.Embedding) for layer in layers)
     if not is_fed and any(isinstance(x, nn.Flatten) and not x.input_shape for x in layers):
         raise _core.InvalidArgument(
@@ -101,18 +101,25 @@ def _check_flattening(operation: str, model: nn.Module) -> None:
             "first or last: give it input_shape=(height, width, channels)"
         )
 
+    # A Flatten reorders the result of a Conv1d only if its input_shape names the channels.
+    has_sequences = any(isinstance(layer, nn.Conv1d) for layer in layers)
+    flattens = [
+        x for x in layers if isinstance(x, nn.Flatten) and (x.input_shape or not has_sequences)
+    ]
+    spelling = "nn.Flatten(input_shape=(1, length, channels))" if has_sequences else "nn.Flatten()"
+
     # Only a Sequential shows the order in which layers are called.
     own_classes = [x for x in layers if type(x).__module__ != _core.__name__]
     own_classes += [x for x in layers if isinstance(x, nn.RecordedModule)]
-    if any(isinstance(part, nn.Flatten) for x in own_classes for part in x.children()):
+    if any(part in flattens for x in own_classes for part in x.children()):
         return
     channels = convolutions[-1].out_channels if convolutions and model in own_classes else 1
     widths: set[int] = set()  # of the features that have no order to get wrong
     is_pooled = False
     for layer in layers:
-        if isinstance(layer, nn.Conv2d):
+        if isinstance(layer, _CONVOLUTIONS):
             channels, widths, is_pooled = layer.out_channels, set(), False
-        elif isinstance(layer, nn.Flatten):
+        elif layer in flattens:
             channels = 1
         elif isinstance(layer, nn.GlobalAvgPool2d):
             is_pooled = True
@@ -121,7 +128,7 @@ def _check_flattening(operation: str, model: nn.Module) -> None:
             if 1 < channels < inputs and inputs not in widths and not is_pooled:
                 raise _core.InvalidArgument(
                     f"[{operation}] PyTorch flattens images with their channels first: put "
-                    f"nn.Flatten() before the layer with {inputs} inputs, in place of a reshape"
+                    f"{spelling} before the layer with {inputs} inputs, in place of a reshape"
                 )
             widths.add(outputs)
             is_pooled = False
@@ -147,6 +154,12 @@ def _places(module: nn.Module, prefix: str = "") -> Iterator[_Place]:
     elif isinstance(module, nn.MultiheadAttention):
         yield from _places(module.in_proj, f"{prefix}in_proj_")
         yield from _places(module.out_proj, f"{prefix}out_proj.")
+    elif isinstance(module, nn.GRU | nn.LSTM):
+        for name, part in _members(module):
+            yield from (x._replace(name=f"{x.name}_{name}") for x in _places(part, prefix))
+    elif isinstance(module, nn.Conv1d):
+        for x in _places(module.children()[0], prefix):
+            yield x._replace(kernel_size=x.kernel_size and x.kernel_size[1:])
     elif is_native:
         yield from _layer_places(module, prefix)
         for name, child in _named_children(module):

@@ -35,6 +35,7 @@ target_sources(spiraltorch PRIVATE
   rank.cpp
   rank_radix.cpp
   rank_range.cpp
+  recurrent.cpp
   reduce.cpp
   sampling.cpp
   softmax.cpp
@@ -50,6 +51,7 @@ spiraltorch_kernels(points simd/ball.cpp)
 spiraltorch_kernels(steps simd/gemm.cpp simd/optim.cpp simd/embed.cpp)
 spiraltorch_kernels(attention simd/attention.cpp)
 spiraltorch_kernels(channels simd/channels.cpp)
+spiraltorch_kernels(recurrent simd/recurrent.cpp)
 spiraltorch_kernels(few_rows simd/few_rows.cpp)
 spiraltorch_kernels(random simd/random.cpp)
 spiraltorch_kernels(ranks simd/embed_ranks.cpp)

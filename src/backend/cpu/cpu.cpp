@@ -26,6 +26,7 @@ KernelTable make_table() {
   cpu::register_linear(table);
   cpu::register_convolution(table);
   cpu::register_channels(table);
+  cpu::register_recurrent(table);
   cpu::register_attention(table);
   cpu::register_loss(table);
   cpu::register_entry_loss(table);

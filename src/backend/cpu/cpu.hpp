@@ -20,6 +20,7 @@ void register_matmul(KernelTable& table);
 void register_linear(KernelTable& table);
 void register_convolution(KernelTable& table);
 void register_channels(KernelTable& table);
+void register_recurrent(KernelTable& table);
 void register_attention(KernelTable& table);
 void register_loss(KernelTable& table);
 void register_entry_loss(KernelTable& table);

@@ -144,14 +144,15 @@ template <class Finish>
 void reduce_batches(Kind kind, const KernelOperand& x, std::int64_t count, float* out,
                     const Finish& finish) {
   const std::int64_t rows = x.rows / count, cols = x.cols;
-  parallel_for(count, 1 + kParallelGrain / (rows * cols), [&](std::int64_t begin, std::int64_t end) {
-    std::vector<double> wide(static_cast<std::size_t>(cols));
-    for (std::int64_t i = begin; i < end; ++i) {
-      std::ranges::fill(wide, start_of(kind));
-      add_whole_rows(kind, data<const float>(x) + i * rows * cols, rows, cols, wide.data());
-      std::ranges::transform(wide, out + i * cols, finish);
-    }
-  });
+  parallel_for(
+      count, 1 + kParallelGrain / (rows * cols), [&](std::int64_t begin, std::int64_t end) {
+        std::vector<double> wide(static_cast<std::size_t>(cols));
+        for (std::int64_t i = begin; i < end; ++i) {
+          std::ranges::fill(wide, start_of(kind));
+          add_whole_rows(kind, data<const float>(x) + i * rows * cols, rows, cols, wide.data());
+          std::ranges::transform(wide, out + i * cols, finish);
+        }
+      });
 }
 
 template <Kind kind, bool root>

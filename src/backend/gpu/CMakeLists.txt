@@ -32,6 +32,7 @@ target_sources(spiraltorch PRIVATE
   rank.cpp
   rank_radix.cpp
   rank_range.cpp
+  recurrent.cpp
   reduce.cpp
   sampling.cpp
   search.cpp

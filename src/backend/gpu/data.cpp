@@ -63,8 +63,8 @@ StridedCopyCall part_of_copy(const StridedCopyCall& call, std::size_t axis, std:
   StridedCopyCall out{call.accumulate, call.from_first + start * call.axes.at(axis).from,
                       call.to_first + start * call.axes.at(axis).to};
   for (std::size_t i = 0; i < call.count; ++i) {
-    out.add_axis({i == axis ? count : call.axes.at(i).size, call.axes.at(i).from,
-                  call.axes.at(i).to});
+    out.add_axis(
+        {i == axis ? count : call.axes.at(i).size, call.axes.at(i).from, call.axes.at(i).to});
   }
   return out;
 }

@@ -11,6 +11,7 @@ const KernelTable& kernels() {
     register_embed(all);
     register_matmul(all);
     register_images(all);
+    register_recurrent(all);
     register_optim(all);
     register_lists(all);
     register_attention(all);

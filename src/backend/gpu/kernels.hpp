@@ -15,6 +15,7 @@ void register_elementwise(KernelTable& table);
 void register_embed(KernelTable& table);
 void register_matmul(KernelTable& table);
 void register_images(KernelTable& table);
+void register_recurrent(KernelTable& table);
 void register_optim(KernelTable& table);
 void register_lists(KernelTable& table);
 void register_attention(KernelTable& table);

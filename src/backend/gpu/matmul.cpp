@@ -126,9 +126,10 @@ class TiledProduct {
     const Constant trans_a{"TRANS_A", call_.trans_a}, trans_b{"TRANS_B", call_.trans_b};
     const Constant rows{"TILE_ROWS", side_}, cols{"TILE_COLS", tile_cols()};
     const Shader& dot = device_.limits().subgroups ? kDotSubgroup : kDot;
-    Task task = side_ == 1 ? Task(device_, dot, {{"WG", kDotThreads}, split, batched, adds, bias, relu})
-                           : Task(device_, tiled_shader(args_, call_, first_col_, tile_cols()),
-                                  {rows, cols, trans_a, trans_b, split, batched, adds, bias, relu});
+    Task task = side_ == 1
+                    ? Task(device_, dot, {{"WG", kDotThreads}, split, batched, adds, bias, relu})
+                    : Task(device_, tiled_shader(args_, call_, first_col_, tile_cols()),
+                           {rows, cols, trans_a, trans_b, split, batched, adds, bias, relu});
     task.bind(args_.in[0]).bind(args_.in[1]).bind(to);
     dispatch(task, end, pieces_ * tiles(side_));
   }

@@ -23,7 +23,7 @@ void run_cells(const KernelArgs& args, const Shader& shader, std::size_t outputs
   for (std::size_t i = 0; i < outputs; ++i) {
     task.bind(i < args.out.size() ? args.out[i] : args.out.back());
   }
-  task.u(sequences * width).u(width).u(args.in[2].cols).u(static_cast<std::uint32_t>(call.shift));
+  task.u(sequences * width).u(width).u(args.in[2].cols).i(call.shift);
   if (&shader == &kCell) task.u(args.out.size() > 1);
   task.run(static_cast<std::uint64_t>(ceil_div(sequences * width, kCellThreads)));
 }

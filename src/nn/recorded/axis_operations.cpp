@@ -33,7 +33,8 @@ std::vector<Index> key_at(const StepCall& c, std::size_t i) {
     const std::string_view type = part.types.front();
     if (type == "slice") {
       const std::vector<Operand>& ends = part.items;
-      key.emplace_back(Slice{c.integer(ends[0]), c.integer(ends[1]), c.integer(ends[2]).value_or(1)});
+      key.emplace_back(
+          Slice{c.integer(ends[0]), c.integer(ends[1]), c.integer(ends[2]).value_or(1)});
     } else if (type == "indices" || type == "mask") {
       const AnyTensor listed = c.any(part);
       key.push_back(type == "mask" ? Index(std::get<Mask>(listed)) : std::get<IndexTensor>(listed));
@@ -90,34 +91,35 @@ IndexTensor length_of_axis(const StepCall& c) {
 }
 
 // NOLINTBEGIN(bugprone-macro-parentheses): the arguments are types, names and whole expressions
-#define REARRANGEMENTS(T, prefix, type)                                                           \
-  const auto add = [&table](const char* name, const char* signature, AnyTensor (*run)(StepCall&)) { \
-    table.emplace(text(prefix, name), operation_of(signature, run));                              \
-  };                                                                                              \
-  OF_DENSE(T, type, "expand", "sizes:[int]", ops::expand(x, sizes_at(c, 1)));                     \
-  OF_DENSE(T, type, "fewer_axes", "ndim:int", with_fewer_axes(x, integer_at(c, 1)));              \
-  OF_DENSE(T, type, "flatten", "start_dim:int|null end_dim:int|null",                             \
-           ops::flatten(x, integer_at(c, 1), integer_at(c, 2, -1)));                              \
-  OF_DENSE(T, type, "flip", "axes:[int]", ops::flip(x, axes_at(c, 1)));                           \
-  OF_DENSE(T, type, "index", "key:[int]|[slice]|[indices]|[mask]|[null]|[word]",                  \
-           ops::index(x, key_at(c, 1)));                                                          \
-  OF_DENSE(T, type, "part", "kind:word size:int|[int]|null axis:int|null place:int count:int",    \
-           selected(x, part_of(c, x.sizes())));                                                   \
-  OF_DENSE(T, type, "permute", "axes:[int]", ops::permute(x, axes_at(c, 1)));                     \
-  OF_DENSE(T, type, "repeat", "counts:[int]", ops::repeat(x, sizes_at(c, 1)));                    \
-  OF_DENSE(T, type, "reshape", "sizes:[int]", ops::reshape(x, sizes_at(c, 1)));                   \
-  OF_DENSE(T, type, "squeeze", "axis:int|[int]|null", ops::squeeze(x, axes_at(c, 1)));            \
-  OF_DENSE(T, type, "transpose", "dim0:int|null dim1:int|null",                                   \
-           ops::transpose(x, integer_at(c, 1), integer_at(c, 2, 1)));                             \
-  OF_DENSE(T, type, "unsqueeze", "axis:int", ops::unsqueeze(x, integer_at(c, 1)));                \
-  ROW(prefix "cat", "tensors:[" type "] axis:int -> " type,                                       \
-      ops::cat(List<T>(tensors_at<T>(c, 0)), integer_at(c, 1)));                                  \
-  ROW(prefix "stack", "tensors:[" type "] axis:int -> " type,                                     \
+#define REARRANGEMENTS(T, prefix, type)                                                        \
+  const auto add = [&table](const char* name, const char* signature,                           \
+                            AnyTensor (*run)(StepCall&)) {                                     \
+    table.emplace(text(prefix, name), operation_of(signature, run));                           \
+  };                                                                                           \
+  OF_DENSE(T, type, "expand", "sizes:[int]", ops::expand(x, sizes_at(c, 1)));                  \
+  OF_DENSE(T, type, "fewer_axes", "ndim:int", with_fewer_axes(x, integer_at(c, 1)));           \
+  OF_DENSE(T, type, "flatten", "start_dim:int|null end_dim:int|null",                          \
+           ops::flatten(x, integer_at(c, 1), integer_at(c, 2, -1)));                           \
+  OF_DENSE(T, type, "flip", "axes:[int]", ops::flip(x, axes_at(c, 1)));                        \
+  OF_DENSE(T, type, "index", "key:[int]|[slice]|[indices]|[mask]|[null]|[word]",               \
+           ops::index(x, key_at(c, 1)));                                                       \
+  OF_DENSE(T, type, "part", "kind:word size:int|[int]|null axis:int|null place:int count:int", \
+           selected(x, part_of(c, x.sizes())));                                                \
+  OF_DENSE(T, type, "permute", "axes:[int]", ops::permute(x, axes_at(c, 1)));                  \
+  OF_DENSE(T, type, "repeat", "counts:[int]", ops::repeat(x, sizes_at(c, 1)));                 \
+  OF_DENSE(T, type, "reshape", "sizes:[int]", ops::reshape(x, sizes_at(c, 1)));                \
+  OF_DENSE(T, type, "squeeze", "axis:int|[int]|null", ops::squeeze(x, axes_at(c, 1)));         \
+  OF_DENSE(T, type, "transpose", "dim0:int|null dim1:int|null",                                \
+           ops::transpose(x, integer_at(c, 1), integer_at(c, 2, 1)));                          \
+  OF_DENSE(T, type, "unsqueeze", "axis:int", ops::unsqueeze(x, integer_at(c, 1)));             \
+  ROW(prefix "cat", "tensors:[" type "] axis:int -> " type,                                    \
+      ops::cat(List<T>(tensors_at<T>(c, 0)), integer_at(c, 1)));                               \
+  ROW(prefix "stack", "tensors:[" type "] axis:int -> " type,                                  \
       ops::stack(List<T>(tensors_at<T>(c, 0)), integer_at(c, 1)))
-#define OF_DENSE(T, type, name, signature, ...)                                \
+#define OF_DENSE(T, type, name, signature, ...)                                     \
   add(name, "input:" type " " signature " -> " type, [](StepCall& c) -> AnyTensor { \
-    const T x = std::get<T>(c.any(c[0]));                                      \
-    return __VA_ARGS__;                                                        \
+    const T x = std::get<T>(c.any(c[0]));                                           \
+    return __VA_ARGS__;                                                             \
   })
 #define REDUCTION(name, result)                                        \
   ROW(#name, "input axis:int|[int]|null keepdim:flag|null -> " result, \

@@ -91,8 +91,11 @@ AnyTensor constant_from_json(const Json& stored) {
 
   const Json& data = stored.at("data");
   if (type == "tensor") return relabelled(stored_tensor(data, shape), sizes);
-  if (type == "indices") return relabelled(host_indices(from_base64<std::int64_t>(data, shape.size()), shape), sizes);
-  if (type == "mask") return relabelled(Mask(shape.rows, shape.cols, from_base64<std::uint8_t>(data, shape.size())), sizes);
+  if (type == "indices")
+    return relabelled(host_indices(from_base64<std::int64_t>(data, shape.size()), shape), sizes);
+  if (type == "mask")
+    return relabelled(Mask(shape.rows, shape.cols, from_base64<std::uint8_t>(data, shape.size())),
+                      sizes);
   if (type == "sparse" && sizes.ndim() == 2) return stored_sparse(stored, shape);
   throw JsonError(text("a constant of the type '", shown(type), "'"));
 }

@@ -1,6 +1,6 @@
 // The table of the operations that a recorded `forward` may use. Files store their names and
-// parameter order, so a changed operation needs a new name or version. Parameters are named as in Python,
-// where the recorder reads this table, and null means Python's default.
+// parameter order, so a changed operation needs a new name or version. Parameters are named as in
+// Python, where the recorder reads this table, and null means Python's default.
 #include <algorithm>
 #include <bit>
 #include <cmath>
@@ -9,12 +9,14 @@
 #include <type_traits>
 
 #include "base/shown.hpp"
+#include "base/type.hpp"
 #include "nn/recorded/table.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/sampled_dist.hpp"
 #include "spiraltorch/nn/entailment_cones.hpp"
 #include "spiraltorch/nn/hyperbolic_loss.hpp"
+#include "spiraltorch/nn/recurrent.hpp"
 #include "spiraltorch/nn/sequence.hpp"
 #include "spiraltorch/nn/vectors.hpp"
 #include "spiraltorch/ops/compare.hpp"
@@ -101,8 +103,9 @@ template <Tensor (*by_tensor)(const Tensor&, const Tensor&),
 Tensor with_factor(const StepCall& c) {
   if (!c.is(1, "tensor")) return by_number(c.tensor(0), c.number(1).value_or(0.0));
   const Tensor& factor = c.tensor(1);
-  return factor.size() == 1 && is_recorded({&factor}) ? by_tensor(c.tensor(0), viewed(factor, Sizes()))
-                                                      : by_number(c.tensor(0), factor.item());
+  return factor.size() == 1 && is_recorded({&factor})
+             ? by_tensor(c.tensor(0), viewed(factor, Sizes()))
+             : by_number(c.tensor(0), factor.item());
 }
 
 Tensor filled(const StepCall& c, double value) {
@@ -111,7 +114,7 @@ Tensor filled(const StepCall& c, double value) {
 
 Tensor products_of_rows(StepCall& c) {
   ops::SampledProducts found = ops::sampled_products(c.tensor(0), c.tensor(1), c.indices(2));
-  c.second = std::move(found.squared_norms);
+  c.further.emplace_back(std::move(found.squared_norms));
   return found.dots;
 }
 
@@ -167,6 +170,22 @@ Tensor layer_output(const StepCall& c) {
   require(outputs.size() == 1 && std::holds_alternative<Tensor>(outputs[0]), Errc::unsupported,
           "RecordedModule", "a layer that it calls does not return one Tensor");
   return std::get<Tensor>(outputs[0]);
+}
+
+// The arguments are the layer, its input, the lengths and the first states.
+template <class Layer>
+Tensor recurrent_output(StepCall& c) {
+  constexpr bool kHasCell = std::is_same_v<Layer, nn::LSTM>;
+  const auto* layer = find_type<const Layer>(&c.layer(0));
+  require(layer != nullptr, Errc::unsupported, "RecordedModule",
+          "a recurrent layer was replaced by another kind");
+  const SequenceScope scope(lengths_at(c, 2, c.tensor(1)));
+  const auto [output, last] = layer->run(
+      c.tensor(1), {optional_tensor_at(c, 3), kHasCell ? optional_tensor_at(c, 4) : std::nullopt});
+  for (const auto& state : {last.hidden, last.cell}) {
+    if (state) c.further.emplace_back(*state);
+  }
+  return output;
 }
 
 // Applies `method` to the manifold that is the first argument.
@@ -261,7 +280,8 @@ void add_rearrangements(OperationTable& table) {
   ROW("cat_cols", "tensors:[tensor]", Tensor::cat_cols(tensors_at<Tensor>(c, 0)));
   ROW("cat_rows", "tensors:[tensor]", Tensor::cat_rows(tensors_at<Tensor>(c, 0)));
   ROW("index_add", "input rows:indices source",
-      like(ops::index_add(as_samples(c.tensor(0)), c.indices(1), as_samples(c.tensor(2))), c.tensor(0)));
+      like(ops::index_add(as_samples(c.tensor(0)), c.indices(1), as_samples(c.tensor(2))),
+           c.tensor(0)));
   ROW("eye", "n:int cols:int|null",
       Tensor::eye(integer_at(c, 0), c.integer(c[1]), {.device = c.device()}));
   ROW("full", "rows:int cols:int value:number", filled(c, real_at(c, 2)));
@@ -286,11 +306,14 @@ void add_rearrangements(OperationTable& table) {
   ROW("indices.from", "data:indices|tensor -> indices", c.indices(0));
   ROW("indices.to_tensor", "input:indices", ops::to_tensor(c.indices(0)));
 
-  ROW("mask.and", "input:mask other:mask -> mask", combine_broadcasting("&", c.mask(0), c.mask(1), &Mask::operator&));
+  ROW("mask.and", "input:mask other:mask -> mask",
+      combine_broadcasting("&", c.mask(0), c.mask(1), &Mask::operator&));
   ROW("mask.not", "input:mask -> mask", ~c.mask(0));
-  ROW("mask.or", "input:mask other:mask -> mask", combine_broadcasting("|", c.mask(0), c.mask(1), &Mask::operator|));
+  ROW("mask.or", "input:mask other:mask -> mask",
+      combine_broadcasting("|", c.mask(0), c.mask(1), &Mask::operator|));
   ROW("mask.to_tensor", "input:mask", c.mask(0).to_tensor(c.device()));
-  ROW("mask.xor", "input:mask other:mask -> mask", combine_broadcasting("^", c.mask(0), c.mask(1), &Mask::operator^));
+  ROW("mask.xor", "input:mask other:mask -> mask",
+      combine_broadcasting("^", c.mask(0), c.mask(1), &Mask::operator^));
 }
 
 void add_sparse(OperationTable& table) {
@@ -308,7 +331,8 @@ void add_sparse(OperationTable& table) {
   ROW("sparse.transpose", "input:sparse -> sparse", c.sparse(0).transpose());
   ROW("sparse.values", "input:sparse", c.sparse(0).values());
   ROW("sparse.with_self_loops", "input:sparse -> sparse", c.sparse(0).with_self_loops());
-  ROW("sparse.with_values", "input:sparse values -> sparse", c.sparse(0).with_values(with_ndim(as_samples(c.tensor(1)), 2)));
+  ROW("sparse.with_values", "input:sparse values -> sparse",
+      c.sparse(0).with_values(with_ndim(as_samples(c.tensor(1)), 2)));
 }
 
 void add_functions(OperationTable& table) {
@@ -323,6 +347,12 @@ void add_functions(OperationTable& table) {
   ROW("entailment_energy", "parent child ball:ball|null aperture:number|null", cone_energy(c));
   ROW("fermi_dirac", "distance radius:number|null temperature:number|null",
       nn::fermi_dirac(c.tensor(0), c.number(1).value_or(2.0), c.number(2).value_or(1.0)));
+  ROW("gru", "layer:layer input lengths:int|[int]|null hidden:tensor|null -> tensor tensor",
+      recurrent_output<nn::GRU>(c));
+  ROW("lstm",
+      "layer:layer input lengths:int|[int]|null hidden:tensor|null cell:tensor|null "
+      "-> tensor tensor tensor",
+      recurrent_output<nn::LSTM>(c));
   ROW("matmul", "input other", c.tensor(0).matmul(c.tensor(1)));
   ROW("positions", "tokens lengths:int|[int]|null", token_positions_of(c));
   ROW("project_to_poincare", "input curvature:number",
@@ -409,7 +439,7 @@ Tensor ranked(StepCall& c, RankResult (*select)(const Tensor&, std::int64_t, con
       .nan = parse_nan_policy("topk", c.literal<std::string>(3).value_or("last")),
       .axis = axis};
   RankResult found = select(c.tensor(0), integer_at(c, 1), options);
-  c.second = std::move(found.indices);
+  c.further.emplace_back(std::move(found.indices));
   return found.values;
 }
 

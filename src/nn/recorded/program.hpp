@@ -160,7 +160,7 @@ class StepCall {
   }
 
   std::span<const Operand> arguments;
-  AnyTensor second;  ///< the second result, if the operation has two
+  std::vector<AnyTensor> further;  ///< the results after the first
 
  private:
   [[nodiscard]] const AnyTensor& held(const Operand& operand) const {

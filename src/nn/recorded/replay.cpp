@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <bit>
 #include <cstdlib>
+#include <iterator>
 #include <utility>
 
 #include "base/shown.hpp"
@@ -58,7 +59,9 @@ Sizes sizes_for_program(std::string_view name, std::size_t place, const Sizes& g
   if (ndim == 2 && !has_axes) return {given[0], given.product(1, given.ndim())};
   fail(Errc::shape_mismatch, name,
        text("input ", place, ": got shape ", to_text(given), ", expected ",
-            ndim == 0 ? "a number" : ndim == 1 ? "a vector" : text(ndim, " axes"),
+            ndim == 0   ? "a number"
+            : ndim == 1 ? "a vector"
+                        : text(ndim, " axes"),
             ", as in the example that the model was saved with"));
 }
 
@@ -242,7 +245,8 @@ void Program::run_steps(StepCall& call, std::vector<AnyTensor>& values) const {
     call.arguments = step.arguments;
     values.push_back(step.operation->run(call));
     if (!on_matrices) change_dense(values.back(), [](auto& x) { x = as_vector(std::move(x)); });
-    if (step.operation->results.size() == 2) values.push_back(std::exchange(call.second, {}));
+    std::ranges::move(call.further, std::back_inserter(values));
+    call.further.clear();
     for (const std::size_t value : step.released) values[value].emplace<Tensor>();
   }
 }

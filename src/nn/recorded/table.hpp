@@ -55,7 +55,8 @@ template <class T>
 }
 
 /// Returns the values of a top-k selection, whose indices are the step's second result.
-[[nodiscard]] Tensor ranked(StepCall& c, RankResult (*select)(const Tensor&, std::int64_t, const RankOptions&),
+[[nodiscard]] Tensor ranked(StepCall& c,
+                            RankResult (*select)(const Tensor&, std::int64_t, const RankOptions&),
                             std::int64_t axis);
 
 /// A size that comes from a tensor's shape is an index tensor of one element.

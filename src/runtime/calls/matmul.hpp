@@ -12,7 +12,7 @@ namespace spiraltorch {
 struct MatmulCall {
   bool trans_a = false;
   bool trans_b = false;
-  bool accumulate = false;  ///< the product is added to what `out` holds
+  bool accumulate = false;   ///< the product is added to what `out` holds
   std::int64_t batches = 1;  ///< each operand has so many matrices below each other
 
   auto fields() { return std::tie(trans_a, trans_b, accumulate, batches); }

@@ -8,10 +8,10 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/samples.hpp"
 #include "tensor/checksum.hpp"
 #include "train/batch.hpp"
 #include "train/ranks/distribution.hpp"
-#include "spiraltorch/tensor/samples.hpp"
 
 namespace spiraltorch::train {
 
@@ -117,7 +117,8 @@ bool visit_ranks(distributed::Group& group, const std::function<Outcome()>& own,
   Packets all = group.gather_results([&](Packet& out) {
     const auto [output, batch, loss] = own();
     if (!output.defined()) return;
-    const Tensor input = with_inputs ? batch.input : Tensor::empty(detail::sample_count(batch.input), 0);
+    const Tensor input =
+        with_inputs ? batch.input : Tensor::empty(detail::sample_count(batch.input), 0);
     for (const Tensor& x : {output, input, batch.target, batch.weight.value_or(Tensor())})
       put_tensor(out, x);
     out.put(loss);

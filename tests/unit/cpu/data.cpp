@@ -23,7 +23,8 @@ TEST_CASE("transpose of odd shapes") {
 TEST_CASE("slices and writes with negative steps leave the rest alone") {
   const Matrix x = random_matrix(6, 8, 14);
   const auto buffer = to_buffer(x);
-  const auto part = run_guarded(OpId::strided_copy, {operand(*buffer, {6, 8})}, {2, 3}, {}, {0, 41, 0, 2, 2, -24, 3, 3, 2, 1});
+  const auto part = run_guarded(OpId::strided_copy, {operand(*buffer, {6, 8})}, {2, 3}, {},
+                                {0, 41, 0, 2, 2, -24, 3, 3, 2, 1});
   for (std::int64_t i = 0; i < 2; ++i) {
     for (std::int64_t j = 0; j < 3; ++j) {
       CHECK(part[static_cast<std::size_t>(i * 3 + j)] == x.at(5 - 3 * i, 1 + 2 * j));
@@ -31,7 +32,8 @@ TEST_CASE("slices and writes with negative steps leave the rest alone") {
   }
   const Matrix row = random_matrix(1, 3, 15);
   const auto row_buffer = to_buffer(row);
-  const auto got = run_guarded(OpId::strided_copy, {operand(*row_buffer, {1, 3})}, {6, 8}, {}, {0, 0, 41, 2, 2, 0, -24, 3, 1, 2}, x.values);
+  const auto got = run_guarded(OpId::strided_copy, {operand(*row_buffer, {1, 3})}, {6, 8}, {},
+                               {0, 0, 41, 2, 2, 0, -24, 3, 1, 2}, x.values);
   for (std::int64_t i = 0; i < 6; ++i) {
     for (std::int64_t j = 0; j < 8; ++j) {
       const bool written = (i == 5 || i == 2) && j % 2 == 1 && j < 6;

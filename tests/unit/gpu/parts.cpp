@@ -95,8 +95,14 @@ TEST_CASE("parts: cuts, transposes and copies") {
     check({OpId::strided_copy, {x}, {s}, {0, 0, 0, 1, s.size(), 1, 1}});
     check({OpId::strided_copy, {x}, {s}, {0, s.size() - 1, 0, 1, s.size(), -1, 1}});
     check({OpId::strided_copy, {x}, {{1, 1}}, {0, s.size() - 1, 0, 0}});
-    check({OpId::strided_copy, {x}, {part}, {0, 0, 0, 2, part.rows, 3 * s.cols, part.cols, part.cols, 2, 1}});
-    check({OpId::strided_copy, {normal(1, s.cols, 2)}, {s, {}, x.words}, {0, 0, s.rows / 2 * s.cols, 1, s.cols, 1, 1}});
+    check({OpId::strided_copy,
+           {x},
+           {part},
+           {0, 0, 0, 2, part.rows, 3 * s.cols, part.cols, part.cols, 2, 1}});
+    check({OpId::strided_copy,
+           {normal(1, s.cols, 2)},
+           {s, {}, x.words},
+           {0, 0, s.rows / 2 * s.cols, 1, s.cols, 1, 1}});
     check({OpId::complex_join, {x, normal(s.rows, s.cols, 3)}, {{s.rows, 2 * s.cols}}});
   }
   check({OpId::complex_plane, {normal(300, 2002, 1)}, {{300, 1001}}, {1}});
