@@ -53,13 +53,13 @@ def operands_of(layer):
 def results(case, device, relu=False):
     """The output, the gradients and the buffers."""
     layer = layer_of(case)
-    x, g = (st.Tensor(a.reshape(3, -1)).to(device) for a in operands_of(layer))
+    x, g = (st.Tensor(a).to(device) for a in operands_of(layer))
     model = nn.Sequential(layer, *[nn.ReLU()] * relu)
     st.SpiralSession(device=device, strict=True).prepare_module(model)
     for parameter in model.parameters():
         parameter.detach_tape()
     y = model(x.requires_grad_())
-    y.backward(g)
+    y.backward(g.reshape(y.shape))
     found = [
         y,
         x.grad,

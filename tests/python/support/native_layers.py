@@ -38,6 +38,7 @@ class Row(NamedTuple):
     without_points: dict = {}
     learns_curvature: bool = False
     mixes_rows: bool = False  # whether it uses statistics of the batch
+    on_sequences: bool = False  # whether it takes (B, T, D), and no matrix without lengths
     on_graph: bool = False  # whether its second input is an adjacency matrix
     is_container: bool = False  # whether it only runs the layers that it is given
 
@@ -66,6 +67,45 @@ def hyperbolic_head(x, normals, offset):
     return np.arcsinh(sines) * lengths / unit
 
 
+def sigmoid(x):
+    return 1 / (1 + np.exp(-x))
+
+
+def convolution(x, weight, bias):
+    """Windows of three tokens, with a zero at each end of a sequence."""
+    padded = np.pad(x, [(0, 0), (1, 1), (0, 0)])
+    return np.concatenate([padded[:, :-2], x, padded[:, 2:]], -1) @ weight + bias
+
+
+def gru(x, w, b, u, c):
+    """The gates are in PyTorch's order: reset, update and new."""
+    states = [np.zeros((len(x), len(u)))]
+    for token in x.swapaxes(0, 1):
+        given, kept = np.split(token @ w + b, 3, 1), np.split(states[-1] @ u + c, 3, 1)
+        reset, update = sigmoid(given[0] + kept[0]), sigmoid(given[1] + kept[1])
+        states.append((1 - update) * np.tanh(given[2] + reset * kept[2]) + update * states[-1])
+    return np.stack(states[1:], 1)
+
+
+def lstm(x, w, b, u, c):
+    """The gates are in PyTorch's order: input, forget, cell and output."""
+    states, cell = [np.zeros((len(x), len(u)))], 0
+    for token in x.swapaxes(0, 1):
+        i, f, g, o = np.split(token @ w + b + states[-1] @ u + c, 4, 1)
+        cell = sigmoid(f) * cell + sigmoid(i) * np.tanh(g)
+        states.append(sigmoid(o) * np.tanh(cell))
+    return np.stack(states[1:], 1)
+
+
+def recurrent_row(formula):
+    return Row(
+        formula=formula,
+        arguments=lambda n, m: {"input_size": n, "hidden_size": m, "batch_first": True},
+        other_values={"input_size": [4], "hidden_size": [4], "num_layers": [2]},
+        on_sequences=True,
+    )
+
+
 def window_arguments(inputs, outputs):
     return {"kernel_size": (1, 3), "stride": 1, "padding": (0, 1), "input_shape": (1, inputs)}
 
@@ -73,7 +113,13 @@ def window_arguments(inputs, outputs):
 # nn/test_nn_images.py stores the settings that change the input's columns, or nothing here.
 OTHER_WINDOWS = {"stride": [[1, 3]], "padding": [[0, 0]], "dilation": [[1, 2]]}
 OTHER_WINDOWS |= {"kernel_size": [[1, 2]], "ceil_mode": [], "input_shape": []}
+OTHER_WINDOWS |= {"in_channels": [], "out_channels": [2], "groups": [], "output_padding": []}
 
+CONVOLUTION = Row(
+    arguments=lambda n, m: {"in_channels": 1, "out_channels": 1} | window_arguments(n, m),
+    other_values=OTHER_WINDOWS,
+)
+OF_SEQUENCES = Row(on_sequences=True)
 HYPERBOLIC_GRAPH = Row(
     takes="ball",
     gives="ball",
@@ -85,13 +131,14 @@ HYPERBOLIC_GRAPH = Row(
 )
 
 LAYERS = {
-    # Activations. The two kinds of softmax only take the last axis.
+    # Activations.
     "Gelu": Row(),
-    "LogSoftmax": Row(other_values={"dim": []}),
+    "Identity": Row(formula=lambda x: x),
+    "LogSoftmax": Row(other_values={"dim": [0]}),
     "Relu": Row(formula=lambda x: np.maximum(x, 0)),
     "SiLU": Row(formula=lambda x: x / (1 + np.exp(-x))),
-    "Sigmoid": Row(formula=lambda x: 1 / (1 + np.exp(-x))),
-    "Softmax": Row(other_values={"dim": []}),
+    "Sigmoid": Row(formula=sigmoid),
+    "Softmax": Row(other_values={"dim": [0]}),
     "Tanh": Row(formula=np.tanh),
     # Other Euclidean layers.
     "Dropout": Row(),
@@ -108,14 +155,12 @@ LAYERS = {
         mixes_rows=True,
     ),
     "HyperbolicHead": Row(formula=hyperbolic_head, other_values={"max_norm": [0.5]}),
-    # Layers for images, which here are one line of pixels. They keep their number of columns.
+    # Layers for images, which here are one line of pixels. They keep their size.
     "AvgPool2d": Row(
         arguments=window_arguments, other_values=OTHER_WINDOWS | {"count_include_pad": [False]}
     ),
-    "Conv2d": Row(
-        arguments=lambda n, m: {"in_channels": 1, "out_channels": 1} | window_arguments(n, m),
-        other_values=OTHER_WINDOWS | {"in_channels": [], "out_channels": [2], "groups": []},
-    ),
+    "Conv2d": CONVOLUTION,
+    "ConvTranspose2d": CONVOLUTION,
     "Flatten": Row(
         arguments=lambda n, m: {"input_shape": (1, n // 2, 2) if n % 2 == 0 else (1, n)},
         other_values={"input_shape": []},
@@ -125,14 +170,35 @@ LAYERS = {
     ),
     "MaxPool2d": Row(arguments=window_arguments, other_values=OTHER_WINDOWS),
     # Layers for sequences.
-    "FirstTokenPooling": Row(),
-    "LastTokenPooling": Row(),
-    "LearnedPositions": Row(),
-    "MeanPooling": Row(),
-    "MultiheadAttention": Row(),
-    "RotaryPositions": Row(),
-    "SinusoidalPositions": Row(),
-    "TransformerBlock": Row(),
+    "Conv1d": Row(
+        formula=convolution,
+        arguments=lambda n, m: {
+            "in_channels": n,
+            "out_channels": m,
+            "kernel_size": 3,
+            "padding": 1,
+        },
+        other_values={"in_channels": [], "out_channels": [4], "kernel_size": [2], "groups": [2]}
+        | {"stride": [2], "padding": [0], "dilation": [2]},
+        on_sequences=True,
+    ),
+    "FirstTokenPooling": Row(formula=lambda x: x[:, 0], on_sequences=True),
+    "GRU": recurrent_row(gru),
+    "LSTM": recurrent_row(lstm),
+    "LastTokenPooling": Row(formula=lambda x: x[:, -1], on_sequences=True),
+    "LearnedPositions": OF_SEQUENCES,
+    "MeanPooling": Row(formula=lambda x: x.mean(1), on_sequences=True),
+    "MultiheadAttention": Row(arguments=lambda n, m: {"batch_first": True}, on_sequences=True),
+    "RotaryPositions": OF_SEQUENCES,
+    "SinusoidalPositions": OF_SEQUENCES,
+    "TransformerBlock": OF_SEQUENCES,
+    # It also takes images, but no packed rows. nn/test_nn_images.py stores its other settings.
+    "Upsample": Row(
+        formula=lambda x: x.repeat(2, 1),
+        arguments=lambda n, m: {"scale_factor": 2},
+        other_values={"scale_factor": [[1.5]], "mode": ["linear"], "size": [], "align_corners": []},
+        on_sequences=True,
+    ),
     # Layers of the ball.
     "LearnableBall": Row(gives="ball", learns_curvature=True),
     "ManifoldMap": Row(
@@ -217,14 +283,28 @@ class OnLoops(nn.Module):
 
 
 def make_unary(name, inputs, outputs, sizes=None, **options):
-    """Like `make_layer`, but the result is called with one tensor even if it is a graph layer."""
+    """Like `make_layer`, but the result is called with one matrix, and returns one tensor.
+
+    `sizes["seq_len"]` rows form a sequence, and by default each row does.
+    """
     layer = make_layer(name, inputs, outputs, sizes, **options)
+    if name == "Upsample":  # a row is a line of pixels, which gets its size back
+        return nn.Sequential(nn.MaxPool2d(1, input_shape=(1, inputs)), layer, nn.AvgPool2d(2))
+    if LAYERS[name].on_sequences:
+        return nn.Packed(layer, seq_len=(sizes or {}).get("seq_len", 1))
     return OnLoops(layer) if LAYERS[name].on_graph else layer
 
 
+def first_result(result):
+    """A recurrent layer also returns its last state."""
+    return result[0] if isinstance(result, tuple) else result
+
+
 def input_of(name, x):
-    """Converts small features to the layer's kind of input."""
+    """Converts a matrix of small features to the layer's kind of input."""
     if LAYERS[name].takes == "indices":
-        return st.Tensor(x.rows, 1, [2 * row % 3 for row in range(x.rows)])
+        return st.Tensor([2 * row % 3 for row in range(x.rows)])
+    if LAYERS[name].on_sequences:
+        return x[None]
     space = st.Lorentz()
     return space.project(space.lift(x)) if LAYERS[name].takes == "hyperboloid" else x
