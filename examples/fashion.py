@@ -19,9 +19,9 @@ FOLDER = "/usr/share/datasets/fashion-mnist"
 
 
 def read(part: str) -> tuple[Any, Any]:
-    """Returns the images of "train" or "t10k", of the shape (N, 28, 28), and their classes."""
+    """Returns the images of "train" or "t10k", of the shape (N, 28, 28, 1), and their classes."""
     with gzip.open(f"{FOLDER}/{part}-images-idx3-ubyte.gz") as file:
-        images = np.frombuffer(file.read(), np.uint8, offset=16).reshape(-1, 28, 28)
+        images = np.frombuffer(file.read(), np.uint8, offset=16).reshape(-1, 28, 28, 1)
     with gzip.open(f"{FOLDER}/{part}-labels-idx1-ubyte.gz") as file:
         return images, np.frombuffer(file.read(), np.uint8, offset=8)
 
@@ -30,10 +30,10 @@ def main(seed: int = 0) -> None:
     session = st.SpiralSession(seed=seed)
     batches = st.dataset.from_tensors(*read("train")).shuffle(seed).batched(64)
     features = nn.Sequential(
-        [nn.Conv2d(1, 32, 3, padding=1, input_shape=(28, 28)), nn.ReLU(), nn.MaxPool2d(2)]
+        [nn.Conv2d(1, 32, 3, padding=1), nn.ReLU(), nn.MaxPool2d(2)]
         + [nn.Conv2d(32, 64, 3, padding=1), nn.ReLU(), nn.MaxPool2d(2)]
     )
-    model = nn.Sequential(features, nn.HyperbolicHead(features.output_dim, 10))
+    model = nn.Sequential(features, nn.HyperbolicHead(7 * 7 * 64, 10))
     session.trainer().fit(session.prepare_module(model), nn.CrossEntropy(), batches, epochs=2)
 
     images, classes = read("t10k")

@@ -89,7 +89,7 @@ def load_gpt2(model: str) -> nn.Sequential:
 def generate(net: nn.Module, prompt: list[int], temperature: float = 0.8) -> Iterator[int]:
     cache, tokens = nn.KVCache(), prompt
     while True:
-        logits = net(st.Tensor(len(tokens), 1, tokens), cache=cache)
+        logits = net(st.Tensor([tokens]), cache=cache)
         tokens = st.sample_logits(logits, temperature=temperature, top_k=50, top_p=0.95).data()
         yield tokens[0]
 

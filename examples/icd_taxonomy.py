@@ -92,11 +92,9 @@ class Encoder(nn.Module):
         self.table = nn.Embedding(BUCKETS, WIDTH)
         self.hidden = nn.Linear(WIDTH, 2 * WIDTH, gain=6**0.5)
         self.out = nn.Linear(2 * WIDTH, out)
-        eye = st.Tensor.eye(WIDTH)
-        self.mean = st.Tensor.cat_rows([eye] * LENGTH).scale(LENGTH**-0.5)
 
     def forward(self, rows):
-        return self.out(self.hidden(self.table(rows).matmul(self.mean)).relu())
+        return self.out(self.hidden(self.table(rows).sum(1) * LENGTH**-0.5).relu())
 
 
 def hyperbolic_prototypes(paths):

@@ -115,7 +115,7 @@ def main(text: str, model: str = "HuggingFaceTB/SmolLM2-135M-Instruct", count: s
     if len(new) > (most := config["max_position_embeddings"]) or not new:
         sys.exit(f"The prompt has {len(new)} tokens: give 1 to {most}.")
     for _ in range(min(int(count), most + 1 - len(new))):
-        new = st.sample_logits(net(st.Tensor(len(new), 1, new), cache=cache), temperature=0).data()
+        new = st.sample_logits(net(st.Tensor([new]), cache=cache), temperature=0).data()
         if new[0] in ends:
             break
         answer += new

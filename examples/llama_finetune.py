@@ -54,7 +54,7 @@ def fine_tune(net: nn.Module, tokens: list[int], steps: int) -> None:
     windows = st.dataset.from_tokens(tokens, WINDOW).shuffle(0).batched(2)
     epochs = itertools.chain.from_iterable(itertools.repeat(windows))
     for step, (inputs, targets) in enumerate(itertools.islice(epochs, steps), 1):
-        loss = nn.CrossEntropy()(nn.Packed(net)(inputs), targets)
+        loss = nn.CrossEntropy()(net(inputs), targets)
         loss.backward()
         trainer.apply_step(net)
         print(f"step {step}: loss {loss.item():.3f}", flush=True)

@@ -68,15 +68,11 @@ class Distances(nn.Module):
         if self.ball is not None:
             return self.ball.dist(a, b)
         difference = a - b
-        return ((difference * difference).sum(1) + 1e-12).sqrt()
+        return ((difference * difference).sum(-1) + 1e-12).sqrt()
 
     def forward(self, rows):
-        width = rows.cols
-        points = self.table(rows).reshape(rows.rows * width, DIM)
-        places = range(rows.rows * width)
-        u = points.index_select([i - i % width for i in places if i % width])
-        others = points.index_select([i for i in places if i % width])
-        return self.distances(u, others).reshape(rows.rows, width - 1).scale(-1.0)
+        points = self.table(rows)
+        return -self.distances(points[:, :1], points[:, 1:])
 
 
 class Pairs:

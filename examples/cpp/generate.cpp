@@ -21,17 +21,18 @@ int main(int count, char** arguments) try {
   std::vector<std::int64_t> prompt;
   for (int i = 3; i < count; ++i) prompt.push_back(std::stoll(arguments[i]));
 
-  // `Packed` takes a sequence as a row, and other models take it as a column.
+  // `Packed` takes a sequence as a row. Other models, of any release, take a column and its length.
   const nn::ModulePtr model = nn::open(arguments[1]);
   const bool is_packed = std::dynamic_pointer_cast<nn::Packed>(model) != nullptr;
   const st::Tensor column(std::ssize(prompt), 1, prompt);
 
   st::KVCache cache;
-  st::Tensor logits = cache.forward(model, is_packed ? column.transpose() : column);
+  st::Tensor input = is_packed ? column.transpose() : column;
   for (int left = std::stoi(arguments[2]); left > 0; --left) {
+    const st::Tensor logits = cache.forward(model, input, st::Sequences{input.rows()});
     const st::IndexTensor next = st::ops::sample_logits(logits.row(-1), {.temperature = 0});
     std::cout << next.item() << (left > 1 ? ' ' : '\n') << std::flush;
-    if (left > 1) logits = cache.forward(model, next);
+    input = st::ops::to_tensor(next);
   }
 } catch (const std::exception& error) {
   std::cerr << error.what() << '\n';

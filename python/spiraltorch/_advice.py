@@ -132,7 +132,7 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "AdaptiveAvgPool2d": "for one pixel, write `nn.GlobalAvgPool2d()`",
         "TransformerEncoder TransformerEncoderLayer": "write `nn.TransformerBlock(8, 2)`",
         "Dropout2d ELU Transformer": _IN_PYTORCH,
-        "AdaptiveMaxPool1d AdaptiveAvgPool1d": "pool over time by `x[None].amax(1)` or `mean(1)`",
+        "AdaptiveMaxPool1d AdaptiveAvgPool1d": "pool over time by `x.amax(1)` or `x.mean(1)`",
         "RNN RNNCell LSTMCell GRUCell": "write `nn.GRU(3, 8, batch_first=True)`, or use nn.LSTM",
     },
     "spiraltorch.nn.functional": {

@@ -670,7 +670,10 @@ std::optional<st::Sequences> sequences_of(nb::handle lengths, std::int64_t rows)
 
 st::Tensor forward_with_lengths(st::nn::Module& module, const st::Tensor& input,
                                 GivenLengths lengths) {
-  const auto sequences = sequences_of(lengths, st::detail::sample_count(input));
+  // A vector has several ids for an embedding, but is one token of a sequence layer.
+  const bool is_one_token =
+      input.ndim() == 1 && dynamic_cast<const st::nn::SequenceModule*>(&module) != nullptr;
+  const auto sequences = sequences_of(lengths, is_one_token ? 1 : st::detail::sample_count(input));
   if (sequences) check_packed_uses(*sequences, module, st::detail::sample_rows(input));
   const st::SequenceScope scope(sequences);
   const Unlock unlock;

@@ -137,6 +137,7 @@ void def_orders(nb::class_<T>& c) {
   c.def(
       "flip",
       [](const T& x, const nb::args& dims) {
+        if (dims.size() == 0) throw nb::type_error("[flip] dims: expected axes, as in flip(0)");
         const st::Axes axes = given_integers("flip", "dims", dims);
         return unlocked([&] { return st::ops::flip(x, axes); });
       },

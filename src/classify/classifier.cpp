@@ -24,6 +24,7 @@ class FeatureRows {
  public:
   FeatureRows(const char* op, const std::optional<Tensor>& features, std::size_t texts) {
     if (!features) return;
+    detail::check_matrices(op, *features);
     check_length(op, "rows of features", static_cast<std::size_t>(features->rows()), texts, "text");
     numbers_ = features->host();
     width_ = static_cast<std::size_t>(features->cols());

@@ -250,6 +250,7 @@ RankResult over_shards(const char* op, Select select, const std::optional<Tensor
   group.together(op, text("k ", k, "\nnan ", to_text(o.nan)), [&] {
     Packet own;
     if (local && local->defined()) {
+      detail::check_matrices(op, *local);
       shard.local = local->detach();
       own.put(local->shape());
       own.put(o.nan == NanPolicy::raise ? first_nan(*local) : Shape{-1, 0});

@@ -146,6 +146,8 @@ Tensor filtered_ranks(const ScoreRows& score, const IndexTensor& examples, const
     const Tensor scores =
         score(IndexTensor::from_values(n, cols - 1, queries, examples.type(), examples.device()));
 
+    detail::check_matrices(kFilteredRanks, scores);
+
     // The first batch determines how many rows the table has.
     if (first == 0) count = scores.cols();
     check_same_shape(kFilteredRanks, "the result of score", scores.shape(), {n, count});

@@ -11,6 +11,7 @@
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/deferred_checks.hpp"
 #include "train/pending_bands.hpp"
 
@@ -109,7 +110,10 @@ Tensor RoundtableSchedule::scaled(const Tensor& gradient, const BandMap& map,
 std::array<Tensor, 3> RoundtableSchedule::split(const Tensor& gradient) const {
   const Tensor g = gradient.detach();
   const BandMap map = map_of(g);
-  return {scaled(g, map, {1, 0, 0}), scaled(g, map, {0, 1, 0}), scaled(g, map, {0, 0, 1})};
+  const auto band = [&](const BandWeights& weights) {
+    return detail::relabelled(scaled(g, map, weights), g.ndim() > 2 ? g.sizes() : Sizes(g.shape()));
+  };
+  return {band({1, 0, 0}), band({0, 1, 0}), band({0, 0, 1})};
 }
 
 BandEnergy RoundtableSchedule::band_energy(const Tensor& gradient) const {

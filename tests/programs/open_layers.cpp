@@ -4,6 +4,7 @@
 #include <spiraltorch/nn/graph.hpp>
 #include <spiraltorch/nn/module_list.hpp>
 #include <spiraltorch/nn/open.hpp>
+#include <spiraltorch/nn/sequence.hpp>
 #include <string>
 
 namespace st = spiraltorch;
@@ -20,6 +21,10 @@ st::Tensor output_of(nn::Module& model, const st::Tensor& x) {
     st::Tensor y = x;
     for (const nn::ModulePtr& layer : *list) y = output_of(*layer, y);
     return y;
+  }
+  auto* of_sequences = dynamic_cast<nn::SequenceModule*>(&model);
+  if (of_sequences != nullptr && x.ndim() == 2) {
+    return (*of_sequences)(x, st::Sequences::uniform(x.rows(), 3));
   }
   return model(x);
 }

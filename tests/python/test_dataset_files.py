@@ -43,7 +43,8 @@ def test_golden_files(golden, tmp_path, depth):
         path = tmp_path / "a.npy"
         path.write_bytes(base64.b64decode(case["base64"]))
         inputs, targets = whole(dataset.from_npy(path, path).prefetch(depth))
-        assert inputs == case["rows"] and targets in (inputs, [row[0] for row in inputs])
+        assert st.tensor(inputs).reshape(len(inputs), -1).tolist() == case["rows"]
+        assert targets == inputs
 
 
 def test_npy_types(tmp_path):
@@ -61,11 +62,11 @@ def test_npy_types(tmp_path):
     halves = np.arange(65536, dtype="u2").view("f2")
     np.save(tmp_path / "half.npy", halves)
     [(x, _)] = dataset.from_npy(tmp_path / "half.npy", tmp_path / "half.npy").batched(65536)
-    assert np.array_equal(np.asarray(x)[:, 0], halves.astype("f4"), equal_nan=True)
+    assert np.array_equal(np.asarray(x), halves.astype("f4"), equal_nan=True)
     cube = np.arange(60, dtype="f4").reshape(3, 4, 5)
     np.save(tmp_path / "f.npy", np.asfortranarray(cube))
     x, _ = whole(dataset.from_npy(tmp_path / "f.npy", tmp_path / "f.npy"))
-    assert x == cube.reshape(3, 20).tolist()
+    assert x == cube.tolist()
     np.save(tmp_path / "c.npy", np.ones((2, 3), "c8"))
     np.save(tmp_path / "empty.npy", np.ones((0, 3)))
     with pytest.raises(st.FormatError, match=r"c\.npy"):
@@ -277,7 +278,7 @@ def test_a_shuffled_array_has_the_batches_of_tensors(tmp_path, shape, dtype, lay
     np.save(tmp_path / "x.npy", x)
     np.save(tmp_path / "y.npy", y)
     files = dataset.from_npy(tmp_path / "x.npy", tmp_path / "y.npy")
-    tensors = dataset.from_tensors(x.reshape(len(x), -1).astype("f4"), y.astype("f4"))
+    tensors = dataset.from_tensors(x.astype("f4"), y.astype("f4"))
     for adapt in (
         lambda loader: loader.shuffle(1).batched(7),
         lambda loader: loader.shuffle(1).take(9).map(lambda x, y: (x, y)).batched(2, True),

@@ -138,6 +138,13 @@ def test_a_language_model_learns_with_and_without_a_projector(root, tmp_path):
     assert path.read_text(encoding="utf-8").count("<polyline") == 2
 
 
+def test_a_u_net_tells_discs_from_squares(root):
+    lines = run(root, "segmentation.py").splitlines()
+    net, pixels = ([float(word.rstrip(",")) for word in x.split() if "." in word] for x in lines)
+    # One pixel shows only whether it is background, so the two shapes' IoU add up to at most 1.
+    assert max(pixels) < 2 / 3 and min(net) > 0.75
+
+
 def test_a_tree_has_room_in_the_hyperbolic_plane_alone(root):
     flat, hyperbolic = run(root, "room_for_trees.py").splitlines()
     # A honeycomb has 1 + 3 + 6 + 9 + 12 + 15 + 18 places within six steps.

@@ -100,7 +100,7 @@ def test_refused_arrays():
             with pytest.raises(TypeError):
                 take(dates)
     with pytest.raises(ValueError):
-        Tensor.from_array(np.ones((2, 2, 2), np.float32))
+        Tensor.from_array(np.ones((2,) * 7, np.float32))
     for bad in ("abc", object(), {1: 2}, (x for x in [1])):
         with pytest.raises(TypeError):
             Tensor.from_array(bad)
@@ -206,8 +206,9 @@ def test_frames_and_their_columns():
 
 def test_tracked_tensors_export_read_only():
     x = Tensor(1, 2, [1, 2], requires_grad=True)
-    assert memoryview(x).readonly
-    assert not np.asarray(x).flags.writeable
+    with st.no_grad():
+        assert memoryview(x).readonly and not np.asarray(x).flags.writeable
+    assert not x.numpy().flags.writeable
     assert not np.from_dlpack(x).flags.writeable
     with pytest.raises(ValueError) as caught:
         x.__dlpack__()

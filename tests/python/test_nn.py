@@ -55,8 +55,9 @@ def check_layer(case, factor=1):
     ball = st.PoincareBall(case["config"]["curvature"]) if "Poincare" in case["layer"] else None
     if ball and x.norm(axis=1).max().item() > ball.radius():  # clipping it twice rounds twice
         model, factor = nn.Sequential(ball.project, layer), 2 * factor
-    close(model(x), case["output"], factor)
-    grad = model.backward(x, g)
+    output = model(x)
+    close(output.flatten(1), case["output"], factor)
+    grad = model.backward(x, g.reshape(output.shape))
     if case.get("grad_input") is not None:
         close(grad, case["grad_input"], factor)
     for name, parameter in layer.named_parameters():
@@ -123,7 +124,7 @@ def test_golden_dropout_and_edge_probability(golden):
 def test_embeddings_take_numbers_in_many_forms():
     layer = nn.Embedding(4, 2)
     table = layer.weight.tolist()
-    want = [table[3] + table[0], table[1] + table[1]]
+    want = [[table[3], table[0]], [table[1], table[1]]]
     for numbers in ([[3, 0], [1, 1]], st.Tensor(2, 2, [3, 0, 1, 1]), ((3, 0), (1, 1))):
         assert layer(numbers).tolist() == want
     assert layer([2, 0]).tolist() == [table[2], table[0]] and layer(3).tolist() == table[3]
@@ -141,7 +142,7 @@ def test_embeddings_take_numbers_in_many_forms():
     points = nn.PoincareEmbedding(3, 2, curvature=-2.0, init_radius=0.1)
     assert points.weight.manifold == st.PoincareBall(-2.0)
     assert points.distance(0, 1) > 0 == points.distance(2, 2)
-    assert points([[0, 1]]).shape() == (1, 4)
+    assert points([[0, 1]]).shape() == (1, 2, 2)
 
 
 class Block(nn.Module):

@@ -47,7 +47,7 @@ def _fill(tensor: Tensor, values: Tensor) -> Tensor:
 def _fans(function: str, tensor: Tensor) -> tuple[int, int]:
     """Returns the numbers of inputs of one output, and of outputs of one input."""
     shape = tensor.shape
-    if taps := _native._filter_taps(tensor):
+    if isinstance(tensor, Parameter) and (taps := _native._filter_taps(tensor)):
         return shape[0], shape[1] * taps
     if len(shape) < 2 or (len(shape) == 2 and shape[0] == 1 and isinstance(tensor, Parameter)):
         raise InvalidArgument(

@@ -38,7 +38,7 @@ def test_a_file_in_fortran_order_gives_the_batches_of_one_in_c_order(tmp_path, o
     )
     assert [y.data() for _, y in in_fortran] == [y.data() for _, y in in_c] != []
     for x, y in in_fortran:
-        assert np.array_equal(x.numpy(), rows[y.numpy().astype(int).ravel()])
+        assert np.array_equal(x.numpy(), rows.reshape(shape)[y.numpy().astype(int).ravel()])
 
 
 def read_calls():

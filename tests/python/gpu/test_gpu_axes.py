@@ -15,3 +15,12 @@ with st.SpiralSession(device):
 """
     device, mean = run(gpu, program)
     assert device.startswith(gpu[0]) and mean == 33
+
+
+def test_recurrent_layers_convolutions_and_upsampling(gpu):
+    program = """
+from layer_cases import check_beside_the_cpu
+check_beside_the_cpu(device, [0] if device == "hip" else [1, 2, 3])
+print(json.dumps(st.host_detours(device)))
+"""
+    assert run(gpu, program) == 0

@@ -99,13 +99,13 @@ def test_a_custom_module_is_copied(twin):
     net.again.requires_grad_(False)
     other = twin(net)
     x = st.Tensor.randn(5, 3)
-    assert np.array_equal(other(x), net(x)) and same_state(other, net)
+    assert np.array_equal(other(x).numpy(), net(x).numpy()) and same_state(other, net)
     assert repr(other) == repr(net) and other.words == net.words and other.words is not net.words
     assert other.metadata() == {"classes": "cat dog"}
     assert other.training and not other.decoder.training
     assert not other.encoder.weight.requires_grad and other.scale.requires_grad
     cleared(other.encoder)  # whose table `again` still is
-    assert not np.asarray(other.again).any() and np.asarray(net.again).any()
+    assert not other.again.numpy().any() and net.again.numpy().any()
 
 
 def test_a_shallow_copy_shares_the_weights():
@@ -115,7 +115,7 @@ def test_a_shallow_copy_shares_the_weights():
     assert net.encoder is not other.encoder and net.decoder is other.decoder
     layer = copy.copy(net.decoder)
     cleared(layer)
-    assert not np.asarray(net.decoder.weight).any()
+    assert not net.decoder.weight.numpy().any()
 
 
 RULES = [

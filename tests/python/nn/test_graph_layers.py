@@ -203,6 +203,12 @@ def test_the_cone_loss_and_its_gradient_equal_the_papers(k):
     _, weighted = loss.weighted(pairs, labels, np.full(40, 2.0))
     np.testing.assert_allclose(weighted.numpy(), gradient, rtol=1e-4, atol=1e-5)
 
+    # A table returns the two points of a pair along an axis.
+    looked_up, gradient = pairs.reshape(40, 2, 3), gradient.reshape(40, 2, 3)
+    assert loss(looked_up, labels[:, 0]).item() == pytest.approx(expected(), rel=1e-5)
+    for found in loss.backward(looked_up, labels), loss.weighted(looked_up, labels, [2] * 40)[1]:
+        np.testing.assert_allclose(found.numpy(), gradient, rtol=1e-4, atol=1e-5)
+
 
 def test_cones_have_finite_gradients_in_degenerate_places():
     parents = st.Tensor([[0, 0], [0.5, 0], [-0.5, -0.1], [0.5, 0], [0.099, 0]], requires_grad=True)

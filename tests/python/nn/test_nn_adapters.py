@@ -103,7 +103,7 @@ class Doubled(nn.Module):
     ],
 )
 def test_a_replaced_part_computes_and_is_stored(path, options, tmp_path):
-    block, x = nn.TransformerBlock(DIM, 2, **options), st.randn(5, DIM)
+    block, x = nn.TransformerBlock(DIM, 2, **options), st.randn(2, 5, DIM)
     twin = copy.deepcopy(block)
     with st.no_grad():
         for parameter in operator.attrgetter(path)(twin).parameters():
@@ -127,7 +127,7 @@ def test_a_cycle_through_a_replaced_inner_part_is_collected():
     attention = block.self_attn
     del block
     gc.collect()
-    assert attention(st.randn(3, DIM)).shape == (3, DIM)
+    assert attention(st.randn(1, 3, DIM)).shape == (1, 3, DIM)
 
     del attention
     gc.collect()
@@ -135,7 +135,8 @@ def test_a_cycle_through_a_replaced_inner_part_is_collected():
 
 
 def test_cross_attention_uses_a_replaced_projection():
-    layer, query, memory = nn.MultiheadAttention(DIM, 2), st.randn(3, DIM), st.randn(4, DIM)
+    layer = nn.MultiheadAttention(DIM, 2, batch_first=True)
+    query, memory = st.randn(2, 3, DIM), st.randn(2, 4, DIM)
     expected = layer(query, memory, memory)[0].detach()
     layer.in_proj = nn.Sequential(layer.in_proj)
     assert layer(query, memory, memory)[0].detach().allclose(expected, atol=1e-6)
@@ -145,7 +146,7 @@ def test_a_part_of_another_size_is_refused():
     block = nn.TransformerBlock(DIM, 2)
     block.linear2 = nn.Linear(4 * DIM, 1)
     with pytest.raises(st.InvalidArgument, match=rf"expected \(3, {DIM}\)"):
-        block(st.randn(3, DIM))
+        block(st.randn(3, DIM), lengths=3)
     assert not hasattr(block, "feed_forward")
 
 

@@ -29,7 +29,7 @@ def samples(is_pooled=True):
 
 
 def alone(model, inputs):
-    return st.cat([model(x).detach() for x in inputs]).tolist()
+    return st.cat([model(x[None]).detach().flatten(0, -2) for x in inputs]).tolist()
 
 
 @pytest.mark.parametrize("pooling", [None, nn.MeanPooling, nn.LastTokenPooling])
@@ -57,11 +57,24 @@ def test_a_batch_gives_each_sample_its_result_alone(adapt, pooling):
     )
 
 
+@pytest.mark.parametrize("pooling", [None, nn.MeanPooling, nn.LastTokenPooling])
+def test_a_batch_with_axes_gives_each_sample_its_result_alone(pooling):
+    model, x = transformer(*[pooling()] if pooling else []), st.randn(7, 5, 4)
+    expected = np.reshape(alone(model, x), (7, 2) if pooling else (7, 5, 2))
+    y = st.randn(*expected.shape)
+    stacked = st.dataset.from_tensors(x, y)
+    for batches in stacked.batched(3), stacked.map(lambda x, y: (x + 0, y)).batched(2):
+        stats = st.ModuleTrainer().evaluate(model, nn.MeanSquaredError(), batches)
+        assert stats.mean_loss == pytest.approx(np.mean((expected - y.numpy()) ** 2), 1e-5)
+    for given in x, x.numpy(), stacked.batched(3):
+        np.testing.assert_allclose(st.predict(model, given).outputs.numpy(), expected, atol=1e-5)
+
+
 def test_a_step_takes_the_mean_of_the_gradients_of_single_samples(device):
     model, data, loss = transformer(nn.MeanPooling()), samples(), nn.MeanSquaredError()
     twin = copy.deepcopy(model)
     for x, y in data:
-        (loss(twin(x), y) / len(data)).backward()
+        (loss(twin(x[None]), y) / len(data)).backward()
     st.optim.SGD(twin.parameters(), lr=0.1).step()
 
     st.SpiralSession(device=device).prepare_module(model)
@@ -79,9 +92,10 @@ def test_a_loop_of_ones_own_passes_the_lengths():
     assert batch.lengths == LENGTHS
     found = model(batch[0], lengths=batch.lengths).tolist()
     np.testing.assert_allclose(found, alone(model, [x for x, _ in data]), atol=1e-5)
-    for call in (model, lambda x: st.predict(model, x)):
-        with pytest.raises(st.InvalidArgument, match="lengths=batch.lengths"):
-            call(batch[0])
+    with pytest.raises(st.InvalidArgument, match="A loader's are batch.lengths"):
+        model(batch[0])
+    with pytest.raises(st.InvalidArgument, match="a sample for each sequence"):
+        st.predict(model, batch[0])
 
 
 @pytest.mark.parametrize(
@@ -90,7 +104,7 @@ def test_a_loop_of_ones_own_passes_the_lengths():
 )
 def test_results_of_a_batch_need_the_lengths_too(change):
     (batch,) = st.dataset.from_vec(samples()).batched(8)
-    with pytest.raises(st.InvalidArgument, match="lengths=batch.lengths"):
+    with pytest.raises(st.InvalidArgument, match="A loader's are batch.lengths"):
         nn.TransformerBlock(4, 2)(change(batch[0]))
 
 
@@ -119,14 +133,9 @@ def joined():
         (
             transformer,
             lambda: st.dataset.from_tensors(st.randn(6, 4), st.randn(6, 2)).batched(3),
-            "seq_len=T",
+            "a sample for each sequence",
         ),
-        (transformer, lambda: joined().map_batches(lambda x, y: (x[1:], y)), "seq_len=T"),
-        (
-            transformer,
-            lambda: st.dataset.from_vec([(x, y) for x, y in joined()]),
-            "several|which rows",
-        ),
+        (transformer, lambda: joined().map_batches(lambda x, y: (x[1:], y)), "a sample for each sequence"),
         (lambda: nn.Packed(transformer(), token_dim=4), joined, "Leave out Packed"),
         (lambda: nn.Packed(transformer(), seq_len=11), joined, "Leave out Packed"),
         (
@@ -134,7 +143,7 @@ def joined():
                 nn.Packed(transformer(), token_dim=4), nn.MultiheadAttention(2, 1)
             ),
             lambda: [(st.randn(3, 8), st.randn(6, 2))],
-            "inside one Packed",
+            "only to the layers inside it",
         ),
     ],
 )

@@ -37,7 +37,7 @@ class OwnRotations(nn.Module):
 
     def forward(self, x):
         q, k = self.rotary(self.q(x)), self.rotary(self.k(x))
-        return x + st.attention(q, k, x[:, :4], heads=3, kv_heads=1, causal=True)
+        return x + st.attention(q, k, x[..., :4], heads=3, kv_heads=1, causal=True)
 
 
 class Outer(nn.Module):
@@ -123,9 +123,7 @@ def check_step(model, cache, texts, lengths):
 
     texts = [text + tokens for text, tokens in zip(texts, new, strict=True)]
     assert cache.lengths == [len(text) for text in texts]
-    wholes = [
-        model(column([text]))[-n:].detach() for text, n in zip(texts, lengths, strict=True) if n
-    ]
+    wholes = [model([text])[0, -n:].detach() for text, n in zip(texts, lengths, strict=True) if n]
     np.testing.assert_allclose(found, st.Tensor.cat_rows(wholes), atol=1e-4)
     return texts
 
@@ -149,8 +147,25 @@ def test_cached_outputs_are_those_of_the_whole_text(positions, operation, outerm
 def test_a_module_of_ones_own_may_be_the_outermost(positions):
     model = Outer(nn.Sequential(nn.Embedding(TOKENS, DIM), *POSITIONS[positions]()))
     cache, text = nn.KVCache(), [3, 1, 4, 1, 5]
-    found = [model(column([part]), cache=cache) for part in (text[:3], text[3:4], text[4:])]
-    assert st.Tensor.cat_rows(found).allclose(model(column([text])).detach(), atol=1e-4)
+    found = [model([part], cache=cache) for part in (text[:3], text[3:4], text[4:])]
+    assert st.cat(found, dim=1).allclose(model([text]).detach(), atol=1e-4)
+
+
+@pytest.mark.parametrize("positions", POSITIONS)
+def test_a_batch_with_axes_continues_token_by_token(positions):
+    model = nn.Sequential(nn.Embedding(TOKENS, DIM), *POSITIONS[positions]())
+    cache, texts = nn.KVCache(), st.Tensor([[3, 1, 4, 1, 5], [2, 7, 1, 8, 2]])
+    found = [model(part, cache=cache) for part in texts.split([3, 1, 1], dim=1)]
+    assert st.cat(found, dim=1).allclose(model(texts).detach(), atol=1e-4)
+
+
+def test_a_column_of_ids_is_refused_unless_the_cache_has_a_sequence_for_each():
+    model, cache = nn.Sequential(nn.Embedding(TOKENS, DIM), block()), nn.KVCache()
+    for _ in range(2):  # the cache is empty, and then has one sequence
+        with pytest.raises(st.InvalidArgument, match=r"as a row, as in \[\[3, 1, 4]].*`lengths`"):
+            model([[3], [1], [4]], cache=cache)
+        model([[3, 1, 4]], cache=cache)
+    assert cache.lengths == [6]
 
 
 def test_a_copy_does_not_see_the_tokens_of_its_original():
@@ -158,7 +173,7 @@ def test_a_copy_does_not_see_the_tokens_of_its_original():
     texts = check_step(model, cache, [[]], [4])
     fork = cache.copy()
     longer = check_step(model, fork, texts, [2])
-    model(column([[7, 7]]), cache=cache)
+    model([[7, 7]], cache=cache)
     check_step(model, fork, longer, [1])
 
 
@@ -249,7 +264,7 @@ def test_a_function_that_names_the_cache_gets_the_active_one():
 def test_each_part_of_a_model_may_have_its_own_cache(positions):
     parts, caches = [positions(MOST, DIM), block()], [nn.KVCache(), nn.KVCache()]
     x = st.Tensor.randn(4, DIM, seed=1)
-    whole = nn.Sequential(*parts)(x).detach()
+    whole = nn.Sequential(*parts)(x, lengths=4).detach()
     for row in range(4):
         found = parts[1](parts[0](x[row : row + 1], cache=caches[0]), cache=caches[1])
         assert found.allclose(whole[row : row + 1], atol=1e-5)

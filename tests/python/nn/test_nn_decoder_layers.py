@@ -166,10 +166,10 @@ def test_the_deviation_scales_the_first_values(kind):
 
 
 def test_a_tied_model_with_small_first_values_starts_near_chance():
-    tokens, text = nn.Embedding(128, 128, std=0.02), st.Tensor(65, 1, range(65))
+    tokens, text = nn.Embedding(128, 128, std=0.02), st.Tensor(1, 65, range(65))
     block = nn.TransformerBlock(128, 4, causal=True, norm_first=True)
     model = nn.Sequential(tokens, block, nn.LayerNorm(128), nn.TiedLinear(tokens))
-    assert nn.CrossEntropy()(model(text[:-1]), text[1:]).item() == pytest.approx(
+    assert nn.CrossEntropy()(model(text[:, :-1]), text[:, 1:]).item() == pytest.approx(
         np.log(128), abs=0.3
     )
 

@@ -68,8 +68,8 @@ def test_attention_with_other_keys_and_its_gradients(lengths, key_lengths, causa
     [
         (6, {"lengths": 2}, "or key_lengths"),
         (6, {"lengths": 2, "key_lengths": [6]}, "expected 2 that add up"),
-        (6, {"key_lengths": [5]}, "the 6 rows of k"),
-        (3, {"causal": True}, "more queries than keys"),
+        (6, {"lengths": 4, "key_lengths": [5]}, "the 6 rows of k"),
+        (3, {"lengths": 4, "causal": True}, "more queries than keys"),
     ],
 )
 def test_keys_that_do_not_fit_are_refused(keys, options, message):
@@ -91,6 +91,14 @@ def test_multihead_attention_attends_to_another_sequence():
     assert all(p.grad.abs().sum().item() > 0 for p in layer.parameters())
     with pytest.raises(st.InvalidArgument, match="give key_lengths"):
         layer(x, x, x, lengths=[2, 3])
+
+
+@pytest.mark.parametrize("queries", [1, 3])
+def test_a_batch_with_axes_attends_to_keys_of_another_length(queries):
+    q, k, v = normal(2 * queries, 4, 0), normal(10, 4, 1), normal(10, 4, 2)
+    found = st.attention(*(st.Tensor(x.reshape(2, -1, 4)) for x in (q, k, v)), heads=2)
+    expected = attention_formula(q, k, v, 2, [queries] * 2, [5, 5], False)
+    np.testing.assert_allclose(found.numpy(), expected.reshape(2, queries, 4), atol=1e-5)
 
 
 def block(**options):
@@ -209,14 +217,14 @@ def test_a_forward_that_names_the_cache_gets_it():
 
     seen, inner, model, cache = [], block(), Reads(), nn.KVCache()
     for given in (cache, cache, "a string"):
-        assert model(st.Tensor(2, DIM), cache=given).requires_grad == (given is not cache)
+        assert model(st.zeros(1, 2, DIM), cache=given).requires_grad == (given is not cache)
     model(st.Tensor(1, DIM), cache)
     assert seen == [[], [2], "a string", [4]] and cache.lengths == [5]
 
 
 def test_a_failed_call_leaves_the_cache_usable():
     def fails_for_large_inputs(x):
-        if x.rows == 3:
+        if x.numel() == 3 * DIM:
             raise KeyboardInterrupt
         return x
 
@@ -224,21 +232,21 @@ def test_a_failed_call_leaves_the_cache_usable():
     model, cache = nn.Sequential(*layers, fails_for_large_inputs), nn.KVCache()
     with pytest.raises(KeyboardInterrupt):
         model(column([[1, 2, 3]]), lengths=1, cache=cache)
-    model(column([[1, 2]]), cache=cache)
+    model([[1, 2]], cache=cache)
     with pytest.raises(st.OutOfRange, match="71 tokens with the cache's, but max_len is 70"):
-        model(column([[7] * 69]), cache=cache)
+        model([[7] * 69], cache=cache)
     with pytest.raises(KeyboardInterrupt):
-        model(column([[7, 8, 9]]), cache=cache)
+        model([[7, 8, 9]], cache=cache)
     with pytest.raises(st.InvalidArgument, match="sequences: got 2, expected the cache's 1"):
         model(column([[7, 8]]), lengths=1, cache=cache)
     with pytest.raises(st.InvalidArgument, match="another module"):
-        model[:2](column([[7]]), cache=cache)
+        model[:2]([[7]], cache=cache)
 
     assert cache.lengths == [2] and st.is_grad_enabled()
-    found = model(column([[4, 5]]), cache=cache)
-    assert found.allclose(model(column([[1, 2, 4, 5]]))[2:], atol=1e-5)
+    found = model([[4, 5]], cache=cache)
+    assert found.allclose(model([[1, 2, 4, 5]])[:, 2:], atol=1e-5)
     cache.reset()
-    assert model[:2](column([[7]]), cache=cache).allclose(model[:2](column([[7]])), atol=1e-5)
+    assert model[:2]([[7]], cache=cache).allclose(model[:2]([[7]]), atol=1e-5)
 
 
 @pytest.mark.parametrize(
@@ -250,6 +258,8 @@ def test_a_failed_call_leaves_the_cache_usable():
         (nn.Lambda(lambda x: st.attention(x[1:], x, x)), "cross-attention with key_lengths"),
         (nn.MeanPooling(), "use LastTokenPooling"),
         (nn.FirstTokenPooling(), "use LastTokenPooling"),
+        (nn.Conv1d(DIM, 2, 3, padding=1), "needs the neighbouring tokens"),
+        (nn.Sequential(nn.GRU(DIM, 2)), "pass the state of the last call"),
     ],
 )
 def test_layers_that_need_the_earlier_tokens_refuse_a_cache(layer, message):
@@ -269,7 +279,7 @@ def test_a_changed_model_is_refused(change):
 def test_a_cache_belongs_to_the_thread_of_its_call():
     def from_another_thread(x):
         def work():
-            results.append(encoder(x).shape)
+            results.append(encoder(x, lengths=2).shape)
             with pytest.raises(st.InvalidArgument, match="thread"):
                 model(x, cache=cache)
             results.append("refused")
@@ -298,7 +308,7 @@ def test_a_tied_layer_shares_the_table_and_its_gradient(again):
     model = again(nn.Sequential(tokens, nn.TiedLinear(tokens)))
     (table,), weights = model.parameters(), normal(2, TOKENS, 0)
     assert model[1].embedding is model[0] and len(model.state_dict()) == 1
-    logits, w = model([[3], [5]]), table.detach().numpy()
+    logits, w = model([3, 5]), table.detach().numpy()
     np.testing.assert_allclose(logits.detach().numpy(), w[[3, 5]] @ w.T, atol=1e-5)
 
     (logits * st.Tensor(weights)).sum().backward()
@@ -308,7 +318,7 @@ def test_a_tied_layer_shares_the_table_and_its_gradient(again):
 
 
 def test_the_tanh_form_of_gelu_in_a_block():
-    layer, x = block(activation="gelu_tanh", norm_first=True), st.Tensor.randn(4, DIM, seed=1) * 3
+    layer, x = block(activation="gelu_tanh", norm_first=True), st.randn(1, 4, DIM, seed=1) * 3
     attention, first, second, norm1, norm2, _ = pickle.loads(pickle.dumps(layer)).children()
     y = x + attention(norm1(x))
     h = first(norm2(y)).detach().numpy().astype(float)

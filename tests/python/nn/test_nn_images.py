@@ -41,8 +41,8 @@ def test_an_emulated_gpu_gives_the_results_of_the_cpu(gpu):
 def test_a_gpu_convolves_in_tiles(wgpu):
     """The windows have 19 million floats, and a tile ends within the second image."""
     st.manual_seed(0)
-    layer, found = nn.Conv2d(4, 1, 11, padding=5, input_shape=(140, 140, 4)), []
-    x, g = st.randn(2, 140 * 140 * 4), st.randn(2, 140 * 140)
+    layer, found = nn.Conv2d(4, 1, 11, padding=5), []
+    x, g = st.randn(2, 140, 140, 4), st.randn(2, 140, 140, 1)
     for device in ("cpu", wgpu):
         own = st.SpiralSession(device=device).prepare_module(copy.deepcopy(layer))
         own.weight.detach_tape()
@@ -61,29 +61,68 @@ def test_each_setting_is_stored(case, tmp_path):
         assert (repr(other), other(x).tolist()) == (repr(layer), layer(x).tolist())
 
 
-def test_shapes_pass_through_containers():
+@pytest.mark.parametrize(
+    "layer",
+    [
+        nn.Upsample((5, 3), mode="bilinear", align_corners=True),
+        nn.Upsample(scale_factor=(2, 0.5), mode="nearest-exact"),
+        nn.ConvTranspose2d(4, 6, (3, 2), (2, 3), (1, 0), (1, 2), groups=2, dilation=(1, 2)),
+    ],
+    ids=repr,
+)
+def test_each_setting_of_an_enlarging_layer_is_stored(layer, tmp_path):
+    layer.save(tmp_path / "layer")
+    x = st.randn(2, 3, 6, 4, seed=0)
+    for other in nn.open(tmp_path / "layer"), pickle.loads(pickle.dumps(layer)):
+        assert (repr(other), other(x).tolist()) == (repr(layer), layer(x).tolist())
+
+
+@pytest.mark.parametrize("case", CASES, ids=str)
+def test_a_layer_without_an_input_shape_reads_the_sizes_in_each_call(case):
+    name, arguments, options, (height, width, channels) = case
+    free = getattr(nn, name)(*arguments, **options).eval()
+    for shape in (height, width, channels), (height + 3, width + 2, channels):
+        fixed, x = layer_of((name, arguments, options, shape)).eval(), st.randn(3, *shape, seed=0)
+        free.load_state_dict(fixed.state_dict())
+        assert free(x).tolist() == fixed(x).tolist() == fixed(x.flatten(1)).tolist()
+        assert free(x[1:2]).allclose(free(x)[1:2], atol=1e-5)
+
+
+def test_the_output_shape_follows_from_the_first_input_shape():
     features = network()[0]
-    shapes = [getattr(layer, "output_shape", None) for layer in features]
-    assert shapes == [(8, 6, 6), None, (4, 3, 6), None, None, (2, 3, 6)]
-    assert (features[3].module[1].input_shape, features.output_dim) == ((4, 3, 6), 36)
+    assert [getattr(layer, "output_shape", None) for layer in features] == [(8, 6, 6)] + [None] * 5
+    assert (features.output_shape, features.output_dim) == ((2, 3, 6), 36)
+    assert features(st.zeros(5, 8, 6, 3)).shape == (5, 2, 3, 6)
     features[5] = nn.GlobalAvgPool2d()
     assert features.output_shape == (1, 1, 6)
     assert not hasattr(features.append(nn.Linear(6, 2)), "output_dim")
 
 
 def after_a_convolution(*layers):
-    return nn.Sequential(nn.Conv2d(1, 4, 3, input_shape=(6, 6)), *layers)
+    return nn.Sequential(nn.Conv2d(1, 4, 3), *layers)(st.zeros(2, 6, 6, 1))
+
+
+def test_a_layer_serves_several_sizes_and_follows_any_function():
+    pool = nn.MaxPool2d(2)
+    assert after_a_convolution(pool, abs, pool).shape == (2, 1, 1, 4)
+
+
+def test_flatten_orders_by_channel_and_a_head_reads_the_order_of_the_memory():
+    x, head = st.randn(2, 3, 5, 4), nn.Linear(60, 2)
+    assert nn.Flatten()(x).tolist() == np.moveaxis(x.numpy(), 3, 1).reshape(2, -1).tolist()
+    assert head(x).tolist() == head(x.flatten(1)).tolist()
 
 
 @pytest.mark.parametrize(
     ("call", "message"),
     [
-        (lambda: after_a_convolution()(st.zeros(2, 35)), r"a row of 36 columns .* \(6, 6, 1\)"),
+        (lambda: nn.Conv2d(1, 4, 3, input_shape=(6, 6))(st.zeros(2, 35)), r"\(6, 6, 1\).* row of 36"),
         (lambda: after_a_convolution(nn.Conv2d(5, 2, 1)), "in_channels must be 4 and not 5"),
-        (lambda: after_a_convolution(nn.BatchNorm(5)), "num_features must be 4 and not 5"),
+        (lambda: after_a_convolution(nn.BatchNorm(5)), r"\(2, 4, 4, 4\), expected 5 channels"),
         (lambda: after_a_convolution(nn.MaxPool2d(5)), r"\(4, 4, 4\), expected at least 5 × 5"),
-        (lambda: after_a_convolution(*[nn.MaxPool2d(2)] * 2), "use each layer only once"),
-        (lambda: after_a_convolution(abs, nn.MaxPool2d(2))(st.zeros(1, 36)), "Pass input_shape"),
+        (lambda: nn.MaxPool2d(2)(st.zeros(1, 36)), "pass input_shape"),
+        (lambda: nn.Conv2d(3, 4, 3)(st.zeros(2, 3, 8, 8)), r"permute\(0, 2, 3, 1\)"),
+        (lambda: nn.Conv1d(3, 4, 3)(st.zeros(2, 3, 8)), r"transpose\(1, 2\)"),
         (lambda: nn.Conv2d(3, 4, 3, input_shape=(3, 32, 32)), r"\(height, width, channels\)"),
         (lambda: nn.Conv2d(3, 4, 3, 2, "same"), "needs a stride of 1"),
         (lambda: nn.Conv2d(3, 4, 3, groups=2), "a divisor of both 3 and 4"),
@@ -97,18 +136,18 @@ def test_wrong_sizes_name_the_expected_one(call, message):
         call()
 
 
-def test_arrays_of_images_enter_as_rows():
+def test_arrays_of_images_keep_their_axes():
     images, classes = stripes(4)
-    rows = images.reshape(4, -1).tolist()
+    expected = images.tolist()
     plain = st.dataset.from_tensors(images, classes).batched(4)
     for loader in (
         plain,
         st.dataset.from_vec(zip(images, classes.tolist(), strict=True)).batched(4),
         plain.map_batches(lambda x, y: (x.numpy().reshape(-1, 8, 6, 3), y)),
     ):
-        assert next(iter(loader))[0].tolist() == rows
-    assert st.predict(nn.Sequential(), images).outputs.tolist() == rows
-    assert st.predict(nn.Sequential(), images[..., 0]).outputs.shape == (4, 48)
+        assert next(iter(loader))[0].tolist() == expected
+    assert st.predict(nn.Sequential(), images).outputs.tolist() == expected
+    assert st.predict(nn.Sequential(), images[..., 0]).outputs.shape == (4, 8, 6)
 
 
 def in_own_loop(model, images):
@@ -133,12 +172,12 @@ def in_a_fit(model, images):
 def test_images_with_other_axes_are_refused(use, channels, right, wrong):
     model = network(channels)
     use(model, np.ones((2, *right)))
-    with pytest.raises(st.InvalidArgument, match=r"expected \(8, 6, .\), which is \(height"):
+    with pytest.raises(st.InvalidArgument, match=r"shape \(8, 6, .\), which is \(height"):
         use(model, np.ones((2, *wrong)))
 
 
 def test_upright_and_sideways_images_do_not_share_a_batch():
-    with pytest.raises(st.InvalidArgument, match=r"\(6, 8, 3\), expected \(8, 6, 3\)"):
+    with pytest.raises(st.InvalidArgument, match=r"\(1, 6, 8, 3\), expected \(1, 8, 6, 3\)"):
         from_samples(network(), [np.ones((8, 6, 3)), np.ones((6, 8, 3))])
 
 
@@ -198,10 +237,11 @@ def test_a_trained_network_survives_files_copies_and_checkpoints(tmp_path):
 
 
 def test_a_trace_adds_up_and_leaves_the_statistics():
-    model, x = network(), st.randn(2, 144, seed=0)
+    model, x = network(), st.randn(2, 8, 6, 3, seed=0)
     before = {name: value.tolist() for name, value in model.state_dict().items()}
     logit = nn.Sequential(model, nn.Linear(2, 1))
     shares = st.SpiralSession(device="cpu").trace(x).via(logit).resonate().contributions()
+    assert shares.shape == x.shape
     change = logit.eval()(x) - logit(x * 0)
     assert shares.sum().item() == pytest.approx(change.sum().item(), abs=0.01)
     assert {name: value.tolist() for name, value in model.state_dict().items()} == before

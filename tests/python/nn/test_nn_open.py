@@ -15,7 +15,7 @@ import warnings
 import pytest
 from conftest import CXX
 from manual_programs import DOCS, programs
-from native_layers import LAYERS, TABLE, parameters_of, required_arguments
+from native_layers import LAYERS, TABLE, first_result, parameters_of, required_arguments
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -32,7 +32,7 @@ REQUIRED = {
 }
 BASE = {"Packed": {"module": nn.MeanPooling}}
 BASE |= {
-    name: row.arguments(8, 6) for name, row in LAYERS.items() if "input_shape" in row.other_values
+    name: row.arguments(8, 6) for name, row in LAYERS.items() if "input_shape" in row.other_values or row.on_sequences
 }
 
 # Other values of common parameters. A row of the table of layers can have its own.
@@ -41,6 +41,7 @@ CHANGED = {
     **{"max_len": [9], "heads": [1], "head_dim": [2], "dim_feedforward": [3], "kv_heads": [1]},
     **{"bias": [False], "affine": [False], "relu": [False], "causal": [True], "gated": [True]},
     **{"norm_first": [True], "inverse": [True], "euclidean_input": [True]},
+    **{"batch_first": [False], "bidirectional": [True]},
     **{
         "name": ['it\'s "é"'],
         "init": ["xavier", "zeros"],
@@ -67,6 +68,9 @@ CHANGED = {
         lambda: st.NgramEncoder(16, -1.0, ["green tea", "black tea"]),
     ],
 }
+
+# Without `batch_first` they refuse three axes, so they get sequences of three rows.
+TAKE_PACKED_ROWS = nn.MultiheadAttention, nn.GRU, nn.LSTM
 
 
 def other_values(name):
@@ -106,13 +110,14 @@ def layer_and_input(name, change):
 
     if LAYERS[name].takes == "indices":
         return layer, st.Tensor(3, 2, [0, 1, 2, 3, 4, 0])
-    width = arguments.get("input_dim", arguments.get("dim", 8))
+    width = next((arguments[key] for key in ("input_dim", "input_size", "dim") if key in required), 8)
     width += LAYERS[name].takes == "hyperboloid"
     x = st.Tensor.randn(6, width, seed=1) * 0.2
     x[1, 2] = 0.0  # padding
     if LAYERS[name].takes == "hyperboloid":
         x = st.Lorentz(arguments.get("curvature", -1.0)).project(x)
-    return layer, x
+    is_batch = LAYERS[name].on_sequences and not isinstance(layer, TAKE_PACKED_ROWS)
+    return layer, x.reshape(2, 3, -1) if is_batch else x
 
 
 def output_of(model, x):
@@ -122,7 +127,7 @@ def output_of(model, x):
         for layer in model:
             x = output_of(layer, x)
         return x
-    return model(x)
+    return first_result(model(x, lengths=3)) if isinstance(model, TAKE_PACKED_ROWS) else model(x)
 
 
 def description_of(path):
@@ -212,7 +217,7 @@ def test_a_model_is_opened_on_the_default_device(wgpu, tmp_path):
     model.save(tmp_path / "model")
     with st.SpiralSession(device=wgpu):
         other = nn.open(tmp_path / "model")
-        x = st.Tensor.randn(3, 4, seed=0)
+        x = st.randn(2, 3, 4, seed=0)
     tensors = [*other.parameters(), *dict(other.named_buffers()).values()]
     assert {tensor.device for tensor in tensors} == {x.device} != {"cpu"}
     assert other(x).to("cpu").allclose(model(x.to("cpu")), atol=1e-5)
@@ -388,6 +393,9 @@ def first():
             {},
             "in the place of the saved 'first::weight'",
         ),
+        (nn.Sequential(first(), nn.Identity()), first(), {}, None),
+        (first(), nn.Sequential(nn.Flatten(), first()), {}, "Flatten"),
+        (nn.Conv2d(1, 2, 3, input_shape=(5, 5)), nn.Conv2d(1, 2, 3), {}, None),
         (nn.Sequential(first(), abs), nn.Sequential(first(), nn.Relu()), {}, None),
         (
             nn.Sequential(nn.PoincareMLR(2, 2, logit_scale=3)),
@@ -466,6 +474,40 @@ def with_description(path, description):
     text = description if isinstance(description, str) else json.dumps(description)
     st.save_safetensors(st.load_safetensors(path), path, metadata | {"layers": text})
     return path
+
+
+def as_of_version_14(model, path):
+    """Saves a model without the settings that 0.14.0 did not have."""
+    model.save(path)
+    description = description_of(path)
+    for layer in description["layers"]:
+        layer.get("settings", {}).pop("flat", None)
+        if layer["class"] == "Softmax":
+            del layer["settings"]
+    return with_description(path, description)
+
+
+def test_layers_of_earlier_releases_return_each_sample_as_a_row(tmp_path):
+    convolution, table = nn.Conv2d(2, 3, 2, input_shape=(3, 4, 2)), nn.Embedding(5, 3)
+    for layer, x in (convolution, st.randn(4, 24)), (table, st.Tensor([[1, 2], [4, 0]])):
+        model = nn.Sequential(layer, nn.Softmax())
+        opened = nn.open(path := as_of_version_14(model, tmp_path / "model"))
+        opened.save(tmp_path / "again")
+        for other in opened, nn.open(tmp_path / "again"), pickle.loads(pickle.dumps(opened)):
+            assert other(x).tolist() == layer(x).flatten(1).softmax(1).tolist()
+        opened.load(path)
+
+
+@pytest.mark.parametrize("reader", [nn.Softmax, lambda: st.PoincareBall().expmap0])
+def test_a_map_that_was_saved_acting_on_whole_samples_is_refused(reader, tmp_path):
+    for first, width in (nn.Conv2d(2, 3, 2, input_shape=(3, 4, 2)), 18), (nn.Embedding(5, 3), 6):
+        model = nn.Sequential(first, nn.Relu(), reader(), nn.Linear(width, 2))
+        with pytest.raises(st.InvalidArgument, match="was saved acting on whole samples"):
+            model.load(as_of_version_14(model, tmp_path / "model"))
+
+        # A head reads whole samples as before.
+        model[2] = nn.Tanh()
+        assert model.load(as_of_version_14(model, tmp_path / "model")).missing == []
 
 
 def chain_of(length, width):

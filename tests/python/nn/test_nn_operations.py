@@ -1,12 +1,14 @@
 """The table of operations: each public operation is recorded exactly, or is refused by name.
 
 Operations are discovered, so a new one fails here until it has a row in
-src/nn/recorded/operations.cpp and a case below, or a refusal in spiraltorch/_recorded_calls.py.
+src/nn/recorded/operations.cpp or axis_operations.cpp and a case below, or a refusal in
+spiraltorch/_recorded_calls.py.
 """
 
 import copy
 import inspect
 import json
+import re
 
 import numpy as np
 import pytest
@@ -52,6 +54,10 @@ def test_every_public_operation_is_in_the_table_or_is_refused_by_name():
         is_comparison = meanings[0] in ("equal", "not_equal")  # that of manifolds is a fact
         meanings.append(name in calls.SIZES | calls.ALIASES | calls.FACTS and not is_comparison)
         assert sum(map(bool, meanings)) == 1, (owner, name, meanings)
+
+
+def expressions_in(text):
+    return [case.strip() for case in text.strip().replace("\n", ";").split(";")]
 
 
 UNARY = "abs acos asin asinh atanh cos cosh exp expm1 log log1p relu sigmoid sin sinh softplus sqrt"
@@ -116,8 +122,8 @@ CASES = [
     (h > 0.1).to_tensor(); g @ h; g.matmul(h); h.T @ g; g.T; g.transpose(); g.softmax()
     g.normalize(); g.normalize('row'); g.with_self_loops(); g.to_dense(); g.index_select([1, 0])
     g.with_values(g.values() * m.s); g.row_indices(); g.col_indices(); ring(4) @ m.m
-    st.attention(h, x, h); st.attention(h, x[:, :2], h[:, :2], heads=2, kv_heads=1, causal=True)
-    st.attention(h, h, h, lengths=1, key_lengths=1); nn.positions(h); nn.positions(m.m, [1, 3])
+    st.attention(h, x[:, :2], h[:, :2], heads=2, kv_heads=1, causal=True, lengths=x.rows)
+    st.attention(h, h, h, lengths=1, key_lengths=1); nn.positions(m.m, [1, 3])
     nn.fermi_dirac(h); nn.fermi_dirac(h, 1, temperature=0.5); nn.entailment_energy(h, x)
     nn.entailment_energy(h, x, m.ball, 0.05); nn.entailment_energy(h, x, st.PoincareBall(-0.5))
     st.sampled_products(h, m.m, i); st.geometry.sampled_dist(h, m.m / 9, i, st.PoincareBall(), True)
@@ -146,9 +152,74 @@ METHODS = {
 }
 CASES = [("None", case.strip()) for case in CASES if case.strip()]
 for space, methods in METHODS.items():
-    CASES += [
-        (space, f"s.{call.strip()}") for call in methods.strip().replace("\n", ";").split(";")
-    ]
+    CASES += [(space, f"s.{call}") for call in expressions_in(methods)]
+
+# Here x is the (b, t, 4) input and h = x * m.w. i has (b, t) indices, k = x > 0.2 is a mask, and z
+# is a batch of b images of t × (t + 1) pixels. Each of these rearrangements applies to h, i and k.
+REARRANGED = """
+    v[:, -1]; v[..., 1:3]; v[1:, None, ::2]; v[[1, 0], :, None]; v[:, i[0]]; v[x[:, 0, 0] > 0]
+    v[:, : t - 1]; v[st.arange(b), i[:, 0]]; v[None].expand(b, *v.shape); v.flatten(); v.flatten(0, 1)
+    v.flip(1); v.flip([0, -1]); v.split([1, t - 1], 1); v[:, :4].chunk(2, dim=1); v[:2].unbind()
+    v[:, :4].split(3, 1); v[None].permute(2, 0, 1, *range(3, v.ndim + 1)); v.transpose(0, 1)
+    v.repeat(2, *[1] * (v.ndim - 1)); v.reshape(b * t, -1); v.reshape((t, 1, b, -1)); v.unsqueeze(-1)
+    v[:, :1].squeeze(1); v[None, :1].squeeze((0, 1)); st.cat([v, v], 1); st.stack([v, v], dim=-1)
+    v.transpose(0, 1).contiguous().view(t, -1)"""
+ALONG_AXES = """
+    h.sum((0, 2), keepdim=True); h.mean((1, 2)); h.amax((0, 1)); h.var((1, 2), ddof=1); h.norm(dim=1)
+    h.norm(1, dim=(1, 2)); h.softmax(1); h.softmax(-1); h.log_softmax(0); h.cumsum(1); h.topk(2)
+    h.topk(2, dim=1); st.bottomk(h, 2, dim=0); h.gather(2, i[..., None]); h.gather(1, i[..., None])
+    k.any(1); k.all((0, 2)); k.sum(-1); k & (i[..., None] > 1); k.tril(); k.triu(1); h[k]; h[i > 1]
+    h @ m.m; h @ m.w; h @ x.transpose(1, 2); h.bmm(x.mT); h[:, None] - x[None]; h * i[..., None]
+    h / h.sum(-1, keepdim=True); st.where(k, h, m.w); h.masked_fill(k, -1); h.masked_fill(k, m.w[0])
+    h.tril(); h.triu(-1); h + st.ones(t, 4).tril(); h + st.zeros(b, t, 4); h * st.ones_like(x)
+    h + st.Tensor(np.ones((1, 1, 4))); h / t; h.reshape(len(x), t, 2, 2); h.reshape(*x.shape[:2], -1)
+    F.pad(h, (0, 0, 2, 1)); F.pad(h, (1, t), value=0.5); F.normalize(h, dim=-1); F.gelu(h); F.silu(h)
+    F.scaled_dot_product_attention(h, x, h, is_causal=True); st.attention(h, x, h, heads=2)
+    st.attention(h, x[:, 1:], h[:, 1:]); nn.positions(h); m.table(i); m.table(i[0]) + h
+    m.m[i]; BALL.dist(h, x); BALL.dist(h[:, :, None], m.m / 9); BALL.expmap0(h); m.ball.logmap0(h)
+    nn.entailment_energy(h, x); m.linear(h); m.block(h); m.conv(h); m.gru(h); m.lstm(h)
+    m.gru(h, m.gru(x)[1]); m.lstm(h, m.lstm(x)[1]); m.lstm(input=h, hx=(h[None, :, 0], x[None, :, 1]))
+    m.gru(h.flatten(0, 1), lengths=t); m.lstm(h[0], lengths=[1, t - 1]); nn.MeanPooling()(h)
+    m.image(z); m.back(z); nn.Flatten()(m.image(z)); F.max_pool2d(z * m.w, 2); F.avg_pool2d(z * m.w, 2)
+    F.interpolate(z * m.w, scale_factor=2, mode='bilinear'); F.interpolate(h, scale_factor=1.5)
+    F.interpolate(z[:, ::2, ::2] * m.w, size=z.shape[1:3]); nn.GlobalAvgPool2d()(z * m.w)"""
+
+
+AXIS_CASES = [
+    *(re.sub(r"\bv\b", own, case) for case in expressions_in(REARRANGED) for own in "hik"),
+    *(f"h.{name}({axis})" for name in REDUCTIONS.split() for axis in ("", "1", "dim=-1")),
+    *expressions_in(ALONG_AXES),
+]
+
+
+def model_with_axes(expression):
+    def forward(m, x, i, z):
+        names = {"st": st, "nn": nn, "np": np, "F": nn.functional, "BALL": BALL, "m": m}
+        names |= {"x": x, "i": i, "z": z, "h": x * m.w, "k": x > 0.2}
+        return eval(expression, names | {"b": x.shape[0], "t": x.shape[1]})  # noqa: S307
+
+    st.manual_seed(0)
+    members = {
+        "w": nn.Parameter(0.5 + 0.4 * st.rand(4)),
+        "m": weights(4, 4),
+        "ball": nn.LearnableBall(-0.7),
+        "table": nn.Embedding(4, 4),
+        "linear": Linear(4, 3),
+        "block": nn.TransformerBlock(4, 2),
+        "conv": nn.Conv1d(4, 3, 2),
+        "gru": nn.GRU(4, 3, 2, batch_first=True, bidirectional=True),
+        "lstm": nn.LSTM(4, 4, batch_first=True),
+        "image": nn.Conv2d(4, 3, 2),
+        "back": nn.ConvTranspose2d(4, 2, 3, 2),
+    }
+    used = {name: x for name, x in members.items() if name == "w" or f"m.{name}" in expression}
+    return Model(forward, **used).eval()
+
+
+def inputs_with_axes(count, length):
+    indices = st.IndexTensor(np.arange(count * length).reshape(count, length) % 4)
+    x = 0.05 + 0.4 * st.rand(count, length, 4, seed=count)
+    return x, indices, st.rand(count, length, length + 1, 4, seed=length)
 
 
 def model_of(space, expression):
@@ -195,10 +266,29 @@ def test_an_operation_is_replayed_with_equal_values_and_gradients(space, express
     assert gradients(opened, found) == gradients(model, expected)
 
 
+@pytest.mark.parametrize("expression", AXIS_CASES)
+def test_an_operation_along_axes_is_replayed_with_other_sizes(expression, tmp_path):
+    model = model_with_axes(expression)
+    opened = shipped(model, tmp_path / "model", inputs_with_axes(3, 5))
+    for sizes in (2, 7), (4, 4):
+        expected, found = model(*inputs_with_axes(*sizes)), opened(*inputs_with_axes(*sizes))
+        assert bits(found) == bits(expected)
+        assert gradients(opened, found) == gradients(model, expected)
+
+
+def test_a_split_into_another_number_of_parts_is_refused(tmp_path):
+    model = model_with_axes("sum(h.unbind(1))")
+    opened = shipped(model, tmp_path / "model", inputs_with_axes(3, 5))
+    with pytest.raises(st.InvalidArgument, match="got 6 parts, expected 5"):
+        opened(*inputs_with_axes(3, 6))
+
+
 def test_the_cases_use_every_operation(tmp_path):
     used = set()
-    for case in CASES:
-        model_of(*case).save(path := tmp_path / "model", example=inputs(3))
+    models = [(model_of(*case), inputs(3)) for case in CASES]
+    models += [(model_with_axes(case), inputs_with_axes(3, 5)) for case in AXIS_CASES]
+    for model, example in models:
+        model.save(path := tmp_path / "model", example=example)
         layers = json.loads(st.load_safetensors_header(path).metadata["layers"])["layers"]
         used |= {step[0] for step in layers[-1]["settings"]["program"]["steps"]}
     assert used == set(json.loads(core._operations()))
@@ -344,7 +434,7 @@ def in_chunks(m, x):
     ],
 )
 def test_a_reshape_excuses_no_other_use_of_len(function, tmp_path):
-    with pytest.raises(st.Unsupported, match=r"len\(x\).*Write x.rows"):
+    with pytest.raises(st.Unsupported, match=r"len\(x\).*Write x.shape\[0]"):
         Model(function).save(tmp_path / "model", example=features(3))
 
 

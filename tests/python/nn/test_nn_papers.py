@@ -41,7 +41,7 @@ def neural_collaborative_filtering():
 
     tables = nn.ModuleList(nn.Embedding(6, 4) for _ in range(4))
     model = Model(forward, tables=tables, tower=mlp(8, 6, 4), head=Linear(8, 1))
-    return model, lambda n: (st.IndexTensor(ids(n, 1)), st.IndexTensor(ids(n + 1, 1)[1:]))
+    return model, lambda n: (st.IndexTensor(ids(n, 1)[:, 0]), st.IndexTensor(ids(n + 1, 1)[1:, 0]))
 
 
 def personalised_propagation():

@@ -142,7 +142,7 @@ MODELS = {
             a=Linear(4, 3),
             e=nn.Embedding(6, 3),
         ),
-        lambda rows: (features(rows), st.IndexTensor(ids(rows, 1))),
+        lambda rows: (features(rows), st.IndexTensor(ids(rows, 1)[:, 0])),
     ),
     "mask": (
         lambda: Model(lambda m, x, keep: st.where(keep, m.a(x), 0), a=Linear(4, 4)),
@@ -162,10 +162,43 @@ MODELS = {
     ),
     "attention": (
         lambda: Model(
-            lambda m, x, y: m.a(x, y, y)[0] + m.a(x, lengths=1) + m.a(x, 1),
+            lambda m, x, y: m.a(x, y, y, lengths=x.rows)[0] + m.a(x, lengths=1) + m.a(x, 1),
             a=nn.MultiheadAttention(4, 2),
         ),
         lambda rows: (features(rows), features(rows + 2)),
+    ),
+    "attention with axes": (
+        lambda: Model(
+            lambda m, x, y: m.a(x, y, y)[0] + m.a(x), a=nn.MultiheadAttention(4, 2, batch_first=True)
+        ),
+        lambda rows: (st.randn(rows, rows + 1, 4, seed=0), st.randn(rows, rows + 2, 4, seed=1)),
+    ),
+    "members with axes": (
+        lambda: Model(
+            lambda m, x: st.cat([m.first.expand(x.shape[0], -1, -1), x], 1) * m.w,
+            first=nn.Parameter(st.randn(1, 1, 4)),
+            w=nn.Parameter(st.randn(4)),
+        ),
+        lambda rows: (st.randn(rows, rows + 1, 4, seed=0),),
+    ),
+    "recurrent": (
+        lambda: Model(
+            lambda m, x: m.lstm(m.gru(m.conv(x))[0]),
+            conv=nn.Conv1d(4, 3, 2),
+            gru=nn.GRU(3, 2, batch_first=True, bidirectional=True),
+            lstm=nn.LSTM(4, 3, 2, batch_first=True),
+        ),
+        lambda rows: (st.randn(rows, rows + 1, 4, seed=0),),
+    ),
+    "U-Net": (
+        lambda: Model(
+            lambda m, x: m.head(st.cat([x, m.up(m.down(x)), m.resize(m.down(x))], -1)),
+            down=nn.Sequential(nn.Conv2d(2, 3, 3, padding=1), nn.BatchNorm(3), nn.MaxPool2d(2)),
+            up=nn.ConvTranspose2d(3, 2, 2, 2),
+            resize=nn.Upsample(scale_factor=2, mode="bilinear"),
+            head=nn.Conv2d(7, 2, 1),
+        ),
+        lambda rows: (st.randn(rows, 2 * rows, 2 * rows + 2, 2, seed=0),),
     ),
 }
 
@@ -345,8 +378,8 @@ REFUSED = [
     (lambda m, x: x if np.asarray(x).max() < 1e9 else -x, "np.asarray(x)", "NumPy"),
     (lambda m, x: x * np.sum(x), "np.sum(x)", "NumPy"),
     (lambda m, x: x if memoryview(x.argmax())[0, 0] < 99 else -x, "memoryview", "NumPy"),
-    (lambda m, x: x / np.sqrt(x.rows), "sqrt(x.rows)", r"number of rows.*x.rows \*\* 0.5"),
-    (lambda m, x: x / len(x), "x / len(x)", "Write x.rows"),
+    (lambda m, x: x / np.sqrt(x.rows), "sqrt(x.rows)", r"number of rows.*x.shape\[0] \*\* 0.5"),
+    (lambda m, x: x / len(x), "x / len(x)", r"Write x.shape\[0]"),
     (lambda m, x: x if x.rows < 5 else -x, "x.rows < 5", "another outcome.*other_example"),
     (lambda m, x: x if len(x) < 1000 else -x, "len(x) < 1000", "number of rows"),
     (lambda m, x: x + st.Tensor.randn(1, 4), "randn(1, 4)", "random"),
@@ -629,7 +662,7 @@ def in_program(*keys, value):
 @pytest.mark.parametrize(
     ("damage", "said"),
     [
-        (in_program("version", value=3), "needs a later release"),
+        (in_program("version", value=4), "needs a later release"),
         (in_program("hook", value="os.system"), "unexpected 'hook'"),
         (in_program("steps", 0, 0, value="eval"), "operation 'eval'"),
         (in_program("steps", 1, value=["mul", {"value": 0}]), "'mul' with 1 arguments"),
@@ -654,7 +687,10 @@ def in_program(*keys, value):
             ),
             "layer with weights",
         ),
-        (in_program("constants", 0, "shape", value=[2**30, 2**30]), "do not fit its shape"),
+        (in_program("constants", 0, "shape", value=[2**30, 2**30]), "1073741824"),
+        (in_program("constants", 0, "shape", value=[2**15, 2**15]), "do not fit its shape"),
+        (in_program("constants", 0, "shape", value=[1] * 7), "too many axes"),
+        (in_program("inputs", 0, "sizes", value=[None] * 7), "too many axes"),
         (
             in_program(
                 "constants",

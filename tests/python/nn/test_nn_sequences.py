@@ -84,13 +84,13 @@ def test_attention_and_its_gradients_follow_the_formula(device, lengths, heads, 
 
 def test_large_scores_do_not_overflow(device):
     q, k, v = 30 * normal(150, 10, 1), 30 * normal(150, 10, 2), normal(150, 10, 3)
-    out = st.attention(tensor(q), tensor(k), tensor(v), heads=2)
+    out = st.attention(tensor(q), tensor(k), tensor(v), heads=2, lengths=150)
     assert_close(out, reference(q, k, v, v, 2, [150], False)[0], 1e-3)
 
 
 def test_a_sequence_does_not_depend_on_its_neighbours(device):
     x = normal(30, 10)
-    alone = st.attention(*[tensor(x[7:19])] * 3, heads=2)
+    alone = st.attention(*[tensor(x[7:19])] * 3, heads=2, lengths=12)
     x[:7] = x[19:] = np.nan
     out = array(st.attention(*[tensor(x)] * 3, heads=2, lengths=[7, 12, 11]))
     assert (out[7:19] == array(alone)).all() and np.isnan(out[:7]).all()
@@ -174,7 +174,7 @@ def test_positions_restart_in_each_sequence(device):
     out.sum().backward()
     assert array(learned.weight.grad)[:, 0].tolist() == [2, 2, 1, 1, 0]
     with pytest.raises(IndexError, match="6 tokens, but max_len is 5"):
-        learned(tensor(x))
+        learned(tensor(x)[None])
 
 
 def test_pooling_and_residuals(device):
@@ -243,7 +243,7 @@ def test_padding_changes_nothing(pooled, ids):
     model = encoder(*[nn.MeanPooling()] * pooled, padding=0)
     out = array(model(tensor(ids))).reshape(len(ids), -1, 16)
     for row, got in zip(ids, out, strict=True):
-        alone = array(model.module(tensor(row[row > 0, None])))
+        alone = array(model.module(tensor(row[None, row > 0]))).reshape(-1, 16)
         assert_close(got if pooled else got[row > 0], alone)
         assert pooled or not got[row == 0].any()
     with pytest.raises(ValueError, match="sequence 1 has only padding"):
@@ -262,12 +262,15 @@ def test_lengths_reach_modules_written_in_python():
     assert_close(nn.Sequential(nn.Residual(Mix()))(tensor(x), lengths=3), x + want)
     with pytest.raises(ValueError):
         nn.Sequential(Mix(), nn.Linear(5, 1))(tensor(x), lengths=3)
-    assert_close(Mix()(tensor(x)), reference(x, x, x, x, 1, [12], False)[0])
+    assert_close(Mix()(tensor(x), lengths=3), want)
+    assert_close(Mix()(tensor(x).reshape(4, 3, 2)), want.reshape(4, 3, 2))
 
 
 def test_predict_does_not_cut_a_sequence():
-    x, layer = tensor(normal(4200, 2)), nn.MultiheadAttention(2, 1)
-    for model in (layer, nn.Packed(layer, seq_len=7), nn.Sequential(nn.Packed(layer, seq_len=7))):
+    x, layer = tensor(normal(4200, 2)), nn.MultiheadAttention(2, 1, batch_first=True)
+    for batch in x[None], x.reshape(-1, 7, 2):
+        assert_close(st.predict(layer, batch).outputs, array(layer(batch)))
+    for model in (nn.Packed(layer, seq_len=7), nn.Sequential(nn.Packed(layer, seq_len=7))):
         assert st.predict(model, x).outputs.tolist() == model(x).tolist()
     model, ids = encoder(nn.FirstTokenPooling(), padding=0), tensor(padded(700))
     assert_close(st.predict(model, ids).outputs, array(model(ids)))
@@ -277,8 +280,8 @@ def test_a_batch_taken_for_one_sequence_is_refused():
     model = nn.Sequential(nn.Linear(2, 2), nn.Residual(nn.MultiheadAttention(2, 1)))
     with pytest.raises(st.InvalidArgument, match="Packed"):
         st.ModuleTrainer().train_epoch(model, nn.MeanSquaredError(), [(st.Tensor(4, 2),) * 2])
-    with pytest.raises(ValueError, match="wrap the model in Packed"):
-        encoder().module(tensor(padded(3)))
+    with pytest.raises(ValueError, match=r"the shape \(B, T, 2\)"):
+        model[1](st.Tensor(4, 6))
 
 
 def tagger(**options):
@@ -364,7 +367,7 @@ def test_endless_lengths_are_refused():
 
 def test_lengths_for_the_layers_behind_a_packed_are_accepted():
     embedding, ids = nn.Embedding(7, 4), st.Tensor([[1, 2, 3], [4, 5, 6]])
-    vectors = array(embedding(ids.reshape(-1, 1)))
+    vectors = array(embedding(ids.flatten()))
     tokens = nn.Sequential(nn.Packed(embedding), nn.MeanPooling())
     assert_close(tokens(ids, lengths=[3, 3]), vectors.reshape(2, 3, 4).mean(1))
 

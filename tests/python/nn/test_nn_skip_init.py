@@ -10,7 +10,7 @@ import emulated_gpu
 import numpy as np
 import pytest
 from native_layers import LAYERS as ROWS
-from native_layers import input_of, make_layer
+from native_layers import first_result, input_of, make_layer
 
 import spiraltorch as st
 from spiraltorch import nn, optim
@@ -35,7 +35,7 @@ LAYERS = {
 LAYERS |= {
     "Linear zeros": case("Linear", init="zeros"),
     "Embedding std": case("Embedding", std=0.5),
-    "TransformerBlock narrow": (lambda n: nn.TransformerBlock(4, 2, n), X),
+    "TransformerBlock narrow": (lambda n: nn.TransformerBlock(4, 2, n), X[None]),
     "HyperbolicGraphConv ball": case("HyperbolicGraphConv", ball=BALL),
     "HyperbolicGraphAttention ball": case("HyperbolicGraphAttention", ball=BALL),
 }
@@ -64,9 +64,9 @@ def test_a_loaded_layer_equals_the_saved_one(name, outputs, tmp_path):
     from_file.load(tmp_path / "layer")
     from_state.load_state_dict(saved.state_dict())
     for layer in saved, from_file, from_state:
-        layer(*inputs).sum().backward()
+        first_result(layer(*inputs)).sum().backward()
     for layer in from_file, from_state:
-        assert layer(*inputs).tolist() == saved(*inputs).tolist()
+        assert first_result(layer(*inputs)).tolist() == first_result(saved(*inputs)).tolist()
         for own, wanted in zip(layer.parameters(), saved.parameters(), strict=True):
             assert (own.manifold, own.grad.tolist()) == (wanted.manifold, wanted.grad.tolist())
 
@@ -88,7 +88,7 @@ def test_each_parameter_that_was_left_out_is_an_error(name, tmp_path):
         assert not (tmp_path / "layer").exists()
 
         layer.load_state_dict({left_out: state[left_out]}, strict=False)
-        assert layer(*inputs).rows == 3
+        assert first_result(layer(*inputs)).shape == first_result(make(4)(*inputs)).shape
 
 
 def step(weight):

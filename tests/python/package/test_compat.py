@@ -43,6 +43,7 @@ from conftest import skip_without
         ("0.14.0/raw_columns.py",),
         ("0.14.0/tables.py",),
         ("0.14.0/vectors.py",),
+        ("0.15.0/axes.py",),
         ("0.15.0/cells.py",),
         ("0.15.0/frozen_models.py",),
     ],

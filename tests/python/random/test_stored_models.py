@@ -11,7 +11,7 @@ from native_layers import LAYERS, input_of, make_unary
 import spiraltorch as st
 from spiraltorch import nn
 
-WIDTH, ROWS = 4, 4
+WIDTH, ROWS = 4, 32  # each pooling of sequences halves the rows
 NAMES = sorted(LAYERS.keys() - {"ModuleList"})  # which cannot be called
 FOLLOWERS = [name for name in NAMES if LAYERS[name].takes != "indices"]
 
@@ -31,7 +31,7 @@ def block(name):
     into = {"ball": [ball.expmap0], "hyperboloid": [hyperboloid.lift, hyperboloid.expmap0]}
     back = {"ball": [ball.logmap0], "hyperboloid": [nn.Linear(WIDTH + 1, WIDTH)]}
     options = {"Packed": {"token_dim": WIDTH}, "Flatten": {"input_shape": (1, WIDTH)}}
-    layer = make_unary(name, WIDTH, WIDTH, **options.get(name, {}))
+    layer = make_unary(name, WIDTH, WIDTH, {"seq_len": 2}, **options.get(name, {}))
     return [*into.get(row.takes, []), layer, *back.get(row.gives, [])]
 
 

@@ -98,6 +98,7 @@ TABLE = {
 }
 NAMED_EDGES = {"child": [a for a, _ in PAIRS], "parent": [b for _, b in PAIRS]}
 FILE_COLUMNS = {"text": ["title", "body"], "label": ["top", "leaf"]}
+DENSE = st.Tensor, st.IndexTensor, st.Mask
 LEAF = st.Tensor(MATRIX)
 NODES = {"id": NAMES, "size": NUMBERS}
 FILES = {
@@ -303,6 +304,7 @@ EXAMPLES = {
     "Tensor.__setitem__": {"key": ROWS, "value": MATRIX},
     "ComplexTensor.__init__": {"rows": 2, "cols": 2, "data": [1j, 2 + 0j, 3 + 0j, 4j]},
     **for_each("gather Tensor.gather", dim=1, axis=1),
+    "Tensor.masked_fill": {"mask": MASK, "value": MATRIX},
     "cumsum": {"dim": 0},
     "where": {"b": HYPERBOLOID},
     "compact_range": {"low": 0.1, "high": 0.3},
@@ -310,10 +312,14 @@ EXAMPLES = {
     **for_each("BatchNorm.__init__", num_features=4, input_shape=[7, 6, 4]),
     **for_each("Flatten.__init__ GlobalAvgPool2d.__init__", input_shape=[7, 6, 4]),
     **for_each(
-        "AvgPool2d.__init__ Conv2d.__init__ MaxPool2d.__init__",
+        "AvgPool2d.__init__ Conv2d.__init__ ConvTranspose2d.__init__ MaxPool2d.__init__",
         **{"in_channels": 4, "out_channels": 2, "input_shape": [7, 6, 4], "kernel_size": [3, 2]},
-        **{"stride": [2, 1], "padding": [1, 0], "dilation": [2, 1]},
+        **{"stride": [2, 1], "padding": [1, 0], "dilation": [2, 1], "output_padding": [1, 0]},
     ),
+    "Upsample.__init__-size": {"size": [7, 6]},
+    "Upsample.__init__-scale_factor": {"scale_factor": [2.0, 1.5]},
+    "Conv1d.forward": {"self": lambda: nn.Conv1d(4, 2, 3, padding=1)},
+    "GRU.forward-hx": {"hx": [MATRIX[:2]]},
     "KVCache.truncate": {"lengths": [4, 1, 3, 2], "then": lambda cache: cache.lengths},
     "KVCache.select": {"indices": ROWS, "then": lambda cache: cache.lengths},
     "Lambda.forward": {"self": lambda: nn.Sequential(st.Tensor.tanh)[0]},
@@ -473,9 +479,22 @@ WITHOUT_LISTS = re.compile(
 )
 
 
+def shared_example(parameter):
+    """Arguments that many functions share: the lengths of packed rows, and lists of axes."""
+    if parameter.name in ("axis", "axes", "dim") and parameter.owner in DENSE:
+        sizes = (1, 8 if parameter.owner is st.IndexTensor else 16, 1)
+        rest = {"self": lambda: INSTANCES[parameter.owner.__name__]().reshape(sizes)}
+        return rest | {parameter.name: [2, 0, 1] if parameter.name == "axes" else [2, 0]}
+    if parameter.name == "split_size":
+        return {"split_size": [3, 1]}
+    is_of_rows = parameter.function in ("forward", "positions") and parameter.name != "lengths"
+    return {"lengths": [3, 1]} if is_of_rows and parameter.owner is not nn.Packed else {}
+
+
 def example_of(parameter):
     """All arguments of a call, with the discovered one as plain lists."""
-    own = EXAMPLES.get(parameter.where, {}) | EXAMPLES.get(str(parameter), {})
+    own = shared_example(parameter) | EXAMPLES.get(parameter.where, {})
+    own |= EXAMPLES.get(str(parameter), {})
     found = {}
     for name, annotation, is_required in parameter.signature:
         if name in own or is_required or name == parameter.name:

@@ -146,12 +146,6 @@ def has_vector_beside_column(shapes):
     return any(len(a) == 1 and a[0] > 1 and (a[0], 1) in shapes for a in shapes)
 
 
-def selects_three_axes(line, arrays):
-    """Whether the line assigns to such a selection."""
-    found = re.match(r"put\(copy\((.*?)\), s_(\[.*\]), [^,]*\)$", line)
-    return bool(found) and by_numpy("".join(found.groups()), arrays).ndim > 2
-
-
 def check_refused(line, tensors, message=""):
     try:
         found = eval(line, OURS | {"v": tensors})
@@ -174,15 +168,13 @@ def check_program(seed, device="cpu", steps=(1, 1, 2, -1)):
             check_refused(line, tensors)
         elif has_vector_beside_column(broadcast):
             check_refused(line, tensors, "beside a column")
-        elif expected.ndim > 2 or selects_three_axes(line, writer.arrays):
-            check_refused(line, tensors, "axes")
         else:
             found = OURS["floats"](eval(line, OURS | {"v": tensors}))
             assert found.shape == expected.shape, f"seed {seed}: {line} gives {found.shape}"
             np.testing.assert_allclose(
                 found.numpy(), expected, 1e-4, 1e-4, err_msg=f"seed {seed}: {line}"
             )
-            if is_clear(expected, writer.arrays):
+            if expected.ndim <= 2 and is_clear(expected, writer.arrays):
                 lines.append(line)
                 tensors.append(found)
                 writer.arrays.append(expected)

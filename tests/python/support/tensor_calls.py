@@ -127,6 +127,7 @@ CASES = {
     "Tensor.copy_": Case(tensor, {"other": Y}, {}, lambda x: x),
     "Tensor.grad": Case(tracked, {"grad": Y}, {}, lambda x: x.grad),
     "Tensor.backward": Case(tracked, {"gradient": Y}, {}, lambda x: x.grad),
+    "Tensor.masked_fill": Case(tensor, {"value": [[0.5]]}, {"mask": [[True], [False], [True]]}),
     "Tensor.eq": Case(tensor, {"other": Y}),
     "Tensor.ne": Case(tensor, {"other": X}),
     "Tensor.index_add": Case(tensor, {"source": Q}, {"rows": [1]}),
@@ -312,8 +313,11 @@ CASES["WrappedNormal.log_prob"] = Case(
     lambda: st.geometry.WrappedNormal(st.Tensor.from_rows(X), 0.5), {"x": Y}
 )
 
+SINGLES = {"lengths": 1}  # which fits any number of rows
 CASES["MultiheadAttention.forward"] = Case(
-    layer(lambda: st.nn.MultiheadAttention(2, 1)), {"query": X, "key": Y, "value": V}
+    layer(lambda: st.nn.MultiheadAttention(2, 1, batch_first=True)),
+    {"query": X, "key": Y, "value": V},
+    SINGLES | {"key_lengths": 1},
 )
 for name in ("dist", "dist_matrix"):
     CASES[f"Euclidean.{name}"] = Case(st.nn.Euclidean, {"x": X, "y": Y})
@@ -325,8 +329,8 @@ CASES["multinomial"] = Case(lambda: st, {"input": P}, {"num_samples": 2, "seed":
 CASES["sample_logits"] = Case(lambda: st, {"logits": X}, {"seed": 0})
 CASES["save_safetensors"] = Case(lambda: st, {"tensors": {"x": X}}, {"path": Path})
 CASES["from_tokens"] = Case(lambda: st.dataset, {"tokens": [[3, 1, 2, 0]]}, {"seq_len": 2})
-CASES["positions"] = Case(lambda: st.nn, {"tokens": X})
-CASES["attention"] = Case(lambda: st, {"q": X, "k": Y, "v": X})
+CASES["positions"] = Case(lambda: st.nn, {"tokens": X}, SINGLES)
+CASES["attention"] = Case(lambda: st, {"q": X, "k": Y, "v": X}, SINGLES)
 CASES["Canvas.__init__"] = Case(
     lambda: st, {"points": X, "spiral": Y}, {"curvature": -1.0}, lambda canvas: canvas.svg()
 )
@@ -398,13 +402,20 @@ def stubs():
 
 TAKES = stubs()
 
+CASES["Upsample.forward"] = Case(lambda: st.nn.Upsample(scale_factor=2), {"input": [X]})
+
+for name, state in ("GRU", [V]), ("LSTM", Several([[V], [Y]])):
+    recurrent = layer(partial(getattr(st.nn, name), 2, 2, batch_first=True))
+    CASES[f"{name}.forward"] = Case(recurrent, {"input": X, "hx": state}, SINGLES)
+
 # Layers without a case above get one from the table of layers.
 for name, row in LAYERS.items():
     if f"{name}.forward" in TAKES.keys() - CASES.keys():
+        others = SINGLES if row.on_sequences else {}
         CASES[f"{name}.forward"] = Case(
             layer(partial(make_layer, name, 2, 3)),
             {"input": H if row.takes == "hyperboloid" else X},
-            {"adjacency": st.SparseMatrix.from_edges(CYCLE)} if row.on_graph else {},
+            {"adjacency": st.SparseMatrix.from_edges(CYCLE)} if row.on_graph else others,
         )
 
 

@@ -18,7 +18,7 @@ LOSING = {
 @pytest.mark.parametrize("name", LOSING)
 def test_a_function_that_would_lose_the_gradient_is_refused(name):
     x, function = st.Tensor(VALUES).requires_grad_(), LOSING[name]
-    with pytest.raises(st.Unsupported, match=rf"numpy\.{name}.*detach"):
+    with pytest.raises(st.Unsupported, match="tracked tensor.*detach"):
         function(x)
     np.testing.assert_array_equal(function(x.detach()), function(VALUES))
     with st.no_grad():
@@ -28,6 +28,7 @@ def test_a_function_that_would_lose_the_gradient_is_refused(name):
 def test_results_without_a_gradient_to_lose_are_returned():
     x = st.Tensor(VALUES).requires_grad_()
     assert np.allclose(x, VALUES) and np.shape(x) == (2, 2) and not np.zeros_like(x).any()
+    assert np.array_equal(x, x) and np.array_equiv(VALUES, x)
     np.sum(x).backward()
     assert x.grad.tolist() == [[1, 1], [1, 1]]
 

@@ -32,10 +32,12 @@ def test_random_programs_give_numpys_shapes_values_and_slopes(first_seed):
 def test_copies_and_conversions_keep_the_shape(kind, array, device):
     x = KINDS[kind](array)
     twins = [copy.copy(x), copy.deepcopy(x), pickle.loads(pickle.dumps(x)), x.float(), x.long()]
-    twins += [x.numpy(), np.asarray(x), np.array(x.tolist()), memoryview(x), st.Tensor(x)]
+    twins += [x.numpy(), np.array(x.tolist()), st.Tensor(x)]
+    with st.no_grad():
+        twins += [np.asarray(x), memoryview(x)]
     if kind != "Mask":
         there = x.to(device)
-        twins += [there, there.cpu(), there.numpy(), np.asarray(there), x.data]
+        twins += [there, there.cpu(), there.numpy(), np.asarray(there.data), x.data]
         twins.append(np.from_dlpack(x.data))
     assert {twin.shape for twin in twins} == {array.shape}
     assert repr(x).count("[") == repr(array.tolist()).count("[")
@@ -94,27 +96,12 @@ def test_a_vector_beside_a_column_is_refused(flat, is_tracked):
 # Writes
 
 
-def test_a_write_to_a_copy_is_refused():
-    x, layer, tape = st.zeros(2, 2), nn.Linear(2, 2), st.Hypergrad(-1.0, 0.1, 1, 2)
-    for selection in (
-        x[0],
-        x[:1],
-        next(iter(x)),
-        x[0].data,
-        x[0].view(2),
-        layer.state_dict()["linear::bias"],
-    ):
-        for write in (
-            lambda v: v.__setitem__(0, 7),
-            st.Tensor.zero_,
-            lambda v: v.add_(1),
-            tape.apply,
-        ):
+def test_a_write_to_a_state_is_refused():
+    copied, tape = nn.Linear(2, 2).state_dict()["linear::bias"], st.Hypergrad(-1.0, 0.1, 1, 2)
+    for write in (lambda v: v.__setitem__(0, 7), st.Tensor.zero_, lambda v: v.add_(1), tape.apply):
+        for selection in copied, copied[:1]:
             with pytest.raises(st.InvalidArgument, match="read-only copy"):
                 write(selection)
-    for row in (*x, *layer.state_dict().values()):
-        with pytest.raises(st.InvalidArgument, match="read-only copy"):
-            row += 1
 
 
 def test_augmented_operators_write_in_place_and_through_a_subscript():

@@ -90,10 +90,10 @@ def test_elements_have_a_tensors_methods(w):
     assert gradient_of(w[0, 1].exp(), w) == pytest.approx([0, math.exp(2)])
 
 
-def test_converting_an_element_to_a_number_warns(w):
-    with pytest.warns(RuntimeWarning, match="its gradient stays behind"):
-        assert Tensor(1, 2, [w[0, 0], w[0, 1]]).data() == [1, 2]
-    with pytest.warns(RuntimeWarning, match="its gradient stays behind"):
+def test_converting_an_element_to_a_number_is_refused(w):
+    with pytest.raises(st.Unsupported, match="lose its gradient"):
+        Tensor(1, 2, [w[0, 0], w[0, 1]])
+    with pytest.raises(TypeError, match="must be float, not Tensor"):
         Tensor(1, 1).fill_(w[0, 1])
     with warnings.catch_warnings():
         warnings.simplefilter("error")
@@ -198,7 +198,7 @@ def test_a_kept_tensor_leaves_by_dlpack_as_a_copy(w):
     z = (w * w).sum()
     # A consumer that ignores the read-only mark, as PyTorch does.
     array = np.from_dlpack(w)
-    assert not np.shares_memory(array, np.asarray(w))
+    assert not np.shares_memory(array, w.numpy())
     with pytest.raises(ValueError):
         w.__dlpack__(max_version=(1, 0), copy=False)
     assert gradient_of(z, w) == [2, 4]

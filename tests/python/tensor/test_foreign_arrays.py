@@ -169,7 +169,7 @@ READERS = {
     "from_array": (st.ComplexTensor.from_array, A),
     "from_points": (lambda x: st.HierarchyEmbedding.from_points(["a", "b"], x), A / 8),
     "weights": (lambda x: st.PoincareBall().gyromidpoint(A / 8, x), A[:, :1]),
-    "Embedding": (st.nn.Embedding(5, 2), A.astype(int)),
+    "Embedding": (st.nn.Embedding(5, 2).requires_grad_(False), A.astype(int)),
 }
 
 
@@ -185,9 +185,9 @@ def test_a_frame_gives_its_rows_and_not_its_labels_or_columns(name, library):
 
 def test_labels_of_a_frame_select_no_rows():
     x, frame = st.Tensor(A), pytest.importorskip("pandas").DataFrame([[1, 1], [1, 1]])
-    for select in (x.index_select, x.__getitem__):
-        with pytest.raises((TypeError, st.InvalidArgument)):
-            select(frame)
+    np.testing.assert_array_equal(x[frame], A[frame.to_numpy()])
+    with pytest.raises((TypeError, st.InvalidArgument)):
+        x.index_select(frame)
 
 
 def test_missing_elements_are_nan():

@@ -30,7 +30,7 @@ def random_program(rng, x):
             numbers[rows, cols] = numbers[source, cols].copy()
             continue
         if kind == "reshape":
-            y, numbers = y.reshape(y.cols, y.rows), numbers.reshape(y.cols, y.rows)
+            y, numbers = y.reshape(y.cols, y.rows).clone(), numbers.reshape(y.cols, y.rows)
             continue
 
         listed = rng.integers(y.rows, size=int(rng.integers(1, 6)))

@@ -29,9 +29,9 @@ def test_values_and_indices_are_no_operand(x):
 
 
 def test_attention_to_other_tokens_returns_a_pair():
-    attention = nn.MultiheadAttention(3, 1)
-    out, weights = attention(X, X, X)
-    assert weights is None and out.allclose(attention(X), atol=1e-6)
+    attention = nn.MultiheadAttention(3, 1, batch_first=True)
+    out, weights = attention(X[None], X[None], X[None])
+    assert weights is None and out.allclose(attention(X[None]), atol=1e-6)
 
 
 def test_the_first_argument_of_norm_is_its_order():
@@ -95,8 +95,7 @@ def test_gather_takes_axis(axis):
 )
 def test_selections_take_axis(select, values):
     assert select(X, 1, axis=1).values.data() == select(X, 1, axis=-1).values.data() == values
-    with pytest.raises(TypeError, match="axis: got 0, expected 1 or -1: transpose"):
-        select(X, 1, axis=0)
+    assert select(X.T, 1, axis=0).values.tolist() == [values]
 
 
 def test_a_call_that_does_not_fit_shows_our_parameters():
@@ -155,10 +154,10 @@ def test_size_is_numpys_number_and_pytorchs_method(x):
 
 def test_transpose_takes_two_axes():
     assert X.transpose(0, 1).tolist() == X.transpose(-1, -2).tolist() == X.T.tolist()
-    assert type(np.transpose(X, (1, 0))) is np.ndarray
-    for axes in ((0, 0), (1, -1), (1, 2)):
-        with pytest.raises(IndexError, match="two axes"):
-            X.transpose(*axes)
+    assert np.transpose(X, (1, 0)).tolist() == X.T.tolist()
+    assert X.transpose(1, -1).tolist() == X.tolist()
+    with pytest.raises(IndexError, match="axis"):
+        X.transpose(1, 2)
 
 
 def test_a_single_element_is_formatted_and_rounded():

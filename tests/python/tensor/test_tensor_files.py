@@ -21,7 +21,7 @@ def test_every_type_and_number_of_axes_is_read(tmp_path, dtype):
     }
     save_file(arrays, tmp_path / "a.safetensors")
     found = st.load_safetensors(tmp_path / "a.safetensors")
-    assert [x.shape for x in found.values()] == [(1100, 1000), (6, 4), (0, 2), (3,), ()]
+    assert [x.shape for x in found.values()] == [(1100, 1000), (2, 3, 4), (0, 2), (3,), ()]
     for name, array in arrays.items():
         assert (found[name].numpy().ravel() == array.ravel().astype("f4")).all()
     assert list(st.load_safetensors(tmp_path / "a.safetensors", prefix="a.")) == ["matrix", "é"]

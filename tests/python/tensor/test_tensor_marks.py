@@ -107,6 +107,7 @@ def test_no_other_method_keeps_a_mark():
             ):
                 found.add(name)
     copies = {"clone", "cpu", "detach", "float", "requires_grad_", "squeeze", "flatten"}
+    copies |= {"contiguous"}
     assert found == copies
 
 
@@ -160,7 +161,8 @@ def test_other_makers_of_points():
 
     # Rows that are no points of a fixed space.
     pairs = nn.PoincareEmbedding(3, 2, -0.25)([[0, 1]])
-    for result in pairs, nn.LearnableBall(-0.25)(VECTORS), nn.Dropout(0.1)(points):
+    assert space_of(pairs[0]) == ("poincare", -0.25)
+    for result in pairs.flatten(1), nn.LearnableBall(-0.25)(VECTORS), nn.Dropout(0.1)(points):
         assert space_of(result) is None
 
 

@@ -159,13 +159,11 @@ def test_dim_and_keepdim(dim):
     np.testing.assert_allclose(x.log_softmax(dim), np.log(shares), rtol=1e-5)
 
 
-def test_functions_of_rows_take_the_last_dim_alone():
+def test_functions_of_rows_take_a_dim():
     x = st.Tensor([[-3.0, 1.0]])
     assert st.topk(abs(x), 1, dim=-1).values.item() == 3
     assert nn.Softmax(dim=1)(x).tolist() == x.softmax().tolist()
-    for call in (lambda: nn.Softmax(dim=0), lambda: st.topk(x, 1, dim=0)):
-        with pytest.raises(TypeError, match="dim: got 0"):
-            call()
+    assert nn.Softmax(dim=0)(x).tolist() == [[1, 1]]
 
 
 @pytest.mark.parametrize("compare", [lambda x: x == 1, lambda x: x != 1, lambda x: x in [1, 2]])

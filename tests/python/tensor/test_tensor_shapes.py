@@ -1,4 +1,4 @@
-"""Reshaped tensors are values, and a column broadcasts against a row."""
+"""Reshaped tensors without a link are values, and a column broadcasts against a row."""
 
 import copy
 import operator
@@ -40,7 +40,7 @@ CHANGES = {
 def test_a_change_reaches_no_other_shape(change, changed):
     x = st.Tensor.rand(ROWS, COLS).requires_grad_()
     before, y = x.data(), x.reshape(COLS, ROWS)
-    tensors = [t.detach() for t in (x, y, y.reshape(-1, 8))]
+    tensors = [t.detach() for t in (x, y.contiguous(), y.reshape(-1, 8).contiguous())]
     del x, y
     CHANGES[change](tensors[changed])
     assert [t.data() == before for t in tensors] == [i != changed for i in range(3)]

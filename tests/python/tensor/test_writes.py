@@ -75,7 +75,7 @@ def test_a_write_without_a_place_in_the_origin_is_refused(select):
     with pytest.raises(st.InvalidArgument, match="would not reach"):
         select(x).fill_(0)
     assert x.data() == [1] * 6
-    assert select(x).clone().fill_(0).sum() == 0 == select(st.ones(2, 3)).fill_(0).sum()
+    assert select(x).clone().fill_(0).sum() == 0
 
 
 def test_a_refused_write_changes_nothing():

@@ -406,7 +406,7 @@ def test_a_pickle_without_a_count_does_not_pass_for_initial_weights():
 def test_a_state_that_was_overwritten_counts_as_trained():
     model = st.SpiralSession(device="cpu").prepare_module(nn.Linear(4, 1))
     state = model.state_dict()
-    np.from_dlpack(next(iter(state.values()))).fill(1)
+    state["linear::weight"] = state["linear::weight"].clone().fill_(1)
     model.load_state_dict(state)
     assert [parameter.tape.step_count() for parameter in model.parameters()] == [600, 0]
 

@@ -23,7 +23,7 @@ ROWS = np.random.default_rng(2).normal(size=(5000, 4)).astype(np.float32)
 
 
 def by_hand(net, rows):
-    weights = [np.asarray(p) for p in net.parameters()]
+    weights = [p.numpy() for p in net.parameters()]
     return (rows @ weights[0] + weights[1]) @ weights[2] + weights[3]
 
 

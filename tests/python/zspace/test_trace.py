@@ -163,7 +163,7 @@ def test_errors_of_models():
     layer = nn.Linear(2, 1, name="l")
 
     def through_numpy(p):  # recorded from the layer on, but not from p
-        return layer(st.Tensor.from_array(np.asarray(p) / 2))
+        return layer(st.Tensor.from_array(p.numpy() / 2))
 
     for model in (unrecorded, through_numpy):
         with pytest.raises(st.Error, match="without a gradient") as raised:
@@ -188,7 +188,7 @@ def halves_its_argument(x):
 
 
 def writes_through_numpy(x):
-    array = np.asarray(x)
+    array = x.numpy()
     if array.flags.writeable:
         array -= 1
     return x.sum(1)

@@ -22,7 +22,7 @@ def test_the_contributions_of_a_padded_sequence_add_up(baseline, as_function):
     if baseline != "zeros":
         trace.compared_with(st.Tensor(start))
     shares = np.array(trace.via(model.forward if as_function else model).resonate().contributions())
-    end, begin = (inner(st.Tensor(row[:, :6].reshape(2, 3))).item() for row in (x, start))
+    end, begin = (inner(st.Tensor(row[:, :6].reshape(1, 2, 3))).item() for row in (x, start))
     assert shares.sum() == pytest.approx(end - begin, abs=1e-3)
     assert not shares[:, 6:].any()
     assert model(st.Tensor(x)).item() == pytest.approx(end)

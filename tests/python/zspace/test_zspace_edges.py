@@ -115,5 +115,3 @@ def test_the_projector_keeps_the_direction_of_long_rows(session):
 def test_topk_names_what_to_use_for_other_libraries_keywords():
     with pytest.raises(TypeError, match="call bottomk"):
         st.topk(row(1, 2), 1, largest=False)
-    with pytest.raises(TypeError, match="transpose"):
-        st.topk(row(1, 2), 1, dim=0)
