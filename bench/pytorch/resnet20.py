@@ -13,23 +13,32 @@ from torch import Tensor
 from spiraltorch.torch import Lorentz, PoincareBall, nn
 
 
+class ConvNorm2d(torch.nn.Module):
+    """The twin of `HyperbolicConvNorm2d`. It adds and rectifies in place, which is fastest."""
+
+    def __init__(self, *sizes: int, bias: bool, relu: bool) -> None:
+        super().__init__()
+        self.conv, self.norm = torch.nn.Conv2d(*sizes, bias=bias), torch.nn.BatchNorm2d(sizes[1])
+        self.relu = relu
+
+    def forward(self, x: Tensor, residual: Tensor | None = None) -> Any:
+        y = self.norm(self.conv(x))
+        y = y if residual is None else y.add_(residual)
+        return y.relu_() if self.relu else y
+
+
 class Twin:
     """PyTorch's layers, with channels last in memory, which is their fastest layout."""
 
     has_biases = True
-    relu = staticmethod(torch.relu)
 
     def pixels(self, images: Tensor) -> Tensor:
         return images.contiguous(memory_format=torch.channels_last)
 
-    def convolution(self, inputs: int, outputs: int, size: int, stride: int) -> torch.nn.Module:
-        convolution = torch.nn.Conv2d(
-            inputs, outputs, size, stride, size // 2, bias=self.has_biases
-        )
-        return torch.nn.Sequential(convolution, torch.nn.BatchNorm2d(outputs))
-
-    def residual(self) -> Any:
-        return torch.add
+    def convolution(
+        self, inputs: int, outputs: int, size: int, stride: int, relu: bool = True
+    ) -> torch.nn.Module:
+        return ConvNorm2d(inputs, outputs, size, stride, size // 2, bias=self.has_biases, relu=relu)
 
     def head(self, inputs: int) -> torch.nn.Module:
         pool = torch.nn.AdaptiveAvgPool2d(1)
@@ -43,12 +52,11 @@ class Hyperbolic:
     space: Any
     pool: torch.nn.Module
 
-    def convolution(self, inputs: int, outputs: int, size: int, stride: int) -> torch.nn.Module:
-        options = {"bias": self.has_biases, "manifold": self.space}
-        return torch.nn.Sequential(
-            nn.HyperbolicConv2d(inputs, outputs, size, stride, size // 2, **options),
-            nn.HyperbolicBatchNorm(outputs, manifold=self.space),
-        )
+    def convolution(
+        self, inputs: int, outputs: int, size: int, stride: int, relu: bool = True
+    ) -> torch.nn.Module:
+        options = {"bias": self.has_biases, "relu": relu, "manifold": self.space}
+        return nn.HyperbolicConvNorm2d(inputs, outputs, size, stride, size // 2, **options)
 
     def head(self, inputs: int) -> torch.nn.Module:
         return torch.nn.Sequential(self.pool, nn.HyperbolicMLR(inputs, 10, manifold=self.space))
@@ -57,27 +65,19 @@ class Hyperbolic:
 class Hyperboloid(Hyperbolic):
     def __init__(self, curvature: float = -1.0, learnable: bool = False) -> None:
         self.space = Lorentz(curvature, learnable=learnable)
-        self.relu = nn.LorentzActivation(manifold=self.space)
         self.pool = nn.LorentzGlobalAvgPool2d(manifold=self.space)
 
     def pixels(self, images: Tensor) -> Tensor:
         return nn.add_time(images.movedim(1, -1), self.space)
 
-    def residual(self) -> Any:
-        return nn.LorentzResidual(mode="sum", manifold=self.space)
-
 
 class Ball(Hyperbolic):
     def __init__(self, curvature: float = -1.0, learnable: bool = False) -> None:
         self.space = PoincareBall(curvature, learnable=learnable)
-        self.relu = nn.PoincareActivation(manifold=self.space)
         self.pool = nn.PoincareGlobalAvgPool2d(manifold=self.space)
 
     def pixels(self, images: Tensor) -> Any:
         return self.space.expmap0(images.movedim(1, -1))
-
-    def residual(self) -> Any:
-        return self.space.mobius_add
 
 
 class Block(torch.nn.Module):
@@ -85,14 +85,14 @@ class Block(torch.nn.Module):
 
     def __init__(self, parts: Any, inputs: int, outputs: int) -> None:
         super().__init__()
-        self.relu, self.add = parts.relu, parts.residual()
         self.first = parts.convolution(inputs, outputs, 3, outputs // inputs)
         self.second = parts.convolution(outputs, outputs, 3, 1)
-        is_same = inputs == outputs
-        self.shortcut = torch.nn.Identity() if is_same else parts.convolution(inputs, outputs, 1, 2)
+        self.shortcut = torch.nn.Identity()
+        if inputs != outputs:
+            self.shortcut = parts.convolution(inputs, outputs, 1, 2, relu=False)
 
     def forward(self, x: Tensor) -> Any:
-        return self.relu(self.add(self.shortcut(x), self.second(self.relu(self.first(x)))))
+        return self.second(self.first(x), self.shortcut(x))
 
 
 class ResNet20(torch.nn.Module):
@@ -109,4 +109,4 @@ class ResNet20(torch.nn.Module):
         self.blocks, self.head = torch.nn.Sequential(*blocks), parts.head(widths[-1])
 
     def forward(self, images: Tensor) -> Any:
-        return self.head(self.blocks(self.parts.relu(self.stem(self.parts.pixels(images)))))
+        return self.head(self.blocks(self.stem(self.parts.pixels(images))))

@@ -23,6 +23,7 @@ namespace {
 namespace torch_layers {
 
 using st::detail::ball_layer_kernels;
+using st::detail::conv_norm_kernels;
 using st::detail::embedding_layer_kernels;
 using st::detail::FloatRows;
 using st::detail::hyperplane_layer_kernels;
@@ -68,6 +69,12 @@ class Call {
     }
     const auto [rows, cols, stride, is_matrix] = torch_rows(tensor);
     return {address<T>(is_matrix ? tensor : copy(tensor)), rows, cols, is_matrix ? stride : cols};
+  }
+
+  // Like `rows`, without gaps between the rows.
+  FloatRows dense_rows(std::string_view name) {
+    const FloatRows found = rows(name);
+    return {vector(name), found.rows, found.cols, found.cols};
   }
 
   // Runs the kernel without the GIL, on as many threads as PyTorch uses.
@@ -394,6 +401,82 @@ void bind_combinations(nb::module_& m) {
   });
 }
 
+// A convolution with its batch norm, residual and ReLU
+
+st::detail::TangentCall tangent_call(Call& in) {
+  st::detail::TangentCall call;
+  static_cast<st::detail::WindowCall&>(call) = window_call(in);
+  call.rim = in.real("rim");
+  call.times = in.vector("times");
+  return call;
+}
+
+// Reads the arguments that both passes have.
+void read_conv_norm(Call& in, st::detail::ConvNormCall& call) {
+  call.kappa = in.real("kappa");
+  call.rim = in.real("rim");
+  call.products = in.dense_rows("products");
+  call.times = in.vector("times");
+  call.bias = in.rows("bias");
+  call.lengths = in.rows("lengths");
+  call.bias_unit = in.real("bias_unit");
+  call.beta_ratio = in.real("beta_ratio");
+
+  call.unit = in.real("unit");
+  call.eps = in.real("eps");
+  call.is_training = in.flag("is_training");
+  call.residual = in.rows("residual");
+  call.floor = in.real("floor");
+
+  call.terms = in.rows("terms");
+  call.coordinates = in.dense_rows("coordinates");
+  call.norms = in.vector("norms");
+}
+
+void bind_conv_norm(nb::module_& m) {
+  m.attr("_layer_conv_norm_terms") = st::detail::kConvNormTerms;
+  def(m, "tangents", [](Call& in) {
+    st::detail::TangentCall call = tangent_call(in);
+    call.space = in.rows("space");
+    in.run(conv_norm_kernels().tangents, call);
+  });
+  def(m, "tangents_gradient", [](Call& in) {
+    st::detail::TangentCall call = tangent_call(in);
+    call.grad_times = in.vector("grad_times");
+    call.grad_space = in.rows("grad_space");
+    call.grad_points = in.rows("grad_points");
+    return in.run(conv_norm_kernels().tangents_gradient, call);
+  });
+
+  def(m, "conv_norm", [](Call& in) {
+    st::detail::ConvNormCall call;
+    read_conv_norm(in, call);
+    call.time_weight = in.rows("time_weight");
+    call.weight = in.rows("weight");
+    call.shift = in.rows("shift");
+    call.running_mean = in.rows("running_mean");
+    call.running_variance = in.rows("running_variance");
+    call.momentum = in.real("momentum");
+    call.points = in.rows("points");
+    in.run(conv_norm_kernels().conv_norm, call);
+  });
+  def(m, "conv_norm_gradient", [](Call& in) {
+    st::detail::ConvNormGradientCall call;
+    read_conv_norm(in, call);
+    call.grad_output = in.rows("grad_output");
+    call.grad_residual = in.rows("grad_residual");
+    call.grad_normalized = in.rows("grad_normalized");
+    call.slopes = in.rows("slopes");
+    call.grad_weight = in.rows("grad_weight");
+    call.grad_shift = in.rows("grad_shift");
+    call.grad_products = in.rows("grad_products");
+    call.grad_times = in.vector("grad_times");
+    call.grad_bias = in.rows("grad_bias");
+    call.grad_planes = in.rows("grad_planes");
+    return in.run(conv_norm_kernels().conv_norm_gradient, call);
+  });
+}
+
 // Training tables of points
 
 st::detail::ConeCall cone_call(Call& in) {
@@ -445,5 +528,6 @@ void bind_torch_layers(nb::module_& m) {
   torch_layers::bind_windows(m);
   torch_layers::bind_batch_norms(m);
   torch_layers::bind_combinations(m);
+  torch_layers::bind_conv_norm(m);
   torch_layers::bind_embeddings(m);
 }

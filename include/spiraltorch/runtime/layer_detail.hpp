@@ -122,7 +122,6 @@ enum class RowMap : std::uint8_t {
   linear,   ///< the point's spatial coordinates are √κ·`unit` times the row
   ball,     ///< the row is a point of the ball, clipped at the radius `limit`
   clipped,  ///< the point has the radius √κ·`unit`·min(n, `limit`), as in `HyperbolicHead`
-  tangent,  ///< the point has the radius √κ·`unit`·n, but at most `limit`
 };
 
 /// The number of scratch doubles per row and per hyperplane. The hyperplane kernels store
@@ -278,8 +277,7 @@ struct PoolingLayerKernels {
   double (*centroids_gradient)(const WindowCall& call, const float* weights, FloatRows grad_output,
                                FloatRows grad_points, float* grad_weights);
   /// Copies the spatial coordinates, and computes the time coordinate of the concatenation of each
-  /// window's points. If `space` is null, the points have no time coordinate, and nothing is
-  /// copied.
+  /// window's points.
   void (*split)(const WindowCall& call, FloatRows space, float* times);
   /// Computes the time coordinates as `split` does, and returns whether `space` already holds the
   /// spatial coordinates.
@@ -314,6 +312,78 @@ struct BallLayerKernels {
   ScalarGradients (*batch_norm_gradient)(const BallBatchNormCall& call,
                                          const RunningStatistics& running, FloatRows grad_output,
                                          FloatRows grad_points, float* grad_bias);
+};
+
+// A convolution with its batch norm, residual and ReLU
+
+/// Arguments of `tangents`, which writes `logmap0` of points of the ball to `space`, and the norm
+/// of each window's vectors to `times`. Both count at curvature −1.
+struct TangentCall : WindowCall {
+  double rim = 0.0;
+  FloatRows space;
+  float* times = nullptr;
+  // Only the backward pass has these.
+  const float* grad_times = nullptr;
+  FloatRows grad_space;
+  FloatRows grad_points;
+};
+
+/// The number of rows of `ConvNormCall::terms`.
+inline constexpr std::int64_t kConvNormTerms = 7;
+
+/// Arguments of `conv_norm`, which makes points from the products of a convolution. A parameter is
+/// a matrix of one row. `products` and `coordinates` are contiguous and may be the same on the
+/// hyperboloid. The forward pass fills them in an order that only the backward pass can read.
+struct ConvNormCall {
+  double kappa = 1.0;
+  double rim = 0.0;  ///< the ball's clipping radius, or 0 for the hyperboloid
+
+  FloatRows products;
+  const float* times = nullptr;  ///< the result of `split` or `tangents`
+  FloatRows bias;                ///< may be null; it counts in `bias_unit`, like `time_weight`
+  FloatRows time_weight;         ///< only on the hyperboloid
+  FloatRows lengths;             ///< only in the ball: those of the normals
+  double bias_unit = 1.0;
+  double beta_ratio = 1.0;  ///< scales the tangent vectors of a window
+
+  FloatRows weight;  ///< the batch norm's, or null for none; it counts in `unit`, like `shift`
+  FloatRows shift;
+  FloatRows running_mean;
+  FloatRows running_variance;
+  double unit = 1.0;
+  double eps = 0.0;
+  double momentum = 0.0;
+  bool is_training = false;
+
+  FloatRows residual;  ///< points, or null
+  double floor = 0.0;  ///< 0 for a ReLU, or else −∞
+  FloatRows points;    ///< the result
+
+  FloatRows terms;         ///< receives `kConvNormTerms` numbers for each channel
+  FloatRows coordinates;   ///< may be null in evaluation, if no backward pass follows
+  float* norms = nullptr;  ///< a number for each pixel, if a backward pass in the ball follows
+};
+
+/// The gradients of `conv_norm`. Those of absent operands are null.
+struct ConvNormGradientCall : ConvNormCall {
+  FloatRows grad_output;
+  FloatRows grad_residual;
+  FloatRows grad_normalized;  ///< contiguous scratch space, which may be `grad_products`
+  FloatRows slopes;           ///< scratch space for two numbers per channel
+  FloatRows grad_weight;
+  FloatRows grad_shift;
+  FloatRows grad_products;
+  float* grad_times = nullptr;
+  FloatRows grad_bias;
+  /// That of `time_weight`, or that of the logarithms of `lengths`, divided by their squares.
+  FloatRows grad_planes;
+};
+
+struct ConvNormKernels {
+  void (*tangents)(const TangentCall& call);
+  double (*tangents_gradient)(const TangentCall& call);
+  void (*conv_norm)(const ConvNormCall& call);
+  double (*conv_norm_gradient)(const ConvNormGradientCall& call);
 };
 
 // Kernels for training embedding tables
@@ -377,6 +447,7 @@ class SPIRALTORCH_API OpenMpScope {
 [[nodiscard]] SPIRALTORCH_API const HyperplaneLayerKernels& hyperplane_layer_kernels();
 [[nodiscard]] SPIRALTORCH_API const PoolingLayerKernels& pooling_layer_kernels();
 [[nodiscard]] SPIRALTORCH_API const BallLayerKernels& ball_layer_kernels();
+[[nodiscard]] SPIRALTORCH_API const ConvNormKernels& conv_norm_kernels();
 [[nodiscard]] SPIRALTORCH_API const EmbeddingLayerKernels& embedding_layer_kernels();
 
 }  // namespace spiraltorch::detail

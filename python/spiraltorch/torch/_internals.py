@@ -139,6 +139,24 @@ def stored_values(x: Tensor) -> Tensor:
     return x._values() if x.is_sparse else x.values()
 
 
+# Operations
+
+_convolution = _private("_convolution", None)
+CAN_AVOID_TF32 = _convolution is not None
+
+
+def conv2d_without_tf32(x: Tensor, weight: Tensor, *sizes: tuple[int, ...]) -> Tensor:
+    """Convolves with this stride, padding and dilation. cuDNN would round the operands to TF32 by
+    default, and the public setting is shared by all threads."""
+    if not x.is_cuda:
+        return torch.nn.functional.conv2d(x, weight, None, *sizes)
+    cudnn = torch.backends.cudnn
+    is_deterministic = cudnn.deterministic or torch.are_deterministic_algorithms_enabled()
+    options = cudnn.benchmark, is_deterministic, cudnn.enabled, False
+    products: Tensor = _convolution(x, weight, None, *sizes, False, (0, 0), 1, *options)
+    return products
+
+
 # Classes and files
 
 BatchNormBase = _private("nn.modules.batchnorm._BatchNorm", torch.nn.BatchNorm1d)

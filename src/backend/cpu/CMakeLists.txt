@@ -62,6 +62,7 @@ spiraltorch_kernels(hyperboloid simd/lorentz_rows.cpp)
 spiraltorch_kernels(pairs simd/pair_distances.cpp)
 spiraltorch_kernels(layers simd/row_layers.cpp simd/hyperplane_layers.cpp simd/pooling_layers.cpp)
 spiraltorch_kernels(ball_means simd/ball_batch_norm.cpp simd/ball_midpoint.cpp)
+spiraltorch_kernels(conv_norm simd/conv_norm_layers.cpp)
 spiraltorch_kernels(tables simd/embedding_layers.cpp)
 # Ranks and neighbours are those of unfused arithmetic on every machine.
 set_source_files_properties(embed_nearest.cpp embed_ranks.cpp TARGET_DIRECTORY spiraltorch PROPERTIES

@@ -12,7 +12,7 @@ from .curvature import Curvature
 # The methods that the layers' formulas call, and that their kernels replace.
 _OPERATIONS = frozenset((
     "_rows", "_run", "conformal_factor", "expmap", "expmap0", "gyromidpoint", "logmap", "logmap0",
-    "parallel_transport",
+    "mobius_add", "parallel_transport",
 ))  # fmt: skip
 
 
@@ -67,6 +67,9 @@ class BallAt:
 
     def logmap0(self, y: Tensor) -> Tensor:
         return self._rows("logmap0", y)
+
+    def mobius_add(self, x: Tensor, y: Tensor) -> Tensor:
+        return self._rows("mobius_add", x, y)
 
     def parallel_transport(self, x: Tensor, y: Tensor, v: Tensor) -> Tensor:
         return self._rows("parallel_transport", x, y, v)

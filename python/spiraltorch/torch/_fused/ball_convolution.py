@@ -1,9 +1,8 @@
 """The convolution of points of the ball (Shimizu et al. 2021), with channels last.
 
-The formula concatenates the tangent vectors of each window. The kernels of the logits read only the
-norms of such rows and their products with the normals. So the fused operation takes the products
-from PyTorch's convolution, and gives those kernels columns of norms. It runs only on the CPU: cuDNN
-uses TF32 by default, and its backward pass reads that choice only from a global setting.
+The formula concatenates the tangent vectors of each window, which copies each pixel as often as a
+window has pixels. The kernels of `conv_norm` read only the norms of such rows and their products
+with the normals, which come from PyTorch's convolution.
 """
 
 from __future__ import annotations
@@ -15,36 +14,34 @@ import torch
 from torch import Tensor
 from torch.nn import functional
 
+from .. import _internals
 from .._launch.calls import run
+from .._launch.gpu import WIDEST_ROW, fits_a_launch
+from .._modes import without_autocast
 from .ball import BallAt, Rims
 from .convolution import convolution_gradients
 from .curvature import Curvature
-from .logits import kernels
-from .logits.operands import FARTHEST, TANGENT, Call, Saved, Settings
+from .logits.operands import FARTHEST, Settings
 from .logits.operation import HYPERPLANES
 from .logits.precision import FLOAT32_LIMIT
-from .operation import Fused, Wanted, apply
+from .operation import Wanted, empty_like
 from .route import Route
 from .windows import Windows
 
-# The kernels for the times of windows add 1/κ to the squared norms. This κ makes them norms that
-# are never 0.
-_FLAT = 1e30
+_NEAR = 2.0  # a hyperplane within this distance from the origin hardly adds to rounding errors
 
 
-class Convolution(NamedTuple):
-    """The settings of a call."""
+class BallWindows(NamedTuple):
+    """The settings of a convolution in the ball."""
 
     windows: Windows
     beta_ratio: float  # scales the tangent vectors of a concatenation
     rims: Rims
     planes: Settings  # those of the fully connected layer
 
-    def of_norms(self) -> Settings:
-        """Returns the settings with which the kernels of the logits take norms of windows."""
-        radius = 2 * math.atanh(self.planes.limit)
-        unit, rim = 2 * self.beta_ratio, self.planes.rim
-        return Settings(TANGENT, unit, radius, 2.0, 2.0, 0.0, torch.float32, rim=rim)
+    @property
+    def rim(self) -> float:
+        return self.planes.limit
 
 
 def unfolded(grids: Tensor, windows: Windows) -> Tensor:
@@ -59,116 +56,112 @@ def unfolded(grids: Tensor, windows: Windows) -> Tensor:
     return grids
 
 
-def _formula(
-    curvature: Curvature, vectors: Tensor, weight: Tensor, offset: Any, settings: Convolution
-) -> Any:
-    joined = unfolded(vectors * settings.beta_ratio, settings.windows)
-    points, normals = BallAt(settings.rims, curvature).expmap0(joined), weight.movedim(1, -1)
-    return HYPERPLANES.formula(curvature, points, normals.flatten(1), offset, settings.planes)
+def formula(
+    curvature: Curvature, points: Tensor, weight: Tensor, offset: Any, settings: BallWindows
+) -> Tensor:
+    """Returns the layer's result, from PyTorch's operations and those of the ball."""
+    ball, normals = BallAt(settings.rims, curvature), weight.movedim(1, -1).flatten(1)
+    joined = ball.expmap0(unfolded(ball.logmap0(points) * settings.beta_ratio, settings.windows))
+    result: Tensor = HYPERPLANES.formula(curvature, joined, normals, offset, settings.planes)
+    return result
 
 
 # The kernels
 
 
-def _window_norms(vectors: Tensor, windows: Windows) -> Tensor:
-    norms = vectors.new_empty((vectors.shape[0], *windows.counts(vectors), 1))
-    sizes = windows.arguments(vectors)
-    run("split", vectors, points=vectors, space=None, kappa=_FLAT, times=norms, **sizes)
-    return norms
+def tangents(kappa: Any, points: Tensor, settings: BallWindows) -> tuple[Tensor, Tensor]:
+    """Returns the tangent vectors at the origin and the norms of their windows, at curvature −1."""
+    windows, space = settings.windows, empty_like(points)
+    norms = points.new_empty((len(points), *windows.counts(points)))
+    run(
+        "tangents", points, points=points, kappa=kappa, rim=settings.rim, space=space, times=norms,
+        **windows.arguments(points),
+    )  # fmt: skip
+    return space, norms
 
 
-def _forward(
-    kappa: Any, vectors: Tensor, weight: Tensor, offset: Any, settings: Convolution
-) -> Any:
+def products_of(space: Tensor, weight: Tensor, windows: Windows) -> Tensor:
+    """Convolves in full float32, since the errors of products grow exponentially with the radius.
+    Those of the backward pass do not, so it follows PyTorch's setting of TF32."""
+    with without_autocast(space):
+        products = _internals.conv2d_without_tf32(space.movedim(-1, 1), weight, *windows[1:])
+    return products.movedim(1, -1).contiguous()
+
+
+def gradients(
+    kappa: Any, points: Tensor, weight: Tensor, space: Tensor, norms: Tensor, grad_products: Tensor,
+    grad_norms: Tensor, settings: BallWindows, wanted: Wanted,
+) -> tuple[Any, Tensor | None, Tensor | None]:  # fmt: skip
+    """The backward pass of `tangents` and `products_of`. Returns the gradients with respect to
+    log κ, the points and the weight."""
     windows = settings.windows
-    products = functional.conv2d(vectors.movedim(-1, 1), weight, None, *windows[1:])
-    lengths = torch.linalg.vector_norm(weight, dim=(1, 2, 3))[:, None]
-    call = Call(_window_norms(vectors, windows), lengths, offset, settings.of_norms())
-    products = products.movedim(1, -1).contiguous()
-    logits, terms = kernels.logits_of_products(kappa, call, products)
-    points = kernels.ball_points(kappa, logits, call.settings)
-    return points, (call.x, lengths, logits, terms, products)
-
-
-def _backward(
-    grad_output: Tensor, wanted: Wanted, kappa: Any, vectors: Tensor, weight: Tensor, offset: Any,
-    settings: Convolution, norms: Tensor, lengths: Tensor, logits: Tensor, *saved: Tensor,
-) -> Any:  # fmt: skip
-    windows, call = settings.windows, Call(norms, lengths, offset, settings.of_norms())
-    of_points, grad_logits = kernels.ball_points_gradient(grad_output, kappa, logits, call.settings)
-    of_logits, grad_products, grad_norms, grad_lengths, grad_offset = kernels.products_gradient(
-        grad_logits, kappa, call, Saved(*saved)
+    grad_space, grad_weight = convolution_gradients(
+        grad_products, space.movedim(-1, 1), weight, windows, wanted
     )
-
-    # The convolution gives one term of each gradient, and the norms give the other.
-    grad_vectors, grad_weight = convolution_gradients(
-        grad_products, vectors.movedim(-1, 1), weight, windows, wanted
-    )
-    if grad_vectors is not None:
-        grad_vectors = grad_vectors.contiguous()
-        run(
-            "split_gradient", vectors, space=vectors, kappa=_FLAT, times=norms,
-            grad_times=grad_norms, grad_space=grad_vectors, grad_points=grad_vectors,
-            **windows.arguments(vectors),
-        )  # fmt: skip
-    if grad_weight is not None:
-        radial = grad_lengths.div_(lengths.clamp_min(torch.finfo(lengths.dtype).tiny))
-        grad_weight.addcmul_(weight, radial.view(-1, 1, 1, 1))
-    return of_points + of_logits, grad_vectors, grad_weight, grad_offset
-
-
-_CONVOLUTION = Fused(_formula, _forward, _backward)
-
-
-def convolved(
-    vectors: Tensor, weight: Tensor, offset: Tensor | None, route: Route, settings: Convolution
-) -> Tensor:
-    """Returns the layer's result by the kernels, given the tangent vectors at the origin."""
-    # The convolution needs this layout anyway. The copy allows a step before the backward pass.
-    weight = weight.clone(memory_format=torch.channels_last)
-    result: Tensor = apply(_CONVOLUTION, route, vectors, weight, offset, settings)
-    return result
+    if grad_space is None:
+        return 0.0, None, grad_weight
+    grad_points = grad_space if grad_space.is_contiguous() else empty_like(points)
+    grad_log_kappa = run(
+        "tangents_gradient", points, points=points, kappa=kappa, rim=settings.rim, times=norms,
+        grad_times=grad_norms, grad_space=grad_space, grad_points=grad_points,
+        **windows.arguments(points),
+    )  # fmt: skip
+    return grad_log_kappa, grad_points, grad_weight
 
 
 # The choice between the kernels and unfolding
 
 
-def suits_kernels(x: Tensor, weight: Tensor, offset: Any, route: Route, windows: Windows) -> bool:
-    """Whether the kernels take these operands, and are faster than unfolding."""
-    if route.gpu is not None or not route.reads(x, weight, offset):
+def has_kernels(x: Tensor, weight: Tensor, offset: Any, route: Route, settings: BallWindows) -> bool:
+    """Whether the kernels take these operands."""
+    if not route.reads(x, weight, offset) or settings.rims.arguments()["rim"] != settings.rim:
         return False
-    if not (torch.backends.mkldnn.is_available() and torch.backends.mkldnn.enabled):
-        return False  # NNPACK's transforms would lose the digits of pixels near the origin
+    if route.gpu is None:  # NNPACK's transforms would lose the digits of pixels near the origin
+        is_supported = torch.backends.mkldnn.is_available() and torch.backends.mkldnn.enabled
+    else:
+        is_supported = weight.dtype is torch.float32 and len(weight) <= WIDEST_ROW
+        is_supported = is_supported and fits_a_launch(x) and _internals.CAN_AVOID_TF32
     has_offsets = offset is None or offset.shape == weight.shape[:1]
-    fits = has_offsets and weight.shape[1:] == (x.shape[-1], *windows.size)
-    return fits and _is_faster(len(x), math.prod(windows.counts(x)), weight, windows)
+    return is_supported and has_offsets and weight.shape[1:] == (x.shape[-1], *settings.windows.size)
 
 
-def _is_faster(images: int, pixels: int, weight: Tensor, windows: Windows) -> bool:
+def prefers_kernels(x: Tensor, weight: Tensor, windows: Windows) -> bool:
+    """Whether the kernels are better than unfolding, which copies no pixel twice unless windows
+    overlap. On a GPU, memory decides."""
+    is_overlapping = math.prod(windows.size) > math.prod(windows.stride)
+    return is_overlapping and (x.is_cuda or _is_faster(len(x), math.prod(windows.counts(x)), weight))
+
+
+def _is_faster(images: int, pixels: int, weight: Tensor) -> bool:
     """Whether the convolution beats unfolding, for results with so many pixels per image.
 
     PyTorch's matrix product is more efficient than its convolution, above all for tiny images and
-    many output channels. That outweighs the cost of unfolding, unless the windows have many numbers
-    and overlap. `bench_torch_ball.py layers` has shapes on both sides of these limits.
+    many output channels. That outweighs the cost of unfolding, unless the windows have many
+    numbers. `bench_torch_ball.py layers` has shapes on both sides of these limits.
     """
     outputs, columns = weight.shape[0], weight.shape[1:].numel()
-    is_overlapping = math.prod(windows.size) > math.prod(windows.stride)
     has_many_pixels = pixels >= 16 and images * pixels >= 2 * outputs
-    return is_overlapping and has_many_pixels and columns >= 64 and outputs <= 256
+    return has_many_pixels and columns >= 64 and outputs <= 256
 
 
 def needs_float64(
-    vectors: Tensor, offset: Tensor | None, route: Route, settings: Convolution
+    x: Tensor, offset: Tensor | None, offset_unit: float, route: Route, settings: BallWindows
 ) -> bool:
-    """Whether float32 would lose too many digits, which takes far points and a far hyperplane."""
+    """Whether float32 would lose too many digits, which takes far points and a far hyperplane. It
+    waits for a GPU, and says yes if it may not."""
     dtype = settings.planes.compute_dtype
     if dtype is not None or offset is None:
         return dtype is torch.float64
+    if not route.may_wait:
+        return True
 
-    root = math.sqrt(route.curvature.value)
-    distance = 2 * root * float(torch.linalg.vector_norm(offset.detach(), math.inf))
-    if not distance > 2:
+    curvature = route.curvature if route.gpu is None else route.curvature.on_gpu()
+    largest = torch.linalg.vector_norm(offset.detach(), math.inf)
+    if isinstance(curvature.value, Tensor) or curvature.value != 1:
+        largest = largest * curvature.value**0.5
+    distance = 2 * offset_unit * float(largest)
+    if not distance > _NEAR:
         return False
-    norm = root * float(_window_norms(vectors, settings.windows).max())
-    radius = min(2 * settings.beta_ratio * norm, settings.of_norms().limit)
+    norm = float(tangents(curvature.value, x, settings)[1].max())
+    radius = 2 * min(settings.beta_ratio * norm, math.atanh(settings.rim))
     return math.cosh(radius) * math.cosh(min(distance, FARTHEST)) > FLOAT32_LIMIT

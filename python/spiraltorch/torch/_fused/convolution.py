@@ -108,8 +108,10 @@ def _formula(curvature: Curvature, points: Tensor, weight: Tensor, *others: Any)
     return lift_formula(curvature, add_outer(space, time, time_weight))
 
 
-def _forward(kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
-    bias, time_weight, windows = others
+def products_of(
+    kappa: Any, points: Tensor, weight: Tensor, windows: Windows
+) -> tuple[Tensor, Tensor, Tensor]:
+    """Returns the spatial coordinates, the times of the windows, and the convolution's products."""
     shape, counts = points.shape, windows.counts(points)
     time = points.new_empty((shape[0], *counts))
     grids = {"points": points, "kappa": kappa, "times": time, **windows.arguments(points)}
@@ -127,7 +129,13 @@ def _forward(kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
 
     weight = cast(weight, dtype)
     products = _convolved(space.movedim(-1, 1), weight, None, windows).movedim(1, -1).contiguous()
-    result = points.new_empty((shape[0], *counts, weight.shape[0] + 1))
+    return space, time, products
+
+
+def _forward(kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
+    bias, time_weight, windows = others
+    space, time, products = products_of(kappa, points, weight, windows)
+    result = points.new_empty((*time.shape, weight.shape[0] + 1))
     arguments = lift_arguments(products, kappa, False, bias, time, time_weight)
     run("lift", points, **arguments, points=result, copy=None)
     return result, (space, time, products)
@@ -154,6 +162,23 @@ def convolution_gradients(
     return grad_space.movedim(1, -1) if is_space_wanted else None, grad_weight if mask[1] else None
 
 
+def gradients(
+    kappa: Any, points: Tensor, weight: Tensor, space: Tensor, time: Tensor, grad_products: Tensor,
+    grad_time: Tensor, windows: Windows, wanted: Wanted,
+) -> tuple[Any, Tensor | None, Tensor | None]:  # fmt: skip
+    """The backward pass of `products_of`. Returns the gradients with respect to log κ, the points
+    and the weight."""
+    grad_space, grad_weight = convolution_gradients(
+        grad_products, space.movedim(-1, 1), cast(weight, space.dtype), windows, wanted
+    )
+    grad_points = None if grad_space is None else empty_like(points)
+    grad_log_kappa = run(
+        "split_gradient", points, space=space, kappa=kappa, times=time, grad_times=grad_time,
+        grad_space=grad_space, grad_points=grad_points, **windows.arguments(points),
+    )  # fmt: skip
+    return grad_log_kappa, grad_points, grad_weight
+
+
 def _backward(
     grad_output: Tensor, wanted: Wanted, kappa: float, points: Tensor, weight: Tensor, *others: Any
 ) -> Any:
@@ -164,15 +189,10 @@ def _backward(
         arguments, grad_output, grad_products
     )
 
-    grad_space, grad_weight = convolution_gradients(
-        grad_products, space.movedim(-1, 1), cast(weight, space.dtype), windows, wanted
+    share, grad_points, grad_weight = gradients(
+        kappa, points, weight, space, time, grad_products, grad_time, windows, wanted
     )
-    grad_points = None if grad_space is None else empty_like(points)
-    grad_log_kappa += run(
-        "split_gradient", points, space=space, kappa=kappa, times=time, grad_times=grad_time,
-        grad_space=grad_space, grad_points=grad_points, **windows.arguments(points),
-    )  # fmt: skip
-    return grad_log_kappa, grad_points, grad_weight, grad_bias, grad_time_weight
+    return grad_log_kappa + share, grad_points, grad_weight, grad_bias, grad_time_weight
 
 
 def _fits(points: Tensor, weight: Tensor, bias: Any, time_weight: Tensor, windows: Windows) -> bool:

@@ -132,7 +132,9 @@ def launch(name: str, like: Tensor, grid: Grid, **arguments: Any) -> None:
 
 @functools.cache
 def _text_of(file: str) -> str:
-    return (_SOURCES / f"{file}.cuh").read_text("utf-8")
+    """Returns the text of a file, with the files that it includes in their places."""
+    text = (_SOURCES / f"{file}.cuh").read_text("utf-8")
+    return re.sub(r'^#include "(\w+)\.cuh"$', lambda line: _text_of(line[1]), text, flags=re.M)
 
 
 def _type_of(argument: Any) -> str:
@@ -182,7 +184,8 @@ def partial_sums(
 
 
 @functools.lru_cache(maxsize=4096)
-def _grid_of_totals(rows: int, columns: int) -> Grid:
+def grid_of_totals(rows: int, columns: int) -> Grid:
+    """Returns a launch in which each lane sums one column over the rows."""
     return Grid(rows, columns, _parts(columns, 8), _constants(8, 1, False))
 
 
@@ -200,7 +203,7 @@ def add_up(
     if sums is None:
         return 0.0
     grad_log_kappa = None if type(kappa) is float else sums.new_empty((), dtype=torch.float32)
-    grid = _grid_of_totals(*sums.shape)
+    grid = grid_of_totals(*sums.shape)
     launch(
         "common.totals", sums, grid,
         sums=sums, length=(grid.width - _SCALAR_SUMS) // 2, first=first, second=second,

@@ -14,7 +14,7 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from .gpu import Grid, add_up, grid_of, launch, partial_sums, tiles_of
+from .gpu import Grid, add_up, grid_of, grid_of_totals, launch, partial_sums, tiles_of
 
 Call = dict[str, Any]
 
@@ -24,6 +24,7 @@ _BATCH_NORM_ROWS = 4  # the least rows per team, over which a workgroup's own wo
 _BATCH_NORM_ITEMS = 8  # columns per thread; a smaller team takes fewer additions to sum a row
 _BALL_NORM_SUMS = 5  # `kSums` in ball_batch_norm.cuh
 _BALL_NORM_SLOPES = 4  # `Slope` in ball_batch_norm.cuh
+_CONV_NORM_SHARES = 3  # `Share` in conv_norm.cuh
 _POINTS_PER_TEAM = 16  # a larger set of points is summed in parts
 
 
@@ -186,6 +187,81 @@ def split_gradient(call: Call) -> float | Tensor:
         return 0.0
     call["times"], call["windows"] = call["times"].contiguous(), call["times"].numel()
     return _gradient("windows.split_gradient", call["space"], _over_rows(call["space"]), call)
+
+
+# A convolution with its batch norm, residual and ReLU
+
+
+def tangents(call: Call) -> None:
+    points, times = call["points"], call["times"]
+    grid = grid_of(points.shape[:-1].numel(), points.shape[-1], True)
+    squares = times.new_empty((grid.rows,))
+    own = {key: call.pop(key) for key in ("points", "space", "kappa", "rim")}
+    launch("conv_norm.tangents", points, grid, squares=squares, **own)
+    launch("conv_norm.window_norms", points, grid_of(times.numel(), 1), squares=squares, **call)
+
+
+def tangents_gradient(call: Call) -> float | Tensor:
+    points, call["times"] = call["points"], call["times"].contiguous()
+    grid = grid_of(points.shape[:-1].numel(), points.shape[-1], True)
+    return _gradient("conv_norm.tangents_gradient", points, grid, call)
+
+
+# The arguments of each kernel, beside κ and the rim. A launch has no room for all of a call's.
+_CONV_NORM_ARGUMENTS = {
+    "planes": "terms bias time_weight lengths bias_unit",
+    "coordinates": "terms products times coordinates norms beta_ratio sums",
+    "statistics": "terms weight shift running_mean running_variance unit eps momentum is_training "
+    "pixels sums",
+    "points": "terms coordinates residual points floor",
+    "points_gradient": "terms coordinates residual grad_output grad_residual grad_normalized floor "
+    "sums shares",
+    "statistics_gradient": "terms slopes grad_weight grad_shift unit eps is_training pixels sums "
+    "shares",
+    "coordinates_gradient": "terms slopes products times coordinates norms grad_normalized "
+    "grad_products grad_times beta_ratio sums",
+    "planes_gradient": "bias lengths grad_bias grad_planes bias_unit sums shares",
+}
+
+
+def _launch_conv_norm(name: str, grid: Grid, call: Call) -> None:
+    own = {key: call[key] for key in _CONV_NORM_ARGUMENTS[name].split()}
+    launch(f"conv_norm.{name}", call["terms"], grid, kappa=call["kappa"], rim=call["rim"], **own)
+
+
+def _conv_norm_grids(call: Call) -> tuple[Grid, Grid]:
+    """Returns the launches that sum over the pixels, and that add their partial sums."""
+    call["pixels"], width = call["times"].numel(), call["terms"].shape[-1]
+    grid = grid_of(call["pixels"], width, True, True)
+    return grid, grid_of_totals(grid.groups, width)
+
+
+def conv_norm(call: Call) -> None:
+    (pixels, totals), call["sums"] = _conv_norm_grids(call), None
+    if call["is_training"]:
+        shape = pixels.groups, 2 * pixels.width
+        call["sums"] = call["terms"].new_empty(shape, dtype=torch.float64)
+    _launch_conv_norm("planes", grid_of(pixels.width, 1)._replace(width=pixels.width), call)
+    _launch_conv_norm("coordinates", pixels, call)
+    _launch_conv_norm("statistics", totals, call)
+    _launch_conv_norm("points", grid_of(pixels.rows, pixels.width, True), call)
+
+
+def conv_norm_gradient(call: Call) -> float | Tensor:
+    (pixels, totals), terms, call["shares"] = _conv_norm_grids(call), call["terms"], None
+    call["sums"] = terms.new_empty((pixels.groups, 3 * pixels.width), dtype=torch.float64)
+    call["times"] = call["times"].contiguous()
+    if call["norms"] is not None:
+        call["norms"] = call["norms"].contiguous()
+    if type(call["kappa"]) is not float:
+        shape = max(pixels.groups, pixels.width), _CONV_NORM_SHARES
+        call["shares"] = call["sums"].new_zeros(shape)
+
+    _launch_conv_norm("points_gradient", pixels, call)
+    _launch_conv_norm("statistics_gradient", totals, call)
+    _launch_conv_norm("coordinates_gradient", pixels, call)
+    _launch_conv_norm("planes_gradient", totals, call)
+    return 0.0 if call["shares"] is None else call["shares"].sum(dtype=torch.float32)
 
 
 # Batch normalisation

@@ -129,10 +129,10 @@ DEVICE void split(const Call& c) {
   });
 }
 
+// Writes √(offset + the sum of the squared norms) of each window to `times`.
 template <class Call>
-DEVICE void window_times(const Call& c) {
+DEVICE void write_window_roots(const Call& c, float offset) {
   const Grids grids(c);
-  const float offset = 1 / value_of(c.kappa);
   each_row(c.rows, [&](i32 window) {
     float square = 0;
     grids.each_point_of(window, [&](i32 i) { square += c.squares.at(i); });
@@ -140,16 +140,25 @@ DEVICE void window_times(const Call& c) {
   });
 }
 
+template <class Call>
+DEVICE void window_times(const Call& c) {
+  write_window_roots(c, 1 / value_of(c.kappa));
+}
+
 // A window's time gradient reaches each of its points in proportion to the point's coordinates.
+template <class Call>
+DEVICE float rate_of_point(const Call& c, const Grids& grids, i32 i) {
+  float rate = 0;
+  grids.each_window_of(i, [&](i32 window) { rate += c.grad_times.at(window) / c.times.at(window); });
+  return rate;
+}
+
 template <class Call>
 DEVICE void split_gradient(const Call& c) {
   const Grids grids(c);
   each_row(c.grad_points ? c.rows : 0, [&](i32 i) {
     const Row<float> x = load<float>(c.space.row(i)), g = load<float>(c.grad_space.row(i));
-    float rate = 0;
-    grids.each_window_of(i,
-                         [&](i32 window) { rate += c.grad_times.at(window) / c.times.at(window); });
-    store_gradient(c.grad_points, i, c.width, fused(x, rate, g));
+    store_gradient(c.grad_points, i, c.width, fused(x, rate_of_point(c, grids, i), g));
   });
   if (!c.sums) return;
 

@@ -6,6 +6,7 @@ Points are along the last axis, on the hyperboloid with the time coordinate firs
 
 from ._attention import LorentzMultiheadAttention, lorentz_attention
 from ._batch_norm import HyperbolicBatchNorm
+from ._conv_norm import HyperbolicConvNorm2d
 from ._conversion import to_hyperbolic_attention
 from ._convolution import (
     HyperbolicConv2d,
@@ -43,6 +44,7 @@ __all__ = [
     "HyperbolicBatchNorm",
     "HyperbolicContrastiveLoss",
     "HyperbolicConv2d",
+    "HyperbolicConvNorm2d",
     "HyperbolicHead",
     "HyperbolicMLR",
     "HyperbolicMultiheadAttention",

@@ -146,7 +146,7 @@ class HyperbolicBatchNorm(Layer):
         norm, rows, unit = self.norm, coordinates.reshape(-1, self.num_features), self._unit
 
         # Scaling the parameters in place of the result saves two passes over the batch.
-        if route.has_kernels and _has_usual_call(norm) and norm.weight.dtype is rows.dtype:
+        if route.has_kernels and has_usual_call(norm) and norm.weight.dtype is rows.dtype:
             scaled = functional.batch_norm(
                 rows, norm.running_mean, norm.running_var, norm.weight * unit, norm.bias * unit,
                 norm.training, norm.momentum, norm.eps,
@@ -161,7 +161,7 @@ class HyperbolicBatchNorm(Layer):
         return (cast(result, rows.dtype) * unit).view(coordinates.shape)
 
 
-def _has_usual_call(norm: Any) -> bool:
+def has_usual_call(norm: Any) -> bool:
     """Whether a call of this module is just `batch_norm` with its own tensors and momentum."""
     is_observed = not is_plain(norm, torch.nn.BatchNorm1d) or has_global_hooks()
     return not is_observed and norm.affine and norm.track_running_stats and bool(norm.momentum)

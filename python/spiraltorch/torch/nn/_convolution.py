@@ -10,9 +10,9 @@ from torch import Tensor
 
 from ..._core import InvalidArgument
 from ..._flags import check_flags
-from .._fused import exported
+from .._fused import ball_convolution, conv_norm, exported
 from .._fused.ball import rims_of
-from .._fused.ball_convolution import Convolution, convolved, needs_float64, suits_kernels, unfolded
+from .._fused.ball_convolution import BallWindows, unfolded
 from .._fused.centroids import centroids
 from .._fused.convolution import CONVOLUTION
 from .._fused.curvature import times
@@ -86,7 +86,7 @@ def _draw_on_hyperboloid(weight: Tensor) -> None:
     torch.nn.init.kaiming_uniform_(weight, 5**0.5)
 
 
-def _for_gradient(weight: Tensor) -> Tensor:
+def for_gradient(weight: Tensor) -> Tensor:
     """Returns a view whose gradient gets the weight's strides. Autograd ignores those of axes of
     size 1, but `DistributedDataParallel` compares them."""
     if 1 in weight.shape and weight.requires_grad and is_eager():
@@ -136,7 +136,7 @@ class _Convolution(_WeightedWindows):
 
     def forward(self, x: Tensor) -> Tensor:
         points, route = self._grids(x, self.in_channels)
-        parameters = _for_gradient(self.weight), self.bias, self.time_weight
+        parameters = for_gradient(self.weight), self.bias, self.time_weight
         result = apply(CONVOLUTION, route, points, *parameters, self._windows())
         return self._batched_like(x, result)
 
@@ -212,18 +212,33 @@ def _draw_in_ball(weight: Tensor, beta_ratio: float, gain: float = 1.0) -> None:
         weight.detach().mul_(0.1)[..., rows // 2, columns // 2].diagonal().add_(unit)
 
 
-def _convolved_in_ball(layer: Any, points: Tensor, offset: Tensor | None, route: Route) -> Tensor:
-    ball, windows, weight = layer._manifold(), layer._windows(), _for_gradient(layer.weight)
+def ball_windows(layer: Any, points: Tensor, weight: Tensor, route: Route) -> BallWindows | None:
+    """Returns the kernels' settings for a convolution in the ball, or None if there are none."""
+    ball = layer._manifold()
+    rims = rims_of(ball) if route.has_kernels else None
+    if rims is None:
+        return None
     planes = fully_connected(ball, points.dtype, weight, layer.compute_dtype)
+    return BallWindows(layer._windows(), layer._beta_ratio, rims, planes)
+
+
+def _convolved_in_ball(layer: Any, points: Tensor, offset: Tensor | None, route: Route) -> Tensor:
+    ball, windows, weight = layer._manifold(), layer._windows(), for_gradient(layer.weight)
+    settings = ball_windows(layer, points, weight, route)
+    if (
+        settings is not None
+        and ball_convolution.has_kernels(points, weight, offset, route, settings)
+        and ball_convolution.prefers_kernels(points, weight, windows)
+        and not ball_convolution.needs_float64(points, offset, 1.0, route, settings)
+    ):
+        given = conv_norm.Operands(points, weight, offset)  # an offset lowers its coordinate
+        return conv_norm.convolved(given, route, conv_norm.Settings(windows, -1.0, settings))
+
     if layer.kernel_size == (1, 1):
         joined = unfolded(points, windows)
     else:
-        vectors = ball.logmap0(points)
-        if suits_kernels(points, weight, offset, route, windows) and (rims := rims_of(ball)):
-            settings = Convolution(windows, layer._beta_ratio, rims, planes)
-            if not needs_float64(vectors, offset, route, settings):
-                return convolved(vectors, weight, offset, route, settings)
-        joined = ball.expmap0(unfolded(vectors * layer._beta_ratio, windows))
+        joined = ball.expmap0(unfolded(ball.logmap0(points) * layer._beta_ratio, windows))
+    planes = fully_connected(ball, points.dtype, weight, layer.compute_dtype)
     return through_hyperplanes(joined, weight.movedim(1, -1).flatten(1), offset, route, planes)
 
 
@@ -407,7 +422,7 @@ class HyperbolicConv2d(_WeightedWindows):
             result = _convolved_in_ball(self, points, None if bias is None else bias * -unit, route)
         else:
             scaled = None if bias is None else bias * unit, time_weight * unit
-            weight = _for_gradient(self.weight)
+            weight = for_gradient(self.weight)
             result = apply(CONVOLUTION, route, points, weight, *scaled, self._windows())
         return self._batched_like(x, result)
 

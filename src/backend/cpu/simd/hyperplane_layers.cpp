@@ -71,9 +71,6 @@ HWY_INLINE Point point_of(const HyperplaneCall& call, const Point& clipped, doub
     return {norm, conformal * (is_clipped ? length / norm : unit), conformal - 1,
             is_clipped ? 0 : conformal - 1};
   }
-  if (call.map == RowMap::tangent && unit * norm > call.limit) {
-    return {norm, clipped.factor / norm, clipped.time, 0};
-  }
   if (call.map == RowMap::clipped && norm > call.limit) {
     return {norm, clipped.factor / norm, clipped.time, clipped.elasticity};
   }
@@ -84,9 +81,6 @@ HWY_INLINE Point point_of(const HyperplaneCall& call, const Point& clipped, doub
 }
 
 Point clipped_point(const HyperplaneCall& call) {
-  if (call.map == RowMap::tangent) {
-    return point_at(1, call.limit);
-  }
   const bool has_one = call.map == RowMap::clipped;
   return has_one ? point_at(1, std::sqrt(call.kappa) * call.unit * call.limit) : Point{};
 }

@@ -55,12 +55,12 @@ double centroids_gradient(const WindowCall& call, const float* weights, FloatRow
 
 // Convolutions
 
-enum class SpaceUse : std::uint8_t { none, copy, compare };
+enum class SpaceUse : std::uint8_t { copy, compare };
 
 // Writes the times. If it compares the spatial coordinates, it returns the sum of the differences.
 template <SpaceUse kUse>
 double split_or_compare(const WindowCall& call, FloatRows space, float* times) {
-  const FloatRows from = space.data == nullptr ? call.points : call.points.space();
+  const FloatRows from = call.points.space();
   const std::int64_t size = grid_size(call);
   const std::int64_t windows = window_count(call);
   const auto offset = static_cast<float>(1.0 / call.kappa);
@@ -73,7 +73,7 @@ double split_or_compare(const WindowCall& call, FloatRows space, float* times) {
                              square->add(x, x);
                              if constexpr (kUse == SpaceUse::copy) {
                                at.store(x, space.row(number * size + i));
-                             } else if constexpr (kUse == SpaceUse::compare) {
+                             } else {
                                const Floats other = at.load(space.row(number * size + i));
                                differences = differences + magnitude(x - other);
                              }
@@ -89,8 +89,7 @@ double split_or_compare(const WindowCall& call, FloatRows space, float* times) {
 }
 
 void split(const WindowCall& call, FloatRows space, float* times) {
-  (space.data == nullptr ? split_or_compare<SpaceUse::none>
-                         : split_or_compare<SpaceUse::copy>)(call, space, times);
+  split_or_compare<SpaceUse::copy>(call, space, times);
 }
 
 bool is_split(const WindowCall& call, FloatRows space, float* times) {

@@ -75,7 +75,7 @@ def forward(
     if settings.rim is None:
         return logits, saved
 
-    return ball_points(kappa, logits, settings), (logits, *saved)
+    return _ball_points(kappa, logits, settings), (logits, *saved)
 
 
 def backward(
@@ -89,54 +89,28 @@ def backward(
         return gradients(grad_output, wanted, kappa, call, Saved(*tensors))
 
     logits, *saved = tensors
-    of_points, grad_logits = ball_points_gradient(grad_output, kappa, logits, settings)
+    of_points, grad_logits = _ball_points_gradient(grad_output, kappa, logits, settings)
     of_logits, *found = gradients(grad_logits, wanted, kappa, call, Saved(*saved))
     return of_points + of_logits, *found
 
 
-def ball_points(kappa: Any, logits: Tensor, settings: Settings) -> Tensor:
+def _ball_points(kappa: Any, logits: Tensor, settings: Settings) -> Tensor:
     """Turns the logits into points, as a fully connected layer of the ball does."""
     points: Tensor = empty_like(logits)
     run("ball_point", logits, distances=logits, kappa=kappa, rim=settings.rim, points=points)
     return points
 
 
-def ball_points_gradient(
+def _ball_points_gradient(
     grad_output: Tensor, kappa: Any, logits: Tensor, settings: Settings
 ) -> tuple[Any, Tensor]:
-    """Returns the gradients of `ball_points` with respect to log κ and the logits."""
+    """Returns the gradients of `_ball_points` with respect to log κ and the logits."""
     grad_logits = empty_like(grad_output)
     grad_log_kappa = run(
         "ball_point_gradient", logits, distances=logits, kappa=kappa, rim=settings.rim,
         grad_output=grad_output, grad_distances=grad_logits,
     )  # fmt: skip
     return grad_log_kappa, grad_logits
-
-
-def logits_of_products(kappa: Any, call: Call, products: Tensor) -> tuple[Tensor, Tensor]:
-    """Returns the logits and `Saved.terms` on the CPU, given the products in float32. The call's
-    input and weight may then be columns of norms."""
-    x, weight, offset, settings = call
-    logits, terms = empty_like(products), _new_terms(x, x.shape[:-1].numel(), weight.shape[0])
-    run(
-        "logits", x, **settings.arguments(kappa, offset, terms), logits=logits, x=x, normals=weight,
-        products=products, most=math.inf,
-    )  # fmt: skip
-    return logits, terms
-
-
-def products_gradient(grad_output: Tensor, kappa: Any, call: Call, saved: Saved) -> Any:
-    """The backward pass of `logits_of_products`. Returns the gradients with respect to log κ, the
-    products, the input, the normals and the offsets."""
-    x, weight, offset, settings = call
-    weighted, grad_x = memory_like(saved.products), empty_like(x)
-    grad_weight, grad_offset = empty_like(weight), empty_like(offset)
-    grad_log_kappa = run(
-        "logits_gradient", x, **settings.arguments(kappa, offset, saved.terms), x=x, normals=weight,
-        products=saved.products, grad_output=grad_output, weighted=weighted, grad_x=grad_x,
-        grad_normals=grad_weight, grad_offset=grad_offset,
-    )  # fmt: skip
-    return grad_log_kappa, weighted, grad_x, grad_weight, grad_offset
 
 
 def fits(x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings) -> bool:

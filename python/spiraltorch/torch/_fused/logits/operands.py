@@ -18,7 +18,7 @@ from ..precision import cast
 FARTHEST = 35.0  # a distance beyond any rim, at which sinh² is still finite in float32
 
 # The maps from a row of the input to a point. `RowMap` in layer_detail.hpp describes each.
-LINEAR, BALL, CLIPPED, TANGENT = range(4)
+LINEAR, BALL, CLIPPED = range(3)
 
 
 class Settings(NamedTuple):
