@@ -24,37 +24,45 @@ class Poincare:
 
     def __init__(self) -> None:
         self.ball = PoincareBall()
-        self.relu = nn.PoincareActivation("relu", manifold=self.ball)
         self.pool = nn.PoincareGlobalAvgPool2d(manifold=self.ball)
 
     def pixels(self, images: Tensor) -> Tensor:
         return self.ball.expmap0(images.movedim(1, -1))
 
-    def convolution(self, inputs: int, outputs: int, size: int, stride: int) -> torch.nn.Module:
-        return torch.nn.Sequential(
-            nn.HyperbolicConv2d(inputs, outputs, size, stride, size // 2, manifold=self.ball),
-            nn.HyperbolicBatchNorm(outputs, manifold=self.ball),
-        )
-
-    def add(self, x: Tensor, y: Tensor) -> Tensor:
-        return self.ball.mobius_add(x, y)
+    def convolution(
+        self, inputs: int, outputs: int, size: int, stride: int, relu: bool = True
+    ) -> torch.nn.Module:
+        sizes = inputs, outputs, size, stride, size // 2
+        return nn.HyperbolicConvNorm2d(*sizes, relu=relu, manifold=self.ball)
 
     def head(self, inputs: int) -> torch.nn.Module:
         return nn.HyperbolicMLR(inputs, 10, manifold=self.ball)
 
 
+class ConvNorm2d(torch.nn.Module):
+    """The Euclidean twin of `HyperbolicConvNorm2d`."""
+
+    def __init__(self, *sizes: int, relu: bool) -> None:
+        super().__init__()
+        self.conv, self.norm = torch.nn.Conv2d(*sizes), torch.nn.BatchNorm2d(sizes[1])
+        self.relu = relu
+
+    def forward(self, x: Tensor, residual: Tensor | None = None) -> Any:
+        y = self.norm(self.conv(x))
+        y = y if residual is None else residual + y
+        return y.relu() if self.relu else y
+
+
 class Euclidean:
     """The same parts with PyTorch's own layers."""
-
-    relu, add = staticmethod(torch.relu), staticmethod(torch.add)
 
     def pixels(self, images: Tensor) -> Tensor:
         return images
 
-    def convolution(self, inputs: int, outputs: int, size: int, stride: int) -> torch.nn.Module:
-        return torch.nn.Sequential(
-            torch.nn.Conv2d(inputs, outputs, size, stride, size // 2), torch.nn.BatchNorm2d(outputs)
-        )
+    def convolution(
+        self, inputs: int, outputs: int, size: int, stride: int, relu: bool = True
+    ) -> torch.nn.Module:
+        return ConvNorm2d(inputs, outputs, size, stride, size // 2, relu=relu)
 
     def pool(self, x: Tensor) -> Tensor:
         return x.mean((2, 3))
@@ -68,15 +76,14 @@ class Block(torch.nn.Module):
 
     def __init__(self, parts: Any, inputs: int, outputs: int) -> None:
         super().__init__()
-        self.parts, stride = parts, outputs // inputs
-        self.first = parts.convolution(inputs, outputs, 3, stride)
+        self.first = parts.convolution(inputs, outputs, 3, outputs // inputs)
         self.second = parts.convolution(outputs, outputs, 3, 1)
-        is_same = inputs == outputs
-        self.shortcut = torch.nn.Identity() if is_same else parts.convolution(inputs, outputs, 1, 2)
+        self.shortcut = torch.nn.Identity()
+        if inputs != outputs:
+            self.shortcut = parts.convolution(inputs, outputs, 1, 2, relu=False)
 
     def forward(self, x: Tensor) -> Any:
-        branch = self.second(self.parts.relu(self.first(x)))
-        return self.parts.relu(self.parts.add(self.shortcut(x), branch))
+        return self.second(self.first(x), residual=self.shortcut(x))
 
 
 class ResNet(torch.nn.Module):
@@ -91,7 +98,7 @@ class ResNet(torch.nn.Module):
         self.head = parts.head(2 * width)
 
     def forward(self, images: Tensor) -> Any:
-        x = self.parts.relu(self.stem(self.parts.pixels(images)))
+        x = self.stem(self.parts.pixels(images))
         return self.head(self.parts.pool(self.blocks(x)))
 
 

@@ -2,10 +2,11 @@
 
     python bench/pytorch/bench_torch_ball.py [PART ...] [--device cuda]
 
-"networks" divides the time of a training step of ResNet-20 on 32 × 32 pixels, and the memory that
-its backward pass keeps, by those of its Euclidean twin. "layers" times both passes of single
-layers in many shapes. "operations" divides the time of both passes of an operation by that of
-`expmap`. Times are medians of calls that take turns: CPU time of one thread, or else wall time.
+"networks" divides the time of a training step of ResNet-20 on 32 × 32 pixels, the memory that its
+backward pass keeps, and the time of inference by those of its Euclidean twin. On a GPU the memory
+is the step's peak. "layers" times both passes of single layers in many shapes. "operations" divides
+the time of both passes of an operation by that of `expmap`. Times are medians of calls that take
+turns: CPU time of one thread, or else wall time.
 """
 
 # mypy: disable-error-code="import-not-found, misc"
@@ -13,6 +14,7 @@ layers in many shapes. "operations" divides the time of both passes of an operat
 from __future__ import annotations
 
 import argparse
+import contextlib
 import functools
 import pathlib
 import sys
@@ -30,7 +32,7 @@ from spiraltorch.torch import PoincareBall, nn
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "common"))
 from timing import median_times  # noqa: E402
 
-NETWORKS = (16, 32), (64, 8)  # the width and the batch; a GPU gets batches of 128
+NETWORKS = (16, 32), (24, 16), (64, 8)  # the width and the batch; a GPU gets batches of 128
 # The batch, the side, the input and output channels, the kernel's size and the stride.
 CONVOLUTIONS = (
     (32, 32, 3, 16, 3, 1), (32, 32, 16, 16, 3, 1), (32, 32, 16, 32, 3, 2), (32, 8, 64, 64, 3, 1),
@@ -58,24 +60,34 @@ def step(model: ResNet20, optimizer: torch.optim.Optimizer, images: Tensor, labe
     optimizer.step()
 
 
+@torch.inference_mode()
+def predict(model: ResNet20, images: Tensor) -> None:
+    model(images)
+
+
 def networks(options: argparse.Namespace) -> None:
     print("| width, batch | twin | hyperboloid | ball |")
     print("|---|--:|--:|--:|")
     for width, cpu_batch in NETWORKS:
         batch = cpu_batch if options.device == "cpu" else 128
-        images, labels = torch.rand(batch, 3, 32, 32), torch.randint(10, (batch,))
+        with torch.device(options.device):
+            images, labels = torch.rand(batch, 3, 32, 32), torch.randint(10, (batch,))
+            models = [ResNet20(parts(), 3, width) for parts in (Twin, Hyperboloid, Ball)]
         steps: list[Callable[[], Any]] = []
-        for parts in Twin(), Hyperboloid(), Ball():
-            model = ResNet20(parts, 3, width)
+        for model in models:
             optimizer = torch.optim.Adam(model.parameters(), fused=True)
             steps.append(functools.partial(step, model, optimizer, images, labels))
 
         seconds, memory = times_of(steps, options), [megabytes(s, images.is_cuda) for s in steps]
+        inference = times_of(
+            [functools.partial(predict, m.eval(), images) for m in models], options
+        )
         for title, figures, twin in (
             ("time", seconds, f"{seconds[0] * 1e3:.1f} ms"),
             ("memory", memory, f"{memory[0]:.0f} MB"),
+            ("inference", inference, f"{inference[0] * 1e3:.1f} ms"),
         ):
-            ratios = " | ".join(f"{figure / figures[0]:.1f}" for figure in figures[1:])
+            ratios = " | ".join(f"{figure / figures[0]:.2f}" for figure in figures[1:])
             print(f"| {width}, {batch}: {title} | {twin} | {ratios} |", flush=True)
 
 
@@ -130,11 +142,12 @@ def main() -> None:
     if not set(options.parts) <= PARTS.keys():
         parser.error(f"expected parts among {', '.join(PARTS)}")
     torch.set_num_threads(options.threads)
-    torch.set_default_device(options.device)
     torch.manual_seed(0)
 
     for name in options.parts or PARTS:
-        PARTS[name](options)
+        # A default device slows every call of PyTorch, so the networks are timed without one.
+        with contextlib.nullcontext() if name == "networks" else torch.device(options.device):
+            PARTS[name](options)
         print()
 
 

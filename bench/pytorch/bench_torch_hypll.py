@@ -35,6 +35,19 @@ SHAPES = [(50, 1, 8, 8), (32, 3, 32, 32)]  # the example's batches, and such as 
 TOLERANCE = 0.01
 
 
+class InTurn(torch.nn.Module):
+    """A convolution and a batch norm, with the residual connection and the ReLU of `parts`."""
+
+    def __init__(self, parts: Any, relu: bool, *layers: torch.nn.Module) -> None:
+        super().__init__()
+        self.parts, self.relu, self.layers = parts, relu, torch.nn.Sequential(*layers)
+
+    def forward(self, x: Any, residual: Any = None) -> Any:
+        y = self.layers(x)
+        y = y if residual is None else self.parts.ball.mobius_add(residual, y)
+        return self.parts.relu(y) if self.relu else y
+
+
 class Papers(Poincare):
     """The example's parts with the layers of van Spengler et al. (2023), which HypLL has too."""
 
@@ -43,8 +56,12 @@ class Papers(Poincare):
         self.relu = nn.PoincareActivation("relu", manifold=self.ball)
         self.pool = nn.PoincareGlobalAvgPool2d(manifold=self.ball)
 
-    def convolution(self, inputs: int, outputs: int, size: int, stride: int) -> torch.nn.Module:
-        return torch.nn.Sequential(
+    def convolution(
+        self, inputs: int, outputs: int, size: int, stride: int, relu: bool = True
+    ) -> torch.nn.Module:
+        return InTurn(
+            self,
+            relu,
             nn.PoincareConv2d(inputs, outputs, size, stride, size // 2, manifold=self.ball),
             nn.PoincareBatchNorm(outputs, use_midpoint=self.use_midpoint, manifold=self.ball),
         )
@@ -70,13 +87,16 @@ class Hypll:
     def __init__(self, use_midpoint: bool) -> None:
         self.ball = PoincareBall(Curvature(0.1, constraining_strategy=lambda value: value))
         self.use_midpoint, self.relu = use_midpoint, hnn.HReLU(self.ball)
-        self.add = self.ball.mobius_add
 
     def pixels(self, images: Tensor) -> Any:
         return self.ball.expmap(TangentTensor(images, manifold=self.ball, man_dim=1))
 
-    def convolution(self, inputs: int, outputs: int, size: int, stride: int) -> torch.nn.Module:
-        return torch.nn.Sequential(
+    def convolution(
+        self, inputs: int, outputs: int, size: int, stride: int, relu: bool = True
+    ) -> torch.nn.Module:
+        return InTurn(
+            self,
+            relu,
             hnn.HConvolution2d(inputs, outputs, size, self.ball, stride=stride, padding=size // 2),
             hnn.HBatchNorm2d(outputs, self.ball, self.use_midpoint),
         )

@@ -107,6 +107,7 @@ class ResNet20(torch.nn.Module):
         self.parts, self.stem = parts, parts.convolution(channels, width, 3, 1)
         blocks = (Block(parts, *pair) for pair in itertools.pairwise(widths))
         self.blocks, self.head = torch.nn.Sequential(*blocks), parts.head(widths[-1])
+        self.to(memory_format=torch.channels_last)  # the layout in which weights are convolved
 
     def forward(self, images: Tensor) -> Any:
         return self.head(self.blocks(self.stem(self.parts.pixels(images))))

@@ -17,6 +17,7 @@ if not torch.cuda.is_available():
     pytest.skip("PyTorch has no CUDA device", allow_module_level=True)
 
 import torch_attention_checks  # noqa: E402
+import torch_conv_norm_checks as conv_norm  # noqa: E402
 import torch_gpu_checks as checks  # noqa: E402
 import torch_mode_table as table  # noqa: E402
 from torch_cases import CASES, outcome  # noqa: E402
@@ -207,6 +208,26 @@ def test_a_convolutional_network(is_half):
 @pytest.mark.parametrize("size", [(45, 16), (19, 70), (5, 770)])
 def test_a_network_in_the_ball(size, rim, is_half):
     checks.check_networks_in_the_ball(GPU, *size, rim, is_half)
+
+
+@pytest.mark.parametrize("name", conv_norm.REGIONS)
+def test_a_convolution_with_its_norm_equals_the_separate_layers(name):
+    conv_norm.check_region(name, range(10), GPU)
+    conv_norm.check_region(name, range(2), GPU, outputs=600)
+    conv_norm.check_region(name, range(2), GPU, batch=3000, inputs=16, outputs=24)
+
+
+def test_tf32_does_not_reach_the_results_of_a_convolution_in_the_ball():
+    case = conv_norm.random_case(0, hyperbolic.PoincareBall, radius=6, inputs=64, outputs=64)
+    expected = conv_norm.outcome(case, conv_norm.in_turn, torch.float64)
+    with torch.backends.cudnn.flags(enabled=True, allow_tf32=True):
+        errors = conv_norm.errors_of(conv_norm.outcome(case, device="cuda"), expected)
+    assert errors["result"] < 2e-5
+    assert max(errors.values()) < 0.01
+
+
+def test_a_resnet_keeps_few_activations():
+    conv_norm.check_memory(GPU)
 
 
 @pytest.mark.parametrize("classes", [1000, 5003])

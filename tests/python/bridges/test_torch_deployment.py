@@ -55,7 +55,9 @@ QUICK = {
 }
 # The ONNX exporter of PyTorch 2.9 treats a size of 1 as a case of its own.
 EXPORTS_SIZE_1 = torch.__version__ >= "2.13"
-REFUSED = {(name, "`torch.func`"): "call eval" for name in ROWS if "BatchNorm in training" in name}
+REFUSED = {
+    (name, "`torch.func`"): "call eval" for name in ROWS if re.search("Norm(2d)? in training", name)
+}
 
 
 def column(title):

@@ -221,6 +221,35 @@ def test_hyperbolic_attention_equals_its_definition(gpu):
     assert run(gpu, CHECKS.format(program), FAKE_GPU_UNIFIED="1")
 
 
+CONV_NORM = """
+import torch_conv_norm_checks as conv_norm
+
+launching._MOST_GROUPS = launching._MOST_GROUPS_WITH_VECTORS = 2  # a team then takes several rows
+for name in conv_norm.REGIONS:
+    for seeds, options in {}:
+        conv_norm.check_region(name, seeds, gpu, **options)
+"""
+ONE_WIDTH = [(range(8), {"inputs": 7, "outputs": 5, "learnable": True})]
+ALL_WIDTHS = [(range(6), {}), (range(1), {"outputs": 600})]
+
+
+@ON_CUDA
+@pytest.mark.parametrize(
+    "cases",
+    [ONE_WIDTH, pytest.param(ALL_WIDTHS, marks=pytest.mark.tier("gpu"))],
+    ids=["one width", "all widths"],
+)
+def test_a_convolution_with_its_norm_equals_the_separate_layers(gpu, cases):
+    assert run(gpu, CHECKS.format(CONV_NORM.format(cases)), FAKE_GPU_UNIFIED="1")
+
+
+@ON_CUDA
+@pytest.mark.tier("gpu")
+def test_a_resnet_keeps_few_activations(gpu):
+    program = "from torch_conv_norm_checks import check_memory\ncheck_memory(gpu)"
+    assert run(gpu, CHECKS.format(program), FAKE_GPU_UNIFIED="1")
+
+
 @ON_CUDA
 @pytest.mark.parametrize("count", ["20", pytest.param("len(cells)", marks=pytest.mark.tier("gpu"))])
 def test_layers_in_pairs_of_modes_equal_float64(gpu, count):

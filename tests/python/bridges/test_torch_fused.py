@@ -55,6 +55,20 @@ def ball_convolution(n, ball):
     return nn.PoincareConv2d(n, 7, (6, 4), (2, 1), (6, 4), (1, 2), manifold=ball)
 
 
+def conv_norm(in_ball, is_training=True):
+    def make(n, manifold):
+        own = PoincareBall(-0.7, learnable=bool(manifold._parameters)) if in_ball else manifold
+        layer = nn.HyperbolicConvNorm2d(n, n, (3, 1), padding="same", manifold=own).train(is_training)
+
+        def call(layer, x):
+            points = x[..., 1:] / x[..., :1] if in_ball else x
+            return layer(points, points.flip(0))
+
+        return Calling(layer, call, manifold)
+
+    return make
+
+
 def ball_norm(is_training=True, **options):
     return lambda n, ball: nn.PoincareBatchNorm(n, manifold=ball, **options).train(is_training)
 
@@ -116,6 +130,9 @@ LAYERS = {
     ),
     "convolution in the ball": in_the_ball(ball_convolution),
     "convolution at the rim": in_the_ball(ball_convolution, 0.7),
+    "convolution with its norm": conv_norm(in_ball=False),
+    "convolution with its norm in the ball": conv_norm(in_ball=True),
+    "convolution with a frozen norm in the ball": conv_norm(in_ball=True, is_training=False),
     "batch norm in the ball": in_the_ball(ball_norm()),
     "batch norm at the rim": in_the_ball(ball_norm(), 0.55),
     "batch norm by midpoints": in_the_ball(ball_norm(use_midpoint=True)),
@@ -140,7 +157,8 @@ def layer_and_input(name, width, learnable=True, grid=(2, 5, 4)):
     torch.manual_seed(width)
     layer = LAYERS[name](width, manifold=Lorentz(-0.7, learnable=learnable))
     for key, value in (*layer.named_parameters(), *layer.named_buffers()):
-        value.detach().add_(0 if "manifold" in key else torch.rand_like(value) / 4)
+        if "manifold" not in key and value.is_floating_point():
+            value.detach().add_(torch.rand_like(value) / 4)
     return layer, torch.randn(*grid, width) / 2 + 0.3
 
 
@@ -150,7 +168,7 @@ def results(layer, x):
     y = layer(nn.add_time(x, layer.manifold))
     grad_output = torch.arange(y.numel()).square().sin().reshape(y.shape).to(y.dtype)
     gradients = torch.autograd.grad(y, [x, *layer.parameters()], grad_output)
-    return [y.detach(), *gradients, *layer.buffers()]
+    return [y.detach(), *gradients, *(x for x in layer.buffers() if x.is_floating_point())]
 
 
 @pytest.mark.parametrize("name", LAYERS)

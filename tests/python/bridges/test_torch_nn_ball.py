@@ -39,7 +39,7 @@ def seeded():
 @pytest.fixture(params=["kernels", "unfolding"])
 def route(request, monkeypatch):
     """Makes convolutions of any shape take one of their two routes."""
-    monkeypatch.setattr(ball_convolution, "_is_faster", lambda *_: request.param == "kernels")
+    monkeypatch.setattr(ball_convolution, "prefers_kernels", lambda *_: request.param == "kernels")
 
 
 @pytest.fixture

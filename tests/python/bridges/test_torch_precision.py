@@ -47,6 +47,7 @@ RADII = {
     ATTENTION: (2, 3.5),
     INNER: (2, 5),
     "`HyperbolicBatchNorm` in training": (1, 3),
+    "`HyperbolicConvNorm2d` in training": (1, 3),
     TRAINING: (1, 3),
     TRAINING_IN_BALL: (1, 3),
 }

@@ -16,7 +16,7 @@ from torch.nn import functional
 
 from .. import _internals
 from .._launch.calls import run
-from .._launch.gpu import WIDEST_ROW, fits_a_launch
+from .._launch.gpu import WIDEST_ROW, fits_a_launch, loads_during_capture
 from .._modes import without_autocast
 from .ball import BallAt, Rims
 from .convolution import convolution_gradients
@@ -112,7 +112,9 @@ def gradients(
 # The choice between the kernels and unfolding
 
 
-def has_kernels(x: Tensor, weight: Tensor, offset: Any, route: Route, settings: BallWindows) -> bool:
+def has_kernels(
+    x: Tensor, weight: Tensor, offset: Any, route: Route, settings: BallWindows
+) -> bool:
     """Whether the kernels take these operands."""
     if not route.reads(x, weight, offset) or settings.rims.arguments()["rim"] != settings.rim:
         return False
@@ -122,14 +124,18 @@ def has_kernels(x: Tensor, weight: Tensor, offset: Any, route: Route, settings: 
         is_supported = weight.dtype is torch.float32 and len(weight) <= WIDEST_ROW
         is_supported = is_supported and fits_a_launch(x) and _internals.CAN_AVOID_TF32
     has_offsets = offset is None or offset.shape == weight.shape[:1]
-    return is_supported and has_offsets and weight.shape[1:] == (x.shape[-1], *settings.windows.size)
+    return (
+        is_supported and has_offsets and weight.shape[1:] == (x.shape[-1], *settings.windows.size)
+    )
 
 
 def prefers_kernels(x: Tensor, weight: Tensor, windows: Windows) -> bool:
     """Whether the kernels are better than unfolding, which copies no pixel twice unless windows
     overlap. On a GPU, memory decides."""
     is_overlapping = math.prod(windows.size) > math.prod(windows.stride)
-    return is_overlapping and (x.is_cuda or _is_faster(len(x), math.prod(windows.counts(x)), weight))
+    return is_overlapping and (
+        x.is_cuda or _is_faster(len(x), math.prod(windows.counts(x)), weight)
+    )
 
 
 def _is_faster(images: int, pixels: int, weight: Tensor) -> bool:
@@ -152,8 +158,8 @@ def needs_float64(
     dtype = settings.planes.compute_dtype
     if dtype is not None or offset is None:
         return dtype is torch.float64
-    if not route.may_wait:
-        return True
+    if route.gpu is not None and not (route.may_wait and loads_during_capture()):
+        return True  # with an old driver, a call must load the kernels that a capture would need
 
     curvature = route.curvature if route.gpu is None else route.curvature.on_gpu()
     largest = torch.linalg.vector_norm(offset.detach(), math.inf)

@@ -194,7 +194,9 @@ def _backward(grad_output: Tensor, wanted: Wanted, kappa: Any, *others: Any) -> 
     # Back to the points and the weight.
     operands = kappa, given.points, given.weight, space, saved.times, grad_products, grad_times
     if ball is None:
-        share, grad_points, grad_normals = convolution.gradients(*operands, settings.windows, wanted)
+        share, grad_points, grad_normals = convolution.gradients(
+            *operands, settings.windows, wanted
+        )
     else:
         # The gradient with respect to the curvature needs that with respect to the points.
         wanted = wanted[0] or settings.follows_curvature, wanted[1]

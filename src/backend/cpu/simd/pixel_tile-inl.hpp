@@ -9,8 +9,10 @@
 #endif
 
 #include <algorithm>
+#include <bit>
 #include <cstdint>
 #include <memory>
+#include <numbers>
 #include <utility>
 
 #include "backend/cpu/simd/row_loop-inl.hpp"
@@ -47,8 +49,6 @@ struct alignas(kPixels * sizeof(float)) Number {
 SPIRALTORCH_UNARY(operator-)
 SPIRALTORCH_UNARY(root)
 SPIRALTORCH_UNARY(magnitude)
-SPIRALTORCH_UNARY(log_of_1_plus)
-SPIRALTORCH_UNARY(exp_minus_1)
 SPIRALTORCH_BINARY(operator+)
 SPIRALTORCH_BINARY(operator-)
 SPIRALTORCH_BINARY(operator*)
@@ -69,6 +69,56 @@ HWY_INLINE Number fused(Number a, Number b, Number c) {
 HWY_INLINE Number where_at_most(Number a, Number b, Number yes, Number no) {
   return {row_loop::where_at_most(Floats(a.low), b.low, yes.low, no.low),
           row_loop::where_at_most(Floats(a.high), b.high, yes.high, no.high)};
+}
+
+// The passes spend most of their time in the next two functions. They take half the instructions of
+// Highway's, which also handle negative and subnormal numbers. Both propagate NaN.
+
+/// Applies a function to the bits of x, as signed integers.
+template <class Function>
+HWY_INLINE Number with_bits(Number x, const Function& function) {
+  const hn::RebindToSigned<Lanes> d;
+  return {hn::BitCast(Lanes(), function(d, hn::BitCast(d, x.low))),
+          hn::BitCast(Lanes(), function(d, hn::BitCast(d, x.high)))};
+}
+constexpr std::int32_t kBitsOfOne = std::bit_cast<std::int32_t>(1.0F);
+constexpr float kLog2 = std::numbers::ln2_v<float>;
+
+/// Returns eˣ − 1 for 0 ≤ x ≤ 80, from x = n·log 2 + r and the Taylor series in r.
+HWY_INLINE Number exp_minus_1(Number x) {
+  constexpr float kRounder = 0x1.8p23F;  // a sum with it has an integer in its lowest bits
+  constexpr float kHigh = 0x1.62ep-1F;   // the part of log 2 whose multiples are exact
+  const Number rounded = fused(x, std::numbers::log2e_v<float>, kRounder), n = rounded - kRounder;
+  const Number r = fused(n, static_cast<float>(kHigh - std::numbers::ln2), fused(n, -kHigh, x));
+  const Number power = with_bits(rounded, [](auto d, auto bits) SPIRALTORCH_VECTOR_BODY {
+    return hn::Add(hn::ShiftLeft<23>(bits), hn::Set(d, kBitsOfOne));
+  });
+
+  const Number square = r * r;
+  const Number later =
+      fused(fused(r, 1 / 5040.0F, 1 / 720.0F), square, fused(r, 1 / 120.0F, 1 / 24.0F));
+  const Number series = fused(fused(later, square, fused(r, 1 / 6.0F, 0.5F)), square, r);
+  return fused(series, power, power - 1.0F);
+}
+
+/// Returns log(1 + x) for x ≥ 0, from 1 + x = 2ⁿ(1 + f) and log(1 + f) = 2·atanh(f/(2 + f)).
+HWY_INLINE Number log_of_1_plus(Number x) {
+  const Number exponent = with_bits(x + 1.0F, [](auto d, auto bits) SPIRALTORCH_VECTOR_BODY {
+    constexpr auto kLeast = std::bit_cast<std::int32_t>(std::numbers::sqrt2_v<float> / 2);
+    return hn::And(hn::Sub(bits, hn::Set(d, kLeast)), hn::Set(d, 0x7F800000));
+  });
+  const Number inverse = with_bits(exponent, [](auto d, auto bits) SPIRALTORCH_VECTOR_BODY {
+    return hn::Sub(hn::Set(d, kBitsOfOne), bits);
+  });
+  const Number shifted_n = with_bits(exponent, [](auto d, auto bits) SPIRALTORCH_VECTOR_BODY {
+    return hn::BitCast(d, hn::ConvertTo(Lanes(), bits));
+  });
+
+  const Number f = fused(x, inverse, inverse - 1.0F), twice = f / fused(f, 0.5F, 1.0F);
+  const Number square = twice * twice;
+  const Number later = fused(fused(square, 1 / 2304.0F, 1 / 448.0F), square * square,
+                             fused(square, 1 / 80.0F, 1 / 12.0F));
+  return fused(later, square * twice, fused(shifted_n, kLog2 * 0x1p-23F, twice));
 }
 
 HWY_INLINE Number load_number(const float* from) {

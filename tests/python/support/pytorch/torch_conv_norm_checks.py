@@ -10,12 +10,12 @@ import pathlib
 import random
 import sys
 from typing import NamedTuple
+from unittest import mock
 
 import torch
 
 from spiraltorch.torch import Lorentz, PoincareBall, nn
-
-PARTS = "result", "x", "residual"
+from spiraltorch.torch.nn import _conv_norm
 
 
 class Case(NamedTuple):
@@ -37,7 +37,10 @@ def in_turn(layer, x, residual=None):
 def points_of(shape, space, radius, share_at_rim=0.0):
     """Points whose distances from the origin are uniform up to `radius`, at curvature −1. In the
     ball, a share of them lies halfway between the rim and the boundary, and is clipped."""
-    root, distances = (-torch.as_tensor(space.curvature).item()) ** 0.5, radius * torch.rand(*shape[:-1], 1)
+    root, distances = (
+        (-torch.as_tensor(space.curvature).item()) ** 0.5,
+        radius * torch.rand(*shape[:-1], 1),
+    )
     directions = torch.nn.functional.normalize(torch.randn(shape), dim=-1)
     if isinstance(space, Lorentz):
         return nn.add_time(directions * distances.sinh() / root, space).detach()
@@ -84,7 +87,7 @@ def outcome(case, call=None, dtype=torch.float32, device="cpu"):
     inputs = [x.detach().to(device, dtype).requires_grad_() for x in case.inputs]
     result = layer(*inputs) if call is None else call(layer, *inputs)
     grad_output = torch.arange(result.numel(), dtype=torch.float64).square().sin().to(result)
-    leaves = dict(zip(PARTS[1:], inputs, strict=False))
+    leaves = dict(zip(("x", "residual"), inputs, strict=False))
     leaves |= {name: p for name, p in layer.named_parameters() if p.requires_grad}
     gradients = torch.autograd.grad(result, [*leaves.values()], grad_output.view_as(result))
     found = {"result": result, **dict(zip(leaves, gradients, strict=True))}
@@ -105,37 +108,48 @@ def errors_of(found, expected):
     return {key: float((a - b).norm() / b.norm().clamp_min(1e-9)) for key, (a, b) in pairs.items()}
 
 
+@contextlib.contextmanager
+def on_device(gpu):
+    """`gpu` is a `Gpu` of torch_gpu_checks.py, or None for the CPU."""
+    without_tf32 = torch.backends.cudnn.flags(enabled=True, allow_tf32=False)
+    with without_tf32, gpu.kernels() if gpu else contextlib.nullcontext():
+        yield
+
+
+def fused_calls():
+    """A context that gives a mock, which counts the calls that the kernels take."""
+    return mock.patch.object(_conv_norm, "convolved", wraps=_conv_norm.convolved)
+
+
 def check_case(case, tolerance, gpu=None):
     """The layer is fused, and about as accurate as the separate layers are in float32."""
     expected = outcome(case, in_turn, torch.float64)
     separate = errors_of(outcome(case, in_turn), expected)
     device = gpu.device if gpu else "cpu"
 
-    def fused(layer, *inputs):
+    def with_and_without_gradients(layer, *inputs):
         with torch.no_grad():
             unrecorded = copy.deepcopy(layer)(*inputs)
-        layer.conv._batched_like = lambda x, y: calls.append(y.grad_fn.next_functions) or y
         result = layer(*inputs)
         assert torch.equal(result, unrecorded)
-        assert calls[0][-1][0] is not None or len(inputs) == 1
-        assert result.grad_fn.next_functions == calls[0]  # nothing has followed the convolution
         return result
 
-    calls = []
-    with gpu.kernels() if gpu else contextlib.nullcontext():
-        errors = errors_of(outcome(case, fused, device=device), expected)
+    with on_device(gpu), fused_calls() as calls:
+        errors = errors_of(outcome(case, with_and_without_gradients, device=device), expected)
+    assert calls.call_count == 2
     for name, error in errors.items():
         assert error < max(tolerance, 4 * separate[name]), (name, error, separate[name], case.layer)
 
 
-# The options of `random_case`, and the error that float32 has there.
+# The options of `random_case`, and a bound on the error. At the rim, 1 − ‖x‖² is only 2e-5, so a
+# rounding of a point to float32 changes it by 0.3%.
 REGIONS = {
     "hyperboloid": ({"kind": Lorentz}, 2e-5),
     "far on the hyperboloid": ({"kind": Lorentz, "radius": 12, "gain": 1e4}, 2e-5),
     "ball": ({"kind": PoincareBall}, 2e-5),
     "at the origin of the ball": ({"kind": PoincareBall, "radius": 1e-3, "bias": False}, 2e-5),
     "at a low rim": ({"kind": PoincareBall, "rim": 0.6, "gain": 5, "share_at_rim": 0.2}, 2e-5),
-    "at the rim": ({"kind": PoincareBall, "radius": 11, "gain": 40, "share_at_rim": 0.2}, 2e-3),
+    "at the rim": ({"kind": PoincareBall, "radius": 11, "gain": 40, "share_at_rim": 0.2}, 3e-3),
 }
 
 
@@ -169,7 +183,7 @@ def check_memory(gpu=None):
     models = [ResNet20(parts(), 3, layers=14).to(device) for parts in (Twin, Hyperboloid, Ball)]
     plain = nn.HyperbolicConv2d(16, 16, 3, padding=1, manifold=PoincareBall()).to(device)
     images, points = torch.rand(8, 3, 32, 32).to(device), torch.rand(4, 8, 8, 16).to(device) / 9
-    with gpu.kernels() if gpu else contextlib.nullcontext():
+    with on_device(gpu):
         twin, on_hyperboloid, in_ball = (saved_bytes(model, images) for model in models)
         assert saved_bytes(plain, points) < 5 * 4 * math.prod(points.shape)
     assert on_hyperboloid < 1.5 * twin

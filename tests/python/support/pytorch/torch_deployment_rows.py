@@ -51,7 +51,8 @@ class Function(torch.nn.Module):
 
 def as_in_onnx(model):
     """PyTorch exports its own batch norm with the running statistics, also in training mode."""
-    return model.eval() if isinstance(model.part, nn.HyperbolicBatchNorm) else model
+    has_one = isinstance(model.part, nn.HyperbolicBatchNorm | nn.HyperbolicConvNorm2d)
+    return model.eval() if has_one else model
 
 
 def open_sizes(row, is_named=True):

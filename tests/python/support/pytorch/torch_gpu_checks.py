@@ -564,7 +564,7 @@ def check_networks_in_the_ball(gpu, side, channels, rim=0.99999, is_half=False):
     inputs = [PoincareBall(-0.7).expmap0(torch.randn(3, side, side, WIDTH) / 3 + 0.1)]
 
     expected = results_of(model, inputs, dtype=torch.float64)
-    with gpu.kernels() as kernels:
+    with gpu.kernels() as kernels, torch.backends.cudnn.flags(enabled=True, allow_tf32=False):
         wrap = gpu.autocast if is_half else lambda own: own
         found = results_of(model, inputs, gpu.device, wrap=wrap)
     assert kernels.count("ball_batch_norm.batch_norm_gradient") == 3
@@ -631,6 +631,7 @@ def check_tensors_may_change_before_the_backward_pass(gpu):
 AUTOCAST = {  # a layer, and a kernel that it launches under autocast
     "LorentzLinear": "operands.unpad",
     "LorentzConv2d": "windows.split",
+    "HyperbolicConvNorm2d": "conv_norm.points_gradient",
     "HyperbolicHead": "hyperplanes.logits",
     "PoincareMLR": "hyperplanes.logits",
     ATTENTION: "attention.half_heads",
@@ -639,7 +640,8 @@ AUTOCAST = {  # a layer, and a kernel that it launches under autocast
 }
 RECOMPUTED = ["LorentzActivation", "LorentzBatchNorm", "LorentzConv2d", "LorentzMLR", BLOCK]
 RECOMPUTED += ["PoincareBatchNorm in training by midpoints", "PoincareConv2d"]
-RECOMPUTED_IN_HALF = ["LorentzConv2d", "HyperbolicHead", BLOCK, PRE_NORM]
+RECOMPUTED += ["HyperbolicConvNorm2d in training", "HyperbolicConvNorm2d in training in the ball"]
+RECOMPUTED_IN_HALF = ["HyperbolicConvNorm2d", "LorentzConv2d", "HyperbolicHead", BLOCK, PRE_NORM]
 IN_HALF = ["LorentzBatchNorm in training", "LorentzConv2d", "LorentzLinear", "LorentzMLR", PRE_NORM]
 IN_HALF += ["PoincareBatchNorm in training by midpoints", "PoincareConv2d"]
 ATTENTION_CHECKS = [

@@ -133,7 +133,7 @@ def layer_classes():
 
 
 BLOCK, ATTENTION = "LorentzTransformerEncoderLayer", "LorentzMultiheadAttention"
-OF_FEATURES = "HyperbolicMultiheadAttention"
+OF_FEATURES, CONV_NORM = "HyperbolicMultiheadAttention", "HyperbolicConvNorm2d"
 CONTRASTIVE, CONES = "HyperbolicContrastiveLoss", "EntailmentConeLoss"
 
 # The first word of a name is the public name that the row covers.
@@ -185,6 +185,22 @@ LAYERS = {
     ),
     "HyperbolicConv2d ball": layer(
         "HyperbolicConv2d", "point:bl5", WIDTH, 3, (3, 2), 2, 1, space=PoincareBall
+    ),
+    CONV_NORM: layer(
+        CONV_NORM, "point:bl5", WIDTH, 3, (3, 2), 2, 1, calls=Calls((26, 28), (85, 115), True)
+    ),
+    f"{CONV_NORM} in the ball": layer(
+        CONV_NORM, "point:bl5", WIDTH, 3, (3, 2), 2, 1, space=PoincareBall, relu=False
+    ),
+    f"{CONV_NORM} in training": layer(
+        CONV_NORM, "point:bl5 point:bl5", WIDTH, WIDTH, 3, 1, 1, is_training=True
+    ),
+    f"{CONV_NORM} in training in the ball": layer(
+        CONV_NORM,
+        "point:bl5 point:bl5",
+        *(WIDTH, WIDTH, 3, 1, 1),
+        space=PoincareBall,
+        is_training=True,
     ),
     "HyperbolicMLR": layer(
         "HyperbolicMLR", "point:bl", WIDTH, 3, calls=Calls((18, 20), (109, 135), True)
@@ -367,7 +383,7 @@ LAYERS = {
         calls=Calls((30, 41), (233, 279)),
     ),
     "PoincareConv2d unfolded": layer(
-        "PoincareConv2d", "point:bl5", WIDTH, 3, (3, 2), 2, 1, space=PoincareBall
+        "PoincareConv2d", "point:bl5", WIDTH, 3, (3, 2), (3, 2), 1, space=PoincareBall
     ),
     "PoincareConv2d without bias": layer(
         "PoincareConv2d", "point:bl5", WIDTH, WIDTH, 4, (1, 2), 5, 2, space=PoincareBall, bias=False

@@ -157,7 +157,7 @@ CELLS += itertools.product(OTHERS, PLAIN_MODES)
 
 # The layers whose products follow autocast on every device, and those that do so on a GPU.
 ROUNDING = (ATTENTION, BLOCK, "LorentzLinear", "LorentzConv1d", "LorentzConv2d", "HyperbolicConv2d")
-ROUNDING += (OF_FEATURES, "hyperbolic_attention", "to_hyperbolic_attention")
+ROUNDING += ("HyperbolicConvNorm2d", OF_FEATURES, "hyperbolic_attention", "to_hyperbolic_attention")
 ROUNDING_ON_A_GPU = ("HyperbolicHead", "HyperbolicMLR", "LorentzMLR", "PoincareMLR")
 
 
@@ -172,7 +172,7 @@ def sample_of(cells, count):
 def tolerance_of(name, mode, is_gpu):
     """Allows four roundings to the coarsest type in use. Blocks have twice as many steps."""
     kind, types = name.split()[0], []
-    is_in_ball = name == "HyperbolicConv2d ball"  # there it ignores autocast
+    is_in_ball = kind.startswith("HyperbolicConv") and name.endswith("ball")  # it ignores autocast
     if mode.autocast and kind in ROUNDING + ROUNDING_ON_A_GPU * is_gpu and not is_in_ball:
         types.append(mode.autocast)
     types += [getattr(torch, word) for word in name.split() if word.endswith("float16")]
