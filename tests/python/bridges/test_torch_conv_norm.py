@@ -43,6 +43,17 @@ def test_it_sums_over_many_blocks_of_pixels(kind, training):
     checks.check_case(block_case(kind, batch=90, outputs=19, training=training), 2e-5)
 
 
+@SPACES
+@pytest.mark.parametrize("padding", [0, 1])
+def test_a_strided_shortcut_may_have_few_channels(kind, padding):
+    """oneDNN's gradient of such a weight corrupts the heap, from images of this size on."""
+    sizes = {"inputs": 3, "size": 1, "stride": 2, "padding": padding, "residual": False}
+    layer = block_case(kind, **sizes).layer
+    for _ in range(10):
+        x = checks.points_of((2, 32, 32, 3), layer.manifold, 2)
+        checks.check_case(Case(layer, (x,)), 2e-5)
+
+
 def test_the_variance_is_accurate_beside_a_large_mean():
     layer, (x, _) = block_case(Lorentz, batch=90)
     layer.conv.bias.detach().fill_(1e4)

@@ -19,10 +19,12 @@ from . import exported
 from .curvature import Curvature
 from .lift import RECTIFY, lift_arguments, lift_formula, lift_gradient, time_and_space
 from .linear import for_weight
-from .operation import Fused, Wanted, empty_like, memory_like, saved_space
+from .operation import Fused, Wanted, empty_like, matrix, memory_like, saved_space
 from .precision import cast
 from .products import half_type
 from .windows import Windows
+
+_CHANNEL_BLOCK = 16  # the most channels that oneDNN processes at once
 
 
 def _window_sums(grids: Tensor, windows: Windows) -> Tensor:
@@ -80,10 +82,25 @@ class _AddOuter(torch.autograd.Function):
             return grad_output, grad_output @ row[:, None], grad_row
 
 
+def _needs_sampling(weight: Tensor, windows: Windows) -> bool:
+    """Whether the windows are single points with a stride, and have few channels. oneDNN then
+    writes beyond its memory in the weight's gradient (uxlfoundation/oneDNN#6035)."""
+    return weight.shape[1] < _CHANNEL_BLOCK and max(windows.size) == 1 < max(windows.stride)
+
+
+def _sampled(space: Tensor, windows: Windows) -> Tensor:
+    """Returns the points that such windows have, with channels first as in `space`."""
+    padded = functional.pad(space, [p for p in reversed(windows.padding) for _ in "lr"])
+    return padded[(..., *(slice(None, None, stride) for stride in windows.stride))]
+
+
 def _convolved(space: Tensor, weight: Tensor, bias: Tensor | None, windows: Windows) -> Tensor:
     """Convolves spatial coordinates that have their channels first."""
     convolve = functional.conv1d if len(windows.size) == 1 else functional.conv2d
-    result: Tensor = convolve(for_weight(space, weight), weight, bias, *windows[1:])
+    space, sizes = for_weight(space, weight), windows[1:]
+    if _needs_sampling(weight, windows):
+        space, sizes = _sampled(space, windows), ()
+    result: Tensor = convolve(space, weight, bias, *sizes)
     return result
 
 
@@ -150,7 +167,8 @@ def convolution_gradients(
     # channels, PyTorch's CPU kernel takes up to five times as long as a matrix product.
     is_space_wanted, is_weight_wanted = wanted[:2]
     is_image = is_space_wanted and weight.ndim == 4 and weight.shape[1] < 4 and not space.is_cuda
-    mask = [is_space_wanted and not is_image, is_weight_wanted, False]
+    is_sampled = is_weight_wanted and _needs_sampling(weight, windows)
+    mask = [is_space_wanted and not is_image, is_weight_wanted and not is_sampled, False]
     options = *windows[1:], False, [0] * len(windows.size), 1, mask
     grad_space, grad_weight, _ = torch.ops.aten.convolution_backward.default(
         grad_output.movedim(-1, 1), space, weight, None, *options
@@ -159,7 +177,11 @@ def convolution_gradients(
         size, stride, padding, dilation = windows
         patches = weight.flatten(1).t() @ grad_output.flatten(1, 2).mT
         grad_space = functional.fold(patches, space.shape[2:], size, dilation, padding, stride)
-    return grad_space.movedim(1, -1) if is_space_wanted else None, grad_weight if mask[1] else None
+    if is_sampled:
+        pixels = matrix(_sampled(space, windows).movedim(1, -1))
+        grad_weight = (matrix(grad_output).t() @ pixels).view(weight.shape)
+    grad_space = grad_space.movedim(1, -1) if is_space_wanted else None
+    return grad_space, grad_weight if is_weight_wanted else None
 
 
 def gradients(
