@@ -18,6 +18,7 @@ from .. import _internals
 from .._launch.calls import run
 from .._launch.gpu import WIDEST_ROW, fits_a_launch, loads_during_capture
 from .._modes import without_autocast
+from .._operations import rim_for
 from .ball import BallAt, Rims
 from .convolution import convolution_gradients
 from .curvature import Curvature
@@ -72,7 +73,7 @@ def formula(
 def tangents(kappa: Any, points: Tensor, settings: BallWindows) -> tuple[Tensor, Tensor]:
     """Returns the tangent vectors at the origin and the norms of their windows, at curvature −1."""
     windows, space = settings.windows, empty_like(points)
-    norms = points.new_empty((len(points), *windows.counts(points)))
+    norms = points.new_empty((points.shape[0], *windows.counts(points)))
     run(
         "tangents", points, points=points, kappa=kappa, rim=settings.rim, space=space, times=norms,
         **windows.arguments(points),
@@ -112,21 +113,18 @@ def gradients(
 # The choice between the kernels and unfolding
 
 
-def has_kernels(
-    x: Tensor, weight: Tensor, offset: Any, route: Route, settings: BallWindows
-) -> bool:
-    """Whether the kernels take these operands."""
-    if not route.reads(x, weight, offset) or settings.rims.arguments()["rim"] != settings.rim:
+def fits(x: Tensor, weight: Tensor, offset: Any, route: Route, settings: BallWindows) -> bool:
+    """Whether the kernels take these operands, which they can read."""
+    if rim_for(settings.rims.of_operands, is_double=False) != settings.rim:  # geoopt's ball has two
         return False
     if route.gpu is None:  # NNPACK's transforms would lose the digits of pixels near the origin
         is_supported = torch.backends.mkldnn.is_available() and torch.backends.mkldnn.enabled
     else:
-        is_supported = weight.dtype is torch.float32 and len(weight) <= WIDEST_ROW
+        is_supported = weight.dtype is torch.float32 and weight.shape[0] <= WIDEST_ROW
         is_supported = is_supported and fits_a_launch(x) and _internals.CAN_AVOID_TF32
     has_offsets = offset is None or offset.shape == weight.shape[:1]
-    return (
-        is_supported and has_offsets and weight.shape[1:] == (x.shape[-1], *settings.windows.size)
-    )
+    has_windows = weight.shape[1:] == (x.shape[-1], *settings.windows.size)
+    return bool(is_supported and has_offsets and has_windows)
 
 
 def prefers_kernels(x: Tensor, weight: Tensor, windows: Windows) -> bool:
@@ -134,7 +132,7 @@ def prefers_kernels(x: Tensor, weight: Tensor, windows: Windows) -> bool:
     overlap. On a GPU, memory decides."""
     is_overlapping = math.prod(windows.size) > math.prod(windows.stride)
     return is_overlapping and (
-        x.is_cuda or _is_faster(len(x), math.prod(windows.counts(x)), weight)
+        x.is_cuda or _is_faster(x.shape[0], math.prod(windows.counts(x)), weight)
     )
 
 

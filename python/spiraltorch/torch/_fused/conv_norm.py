@@ -29,8 +29,8 @@ from .windows import Windows
 class Norm(NamedTuple):
     """The state and the settings of a batch norm."""
 
-    running_mean: Tensor
-    running_variance: Tensor
+    running_mean: Any
+    running_variance: Any
     unit: float  # that of its weight and its bias
     eps: float
     momentum: float
@@ -122,7 +122,7 @@ class _Saved(NamedTuple):
     lengths: Any = None
 
 
-_NO_NORM: Any = Norm(None, None, 1.0, 0.0, 0.0, False)  # type: ignore[arg-type]
+_NO_NORM = Norm(None, None, 1.0, 0.0, 0.0, False)
 
 
 def _arguments(kappa: Any, given: Operands, settings: Settings, saved: _Saved) -> dict[str, Any]:
@@ -140,7 +140,7 @@ def _arguments(kappa: Any, given: Operands, settings: Settings, saved: _Saved) -
 def _products(kappa: Any, given: Operands, settings: Settings) -> tuple[Tensor, _Saved]:
     """Returns the convolution's products, and memory for all that the kernels write but points."""
     points, weight = given[:2]
-    terms = points.new_empty((core._layer_conv_norm_terms, len(weight)))
+    terms = points.new_empty((core._layer_conv_norm_terms, weight.shape[0]))
     if settings.ball is None:
         space, times, products = convolution.products_of(kappa, points, weight, settings.windows)
         is_half = products.dtype is not torch.float32
@@ -160,7 +160,10 @@ def _forward(kappa: Any, *operands: Any) -> Any:
     given, settings = Operands(*operands[:-1]), operands[-1]
     products, saved = _products(kappa, given, settings)
     has_time, norm = settings.ball is None, settings.norm or _NO_NORM
-    points = given.points.new_empty((*products.shape[:-1], products.shape[-1] + has_time))
+    if has_time or settings.is_recorded:
+        points = given.points.new_empty((*products.shape[:-1], products.shape[-1] + has_time))
+    else:  # allocating costs as much as a pass
+        points = products.detach()
     run(
         "conv_norm", points, **_arguments(kappa, given, settings, saved), products=products,
         time_weight=given.time_weight, weight=given.norm_weight, shift=given.norm_bias,
@@ -181,12 +184,12 @@ def _backward(grad_output: Tensor, wanted: Wanted, kappa: Any, *others: Any) -> 
     grad_products = space.new_empty(grad_normalized.shape) if is_half else grad_normalized
     grad_bias, grad_residual = empty_like(given.bias), empty_like(given.residual)
     grad_weight, grad_shift = empty_like(given.norm_weight), empty_like(given.norm_bias)
-    grad_planes = saved.terms.new_empty((len(given.weight),))
+    grad_planes = saved.terms.new_empty((given.weight.shape[0],))
     grad_log_kappa = run(
         "conv_norm_gradient", space, **_arguments(kappa, given, settings, saved),
         products=saved.coordinates if ball is None else saved.products, grad_output=grad_output,
         grad_residual=grad_residual, grad_normalized=grad_normalized,
-        slopes=saved.terms.new_empty((2, len(given.weight))), grad_weight=grad_weight,
+        slopes=saved.terms.new_empty((2, given.weight.shape[0])), grad_weight=grad_weight,
         grad_shift=grad_shift, grad_products=grad_products, grad_times=grad_times,
         grad_bias=grad_bias, grad_planes=grad_planes,
     )  # fmt: skip

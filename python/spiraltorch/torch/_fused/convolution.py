@@ -97,10 +97,9 @@ def _sampled(space: Tensor, windows: Windows) -> Tensor:
 def _convolved(space: Tensor, weight: Tensor, bias: Tensor | None, windows: Windows) -> Tensor:
     """Convolves spatial coordinates that have their channels first."""
     convolve = functional.conv1d if len(windows.size) == 1 else functional.conv2d
-    space, sizes = for_weight(space, weight), windows[1:]
-    if _needs_sampling(weight, windows):
-        space, sizes = _sampled(space, windows), ()
-    result: Tensor = convolve(space, weight, bias, *sizes)
+    is_sampled = _needs_sampling(weight, windows)
+    space = for_weight(_sampled(space, windows) if is_sampled else space, weight)
+    result: Tensor = convolve(space, weight, bias, *(() if is_sampled else windows[1:]))
     return result
 
 

@@ -9,6 +9,7 @@ matrix product (see `products`).
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any
 
 import torch
@@ -207,26 +208,36 @@ def tangents_gradient(call: Call) -> float | Tensor:
     return _gradient("conv_norm.tangents_gradient", points, grid, call)
 
 
-# The arguments of each kernel, beside κ and the rim. A launch has no room for all of a call's.
-_CONV_NORM_ARGUMENTS = {
-    "planes": "terms bias time_weight lengths bias_unit",
-    "coordinates": "terms products times coordinates norms beta_ratio sums",
-    "statistics": "terms weight shift running_mean running_variance unit eps momentum is_training "
-    "pixels sums",
-    "points": "terms coordinates residual points floor",
-    "points_gradient": "terms coordinates residual grad_output grad_residual grad_normalized floor "
-    "sums shares",
-    "statistics_gradient": "terms slopes grad_weight grad_shift unit eps is_training pixels sums "
-    "shares",
-    "coordinates_gradient": "terms slopes products times coordinates norms grad_normalized "
-    "grad_products grad_times beta_ratio sums",
-    "planes_gradient": "bias lengths grad_bias grad_planes bias_unit sums shares",
-}
+def _kernel_of(function: str, names: str) -> Callable[[Grid, Call], None]:
+    """Returns what launches a kernel of conv_norm.cuh with κ, the rim and the named arguments of a
+    call. A launch has no room for all of them."""
+    kernel, keys = f"conv_norm.{function}", ("kappa", "rim", *names.split())
+    return lambda grid, call: launch(kernel, call["terms"], grid, **{k: call[k] for k in keys})
 
 
-def _launch_conv_norm(name: str, grid: Grid, call: Call) -> None:
-    own = {key: call[key] for key in _CONV_NORM_ARGUMENTS[name].split()}
-    launch(f"conv_norm.{name}", call["terms"], grid, kappa=call["kappa"], rim=call["rim"], **own)
+_planes = _kernel_of("planes", "terms bias time_weight lengths bias_unit")
+_coordinates = _kernel_of("coordinates", "terms products times coordinates norms beta_ratio sums")
+_statistics = _kernel_of(
+    "statistics",
+    "terms weight shift running_mean running_variance unit eps momentum is_training pixels sums",
+)
+_points = _kernel_of("points", "terms coordinates residual points floor")
+_points_gradient = _kernel_of(
+    "points_gradient",
+    "terms coordinates residual grad_output grad_residual grad_normalized floor sums shares",
+)
+_statistics_gradient = _kernel_of(
+    "statistics_gradient",
+    "terms slopes grad_weight grad_shift unit eps is_training pixels sums shares",
+)
+_coordinates_gradient = _kernel_of(
+    "coordinates_gradient",
+    "terms slopes products times coordinates norms grad_normalized grad_products grad_times "
+    "beta_ratio sums",
+)
+_planes_gradient = _kernel_of(
+    "planes_gradient", "bias lengths grad_bias grad_planes bias_unit sums shares"
+)
 
 
 def _conv_norm_grids(call: Call) -> tuple[Grid, Grid]:
@@ -241,10 +252,10 @@ def conv_norm(call: Call) -> None:
     if call["is_training"]:
         shape = pixels.groups, 2 * pixels.width
         call["sums"] = call["terms"].new_empty(shape, dtype=torch.float64)
-    _launch_conv_norm("planes", grid_of(pixels.width, 1)._replace(width=pixels.width), call)
-    _launch_conv_norm("coordinates", pixels, call)
-    _launch_conv_norm("statistics", totals, call)
-    _launch_conv_norm("points", grid_of(pixels.rows, pixels.width, True), call)
+    _planes(grid_of(pixels.width, 1), call)
+    _coordinates(pixels, call)
+    _statistics(totals, call)
+    _points(grid_of(pixels.rows, pixels.width, True), call)
 
 
 def conv_norm_gradient(call: Call) -> float | Tensor:
@@ -257,10 +268,10 @@ def conv_norm_gradient(call: Call) -> float | Tensor:
         shape = max(pixels.groups, pixels.width), _CONV_NORM_SHARES
         call["shares"] = call["sums"].new_zeros(shape)
 
-    _launch_conv_norm("points_gradient", pixels, call)
-    _launch_conv_norm("statistics_gradient", totals, call)
-    _launch_conv_norm("coordinates_gradient", pixels, call)
-    _launch_conv_norm("planes_gradient", totals, call)
+    _points_gradient(pixels, call)
+    _statistics_gradient(totals, call)
+    _coordinates_gradient(pixels, call)
+    _planes_gradient(totals, call)
     return 0.0 if call["shares"] is None else call["shares"].sum(dtype=torch.float32)
 
 

@@ -129,10 +129,12 @@ DEVICE void tangents_gradient(const Call& c) {
 
 // The forward passes
 
+// A team is one thread here, and its row is a channel.
 template <class Call>
 DEVICE void planes(const Call& c) {
-  const i32 j = blockIdx.x * WG + threadIdx.x;
-  if (j < c.width) write_plane(c, value_of(c.kappa), j);
+  each_row(c.rows, [&](i32 j) {
+    if (j != kIdle) write_plane(c, value_of(c.kappa), j);
+  });
 }
 
 template <class Call>

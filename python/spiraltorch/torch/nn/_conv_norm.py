@@ -134,10 +134,10 @@ class HyperbolicConvNorm2d(Layer):
     def _fused(self, conv: Any, norm: Any, x: Tensor, residual: Tensor | None) -> Tensor | None:
         """Returns the result by the kernels, or None if they do not take this call."""
         points, route = conv._grids(x, conv.in_channels)
-        if not route.reads(points):
+        if not route.has_kernels or points.dtype is not torch.float32:
             return None
         windows, inner, weight = conv._windows(), norm._modules["norm"], for_gradient(conv.weight)
-        grid = *windows.counts(points), len(weight) + isinstance(self._manifold(), Lorentz)
+        grid = *windows.counts(points), weight.shape[0] + isinstance(self._manifold(), Lorentz)
         if residual is not None:
             residual = self._checked_residual(residual, (*x.shape[:-3], *grid))
             residual = residual if residual.ndim == 4 else residual.reshape(-1, *grid)
@@ -149,8 +149,8 @@ class HyperbolicConvNorm2d(Layer):
         state = Norm(*running, norm._unit, float(inner.eps), float(inner.momentum), inner.training)
         ball = ball_windows(conv, points, weight, route) if given.time_weight is None else None
         settings = Settings(windows, conv._unit, ball, state, self.relu)
-        pixels = len(points) * grid[0] * grid[1]
-        if norm.num_features != len(weight) or not _has_kernels(given, pixels, route, settings):
+        pixels = points.shape[0] * grid[0] * grid[1]
+        if norm.num_features != weight.shape[0] or not _has_kernels(given, pixels, route, settings):
             return None
 
         result = convolved(given, route, settings)
@@ -185,7 +185,7 @@ def _has_kernels(given: Operands, pixels: int, route: Route, settings: Settings)
     if given.time_weight is not None:
         fits: Any = CONVOLUTION.fits
         return bool(fits(*given[:4], settings.windows))
-    if ball is None or not ball_convolution.has_kernels(*given[:3], route, ball):
+    if ball is None or not ball_convolution.fits(*given[:3], route, ball):
         return False
     return route.gpu is not None or not ball_convolution.needs_float64(
         given.points, given.bias, settings.bias_unit, route, ball

@@ -227,7 +227,8 @@ def _convolved_in_ball(layer: Any, points: Tensor, offset: Tensor | None, route:
     settings = ball_windows(layer, points, weight, route)
     if (
         settings is not None
-        and ball_convolution.has_kernels(points, weight, offset, route, settings)
+        and route.reads(points, weight, offset)
+        and ball_convolution.fits(points, weight, offset, route, settings)
         and ball_convolution.prefers_kernels(points, weight, windows)
         and not ball_convolution.needs_float64(points, offset, 1.0, route, settings)
     ):
