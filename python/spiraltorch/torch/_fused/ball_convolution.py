@@ -17,7 +17,7 @@ from torch.nn import functional
 from .. import _internals
 from .._launch.calls import run
 from .._launch.gpu import WIDEST_ROW, fits_a_launch, loads_during_capture
-from .._modes import without_autocast
+from .._modes import is_capturing, without_autocast
 from .._operations import rim_for
 from .ball import BallAt, Rims
 from .convolution import convolution_gradients
@@ -63,7 +63,10 @@ def formula(
     """Returns the layer's result, from PyTorch's operations and those of the ball."""
     ball, normals = BallAt(settings.rims, curvature), weight.movedim(1, -1).flatten(1)
     joined = ball.expmap0(unfolded(ball.logmap0(points) * settings.beta_ratio, settings.windows))
-    result: Tensor = HYPERPLANES.formula(curvature, joined, normals, offset, settings.planes)
+    planes = settings.planes
+    if planes.compute_dtype is None and points.is_cuda and is_capturing():  # no values can decide
+        planes = planes._replace(compute_dtype=torch.float64)
+    result: Tensor = HYPERPLANES.formula(curvature, joined, normals, offset, planes)
     return result
 
 
