@@ -65,8 +65,10 @@ class Operands(NamedTuple):
 def convolved(given: Operands, route: Route, settings: Settings) -> Tensor:
     """Returns the result by the kernels, which must take these operands."""
     # The convolution needs this layout anyway. The copy allows a step before the backward pass.
-    weight = given.weight.clone(memory_format=torch.channels_last)
-    settings = Settings(*settings[:-2], torch.is_grad_enabled(), route.curvature.source is not None)
+    is_recorded = torch.is_grad_enabled()
+    laid_out = given.weight.clone if is_recorded else given.weight.contiguous
+    weight = laid_out(memory_format=torch.channels_last)
+    settings = Settings(*settings[:-2], is_recorded, route.curvature.source is not None)
     operation = _ON_HYPERBOLOID if settings.ball is None else _IN_BALL
     result: Tensor = apply(operation, route, given.points, weight, *given[2:], settings)
     return result
