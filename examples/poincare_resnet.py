@@ -44,7 +44,7 @@ class ConvNorm2d(torch.nn.Module):
 
     def __init__(self, *sizes: int, relu: bool) -> None:
         super().__init__()
-        self.conv, self.norm = torch.nn.Conv2d(*sizes), torch.nn.BatchNorm2d(sizes[1])
+        self.conv, self.norm = torch.nn.Conv2d(*sizes, bias=False), torch.nn.BatchNorm2d(sizes[1])
         self.relu = relu
 
     def forward(self, x: Tensor, residual: Tensor | None = None) -> Any:

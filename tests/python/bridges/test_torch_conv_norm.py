@@ -76,17 +76,31 @@ def test_zeros_in_windows_normals_and_results_have_their_gradients(kind, trainin
     checks.check_case(case, 2e-5)
 
 
+def test_points_that_were_clipped_count_as_inside_the_ball():
+    """Rounding leaves them on either side of the rim, where the gradient has a jump."""
+    layer, inputs = block_case(PoincareBall, rim=0.6)
+    clipped = [layer.manifold.expmap0(x * 100).detach() for x in inputs]
+    assert_equals_its_children(Case(layer, clipped))
+
+
+@SPACES
+@MODES
+def test_threads_give_the_result_of_one(kind, training):
+    case, threads = block_case(kind, batch=400, training=training), torch.get_num_threads()
+    try:
+        torch.set_num_threads(3)
+        checks.check_case(case, 2e-5)
+    finally:
+        torch.set_num_threads(threads)
+
+
 def test_a_residual_may_undo_the_branch():
     layer, (x, _) = block_case(PoincareBall, relu=False, training=False)
     assert layer(x, -layer(x).detach()).abs().max() < 1e-6
 
 
 def test_far_points_beside_far_hyperplanes_take_the_convolution_in_float64():
-    case = block_case(PoincareBall, radius=11)
-    case.layer.conv.bias.detach().fill_(100)
-    with fused_calls() as calls:
-        assert_close(outcome(case), outcome(case, in_turn), rtol=0, atol=0)
-    assert not calls.called
+    checks.check_far_hyperplanes()
 
 
 def test_the_curvature_has_its_gradient_if_the_input_needs_none():
@@ -181,7 +195,7 @@ def test_any_leading_axes_and_layouts(kind):
 @SPACES
 def test_copies_and_states_give_the_same_results(kind):
     layer, inputs = block_case(kind, training=False, learnable=False, curvature=-2.5)
-    loaded = nn.HyperbolicConvNorm2d(5, 5, 3, padding=1, manifold=kind()).eval()
+    loaded = nn.HyperbolicConvNorm2d(5, 5, 3, padding=1, bias=True, manifold=kind()).eval()
     loaded.load_state_dict(layer.state_dict())
     for other in loaded, copy.deepcopy(layer), pickle.loads(pickle.dumps(layer)):
         with fused_calls() as calls:

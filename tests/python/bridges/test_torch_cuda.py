@@ -217,6 +217,10 @@ def test_a_convolution_with_its_norm_equals_the_separate_layers(name):
     conv_norm.check_region(name, range(2), GPU, batch=3000, inputs=16, outputs=24)
 
 
+def test_a_convolution_with_its_norm_is_accurate_beside_far_hyperplanes():
+    conv_norm.check_far_hyperplanes(GPU)
+
+
 def test_tf32_does_not_reach_the_results_of_a_convolution_in_the_ball():
     case = conv_norm.random_case(0, hyperbolic.PoincareBall, radius=6, inputs=64, outputs=64)
     expected = conv_norm.outcome(case, conv_norm.in_turn, torch.float64)

@@ -228,6 +228,7 @@ launching._MOST_GROUPS = launching._MOST_GROUPS_WITH_VECTORS = 2  # a team then 
 for name in conv_norm.REGIONS:
     for seeds, options in {}:
         conv_norm.check_region(name, seeds, gpu, **options)
+conv_norm.check_far_hyperplanes(gpu)
 """
 ONE_WIDTH = [(range(8), {"inputs": 7, "outputs": 5, "learnable": True})]
 ALL_WIDTHS = [(range(6), {}), (range(1), {"outputs": 600})]

@@ -58,9 +58,8 @@ def ball_convolution(n, ball):
 def conv_norm(in_ball, is_training=True):
     def make(n, manifold):
         own = PoincareBall(-0.7, learnable=bool(manifold._parameters)) if in_ball else manifold
-        layer = nn.HyperbolicConvNorm2d(n, n, (3, 1), padding="same", manifold=own).train(
-            is_training
-        )
+        layer = nn.HyperbolicConvNorm2d(n, n, (3, 1), padding="same", bias=True, manifold=own)
+        layer.train(is_training)
 
         def call(layer, x):
             points = x[..., 1:] / x[..., :1] if in_ball else x

@@ -34,13 +34,17 @@ class HyperbolicConvNorm2d(Layer):
     `mobius_add(residual, y)`.
 
     Eager calls in float32 fuse these steps, which takes much less time and memory. A call applies
-    them in turn if the children have hooks, parametrisations or another kind of batch norm. On a
-    GPU the layer never waits, and its hyperplanes have the accuracy of `compute_dtype=float32`.
+    them in turn if the children have hooks or parametrisations, or if the batch norm is
+    synchronised or has no momentum.
 
     Parameters
     ----------
-    in_channels, out_channels, kernel_size, stride, padding, dilation, groups, bias
+    in_channels, out_channels, kernel_size, stride, padding, dilation, groups
         As in `HyperbolicConv2d`.
+    bias : bool, default=False
+        Whether the convolution has a bias, beside that of the batch norm. In the ball, a large one
+        can need float64. A call with a bias therefore waits for a GPU once, and in a CUDA graph it
+        applies the children in turn.
     relu : bool, default=True
         Whether to apply the ReLU.
     eps, momentum
@@ -53,7 +57,7 @@ class HyperbolicConvNorm2d(Layer):
     Attributes
     ----------
     conv : HyperbolicConv2d
-        Holds the weight and the bias.
+        Holds the convolution's parameters.
     norm : HyperbolicBatchNorm
         Holds the batch norm's parameters and statistics.
 
@@ -72,7 +76,7 @@ class HyperbolicConvNorm2d(Layer):
         padding: Sizes | str = 0,
         dilation: Sizes = 1,
         groups: int = 1,
-        bias: bool = True,
+        bias: bool = False,
         *,
         relu: bool = True,
         eps: float = 1e-5,
@@ -187,6 +191,6 @@ def _has_kernels(given: Operands, pixels: int, route: Route, settings: Settings)
         return bool(fits(*given[:4], settings.windows))
     if ball is None or not ball_convolution.fits(*given[:3], route, ball):
         return False
-    return route.gpu is not None or not ball_convolution.needs_float64(
+    return not ball_convolution.needs_float64(
         given.points, given.bias, settings.bias_unit, route, ball
     )

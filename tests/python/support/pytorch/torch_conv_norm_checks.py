@@ -159,6 +159,23 @@ def check_region(name, seeds, gpu=None, **fixed):
         check_case(random_case(seed, **options, **fixed), tolerance, gpu)
 
 
+def check_far_hyperplanes(gpu=None):
+    """The windows lie at radius 9, along the normals of hyperplanes at distance 4. A convolution in
+    float32 would give errors of 4e-3."""
+    torch.manual_seed(0)
+    layer = nn.HyperbolicConvNorm2d(4, 3, 2, bias=True, manifold=PoincareBall())
+    conv = layer.conv
+    conv.bias.detach().fill_(-2 / conv._unit)
+    normals = conv.weight.detach().sign_().mul_(0.03).movedim(1, -1)
+    directions = (normals / normals[0].norm()).repeat(9, 1, 1, 1) + torch.randn(27, 2, 2, 4) / 100
+    case = Case(layer, (layer.manifold.expmap0(directions * 4.5 / conv._beta_ratio),))
+
+    with on_device(gpu):
+        found = outcome(case, device=gpu.device if gpu else "cpu")
+    errors = errors_of(found, outcome(case, in_turn, torch.float64))
+    assert max(errors.values()) < 3e-4, errors
+
+
 def saved_bytes(model, *inputs):
     """The memory that the backward pass keeps."""
     sizes = {}

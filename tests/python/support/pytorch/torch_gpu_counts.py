@@ -29,6 +29,7 @@ BOUNDS = {
     "HyperbolicBatchNorm": (15, 15, 0),
     "HyperbolicBatchNorm in training in the ball": (57, 57, 0),
     "HyperbolicConv2d": (18, 21, 0),
+    "HyperbolicConvNorm2d in the ball": (25, 25, 1),
     "HyperbolicConvNorm2d in training": (21, 24, 0),
     "HyperbolicConvNorm2d in training in the ball": (22, 22, 0),
     "HyperbolicHead": (13, 13, 1),

@@ -187,10 +187,18 @@ LAYERS = {
         "HyperbolicConv2d", "point:bl5", WIDTH, 3, (3, 2), 2, 1, space=PoincareBall
     ),
     CONV_NORM: layer(
-        CONV_NORM, "point:bl5", WIDTH, 3, (3, 2), 2, 1, calls=Calls((26, 28), (85, 115), True)
+        CONV_NORM,
+        "point:bl5",
+        WIDTH,
+        3,
+        (3, 2),
+        2,
+        1,
+        bias=True,
+        calls=Calls((26, 28), (85, 115), True),
     ),
     f"{CONV_NORM} in the ball": layer(
-        CONV_NORM, "point:bl5", WIDTH, 3, (3, 2), 2, 1, space=PoincareBall, relu=False
+        CONV_NORM, "point:bl5", WIDTH, 3, (3, 2), 2, 1, space=PoincareBall, bias=True, relu=False
     ),
     f"{CONV_NORM} in training": layer(
         CONV_NORM, "point:bl5 point:bl5", WIDTH, WIDTH, 3, 1, 1, is_training=True
