@@ -12,6 +12,7 @@ torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 import torch_conv_norm_checks as checks  # noqa: E402
 from torch.nn.utils import parametrizations, prune  # noqa: E402
 from torch.testing import assert_close  # noqa: E402
+from torch.utils.checkpoint import checkpoint  # noqa: E402
 from torch_conv_norm_checks import Case, errors_of, fused_calls, in_turn, outcome  # noqa: E402
 
 from spiraltorch.torch import Lorentz, PoincareBall, geoopt, nn  # noqa: E402
@@ -123,6 +124,18 @@ def test_second_derivatives_are_those_of_the_children_and_count_one_batch(kind, 
     case = block_case(kind, training=training)
     found = outcome(case, slopes(lambda layer, *inputs: layer(*inputs)))
     assert max(errors_of(found, outcome(case, slopes(in_turn), torch.float64)).values()) < 1e-4
+
+
+@SPACES
+@pytest.mark.parametrize("use_reentrant", [False, True])
+def test_a_checkpoint_gives_the_results_and_statistics_of_the_children(kind, use_reentrant):
+    def state(function):
+        layer, inputs = block_case(kind)
+        x, residual = (x.requires_grad_() for x in inputs)
+        checkpoint(function, layer, x, residual, use_reentrant=use_reentrant).sin().sum().backward()
+        return x.grad, residual.grad, layer.state_dict()
+
+    assert_close(state(torch.nn.Module.__call__), state(in_turn), rtol=1e-4, atol=1e-4)
 
 
 def mirrored(module, inputs, result):

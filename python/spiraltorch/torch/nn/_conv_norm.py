@@ -157,10 +157,9 @@ class HyperbolicConvNorm2d(Layer):
         if norm.num_features != weight.shape[0] or not _has_kernels(given, pixels, route, settings):
             return None
 
-        result = convolved(given, route, settings)
-        if inner.training:
+        if inner.training:  # first, since a checkpoint's recomputation may end in `convolved`
             inner.num_batches_tracked.add_(1)
-        batched: Tensor = conv._batched_like(x, result)
+        batched: Tensor = conv._batched_like(x, convolved(given, route, settings))
         return batched
 
     def extra_repr(self) -> str:
