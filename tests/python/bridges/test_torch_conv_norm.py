@@ -70,7 +70,7 @@ def test_zeros_in_windows_normals_and_results_have_their_gradients(kind, trainin
     case = block_case(kind, training=training)
     origin = checks.points_of((1, 5), case.layer.manifold, 0)
     case.inputs[0][:, :4], case.inputs[1][:, 2:6] = origin, origin
-    case.layer.conv.weight.detach()[1] = 0
+    case.layer.conv.weight.detach()[1], case.layer.conv.bias.detach()[1] = 0, 5
     checks.check_case(case, 2e-5)
     for parameter in case.layer.norm.norm.parameters():  # as in a branch that starts at zero
         parameter.detach().zero_()

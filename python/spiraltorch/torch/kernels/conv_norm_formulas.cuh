@@ -19,6 +19,7 @@ enum Slope : int { kOfCentred, kConstant };
 
 constexpr float kLeastSquare = 1e-24F;  // keeps quotients by norms finite
 constexpr double kLeastWindow = 1e-6;   // the same for the norm of a window
+constexpr double kLeastNormal = 1e-15;  // gives a zero normal the gradient of a short one
 constexpr float kLongestDistance = 35;  // beyond any rim; its sinh² still fits float32
 
 struct Geometry {
@@ -138,11 +139,10 @@ DEVICE Number write_tangents_gradient(Team& team, const Geometry& space, const C
 // product − across·t). The result has the spatial coordinates y = sinh(gain·h) on the hyperboloid,
 // and its coordinates are its tangent vector in the ball.
 
-// The distance of hyperplane j from the origin. A zero normal gets 0, as in the formula.
+// The distance of hyperplane j from the origin.
 template <class Call>
 DEVICE double plane_distance(const Call& c, double kappa, int j) {
-  const bool has_normal = element(c.lengths, 0, j) != 0;
-  return has_normal ? -2 * sqrt(kappa) * c.bias_unit * element(c.bias, 0, j) : 0.0;
+  return -2 * sqrt(kappa) * c.bias_unit * element(c.bias, 0, j);
 }
 
 template <class Call>
@@ -152,7 +152,7 @@ DEVICE void write_plane(const Call& c, double kappa, int j) {
     set_element(c.terms, kAcross, j, c.bias_unit * element(c.time_weight, 0, j));
     return;
   }
-  const double given = element(c.lengths, 0, j), length = given == 0 ? 1 : given;
+  const double given = element(c.lengths, 0, j), length = given == 0 ? kLeastNormal : given;
   const double distance = plane_distance(c, kappa, j);
   set_element(c.terms, kAlong, j, cosh(distance) / length);
   set_element(c.terms, kAcross, j, sinh(distance));

@@ -15,6 +15,7 @@ from unittest import mock
 import torch
 
 from spiraltorch.torch import Lorentz, PoincareBall, nn
+from spiraltorch.torch._fused import ball_convolution
 from spiraltorch.torch.nn import _conv_norm
 
 
@@ -124,7 +125,8 @@ def fused_calls():
 def check_case(case, tolerance, gpu=None):
     """The layer is fused, and about as accurate as the separate layers are in float32."""
     expected = outcome(case, in_turn, torch.float64)
-    separate = errors_of(outcome(case, in_turn), expected)
+    with mock.patch.object(ball_convolution, "prefers_kernels", return_value=False):
+        separate = errors_of(outcome(case, in_turn), expected)  # by none of the layer's kernels
     device = gpu.device if gpu else "cpu"
 
     def with_and_without_gradients(layer, *inputs):
