@@ -60,9 +60,9 @@ def step(model: ResNet20, optimizer: torch.optim.Optimizer, images: Tensor, labe
     optimizer.step()
 
 
-@torch.inference_mode()
 def predict(model: ResNet20, images: Tensor) -> None:
-    model(images)
+    with torch.inference_mode():
+        model(images)
 
 
 def networks(options: argparse.Namespace) -> None:
