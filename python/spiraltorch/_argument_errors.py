@@ -12,6 +12,7 @@ import difflib
 import re
 
 from ._advice import LOADERS
+from ._core import DTypeError
 
 Parameters = list[tuple[str, str]]  # names and types
 
@@ -25,6 +26,11 @@ _ARRAY = re.compile(r"(ndarray|Tensor|Series|DataFrame|list)$")
 _INSTEAD = {
     ("topk", "largest"): "For the smallest values, call bottomk",
 }
+
+_TENSOR_AS_NUMBER = (
+    ". A tensor counts as a number only if it has one element, and no gradient to lose: pass "
+    "`float(x)`, or use a method that takes tensors, such as `minimum` or `copy_`"
+)
 
 _OF_PYTORCH = ("torch.", "geoopt.", "spiraltorch.torch.")
 
@@ -59,7 +65,9 @@ def _accepts(annotation: str, given: str) -> bool | None:
 
 
 def _type_problem(name: str, annotation: str, given: str) -> str:
-    return f"argument '{name}' must be {_short(annotation)}, not {_short(given)}{mix_up(given)}"
+    is_number = annotation.startswith("float") and re.search(r"_core\.(Tensor|Parameter)$", given)
+    hint = _TENSOR_AS_NUMBER if is_number else mix_up(given)
+    return f"argument '{name}' must be {_short(annotation)}, not {_short(given)}{hint}"
 
 
 def _parse(signature: str) -> ast.arguments:
@@ -124,7 +132,8 @@ def _usage(name: str, spec: ast.arguments) -> str:
     return f"{name}({re.sub(r'^self(, /)?(, )?', '', ast.unparse(plain))})"
 
 
-def explain(message: str) -> str:
+def explain(message: str) -> str | TypeError:
+    """Returns the text of the TypeError, or an error of the package to raise in its place."""
     listing, _, invoked = message.partition("\n\nInvoked with types: ")
     name = listing.partition("(")[0]
     given, _, named = invoked.partition("kwargs = { ")
@@ -141,4 +150,9 @@ def explain(message: str) -> str:
         hints.append(f"It takes batches, and not X and y: {LOADERS}")
     if _is_familiar(name) and (usages := [_usage(name, spec) for spec in specs if not spec.kwarg]):
         hints.append(f"Call it as {' or '.join(usages)}")
-    return ". ".join([f"{name}() " + ", or ".join(problems), *hints]).replace("?.", "?")
+    line = ". ".join([f"{name}() " + ", or ".join(problems), *hints]).replace("?.", "?")
+    if _TENSOR_AS_NUMBER not in line:
+        return line
+    error = DTypeError(line)
+    error.code = "dtype"
+    return error

@@ -257,7 +257,7 @@ void bind_masks(nb::module_& m, nb::class_<Tensor>& c) {
   c.def(
       "masked_fill",
       [](const Tensor& t, Given<"Mask | spiraltorch.typing.ListLike[bool]"> mask,
-         GivenOperand value) {
+         Given<"Tensor | float"> value) {
         const auto holds = try_mask(mask);
         if (!holds) fail_type("masked_fill", mask, "a Mask or an array of truth values", "mask");
         const auto filler = try_operand(value, t);

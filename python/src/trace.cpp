@@ -131,7 +131,7 @@ void view(const DifferentialResonance& r, GivenPath path,
     if (shape->size() < 2 || shape->size() > 3 || (channels != 1 && channels != 3) ||
         size != static_cast<double>(shares.cols())) {
       st::fail(st::Errc::shape_mismatch, "view",
-               st::text("shape: expected (height, width), or (height, width, 3) for colours, of ",
+               st::text("shape: got ", st::to_text(st::Sizes(*shape)), ", expected (height, width), or (height, width, 3) for colours, of ",
                         shares.cols(), " elements"));
     }
     options.shape = st::Shape{shape->front(), (*shape)[1]};

@@ -171,7 +171,21 @@ Mask ops::all_along(const Mask& mask, const Axes& axes, bool keepdim) {
 }
 
 Tensor ops::softmax(const Tensor& x, std::int64_t axis) {
-  return turned("softmax", softmax(turned("softmax", x, axis)), axis);
+  constexpr std::int64_t kLeastColumns = 64;  // that the CPU normalises faster where they lie
+  const int along = detail::axis_position("softmax", axis, x.ndim());
+  const std::int64_t inner = x.sizes().product(along + 1, x.ndim());
+  if (inner < kLeastColumns || x.size() == 0 || !x.device().is_cpu()) {
+    return turned("softmax", softmax(turned("softmax", x, axis)), axis);
+  }
+
+  const Tensor out = detail::empty_tensor(x.sizes(), x.device());
+  const Shape rows{x.size() / inner, inner};
+  run(OpId::softmax, {operand(*x.buffer(), rows)}, operand(*out.buffer(), rows), {},
+      {x.sizes().product(0, along)});
+  return record(out, "softmax", {x}, {out}, [sizes = x.sizes(), axis](const BackwardContext& c) {
+    const Tensor y = viewed(c.saved[0], sizes), terms = viewed(c.gradient, sizes) * y;
+    return Gradients{detail::with_ndim(terms - y * sum(terms, axis, true), 2)};
+  });
 }
 Tensor ops::log_softmax(const Tensor& x, std::int64_t axis) {
   return turned("log_softmax", log_softmax(turned("log_softmax", x, axis)), axis);

@@ -236,7 +236,8 @@ Tensor ops::pad(const Tensor& x, List<std::int64_t> widths, double value) {
   Tensor out = full(sizes, value, {.device = x.device()});
   const Tensor remainder = kept.sizes == x.sizes() ? x : detail::selected(x, kept);
   index_put(out, place, remainder);
-  return remainder.size() > 0 ? out : out + remainder.sum();  // an empty write is not recorded
+  if (remainder.size() > 0) return out;
+  return out + detail::with_ndim(remainder.sum(), 0);  // an empty write is not recorded
 }
 
 Tensor ops::tril(const Tensor& x, std::int64_t diagonal) {

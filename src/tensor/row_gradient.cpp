@@ -92,6 +92,7 @@ void add_rows(const RowGradient& part, Tensor& to) {
 }
 
 Tensor dense_gradient(std::span<const RowGradient> parts, Shape shape, DeviceId device) {
+  if (shape.size() == 0) return Tensor::empty(shape.rows, shape.cols, device);
   Tensor dense(shape.rows, shape.cols, {.requires_grad = false, .device = device});
   for (const RowGradient& part : parts) {
     add_rows(part, dense);

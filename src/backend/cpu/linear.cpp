@@ -3,7 +3,7 @@
 #include "backend/cpu/allocator.hpp"
 #include "backend/cpu/cpu.hpp"
 #include "backend/cpu/matmul.hpp"
-#include "backend/cpu/simd/elementwise.hpp"
+#include "backend/cpu/runs.hpp"
 #include "runtime/calls/matmul.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
@@ -29,11 +29,8 @@ void linear(const KernelArgs& args) {
 
 // g where the cut let the result pass, else 0.
 void mask(const float* y, const float* g, float* out, std::int64_t n) {
-  constexpr auto kOp = static_cast<std::size_t>(BinaryOp::relu_grad);
-  constexpr float kNoParams[2] = {};
   parallel_for(n, kParallelGrain, [&](std::int64_t begin, std::int64_t end) {
-    elementwise_table().binary[kOp](
-        {y + begin, 1, g + begin, 1, out + begin, end - begin, kNoParams, false});
+    apply_to_run(BinaryOp::relu_grad, y + begin, g + begin, out + begin, end - begin);
   });
 }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "backend/cpu/cpu.hpp"
+#include "backend/cpu/runs.hpp"
 #include "backend/cpu/simd/rows.hpp"
 #include "runtime/calls/reduce.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
@@ -148,8 +149,14 @@ void reduce_batches(Kind kind, const KernelOperand& x, std::int64_t count, float
       count, 1 + kParallelGrain / (rows * cols), [&](std::int64_t begin, std::int64_t end) {
         std::vector<double> wide(static_cast<std::size_t>(cols));
         for (std::int64_t i = begin; i < end; ++i) {
+          const float* matrix = data<const float>(x) + i * rows * cols;
+          if ((kind == Kind::max || kind == Kind::min) && cols >= 64) {  // they need no doubles
+            const BinaryOp op = kind == Kind::max ? BinaryOp::maximum : BinaryOp::minimum;
+            fold_rows(op, matrix, rows, cols, out + i * cols, cols);
+            continue;
+          }
           std::ranges::fill(wide, start_of(kind));
-          add_whole_rows(kind, data<const float>(x) + i * rows * cols, rows, cols, wide.data());
+          add_whole_rows(kind, matrix, rows, cols, wide.data());
           std::ranges::transform(wide, out + i * cols, finish);
         }
       });

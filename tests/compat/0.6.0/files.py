@@ -52,7 +52,7 @@ def answer(path: pathlib.Path) -> object:
     if group == "torch":
         return plain(torch_result("HyperbolicHead", stored))
     if group == "model":
-        return [len(stored.parameters()), plain(stored.eval()([[1], [4], [2]]))]
+        return [len(stored.parameters()), plain(stored.eval()([[1], [4], [2]], lengths=3))]
     return plain(stored)
 
 

@@ -73,7 +73,9 @@ def make() -> list[pathlib.Path]:
 def answer(path: pathlib.Path) -> object:
     group = path.stem.partition("-")[0]
     if group == "shapes":
-        return [list(st.load_safetensors_header(path).shapes["x"]), plain(st.load_safetensors(path))]
+        x = st.load_safetensors(path)["x"]
+        assert x.shape == tuple(st.load_safetensors_header(path).shapes["x"])
+        return [list(x.shape), plain({"x": x.flatten(0, 1)})]
     if group == "checkpoint":
         net, trainer = training()
         trainer.resume(path, net)
@@ -86,7 +88,7 @@ def answer(path: pathlib.Path) -> object:
         stored = pickle.loads(path.read_bytes())
 
     if group == "model":
-        return [len(stored.parameters()), plain(stored.eval()(TOKENS))]
+        return [len(stored.parameters()), plain(stored.eval()(TOKENS, lengths=3))]
     if group == "tape":
         return [repr(stored), stored.gradient()]
     if group == "builder":

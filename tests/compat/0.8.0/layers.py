@@ -49,11 +49,16 @@ def catalogue() -> nn.ModuleList:
     ])
 
 
+def lengths_for(layer: nn.Module) -> dict[str, int]:
+    """The rows of X are one sequence for the layers that pool them."""
+    return {"lengths": len(X)} if isinstance(layer, nn.Sequential) and "Pooling" in repr(layer) else {}
+
+
 def outputs(model: nn.Module) -> list[float]:
     if not isinstance(model, nn.ModuleList):
         return model.eval()(IDS).data()
     inputs = {"Graph": (X, GRAPH), "Embedding": (IDS,), "": (X,)}
-    found = [layer(*next(x for word, x in inputs.items() if word in type(layer).__name__)) for layer in model.eval()]
+    found = [layer(*next(x for word, x in inputs.items() if word in type(layer).__name__), **lengths_for(layer)) for layer in model.eval()]
     return [number for output in found for number in output.data()]
 
 

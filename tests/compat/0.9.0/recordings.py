@@ -73,8 +73,8 @@ class Everything(nn.Module):
                 g.index_select([1, 0]), g.with_values(2 * g.values()), g.row_indices(), g.col_indices(),
             ],
             "functions": [
-                self.body(x), self.attention(h, x, x)[0], nn.Gelu("tanh")(h), st.attention(h, x, h, heads=2, causal=True),
-                nn.positions(h), nn.fermi_dirac(h, 1, 0.5), nn.entailment_energy(h, x, ball, 0.05),
+                self.body(x), self.attention(h, x, x, lengths=len(x))[0], nn.Gelu("tanh")(h), st.attention(h, x, h, heads=2, causal=True, lengths=len(x)),
+                nn.positions(h, len(x)), nn.fermi_dirac(h, 1, 0.5), nn.entailment_energy(h, x, ball, 0.05),
                 *st.sampled_products(h, m, i), st.geometry.sampled_dist(h, m / 9, i, st.PoincareBall(), True),
             ],
             "ball": [

@@ -93,7 +93,7 @@ def test_elements_have_a_tensors_methods(w):
 def test_converting_an_element_to_a_number_is_refused(w):
     with pytest.raises(st.Unsupported, match="lose its gradient"):
         Tensor(1, 2, [w[0, 0], w[0, 1]])
-    with pytest.raises(TypeError, match="must be float, not Tensor"):
+    with pytest.raises(st.DTypeError, match="no gradient to lose"):
         Tensor(1, 1).fill_(w[0, 1])
     with warnings.catch_warnings():
         warnings.simplefilter("error")

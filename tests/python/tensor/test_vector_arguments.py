@@ -36,7 +36,7 @@ AS_A_ROW = {
         HyperbolicGraphAttention.forward Hypergrad.accumulate_pair Hypergrad.accumulate_wave
         Hypergrad.apply Module.load_state_dict PathClassifier.predict PathClassifier.top
         PathClassifier.why PathClassifier.predict_many PathClassifier.predict_proba
-        PathClassifier.predict_labels PathClassifier.evaluate Tensor.masked_fill
+        PathClassifier.predict_labels PathClassifier.evaluate
         AvgPool2d.forward Conv2d.forward ConvTranspose2d.forward MaxPool2d.forward
         RoundtableSchedule.band_energy RoundtableSchedule.split *.compared_with *.deform *.via
         *.with_barycenter_from *.with_barycenter_with *.with_infinity SpiralSession.__init__
@@ -60,7 +60,7 @@ AS_A_COLUMN = {
     "gives the same": """
         *.geodesic *.mobius_scalar Loss.weighted SparseMatrix.from_coo SparseMatrix.from_csr
         SparseMatrix.from_edge_index SparseMatrix.from_edges SparseMatrix.with_values
-        from_tensors Tensor.masked_fill""",
+        from_tensors""",
     "is refused": "TableModel.forward Tensor.hadamard",
 }
 # "Gives the same" is for results that are no tensors, or have the axes of another argument.
@@ -79,13 +79,13 @@ WITH_THREE_AXES = {
         Hypergrad.accumulate_wave *.product_dist Loss.__call__ Loss.forward OpenTopos.guard_tensor
         OpenTopos.saturate_tensor RoundtableSchedule.band_energy *.compared_with *.deform *.via
         *.with_infinity SpiralSession.__init__ SpiralSessionBuilder.coupling Tensor.allclose
-        Tensor.backward Tensor.grad Tensor.hyperbolic_distance Tensor.masked_fill
+        Tensor.backward Tensor.grad Tensor.hyperbolic_distance
         ZSpaceBarycenter.view""",
     # The rows become the tokens of one sequence, or an axis has another number.
     "gives other values": """
         Conv1d.forward FirstTokenPooling.forward LastTokenPooling.forward LearnedPositions.forward
         MeanPooling.forward MultiheadAttention.forward Packed.forward RotaryPositions.forward
-        SinusoidalPositions.forward TransformerBlock.forward Upsample.forward attention positions
+        SinusoidalPositions.forward Upsample.forward attention positions
         cumsum save_safetensors""",
     # Images need four axes, and the recurrent layers' states must fit the sequences.
     "is refused": """
