@@ -42,11 +42,11 @@ class UNet(nn.Module):
 
     def __init__(self) -> None:
         super().__init__()
-        self.down1, self.down2, self.bottom = block(1, 8), block(8, 16), block(16, 32)
+        self.down1, self.down2, self.bottom = block(1, 16), block(16, 16), block(16, 32)
         self.pool = nn.MaxPool2d(2)
         self.up2, self.merge2 = nn.ConvTranspose2d(32, 16, 2, stride=2), block(32, 16)
-        self.up1, self.merge1 = nn.ConvTranspose2d(16, 8, 2, stride=2), block(16, 8)
-        self.head = nn.Conv2d(8, CLASSES, 1)
+        self.up1, self.merge1 = nn.ConvTranspose2d(16, 16, 2, stride=2), block(32, 16)
+        self.head = nn.Conv2d(16, CLASSES, 1)
 
     def forward(self, images: Tensor) -> Tensor:
         fine = self.down1(images)
@@ -66,12 +66,11 @@ def mean_iou(model: nn.Module, images: Any, classes: Any) -> float:
 def main(seed: int = 0) -> None:
     st.manual_seed(seed)
     draw = np.random.default_rng(seed)
-    batches = st.dataset.from_tensors(*generate(1024, 32, draw)).shuffle(seed).batched(16)
+    batches = st.dataset.from_tensors(*generate(1024, 32, draw)).shuffle(seed).batched(8)
     test, larger = generate(200, 32, draw), generate(200, 48, draw)
 
     for name, model in ("U-Net", UNet()), ("each pixel alone", nn.Linear(1, CLASSES)):
-        trainer = st.ModuleTrainer(optimizer=st.optim.Adam(model.parameters(), lr=0.01))
-        trainer.fit(model, nn.CrossEntropy(), batches, epochs=4, progress=False)
+        st.ModuleTrainer().fit(model, nn.CrossEntropy(), batches, epochs=4, progress=False)
         scores = mean_iou(model, *test), mean_iou(model, *larger)
         print(f"{name}: mean IoU {scores[0]:.2f}, and {scores[1]:.2f} on larger images")
 

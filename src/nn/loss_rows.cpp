@@ -9,6 +9,7 @@
 #include "spiraltorch/nn/entailment_cones.hpp"
 #include "spiraltorch/nn/hyperbolic_loss.hpp"
 #include "spiraltorch/ops/axes.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/tensor/samples.hpp"
 
 namespace spiraltorch::nn {
@@ -41,7 +42,8 @@ bool has_classes_of(const Tensor& target, const Tensor& prediction) {
 Tensor with_pairs_as_rows(const Tensor& points, const Tensor& target) {
   const int ndim = points.ndim();
   if (ndim < 3 || points.sizes()[-2] != 2 || points.rows() != 2 * target.size()) return points;
-  return detail::viewed(points, points.sizes().replaced(ndim - 2, ndim, {2 * points.cols()}));
+  const Sizes sizes = points.sizes().replaced(ndim - 2, ndim, {2 * points.cols()});
+  return detail::in_space_of(detail::viewed(points, sizes), points);
 }
 
 TokenRows rows_for(const Loss& loss, TokenRows given) {

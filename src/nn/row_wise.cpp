@@ -5,6 +5,7 @@
 
 #include "base/type.hpp"
 #include "nn/layer_types.hpp"
+#include "nn/row_wise.hpp"
 #include "spiraltorch/nn/activation.hpp"
 #include "spiraltorch/nn/images.hpp"
 #include "spiraltorch/nn/manifold_map.hpp"
@@ -27,9 +28,6 @@ constexpr auto kRowWiseLayers =
                                      "Upsample"});
 constexpr auto kRowWiseInEvaluation =
     std::to_array<std::string_view>({"BatchNorm", "PoincareBatchNorm"});
-constexpr auto kRowWiseMaps = std::to_array<std::string_view>(
-    {"conformal_factor", "drop", "expmap0", "from_poincare", "from_unit", "lift", "logmap0",
-     "project", "to_lorentz", "to_poincare", "to_unit"});
 
 // An axis that counts from the end may be the first.
 template <class Layer>

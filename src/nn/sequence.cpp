@@ -244,6 +244,11 @@ Tensor Packed::forward(const Tensor& input) {
   if (input.ndim() != 2) {
     const bool has_sequences = input.ndim() == 3 && options_.seq_len == input.sizes()[1];
     if (options_.seq_len && !has_sequences) detail::check_matrices("Packed", input);
+    if (input.ndim() == 3 && !options_.seq_len && input.cols() != options_.token_dim) {
+      fail(Errc::shape_mismatch, "Packed",
+           text("input: got ", to_text(input.sizes()), ", expected tokens of ", options_.token_dim,
+                " columns. Pass token_dim=", input.cols(), ", or x.flatten(1) for other tokens"));
+    }
     return forward(detail::folded(has_sequences ? input : detail::sample_rows(input)));
   }
   if (input.cols() % options_.token_dim != 0) {

@@ -1,13 +1,16 @@
 // The layer is a one-step program, so the table of operations determines the available methods.
 #include "spiraltorch/nn/manifold_map.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/shown.hpp"
 #include "nn/layer_types.hpp"
 #include "nn/recorded/program.hpp"
+#include "nn/row_wise.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -65,7 +68,11 @@ ManifoldMap::ManifoldMap(const AnyManifold& manifold, std::string method)
 
 Tensor ManifoldMap::forward(const Tensor& input) {
   check_not_moved_from();
-  return program_->forward("ManifoldMap", *this, input);
+  if (input.ndim() <= 2) return program_->forward("ManifoldMap", *this, input);
+
+  // The program takes matrices, in which a method such as a mean would mix the samples' points.
+  if (!std::ranges::contains(kRowWiseMaps, method_)) detail::check_matrices("ManifoldMap", input);
+  return detail::unfolded(forward(detail::folded(input)), input.sizes());
 }
 
 AnyManifold ManifoldMap::manifold() const {

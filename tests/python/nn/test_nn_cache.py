@@ -27,7 +27,7 @@ class OwnPositions(nn.Module):
         self.places = nn.Embedding(MOST, DIM)
 
     def forward(self, x):
-        return x + self.places(nn.positions(x))
+        return x + self.places(nn.positions(x)[..., 0])
 
 
 class OwnRotations(nn.Module):

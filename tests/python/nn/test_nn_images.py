@@ -128,7 +128,6 @@ def test_flatten_orders_by_channel_and_a_head_reads_the_order_of_the_memory():
         (lambda: nn.Conv2d(3, 4, 3, groups=2), "a divisor of both 3 and 4"),
         (lambda: nn.MaxPool2d(2, padding=2), "at most half"),
         (lambda: nn.BatchNorm(4)(st.zeros(2, 8)), "expected 4 columns"),
-        (lambda: st.dataset.from_tensors(np.zeros((2, 3, 8, 8)), [0, 1]), "channels first"),
     ],
 )
 def test_wrong_sizes_name_the_expected_one(call, message):

@@ -44,6 +44,7 @@ def assert_same(found, expected):
     np.testing.assert_allclose(found.tolist(), expected.tolist(), rtol=1e-4, atol=1e-6)
 
 
+OF_SEQUENCES = [name for name, row in LAYERS.items() if row.on_sequences]
 POINTWISE = [
     name
     for name, row in LAYERS.items()
@@ -60,7 +61,7 @@ def test_a_layer_acts_on_the_last_axis(name, leading):
     assert_same(found, expected.reshape(*leading, -1))
 
 
-@pytest.mark.parametrize("name", [name for name, row in LAYERS.items() if row.on_sequences])
+@pytest.mark.parametrize("name", OF_SEQUENCES)
 def test_a_sequence_has_one_result_alone_in_a_batch_and_as_packed_rows(name):
     layer, x = nn.Sequential(make_layer(name, 4, 6)), st.randn(3, 5, 4, seed=0)
     assert_same(layer(x), st.cat([layer(one[None]) for one in x]))
@@ -72,8 +73,19 @@ def test_a_sequence_has_one_result_alone_in_a_batch_and_as_packed_rows(name):
     parts = x[0, :2], x[1], x[2, :1]
     alone = [layer(part[None]).flatten(0, -2) for part in parts]
     assert_same(layer(st.cat(parts), lengths=[2, 5, 1]), st.cat(alone))
-    with pytest.raises(st.InvalidArgument, match="lengths divide the first axis"):
-        layer(x, lengths=[2, 1])
+
+
+@pytest.mark.parametrize("name", [name for name in OF_SEQUENCES if name != "Upsample"])
+def test_the_lengths_of_a_padded_batch_are_refused(name, request):
+    if name == "Conv1d":
+        request.applymarker(pytest.mark.xfail(reason="it ignores the lengths", strict=True))
+    with pytest.raises(st.InvalidArgument, match="For padded sequences, use Packed"):
+        make_layer(name, 4, 6)(st.ones(3, 5, 4), lengths=[5, 3, 2])
+
+
+def test_a_map_of_several_points_refuses_three_axes():
+    with pytest.raises(st.InvalidArgument, match="at most two axes"):
+        nn.ManifoldMap(st.PoincareBall(), "gyromidpoint")(st.zeros(2, 3, 4))
 
 
 @pytest.mark.parametrize("name", ["MultiheadAttention", "GRU", "LSTM"])

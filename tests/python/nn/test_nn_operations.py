@@ -169,10 +169,10 @@ ALONG_AXES = """
     h.norm(1, dim=(1, 2)); h.softmax(1); h.softmax(-1); h.log_softmax(0); h.cumsum(1); h.topk(2)
     h.topk(2, dim=1); st.bottomk(h, 2, dim=0); h.gather(2, i[..., None]); h.gather(1, i[..., None])
     k.any(1); k.all((0, 2)); k.sum(-1); k & (i[..., None] > 1); k.tril(); k.triu(1); h[k]; h[i > 1]
-    h @ m.m; h @ m.w; h @ x.transpose(1, 2); h.bmm(x.mT); h[:, None] - x[None]; h * i[..., None]
+    h @ m.m; h @ m.w; h @ x.transpose(1, 2); st.bmm(h, x.transpose(-2, -1)); h[:, None] - x[None]; h * i[..., None]
     h / h.sum(-1, keepdim=True); st.where(k, h, m.w); h.masked_fill(k, -1); h.masked_fill(k, m.w[0])
     h.tril(); h.triu(-1); h + st.ones(t, 4).tril(); h + st.zeros(b, t, 4); h * st.ones_like(x)
-    h + st.Tensor(np.ones((1, 1, 4))); h / t; h.reshape(len(x), t, 2, 2); h.reshape(*x.shape[:2], -1)
+    h + st.Tensor(np.ones((1, 1, 4))); h / t; h.view(b, t, 2, 2); h.reshape(*x.shape[:2], -1)
     F.pad(h, (0, 0, 2, 1)); F.pad(h, (1, t), value=0.5); F.normalize(h, dim=-1); F.gelu(h); F.silu(h)
     F.scaled_dot_product_attention(h, x, h, is_causal=True); st.attention(h, x, h, heads=2)
     st.attention(h, x[:, 1:], h[:, 1:]); nn.positions(h); m.table(i); m.table(i[0]) + h
@@ -182,7 +182,7 @@ ALONG_AXES = """
     m.gru(h.flatten(0, 1), lengths=t); m.lstm(h[0], lengths=[1, t - 1]); nn.MeanPooling()(h)
     m.image(z); m.back(z); nn.Flatten()(m.image(z)); F.max_pool2d(z * m.w, 2); F.avg_pool2d(z * m.w, 2)
     F.interpolate(z * m.w, scale_factor=2, mode='bilinear'); F.interpolate(h, scale_factor=1.5)
-    F.interpolate(z[:, ::2, ::2] * m.w, size=z.shape[1:3]); nn.GlobalAvgPool2d()(z * m.w)"""
+    F.interpolate(z * m.w, size=(3, 4)); nn.GlobalAvgPool2d()(z * m.w)"""
 
 
 AXIS_CASES = [
@@ -274,6 +274,14 @@ def test_an_operation_along_axes_is_replayed_with_other_sizes(expression, tmp_pa
         expected, found = model(*inputs_with_axes(*sizes)), opened(*inputs_with_axes(*sizes))
         assert bits(found) == bits(expected)
         assert gradients(opened, found) == gradients(model, expected)
+
+
+def test_a_size_that_becomes_the_setting_of_a_layer_is_fixed(tmp_path):
+    model = model_with_axes("F.interpolate(z[:, ::2, ::2], size=z.shape[1:3])")
+    opened = shipped(model, tmp_path / "model", inputs_with_axes(3, 5))
+    assert bits(opened(*inputs_with_axes(2, 5))) == bits(model(*inputs_with_axes(2, 5)))
+    with pytest.raises(st.InvalidArgument, match="got 7, expected == 5"):
+        opened(*inputs_with_axes(2, 7))
 
 
 def test_a_split_into_another_number_of_parts_is_refused(tmp_path):

@@ -360,6 +360,15 @@ def test_lengths_that_a_packed_does_not_use_are_refused(wrap, lengths):
         model(ids, lengths=lengths)
 
 
+def test_a_packed_takes_three_axes_with_their_token_dim():
+    x = normal(6, 4).reshape(2, 3, 4)
+    x[1, 1:] = 0
+    pooled = nn.Packed(nn.MeanPooling(), token_dim=4, padding=0)(x)
+    assert_close(pooled, np.stack([x[0].mean(0), x[1, 0]]))
+    with pytest.raises(st.InvalidArgument, match="Pass token_dim=4"):
+        nn.Packed(nn.MeanPooling())(x)
+
+
 def test_endless_lengths_are_refused():
     with pytest.raises(st.InvalidArgument, match=r"more than \d+ sequences for 5 rows"):
         nn.MeanPooling()(st.ones(5, 4), lengths=range(1, 2**62))

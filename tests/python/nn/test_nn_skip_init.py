@@ -137,7 +137,8 @@ def test_no_method_without_arguments_reads_missing_values():
     for name in dir(st.Tensor):
         weight = skipped().weight.detach()
         with contextlib.suppress(st.Error, TypeError, AttributeError):
-            if name[0] != "_" and name != "zero_" and callable(found := getattr(weight, name)):
+            fills = name in ("zero_", "normal_", "uniform_")
+            if name[0] != "_" and not fills and callable(found := getattr(weight, name)):
                 found()
         with not_loaded():
             weight.tolist()

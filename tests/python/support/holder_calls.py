@@ -304,7 +304,9 @@ EXAMPLES = {
     "Tensor.__setitem__": {"key": ROWS, "value": MATRIX},
     "ComplexTensor.__init__": {"rows": 2, "cols": 2, "data": [1j, 2 + 0j, 3 + 0j, 4j]},
     **for_each("gather Tensor.gather", dim=1, axis=1),
-    "Tensor.masked_fill": {"mask": MASK, "value": MATRIX},
+    "Tensor.masked_fill": {"mask": MASK, "value": 0.5},
+    **for_each("Tensor.argmax-axis Tensor.argmin-axis", axis=[1]),
+    **for_each("Tensor.argmax-dim Tensor.argmin-dim", dim=[1]),
     "cumsum": {"dim": 0},
     "where": {"b": HYPERBOLOID},
     "compact_range": {"low": 0.1, "high": 0.3},
@@ -471,11 +473,11 @@ EXAMPLES = {
     },
 }
 
-# These take no lists: they change an array in place, need a tuple or tracked tensors, or are left
-# to subclasses.
+# These take no lists: they change an array in place, need a tuple, a number or tracked tensors, or
+# are left to subclasses.
 WITHOUT_LISTS = re.compile(
     r"(dist|Communicator)\.(broadcast|all_reduce)|Hypergrad.apply|OpenTopos.saturate_tensor"
-    r"|Metric.update|autograd.gradcheck|set_rng_state"
+    r"|Metric.update|autograd.gradcheck|set_rng_state|LSTM.forward-hx|Tensor.masked_fill-value"
 )
 
 
@@ -487,7 +489,7 @@ def shared_example(parameter):
         return rest | {parameter.name: [2, 0, 1] if parameter.name == "axes" else [2, 0]}
     if parameter.name == "split_size":
         return {"split_size": [3, 1]}
-    is_of_rows = parameter.function in ("forward", "positions") and parameter.name != "lengths"
+    is_of_rows = parameter.function in ("forward", "nn.positions") and parameter.name != "lengths"
     return {"lengths": [3, 1]} if is_of_rows and parameter.owner is not nn.Packed else {}
 
 

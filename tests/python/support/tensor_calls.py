@@ -127,7 +127,6 @@ CASES = {
     "Tensor.copy_": Case(tensor, {"other": Y}, {}, lambda x: x),
     "Tensor.grad": Case(tracked, {"grad": Y}, {}, lambda x: x.grad),
     "Tensor.backward": Case(tracked, {"gradient": Y}, {}, lambda x: x.grad),
-    "Tensor.masked_fill": Case(tensor, {"value": [[0.5]]}, {"mask": [[True], [False], [True]]}),
     "Tensor.eq": Case(tensor, {"other": Y}),
     "Tensor.ne": Case(tensor, {"other": X}),
     "Tensor.index_add": Case(tensor, {"source": Q}, {"rows": [1]}),
