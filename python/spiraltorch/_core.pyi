@@ -930,7 +930,7 @@ class Tensor:
     def ne(self, other: spiraltorch.typing.TensorLike | float) -> Mask:
         """The Mask of the elements that differ from `other`; see `eq`."""
 
-    def masked_fill(self, mask: Mask | spiraltorch.typing.ListLike[bool], value: spiraltorch.typing.TensorLike | float) -> Tensor:
+    def masked_fill(self, mask: Mask | spiraltorch.typing.ListLike[bool], value: Tensor | float) -> Tensor:
         """A copy with `value` where `mask` is true. The mask broadcasts."""
 
     @overload

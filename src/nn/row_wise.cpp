@@ -1,11 +1,12 @@
 // Which modules compute each row of their output from the same row of their input alone.
+#include "nn/row_wise.hpp"
+
 #include <algorithm>
 #include <array>
 #include <string_view>
 
 #include "base/type.hpp"
 #include "nn/layer_types.hpp"
-#include "nn/row_wise.hpp"
 #include "spiraltorch/nn/activation.hpp"
 #include "spiraltorch/nn/images.hpp"
 #include "spiraltorch/nn/manifold_map.hpp"

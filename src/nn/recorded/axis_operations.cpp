@@ -97,7 +97,6 @@ IndexTensor length_of_axis(const StepCall& c) {
     table.emplace(text(prefix, name), operation_of(signature, run));                           \
   };                                                                                           \
   OF_DENSE(T, type, "expand", "sizes:[int]", ops::expand(x, sizes_at(c, 1)));                  \
-  OF_DENSE(T, type, "fewer_axes", "ndim:int", with_fewer_axes(x, integer_at(c, 1)));           \
   OF_DENSE(T, type, "flatten", "start_dim:int|null end_dim:int|null",                          \
            ops::flatten(x, integer_at(c, 1), integer_at(c, 2, -1)));                           \
   OF_DENSE(T, type, "flip", "axes:[int]", ops::flip(x, axes_at(c, 1)));                        \
@@ -180,6 +179,9 @@ void add_operations_on_axes(OperationTable& table) {
       with_ndim(ops::arange(integer_at(c, 0), integer_at(c, 1), integer_at(c, 2), c.device()), 1));
   ROW("filled", "sizes:[int] value:number",
       ops::full(sizes_at(c, 0), real_at(c, 1), {.device = c.device()}));
+  ROW("fewer_axes", "input ndim:int", with_fewer_axes(c.tensor(0), integer_at(c, 1)));
+  ROW("indices.fewer_axes", "input:indices ndim:int -> indices",
+      with_fewer_axes(c.indices(0), integer_at(c, 1)));
   ROW("size.of", "input:tensor|indices|mask|sparse axis:int -> indices", length_of_axis(c));
 
   ROW("masked_fill", "input mask:mask value",

@@ -393,8 +393,9 @@ def test_a_checkpoint_keeps_buffers_and_texts(tmp_path):
 def test_the_page_s_programs_run(root, tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     page = (root / "docs" / "nn.md").read_text(encoding="utf-8")
+    scope = {}  # a piece may continue the one before it
     for source in re.findall(r"```python\n(.*?)```", page, flags=re.DOTALL):
-        exec(compile(source, "nn.md", "exec"), {})  # noqa: S102
+        exec(compile(source, "nn.md", "exec"), scope)  # noqa: S102
     assert "cat" in capsys.readouterr().out
 
 
