@@ -135,7 +135,11 @@ def joined():
             lambda: st.dataset.from_tensors(st.randn(6, 4), st.randn(6, 2)).batched(3),
             "a sample for each sequence",
         ),
-        (transformer, lambda: joined().map_batches(lambda x, y: (x[1:], y)), "a sample for each sequence"),
+        (
+            transformer,
+            lambda: joined().map_batches(lambda x, y: (x[1:], y)),
+            "a sample for each sequence",
+        ),
         (lambda: nn.Packed(transformer(), token_dim=4), joined, "Leave out Packed"),
         (lambda: nn.Packed(transformer(), seq_len=11), joined, "Leave out Packed"),
         (

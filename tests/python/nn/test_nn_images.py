@@ -116,7 +116,10 @@ def test_flatten_orders_by_channel_and_a_head_reads_the_order_of_the_memory():
 @pytest.mark.parametrize(
     ("call", "message"),
     [
-        (lambda: nn.Conv2d(1, 4, 3, input_shape=(6, 6))(st.zeros(2, 35)), r"\(6, 6, 1\).* row of 36"),
+        (
+            lambda: nn.Conv2d(1, 4, 3, input_shape=(6, 6))(st.zeros(2, 35)),
+            r"\(6, 6, 1\).* row of 36",
+        ),
         (lambda: after_a_convolution(nn.Conv2d(5, 2, 1)), "in_channels must be 4 and not 5"),
         (lambda: after_a_convolution(nn.BatchNorm(5)), r"\(2, 4, 4, 4\), expected 5 channels"),
         (lambda: after_a_convolution(nn.MaxPool2d(5)), r"\(4, 4, 4\), expected at least 5 × 5"),

@@ -2,7 +2,16 @@
 
 import numpy as np
 import pytest
-from native_layers import (LAYERS, TABLE, WITHOUT_ROW, first_result, input_of, make_layer, parameters_of, public_layers)
+from native_layers import (
+    LAYERS,
+    TABLE,
+    WITHOUT_ROW,
+    first_result,
+    input_of,
+    make_layer,
+    parameters_of,
+    public_layers,
+)
 
 import spiraltorch as st
 from spiraltorch import _core, nn

@@ -32,7 +32,9 @@ REQUIRED = {
 }
 BASE = {"Packed": {"module": nn.MeanPooling}}
 BASE |= {
-    name: row.arguments(8, 6) for name, row in LAYERS.items() if "input_shape" in row.other_values or row.on_sequences
+    name: row.arguments(8, 6)
+    for name, row in LAYERS.items()
+    if "input_shape" in row.other_values or row.on_sequences
 }
 
 # Other values of common parameters. A row of the table of layers can have its own.
@@ -110,7 +112,9 @@ def layer_and_input(name, change):
 
     if LAYERS[name].takes == "indices":
         return layer, st.Tensor(3, 2, [0, 1, 2, 3, 4, 0])
-    width = next((arguments[key] for key in ("input_dim", "input_size", "dim") if key in required), 8)
+    width = next(
+        (arguments[key] for key in ("input_dim", "input_size", "dim") if key in required), 8
+    )
     width += LAYERS[name].takes == "hyperboloid"
     x = st.Tensor.randn(6, width, seed=1) * 0.2
     x[1, 2] = 0.0  # padding

@@ -158,29 +158,32 @@ for space, methods in METHODS.items():
 # is a batch of b images of t × (t + 1) pixels. Each of these rearrangements applies to h, i and k.
 REARRANGED = """
     v[:, -1]; v[..., 1:3]; v[1:, None, ::2]; v[[1, 0], :, None]; v[:, i[0]]; v[x[:, 0, 0] > 0]
-    v[:, : t - 1]; v[st.arange(b), i[:, 0]]; v[None].expand(b, *v.shape); v.flatten(); v.flatten(0, 1)
-    v.flip(1); v.flip([0, -1]); v.split([1, t - 1], 1); v[:, :4].chunk(2, dim=1); v[:2].unbind()
-    v[:, :4].split(3, 1); v[None].permute(2, 0, 1, *range(3, v.ndim + 1)); v.transpose(0, 1)
-    v.repeat(2, *[1] * (v.ndim - 1)); v.reshape(b * t, -1); v.reshape((t, 1, b, -1)); v.unsqueeze(-1)
-    v[:, :1].squeeze(1); v[None, :1].squeeze((0, 1)); st.cat([v, v], 1); st.stack([v, v], dim=-1)
-    v.transpose(0, 1).contiguous().view(t, -1)"""
+    v[:, : t - 1]; v[st.arange(b), i[:, 0]]; v[None].expand(b, *v.shape); v.flatten()
+    v.flatten(0, 1); v.flip(1); v.flip([0, -1]); v.split([1, t - 1], 1); v[:, :4].chunk(2, dim=1)
+    v[:2].unbind(); v[:, :4].split(3, 1); v[None].permute(2, 0, 1, *range(3, v.ndim + 1))
+    v.transpose(0, 1); v.repeat(2, *[1] * (v.ndim - 1)); v.reshape(b * t, -1)
+    v.reshape((t, 1, b, -1)); v.unsqueeze(-1); v[:, :1].squeeze(1); v[None, :1].squeeze((0, 1))
+    st.cat([v, v], 1); st.stack([v, v], dim=-1); v.transpose(0, 1).contiguous().view(t, -1)"""
 ALONG_AXES = """
-    h.sum((0, 2), keepdim=True); h.mean((1, 2)); h.amax((0, 1)); h.var((1, 2), ddof=1); h.norm(dim=1)
-    h.norm(1, dim=(1, 2)); h.softmax(1); h.softmax(-1); h.log_softmax(0); h.cumsum(1); h.topk(2)
-    h.topk(2, dim=1); st.bottomk(h, 2, dim=0); h.gather(2, i[..., None]); h.gather(1, i[..., None])
-    k.any(1); k.all((0, 2)); k.sum(-1); k & (i[..., None] > 1); k.tril(); k.triu(1); h[k]; h[i > 1]
-    h @ m.m; h @ m.w; h @ x.transpose(1, 2); st.bmm(h, x.transpose(-2, -1)); h[:, None] - x[None]; h * i[..., None]
-    h / h.sum(-1, keepdim=True); st.where(k, h, m.w); h.masked_fill(k, -1); h.masked_fill(k, m.w[0])
-    h.tril(); h.triu(-1); h + st.ones(t, 4).tril(); h + st.zeros(b, t, 4); h * st.ones_like(x)
-    h + st.Tensor(np.ones((1, 1, 4))); h / t; h.view(b, t, 2, 2); h.reshape(*x.shape[:2], -1)
-    F.pad(h, (0, 0, 2, 1)); F.pad(h, (1, t), value=0.5); F.normalize(h, dim=-1); F.gelu(h); F.silu(h)
+    h.sum((0, 2), keepdim=True); h.mean((1, 2)); h.amax((0, 1)); h.var((1, 2), ddof=1)
+    h.norm(dim=1); h.norm(1, dim=(1, 2)); h.softmax(1); h.softmax(-1); h.log_softmax(0)
+    h.cumsum(1); h.topk(2); h.topk(2, dim=1); st.bottomk(h, 2, dim=0); h.gather(2, i[..., None])
+    h.gather(1, i[..., None]); k.any(1); k.all((0, 2)); k.sum(-1); k & (i[..., None] > 1)
+    k.tril(); k.triu(1); h[k]; h[i > 1]; h @ m.m; h @ m.w; h @ x.transpose(1, 2)
+    st.bmm(h, x.transpose(-2, -1)); h[:, None] - x[None]; h * i[..., None]
+    h / h.sum(-1, keepdim=True); st.where(k, h, m.w); h.masked_fill(k, -1)
+    h.masked_fill(k, m.w[0]); h.tril(); h.triu(-1); h + st.ones(t, 4).tril()
+    h + st.zeros(b, t, 4); h * st.ones_like(x); h + st.Tensor(np.ones((1, 1, 4))); h / t
+    h.view(b, t, 2, 2); h.reshape(*x.shape[:2], -1); F.pad(h, (0, 0, 2, 1))
+    F.pad(h, (1, t), value=0.5); F.normalize(h, dim=-1); F.gelu(h); F.silu(h)
     F.scaled_dot_product_attention(h, x, h, is_causal=True); st.attention(h, x, h, heads=2)
-    st.attention(h, x[:, 1:], h[:, 1:]); nn.positions(h); m.table(i); m.table(i[0]) + h
-    m.m[i]; BALL.dist(h, x); BALL.dist(h[:, :, None], m.m / 9); BALL.expmap0(h); m.ball.logmap0(h)
+    st.attention(h, x[:, 1:], h[:, 1:]); nn.positions(h); m.table(i); m.table(i[0]) + h; m.m[i]
+    BALL.dist(h, x); BALL.dist(h[:, :, None], m.m / 9); BALL.expmap0(h); m.ball.logmap0(h)
     nn.entailment_energy(h, x); m.linear(h); m.block(h); m.conv(h); m.gru(h); m.lstm(h)
-    m.gru(h, m.gru(x)[1]); m.lstm(h, m.lstm(x)[1]); m.lstm(input=h, hx=(h[None, :, 0], x[None, :, 1]))
-    m.gru(h.flatten(0, 1), lengths=t); m.lstm(h[0], lengths=[1, t - 1]); nn.MeanPooling()(h)
-    m.image(z); m.back(z); nn.Flatten()(m.image(z)); F.max_pool2d(z * m.w, 2); F.avg_pool2d(z * m.w, 2)
+    m.gru(h, m.gru(x)[1]); m.lstm(h, m.lstm(x)[1])
+    m.lstm(input=h, hx=(h[None, :, 0], x[None, :, 1])); m.gru(h.flatten(0, 1), lengths=t)
+    m.lstm(h[0], lengths=[1, t - 1]); nn.MeanPooling()(h); m.image(z); m.back(z)
+    nn.Flatten()(m.image(z)); F.max_pool2d(z * m.w, 2); F.avg_pool2d(z * m.w, 2)
     F.interpolate(z * m.w, scale_factor=2, mode='bilinear'); F.interpolate(h, scale_factor=1.5)
     F.interpolate(z * m.w, size=(3, 4)); nn.GlobalAvgPool2d()(z * m.w)"""
 

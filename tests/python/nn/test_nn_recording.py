@@ -169,7 +169,8 @@ MODELS = {
     ),
     "attention with axes": (
         lambda: Model(
-            lambda m, x, y: m.a(x, y, y)[0] + m.a(x), a=nn.MultiheadAttention(4, 2, batch_first=True)
+            lambda m, x, y: m.a(x, y, y)[0] + m.a(x),
+            a=nn.MultiheadAttention(4, 2, batch_first=True),
         ),
         lambda rows: (st.randn(rows, rows + 1, 4, seed=0), st.randn(rows, rows + 2, 4, seed=1)),
     ),
