@@ -85,7 +85,7 @@ def batches_of(ours: bool, x: Any, y: Any, size: int) -> Any:
         return st.dataset.from_tensors(x, y).shuffle(0).batched(size)
     rows = np.arange(len(x), dtype=np.float32)
     first: Any = next(iter(st.dataset.from_tensors(rows, rows).shuffle(0).batched(len(x))))
-    order = torch.from_numpy(first[0].numpy()[:, 0].astype(np.int64))
+    order = torch.from_numpy(first[0].numpy().ravel().astype(np.int64))
     x, y = torch.from_numpy(x), torch.from_numpy(y)
 
     class Batches:

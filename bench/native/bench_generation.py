@@ -73,7 +73,7 @@ class Ours:
     def endings(self, all_tokens: list[list[int]]) -> None:
         """Scores each ending after the text, which stays as it is."""
         for tokens in all_tokens:
-            self.net(st.Tensor(len(tokens), 1, tokens), cache=self.cache.copy())[0, 0]
+            self.net([tokens], cache=self.cache.copy())[0, 0]
 
 
 class Theirs:
@@ -167,8 +167,8 @@ def compare_forks(sides: tuple[Ours, Theirs], name: str, device: str, turns: int
 def compare_cross_attention(device: str, turns: int) -> None:
     """One token and 1,500 keys of 384 columns, as in whisper-tiny. PyTorch's keys are stored."""
     dim, heads, keys = 384, 6, 1500
-    layer, cache = nn.MultiheadAttention(dim, heads), nn.KVCache()
-    query, memory = st.Tensor.randn(1, dim), st.Tensor.randn(keys, dim)
+    layer, cache = nn.MultiheadAttention(dim, heads, batch_first=True), nn.KVCache()
+    query, memory = st.randn(1, 1, dim), st.randn(1, keys, dim)
     to_query, to_output = (torch.nn.Linear(dim, dim, device=device) for _ in range(2))
     x, (k, v) = (
         torch.randn(1, dim, device=device),
@@ -176,7 +176,7 @@ def compare_cross_attention(device: str, turns: int) -> None:
     )
 
     def ours() -> None:
-        layer(query, memory, memory, cache=cache)[0][0, 0]
+        layer(query, memory, memory, cache=cache)[0][0, 0, 0]
 
     def theirs() -> None:
         q = to_query(x).view(1, heads, 1, -1)

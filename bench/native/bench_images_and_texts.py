@@ -56,7 +56,7 @@ TWINS = {
 def images(count: int, shape: Shape, device: str) -> tuple[st.Tensor, torch.Tensor]:
     """Returns the same random images for both libraries."""
     theirs = torch.randn(count, *shape)
-    ours = st.Tensor(theirs.view(count, -1).clone()).to(device)
+    ours = st.Tensor(theirs.clone()).to(device)
     return ours, theirs.to(device).permute(0, 3, 1, 2)
 
 
@@ -70,6 +70,7 @@ def layer_passes(case: tuple[str, tuple[int, ...], int, Shape], device: str) -> 
     theirs = twin(*arguments).to(device, memory_format=torch.channels_last)
     x, tx = images(count, shape, device)
     g, tg = images(count, ours.output_shape, device)
+    g = g.reshape(ours(x).shape)  # a global pool has no axes for its one pixel
     tx.requires_grad_()
 
     def our_pass() -> st.Tensor:
@@ -82,15 +83,15 @@ def layer_passes(case: tuple[str, tuple[int, ...], int, Shape], device: str) -> 
 class Block(nn.Module):
     """A block of a ResNet (He et al. 2016)."""
 
-    def __init__(self, shape: Any, channels: int, stride: int) -> None:
+    def __init__(self, inputs: int, channels: int, stride: int) -> None:
         super().__init__()
-        first = nn.Conv2d(shape[2], channels, 3, stride, 1, bias=False, input_shape=shape)
+        first = nn.Conv2d(inputs, channels, 3, stride, 1, bias=False)
         second = nn.Conv2d(channels, channels, 3, 1, 1, bias=False)
         self.body = nn.Sequential(first, nn.BatchNorm(channels), nn.ReLU(), second)
         self.body.append(nn.BatchNorm(channels))
         self.shortcut = nn.Sequential()
         if stride > 1:
-            projection = nn.Conv2d(shape[2], channels, 1, stride, bias=False, input_shape=shape)
+            projection = nn.Conv2d(inputs, channels, 1, stride, bias=False)
             self.shortcut = nn.Sequential(projection, nn.BatchNorm(channels))
 
     def forward(self, x: st.Tensor) -> st.Tensor:
@@ -112,17 +113,16 @@ class TheirBlock(torch.nn.Module):
 
 
 def resnets() -> tuple[nn.Module, torch.nn.Module, int, Shape]:
-    stem = nn.Conv2d(3, 16, 3, 1, 1, bias=False, input_shape=(32, 32, 3))
+    stem = nn.Conv2d(3, 16, 3, 1, 1, bias=False)
     ours = nn.Sequential(stem, nn.BatchNorm(16), nn.ReLU())
     theirs = [torch.nn.Conv2d(3, 16, 3, 1, 1, bias=False), torch.nn.BatchNorm2d(16)]
     theirs.append(torch.nn.ReLU(inplace=True))
-    shape: Any = ours.output_shape
+    inputs = 16
     for channels in (16, 16, 16, 32, 32, 32, 64, 64, 64):
-        stride = channels // shape[2]
-        ours.append(block := Block(shape, channels, stride))
-        theirs.append(TheirBlock(shape[2], channels, stride))
-        shape = block.body.output_shape
-    ours.append(nn.GlobalAvgPool2d(input_shape=shape)).append(nn.Linear(64, 10))
+        ours.append(Block(inputs, channels, channels // inputs))
+        theirs.append(TheirBlock(inputs, channels, channels // inputs))
+        inputs = channels
+    ours.append(nn.GlobalAvgPool2d()).append(nn.Linear(64, 10))
     theirs += [torch.nn.AdaptiveAvgPool2d(1), torch.nn.Flatten(), torch.nn.Linear(64, 10)]
     return ours, torch.nn.Sequential(*theirs), 128, (32, 32, 3)
 

@@ -53,7 +53,7 @@ class Recommender(nn.Module):
         self.users, self.items = nn.PoincareEmbedding(users, 32), nn.PoincareEmbedding(items, 32)
 
     def forward(self, pairs: st.Tensor) -> st.Tensor:
-        return st.PoincareBall().dist(self.users(pairs[:, :1]), self.items(pairs[:, 1:]))
+        return st.PoincareBall().dist(self.users(pairs[:, 0]), self.items(pairs[:, 1]))
 
 
 def compare_recommenders(session: st.SpiralSession, count: int) -> None:

@@ -5042,7 +5042,7 @@ class GRU(Module):
     def bidirectional(self) -> bool:
         """Whether it also runs back."""
 
-    def forward(self, input: spiraltorch.typing.TensorLike, hx: spiraltorch.typing.TensorLike | None = None, *, lengths: Iterable[int] | int | None = None) -> tuple[Tensor, Tensor]:
+    def forward(self, input: spiraltorch.typing.TensorLike, hx: spiraltorch.typing.TensorLike | None = None, *, lengths: Iterable[int] | int | None = None) -> tuple[Tensor, Tensor]:  # type: ignore[override]
         """
         Returns the output and the last hidden state, of the shape (num_layers × directions, B, hidden_size). `hx` is the first such state, and zeros by default.
         """
@@ -5104,7 +5104,7 @@ class LSTM(Module):
     def bidirectional(self) -> bool:
         """Whether it also runs back."""
 
-    def forward(self, input: spiraltorch.typing.TensorLike, hx: tuple[spiraltorch.typing.TensorLike, spiraltorch.typing.TensorLike] | None = None, *, lengths: Iterable[int] | int | None = None) -> tuple[Tensor, tuple[Tensor, Tensor]]:
+    def forward(self, input: spiraltorch.typing.TensorLike, hx: tuple[spiraltorch.typing.TensorLike, spiraltorch.typing.TensorLike] | None = None, *, lengths: Iterable[int] | int | None = None) -> tuple[Tensor, tuple[Tensor, Tensor]]:  # type: ignore[override]
         """
         Returns the output and the pair of the last hidden and cell states, of the shape (num_layers × directions, B, hidden_size). `hx` is the first such pair, and zeros by default.
         """

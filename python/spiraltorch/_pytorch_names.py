@@ -80,9 +80,9 @@ def _shape_in(size: Sequence[Any]) -> Sequence[Any]:
 
 
 def _filled(function: str, size: Sequence[Any], value: float, options: Options) -> Any:
+    if not options:
+        return _native._filled(_shape_in(size), value)
     dtype = options.get("dtype")
-    if dtype is None:
-        return _native._filled(_shape_in(size), value, **_checked(function, options))
     if getattr(dtype, "__name__", dtype) == "bool":
         return _native._filled(_shape_in(size), value, device=options.get("device")) != 0
     if _asks_for_integers(options):
@@ -209,29 +209,34 @@ def randn_like(input: Tensor) -> Tensor:
     return randn(input.shape, device=input.device)
 
 
+def _of_one_kind(name: str, parts: Sequence[Any]) -> tuple[str, list[Any]]:
+    """Converts parts, and names the function that joins them. Indices stay indices, and masks stay
+    masks, if all parts are of that kind."""
+    if all(isinstance(x, Mask | bool) for x in parts):
+        return f"_masks{name}", [x if isinstance(x, Mask) else _as_tensor(x) > 0 for x in parts]
+    if all(isinstance(x, IndexTensor | int) for x in parts):
+        indices = [x if isinstance(x, IndexTensor) else IndexTensor(int(x)) for x in parts]
+        return f"_indices{name}", indices
+    return name, [_as_tensor(x) for x in parts]
+
+
 def _joined(name: str, parts: Any, dim: int) -> Any:
-    """Joins tensors. Indices stay indices, and masks stay masks, if all parts are of that kind."""
-    parts = parts if isinstance(parts, list | tuple) else [*parts]
-    if not all(type(x) is Tensor for x in parts):
-        if all(isinstance(x, Mask | bool) for x in parts):
-            name = f"masks_{name}"
-            parts = [x if isinstance(x, Mask) else _as_tensor(x) > 0 for x in parts]
-        elif all(isinstance(x, IndexTensor | int) for x in parts):
-            name = f"indices_{name}"
-            parts = [x if isinstance(x, IndexTensor) else IndexTensor(int(x)) for x in parts]
-        else:
-            parts = [_as_tensor(x) for x in parts]
-    return getattr(_native, f"_{name}")(parts, dim)
+    parts = parts if isinstance(parts, (list, tuple)) else [*parts]
+    for part in parts:
+        if type(part) is not Tensor:
+            name, parts = _of_one_kind(name, parts)
+            break
+    return getattr(_native, name)(parts, dim)
 
 
 def cat(tensors: Sequence[TensorLike], dim: int = 0) -> Any:
     """Joins `tensors` along their axis `dim`. Their other axes must agree."""
-    return _joined("cat", tensors, dim)
+    return _joined("_cat", tensors, dim)
 
 
 def stack(tensors: Sequence[TensorLike | float], dim: int = 0) -> Any:
     """Joins `tensors` of one shape along a new axis `dim`."""
-    return _joined("stack", tensors, dim)
+    return _joined("_stack", tensors, dim)
 
 
 # Methods of Tensor as functions.

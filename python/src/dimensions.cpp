@@ -46,9 +46,12 @@ std::vector<std::int64_t> given_integers(const char* op, const char* what, const
 
 st::Sizes nested_sizes(nb::handle sequence) {
   st::Sizes out;
-  for (nb::object item = nb::borrow(sequence); true; item = nb::borrow(*item.begin())) {
+  for (nb::object item = nb::borrow(sequence);;) {
     out.push_back(static_cast<std::int64_t>(nb::len(item)));
-    if (out[-1] == 0 || !is_row_of_numbers(nb::borrow(*item.begin()))) return out;
+    if (out[-1] == 0) return out;
+    item = nb::borrow(*item.begin());
+    const bool is_number = PyFloat_CheckExact(item.ptr()) != 0 || PyLong_CheckExact(item.ptr()) != 0;
+    if (is_number || !is_row_of_numbers(item)) return out;
   }
 }
 

@@ -38,6 +38,7 @@ class NumberLists {
   template <class T>
   AnyResult nested(std::span<const T> values, const st::Sizes& sizes) {
     if (sizes.ndim() < 2) return sizes.ndim() == 1 ? nb::object(flat(values)) : nb::cast(values[0]);
+    if (sizes.ndim() == 2) return nb::object(rows(values, sizes[0]));
     const st::Sizes inner = sizes.part(1, sizes.ndim());
     const auto count = static_cast<std::size_t>(inner.numel());
     nb::list out;

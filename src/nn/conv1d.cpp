@@ -1,9 +1,11 @@
 #include "spiraltorch/nn/conv1d.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "nn/init.hpp"
+#include "ops/attention_parts.hpp"
 #include "ops/cached_uploads.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -40,7 +42,9 @@ Tensor Conv1d::forward(const Tensor& input) {
          text("input: got ", to_text(input.sizes()), ", expected (B, T, ", in_channels_,
               "). The channels come last: convert PyTorch's input with x.transpose(1, 2)"));
   }
-  return input.ndim() == 3 ? of_batch(input) : of_packed_rows(input);
+  if (input.ndim() < 3) return of_packed_rows(input);
+  if (detail::surrounding_sequences() != nullptr) (void)Sequences::of("Conv1d", input);  // a check
+  return of_batch(input);
 }
 
 Tensor Conv1d::of_batch(const Tensor& batch) const {

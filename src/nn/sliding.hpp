@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "runtime/calls/images.hpp"
+#include "ops/images.hpp"
 #include "spiraltorch/nn/images.hpp"
 
 namespace spiraltorch::nn {

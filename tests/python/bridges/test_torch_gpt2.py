@@ -27,4 +27,4 @@ def test_logits_and_greedy_tokens_are_those_of_transformers(root, tmp_path, has_
         tokens = list(itertools.islice(example["generate"](net, prompt, temperature=0), 64))
         logits = peer(torch.tensor([prompt + tokens[:-1]])).logits[0, length - 1 :].detach()
         assert (logits.max(1).values - logits[range(64), tokens]).max() < 1e-3
-        assert net(st.Tensor(length, 1, prompt)).allclose(logits[:1], atol=1e-4)
+        assert net(st.tensor([prompt])).allclose(logits[:1], atol=1e-4)

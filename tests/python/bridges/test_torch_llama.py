@@ -35,7 +35,7 @@ def test_logits_and_gradients_are_those_of_transformers(examples, tmp_path, kv_h
     options = {"num_key_value_heads": kv_heads, "tie_word_embeddings": is_tied, "rope_theta": 500.0}
     peer, net = saved_peer(tmp_path, **options), examples.load_llama(str(tmp_path))
     ids = torch.tensor([TOKENS])
-    expected, logits = peer(ids, labels=ids), net(st.Tensor(len(TOKENS), 1, TOKENS))
+    expected, logits = peer(ids, labels=ids), net([TOKENS])[0]
     assert logits.detach().allclose(expected.logits[0].detach(), atol=1e-4)
 
     expected.loss.backward()
@@ -58,7 +58,7 @@ def test_transformers_loads_a_fine_tuned_model(examples, tmp_path, is_tied):
     examples.save_llama(net, str(model), tmp_path / "tuned")
 
     after = transformers.AutoModelForCausalLM.from_pretrained(tmp_path / "tuned")(ids).logits[0]
-    assert net(st.Tensor(len(TOKENS), 1, TOKENS)).detach().allclose(after.detach(), atol=1e-4)
+    assert net([TOKENS])[0].detach().allclose(after.detach(), atol=1e-4)
     assert (after - before).abs().max() > 1e-2
 
 

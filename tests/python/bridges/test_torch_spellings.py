@@ -24,14 +24,12 @@ ABSTRACT = {"optim.Optimizer", "fixed(nn.ModuleList())()"}  # PyTorch cannot run
 
 # The call of each row of the table, and the spellings that differ for that row's reason.
 COVERED = {
-    "z = x[:2]; z *= 0": r"z = x\[",
-    "z = x; z **= 2": r"z = x;",
+    "z = x[:2]; x *= 0": r"z = x\[",
     "tensor([1, 2]).dtype": r"tensor\(\[1",
     "x.max()": r"x\.(max|min)\(\)",
     "x.std()": r"x\.(std|var)\(",
     "layer.weight": r"layer\.parameters\(|(layer|fixed\(nn\.Linear.*)\.weight$",
     "layer.bias": r"(layer|fixed\(nn\..*)\.(bias|weight|\w+_bias)$",
-    "table(columns)": r"table\(columns",
     "nn.MaxPool2d(2).padding": r"fixed\(nn\.(Max|Avg)Pool2d.*\)\.(padding|dilation)$",
     "layer.state_dict()": r"layer\.(state_dict|named_parameters)\(",
     "layer.load_state_dict(layer.state_dict())": r"layer\.load_state_dict\(",
@@ -122,7 +120,7 @@ def test_each_row_is_true(sides, call, instead):
     "call",
     [
         *("x.max(1)[1]", "x.min(dim=1, keepdim=True).values", "attention(x, y, y)[0]"),
-        *("len(vector)", "vector[1:]", "z = x; z += 1", "table(rows)", "x.fill_(0.5)"),
+        *("len(vector)", "vector[1:]", "z = x; z += 1", "z = x; z **= 2", "table(columns)", "table(rows)", "x.fill_(0.5)"),
         *("bool(one.requires_grad_() == one.clone())", 'f"{one.sum()}"'),
     ],
 )

@@ -18,7 +18,7 @@ def page_rows(root: pathlib.Path) -> dict[str, Row]:
         _, operations, _, scalars, ints, *_ = re.split(r"(?<!\\)\|", line)
         for operation in re.findall(r"`(\w+)`", operations):
             assert operation not in rows, operation
-            rows[operation] = re.findall(r"`(\w+)`", scalars), re.findall(r"`(\w+)`", ints)
+            rows[operation] = re.findall(r"`(\w+)`", scalars), re.findall(r"`([\w.]+)`", ints)
     return rows
 
 

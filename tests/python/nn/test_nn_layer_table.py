@@ -85,9 +85,7 @@ def test_a_sequence_has_one_result_alone_in_a_batch_and_as_packed_rows(name):
 
 
 @pytest.mark.parametrize("name", [name for name in OF_SEQUENCES if name != "Upsample"])
-def test_the_lengths_of_a_padded_batch_are_refused(name, request):
-    if name == "Conv1d":
-        request.applymarker(pytest.mark.xfail(reason="it ignores the lengths", strict=True))
+def test_the_lengths_of_a_padded_batch_are_refused(name):
     with pytest.raises(st.InvalidArgument, match="For padded sequences, use Packed"):
         make_layer(name, 4, 6)(st.ones(3, 5, 4), lengths=[5, 3, 2])
 

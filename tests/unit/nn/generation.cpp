@@ -34,13 +34,13 @@ TEST_CASE("a cache gives the logits of the whole text, also after it has grown o
        nn::TransformerBlock(20, 2, {.activation = "gelu_tanh", .causal = true}),
        nn::LastTokenPooling(), [](const Tensor& x) { return x * 0.1; }, nn::TiedLinear(tokens)});
   KVCache cache;
-  Tensor all(3, 1, {1, 2, 3}), next = all;
-  while (all.rows() <= 70) {
+  Tensor all(1, 3, {1, 2, 3}), next = all;
+  while (all.cols() <= 70) {
     const Tensor logits = cache.forward(*model, next);
     CHECK((logits - (*model)(all)).abs().max().item() < 1e-5);
-    check_error(Errc::out_of_range, [&] { (void)cache.forward(*model, Tensor(70, 1)); });
+    check_error(Errc::out_of_range, [&] { (void)cache.forward(*model, Tensor(1, 70)); });
     next = ops::to_tensor(ops::sample_logits(logits, {.top_k = 5, .top_p = 0.9}));
-    all = Tensor::cat_rows({all, next});
+    all = Tensor::cat_cols({all, next});
   }
   CHECK(cache.lengths() == std::vector<std::int64_t>{70});
 }
@@ -92,9 +92,10 @@ TEST_CASE("a modern block follows a cache that is copied, truncated and selected
                                                                     .rotary_base = 100.0});
   const auto model =
       nn::sequential({[](const Tensor& x) { return x + nn::positions(x) * 0.1; }, block});
-  const Tensor x = Tensor::randn(5, 12, 1), whole = (*model)(x).detach();
+  const Tensor x = Tensor::randn(5, 12, 1), batch = x.reshape({1, 5, 12});
+  const Tensor whole = (*model)(batch).detach().reshape(5, 12);
   KVCache cache;
-  (void)cache.forward(*model, x);
+  (void)cache.forward(*model, batch);
 
   KVCache fork = cache;
   fork.truncate({3});

@@ -8,6 +8,7 @@
 #include "spiraltorch/nn/hyperbolic_head.hpp"
 #include "spiraltorch/nn/open.hpp"
 #include "spiraltorch/nn/sequential.hpp"
+#include "spiraltorch/ops/creation.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 #include "support.hpp"
 
@@ -80,7 +81,7 @@ TEST_CASE("Conv2d: random shapes give the sums of the definition") {
     nn::Conv2d layer = random_convolution(random);
     CAPTURE(layer.repr());
     const Tensor x = Tensor::randn(1 + trial % 3, layer.input_shape().value().size());
-    const Tensor g = Tensor::randn(x.rows(), nn::output_dim(layer));
+    const Tensor g = ops::randn(layer(x).sizes());
     const DirectConvolution expected(layer, x, g);
     each_level([&] {
       layer.zero_grad();
@@ -112,7 +113,7 @@ TEST_CASE("image layers: results and gradients do not depend on the number of th
 
 TEST_CASE("pooling: the first maximum takes the gradient, and a mean shares it") {
   const nn::ImageShape line{1, 4, 1};
-  const Tensor x(1, 4, {2, 2, -1, 5}), g(1, 2, {10, 20});
+  const Tensor x(1, 4, {2, 2, -1, 5}), g = Tensor(1, 2, {10, 20}).reshape({1, 1, 2, 1});
   each_level([&] {
     nn::MaxPool2d most({1, 2}, {.input_shape = line});
     CHECK(most(x).data() == std::vector<float>{2, 5});

@@ -40,13 +40,13 @@ TEST_CASE("a model is opened from a stream, in evaluation mode") {
   model->save(file);
   const ModulePtr opened = nn::open(file);
   model->eval();
-  const Tensor ids(3, 1, {1, 2, 5});
+  const Tensor ids(1, 3, {1, 2, 5});
   CHECK((*opened)(ids).data() == (*model)(ids).data());
 }
 
 TEST_CASE("a deep copy has the state of its original, and shares nothing with it") {
   const auto model = tied_model();
-  const Tensor ids(3, 1, {1, 2, 5});
+  const Tensor ids(1, 3, {1, 2, 5});
   (void)(*model)(ids);  // changes the running statistics
   (*model)[1]->requires_grad_(false);
   (*model)[2]->eval();

@@ -97,11 +97,11 @@ TEST_CASE("embeddings look rows up and sum their gradients") {
   const Tensor numbers(2, 3, {3, 0, 3, 1, 1, 2});
   const std::vector<float> want{30, 31, 0, 1, 30, 31, 10, 11, 10, 11, 20, 21};
   const Tensor found = layer.forward(numbers);
-  CHECK(found.shape() == Shape{2, 6});
+  CHECK(found.sizes() == Sizes{2, 3, 2});
   CHECK(found.data() == want);
   CHECK(layer.forward(IndexTensor::from_values(2, 3, {3, 0, 3, 1, 1, 2})).data() == want);
-  CHECK(layer.forward(Tensor(2, 1, {3, 0})).shape() == Shape{2, 2});
-  const Tensor input_gradient = layer.backward(numbers, Tensor::ones(2, 6));
+  CHECK(layer.forward(Tensor(2, 1, {3, 0})).sizes() == Sizes{2, 1, 2});
+  const Tensor input_gradient = layer.backward(numbers, Tensor::ones(6, 2));
   CHECK(input_gradient.data() == std::vector<float>(6, 0.0F));
   CHECK(layer.weight().grad()->data() == std::vector<float>{1, 1, 2, 2, 1, 1, 2, 2});
   check_error(Errc::out_of_range, [&] { (void)layer.forward(Tensor(1, 1, {4})); });

@@ -76,8 +76,8 @@ TEST_CASE("a cache takes shared models, sampled ids and the lengths of a batch")
   const IndexTensor next = ops::sample_logits(first, {.temperature = 0});
   const Tensor second = cache.forward(*model, next, Sequences{1, 1});
   CHECK(cache.lengths() == std::vector<std::int64_t>{3, 2});
-  CHECK(second.row(0).allclose((*model)(Tensor(3, 1, {1, 2, next.data()[0]})), 1e-4, 1e-5));
-  CHECK(second.row(1).allclose((*model)(Tensor(2, 1, {3, next.data()[1]})), 1e-4, 1e-5));
+  CHECK(second.row(0).allclose((*model)(Tensor(1, 3, {1, 2, next.data()[0]})), 1e-4, 1e-5));
+  CHECK(second.row(1).allclose((*model)(Tensor(1, 2, {3, next.data()[1]})), 1e-4, 1e-5));
 
   const ModulePtr null;
   check_error(Errc::invalid_value, [&] { (void)cache.forward(null, next); });
@@ -96,7 +96,7 @@ TEST_CASE("a moved cache keeps its tokens, and leaves an empty one") {
   (void)cache.forward(model, x.slice({0, 2}, {}));
 
   KVCache moved = std::move(cache);
-  CHECK(moved.forward(model, x.row(2)).allclose(layer(x).row(2), 1e-4, 1e-5));
+  CHECK(moved.forward(model, x.row(2)).allclose(layer(x, {3}).row(2), 1e-4, 1e-5));
   CHECK(active == &moved);
   CHECK(cache.lengths().empty());  // NOLINT(bugprone-use-after-move)
   (void)cache.forward(model, x);
@@ -246,7 +246,7 @@ TEST_CASE("two rows in braces may differ in type, and elements and masks are ope
   CHECK(table.forward({child, 7}).data() == expected);
   CHECK(table({kChild, kParent}).data() == expected);
   CHECK(table({child, child + 4}).data() == expected);
-  CHECK(PoincareEmbedding(9, 4)({child, 7}).shape() == Shape{1, 8});
+  CHECK(PoincareEmbedding(9, 4)({child, 7}).sizes() == Sizes{1, 2, 4});
 
   Tensor x(1, 3, {2, -1, 2});
   CHECK((x == x(0, 2)).to_tensor().data() == std::vector<float>{1, 0, 1});

@@ -73,7 +73,7 @@ TEST_CASE("Packed: a padded batch gives what each sequence gives alone") {
                                     nn::Residual(nn::TransformerBlock(8, 2)), nn::MeanPooling()});
   nn::Packed model(body, {.padding = 0});
   const Tensor alone =
-      Tensor::cat_rows({(*body)(Tensor(3, 1, {1, 2, 3})), (*body)(Tensor(1, 1, {4}))});
+      Tensor::cat_rows({(*body)(Tensor(1, 3, {1, 2, 3})), (*body)(Tensor(1, 1, {4}))});
   check_agrees(model(Tensor(2, 3, {1, 2, 3, 4, 0, 0})), alone);
 }
 
@@ -82,5 +82,6 @@ TEST_CASE("sequence layers: lengths hold for one call") {
   const Tensor x(3, 1, {1, 3, 8});
   CHECK(mean(x, {2, 1}).data() == std::vector<float>{2, 8});
   CHECK_THROWS_AS(mean(x, {2, 2}), Error);
-  CHECK(mean(x).item() == 4);
+  CHECK_THROWS_AS(mean(x), Error);
+  CHECK(mean(x.reshape({1, 3, 1})).item() == 4);
 }

@@ -45,7 +45,7 @@ TEST_CASE("reshape keeps the order and infers one side") {
   check_error(Errc::shape_mismatch, [] { (void)kX.reshape(3, -1); });
   check_error(Errc::shape_mismatch, [] { (void)kX.reshape(-1, -1); });
   check_error(Errc::shape_mismatch, [] { (void)kX.reshape(2, 9); });
-  check_error(Errc::invalid_shape, [] { (void)kX.reshape(0, 5); });
+  check_error(Errc::shape_mismatch, [] { (void)kX.reshape(0, 5); });
 }
 
 TEST_CASE("concatenation") {

@@ -189,7 +189,7 @@ TEST_CASE_TEMPLATE("a DLPack producer's matrix is taken over", Managed, DLManage
   t.ndim = 0;
   CHECK(from_dlpack(&p.managed).item() == 2.0);
   CHECK(p.deleted == 3);
-  t.ndim = 3;
+  t.ndim = kMostAxes + 1;
   CHECK(code_of([&] { return from_dlpack(&p.managed); }) == Errc::invalid_shape);
   t.ndim = 2;
   t.dtype.code = 5;  // complex
