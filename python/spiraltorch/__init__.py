@@ -190,7 +190,10 @@ with Watch():
         tensor as tensor,
         zeros as zeros,
         zeros_like as zeros_like,
+        FloatTensor as FloatTensor,
+        LongTensor as LongTensor,
     )
+    from . import utils as utils
     from . import (
         autograd,
         classify,

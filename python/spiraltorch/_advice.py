@@ -31,7 +31,8 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "movedim moveaxis": "write `x.permute(1, 0)`, which names all axes",
         "narrow select": "take a slice, as in `x[:, 1:3]`",
         "unflatten": "write `x.reshape(len(x), 1, -1)`",
-        "double half int bool type type_as astype": _TYPES,
+        "double half int type type_as astype": _TYPES,
+        "bool": "write `x != 0`",
         "cuda is_cuda": _DEVICES,
         "nelement": "write `x.numel()`",
         "mm": "write the operator, as in `x @ layer.weight`",
@@ -93,8 +94,8 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "plot": "write `print(history.curve())`, or plot the frame `history.to_pandas()`",
     },
     "spiraltorch": {
-        "FloatTensor as_tensor": "write `st.tensor([[1.0, 2.0]])`",
-        "LongTensor int int32 bool float double float16 float64": _TYPES,
+        "as_tensor": "write `st.tensor([[1.0, 2.0]])`",
+        "int int32 bool float double float16 float64": _TYPES,
         "device cuda": _DEVICES,
         "empty": "write `st.zeros(2, 3)`",
         "full_like": "write `st.full(x.shape, 0.5)`",
@@ -119,10 +120,8 @@ ADVICE: dict[type | str, dict[str, str]] = {
         "inference_mode": "write `st.no_grad()`",
         "Generator": "write `st.manual_seed(0)`",
         "save load": "write `model.save(path)` and `model.load(path)`, or `x.save(path)`",
-        "utils": LOADERS,
     },
     "spiraltorch.nn": {
-        "utils": "write `st.optim.clip_grad_norm_(model.parameters(), 1.0)`",
         "BCELoss": "leave the sigmoid out, and give the logits to `nn.BCEWithLogitsLoss()`",
         "NLLLoss": "write `nn.CrossEntropyLoss()`, which also takes log-probabilities",
         "SmoothL1Loss HuberLoss": "write `nn.Huber(1.0)`",
@@ -141,12 +140,16 @@ ADVICE: dict[type | str, dict[str, str]] = {
             "write `x @ weight.T + bias`. A Linear layer's own weight is already transposed, so "
             "it needs `x @ layer.weight + layer.bias`"
         ),
-        "one_hot": "write `st.eye(3)[indices]`",
         "nll_loss": "write `nn.functional.cross_entropy(x.log_softmax(1), y)`",
         "smooth_l1_loss huber_loss": "write `nn.Huber(1.0)(x, x)`",
         "l1_loss": "write `nn.L1Loss()(x, x)`",
         "binary_cross_entropy": "give the logits to `nn.BCEWithLogitsLoss()`",
         "conv1d conv2d": "make a layer such as `nn.Conv2d(1, 4, 3)` in __init__, and call it",
+    },
+    "spiraltorch.nn.utils": {
+        "rnn": "join the rows by `st.cat([x, x])`, and give the layer their lengths",
+        "clip_grad_value_": "clamp each gradient, as in `x.clamp_(-1, 1)`",
+        "weight_norm spectral_norm": _IN_PYTORCH,
     },
     "spiraltorch.autograd": {
         "grad": "write `loss.backward()`, and read `w.grad`. Second derivatives need PyTorch",

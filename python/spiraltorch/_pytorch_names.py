@@ -103,6 +103,23 @@ def tensor(data: TensorLike | float, **options: Unpack[Options]) -> Any:
     return Tensor(values, copy=True, **_checked("tensor", options))
 
 
+def FloatTensor(data: TensorLike) -> Tensor:
+    """Returns `tensor(data)` for a list or an array `data`."""
+    made: Tensor = tensor(_values_not_size("FloatTensor", data))
+    return made
+
+
+def LongTensor(data: TensorLike) -> IndexTensor:
+    """Returns `tensor(data, dtype=st.long)` for a list or an array `data`."""
+    return IndexTensor(_values_not_size("LongTensor", data))
+
+
+def _values_not_size(function: str, data: Any) -> Any:
+    if isinstance(data, int):  # PyTorch would return that many undefined elements
+        raise InvalidArgument(f"[{function}] data: got {data}, expected values. Use `st.zeros`")
+    return data
+
+
 def from_numpy(array: TensorLike) -> Tensor:
     """Returns `Tensor.from_array(array)`, which shares a float32 array and copies any other."""
     return Tensor.from_array(array)

@@ -121,6 +121,7 @@ class _Value(NamedTuple):
     size_checks: frozenset[Formula] | None = None
     step: Any = None  # the arguments of `_add_step`, to compute it again if it is cached
     is_changed: bool = False  # in place, so that the object no longer stands for its earlier values
+    changed_at: str | None = None  # the line that wrote to a part of it
 
 
 def _look_up(values: dict[object, _Value], x: object) -> _Value | None:
@@ -306,7 +307,12 @@ class Recorder:
         if self._is_followed(target) and not is_own:
             self._refuse(calls.WRITES)
 
-        # A recording keeps every origin alive. If the write to one matters, the outputs will differ.
+        # No step writes to an origin, so the model must not read one afterwards.
+        part: Any = target
+        while (made := self._value_of(part)) and made.step and _native._is_dependent_copy(part):
+            part = next(x for x in leaves(made.step[1]) if isinstance(x, Tensor))
+            if origin := self._value_of(part):
+                self._values[id(part)] = origin._replace(changed_at=user_line())
         _native._end_link(target)
         return target if value else target.clone()
 
@@ -563,6 +569,8 @@ class Recorder:
             return self._followed(weighted)
         if value is None:
             return self._member(x)
+        if value.changed_at is not None:
+            self._refuse(calls.WRITES, value.changed_at)
         if value.trace is self._trace:
             return {"value": value.number}
         if _look_up(self._earlier, x) is None:

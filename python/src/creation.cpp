@@ -117,4 +117,5 @@ void bind_creation(nb::module_& m) {
       Unlocked());
   m.def("_present", st::detail::present_values, Unlocked());
   m.def("_end_link", st::detail::end_link);
+  m.def("_is_dependent_copy", st::detail::is_dependent_copy);
 }

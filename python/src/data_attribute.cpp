@@ -3,6 +3,8 @@
 #include <structmember.h>
 
 #include <cstddef>
+#include <optional>
+#include <spiraltorch/nn/detail.hpp>
 #include <spiraltorch/tensor/autograd.hpp>
 #include <spiraltorch/tensor/detail.hpp>
 #include <spiraltorch/tensor/index_tensor.hpp>
@@ -14,9 +16,17 @@ namespace {
 
 // The value of `x.data`: a handle of the same memory, which can also be called.
 template <class Matrix>
-struct DataAlias : Matrix {};
+struct DataAlias : Matrix {
+  std::optional<std::int64_t> filter_taps{};  // of the parameter that it comes from
+};
 
 using TensorData = DataAlias<st::Tensor>;
+
+std::optional<std::int64_t> taps_of(nb::handle tensor) {
+  if (nb::isinstance<TensorData>(tensor)) return nb::cast<const TensorData&>(tensor).filter_taps;
+  const auto parameter = st::nn::Parameter::of(nb::cast<const st::Tensor&>(tensor));
+  return parameter ? std::optional(st::detail::filter_taps(*parameter)) : std::nullopt;
+}
 
 template <class Matrix>
 nb::class_<DataAlias<Matrix>, Matrix> bind_alias(nb::module_& m, const char* name) {
@@ -84,8 +94,18 @@ nb::object make_attribute_type() {
 
 void bind_data_aliases(nb::module_& m) {
   bind_alias<st::Tensor>(m, "_TensorData");
-  class_of<st::Tensor>().def("_data_alias",
-                             [](const st::Tensor& x) { return TensorData{like(x.detach(), x)}; });
+  class_of<st::Tensor>().def("_data_alias", [](nb::pointer_and_handle<st::Tensor> x) {
+    return TensorData{like(x.p->detach(), *x.p), taps_of(x.h)};
+  });
+  m.def(
+      "_filter_taps",
+      [](nb::handle x) {
+        const std::optional<std::int64_t> taps = taps_of(x);
+        st::require(taps || !nb::cast<const st::Tensor&>(x).impl()->storage->is_of_parameter, st::Errc::invalid_value, "init",
+                    "tensor: got a detached parameter, whose fans are unknown. Pass the parameter");
+        return taps;
+      },
+      "tensor"_a, "What `detail::filter_taps` says of a parameter or its `data`, or None.");
 
   bind_alias<st::IndexTensor>(m, "_IndexData");
   class_of<st::IndexTensor>().def(

@@ -37,8 +37,6 @@ void bind_nn_copies(nb::module_& m) {
         if (auto* own = dynamic_cast<st::detail::FlatSetting*>(&layer)) own->is_flat = is_flat;
       },
       "layer"_a, "is_flat"_a, "Gives an embedding or an image layer its stored setting `flat`.");
-  m.def("_filter_taps", st::detail::filter_taps, "parameter"_a,
-        "The pixels of a filter, 1 for a weight of the shape (inputs, outputs), and otherwise 0.");
   m.def(
       "_replace_module",
       [](st::nn::Module& layer, const std::string& name, const st::nn::ModulePtr& part) {

@@ -95,15 +95,18 @@ void bind_nn_losses(nb::module_& m) {
       m, "CrossEntropy", nb::is_final(),
       "The cross entropy of logits (…, C) and class numbers (…), or probabilities (…, C). The "
       "class ignore_index is left out.\n\n"
-      "`class_weights` has a weight for each class. A pandas Series, such as\n"
+      "`class_weights`, or PyTorch's `weight`, has a weight for each class. A Series such as\n"
       "`1 / y.value_counts()`, is read by label if its labels are the class numbers, and\n"
       "otherwise by position.\n\n"
       "The `reduction` 'sum' adds the rows' losses, and 'none' returns one for each row.")
       .def(
           "__init__",
-          [](st::nn::CrossEntropy* self, const std::optional<ByLabel<double>>& given,
+          [](st::nn::CrossEntropy* self, const std::optional<ByLabel<double>>& class_weights,
              double label_smoothing, std::optional<std::int64_t> ignore_index,
-             const std::string& reduction) {
+             const std::string& reduction, const std::optional<ByLabel<double>>& weight) {
+            st::require(!class_weights || !weight, st::Errc::invalid_value, "CrossEntropy",
+                        "weight: got class_weights as well, expected one of them");
+            const auto& given = weight ? weight : class_weights;
             auto weights =
                 given ? given->values("CrossEntropy", "class_weights", Labels::numbers_or_ascending)
                       : std::vector<double>();
@@ -111,7 +114,7 @@ void bind_nn_losses(nb::module_& m) {
                                             reduction_named(reduction));
           },
           "class_weights"_a = nb::none(), "label_smoothing"_a = 0.0, "ignore_index"_a = nb::none(),
-          nb::kw_only(), "reduction"_a = "mean");
+          nb::kw_only(), "reduction"_a = "mean", "weight"_a = nb::none());
   bind_reduced_loss<st::nn::MeanAbsoluteError>(m, "MeanAbsoluteError",
                                                "Mean of |prediction - target|.");
   nb::class_<st::nn::Huber, Loss>(m, "Huber", nb::is_final(),

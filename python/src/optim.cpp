@@ -284,7 +284,14 @@ void bind_base(nb::module_& m) {
       .def(
           "step", [](Optimizer& optimizer) { optimizer.Optimizer::step(); }, Unlocked(),
           "One step; ValueError unless gradients are finite.")
-      .def("zero_grad", &Optimizer::zero_grad, Unlocked(), "Drops all gradients.")
+      .def(
+          "zero_grad",
+          [](Optimizer& optimizer, bool set_to_none) {
+            st::require(set_to_none, st::Errc::unsupported, "zero_grad",
+                        "set_to_none: got False, expected True: write `p.grad.zero_()` instead");
+            optimizer.zero_grad();
+          },
+          "set_to_none"_a = true, Unlocked(), "Drops all gradients. `set_to_none` must be true.")
       .def_prop_ro("param_groups", groups, "A list of mappings; \"lr\" may be written.")
       .def("learning_rate", &Optimizer::learning_rate, "group"_a = 0,
            "The learning rate of a group.")

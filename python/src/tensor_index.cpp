@@ -70,6 +70,21 @@ std::vector<st::Index> key_of(nb::handle given) {
   return key;
 }
 
+// PyTorch's biases are vectors, and ours rows, of which such a slice would select all or nothing.
+void check_slice_of_bias(const Tensor& x, const std::vector<st::Index>& key) {
+  const auto* slice = key.size() == 1 ? std::get_if<st::Slice>(key.data()) : nullptr;
+  if (slice == nullptr || x.ndim() != 2 || x.rows() != 1 || !x.impl()->storage->is_of_parameter) {
+    return;
+  }
+  const auto is_beyond_row = [](std::optional<std::int64_t> bound) {
+    return bound && (*bound > 1 || *bound < -1) && *bound != PY_SSIZE_T_MAX &&
+           *bound != PY_SSIZE_T_MIN;
+  };
+  st::require(!is_beyond_row(slice->start) && !is_beyond_row(slice->stop), st::Errc::out_of_range,
+              "index",
+              "a bias is a matrix of one row, so slice its columns, as in `bias[:, 8:16]`");
+}
+
 template <class T>
 nb::object element_at(const T& x, std::int64_t position) {
   const auto element = x.ndim() <= 2 ? x.at(position / x.cols(), position % x.cols())
@@ -84,6 +99,7 @@ nb::object element_at(const T& x, std::int64_t position) {
 template <class T>
 AnyResult get(const T& x, nb::handle given) {
   const std::vector<st::Index> key = key_of(given);
+  if constexpr (std::is_same_v<T, Tensor>) check_slice_of_bias(x, key);
   if (!st::detail::is_basic(key)) return nb::cast(unlocked([&] { return st::ops::index(x, key); }));
   const auto select = [&key](const Region& all) { return st::detail::sliced(all, key); };
   const Region region = select(Region::of(x.sizes()));
@@ -100,6 +116,7 @@ AnyResult get(const T& x, nb::handle given) {
 
 void set(Tensor& t, Given<"spiraltorch.typing.Subscript"> given, GivenOperand value) {
   const std::vector<st::Index> key = key_of(given);
+  check_slice_of_bias(t, key);
   auto operand = try_operand(value, t);
   if (!operand) operand = import_array(value, CopyPolicy::if_needed).to(t.device());
   st::detail::put_through(t, key, *operand);

@@ -85,6 +85,7 @@ from .._functions_as_layers import Lambda
 from .._pytorch_names import BCEWithLogitsLoss, CrossEntropyLoss, L1Loss, MSELoss
 from . import functional as functional
 from . import init as init
+from . import utils as utils
 
 ReLU = Relu
 GELU = Gelu

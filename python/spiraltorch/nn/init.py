@@ -10,7 +10,7 @@ import math
 
 from .. import _core, _pytorch_names
 from .._autograd import no_grad
-from .._core import InvalidArgument, Parameter, Tensor
+from .._core import InvalidArgument, Tensor
 
 TYPE_CHECKING = False  # importing typing is slow
 if TYPE_CHECKING:
@@ -47,9 +47,9 @@ def _fill(tensor: Tensor, values: Tensor) -> Tensor:
 def _fans(function: str, tensor: Tensor) -> tuple[int, int]:
     """Returns the numbers of inputs of one output, and of outputs of one input."""
     shape = tensor.shape
-    if isinstance(tensor, Parameter) and (taps := _native._filter_taps(tensor)):
+    if taps := _native._filter_taps(tensor):  # None if it is no parameter
         return shape[0], shape[1] * taps
-    if len(shape) < 2 or (len(shape) == 2 and shape[0] == 1 and isinstance(tensor, Parameter)):
+    if len(shape) < 2 or (len(shape) == 2 and shape[0] == 1 and taps == 0):
         raise InvalidArgument(
             f"[{function}] tensor: got the shape {tuple(shape)}, expected a matrix of weights. A "
             "bias and the weight of a norm are rows here, so select weights by `p.shape[0] > 1`"

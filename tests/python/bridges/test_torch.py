@@ -237,7 +237,7 @@ def test_weights_with_names_and_layouts_of_pytorch():
     ours, theirs, rows = Ours(), Theirs(), [0, 3, 4]
     hyperbolic.state_from_torch(ours, theirs.state_dict())
     expected = theirs(torch.tensor(rows)).detach()
-    assert np.allclose(ours(st.Tensor(3, 1, rows)), expected, atol=1e-6)
+    assert np.allclose(ours(st.IndexTensor(rows)).numpy(), expected, atol=1e-6)
     other = Theirs()
     other.load_state_dict(hyperbolic.state_to_torch(ours))
     assert torch.equal(other(torch.tensor(rows)), expected)
@@ -599,7 +599,7 @@ def test_a_tangent_is_not_lost_in_a_number_a_list_or_a_complex_tensor():
         ):
             with pytest.raises(st.InvalidArgument, match="with a tangent of forward mode"):
                 call()
-        with pytest.warns(RuntimeWarning, match="the tangent is lost"):
+        with pytest.raises(TypeError, match="must be float"):
             st.PoincareBall(-number)
         assert ones.scale(torch.tensor(2.0)).data() == [2, 2]
 

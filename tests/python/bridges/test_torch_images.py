@@ -45,7 +45,7 @@ def test_values_and_gradients_are_those_of_pytorch(case, relu):
     )
     expected = [as_rows(y), as_rows(x.grad), *(v.tolist() for v in state.values())]
     for found, wanted in zip(results(case, "cpu", relu), expected, strict=True):
-        np.testing.assert_allclose(found, wanted, rtol=1e-4, atol=1e-4)
+        np.testing.assert_allclose(np.reshape(found, np.shape(wanted)), wanted, rtol=1e-4, atol=1e-4)
 
 
 def test_a_trained_network_comes_from_pytorch_and_returns():
@@ -70,7 +70,7 @@ def test_a_trained_network_comes_from_pytorch_and_returns():
 
 def test_weights_after_images_without_flatten_are_refused():
     model = nn.Sequential(nn.Conv2d(1, 4, 3, input_shape=(5, 4)), nn.ReLU(), nn.Linear(24, 2))
-    with pytest.raises(st.InvalidArgument, match=r"nn.Flatten\(input_shape=\(3, 2, 4\)\)"):
+    with pytest.raises(st.InvalidArgument, match=r"put nn.Flatten\(\) before"):
         state_to_torch(model)
 
 

@@ -112,24 +112,27 @@ INITIALISERS = {
     ("name", "arguments"),
     [("Linear", (400, 40)), ("Conv1d", (100, 20, 7)), ("Embedding", (40, 400))],
 )
-def test_an_initialiser_draws_from_the_same_distribution(function, name, arguments):
+@pytest.mark.parametrize("is_data", [False, True])
+def test_an_initialiser_draws_from_the_same_distribution(function, name, arguments, is_data):
     st.manual_seed(0)
     torch.manual_seed(0)
     ours, theirs = (getattr(lib, name)(*arguments).weight for lib in (nn, torch.nn))
-    found = getattr(nn.init, function)(ours, **INITIALISERS[function]).numpy()
+    found = getattr(nn.init, function)(ours.data if is_data else ours, **INITIALISERS[function]).numpy()
     expected = getattr(torch.nn.init, function)(theirs, **INITIALISERS[function]).detach().numpy()
     quantiles = [np.quantile(x, [0.05, 0.25, 0.5, 0.75, 0.95]) for x in (found, expected)]
     np.testing.assert_allclose(*quantiles, rtol=0, atol=0.1 * expected.std())
 
 
-@pytest.mark.parametrize("mask", [None, "causal", "mask", "scores"])
+@pytest.mark.parametrize("mask", [None, "causal", "mask", "a query without keys"])
 def test_attention_of_heads_along_an_axis(mask):
     rng = np.random.default_rng(0)
     arrays = [rng.normal(size=(2, 3, length, 4)).astype("f") for length in (5, 6, 6)]
     scores = np.float32(rng.normal(size=(5, 6)) + 9 * np.eye(5, 6))
+    sparse = np.tri(5, 6, -1, dtype="f")
 
     def attended(lib):
-        given = {"mask": lib.tensor(scores) > 0, "scores": lib.tensor(scores)}.get(mask)
+        given = {"mask": lib.tensor(scores) > 0, "a query without keys": lib.tensor(sparse) > 0}
+        given = given.get(mask)
         attend = lib.nn.functional.scaled_dot_product_attention
         return attend(*map(lib.tensor, arrays), attn_mask=given, is_causal=mask == "causal")
 

@@ -33,7 +33,7 @@ COVERED = {
     "nn.MaxPool2d(2).padding": r"fixed\(nn\.(Max|Avg)Pool2d.*\)\.(padding|dilation)$",
     "layer.state_dict()": r"layer\.(state_dict|named_parameters)\(",
     "layer.load_state_dict(layer.state_dict())": r"layer\.load_state_dict\(",
-    "attention(x, y, y)": r"fixed\(nn\.MultiheadAttention\(4, 2\)\)\(",
+    "attention(x[None], y[None], y[None])": r"fixed\(nn\.MultiheadAttention\(4, 2.*\)\)\(",
     "nn.CrossEntropyLoss(y[0], False)": r"nn\.CrossEntropyLoss\(y\[0\], False",
     "optim.SGD([w])": r"optim\.SGD\((params=)?\[w\](?!, (lr=)?0\.1\b)",
     "optim.SGD([w], 0.1, 0.5, 0.25)": r"optim\.SGD\(\[w\], 0\.1, 0\.5, 0\.25",
@@ -119,7 +119,7 @@ def test_each_row_is_true(sides, call, instead):
 @pytest.mark.parametrize(
     "call",
     [
-        *("x.max(1)[1]", "x.min(dim=1, keepdim=True).values", "attention(x, y, y)[0]"),
+        *("x.max(1)[1]", "x.min(dim=1, keepdim=True).values", "attention(texts, texts, texts)[0]"),
         *("len(vector)", "vector[1:]", "z = x; z += 1", "z = x; z **= 2", "table(columns)", "table(rows)", "x.fill_(0.5)"),
         *("bool(one.requires_grad_() == one.clone())", 'f"{one.sum()}"'),
     ],

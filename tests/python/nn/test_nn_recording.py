@@ -392,6 +392,7 @@ REFUSED = [
     (lambda m, x: None, "end of Model", "returns a NoneType"),
     (write_in_place, "h[:, :1] = 0.0", "in place"),
     (lambda m, x: x.mul_(2), "x.mul_(2)", "in place"),
+    (lambda m, x: ((h := x * 1)[5:].mul_(0), h)[1], "[5:].mul_(0)", "in place"),
     (catch_the_error, "x.max().item()", "values"),
     (count_calls, "x * m.calls", "state"),
     (replace_a_buffer, "m.mean = ", "replaces a parameter or a buffer"),

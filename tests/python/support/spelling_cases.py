@@ -35,6 +35,8 @@ VALUES = {
     "dot.other": "vector", "outer.other": "vector",
     "index_select.dim": "0", "index_select.index": "rows", "index_add.dim": "0",
     "index_add.index": "rows", "multinomial.input": "weights", "matmul.other": "y.T",
+    "split_size": "2", "chunks": "2", "dims": "(1, 0)", "sizes": "(2, 3, 4)", "diagonal": "1",
+    "mask": "x > y", "normal_.mean": "0.5", "normal_.std": "0.0", "low": "0.5", "high": "0.5",
     # Modules
     "in_features": "4", "out_features": "2", "bias": "False", "inplace": "True",
     "approximate": "'tanh'", "normalized_shape": "4", "eps": "0.1", "elementwise_affine": "False",
@@ -52,11 +54,16 @@ VALUES = {
     "size_average": "False", "reduce": "False",
     "reduction": "'sum'", "weight": "y[0]", "pos_weight": "y[0]", "ignore_index": "1",
     "label_smoothing": "0.25",
-    "MultiheadAttention.value": "y", "Module.state_dict": "layer.state_dict()", "RMSNorm.x": "x",
+    "MultiheadAttention.value": "texts", "Module.state_dict": "layer.state_dict()", "RMSNorm.x": "x",
     "in_channels": "4", "out_channels": "2", "kernel_size": "(3, 2)", "stride": "2", "padding": "1",
     "dilation": "2", "groups": "2", "padding_mode": "'reflect'", "return_indices": "True",
     "ceil_mode": "True", "count_include_pad": "False", "divisor_override": "2", "start_dim": "0",
-    "end_dim": "2",
+    "end_dim": "2", "Tensor.end_dim": "1", "Module.fn": "id", "num_features": "4",
+    "affine": "False", "track_running_stats": "False", "Conv1d.kernel_size": "3",
+    "output_padding": "1", "Upsample.size": "(9, 12)", "scale_factor": "2",
+    "Upsample.mode": "'bilinear'", "align_corners": "True", "recompute_scale_factor": "True",
+    "input_size": "4", "hidden_size": "2", "num_layers": "2", "bidirectional": "True",
+    "proj_size": "1", "MultiheadAttention.query": "texts", "MultiheadAttention.key": "texts",
     # Optimisers
     "params": "[w]", "parameters": "[w]", "lr": "0.1", "momentum": "0.5", "dampening": "0.25",
     "weight_decay": "0.125", "nesterov": "True", "maximize": "True", "foreach": "False",
@@ -96,6 +103,9 @@ PARAMETERS = {
     "clamp_": "min max", "squeeze": "dim", "unsqueeze": "dim", "view": "shape",
     "dot": "other", "outer": "other", "stack": "tensors dim", "arange": "dim k|k",
     "pow": "exponent", "cat": "tensors dim", "tensor": "data", "from_numpy": "ndarray",
+    "chunk": "chunks dim", "permute": "dims", "flip": "dims", "expand": "sizes", "repeat": "sizes",
+    "tril": "diagonal", "triu": "diagonal", "masked_fill": "mask value", "unbind": "dim",
+    "normal_": "mean std", "uniform_": "low high", "flatten": "start_dim end_dim",
     "zeros": "shape requires_grad|k dim", "ones": "shape requires_grad|k dim", "eye": "k dim",
 }  # fmt: skip
 FUNCTIONS = ["cumsum", "gather", "multinomial", "topk", "ones_like", "zeros_like"]  # of an `input`
@@ -106,7 +116,8 @@ OTHER_FUNCTIONS += ["arange", "stack"]
 OPERATORS = [f"x {sign} y" for sign in ("+", "-", "*", "/", "<", "<=", ">", ">=", "==", "!=")]
 OPERATORS += ["x @ y.T", "x ** 2", "-x", "abs(x)", "len(x)", "list(x)", "x[1]", "x[:, 1]", "x[1:]"]
 OPERATORS += ["x[1, 2]", "x[rows]", "x[x > y]", "m - m.sum(1)", "m * m[:, 1]"]
-IMAGE_LAYERS = {"Conv2d", "MaxPool2d", "AvgPool2d", "Flatten"}
+IMAGE_LAYERS = {"Conv2d", "MaxPool2d", "AvgPool2d", "Flatten", "Conv1d", "ConvTranspose2d"}
+IMAGE_LAYERS |= {"Upsample", "BatchNorm2d"}
 
 
 def joined(*modules):
@@ -195,6 +206,8 @@ class Scope(dict):
             "x": lambda: self.tensor(ties).requires_grad_(self.is_tracked),
             "y": lambda: self.tensor(np.linspace(0.2, 0.8, 12).reshape(3, 4)),
             "weights": lambda: self.tensor([[1e-30, 0, 1], [0, 1, 1e-30]]),
+            "texts": lambda: self["y"][None],
+            "z": lambda: None,
             "one": lambda: self.tensor([[0.5]]),
             "square": lambda: (self["w"] * self["w"]).sum() * self["y"],
             "rows": lambda: indices([2, 0, 1]),
@@ -210,7 +223,9 @@ class Scope(dict):
             "w": self.parameter,
             "loader": self.loader,
             "layer": lambda: with_fixed_weights(self["nn"].Linear(4, 2)),
-            "attention": lambda: with_fixed_weights(self["nn"].MultiheadAttention(4, 2)),
+            "attention": lambda: with_fixed_weights(
+                self["nn"].MultiheadAttention(4, 2, batch_first=True)
+            ),
             "sgd": lambda: (st.optim if self.is_native else torch.optim).SGD([self["w"]], 0.1),
             "schedule": lambda: self["optim"].StepLR(optimizer=self["sgd"], step_size=2),
             "ball": lambda: self["geo"].PoincareBall(),
@@ -280,7 +295,9 @@ def members(side, subject, owner, left_out=()):
 def instance_of(spelling):
     """The shortest call of a class that both libraries accept."""
     accepted = (one for one in sorted(spelling, key=len) if outcome("native", one)[0] == "same")
-    return next(accepted)
+    found = next(accepted, None)
+    assert found, {one: outcome("native", one) for one in sorted(spelling, key=len)[:3]}
+    return found
 
 
 def spellings(side):
@@ -393,7 +410,7 @@ def observed(side, expression, is_tracked=False):
         (value * value).sum().backward()
         return facts(scope["x"].grad, scope)
     seen = [facts(value, scope)]
-    return seen + [facts(one, scope) for one in (scope["x"], scope["w"], scope["w"].grad)]
+    return seen + [facts(one, scope) for one in (scope["x"], scope["z"], scope["w"], scope["w"].grad)]
 
 
 def is_same(a, b):

@@ -134,7 +134,6 @@ def test_arithmetic_with_an_array_or_a_tensor_needs_no_advice(sign, scope):
 @pytest.mark.parametrize(
     ("code", "way_out"),
     [
-        ("from spiraltorch.utils.data import DataLoader", "from_tensors"),
         ("st.ModuleTrainer().fit(model, nn.MSELoss(), x.numpy(), y)", "from_tensors"),
         ("st.ModuleTrainer().fit(model, nn.MSELoss(), x, y, epochs=3)", "from_tensors"),
         ("st.ModuleTrainer().fit(model, nn.MSELoss(), x.tolist(), y.tolist())", "from_tensors"),
@@ -150,7 +149,6 @@ def test_arithmetic_with_an_array_or_a_tensor_needs_no_advice(sign, scope):
         ("x.gather(1, indices)", "labels[:, None]"),
         ("x[x[:, :1] > 0]", "mask.flatten()"),
         ("x ** x", "x.log()"),
-        ("from spiraltorch import utils", "from_tensors"),
         ("x[st.tensor([0, 1])]", "rows.long()"),
         ("layer.weight = nn.Parameter(x)", "layer.weight.data.copy_(values)"),
         ("w.data = x", "x.data.copy_(values)"),

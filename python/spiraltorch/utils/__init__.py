@@ -1,0 +1,3 @@
+"""The part of `torch.utils` that training loops use."""
+
+from . import data as data
