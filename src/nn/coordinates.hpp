@@ -10,7 +10,7 @@
 #include "base/safetensors.hpp"
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/nn/parameter.hpp"
-#include "zspace/column_moments.hpp"
+#include "zspace/layer_statistics.hpp"
 
 namespace spiraltorch::nn {
 

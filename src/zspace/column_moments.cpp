@@ -172,11 +172,6 @@ bool is_positive_weight(float weight) { return weight > 0; }
 
 }  // namespace
 
-RunningMoments RunningMoments::to(DeviceId device) const {
-  return empty() || values.device() == device ? *this
-                                              : RunningMoments{rows, mass, values.to(device)};
-}
-
 Tensor counted_rows(const Tensor& x, std::span<const float> weights) {
   if (x.size() == 0) return {};
   if (std::ssize(weights) != x.rows() || std::ranges::all_of(weights, is_positive_weight)) return x;
