@@ -16,7 +16,7 @@
 #include "spiraltorch/runtime/probe.hpp"
 #include "spiraltorch/sot/plan.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
-#include "train/default_step.hpp"
+#include "train/default_step/options.hpp"
 
 namespace spiraltorch {
 namespace {

@@ -3,7 +3,7 @@ target_sources(spiraltorch
   PRIVATE advice.cpp batch.cpp checkpoint.cpp checkpoint_json.cpp epoch_source.cpp evaluate.cpp fit.cpp
           outputs.cpp dense_steps.cpp progress.cpp roundtable.cpp stats.cpp step.cpp trainer.cpp
           update.cpp lost_parameters.cpp pending_gradient.cpp model_encoding.cpp rollback.cpp
-          default_step.cpp direction.cpp repeated_epochs.cpp sample_weights.cpp standard_layers.cpp
+          direction.cpp repeated_epochs.cpp sample_weights.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/distribution.hpp ${inc}/epoch_source.hpp ${inc}/fit.hpp ${inc}/metric.hpp
                ${inc}/roundtable.hpp ${inc}/stats.hpp ${inc}/trainer.hpp)
@@ -25,4 +25,5 @@ target_sources(spiraltorch
 target_sources(spiraltorch
   PRIVATE text_model.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include FILES ${inc}/text_model.hpp)
+add_subdirectory(default_step)
 add_subdirectory(ranks)

@@ -30,7 +30,7 @@
 #include "spiraltorch/optim/scheduler.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "train/checkpoint_json.hpp"
-#include "train/default_step.hpp"
+#include "train/default_step/options.hpp"
 #include "train/pending_gradient.hpp"
 #include "train/rollback.hpp"
 #include "train/trainer_state.hpp"

@@ -18,7 +18,7 @@
 #include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
-#include "train/default_step.hpp"
+#include "train/default_step/options.hpp"
 #include "train/direction.hpp"
 #include "train/ranks/replica.hpp"
 #include "train/rollback.hpp"

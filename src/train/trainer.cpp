@@ -20,7 +20,7 @@
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "tensor/recent_passes.hpp"
-#include "train/default_step.hpp"
+#include "train/default_step/options.hpp"
 #include "train/dense_steps.hpp"
 #include "train/ranks/replica.hpp"
 #include "train/rollback.hpp"

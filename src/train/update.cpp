@@ -15,7 +15,7 @@
 #include "spiraltorch/tensor/row_gradient.hpp"
 #include "tensor/leaf_gradients.hpp"
 #include "train/advice.hpp"
-#include "train/default_step.hpp"
+#include "train/default_step/options.hpp"
 #include "train/pending_gradient.hpp"
 #include "zspace/tape_rows.hpp"
 

@@ -15,7 +15,7 @@
 #include "spiraltorch/train/trainer.hpp"
 #include "tensor/recent_passes.hpp"
 #include "train/batch.hpp"
-#include "train/standard_layers.hpp"
+#include "train/default_step/standard_layers.hpp"
 #include "zspace/tape_step.hpp"
 
 namespace spiraltorch::train {

@@ -4,7 +4,7 @@ target_sources(spiraltorch
           explained_outputs.cpp fourier.cpp gpu_barycenter.cpp gpu_quadrature.cpp gradient_sums.cpp
           hypergrad.cpp language_wave_encoder.cpp ngram_encoder.cpp open_topos.cpp
           resonance.cpp resonance_view.cpp scatter.cpp sparse_kernel.cpp tape_rows.cpp
-          column_moments.cpp standard_step.cpp tape_step.cpp tensor_biome.cpp
+          tape_step.cpp tensor_biome.cpp
           text_encoder.cpp text_view.cpp seed_padding.cpp trace_gradient.cpp trace_path.cpp
           transport.cpp transport_cells.cpp transport_plan.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
@@ -14,4 +14,3 @@ target_sources(spiraltorch
 spiraltorch_apart(fourier.cpp resonance_view.cpp scatter.cpp text_view.cpp)
 spiraltorch_kernels(soft_sums soft_sums.cpp)
 spiraltorch_kernels(zspace_sums density_sums.cpp piece_sums.cpp)
-spiraltorch_kernels(column_loops column_loops.cpp)

@@ -20,7 +20,7 @@
 #include "tensor/checksum.hpp"
 #include "tensor/early_gradients.hpp"
 #include "train/batch.hpp"
-#include "train/default_step.hpp"
+#include "train/default_step/options.hpp"
 #include "train/ranks/batch_sums.hpp"
 
 namespace spiraltorch::train {

@@ -11,10 +11,10 @@
 
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/tensor/index_tensor.hpp"
+#include "train/default_step/standard_layers.hpp"
 #include "train/ranks/distribution.hpp"
 #include "train/ranks/shares.hpp"
 #include "train/ranks/tables.hpp"
-#include "train/standard_layers.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch::train {

@@ -1,4 +1,4 @@
-#include "train/default_step.hpp"
+#include "train/default_step/options.hpp"
 
 #include <algorithm>
 #include <vector>

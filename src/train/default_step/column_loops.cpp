@@ -1,10 +1,10 @@
-#include "zspace/column_loops.hpp"
+#include "train/default_step/column_loops.hpp"
 
 #include "backend/cpu/simd/level.hpp"
 #include "backend/cpu/simd/targets.hpp"
 
 #undef HWY_TARGET_INCLUDE
-#define HWY_TARGET_INCLUDE "zspace/column_loops.cpp"
+#define HWY_TARGET_INCLUDE "train/default_step/column_loops.cpp"
 #include "hwy/foreach_target.h"
 // Highway's headers follow foreach_target, which sets their target.
 #include "hwy/highway.h"

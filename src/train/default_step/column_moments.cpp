@@ -1,4 +1,4 @@
-#include "zspace/column_moments.hpp"
+#include "train/default_step/column_moments.hpp"
 
 #include <array>
 #include <cmath>
@@ -11,7 +11,7 @@
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/tensor/index_tensor.hpp"
-#include "zspace/column_ranges.hpp"
+#include "train/default_step/column_ranges.hpp"
 
 namespace spiraltorch::detail {
 namespace {

@@ -1,4 +1,4 @@
-#include "zspace/standard_step.hpp"
+#include "train/default_step/standard_step.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -10,7 +10,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
-#include "zspace/column_ranges.hpp"
+#include "train/default_step/column_ranges.hpp"
 #include "zspace/tape_rows.hpp"
 
 namespace spiraltorch::detail {

@@ -1,4 +1,4 @@
-#include "train/standard_layers.hpp"
+#include "train/default_step/standard_layers.hpp"
 
 #include <algorithm>
 #include <array>

@@ -16,7 +16,7 @@
 #include "spiraltorch/nn/loss.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "train/batch.hpp"
-#include "zspace/standard_step.hpp"
+#include "train/default_step/standard_step.hpp"
 
 namespace spiraltorch::train {
 

@@ -9,7 +9,7 @@
 #include "spiraltorch/tensor/tensor.hpp"
 #include "spiraltorch/zspace/hypergrad.hpp"
 #include "tensor/readout.hpp"
-#include "zspace/column_moments.hpp"
+#include "train/default_step/column_moments.hpp"
 #include "zspace/tape_step.hpp"
 
 namespace spiraltorch::detail {

@@ -6,7 +6,7 @@
 
 #include "spiraltorch/runtime/parallel.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
-#include "zspace/column_loops.hpp"
+#include "train/default_step/column_loops.hpp"
 
 namespace spiraltorch::zspace {
 
