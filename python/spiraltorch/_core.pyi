@@ -8691,7 +8691,7 @@ class ModuleTrainer:
     default_step : bool, default True
         Whether parameters take the default step, or else plain SGD steps. The default step adapts its
         length, and treats the inputs and targets of `Linear` layers as if they were standardised.
-        Steps are also plain with a `clip_norm`, and for a model that is a single table.
+        Steps are also plain with a `clip_norm`.
 
     Attributes
     ----------

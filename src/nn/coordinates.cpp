@@ -59,12 +59,8 @@ RunningMoments moments_in(const Json* json) {
           tensor_in(json->at("values"), RunningMoments::kKinds, 1)};
 }
 
-Json json_of_coordinates(const Coordinates& coordinates) {
+Json json_of_statistics(const LayerStatistics& known) {
   Json out = Json::object();
-  if (coordinates.is_young) out.set("is_young", true);
-  if (coordinates.statistics == nullptr) return out;
-
-  const LayerStatistics& known = *coordinates.statistics;
   for (const auto& [name, moments] :
        {std::pair("inputs", known.inputs), std::pair("targets", known.targets),
         std::pair("earlier_inputs", known.earlier_inputs)}) {
@@ -81,7 +77,15 @@ Json json_of_coordinates(const Coordinates& coordinates) {
   return out;
 }
 
-Coordinates coordinates_in(const Json& json) {
+Json json_of_coordinates(const Coordinates& coordinates) {
+  const auto& [is_young, statistics, loss] = coordinates;
+  Json out = statistics != nullptr ? json_of_statistics(*statistics) : Json::object();
+  if (is_young) out.set("is_young", true);
+  if (loss != nullptr) out.set("loss", json_of_statistics(*loss));
+  return out;
+}
+
+std::shared_ptr<const LayerStatistics> statistics_in(const Json& json) {
   if (!json.is_object()) throw JsonError(text(json.type_name(), " instead of object"));
   LayerStatistics known{.inputs = moments_in(json.find("inputs")),
                         .targets = moments_in(json.find("targets")),
@@ -91,10 +95,14 @@ Coordinates coordinates_in(const Json& json) {
     known.slopes = tensor_in(*slopes, 1, 0);
     known.probed_at = row_count_in(json.at("probed_at"));
   }
-  Coordinates out{.is_young = json.value<bool>("is_young", false)};
-  if (known.rows() > 0 || known.is_no_regression) {
-    out.statistics = std::make_shared<const LayerStatistics>(std::move(known));
-  }
+  if (known.rows() == 0 && !known.is_no_regression) return nullptr;
+  return std::make_shared<const LayerStatistics>(std::move(known));
+}
+
+Coordinates coordinates_in(const Json& json) {
+  Coordinates out{.statistics = statistics_in(json)};
+  out.is_young = json.value<bool>("is_young", false);
+  if (const Json* loss = json.find("loss")) out.loss = statistics_in(*loss);
   return out;
 }
 
@@ -102,6 +110,9 @@ bool fits_weight(const Coordinates& coordinates, Shape shape) {
   const auto has_width = [](const Tensor& x, std::int64_t cols) {
     return !x.defined() || x.cols() == cols;
   };
+  if (const auto& loss = coordinates.loss; loss != nullptr && loss->slopes.defined()) {
+    if (!has_width(loss->targets.values, loss->slopes.cols())) return false;
+  }
   const auto& known = coordinates.statistics;
   return known == nullptr ||
          (has_width(known->inputs.values, shape.rows) &&

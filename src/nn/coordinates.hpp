@@ -1,4 +1,4 @@
-// What the default step knows of the standard coordinates of a `Linear` layer's parameter. It
+// What the default step knows of the standard coordinates of a layer's parameter. It
 // travels with the values: in copies, states, files and checkpoints.
 #pragma once
 
@@ -8,17 +8,20 @@
 #include <string_view>
 
 #include "base/safetensors.hpp"
+#include "nn/layer_statistics.hpp"
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/nn/parameter.hpp"
-#include "zspace/layer_statistics.hpp"
 
 namespace spiraltorch::nn {
 
 struct Coordinates {
   /// Whether the values keep their standard coordinates when the statistics change. That begins
-  /// with the layer's initial values, and ends after enough rows or with any other write.
+  /// with the layer's initial weight, and ends after enough rows or with any other write.
   bool is_young = false;
   std::shared_ptr<const detail::LayerStatistics> statistics{};  ///< only a weight has any
+  /// What is known of the loss and its targets if the model has no exit. A model's first trained
+  /// parameter keeps it.
+  std::shared_ptr<const detail::LayerStatistics> loss{};
 };
 
 [[nodiscard]] Coordinates coordinates_of(const Parameter& parameter);

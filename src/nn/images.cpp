@@ -152,7 +152,6 @@ Conv2d::Conv2d(std::int64_t in_channels, std::int64_t out_channels, Pixels kerne
   if (!options_.bias) return;
   bias_.emplace(symmetric(1, out_channels, 1 / std::sqrt(static_cast<double>(weight_.rows()))));
   register_parameter(options_.name + "::bias", *bias_);
-  mark_as_initial(*bias_);
 }
 
 ImageShape Conv2d::shape_after(const ImageShape& input) const {

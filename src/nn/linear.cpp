@@ -49,7 +49,6 @@ Linear::Linear(std::int64_t input_dim, std::int64_t output_dim, std::string name
                     ? symmetric(1, output_dim, 1.0 / std::sqrt(static_cast<double>(input_dim)))
                     : constant_weight(1, output_dim, 0.0));
   register_parameter(name_ + "::bias", *bias_);
-  mark_as_initial(*bias_);
 }
 
 Tensor Linear::forward(const Tensor& input) { return forward(input, false); }

@@ -1,4 +1,5 @@
-// Lets a trainer see the calls of `Linear` and `Conv2d` layers during its forward pass.
+// Lets a trainer see the calls of `Linear`, `Conv2d` and `HyperbolicHead` layers during its forward
+// pass.
 #pragma once
 
 #include <optional>
@@ -15,7 +16,7 @@ class LinearWatcher {
     const std::optional<Parameter>& bias;
     const Tensor& input;
     bool relu;
-    const Conv2d* convolution = nullptr;  ///< null for a `Linear` layer
+    const Conv2d* convolution = nullptr;  ///< null for the other layers
   };
 
   virtual ~LinearWatcher() = default;

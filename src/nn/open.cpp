@@ -11,6 +11,7 @@
 #include "base/stream_path.hpp"
 #include "nn/coordinates.hpp"
 #include "nn/description.hpp"
+#include "nn/head_scaling.hpp"
 #include "nn/init.hpp"
 #include "nn/layer_types.hpp"
 #include "nn/modes.hpp"
@@ -181,10 +182,13 @@ class ModelBuilder {
   }
 
   static void check_same_layer(const LayerRecord& stored, LayerRecord made) {
-    // The batch norms of files up to 0.14.0 do not count their batches.
+    // The batch norms of files up to 0.14.0 do not count their batches, and heads have no scaling.
     if (const std::string count(kBatchCount); !stored.buffers.contains(count)) {
       made.buffers.erase(count);
     }
+    std::erase_if(made.buffers, [&](const auto& own) {
+      return is_head_scaling(own.first) && !stored.buffers.contains(own.first);
+    });
     if (stored.type != made.type || stored.parts != made.parts) throw JsonError("misplaced parts");
     if (stored.parameters != made.parameters || stored.buffers != made.buffers) {
       throw JsonError("tensors that are not its own");

@@ -64,6 +64,7 @@ class State final : public detail::GradientSink {
   std::uint64_t changes_at_count = 0;      // the storage's changes when the count was last set
   std::optional<std::uint64_t> stores_when_used;  // by the last step of an optimiser
 
+  RowHistory row_history;
   Coordinates coordinates;
   std::uint64_t changes_at_coordinates = 0;       // the storage's changes when they were set
   std::optional<std::uint64_t> initial_checksum;  // of young values on the CPU before any step
@@ -203,6 +204,16 @@ void set_coordinates(const Parameter& parameter, Coordinates coordinates) {
   state.initial_checksum = checksum;
 }
 
+RowHistory row_history(const Parameter& parameter) {
+  const detail::GradientLock lock;
+  return state_of(parameter).row_history;
+}
+
+void set_row_history(const Parameter& parameter, RowHistory history) {
+  const detail::GradientLock lock;
+  std::swap(state_of(parameter).row_history, history);  // the former is freed after unlocking
+}
+
 void record_steps(std::span<const Parameter* const> parameters, std::int64_t count) {
   const detail::GradientLock lock;
   for (const Parameter* parameter : parameters) {
@@ -247,6 +258,7 @@ std::int64_t steps_taken(const nn::Parameter& parameter) {
 
 void set_steps_taken(const nn::Parameter& parameter, std::int64_t count) {
   nn::state_of(parameter).changes_at_count = parameter.impl()->storage->changes;
+  nn::set_row_history(parameter, {});
   if (const auto tape = nn::step_tape(parameter)) return tape->set_step_count(count);
   if (count < 0 || count > kMostTapeSteps)
     check_count("Parameter", "steps", count, 0, kMostTapeSteps);

@@ -33,6 +33,15 @@ namespace spiraltorch::nn {
 /// Returns `step_tape`, after making the hidden tape if there is none.
 [[nodiscard]] Hypergrad& ensure_step_tape(const Parameter& parameter);
 
+/// What the default step keeps of the gradients of a table. Setting the count of steps drops it.
+struct RowHistory {
+  Tensor roots{};          ///< a column: the root of each row's sum of squared gradient lengths
+  std::int64_t steps = 0;  ///< that these sums cover
+  double entry = 0.0;      ///< the table's typical entry when it was last measured, or 0
+};
+[[nodiscard]] RowHistory row_history(const Parameter& parameter);
+void set_row_history(const Parameter& parameter, RowHistory history);
+
 /// Records that an optimiser took `count` steps with the current gradients, or rejected them if
 /// `count` is 0.
 void record_steps(std::span<const Parameter* const> parameters, std::int64_t count);

@@ -17,6 +17,7 @@
 #include "base/stream_path.hpp"
 #include "nn/curvatures.hpp"
 #include "nn/description.hpp"
+#include "nn/head_scaling.hpp"
 #include "nn/modes.hpp"
 #include "nn/parameter_history.hpp"
 #include "nn/preprocessing.hpp"
@@ -112,9 +113,10 @@ std::int64_t steps_after_loading(const Parameter& parameter, const StateOrigin* 
 // Values without an origin, such as an average of weights, keep the parameter's statistics. Trained
 // values in a new parameter are about to be fine-tuned, so new statistics must not change them.
 Coordinates coordinates_after_loading(const Parameter& parameter, const StateOrigin* origin) {
-  if (origin == nullptr) return {.statistics = coordinates_of(parameter).statistics};
-  const bool continues = origin->steps == 0 || detail::steps_taken(parameter) > 0;
-  return {origin->coordinates.is_young && continues, origin->coordinates.statistics};
+  Coordinates out = origin != nullptr ? origin->coordinates : coordinates_of(parameter);
+  out.is_young = out.is_young && origin != nullptr &&
+                 (origin->steps == 0 || detail::steps_taken(parameter) > 0);
+  return out;
 }
 
 // Whether the loaded tensors are the caller's, or were read for this call alone.
@@ -147,6 +149,27 @@ std::optional<Tensor> stored_buffer(const Entries& given, const std::string& nam
   return given.contains(mean) ? std::optional(count_of_old_statistics()) : std::nullopt;
 }
 
+// Weights without a scaling may be old ones, which need none, or an average of the head's own.
+void check_neutral_scaling(const std::string& name, const Tensor& buffer) {
+  if (buffer.data() == neutral_scaling(name, buffer).data()) return;
+  fail(Errc::invalid_value, "load_state_dict",
+       text("the buffer '", shown(name),
+            "' is missing, and training has set it in this HyperbolicHead. Add the buffers of the "
+            "head that the weights come from, or load weights without any into a new model"));
+}
+
+// A head's weight has statistics only if the default step has set the head's scaling.
+void check_scaling_is_given(const std::string& name, const StateOrigin* origin,
+                            const StateDict& unstored) {
+  if (origin == nullptr || origin->coordinates.statistics == nullptr) return;
+  for (const auto& [missing, buffer] : unstored) {
+    if (layer_of(missing) != layer_of(name)) continue;
+    fail(Errc::invalid_value, "load_state_dict",
+         text("the buffer '", shown(missing), "' is missing, and '", shown(name),
+              "' was trained with it. Load the head's whole state_dict"));
+  }
+}
+
 // Checks all values, and then copies them into the module. Returns the encodings that they carry.
 std::set<std::shared_ptr<const Preprocessing>> copy_values(const Match& match, const Entries& given,
                                                            Source source) {
@@ -164,6 +187,7 @@ std::set<std::shared_ptr<const Preprocessing>> copy_values(const Match& match, c
     const auto found = given.find(name);
     if (found == given.end()) continue;
     const auto origin = origin_of(found->second);
+    check_scaling_is_given(name, origin.get(), match.own.unstored_scaling);
     const Tensor value = checked_value(name, parameter, found->second);
     const bool needs_copy = ops::is_placeholder(parameter) && source == Source::shared;
     changes.push_back({parameter, needs_copy ? value.clone() : value,
@@ -176,6 +200,13 @@ std::set<std::shared_ptr<const Preprocessing>> copy_values(const Match& match, c
     if (!value) continue;
     check_same_shape(kName, name, value->shape(), buffer.shape());
     changes.push_back({buffer, value->detach().to(buffer.device())});
+  }
+  for (const auto& [name, buffer] : match.own.unstored_scaling) {
+    if (ops::is_placeholder(buffer)) {
+      changes.push_back({buffer, neutral_scaling(name, buffer)});
+    } else {
+      check_neutral_scaling(name, buffer);
+    }
   }
 
   // This check outdates the graphs that have saved a parameter, so the parameters come last.

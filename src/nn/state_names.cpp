@@ -10,6 +10,7 @@
 #include "base/shown.hpp"
 #include "base/type.hpp"
 #include "nn/description.hpp"
+#include "nn/head_scaling.hpp"
 #include "nn/running_statistics.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -171,6 +172,63 @@ void rename_tensors(std::string_view op, Tensors& tensors, const PositionsByTens
   }
 }
 
+void take_stored_names(std::string_view op, const Module& module,
+                       const std::vector<StoredName>& stored, NamedTensors& own) {
+  // The usual case of equal names needs no search.
+  Names given;
+  for (const StoredName& entry : stored) given.insert(entry.name);
+  const auto is_given = [&](const auto& tensor) {
+    return given.contains(tensor.first) || is_batch_count(tensor.first);
+  };
+  if (std::ranges::all_of(own.parameters, is_given) && std::ranges::all_of(own.buffers, is_given)) {
+    return;
+  }
+
+  PositionsByTensor positions;
+  std::set<const Module*> seen;
+  add_positions(module, {}, seen, positions);
+  rename_tensors(op, own.parameters, positions, stored, layer_of);
+
+  // The names of buffers have all positions, so their layers are paired on their own.
+  std::vector<StoredName> others = stored;
+  Names of_parameters, of_buffers;
+  for (const auto& [name, parameter] : own.parameters) of_parameters.insert(name);
+  for (const auto& [name, buffer] : own.buffers) of_buffers.insert(name);
+  std::erase_if(others, [&](const StoredName& entry) {
+    return of_parameters.contains(entry.name) ||
+           (entry.name.contains("::") && !of_buffers.contains(entry.name));
+  });
+  rename_tensors(op, own.buffers, positions, others, layer_of_buffer);
+}
+
+// Adds the buffers of a head whose weight is stored. Their names have all positions, which that of
+// the weight may lack.
+void add_scaling(std::string_view op, const Module& layer, const std::vector<StoredName>& stored,
+                 NamedTensors& own) {
+  const auto* head = exact_type<HyperbolicHead>(layer);
+  if (head == nullptr) return;
+  const auto is_weight = [head](const auto& one) { return one.second.is_same(head->weight()); };
+  const auto weight = std::ranges::find_if(own.parameters, is_weight);
+  if (weight == own.parameters.end()) return;
+  if (!std::ranges::contains(stored, weight->first, &StoredName::name)) return;
+
+  const HeadScaling buffers = scaling_of(*head);
+  for (std::size_t i = 0; i < buffers.size(); ++i) {
+    const std::string name = text(layer_of(weight->first), kScalingNames[i]);
+    std::vector<std::string> found;
+    for (const StoredName& entry : stored) {
+      if (omits_positions(name, entry.name)) found.push_back(entry.name);
+    }
+    if (std::ranges::contains(found, name)) found = {name};
+    if (found.size() > 1) refuse_ambiguous(op, found, {name});
+    if (found.empty()) {
+      own.unstored_scaling.emplace_back(name, buffers[i]);
+    } else {
+      own.buffers.emplace_back(found.front(), buffers[i]);
+    }
+  }
+}
+
 // The path that all of `inner`, put behind it, have in `outer`; the first one tells the candidates.
 std::optional<std::string> path_to(const std::vector<std::string>& inner, const Names& outer) {
   if (inner.empty()) return {};
@@ -220,33 +278,15 @@ std::string_view layer_of(std::string_view name) { return name.substr(0, name.rf
 
 NamedTensors under_stored_names(std::string_view op, const Module& module,
                                 const std::vector<StoredName>& stored) {
+  // A head's scaling belongs to its weight, so it is paired after the parameters.
   NamedTensors own{module.named_parameters(), module.named_buffers()};
-
-  // The usual case of equal names needs no search.
-  Names given;
-  for (const StoredName& entry : stored) given.insert(entry.name);
-  const auto is_given = [&](const auto& tensor) {
-    return given.contains(tensor.first) || is_batch_count(tensor.first);
-  };
-  if (std::ranges::all_of(own.parameters, is_given) && std::ranges::all_of(own.buffers, is_given)) {
-    return own;
-  }
-
-  PositionsByTensor positions;
-  std::set<const Module*> seen;
-  add_positions(module, {}, seen, positions);
-  rename_tensors(op, own.parameters, positions, stored, layer_of);
-
-  // The names of buffers have all positions, so their layers are paired on their own.
+  std::erase_if(own.buffers, [](const auto& buffer) { return is_head_scaling(buffer.first); });
   std::vector<StoredName> others = stored;
-  Names of_parameters, of_buffers;
-  for (const auto& [name, parameter] : own.parameters) of_parameters.insert(name);
-  for (const auto& [name, buffer] : own.buffers) of_buffers.insert(name);
-  std::erase_if(others, [&](const StoredName& entry) {
-    return of_parameters.contains(entry.name) ||
-           (entry.name.contains("::") && !of_buffers.contains(entry.name));
-  });
-  rename_tensors(op, own.buffers, positions, others, layer_of_buffer);
+  std::erase_if(others, [](const StoredName& entry) { return is_head_scaling(entry.name); });
+  take_stored_names(op, module, others, own);
+
+  add_scaling(op, module, stored, own);
+  for (const ModulePtr& part : module.descendants()) add_scaling(op, *part, stored, own);
   return own;
 }
 

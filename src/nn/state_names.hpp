@@ -23,6 +23,7 @@ struct StoredName {
 struct NamedTensors {
   NamedParameters parameters;
   StateDict buffers;
+  StateDict unstored_scaling{};  ///< of heads whose weights the state has; not among `buffers`
 };
 
 /// Returns a module's tensors under the names that a state has for them. A `Sequential` puts

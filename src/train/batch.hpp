@@ -32,9 +32,9 @@ struct StepResult {
   /// The number of batches that other ranks took from a shared source in this step.
   std::int64_t dealt_to_others = 0;
   bool is_bounded = false;            ///< whether it was the default step
-  bool has_standard_inputs = false;   ///< whether the model had an entry: see `StandardLayers`
+  bool has_standard_inputs = false;   ///< whether the model had an entry: see `DefaultStep`
   bool has_standard_targets = false;  ///< whether it had an exit
-  double unit = 1.0;                  ///< of the loss, which the exit's statistics give
+  double unit = 1.0;                  ///< of the loss, which a regression's targets give
 };
 
 /// Moves a tensor to a device, detached from the graph.

@@ -1,7 +1,8 @@
 // A checkpoint is a state file of kind "checkpoint": tensors model/<name>, optim/<slot>/<name>,
 // best/<name>, other/<name> of parameters that only the optimiser has, and the metadata `trainer`.
 // A pending gradient is tape/<name> in a tape of the module, and otherwise grad/<name>. It may add
-// rows/<name>. A tape with targets adds target/<number>/<stage>/<name>. Several
+// rows/<name>. A tape with targets adds target/<number>/<stage>/<name>. A table's
+// sums of squared gradients are roots/<name>. Several
 // ranks add residual/<rank>/<name> and the metadata `generators`.
 #include <algorithm>
 #include <cstdint>
@@ -16,6 +17,7 @@
 
 #include "base/stream_path.hpp"
 #include "nn/description.hpp"
+#include "nn/head_scaling.hpp"
 #include "nn/parameter_history.hpp"
 #include "nn/running_statistics.hpp"
 #include "nn/state_file.hpp"
@@ -130,6 +132,7 @@ struct Changes {
   std::vector<std::pair<std::shared_ptr<Hypergrad>, double>> rates{};
   std::vector<std::pair<nn::Parameter, detail::TapeUse>> uses{};
   std::vector<std::pair<nn::Parameter, nn::Coordinates>> coordinates{};
+  std::vector<std::pair<nn::Parameter, nn::RowHistory>> row_histories{};
   std::vector<std::pair<nn::Parameter, std::int64_t>> steps{};
   std::vector<std::pair<nn::Parameter, train::PendingGradient>> gradients{};
   std::vector<std::pair<std::shared_ptr<Hypergrad>, std::vector<BarycenterIntermediate>>> targets{};
@@ -149,6 +152,14 @@ void store_use(const std::string& name, const Hypergrad& tape, CheckpointFacts& 
   const detail::TapeUse use = detail::use_of(tape);
   if (use.recent_steps != tape.step_count()) facts.recent_steps.emplace(name, use.recent_steps);
   facts.largest_gradients.emplace(name, use.largest_gradient);
+}
+
+void store_row_history(const std::string& name, const nn::RowHistory& history, nn::StateFile& file,
+                       CheckpointFacts& facts) {
+  if (!history.roots.defined()) return;
+  file.tensors.emplace_back("roots/" + name, history.roots);
+  facts.table_steps.emplace(name, history.steps);
+  facts.table_entries.emplace(name, history.entry);
 }
 
 void store_tape(const std::string& name, const Hypergrad& tape, nn::StateFile& file,
@@ -299,10 +310,15 @@ Changes gather(const std::string& path, const nn::StateFile& file, const Checkpo
   for (const auto& [name, parameter] : named) {
     gather_parameter(reader, facts, name, parameter, changes);
     changes.coordinates.emplace_back(parameter, coordinates.of(name, parameter.shape()));
+    if (!facts.table_steps.contains(name) || !facts.table_entries.contains(name)) continue;
+    changes.row_histories.emplace_back(
+        parameter, nn::RowHistory{reader.take("roots/" + name, {parameter.rows(), 1}),
+                                  facts.table_steps.at(name), facts.table_entries.at(name)});
   }
   for (const auto& [name, buffer] : module.named_buffers()) {
     auto value = reader.try_take("model/" + name);
     if (!value && nn::is_batch_count(name)) value = nn::count_of_old_statistics();
+    if (!value && nn::is_head_scaling(name)) value = nn::neutral_scaling(name, buffer);
     if (!value) continue;
     check_same_shape("resume", name, value->shape(), buffer.shape());
     check_inplace("resume", buffer);
@@ -375,6 +391,7 @@ void write(const Changes& changes, const CheckpointFacts& facts, ModuleTrainer::
   for (auto [buffer, value] : changes.buffers) buffer.copy_(value);
   for (const auto& [parameter, count] : changes.steps) detail::set_steps_taken(parameter, count);
   for (const auto& [parameter, own] : changes.coordinates) nn::set_coordinates(parameter, own);
+  for (const auto& [parameter, own] : changes.row_histories) nn::set_row_history(parameter, own);
   for (const auto& [parameter, use] : changes.uses) {
     detail::set_use(nn::ensure_step_tape(parameter), use);
   }
@@ -448,6 +465,7 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   for (const auto& [name, parameter] : named) {
     file.tensors.emplace_back("model/" + name, parameter);
     if (const auto tape = nn::step_tape(parameter)) store_use(name, *tape, facts);
+    store_row_history(name, nn::row_history(parameter), file, facts);
     if (parameter.tape() != nullptr) {
       store_tape(name, *parameter.tape(), file, facts);
       continue;

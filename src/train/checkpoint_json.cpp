@@ -139,6 +139,11 @@ CheckpointFacts facts_of(const Json& j) {
   for (const auto& [name, size] : f.largest_gradients) {
     if (!(size >= 0)) throw JsonError("a tape's largest gradient that is negative");
   }
+  f.table_steps = counts_in(j, "table_steps");
+  if (const Json* entries = j.find("table_entries")) entries->get_to(f.table_entries);
+  for (const auto& [name, entry] : f.table_entries) {
+    if (!(entry > 0)) throw JsonError("a table's typical entry that is not positive");
+  }
   f.default_step = j.value<bool>("default_step", true);
   f.has_default_rates = j.value<bool>("default_rates", false);
   if (const Json* counts = j.find("optimizer_parameter_steps")) {
@@ -177,6 +182,8 @@ std::string to_json(const CheckpointFacts& f) {
   if (!f.other_steps.empty()) out.set("other_steps", f.other_steps);
   if (!f.recent_steps.empty()) out.set("recent_steps", f.recent_steps);
   if (!f.largest_gradients.empty()) out.set("largest_gradients", f.largest_gradients);
+  if (!f.table_steps.empty()) out.set("table_steps", f.table_steps);
+  if (!f.table_entries.empty()) out.set("table_entries", f.table_entries);
   if (!f.default_step) out.set("default_step", false);
   if (f.has_default_rates) out.set("default_rates", true);
   if (!f.optimizer_parameter_steps.empty()) {

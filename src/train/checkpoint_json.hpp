@@ -33,6 +33,9 @@ struct CheckpointFacts {
   std::map<std::string, std::int64_t> recent_steps{};
   /// Their largest relative gradients. Releases up to 0.10.0 stored none.
   std::map<std::string, double> largest_gradients{};
+  /// The two numbers of each table's `nn::RowHistory`. Releases up to 0.14.0 stored none.
+  std::map<std::string, std::int64_t> table_steps{};
+  std::map<std::string, double> table_entries{};
   bool has_roundtable = false;
   WeightSum trained_weights{};  ///< see `SampleWeights`
   std::vector<double> group_rates{};

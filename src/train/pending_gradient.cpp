@@ -37,6 +37,10 @@ bool has_gradient(const nn::Parameter& parameter) {
   return detail::row_gradient(parameter) != nullptr || parameter.grad().has_value();
 }
 
+bool has_targets(const nn::Parameter& parameter) {
+  return parameter.tape() != nullptr && !parameter.tape()->targets().empty();
+}
+
 std::optional<PendingGradient> pending_gradient(const nn::Parameter& parameter) {
   if (parameter.tape() != nullptr && detail::TapeRows::is_blank(*parameter.tape())) {
     return {};

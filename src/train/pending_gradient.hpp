@@ -16,6 +16,8 @@ struct PendingGradient {
 
 /// Returns whether a backward pass or the user has given the parameter a gradient.
 [[nodiscard]] bool has_gradient(const nn::Parameter& parameter);
+/// Returns whether its tape has a target to approach.
+[[nodiscard]] bool has_targets(const nn::Parameter& parameter);
 
 /// Returns nothing if the parameter has no gradient, or one that an optimiser has used or refused.
 /// It leaves the gradient as it is.

@@ -70,7 +70,7 @@ void Step::backward(const Work& work, const Tensor& gradient) {
 
 Tensor Step::output_for(const Batch& batch, const Tensor& input) {
   const detail::BatchScope samples(batch.lengths);
-  Tensor output = update_.layers().forward(module_, input);
+  Tensor output = update_.default_step().forward([&] { return unsqueezed(module_(input), batch); });
   check_ending("train_epoch", output, loss_);
   return output;
 }
@@ -192,6 +192,11 @@ std::span<StepResult> Step::run(std::span<const Batch> batches, std::int64_t ind
   return results_;
 }
 
+void Step::undo_passes() {
+  update_.clear();
+  statistics_.restore();
+}
+
 StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered* metrics) {
   const Recording recording;
   if (replica_ != nullptr) return with_ranks(batch, index, metrics);
@@ -208,8 +213,7 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
 
     // The module may catch the error if its operation throws it, so the batch is repeated.
     checks.reset();
-    update_.clear();
-    statistics_.restore();
+    undo_passes();
     set_rng_state(generator);
     if (metrics != nullptr) metrics->withdraw_built_in();
   }
@@ -220,22 +224,32 @@ StepResult Step::attempt(const Batch& batch, std::int64_t index, Gathered* metri
                          std::optional<detail::DeferredChecks>& checks) {
   const std::uint64_t earlier_passes = detail::recorded_passes();
   StepResult result{.rows = samples_in(batch), .weights = weights_.of(batch)};
-  const Tensor input = lent_to(batch.input, device_);
-  const detail::HostCopy known_input(input, batch.input);
-  StandardLayers& layers = update_.layers();
-  layers.begin(batch, loss_);
-  Tensor output = output_for(batch, input);
-  Batch here = beside(output, input, batch);
-  const detail::HostCopy known_target(here.target, batch.target);
+  const PhiloxState generator = rng_state();
+  Batch here;
+  Work work{here, index, {}, {}};
+  std::optional<detail::HostCopy> known_input, known_target;
+  const auto forward = [&](bool is_repeated) {
+    if (is_repeated) {
+      known_target.reset();
+      work.output = Tensor();  // its graph may hold running statistics
+      undo_passes();
+      set_rng_state(generator);
+    }
+    const Tensor input = lent_to(batch.input, device_);
+    known_input.emplace(input, batch.input);
+    work.output = output_for(batch, input);
+    here = beside(work.output, input, batch);
+    known_target.emplace(here.target, batch.target);
 
-  // The loss skips ignored tokens by itself, which spares a GPU the list of the others.
-  const bool only_loss = metrics == nullptr && schedule_ == nullptr;
-  const bool keeps_ignored = checks && only_loss && !output.device().is_cpu();
-  select_tokens(loss_, output, here, keeps_ignored);
-  Work work{here, index, output, loss_at(output, here)};
+    // The loss skips ignored tokens by itself, which spares a GPU the list of the others.
+    const bool only_loss = metrics == nullptr && schedule_ == nullptr;
+    select_tokens(loss_, work.output, here, checks && only_loss && !work.output.device().is_cpu());
+    work.at = loss_at(work.output, here);
+  };
+  update_.default_step().observe(batch, loss_, {forward, [&] { return work.at.value.item(); }});
+
   result.weight_factor = weights_.factor(result.weights);
   if (result.weight_factor != 1.0) work.at.gradient = work.at.gradient * result.weight_factor;
-  layers.end_forward(nullptr);
   if (checks && detail::DeferredChecks::defers(work.at.value) &&
       detail::DeferredChecks::defers(work.at.gradient) &&
       (schedule_ == nullptr || PendingBands::serves(*schedule_))) {
@@ -246,19 +260,14 @@ StepResult Step::attempt(const Batch& batch, std::int64_t index, Gathered* metri
   }
   checks.reset();  // its handles would keep gradients from being clipped in place
   unlisted_ = detail::take_unlisted_since(earlier_passes, update_.is_listed());
-  if (metrics != nullptr) metrics->add(output.detach(), here);
+  if (metrics != nullptr) metrics->add(work.output.detach(), here);
   update_.apply(result);
   return result;
 }
 
 StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* metrics) {
-  StandardLayers& layers = update_.layers();
-  layers.begin(batch, loss_);
   const auto forward = [&](bool is_repeated) {
-    if (is_repeated) {
-      update_.clear();
-      statistics_.restore();
-    }
+    if (is_repeated) undo_passes();
     if (!batch.input.defined()) return Forward{};
     const Tensor input = lent_to(batch.input, device_);
     const detail::HostCopy known_input(input, batch.input);
@@ -279,7 +288,10 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
     return out;
   };
   const std::uint64_t earlier_passes = detail::recorded_passes();
-  return replica_->step(forward, &layers, metrics, [&](StepResult& result) {
+  const auto observe = [&](const Passes& passes) {
+    update_.default_step().observe(batch, loss_, passes);
+  };
+  return replica_->step(forward, observe, metrics, [&](StepResult& result) {
     unlisted_ = detail::take_unlisted_since(earlier_passes, update_.is_listed());
     update_.measure(result, text("batch ", index, ", gradient norm of all ranks"));
     update_.apply(result);

@@ -31,13 +31,13 @@ class Step {
   Step(nn::Module& module, const nn::Loss& loss, const RoundtableSchedule* schedule,
        const TrainerOptions& options, std::shared_ptr<const double> fallback_rate,
        const SampleWeights& weights, DeviceId device);
-  [[nodiscard]] const nn::NamedParameters& named() const noexcept { return update_.named(); }
   /// Whether it trains parameters of the module and no others.
   [[nodiscard]] bool trains_module() const noexcept { return update_.trains_module(); }
   /// From now on a step is one of all ranks; null: of this process.
   void take_with(Replica* replica) noexcept { replica_ = replica; }
   /// Gradients to zero.
   void clear() { update_.clear(); }
+  void end_epoch() { update_.default_step().end_epoch(); }
   /// Whether a card may take this batch's step and further ones in one launch.
   [[nodiscard]] bool takes_several(const Batch& first, const Gathered* metrics) const;
   /// The steps of the first batches, at least of one. `index` names the first in errors. When it
@@ -55,6 +55,8 @@ class Step {
   /// One attempt at the step of a single process. It ends `checks`, if they are deferred.
   [[nodiscard]] StepResult attempt(const Batch& batch, std::int64_t index, Gathered* metrics,
                                    std::optional<detail::DeferredChecks>& checks);
+  /// Undoes a forward pass, and perhaps a backward pass, except for its random numbers.
+  void undo_passes();
   [[nodiscard]] StepResult with_ranks(const Batch& batch, std::int64_t index, Gathered* metrics);
   /// A batch on its way through the step, on the output's device.
   struct Work {

@@ -463,7 +463,7 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
     publish_stats();
     throw;
   }
-  if (whole && options.optimizer == nullptr) train::end_youth(work.named());
+  if (whole) work.end_epoch();
   sums.seconds = before + watch.seconds();
   if (whole && hooks.metrics != nullptr) {
     if (MetricValues values = hooks.metrics->values(); !values.empty()) {

@@ -18,8 +18,30 @@
 #include "train/default_step/options.hpp"
 #include "train/pending_gradient.hpp"
 #include "zspace/tape_rows.hpp"
+#include "zspace/tape_step.hpp"
 
 namespace spiraltorch::train {
+namespace {
+
+// `step_others` runs after all checks, and before any of these parameters changes.
+void take_plain_steps(std::span<const MeasuredParameter> stepped,
+                      const std::function<void()>& step_others) {
+  std::vector<detail::TapeStep> steps;
+  steps.reserve(stepped.size());
+  for (const auto& [parameter, sums] : stepped) {
+    const Hypergrad& tape = nn::ensure_step_tape(parameter);
+    steps.emplace_back(tape, parameter).plan(tape.learning_rate(), sums);
+  }
+  step_others();
+
+  LaunchList list;
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    steps[i].take(nn::ensure_step_tape(stepped[i].parameter));
+  }
+  list.finish();
+}
+
+}  // namespace
 
 Update::Update(std::string_view op, const nn::Module& module, const TrainerOptions& options,
                std::shared_ptr<const double> fallback_rate)
@@ -62,8 +84,8 @@ void Update::list_parameters() {
   std::ranges::sort(identities_);
 
   // The default step rescales raw gradients, which saturation would have distorted.
-  is_bounded_ = !on_tape_.empty() && takes_default_step(options_, module_, parameters_);
-  layers_.list(module_, std::span(on_tape_).first(is_bounded_ ? on_tape_.size() : 0));
+  is_bounded_ = !on_tape_.empty() && takes_default_step(options_);
+  default_step_.emplace(module_, std::span(on_tape_).first(is_bounded_ ? on_tape_.size() : 0));
   for (const nn::Parameter& parameter : on_tape_) {
     if (const auto& tape = parameter.tape()) {
       detail::TapeUse use = detail::use_of(*tape);
@@ -105,9 +127,8 @@ detail::IsListed Update::is_listed() const {
 }
 
 bool Update::has_gradient() const {
-  return std::ranges::any_of(parameters_, [](const nn::Parameter& p) {
-    return train::has_gradient(p) || (p.tape() != nullptr && !p.tape()->targets().empty());
-  });
+  return std::ranges::any_of(
+      parameters_, [](const nn::Parameter& p) { return train::has_gradient(p) || has_targets(p); });
 }
 
 optim::Optimizer* Update::optimizer() const {
@@ -131,7 +152,7 @@ std::string Update::bad_gradient() const {
 void Update::request(detail::Readout& readout) {
   forget_measurements();
   norms_.emplace(readout, parameters_, options_.optimizer == nullptr);
-  layers_.request(readout);
+  default_step_->request(readout);
   optim::Optimizer* own = optimizer();
   if (own != nullptr && optim::PlannedStep::has_results_to_check(*own)) {
     planned_ = std::make_unique<optim::PlannedStep>(*own, true);
@@ -141,7 +162,7 @@ void Update::request(detail::Readout& readout) {
 
 double Update::receive(const detail::Readout& readout) {
   sums_ = norms_->sums(readout);
-  layers_.receive(readout);
+  default_step_->receive(readout);
   is_plan_finite_ = planned_ != nullptr && planned_->is_confirmed(readout);
   const std::optional<double> norm = norms_->norm(readout);
   return norm ? *norm : optim::exact_gradient_norm(parameters_);
@@ -150,7 +171,7 @@ double Update::receive(const detail::Readout& readout) {
 void Update::forget_measurements() {
   norms_.reset();
   sums_.clear();
-  layers_.forget_steps();
+  default_step_->forget_gradients();
   planned_.reset();
   is_plan_finite_ = false;
 }
@@ -219,34 +240,21 @@ void Update::step_tapes(StepResult& result) {
   check_own_tapes();
   const bool has_hidden_tapes = uses_hidden_tapes(options_);
   if (has_hidden_tapes) fill_hidden_tapes();
-  result.is_bounded = is_bounded_;
-  detail::TapeStepOptions step_options;
-  if (is_bounded_) step_options.pace = layers_.pace(result);
-
-  std::vector<std::pair<Hypergrad*, detail::TapeStep>> steps;
-  steps.reserve(on_tape_.size());
+  std::vector<MeasuredParameter> stepped;
+  stepped.reserve(on_tape_.size());
   std::size_t at = 0;  // in `parameters_`, which has the same order
   for (const nn::Parameter& parameter : on_tape_) {
     while (parameters_[at].identity() != parameter.identity()) ++at;
-    const bool has_tape = has_hidden_tapes || parameter.tape() != nullptr;  // see `detach_tape`
-    if (!has_tape || layers_.steps(parameter)) continue;
-    Hypergrad& tape = nn::ensure_step_tape(parameter);
-    step_options.sums = sums_.empty() ? std::nullopt : sums_[at];
-    steps.emplace_back(&tape, detail::TapeStep(tape, parameter, step_options));
+    if (!has_hidden_tapes && parameter.tape() == nullptr) continue;  // see `detach_tape`
+    stepped.push_back({parameter, sums_.empty() ? std::nullopt : sums_[at]});
   }
-  if (is_bounded_) layers_.plan(*step_options.pace);
 
-  if (optim::Optimizer* fallback = optimizer()) {
-    step_optimizer(*fallback);
-  }
-  {
-    LaunchList list;
-    for (auto& [tape, step] : steps) {
-      step.take(*tape);
-    }
-    list.finish();
-  }
-  layers_.take(result);
+  const auto step_others = [this] {
+    if (optim::Optimizer* fallback = optimizer()) step_optimizer(*fallback);
+  };
+  result.is_bounded = is_bounded_;
+  is_bounded_ ? default_step_->take(stepped, step_others, result)
+              : take_plain_steps(stepped, step_others);
 }
 
 // A tape holds one gradient, so two parameters that shared it would each take the sum of both.

@@ -15,8 +15,7 @@
 #include "spiraltorch/train/trainer.hpp"
 #include "tensor/recent_passes.hpp"
 #include "train/batch.hpp"
-#include "train/default_step/standard_layers.hpp"
-#include "zspace/tape_step.hpp"
+#include "train/default_step/default_step.hpp"
 
 namespace spiraltorch::train {
 
@@ -43,8 +42,8 @@ class Update {
   [[nodiscard]] optim::Optimizer* optimizer() const;
   /// Whether any of the parameters has a gradient.
   [[nodiscard]] bool has_gradient() const;
-  /// The layers that step in standard coordinates, which watch the forward pass.
-  [[nodiscard]] StandardLayers& layers() noexcept { return layers_; }
+  /// It has no parameters unless the options allow it.
+  [[nodiscard]] DefaultStep& default_step() noexcept { return *default_step_; }
   /// Names the first parameter whose gradient is not finite.
   [[nodiscard]] std::string bad_gradient() const;
 
@@ -90,7 +89,7 @@ class Update {
   std::vector<std::uintptr_t> identities_;  ///< the sorted identities of `parameters_`
   std::vector<nn::Parameter> on_tape_;      ///< also those with hidden tapes
   bool is_bounded_ = false;                 ///< whether they take the default step
-  StandardLayers layers_;
+  std::optional<DefaultStep> default_step_;
   bool foreign_ = false;  ///< whether the optimiser has parameters outside the module
   /// whether the optimiser has any of the module's parameters, or got a gradient from a batch
   bool reaches_ = true;

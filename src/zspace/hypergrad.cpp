@@ -408,7 +408,9 @@ Tensor Hypergrad::approaching(const Tensor& points, const detail::TapeValues& va
 
 Tensor Hypergrad::stepped(const Tensor& weights) const {
   detail::check_same_manifold("stepped", weights, manifold());
-  return detail::TapeStep(*this, weights, {.may_take_rows = false}).next();
+  detail::TapeStep step(*this, weights, false);
+  step.plan(learning_rate());
+  return step.next();
 }
 
 void Hypergrad::take_step(Tensor& weights, const Tensor& next) {
@@ -421,7 +423,9 @@ void Hypergrad::take_step(Tensor& weights, const Tensor& next) {
 // In a curved space it also projects the rows that have no gradient.
 void Hypergrad::apply(Tensor& weights) {
   detail::check_same_manifold("apply", weights, manifold());
-  detail::TapeStep(*this, weights, {.may_take_rows = curvature_ == 0.0}).take(*this);
+  detail::TapeStep step(*this, weights, curvature_ == 0.0);
+  step.plan(learning_rate());
+  step.take(*this);
 }
 
 }  // namespace spiraltorch

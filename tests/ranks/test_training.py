@@ -181,8 +181,9 @@ def test_the_default_step_is_that_of_one_rank(comm, scale, rows):
 
 
 @pytest.mark.parametrize("loss", [nn.MeanSquaredError(), nn.Huber(1000)], ids=repr)
-@pytest.mark.parametrize("hidden", [[], [nn.Tanh]])
-def test_the_statistics_of_raw_columns_are_those_of_one_rank(comm, hidden, loss):
+@pytest.mark.parametrize("hidden", [[], [nn.Tanh], [nn.Tanh, nn.Tanh]])
+@pytest.mark.parametrize("last", ["drawn", "written", "hyperbolic"])
+def test_the_statistics_of_raw_columns_are_those_of_one_rank(comm, hidden, last, loss):
     """The last step of an epoch leaves ranks without a batch, and the layers' youth ends."""
     x, y = X * 30 + 100, X.sum(1, keepdim=True) * 1e3 + CLASSES * 1e3 + 1e4
     row_weights = st.Tensor(131, 1, [float(i % 4) for i in range(131)])
@@ -190,7 +191,11 @@ def test_the_statistics_of_raw_columns_are_those_of_one_rank(comm, hidden, loss)
     def run(group, batch):
         st.manual_seed(group.rank)  # all take the weights of rank 0
         layers = [m for activation in hidden for m in (nn.Linear(4, 4), activation())]
-        net, trainer = nn.Sequential(*layers, nn.Linear(4, 1)), st.ModuleTrainer()
+        head = (nn.HyperbolicHead if last == "hyperbolic" else nn.Linear)(4, 1)
+        if last == "written":
+            with st.no_grad():
+                head.weight.fill_(0.5)
+        net, trainer = nn.Sequential(*layers, head), st.ModuleTrainer()
         trainer.distribute(group)
         data = st.dataset.from_tensors(x[:129], y[:129], weights=row_weights[:129] + 0.5)
         trainer.fit(net, loss, data.batched(batch), 9, progress=False)

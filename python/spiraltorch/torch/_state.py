@@ -24,6 +24,9 @@ _TURNED |= {"HyperbolicHead"}
 # Layers whose counterparts in `spiraltorch.torch` have their curvature in their state.
 _WITH_MANIFOLD = {"LorentzLinear", "LorentzMLR", "PoincareEmbedding", "PoincareFC", "PoincareMLR"}
 _WITH_MANIFOLD |= {"HyperbolicHead", "PoincareBatchNorm"}
+# The buffers of a native `HyperbolicHead`, which its counterpart lacks, and their neutral values.
+_NEUTRAL = {"::input_mean": 0, "::input_scale": 1, "::output_mean": 0, "::output_scale": 1}
+_SCALING = tuple(_NEUTRAL)
 _IMAGE_LAYERS = nn.Conv2d, nn.MaxPool2d, nn.AvgPool2d, nn.BatchNorm
 
 
@@ -145,8 +148,28 @@ def _places(module: nn.Module, prefix: str = "") -> Iterator[_Place]:
                 yield _Place(prefix + name, value, curvature=curvature)
     for name, buffer in module.named_buffers():
         # PyTorch's count of batches has no effect on the statistics, so it is not converted.
-        if "." not in name and name != "num_batches_tracked":
+        if "." not in name and name != "num_batches_tracked" and not name.endswith(_SCALING):
             yield _Place(prefix + name, buffer, is_vector=isinstance(module, nn.BatchNorm))
+
+
+def _neutral_scaling(module: nn.Module) -> dict[str, _core.Tensor]:
+    """Returns the values with which the buffers of the module's heads have no effect."""
+    return {
+        name: _core.Tensor.ones(*buffer.shape) * value
+        for name, buffer in module.named_buffers()
+        for end, value in _NEUTRAL.items()
+        if name.endswith(end)
+    }
+
+
+def _check_scaling(module: nn.Module) -> None:
+    buffers = dict(module.named_buffers())
+    for name, neutral in _neutral_scaling(module).items():
+        if buffers[name].data() != neutral.data():
+            raise _core.InvalidArgument(
+                f"[state_to_torch] the default step has set the buffer {name!r}, which PyTorch's "
+                "HyperbolicHead lacks. Standardise the data yourself, and train with an optimizer"
+            )
 
 
 def _check_curvatures(places: Mapping[str, _Place], state: Mapping[str, Any]) -> None:
@@ -213,9 +236,11 @@ def state_to_torch(module: nn.Module) -> dict[str, torch.Tensor]:
     The result has PyTorch's names and layouts, and is what its `load_state_dict` takes. Each
     hyperbolic layer that `spiraltorch.torch` has too gets the key `manifold.fixed_curvature`. A
     manifold with a fixed curvature adopts it, and any other must already have that value. Graph
-    layers have no counterpart in PyTorch, and their `weight` stays (inputs, outputs).
+    layers have no counterpart in PyTorch, and their `weight` stays (inputs, outputs). A
+    `HyperbolicHead` is refused if the default step has scaled its inputs or outputs.
     """
     _check_flattening("state_to_torch", module)
+    _check_scaling(module)
     places, state = {place.name: place for place in _places(module)}, {}
     for place in places.values():
         state[place.name] = place.to_torch()
@@ -258,4 +283,5 @@ def state_from_torch(module: nn.Module, state: Mapping[str, Any]) -> None:
             else name: place.from_torch(state[name])
             for name, place in places.items()
         }
+        | _neutral_scaling(module)
     )

@@ -12,6 +12,7 @@ target_sources(spiraltorch PRIVATE
   device.cpp
   elementwise.cpp
   embed.cpp
+  columns.cpp
   epilogue.cpp
   gather.cpp
   images.cpp

@@ -39,6 +39,7 @@ const KernelTable& kernels() {
 
 void offer_fused_kernels(DeviceType type) {
   offer_barycenter(type);
+  offer_columns(type);
   offer_epilogue(type);
   offer_quadrature(type);
 }

@@ -41,6 +41,7 @@ void register_sampling(KernelTable& table);
 [[nodiscard]] const KernelTable& kernels();
 
 void offer_barycenter(DeviceType type);
+void offer_columns(DeviceType type);
 void offer_epilogue(DeviceType type);
 void offer_quadrature(DeviceType type);
 /// Registers the fused kernels, which have no counterpart on the CPU, for a type of GPU.

@@ -30,7 +30,7 @@ HWY_INLINE void visit_vectors(D d, ColumnTile& tile, std::int64_t last, const Vi
 
 // A tile has few enough rows that their cache lines are still there for its neighbour.
 template <class Visit>
-HWY_INLINE void visit_tiles(const zspace::ColumnRange range, const Visit visit) {
+HWY_INLINE void visit_tiles(const train::ColumnRange range, const Visit visit) {
   const std::int64_t height = range.cols > 64 ? 8 : 64;
   for (std::int64_t top = 0; top < range.rows; top += height) {
     ColumnTile tile{top, HWY_MIN(top + height, range.rows), range.first, range.cols};
@@ -49,7 +49,7 @@ HWY_INLINE void add_to_row(D d, hn::Vec<D> terms, float* row) {
 
 template <bool is_weighted>
 struct AddBatch {
-  zspace::BatchLoop loop;
+  train::BatchLoop loop;
 
   template <class D>
   HWY_INLINE void operator()(D d, const ColumnTile tile) const {
@@ -75,7 +75,7 @@ struct AddBatch {
 
 // Returns (G − μg)/σ for a row.
 template <class D>
-HWY_INLINE hn::Vec<D> standard_gradient(D d, const zspace::LayerLoop& loop, std::int64_t row,
+HWY_INLINE hn::Vec<D> standard_gradient(D d, const train::LayerLoop& loop, std::int64_t row,
                                         std::int64_t at, hn::Vec<D> bias_gradient) {
   const auto centred =
       hn::LoadU(d, loop.gradient + at) - hn::Set(d, loop.centre[row]) * bias_gradient;
@@ -83,7 +83,7 @@ HWY_INLINE hn::Vec<D> standard_gradient(D d, const zspace::LayerLoop& loop, std:
 }
 
 struct MeasureLayer {
-  zspace::LayerLoop loop;
+  train::LayerLoop loop;
   float* sums;
 
   template <class D>
@@ -106,7 +106,7 @@ struct MeasureLayer {
 };
 
 struct StepLayer {
-  zspace::LayerLoop loop;
+  train::LayerLoop loop;
   const float* factors;
   float* out;
   float* shift;
@@ -128,7 +128,7 @@ struct StepLayer {
 };
 
 struct RebaseLayer {
-  zspace::RebaseLoop loop;
+  train::RebaseLoop loop;
 
   template <class D>
   HWY_INLINE void operator()(D d, const ColumnTile tile) const {
@@ -147,7 +147,7 @@ struct RebaseLayer {
   }
 };
 
-void add_batch(zspace::ColumnRange range, const zspace::BatchLoop& loop) {
+void add_batch(train::ColumnRange range, const train::BatchLoop& loop) {
   if (loop.weights != nullptr) {
     visit_tiles(range, AddBatch<true>{loop});
   } else {
@@ -155,26 +155,26 @@ void add_batch(zspace::ColumnRange range, const zspace::BatchLoop& loop) {
   }
 }
 
-void measure_layer(zspace::ColumnRange range, const zspace::LayerLoop& loop, float* sums) {
+void measure_layer(train::ColumnRange range, const train::LayerLoop& loop, float* sums) {
   visit_tiles(range, MeasureLayer{loop, sums});
 }
 
-void step_layer(zspace::ColumnRange range, const zspace::LayerLoop& loop, const float* factors,
+void step_layer(train::ColumnRange range, const train::LayerLoop& loop, const float* factors,
                 float* out, float* shift) {
   visit_tiles(range, StepLayer{loop, factors, out, shift});
 }
 
-void rebase_layer(zspace::ColumnRange range, const zspace::RebaseLoop& loop) {
+void rebase_layer(train::ColumnRange range, const train::RebaseLoop& loop) {
   visit_tiles(range, RebaseLayer{loop});
 }
 
 }  // namespace
-constexpr zspace::ColumnLoops kColumnLoops{add_batch, measure_layer, step_layer, rebase_layer};
+constexpr train::ColumnLoops kColumnLoops{add_batch, measure_layer, step_layer, rebase_layer};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
 #if HWY_ONCE
-const spiraltorch::zspace::ColumnLoops& spiraltorch::zspace::column_loops() {
+const spiraltorch::train::ColumnLoops& spiraltorch::train::column_loops() {
   using namespace cpu;
   static constexpr SimdVersion<ColumnLoops> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kColumnLoops

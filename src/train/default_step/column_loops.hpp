@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-namespace spiraltorch::zspace {
+namespace spiraltorch::train {
 
 /// The columns from `first` up to `last` of row-major matrices of one shape.
 struct ColumnRange {
@@ -54,4 +54,4 @@ struct ColumnLoops {
 
 [[nodiscard]] const ColumnLoops& column_loops();
 
-}  // namespace spiraltorch::zspace
+}  // namespace spiraltorch::train

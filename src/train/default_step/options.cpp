@@ -1,48 +1,29 @@
 #include "train/default_step/options.hpp"
 
 #include <algorithm>
-#include <vector>
 
 #include "base/type.hpp"
 #include "nn/parameter_history.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/nn/hyperbolic_head.hpp"
-#include "spiraltorch/nn/images.hpp"
-#include "spiraltorch/nn/linear.hpp"
 
 namespace spiraltorch::train {
 namespace {
 
 constexpr double kLargeValue = 10;  // standardised data hardly reach it
 
-// The rows of a table move independently, and far. A bound on their joint step would stop them.
-bool is_single_table(const nn::Module& module, std::span<const nn::Parameter> trained) {
-  const auto is_layer = [](const nn::Module& part) {
-    return exact_type<nn::Linear>(part) != nullptr || exact_type<nn::Conv2d>(part) != nullptr ||
-           exact_type<nn::HyperbolicHead>(part) != nullptr || part.layer_spaces().input.has_value();
-  };
-  return trained.size() == 1 && trained.front().rows() > 1 && !is_layer(module) &&
-         std::ranges::none_of(module.descendants(), [&](auto& part) { return is_layer(*part); });
-}
+}  // namespace
 
-bool allows_default_step(const TrainerOptions& options) {
+bool takes_default_step(const TrainerOptions& options) {
   return options.optimizer == nullptr && options.default_step && !options.clip_norm;
 }
 
-}  // namespace
-
 bool uses_hidden_tapes(const TrainerOptions& options) {
-  return allows_default_step(options) && !options.fallback_learning_rate;
+  return takes_default_step(options) && !options.fallback_learning_rate;
 }
 
 double rate_without_tape(const TrainerOptions& options, double fallback_rate) {
   if (!uses_hidden_tapes(options)) return fallback_rate;
   return options.hyper_learning_rate * (fallback_rate / kFallbackRate);
-}
-
-bool takes_default_step(const TrainerOptions& options, const nn::Module& module,
-                        std::span<const nn::Parameter> trained) {
-  return allows_default_step(options) && !is_single_table(module, trained);
 }
 
 void forget_recent_steps(const nn::Module& module) {

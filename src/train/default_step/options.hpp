@@ -2,7 +2,6 @@
 #pragma once
 
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 
@@ -20,9 +19,8 @@ inline constexpr double kFallbackRate = 0.01;
 /// Returns the learning rate of parameters without a tape. A scheduler scales `fallback_rate`,
 /// and that of hidden tapes follows in proportion.
 [[nodiscard]] double rate_without_tape(const TrainerOptions& options, double fallback_rate);
-/// Returns whether tapes take the default step, if these parameters of the module are trained.
-[[nodiscard]] bool takes_default_step(const TrainerOptions& options, const nn::Module& module,
-                                      std::span<const nn::Parameter> trained);
+/// Returns whether tapes take the default step.
+[[nodiscard]] bool takes_default_step(const TrainerOptions& options);
 
 /// Makes the module's tapes count as new, so that trained weights can learn a new task.
 void forget_recent_steps(const nn::Module& module);

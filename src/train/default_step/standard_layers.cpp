@@ -1,38 +1,34 @@
 #include "train/default_step/standard_layers.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
-#include <functional>
-#include <numeric>
 #include <unordered_set>
 #include <utility>
 
 #include "base/type.hpp"
 #include "nn/parameter_history.hpp"
 #include "ops/linear.hpp"
+#include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/linear.hpp"
+#include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
-#include "spiraltorch/tensor/recording.hpp"
 #include "tensor/host_copy.hpp"
 #include "train/pending_gradient.hpp"
-#include "train/ranks/distribution.hpp"
-#include "zspace/tape_rows.hpp"
 
 namespace spiraltorch::train {
 namespace {
 
-using detail::LayerStatistics;
-using detail::RunningMoments;
-
-// These constants were chosen on thirty public tables. Statistics of this many rows are settled: a
-// layer's youth ends with the epoch, and a further fit gathers new ones.
-constexpr std::int64_t kSettledRows = 1024;
-// Trained weights take shorter steps until their entries have seen this many rows.
+// Trained weights take shorter steps until their entries have seen this many rows. It was chosen on
+// thirty public tables.
 constexpr double kWarmUpRows = 256;
-// With fewer rows in a batch, a further fit's least step shrinks in proportion.
-constexpr double kRowsOfFullFloor = 32;
+
+// The random function with which a network begins persists away from its training rows. With this
+// factor for its last weight, small tables are overfitted later. It was chosen on four of them.
+constexpr double kStartOfLastLayer = 0.25;
+
+// Usual initialisers give weights of this range, and outputs too if the inputs are standardised.
+bool is_ordinary_size(double size) { return size >= 0.01 && size <= 10; }
 
 // Returns `value` as a tensor whose gradient goes to the parameter, or without one the parameter.
 Tensor in_place_of(const nn::Parameter& parameter, const Tensor& value) {
@@ -40,43 +36,6 @@ Tensor in_place_of(const nn::Parameter& parameter, const Tensor& value) {
   return record(value.detach(), "linear", {parameter}, {}, [](const BackwardContext& c) {
     return std::vector<std::optional<Tensor>>{c.gradient};
   });
-}
-
-// Returns the loss's gradient at this error, on the scale on which the mean squared error's is the
-// error itself. No parameter gets a gradient from it, not even one that the loss penalises.
-Tensor slopes_at(const nn::Loss& loss, const Tensor& target, const Tensor& error) {
-  Tensor prediction = target + error;
-  prediction.requires_grad_();
-  const Tensor value = loss.forward(prediction, target);
-  const Tensor factor = Tensor(1, 1, {.device = value.device()}) + 0.5 * double(target.size());
-  const bool is_usable = value.requires_grad() && value.size() == 1;
-  const auto slopes = is_usable ? gradient_by(prediction, value, factor) : std::nullopt;
-  return slopes ? *slopes : Tensor(target.rows(), target.cols(), {.device = target.device()});
-}
-
-// Returns whether the loss draws each prediction back to its target from both sides.
-bool points_to_targets(const nn::Loss& loss, const Tensor& target) {
-  std::vector<float> sizes = target.abs().amax(Axis::rows).data();
-  for (float& size : sizes) size = size > 0 ? size / 2 : 1;
-  const Tensor error(1, target.cols(), std::span<const float>(sizes), {.device = target.device()});
-  return std::ranges::all_of(std::array{1.0F, -1.0F}, [&](float side) {
-    return std::ranges::all_of(slopes_at(loss, target, error * side).data(),
-                               [side](float slope) { return side * slope > 0; });
-  });
-}
-
-bool is_squared_error(const nn::Loss& loss) {
-  return exact_type<nn::MeanSquaredError>(loss) != nullptr;
-}
-
-void put_moments(Packet& own, const RunningMoments& moments) {
-  own.put(moments.rows);
-  own.put(moments.mass);
-  put_tensor(own, moments.values);
-}
-
-RunningMoments take_moments(Packet& from) {
-  return {from.take<std::int64_t>(), from.take<double>(), take_tensor(from)};
 }
 
 // Turns the moments of images' columns into those of a window's: each has its channel's.
@@ -99,56 +58,68 @@ RunningMoments moments_of_windows(RunningMoments images, const nn::Conv2d& layer
 RunningMoments continued(RunningMoments& known, const RunningMoments& seen) {
   if (seen.empty()) return {};
   known = known.to(seen.values.device());
-  return detail::merged(known, seen);
+  return merged(known, seen);
 }
 
 }  // namespace
 
-detail::LinearValues StandardLayers::Layer::parameters() const {
+// One layer.
+
+LinearValues StandardLayer::parameters() const {
   return {weight, steps_bias ? Tensor(*bias) : Tensor()};
 }
 
-LayerStatistics StandardLayers::Layer::known() const {
+// Trained weights would be disturbed by new coordinates for their hidden values.
+bool StandardLayer::is_entry(bool has_loaded) const {
+  if (!seen.is_inner) return true;
+  if (!may_be_inner || seen.calls != 1) return false;
   const auto& stored = now.stored.statistics;
-  if (stored == nullptr) return {};
-  if (!now.is_new_fit) return *stored;
-  if (detail::steps_taken(weight) == 0) return {};  // the count was reset, for a new task
-  if (stored->rows() < kSettledRows) {
-    return {.inputs = stored->inputs,
-            .targets = stored->targets,
-            .earlier_inputs = stored->earlier_inputs};
-  }
-  return {.earlier_inputs = detail::merged(stored->earlier_inputs, stored->inputs)};
+  return stored != nullptr ? !stored->inputs.empty() : now.is_young && !has_loaded;
 }
 
-void StandardLayers::Layer::settle() {
-  if (std::exchange(now.is_settled, true)) return;
-  LayerStatistics before = known();
-  LayerStatistics& after = now.statistics;
-  after = {continued(before.inputs, now.seen.inputs), continued(before.targets, now.seen.targets)};
-  after.is_no_regression = now.seen.is_no_regression;
-  if (!after.inputs.empty()) {
-    after.earlier_inputs = before.earlier_inputs.to(after.inputs.values.device());
-  }
-  if (!after.targets.empty()) {
-    after.slopes = before.slopes;
-    after.probed_at = before.probed_at;
-  }
-  const DeviceId device = weight.device();
-  now.frames = detail::frames_of(after, is_centred, device);
-
-  // Values that were trained in one role have no standard coordinates in another.
-  const bool is_initial = now.stored.statistics == nullptr || now.stored.statistics->rows() == 0;
-  const bool keeps_roles = before.inputs.empty() == after.inputs.empty() &&
-                           before.targets.empty() == after.targets.empty();
-  now.rebased = {};
-  if (now.stored.is_young && after.rows() > 0 && (is_initial || keeps_roles)) {
-    const auto former = detail::frames_of(before, is_centred, device);
-    now.rebased = detail::rebased(parameters(), former, now.frames);
-  }
+bool StandardLayer::is_rescaled() const {
+  return head != nullptr ? now.stays_young : now.rebased.weight.defined();
 }
 
-Tensor StandardLayers::Layer::product(const Call& call) const {
+// Returns whether a weight like an initialiser's gives outputs that are far from the needed size.
+bool StandardLayer::misfits() const {
+  if (seen.outputs.empty() || now.statistics.rows() == 0) return false;
+  const auto cols = static_cast<std::size_t>(weight.cols());
+  const double size = std::sqrt(weight.detach().squared_l2_norm() / static_cast<double>(cols));
+  if (size != 0 && !is_ordinary_size(size)) return false;
+
+  const std::vector<float> moments = seen.outputs.values.data();
+  const bool is_exit = now.frames.targets.defined();
+  const std::vector<float> frame = is_exit ? now.frames.targets.data() : std::vector<float>();
+  const std::size_t count = moments.size() / RunningMoments::kKinds;
+
+  // The deviation of a few rows is too small by this factor once in about a thousand times.
+  const auto freedom = static_cast<double>(seen.outputs.rows - 1);
+  const double spread = freedom > 0 ? std::max(std::pow(1000.0, 1 / freedom), 10.0) : 10.0;
+  double squares = 0;
+  for (std::size_t j = 0; j < count; ++j) {
+    const double centre = is_exit ? frame[j] : 0.0;
+    const double room = is_exit ? std::max(spread * frame[count + j], std::abs(centre) / 2) : 1.0;
+    squares += (std::pow(moments[j] - centre, 2) + moments[count + j]) / (room * room);
+  }
+  const double typical = std::sqrt(squares / static_cast<double>(count));
+  return is_exit ? typical > 1 : !is_ordinary_size(typical);
+}
+
+nn::HeadScaling StandardLayer::scaling() const {
+  nn::HeadScaling out = nn::scaling_of(*head);
+  std::size_t at = 0;
+  for (const Tensor& frame : {now.frames.inputs, now.frames.targets}) {
+    for (const std::int64_t row : {0, 1}) {
+      if (now.stays_young && frame.defined()) out[at] = frame.row(row);
+      ++at;
+    }
+  }
+  return out;
+}
+
+Tensor StandardLayer::output(const nn::LinearWatcher::Call& call) const {
+  if (head != nullptr) return nn::scaled_output(*head, call.input, scaling());
   const Tensor shift = bias ? in_place_of(*bias, now.rebased.bias) : Tensor();
   const Tensor matrix = in_place_of(weight, now.rebased.weight);
   const Tensor* offset = bias ? &shift : nullptr;
@@ -157,156 +128,231 @@ Tensor StandardLayers::Layer::product(const Call& call) const {
              : ops::linear(call.input, matrix, offset, call.relu);
 }
 
-void StandardLayers::list(const nn::Module& module, std::span<const nn::Parameter> stepped) {
-  layers_.clear();
-  by_parameter_.clear();
+void StandardLayer::settle() {
+  if (std::exchange(now.is_settled, true)) return;
+  LayerStatistics& before = now.known;
+  LayerStatistics& after = now.statistics;
+  after = {continued(before.inputs, seen.inputs), continued(before.targets, seen.targets)};
+  if (!after.inputs.empty()) {
+    after.earlier_inputs = before.earlier_inputs.to(after.inputs.values.device());
+  }
+  if (!after.targets.empty()) {
+    after.slopes = before.slopes;
+    after.probed_at = before.probed_at;
+  }
+  now.frames = frames_of(after, is_centred, weight.device());
+
+  // Values that were trained in one role have no standard coordinates in another.
+  const bool is_initial = now.stored.statistics == nullptr || now.stored.statistics->rows() == 0;
+  const bool keeps_roles = before.inputs.empty() == after.inputs.empty() &&
+                           before.targets.empty() == after.targets.empty();
+  now.stays_young = now.is_young && after.rows() > 0 && (is_initial || keeps_roles);
+  now.rebased = {};
+  const bool is_hidden = seen.is_inner && after.targets.empty();
+  if (!now.stays_young || head != nullptr) return;
+  if (is_hidden && before.inputs.rows >= kSettledRows) return;
+
+  // An exit begins near the targets' mean, whatever its bias was.
+  LinearValues values = parameters();
+  if (is_initial && !after.targets.empty()) {
+    if (steps_bias) values.bias = Tensor(1, weight.cols(), {.device = weight.device()});
+    if (!is_alone) values.weight = weight.detach() * kStartOfLastLayer;
+  }
+  now.rebased = rebased(values, frames_of(before, is_centred, weight.device()), now.frames);
+}
+
+void StandardLayer::take(bool has_moved) {
+  if (now.step) {
+    now.step->take(parameters(), nn::ensure_step_tape(weight),
+                   steps_bias ? &nn::ensure_step_tape(*bias) : nullptr);
+  }
+
+  // A graph may hold the buffers' former values, so they get new memory.
+  if (head != nullptr && now.stays_young) {
+    const nn::HeadScaling buffers = nn::scaling_of(*head), values = scaling();
+    for (std::size_t i = 0; i < buffers.size(); ++i) {
+      buffers[i].impl()->storage = values[i].clone().impl()->storage;
+    }
+  }
+
+  nn::Coordinates next = now.stored;
+  if (seen.calls > 0 && (now.step || head != nullptr || now.statistics.rows() == 0)) {
+    next.is_young = now.stays_young;
+    const bool is_kept = now.statistics.rows() > 0 && (now.step || now.stays_young);
+    next.statistics = is_kept ? std::make_shared<LayerStatistics>(now.statistics) : nullptr;
+  } else if (!now.step && has_moved) {
+    next = nn::coordinates_of(weight);  // an ordinary step has ended its youth, if any
+  }
+  if (now.stored.is_young || next.statistics != now.stored.statistics) {
+    nn::set_coordinates(weight, std::move(next));
+  }
+  seen = {};
+  now = {};
+}
+
+// Least squares gives such a column the weight 0. A `Linear` layer's bias takes over its effect.
+void StandardLayer::drop_constant_columns(const LayerStatistics& statistics) {
+  const Tensor frame = brought_to(input_frame(statistics, is_centred), weight.device());
+  const Tensor inverses = frame.row(2);
+  if (inverses.device().is_cpu() && inverses.min().item() > 0) return;
+
+  const Tensor kept =
+      weight * ops::where(inverses > 0.0, inverses * 0.0 + 1.0, inverses).transpose();
+  if (steps_bias) bias->add_scaled_inplace(frame.row(0).matmul(weight - kept), 1.0);
+  weight.copy_(kept);
+}
+
+// The forward pass.
+
+StandardLayers::StandardLayers(const nn::Module& module, std::span<const nn::Parameter> stepped) {
   if (stepped.empty()) return;
+  std::vector<const nn::Module*> parts{&module};
+  for (const nn::ModulePtr& part : module.descendants()) parts.push_back(part.get());
 
   // A parameter that several layers share belongs to the first.
   std::unordered_set<std::uintptr_t> free;
   for (const nn::Parameter& parameter : stepped) free.insert(parameter.identity());
-  const auto add_layer = [&](const auto* layer, bool may_centre) {
-    if (layer == nullptr || free.erase(layer->weight().identity()) == 0) return;
-    const bool steps_bias = layer->bias() && free.erase(layer->bias()->identity()) > 0;
-    by_parameter_.emplace(layer->weight().identity(), layers_.size());
-    if (steps_bias) by_parameter_.emplace(layer->bias()->identity(), layers_.size());
-    layers_.push_back({layer->weight(), layer->bias(), steps_bias, steps_bias && may_centre});
+  const auto add = [&](StandardLayer layer) {
+    if (free.erase(layer.weight.identity()) == 0) return;
+    by_parameter_.emplace(layer.weight.identity(), layers_.size());
+    if (layer.head == nullptr) {
+      layer.steps_bias = layer.bias && free.erase(layer.bias->identity()) > 0;
+      layer.is_centred = layer.is_centred && layer.steps_bias;
+    }
+    if (layer.steps_bias) by_parameter_.emplace(layer.bias->identity(), layers_.size());
+    layer.is_alone = stepped.size() == (layer.steps_bias ? 2U : 1U);
+    layers_.push_back(std::move(layer));
   };
-  const auto add = [&](const nn::Module& part) {
-    add_layer(exact_type<nn::Linear>(part), true);
-    add_layer(exact_type<nn::Conv2d>(part), false);
-  };
-  add(module);
-  for (const nn::ModulePtr& part : module.descendants()) add(*part);
-}
-
-void StandardLayers::read_coordinates() {
-  for (Layer& layer : layers_) {
-    layer.now = {.stored = nn::coordinates_of(layer.weight)};
-    bool& is_young = layer.now.stored.is_young;
-    is_young = is_young && (!layer.steps_bias || nn::coordinates_of(*layer.bias).is_young);
-    layer.now.is_new_fit = layer.now.stored.statistics != nullptr &&
-                           detail::use_of(nn::ensure_step_tape(layer.weight)).recent_steps == 0;
+  for (const nn::Module* part : parts) {
+    if (const auto* linear = exact_type<nn::Linear>(*part)) {
+      add({.weight = linear->weight(),
+           .bias = linear->bias(),
+           .is_centred = true,
+           .may_be_inner = true});
+    } else if (const auto* convolution = exact_type<nn::Conv2d>(*part)) {
+      add({convolution->weight(), convolution->bias()});
+    } else if (const auto* head = exact_type<nn::HyperbolicHead>(*part)) {
+      add({.weight = head->weight(), .bias = head->offset(), .is_centred = true, .head = head});
+    }
   }
 }
 
-void StandardLayers::begin(const Batch& batch, const nn::Loss& loss) {
-  batch_ = &batch;
-  loss_ = &loss;
-  is_pooled_ = has_steps_ = false;
-  frozen_unit_ = 0.0;
-  weights_ = batch.weight && !layers_.empty() ? batch.weight->data() : std::vector<float>();
-  read_coordinates();
+void StandardLayers::begin(bool has_loaded) {
+  has_loaded_ = has_loaded;
+  loss_as_written_.reset();
+  for (StandardLayer& layer : layers_) {
+    StandardLayer::Now& now = layer.now;
+    layer.seen = {};
+    now = {.stored = nn::coordinates_of(layer.weight)};
+    now.known = statistics_for_step(layer.weight, now.stored.statistics.get());
+    now.is_young = now.stored.is_young;
+    now.is_written =
+        !now.is_young && now.stored.statistics == nullptr && detail::steps_taken(layer.weight) == 0;
+  }
+}
+
+void StandardLayers::forget_pass(bool is_first) {
+  is_pooled_ = !is_first;
+  for (StandardLayer& layer : layers_) {
+    layer.seen = {};
+    if (is_pooled_) continue;
+    layer.now.is_settled = layer.now.stays_young = false;
+    layer.now.rebased = {};
+  }
 }
 
 Tensor StandardLayers::on_call(const Call& call) {
   const auto found = by_parameter_.find(call.weight.identity());
-  if (found == by_parameter_.end()) return on_frozen_call(call);
-  Layer& layer = layers_[found->second];
+  if (found == by_parameter_.end()) {
+    has_fixed_scale_ |= call.input.requires_grad() && !call.weight.requires_grad();
+    return {};
+  }
+  StandardLayer& layer = layers_[found->second];
   const auto& bias = call.bias;
   if (bias ? !layer.bias || !layer.bias->is_same(*bias) : layer.bias.has_value()) return {};
-  if (!grad_enabled() || is_pooled_) return layer.product(call);
+  if (layer.head != nullptr && !layer.now.is_young && !layer.now.is_written) {
+    const auto& stored = layer.now.stored.statistics;
+    has_fixed_scale_ |= stored != nullptr && !stored->targets.empty();
+    return {};
+  }
+  if (!grad_enabled()) return layer.output(call);
 
   observe(layer, call);
-  Tensor out = layer.product(call);
-  layer.now.result = call.relu || call.convolution != nullptr ? nullptr : out.impl()->node;
+  Tensor out = layer.output(call);
+  layer.seen.result = call.relu || call.convolution != nullptr ? nullptr : out.impl()->node;
   return out;
 }
 
-Tensor StandardLayers::on_frozen_call(const Call& call) {
-  if (call.relu || call.convolution != nullptr) return {};
-  if (!call.input.requires_grad() || call.weight.requires_grad()) return {};
-  auto known = nn::coordinates_of(call.weight).statistics;
-  if (known == nullptr || known->targets.empty()) return {};
-
-  const Tensor bias = call.bias ? Tensor(*call.bias) : Tensor();
-  Tensor out = ops::linear(call.input, call.weight, bias.defined() ? &bias : nullptr, false);
-  frozen_ = {std::move(known), out.impl()->node, bias.defined()};
-  return out;
-}
-
-// Returns the unit of the loss that a frozen exit has kept from its training, or 0.
-double StandardLayers::unit_of_frozen_exit(const Tensor& output) {
-  const auto [known, result, has_bias] = std::exchange(frozen_, {});
-  const bool is_exit = result != nullptr && result == output.impl()->node &&
-                       output.shape() == batch_->target.shape();
-  if (!is_exit || !(is_squared_error(*loss_) || known->slopes.defined())) return 0.0;
-
-  const auto scales = detail::frames_of(*known, has_bias, output.device()).targets.row(1).data();
-  const auto slopes = is_squared_error(*loss_) ? scales : known->slopes.data();
-  const double products = std::transform_reduce(scales.begin(), scales.end(), slopes.begin(), 0.0,
-                                                std::plus(), std::multiplies<double>());
-  return products / static_cast<double>(scales.size());
-}
-
-void StandardLayers::observe(Layer& layer, const Call& call) {
-  const Tensor& input = call.input;
-  Progress& now = layer.now;
-  now.input = input;
-  now.is_inner = now.is_inner || input.requires_grad();
-  if (!now.is_inner) {
-    RunningMoments own = detail::moments_of(detail::HostCopy::or_same(input), weights_);
+void StandardLayers::observe(StandardLayer& layer, const Call& call) {
+  StandardLayer::Seen& seen = layer.seen;
+  const std::span<const float> weights = scene_->weights;
+  ++seen.calls;
+  seen.last_input = call.input;
+  seen.is_inner = seen.is_inner || call.input.requires_grad();
+  if (layer.is_entry(has_loaded_)) {
+    RunningMoments own = moments_of(detail::HostCopy::or_same(call.input), weights);
     if (call.convolution != nullptr) own = moments_of_windows(own, *call.convolution);
-    now.seen.inputs = now.seen.inputs.empty() ? own : detail::merged(now.seen.inputs, own);
+    seen.inputs = seen.inputs.empty() ? own : merged(seen.inputs, own);
+  } else {
+    seen.inputs = {};
   }
-  now.is_settled = false;
-  if (++now.calls > 1 || !now.stored.is_young) return;
+  if (layer.now.is_written && !layer.now.is_young && !seen.is_inner && seen.calls == 1) {
+    const NoGrad guard;
+    const Call plain{call.weight, call.bias, call.input, false, call.convolution};
+    seen.outputs = moments_of(layer.output(plain), weights);
+  }
+  if (is_pooled_) return;
+  layer.now.is_settled = false;
+  if (seen.calls > 1 || !layer.now.is_young) return;
 
-  // The last step's exit will most likely be this one's. Otherwise `forward` corrects that.
-  const bool was_exit = now.stored.statistics != nullptr && !now.stored.statistics->targets.empty();
-  if (was_exit && batch_->target.shape() == Shape{input.rows(), layer.weight.cols()}) {
-    now.seen.targets = detail::moments_of(batch_->target.detach(), weights_);
+  // The last step's exit will most likely be this one's. Otherwise `watch` corrects that.
+  const Shape result{call.input.rows(), layer.weight.cols()};
+  if (!layer.now.known.targets.empty() && scene_->batch.target.shape() == result) {
+    seen.targets = scene_->target_moments();
   }
   layer.settle();
 }
 
-Tensor StandardLayers::counted_targets(DeviceId device) const {
-  if (!batch_->target.defined()) return {};
-  return detail::counted_rows(lent_to(batch_->target, device), weights_);
-}
-
-bool StandardLayers::is_regression(Layer& layer) const {
-  if (is_squared_error(*loss_)) return true;
-  if (exact_type<nn::CrossEntropy>(*loss_) != nullptr ||
-      exact_type<nn::BinaryCrossEntropy>(*loss_) != nullptr) {
-    return false;
+Tensor StandardLayers::watch(const Scene& scene, LossUnit& unit,
+                             const std::function<Tensor()>& call) {
+  const auto is_positive = [](float weight) { return weight > 0; };
+  if (!is_pooled_ && !scene.weights.empty() && std::ranges::none_of(scene.weights, is_positive)) {
+    return call();
   }
-  const LayerStatistics known = layer.known();
-  const bool is_one =
-      known.slopes.defined() || (!known.is_no_regression &&
-                                 points_to_targets(*loss_, counted_targets(layer.weight.device())));
-  layer.now.seen.is_no_regression = !is_one;
-  return is_one;
-}
-
-Tensor StandardLayers::forward(nn::Module& module, const Tensor& input) {
-  const bool is_weightless =
-      !weights_.empty() && std::ranges::none_of(weights_, [](float w) { return w > 0; });
-  const auto call = [&] { return unsqueezed(module(input), *batch_); };
-  if (layers_.empty() || (is_weightless && !is_pooled_)) return call();
+  scene_ = &scene;
+  has_fixed_scale_ = false;
   Tensor output = [&] {
     const Scope watching(*this);
     return call();
   }();
-  const double frozen_unit = unit_of_frozen_exit(output);
-  if (is_pooled_) return output;
-  frozen_unit_ = frozen_unit;
 
-  // Only now is it known which layer returned the prediction, and which were called again.
-  for (Layer& layer : layers_) {
-    Progress& now = layer.now;
-    if (now.is_inner) now.seen.inputs = {};
-    const bool is_exit = now.calls == 1 && now.result != nullptr &&
-                         now.result == output.impl()->node && output.size() > 0 &&
-                         output.shape() == batch_->target.shape() && is_regression(layer);
-    now.is_settled = now.is_settled && !now.seen.is_no_regression;
-    if (is_exit != now.seen.targets.empty()) continue;
-    now.seen.targets =
-        is_exit ? detail::moments_of(batch_->target.detach(), weights_) : RunningMoments{};
-    now.is_settled = false;
-    if (is_exit && now.stored.is_young) {
-      layer.settle();
-      output = detail::marked(layer.product({layer.weight, layer.bias, now.input, false}),
+  // Only now is it known which layer has returned the prediction.
+  const auto last = std::ranges::find_if(layers_, [&](const StandardLayer& layer) {
+    const auto& result = layer.seen.result;
+    return layer.seen.calls == 1 && result != nullptr && result == output.impl()->node;
+  });
+  const bool is_linear = last != layers_.end() && last->head == nullptr;
+
+  // Without a layer that gives the outputs the targets' scale, the weights themselves must grow to
+  // it. In the loss's unit, their gradients would be too small for that.
+  const bool has_exit = (last != layers_.end() || has_fixed_scale_) &&
+                        unit.is_regression(scene, output, is_linear ? &last->now.known : nullptr);
+  for (auto layer = layers_.begin(); layer != layers_.end(); ++layer) {
+    StandardLayer::Seen& seen = layer->seen;
+    const Tensor input = std::exchange(seen.last_input, {});
+    const bool is_exit = has_exit && layer == last;
+    if (is_exit && layer->now.is_written && !layer->now.is_young) {
+      seen.outputs = moments_of(output.detach(), scene.weights);
+    }
+    seen.result.reset();
+    if (is_exit != seen.targets.empty()) continue;
+
+    seen.targets = is_exit ? scene.target_moments() : RunningMoments{};
+    if (is_pooled_) continue;
+    layer->now.is_settled = false;
+    if (is_exit && layer->now.is_young) {
+      layer->settle();
+      output = detail::marked(layer->output({layer->weight, layer->bias, input, false}),
                               detail::mark_of(output));
     }
   }
@@ -314,145 +360,135 @@ Tensor StandardLayers::forward(nn::Module& module, const Tensor& input) {
 }
 
 void StandardLayers::put(Packet& own) const {
-  own.put(frozen_unit_);
-  for (const Layer& layer : layers_) {
-    own.put(layer.now.calls);
-    put_moments(own, layer.now.seen.inputs);
-    put_moments(own, layer.now.seen.targets);
+  for (const StandardLayer& layer : layers_) {
+    own.put(layer.seen.calls);
+    own.put(layer.seen.is_inner);
+    for (const RunningMoments& part : {layer.seen.inputs, layer.seen.targets, layer.seen.outputs}) {
+      put_moments(own, part);
+    }
   }
 }
 
-bool StandardLayers::pool(Packets& all) {
-  is_pooled_ = true;
-  for (Packet& from : all) frozen_unit_ = std::max(frozen_unit_, from.take<double>());
-  bool has_changed = false;
-  for (Layer& layer : layers_) {
-    Progress& now = layer.now;
-    now.calls = 0;
-    now.seen.inputs = now.seen.targets = {};
+void StandardLayers::pool(Packets& all) {
+  for (StandardLayer& layer : layers_) {
+    StandardLayer::Seen& seen = layer.seen;
+    seen = {};
     for (Packet& from : all) {
-      now.calls += from.take<int>();
-      now.seen.inputs = detail::merged(now.seen.inputs, take_moments(from));
-      now.seen.targets = detail::merged(now.seen.targets, take_moments(from));
+      seen.calls = std::max(seen.calls, from.take<int>());
+      seen.is_inner |= from.take<bool>();
+      for (RunningMoments* part : {&seen.inputs, &seen.targets, &seen.outputs}) {
+        *part = merged(*part, take_moments(from));
+      }
     }
-    now.is_settled = false;
-    if (now.calls > 0) layer.settle();
-    has_changed = has_changed || now.rebased.weight.defined();
+    layer.now.is_settled = false;
   }
-  return has_changed;
+  settle();
 }
 
-void StandardLayers::end_forward(distributed::Group* group) {
-  for (Layer& layer : layers_) {
-    layer.now.input = Tensor();
-    if (layer.now.calls == 0) continue;
-    layer.settle();
-    LayerStatistics& known = layer.now.statistics;
-    if (known.targets.empty() || is_squared_error(*loss_)) {
-      known.slopes = Tensor();
-    } else if (!known.slopes.defined() || known.targets.rows >= 2 * known.probed_at) {
-      probe(layer, group);
+// A layer's inputs are right only after the layers before it were rescaled by the right statistics.
+std::int64_t StandardLayers::passes_to_agree() const {
+  if (std::ranges::none_of(layers_, &StandardLayer::is_rescaled)) return 0;
+  return 1 + std::ranges::count_if(layers_, [](const StandardLayer& layer) {
+           return layer.is_rescaled() && layer.seen.is_inner && !layer.seen.inputs.empty();
+         });
+}
+
+void StandardLayers::settle() {
+  for (StandardLayer& layer : layers_) {
+    if (layer.seen.calls > 0) layer.settle();
+  }
+}
+
+// A loss alone does not tell initial weights from good ones that meet sorted rows or corrections.
+bool StandardLayers::judge_written_weights(const std::function<double()>& loss) {
+  // The layers that read data come first, because they change what the exit gets.
+  for (const bool is_exit : {false, true}) {
+    bool has_changed = false;
+    for (StandardLayer& layer : layers_) {
+      if (!layer.now.is_written || layer.seen.targets.empty() == is_exit) continue;
+      if (layer.now.is_young || !layer.misfits()) continue;
+      layer.now.is_young = has_changed = true;
     }
-  }
-}
-
-// Measures the loss's mean slope at an error of one deviation, over the rows of all ranks.
-void StandardLayers::probe(Layer& layer, distributed::Group* group) const {
-  const Tensor scale = layer.now.frames.targets.row(1);
-  const auto put_sums = [&](Packet& own) {
-    const Tensor target = counted_targets(scale.device());
-    const bool has_rows = target.defined() && target.cols() == scale.cols();
-    own.put(has_rows ? target.rows() : 0);
-    put_tensor(own, has_rows ? slopes_at(*loss_, target, scale).abs().sum(Axis::rows) : Tensor());
-  };
-  Packets all(1);
-  group != nullptr ? void(all = group->gather_results(put_sums)) : put_sums(all.front());
-  Tensor sums(1, scale.cols(), kOnHost);
-  std::int64_t rows = 0;
-  for (Packet& from : all) {
-    rows += from.take<std::int64_t>();
-    if (const Tensor part = take_tensor(from); part.defined()) sums = sums + part;
+    if (!has_changed) continue;
+    if (!loss_as_written_) loss_as_written_ = loss();
+    return true;
   }
 
-  // A column that the loss ignores in this batch gets the slope of the squared error.
-  std::vector<float> slopes = (sums / static_cast<double>(rows)).data();
-  const auto usable = [](float slope, float usual) { return std::isnormal(slope) ? slope : usual; };
-  std::ranges::transform(slopes, scale.data(), slopes.begin(), usable);
-  LayerStatistics& known = layer.now.statistics;
-  known.slopes = Tensor(1, scale.cols(), std::span<const float>(slopes), kOnHost);
-  known.probed_at = known.targets.rows;
+  // The written values stay if they were clearly better.
+  const std::optional<double> as_written = std::exchange(loss_as_written_, {});
+  if (!as_written || !(*as_written <= loss() / 2)) return false;
+  for (StandardLayer& layer : layers_) {
+    if (std::exchange(layer.now.is_written, false)) layer.now.is_young = false;
+  }
+  return true;
 }
 
-void StandardLayers::prepare_steps() {
-  if (std::exchange(has_steps_, true)) return;
-  if (batch_ == nullptr) read_coordinates();
-  for (Layer& layer : layers_) {
-    Progress& now = layer.now;
+// The update.
+
+Targets StandardLayers::exit() {
+  for (StandardLayer& layer : layers_) {
+    if (layer.head != nullptr || layer.now.statistics.targets.empty()) continue;
+    if (layer.seen.calls == 0 && !layer.now.step) continue;
+    return {&layer.now.statistics, layer.is_centred, layer.weight.device()};
+  }
+  return {};
+}
+
+void StandardLayers::read_gradients() {
+  for (StandardLayer& layer : layers_) {
+    StandardLayer::Now& now = layer.now;
+    if (layer.head != nullptr || !has_gradient(layer.weight)) continue;
+    if (has_targets(layer.weight) || (layer.steps_bias && has_targets(*layer.bias))) continue;
     const DeviceId device = layer.weight.device();
-    if (now.calls == 0 && now.stored.statistics != nullptr) {
+    if (layer.seen.calls == 0 && now.stored.statistics != nullptr) {
       now.statistics = *now.stored.statistics;
-      now.frames = detail::frames_of(now.statistics, layer.is_centred, device);
+      now.frames = frames_of(now.statistics, layer.is_centred, device);
     }
+    if (now.statistics.rows() == 0) continue;
 
-    // A tape with a target to approach takes its ordinary step.
-    const auto has_targets = [](const nn::Parameter& p) {
-      return p.tape() != nullptr && !p.tape()->targets().empty();
-    };
-    if (now.statistics.rows() == 0 || !has_gradient(layer.weight) || has_targets(layer.weight) ||
-        (layer.steps_bias && has_targets(*layer.bias))) {
-      continue;
-    }
     const auto gradient = [device](const nn::Parameter& p) {
       const auto own = p.grad();
       return own ? brought_to(*own, device) : Tensor(p.rows(), p.cols(), {.device = device});
     };
-    now.step.emplace(now.rebased.weight.defined() ? now.rebased : layer.parameters(),
-                     detail::LinearValues{gradient(layer.weight),
-                                          layer.steps_bias ? gradient(*layer.bias) : Tensor()},
-                     now.frames, now.statistics.slopes);
+    now.step.emplace(
+        now.rebased.weight.defined() ? now.rebased : layer.parameters(),
+        LinearValues{gradient(layer.weight), layer.steps_bias ? gradient(*layer.bias) : Tensor()},
+        now.frames, now.statistics.slopes);
   }
 }
 
-void StandardLayers::forget_steps() {
-  if (!std::exchange(has_steps_, false)) return;
-  for (Layer& layer : layers_) layer.now.step.reset();
+void StandardLayers::forget_gradients() {
+  for (StandardLayer& layer : layers_) layer.now.step.reset();
 }
 
 void StandardLayers::request(detail::Readout& readout) {
-  prepare_steps();
-  for (Layer& layer : layers_) {
+  for (StandardLayer& layer : layers_) {
     if (layer.now.step) layer.now.step->request(readout);
   }
 }
 
 void StandardLayers::receive(const detail::Readout& readout) {
-  for (Layer& layer : layers_) {
+  for (StandardLayer& layer : layers_) {
     if (layer.now.step) layer.now.step->receive(readout);
   }
 }
 
-detail::Pace StandardLayers::pace(StepResult& result) {
-  prepare_steps();
-  detail::Pace out{.weight = result.weight_factor};
-  if (batch_ != nullptr) out.floor = std::min(1.0, double(result.rows) / kRowsOfFullFloor);
-  if (frozen_unit_ > 0) {
-    out.unit = result.unit = frozen_unit_;
-    result.has_standard_targets = true;
-  }
-  for (Layer& layer : layers_) {
-    Progress& now = layer.now;
-    if (!now.step) continue;
-    if (!now.statistics.targets.empty() && !std::exchange(result.has_standard_targets, true)) {
-      out.unit = result.unit = now.step->unit();
-    }
-    if (now.statistics.inputs.empty()) continue;
-    result.has_standard_inputs = true;
-    if (now.calls > 0 && !now.rebased.weight.defined()) {
-      const double part = static_cast<double>(now.statistics.inputs.rows) / kWarmUpRows;
-      out.share = std::min(out.share, part * part);
-    }
+double StandardLayers::share() const {
+  double out = 1.0;
+  for (const StandardLayer& layer : layers_) {
+    if (!layer.now.step || layer.seen.inputs.empty() || layer.now.stays_young) continue;
+    const double part = static_cast<double>(layer.now.statistics.inputs.rows) / kWarmUpRows;
+    out = std::min(out, part * part);
   }
   return out;
+}
+
+void StandardLayers::describe(StepResult& result) const {
+  for (const StandardLayer& layer : layers_) {
+    if (!layer.now.step && !layer.now.stays_young) continue;
+    result.has_standard_inputs |= !layer.now.statistics.inputs.empty();
+    result.has_standard_targets |= !layer.now.statistics.targets.empty();
+  }
 }
 
 bool StandardLayers::steps(const nn::Parameter& parameter) const {
@@ -460,53 +496,41 @@ bool StandardLayers::steps(const nn::Parameter& parameter) const {
   return found != by_parameter_.end() && layers_[found->second].now.step.has_value();
 }
 
-void StandardLayers::plan(const detail::Pace& pace) {
-  const NoGrad guard;
-  for (Layer& layer : layers_) {
+void StandardLayers::plan(const Pace& pace) {
+  for (StandardLayer& layer : layers_) {
     if (!layer.now.step) continue;
+    const LayerStatistics& own = layer.now.statistics;
+    const bool has_least_size = !own.inputs.empty() && (own.targets.empty() || layer.is_alone);
     layer.now.step->plan(nn::ensure_step_tape(layer.weight),
-                         layer.steps_bias ? &nn::ensure_step_tape(*layer.bias) : nullptr, pace);
+                         layer.steps_bias ? &nn::ensure_step_tape(*layer.bias) : nullptr,
+                         has_least_size, pace);
   }
 
   // These checks count as writes, so they follow all that is likely to fail.
-  for (Layer& layer : layers_) {
+  for (StandardLayer& layer : layers_) {
     if (!layer.now.step) continue;
     check_inplace("apply", layer.weight);
     if (layer.steps_bias) check_inplace("apply", *layer.bias);
   }
 }
 
-void StandardLayers::take(const StepResult& result) {
-  for (Layer& layer : layers_) {
-    Progress& now = layer.now;
-    nn::Coordinates next = now.stored;
-    if (now.step) {
-      now.step->take(layer.parameters(), nn::ensure_step_tape(layer.weight),
-                     layer.steps_bias ? &nn::ensure_step_tape(*layer.bias) : nullptr);
-    }
-    if (now.calls > 0 && (now.step || now.statistics.rows() == 0)) {
-      const bool has_any = now.statistics.rows() > 0 || now.statistics.is_no_regression;
-      next = {now.rebased.weight.defined(),
-              has_any ? std::make_shared<LayerStatistics>(std::move(now.statistics)) : nullptr};
-    } else if (!now.step && result.norm > 0) {
-      next = nn::coordinates_of(layer.weight);  // an ordinary step has ended its youth, if any
-    }
-    if (now.stored.is_young || next.statistics != now.stored.statistics) {
-      if (layer.steps_bias) nn::set_coordinates(*layer.bias, {next.is_young});
-      nn::set_coordinates(layer.weight, std::move(next));
-    }
-    now = {};
-  }
-  batch_ = nullptr;
-  frozen_unit_ = 0.0;
+void StandardLayers::take(bool has_moved) {
+  for (StandardLayer& layer : layers_) layer.take(has_moved);
 }
 
-void end_youth(const nn::NamedParameters& parameters) {
-  for (const auto& [name, parameter] : parameters) {
-    const auto [is_young, statistics] = nn::coordinates_of(parameter);
-    if (is_young && statistics != nullptr && statistics->rows() >= kSettledRows) {
-      nn::set_coordinates(parameter, {false, statistics});
+void StandardLayers::end_epoch(const nn::Module& module) {
+  const NoGrad guard;
+  const NoInterrupt whole;
+  std::optional<detail::ModelLock> lock;
+  for (StandardLayer& layer : layers_) {
+    nn::Coordinates own = nn::coordinates_of(layer.weight);
+    if (!own.is_young || own.statistics == nullptr) continue;
+    if (own.statistics->inputs.rows > 1) {
+      if (!lock) lock.emplace(module, detail::ModelLock::Purpose::write);
+      layer.drop_constant_columns(*own.statistics);
     }
+    own.is_young = own.statistics->rows() < kSettledRows;
+    nn::set_coordinates(layer.weight, std::move(own));
   }
 }
 

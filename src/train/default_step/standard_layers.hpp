@@ -1,117 +1,126 @@
-// Finds the `Linear` and `Conv2d` layers whose default step is taken in standard coordinates, and
-// keeps their statistics. An *entry* reads inputs that need no gradient. The *exit* returns the
-// prediction of a regression. src/train/README.md has the rule.
+// The layers that are standardised, and their statistics. An *entry* knows its inputs. The *exit*
+// returns the prediction of a regression, and knows its targets.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
 #include <unordered_map>
 #include <vector>
 
-#include "dist/group.hpp"
 #include "nn/coordinates.hpp"
+#include "nn/head_scaling.hpp"
 #include "nn/linear_watcher.hpp"
-#include "spiraltorch/nn/loss.hpp"
 #include "spiraltorch/tensor/detail.hpp"
-#include "train/batch.hpp"
+#include "train/default_step/loss_unit.hpp"
 #include "train/default_step/standard_step.hpp"
 
 namespace spiraltorch::train {
 
-/// Neither the statistics nor the parameters change before `take`, so a batch may fail or be
-/// repeated. Until then, a young layer computes with rescaled copies of its values.
+/// A `Linear`, a `Conv2d` or a `HyperbolicHead`. Until the step is taken, a young one computes with
+/// rescaled copies of its values, or a head with copies of its buffers.
+struct StandardLayer {
+  nn::Parameter weight;
+  std::optional<nn::Parameter> bias;
+  bool steps_bias = false;
+  bool is_centred = false;    ///< a convolution is not: its padding would move with the centre
+  bool may_be_inner = false;  ///< whether it can be an entry if its input needs a gradient
+  bool is_alone = false;      ///< whether the model has no other trained parameter
+  const nn::HyperbolicHead* head = nullptr;
+
+  /// What a forward pass has shown.
+  struct Seen {
+    int calls = 0;
+    bool is_inner = false;  ///< whether any call's input needed a gradient
+    RunningMoments inputs{}, targets{};
+    RunningMoments outputs{};  ///< only of a written weight
+    Tensor last_input{};
+    std::shared_ptr<detail::GraphNode> result{};
+  } seen{};
+
+  /// What holds for one step.
+  struct Now {
+    nn::Coordinates stored{};
+    LayerStatistics known{};  ///< before this batch
+    bool is_young = false;
+    bool is_written = false;  ///< whether the user has set the weight, and nothing has trained it
+
+    bool is_settled = false;  ///< whether the following four include `seen`
+    LayerStatistics statistics{};
+    Frames frames{};
+    bool stays_young = false;
+    LinearValues rebased{};  ///< undefined if the parameters keep their values
+    std::optional<StandardStep> step{};
+  } now{};
+
+  [[nodiscard]] LinearValues parameters() const;
+  [[nodiscard]] bool is_entry(bool has_loaded) const;
+  [[nodiscard]] bool is_rescaled() const;
+  [[nodiscard]] bool misfits() const;
+  [[nodiscard]] nn::HeadScaling scaling() const;
+  [[nodiscard]] Tensor output(const nn::LinearWatcher::Call& call) const;
+  void settle();
+  void take(bool has_moved);
+  void drop_constant_columns(const LayerStatistics& statistics);
+};
+
 class StandardLayers final : private nn::LinearWatcher {
  public:
   /// Lists the module's layers whose weights are among the parameters that take the default step.
-  void list(const nn::Module& module, std::span<const nn::Parameter> stepped);
+  StandardLayers(const nn::Module& module, std::span<const nn::Parameter> stepped);
 
-  /// Begins a batch, whose tensors are undefined on a rank without one. Both arguments must live
-  /// until the step is taken. A step without this call uses the statistics, and adds none.
-  void begin(const Batch& batch, const nn::Loss& loss);
-  /// Calls the module on the batch's input, and watches its layers.
-  [[nodiscard]] Tensor forward(nn::Module& module, const Tensor& input);
-  /// Each rank puts what its forward pass has seen, and then all pool it. `pool` returns whether
-  /// that has changed a young layer, so that the pass must be repeated.
+  /// Begins a step. `has_loaded` says whether any of the model's parameters is loaded.
+  void begin(bool has_loaded);
+  /// Prepares for a forward pass, which uses the pooled statistics unless it `is_first`.
+  void forget_pass(bool is_first);
+  /// Returns the output of `call`, and notes what the layers have seen meanwhile.
+  [[nodiscard]] Tensor watch(const Scene& scene, LossUnit& unit,
+                             const std::function<Tensor()>& call);
+  /// Each rank puts what it has seen, and then all pool it.
   void put(Packet& own) const;
-  [[nodiscard]] bool pool(Packets& all);
-  /// Adds the batch to the statistics, and probes the loss if that is due. `group` may be null.
-  void end_forward(distributed::Group* group);
+  void pool(Packets& all);
+  /// Returns after how many further passes the ranks have the statistics of a single process.
+  [[nodiscard]] std::int64_t passes_to_agree() const;
+  /// Adds the last pass to the statistics.
+  void settle();
+  /// Decides whether weights that the user set are initial ones. Returns whether that has changed a
+  /// layer, so that the pass must be repeated. `loss` returns that of the last pass.
+  [[nodiscard]] bool judge_written_weights(const std::function<double()>& loss);
+  /// Returns the statistics of the `Linear` layer that is the exit.
+  [[nodiscard]] Targets exit();
 
-  /// On a GPU, these two let the steps' sums share the wait of a readout.
+  void read_gradients();
+  void forget_gradients();
   void request(detail::Readout& readout);
   void receive(const detail::Readout& readout);
-  /// Returns the pace of all tapes, and notes in `result` which statistics apply.
-  [[nodiscard]] detail::Pace pace(StepResult& result);
-  /// Whether `take` updates this parameter. It is known after `pace`.
+  /// Returns `Pace::share`.
+  [[nodiscard]] double share() const;
+  /// Notes in `result` which statistics apply.
+  void describe(StepResult& result) const;
+  /// Whether `take` updates this parameter.
   [[nodiscard]] bool steps(const nn::Parameter& parameter) const;
   /// Makes all checks of `take`.
-  void plan(const detail::Pace& pace);
-  void take(const StepResult& result);
-  /// Forgets the gradients that `request` or `pace` have read.
-  void forget_steps();
+  void plan(const Pace& pace);
+  /// `has_moved` says whether any parameter of the model had a gradient other than 0.
+  void take(bool has_moved);
+  /// Drops the young layers' weights of constant columns, and ends youth after enough rows.
+  void end_epoch(const nn::Module& module);
 
  private:
-  /// A layer during one step.
-  struct Progress {
-    nn::Coordinates stored{};
-    bool is_new_fit = false;
-    int calls = 0;
-    bool is_inner = false;  ///< whether any call's input needed a gradient
-    Tensor input{};         ///< of the last call
-    std::shared_ptr<detail::GraphNode> result{};
-    detail::LayerStatistics seen{};  ///< in this batch
-
-    bool is_settled = false;  ///< whether the following three include `seen`
-    detail::LayerStatistics statistics{};
-    detail::Frames frames{};
-    detail::LinearValues rebased{};  ///< undefined unless the layer stays young
-    std::optional<detail::StandardStep> step{};
-  };
-  /// The latest call of a frozen layer that was an exit when it was trained.
-  struct FrozenCall {
-    std::shared_ptr<const detail::LayerStatistics> statistics{};
-    std::shared_ptr<detail::GraphNode> result{};
-    bool has_bias = false;
-  };
-  struct Layer {
-    nn::Parameter weight;
-    std::optional<nn::Parameter> bias;
-    bool steps_bias;
-    bool is_centred;  ///< a convolution is not, because its padding would move with the centre
-    Progress now{};
-
-    [[nodiscard]] detail::LinearValues parameters() const;
-    [[nodiscard]] detail::LayerStatistics known() const;
-    void settle();
-    [[nodiscard]] Tensor product(const Call& call) const;
-  };
-
   [[nodiscard]] Tensor on_call(const Call& call) override;
-  [[nodiscard]] Tensor on_frozen_call(const Call& call);
-  [[nodiscard]] double unit_of_frozen_exit(const Tensor& output);
-  void observe(Layer& layer, const Call& call);
-  [[nodiscard]] bool is_regression(Layer& layer) const;
-  [[nodiscard]] Tensor counted_targets(DeviceId device) const;
-  void probe(Layer& layer, distributed::Group* group) const;
-  void read_coordinates();
-  void prepare_steps();
+  void observe(StandardLayer& layer, const Call& call);
 
-  std::vector<Layer> layers_;
+  std::vector<StandardLayer> layers_;
   std::unordered_map<std::uintptr_t, std::size_t> by_parameter_;  // of weights and stepped biases
 
   // The state of the current step:
-  const Batch* batch_ = nullptr;
-  const nn::Loss* loss_ = nullptr;
-  std::vector<float> weights_;  // of the batch's rows
-  FrozenCall frozen_{};
-  double frozen_unit_ = 0.0;  // 0 unless the exit is frozen
+  const Scene* scene_ = nullptr;  // during `watch`
+  bool has_fixed_scale_ = false;  // from a frozen layer behind trained ones, or a head's buffers
+  bool has_loaded_ = false;
   bool is_pooled_ = false;
-  bool has_steps_ = false;
+  std::optional<double> loss_as_written_;
 };
-
-/// Ends the youth of the module's layers that have seen enough rows. Call it after each epoch.
-void end_youth(const nn::NamedParameters& parameters);
 
 }  // namespace spiraltorch::train

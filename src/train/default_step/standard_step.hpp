@@ -10,9 +10,9 @@
 #include "spiraltorch/zspace/hypergrad.hpp"
 #include "tensor/readout.hpp"
 #include "train/default_step/column_moments.hpp"
-#include "zspace/tape_step.hpp"
+#include "train/default_step/rates.hpp"
 
-namespace spiraltorch::detail {
+namespace spiraltorch::train {
 
 /// A layer's values, or their gradients. The bias is undefined unless it is trained.
 struct LinearValues {
@@ -31,39 +31,30 @@ class StandardStep {
   StandardStep(LinearValues start, LinearValues gradient, Frames frames, const Tensor& slopes);
 
   /// On a GPU, these two let the step's sums share the wait of a readout.
-  void request(Readout& readout);
-  void receive(const Readout& readout);
-  /// Returns the exit's `Pace::unit`: the mean product of the targets' scales and the slopes.
-  [[nodiscard]] double unit();
+  void request(detail::Readout& readout);
+  void receive(const detail::Readout& readout);
   /// Finds the step's length. Throws `non_finite` if it overflows. `bias` may be null.
-  void plan(const Hypergrad& weight, const Hypergrad* bias, const Pace& pace);
+  void plan(const Hypergrad& weight, const Hypergrad* bias, bool has_least_size, const Pace& pace);
   /// Writes the new values into the parameters, empties their tapes, and counts the step.
   void take(LinearValues parameters, Hypergrad& weight, Hypergrad* bias);
 
  private:
   /// In standard coordinates, for the weight and then for the bias.
-  struct Sums {
-    std::array<RowSums, 2> parts{};
-    double unit = 1.0;
-  };
+  using Sums = std::array<detail::RowSums, 2>;
 
   const Sums& sums();
   [[nodiscard]] Sums sums_on_cpu() const;
   [[nodiscard]] bool has_finite_sums();
   void scale_gradient(double factor);
   void take_on_cpu(const LinearValues& parameters) const;
-  void take_on_gpu(LinearValues parameters) const;
 
   LinearValues start_;
   LinearValues gradient_;
   Frames frames_;
   Tensor slopes_;
   std::optional<Sums> sums_;
-  std::array<double, 2> rates_{}, relative_gradients_{};
-
-  // On a GPU: the change of the values at the rate 1, and the numbers of the sums in a readout.
-  LinearValues direction_;
-  std::array<std::optional<std::size_t>, 5> requests_{};
+  std::array<BoundedRate, 2> rates_{};
+  std::optional<std::size_t> number_;  // of a GPU's sums in a readout
 };
 
-}  // namespace spiraltorch::detail
+}  // namespace spiraltorch::train

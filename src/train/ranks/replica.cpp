@@ -399,6 +399,10 @@ void Replica::take_first_histories() const {
     own.put(use.recent_steps);
     own.put(use.largest_gradient);
     own.put_list(detail::coordinates_text(parameter));
+    const nn::RowHistory rows = nn::row_history(parameter);
+    put_tensor(own, rows.roots);
+    own.put(rows.steps);
+    own.put(rows.entry);
   }
   Packets all = group_.gather(own);
   if (group_.rank() == 0) return;
@@ -415,6 +419,8 @@ void Replica::take_first_histories() const {
     }
     const auto length = first.take<std::uint64_t>();
     detail::set_coordinates_text(parameter, {first.take<char>(length), length});
+    nn::set_row_history(parameter,
+                        {take_tensor(first), first.take<std::int64_t>(), first.take<double>()});
   }
 }
 
@@ -512,37 +518,46 @@ NextBatch Replica::next_epoch(const EpochSource& source, std::int64_t done) {
 }
 
 Packets Replica::forward_on_all(const std::function<Forward(bool is_repeated)>& forward,
-                                StandardLayers* layers, Forward& own) {
+                                const Observe& observe, Forward& own) {
   const PhiloxState start = rng_state();
-  const bool pools = layers != nullptr && group_.ranks() > 1;
+  Packets all;
   const auto pass = [&](bool is_repeated) {
-    return group_.gather_results([&](Packet& figures) {
+    own = {};
+    all = group_.gather_results([&](Packet& figures) {
       const NoInterrupt whole;
       if (is_repeated) set_rng_state(start);
       const OwnRandomNumbers different(group_.rank());
       const auto work = [&] { own = forward(is_repeated); };
       pools_sums_ ? with_pooled_sums(group_, ops::SumsOverRanks::Pass::forward, work) : work();
-      if (pools && !is_repeated) layers->put(figures);
       figures.put(start);
       figures.put(rng_state().block);
       figures.put(own.divisor);
       figures.put(own.result);
     });
   };
-  Packets all = pass(false);
-  if (pools && layers->pool(all)) all = pass(true);
-  if (layers != nullptr) layers->end_forward(&group_);
+  const auto mean_loss = [&] {
+    Packet part;
+    part.put(own.result);
+    double total = 0, mass = 0;
+    for (Packet& from : group_.gather(part)) {
+      const auto result = from.take<StepResult>();
+      total += result.mass * result.loss;
+      mass += result.mass;
+    }
+    return total / mass;
+  };
+  observe != nullptr ? observe({pass, mean_loss, &group_}) : pass(false);
   return all;
 }
 
 StepResult Replica::step(const std::function<Forward(bool is_repeated)>& forward,
-                         StandardLayers* layers, Gathered* metrics,
+                         const Observe& observe, Gathered* metrics,
                          const std::function<void(StepResult&)>& update) {
   std::optional<NoInterrupt> without_waits;
   if (group_.ranks() == 1) without_waits.emplace();
-  pools_sums_ = layers != nullptr && group_.ranks() > 1 && has_batch_norm(module_);
+  pools_sums_ = observe != nullptr && group_.ranks() > 1 && has_batch_norm(module_);
   Forward own;
-  Packets all = forward_on_all(forward, layers, own);
+  Packets all = forward_on_all(forward, observe, own);
   keep_generators_equal(all);
   std::vector<double> shares;
   double total = 0;

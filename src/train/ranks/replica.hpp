@@ -11,7 +11,7 @@
 
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/tensor/index_tensor.hpp"
-#include "train/default_step/standard_layers.hpp"
+#include "train/default_step/default_step.hpp"
 #include "train/ranks/distribution.hpp"
 #include "train/ranks/shares.hpp"
 #include "train/ranks/tables.hpp"
@@ -106,11 +106,12 @@ class Replica {
   [[nodiscard]] NextBatch next_epoch(const EpochSource& source, std::int64_t done);
   /// Compares the ranks' settings before a step. Returns whether any rank has work for the step.
   bool begin_step(bool has_work);
+  using Observe = std::function<void(const Passes&)>;
   /// Takes one step on all ranks: `forward` on this rank's batch, the all-reduce of the gradients,
-  /// and `update` with the combined result. `layers` may be null. If pooling their statistics has
-  /// changed them, `forward` is repeated.
+  /// and `update` with the combined result. `observe` runs the forward passes. It is null in a
+  /// loop of the user's own.
   [[nodiscard]] StepResult step(const std::function<Forward(bool is_repeated)>& forward,
-                                StandardLayers* layers, Gathered* metrics,
+                                const Observe& observe, Gathered* metrics,
                                 const std::function<void(StepResult&)>& update);
   /// Checks that the ranks' parameters are equal, and copies rank 0's buffers.
   void end_epoch() const;
@@ -124,7 +125,7 @@ class Replica {
   void take_first_histories() const;
   /// Returns what the ranks report of their forward passes, of which this rank's goes to `own`.
   [[nodiscard]] Packets forward_on_all(const std::function<Forward(bool is_repeated)>& forward,
-                                       StandardLayers* layers, Forward& own);
+                                       const Observe& observe, Forward& own);
   /// Updates the buckets after callbacks freeze or unfreeze parameters. Returns a line that
   /// describes which are trained.
   [[nodiscard]] std::string follow_freezing();

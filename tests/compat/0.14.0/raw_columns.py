@@ -54,13 +54,12 @@ def make() -> None:
 
 
 def check() -> None:
-    for name, found in (
-        ("opened", after_own_steps(nn.open(MODEL))),
-        ("unpickled", after_own_steps(pickle.loads(PICKLE.read_bytes()))),
-        ("resumed", after_resuming()),
-    ):
-        expected = json.loads(OUTPUTS.read_text())[name]
-        assert all(abs(a - b) < 0.05 for a, b in zip(found, expected, strict=True)), name
+    # The stored outputs of own steps are those of the longer steps of 0.14.0.
+    for model in nn.open(MODEL), pickle.loads(PICKLE.read_bytes()):
+        before = nn.Huber()(model(X), Y).item()
+        assert nn.Huber()(st.Tensor(4, 1, after_own_steps(model)), Y).item() < before
+    expected = json.loads(OUTPUTS.read_text())["resumed"]
+    assert all(abs(a - b) < 0.05 for a, b in zip(after_resuming(), expected, strict=True))
 
 
 if __name__ == "__main__":

@@ -84,6 +84,19 @@ def test_the_offset_of_a_native_head_is_a_bias_in_pytorch(max_norm):
         assert_equal_outputs(head, theirs, st.Tensor.randn(5, 4, seed=1))
 
 
+def test_a_head_that_the_default_step_has_scaled_is_refused_until_it_gets_pytorchs_state():
+    x, ours, theirs = (
+        st.Tensor.randn(8, 4, seed=1),
+        nn.HyperbolicHead(4, 4),
+        layers.HyperbolicHead(4, 4),
+    )
+    st.ModuleTrainer().train_epoch(ours, nn.MeanSquaredError(), [(x * 9, x + 50)])
+    with pytest.raises(st.InvalidArgument, match="has set the buffer .*input_mean"):
+        state_to_torch(ours)
+    state_from_torch(ours, theirs.state_dict())
+    assert_equal_outputs(ours, theirs, x)
+
+
 def test_an_opened_model_has_the_state_of_its_class(tmp_path):
     class Scaled(nn.Module):
         def __init__(self):

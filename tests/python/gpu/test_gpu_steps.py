@@ -46,6 +46,24 @@ def test_a_step_waits_once_and_uploads_only_its_batch_and_statistics(emulated_st
 
 @on_cuda
 @one_process
+def test_a_layer_in_standard_coordinates_adds_few_launches(gpu):
+    """Each has two for its step, and a hidden one three for its statistics."""
+    program = """
+from gpu_steps import FEATURES, LABELS, network
+loss, counts = st.nn.CrossEntropy(), []
+for default_step in False, True:
+    session = st.SpiralSession(device, default_step=default_step)
+    model, trainer = session.prepare_module(st.nn.Sequential(network())), session.trainer()
+    trainer.train_epoch(model, loss, [(FEATURES.repeat(90, 0), LABELS.repeat(90, 0))])
+    counts.append(counted(lambda: trainer.train_epoch(model, loss, [(FEATURES, LABELS)])))
+print(json.dumps(counts))
+"""
+    plain, default = run(gpu, program)
+    assert default["launches"] - plain["launches"] <= 2 * 2 + 3
+
+
+@on_cuda
+@one_process
 @pytest.mark.parametrize("prepare", ["session.trainer()", "session.trainer(adam, clip_norm=1e-3)"])
 def test_an_update_launches_over_all_parameters_at_once(gpu, prepare):
     """A launch takes 25 parameters. They are measured, perhaps clipped, and updated."""

@@ -44,6 +44,7 @@ from conftest import skip_without
         ("0.14.0/tables.py",),
         ("0.14.0/vectors.py",),
         ("0.15.0/cells.py",),
+        ("0.15.0/default_step.py",),
         ("0.15.0/frozen_models.py",),
     ],
     ids=lambda check: check[0],

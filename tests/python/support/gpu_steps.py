@@ -89,6 +89,7 @@ JOBS = {
         lambda: [nn.Linear(5, 5).requires_grad_(False), *single_layer()],
         RAW,
     ),
+    "hyperbolic head on raw columns": (lambda: [nn.HyperbolicHead(5, CLASSES)], RAW),
     "dropout": (lambda: network(nn.Dropout(0.25)), {}),
     "metrics": (network, {"metrics": ["accuracy", "f1"]}),
     "metrics of several labels": (

@@ -107,9 +107,9 @@ class Table(nn.Module):
         return self.rows
 
 
-def test_a_single_table_takes_plain_steps():
-    check_step(*start(Table), plain)
-    check_step(Table(), st.ModuleTrainer(), plain)
+def test_a_single_matrix_that_is_no_embedding_takes_the_bounded_step():
+    check_step(*start(Table), with_extra_gain)
+    check_step(Table(), st.ModuleTrainer(), with_extra_gain)
     check_step(*start(lambda: nn.Linear(3, 3, bias=False)), with_extra_gain)
 
 
@@ -189,16 +189,18 @@ def test_reprs_show_what_selects_the_step(options, end):
         assert repr(shown).endswith(end)
 
 
-def at_least_plain(count, recent):
+def with_floor(count, recent):
+    """A loop of one's own counts as having 8 of the 32 rows that the full floor needs."""
+
     def factor(w, g):
-        return max(default_factor(w, g, count), min(1, default_factor(w, g, recent)))
+        return max(default_factor(w, g, count), min(1, default_factor(w, g, recent)) / 4)
 
     return factor
 
 
 @pytest.mark.parametrize("new", ["tapes", "trainer", "fit", "nothing"])
 @pytest.mark.parametrize("make", [network, hyperbolic, one_layer])
-def test_trained_weights_begin_a_new_job_with_at_least_the_plain_step(make, new):
+def test_trained_weights_begin_a_new_job_with_a_floor_of_their_step(make, new):
     model, trainer = start(make)
     for _ in range(300):
         MSE(model(X), X * 9).backward()
@@ -209,8 +211,39 @@ def test_trained_weights_begin_a_new_job_with_at_least_the_plain_step(make, new)
         trainer = st.ModuleTrainer()
     elif new == "fit":
         trainer.fit(model, MSE, BATCHES, 0, progress=False)
-    check_step(model, trainer, at_least_plain(300, 300 if new == "nothing" else 0))
-    check_step(model, trainer, at_least_plain(301, 301 if new == "nothing" else 1))
+    check_step(model, trainer, with_floor(300, 300 if new == "nothing" else 0))
+    check_step(model, trainer, with_floor(301, 301 if new == "nothing" else 1))
+
+
+def loaded_chain(count):
+    """Three times `count` parameters that count as trained, and have no statistics."""
+    model = nn.Sequential([Parabola() for _ in range(count)])
+    model.load_state_dict({name: np.float32([[0.3]]) for name in model.state_dict()})
+    return model
+
+
+@pytest.mark.parametrize("count", [1, 4])
+def test_loaded_parameters_share_a_cap_on_the_predicted_fall_of_the_loss(count):
+    def loss(output, target):
+        return (output * target).sum()
+
+    model, x, y = loaded_chain(count), st.Tensor.ones(32, 1), st.Tensor.full(32, 1, 0.25)
+    value = loss(model(x), y)
+    value.backward()
+    before = [(np.array(p.tolist()), np.array(p.grad.tolist())) for p in model.parameters()]
+    model.zero_grad()
+    st.ModuleTrainer().train_epoch(model, loss, [(x, y)])
+
+    cap, falls = 0.4 * max(1, abs(value.item())) / (3 * count), []
+    for parameter, (w, g) in zip(model.parameters(), before, strict=True):
+        factor = max(default_factor(w, g, 600), min(1, default_factor(w, g, 0)))
+        falls.append(0.05 * factor * g.item() ** 2)
+        assert (g * (w - parameter.item())).item() == pytest.approx(min(falls[-1], cap), 1e-3)
+    assert (max(falls) > cap) == (count > 1)
+
+
+def test_without_a_loss_many_loaded_parameters_step_as_far_as_eight():
+    check_step(loaded_chain(4), st.ModuleTrainer(), lambda w, g: with_floor(600, 0)(w, g) * 8 / 12)
 
 
 @pytest.mark.parametrize("began", [{}, {"default_step": False}, {"hyper_learning_rate": 0.05}])
@@ -340,7 +373,7 @@ def test_a_network_learns_targets_in_their_own_units():
 
 
 class Gated(nn.Module):
-    """No `Linear` layer reads its inputs, or returns its prediction."""
+    """It calls no `Linear` layer."""
 
     def __init__(self):
         super().__init__()
@@ -348,7 +381,8 @@ class Gated(nn.Module):
         self.layers = nn.Sequential(nn.Linear(3, 16), nn.ReLU(), nn.Linear(16, 3))
 
     def forward(self, x):
-        return self.layers(x * self.gate) * 1.0
+        first, _, last = self.layers
+        return ((x * self.gate) @ first.weight + first.bias).relu() @ last.weight + last.bias
 
 
 @pytest.mark.parametrize(

@@ -64,45 +64,63 @@ def values_of(model):
     return [parameter.data() for parameter in model.parameters()]
 
 
+def frame_of(x):
+    """The centres and scales of inputs."""
+    mean, variance = x.mean(0), x.var(0)
+    nearer = np.minimum(x.max(0) - mean, mean - x.min(0))
+    scale = np.maximum(variance**0.5, variance / (3 * np.where(nearer > 0, nearer, np.inf)))
+    return mean, np.where(variance > 0, scale, np.maximum(abs(mean), 1))
+
+
 class Reference:
     """The manual's formulas in float64, for a perceptron with tanh and the mean squared error."""
 
     def __init__(self, model, rate=0.05):
         self.values = [np.array(p.tolist()) for p in model.parameters()]  # in standard coordinates
+        self.is_line = len(self.values) == 2
+        self.values[-2:] = self.values[-2] * (1 if self.is_line else 0.25), 0 * self.values[-1]
         self.rate, self.largest = rate, [0.0] * len(self.values)
-        self.count, self.x, self.y = 0, np.empty((0, 5)), np.empty((0, 1))
+        self.seen = [np.empty((0, len(weight))) for weight in self.values[::2]]
+        self.count, self.y = 0, np.empty((0, 1))
 
-    def standard(self, x):
-        mean, variance = self.x.mean(0), self.x.var(0)
-        nearer = np.minimum(self.x.max(0) - mean, mean - self.x.min(0))
-        scale = np.maximum(variance**0.5, variance / (3 * np.where(nearer > 0, nearer, np.inf)))
-        return (x - mean) / np.where(variance > 0, scale, np.maximum(abs(mean), 1))
-
-    def layers(self, x):
-        found = [self.standard(x)]
-        for i in range(0, len(self.values), 2):
-            z = found[-1] @ self.values[i] + self.values[i + 1]
-            found.append(np.tanh(z) if i + 2 < len(self.values) else z)
-        return found
+    def forward(self, x, is_training):
+        """Returns each layer's raw and standardised inputs, and the last one's outputs."""
+        inputs = []
+        for layer, seen in enumerate(self.seen):
+            x = np.tanh(x) if layer else x
+            if is_training:
+                self.seen[layer] = seen = np.r_[seen, x]
+            centre, scale = frame_of(seen)
+            inputs.append((x, (x - centre) / scale))
+            x = inputs[-1][1] @ self.values[2 * layer] + self.values[2 * layer + 1]
+        return inputs, x
 
     def predict(self, x):
-        return self.layers(x)[-1] * self.y.std() + self.y.mean()
+        return self.forward(x, False)[1] * self.y.std() + self.y.mean()
+
+    def rate_of(self, i, g, loss):
+        norm, length = np.linalg.norm(self.values[i]), np.linalg.norm(g)
+        least = 1.5 * g.shape[1] ** 0.5 if i < 2 else 0
+        relative = length / max(norm, 0.05 * g.size**0.5, least)
+        self.largest[i] = max(self.largest[i], relative)
+        is_last = i + 1 == len(self.values)
+        gain = 10 if is_last else 10 * np.clip(0.12 / self.largest[i], 1, 100)
+        q = gain * self.rate * relative / max(0.02 / (1 + self.count / 30), 0.001)
+        rate = self.rate * gain * ((1 + np.log(q)) / q if q > 1 else 1)
+        if not self.is_line or is_last:
+            return rate
+        return max(rate, min(self.rate, 0.3 * np.clip(norm**2 - 1, 0, 1) * loss / length**2))
 
     def step(self, x, y):
-        self.x, self.y, self.count = np.r_[self.x, x], np.r_[self.y, y], self.count + 1
-        *inputs, prediction = self.layers(x)
-        delta = 2 * (prediction - (y - self.y.mean()) / self.y.std()) / len(x)
-        for layer in reversed(range(len(inputs))):
-            gradients = inputs[layer].T @ delta, delta.sum(0, keepdims=True)
-            delta = delta @ self.values[2 * layer].T * (1 - inputs[layer] ** 2)
+        self.y, self.count = np.r_[self.y, y], self.count + 1
+        inputs, prediction = self.forward(x, True)
+        errors = prediction - (y - self.y.mean()) / self.y.std()
+        delta = 2 * errors / len(x)
+        for layer, (raw, standard) in reversed(list(enumerate(inputs))):
+            gradients = standard.T @ delta, delta.sum(0, keepdims=True)
+            delta = delta @ self.values[2 * layer].T / frame_of(self.seen[layer])[1] * (1 - raw**2)
             for i, g in enumerate(gradients, 2 * layer):
-                least = 1.5 * g.shape[1] ** 0.5 if layer == 0 else 0
-                size = max(np.linalg.norm(self.values[i]), 0.05 * g.size**0.5, least)
-                relative = np.linalg.norm(g) / size
-                self.largest[i] = max(self.largest[i], relative)
-                gain = 10 * np.clip(0.12 / self.largest[i], 1, 100)
-                q = gain * self.rate * relative / max(0.02 / (1 + self.count / 30), 0.001)
-                self.values[i] -= self.rate * gain * ((1 + np.log(q)) / q if q > 1 else 1) * g
+                self.values[i] -= self.rate_of(i, g, np.mean(errors**2)) * g
 
 
 @pytest.mark.parametrize("make", [line, network])
@@ -116,6 +134,29 @@ def test_steps_follow_the_formulas(make, rate, is_prepared):
         reference.step(X[i : i + 20], Y[i : i + 20])
     np.testing.assert_allclose(outputs(model), reference.predict(TEST[0]), atol=1e-3 * Y.std())
     assert all((p.tape is not None) == is_prepared for p in model.parameters())
+
+
+def with_a_close_pair(cols, gap):
+    """The target is the difference of two columns, so least squares has an R² of 1."""
+    x = np.random.default_rng(1).normal(size=(512, cols))
+    y, x[:, 1] = x[:, 1:2].copy(), x[:, 0] + gap * x[:, 1]
+    return np.float32(x), np.float32(y)
+
+
+def test_a_line_finds_the_difference_of_two_correlated_columns():
+    x, y = with_a_close_pair(40, 0.2)
+    assert r2(fitted(lambda: nn.Linear(40, 1), batches_of(x, y), 70), x, y) > 0.94
+
+
+def test_the_steps_of_columns_that_cancel_follow_the_formulas():
+    x, y = with_a_close_pair(5, 0.1)
+    model, trainer = start(line)
+    reference = Reference(model)
+    trainer.train_epoch(model, MSE, batches_of(*(np.tile(part, (120, 1)) for part in (x, y)), 64))
+    for i in range(0, 120 * 512, 64):
+        reference.step(x[i % 512 :][:64], y[i % 512 :][:64])
+    np.testing.assert_allclose(outputs(model, x), reference.predict(x), atol=0.02)
+    assert np.linalg.norm(reference.values[0]) > 2
 
 
 @pytest.mark.parametrize("make", [line, network])
@@ -203,9 +244,51 @@ def test_a_layer_without_a_bias_is_scaled_but_not_centred():
     assert r2(fitted(lambda: line(bias=False), batches_of(x, y)), x, y) > 0.85
 
 
-def test_constant_columns_do_no_harm():
+def test_constant_columns_get_the_weight_0_as_in_least_squares():
     x = np.c_[X, np.zeros(600), np.full(600, 1e6)].astype("f4")
-    assert r2(fitted(lambda: nn.Linear(7, 1), batches_of(x)), x, Y) > 0.85
+    model = fitted(lambda: nn.Linear(7, 1), batches_of(x))
+    assert r2(model, x, Y) > 0.85 and model.weight.data()[5:] == [0, 0]
+
+
+class Joined(nn.Module):
+    """The first `Linear` layer's input needs a gradient."""
+
+    def __init__(self):
+        super().__init__()
+        self.kinds = nn.Embedding(2, 1)
+        self.body = network()
+
+    def forward(self, x):
+        return self.body(st.cat([x[:, :4], self.kinds(x[:, 4])], 1))
+
+
+def test_raw_columns_may_join_an_embedding():
+    assert r2(fitted(Joined)) > 0.85
+
+
+class WideAndDeep(nn.Module):
+    """It has no exit, so its weights must grow to the size of the targets."""
+
+    def __init__(self):
+        super().__init__()
+        self.wide = line()
+        self.deep = nn.Sequential(nn.Linear(5, 16), nn.ReLU(), nn.Linear(16, 1))
+
+    def forward(self, x):
+        return self.wide(x) + self.deep(x)
+
+
+def test_a_sum_of_two_layers_reaches_large_targets():
+    assert r2(fitted(WideAndDeep, epochs=40)) > 0.7
+
+
+def test_ten_layers_need_no_gain():
+    def make():
+        hidden = [part for _ in range(8) for part in (nn.Linear(16, 16), nn.ReLU())]
+        return nn.Sequential(nn.Linear(5, 16), nn.ReLU(), *hidden, nn.Linear(16, 2))
+
+    model = fitted(make, batches_of(y=np.float32(Y > 2e5)), 5, nn.CrossEntropy())
+    assert np.mean(outputs(model).argmax(1) == (TEST[1][:, 0] > 2e5)) > 0.8
 
 
 def test_a_head_on_a_frozen_body_is_an_entry():
@@ -229,8 +312,12 @@ def test_a_body_that_is_unfrozen_or_frozen_within_a_fit_causes_no_jump():
 
 
 @pytest.mark.parametrize("loss", [MSE, nn.Huber()], ids=["squared", "Huber"])
-def test_a_frozen_exit_still_gives_the_unit_of_the_loss(loss):
+@pytest.mark.parametrize("is_from_arrays", [False, True])
+def test_the_targets_give_the_unit_of_the_loss_behind_a_frozen_exit(loss, is_from_arrays):
     model = fitted(network, loss=loss)
+    if is_from_arrays:
+        arrays = {name: np.float32(value.tolist()) for name, value in model.state_dict().items()}
+        (model := network()).load_state_dict(arrays)
     before = r2(model)
     model[2].requires_grad_(False)
     st.SpiralSession("cpu").trainer().fit(
@@ -465,7 +552,7 @@ def by_shared_memory(parameter, values):
 
 @pytest.mark.parametrize("write", [by_copy, by_shared_memory])
 @pytest.mark.parametrize("way", [None, *COPIES])
-def test_values_that_are_set_by_hand_count_as_trained(write, way, tmp_path):
+def test_a_solution_that_is_set_by_hand_is_kept(write, way, tmp_path):
     def make():
         best = np.float32(np.linalg.lstsq(np.c_[X, np.ones(600)], Y.astype(float))[0])
         model = line()
@@ -477,6 +564,56 @@ def test_values_that_are_set_by_hand_count_as_trained(write, way, tmp_path):
     for batch in itertools.islice(batches_of(), 12):
         trainer.train_epoch(model, MSE, [batch])
         assert r2(model) > 0.8
+
+
+def initialised(make, part=slice(None)):
+    """Gives some `Linear` layers Glorot and Bengio's initial values."""
+    model, random = make(), np.random.default_rng(0)
+    for layer in [m for m in model.modules() if isinstance(m, nn.Linear)][part]:
+        shape = tuple(layer.weight.shape)
+        by_copy(layer.weight, np.float32(random.normal(size=shape) * (2 / sum(shape)) ** 0.5))
+        by_copy(layer.bias, np.zeros((1, shape[1]), "f4"))
+    return model
+
+
+@pytest.mark.parametrize("make", [line, network])
+@pytest.mark.parametrize("part", [slice(None), slice(1), slice(-1, None)], ids=str)
+@pytest.mark.parametrize("unit", [1e-9, 1])
+def test_an_initialisers_weights_train_on_raw_columns(make, part, unit, device):
+    y, truth = np.float32(Y * unit), TEST[1].astype(float) * unit
+    model = fitted(lambda: initialised(make, part), batches_of(y=y), 5, device=device)
+    assert r2(model, y=truth) > 0.85
+
+
+def test_a_written_bias_leaves_the_weights_initial():
+    def make():
+        model = network()
+        by_copy(model[0].bias, np.zeros((1, 16), "f4"))
+        by_copy(model[2].bias, np.float32([[Y.mean()]]))
+        return model
+
+    assert r2(fitted(make)) > 0.85
+
+
+def test_a_written_classifier_with_large_logits_is_kept():
+    """The weights are those of the true densities."""
+    random = np.random.default_rng(0)
+    centres, y = 9 * random.normal(size=(3, 5)), np.arange(300) % 3
+    x, model = np.float32(centres[y] + 2 * random.normal(size=(300, 5))), nn.Linear(5, 3)
+    by_copy(model.weight, np.float32(centres.T / 4))
+    by_copy(model.bias, np.float32([-(centres**2).sum(1) / 8]))
+    before = outputs(model, x)
+    fitted(lambda: model, batches_of(x[:32], np.float32(y[:32])), 1, nn.CrossEntropy())
+    assert before.std() > 10
+    np.testing.assert_allclose(outputs(model, x), before, atol=0.1)
+
+
+def test_two_rows_with_similar_targets_do_not_make_a_written_solution_initial():
+    model = nn.Linear(2, 1)
+    by_copy(model.weight, np.float32([[0.6], [0.6]]))
+    by_copy(model.bias, np.float32([[0]]))
+    fitted(lambda: model, [(np.float32([[1, 0], [0, -1]]), np.float32([[0.01], [-0.01]]))], 1)
+    np.testing.assert_allclose(model.weight.data(), [0.6, 0.6], atol=0.01)
 
 
 @pytest.mark.parametrize(

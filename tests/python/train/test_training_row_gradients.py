@@ -122,7 +122,7 @@ BEFORE_THE_STEP = {
 }
 STEPS = {
     "apply": lambda model: model.weight.tape.apply(model.weight),
-    "apply_step": lambda model: st.ModuleTrainer().apply_step(model),
+    "apply_step": lambda model: st.ModuleTrainer(default_step=False).apply_step(model),
     "SGD": lambda m: st.ModuleTrainer(optimizer=st.optim.SGD(m.parameters(), RATE)).apply_step(m),
 }
 
@@ -182,16 +182,17 @@ def test_the_guard_saturates_rows_and_names_the_one_that_is_not_finite():
 
 @pytest.mark.parametrize("name", ["Embedding", "PoincareEmbedding"])
 def test_the_default_step_does_not_depend_on_the_rows_that_were_not_read(name):
-    """The small table has a dense gradient, and the large one rows."""
+    """The small table has a dense gradient, and the large one rows. Both count as having the
+    least typical entry."""
     found = []
     for count in 4, COUNT:
         st.manual_seed(0)
         head = nn.PoincareMLR(DIM, 2, gain=30)
         table = getattr(nn, name)(count, DIM)
-        table.load_state_dict({table.named_parameters()[0][0]: start()[:count]})
+        table.load_state_dict({table.named_parameters()[0][0]: start(0.01)[:count]})
         model = st.SpiralSession(device="cpu").prepare_module(nn.Sequential(table, head))
         table.parameters()[0].tape.set_step_count(0)  # the loaded weights are initial ones
         st.ModuleTrainer().train_epoch(model, nn.CrossEntropy(), [([[1], [2]], [[1], [0]])] * 2)
         found.append(table.weight.detach().numpy()[:4])
-    assert 1e-3 < np.abs(found[0] - start().numpy()[:4]).max() < 0.3
+    assert 1e-3 < np.abs(found[0] - start(0.01).numpy()[:4]).max() < 1
     np.testing.assert_allclose(*found, atol=1e-6)

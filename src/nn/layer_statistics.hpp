@@ -31,7 +31,7 @@ struct LayerStatistics {
   /// for the mean squared error, whose slope is that deviation.
   Tensor slopes{};
   std::int64_t probed_at = 0;     ///< the rows of `targets` when the slopes were measured
-  bool is_no_regression = false;  ///< whether the layer's result went to another kind of loss
+  bool is_no_regression = false;  ///< whether a probe has found another kind of loss
   /// The inputs of earlier fits, whose variances are the least that `inputs` count as having. An
   /// update may cover a sliver of a column's range, such as one day of a date, and a step on that
   /// scale would ruin the column's weights.
