@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "spiraltorch/tensor/index_tensor.hpp"
 #include "spiraltorch/zspace/hypergrad.hpp"
@@ -26,9 +27,15 @@ class TapeStep {
   /// Reads the tape's gradient. With `may_take_rows`, a sparse one updates only its rows.
   TapeStep(const Hypergrad& tape, const Tensor& weights, bool may_take_rows = true);
 
-  /// The gradient of the rows that move, or an undefined tensor if none does. It may be replaced
+  /// The gradient of the rows that move, or an undefined tensor if none does. It may be rescaled
   /// before `plan`.
   [[nodiscard]] Tensor& gradient() noexcept { return gradient_; }
+  /// Makes these rows move along `gradient`, or all if they are unset. Another thread that reads
+  /// the tape may have made its gradient dense since the caller saw its rows.
+  void redirect(std::optional<IndexTensor> rows, Tensor gradient) {
+    rows_ = std::move(rows);
+    gradient_ = std::move(gradient);
+  }
   /// Returns the present values of these rows.
   [[nodiscard]] Tensor points() const;
 

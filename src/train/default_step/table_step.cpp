@@ -117,7 +117,7 @@ PlannedTape TableStep::plan(std::optional<detail::RowSums> sums, const Pace& pac
 
   Hypergrad& tape = nn::ensure_step_tape(table_);
   PlannedTape out{&tape, detail::TapeStep(tape, table_)};
-  out.step.gradient() = direction_;
+  out.step.redirect(rows_, direction_);
   if (sums) sums->squared_length = static_cast<double>(direction_.rows());
   out.step.plan(table_rate(tape, size, history_.steps, slope, pace), sums);
   return out;

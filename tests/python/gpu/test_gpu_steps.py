@@ -46,20 +46,16 @@ def test_a_step_waits_once_and_uploads_only_its_batch_and_statistics(emulated_st
 
 @on_cuda
 @one_process
-def test_a_layer_in_standard_coordinates_adds_few_launches(gpu):
-    """Each has two for its step, and a hidden one three for its statistics."""
+def test_a_default_step_of_a_perceptron_has_few_launches(gpu):
+    """A layer's step has two, and a hidden layer's statistics have three."""
     program = """
 from gpu_steps import FEATURES, LABELS, network
-loss, counts = st.nn.CrossEntropy(), []
-for default_step in False, True:
-    session = st.SpiralSession(device, default_step=default_step)
-    model, trainer = session.prepare_module(st.nn.Sequential(network())), session.trainer()
-    trainer.train_epoch(model, loss, [(FEATURES.repeat(90, 0), LABELS.repeat(90, 0))])
-    counts.append(counted(lambda: trainer.train_epoch(model, loss, [(FEATURES, LABELS)])))
-print(json.dumps(counts))
+session, loss = st.SpiralSession(device), st.nn.CrossEntropy()
+model, trainer = session.prepare_module(st.nn.Sequential(network())), session.trainer()
+trainer.train_epoch(model, loss, [(FEATURES.repeat(90, 0), LABELS.repeat(90, 0))])
+print(json.dumps(counted(lambda: trainer.train_epoch(model, loss, [(FEATURES, LABELS)]))))
 """
-    plain, default = run(gpu, program)
-    assert default["launches"] - plain["launches"] <= 2 * 2 + 3
+    assert run(gpu, program)["launches"] <= 21
 
 
 @on_cuda

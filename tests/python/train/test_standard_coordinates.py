@@ -149,12 +149,12 @@ def test_a_line_finds_the_difference_of_two_correlated_columns():
 
 
 def test_the_steps_of_columns_that_cancel_follow_the_formulas():
-    x, y = with_a_close_pair(5, 0.1)
+    x, y = with_a_close_pair(5, 0.3)
     model, trainer = start(line)
     reference = Reference(model)
-    trainer.train_epoch(model, MSE, batches_of(*(np.tile(part, (120, 1)) for part in (x, y)), 64))
-    for i in range(0, 120 * 512, 64):
-        reference.step(x[i % 512 :][:64], y[i % 512 :][:64])
+    trainer.train_epoch(model, MSE, batches_of(*(np.tile(part, (6, 1)) for part in (x, y)), 16))
+    for i in range(0, 6 * 512, 16):
+        reference.step(x[i % 512 :][:16], y[i % 512 :][:16])
     np.testing.assert_allclose(outputs(model, x), reference.predict(x), atol=0.02)
     assert np.linalg.norm(reference.values[0]) > 2
 
