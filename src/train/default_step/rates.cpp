@@ -85,14 +85,12 @@ BoundedRate bounded_rate(const Hypergrad& of_parameter, const detail::RowSums& s
   double factor = bounded_factor(tape.step_count, gain, tape.base_rate, relative);
 
   // At their small bound, trained weights would learn a new task more slowly than by plain steps.
+  // In a first fit, so would a difference of correlated columns, whose gradient hides in the noise.
+  const double length = std::sqrt(sums.squared_length) / unit / weight_of(pace);
   if (tape.use.recent_steps < tape.step_count) {
     const double if_new = bounded_factor(tape.use.recent_steps, gain, tape.base_rate, relative);
     factor = std::max(factor, pace.floor * std::min(1.0, if_new));
-  }
-
-  // A difference of correlated columns is far away, and its gradient hides in the noise.
-  const double length = std::sqrt(sums.squared_length) / unit / weight_of(pace);
-  if (role.cancellation > 0 && pace.loss && length > 0) {
+  } else if (role.cancellation > 0 && pace.loss && length > 0) {
     const double fall = role.cancellation * kLeastFall * *pace.loss;
     factor = std::max(factor, std::min(1.0, fall / (tape.base_rate * length * length)));
   }
