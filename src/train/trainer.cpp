@@ -20,7 +20,7 @@
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "tensor/recent_passes.hpp"
-#include "train/default_step.hpp"
+#include "train/default_step/options.hpp"
 #include "train/dense_steps.hpp"
 #include "train/ranks/replica.hpp"
 #include "train/rollback.hpp"
@@ -463,7 +463,7 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
     publish_stats();
     throw;
   }
-  if (whole && options.optimizer == nullptr) train::end_youth(work.named());
+  if (whole) work.end_epoch();
   sums.seconds = before + watch.seconds();
   if (whole && hooks.metrics != nullptr) {
     if (MetricValues values = hooks.metrics->values(); !values.empty()) {

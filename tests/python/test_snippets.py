@@ -205,7 +205,7 @@ def test_training(capsys):
     """The initial values count as standard ones. Each column has a mean and a deviation of 0.5."""
     st.manual_seed(0)
     layer, standard = st.nn.Linear(2, 2), st.Tensor([[-1.0, 1.0], [1.0, -1.0]])
-    errors = 0.5 * (layer(standard) - standard).detach()
+    errors = 0.5 * (standard @ layer.weight - standard).detach()  # the bias begins at the mean
 
     st.manual_seed(0)
     scope, _ = run(session_program("training"))
