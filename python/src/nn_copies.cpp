@@ -40,6 +40,13 @@ void bind_nn_copies(nb::module_& m) {
   m.def("_filter_taps", st::detail::filter_taps, "parameter"_a,
         "The pixels of a filter, 1 for a weight of the shape (inputs, outputs), and otherwise 0.");
   m.def(
+      "_mark_as_initial",
+      [](const st::nn::Parameter& parameter) {
+        st::detail::set_steps_taken(parameter, 0);
+        st::detail::set_coordinates_text(parameter, R"({"is_young": true})");
+      },
+      "parameter"_a, "Makes the default step treat the values as if their layer had drawn them.");
+  m.def(
       "_replace_module",
       [](st::nn::Module& layer, const std::string& name, const st::nn::ModulePtr& part) {
         layer.replace_module(name, part);

@@ -2,6 +2,7 @@
 
 The weights of built-in layers have the shape (inputs, outputs), and know their fans, so a rule gives
 them the distribution that it gives PyTorch's. Other tensors have PyTorch's (outputs, inputs, ...).
+The default step treats a parameter with random values from here like one of a new layer.
 """
 
 from __future__ import annotations
@@ -41,6 +42,12 @@ _GAINS |= dict.fromkeys(("linear", "sigmoid", "conv1d", "conv2d", "conv_transpos
 def _fill(tensor: Tensor, values: Tensor) -> Tensor:
     with no_grad():
         tensor.copy_(values)
+    return tensor
+
+
+def _drawn(tensor: Tensor) -> Tensor:
+    if isinstance(tensor, Parameter):
+        _native._mark_as_initial(tensor)
     return tensor
 
 
@@ -96,7 +103,8 @@ def uniform_(tensor: Tensor, a: float = 0.0, b: float = 1.0) -> Tensor:
     if not a <= b:
         raise InvalidArgument(f"[uniform_] got a = {a} and b = {b}, expected a <= b")
     with no_grad():
-        return tensor.uniform_(a, b)
+        tensor.uniform_(a, b)
+    return _drawn(tensor)
 
 
 def normal_(tensor: Tensor, mean: float = 0.0, std: float = 1.0) -> Tensor:
@@ -104,7 +112,8 @@ def normal_(tensor: Tensor, mean: float = 0.0, std: float = 1.0) -> Tensor:
     if not std >= 0:
         raise InvalidArgument(f"[normal_] std: got {std}, expected at least 0")
     with no_grad():
-        return tensor.normal_(mean, std)
+        tensor.normal_(mean, std)
+    return _drawn(tensor)
 
 
 def trunc_normal_(
@@ -120,7 +129,7 @@ def trunc_normal_(
     values = mean + std * _pytorch_names.randn_like(tensor)
     while (is_outside := (values < a) | (values > b)).any():
         values = _core.where(is_outside, mean + std * _pytorch_names.randn_like(tensor), values)
-    return _fill(tensor, values)
+    return _drawn(_fill(tensor, values))
 
 
 def xavier_uniform_(tensor: Tensor, gain: float = 1.0) -> Tensor:
@@ -175,4 +184,4 @@ def orthogonal_(tensor: Tensor, gain: float = 1.0) -> Tensor:
             row = row - (row @ earlier.T) @ earlier
         basis[i : i + 1] = row / row.norm()
     values = gain * (basis if rows <= cols else basis.T)
-    return _fill(tensor, values.reshape(tensor.shape).to(tensor.device))
+    return _drawn(_fill(tensor, values.reshape(tensor.shape).to(tensor.device)))

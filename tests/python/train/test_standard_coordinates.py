@@ -585,6 +585,19 @@ def test_an_initialisers_weights_train_on_raw_columns(make, part, unit, device):
     assert r2(model, y=truth) > 0.85
 
 
+@pytest.mark.parametrize("rule", ["xavier_uniform_", "normal_", "trunc_normal_", "orthogonal_"])
+@pytest.mark.parametrize("is_trained", [False, True])
+def test_the_values_of_nn_init_are_initial_in_every_layer(rule, is_trained):
+    def make():
+        model = fitted(Joined, batches_of(X / [9, 9, 9, 9, 1], -Y)) if is_trained else Joined()
+        for layer in model.body[0], model.body[2]:
+            getattr(nn.init, rule)(layer.weight)
+            nn.init.zeros_(layer.bias)
+        return model
+
+    assert r2(fitted(make)) > 0.8
+
+
 def test_a_written_bias_leaves_the_weights_initial():
     def make():
         model = network()
