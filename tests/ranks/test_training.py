@@ -65,7 +65,7 @@ def with_a_table():
 def with_the_tape_of_a_large_table(is_tied=False):
     session = st.SpiralSession(device="cpu", seed=0)
     table = nn.Embedding(2000, 3, std=0.3)
-    tied = [nn.TiedLinear(table), lambda logits: logits[:, :3]] if is_tied else []
+    tied = [nn.TiedLinear(table), lambda logits: logits[..., :3]] if is_tied else []
     head = st.PoincareBall().expmap0, nn.PoincareMLR(3, 3, gain=5)
     net = session.prepare_module(nn.Sequential(table, *tied, *head))
     ids = st.Tensor(131, 1, [i * i % 97 * 20 for i in range(131)])
