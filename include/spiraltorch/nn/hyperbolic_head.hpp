@@ -26,6 +26,8 @@ struct HyperbolicHeadOptions {
 /// logits grow as a logarithm. The results are those of `spiraltorch.torch.nn.HyperbolicHead`.
 /// Without `max_norm` the weight is stored as "unclipped_weight", so neither kind of head loads the
 /// other's. It reads its input's axes as `Linear` does.
+///
+/// Four buffers standardise its inputs and scale its outputs. Only the default step sets them.
 class SPIRALTORCH_API HyperbolicHead final : public Module {
  public:
   HyperbolicHead(std::int64_t input_dim, std::int64_t classes, HyperbolicHeadOptions options = {});

@@ -36,7 +36,7 @@ struct TrainerOptions {
   Shared<optim::Scheduler> scheduler{};  ///< of the learning rate; `fit` steps it
   std::optional<double> clip_norm{};     ///< most norm of all gradients together
   /// Whether parameters take the default step, or else plain SGD steps. Steps are also plain with
-  /// `clip_norm`, and for a model that is a single table.
+  /// `clip_norm`.
   bool default_step = true;
 };
 
@@ -44,7 +44,7 @@ struct TrainerOptions {
 /// one backward pass, the gradient's norm over all parameters (clipped to clip_norm), then the
 /// update: the optimizer's if there is one, and otherwise the default step. That step is bounded by
 /// the size of each parameter, and it standardises the inputs and targets of `Linear` layers
-/// internally (src/train/README.md has the formulas).
+/// internally (src/train/default_step/README.md has the formulas).
 ///
 /// A loss, gradient or norm that is not finite is `non_finite` with the batch's number and the
 /// first bad parameter; any exception leaves parameters, optimizer and rates as before its batch
