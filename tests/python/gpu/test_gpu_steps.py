@@ -46,6 +46,20 @@ def test_a_step_waits_once_and_uploads_only_its_batch_and_statistics(emulated_st
 
 @on_cuda
 @one_process
+def test_a_default_step_of_a_perceptron_has_few_launches(gpu):
+    """A layer's step has two, and a hidden layer's statistics have three."""
+    program = """
+from gpu_steps import FEATURES, LABELS, network
+session, loss = st.SpiralSession(device), st.nn.CrossEntropy()
+model, trainer = session.prepare_module(st.nn.Sequential(network())), session.trainer()
+trainer.train_epoch(model, loss, [(FEATURES.repeat(90, 0), LABELS.repeat(90, 0))])
+print(json.dumps(counted(lambda: trainer.train_epoch(model, loss, [(FEATURES, LABELS)]))))
+"""
+    assert run(gpu, program)["launches"] <= 21
+
+
+@on_cuda
+@one_process
 @pytest.mark.parametrize("prepare", ["session.trainer()", "session.trainer(adam, clip_norm=1e-3)"])
 def test_an_update_launches_over_all_parameters_at_once(gpu, prepare):
     """A launch takes 25 parameters. They are measured, perhaps clipped, and updated."""
