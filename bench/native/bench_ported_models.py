@@ -27,7 +27,10 @@ def unet(lib: Any) -> Model:
     nn = lib.nn
 
     def block(inputs: int, width: int) -> Any:
-        first, second = nn.Conv2d(inputs, width, 3, padding=1), nn.Conv2d(width, width, 3, padding=1)
+        first, second = (
+            nn.Conv2d(inputs, width, 3, padding=1),
+            nn.Conv2d(width, width, 3, padding=1),
+        )
         norms = nn.BatchNorm2d(width), nn.BatchNorm2d(width)
         return nn.Sequential(first, norms[0], nn.ReLU(), second, norms[1], nn.ReLU())
 
@@ -67,7 +70,12 @@ def gpt(lib: Any, width: int = 128, heads: int = 4, length: int = 64) -> Model:
     def block() -> list[Any]:
         wide = nn.Linear(width, 4 * width), nn.GELU(), nn.Linear(4 * width, width)
         feed_forward = nn.Sequential(nn.LayerNorm(width), *wide)
-        return [nn.LayerNorm(width), nn.Linear(width, 3 * width), nn.Linear(width, width), feed_forward]
+        return [
+            nn.LayerNorm(width),
+            nn.Linear(width, 3 * width),
+            nn.Linear(width, width),
+            feed_forward,
+        ]
 
     tokens, places = nn.Embedding(100, width), nn.Embedding(length, width)
     blocks, head = [block(), block()], nn.Sequential(nn.LayerNorm(width), nn.Linear(width, 100))
@@ -135,7 +143,9 @@ def main() -> None:
         classes = rng.integers(4, size=labels)
         steps = [step_of(lib, make, batch, classes) for lib, batch in inputs]
         ours, *theirs = np.min([[seconds(step) for step in steps] for _ in range(10)], axis=0)
-        print(f"{name:18}{1000 * ours:8.1f} ms{1000 * min(theirs):8.1f} ms{ours / min(theirs):7.2f}")
+        print(
+            f"{name:18}{1000 * ours:8.1f} ms{1000 * min(theirs):8.1f} ms{ours / min(theirs):7.2f}"
+        )
 
 
 if __name__ == "__main__":

@@ -11,11 +11,13 @@ TYPE_CHECKING = False  # importing typing is slow
 if TYPE_CHECKING:
     from typing import Any
 
-_WITHOUT_GRADIENT = """
-    all any allclose array_equal array_equiv isclose isin count_nonzero nonzero flatnonzero argwhere
-    argsort argpartition searchsorted digitize shape ndim size shares_memory may_share_memory
-    empty_like zeros_like ones_like full_like round around array2string array_repr array_str
-    save savez savez_compressed savetxt""".split()
+_WITHOUT_GRADIENT = (
+    "all", "any", "allclose", "array_equal", "array_equiv", "isclose", "isin", "count_nonzero",
+    "nonzero", "flatnonzero", "argwhere", "argsort", "argpartition", "searchsorted", "digitize",
+    "shape", "ndim", "size", "shares_memory", "may_share_memory", "empty_like", "zeros_like",
+    "ones_like", "full_like", "round", "around", "array2string", "array_repr", "array_str", "save",
+    "savez", "savez_compressed", "savetxt",
+)  # fmt: skip
 
 
 def array_function(self: Any, function: Any, types: Any, arguments: Any, options: Any, /) -> Any:

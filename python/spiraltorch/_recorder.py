@@ -461,9 +461,7 @@ class Recorder:
             "step": (operation, args, named, results),
         }
         tensors = list(results)
-        step = Event(
-            operation, arguments, user_line(), tuple(tensors[0].shape), user_instruction()
-        )
+        step = Event(operation, arguments, user_line(), tuple(tensors[0].shape), user_instruction())
         self._trace.events.append(step)
         if operation == "detach" and "value" in arguments[0]:
             self._trace.detached[self._trace.value_count] = arguments[0]["value"]

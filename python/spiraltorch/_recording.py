@@ -186,7 +186,9 @@ def _doubled(x: Any, row_counts: set[int], changes_values: bool, keeps_squares: 
         return (
             _other_values(x) if changes_values and isinstance(x, Tensor) else _native._new_input(x)
         )
-    if keeps_squares and isinstance(x, Tensor) and x.ndim == 2 and x.rows == x.cols:  # as a dense graph is
+    if (
+        keeps_squares and isinstance(x, Tensor) and x.ndim == 2 and x.rows == x.cols
+    ):  # as a dense graph is
         zeros = Tensor.zeros(*x.shape(), device=x.device)
         return Tensor.cat_rows([Tensor.cat_cols([x, zeros]), Tensor.cat_cols([zeros, x])])
     rows = [*range(x.shape[0])] * 2

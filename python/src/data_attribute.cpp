@@ -101,7 +101,8 @@ void bind_data_aliases(nb::module_& m) {
       "_filter_taps",
       [](nb::handle x) {
         const std::optional<std::int64_t> taps = taps_of(x);
-        st::require(taps || !nb::cast<const st::Tensor&>(x).impl()->storage->is_of_parameter, st::Errc::invalid_value, "init",
+        st::require(taps || !nb::cast<const st::Tensor&>(x).impl()->storage->is_of_parameter,
+                    st::Errc::invalid_value, "init",
                     "tensor: got a detached parameter, whose fans are unknown. Pass the parameter");
         return taps;
       },

@@ -50,7 +50,8 @@ st::Sizes nested_sizes(nb::handle sequence) {
     out.push_back(static_cast<std::int64_t>(nb::len(item)));
     if (out[-1] == 0) return out;
     item = nb::borrow(*item.begin());
-    const bool is_number = PyFloat_CheckExact(item.ptr()) != 0 || PyLong_CheckExact(item.ptr()) != 0;
+    const bool is_number =
+        PyFloat_CheckExact(item.ptr()) != 0 || PyLong_CheckExact(item.ptr()) != 0;
     if (is_number || !is_row_of_numbers(item)) return out;
   }
 }

@@ -389,7 +389,8 @@ void bind_attention(nb::module_& m) {
           "dim"_a, "heads"_a, nb::kw_only(), "causal"_a = false, "bias"_a = true,
           "kv_heads"_a = nb::none(), "rotary_base"_a = nb::none(), "batch_first"_a = false)
       .def("forward", cross_attention, "query"_a, "key"_a, "value"_a, nb::kw_only(),
-           "lengths"_a.none() = nb::none(), "key_lengths"_a.none() = nb::none(), "need_weights"_a = false,
+           "lengths"_a.none() = nb::none(), "key_lengths"_a.none() = nb::none(),
+           "need_weights"_a = false,
            "Attends from `query` to `key` and `value`, such as an encoder's output. For several "
            "sequences, `lengths` splits the rows of `query`, and `key_lengths` those of `key` and "
            "`value`. It returns the output and None, as PyTorch does with `need_weights=False`.");

@@ -250,7 +250,8 @@ void bind_sparse_operations(nb::class_<SparseMatrix>& c) {
       [](const SparseMatrix& a, const Tensor& x) {
         st::detail::check_matrices("matmul", x);
         st::check_same_shape("matmul", "tensor", x.shape(), {x.rows(), a.rows()});
-        return st::detail::unfolded(a.transpose().matmul(st::detail::folded(x).transpose()).transpose(), x.sizes());
+        return st::detail::unfolded(
+            a.transpose().matmul(st::detail::folded(x).transpose()).transpose(), x.sizes());
       },
       "x"_a, Unlocked());
   c.attr("__array_ufunc__") = nb::none();  // makes NumPy defer `array @ matrix`

@@ -1,9 +1,9 @@
-#include <numeric>
 #include <functional>
+#include <numeric>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/nn/module.hpp>
-#include <spiraltorch/tensor/samples.hpp>
 #include <spiraltorch/sot/plan.hpp>
+#include <spiraltorch/tensor/samples.hpp>
 #include <spiraltorch/zspace/differential_trace.hpp>
 
 #include "arrays.hpp"
@@ -127,11 +127,13 @@ void view(const DifferentialResonance& r, GivenPath path,
   if (shape) {
     const std::int64_t channels = shape->size() == 3 ? shape->back() : 1;
     const Tensor shares = st::detail::sample_rows(r.contributions());
-    const double size = std::accumulate(shape->begin(), shape->end(), 1.0, std::multiplies<double>());
+    const double size =
+        std::accumulate(shape->begin(), shape->end(), 1.0, std::multiplies<double>());
     if (shape->size() < 2 || shape->size() > 3 || (channels != 1 && channels != 3) ||
         size != static_cast<double>(shares.cols())) {
       st::fail(st::Errc::shape_mismatch, "view",
-               st::text("shape: got ", st::to_text(st::Sizes(*shape)), ", expected (height, width), or (height, width, 3) for colours, of ",
+               st::text("shape: got ", st::to_text(st::Sizes(*shape)),
+                        ", expected (height, width), or (height, width, 3) for colours, of ",
                         shares.cols(), " elements"));
     }
     options.shape = st::Shape{shape->front(), (*shape)[1]};

@@ -165,8 +165,9 @@ std::shared_ptr<PoincareEmbedding> PoincareEmbedding::from_pretrained(const Tens
 }
 
 Tensor PoincareEmbedding::forward(const Tensor& input) {
-  return zspace::TokenPath::embedded(
-      input, [this](const Tensor& ids) { return forward(table_rows("PoincareEmbedding", ids, weight_)); });
+  return zspace::TokenPath::embedded(input, [this](const Tensor& ids) {
+    return forward(table_rows("PoincareEmbedding", ids, weight_));
+  });
 }
 
 double PoincareEmbedding::distance(std::int64_t i, std::int64_t j) const {

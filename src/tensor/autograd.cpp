@@ -25,8 +25,8 @@
 #include "tensor/object_numbers.hpp"
 #include "tensor/operand_devices.hpp"
 #include "tensor/recent_passes.hpp"
-#include "tensor/saved_foreign_memory.hpp"
 #include "tensor/same_count.hpp"
+#include "tensor/saved_foreign_memory.hpp"
 
 namespace spiraltorch {
 

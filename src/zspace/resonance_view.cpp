@@ -212,7 +212,9 @@ class TokenLines {
     }
   }
 
-  [[nodiscard]] double height() const { return tokens_.empty() ? 0 : tokens_.back().at[1] + 3 * kLine; }
+  [[nodiscard]] double height() const {
+    return tokens_.empty() ? 0 : tokens_.back().at[1] + 3 * kLine;
+  }
 
   // Gives each token the colour of its contribution.
   void draw(Svg& svg, double top, const Numbers& shares) const {
@@ -342,7 +344,8 @@ void check_options(const Tensor& seed, const ResonanceViewOptions& o) {
     return seed.cols() % count == 0 && pixels % o.shape->cols == 0 &&
            pixels / o.shape->cols == o.shape->rows;
   };
-  if (o.shape && (o.shape->rows < 1 || o.shape->cols < 1 || !(has_channels(1) || has_channels(3)))) {
+  if (o.shape &&
+      (o.shape->rows < 1 || o.shape->cols < 1 || !(has_channels(1) || has_channels(3)))) {
     fail(Errc::shape_mismatch, "view",
          text("shape: got ", to_text(*o.shape), ", expected one of ", seed.cols(), " elements"));
   }
@@ -377,8 +380,7 @@ void DifferentialResonance::view(const std::string& path,
   const auto bars = strongest(shares, inputs, options.names);
   const double left = image ? 2.0 * (kPanel + kMargin) : kNames + kBarsWidth;
   const double height =
-      image ? kPanel
-                    : std::max(kPanel, bar_height(bars.size()) * static_cast<double>(bars.size()));
+      image ? kPanel : std::max(kPanel, bar_height(bars.size()) * static_cast<double>(bars.size()));
   const Svg::Point corner{kMargin + left + std::max(56.0, 20.0 + Svg::width_of(first)), kTop};
   const double width = corner[0] + kPanel + std::max(64.0, 20.0 + Svg::width_of(last));
   Svg svg(width, kTop + height + 52 + tokens.height());

@@ -36,7 +36,14 @@ USE = [
     *(f"{{x}}.{f}({{y}})" for f in ("atan2", "maximum", "minimum")),
     "(lambda x, r: st.SparseMatrix.from_coo(list(range(len(r))), r, x.index_select(r)[:, :1], "
     "(len(r), x.rows)) @ x)({x}, {r})",
-    *("-{x}", "{x}.T.contiguous()", "{x}.softmax()", "{x}.log_softmax()", "{x}.clone()", "{x}.detach()"),
+    *(
+        "-{x}",
+        "{x}.T.contiguous()",
+        "{x}.softmax()",
+        "{x}.log_softmax()",
+        "{x}.clone()",
+        "{x}.detach()",
+    ),
     *("{x}.clamp(-0.5, 0.75)", "{x} ** 2.0", "{x} ** -1.0", "{x} ** 0.5", "{x}.scale({n})"),
     *(["{x}.{f}"] * 4),
     *(["{x} {o} {y}"] * 6),

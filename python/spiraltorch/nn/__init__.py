@@ -2,6 +2,8 @@
 
 from .._advice import advise_in as _advise_in
 from .._core import (
+    GRU,
+    LSTM,
     AvgPool2d,
     BatchNorm,
     BinaryCrossEntropy,
@@ -16,7 +18,6 @@ from .._core import (
     FermiDiracLoss,
     FirstTokenPooling,
     Flatten,
-    GRU,
     GatedFeedForward,
     Gelu,
     GlobalAvgPool2d,
@@ -29,7 +30,6 @@ from .._core import (
     HyperbolicHead,
     Identity,
     KVCache,
-    LSTM,
     LanguageWaveEncoder,
     LastTokenPooling,
     LayerNorm,

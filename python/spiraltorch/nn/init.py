@@ -1,8 +1,9 @@
-"""The functions of `torch.nn.init`. Each fills a tensor in place, without a gradient, and returns it.
+"""The functions of `torch.nn.init`. Each fills a tensor in place, and returns it.
 
-The weights of built-in layers have the shape (inputs, outputs), and know their fans, so a rule gives
-them the distribution that it gives PyTorch's. Other tensors have PyTorch's (outputs, inputs, ...).
-The default step treats a parameter with random values from here like one of a new layer.
+They record no gradient. The weights of built-in layers have the shape (inputs, outputs), and know
+their fans, so a rule gives them the distribution that it gives PyTorch's. Other tensors have
+PyTorch's (outputs, inputs, ...). The default step treats a parameter with random values from here
+like one of a new layer.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ import math
 
 from .. import _core, _pytorch_names
 from .._autograd import no_grad
-from .._core import InvalidArgument, Tensor
+from .._core import InvalidArgument, Parameter, Tensor
 
 TYPE_CHECKING = False  # importing typing is slow
 if TYPE_CHECKING:

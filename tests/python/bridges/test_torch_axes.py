@@ -22,7 +22,9 @@ def test_random_programs_give_pytorchs_values_and_gradients(first_seed):
             continue
         if expected[0].shape == shape:  # unlike NumPy, it applies a key's integers first
             compared += 1
-            for found, wanted in zip(value_and_gradient(st, program, start, weights), expected, strict=True):
+            for found, wanted in zip(
+                value_and_gradient(st, program, start, weights), expected, strict=True
+            ):
                 assert_near(found, wanted, seed)
     assert compared > 150
 

@@ -45,7 +45,9 @@ def test_values_and_gradients_are_those_of_pytorch(case, relu):
     )
     expected = [as_rows(y), as_rows(x.grad), *(v.tolist() for v in state.values())]
     for found, wanted in zip(results(case, "cpu", relu), expected, strict=True):
-        np.testing.assert_allclose(np.reshape(found, np.shape(wanted)), wanted, rtol=1e-4, atol=1e-4)
+        np.testing.assert_allclose(
+            np.reshape(found, np.shape(wanted)), wanted, rtol=1e-4, atol=1e-4
+        )
 
 
 def test_a_trained_network_comes_from_pytorch_and_returns():

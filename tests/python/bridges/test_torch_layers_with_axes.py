@@ -43,7 +43,9 @@ def test_random_settings_give_the_same_results_and_gradients(name):
         x = st.tensor(array, requires_grad=True)
         y = torch.tensor(array, dtype=torch.float64, requires_grad=True)
         found = ours(x)
-        expected = theirs(y) if "batch_first" in options else theirs(y.movedim(-1, 1)).movedim(1, -1)
+        expected = (
+            theirs(y) if "batch_first" in options else theirs(y.movedim(-1, 1)).movedim(1, -1)
+        )
         loss_of(found).backward()
         loss_of(expected).backward()
 
@@ -85,7 +87,9 @@ def test_a_convolution_of_packed_rows_keeps_the_sequences_apart(kernel_size):
 
 
 def test_a_head_that_flattens_a_sequence_needs_its_order():
-    theirs = torch.nn.Sequential(torch.nn.Conv1d(2, 3, 3), torch.nn.Flatten(), torch.nn.Linear(12, 2))
+    theirs = torch.nn.Sequential(
+        torch.nn.Conv1d(2, 3, 3), torch.nn.Flatten(), torch.nn.Linear(12, 2)
+    )
     with pytest.raises(st.InvalidArgument, match=r"Flatten\(input_shape=\(1, length, channels\)\)"):
         bridge.state_to_torch(nn.Sequential(nn.Conv1d(2, 3, 3), nn.Flatten(), nn.Linear(12, 2)))
 
@@ -117,7 +121,9 @@ def test_an_initialiser_draws_from_the_same_distribution(function, name, argumen
     st.manual_seed(0)
     torch.manual_seed(0)
     ours, theirs = (getattr(lib, name)(*arguments).weight for lib in (nn, torch.nn))
-    found = getattr(nn.init, function)(ours.data if is_data else ours, **INITIALISERS[function]).numpy()
+    found = getattr(nn.init, function)(
+        ours.data if is_data else ours, **INITIALISERS[function]
+    ).numpy()
     expected = getattr(torch.nn.init, function)(theirs, **INITIALISERS[function]).detach().numpy()
     quantiles = [np.quantile(x, [0.05, 0.25, 0.5, 0.75, 0.95]) for x in (found, expected)]
     np.testing.assert_allclose(*quantiles, rtol=0, atol=0.1 * expected.std())

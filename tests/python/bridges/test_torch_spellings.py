@@ -120,7 +120,15 @@ def test_each_row_is_true(sides, call, instead):
     "call",
     [
         *("x.max(1)[1]", "x.min(dim=1, keepdim=True).values", "attention(texts, texts, texts)[0]"),
-        *("len(vector)", "vector[1:]", "z = x; z += 1", "z = x; z **= 2", "table(columns)", "table(rows)", "x.fill_(0.5)"),
+        *(
+            "len(vector)",
+            "vector[1:]",
+            "z = x; z += 1",
+            "z = x; z **= 2",
+            "table(columns)",
+            "table(rows)",
+            "x.fill_(0.5)",
+        ),
         *("bool(one.requires_grad_() == one.clone())", 'f"{one.sum()}"'),
     ],
 )

@@ -4,7 +4,6 @@ NumPy says what each line gives. `check_program` runs the lines on this library'
 """
 
 import random
-import re
 import warnings
 
 import numpy as np

@@ -54,7 +54,8 @@ VALUES = {
     "size_average": "False", "reduce": "False",
     "reduction": "'sum'", "weight": "y[0]", "pos_weight": "y[0]", "ignore_index": "1",
     "label_smoothing": "0.25",
-    "MultiheadAttention.value": "texts", "Module.state_dict": "layer.state_dict()", "RMSNorm.x": "x",
+    "MultiheadAttention.value": "texts", "Module.state_dict": "layer.state_dict()",
+    "RMSNorm.x": "x",
     "in_channels": "4", "out_channels": "2", "kernel_size": "(3, 2)", "stride": "2", "padding": "1",
     "dilation": "2", "groups": "2", "padding_mode": "'reflect'", "return_indices": "True",
     "ceil_mode": "True", "count_include_pad": "False", "divisor_override": "2", "start_dim": "0",
@@ -410,7 +411,9 @@ def observed(side, expression, is_tracked=False):
         (value * value).sum().backward()
         return facts(scope["x"].grad, scope)
     seen = [facts(value, scope)]
-    return seen + [facts(one, scope) for one in (scope["x"], scope["z"], scope["w"], scope["w"].grad)]
+    return seen + [
+        facts(one, scope) for one in (scope["x"], scope["z"], scope["w"], scope["w"].grad)
+    ]
 
 
 def is_same(a, b):
