@@ -6127,7 +6127,7 @@ class MultiheadAttention(Module):
         """
 
     @overload
-    def forward(self, query: spiraltorch.typing.TensorLike, key: spiraltorch.typing.TensorLike, value: spiraltorch.typing.TensorLike, *, lengths: Iterable[int] | int | None = None, key_lengths: Iterable[int] | int | None = None) -> tuple[Tensor, None]:
+    def forward(self, query: spiraltorch.typing.TensorLike, key: spiraltorch.typing.TensorLike, value: spiraltorch.typing.TensorLike, *, lengths: Iterable[int] | int | None = None, key_lengths: Iterable[int] | int | None = None, need_weights: bool = False) -> tuple[Tensor, None]:
         """
         Attends from `query` to `key` and `value`, such as an encoder's output. For several sequences, `lengths` splits the rows of `query`, and `key_lengths` those of `key` and `value`. It returns the output and None, as PyTorch does with `need_weights=False`.
         """
@@ -6523,14 +6523,14 @@ class CrossEntropy(Loss):
     """
     The cross entropy of logits (…, C) and class numbers (…), or probabilities (…, C). The class ignore_index is left out.
 
-    `class_weights` has a weight for each class. A pandas Series, such as
+    `class_weights`, or PyTorch's `weight`, has a weight for each class. A Series such as
     `1 / y.value_counts()`, is read by label if its labels are the class numbers, and
     otherwise by position.
 
     The `reduction` 'sum' adds the rows' losses, and 'none' returns one for each row.
     """
 
-    def __init__(self, class_weights: Sequence[float] | None = None, label_smoothing: float = 0.0, ignore_index: int | None = None, *, reduction: str = 'mean') -> None: ...
+    def __init__(self, class_weights: Sequence[float] | None = None, label_smoothing: float = 0.0, ignore_index: int | None = None, *, reduction: str = 'mean', weight: Sequence[float] | None = None) -> None: ...
 
 class MeanAbsoluteError(Loss):
     """Mean of |prediction - target|."""
@@ -7467,8 +7467,8 @@ class Optimizer:
     def step(self) -> None:
         """One step; ValueError unless gradients are finite."""
 
-    def zero_grad(self) -> None:
-        """Drops all gradients."""
+    def zero_grad(self, set_to_none: bool = True) -> None:
+        """Drops all gradients. `set_to_none` must be true."""
 
     @property
     def param_groups(self) -> list[ParamGroup]:
