@@ -4,6 +4,8 @@ PyTorch's result is made contiguous, as ours always is. Each figure is our least
 PyTorch's, from interleaved runs.
 """
 
+# mypy: disable-error-code="import-not-found"
+
 import statistics
 import time
 from collections.abc import Callable

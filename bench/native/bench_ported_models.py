@@ -4,6 +4,8 @@ Both use Adam. PyTorch gets the faster of its two layouts of images. Each figure
 divided by eager PyTorch's, from interleaved runs.
 """
 
+# mypy: disable-error-code="import-not-found"
+
 import sys
 import time
 from collections.abc import Callable

@@ -24,7 +24,8 @@ def _own(x: Any, operation: str) -> str:
 
 
 def _integers(given: list[Any]) -> list[Any]:
-    is_packed = len(given) == 1 and not isinstance(given[0], int) and getattr(given[0], "ndim", 1)
+    is_one = len(given) == 1 and not isinstance(given[0], int)
+    is_packed = is_one and getattr(given[0], "ndim", 1) > 0
     return [*given[0]] if is_packed else given
 
 

@@ -139,7 +139,8 @@ def one_hot(tensor: IndexTensor, num_classes: int = -1) -> Tensor:
         raise _core.OutOfRange(
             f"[one_hot] tensor: got ids from {lowest} to {highest}, expected 0 to {count - 1}"
         )
-    return (ids[..., None] == arange(count, device=ids.device).float()).float().to(ids.device)
+    is_class: _core.Mask = ids[..., None] == arange(count, device=ids.device).float()
+    return is_class.float().to(ids.device)
 
 
 _advise_in(globals())
