@@ -25,6 +25,7 @@ from ._core import (
     OutOfRange,
     Tensor,
 )
+from ._flags import check_flags
 
 TYPE_CHECKING = False  # importing typing is slow
 if TYPE_CHECKING:
@@ -447,6 +448,7 @@ def _outer(self: Tensor, other: TensorLike) -> Tensor:
 
 def _topk(self: Tensor, k: int, dim: int = -1, largest: bool = True, sorted: bool = True) -> Any:
     """Returns `st.topk(self, k, dim=dim, sorted=sorted)`, or `st.bottomk` unless `largest`."""
+    check_flags(_topk, largest=largest)
     return (_core.topk if largest else _core.bottomk)(self, k, dim=dim, sorted=sorted)
 
 

@@ -163,7 +163,7 @@ def test_models_and_modules(trained):
     assert isinstance(module, nn.PoincareEmbedding)
     assert module.weight.tolist() == trained.vectors.tolist()
     assert [name for name, _ in module.named_parameters()] == ["places::weight"]
-    assert module.forward([[7], [3]]).tolist() == [x[7].tolist(), x[3].tolist()]
+    assert module.forward([7, 3]).tolist() == [x[7].tolist(), x[3].tolist()]
     a, b = trained.names[7], trained.names[3]
     assert module.distance(7, 3) == pytest.approx(trained.distance(a, b), rel=1e-5)
     twin = nn.PoincareEmbedding.from_pretrained(trained.vectors, curvature=-1.0)

@@ -25,6 +25,7 @@ PARAMETERS = [found for found in discover() if not WITHOUT_LISTS.match(str(found
 COLUMN_NAMES = {"dataset.from_table-skip", "dataset.from_csv-inputs", "dataset.from_arrow-targets"}
 # Item i belongs to class or node i, so the labels of a Series count.
 BY_LABEL = {"CrossEntropy.__init__-class_weights", "Hierarchy.from_parents-parents"}
+BY_LABEL |= {"CrossEntropy.__init__-weight"}
 
 
 def with_indexes(clean):

@@ -110,7 +110,7 @@ def test_lorentz_coordinates_and_modules_are_exact(tree, embedding):
     truth = true_ancestors(tree)
     assert np.array_equal(decoded(embedding.to_lorentz(), "lorentz"), truth)
     assert np.array_equal(
-        decoded(embedding.to_module()([[row] for row in range(len(truth))])), truth
+        decoded(embedding.to_module()(list(range(len(truth)))).detach()), truth
     )
 
 

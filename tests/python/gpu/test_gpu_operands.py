@@ -194,6 +194,7 @@ MATRICES = {
 
 
 @pytest.mark.parametrize("kind", MATRICES)
+@st.no_grad()
 def test_numpy_gets_a_read_only_copy(wgpu, kind):
     x = MATRICES[kind](wgpu)
     array = np.asarray(x)
@@ -234,7 +235,7 @@ def test_in_strict_mode_numpy_gets_no_copy(wgpu, strict):
         "np.mean(x)",
         "np.concatenate([x.detach(), a])",
         "st.Tensor(x)",
-        "st.Tensor(2, 1, x)",
+        "st.Tensor(2, 1, x.detach())",
     ],
 )
 def test_an_expression_has_the_type_that_it_has_on_the_cpu(wgpu, expression, is_tracked):
@@ -244,4 +245,5 @@ def test_an_expression_has_the_type_that_it_has_on_the_cpu(wgpu, expression, is_
 
     got, expected = evaluate(wgpu), evaluate("cpu")
     assert type(got) is type(expected)
-    np.testing.assert_allclose(np.asarray(got), np.asarray(expected), rtol=1e-6)
+    with st.no_grad():
+        np.testing.assert_allclose(np.asarray(got), np.asarray(expected), rtol=1e-6)

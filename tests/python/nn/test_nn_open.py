@@ -233,7 +233,7 @@ def test_cpp_opens_every_layer_with_equal_output(root, tmp_path):
     if not library.exists():
         pytest.skip("the C++ library is not built")
     readme = {}
-    texts = [program.text for program in programs("python", [root / "README.md"])[0]]
+    texts = [program[0].text for program in programs("python", [root / "README.md"])]
     exec(next(text for text in texts if "prepare_module" in text), readme)  # noqa: S102
     models = [*(layer_and_input(*case) for case in cases()), *shared_models()]
     models.append((readme["model"], st.Tensor.randn(9, 2, seed=0)))

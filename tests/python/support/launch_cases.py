@@ -84,7 +84,23 @@ add("Tensor.cat_rows", lambda *parts: st.Tensor.cat_rows(parts), "xx")
 add("Tensor.project_to_poincare", lambda x: x.project_to_poincare(-1.0), "x")
 add("slices and operators", lambda x, t: x[::2, 1:] ** 2 / t[::2], "xt")
 add("where", lambda x: st.where(x > 0, x, -x), "x")
-add("attention", st.attention, "xxx")
+add("attention", lambda q, k, v: st.attention(q[None], k[None], v[None]), "xxx")
+add("Tensor.masked_fill", lambda x: x.masked_fill(x > 0, 1.0), "x")
+ON_THREE_AXES = {
+    "chunk": (2, 1), "contiguous": (), "expand": (2, -1, -1, -1), "flip": ([0, 1],),
+    "permute": (1, 0, 2), "repeat": (2, 1, 2), "split": (1, 1), "topk": (1,), "tril": (),
+    "triu": (), "unbind": (1,), "normal_": (), "uniform_": (),
+}  # fmt: skip
+
+
+def on_three_axes(name, x):
+    x = x.detach().clone() if name.endswith("_") else x
+    result = getattr(x.reshape(-1, 2, 2), name)(*ON_THREE_AXES[name])
+    return result if isinstance(result, st.Tensor) else result[0]
+
+
+for name in ON_THREE_AXES:
+    add(f"Tensor.{name}", functools.partial(on_three_axes, name), "x")
 add(
     "cross-attention",
     lambda x, m: st.attention(m, x, x, lengths=2, key_lengths=[1, x.rows - 1]),
@@ -136,7 +152,8 @@ def layer_case(name, rows):
     width = DIM - (row.takes == "hyperboloid")
     kinds = ("i" if row.takes == "indices" else "x") + "A" * row.on_graph
     layer = make_layer(name, width, width, {"max_len": 512})
-    return functools.partial(layer, *(OPERANDS[k](rows) for k in kinds))
+    lengths = {"lengths": rows} if row.on_sequences and name != "Upsample" else {}
+    return functools.partial(layer, *(OPERANDS[k](rows) for k in kinds), **lengths)
 
 
 for name, row in LAYERS.items():

@@ -84,7 +84,7 @@ WITH_THREE_AXES = {
     # The rows become the tokens of one sequence, or an axis has another number.
     "gives other values": """
         Conv1d.forward FirstTokenPooling.forward LastTokenPooling.forward LearnedPositions.forward
-        MeanPooling.forward MultiheadAttention.forward Packed.forward RotaryPositions.forward
+        MeanPooling.forward MultiheadAttention.forward RotaryPositions.forward
         SinusoidalPositions.forward Upsample.forward attention positions
         cumsum save_safetensors""",
     # Images need four axes, and the recurrent layers' states must fit the sequences.
@@ -102,7 +102,7 @@ WITH_THREE_AXES = {
         *.evaluate *.fit *.predict *.predict_labels *.predict_many *.predict_proba *.top *.why
         band_split compact_range filtered_ranks from_tensors from_text from_tokens gather
         multinomial sample_logits sampled_dist sampled_products sharded_topk sharded_midk
-        sharded_bottomk z_space_barycenter""",
+        sharded_bottomk z_space_barycenter Packed.forward""",
 }
 
 
