@@ -2,26 +2,47 @@
 
 #include <utf8proc.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
-#include <cstdlib>
-#include <memory>
-#include <new>
+#include <vector>
 
 #include "base/unicode.hpp"
 
 namespace spiraltorch {
 namespace {
 
+// The steps of `utf8proc_map`, whose own sort takes quadratic time for a long run of marks.
 std::string normalised(std::string_view text) {
   constexpr auto kNfc = static_cast<utf8proc_option_t>(UTF8PROC_STABLE | UTF8PROC_COMPOSE);
-  utf8proc_uint8_t* bytes = nullptr;
-  const auto size = utf8proc_map(reinterpret_cast<const utf8proc_uint8_t*>(text.data()),
-                                 std::ssize(text), &bytes, kNfc);
-  const std::unique_ptr<void, void (*)(void*)> owner(bytes, std::free);
-  if (size == UTF8PROC_ERROR_NOMEM) throw std::bad_alloc();
+  std::vector<utf8proc_int32_t> codes;
+  codes.reserve(text.size() + 1);
+  for (std::string_view rest = text; !rest.empty(); rest.remove_prefix(utf8_length(rest[0]))) {
+    const auto code = first_code_point(rest);
+    if (!code) return std::string(text);
+    std::array<utf8proc_int32_t, 4> parts{};  // no canonical decomposition is longer
+    const auto count = utf8proc_decompose_char(static_cast<utf8proc_int32_t>(*code), parts.data(),
+                                               parts.size(), kNfc, nullptr);
+    if (count < 0 || count > std::ssize(parts)) return std::string(text);
+    codes.insert(codes.end(), parts.begin(), parts.begin() + count);
+  }
+
+  // Sort each run of marks by their combining classes.
+  const auto class_of = [](utf8proc_int32_t code) {
+    return utf8proc_get_property(code)->combining_class;
+  };
+  for (auto run = codes.begin(); run != codes.end();) {
+    const auto end = std::ranges::find(run + 1, codes.end(), 0, class_of);
+    if (!std::ranges::is_sorted(run, end, {}, class_of)) {
+      std::ranges::stable_sort(run, end, {}, class_of);
+    }
+    run = end;
+  }
+
+  codes.push_back(0);  // room for the terminator of the bytes, which replace the codes
+  const auto size = utf8proc_reencode(codes.data(), std::ssize(codes) - 1, kNfc);
   if (size < 0) return std::string(text);
-  return {reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(size)};
+  return {reinterpret_cast<const char*>(codes.data()), static_cast<std::size_t>(size)};
 }
 
 // Returns whether NFC keeps a character of the Basic Multilingual Plane, whatever precedes it. Only
