@@ -1,7 +1,7 @@
 #include "io/arrow.hpp"
 
-#include <algorithm>
 #include <cstring>
+#include <unordered_set>
 #include <utility>
 
 #include "spiraltorch/base/error.hpp"
@@ -82,9 +82,10 @@ ArrowTable::ArrowTable(const char* op, ArrowArrayStream* stream, const TableOpti
 }
 
 void ArrowTable::only(std::span<const std::size_t> wanted) {
+  const std::unordered_set<std::size_t> listed(wanted.begin(), wanted.end());
   for (std::size_t i = 0; i < columns_.size(); ++i) {
     Column& column = columns_[i];
-    column.wanted = std::find(wanted.begin(), wanted.end(), i) != wanted.end();
+    column.wanted = listed.contains(i);
     cells_[i] = {};
     if (!column.wanted || column.named().type() != Type::other) continue;
     column.values.refuse(

@@ -23,7 +23,8 @@ using dataset::TableChoices;
 /// Infers each column's kind, using evidence from the whole table.
 class Finder {
  public:
-  Finder(const NamedRows& rows, const TableChoices& choices) : rows_(rows), choices_(choices) {
+  Finder(const NamedRows& rows, const TableChoices& choices)
+      : rows_(rows), choices_(choices), skipped_(choices.skip.begin(), choices.skip.end()) {
     for (std::size_t i = 0; i < rows.names().size(); ++i) {
       auto kind = given(rows.names()[i]);
       if (!kind && rows.declared(i).is_categorical) kind = ColumnKind::category;
@@ -77,6 +78,7 @@ class Finder {
 
   const NamedRows& rows_;
   const TableChoices& choices_;
+  std::unordered_set<std::string_view> skipped_;
   std::vector<ColumnProfile> looks_;
   bool points_ = false, commas_ = false;  // whether some column requires this decimal mark
   bool days_ = false, months_ = false;
@@ -96,9 +98,7 @@ FoundColumn Finder::begin(std::size_t place) const {
 }
 
 std::optional<ColumnKind> Finder::given(const std::string& name) const {
-  if (std::find(choices_.skip.begin(), choices_.skip.end(), name) != choices_.skip.end()) {
-    return ColumnKind::skip;
-  }
+  if (skipped_.contains(name)) return ColumnKind::skip;
   if (choices_.points.contains(name)) return ColumnKind::points;
   const auto found = choices_.kinds.find(name);
   return found == choices_.kinds.end() ? std::nullopt : std::optional(found->second);
@@ -509,10 +509,10 @@ FoundColumn Finder::weight(std::size_t place) const {
 
 // Rejects duplicate column names. Unnamed columns are named by their positions.
 void check_names(const NamedRows& rows, const TableChoices& choices) {
+  const std::unordered_set<std::string_view> skipped(choices.skip.begin(), choices.skip.end());
   std::unordered_set<std::string_view> seen;
   for (const std::string& name : rows.names()) {
-    const bool skipped = std::ranges::find(choices.skip, name) != choices.skip.end();
-    if (seen.insert(name).second || skipped) continue;
+    if (seen.insert(name).second || skipped.contains(name)) continue;
     rows.refuse(text("got two columns '", shown(name),
                      "', expected a name of its own for each: skip=[\"", shown(name),
                      "\"] leaves them out"));

@@ -18,6 +18,7 @@ constexpr std::uint64_t kMapped = std::uint64_t{1} << 27;  // bytes that may sta
 constexpr std::uint64_t kNeighbourhood = 65536;            // Linux's fault_around_bytes
 constexpr std::size_t kMostNames = std::size_t{1} << 20;   // distinct values per column
 constexpr std::size_t kPieceRows = 1024;
+constexpr std::size_t kPieceBytes = std::size_t{1} << 18;
 
 template <class T>
 void store(char* to, T value) {
@@ -117,9 +118,10 @@ Packer::Packer(NamedRows& rows, std::vector<Field>& fields, std::ptrdiff_t targe
 }
 
 std::string_view Packer::next() {
-  piece_.resize(kPieceRows * record_);
+  const std::size_t most = std::clamp<std::size_t>(kPieceBytes / record_, 1, kPieceRows);
+  piece_.resize(most * record_);
   std::size_t count = 0;
-  while (count < kPieceRows && rows_.next()) {
+  while (count < most && rows_.next()) {
     if (target_ >= 0) {
       const Field& target = fields_[static_cast<std::size_t>(target_)];
       if (target.format.is_missing(rows_[target.place])) {

@@ -3,6 +3,7 @@
 #include <iterator>
 #include <numeric>
 #include <tuple>
+#include <unordered_set>
 #include <utility>
 
 #include "base/checks.hpp"
@@ -178,10 +179,10 @@ Field checked_weight(Field weight) {
 
 // Returns whether to keep a column's original text, because no option fixes its kind and a model
 // might parse it differently. For a long table, the kind inferred from the first rows is trusted.
-bool needs_spellings(const FoundColumn& found, const TableChoices& choices, const NamedRows& rows) {
-  const bool is_chosen = choices.kinds.contains(found.name) ||
-                         choices.points.contains(found.name) ||
-                         std::ranges::count(choices.skip, found.name) > 0;
+bool needs_spellings(const FoundColumn& found, const TableChoices& choices, const NamedRows& rows,
+                     bool is_skipped) {
+  const bool is_chosen =
+      is_skipped || choices.kinds.contains(found.name) || choices.points.contains(found.name);
   const ColumnKind kind = found.format.kind;
   if (!is_chosen && rows.declared(found.place).time.has_dates()) return true;
   if (found.has_repeated_texts || found.may_repeat) return true;
@@ -197,9 +198,11 @@ bool needs_spellings(const FoundColumn& found, const TableChoices& choices, cons
 // Creates the fields for `Table::State::as_names`.
 std::vector<Field> fields_as_names(const Table::State& state, const NamedRows& rows) {
   constexpr std::size_t kMostSpellings = 1024;  // maximum distinct values for a categorical reading
+  const std::unordered_set<std::string_view> skipped(state.choices.skip.begin(),
+                                                     state.choices.skip.end());
   std::vector<Field> out;
   for (const FoundColumn& found : state.found.inputs) {
-    if (!needs_spellings(found, state.choices, rows)) continue;
+    if (!needs_spellings(found, state.choices, rows, skipped.contains(found.name))) continue;
     // Models of earlier releases read all ordinals of periods as numbers.
     const bool is_measured =
         !rows.declared(found.place).time.is_period() &&
@@ -302,11 +305,9 @@ io::TableOptions reading(const TableChoices& choices) {
 
 Table read_table(std::unique_ptr<io::Table> opened, const std::string& path,
                  const dataset::Column& target, const TableChoices& choices) {
-  const auto skipped = [&choices](const std::string& name) {
-    return std::find(choices.skip.begin(), choices.skip.end(), name) != choices.skip.end();
-  };
+  const std::unordered_set<std::string_view> skipped(choices.skip.begin(), choices.skip.end());
   select_columns(*opened, [&](const std::string& name) {
-    return !skipped(name) || name == choices.weight || dataset::Column(name) == target;
+    return !skipped.contains(name) || name == choices.weight || dataset::Column(name) == target;
   });
   NamedRows rows(kName, path, std::move(opened), choices.most_columns);
   auto state = std::make_shared<Table::State>();

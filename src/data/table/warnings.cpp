@@ -1,5 +1,6 @@
 // Warns of table options that have no effect, and of rows and values that were left out.
 #include <algorithm>
+#include <unordered_set>
 
 #include "base/shown.hpp"
 #include "data/table/source.hpp"
@@ -34,21 +35,19 @@ void warn_of_unused_names(const dataset::Table::State& state) {
     if (name == choices.weight) return "the weight";
     return {};
   };
-  const auto skipped = [&](const std::string& name) {
-    return std::find(choices.skip.begin(), choices.skip.end(), name) != choices.skip.end();
-  };
+  const std::unordered_set<std::string_view> skipped(choices.skip.begin(), choices.skip.end());
   const auto tell = [](const char* choice, const std::string& name, const std::string& what) {
     if (!what.empty()) unused(text(choice, " for '", shown(name), "'"), text("it is ", what));
   };
   for (const std::string& name : choices.skip) tell("skip", name, role(name));
   for (const auto& [name, points] : choices.points) {
-    tell("points", name, role(name).empty() && skipped(name) ? "in skip" : role(name));
+    tell("points", name, role(name).empty() && skipped.contains(name) ? "in skip" : role(name));
   }
   for (const auto& [name, kind] : choices.kinds) {
     if (!role(name).empty()) {
       const Field& field = name == state.target.name ? state.target : *state.weight;
       if (kind != field.format.kind) tell("kinds", name, role(name));
-    } else if (skipped(name)) {
+    } else if (skipped.contains(name)) {
       if (kind != ColumnKind::skip) tell("kinds", name, "in skip");
     } else if (choices.points.contains(name) && kind != ColumnKind::points) {
       tell("kinds", name, "in points");
