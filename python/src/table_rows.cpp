@@ -1,6 +1,10 @@
 #include "table_rows.hpp"
 
+#include <nanobind/ndarray.h>
+
 #include <cmath>
+#include <cstdint>
+#include <optional>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/base/warning.hpp>
@@ -168,9 +172,38 @@ class RowLabels {
   nb::object first_;
 };
 
+template <class To, class From>
+std::optional<std::vector<To>> elements_as(nb::handle array) {
+  nb::ndarray<const From, nb::ndim<1>, nb::device::cpu> typed;
+  if (!nb::try_cast(array, typed, false) || typed.size() == 0) {
+    PyErr_Clear();
+    return {};
+  }
+  const auto view = typed.view();
+  std::vector<To> out(view.shape(0));
+  for (std::size_t i = 0; i < out.size(); ++i) out[i] = view(i);
+  return out;
+}
+
+// Reads a NumPy array of the usual numbers, or a frame's column of them, without a Python object
+// for each cell. Returns nothing for other columns.
+std::optional<ColumnBatch::Values> plain_numbers(nb::handle column, bool is_of_frame) {
+  const bool is_series = is_of_frame && class_name(column) == "Series";
+  if (!is_series && class_name(column) != "ndarray") return {};
+  const std::string type = class_name(column.attr("dtype"));
+  const auto array = [&] { return is_series ? column.attr("to_numpy")() : nb::borrow(column); };
+  if (type == "Float64DType") return elements_as<double, double>(array());
+  if (type == "Float32DType") return elements_as<double, float>(array());
+  if (type != "Int64DType") return {};
+  const auto whole = elements_as<std::int64_t, std::int64_t>(array());
+  if (!whole) return {};
+  return st::IndexTensor::from_values(std::ssize(*whole), 1, *whole, st::ElementType::i64, {});
+}
+
 ColumnBatch of_columns(const char* op, nb::handle names, nb::handle source) {
   ColumnBatch out;
   RowLabels labels;
+  const bool frame = !PyDict_Check(source.ptr());  // a frame's columns are already aligned
   for (nb::handle key : names) {
     auto name = nb::cast<std::string>(nb::str(key));
     const nb::object values = source[key];
@@ -178,8 +211,9 @@ ColumnBatch of_columns(const char* op, nb::handle names, nb::handle source) {
       out.add(std::move(name), nb::cast<st::Tensor>(values));
     } else if (nb::isinstance<st::IndexTensor>(values)) {
       out.add(std::move(name), nb::cast<st::IndexTensor>(values));
+    } else if (auto numbers = plain_numbers(values, frame)) {
+      out.add(std::move(name), *std::move(numbers));
     } else {
-      const bool frame = !PyDict_Check(source.ptr());  // a frame's columns are already aligned
       const nb::list cells = frame ? cells_of(values) : labels.aligned(op, name, values);
       if (kind_of_times(values) == 'm') st::detail::TimeColumns::of(out)[name] = "duration";
       add_cells(op, out, std::move(name), cells);

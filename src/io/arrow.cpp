@@ -4,6 +4,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "io/carried_number.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/limits.hpp"
@@ -93,6 +94,10 @@ void ArrowTable::only(std::span<const std::size_t> wanted) {
   }
 }
 
+void ArrowTable::carry_numbers() {
+  for (Column& column : columns_) column.carries_numbers = column.values.format() == "g";
+}
+
 void ArrowTable::bind(const ArrowArray& batch) {
   const std::int64_t needed = batch.offset + batch.length;
   for (std::size_t i = 0; i < columns_.size(); ++i) {
@@ -116,6 +121,10 @@ Cell ArrowTable::cell(Column& column) {
   const std::int64_t i = rows_.element();
   constexpr Cell kNull{.kind = Cell::Kind::null};
   if (!column.values.has(i)) return kNull;
+  if (column.carries_numbers) {
+    column.number = column.values.number(i);
+    if (has_fraction(column.number)) return carrying(column.number);
+  }
   ArrowValues& values = column.named();
   std::int64_t from = i;
   if (column.entries) {

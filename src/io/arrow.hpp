@@ -79,6 +79,8 @@ class ArrowTable final : public Table {
   [[nodiscard]] const ArrowSchema& field(std::size_t i) const { return *schema_->children[i]; }
   /// Declares that this column's strings are lists and objects encoded as JSON.
   void mark_as_json(std::size_t column) { columns_.at(column).is_json = true; }
+  /// Lets the cells of float64 columns carry their numbers: see io/carried_number.hpp.
+  void carry_numbers();
 
  private:
   struct Column {
@@ -86,6 +88,8 @@ class ArrowTable final : public Table {
     std::optional<ArrowValues> entries{};  // the dictionary, of a dictionary-encoded column
     bool wanted = true;
     bool is_json = false;
+    bool carries_numbers = false;
+    double number = 0.0;  // that the current cell carries
 
     /// The array that holds the strings: the dictionary if there is one.
     [[nodiscard]] ArrowValues& named() { return entries ? *entries : values; }

@@ -6,6 +6,7 @@
 
 #include "base/json.hpp"
 #include "base/shown.hpp"
+#include "io/carried_number.hpp"
 #include "io/lines.hpp"
 #include "io/number.hpp"
 #include "io/split.hpp"
@@ -82,9 +83,10 @@ bool is_blank_or_comment(const Table& table) {
 
 // Converts a cell to a scalar. The numbers "nan" and "inf" count as missing.
 Cell scalar_cell(const Table& record, std::size_t i) {
+  if (carries_number(record[i])) return record[i];
   if (record.missing(i)) return {};
   if (record[i].kind != Cell::Kind::number) return {trimmed(record.text(i))};
-  if (record.text(i).find_first_of("0123456789") == std::string_view::npos) return {};
+  if (std::ranges::none_of(record.text(i), is_digit)) return {};
   return {trimmed(record.text(i)), Cell::Kind::number};
 }
 
@@ -240,6 +242,8 @@ void FlatTable::flatten(const Table& record) {
     if (record[i].kind == Cell::Kind::absent || is_frame_index(name)) continue;
     if (record[i].kind == Cell::Kind::nested) {
       put_nested(name, Json::parse(record.text(i)));
+    } else if (i < names_.size() && names_[i] == name) {  // the usual case needs no lookup
+      cells_[i] = scalar_cell(record, i);
     } else {
       put(name, scalar_cell(record, i));
     }

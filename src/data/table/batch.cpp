@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <cmath>
 #include <span>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
 #include "base/near_names.hpp"
 #include "base/shown.hpp"
+#include "io/carried_number.hpp"
 #include "io/number_cell.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -25,6 +27,7 @@ class BatchTable final : public io::Table {
     op_ = op;
     names_ = batch.names();
     texts_.resize(names_.size());
+    cells_.resize(names_.size());
     for (std::size_t i = 0; i < names_.size(); ++i) {
       const ColumnBatch::Values& values = batch.at(i);
       if (const auto* numbers = std::get_if<Tensor>(&values)) {
@@ -42,7 +45,6 @@ class BatchTable final : public io::Table {
   bool next() override {
     if (row_ == batch_.rows()) return false;
     const auto row = static_cast<std::size_t>(row_++);
-    cells_.assign(names_.size(), io::Cell{});
     for (std::size_t i = 0; i < names_.size(); ++i) {
       std::visit([&](const auto& values) { read(values[row], i); }, columns_[i]);
     }
@@ -59,7 +61,13 @@ class BatchTable final : public io::Table {
     cells_[column] = {text, number ? io::Cell::Kind::number : io::Cell::Kind::text};
   }
   template <class Number>
-  void read(Number number, std::size_t column) {
+  void read(const Number& number, std::size_t column) {
+    if constexpr (std::is_same_v<Number, double>) {
+      if (io::has_fraction(number)) {
+        cells_[column] = io::carrying(number);
+        return;
+      }
+    }
     const bool missing = !std::isfinite(static_cast<double>(number));
     texts_[column] = spiraltorch::text(number);
     cells_[column] = {texts_[column], missing ? io::Cell::Kind::null : io::Cell::Kind::number};

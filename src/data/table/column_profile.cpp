@@ -83,13 +83,31 @@ std::size_t count_words(std::string_view text) {
   return words + unspaced / 2;
 }
 
+// Returns how many records a profile needs. A frame's column of numbers is one of measurements as
+// soon as it has shown a fraction, and the first distinct values serve as its examples.
+std::size_t records_to_profile(const NamedRows& rows, std::size_t column,
+                               const dataset::TableChoices& choices) {
+  constexpr std::size_t kFirstRecords = 64, kFewestFractions = 8;
+  if (rows.seen() <= kFirstRecords || !choices.gaps.empty() ||
+      rows.declared(column).is_categorical || choices.kinds.contains(rows.names()[column])) {
+    return rows.seen();
+  }
+  std::unordered_set<std::string_view> fractions;
+  for (std::size_t r = 0; r < rows.seen(); ++r) {
+    if (!rows.seen_number(r, column) && !rows.seen(r, column).empty()) return rows.seen();
+    if (r < kFirstRecords && rows.seen_fraction(r, column)) fractions.insert(rows.seen(r, column));
+  }
+  return fractions.size() >= kFewestFractions ? kFirstRecords : rows.seen();
+}
+
 }  // namespace
 
 ColumnProfile::ColumnProfile(const NamedRows& rows, std::size_t column,
                              const dataset::TableChoices& choices, bool literal)
     : rows_(rows), column_(column) {
-  ValueCounts counts(rows.seen());
-  for (std::size_t r = rows.first_row(); r < rows.seen(); ++r) {
+  const std::size_t records = records_to_profile(rows, column, choices);
+  ValueCounts counts(records);
+  for (std::size_t r = rows.first_row(); r < records; ++r) {
     const std::string_view value = rows.seen(r, column);
     counts.add(value);
     signs_ = signs_ || value == "+";

@@ -45,6 +45,18 @@ std::optional<double> new_number(Field& field, std::string_view text) {
   return own ? own : other;
 }
 
+// Returns whether a cell carries a number, and the field would read its text as just that number.
+bool is_plain_value(const io::Cell& cell, const Field& field) {
+  return io::carries_number(cell) && field.format.kind == ColumnKind::number &&
+         !field.prints_periods && field.format.missing_values.empty();
+}
+
+double counted(Field& field, double value) {
+  field.least = std::min(field.least, value);
+  field.most = std::max(field.most, value);
+  return value;
+}
+
 /// A byte source that yields buffered bytes first, and then the rest of another source.
 class Joined final : public io::ByteSource {
  public:
@@ -124,13 +136,22 @@ std::string_view Packer::next() {
   while (count < most && rows_.next()) {
     if (target_ >= 0) {
       const Field& target = fields_[static_cast<std::size_t>(target_)];
-      if (target.format.is_missing(rows_[target.place])) {
+      if (!is_plain_value(rows_.cell(target.place), target) &&
+          target.format.is_missing(rows_[target.place])) {
         if (first_missing_.empty()) first_missing_ = rows_[target.place];
         ++left_out_;
         continue;
       }
     }
-    for (Field& field : fields_) pack(field, piece_.data() + count * record_ + field.offset);
+    for (Field& field : fields_) {
+      char* to = piece_.data() + count * record_ + field.offset;
+      const io::Cell& cell = rows_.cell(field.place);
+      if (is_plain_value(cell, field)) {
+        store(to, counted(field, io::carried_number(cell)));
+      } else {
+        pack(field, to);
+      }
+    }
     ++count;
   }
   check_interrupt();
@@ -175,9 +196,7 @@ double Packer::value_of(Field& field, std::string_view text) const {
     ++field.unread;
     return std::numeric_limits<double>::quiet_NaN();
   }
-  field.least = std::min(field.least, *value);
-  field.most = std::max(field.most, *value);
-  return *value;
+  return counted(field, *value);
 }
 
 std::int32_t Packer::name_of(Field& field, std::string_view text) const {

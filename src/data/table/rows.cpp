@@ -170,13 +170,18 @@ std::vector<DeclaredType> declared_types(const io::Table& source, const io::Titl
   return out;
 }
 
+std::unique_ptr<io::Table> carrying_numbers(std::unique_ptr<io::Table> table) {
+  if (auto* arrow = dynamic_cast<io::ArrowTable*>(table.get())) arrow->carry_numbers();
+  return table;
+}
+
 }  // namespace
 
 NamedRows::NamedRows(const char* op, std::string path, std::unique_ptr<io::Table> table,
-                     std::int64_t most_columns)
-    : table_(op, path, std::move(table),
+                     std::int64_t most_columns, std::size_t most_seen)
+    : table_(op, path, carrying_numbers(std::move(table)),
              static_cast<std::size_t>(std::max<std::int64_t>(most_columns, 1))),
-      head_(op, std::move(path), Errc::io, table_, {.rows = 1U << 16U, .bytes = 1U << 25U}),
+      head_(op, std::move(path), Errc::io, table_, {.rows = most_seen, .bytes = 1U << 25U}),
       names_(seen() == 0 ? table_.source().names() : table_.names()),
       declared_(declared_types(table_.source(), names_)),
       named_(sparse() || !table_.source().names().empty()) {
@@ -186,6 +191,10 @@ NamedRows::NamedRows(const char* op, std::string path, std::unique_ptr<io::Table
     if (different.insert(name).second) continue;
     refuse(text("got two columns '", shown(name), "', expected a name of its own for each"));
   }
+}
+
+std::string_view NamedRows::print(const io::Cell& cell, std::string& storage) {
+  return storage = to_text(io::carried_number(cell));
 }
 
 bool NamedRows::is_blank(std::size_t record) const noexcept {

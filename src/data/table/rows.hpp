@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <span>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "data/table/times.hpp"
+#include "io/carried_number.hpp"
 #include "io/flat_table.hpp"
 #include "io/table_head.hpp"
 
@@ -45,21 +47,29 @@ struct DeclaredType {
 /// reading begins. Cells that a sparse row omits are "0".
 class NamedRows {
  public:
-  /// `most_columns` limits the number of columns in sparse rows.
+  static constexpr std::size_t kMostSeen = std::size_t{1} << 16U;
+
+  /// `most_columns` limits the number of columns in sparse rows, and `most_seen` the number of
+  /// buffered records.
   NamedRows(const char* op, std::string path, std::unique_ptr<io::Table> table,
-            std::int64_t most_columns);
+            std::int64_t most_columns, std::size_t most_seen = kMostSeen);
 
   // --- the first records ----------------------------------------------------------------------
   [[nodiscard]] std::size_t seen() const noexcept { return head_.rows(); }
   /// Whether the buffered records are the whole table.
   [[nodiscard]] bool complete() const noexcept { return head_.is_complete(); }
   /// A buffered cell without surrounding spaces; empty if it is missing.
-  [[nodiscard]] std::string_view seen(std::size_t record, std::size_t column) const noexcept {
-    return text_of(head_.cell(record, column));
+  [[nodiscard]] std::string_view seen(std::size_t record, std::size_t column) const {
+    const io::Cell cell = head_.cell(record, column);
+    return io::carries_number(cell) ? print(cell, printed_seen_.emplace_back()) : text_of(cell);
   }
   /// Whether the file format stores the cell as a number, and not as text.
   [[nodiscard]] bool seen_number(std::size_t record, std::size_t column) const noexcept {
     return head_.cell(record, column).kind == io::Cell::Kind::number;
+  }
+  /// Whether a data frame stores the cell as a double with a fraction.
+  [[nodiscard]] bool seen_fraction(std::size_t record, std::size_t column) const noexcept {
+    return io::carries_number(head_.cell(record, column));
   }
   [[nodiscard]] std::size_t cells(std::size_t record) const noexcept { return head_.width(record); }
   [[nodiscard]] bool is_blank(std::size_t record) const noexcept;
@@ -93,9 +103,13 @@ class NamedRows {
   bool next();
   /// Skips the JSON keys that the buffered records lack, instead of refusing them.
   void ignore_new_keys() noexcept { table_.ignore_new_keys(); }
-  [[nodiscard]] std::string_view operator[](std::size_t column) const noexcept {
-    return text_of((*row_)[column]);
+  /// A cell of the current row. The text is valid until the next call.
+  [[nodiscard]] std::string_view operator[](std::size_t column) const {
+    const io::Cell& cell = (*row_)[column];
+    return io::carries_number(cell) ? print(cell, printed_) : text_of(cell);
   }
+  /// The cell itself, which may carry its number.
+  [[nodiscard]] const io::Cell& cell(std::size_t column) const noexcept { return (*row_)[column]; }
   /// Whether the format stores this cell of the current row as a number.
   [[nodiscard]] bool is_number(std::size_t column) const noexcept {
     return (*row_)[column].kind == io::Cell::Kind::number;
@@ -123,6 +137,7 @@ class NamedRows {
   [[nodiscard]] std::string_view text_of(const io::Cell& cell) const noexcept {
     return cell.text.empty() && sparse() ? "0" : cell.text;
   }
+  [[nodiscard]] static std::string_view print(const io::Cell& cell, std::string& storage);
   void check_width() const;
 
   io::FlatTable table_;
@@ -135,6 +150,8 @@ class NamedRows {
   io::Titles header_;  // the record with the names, or empty
   bool skips_headers_ = false;
   std::int64_t repeated_headers_ = 0;
+  mutable std::deque<std::string> printed_seen_;  // the texts of carried numbers
+  mutable std::string printed_;
 };
 
 // Finding the header of a table for training.

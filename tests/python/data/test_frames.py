@@ -483,3 +483,34 @@ def test_long_ids_beside_a_missing_value_keep_their_digits(hold):
         warnings.simplefilter("ignore")  # of the row without a label
         model = HierarchicalClassifier(ngrams=1000).fit(list("wxyz"), hold([a, b, c, None]))
     assert [int(label) for label in model.classes_] == [a, b, c]
+
+
+@pytest.mark.parametrize("options", [{}, {"gaps": ["0.5"]}, {"kinds": {"halves": "category"}}])
+@pytest.mark.parametrize("holder", ["pandas", "polars", "arrays", "lists"])
+def test_numbers_in_memory_are_read_as_their_digits_in_a_file(holder, options, tmp_path):
+    rng = np.random.default_rng(0)
+    columns = {
+        "normal": rng.normal(size=200),
+        "halves": rng.integers(30, size=200) / 2,
+        "late": np.r_[rng.integers(4, size=199), 0.25],
+        "gaps": np.where(rng.random(200) < 0.2, np.nan, rng.lognormal(0, 9, 200)),
+        "codes": rng.integers(4, size=200),
+        "strided": rng.normal(size=(200, 2))[:, 0],
+        "y": rng.normal(size=200),
+    }
+    path = tmp_path / "numbers.csv"
+    pd.DataFrame(columns).to_csv(path, index=False)
+    rows = {
+        "pandas": pd.DataFrame(columns),
+        "polars": pl.DataFrame(columns),
+        "arrays": columns,
+        "lists": {name: column.tolist() for name, column in columns.items()},
+    }[holder]
+
+    own, of_file = (from_table(source, "y", **options) for source in (rows, path))
+    assert [(c.kind, c.why) for c in own.columns] == [(c.kind, c.why) for c in of_file.columns]
+    assert own.columns[0].examples == [repr(x) for x in columns["normal"][:3].tolist()]
+    ((inputs, targets),), ((expected, _),) = (t.loader().batched(200) for t in (own, of_file))
+    assert np.array_equal(inputs.numpy(), expected.numpy())
+    assert np.array_equal(targets.numpy().ravel(), np.float32(columns["y"]))
+    assert np.array_equal(of_file.loader().encoding.encode(rows).numpy(), expected.numpy())
