@@ -2,6 +2,7 @@
 
 import datetime
 import json
+import unicodedata
 
 import numpy as np
 import pandas as pd
@@ -376,3 +377,19 @@ def test_a_key_behind_the_inspected_records_is_refused_in_training(tmp_path):
         from_table(path, "y")
     encoding = from_table({"x": [1.5, 2.5], "y": [*"ab"]}, "y").loader().encoding
     assert len(encoding.encode(path)) == 2**16 + 1
+
+
+@pytest.mark.parametrize("marks", ["\u0301\u0316", "\u0316\u0301\u0300", "\u0344\u0f73\u0323"])
+def test_long_runs_of_marks_are_read_in_form_nfc(marks):
+    names = [f"{letter}{marks * 3000}\u1112\u1161\u11ab{marks}" for letter in "ao"]
+    table = from_table({"x": [0.5, 1.5], "y": names}, "y")
+    assert table.classes == sorted(unicodedata.normalize("NFC", name) for name in names)
+
+
+def test_a_wide_table_leaves_out_the_skipped_columns():
+    values = np.random.default_rng(0).normal(size=(12, 3000))
+    frame = pd.DataFrame(values).add_prefix("c").assign(y=np.arange(12) / 7)
+    table = from_table(frame, "y", skip=list(frame.columns[:-1:2]))
+    ((inputs, _),) = table.loader().batched(12)
+    kept = values[:, 1::2]
+    assert inputs.numpy() == pytest.approx((kept - kept.mean(0)) / kept.std(0), abs=1e-5)
