@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "base/lazy.hpp"
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
 #include "data/file_source.hpp"
@@ -13,6 +14,8 @@
 #include "io/number.hpp"
 #include "io/table_head.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/format_error.hpp"
+#include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/data/sources.hpp"
@@ -26,6 +29,10 @@ using io::CsvTable;
 using Places = std::vector<std::size_t>;
 constexpr const char* kName = "from_csv";
 
+// An order other than the file's keeps the numbers of the first rows, which it parses in blocks.
+constexpr std::int64_t kKeptFloats = std::int64_t{1} << 24;  // 64 MiB
+constexpr std::int64_t kFloatsOfBlock = 4096;
+
 /// What the first records tell, for every later pass.
 struct Form {
   std::size_t width = 0;
@@ -36,6 +43,10 @@ struct Form {
   std::size_t skip = 0;                   // the header and the title rows above it
   io::Titles titles{};                    // as the file has them
   std::vector<data::Rounding> rounded{};  // by column
+
+  [[nodiscard]] std::int64_t floats_of_row() const {
+    return std::ssize(inputs) + std::ssize(targets) + (weights ? 1 : 0);
+  }
 };
 
 class CsvPass final : public data::RecordPass {
@@ -123,9 +134,76 @@ class CsvSource final : public data::RecordSource {
     if (options.weights) form_.weights = places_of({&*options.weights, 1}, "weights").front();
     form_.rounded = std::vector<data::Rounding>(form_.width);
     form_.decimal = options.decimal ? io::Decimal{*options.decimal} : find_decimal();
+    block_rows_ = std::max<std::int64_t>(1, kFloatsOfBlock / form_.floats_of_row());
+    blocks_ = std::vector<Lazy<std::vector<float>>>(
+        static_cast<std::size_t>(kKeptFloats / (block_rows_ * form_.floats_of_row())));
+  }
+
+  [[nodiscard]] Sample at(std::int64_t index) const override {
+    const float* row = kept_row(index);
+    return row != nullptr ? joined({&row, 1}) : RecordSource::at(index);
+  }
+
+  [[nodiscard]] Batch gather(std::span<const std::int64_t> indices) const override {
+    std::vector<const float*> rows(indices.size());
+    std::ranges::transform(indices, rows.begin(), [this](std::int64_t i) { return kept_row(i); });
+    if (rows.empty() || std::ranges::count(rows, nullptr) > 0) return RecordSource::gather(indices);
+    Batch out = joined(rows);
+    out.lengths.emplace(std::vector<std::int64_t>(rows.size(), 1));
+    return out;
   }
 
  private:
+  // Returns the numbers of a block's rows. It ends before a bad row, which is an error only for
+  // whoever asks for that row.
+  [[nodiscard]] std::vector<float> parse_block(std::int64_t first) const {
+    check_interrupt();
+    const std::int64_t count = std::min(block_rows_, size() - first);
+    std::vector<float> out;
+    out.reserve(static_cast<std::size_t>(count * form_.floats_of_row()));
+    const auto append = [&out](const Tensor& x) {
+      const auto values = x.host();
+      out.insert(out.end(), values.get(), values.get() + x.size());
+    };
+    try {
+      const auto records = pass_from(first, count);
+      for (std::int64_t i = 0; i < count; ++i) {
+        const std::optional<Sample> sample = records->next();
+        if (!sample) break;
+        append(sample->input);
+        append(sample->target);
+        if (sample->weight) append(*sample->weight);
+      }
+    } catch (const FormatError&) {
+      return out;
+    }
+    return out;
+  }
+
+  // Returns null for a row that is not kept.
+  [[nodiscard]] const float* kept_row(std::int64_t index) const {
+    const std::int64_t block = index / block_rows_;
+    if (block >= std::ssize(blocks_)) return nullptr;
+    const std::vector<float>& numbers =
+        blocks_.data()[block].get([&] { return parse_block(block * block_rows_); });
+    const std::int64_t offset = index % block_rows_ * form_.floats_of_row();
+    return offset < std::ssize(numbers) ? numbers.data() + offset : nullptr;
+  }
+
+  [[nodiscard]] Sample joined(std::span<const float* const> rows) const {
+    std::int64_t first = 0;
+    const auto next_columns = [&](std::int64_t width) {
+      Tensor out = Tensor::empty(std::ssize(rows), width, DeviceId());
+      auto* to = static_cast<float*>(host_view(*out.buffer()));
+      for (const float* row : rows) to = std::copy_n(row + first, width, to);
+      first += width;
+      return out;
+    };
+    Sample out{next_columns(std::ssize(form_.inputs)), next_columns(std::ssize(form_.targets))};
+    if (form_.weights) out.weight = next_columns(1);
+    return out;
+  }
+
   [[nodiscard]] std::unique_ptr<data::RecordPass> pass(
       std::unique_ptr<io::ByteSource> bytes, std::optional<std::int64_t> record) const override {
     return std::make_unique<CsvPass>(stored(), bad(), lines(std::move(bytes), line_end_), first_,
@@ -180,6 +258,8 @@ class CsvSource final : public data::RecordSource {
   char line_end_;
   io::Titles trimmed_titles_;
   Form form_;
+  std::int64_t block_rows_ = 1;
+  mutable std::vector<Lazy<std::vector<float>>> blocks_;
 };
 
 }  // namespace

@@ -61,11 +61,15 @@ std::optional<std::int64_t> RecordSource::known_size() const {
   return std::ssize(offsets_) - 1;
 }
 
+std::unique_ptr<RecordPass> RecordSource::pass_from(std::int64_t first, std::int64_t count) const {
+  const std::uint64_t* begin = offsets().data() + first;
+  return pass(text_->part(*begin, begin[count]), first);
+}
+
 Sample RecordSource::at(std::int64_t index) const {
-  const auto& all = offsets();
-  const auto i = static_cast<std::size_t>(index);
+  (void)offsets();  // its errors have their line numbers
   try {
-    if (auto sample = pass(text_->part(all[i], all[i + 1]), index)->next()) return *sample;
+    if (auto sample = pass_from(index, 1)->next()) return *sample;
     fail(Errc::io, text_->op(),
          text("file: got changed content of '", text_->path(), "', expected the same as before"));
   } catch (const FormatError&) {

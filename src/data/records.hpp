@@ -60,9 +60,12 @@ class RecordSource : public SampleSource {
   [[nodiscard]] std::unique_ptr<SampleStream> stream() const override;
 
  protected:
-  /// A pass over the whole text, or over a part of it that holds record number `record` alone.
+  /// A pass over the whole text, or over a part of it that begins with record number `record`.
   [[nodiscard]] virtual std::unique_ptr<RecordPass> pass(
       std::unique_ptr<io::ByteSource> text, std::optional<std::int64_t> record) const = 0;
+
+  /// Returns a pass over `count` records.
+  [[nodiscard]] std::unique_ptr<RecordPass> pass_from(std::int64_t first, std::int64_t count) const;
 
   [[nodiscard]] const io::StoredText& stored() const noexcept { return *text_; }
   [[nodiscard]] dataset::BadRows bad() const noexcept { return bad_; }

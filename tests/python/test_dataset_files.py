@@ -285,3 +285,25 @@ def test_a_shuffled_array_has_the_batches_of_tensors(tmp_path, shape, dtype, lay
     ):
         for found, expected in zip(adapt(files), adapt(tensors), strict=True):
             assert all(map(np.array_equal, found, expected))
+
+
+# With 20,000 inputs, the last rows exceed the memory for parsed rows.
+@pytest.mark.parametrize("repeats", [1, 20_000])
+def test_every_shuffled_epoch_of_a_csv_file_has_its_rows(tmp_path, repeats):
+    path = tmp_path / "rows.csv"
+    path.write_text("x,y,w\n" + "".join(f"{i},{-i},{i % 3}\n\n" for i in range(1000)))
+    loader = dataset.from_csv(path, [0] * repeats, "y", weights="w").shuffle(0).batched(64)
+    for _ in range(2):
+        batches = [(x[:, -1].tolist(), y.data(), w.data()) for x, y, w in loader]
+        rows = [row for batch in batches for row in zip(*batch, strict=True)]
+        assert rows != sorted(rows) == [(i, -i, i % 3) for i in range(1000)]
+
+
+def test_a_bad_row_of_a_csv_file_does_not_spoil_its_neighbours(tmp_path):
+    path = tmp_path / "rows.csv"
+    path.write_text("x,y\n" + "".join(f"{'?' if i == 50 else i},0\n" for i in range(100)))
+    loader = dataset.from_csv(path, "x", "y")
+    for part, expected in (loader.take(50), range(50)), (loader.skip(51), range(51, 100)):
+        assert sorted(x.item() for x, _ in part.shuffle(0)) == list(expected)
+    with pytest.raises(st.FormatError, match="line 52"):
+        list(loader.shuffle(0))
