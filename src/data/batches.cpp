@@ -285,7 +285,8 @@ void BatchMaker::start() {
   }
   positions_ = positions(plan_->order, plan_->ordered_rows(source.size()), epoch_);
   const auto* blocks = dynamic_cast<const BlockSource*>(&source);
-  if (blocks != nullptr && (positions_.table || blocks->is_column_major())) {
+  if (blocks != nullptr && blocks->block_rows() > 0 &&
+      (positions_.table || blocks->is_column_major())) {
     // Samples that are mapped would be read one by one, so theirs is at least one batch.
     const std::int64_t fewest = maps_.empty() ? 0 : 1;
     block_rows_ = std::max(fewest, blocks->block_rows() / plan_->batch) * plan_->batch;

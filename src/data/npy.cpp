@@ -50,6 +50,26 @@ std::vector<WantedRow> in_file_order(std::span<const std::int64_t> numbers) {
   return out;
 }
 
+using ConvertRun = void (*)(const char* from, std::size_t step, std::span<float> to);
+
+template <class T>
+void convert_run(const char* from, std::size_t step, std::span<float> to) {
+  for (std::size_t j = 0; j < to.size(); ++j) {
+    T value;
+    std::memcpy(&value, from + j * step, sizeof value);
+    to[j] = value;
+  }
+}
+
+// Returns null unless float32 holds every number of the type.
+ConvertRun exact_converter(std::string_view type) {
+  return type == "f4"   ? convert_run<float>
+         : type == "u1" ? convert_run<std::uint8_t>
+         : type == "u2" ? convert_run<std::uint16_t>
+         : type == "i2" ? convert_run<std::int16_t>
+                        : nullptr;
+}
+
 [[noreturn]] void bad(const File& file, std::string_view message) {
   throw FormatError(file.op(), text(file.path(), ": ", message));
 }
@@ -96,7 +116,14 @@ class Array {
   [[nodiscard]] Tensor gather(std::span<const WantedRow> wanted) const {
     Tensor out = Tensor::empty(std::ssize(wanted), cols);
     auto* to = static_cast<float*>(host_view(*out.buffer()));
-    is_column_major() ? gather_columns(wanted, to) : gather_rows(wanted, to);
+    is_column_major() ? gather_columns(wanted, to) : gather_runs(wanted, cols, cols, to);
+    return out;
+  }
+
+  /// Returns a row of `width` elements from each wanted element on, in the order of the file.
+  [[nodiscard]] Tensor windows(std::span<const WantedRow> wanted, std::int64_t width) const {
+    Tensor out = Tensor::empty(std::ssize(wanted), width);
+    gather_runs(wanted, 1, width, static_cast<float*>(host_view(*out.buffer())));
     return out;
   }
 
@@ -107,12 +134,6 @@ class Array {
   }
 
   [[nodiscard]] bool is_column_major() const { return !axes_.empty() && cols > 1; }
-
-  /// Makes a row of each element, in the order of the file.
-  void flatten() {
-    rows *= std::exchange(cols, 1);
-    axes_.clear();
-  }
 
   std::int64_t rows = 0;
   std::int64_t cols = 1;
@@ -135,15 +156,17 @@ class Array {
     }
   }
 
-  void gather_rows(std::span<const WantedRow> wanted, float* to) const {
-    const auto width = static_cast<std::size_t>(cols);
-    const std::uint64_t stride = width * size_;
+  // Run n has `count` elements, and begins at element n·step.
+  void gather_runs(std::span<const WantedRow> wanted, std::int64_t step, std::int64_t count,
+                   float* to) const {
+    const auto width = static_cast<std::size_t>(count);
+    const std::uint64_t stride = static_cast<std::uint64_t>(step) * size_;
     std::vector<char> bytes;
     while (!wanted.empty()) {
       // Read the next rows that are close together, with the gaps between them.
       const auto near = wanted.first(count_near(wanted, stride));
       const std::uint64_t first = near.front().number;
-      const std::size_t length = (near.back().number - first + 1) * stride;
+      const std::size_t length = (near.back().number - first) * stride + width * size_;
       bytes.resize(std::max(bytes.size(), length));
       read_bytes(first * stride, bytes.data(), length);
 
@@ -184,16 +207,11 @@ class Array {
   // Converts elements that begin every `step` bytes.
   void convert(const char* from, std::size_t step, std::span<float> to,
                std::size_t first_column) const {
-    if (is_native_float_ && step == sizeof(float)) {
+    if (exact_ == convert_run<float> && step == sizeof(float)) {
       std::memcpy(to.data(), from, to.size_bytes());
       return;
     }
-    if (is_native_float_) {
-      for (std::size_t j = 0; j < to.size(); ++j) {
-        std::memcpy(&to[j], from + j * step, sizeof(float));
-      }
-      return;
-    }
+    if (exact_ != nullptr) return exact_(from, step, to);
     for (std::size_t j = 0; j < to.size(); ++j) {
       to[j] = rounded_(
           read_(reinterpret_cast<const unsigned char*>(from) + j * step, swapped_),
@@ -248,7 +266,7 @@ class Array {
     }
     (void)std::from_chars(type.data() + 1, type.data() + type.size(), size_);
     swapped_ = value[1] == (std::endian::native == std::endian::little ? '>' : '<');
-    is_native_float_ = type == "f4" && !swapped_;
+    exact_ = swapped_ ? nullptr : exact_converter(type);
   }
 
   void read_shape(std::string_view value, bool fortran) {
@@ -298,7 +316,7 @@ class Array {
   io::ReadElement read_ = nullptr;
   std::size_t size_ = 0;
   bool swapped_ = false;
-  bool is_native_float_ = false;
+  ConvertRun exact_ = nullptr;
   data::Rounding rounded_;  // of all columns: there may be millions
 };
 
@@ -324,8 +342,9 @@ class NpySource final : public data::BlockSource {
   }
   [[nodiscard]] std::int64_t block_rows() const override {
     constexpr std::int64_t kBookkeeping = sizeof(WantedRow) + sizeof(std::int64_t);
-    return kBlockBytes /
-           (kBookkeeping + (inputs_.cols + targets_.cols) * std::int64_t{sizeof(float)});
+    const std::int64_t floats = inputs_.cols + targets_.cols;
+    return std::max<std::int64_t>(
+        1, kBlockBytes / (kBookkeeping + floats * std::int64_t{sizeof(float)}));
   }
   [[nodiscard]] bool is_column_major() const override {
     return inputs_.is_column_major() || targets_.is_column_major();
@@ -337,9 +356,10 @@ class NpySource final : public data::BlockSource {
 };
 
 data::ElementSource elements_of(const std::shared_ptr<Array>& array) {
-  const Shape shape{array->rows, array->cols};
-  array->flatten();
-  return {shape, [array](auto positions) { return array->gather(in_file_order(positions)); }};
+  const auto read = [array](std::span<const std::int64_t> starts, std::int64_t width) {
+    return array->windows(in_file_order(starts), width);
+  };
+  return {{array->rows, array->cols}, read, true};
 }
 
 }  // namespace

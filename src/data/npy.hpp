@@ -14,8 +14,10 @@ namespace spiraltorch::data {
 /// A matrix whose elements are read when they are needed.
 struct ElementSource {
   Shape shape;
-  /// Returns the elements at these positions, if the matrix is one row or column.
-  std::function<Tensor(std::span<const std::int64_t>)> read;
+  /// Returns a row of `width` consecutive elements for each start, if the matrix is one row or
+  /// column.
+  std::function<Tensor(std::span<const std::int64_t> starts, std::int64_t width)> read;
+  bool is_file = false;
 };
 
 [[nodiscard]] ElementSource npy_elements(const char* op, const std::string& path);

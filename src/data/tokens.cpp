@@ -19,7 +19,7 @@ namespace {
 
 constexpr const char* kFromTokens = "from_tokens";
 
-class TokenWindows final : public SampleSource {
+class TokenWindows final : public data::BlockSource {
  public:
   TokenWindows(data::ElementSource tokens, std::int64_t seq_len, std::optional<std::int64_t> stride)
       : tokens_(std::move(tokens)), seq_len_(seq_len), stride_(stride.value_or(seq_len)) {
@@ -39,15 +39,17 @@ class TokenWindows final : public SampleSource {
   [[nodiscard]] Sample at(std::int64_t i) const override { return gather({&i, 1}); }
   [[nodiscard]] Batch gather(std::span<const std::int64_t> numbers) const override {
     const std::int64_t width = seq_len_ + 1;
-    std::vector<std::int64_t> positions(numbers.size() * static_cast<std::size_t>(width));
-    auto next = positions.begin();
-    for (const std::int64_t number : numbers) {
-      std::iota(next, next + width, number * stride_);
-      next += width;
-    }
-    const Tensor windows = tokens_.read(positions).reshape(std::ssize(numbers), width);
+    std::vector<std::int64_t> starts(numbers.begin(), numbers.end());
+    for (std::int64_t& start : starts) start *= stride_;
+    const Tensor windows = tokens_.read(starts, width);
     return {windows.slice({}, {0, seq_len_}), windows.slice({}, {1, width})};
   }
+  // Tokens in memory, which may be on a GPU, are not read ahead.
+  [[nodiscard]] std::int64_t block_rows() const override {
+    constexpr std::int64_t kBlockTokens = std::int64_t{1} << 18;
+    return tokens_.is_file ? kBlockTokens / seq_len_ : 0;
+  }
+  [[nodiscard]] bool is_column_major() const override { return false; }
 
  private:
   data::ElementSource tokens_;
@@ -67,13 +69,19 @@ DataLoader loader_of_windows(std::shared_ptr<const SampleSource> windows, std::i
 DataLoader dataset::from_tokens(const Tensor& tokens, std::int64_t seq_len,
                                 std::optional<std::int64_t> stride) {
   detail::check_matrices(kFromTokens, tokens);
-  const auto read = [x = detail::folded(tokens.detach())](std::span<const std::int64_t> positions) {
+  const auto read = [x = detail::folded(tokens.detach())](std::span<const std::int64_t> starts,
+                                                          std::int64_t width) {
     const bool is_row = x.rows() == 1;
-    const std::int64_t count = std::ssize(positions);
+    const std::int64_t count = std::ssize(starts) * width;
+    std::vector<std::int64_t> positions(static_cast<std::size_t>(count));
+    for (auto next = positions.begin(); const std::int64_t start : starts) {
+      std::iota(next, next + width, start);
+      next += width;
+    }
     const IndexTensor index = IndexTensor::from_values(is_row ? 1 : count, is_row ? count : 1,
-                                                       {positions.begin(), positions.end()},
-                                                       ElementType::i64, DeviceId());
-    return ops::gather(x, is_row ? Axis::cols : Axis::rows, index);
+                                                       positions, ElementType::i64, DeviceId());
+    return ops::gather(x, is_row ? Axis::cols : Axis::rows, index)
+        .reshape(std::ssize(starts), width);
   };
   const data::ElementSource elements{tokens.shape(), read};
   return loader_of_windows(std::make_shared<TokenWindows>(elements, seq_len, stride), seq_len,

@@ -102,3 +102,17 @@ def test_a_rewritten_file_is_read_with_its_new_header(tmp_path):
     assert [y.tolist() for _, y in loader] == [[[1, 2]]]
     saved(np.arange(5, 10), tmp_path)
     assert [y.tolist() for _, y in loader] == [[[6, 7]], [[8, 9]]]
+
+
+@pytest.mark.parametrize("dtype", ["uint8", "int16", "uint16", "int32"])
+@pytest.mark.parametrize("stride", [3, 7, 9000])
+def test_shuffled_windows_of_a_file_are_those_in_memory(dtype, stride, tmp_path):
+    tokens = np.random.default_rng(0).integers(250, size=50_000).astype(dtype)
+    tokens.tofile(tmp_path / "tokens.bin")
+    of_file = from_tokens(tmp_path / "tokens.bin", 7, stride=stride, dtype=dtype)
+    windows = np.lib.stride_tricks.sliding_window_view(tokens, 8)[::stride]
+    in_memory = st.dataset.from_tensors(windows[:, :-1], windows[:, 1:])
+    for own, expected in zip(
+        *(x.shuffle(0).batched(500) for x in (of_file, in_memory)), strict=True
+    ):
+        assert [x.tolist() for x in own] == [x.tolist() for x in expected]
