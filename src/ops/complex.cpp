@@ -1,14 +1,21 @@
+#include <cmath>
+#include <complex>
+#include <type_traits>
 
 #include "ops/launch.hpp"
+#include "ops/range.hpp"
+#include "ops/selection.hpp"
 #include "runtime/calls/pointwise.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/matrix.hpp"
+#include "spiraltorch/runtime/parallel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/complex_tensor.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/operand_devices.hpp"
 
-// Complex arithmetic on real planes: every kernel stays real, whatever the device.
+// Complex arithmetic. The CPU computes on the interleaved numbers, and a GPU on real planes.
 namespace spiraltorch {
 namespace {
 
@@ -40,6 +47,66 @@ ComplexTensor quotients(std::initializer_list<KernelOperand> in, const ComplexDi
   return ComplexTensor::adopt(out);
 }
 
+using ComplexFloat = std::complex<float>;
+
+bool is_on_host(const ComplexTensor& a, const ComplexTensor& b) {
+  return a.device().is_cpu() && b.device().is_cpu();
+}
+
+// Returns f(a, b) for the broadcast elements. The result has one column for a float, and two for a
+// complex number.
+template <class Function>
+Tensor mapped_on_host(std::string_view op, const ComplexTensor& a, const ComplexTensor& b,
+                      Function f) {
+  using Result = decltype(f(ComplexFloat(), ComplexFloat()));
+  constexpr std::int64_t kWidth = std::is_same_v<Result, float> ? 1 : 2, kGrain = 1 << 15;
+  const Shape shape = broadcast_shape(op, a.shape(), b.shape());
+  Tensor out = Tensor::empty(shape.rows, kWidth * shape.cols, DeviceId());
+  if (out.size() == 0) return out;
+
+  const KernelOperand x = complex_operand(a, shape), y = complex_operand(b, shape);
+  const auto row_of = [](const KernelOperand& z, std::int64_t i) {
+    return static_cast<const ComplexFloat*>(host_view(*z.buffer)) + i * z.row_stride;
+  };
+  auto* const results = static_cast<Result*>(host_view(*out.buffer()));
+  parallel_for(shape.rows, 1 + kGrain / shape.cols, [&](std::int64_t begin, std::int64_t end) {
+    const std::int64_t left_step = x.col_stride, right_step = y.col_stride;
+    for (std::int64_t i = begin; i < end; ++i) {
+      const ComplexFloat *left = row_of(x, i), *right = row_of(y, i);
+      Result* const last = results + (i + 1) * shape.cols;
+      for (Result* to = last - shape.cols; to != last; left += left_step, right += right_step) {
+        *to++ = f(*left, *right);
+      }
+    }
+  });
+  return out;
+}
+
+// In double, the squares of float32 numbers neither overflow nor vanish.
+float modulus_of(ComplexFloat z) {
+  const double re = z.real(), im = z.imag(), square = re * re + im * im;
+  return static_cast<float>(square >= 0.0 ? std::sqrt(square) : std::hypot(re, im));
+}
+
+// Returns the storage with a last axis for the two parts.
+Tensor as_pairs(const ComplexTensor& z) {
+  return detail::relabelled(z.storage().detach(), {z.rows(), z.cols(), 2});
+}
+
+// Returns where the storage has the parts of a region of complex numbers.
+detail::Region pairs_of(detail::Region region) {
+  region.offset *= 2;
+  for (int axis = 0; axis < region.strides.ndim(); ++axis) region.strides[axis] *= 2;
+  region.add_axis(2, 1);
+  return region;
+}
+
+ComplexTensor copy_of(const ComplexTensor& z, const detail::Region& region) {
+  return ComplexTensor::adopt(
+      detail::relabelled(detail::copy_of_region(z.storage(), pairs_of(region)),
+                         {region.sizes[0], 2 * region.sizes[1]}));
+}
+
 }  // namespace
 
 ComplexTensor ComplexTensor::from_parts(const Tensor& re, const Tensor& im) {
@@ -61,32 +128,51 @@ ComplexTensor ComplexTensor::from_tensor(const Tensor& interleaved) {
 
 const Tensor ComplexTensor::real() const { return plane(values_, 0); }
 const Tensor ComplexTensor::imag() const { return plane(values_, 1); }
-Tensor ComplexTensor::abs() const { return ops::hypot(real(), imag()); }
 Tensor ComplexTensor::angle() const { return ops::atan2(imag(), real()); }
 Tensor ComplexTensor::to_tensor() const { return values_.clone(); }
 ComplexTensor ComplexTensor::clone() const { return ComplexTensor(values_.clone()); }
 ComplexTensor ComplexTensor::to(DeviceId device) const { return ComplexTensor(values_.to(device)); }
-ComplexTensor ComplexTensor::conj() const { return from_parts(real(), ops::neg(imag())); }
+
+Tensor ComplexTensor::abs() const {
+  if (!device().is_cpu()) return ops::hypot(real(), imag());
+  return mapped_on_host("abs", *this, *this,
+                        [](ComplexFloat z, ComplexFloat) { return modulus_of(z); });
+}
+
+ComplexTensor ComplexTensor::conj() const {
+  if (!device().is_cpu()) return from_parts(real(), ops::neg(imag()));
+  return adopt(mapped_on_host("conj", *this, *this,
+                              [](ComplexFloat z, ComplexFloat) { return std::conj(z); }));
+}
 
 ComplexTensor ComplexTensor::neg() const { return ComplexTensor(ops::neg(values_)); }
 
 ComplexTensor ComplexTensor::transpose() const {
-  return from_parts(real().transpose(), imag().transpose());
+  return copy_of(*this, {{cols(), rows()}, {1, cols()}});
 }
 
 ComplexTensor ComplexTensor::sum(Axis axis) const {
+  if (axis == Axis::rows) return adopt(values_.sum(axis));
   return from_parts(real().sum(axis), imag().sum(axis));
 }
 
 ComplexTensor ComplexTensor::add(const ComplexTensor& o) const {
+  if (shape() == o.shape()) return adopt(values_ + o.values_);
   return from_parts(real() + o.real(), imag() + o.imag());
 }
 
 ComplexTensor ComplexTensor::sub(const ComplexTensor& o) const {
+  if (shape() == o.shape()) return adopt(values_ - o.values_);
   return from_parts(real() - o.real(), imag() - o.imag());
 }
 
 ComplexTensor ComplexTensor::mul(const ComplexTensor& o) const {
+  if (is_on_host(*this, o)) {
+    return adopt(mapped_on_host("mul", *this, o, [](ComplexFloat x, ComplexFloat y) {
+      return ComplexFloat(x.real() * y.real() - x.imag() * y.imag(),
+                          x.real() * y.imag() + x.imag() * y.real());
+    }));
+  }
   const Tensor a = real();
   const Tensor b = imag();
   const Tensor c = o.real();
@@ -125,15 +211,13 @@ ComplexTensor ComplexTensor::matmul(const ComplexTensor& o) const {
 }
 
 const ComplexTensor ComplexTensor::slice(Slice rows, Slice cols) const {
-  return from_parts(real().slice(rows, cols), imag().slice(rows, cols));
+  return copy_of(*this, ops::block_of("slice", Sizes(shape()), rows, cols));
 }
 
 void ComplexTensor::assign(Slice rows, Slice cols, const ComplexTensor& value) {
-  Tensor re = real();
-  Tensor im = imag();
-  re.assign(rows, cols, value.real());
-  im.assign(rows, cols, value.imag());
-  values_.copy_(from_parts(re, im).values_);
+  const detail::Region block = ops::block_of("assign", Sizes(shape()), rows, cols);
+  (void)ops::repeated_value(Sizes(value.shape()), block.sizes);  // its error names these shapes
+  ops::assign_region(values_, pairs_of(block), as_pairs(value));
 }
 
 }  // namespace spiraltorch
