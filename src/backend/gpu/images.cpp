@@ -147,18 +147,23 @@ void pool2d_grad(const KernelArgs& args) {
         {0, g.size() / read_call<WindowCall>(args).channels}, {0, out.size()});
 }
 
+constexpr std::int64_t kRowsOfChannelSum = 32;  // that one thread sums for `channel_sums`
+
+// A thread computes one element of the last operand.
 void pass_over_channels(const KernelArgs& args, bool writes_terms, bool has_g,
                         std::initializer_list<KernelOperand> operands) {
   const KernelOperand& x = args.in[0];
-  Task task(device_of(args), kChannels, {{"WG", kImageThreads}, {"TERMS", writes_terms}});
+  Task task(device_of(args), kChannels,
+            {{"WG", kImageThreads}, {"TERMS", writes_terms}, {"BAND", kRowsOfChannelSum}});
   for (const KernelOperand& operand : operands) task.bind(operand);
   task.u(x.size()).u(x.cols).u(has_g).u(!writes_terms && args.ints[0] != 0);
-  task.run(static_cast<std::uint64_t>(ceil_div(x.size(), kImageThreads)));
+  task.run(static_cast<std::uint64_t>(ceil_div(std::rbegin(operands)->size(), kImageThreads)));
 }
 
 void channel_sums(const KernelArgs& args) {
   const KernelOperand& x = args.in[0];
-  const Temporary terms(x, {x.rows, x.cols}), products(x, {x.rows, x.cols});
+  const Shape bands{ceil_div(x.rows, kRowsOfChannelSum), x.cols};
+  const Temporary terms(x, bands), products(x, bands);
   pass_over_channels(args, true, args.in.size() > 2,
                      {x, args.in[1], x, x, args.in.back(), products.operand, terms.operand});
   run_op(OpId::sum, {terms.operand}, {args.out[0]}, {0});
