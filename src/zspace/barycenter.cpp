@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <functional>
 #include <memory>
 #include <numeric>
 
@@ -21,7 +22,8 @@ namespace {
 
 using Numbers = std::vector<double>;
 constexpr const char* kName = "barycenter";
-constexpr double kFloor = 1e-12;  // most that an empty cell counts
+constexpr double kFloor = 1e-12;            // most that an empty cell counts
+constexpr std::int64_t kBlockCells = 1024;  // whose numbers stay in the first-level cache
 constexpr std::array kAlphas{0.0, 0.25, 0.5, 0.75, 1.0};
 
 void check_weights(std::span<const Tensor> densities, const Numbers& weights,
@@ -98,7 +100,7 @@ void check_positions(const BarycenterOptions& options, std::int64_t cells) {
 }
 
 Numbers normalised(Numbers masses) {
-  const double total = std::accumulate(masses.begin(), masses.end(), 0.0);
+  const double total = std::reduce(masses.begin(), masses.end());
   for (double& v : masses) v /= total;
   return masses;
 }
@@ -237,24 +239,24 @@ struct Pooled {
 };
 
 Pooled pooled(const std::vector<Density>& densities, const Numbers& weights, double total) {
-  constexpr std::int64_t kCells = 1024;  // whose sums stay in the first-level cache
   const std::size_t cells = densities[0].masses.size();
   Pooled out{Numbers(cells), Numbers(cells)};
   const auto pool = zspace::density_sums().pool;
-  parallel_blocks(std::ssize(out.logs), kCells, [&](auto, std::int64_t begin, std::int64_t end) {
-    const auto first = static_cast<std::size_t>(begin);
-    std::vector<zspace::DensityCells> run;  // consecutive densities of one weight
-    for (std::size_t u = 0; u < densities.size(); ++u) {
-      if (weights[u] == 0.0) continue;
-      const Density& density = densities[u];
-      const auto masses = density.masses.subspan(first, static_cast<std::size_t>(end - begin));
-      run.push_back({masses, 1.0 / density.total, density.empty});
-      const bool continues = u + 1 < densities.size() && weights[u + 1] == weights[u];
-      if (continues && run.size() < zspace::kMostPooled) continue;
-      pool(run, weights[u] / total, &out.means[first], &out.logs[first]);
-      run.clear();
-    }
-  });
+  parallel_blocks(
+      std::ssize(out.logs), kBlockCells, [&](auto, std::int64_t begin, std::int64_t end) {
+        const auto first = static_cast<std::size_t>(begin);
+        std::vector<zspace::DensityCells> run;  // consecutive densities of one weight
+        for (std::size_t u = 0; u < densities.size(); ++u) {
+          if (weights[u] == 0.0) continue;
+          const Density& density = densities[u];
+          const auto masses = density.masses.subspan(first, static_cast<std::size_t>(end - begin));
+          run.push_back({masses, 1.0 / density.total, density.empty});
+          const bool continues = u + 1 < densities.size() && weights[u + 1] == weights[u];
+          if (continues && run.size() < zspace::kMostPooled) continue;
+          pool(run, weights[u] / total, &out.means[first], &out.logs[first]);
+          run.clear();
+        }
+      });
   for (std::size_t i = 0; i < cells; ++i) {
     if (std::isinf(out.logs[i])) out.means[i] = 0.0;
   }
@@ -274,6 +276,16 @@ Tensor as_tensor(const Numbers& p, Shape shape, DeviceId device) {
 
 using Stage = zspace::BarycenterStage;
 
+// Returns Σ p·ln p and Σ p·logs over the cells where p is positive.
+std::array<double, 2> sums_of_logs(const Numbers& p, const double* logs) {
+  const Numbers own = zspace::logarithms(p);
+  const auto product = [](double share, double log) {
+    return share * std::max(log, zspace::kEmpty);
+  };
+  return {std::transform_reduce(p.begin(), p.end(), own.begin(), 0.0),
+          std::transform_reduce(p.begin(), p.end(), logs, 0.0, std::plus(), product)};
+}
+
 // Straight from the weighted mean to the minimiser. A stage's energy Σ W_u·KL(p‖q_u) depends on the
 // densities only through their mean logarithm.
 std::vector<Stage> geometric_stages(const std::vector<Density>& densities, const Numbers& weights,
@@ -285,13 +297,27 @@ std::vector<Stage> geometric_stages(const std::vector<Density>& densities, const
           "between cells, use the mode 'transport'");
   const Numbers start = normalised(std::move(sums.means));
   const Numbers best = normalised_power(sums.logs, total / effective);
+  const std::int64_t cells = std::ssize(best);
   std::vector<Stage> out;
   for (const double alpha : alphas) {
-    Numbers p(best.size());
-    for (std::size_t i = 0; i < p.size(); ++i) p[i] = (1.0 - alpha) * start[i] + alpha * best[i];
-    const double entropy = cross_entropy_of(p, zspace::logarithms(p));
-    const double divergence = std::max(cross_entropy_of(p, sums.logs) - entropy, 0.0);
-    out.push_back({as_tensor(p, like.shape(), like.device()), total * divergence, entropy});
+    const Tensor density = Tensor::empty(like.rows(), like.cols(), DeviceId());
+    auto* const shares = static_cast<float*>(host_view(*density.buffer()));
+    std::vector<std::array<double, 2>> parts(static_cast<std::size_t>(cells / kBlockCells + 1));
+    parallel_blocks(cells, kBlockCells, [&](std::int64_t k, std::int64_t begin, std::int64_t end) {
+      Numbers p(static_cast<std::size_t>(end - begin));
+      std::transform(start.begin() + begin, start.begin() + end, best.begin() + begin, p.begin(),
+                     [alpha](double from, double to) { return (1.0 - alpha) * from + alpha * to; });
+      std::ranges::transform(p, shares + begin, [](double x) { return static_cast<float>(x); });
+      parts.data()[k] = sums_of_logs(p, sums.logs.data() + begin);
+    });
+
+    double entropy = 0.0, cross_entropy = 0.0;
+    for (const auto& [own, other] : parts) {
+      entropy -= own;
+      cross_entropy -= other;
+    }
+    const double divergence = std::max(cross_entropy - entropy, 0.0);
+    out.push_back({density.to(like.device()), total * divergence, entropy});
   }
   return out;
 }

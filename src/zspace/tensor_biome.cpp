@@ -7,10 +7,13 @@
 
 #include "base/number_text.hpp"
 #include "base/svg.hpp"
+#include "geometry/gradient.hpp"
+#include "ops/launch.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/recorded_space.hpp"
+#include "spiraltorch/tensor/region.hpp"
 #include "tensor/operand_devices.hpp"
 #include "zspace/checks.hpp"
 #include "zspace/scatter.hpp"
@@ -50,6 +53,13 @@ void check_inside(std::string_view op, std::string_view label, const Tensor& ten
   detail::check_same_space(op, detail::space_of(tensor), "poincare", curvature);
 }
 
+// Returns the weights divided by the heaviest, so that their sum cannot overflow.
+std::vector<double> relative_weights(std::vector<double> weights) {
+  const double heaviest = std::ranges::max(weights);
+  for (double& w : weights) w /= heaviest;
+  return weights;
+}
+
 }  // namespace
 
 void TensorBiome::absorb_weighted(std::string_view label, const Tensor& tensor, double weight) {
@@ -87,10 +97,7 @@ Tensor TensorBiome::stack() const {
 Tensor TensorBiome::canopy(CanopyMode mode) const {
   require(!is_empty(), Errc::empty_input, "canopy", "the biome is empty");
   if (mode == CanopyMode::gyro) return gyro_canopy();
-  // Relative to the heaviest, so that their sum cannot overflow.
-  const double heaviest = *std::max_element(weights_.begin(), weights_.end());
-  std::vector<double> shares(weights_);
-  for (double& w : shares) w /= heaviest;
+  std::vector<double> shares = relative_weights(weights_);
   const double total = std::accumulate(shares.begin(), shares.end(), 0.0);
   for (double& w : shares) w /= total;
   const Shape shape = shoots_.front().shape();
@@ -101,16 +108,28 @@ Tensor TensorBiome::canopy(CanopyMode mode) const {
 
 Tensor TensorBiome::gyro_canopy() const {
   const PoincareBall ball(topos_.curvature());
-  for (std::size_t k = 0; k < shoots_.size(); ++k) {
+  for (std::size_t k = 0; !points_ && k < shoots_.size(); ++k) {  // `absorb` has checked points
     check_inside("canopy", labels_[k], shoots_[k], topos_.curvature());
   }
-  std::vector<Tensor> rows;
-  for (std::int64_t i = 0; i < shoots_.front().rows(); ++i) {
-    std::vector<Tensor> same;
-    for (const Tensor& shoot : shoots_) same.push_back(shoot.row(i));
-    rows.push_back(ball.gyromidpoint(Tensor::cat_rows(same), weights_));
-  }
-  return Tensor::cat_rows(rows);
+
+  // Row i of every shoot forms group i.
+  const auto [rows, cols] = shoots_.front().shape();
+  const std::int64_t count = std::ssize(shoots_);
+  const DeviceId device = shoots_.front().device();
+  require(rows * cols > 0, Errc::empty_input, "canopy", "the shoots have no elements");
+  const Tensor points = Tensor::cat_cols(shoots_);
+  const std::vector<double> relative = relative_weights(weights_);
+  const Tensor weights = detail::copy_of_region(
+      Tensor(1, count, std::span(relative), {.device = device}), {{rows, count}, {0, 1}});
+  std::vector<std::int64_t> firsts(static_cast<std::size_t>(rows + 1));
+  for (std::int64_t i = 0; i <= rows; ++i) firsts.data()[i] = i * count;
+  const auto groups = IndexTensor::from_values(1, rows + 1, firsts, ElementType::i32, device);
+
+  return geometry::points_of(
+      ball, ops::run_new(OpId::ball_gyromidpoint, {rows, cols}, device,
+                         {operand(*points.buffer(), {rows * count, cols}),
+                          operand(*weights.buffer(), {rows * count, 1}), groups.operand()},
+                         geometry::space_of(ball)));
 }
 
 std::vector<Tensor> TensorBiome::shoots() const {

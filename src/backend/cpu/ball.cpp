@@ -114,8 +114,20 @@ void dist_matrix(const KernelArgs& args) {
 }
 
 void gyromidpoint(const KernelArgs& args) {
-  const auto point = weighted_gyromidpoint(rows_of(args, read_call<BallSpace>(args)));
-  store_floats(point, data<float>(args.out[0]));
+  const WeightedRows all = rows_of(args, read_call<BallSpace>(args));
+  auto* out = data<float>(args.out[0]);
+  if (args.in.size() == 2) return store_floats(weighted_gyromidpoint(all), out);
+
+  const auto* firsts = data<const std::int32_t>(args.in[2]);
+  const std::int64_t groups = args.out[0].rows;
+  const std::int64_t grain = 1 + kParallelGrain * groups / args.in[0].size();
+  parallel_for(groups, grain, [&](std::int64_t begin, std::int64_t end) {
+    for (std::int64_t k = begin; k < end; ++k) {
+      const WeightedRows group{all.x + firsts[k] * all.cols, all.w + firsts[k],
+                               firsts[k + 1] - firsts[k], all.cols, all.ball};
+      store_floats(weighted_gyromidpoint(group), out + k * all.cols);
+    }
+  });
 }
 
 void frechet(const KernelArgs& args) {

@@ -115,3 +115,36 @@ def test_the_projector_keeps_the_direction_of_long_rows(session):
 def test_topk_names_what_to_use_for_other_libraries_keywords():
     with pytest.raises(TypeError, match="call bottomk"):
         st.topk(row(1, 2), 1, largest=False)
+
+
+@pytest.mark.parametrize("device", ["cpu", "wgpu"])
+@pytest.mark.parametrize("shape", [(5, 300, 3), (70, 1, 9)])
+def test_a_biome_of_points_has_the_midpoint_of_each_row(shape, device, request):
+    if device != "cpu":
+        request.getfixturevalue(device)
+    rng = np.random.default_rng(0)
+    shoots, weights = np.float32(rng.uniform(-0.2, 0.2, shape)), rng.uniform(1, 3, shape[0])
+    biome = st.TensorBiome(st.OpenTopos(-2.0), True)
+    for shoot, weight in zip(shoots, weights, strict=True):
+        biome.absorb_weighted("shoot", st.Tensor(shoot).to(device), weight)
+
+    factors = 2 / (1 - 2 * (shoots**2).sum(2))
+    mean = np.einsum("k,kr,krc->rc", weights, factors, shoots) / (weights @ (factors - 1))[:, None]
+    expected = mean / (1 + np.sqrt(1 - 2 * (mean**2).sum(1, keepdims=True)))
+    found = biome.canopy("gyro")
+    assert found.device.startswith(device)
+    assert np.array(found.tolist()) == pytest.approx(expected, abs=1e-6)
+
+
+def test_the_stages_of_a_barycenter_of_many_cells_follow_their_formulas():
+    masses = np.float32(np.random.default_rng(0).uniform(0.1, 1, (3, 2500)))
+    masses[0, ::7] = 0
+    found = st.z_space_barycenter([st.Tensor(one[None]) for one in masses])
+    shared = masses.all(0)
+    q = (np.float64(masses) / np.float64(masses).sum(1, keepdims=True))[:, shared]
+    start, best = (mean / mean.sum() for mean in (q.mean(0), np.exp(np.log(q).mean(0))))
+    for alpha, stage in zip(np.linspace(0, 1, 5), found["intermediates"], strict=True):
+        p = (1 - alpha) * start + alpha * best
+        assert stage.density.numpy()[0, shared] == pytest.approx(p, rel=1e-6)
+        assert stage.entropy == pytest.approx(-p @ np.log(p), rel=1e-9)
+        assert stage.kl_energy == pytest.approx((p * np.log(p / q)).sum(), rel=1e-9)
