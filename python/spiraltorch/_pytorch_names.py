@@ -523,7 +523,7 @@ def _exactly(name: str) -> Callable[[Any, Any], Any]:
         # The conversion checks the range, and unlike a comparison it can be recorded.
         try:
             IndexTensor(result.abs() + 2)
-            if isinstance(other, int):
+            if isinstance(other, int) and builtins.abs(other) > 2**24:
                 IndexTensor([int(other)]).to_tensor()
         except InvalidArgument:
             raise InvalidArgument(
@@ -573,7 +573,13 @@ def install() -> None:
     arithmetic = {f"__{name}__": _by_floats(f"__{name}__") for name in signs}
     exact = {f"__{name}__": _exactly(f"__{name}__") for name in signs if "div" not in name}
     orderings = {f"__{name}__": _by_floats(f"__{name}__") for name in ("lt", "le", "gt", "ge")}
-    of_floats: dict[str, Any] = {"pow": _pow, "dot": _dot, "outer": _outer, "zero_": _zero_, "clamp_": _clamp_}
+    of_floats: dict[str, Any] = {
+        "pow": _pow,
+        "dot": _dot,
+        "outer": _outer,
+        "zero_": _zero_,
+        "clamp_": _clamp_,
+    }
     of_floats |= {"normal_": _normal_, "uniform_": _uniform_, "__array_function__": array_function}
     members: dict[type, dict[str, Any]] = {
         Tensor: {**shared, **of_floats, "cpu": _cpu, "topk": _topk, "__pos__": _float},

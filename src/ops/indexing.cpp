@@ -6,7 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "ops/index_parts.hpp"
 #include "ops/selection.hpp"
+#include "spiraltorch/ops/axes.hpp"
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/indices.hpp"
@@ -45,6 +47,27 @@ std::optional<LeadingPositions> leading_positions(const Sizes& sizes, DeviceId d
   return LeadingPositions{positions.to(device)};
 }
 
+// Returns the selected elements' positions if the same columns are listed in many evenly spaced
+// rows, as by x[:, columns]. A kernel computes them on the tensor's device.
+std::optional<IndexTensor> column_positions(const ops::Selection& selection, std::int64_t count,
+                                            DeviceId device) {
+  constexpr std::int64_t kFewestRows = 32;
+  const Region& region = selection.region;
+  const std::int64_t rows = region.sizes.numel();
+  if (selection.place < region.sizes.ndim() || selection.offsets.empty() || rows < kFewestRows ||
+      !std::in_range<std::int32_t>(count)) {
+    return {};
+  }
+  const std::optional<Region> line = region.reshaped({rows});
+  if (!line || line->strides[0] < 0) return {};
+
+  std::vector<std::int64_t> first_row = selection.offsets;
+  for (std::int64_t& offset : first_row) offset += region.offset;
+  const IndexTensor repeated =
+      ops::expand(ops::row_indices(first_row, count, device), Sizes{rows, std::ssize(first_row)});
+  return detail::flat_positions(repeated, {.row_step = line->strides[0], .index_step = 1}, count);
+}
+
 template <class T>
 T indexed(const T& x, List<Index> key) {
   const Sizes& sizes = x.sizes();
@@ -67,6 +90,10 @@ T indexed(const T& x, List<Index> key) {
   }
 
   const ops::Selection selection = ops::selection_of(all, key);
+  if (const auto positions = column_positions(selection, x.size(), x.device())) {
+    return detail::relabelled(rows_at(detail::viewed(x, Shape{x.size(), 1}), *positions),
+                              selection.sizes());
+  }
   const auto [rows, width] = ops::selected_rows(selection, x.size());
   const Shape table{x.size() / width, width};
   return detail::relabelled(

@@ -50,13 +50,14 @@ IndexTensor copied_integers(const ArrayView& array) {
   return *std::move(out);
 }
 
-// Converts on a GPU, or returns nullopt if an element does not fit. One read both checks the
-// elements and finds the bounds that the indices' next use needs.
-std::optional<IndexTensor> integers_on_gpu(const Tensor& x) {
+// Converts on x's device, or returns nullopt if an element does not fit. On a GPU, one read both
+// checks the elements and finds the bounds that the indices' next use needs.
+std::optional<IndexTensor> integers_beside(const Tensor& x) {
   constexpr std::int32_t kInvalid = std::numeric_limits<std::int32_t>::min();
   const IndexTensor out = IndexTensor::empty(x.rows(), x.cols(), ElementType::i32, x.device());
+  const Shape row{1, x.size()};
   ops::run(
-      OpId::convert, {detail::operand_of(x)}, out.operand(),
+      OpId::convert, {operand(*x.buffer(), row)}, operand(*out.buffer(), row, out.type()),
       ConvertCall{
           .checked = true, .low = -kExactIntegers, .high = kExactIntegers, .substitute = kInvalid});
   return out.bounds().first == kInvalid ? std::nullopt : std::optional(out);
@@ -120,8 +121,8 @@ IndexTensor detail::checked_row_numbers(const KernelOperand& x, std::int64_t cou
 }
 
 IndexTensor detail::integers_of(std::string_view op, const Tensor& x, DeviceId device) {
-  if (!device.is_cpu() && x.device() == device && x.size() > 0) {
-    if (std::optional<IndexTensor> found = integers_on_gpu(x)) return *std::move(found);
+  if (x.device() == device && x.size() > 0) {
+    if (std::optional<IndexTensor> found = integers_beside(x)) return *std::move(found);
   }
 
   const auto host = x.host();

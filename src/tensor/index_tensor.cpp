@@ -20,6 +20,7 @@ namespace {
 
 constexpr std::size_t kMostGiven = std::size_t{1} << 16U;
 constexpr std::int64_t kMostReadForBounds = 256;  // reading so few costs less than a launch
+constexpr std::int64_t kLeastForKernel = 4096;    // on the CPU
 
 template <class T>
 std::vector<std::int64_t> widened(const Buffer& buffer, std::int64_t n) {
@@ -33,15 +34,15 @@ std::pair<std::int64_t, std::int64_t> bounds_of(std::span<const T> values) {
   if (values.empty()) return {0, -1};
   T low = values[0];
   T high = low;
-  for (const T value : values) {  // vectorised, unlike std::minmax_element
+  for (const T value : values) {
     low = std::min(low, value);
     high = std::max(high, value);
   }
   return {low, high};
 }
 
-// Only the two bounds are downloaded, unless the kernel's result may have saturated.
-std::pair<std::int64_t, std::int64_t> bounds_on_gpu(const IndexTensor& x) {
+// A kernel finds them, unless there are few elements or its result may have saturated.
+std::pair<std::int64_t, std::int64_t> bounds_on_device(const IndexTensor& x) {
   if (x.size() > kMostReadForBounds) {
     const IndexTensor found = IndexTensor::empty(1, 2, ElementType::i32, x.device());
     const KernelOperand in = x.operand();
@@ -266,7 +267,8 @@ IndexTensor IndexTensor::to(DeviceId device) const {
 }
 
 std::pair<std::int64_t, std::int64_t> IndexTensor::bounds() const {
-  if (bounds_ != nullptr) return bounds_->bounds([this] { return bounds_on_gpu(*this); });
+  if (bounds_ != nullptr) return bounds_->bounds([this] { return bounds_on_device(*this); });
+  if (size() >= kLeastForKernel) return bounds_on_device(*this);
   const void* host = host_view(*buffer_);
   const auto count = static_cast<std::size_t>(size());
   return type_ == ElementType::i32

@@ -24,6 +24,10 @@ void gather(const KernelArgs& args) {
   const auto* rows = data<const I>(args.in[1]);
   auto* out = data<float>(args.out[0]);
   parallel_for(args.out[0].rows, rows_grain(cols), [&](std::int64_t begin, std::int64_t end) {
+    if (cols == 1) {
+      std::transform(rows + begin, rows + end, out + begin, [x](I row) { return x[row]; });
+      return;
+    }
     for (std::int64_t i = begin; i < end; ++i) {
       if (i + kAhead < end) prefetch_row(x + rows[i + kAhead] * cols, cols);
       copy_row(x + static_cast<std::int64_t>(rows[i]) * cols, cols, out + i * cols);

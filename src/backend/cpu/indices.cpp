@@ -1,8 +1,11 @@
 // Kernels whose operands or results are integers.
 #include <algorithm>
+#include <bit>
 #include <cmath>
+#include <cstdint>
 #include <functional>
 #include <limits>
+#include <span>
 
 #include "backend/cpu/elements.hpp"
 #include "runtime/calls/pointwise.hpp"
@@ -16,17 +19,32 @@ void with_integer_type(const KernelOperand& x, const Function& f) {
   x.type == ElementType::i32 ? f(std::int32_t{}) : f(std::int64_t{});
 }
 
+// It selects by bits, since a branch would keep its loop from being vectorised.
+template <class T>
+bool is_whole_within(T value, T low, T high) {
+  const auto is_inside = static_cast<std::int32_t>((value >= low) & (value <= high));
+  const auto kept = std::bit_cast<T>(std::bit_cast<std::int32_t>(value) & -is_inside);
+  const auto whole = static_cast<T>(static_cast<std::int32_t>(kept));
+  return (is_inside & static_cast<std::int32_t>(whole == kept)) != 0;
+}
+
 template <class From>
 void convert_checked(const KernelArgs& args, const ConvertCall& call) {
   const ElementView<From> x(args.in[0], call.first);
+
+  constexpr std::int32_t kExact = std::is_integral_v<From> ? INT32_MAX : 1 << 24;
+  const auto low =
+      static_cast<From>(std::max(call.low, std::is_integral_v<From> ? INT32_MIN : -kExact));
+  const auto high = static_cast<From>(std::min(call.high, kExact));
   const auto fits = [=](std::int64_t i, std::int64_t j) {
-    const double value = x(i, j);
-    const bool is_exact = std::is_integral_v<From> || std::abs(value) <= 0x1p24;
-    return is_exact && value >= call.low && value <= call.high && value == std::floor(value);
+    return is_whole_within(x(i, j), low, high);
   };
-  fill_elements<std::int32_t>(args.out[0], [=](std::int64_t i, std::int64_t j) {
-    return fits(i, j) ? static_cast<std::int32_t>(x(i, j)) : call.substitute;
-  });
+  fill_elements<std::int32_t>(
+      args.out[0], [=, other = call.substitute](std::int64_t i, std::int64_t j) {
+        const std::int32_t mask = -static_cast<std::int32_t>(fits(i, j));
+        const auto kept = std::bit_cast<From>(std::bit_cast<std::int32_t>(x(i, j)) & mask);
+        return static_cast<std::int32_t>(kept) | (other & ~mask);
+      });
   if (args.out.size() == 1) return;
   fill_elements<float>(args.out[1], [=](std::int64_t i, std::int64_t j) {
     return fits(i, j) ? 0.0F : std::numeric_limits<float>::quiet_NaN();
@@ -64,10 +82,14 @@ void index_bounds(const KernelArgs& args) {
   using Limits = std::numeric_limits<std::int32_t>;
   with_integer_type(args.in[0], [&]<class T>(T) {
     const T* x = data<const T>(args.in[0]);
-    const auto [low, high] = std::minmax_element(x, x + args.in[0].size());
+    T low = x[0], high = x[0];
+    for (const T value : std::span(x, x + args.in[0].size())) {  // std::minmax is not vectorised
+      low = std::min(low, value);
+      high = std::max(high, value);
+    }
     auto* out = data<std::int32_t>(args.out[0]);
-    out[0] = static_cast<std::int32_t>(std::clamp<T>(*low, Limits::min(), Limits::max()));
-    out[1] = static_cast<std::int32_t>(std::clamp<T>(*high, Limits::min(), Limits::max()));
+    out[0] = static_cast<std::int32_t>(std::clamp<T>(low, Limits::min(), Limits::max()));
+    out[1] = static_cast<std::int32_t>(std::clamp<T>(high, Limits::min(), Limits::max()));
   });
 }
 

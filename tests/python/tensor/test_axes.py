@@ -139,3 +139,28 @@ def test_one_index_with_an_axis_is_no_number():
 def test_a_refusal_says_what_to_write(call, advice):
     with pytest.raises(st.Error, match=advice):
         call(st.tensor(A))
+
+
+@pytest.mark.parametrize(
+    "key",
+    [
+        np.s_[..., [3, -1, 3]],
+        np.s_[2:, 5::2, [0, 2]],
+        np.s_[:, ::-1, [[0, 1], [2, 0]]],
+        np.s_[1:, :, [True, False, True, True]],
+    ],
+)
+def test_columns_of_many_rows_are_selected(key):
+    array = np.arange(3 * 70 * 4).reshape(3, 70, 4)
+    x = st.tensor(array, requires_grad=True)
+    assert x[key].tolist() == st.IndexTensor(array)[key].tolist() == array[key].tolist()
+    x[key].sum().backward()
+    assert x.grad.data() == np.bincount(array[key].ravel(), minlength=array.size).tolist()
+
+
+@pytest.mark.parametrize("bad", [0.5, 2.0**24 + 2, -(2.0**31), np.inf, np.nan])
+def test_many_floats_become_indices_only_if_all_are_exact_integers(bad):
+    whole = np.r_[np.arange(-5000, 5000), 2**24, -(2**24)]
+    assert st.IndexTensor(st.tensor(whole)).tolist() == whole.tolist()
+    with pytest.raises(st.InvalidArgument, match="position 7000"):
+        st.IndexTensor(st.tensor(np.insert(np.float64(whole), 7000, bad)))
