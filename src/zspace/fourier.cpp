@@ -184,16 +184,23 @@ class SmoothTransform {
 Signal make_chirp(std::size_t n) {
   Signal chirp(n);
   std::size_t square = 0;  // k² mod 2n
-  for (std::size_t k = 0; k < n; ++k) {
+  for (std::size_t k = 0; k <= n / 2; ++k) {
     if (k % kBetweenLooks == 0) check_interrupt();
     chirp[k] = root_of_unity(square, 2 * n);
+    if (k > 0) chirp[n - k] = n % 2 == 0 ? chirp[k] : -chirp[k];
     square += 2 * k + 1;  // (k+1)²; both terms are below 2n
     if (square >= 2 * n) square -= 2 * n;
   }
   return chirp;
 }
 
-std::size_t convolution_length(std::size_t n) { return std::bit_ceil(2 * n - 1); }
+// Real samples need only the bins up to n/2, which a cyclic convolution of n + n/2 points gives.
+std::size_t convolution_length(std::size_t n) {
+  const auto with_factor = [least = n + n / 2](std::size_t odd) {
+    return odd * std::bit_ceil((least + odd - 1) / odd);
+  };
+  return std::min({with_factor(1), with_factor(3), with_factor(5)});
+}
 
 Signal transform(const SmoothTransform& plan, const Signal& in) {
   Signal out(in.size());
@@ -204,7 +211,7 @@ Signal transform(const SmoothTransform& plan, const Signal& in) {
 }  // namespace
 
 // Bluestein (1970): ki = (k² + i² − (k−i)²)/2 turns the transform into a convolution, which a
-// transform of a power of two carries out. Without a large factor the chirp stays empty.
+// transform of a smooth length carries out. Without a large factor the chirp stays empty.
 struct Fourier::Tables {
   explicit Tables(std::size_t n)
       : is_direct(largest_factor(n) <= kLargestFactor),
@@ -213,10 +220,10 @@ struct Fourier::Tables {
     chirp = make_chirp(n);
     const std::size_t m = convolution_length(n);
     Signal b(m);
-    b[0] = std::conj(chirp[0]);
-    for (std::size_t i = 1; i < n; ++i) b[i] = b[m - i] = std::conj(chirp[i]);
+    for (std::size_t i = 0; i <= n / 2; ++i) b[i] = std::conj(chirp[i]);
+    for (std::size_t i = 1; i < n; ++i) b[m - i] = std::conj(chirp[i]);
     filter = transform(plan, b);
-    for (Complex& v : filter) v /= static_cast<double>(m);  // of the inverse transform; exact
+    for (Complex& v : filter) v /= static_cast<double>(m);  // of the inverse transform
   }
 
   [[nodiscard]] Signal convolve(const std::vector<double>& samples) const {
@@ -230,7 +237,8 @@ struct Fourier::Tables {
     }
     plan(spectrum.data(), a.data());
     a.resize(n);
-    for (std::size_t k = 0; k < n; ++k) a[k] = times(chirp[k], std::conj(a[k]));
+    for (std::size_t k = 0; k <= n / 2; ++k) a[k] = times(chirp[k], std::conj(a[k]));
+    for (std::size_t k = n / 2 + 1; k < n; ++k) a[k] = std::conj(a[n - k]);
     return a;
   }
 

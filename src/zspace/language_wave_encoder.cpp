@@ -29,9 +29,14 @@ Spectrum whole_spectrum(const std::vector<std::uint32_t>& codes) {
   return zspace::fourier(samples);
 }
 
+// Samples are below 2, so the squares cannot overflow, and std::abs would guard against it in vain.
+double modulus_of_bin(std::complex<double> bin) {
+  return std::sqrt(bin.real() * bin.real() + bin.imag() * bin.imag());
+}
+
 // Writes the first `dim` coordinates of a spectrum's ball point, zeros past its end. Two passes
-// over the bins, so that nothing of the spectrum's size is kept beside it. Moduli times `gain` =
-// √κT become radii.
+// over the bins, so that nothing of the spectrum's size is kept beside it. Bins k and n − k of real
+// samples have one modulus. Moduli times `gain` = √κT become radii.
 void write_point(const Spectrum& spectrum, double kappa, double temperature, std::int64_t dim,
                  float* out) {
   const double root = std::sqrt(kappa);
@@ -40,22 +45,30 @@ void write_point(const Spectrum& spectrum, double kappa, double temperature, std
     return modulus == 0.0 ? 0.0 : std::tanh(gain * modulus);
   };
   double squares = 0.0;
-  for (const std::complex<double> bin : spectrum) {
-    const double r = radius(std::abs(bin));
-    squares += r * r;
+  const std::size_t n = spectrum.size();
+  const auto has_twin = [n](std::size_t k) { return k > 0 && 2 * k < n; };
+  for (std::size_t k = 0; k <= n / 2; ++k) {
+    const double r = radius(modulus_of_bin(spectrum[k]));
+    squares += (has_twin(k) ? 2.0 : 1.0) * r * r;
   }
+
   // exp_0(v/√κ) = R·tanh(‖v‖)·v/‖v‖, clamped to the ball.
   const double norm = std::sqrt(squares);
   const double length = std::min(std::tanh(norm), kBallMax);
   const double scale = norm == 0.0 ? 0.0 : length / (norm * root);
   std::fill(out, out + dim, 0.0F);
-  for (std::size_t k = 0; k < spectrum.size() && std::cmp_less(2 * k, dim); ++k) {
-    const double modulus = std::abs(spectrum[k]);
+  const auto put = [=](std::size_t at, double value) {
+    if (std::cmp_less(at, dim)) out[at] = static_cast<float>(value);
+  };
+  for (std::size_t k = 0; k <= n / 2 && std::cmp_less(2 * k, dim); ++k) {
+    const double modulus = modulus_of_bin(spectrum[k]);
     if (modulus == 0.0) continue;
-    const double r = scale * radius(modulus);
-    out[2 * k] = static_cast<float>(r * (spectrum[k].real() / modulus));
-    if (std::cmp_equal(2 * k + 1, dim)) break;
-    out[2 * k + 1] = static_cast<float>(r * (spectrum[k].imag() / modulus));
+    const std::complex<double> point = scale * radius(modulus) * (spectrum[k] / modulus);
+    put(2 * k, point.real());
+    put(2 * k + 1, point.imag());
+    if (!has_twin(k)) continue;
+    put(2 * (n - k), point.real());
+    put(2 * (n - k) + 1, -point.imag());
   }
 }
 

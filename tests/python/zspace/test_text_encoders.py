@@ -3,6 +3,7 @@ from collections import Counter
 from math import log, tanh
 from xml.etree import ElementTree
 
+import numpy as np
 import pytest
 
 import spiraltorch as st
@@ -178,3 +179,17 @@ def test_a_projector_applies_its_guard_to_a_text():
     assert projector.encode_text("thé").data() == pytest.approx(expected.data(), abs=1e-6)
     with pytest.warns(st.UsageWarning, match="max_depth"):
         projector.encode_text("tisane")
+
+
+@pytest.mark.parametrize("length", [1, 2, 17, 34, 47, 106, 1500, 40_009])
+def test_waves_and_their_points_follow_numpys_transform(length):
+    codes = np.random.default_rng(0).integers(97, 123, length)
+    text, encoder = "".join(map(chr, codes)), LanguageWaveEncoder(-1.0, 0.01)
+    wave = 0.01 * np.fft.fft(codes / 1024 + np.sin(np.arange(1, length + 1) / length))
+    assert encoder.encode_wave(text).data() == pytest.approx(wave, rel=2e-7, abs=1e-12)
+
+    radii = np.tanh(abs(wave))
+    norm = np.linalg.norm(radii)
+    point = (wave / abs(wave) * radii * min(np.tanh(norm), 1 - 1e-5) / norm).view(float)
+    for dim in (2 * length, 2 * length - 1):
+        assert encoder.encode_z_space(text, dim).data() == pytest.approx(point[:dim], abs=1e-7)
