@@ -37,7 +37,7 @@ Rim = float | tuple[float, float] | None
 
 _kernel_calls: dict[tuple[Any, ...], tuple[float | None, Layout]] = {}
 _MOST_KERNEL_CALLS = 4096
-_SMALL_MATRIX = 2**12  # pairs × coordinates; up to this, copying the pairs beats a call per matrix
+_SMALL_MATRIX = 2**14  # pairs × coordinates; up to this, copying the pairs beats a call per matrix
 _WIDEST_FOR_KERNEL = 128  # columns; above this, a matrix product is faster
 
 
