@@ -573,13 +573,7 @@ def install() -> None:
     arithmetic = {f"__{name}__": _by_floats(f"__{name}__") for name in signs}
     exact = {f"__{name}__": _exactly(f"__{name}__") for name in signs if "div" not in name}
     orderings = {f"__{name}__": _by_floats(f"__{name}__") for name in ("lt", "le", "gt", "ge")}
-    of_floats: dict[str, Any] = {
-        "pow": _pow,
-        "dot": _dot,
-        "outer": _outer,
-        "zero_": _zero_,
-        "clamp_": _clamp_,
-    }
+    of_floats: dict[str, Any] = {"pow": _pow, "dot": _dot, "outer": _outer, "zero_": _zero_, "clamp_": _clamp_}
     of_floats |= {"normal_": _normal_, "uniform_": _uniform_, "__array_function__": array_function}
     members: dict[type, dict[str, Any]] = {
         Tensor: {**shared, **of_floats, "cpu": _cpu, "topk": _topk, "__pos__": _float},

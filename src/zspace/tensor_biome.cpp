@@ -7,11 +7,12 @@
 
 #include "base/number_text.hpp"
 #include "base/svg.hpp"
-#include "geometry/gradient.hpp"
 #include "ops/launch.hpp"
+#include "runtime/calls/ball.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/tensor/recorded_space.hpp"
 #include "spiraltorch/tensor/region.hpp"
 #include "tensor/operand_devices.hpp"
@@ -125,11 +126,11 @@ Tensor TensorBiome::gyro_canopy() const {
   for (std::int64_t i = 0; i <= rows; ++i) firsts.data()[i] = i * count;
   const auto groups = IndexTensor::from_values(1, rows + 1, firsts, ElementType::i32, device);
 
-  return geometry::points_of(
-      ball, ops::run_new(OpId::ball_gyromidpoint, {rows, cols}, device,
-                         {operand(*points.buffer(), {rows * count, cols}),
-                          operand(*weights.buffer(), {rows * count, 1}), groups.operand()},
-                         geometry::space_of(ball)));
+  Tensor means = ops::run_new(OpId::ball_gyromidpoint, {rows, cols}, device,
+                              {operand(*points.buffer(), {rows * count, cols}),
+                               operand(*weights.buffer(), {rows * count, 1}), groups.operand()},
+                              BallSpace{.kappa = -ball.curvature(), .rim = ball.rim()});
+  return detail::computed_in(std::move(means), {false, ball.curvature(), ball.rim()});
 }
 
 std::vector<Tensor> TensorBiome::shoots() const {
