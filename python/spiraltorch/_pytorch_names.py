@@ -542,7 +542,7 @@ def _exactly(name: str) -> Callable[[Any, Any], Any]:
         # The conversion checks the range, and unlike a comparison it can be recorded.
         try:
             IndexTensor(result.abs() + 2)
-            if isinstance(other, int):
+            if isinstance(other, int) and builtins.abs(other) > 2**24:
                 IndexTensor([int(other)]).to_tensor()
         except InvalidArgument:
             raise InvalidArgument(

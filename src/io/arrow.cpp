@@ -1,9 +1,10 @@
 #include "io/arrow.hpp"
 
-#include <algorithm>
 #include <cstring>
+#include <unordered_set>
 #include <utility>
 
+#include "io/carried_number.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/limits.hpp"
@@ -82,14 +83,19 @@ ArrowTable::ArrowTable(const char* op, ArrowArrayStream* stream, const TableOpti
 }
 
 void ArrowTable::only(std::span<const std::size_t> wanted) {
+  const std::unordered_set<std::size_t> listed(wanted.begin(), wanted.end());
   for (std::size_t i = 0; i < columns_.size(); ++i) {
     Column& column = columns_[i];
-    column.wanted = std::find(wanted.begin(), wanted.end(), i) != wanted.end();
+    column.wanted = listed.contains(i);
     cells_[i] = {};
     if (!column.wanted || column.named().type() != Type::other) continue;
     column.values.refuse(
         spiraltorch::text("got type '", column.named().format(), "', expected strings or numbers"));
   }
+}
+
+void ArrowTable::carry_numbers() {
+  for (Column& column : columns_) column.carries_numbers = column.values.format() == "g";
 }
 
 void ArrowTable::bind(const ArrowArray& batch) {
@@ -115,6 +121,10 @@ Cell ArrowTable::cell(Column& column) {
   const std::int64_t i = rows_.element();
   constexpr Cell kNull{.kind = Cell::Kind::null};
   if (!column.values.has(i)) return kNull;
+  if (column.carries_numbers) {
+    column.number = column.values.number(i);
+    if (has_fraction(column.number)) return carrying(column.number);
+  }
   ArrowValues& values = column.named();
   std::int64_t from = i;
   if (column.entries) {

@@ -18,6 +18,7 @@ constexpr std::uint64_t kMapped = std::uint64_t{1} << 27;  // bytes that may sta
 constexpr std::uint64_t kNeighbourhood = 65536;            // Linux's fault_around_bytes
 constexpr std::size_t kMostNames = std::size_t{1} << 20;   // distinct values per column
 constexpr std::size_t kPieceRows = 1024;
+constexpr std::size_t kPieceBytes = std::size_t{1} << 18;
 
 template <class T>
 void store(char* to, T value) {
@@ -42,6 +43,18 @@ std::optional<double> new_number(Field& field, std::string_view text) {
   const char mark = own ? format.decimal : format.other_decimal();
   (mark == '.' ? field.notes.points : field.notes.commas) = true;
   return own ? own : other;
+}
+
+// Returns whether a cell carries a number, and the field would read its text as just that number.
+bool is_plain_value(const io::Cell& cell, const Field& field) {
+  return io::carries_number(cell) && field.format.kind == ColumnKind::number &&
+         !field.prints_periods && field.format.missing_values.empty();
+}
+
+double counted(Field& field, double value) {
+  field.least = std::min(field.least, value);
+  field.most = std::max(field.most, value);
+  return value;
 }
 
 /// A byte source that yields buffered bytes first, and then the rest of another source.
@@ -117,18 +130,28 @@ Packer::Packer(NamedRows& rows, std::vector<Field>& fields, std::ptrdiff_t targe
 }
 
 std::string_view Packer::next() {
-  piece_.resize(kPieceRows * record_);
+  const std::size_t most = std::clamp<std::size_t>(kPieceBytes / record_, 1, kPieceRows);
+  piece_.resize(most * record_);
   std::size_t count = 0;
-  while (count < kPieceRows && rows_.next()) {
+  while (count < most && rows_.next()) {
     if (target_ >= 0) {
       const Field& target = fields_[static_cast<std::size_t>(target_)];
-      if (target.format.is_missing(rows_[target.place])) {
+      if (!is_plain_value(rows_.cell(target.place), target) &&
+          target.format.is_missing(rows_[target.place])) {
         if (first_missing_.empty()) first_missing_ = rows_[target.place];
         ++left_out_;
         continue;
       }
     }
-    for (Field& field : fields_) pack(field, piece_.data() + count * record_ + field.offset);
+    for (Field& field : fields_) {
+      char* to = piece_.data() + count * record_ + field.offset;
+      const io::Cell& cell = rows_.cell(field.place);
+      if (is_plain_value(cell, field)) {
+        store(to, counted(field, io::carried_number(cell)));
+      } else {
+        pack(field, to);
+      }
+    }
     ++count;
   }
   check_interrupt();
@@ -173,9 +196,7 @@ double Packer::value_of(Field& field, std::string_view text) const {
     ++field.unread;
     return std::numeric_limits<double>::quiet_NaN();
   }
-  field.least = std::min(field.least, *value);
-  field.most = std::max(field.most, *value);
-  return *value;
+  return counted(field, *value);
 }
 
 std::int32_t Packer::name_of(Field& field, std::string_view text) const {
