@@ -27,7 +27,7 @@ void print_time(Layer layer, std::int64_t count, const nn::ImageShape& shape) {
 
 }  // namespace
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) try {
   st::set_thread_count(argc > 1 ? std::stoi(argv[1]) : 1);
   std::printf("| layer | images | ms |\n|---|--:|--:|\n");
   print_time(nn::Conv2d(4, 8, 3, {.padding = 1}), 8, {8, 8, 4});
@@ -44,4 +44,7 @@ int main(int argc, char** argv) {
   print_time(nn::GlobalAvgPool2d(), 32, {7, 7, 512});
   print_time(nn::BatchNorm(4), 8, {8, 8, 4});
   print_time(nn::BatchNorm(64), 32, {28, 28, 64});
+} catch (const std::exception& error) {
+  std::fprintf(stderr, "%s\n", error.what());
+  return 1;
 }

@@ -79,9 +79,7 @@ void bind_packed(nb::module_& m) {
 Result<"tuple[Tensor, None]"> cross_attention(const st::nn::MultiheadAttention& layer,
                                               const Tensor& query, const Tensor& key,
                                               const Tensor& value, GivenLengths lengths,
-                                              GivenLengths key_lengths, bool need_weights) {
-  st::require(!need_weights, st::Errc::unsupported, "MultiheadAttention",
-              "need_weights: got True, expected False, because the weights are never stored");
+                                              GivenLengths key_lengths) {
   const st::SequenceScope scope(sequences_of(lengths, query));
   const auto keys = sequences_of(key_lengths, key);
   Tensor out = unlocked([&] { return layer.cross_attention(query, key, value, keys); });
@@ -388,12 +386,21 @@ void bind_attention(nb::module_& m) {
           },
           "dim"_a, "heads"_a, nb::kw_only(), "causal"_a = false, "bias"_a = true,
           "kv_heads"_a = nb::none(), "rotary_base"_a = nb::none(), "batch_first"_a = false)
-      .def("forward", cross_attention, "query"_a, "key"_a, "value"_a, nb::kw_only(),
-           "lengths"_a.none() = nb::none(), "key_lengths"_a.none() = nb::none(),
-           "need_weights"_a = false,
-           "Attends from `query` to `key` and `value`, such as an encoder's output. For several "
-           "sequences, `lengths` splits the rows of `query`, and `key_lengths` those of `key` and "
-           "`value`. It returns the output and None, as PyTorch does with `need_weights=False`.");
+      .def(
+          "forward",
+          [](const st::nn::MultiheadAttention& layer, const Tensor& query, const Tensor& key,
+             const Tensor& value, GivenLengths lengths, GivenLengths key_lengths,
+             bool need_weights) {
+            st::require(
+                !need_weights, st::Errc::unsupported, "MultiheadAttention",
+                "need_weights: got True, expected False, because the weights are never stored");
+            return cross_attention(layer, query, key, value, lengths, key_lengths);
+          },
+          "query"_a, "key"_a, "value"_a, nb::kw_only(), "lengths"_a.none() = nb::none(),
+          "key_lengths"_a.none() = nb::none(), "need_weights"_a = false,
+          "Attends from `query` to `key` and `value`, such as an encoder's output. For several "
+          "sequences, `lengths` splits the rows of `query`, and `key_lengths` those of `key` and "
+          "`value`. It returns the output and None, as PyTorch does with `need_weights=False`.");
 }
 
 void bind_blocks(nb::module_& m) {

@@ -79,6 +79,7 @@ FURTHER = {"fit_table": {"target": "kind", "epochs": 1}, "load": {"path": "edges
 
 # The objects whose methods are called. Other classes are constructed from BY_TYPE.
 INSTANCES = {
+    "Optimizer": lambda: st.optim.SGD([nn.Parameter(st.ones(1, 1))]),
     "Mask": lambda: st.Tensor(1, 2) > 0,
     "Tensor": points,
     "Module": BY_TYPE["Module"],

@@ -164,4 +164,4 @@ def test_a_short_fit_shows_no_progress_and_quiet_no_notes(tmp_path):
 def test_an_argument_that_may_be_right_is_not_blamed(tmp_path):
     why = st.SpiralSession("cpu").trace(st.ones(1, 12)).via(st.nn.Linear(12, 1)).resonate()
     with pytest.raises(TypeError, match=r"among \(path: str, shape: tuple\)"):
-        why.view(str(tmp_path / "why.svg"), shape=(1, 2, 2, 3))
+        why.view(str(tmp_path / "why.svg"), shape=(4, "3"))

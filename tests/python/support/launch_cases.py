@@ -152,7 +152,9 @@ def layer_case(name, rows):
     width = DIM - (row.takes == "hyperboloid")
     kinds = ("i" if row.takes == "indices" else "x") + "A" * row.on_graph
     layer = make_layer(name, width, width, {"max_len": 512})
-    lengths = {"lengths": rows} if row.on_sequences and name != "Upsample" else {}
+    if name == "Upsample":  # it takes no packed rows
+        return functools.partial(lambda x: layer(x[None]), tensor(rows))
+    lengths = {"lengths": rows} if row.on_sequences else {}
     return functools.partial(layer, *(OPERANDS[k](rows) for k in kinds), **lengths)
 
 
