@@ -64,7 +64,8 @@ VALUES = {
     "output_padding": "1", "Upsample.size": "(9, 12)", "scale_factor": "2",
     "Upsample.mode": "'bilinear'", "align_corners": "True", "recompute_scale_factor": "True",
     "input_size": "4", "hidden_size": "2", "num_layers": "2", "bidirectional": "True",
-    "proj_size": "1", "MultiheadAttention.query": "texts", "MultiheadAttention.key": "texts",
+    "proj_size": "1", "GRU.input": "texts", "LSTM.input": "texts", "hx": "None",
+    "MultiheadAttention.query": "texts", "MultiheadAttention.key": "texts",
     # Optimisers
     "params": "[w]", "parameters": "[w]", "lr": "0.1", "momentum": "0.5", "dampening": "0.25",
     "weight_decay": "0.125", "nesterov": "True", "maximize": "True", "foreach": "False",
@@ -146,7 +147,7 @@ def with_fixed_weights(layer):
     """Both libraries' layers then compute the same. Native matrices are the transpose."""
     for parameter in layer.parameters():
         values = np.sin(np.arange(np.prod(parameter.shape), dtype=np.float32))
-        if isinstance(parameter, torch.Tensor) and parameter.ndim == 4:  # filters
+        if isinstance(parameter, torch.Tensor) and parameter.ndim > 2:  # filters
             channels_last = torch.tensor(values).view(parameter.movedim(1, -1).shape)
             parameter.data = channels_last.movedim(-1, 1)
             continue
@@ -275,6 +276,7 @@ def calls_of(function, owner, name):
         yield from calls_of(base, owner, name)  # which gets the arguments
         return
     kept = [p for p in found if p.kind != p.VAR_KEYWORD and not re.match("_|self$", p.name)]
+    kept = kept[function is torch.nn.RNNBase :]  # its subclasses give it the mode
     required = sum(p.default is p.empty and p.kind != p.VAR_POSITIONAL for p in kept)
     yield from calls(owner, name, [p.name for p in kept], required)
 
@@ -341,13 +343,21 @@ def spellings(side):
     return found
 
 
+def behaviour_on_pixels(layer, x):
+    rows = x.reshape(-1, 4)[:14]
+    is_for_images = type(layer).__name__ == "BatchNorm2d"
+    return layer(rows[..., None, None] if is_for_images else rows).reshape(-1, 4)
+
+
 def behaviour_on_images(layer, scope):
-    """The result for two images, as rows with their channels last."""
+    """The result for two images, or for their first lines, with the channels last."""
     images = np.cos(np.arange(2 * 8 * 7 * 4)).reshape(2, 8, 7, 4)
+    x = scope.tensor(images[:, 0] if type(layer).__name__.endswith("1d") else images)
+    if type(layer).__name__.startswith("BatchNorm"):  # ours is one class for both
+        return behaviour_on_pixels(layer, scope.tensor(images))
     if scope.is_native:
-        start = st.nn.AvgPool2d(1, input_shape=images.shape[1:])
-        return st.nn.Sequential(start, layer)(scope.tensor(images.reshape(2, -1)))
-    return layer(scope.tensor(images).movedim(-1, 1)).movedim(1, -1).flatten(1)
+        return layer(x)
+    return layer(x.movedim(-1, 1)).movedim(1, -1)
 
 
 def behaviour_of_layer(layer, scope):
@@ -357,10 +367,12 @@ def behaviour_of_layer(layer, scope):
     if kind == "Dropout":
         return layer(scope.tensor(np.ones((20, 20)))).max()
     with_fixed_weights(layer)
-    if kind in IMAGE_LAYERS:
+    if kind in IMAGE_LAYERS or kind.startswith("BatchNorm"):
         return behaviour_on_images(layer, scope)
     if kind == "MultiheadAttention":
-        return layer(scope["x"], scope["y"], scope["y"])[0]
+        return layer(scope["x"][None], scope["texts"], scope["texts"])[0]
+    if kind in ("GRU", "LSTM"):
+        return layer(scope["texts"])[0]
     return layer(scope["rows" if kind == "Embedding" else "x"])
 
 
