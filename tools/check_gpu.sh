@@ -43,7 +43,6 @@ fake=$PWD/build/dev/tests/fakes/libfake_cuda.so
 rm -rf "$texts" && mkdir -p "$texts"
 FAKE_GPU_TEXTS=$texts SPIRALTORCH_CACHE_DIR= FAKE_GPU_UNITS=5 SPIRALTORCH_LIB_CUDA=$fake \
   SPIRALTORCH_LIB_NVRTC=$fake build/dev/tests/unit/rtc/unit_dense -tc='*layers in*'
-FAKE_GPU_TEXTS=$texts build/dev/tests/unit/rtc/unit_rtc -ns -tc='*of split factors'
 FAKE_GPU_TEXTS=$texts SPIRALTORCH_CACHE_DIR= SPIRALTORCH_TEST_CARD=cuda SPIRALTORCH_TEST_WGPU=1 \
   SPIRALTORCH_LIB_CUDA=$fake SPIRALTORCH_LIB_NVRTC=$fake FAKE_GPU_SHARED=232448 \
   build/dev/tests/unit/gpu/unit_gpu -tc='*rank: native*,ball: tiles in*,ball: *by the formula'

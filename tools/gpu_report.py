@@ -64,7 +64,7 @@ TORCH_TESTS = {  # the files in tests/python/bridges, and the number of processe
     # Each of these tests needs most of the GPU's memory, so they run one by one.
     "layers for PyTorch on large tensors": (["test_torch_cuda_large.py"], 1),
 }
-NVIDIA_TESTS = tuple(f"test_gpu_nvidia_{x}.py" for x in ("steps", "compiler", "products"))
+NVIDIA_TESTS = ("test_gpu_nvidia_steps.py", "test_gpu_nvidia_compiler.py")
 # The processes already fill the cores.
 ONE_THREAD = dict.fromkeys(
     ("OMP_NUM_THREADS", "SPIRALTORCH_NUM_THREADS", "TORCHINDUCTOR_COMPILE_THREADS"), "1"

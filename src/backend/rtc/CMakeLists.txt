@@ -3,7 +3,7 @@ target_sources(spiraltorch
   PRIVATE compiler.cpp cublas.cpp cuda.cpp dense_steps.cpp device.cpp embed_distances.cpp
           embed_pools.cpp embed_ranks.cpp functions.cpp hip.cpp kernel_cache.cpp platform.cpp
           normal_numbers.cpp products.cpp rank.cpp rocblas.cpp rtc.cpp sharing.cpp side_stream.cpp
-          source_kernels.cpp split_products.cpp translate.cpp)
+          source_kernels.cpp translate.cpp)
 
 # prelude.cuh becomes the constant spiraltorch::rtc::kPrelude.
 set(prelude ${CMAKE_CURRENT_SOURCE_DIR}/prelude.cuh)

@@ -1,7 +1,6 @@
 // The interface to the vendors' BLAS libraries, cuBLASLt and rocBLAS.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -11,7 +10,7 @@
 
 namespace spiraltorch::rtc {
 
-/// The product c = a·b of column-major matrices. As in BLAS, c has shape (m, n).
+/// The product c = a·b of contiguous column-major matrices. As in BLAS, c has shape (m, n).
 struct Gemm {
   std::int32_t m = 0;
   std::int32_t n = 0;
@@ -19,10 +18,7 @@ struct Gemm {
   bool trans_a = false;
   bool trans_b = false;
   bool accumulate = false;
-  bool tf32 = false;      ///< whether the factors may be rounded to TF32
-  bool bfloat16 = false;  ///< the factors' type, for cuBLASLt only; c is always float32
-  /// The distances between the columns of a, b and c, for cuBLASLt only; 0 if they are contiguous.
-  std::array<std::int32_t, 3> strides{};
+  bool tf32 = false;  ///< whether the factors may be rounded to TF32
   const void* a = nullptr;
   const void* b = nullptr;
   void* c = nullptr;

@@ -50,14 +50,12 @@ class CublasLt final : public Blas {
   }
 
  private:
-  static constexpr int kReal32 = 0, kBfloat16 = 14, kCompute32 = 68, kComputeTf32 = 77;
+  static constexpr int kReal32 = 0, kCompute32 = 68, kComputeTf32 = 77;
   static constexpr int kTransA = 3, kTransB = 4, kWorkspaceLimit = 1;
   static constexpr std::uint64_t kMostWorkspace = 32U << 20U;  // NVIDIA's advice from Hopper on
   static constexpr std::size_t kMostWays = 1024;
 
   using Set = int (*)(void* object, int attribute, const void* value, std::size_t bytes);
-  using Key =
-      std::tuple<std::array<std::int32_t, 3>, std::array<std::int32_t, 3>, std::array<bool, 4>>;
   using Object = std::shared_ptr<void>;
   struct Choice {
     std::array<std::uint64_t, 8> algorithm{};
@@ -72,12 +70,10 @@ class CublasLt final : public Blas {
     bool exists = false;
   };
 
-  [[nodiscard]] Object layout(int type, std::int32_t rows, std::int32_t cols,
-                              std::int32_t stride) const {
+  [[nodiscard]] Object layout(std::int32_t rows, std::int32_t cols) const {
     void* made = nullptr;
-    const int status =
-        create_layout_(&made, type, static_cast<std::uint64_t>(rows),
-                       static_cast<std::uint64_t>(cols), stride == 0 ? rows : stride);
+    const int status = create_layout_(&made, kReal32, static_cast<std::uint64_t>(rows),
+                                      static_cast<std::uint64_t>(cols), rows);
     return status == 0 ? Object(made, destroy_layout_) : nullptr;
   }
 
@@ -85,11 +81,8 @@ class CublasLt final : public Blas {
   [[nodiscard]] Way find_way(const Gemm& p) const {
     void* operation = nullptr;
     if (create_operation_(&operation, p.tf32 ? kComputeTf32 : kCompute32, kReal32) != 0) return {};
-    const int type = p.bfloat16 ? kBfloat16 : kReal32;
-    Way way{Object(operation, destroy_operation_),
-            layout(type, p.rows_of_a(), p.trans_a ? p.m : p.k, p.strides[0]),
-            layout(type, p.rows_of_b(), p.trans_b ? p.k : p.n, p.strides[1]),
-            layout(kReal32, p.m, p.n, p.strides[2])};
+    Way way{Object(operation, destroy_operation_), layout(p.rows_of_a(), p.trans_a ? p.m : p.k),
+            layout(p.rows_of_b(), p.trans_b ? p.k : p.n), layout(p.m, p.n)};
     const auto turn = [&](int which, bool transposed) {
       const std::int32_t value = transposed ? 1 : 0;
       return set_operation_(operation, which, &value, sizeof value) == 0;
@@ -103,7 +96,7 @@ class CublasLt final : public Blas {
   }
 
   const Way& way_of(const Gemm& p) {
-    const Key key{{p.m, p.n, p.k}, p.strides, {p.trans_a, p.trans_b, p.tf32, p.bfloat16}};
+    const std::tuple key(p.m, p.n, p.k, p.trans_a, p.trans_b, p.tf32);
     if (const auto known = ways_.find(key); known != ways_.end()) return known->second;
     if (ways_.size() == kMostWays) ways_.clear();
     return ways_.emplace(key, find_way(p)).first->second;
@@ -123,7 +116,7 @@ class CublasLt final : public Blas {
                    std::size_t bytes, void* stream) = nullptr;
   void* handle_ = nullptr;
   void* preference_ = nullptr;
-  std::map<Key, Way> ways_;
+  std::map<std::tuple<std::int32_t, std::int32_t, std::int32_t, bool, bool, bool>, Way> ways_;
 };
 
 }  // namespace

@@ -7,7 +7,6 @@
 #include "backend/rtc/device.hpp"
 #include "backend/rtc/native.hpp"
 #include "backend/rtc/own_kernels.hpp"
-#include "backend/rtc/split_products.hpp"
 #include "runtime/calls/matmul.hpp"
 #include "spiraltorch/runtime/precision.hpp"
 
@@ -27,9 +26,6 @@ bool multiply_by_vendor(const KernelArgs& args, const MatmulCall& call) {
       static_cast<double>(out.size()) * static_cast<double>(inner) < kLeastMultiplications ||
       std::max({out.rows, out.cols, inner}) > std::numeric_limits<std::int32_t>::max()) {
     return false;
-  }
-  if (!is_tf32_allowed() && gains_by_splitting(args, call) && multiply_by_splitting(args, call)) {
-    return true;
   }
   return Device::get(out.buffer->device(), "matmul")
       .multiply({.m = static_cast<std::int32_t>(out.cols),

@@ -1,6 +1,5 @@
 // cuBLASLt or rocBLAS: products of column-major matrices, by the definition.
 #include <bit>
-#include <cmath>
 #include <cstdint>
 #include <cstring>
 
@@ -10,7 +9,6 @@ namespace {
 
 struct Layout {
   std::int64_t rows, cols, stride;
-  bool is_bfloat16 = false;
 };
 
 struct Factor {
@@ -22,39 +20,14 @@ struct Factor {
   [[nodiscard]] std::int64_t rows() const { return is_transposed ? layout.cols : layout.rows; }
   [[nodiscard]] std::int64_t cols() const { return is_transposed ? layout.rows : layout.cols; }
   [[nodiscard]] double at(std::int64_t i, std::int64_t j) const {
-    const std::int64_t place = is_transposed ? j + i * layout.stride : i + j * layout.stride;
-    if (layout.is_bfloat16) {
-      std::uint16_t bits = 0;
-      std::memcpy(&bits, reinterpret_cast<const char*>(values) + 2 * place, sizeof bits);
-      return std::bit_cast<float>(std::uint32_t{bits} << 16U);
-    }
-    const float x = values[place];
+    const float x = values[is_transposed ? j + i * layout.stride : i + j * layout.stride];
     return is_tf32 ? std::bit_cast<float>(std::bit_cast<std::uint32_t>(x) & ~0x1FFFU) : x;
   }
 };
 
 void check(void* stream, const float* values, const Layout& layout) {
   if (layout.stride < layout.rows) fake::forbidden("columns that overlap");
-  const std::int64_t count = layout.stride * (layout.cols - 1) + layout.rows;
-  fake::check_use(stream, values, static_cast<std::size_t>((layout.is_bfloat16 ? 2 : 4) * count));
-}
-
-float towards_zero(double x) {
-  const auto nearest = static_cast<float>(x);
-  return std::isfinite(nearest) && std::abs(nearest) > std::abs(x) ? std::nextafter(nearest, 0.0F)
-                                                                   : nearest;
-}
-
-// Tensor cores add 16 products at a time to a float32, and truncate the sum.
-double inner_product(const Factor& a, const Factor& b, std::int64_t i, std::int64_t j) {
-  double sum = 0;
-  for (std::int64_t k = 0; k < a.cols(); ++k) {
-    sum += a.at(i, k) * b.at(k, j);
-    if (a.layout.is_bfloat16 && k % 16 == 15) {
-      sum = towards_zero(sum);
-    }
-  }
-  return sum;
+  fake::check_use(stream, values, static_cast<std::size_t>(4 * layout.stride * layout.cols));
 }
 
 void multiply(void* stream, float alpha, const Factor& a, const Factor& b, float beta, float* c,
@@ -70,7 +43,8 @@ void multiply(void* stream, float alpha, const Factor& a, const Factor& b, float
   }
   for (std::int64_t j = 0; j < of_c.cols; ++j) {
     for (std::int64_t i = 0; i < of_c.rows; ++i) {
-      const double sum = inner_product(a, b, i, j);
+      double sum = 0;
+      for (std::int64_t k = 0; k < a.cols(); ++k) sum += a.at(i, k) * b.at(k, j);
       float& out = c[i + j * of_c.stride];
       out = static_cast<float>(alpha * sum + (beta == 0 ? 0.0 : beta * out));
     }
@@ -135,9 +109,9 @@ CALL cublasLtMatmulDescDestroy(Operation* operation) {
   delete operation;
   return 0;
 }
-CALL cublasLtMatrixLayoutCreate(void** layout, int type, std::int64_t rows, std::int64_t cols,
+CALL cublasLtMatrixLayoutCreate(void** layout, int /*type*/, std::int64_t rows, std::int64_t cols,
                                 std::int64_t stride) {
-  *layout = new Layout{rows, cols, stride, type == 14};
+  *layout = new Layout{rows, cols, stride};
   return 0;
 }
 CALL cublasLtMatrixLayoutDestroy(void* layout) {

@@ -82,25 +82,6 @@ def test_launches_at_real_sizes(gpu, arguments, most):
     assert 0 < evaluate(gpu, f"launches({arguments})") <= most
 
 
-@pytest.mark.parametrize(
-    ("sizes", "settings", "launches", "products"),
-    [
-        ((1024, 4096, 4096), {}, 5, 5),  # five chunks
-        ((10_000, 256, 1024), {}, 2, 2),  # two tiles
-        ((8192, 1024, 256), {}, 0, 1),
-        ((1024, 4096, 4096), {"FAKE_GPU_ARCH": "89"}, 0, 1),
-        ((1024, 4096, 4096), {"FAKE_GPU_UNITS": "78"}, 0, 1),
-    ],
-)
-def test_factors_are_split_only_where_that_is_faster(gpu, sizes, settings, launches, products):
-    program = f"""
-rows, inner, cols = {sizes}
-a, b = st.Tensor(rows, inner, device=device), st.Tensor(inner, cols, device=device)
-print(json.dumps(counted(lambda: a @ b)))"""
-    counts = run(gpu, program, FAKE_GPU_DRY="1", SPIRALTORCH_CACHE_DIR="", **settings)
-    assert (counts["launches"], counts["products"]) == (launches, products)
-
-
 def test_a_block_fuses_its_elementwise_steps(gpu):
     """Separate kernels would take 17 launches for the result, and 34 for the gradients."""
     program = """

@@ -14,7 +14,6 @@ foreach(process IN ITEMS
     "a second process compiles nothing" "another driver compiles anew"
     "a damaged file is compiled anew" "a folder that cannot be written"
     "products by the vendor" "products without the vendor" "a product that fails"
-    "products of split factors"
     "memory of another library")
   string(REPLACE " " "_" name ${process})
   foreach(vendor IN ITEMS cuda hip)
