@@ -28,12 +28,20 @@ constexpr double kWarmUpRows = 256;
 // factor for its last weight, small tables are overfitted later. It was chosen on four of them.
 constexpr double kStartOfLastLayer = 0.25;
 
+// A hidden layer's inputs change with the first steps, however many rows these have. A table that
+// begins at zero even makes them constant at first.
+constexpr std::int64_t kSettledSteps = 16;
+
 // Usual initialisers give weights of this range, and outputs too if the inputs are standardised.
 bool is_ordinary_size(double size) { return size >= 0.01 && size <= 10; }
 
 bool is_in_first_fit(const nn::Parameter& weight) {
   const Hypergrad& tape = nn::ensure_step_tape(weight);
   return detail::use_of(tape).recent_steps >= tape.step_count();
+}
+
+bool has_settled_steps(const nn::Parameter& weight) {
+  return nn::ensure_step_tape(weight).step_count() >= kSettledSteps;
 }
 
 // Returns `value` as a tensor whose gradient goes to the parameter, or without one the parameter.
@@ -156,7 +164,7 @@ void StandardLayer::settle() {
   now.rebased = {};
   const bool is_hidden = seen.is_inner && after.targets.empty();
   if (!now.stays_young || head != nullptr) return;
-  if (is_hidden && before.inputs.rows >= kSettledRows) return;
+  if (is_hidden && before.inputs.rows >= kSettledRows && has_settled_steps(weight)) return;
 
   // An exit begins near the targets' mean, whatever its bias was.
   LinearValues values = parameters();
@@ -530,7 +538,7 @@ void StandardLayers::end_epoch(const nn::Module& module) {
   std::optional<detail::ModelLock> lock;
   for (StandardLayer& layer : layers_) {
     nn::Coordinates own = nn::coordinates_of(layer.weight);
-    if (!own.is_young || own.statistics == nullptr) continue;
+    if (!own.is_young || own.statistics == nullptr || !has_settled_steps(layer.weight)) continue;
     if (own.statistics->inputs.rows > 1) {
       if (!lock) lock.emplace(module, detail::ModelLock::Purpose::write);
       layer.drop_constant_columns(*own.statistics);
