@@ -112,6 +112,10 @@ void DefaultStep::observe(const Batch& batch, const nn::Loss& loss, const Passes
         passes.run(true);
         own.pool(*passes.group);
       }
+    } else if (own.layers.has_stale_prediction()) {
+      own.layers.settle();
+      own.forget_pass(false);
+      passes.run(true);
     }
     own.layers.settle();
   } while (own.layers.judge_written_weights(passes.loss));

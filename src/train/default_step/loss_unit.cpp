@@ -11,6 +11,7 @@
 #include "base/type.hpp"
 #include "nn/coordinates.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/dimensions.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "train/ranks/distribution.hpp"
 
@@ -58,10 +59,15 @@ void probe(const Scene& scene, Targets targets) {
   const Tensor scale = brought_to(target_frame(known, targets.is_centred).row(1), targets.device);
   const auto put_sums = [&](Packet& own) {
     const Tensor target = counted_targets(scene, targets.device);
-    const bool has_rows = target.defined() && target.cols() == scale.cols();
-    own.put(has_rows ? target.rows() : 0);
-    put_tensor(own,
-               has_rows ? slopes_at(scene.loss, target, scale).abs().sum(Axis::rows) : Tensor());
+    const std::int64_t cols = targets.is_shared ? 1 : scale.cols();
+    const std::int64_t rows =
+        target.defined() && target.size() % cols == 0 ? target.size() / cols : 0;
+    own.put(rows);
+    if (rows == 0) return put_tensor(own, {});
+    const Tensor errors = Tensor(rows, cols, {.device = targets.device}) +
+                          (targets.is_shared ? scale.amax(Axis::cols) : scale);
+    const Tensor slopes = slopes_at(scene.loss, target, detail::viewed(errors, target.shape()));
+    put_tensor(own, detail::viewed(slopes, errors.shape()).abs().sum(Axis::rows));
   };
   Packets all(1);
   scene.group != nullptr ? void(all = scene.group->gather_results(put_sums)) : put_sums(all[0]);
@@ -82,6 +88,11 @@ void probe(const Scene& scene, Targets targets) {
 
 }  // namespace
 
+bool may_be_regression(const nn::Loss& loss) {
+  return exact_type<nn::CrossEntropy>(loss) == nullptr &&
+         exact_type<nn::BinaryCrossEntropy>(loss) == nullptr;
+}
+
 LossUnit::LossUnit(const nn::Parameter& keeper)
     : keeper_(keeper),
       stored_(nn::coordinates_of(keeper).loss),
@@ -91,8 +102,7 @@ bool LossUnit::is_regression(const Scene& scene, const Tensor& output,
                              const LayerStatistics* of_layer) {
   const nn::Loss& loss = scene.loss;
   if (output.size() == 0 || output.shape() != scene.batch.target.shape() ||
-      exact_type<nn::CrossEntropy>(loss) != nullptr ||
-      exact_type<nn::BinaryCrossEntropy>(loss) != nullptr) {
+      !may_be_regression(loss)) {
     return false;
   }
 

@@ -37,7 +37,11 @@ struct Targets {
   LayerStatistics* statistics = nullptr;  ///< null if there are none
   bool is_centred = true;
   DeviceId device{};
+  bool is_shared = false;  ///< whether all outputs have the statistics of all targets
 };
+
+/// Returns false for the losses of classifiers.
+[[nodiscard]] bool may_be_regression(const nn::Loss& loss);
 
 /// The unit of one step's loss. It comes from the exit, and without one from statistics of its own.
 class LossUnit {

@@ -15,6 +15,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/host_copy.hpp"
+#include "train/default_step/prediction_source.hpp"
 #include "train/pending_gradient.hpp"
 
 namespace spiraltorch::train {
@@ -142,6 +143,34 @@ Tensor StandardLayer::output(const nn::LinearWatcher::Call& call) const {
              : ops::linear(call.input, matrix, offset, call.relu);
 }
 
+RunningMoments StandardLayer::by_outputs(const Tensor& x, std::span<const float> weights) const {
+  const std::int64_t cols = shares_targets ? 1 : weight.cols(), rows = x.size() / cols;
+  if (rows == 0 || x.size() % cols != 0) return {};
+  std::vector<float> of_rows;
+  if (std::ssize(weights) == x.rows()) {
+    for (std::int64_t i = 0; i < rows; ++i) {
+      of_rows.push_back(weights[static_cast<std::size_t>(i * cols / x.cols())]);
+    }
+  }
+  RunningMoments out = moments_of(detail::viewed(x.detach(), Shape{rows, cols}), of_rows);
+  if (shares_targets && !out.empty()) {
+    out.values = Tensor::cat_cols(std::vector(static_cast<std::size_t>(weight.cols()), out.values));
+  }
+  return out;
+}
+
+bool StandardLayer::trace_outputs(const Tensor& prediction) {
+  const bool did_share = shares_targets;
+  const std::array sizes{seen.last_input.sizes(), prediction.sizes()};
+  if (weight.cols() == 1 || seen.result == prediction.impl()->node) {
+    shares_targets = false;
+    traced_sizes = {};
+  } else if (std::exchange(traced_sizes, sizes) != sizes) {
+    shares_targets = !has_outputs_in_turn(prediction, weight);
+  }
+  return shares_targets != did_share;
+}
+
 void StandardLayer::settle() {
   if (std::exchange(now.is_settled, true)) return;
   LayerStatistics& before = now.known;
@@ -267,6 +296,7 @@ void StandardLayers::begin(bool has_loaded) {
 
 void StandardLayers::forget_pass(bool is_first) {
   is_pooled_ = !is_first;
+  is_stale_ = false;
   for (StandardLayer& layer : layers_) {
     layer.seen = {};
     if (is_pooled_) continue;
@@ -293,7 +323,9 @@ Tensor StandardLayers::on_call(const Call& call) {
 
   observe(layer, call);
   Tensor out = layer.output(call);
-  layer.seen.result = call.relu || call.convolution != nullptr ? nullptr : out.impl()->node;
+  if (call.relu || call.convolution != nullptr || !may_be_regression(scene_->loss)) return out;
+  out = traceable(out, layer.weight);
+  layer.seen.result = out.impl()->node;
   return out;
 }
 
@@ -320,9 +352,8 @@ void StandardLayers::observe(StandardLayer& layer, const Call& call) {
   if (seen.calls > 1 || !layer.now.is_young) return;
 
   // The last step's exit will most likely be this one's. Otherwise `watch` corrects that.
-  const Shape result{call.input.rows(), layer.weight.cols()};
-  if (!layer.now.known.targets.empty() && scene_->batch.target.shape() == result) {
-    seen.targets = scene_->target_moments();
+  if (!layer.now.known.targets.empty()) {
+    seen.targets = layer.by_outputs(scene_->batch.target, weights);
   }
   layer.settle();
 }
@@ -341,10 +372,13 @@ Tensor StandardLayers::watch(const Scene& scene, LossUnit& unit,
   }();
 
   // Only now is it known which layer has returned the prediction.
-  const auto last = std::ranges::find_if(layers_, [&](const StandardLayer& layer) {
-    const auto& result = layer.seen.result;
-    return layer.seen.calls == 1 && result != nullptr && result == output.impl()->node;
+  auto last = std::ranges::find_if(layers_, [&](const StandardLayer& layer) {
+    return layer.seen.result != nullptr && layer.seen.result == output.impl()->node;
   });
+  for (auto layer = layers_.end(); last == layers_.end() && layer != layers_.begin();) {
+    if ((--layer)->seen.result != nullptr && comes_from(output, layer->weight)) last = layer;
+  }
+  if (last != layers_.end() && last->seen.calls > 1) last = layers_.end();
   const bool is_linear = last != layers_.end() && last->head == nullptr;
 
   // Without a layer that gives the outputs the targets' scale, the weights themselves must grow to
@@ -352,25 +386,33 @@ Tensor StandardLayers::watch(const Scene& scene, LossUnit& unit,
   const bool has_exit = (last != layers_.end() || has_fixed_scale_) &&
                         unit.is_regression(scene, output, is_linear ? &last->now.known : nullptr);
   for (auto layer = layers_.begin(); layer != layers_.end(); ++layer) {
-    StandardLayer::Seen& seen = layer->seen;
-    const Tensor input = std::exchange(seen.last_input, {});
-    const bool is_exit = has_exit && layer == last;
-    if (is_exit && layer->now.is_written && !layer->now.is_young) {
-      seen.outputs = moments_of(detail::folded(output.detach()), scene.weights);
-    }
-    seen.result.reset();
-    if (is_exit != seen.targets.empty()) continue;
-
-    seen.targets = is_exit ? scene.target_moments() : RunningMoments{};
-    if (is_pooled_) continue;
-    layer->now.is_settled = false;
-    if (is_exit && layer->now.is_young) {
-      layer->settle();
-      Tensor rows = layer->output({layer->weight, layer->bias, input, false});
-      output = detail::marked(detail::like(std::move(rows), output), detail::mark_of(output));
-    }
+    assign_role(*layer, has_exit && layer == last, output);
+    layer->seen.last_input = {};
+    layer->seen.result.reset();
   }
   return output;
+}
+
+void StandardLayers::assign_role(StandardLayer& layer, bool is_exit, Tensor& output) {
+  StandardLayer::Seen& seen = layer.seen;
+  if (is_exit && layer.trace_outputs(output)) seen.targets = {};
+  if (is_exit && layer.now.is_written && !layer.now.is_young) {
+    seen.outputs = layer.by_outputs(output, scene_->weights);
+  }
+  if (is_exit != seen.targets.empty()) return;
+
+  seen.targets =
+      is_exit ? layer.by_outputs(scene_->batch.target, scene_->weights) : RunningMoments{};
+  if (is_pooled_) return;
+  layer.now.is_settled = false;
+  if (!is_exit || !layer.now.is_young) return;
+
+  // A result that was returned unchanged can be replaced without another pass.
+  layer.settle();
+  is_stale_ = seen.result != output.impl()->node;
+  if (is_stale_) return;
+  Tensor rows = layer.output({layer.weight, layer.bias, seen.last_input, false});
+  output = detail::marked(detail::like(std::move(rows), output), detail::mark_of(output));
 }
 
 void StandardLayers::put(Packet& own) const {
@@ -443,7 +485,7 @@ Targets StandardLayers::exit() {
   for (StandardLayer& layer : layers_) {
     if (layer.head != nullptr || layer.now.statistics.targets.empty()) continue;
     if (layer.seen.calls == 0 && !layer.now.step) continue;
-    return {&layer.now.statistics, layer.is_centred, layer.weight.device()};
+    return {&layer.now.statistics, layer.is_centred, layer.weight.device(), layer.shares_targets};
   }
   return {};
 }

@@ -2,6 +2,7 @@
 // returns the prediction of a regression, and knows its targets.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -29,6 +30,10 @@ struct StandardLayer {
   bool may_be_inner = false;  ///< whether it can be an entry if its input needs a gradient
   bool is_alone = false;      ///< whether the model has no other trained parameter
   const nn::HyperbolicHead* head = nullptr;
+
+  /// Whether an exit's prediction has its outputs out of turn, so that they share their statistics.
+  bool shares_targets = false;
+  std::array<Sizes, 2> traced_sizes{};  ///< of the input and the prediction when that was found
 
   /// What a forward pass has shown.
   struct Seen {
@@ -61,6 +66,10 @@ struct StandardLayer {
   [[nodiscard]] bool misfits() const;
   [[nodiscard]] nn::HeadScaling scaling() const;
   [[nodiscard]] Tensor output(const nn::LinearWatcher::Call& call) const;
+  /// Returns the moments for each output of a prediction or its targets.
+  [[nodiscard]] RunningMoments by_outputs(const Tensor& x, std::span<const float> weights) const;
+  /// Sets `shares_targets` for a prediction that comes from this layer. Returns whether it changed.
+  bool trace_outputs(const Tensor& prediction);
   void settle();
   void take(bool has_moved);
   void drop_constant_columns(const LayerStatistics& statistics);
@@ -73,7 +82,7 @@ class StandardLayers final : private nn::LinearWatcher {
 
   /// Begins a step. `has_loaded` says whether any of the model's parameters is loaded.
   void begin(bool has_loaded);
-  /// Prepares for a forward pass, which uses the pooled statistics unless it `is_first`.
+  /// Prepares for a forward pass, which keeps the settled statistics unless it `is_first`.
   void forget_pass(bool is_first);
   /// Returns the output of `call`, and notes what the layers have seen meanwhile.
   [[nodiscard]] Tensor watch(const Scene& scene, LossUnit& unit,
@@ -83,6 +92,8 @@ class StandardLayers final : private nn::LinearWatcher {
   void pool(Packets& all);
   /// Returns after how many further passes the ranks have the statistics of a single process.
   [[nodiscard]] std::int64_t passes_to_agree() const;
+  /// Returns whether the last pass has found a young exit too late to rescale its prediction.
+  [[nodiscard]] bool has_stale_prediction() const noexcept { return is_stale_; }
   /// Adds the last pass to the statistics.
   void settle();
   /// Decides whether weights that the user set are initial ones. Returns whether that has changed a
@@ -111,6 +122,8 @@ class StandardLayers final : private nn::LinearWatcher {
  private:
   [[nodiscard]] Tensor on_call(const Call& call) override;
   void observe(StandardLayer& layer, const Call& call);
+  /// Gives the exit the batch's targets, and takes them from any other layer.
+  void assign_role(StandardLayer& layer, bool is_exit, Tensor& output);
 
   std::vector<StandardLayer> layers_;
   std::unordered_map<std::uintptr_t, std::size_t> by_parameter_;  // of weights and stepped biases
@@ -120,6 +133,7 @@ class StandardLayers final : private nn::LinearWatcher {
   bool has_fixed_scale_ = false;  // from a frozen layer behind trained ones, or a head's buffers
   bool has_loaded_ = false;
   bool is_pooled_ = false;
+  bool is_stale_ = false;
   std::optional<double> loss_as_written_;
 };
 

@@ -63,3 +63,133 @@ def test_full_batches_train_a_network_on_a_table_that_begins_near_zero(table, ro
     y = np.random.default_rng(seed).normal(size=20)[x]
     model = nn.Sequential(table(), nn.Flatten(), nn.Linear(8, 16), nn.Tanh(), nn.Linear(16, 1))
     assert r2(fit(model, x, y, 100, rows), x, y) > 0.97
+
+
+def series(outputs):
+    """Returns sequences of raw columns, and raw targets of very different sizes for each token."""
+    z = np.random.default_rng(0).normal(size=(130, 4, 3))
+    y = z[..., :outputs] * [300, 0.1][:outputs] + [5500, -2][:outputs]
+    return z * [2, 50, 1] + [10, 300, 0], y
+
+
+def network(last, ending=lambda y: y):
+    st.manual_seed(0)
+    return nn.Sequential(nn.Linear(3, 8), nn.Tanh(), last(), ending)
+
+
+def assert_same_fit(found, expected, y):
+    np.testing.assert_allclose(*((one - y) / y.std((0, 1)) for one in (found, expected)), atol=0.01)
+
+
+RESHAPES = {
+    "squeeze": (1, lambda y: y.squeeze(-1)),
+    "flatten": (2, lambda y: y.reshape(y.shape[0], -1)),
+    "split": (2, lambda y: y.reshape(-1, 4, 2, 1)),
+}
+
+
+@pytest.mark.parametrize("name", RESHAPES)
+@pytest.mark.parametrize(
+    ("last", "loss"),
+    [
+        (nn.Linear, MSE),
+        (nn.Linear, nn.MeanAbsoluteError()),
+        (lambda *sizes: nn.Linear(*sizes, bias=False), MSE),
+        (nn.HyperbolicHead, MSE),
+    ],
+    ids=["squared", "absolute", "unbiased", "head"],
+)
+def test_a_reshaped_prediction_is_fitted_like_the_plain_one(name, loss, last):
+    width, ending = RESHAPES[name]
+    x, y = series(width)
+    if last is nn.HyperbolicHead:
+        y = series(1)[1].repeat(width, -1)  # its loss has one unit for all targets
+    options = {"epochs": 2, "loss": loss}
+    plain = fit(network(lambda: last(8, width)), x, y, **options)
+    other = fit(network(lambda: last(8, width), ending), x, ending(y), **options)
+    assert_same_fit(outputs(other, x).reshape(y.shape), outputs(plain, x), y)
+
+
+@pytest.mark.parametrize("name", RESHAPES)
+def test_targets_without_weight_do_not_scale_a_reshaped_prediction(name):
+    width, ending = RESHAPES[name]
+    x, y = series(width)
+    weights = np.float32(np.arange(len(x)) % 3)
+
+    def run(y):
+        model = network(lambda: nn.Linear(8, width), ending)
+        return outputs(fit(model, x, ending(y), 2, weights=weights), x).reshape(y.shape)
+
+    assert_same_fit(run(np.where(weights[:, None, None] > 0, y, 1e6)), run(y), y)
+
+
+SELECTIONS = {
+    "token": (2, lambda y: y[:, -1]),
+    "token and squeeze": (1, lambda y: y[:, -1].squeeze(-1)),
+    "column": (2, lambda y: y[..., 0]),
+}
+
+
+@pytest.mark.parametrize("name", SELECTIONS)
+def test_a_selected_prediction_reaches_raw_targets(name):
+    """The targets are linear in the inputs, so the best R² is 1."""
+    width, ending = SELECTIONS[name]
+    x, y = series(width)
+    model = fit(network(lambda: nn.Linear(8, width), ending), x, ending(y), 30)
+    errors = outputs(model, x) - ending(y)
+    assert np.all(np.mean(errors**2, 0) < 0.1 * ending(y).var(0))
+
+
+def test_a_transposed_prediction_does_not_get_the_scales_of_other_targets():
+    x, y = series(2)
+    y = (y - y.mean((0, 1))) / y.std((0, 1)) + [5000, 5005]
+    model = network(lambda: nn.Linear(8, 2), lambda y: y.transpose(1, 2))
+    assert r2(fit(model, x, y.swapaxes(1, 2), 30), x, y.swapaxes(1, 2)) > 0.97
+
+
+class WithSecondHead(nn.Module):
+    def __init__(self):
+        super().__init__()
+        self.first, self.second = nn.Linear(3, 1), nn.Linear(3, 1)
+
+    def forward(self, x):
+        prediction = self.first(x).squeeze(-1)
+        self.kept = self.second(x)
+        return prediction
+
+
+def test_a_layer_that_is_called_later_is_not_taken_for_the_exit():
+    x, y = series(1)
+    assert r2(fit(WithSecondHead(), x, y[..., 0], 30), x, y[..., 0]) > 0.99
+
+
+def with_selection(name):
+    width, ending = SELECTIONS[name]
+    x, y = series(width)
+    return network(lambda: nn.Linear(8, width), ending), x, ending(y)
+
+
+@pytest.mark.parametrize("name", SELECTIONS)
+@pytest.mark.parametrize("step", [1, 5, 17])
+def test_a_fit_of_a_selected_prediction_resumes_exactly(name, step, tmp_path):
+    class Stores:
+        def on_batch_end(self, state):
+            if state.trainer.step == step:
+                state.trainer.checkpoint(tmp_path / "run")
+
+    (model, x, y), other = with_selection(name), with_selection(name)[0]
+    batches, loss = st.dataset.from_tensors(x, y).batched(32), nn.Huber()
+    st.ModuleTrainer().fit(model, loss, batches, 5, callbacks=[Stores()], progress=False)
+    (trainer := st.ModuleTrainer()).resume(tmp_path / "run", other)
+    trainer.fit(other, loss, batches, 5, progress=False)
+    assert outputs(other, x).tolist() == outputs(model, x).tolist()
+
+
+@pytest.mark.parametrize("name", SELECTIONS)
+def test_a_gpu_fits_a_selected_prediction_like_the_cpu(wgpu, name):
+    def run(device):
+        model, x, y = with_selection(name)
+        st.SpiralSession(device).prepare_module(model)
+        return outputs(fit(model, x, y, 1, device=device), x) / y.std(0)
+
+    np.testing.assert_allclose(run(wgpu), run("cpu"), atol=0.01)
