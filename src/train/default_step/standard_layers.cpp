@@ -233,7 +233,7 @@ void StandardLayer::take(bool has_moved) {
   now = {};
 }
 
-// Least squares gives such a column the weight 0. A `Linear` layer's bias takes over its effect.
+// Least squares gives such a column the weight 0. A trained bias takes over its effect.
 void StandardLayer::drop_constant_columns(const LayerStatistics& statistics) {
   const Tensor frame = brought_to(input_frame(statistics, is_centred), weight.device());
   const Tensor inverses = frame.row(2);
@@ -260,7 +260,7 @@ StandardLayers::StandardLayers(const nn::Module& module, std::span<const nn::Par
     by_parameter_.emplace(layer.weight.identity(), layers_.size());
     if (layer.head == nullptr) {
       layer.steps_bias = layer.bias && free.erase(layer.bias->identity()) > 0;
-      layer.is_centred = layer.is_centred && layer.steps_bias;
+      layer.is_centred = layer.steps_bias;
     }
     if (layer.steps_bias) by_parameter_.emplace(layer.bias->identity(), layers_.size());
     layer.is_alone = stepped.size() == (layer.steps_bias ? 2U : 1U);
@@ -268,10 +268,7 @@ StandardLayers::StandardLayers(const nn::Module& module, std::span<const nn::Par
   };
   for (const nn::Module* part : parts) {
     if (const auto* linear = exact_type<nn::Linear>(*part)) {
-      add({.weight = linear->weight(),
-           .bias = linear->bias(),
-           .is_centred = true,
-           .may_be_inner = true});
+      add({.weight = linear->weight(), .bias = linear->bias(), .may_be_inner = true});
     } else if (const auto* convolution = exact_type<nn::Conv2d>(*part)) {
       add({convolution->weight(), convolution->bias()});
     } else if (const auto* head = exact_type<nn::HyperbolicHead>(*part)) {

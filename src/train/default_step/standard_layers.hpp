@@ -26,7 +26,7 @@ struct StandardLayer {
   nn::Parameter weight;
   std::optional<nn::Parameter> bias;
   bool steps_bias = false;
-  bool is_centred = false;    ///< a convolution is not: its padding would move with the centre
+  bool is_centred = false;    ///< whether it has a trained bias, or is a head
   bool may_be_inner = false;  ///< whether it can be an entry if its input needs a gradient
   bool is_alone = false;      ///< whether the model has no other trained parameter
   const nn::HyperbolicHead* head = nullptr;

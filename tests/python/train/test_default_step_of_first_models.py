@@ -193,3 +193,25 @@ def test_a_gpu_fits_a_selected_prediction_like_the_cpu(wgpu, name):
         return outputs(fit(model, x, y, 1, device=device), x) / y.std(0)
 
     np.testing.assert_allclose(run(wgpu), run("cpu"), atol=0.01)
+
+
+@pytest.mark.parametrize("options", [{"kernel_size": 3}, {"kernel_size": 1, "padding": "same"}])
+def test_the_offsets_of_channels_do_not_matter_to_a_convolution_without_padding(options):
+    def run(x):
+        st.manual_seed(0)
+        first = nn.Conv1d(3, 8, **options)
+        model = nn.Sequential(first, nn.Tanh(), nn.MeanPooling(), nn.Linear(8, 1))
+        return outputs(fit(model, x, y, 5), x)
+
+    x = np.random.default_rng(0).normal(size=(130, 6, 3))
+    y = x[:, 2:4].sum((1, 2)).reshape(-1, 1)
+    np.testing.assert_allclose(run(x + np.array([10, -200, 0])), run(x), atol=0.01 * y.std())
+
+
+def test_a_padded_convolution_learns_from_channels_with_offsets():
+    """The targets are linear in the inputs, so the best R² is 1. One channel is constant."""
+    st.manual_seed(0)
+    z = np.random.default_rng(0).normal(size=(600, 32, 2))
+    x, y = z * [1, 0] + [20, 255], z[..., :1] - np.pad(z[:, :-1, :1], [(0, 0), (1, 0), (0, 0)])
+    model = nn.Sequential(nn.Conv1d(2, 16, 3, padding=1), nn.ReLU(), nn.Linear(16, 1))
+    assert r2(fit(model, x, y, 5), x, y) > 0.95
