@@ -80,6 +80,7 @@ struct DefaultStep::Parts {
              .weight = result.weight_factor,
              .loaded = count_loaded()};
     if (scene) out.loss = std::abs(result.loss) / out.unit;
+    if (unit->has_targets()) out.least_loss = 0;
     return out;
   }
 };

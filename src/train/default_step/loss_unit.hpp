@@ -65,6 +65,8 @@ class LossUnit {
   /// On a GPU, these two let it share the wait of a readout.
   void request(detail::Readout& readout);
   void receive(const detail::Readout& readout);
+  /// Whether the chosen statistics are a regression's.
+  [[nodiscard]] bool has_targets() const noexcept { return frame_.defined(); }
   /// Returns the mean product of the targets' scales and slopes, or 1 without a regression.
   [[nodiscard]] double value() const;
 

@@ -59,8 +59,8 @@ double paced(const TapeValues& tape, double factor, double slope, const Pace& pa
   if (was_trained_before(tape)) {
     const auto count = static_cast<double>(pace.loaded);
     const double fall = factor * tape.base_rate * slope * count;
-    factor *= std::min(
-        1.0, pace.loss ? kMostFall * std::max(*pace.loss, 1.0) / fall : kLoadedWithoutLoss / count);
+    factor *= std::min(1.0, pace.loss ? kMostFall * std::max(*pace.loss, pace.least_loss) / fall
+                                      : kLoadedWithoutLoss / count);
   }
   return pace.share * factor * tape.learning_rate;
 }

@@ -22,6 +22,8 @@ struct Pace {
   double weight = 1.0;
   std::int64_t loaded = 0;       ///< the number of parameters for which `is_loaded` holds
   std::optional<double> loss{};  ///< its size in its unit; a loop of the user's own gives none
+  /// The cap counts the loss as at least this. A regression's loss shows how much is left to gain.
+  double least_loss = 1.0;
 };
 
 /// Returns whether the tape's parameter was trained before the present fit.

@@ -215,3 +215,15 @@ def test_a_padded_convolution_learns_from_channels_with_offsets():
     x, y = z * [1, 0] + [20, 255], z[..., :1] - np.pad(z[:, :-1, :1], [(0, 0), (1, 0), (0, 0)])
     model = nn.Sequential(nn.Conv1d(2, 16, 3, padding=1), nn.ReLU(), nn.Linear(16, 1))
     assert r2(fit(model, x, y, 5), x, y) > 0.95
+
+
+@pytest.mark.parametrize("epochs", [1, 2, 3])
+def test_a_further_fit_keeps_a_loaded_regression_with_large_hidden_values(epochs):
+    """The weights are the true ones, whose R² is 0.99."""
+    random = np.random.default_rng(0)
+    x = random.normal(300, 10, (320, 2))
+    y = x[:, :1] + random.normal(0, 1, (320, 1))
+    model = nn.Sequential(nn.Linear(2, 2), nn.ReLU(), nn.Linear(2, 1))
+    values = np.eye(2), [[0, 0]], [[1], [0]], [[0]]
+    model.load_state_dict(dict(zip(model.state_dict(), map(np.float32, values), strict=True)))
+    assert r2(fit(model, x, y, epochs), x, y) > 0.95
