@@ -51,7 +51,7 @@ class LossUnit {
 
   void forget_pass() { seen_ = {}; }
   /// Returns whether the loss draws an output of the targets' shape to them from both sides.
-  /// `of_layer` are the statistics of the `Linear` layer that has returned it, or null.
+  /// `of_layer` are the statistics of the `Linear` or `Conv2d` that has returned it, or null.
   [[nodiscard]] bool is_regression(const Scene& scene, const Tensor& output,
                                    const LayerStatistics* of_layer);
   /// Each rank puts what `is_regression` has found, and then all pool it.

@@ -270,7 +270,7 @@ StandardLayers::StandardLayers(const nn::Module& module, std::span<const nn::Par
     if (const auto* linear = exact_type<nn::Linear>(*part)) {
       add({.weight = linear->weight(), .bias = linear->bias(), .may_be_inner = true});
     } else if (const auto* convolution = exact_type<nn::Conv2d>(*part)) {
-      add({convolution->weight(), convolution->bias()});
+      add({.weight = convolution->weight(), .bias = convolution->bias(), .is_convolution = true});
     } else if (const auto* head = exact_type<nn::HyperbolicHead>(*part)) {
       add({.weight = head->weight(), .bias = head->offset(), .is_centred = true, .head = head});
     }
@@ -320,7 +320,7 @@ Tensor StandardLayers::on_call(const Call& call) {
 
   observe(layer, call);
   Tensor out = layer.output(call);
-  if (call.relu || call.convolution != nullptr || !may_be_regression(scene_->loss)) return out;
+  if (call.relu || !may_be_regression(scene_->loss)) return out;
   out = traceable(out, layer.weight);
   layer.seen.result = out.impl()->node;
   return out;
@@ -404,9 +404,9 @@ void StandardLayers::assign_role(StandardLayer& layer, bool is_exit, Tensor& out
   layer.now.is_settled = false;
   if (!is_exit || !layer.now.is_young) return;
 
-  // A result that was returned unchanged can be replaced without another pass.
+  // Rows that were returned unchanged can be replaced without another pass.
   layer.settle();
-  is_stale_ = seen.result != output.impl()->node;
+  is_stale_ = seen.result != output.impl()->node || layer.is_convolution;
   if (is_stale_) return;
   Tensor rows = layer.output({layer.weight, layer.bias, seen.last_input, false});
   output = detail::marked(detail::like(std::move(rows), output), detail::mark_of(output));

@@ -29,6 +29,7 @@ struct StandardLayer {
   bool is_centred = false;    ///< whether it has a trained bias, or is a head
   bool may_be_inner = false;  ///< whether it can be an entry if its input needs a gradient
   bool is_alone = false;      ///< whether the model has no other trained parameter
+  bool is_convolution = false;
   const nn::HyperbolicHead* head = nullptr;
 
   /// Whether an exit's prediction has its outputs out of turn, so that they share their statistics.
@@ -99,7 +100,7 @@ class StandardLayers final : private nn::LinearWatcher {
   /// Decides whether weights that the user set are initial ones. Returns whether that has changed a
   /// layer, so that the pass must be repeated. `loss` returns that of the last pass.
   [[nodiscard]] bool judge_written_weights(const std::function<double()>& loss);
-  /// Returns the statistics of the `Linear` layer that is the exit.
+  /// Returns the statistics of the exit, unless it is a head.
   [[nodiscard]] Targets exit();
 
   void read_gradients();

@@ -227,3 +227,27 @@ def test_a_further_fit_keeps_a_loaded_regression_with_large_hidden_values(epochs
     values = np.eye(2), [[0, 0]], [[1], [0]], [[0]]
     model.load_state_dict(dict(zip(model.state_dict(), map(np.float32, values), strict=True)))
     assert r2(fit(model, x, y, epochs), x, y) > 0.95
+
+
+@pytest.mark.parametrize("loss", [MSE, nn.MeanAbsoluteError()], ids=repr)
+@pytest.mark.parametrize("size", [1, 3])
+def test_the_units_of_a_last_convolutions_targets_do_not_matter(size, loss):
+    def run(y):
+        model = network(lambda: nn.Conv1d(8, 2, size, padding="same"))
+        return outputs(fit(model, x, y, 3, loss=loss), x)
+
+    x, y = series(2)
+    mean, deviation = y.mean((0, 1)), y.std((0, 1))
+    y = (y - mean) / deviation
+    assert_same_fit((run(y * 300 + [5500, -900]) - [5500, -900]) / 300, run(y), y)
+
+
+def test_a_gpu_fits_a_last_convolution_like_the_cpu(wgpu):
+    def run(device):
+        st.manual_seed(0)
+        model = nn.Sequential(nn.Conv1d(3, 8, 1), nn.Tanh(), nn.Conv1d(8, 2, 3, padding=1))
+        st.SpiralSession(device).prepare_module(model)
+        return outputs(fit(model, x, y, 1, device=device), x)
+
+    x, y = series(2)
+    assert_same_fit(run(wgpu), run("cpu"), y)
