@@ -33,6 +33,11 @@ void forget_recent_steps(const nn::Module& module) {
       detail::TapeUse use = detail::use_of(*tape);
       use.recent_steps = 0;
       detail::set_use(*tape, use);
+      nn::Coordinates coordinates = nn::coordinates_of(parameter);
+      if (coordinates.is_young && tape->step_count() > 0) {
+        coordinates.is_young = false;
+        nn::set_coordinates(parameter, std::move(coordinates));
+      }
     }
   }
 }

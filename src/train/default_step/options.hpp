@@ -23,6 +23,7 @@ inline constexpr double kFallbackRate = 0.01;
 [[nodiscard]] bool takes_default_step(const TrainerOptions& options);
 
 /// Makes the module's tapes count as new, so that trained weights can learn a new task.
+/// It also ends the youth of trained layers, which other statistics would rescale.
 void forget_recent_steps(const nn::Module& module);
 
 /// Returns the text of a warning if a network's first step shows that its inputs are too large, and

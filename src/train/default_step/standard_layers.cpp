@@ -36,11 +36,6 @@ constexpr std::int64_t kSettledSteps = 16;
 // Usual initialisers give weights of this range, and outputs too if the inputs are standardised.
 bool is_ordinary_size(double size) { return size >= 0.01 && size <= 10; }
 
-bool is_in_first_fit(const nn::Parameter& weight) {
-  const Hypergrad& tape = nn::ensure_step_tape(weight);
-  return detail::use_of(tape).recent_steps >= tape.step_count();
-}
-
 bool has_settled_steps(const nn::Parameter& weight) {
   return nn::ensure_step_tape(weight).step_count() >= kSettledSteps;
 }
@@ -285,7 +280,7 @@ void StandardLayers::begin(bool has_loaded) {
     layer.seen = {};
     now = {.stored = nn::coordinates_of(layer.weight)};
     now.known = statistics_for_step(layer.weight, now.stored.statistics.get());
-    now.is_young = now.stored.is_young && is_in_first_fit(layer.weight);
+    now.is_young = now.stored.is_young;
     now.is_written =
         !now.is_young && now.stored.statistics == nullptr && detail::steps_taken(layer.weight) == 0;
   }
