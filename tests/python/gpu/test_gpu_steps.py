@@ -52,7 +52,7 @@ def test_a_default_step_of_a_perceptron_has_few_launches(gpu):
 from gpu_steps import FEATURES, LABELS, network
 session, loss = st.SpiralSession(device), st.nn.CrossEntropy()
 model, trainer = session.prepare_module(st.nn.Sequential(network())), session.trainer()
-trainer.train_epoch(model, loss, [(FEATURES.repeat(90, 0), LABELS.repeat(90, 0))])
+trainer.train_epoch(model, loss, [(FEATURES.repeat(6, 0), LABELS.repeat(6, 0))] * 16)
 print(json.dumps(counted(lambda: trainer.train_epoch(model, loss, [(FEATURES, LABELS)]))))
 """
     assert run(gpu, program)["launches"] <= 21
