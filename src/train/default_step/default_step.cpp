@@ -80,6 +80,7 @@ struct DefaultStep::Parts {
              .weight = result.weight_factor,
              .loaded = count_loaded()};
     if (scene) out.loss = std::abs(result.loss) / out.unit;
+    if (unit->has_targets()) out.least_loss = 0;
     return out;
   }
 };
@@ -112,6 +113,10 @@ void DefaultStep::observe(const Batch& batch, const nn::Loss& loss, const Passes
         passes.run(true);
         own.pool(*passes.group);
       }
+    } else if (own.layers.has_stale_prediction()) {
+      own.layers.settle();
+      own.forget_pass(false);
+      passes.run(true);
     }
     own.layers.settle();
   } while (own.layers.judge_written_weights(passes.loss));

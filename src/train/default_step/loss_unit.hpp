@@ -37,7 +37,11 @@ struct Targets {
   LayerStatistics* statistics = nullptr;  ///< null if there are none
   bool is_centred = true;
   DeviceId device{};
+  bool is_shared = false;  ///< whether all outputs have the statistics of all targets
 };
+
+/// Returns false for the losses of classifiers.
+[[nodiscard]] bool may_be_regression(const nn::Loss& loss);
 
 /// The unit of one step's loss. It comes from the exit, and without one from statistics of its own.
 class LossUnit {
@@ -47,7 +51,7 @@ class LossUnit {
 
   void forget_pass() { seen_ = {}; }
   /// Returns whether the loss draws an output of the targets' shape to them from both sides.
-  /// `of_layer` are the statistics of the `Linear` layer that has returned it, or null.
+  /// `of_layer` are the statistics of the `Linear` or `Conv2d` that has returned it, or null.
   [[nodiscard]] bool is_regression(const Scene& scene, const Tensor& output,
                                    const LayerStatistics* of_layer);
   /// Each rank puts what `is_regression` has found, and then all pool it.
@@ -61,6 +65,8 @@ class LossUnit {
   /// On a GPU, these two let it share the wait of a readout.
   void request(detail::Readout& readout);
   void receive(const detail::Readout& readout);
+  /// Whether the chosen statistics are a regression's.
+  [[nodiscard]] bool has_targets() const noexcept { return frame_.defined(); }
   /// Returns the mean product of the targets' scales and slopes, or 1 without a regression.
   [[nodiscard]] double value() const;
 

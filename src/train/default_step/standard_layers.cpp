@@ -15,6 +15,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/dimensions.hpp"
 #include "tensor/host_copy.hpp"
+#include "train/default_step/prediction_source.hpp"
 #include "train/pending_gradient.hpp"
 
 namespace spiraltorch::train {
@@ -28,8 +29,16 @@ constexpr double kWarmUpRows = 256;
 // factor for its last weight, small tables are overfitted later. It was chosen on four of them.
 constexpr double kStartOfLastLayer = 0.25;
 
+// A hidden layer's inputs change with the first steps, however many rows these have. A table that
+// begins at zero even makes them constant at first.
+constexpr std::int64_t kSettledSteps = 16;
+
 // Usual initialisers give weights of this range, and outputs too if the inputs are standardised.
 bool is_ordinary_size(double size) { return size >= 0.01 && size <= 10; }
+
+bool has_settled_steps(const nn::Parameter& weight) {
+  return nn::ensure_step_tape(weight).step_count() >= kSettledSteps;
+}
 
 // Returns `value` as a tensor whose gradient goes to the parameter, or without one the parameter.
 Tensor in_place_of(const nn::Parameter& parameter, const Tensor& value) {
@@ -129,6 +138,34 @@ Tensor StandardLayer::output(const nn::LinearWatcher::Call& call) const {
              : ops::linear(call.input, matrix, offset, call.relu);
 }
 
+RunningMoments StandardLayer::by_outputs(const Tensor& x, std::span<const float> weights) const {
+  const std::int64_t cols = shares_targets ? 1 : weight.cols(), rows = x.size() / cols;
+  if (rows == 0 || x.size() % cols != 0) return {};
+  std::vector<float> of_rows;
+  if (std::ssize(weights) == x.rows()) {
+    for (std::int64_t i = 0; i < rows; ++i) {
+      of_rows.push_back(weights[static_cast<std::size_t>(i * cols / x.cols())]);
+    }
+  }
+  RunningMoments out = moments_of(detail::viewed(x.detach(), Shape{rows, cols}), of_rows);
+  if (shares_targets && !out.empty()) {
+    out.values = Tensor::cat_cols(std::vector(static_cast<std::size_t>(weight.cols()), out.values));
+  }
+  return out;
+}
+
+bool StandardLayer::trace_outputs(const Tensor& prediction) {
+  const bool did_share = shares_targets;
+  const std::array sizes{seen.last_input.sizes(), prediction.sizes()};
+  if (weight.cols() == 1 || seen.result == prediction.impl()->node) {
+    shares_targets = false;
+    traced_sizes = {};
+  } else if (std::exchange(traced_sizes, sizes) != sizes) {
+    shares_targets = !has_outputs_in_turn(prediction, weight);
+  }
+  return shares_targets != did_share;
+}
+
 void StandardLayer::settle() {
   if (std::exchange(now.is_settled, true)) return;
   LayerStatistics& before = now.known;
@@ -151,7 +188,7 @@ void StandardLayer::settle() {
   now.rebased = {};
   const bool is_hidden = seen.is_inner && after.targets.empty();
   if (!now.stays_young || head != nullptr) return;
-  if (is_hidden && before.inputs.rows >= kSettledRows) return;
+  if (is_hidden && before.inputs.rows >= kSettledRows && has_settled_steps(weight)) return;
 
   // An exit begins near the targets' mean, whatever its bias was.
   LinearValues values = parameters();
@@ -191,7 +228,7 @@ void StandardLayer::take(bool has_moved) {
   now = {};
 }
 
-// Least squares gives such a column the weight 0. A `Linear` layer's bias takes over its effect.
+// Least squares gives such a column the weight 0. A trained bias takes over its effect.
 void StandardLayer::drop_constant_columns(const LayerStatistics& statistics) {
   const Tensor frame = brought_to(input_frame(statistics, is_centred), weight.device());
   const Tensor inverses = frame.row(2);
@@ -218,7 +255,7 @@ StandardLayers::StandardLayers(const nn::Module& module, std::span<const nn::Par
     by_parameter_.emplace(layer.weight.identity(), layers_.size());
     if (layer.head == nullptr) {
       layer.steps_bias = layer.bias && free.erase(layer.bias->identity()) > 0;
-      layer.is_centred = layer.is_centred && layer.steps_bias;
+      layer.is_centred = layer.steps_bias;
     }
     if (layer.steps_bias) by_parameter_.emplace(layer.bias->identity(), layers_.size());
     layer.is_alone = stepped.size() == (layer.steps_bias ? 2U : 1U);
@@ -226,12 +263,9 @@ StandardLayers::StandardLayers(const nn::Module& module, std::span<const nn::Par
   };
   for (const nn::Module* part : parts) {
     if (const auto* linear = exact_type<nn::Linear>(*part)) {
-      add({.weight = linear->weight(),
-           .bias = linear->bias(),
-           .is_centred = true,
-           .may_be_inner = true});
+      add({.weight = linear->weight(), .bias = linear->bias(), .may_be_inner = true});
     } else if (const auto* convolution = exact_type<nn::Conv2d>(*part)) {
-      add({convolution->weight(), convolution->bias()});
+      add({.weight = convolution->weight(), .bias = convolution->bias(), .is_convolution = true});
     } else if (const auto* head = exact_type<nn::HyperbolicHead>(*part)) {
       add({.weight = head->weight(), .bias = head->offset(), .is_centred = true, .head = head});
     }
@@ -254,6 +288,7 @@ void StandardLayers::begin(bool has_loaded) {
 
 void StandardLayers::forget_pass(bool is_first) {
   is_pooled_ = !is_first;
+  is_stale_ = false;
   for (StandardLayer& layer : layers_) {
     layer.seen = {};
     if (is_pooled_) continue;
@@ -280,7 +315,9 @@ Tensor StandardLayers::on_call(const Call& call) {
 
   observe(layer, call);
   Tensor out = layer.output(call);
-  layer.seen.result = call.relu || call.convolution != nullptr ? nullptr : out.impl()->node;
+  if (call.relu || !may_be_regression(scene_->loss)) return out;
+  out = traceable(out, layer.weight);
+  layer.seen.result = out.impl()->node;
   return out;
 }
 
@@ -307,9 +344,8 @@ void StandardLayers::observe(StandardLayer& layer, const Call& call) {
   if (seen.calls > 1 || !layer.now.is_young) return;
 
   // The last step's exit will most likely be this one's. Otherwise `watch` corrects that.
-  const Shape result{call.input.rows(), layer.weight.cols()};
-  if (!layer.now.known.targets.empty() && scene_->batch.target.shape() == result) {
-    seen.targets = scene_->target_moments();
+  if (!layer.now.known.targets.empty()) {
+    seen.targets = layer.by_outputs(scene_->batch.target, weights);
   }
   layer.settle();
 }
@@ -328,10 +364,13 @@ Tensor StandardLayers::watch(const Scene& scene, LossUnit& unit,
   }();
 
   // Only now is it known which layer has returned the prediction.
-  const auto last = std::ranges::find_if(layers_, [&](const StandardLayer& layer) {
-    const auto& result = layer.seen.result;
-    return layer.seen.calls == 1 && result != nullptr && result == output.impl()->node;
+  auto last = std::ranges::find_if(layers_, [&](const StandardLayer& layer) {
+    return layer.seen.result != nullptr && layer.seen.result == output.impl()->node;
   });
+  for (auto layer = layers_.end(); last == layers_.end() && layer != layers_.begin();) {
+    if ((--layer)->seen.result != nullptr && comes_from(output, layer->weight)) last = layer;
+  }
+  if (last != layers_.end() && last->seen.calls > 1) last = layers_.end();
   const bool is_linear = last != layers_.end() && last->head == nullptr;
 
   // Without a layer that gives the outputs the targets' scale, the weights themselves must grow to
@@ -339,25 +378,33 @@ Tensor StandardLayers::watch(const Scene& scene, LossUnit& unit,
   const bool has_exit = (last != layers_.end() || has_fixed_scale_) &&
                         unit.is_regression(scene, output, is_linear ? &last->now.known : nullptr);
   for (auto layer = layers_.begin(); layer != layers_.end(); ++layer) {
-    StandardLayer::Seen& seen = layer->seen;
-    const Tensor input = std::exchange(seen.last_input, {});
-    const bool is_exit = has_exit && layer == last;
-    if (is_exit && layer->now.is_written && !layer->now.is_young) {
-      seen.outputs = moments_of(detail::folded(output.detach()), scene.weights);
-    }
-    seen.result.reset();
-    if (is_exit != seen.targets.empty()) continue;
-
-    seen.targets = is_exit ? scene.target_moments() : RunningMoments{};
-    if (is_pooled_) continue;
-    layer->now.is_settled = false;
-    if (is_exit && layer->now.is_young) {
-      layer->settle();
-      Tensor rows = layer->output({layer->weight, layer->bias, input, false});
-      output = detail::marked(detail::like(std::move(rows), output), detail::mark_of(output));
-    }
+    assign_role(*layer, has_exit && layer == last, output);
+    layer->seen.last_input = {};
+    layer->seen.result.reset();
   }
   return output;
+}
+
+void StandardLayers::assign_role(StandardLayer& layer, bool is_exit, Tensor& output) {
+  StandardLayer::Seen& seen = layer.seen;
+  if (is_exit && layer.trace_outputs(output)) seen.targets = {};
+  if (is_exit && layer.now.is_written && !layer.now.is_young) {
+    seen.outputs = layer.by_outputs(output, scene_->weights);
+  }
+  if (is_exit != seen.targets.empty()) return;
+
+  seen.targets =
+      is_exit ? layer.by_outputs(scene_->batch.target, scene_->weights) : RunningMoments{};
+  if (is_pooled_) return;
+  layer.now.is_settled = false;
+  if (!is_exit || !layer.now.is_young) return;
+
+  // Rows that were returned unchanged can be replaced without another pass.
+  layer.settle();
+  is_stale_ = seen.result != output.impl()->node || layer.is_convolution;
+  if (is_stale_) return;
+  Tensor rows = layer.output({layer.weight, layer.bias, seen.last_input, false});
+  output = detail::marked(detail::like(std::move(rows), output), detail::mark_of(output));
 }
 
 void StandardLayers::put(Packet& own) const {
@@ -430,7 +477,7 @@ Targets StandardLayers::exit() {
   for (StandardLayer& layer : layers_) {
     if (layer.head != nullptr || layer.now.statistics.targets.empty()) continue;
     if (layer.seen.calls == 0 && !layer.now.step) continue;
-    return {&layer.now.statistics, layer.is_centred, layer.weight.device()};
+    return {&layer.now.statistics, layer.is_centred, layer.weight.device(), layer.shares_targets};
   }
   return {};
 }
@@ -525,7 +572,7 @@ void StandardLayers::end_epoch(const nn::Module& module) {
   std::optional<detail::ModelLock> lock;
   for (StandardLayer& layer : layers_) {
     nn::Coordinates own = nn::coordinates_of(layer.weight);
-    if (!own.is_young || own.statistics == nullptr) continue;
+    if (!own.is_young || own.statistics == nullptr || !has_settled_steps(layer.weight)) continue;
     if (own.statistics->inputs.rows > 1) {
       if (!lock) lock.emplace(module, detail::ModelLock::Purpose::write);
       layer.drop_constant_columns(*own.statistics);
