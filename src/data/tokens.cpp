@@ -99,8 +99,8 @@ DataLoader dataset::from_tokens(const std::string& path, std::int64_t seq_len,
 
 DataLoader dataset::from_raw_tokens(const std::string& path, const std::string& dtype,
                                     std::int64_t seq_len, std::optional<std::int64_t> stride) {
-  auto windows = data::follow_files(kFromTokens, {path}, [=](const auto& paths) {
-    return std::make_shared<TokenWindows>(data::raw_integers(kFromTokens, paths[0], dtype), seq_len,
+  auto windows = data::follow_files(kFromTokens, {path}, [=, type = dtype](const auto& paths) {
+    return std::make_shared<TokenWindows>(data::raw_integers(kFromTokens, paths[0], type), seq_len,
                                           stride);
   });
   return loader_of_windows(std::move(windows), seq_len, stride);

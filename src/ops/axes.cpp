@@ -59,7 +59,7 @@ int existing_axis(std::string_view op, const Sizes& sizes, std::int64_t axis) {
 }
 
 template <class T>
-T tiled(T x, const Sizes& counts) {
+T tiled(const T& x, const Sizes& counts) {
   if (counts.ndim() < x.ndim()) {
     fail(Errc::shape_mismatch, "repeat",
          text("counts: got ", to_text(counts), ", expected one for each axis of ",
@@ -209,7 +209,7 @@ IndexTensor ops::repeat(const IndexTensor& x, const Sizes& counts) { return tile
 Mask ops::repeat(const Mask& x, const Sizes& counts) { return tiled(x, counts); }
 
 Tensor ops::pad(const Tensor& x, List<std::int64_t> widths, double value) {
-  if (widths.size() % 2 != 0 || std::ssize(widths) > 2 * x.ndim()) {
+  if (widths.size() % 2 != 0 || std::ssize(widths) > std::int64_t{2} * x.ndim()) {
     fail(Errc::invalid_value, "pad",
          text("pad: got ", widths.size(), " widths, expected a pair for each of at most ", x.ndim(),
               " axes, beginning with the last"));

@@ -83,6 +83,7 @@ void rank_on_gpu(std::span<const Example> tests, const Tensor& scores,
   const std::int64_t n = scores.rows();
   std::vector<std::int64_t> positions;  // first those of the true rows
   std::vector<std::int64_t> owners;
+  positions.reserve(static_cast<std::size_t>(n));
   for (std::int64_t i = 0; i < n; ++i) {
     positions.push_back(i * scores.cols() + tests.data()[i].back());
   }

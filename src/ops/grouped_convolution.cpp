@@ -100,7 +100,7 @@ Tensor conv_transpose2d(const Tensor& x, const Tensor& w, const Tensor* b,
   const auto convolve = [&](const Tensor& images, const Tensor& weight, std::size_t /*group*/) {
     return plain_conv_transpose2d(images, weight, call);
   };
-  const Tensor out =
+  Tensor out =
       is_plain ? convolve(x, w, 0) : by_groups(x, w.cols(), w, groups, windows.channels, convolve);
   if (b == nullptr || x.rows() == 0) return out;
   return joined_pixels(pixel_rows(out, windows.channels) + *b, x.rows());

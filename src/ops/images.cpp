@@ -62,8 +62,8 @@ Tensor plain_conv_transpose2d(const Tensor& x, const Tensor& w, const WindowCall
     run(OpId::conv2d_grad, {image, operand_of(weight), operand_of(small)}, operand_of(out), call);
     return out;
   };
-  const Tensor out = Tensor::empty(x.rows(), windows.height * windows.width * windows.channels,
-                                   inputs[0].device());
+  Tensor out = Tensor::empty(x.rows(), windows.height * windows.width * windows.channels,
+                             inputs[0].device());
   if (x.rows() == 0) return out;
 
   by_kernel(operand_of(out), inputs[1], inputs[0], out, 1);

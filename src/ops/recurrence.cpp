@@ -102,7 +102,7 @@ Tensor sorted_recurrence(const std::vector<Tensor>& inputs, const CellSteps& ste
            out, steps.call(step));
   }
   return record(result, steps.is_lstm ? "lstm" : "gru", inputs, saved,
-                [steps](const BackwardContext& c) { return recurrence_gradients(c, steps); });
+                [own = steps](const BackwardContext& c) { return recurrence_gradients(c, own); });
 }
 
 // Puts the rows of each kind of state into an order of the sequences.

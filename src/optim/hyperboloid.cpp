@@ -92,6 +92,7 @@ HyperboloidStep::HyperboloidStep(const Lorentz& hyperboloid, const OptimStepCall
   }
 
   std::vector<Tensor> before;
+  before.reserve(state_.size());
   for (const Tensor& x : state_) {
     before.push_back(rows_ ? detail::listed_rows(x, *rows_) : detail::folded(x));
   }

@@ -55,6 +55,7 @@ std::optional<Tensor> transposed_source(const Tensor& x) {
   return copy->is_recorded ? std::optional(copy->source) : std::nullopt;
 }
 
+// NOLINTNEXTLINE(bugprone-exception-escape): the region was checked, and its memory exists
 void settle(Storage& storage) noexcept {
   const NoInterrupt locked;
   std::shared_ptr<const DeferredCopy> copy;  // it is released after the lock

@@ -72,7 +72,7 @@ struct Export {
   std::shared_ptr<Buffer> buffer;
   std::optional<detail::OutsideWriter> writer{};
   detail::Region layout{};
-  Managed managed{};
+  Managed managed{};  // NOLINT(bugprone-invalid-enum-default-initialization): `exported` fills it
 };
 
 template <class Managed, class Matrix>

@@ -256,7 +256,9 @@ void check_class_batch(const std::string& name, std::int64_t number, const Metri
 Tensor scored_rows(const std::string& name, std::int64_t number, const Tensor& prediction,
                    const Batch& batch, Scores scores, bool is_doubtful) {
   const MetricOperands given(prediction, batch);
-  const auto explain = [=] { check_class_batch(name, number, given, scores); };
+  const auto explain = [=, metric = name, operands = given] {
+    check_class_batch(metric, number, operands, scores);
+  };
   const std::int64_t rows = prediction.rows(), cols = batch.target.cols();
   if ((cols != 1 && cols != std::max<std::int64_t>(prediction.cols(), 2)) ||
       (batch.weight && batch.weight->shape() != Shape{rows, 1})) {

@@ -109,6 +109,7 @@ class ClassCounts {
     double occurring = 0.0;
     for (const double n : counts_) occurring += n > 0 ? 1.0 : 0.0;
     std::vector<double> out;
+    out.reserve(counts_.size());
     for (const double n : counts_) out.push_back(n > 0 ? rows_ / (occurring * n) : 1.0);
     return out;
   }

@@ -38,11 +38,11 @@ void add_moments(Moments& sum, const Moments& part) {
 Tensor moments_of_chunks(const std::string& name, std::int64_t number, const Tensor& prediction,
                          const Batch& batch) {
   const MetricOperands given(prediction, batch);
-  const auto explain = [=] {
+  const auto explain = [=, metric = name, operands = given] {
     const std::string where = text("batch ", number, ", ");
-    check_numbers(name, where + "prediction, ", given.prediction);
-    check_numbers(name, where + "target, ", given.batch.target);
-    (void)weights_in(name, where + "weight, ", given.batch, given.prediction.rows());
+    check_numbers(metric, where + "prediction, ", operands.prediction);
+    check_numbers(metric, where + "target, ", operands.batch.target);
+    (void)weights_in(metric, where + "weight, ", operands.batch, operands.prediction.rows());
   };
   const auto [rows, cols] = prediction.shape();
   if (cols == 0 || (batch.weight && batch.weight->shape() != Shape{rows, 1})) explain();

@@ -255,6 +255,7 @@ void draw_curve(Svg& svg, Svg::Point corner, const Curve& curve) {
   const double span = *high > *low ? *high - *low : 1.0;
   const double bottom = corner[1] + kPanel;
   std::vector<Svg::Point> line;
+  line.reserve(curve.answers.size());
   for (std::size_t i = 0; i < curve.answers.size(); ++i) {
     line.push_back({corner[0] + kPanel * curve.positions[i],
                     bottom - 12.0 - (kPanel - 24.0) * (curve.answers[i] - *low) / span});

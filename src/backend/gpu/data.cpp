@@ -21,11 +21,13 @@ constexpr std::int64_t kEach = 4;  // elements per thread
 constexpr std::int64_t kTile = 32;
 constexpr std::int64_t kThin = 8;  // a matrix this thin is transposed without tiles
 
+// NOLINTBEGIN(bugprone-throwing-static-initialization): only a lack of memory at the start throws
 const Shader kStrided{"strided", {wgsl::strided}};
 const Shader kTranspose{"transpose", {wgsl::transpose}};
 const Shader kJoin{"complex_join", {wgsl::complex_join}};
 const Shader kUniform{"philox_uniform", {wgsl::philox_words, wgsl::philox, wgsl::philox_uniform}};
 const Shader kDropout{"dropout", {wgsl::philox_words, wgsl::philox, wgsl::philox_dropout}};
+// NOLINTEND(bugprone-throwing-static-initialization)
 
 // The shader walks the columns and four further axes.
 constexpr std::size_t kMostWalked = 5;

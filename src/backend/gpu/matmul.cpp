@@ -25,6 +25,7 @@ constexpr std::int64_t kBusyTiles = 128;  // about one per multiprocessor of a l
 constexpr std::int64_t kNarrowCols = 16;  // of matmul_16.wgsl
 constexpr std::int64_t kInnerSlice = 16;  // BK of matmul_slices.wgsl
 
+// NOLINTBEGIN(bugprone-throwing-static-initialization): only a lack of memory at the start throws
 const Shader kDot{"matmul",
                   {wgsl::matmul_params, wgsl::matmul_c_words, wgsl::total_plain, wgsl::matmul_dot},
                   false,
@@ -36,6 +37,7 @@ const Shader kDotSubgroup{
     "dot"};
 const Shader kJoinPieces{
     "matmul", {wgsl::matmul_params, wgsl::matmul_c_words, wgsl::matmul_join}, false, "join"};
+// NOLINTEND(bugprone-throwing-static-initialization)
 
 // Selects the tiled shader. It loads an operand as vec4 if the operand's rows run across the inner
 // dimension, and its number of columns allows it.

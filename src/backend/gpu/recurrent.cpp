@@ -10,8 +10,10 @@ namespace {
 
 constexpr std::int64_t kCellThreads = 128;
 
+// NOLINTBEGIN(bugprone-throwing-static-initialization): only a lack of memory at the start throws
 const Shader kCell{"recurrent_cell", {wgsl::bits, wgsl::math, wgsl::recurrent_cell}};
 const Shader kCellGrad{"recurrent_cell_grad", {wgsl::recurrent_cell_grad}};
+// NOLINTEND(bugprone-throwing-static-initialization)
 
 // The last output takes the place of those that a call lacks. A negative shift wraps around.
 void run_cells(const KernelArgs& args, const Shader& shader, std::size_t outputs,

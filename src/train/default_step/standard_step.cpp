@@ -123,8 +123,8 @@ LinearValues rebased(const LinearValues& values, const Frames& from, const Frame
   return out;
 }
 
-StandardStep::StandardStep(LinearValues start, LinearValues gradient, Frames frames,
-                           const Tensor& slopes) {
+StandardStep::StandardStep(const LinearValues& start, const LinearValues& gradient,
+                           const Frames& frames, const Tensor& slopes) {
   const DeviceId device = has_column_kernels(start.weight) ? start.weight.device() : DeviceId{};
   start_ = both_on(start, device);
   gradient_ = both_on(gradient, device);

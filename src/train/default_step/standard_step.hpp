@@ -28,7 +28,8 @@ struct LinearValues {
 class StandardStep {
  public:
   /// The step begins at `start`. `slopes` are those of `LayerStatistics`.
-  StandardStep(LinearValues start, LinearValues gradient, Frames frames, const Tensor& slopes);
+  StandardStep(const LinearValues& start, const LinearValues& gradient, const Frames& frames,
+               const Tensor& slopes);
 
   /// On a GPU, these two let the step's sums share the wait of a readout.
   void request(detail::Readout& readout);
