@@ -36,6 +36,11 @@ constexpr std::int64_t kSettledSteps = 16;
 // Usual initialisers give weights of this range, and outputs too if the inputs are standardised.
 bool is_ordinary_size(double size) { return size >= 0.01 && size <= 10; }
 
+bool takes_points(const nn::Module& part) {
+  const nn::LayerSpaces spaces = part.layer_spaces();
+  return spaces.input && !spaces.takes_features;
+}
+
 bool has_settled_steps(const nn::Parameter& weight) {
   return nn::ensure_step_tape(weight).step_count() >= kSettledSteps;
 }
@@ -262,6 +267,8 @@ StandardLayers::StandardLayers(const nn::Module& module, std::span<const nn::Par
     layers_.push_back(std::move(layer));
   };
   for (const nn::Module* part : parts) {
+    // The lengths of rows that enter a curved space are distances, which must not be rescaled.
+    if (takes_points(*part) && !layers_.empty()) layers_.back().may_be_inner = false;
     if (const auto* linear = exact_type<nn::Linear>(*part)) {
       add({.weight = linear->weight(), .bias = linear->bias(), .may_be_inner = true});
     } else if (const auto* convolution = exact_type<nn::Conv2d>(*part)) {
