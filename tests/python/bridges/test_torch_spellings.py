@@ -27,10 +27,14 @@ COVERED = {
     "z = x[:2]; x *= 0": r"z = x\[",
     "tensor([1, 2]).dtype": r"tensor\(\[1",
     "x.max()": r"x\.(max|min)\(\)",
+    "x.normal_()": r"x\.(normal|uniform)_\(",
     "x.std()": r"x\.(std|var)\(",
     "layer.weight": r"layer\.parameters\(|(layer|fixed\(nn\.Linear.*)\.weight$",
-    "layer.bias": r"(layer|fixed\(nn\..*)\.(bias|weight|\w+_bias)$",
-    "nn.MaxPool2d(2).padding": r"fixed\(nn\.(Max|Avg)Pool2d.*\)\.(padding|dilation)$",
+    "layer.bias": r"(layer|fixed\(nn\..*)\.(bias|weight|\w+_bias|running_\w+)$",
+    "nn.MaxPool2d(2).padding": (
+        r"fixed\(nn\.((Max|Avg)Pool2d|Conv1d).*\)\.(padding|dilation|kernel_size|stride)$"
+    ),
+    "nn.Softmax().dim": r"fixed\(nn\.(\w*Softmax|Upsample).*\)\.(dim|align_corners)$",
     "layer.state_dict()": r"layer\.(state_dict|named_parameters)\(",
     "layer.load_state_dict(layer.state_dict())": r"layer\.load_state_dict\(",
     "attention(x[None], y[None], y[None])": r"fixed\(nn\.MultiheadAttention\(4, 2.*\)\)\(",

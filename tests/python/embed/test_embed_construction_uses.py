@@ -109,9 +109,7 @@ def test_float64_points_for_a_database_warn(tree, tmp_path):
 def test_lorentz_coordinates_and_modules_are_exact(tree, embedding):
     truth = true_ancestors(tree)
     assert np.array_equal(decoded(embedding.to_lorentz(), "lorentz"), truth)
-    assert np.array_equal(
-        decoded(embedding.to_module()(list(range(len(truth)))).detach()), truth
-    )
+    assert np.array_equal(decoded(embedding.to_module()(list(range(len(truth)))).detach()), truth)
 
 
 def test_the_nearest_nodes_are_the_ancestors():
