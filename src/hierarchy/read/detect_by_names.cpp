@@ -16,37 +16,6 @@
 namespace spiraltorch::read {
 namespace {
 
-// Whether a column holds ancestors under this link, rather than only parents.
-bool holds_ancestors(const Evidence& e, const Link& link, std::size_t column) {
-  const auto above = e.map_values(link.child, link.parent);
-  bool further = false;
-  for (std::size_t r = 0; r < e.rows(); ++r) {
-    const std::string_view top = e.value(r, column);
-    std::size_t steps = 0;
-    for (std::string_view at = e.value(r, link.child); !top.empty() && at != top;) {
-      const auto next = above.find(at);
-      if (next == above.end() || ++steps > above.size()) return false;
-      at = next->second;
-    }
-    further = further || steps > 1;
-  }
-  return further;
-}
-
-// Rejects a table such as "name, parent id": it has no id column, so the parent ids cannot be
-// resolved to records.
-void reject_missing_ids(const Evidence& e, const Link& link) {
-  const ColumnTitle& child = e.words[link.child];
-  if (!e.states(link.parent, Role::parent) || child.role == Role::child || child.is_id() ||
-      !e[link.parent].whole || e[link.child].numbers || !e.marks_roots(link.parent) ||
-      e.found(link.parent, link.child) > 0) {
-    return;
-  }
-  refuse_detected(
-      e, text(e.describe(link.parent), " holds numbers, and no column has the ids of the records"),
-      {{"read them as they are", e.likely_header().options_for({link.child, link.parent})}});
-}
-
 // Rejects a table such as "file, folder, parent folder", whose records describe files, not folders.
 void reject_folder_contents(const Evidence& e, const Link& folders) {
   if (!e.words[folders.child].is_container ||
@@ -59,16 +28,22 @@ void reject_folder_contents(const Evidence& e, const Link& folders) {
   }
 }
 
-// Rejects "country, imports" and "name, pid": the title suggests parents, but the values are
-// numbers that name no record. A folder may still be called 2024.
-void reject_amounts(const Evidence& e, const Link& link) {
-  const ColumnTitle& parent = e.words[link.parent];
-  const bool amount = parent.role == Role::parent && !parent.is_id() && e[link.parent].numbers &&
-                      !e[link.child].numbers && e.words[link.child].role != Role::child &&
-                      e.found(link.parent, link.child) == 0;
-  if (amount && !parent.has("parent") && !parent.has("folder") && !parent.has("directory")) {
-    refuse_link(e, link);
+// Rejects "country, imports" and "name, parent id": the title suggests parents, but the values are
+// numbers that name no record. A folder may still be called 2024, unless the table lists roots.
+void reject_numbers(const Evidence& e, const Link& link) {
+  const ColumnTitle &child = e.words[link.child], &parent = e.words[link.parent];
+  if (parent.role != Role::parent || child.role == Role::child || !e[link.parent].numbers ||
+      e[link.child].numbers || e.found(link.parent, link.child) > 0) {
+    return;
   }
+  if (!parent.is_edge_end && !child.is_id() && e[link.parent].whole && e.marks_roots(link.parent)) {
+    refuse_detected(
+        e,
+        text(e.describe(link.parent), " holds numbers, and no column has the ids of the records"),
+        {{"read them as they are", e.likely_header().options_for({link.child, link.parent})}});
+  }
+  if (!parent.is_id() && !parent.has("parent") && !parent.has("folder") && !parent.has("directory"))
+    refuse_link(e, link);
 }
 
 // Rejects a pedigree that numbers the persons of each family from 1.
@@ -185,11 +160,8 @@ bool holds_own_iris(const Evidence& e, std::size_t column) {
   if (!io::is_listed("id identifier conceptid termid", e.words[column].word) || !e.is_key(column)) {
     return false;
   }
-  std::size_t iris = 0;
-  for (std::size_t r = 0; r < e.rows(); ++r) {
-    iris += is_absolute_iri(e.value(r, column)) ? 1U : 0U;
-  }
-  return 2 * iris > e.rows();
+  const auto has_iri = [&](std::size_t r) { return is_absolute_iri(e.value(r, column)); };
+  return 2 * e.count_rows(has_iri) > e.rows();
 }
 
 bool names_children_by_label(const Evidence& e, const TableLayout& layout) {
@@ -216,22 +188,13 @@ bool holds_relations(const Evidence& e, std::size_t column) {
 
 // The layout of a table whose parents are in some of these columns.
 TableLayout parent_layout(const Evidence& e, const Columns& parents) {
-  // Choose the best link to direct parents.
-  const std::vector<Link> all = rank_links(e, parents);
-  std::vector<Link> links = all;
-  std::erase_if(links, [&](const Link& far) {  // "parent company, ultimate parent"
-    return std::ranges::any_of(all, [&](const Link& near) {
-      return near.child == far.child && near.parent != far.parent &&
-             holds_ancestors(e, near, far.parent);
-    });
-  });
+  const std::vector<Link> links = rank_links(e, parents);
   if (links.empty()) refuse_table(e, ", of which none names the child");
 
   // Reject links that only appear to join a child and a parent.
   const Link& best = links[0];
-  reject_missing_ids(e, best);
   reject_folder_contents(e, best);
-  reject_amounts(e, best);
+  reject_numbers(e, best);
   reject_ids_per_family(e, best);
 
   // Add further parents, the weight and the relation.
@@ -334,9 +297,6 @@ Match match_untitled_parents(const Evidence& e) {
 // product" is left to the rules for levels, since its parents appear in no other column.
 Match match_parent_columns(const Evidence& e) {
   const bool path = e.levels.size() > 2 && !e.parents_refer;
-  if (e.parents.size() == 1 && e.words[e.parents[0]].is_leader && !e.parents_refer) {
-    if (Match codes = match_codes(e)) return codes;  // "WBS, task, owner"
-  }
   return e.parents.empty() || path ? Match() : parent_layout(e, e.parents);
 }
 

@@ -64,13 +64,6 @@ bool are_id_and_label(const Evidence& e, const Link& link) {
   return is_label_of(link.child, link.parent) || is_label_of(link.parent, link.child);
 }
 
-// Whether the columns hold names and sizes, as in "flare.cluster, 3938".
-bool are_names_and_sizes(const Evidence& e, const Link& link) {
-  const auto [first, second] = link;
-  return e.rows() > 1 && e[second].numbers && !e[first].numbers &&
-         e[second].distinct == e[second].filled && e.found(second, first) == 0;
-}
-
 bool has_numbers_alone(const Evidence& e, const Link&) {
   return e.usable.size() > 3 && count_name_columns(e) == 0;
 }
@@ -98,7 +91,6 @@ struct PairVeto {
 constexpr auto kPairVetoes = std::to_array<PairVeto>({
     {are_parallel_keys, "both are unique, and they share no value"},
     {are_id_and_label, "they are an id and its label"},
-    {are_names_and_sizes, "the second holds a number for each name"},
     {has_numbers_alone, "all columns hold numbers"},
     {ends_with_attribute, "the second is an attribute of the first"},
     {has_other_candidates, "no title says so, and the table has other columns"},

@@ -71,7 +71,7 @@ bool has_same_stem(const Evidence& e, const Link& link) {
 }
 
 // All pairs of columns of which one refers to the other, the likeliest first.
-std::vector<ForeignKey> list_foreign_keys(const Evidence& e, bool with_cycles = false) {
+std::vector<ForeignKey> list_foreign_keys(const Evidence& e) {
   std::vector<ForeignKey> out;
   Columns children = e.compared(), parents = children;
   std::erase_if(parents, [&](std::size_t p) { return !may_refer(e, p) || e.is_measurement(p); });
@@ -86,7 +86,7 @@ std::vector<ForeignKey> list_foreign_keys(const Evidence& e, bool with_cycles = 
       const bool first = e.titles.empty() && !e[p].numbers && c == e.usable[0] && p == e.usable[1];
       if (found < 0.5 && (!first || found == 0)) continue;
       if (e.titles.empty() || e.words[p].role == Role::parent ||
-          ((!e[p].numbers || has_same_stem(e, {c, p})) && (with_cycles || is_acyclic(e, {c, p}))) ||
+          ((!e[p].numbers || has_same_stem(e, {c, p})) && is_acyclic(e, {c, p})) ||
           (e[p].numbers && is_certain_link(e, {c, p}))) {
         out.push_back({{c, p}, e.is_key(c), found});
       }
@@ -212,12 +212,6 @@ std::optional<Link> find_doubtful_link(const Evidence& e, std::optional<std::siz
   return {};
 }
 
-std::optional<Link> find_cyclic_key(const Evidence& e) {
-  const std::vector<ForeignKey> keys = list_foreign_keys(e, true);
-  if (keys.empty() || is_acyclic(e, keys[0])) return {};
-  return keys[0];
-}
-
 Columns find_parent_columns(const Evidence& e, std::size_t child) {
   Columns out = e.is_nearly_key(child) ? e.compared() : Columns();
   std::erase_if(out, [&](std::size_t p) {
@@ -244,9 +238,6 @@ Match find_foreign_key(const Evidence& e) {
   if (e[best.parent].numbers && role != Role::parent) {
     if (const auto other = find_doubtful_link(e, best.parent)) refuse_links(e, best, *other);
   }
-  // Provinces that are named after their capitals look like references, but are levels.
-  if (Match levels = refers_to_itself(e, best) ? find_levels_above(e, best) : Match())
-    return levels;
   TableLayout out = pair_layout(best);
   out.own_records = best.key;
   out.maybe_header = e.maybe_header;

@@ -50,7 +50,6 @@ constexpr auto kLayoutRules = std::to_array<Rule*>({
     by_values<match_padded_levels>,      // Animalia, Chordata, Chordata
     by_values<match_foreign_key>,        // 2, mammal, 1 / 3, dog, 2
     by_values<match_nested_levels>,      // animal, mammal, dog
-    by_values<match_level_chain>,        // GICS Sector, GICS Sub-Industry, Security
     reject_one_record,                   // a, b, c
     reject_leader,                       // store, manager
     by_values<match_first_two_columns>,  // dog, mammal
@@ -65,7 +64,7 @@ void put_parents_first(TableLayout& layout) {
   std::ranges::sort(layout.levels, {}, &TableLayout::Level::id);
 }
 
-TableLayout match_rules(const Evidence& e) try {
+TableLayout match_rules(const Evidence& e) {
   Match match;
   for (Rule* rule : kLayoutRules) {
     if (!match) match = rule(e);
@@ -77,10 +76,6 @@ TableLayout match_rules(const Evidence& e) try {
   apply_roles(e, e.options, out);
   if (e.view.hidden.empty()) check_values(e, out);
   return out;
-} catch (const FormatError&) {
-  // The distinct records alone may be ambiguous, so retry with the repeated rows.
-  if (!e.hides_rows()) throw;
-  return match_rules(e.with_all_rows());
 }
 
 }  // namespace

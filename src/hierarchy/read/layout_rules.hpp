@@ -122,19 +122,12 @@ Rule match_depth_column, match_stairs, match_codes, match_indented_cells;
 [[nodiscard]] std::optional<std::size_t> find_code_column(const Evidence& e, bool certain);
 
 // level_records.cpp
-Rule match_level_chain;
 /// Adds the records, their ids and labels, and optional levels to the levels that a rule found.
 void complete_levels(const Evidence& e, TableLayout& layout);
 /// If each path has one record, uses a column of ids as aliases for the paths' last nodes.
 void add_record_ids(const Evidence& e, TableLayout& layout);
 /// The marker, such as NA, that stands for the levels that a path lacks; empty if there is none.
 [[nodiscard]] std::string find_missing_level(const Evidence& e, const TableLayout& layout);
-/// Returns the longest sequence of columns in which each subdivides the one before, down to the
-/// records. With `titled`, each column must also have a title that names a kind of group ("GICS
-/// Sector"), or hold codes.
-[[nodiscard]] Columns find_level_chain(const Evidence& e, bool titled);
-/// Returns three levels if another column groups the parents of a link: region, province, town.
-[[nodiscard]] Match find_levels_above(const Evidence& e, const Link& link);
 
 // non_tabular.cpp
 Rule reject_non_tabular;
@@ -166,6 +159,8 @@ Rule match_indented_levels, match_padded_levels, match_nested_levels;
 [[nodiscard]] Match find_nested_levels(const Evidence& e, Columns columns);
 /// Tries all text columns as nested levels, from left to right or from right to left.
 [[nodiscard]] Match find_nested_levels(const Evidence& e);
+/// Returns the longest sequence of these columns in which each subdivides the one before.
+[[nodiscard]] Columns find_level_chain(const Evidence& e, Columns columns);
 /// Whether two levels use the same numbers for other things, as when they count under each parent.
 [[nodiscard]] bool restarts_numbers(const Evidence& e,
                                     const std::vector<TableLayout::Level>& levels);
@@ -182,8 +177,6 @@ Rule match_foreign_key;
 [[nodiscard]] Match find_foreign_key(const Evidence& e);
 /// Columns whose values are other records' keys, though their titles do not mean parents.
 [[nodiscard]] Columns find_referring_columns(const Evidence& e);
-/// Returns the best link between two columns that would be a foreign key except for a cycle.
-[[nodiscard]] std::optional<Link> find_cyclic_key(const Evidence& e);
 /// Returns the columns that may hold parents: their values repeat, and mostly occur in `child`.
 [[nodiscard]] Columns find_parent_columns(const Evidence& e, std::size_t child);
 /// A column of numbers, other than `except`, that could hold parents or could hold prices.

@@ -21,24 +21,6 @@ std::vector<std::vector<int>> rank_levels(const TitleWords& words, const Levels&
   return level_ranks(some);
 }
 
-// Drops a level that belongs to another scheme, such as the last of "sector, industry, company,
-// country".
-void drop_odd_level(const Evidence& e, const TitleWords& words, Levels& levels) {
-  if (levels.size() < 3 || !rank_levels(words, levels).empty()) return;
-  const auto is_unique = [&](const TableLayout::Level& level) {
-    return e[level.id].distinct == e[level.id].filled && 2 * e[level.id].filled > e.rows();
-  };
-  for (std::size_t odd = levels.size(); odd > 0; --odd) {
-    Levels others = levels;
-    others.erase(others.begin() + static_cast<std::ptrdiff_t>(odd) - 1);
-    const bool deepest = is_unique(levels[odd - 1]) && std::ranges::none_of(others, is_unique);
-    const bool is_link = odd > 1 && odd < levels.size() && is_chain(e, levels);
-    if (deepest || is_link || rank_levels(words, others).empty()) continue;
-    levels = std::move(others);
-    return;
-  }
-}
-
 // Sorts the levels, root first, by the best-fitting scheme. Empty if no scheme has all the titles.
 Levels sort_by_titles(const Evidence& e, const TitleWords& words, const Levels& levels) {
   Levels out;
@@ -98,7 +80,6 @@ Match arrange_levels(const Evidence& e, const TitleWords& words, const Columns& 
       *twin = words[c].is_id() ? TableLayout::Level{c, twin->id} : TableLayout::Level{twin->id, c};
     }
   }
-  drop_odd_level(e, words, levels);
   if (levels.size() < 2) return {};
   TableLayout out{.kind = TableLayout::Kind::levels, .levels = sort_by_titles(e, words, levels)};
   if (out.levels.empty()) out.levels = sort_by_values(e, levels);
@@ -231,11 +212,9 @@ Match match_level_columns(const Evidence& e) {
   if (Match pairs = find_recursive_pairs(e, out->levels)) return pairs;
   Match longer = find_further_levels(e, out->levels);
   // Below levels with ids, several further columns of text may be translations of one level.
-  if (longer && longer->levels.size() > out->levels.size() + 1 &&
-      e.words[out->levels.back().id].is_id()) {
-    if (Match chain = match_level_chain(e)) return chain;
-  }
-  return longer ? longer : out;
+  const bool may_translate = longer && longer->levels.size() > out->levels.size() + 1 &&
+                             e.words[out->levels.back().id].is_id();
+  return longer && !may_translate ? longer : out;
 }
 
 }  // namespace spiraltorch::read

@@ -64,6 +64,20 @@ Match match_indented_levels(const Evidence& e) {
   return out;
 }
 
+Columns find_level_chain(const Evidence& e, Columns columns) {
+  std::ranges::stable_sort(columns, {}, [&](std::size_t c) { return e[c].distinct; });
+  Columns longest;
+  for (const std::size_t top : columns) {
+    Columns chain{top};
+    for (const std::size_t c : columns) {
+      if (e[c].distinct > e[chain.back()].distinct && e.determines(c, chain.back()))
+        chain.push_back(c);
+    }
+    if (chain.size() > longest.size()) longest = std::move(chain);
+  }
+  return longest;
+}
+
 bool restarts_numbers(const Evidence& e, const std::vector<TableLayout::Level>& levels) {
   const auto shares_number = [&e](const TableLayout::Level& above,
                                   const TableLayout::Level& level) {

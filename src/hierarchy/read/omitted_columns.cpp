@@ -10,7 +10,6 @@
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/read/reading_search.hpp"
-#include "spiraltorch/base/error.hpp"
 
 namespace spiraltorch::read {
 namespace {
@@ -171,23 +170,18 @@ class LevelSearch {
     return (position == 0) == is_rightwards ? c + 1 == first : c == last + 1;
   }
 
-  [[nodiscard]] bool fits_between(const Keys& own, std::size_t position, bool in_place) const {
+  [[nodiscard]] bool fits_between(const Keys& own, std::size_t position) const {
     const Keys above = keys(levels_[position - 1]);
-    const Dependency up = dependency(own, above), sideways = dependency(above, own);
-    if (sideways.holds(5) || !up.holds(in_place ? 34 : 5)) return false;
+    if (dependency(above, own).holds(5) || !dependency(own, above).holds(34)) return false;
+    Keys below = keys(levels_[position]);
+    if (dependency(own, below).conflicts == 0) return lacks_lower_level(own, position);
 
     // Names that recur below several parents, such as "Other", are no evidence against a level.
-    Keys below = keys(levels_[position]);
-    const Dependency down = dependency(own, below);
     std::map<std::int32_t, std::set<std::int32_t>> parents;
     for (std::size_t r = 0; r < below.size(); ++r) parents[below[r]].insert(above[r]);
     for (std::int32_t& key : below) key = parents[key].size() > 1 ? -1 : key;
     const Dependency groups = dependency(below, own);
-    if (in_place)
-      return down.conflicts > 0 ? groups.conflicts * 4 <= groups.values
-                                : lacks_lower_level(own, position);
-    return 5 * down.conflicts >= down.values && groups.holds(2) && up.repeats >= kFewestRepeats &&
-           2 * sideways.conflicts >= sideways.values;
+    return groups.conflicts * 4 <= groups.values;
   }
 
   // Whether several rows have this column but not the level below, as rows for inner nodes do.
@@ -198,68 +192,36 @@ class LevelSearch {
     return alone > 1;
   }
 
-  [[nodiscard]] bool fits_above(const Keys& own, bool in_place) const {
+  [[nodiscard]] bool fits_above(const Keys& own) const {
     const Keys roots = root_keys();
     const Dependency groups = dependency(roots, own), down = dependency(own, roots);
     if (down.values < 2) return false;
-    if (!in_place) {
-      return groups.holds(2) && groups.repeats >= kFewestRepeats &&
-             3 * down.conflicts >= down.values;
-    }
-
     // A column that is one-to-one with a level is its label, except that paths have no labels.
     if (down.conflicts == 0 && !has_paths()) return false;
     return groups.holds(20) && (groups.repeats >= 2 || (groups.holds(0) && down.conflicts > 1));
   }
 
-  [[nodiscard]] bool fits_below(const Keys& own, bool in_place) const {
+  [[nodiscard]] bool fits_below(const Keys& own) const {
     const Keys leaves = keys(levels_.back());
-    const Dependency up = dependency(own, leaves), sideways = dependency(leaves, own);
-    if (up.holds(20) && has_inner_rows(own, leaves)) return true;
-    if (sideways.conflicts == 0) return false;
-    if (in_place) return up.holds(20) && 10 * sideways.conflicts >= sideways.values;
-    // A column in an unusual place must repeat its values, or it may only name observations.
-    return up.holds(5) && 2 * sideways.conflicts >= sideways.values &&
-           up.repeats >= kFewestRepeats && up.repeats >= up.values;
+    const Dependency sideways = dependency(leaves, own);
+    return !has_paths() && dependency(own, leaves).holds(20) && sideways.conflicts > 0 &&
+           10 * sideways.conflicts >= sideways.values;
   }
 
-  // Whether the column looks like a further level: nearly every leaf has one record in which it is
-  // empty (the row of an inner node), and other records in which it is filled.
-  [[nodiscard]] static bool has_inner_rows(const Keys& own, const Keys& leaves) {
-    std::map<std::int32_t, std::pair<int, int>> records;  // by leaf: without and with a value
-    for (std::size_t r = 0; r < own.size(); ++r) {
-      if (leaves[r] >= 0) ++(own[r] < 0 ? records[leaves[r]].first : records[leaves[r]].second);
-    }
-    const auto inner = std::ranges::count_if(
-        records, [](const auto& leaf) { return leaf.second.first == 1 && leaf.second.second > 0; });
-    return inner > 1 && 5 * inner >= 4 * std::ssize(records);
-  }
-
-  // Whether a column may be a level at this position. Numbers are usually attributes, so they
-  // qualify only between two numeric levels.
-  [[nodiscard]] bool may_stand_at(std::size_t c, std::size_t position, bool in_place) const {
-    const bool is_inner = position > 0 && position < levels_.size();
-    if (e_[c].numbers) return in_place && is_inner && e_[levels_[position - 1]].numbers;
-    if (position < levels_.size()) return in_place || 2 * e_[c].filled > e_.rows();
-    // Below a level that the reading also omits, accept only the adjacent column.
-    return !has_paths() && (in_place || layout_.uses(levels_.back()));
-  }
-
+  // Numbers are usually attributes, so they are a level only between two, and below numbers.
   [[nodiscard]] std::optional<std::size_t> find_position(std::size_t c) const {
     const Keys own = keys(c);
-    for (const bool in_place : {true, false}) {
-      for (std::size_t position = 0; position <= levels_.size(); ++position) {
-        if (is_in_place(c, position) != in_place || !may_stand_at(c, position, in_place)) continue;
-        const bool fits = position == 0                ? fits_above(own, in_place)
-                          : position == levels_.size() ? fits_below(own, in_place)
-                                                       : fits_between(own, position, in_place);
-        if (fits) return position;
-      }
+    for (std::size_t position = 0; position <= levels_.size(); ++position) {
+      const bool is_inner = position > 0 && position < levels_.size();
+      if (e_[c].numbers && !(is_inner && e_[levels_[position - 1]].numbers)) continue;
+      if (!is_in_place(c, position)) continue;
+      const bool fits = is_inner        ? fits_between(own, position)
+                        : position == 0 ? fits_above(own)
+                                        : fits_below(own);
+      if (fits) return position;
     }
     return {};
   }
-
-  static constexpr std::size_t kFewestRepeats = 10;  // with fewer, a dependency may be chance
 
   const Evidence& e_;
   const TableLayout& layout_;
@@ -328,16 +290,15 @@ bool offer_levels(ReadingSearch& search, const Columns& read) {
 }
 
 // Suggests a column as the leaves, if it was omitted only because some of its values repeat.
-bool offer_leaves(ReadingSearch& search, std::size_t c) try {
+bool offer_leaves(ReadingSearch& search, std::size_t c) {
   const Evidence& e = search.e;
   if (!e.is_nearly_key(c) || e.is_key(c) || e[c].numbers || e.holds_dates(c)) return false;
-  const TableLayout unique = detect_layout(Evidence(e.sample, e.options, {.key = c}));
-  return unique.kind == TableLayout::Kind::levels && unique.uses(c) && unique.alias != c &&
-         search.offer(spell_out(e, unique), e.describe(c) +
-                                                " names the records, but is not read, because "
-                                                "some of its values repeat. To include it, pass ");
-} catch (const Error&) {
-  return false;
+  const Match unique = layout_if_any(e.sample, e.options, {.key = c});
+  return unique && unique->kind == TableLayout::Kind::levels && unique->uses(c) &&
+         unique->alias != c &&
+         search.offer(spell_out(e, *unique), e.describe(c) +
+                                                 " names the records, but is not read, because "
+                                                 "some of its values repeat. To include it, pass ");
 }
 
 // Suggests reading a column that links the records as the parents. Detection skips such a column

@@ -11,20 +11,6 @@
 namespace spiraltorch::read {
 namespace {
 
-// Whether another column contains one of this column's values, which makes them children and
-// parents.
-bool refers_to_column(const io::TableHead& sample, std::size_t column) {
-  std::unordered_set<std::string> paths;
-  for (std::size_t r = 0; r < sample.rows(); ++r) paths.emplace(sample.value(r, column));
-  paths.erase("");
-  for (std::size_t r = 0; r < sample.rows(); ++r) {
-    for (std::size_t c = 0; c < sample.columns(); ++c) {
-      if (c != column && paths.contains(std::string(sample.value(r, c)))) return true;
-    }
-  }
-  return false;
-}
-
 std::string column_as_lines(const Evidence& e, std::size_t column) {
   std::string lines;
   for (std::size_t r = 0; r < e.rows(); ++r) {
@@ -51,8 +37,10 @@ std::optional<io::PathDialect> detect_path_dialect(const Evidence& e, std::size_
     if (2 * shape.joined < shape.lines) return {};
   }
   if (!dialect) return {};
-  const bool is_titled =
-      e.titles.empty() ? !refers_to_column(e.sample, column) : io::names_category(title);
+  // Paths that recur in another column are the names of children and parents.
+  const bool recur =
+      e.any_column([&](std::size_t c) { return c != column && e.overlap(c, column); });
+  const bool is_titled = e.titles.empty() ? !recur : io::names_category(title);
   const bool clear = is_titled && io::joins_paths_alone(dialect->separator);
   return named || clear ? dialect : std::nullopt;
 }

@@ -1,11 +1,9 @@
 #include "hierarchy/read/reading_search.hpp"
 
-#include <set>
 #include <unordered_map>
 #include <utility>
 
 #include "base/strings.hpp"
-#include "hierarchy/ancestors.hpp"
 #include "hierarchy/cycles.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/read/rows.hpp"
@@ -48,26 +46,6 @@ bool explains_more(const ReadingSearch& search, ReadOptions options) try {
          find_shape_fault(given, layout, trial.finish()).empty();
 } catch (const Error&) {
   return false;
-}
-
-// Refuses two columns that would be child and parent but for a cycle. If most nodes are in cycles,
-// as senders and recipients are, the columns do not hold a hierarchy at all.
-void check_cyclic_key(const Evidence& e) {
-  const std::optional<Link> link = find_cyclic_key(e);
-  if (!link) return;
-  TableLayout layout = pair_layout(*link);
-  apply_roles(e, e.options, layout);
-  std::optional<Hierarchy> edges;
-  try {
-    edges = read_rows(e.sample, e.sample, layout).finish();
-  } catch (const Error&) {
-    return;
-  }
-  const std::vector<std::int32_t> groups = strong_components(rows_of_parents(*edges));
-  const auto merged = edges->size() - std::ssize(std::set(groups.begin(), groups.end()));
-  if (merged > 0 && 2 * merged < edges->size()) {
-    refuse_cycle(e, layout, *edges);
-  }
 }
 
 }  // namespace
@@ -145,9 +123,9 @@ void refuse_cycle(const Evidence& e, const TableLayout& layout, const Hierarchy&
 }
 
 void refuse_table(const Evidence& e, const std::string& reason) {
-  check_cyclic_key(e);
-  e.sample.fail_file(text("no hierarchy was found in ", e.describe_columns(), reason, ". Pass ",
-                          suggest_options(e), kOtherLayout));
+  const std::string advice = suggest_options(e);
+  e.sample.fail_file(text("no hierarchy was found in ", e.describe_columns(), reason,
+                          advice.empty() ? "" : ". Pass ", advice, kOtherLayout));
 }
 
 void refuse_links(const Evidence& e, const Link& one, const Link& other) {

@@ -27,46 +27,6 @@ void offer_children(ReadingSearch& search) try {
   return;  // a line of JSON need not be a whole record
 }
 
-// Suggests two columns that share names and both repeat them, like assemblies and their parts. Such
-// lists are grouped by parent, so the column that changes less often is taken for the parent.
-bool offer_shared_parts(ReadingSearch& search) {
-  const Evidence& e = search.e;
-  Columns columns = e.compared();
-  std::erase_if(columns, [&](std::size_t c) {
-    return e[c].distinct == e[c].filled || !e.is_filled(c) || e.holds_dates(c) ||
-           holds_booleans(e, c) || (e[c].numbers && !e.words[c].is_id());
-  });
-  const auto changes = [&](std::size_t c) {
-    return std::pair(
-        e.count_rows([&](std::size_t r) { return r > 0 && e.value(r, c) != e.value(r - 1, c); }),
-        e[c].distinct);
-  };
-  for (const std::size_t one : columns) {
-    for (const std::size_t other : columns) {
-      if (other <= one || !e.overlap(one, other) || e.has_equal_cells(one, other)) continue;
-      const Link link = changes(one) <= changes(other) ? Link{other, one} : Link{one, other};
-      const std::string after =
-          text(" if the second holds the parents of the first; ",
-               e.columns_option({link.parent, link.child}), " for the reverse; ");
-      if (search.offer(link, "", after)) return true;
-    }
-  }
-  return false;
-}
-
-// Suggests reading a pedigree, whose records name other records in several columns.
-bool offer_several_parents(ReadingSearch& search) {
-  const Evidence& e = search.e;
-  Columns children = e.compared();
-  children.push_back(0);  // column 0 may be ids from 1 to n that resemble a row index
-  return std::ranges::any_of(children, [&](std::size_t child) {
-    ReadOptions options{.columns = {e.column(child)}};
-    for (const auto c : find_parent_columns(e, child)) options.parents.push_back(e.column(c));
-    return options.parents.size() > 1 &&
-           search.offer(options, "", " if all these hold parents (--parent-columns); ");
-  });
-}
-
 bool is_no_id_path(std::string_view value) {
   return !value.starts_with('/') || value.find_first_not_of("/0123456789") != value.npos;
 }
@@ -97,6 +57,29 @@ void offer_layout(ReadingSearch& search, const char* layout, const Columns& colu
   // Without titles, this layout would continue the paths into all further columns.
   if (options.layout == "levels" && e.titles.empty() && columns.size() > 2) options.layout.reset();
   search.offer(options, "", text(" if ", condition, "; "));
+}
+
+// Suggests the pairs of columns that share names. The one with fewer of them holds the parents, but
+// two columns of ids may both repeat, like assemblies and their parts.
+void offer_links(ReadingSearch& search) {
+  const Evidence& e = search.e;
+  Columns columns = e.compared();
+  if (!contains(columns, 0)) columns.push_back(0);  // ids from 1 to n may resemble a row index
+  for (const std::size_t child : columns) {
+    const Columns parents = find_parent_columns(e, child);
+    ReadOptions all{.columns = {e.column(child)}};
+    for (const std::size_t c : parents) all.parents.push_back(e.column(c));
+    if (parents.size() > 1 && search.offer(all, "", " if all these hold parents; ")) return;
+    for (const std::size_t parent : columns) {
+      const bool are_ids = e.words[child].is_id() && e.words[parent].is_id();
+      const bool are_groups = !e[parent].numbers && e[parent].distinct < e[child].distinct;
+      if (!(are_ids || are_groups) || e[parent].distinct == e[parent].filled ||
+          !e.overlap(child, parent) || refers_elsewhere(e, {child, parent})) {
+        continue;
+      }
+      offer_layout(search, "edges", {child, parent}, "the second holds the parents of the first");
+    }
+  }
 }
 
 }  // namespace
@@ -154,28 +137,24 @@ void offer_layouts(ReadingSearch& search) {
                  label || other == names.end() ? label : *other);
   }
 
-  // Try edges between ids, or between assemblies and shared parts.
-  const std::size_t before = search.advice.size();
-  if (offer_several_parents(search)) return;
-  Columns ids = e.compared();
-  std::erase_if(ids, [&](std::size_t c) { return !e.words[c].is_id(); });
-  for (const std::size_t c : ids) {
-    for (const std::size_t p : ids) {
-      if (e[p].distinct < e[c].distinct && e.found(p, c) >= 0.5 && !refers_elsewhere(e, {c, p})) {
-        offer_layout(search, "edges", {c, p}, "the second holds the parents of the first");
-      }
-    }
-  }
-  if (search.advice.size() == before && offer_shared_parts(search)) return;
+  offer_links(search);
 
   // Try levels. If nothing else fits, try any column of groups above the names, or namesakes' ids.
   offer_columns_in_order(search);
-  offer_layout(search, "levels", find_level_chain(e, false), "these are levels");
+  Columns filled = e.compared();
+  std::erase_if(filled, [&](std::size_t c) {
+    return !e.is_filled(c) || e[c].distinct < 2 || e.words[c].is_attribute || e.holds_dates(c) ||
+           (e[c].numbers && !contains(e.levels, c));
+  });
+  const Columns chain = find_level_chain(e, filled);
+  if (chain.size() > 2 || (chain.size() == 2 && contains(e.levels, chain[1])))
+    offer_layout(search, "levels", chain, "these are levels");
   const Columns groups = e.select_columns([&](std::size_t c) {
     return !e[c].numbers && e.is_filled(c) && e[c].distinct > 1 && 2 * e[c].distinct <= e.rows();
   });
   if (!search.advice.empty() || names.empty() || groups.empty()) return;
-  std::erase_if(ids, [&](std::size_t c) { return !e.is_key(c) || e.is_key(names[0]); });
+  const Columns ids = e.select_columns(
+      [&](std::size_t c) { return e.words[c].is_id() && e.is_key(c) && !e.is_key(names[0]); });
   offer_layout(search, "levels", {groups[0], ids.empty() ? names[0] : ids[0]},
                "the first groups the second", ids.empty() ? std::nullopt : std::optional(names[0]));
 }

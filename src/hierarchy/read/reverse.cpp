@@ -42,7 +42,11 @@ bool needs_turning(const Evidence& e, const TableLayout& layout) {
   if (!has_column_order(e.options)) return true;
   if (layout.kind == TableLayout::Kind::levels && layout.fill_down && match_stairs(e)) return true;
   if (has_parents_first(layout)) return false;
-  if (layout.kind == TableLayout::Kind::levels) return branch_downwards(e, layout.levels);
+  if (layout.kind == TableLayout::Kind::levels) {
+    const bool is_leftwards =
+        std::ranges::is_sorted(layout.levels, std::greater(), &TableLayout::Level::id);
+    return branch_downwards(e, layout.levels) || (!layout.given && !is_leftwards);
+  }
 
   if (layout.kind == TableLayout::Kind::pairs) {
     if (layout.has_children || layout.is_closure || means_children(e.title(layout.child)))
@@ -62,42 +66,12 @@ bool needs_turning(const Evidence& e, const TableLayout& layout) {
          e.is_nearly_key(layout.child);
 }
 
-// Whether two layouts of levels differ by more than their direction.
-bool are_reordered(const TableLayout& one, const TableLayout& other) {
-  return one.kind == TableLayout::Kind::levels && other.kind == one.kind &&
-         one.levels != other.levels &&
-         !std::equal(one.levels.begin(), one.levels.end(), other.levels.rbegin(),
-                     other.levels.rend());
-}
-
-// Returns the warning for a `reverse` that does not reverse the edges of `plain`, or else "".
-std::string describe_reversal(const Evidence& e, const TableLayout& plain,
-                              const TableLayout& reversed) {
-  const bool keeps_direction = has_parents_first(plain) && has_parents_first(reversed) &&
-                               std::ranges::any_of(e.words, &ColumnTitle::known);
-  if (plain.given || (!keeps_direction && !are_reordered(plain, reversed))) return {};
-
-  // Find the options that do reverse the edges. Levels that do not nest have none.
-  TableLayout turned = plain;
-  turned.is_turned = true;
-  const ReadOptions options = repeating_options(e, turned);
-  if (have_same_roles(plain, reversed)) {
-    return "reverse has no effect, because the parents come first already. To turn the edges "
-           "round, pass " +
-           python_arguments(spell_out(e, turned));
-  }
-  return text(
-      "reverse does not turn the edges round, but reads the columns in their order (",
-      reversed.text(), "). Leave it out for the usual reading (", plain.text(), ")",
-      options.columns.empty() ? "" : ". To turn that round, pass " + python_arguments(options));
-}
-
 }  // namespace
 
 bool has_parents_first(const TableLayout& layout) {
   if (layout.given) return false;
   if (layout.kind == TableLayout::Kind::levels) {
-    return layout.levels.size() > 1 && layout.levels[0].id < layout.levels[1].id;
+    return std::ranges::is_sorted(layout.levels, {}, &TableLayout::Level::id);
   }
   if (layout.kind != TableLayout::Kind::pairs) return layout.kind == TableLayout::Kind::children;
   return (layout.parents[0] < layout.child) != layout.has_children;
@@ -123,7 +97,14 @@ TableLayout detect_reversed_layout(const Evidence& e) {
   TableLayout out = layout.has_children || layout.is_closure ? layout : detect_layout(e);
   // Paths cannot be reversed by reordering columns.
   out.is_turned = out.kind == TableLayout::Kind::paths;
-  out.reverse_warning = describe_reversal(e, layout, out);
+  if (has_parents_first(layout) && has_parents_first(out) &&
+      std::ranges::any_of(e.words, &ColumnTitle::known)) {
+    layout.is_turned = true;
+    out.reverse_warning =
+        "reverse has no effect, because the parents come first already. To turn the edges round, "
+        "pass " +
+        python_arguments(spell_out(plain, layout));
+  }
   return out;
 }
 

@@ -82,18 +82,13 @@ Match detect_without_parents(const Evidence& e, TableLayout layout) try {
 // Such groups are an alternative because padding is inferred from values alone: "1100 Debtors" need
 // not be a kind of "1000 Cash".
 Match find_groups_of_codes(const Evidence& e, const TableLayout& layout) {
-  Columns groups = e.select_columns([&](std::size_t c) {
+  const Columns groups = e.select_columns([&](std::size_t c) {
     const auto is_title = [&](const char* end) { return e.words[c].word.ends_with(end); };
     return std::ranges::any_of(std::array{"type", "category", "class", "group"}, is_title) &&
            !layout.uses(c) && e.is_filled(c) && e[c].distinct > 1 && 2 * e[c].distinct <= e.rows();
   });
   if (groups.empty() || !code_tree_of(e, layout.child).is_padded) return {};
-  std::ranges::stable_sort(groups, {}, [&](std::size_t c) { return e[c].distinct; });
-  TableLayout out = level_layout({groups[0]});
-  for (const std::size_t c : groups) {
-    const std::size_t above = out.levels.back().id;
-    if (e[c].distinct > e[above].distinct && e.determines(c, above)) out.levels.push_back({c});
-  }
+  TableLayout out = level_layout(find_level_chain(e, groups));
   out.levels.push_back({layout.child, layout.label});
   return out;
 }

@@ -16,14 +16,9 @@ namespace {
 // Whether more than 80% of a column's values, without the missing ones, have a property.
 template <class Predicate>
 bool mostly(const Evidence& e, std::size_t column, const Predicate& holds) {
-  std::size_t filled = 0, fitting = 0;
-  for (std::size_t r = 0; r < e.rows(); ++r) {
-    const std::string_view value = e.value(r, column);
-    if (!holds_name(value)) continue;
-    ++filled;
-    fitting += holds(value) ? 1 : 0;
-  }
-  return 5 * fitting > 4 * filled;
+  const auto is_name = [&](std::size_t r) { return holds_name(e.value(r, column)); };
+  const auto fits = [&](std::size_t r) { return is_name(r) && holds(e.value(r, column)); };
+  return 5 * e.count_rows(fits) > 4 * e.count_rows(is_name);
 }
 
 // Whether a value is a quantity such as "4.2", "-3", "$1,200", "51%" or "1991-2014", rather than a

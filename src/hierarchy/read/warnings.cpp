@@ -4,8 +4,6 @@
 
 #include "base/index.hpp"
 #include "base/shown.hpp"
-#include "base/unicode.hpp"
-#include "base/unicode_nfc.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
@@ -13,55 +11,11 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// Checks on a hierarchy that was read: names that differ only in white space or Unicode form, a
+// Checks on a hierarchy that was read: names that differ only in case or spacing, a
 // shape that suggests swapped columns, a first edge that may be a header, and parents that no
 // record names.
 namespace spiraltorch::read {
 namespace {
-
-// A name with single spaces between its words, and none around it.
-std::string collapse_spaces(std::string_view name) {
-  std::string out;
-  for (name = stripped(name); !name.empty();) {
-    const std::string_view rest = stripped(name);
-    if (rest.size() < name.size()) out.push_back(' ');
-    name = rest;
-    const std::size_t length = std::clamp<std::size_t>(utf8_length(name[0]), 1, name.size());
-    out.append(name.substr(0, length));
-    name.remove_prefix(length);
-  }
-  return out;
-}
-
-// Whether a name has white space at an end, twice in a row, or of another kind than a space.
-bool has_odd_space(std::string_view name) {
-  bool blank = true;
-  char before = 0;
-  for (const char c : name) {
-    const bool odd = (c == '\xA0' && before == '\xC2') || static_cast<unsigned char>(c) < ' ';
-    if (odd || (blank && c == ' ')) return true;
-    blank = c == ' ';
-    before = c;
-  }
-  return blank;
-}
-
-void warn_of_look_alikes(const NodeNames& names, HierarchyReport& report) {
-  std::int64_t pairs = 0;
-  std::string first;
-  const auto compare = [&](const std::string& name, const std::string& like) {
-    if (like == name || names.find(like) < 0) return;
-    if (pairs++ == 0) first = text("'", shown(name), "' and '", shown(like), "'");
-  };
-  for (const std::string& name : names.names()) {
-    check_interrupt();
-    if (has_odd_space(name)) compare(name, collapse_spaces(name));
-    if (may_compose(name)) compare(name, composed(name));
-  }
-  if (pairs == 0) return;
-  report.warnings.push_back(text(pairs, pairs == 1 ? " name differs" : " names differ",
-                                 " from another only in white space or Unicode form: ", first));
-}
 
 // Warns of names such as "ANN" and "Ann". To avoid false alarms, one must be a root, or the two
 // must be siblings.
@@ -270,9 +224,7 @@ void warn_of_childless_roots(HierarchyBuilder& builder) {
 }
 
 void add_warnings(HierarchyBuilder& builder, std::string_view remedy) {
-  const std::size_t before = builder.report().warnings.size();
-  warn_of_look_alikes(builder.names(), builder.report());
-  if (builder.report().warnings.size() == before) warn_of_spellings(builder);
+  warn_of_spellings(builder);
   warn_of_shape(shape_of(builder), remedy, builder.report());
 }
 

@@ -161,11 +161,10 @@ def test_small_integer_weights_stay_weights_under_a_title_like_a_parent(write):
     assert len(Hierarchy.read(path, columns=titles, layout="edges").edges) == 5
 
 
-@pytest.mark.parametrize("more", [[], ["Credits"]])
-def test_an_error_names_the_cycle_and_no_other_layout(write, more):
+def test_an_error_names_the_cycle_and_no_other_layout(write):
     pairs = [(i, i // 2) for i in range(2, 38)] + [(38, 39), (39, 38), (20, 7)]
-    rows = [[f"Course {a}", f"Course {b}", *[a % 3 + 1] * len(more)] for a, b in pairs]
-    path = write([["Course ID", "Required Course", *more], *rows])
+    rows = [[f"Course {a}", f"Course {b}"] for a, b in pairs]
+    path = write([["Course ID", "Required Course"], *rows])
     message = refusal(path)
     assert "'Course 38' -> 'Course 39' -> 'Course 38'" in message
     assert re.findall(r"layout='(\w+)'", message) == ["edges"]

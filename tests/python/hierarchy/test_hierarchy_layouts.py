@@ -218,18 +218,30 @@ def test_levels_keep_labels_ids_and_optional_levels(read):
 
 def test_levels_with_longer_titles(read):
     h = read(
-        "Symbol,Security,GICS Sector,GICS Sub-Industry\nAA,A Corp,Energy,Oil\n"
-        "BB,B Corp,Energy,Oil\n"
-        "CC,C Corp,Energy,Coal\nDD,D Corp,Health,Drugs\nEE,E Corp,Health,Drugs\n"
-    )
-    assert h.path("C Corp") == ["Energy", "Coal", "C Corp"]
-    h = read(
         "Town name,Upper body,Region name\nAlba,Asti,Piemonte\nAsti,Asti,Piemonte\n"
         "Bra,Cuneo,Piemonte\nCuneo,Cuneo,Piemonte\nLodi,Lodi,Lombardia\n"
     )
     assert h.path_text("Bra") == "Piemonte > Cuneo > Bra"
-    h = read("Division,Major Group,Description\nA,01,Crops\nA,02,Cattle\nB,10,Ores\nB,12,Coal\n")
-    assert h.path("Coal") == ["B", "12"]
+
+
+@pytest.mark.parametrize(
+    ("table", "path"),
+    [
+        (
+            "Symbol,Security,GICS Sector,GICS Sub-Industry\nAA,A Corp,Energy,Oil\n"
+            "BB,B Corp,Energy,Oil\nCC,C Corp,Energy,Coal\nDD,D Corp,Health,Drugs\n"
+            "EE,E Corp,Health,Drugs\n",
+            ["Energy", "Coal", "CC"],
+        ),
+        (
+            "Division,Major Group,Description\nA,01,Crops\nA,02,Cattle\nB,10,Ores\nB,12,Coal\n",
+            ["B", "12"],
+        ),
+    ],
+)
+def test_levels_that_only_nest_are_advised(read, table, path):
+    (h,) = readings(lambda **options: read(table, **options), "no hierarchy was found")
+    assert h.path(path[-1]) == path
 
 
 def test_labelled_texts_may_be_records(root):

@@ -214,9 +214,9 @@ def test_read_suggests_the_columns_of_a_parts_list(tmp_path: Path) -> None:
         "SCOOTER>WHEEL,BOLT WHEEL>SPOKE,BOLT FRAME>TUBE,BOLT"
     )
     path = saved(tmp_path, " / ".join(["Kit ID,Piece ID,Qty", *(f"{a},{b},2" for a, b in parts)]))
-    with pytest.raises(st.FormatError) as refusal:
-        Hierarchy.read(path)
-    assert labelled(Hierarchy.read(path, **advice(str(refusal.value)))) == parts
+    upwards, downwards = readings(lambda **options: Hierarchy.read(path, **options), "parents")
+    assert labelled(downwards) == parts
+    assert upwards.is_ancestor("WHEEL", "BIKE")
 
 
 @pytest.mark.parametrize(

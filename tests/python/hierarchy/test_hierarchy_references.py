@@ -108,9 +108,6 @@ REFERENCES = {
         ("x3", "x2"),
         ("x4", "t3_p"),
     ],
-    # The topmost parent is an ancestor by the other column.
-    "Company,Parent Company,Ultimate Parent / A,,A / B,A,A / C,B,A": CHAIN,
-    "Company,Ultimate Parent,Parent Company / A,, / B,A,A / C,A,B": CHAIN,
     # Some labels are other records' ids; section numbers name their parents themselves.
     "id,label,parent / 1,x,2 / 2,2, / 3,3,2 / 4,y,3": [("1", "2"), ("3", "2"), ("4", "3")],
     "id,title,parent / 1,1,0 / 2,1.1,1 / 3,1.2,1 / 4,2,0 / 5,2.1,2": [
@@ -125,6 +122,18 @@ REFERENCES = {
 @pytest.mark.parametrize("table", REFERENCES)
 def test_the_column_that_refers_to_other_records_holds_the_parents(tmp_path, table):
     assert sorted(read(tmp_path, table).edges_by_name()) == sorted(REFERENCES[table])
+
+
+@pytest.mark.parametrize(
+    "table",
+    [
+        "Company,Parent Company,Ultimate Parent / A,,A / B,A,A / C,B,A",
+        "Company,Ultimate Parent,Parent Company / A,, / B,A,A / C,A,B",
+    ],
+)
+def test_a_column_of_higher_ancestors_is_a_second_reading(tmp_path, table):
+    first, *_ = readings(lambda **options: read(tmp_path, table, **options), "ambiguous")
+    assert sorted(first.edges_by_name()) == CHAIN
 
 
 @pytest.mark.parametrize(

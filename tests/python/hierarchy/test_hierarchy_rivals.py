@@ -153,23 +153,21 @@ def test_reverse_turns_levels_round_or_says_what_it_did(read, order, leaves):
     said = [one for one in hierarchy.report()["warnings"] if one.startswith("reverse")]
     assert len(said) == (edges(hierarchy) != turned)
     for warning in said:
-        assert ("no effect" in warning) == (edges(hierarchy) == plain)
-        assert "no effect" in warning or hierarchy.report()["read_as"] in warning
+        assert "no effect" in warning
+        assert edges(hierarchy) == plain
         assert edges(read(columns, **advice(warning)[0])) == turned
 
 
-def test_the_advice_to_turn_levels_keeps_their_labels(read):
+def test_reverse_keeps_the_labels_of_levels(read):
     columns, plain = TITLED["levels with records"]
-    (warning, *_) = read(columns, reverse=True).report()["warnings"]
-    assert edges(read(columns, **advice(warning)[0])) == {edge[::-1] for edge in plain}
+    assert edges(read(columns, reverse=True)) == {edge[::-1] for edge in plain}
 
 
 @pytest.mark.parametrize("options", [{}, {"layout": "levels"}])
-def test_levels_that_do_not_nest_get_no_advice_to_turn_them(read, options):
+def test_reverse_turns_shuffled_levels_that_do_not_nest(read, options):
     columns = {"level3": ["Small", "Large", "Other"] * 8, "level1": TOPS, "level2": GROUPS}
-    (warning, *_) = read(columns, reverse=True, **options).report()["warnings"]
-    assert "'level3', 'level1', 'level2'" in warning
-    assert advice(warning) == []
+    turned = path_edges(columns["level3"], GROUPS, TOPS)
+    assert edges(read(columns, reverse=True, **options)) == turned
 
 
 @pytest.mark.parametrize("repeats", [1, 3])

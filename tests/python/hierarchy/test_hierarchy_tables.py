@@ -439,7 +439,7 @@ def test_warnings():
     with pytest.warns(RuntimeWarning, match="20 of 21 nodes are roots.*upside down"):
         h = Hierarchy.from_edges([(p, c) for c, p in star])
     assert "upside down" in h.report()["warnings"][0]
-    with pytest.warns(RuntimeWarning, match="white space or Unicode form: 'a ' and 'a'"):
+    with pytest.warns(RuntimeWarning, match="'a ' and 'a' differ only in case, spacing"):
         Hierarchy.from_edges([("a ", "b"), ("a", "b")])
     assert Hierarchy.from_edges(star).report()["warnings"] == []
 
