@@ -256,7 +256,8 @@ Tensor encode_rows(const std::shared_ptr<const TableEncoding::State>& encoding,
   const ColumnIndex learnt(encoding->learnt);
   select_columns(*opened, [&](const std::string& name) { return learnt.find(name).has_value(); });
   // A file's first records show its header and its keys, which a data frame declares.
-  const std::size_t most_seen = path.empty() ? 1 : NamedRows::kMostSeen;
+  const bool is_frame = path.empty() && !opened->names().empty();
+  const std::size_t most_seen = is_frame ? 1 : NamedRows::kMostSeen;
   NamedRows rows(kEncode, path, std::move(opened), kMostColumns, most_seen);
   require(rows.seen() > 0, Errc::empty_input, kEncode, "rows must not be empty");
   std::vector<Field> fields = find_fields(rows, *encoding);
