@@ -106,7 +106,8 @@ TEST_CASE("an embedding as a module") {
     CHECK(module->named_parameters()[0].first == "places::weight");
     CHECK(module->distance(1, 2) == doctest::Approx(e.distance("1", "2")).epsilon(1e-5));
     const Tensor two = module->forward(IndexTensor::from_values(2, 1, {3, 0}));
-    CHECK(two.at(0, 0) == e.to_poincare().at(3, 0));
+    CHECK(two.sizes() == Sizes{2, 1, 2});
+    CHECK(two.data()[0] == e.to_poincare().at(3, 0));
     CHECK(module->weight().requires_grad());
   }
   check_error(Errc::empty_input, [] { (void)HierarchyEmbedding().to_module(); });
