@@ -35,7 +35,7 @@ class HyperbolicConvNorm2d(Layer):
 
     Eager calls in float32 fuse these steps, which takes much less time and memory. A call applies
     them in turn if the children have hooks or parametrisations, or if the batch norm is
-    synchronised or has no momentum.
+    synchronised or has no momentum. On the hyperboloid, it also does so under the CPU's autocast.
 
     Parameters
     ----------
