@@ -154,7 +154,8 @@ def layer_case(name, rows):
     layer = make_layer(name, width, width, {"max_len": 512})
     if name == "Upsample":  # it takes no packed rows
         return functools.partial(lambda x: layer(x[None]), tensor(rows))
-    lengths = {"lengths": rows} if row.on_sequences else {}
+    length = 2 if name in ("GRU", "LSTM") else rows  # these launch kernels for each step
+    lengths = {"lengths": length} if row.on_sequences else {}
     return functools.partial(layer, *(OPERANDS[k](rows) for k in kinds), **lengths)
 
 
