@@ -35,8 +35,9 @@ class SparseRecord {
       wrong_ = !part.empty();
       return false;
     }
-    if (part.substr(0, colon) == "qid") return next(column, value);
-    const auto [end, code] = std::from_chars(part.data(), part.data() + colon, column);
+    const std::string_view key = part.substr(0, colon);
+    if (key == "qid") return next(column, value);
+    const auto [end, code] = std::from_chars(key.data(), key.data() + key.size(), column);
     value = part.substr(colon + 1);
     wrong_ = code != std::errc() || end != part.data() + colon || !number_of(value);
     return !wrong_;

@@ -17,8 +17,10 @@ namespace {
 constexpr std::int64_t kImageThreads = 256;
 constexpr std::int64_t kTileFloats = 1 << 24;  // 64 MiB, which every adapter can bind
 
+// NOLINTBEGIN(bugprone-throwing-static-initialization): only a lack of memory at the start throws
 const Shader kWindows{"windows", {wgsl::bits, wgsl::windows}};
 const Shader kChannels{"channels", {wgsl::bits, wgsl::channels}};
+// NOLINTEND(bugprone-throwing-static-initialization)
 
 enum class WindowKind : std::uint8_t { patches, maxima, averages };
 

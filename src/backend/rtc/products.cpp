@@ -16,7 +16,9 @@ namespace {
 // Smaller products take no longer than a launch, so loading the library is not worthwhile.
 constexpr double kLeastMultiplications = 1 << 22;
 
+// NOLINTBEGIN(bugprone-throwing-static-initialization): only a lack of memory at the start throws
 const gpu::Shader kFinishLinear{"linear", {native::linear_finish}, true};
+// NOLINTEND(bugprone-throwing-static-initialization)
 
 // A row-major matrix is its transpose in column-major order, and (a·b)ᵀ = bᵀ·aᵀ.
 bool multiply_by_vendor(const KernelArgs& args, const MatmulCall& call) {

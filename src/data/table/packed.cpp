@@ -296,7 +296,8 @@ void RecordStore::forget(std::span<const std::int64_t> rows) const {
   std::uint64_t jumps = 1;
   for (std::size_t i = 1; i < rows.size(); ++i) jumps += rows[i] != rows[i - 1] + 1 ? 1 : 0;
   const std::uint64_t bytes = jumps * kNeighbourhood + rows.size() * record_;
-  if ((touched_ += bytes) < kMapped) return;
+  touched_ += bytes;
+  if (touched_ < kMapped) return;
   touched_ = 0;
   map_.forget();
 }

@@ -272,8 +272,11 @@ bool offer_levels(ReadingSearch& search, const Columns& read) {
     std::optional<std::size_t> label = label_of_level(layout, c);
     if (contains(levels, c)) {
       omitted.push_back(header.describe(c) + " nests among the levels");
-    } else if (!label && !has_paths && (label = all.find_labels(c))) {
-      omitted.push_back(text(header.describe(*label), " names the codes in ", header.describe(c)));
+    } else if (!label && !has_paths) {
+      label = all.find_labels(c);
+      if (label)
+        omitted.push_back(
+            text(header.describe(*label), " names the codes in ", header.describe(c)));
     }
     options.columns.push_back(header.column(c));
     options.level_labels.push_back(label ? std::optional(header.column(*label)) : std::nullopt);

@@ -254,7 +254,11 @@ Match match_parent_paths(const Evidence& e) {
 
 Match match_node_table(const Evidence& e) {
   std::size_t c = 0;
-  const auto takes = [&](std::string_view title) { return e.title(c) == title && ++c > 0; };
+  const auto takes = [&](std::string_view title) {
+    if (e.title(c) != title) return false;
+    ++c;
+    return true;
+  };
   if (!takes("id") || e.options.reverse) return {};
   TableLayout out{.kind = TableLayout::Kind::levels, .id = 0, .is_verbatim = true};
   if (takes("label")) out.label = 1;
