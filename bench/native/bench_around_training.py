@@ -4,6 +4,8 @@ Each figure is our least time divided by the peer's. The last lines show how the
 times the input, which is 10 for linear code.
 """
 
+# mypy: disable-error-code="import-untyped"
+
 import sys
 import tempfile
 from collections.abc import Callable, Iterable, Iterator
