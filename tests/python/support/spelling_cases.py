@@ -276,7 +276,8 @@ def calls_of(function, owner, name):
         yield from calls_of(base, owner, name)  # which gets the arguments
         return
     kept = [p for p in found if p.kind != p.VAR_KEYWORD and not re.match("_|self$", p.name)]
-    kept = kept[function is torch.nn.RNNBase :]  # its subclasses give it the mode
+    if function is torch.nn.RNNBase:  # its subclasses give it the mode
+        kept = kept[1:]
     required = sum(p.default is p.empty and p.kind != p.VAR_POSITIONAL for p in kept)
     yield from calls(owner, name, [p.name for p in kept], required)
 
@@ -352,9 +353,9 @@ def behaviour_on_pixels(layer, x):
 def behaviour_on_images(layer, scope):
     """The result for two images, or for their first lines, with the channels last."""
     images = np.cos(np.arange(2 * 8 * 7 * 4)).reshape(2, 8, 7, 4)
-    x = scope.tensor(images[:, 0] if type(layer).__name__.endswith("1d") else images)
     if type(layer).__name__.startswith("BatchNorm"):  # ours is one class for both
         return behaviour_on_pixels(layer, scope.tensor(images))
+    x = scope.tensor(images[:, 0] if type(layer).__name__.endswith("1d") else images)
     if scope.is_native:
         return layer(x)
     return layer(x.movedim(-1, 1)).movedim(1, -1)
