@@ -183,7 +183,7 @@ bool joins_points(const Description& layers, std::span<const std::size_t> from_i
   return false;
 }
 
-// Whether a layer maps whole rows of any width, so that it would take single pixels without a word.
+// Whether a layer maps whole rows of any width, so that it would silently accept single pixels.
 bool maps_any_rows(const LayerRecord& layer) {
   return is_one_of(layer, {"Softmax", "LogSoftmax", "ManifoldMap", "ZSpaceProjector",
                            "LearnableBall", "LearnableLorentz"});

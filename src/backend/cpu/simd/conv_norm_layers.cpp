@@ -108,7 +108,7 @@ double tangents_gradient(const TangentCall& call) {
 // The forward passes
 
 // Writes the coordinates of a block, and in training their sums and those of their squares. In
-// evaluation it goes on to the points, since the statistics are known.
+// evaluation mode the statistics are known, so it also computes the output points.
 HWY_INLINE void first_pass(Team& team, const ConvNormCall& call, std::int64_t begin,
                            std::int64_t end, double* sums) {
   const Geometry space = geometry_of(call.kappa, call.rim);
