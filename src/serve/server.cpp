@@ -120,14 +120,21 @@ struct Server::State {
     for (const std::string& difference : loaded.differences) log("warning: " + difference);
   }
 
+  // Loads the files, which had the stamp `before`, unless they may be incomplete.
+  std::shared_ptr<const serve::Model> load(const std::string& before,
+                                           const serve::Model* former) const {
+    require(!files.are_being_written(), Errc::io, "Server", "a file is still open for writing");
+    auto loaded = files.load(options, former);
+    require(files.stamp() == before, Errc::io, "Server", "a file changed while it was read");
+    return loaded;
+  }
+
   // Reloads the files. With `reuse`, parts whose files have not changed are kept.
   void reload(bool reuse) {
     const std::lock_guard one_at_a_time(loading);
     try {
       const std::string before = files.stamp();
-      require(!files.are_being_written(), Errc::io, "Server", "a file is still open for writing");
-      auto loaded = files.load(options, reuse ? current().get() : nullptr);
-      require(files.stamp() == before, Errc::io, "Server", "a file changed while it was read");
+      auto loaded = load(before, reuse ? current().get() : nullptr);
       ++metrics.reloads;
       log_differences(*loaded);
       {
@@ -264,7 +271,7 @@ struct Server::State {
   serve::Metrics metrics;
   std::mutex mutex;  // guards `stamp` and `model`
   std::string stamp = files.stamp();
-  std::shared_ptr<const serve::Model> model = files.load(options, nullptr);
+  std::shared_ptr<const serve::Model> model = load(stamp, nullptr);
   std::mutex loading, starting;
   std::condition_variable stopped;
   std::atomic<bool> stopping{false};

@@ -127,6 +127,8 @@ def test_a_file_is_not_loaded_before_its_writer_closes_it(tmp_path):
             assert get(server, "/node", node="b").status == 200
             with pytest.raises(OSError, match="still open for writing"):
                 server.reload()
+            with pytest.raises(OSError, match="still open for writing"):
+                Server(path, port=0)
             print("b,root\nc,root", file=file)
         wait_until(lambda: get(server, "/node", node="c").status == 200)
 
