@@ -152,9 +152,15 @@ void LevelRows::take(const io::Table& record) {
 }
 
 std::int32_t LevelRows::follow_path(const io::Table& record) {
-  io::split_path(names_(record, layout_.child), spelling().dialect, path_);
+  const std::string_view path = names_(record, layout_.child);
+  const bool is_absolute = spelling().dialect.separator == "/" && path.starts_with('/');
+  io::split_path(path, spelling().dialect, path_);
   if (!layout_.levels.empty()) return follow_parent_path(names_(record, layout_.levels[0].id));
-  std::int32_t last = TreeNames::kNoParent;
+
+  // Absolute paths lie below "/", once a record has named it.
+  if (is_absolute && path_.empty() && layout_.prefix.empty())
+    return nodes_.path(TreeNames::kNoParent, "/");
+  std::int32_t last = is_absolute ? nodes_.find(TreeNames::kNoParent, "/") : TreeNames::kNoParent;
   for (const std::size_t column : layout_.prefix) {
     const std::string_view name = record.missing(column) ? "" : stripped(record.text(column));
     if (!name.empty()) last = nodes_.path(last, name);

@@ -58,7 +58,6 @@ void report_skipped_lines(HierarchyBuilder& builder, const io::Skipped& skipped,
   builder.add_skipped("blank", skipped.blank);
   builder.add_skipped("above the header", static_cast<std::int64_t>(skip) - 1);
   for (const auto& [reason, count] : skipped.others) builder.add_skipped(reason, count);
-  builder.report().records_without_node += skipped.repeated_paths;
 }
 
 void report_left_out(HierarchyBuilder& builder, const read::LeftOut& left_out) {
@@ -109,25 +108,19 @@ void add_layout_warnings(const TableOrigin& origin, const read::Evidence& e, Tab
   }
 }
 
-// Returns a function that yields the records from `skip` on, and then null. The parts of an export
-// are read again instead of replayed from the sample, so that an error names its own file.
-auto records_from(io::TableHead& sample, io::Table& rest, std::size_t skip) {
-  auto* parts = dynamic_cast<read::ConcatenatedTable*>(&rest);
-  if (parts != nullptr) parts->rewind(skip);
-  sample.rewind(skip);
-  return [&sample, &rest, parts]() -> const io::Table* {
-    if (parts == nullptr) return sample.next_in(rest);
-    return parts->next() ? parts : nullptr;
-  };
-}
-
 template <class Rows>
 HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableLayout& layout) {
   // Read the records, and normalize the names.
   Rows rows(table, layout, sample.op());
   rows.amount_column = find_amount_column(sample, layout);
-  const auto* parts = dynamic_cast<const read::ConcatenatedTable*>(&table);
-  const auto next_record = records_from(sample, table, layout.skip);
+  // The parts of an export are read again instead of replayed, so that an error names its own file.
+  auto* parts = dynamic_cast<read::ConcatenatedTable*>(&table);
+  if (parts != nullptr) parts->rewind(layout.skip);
+  sample.rewind(layout.skip);
+  const auto next_record = [&]() -> const io::Table* {
+    if (parts == nullptr) return sample.next_in(table);
+    return parts->next() ? parts : nullptr;
+  };
   std::int64_t records = 0;
   while (const io::Table* record = next_record()) {
     check_interrupt();
@@ -147,8 +140,7 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
   }
   if (builder.edges().empty()) {
     fail_empty({sample.op(), sample.path()},
-               text(". The table was read as: ", layout.text(),
-                    ". To read other columns, pass columns=(child, parent) (--columns)"));
+               text(". The table was read as: ", layout.text(), read::kOtherLayout));
   }
 
   // Keep the direct edges from child to parent, and the texts of the table.
@@ -175,6 +167,7 @@ HierarchyBuilder read_graph(const TableOrigin& origin, io::GraphTable& table,
   HierarchyBuilder builder = read::read_graph_rows(origin.op, table, options);
   if (builder.edges().empty()) fail_empty(origin);
   report_skipped_lines(builder, table.skipped(), 0);
+  builder.report().records_without_node += table.skipped().repeated_paths;
 
   if (!options.format && table.may_be_paths()) {
     builder.add_warning(
@@ -186,8 +179,8 @@ HierarchyBuilder read_graph(const TableOrigin& origin, io::GraphTable& table,
   if (options.reverse && table.ends() == io::GraphTable::Ends::known) {
     reverse_edges(builder);
     builder.report().read_as += ", turned round";
-    if (origin.warnings == WarningKinds::all) read::add_warnings(builder, kUndoReverse);
-  } else if (origin.warnings == WarningKinds::all) {
+    read::add_warnings(builder, kUndoReverse);
+  } else {
     read::add_warnings(builder);
   }
   return builder;
@@ -228,27 +221,6 @@ void check_graph(const io::GraphTable& table, const ReadOptions& options,
     if (has_paths) readings.push_back({"skip it", {.header = true, .layout = "paths"}});
     refuse_readings(table, has_paths ? cause : cause + ". If it is, remove its line", readings);
   }
-}
-
-// Reads a column of paths like a file of paths. The only other column that it uses holds their ids.
-HierarchyBuilder read_paths(const TableOrigin& origin, io::TableHead& sample, io::Table& rest,
-                            const TableLayout& layout, const ReadOptions& options) {
-  const auto next_record = records_from(sample, rest, layout.skip);
-  const auto next = [&]() -> std::optional<io::PathRecord> {
-    const io::Table* record = next_record();
-    if (record == nullptr) return {};
-    return io::PathRecord{layout.alias ? io::stripped(record->text(*layout.alias)) : "",
-                          io::stripped(record->text(layout.child)), record->place().line};
-  };
-  TableLayout unturned = layout;  // `read_graph` reverses the edges, and reports that
-  unturned.is_turned = false;
-  const std::string title = unturned.text();
-  const auto paths =
-      io::open_path_cells({origin.op, origin.path, nullptr, {.code = origin.code}, title},
-                          {layout.dialect, layout.alias.has_value(), next});
-  HierarchyBuilder builder = read_graph(origin, *paths, options);
-  report_skipped_lines(builder, rest.skipped(), layout.skip);
-  return builder;
 }
 
 // Whether a parent without a record could be taken for a root mark.
@@ -304,16 +276,11 @@ Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Ta
   const read::Evidence evidence(sample, options);
   const auto* parts = dynamic_cast<const read::ConcatenatedTable*>(&table);
   const TableLayout layout = choose_layout(evidence, parts);
-  const bool is_paths = layout.kind == TableLayout::Kind::paths && layout.levels.empty();
-  const bool has_roles = layout.label || layout.id || layout.definition() ||
-                         layout.has_statements() || !layout.prefix.empty() ||
-                         !layout.spellings.empty();
-  TableLayout read_by = layout;
-  if (is_paths && has_roles && !layout.id) std::swap(read_by.id, read_by.alias);
-  HierarchyBuilder builder = is_paths && !has_roles
-                                 ? read_paths(origin, sample, table, layout, options)
-                                 : read::read_rows(sample, table, read_by);
-  if (!is_paths || has_roles) add_layout_warnings(origin, evidence, read_by, builder);
+  TableLayout read_by = layout;  // the ids of whole paths name their nodes
+  const bool has_paths = layout.kind == TableLayout::Kind::paths && layout.levels.empty();
+  if (has_paths && !layout.id) std::swap(read_by.id, read_by.alias);
+  HierarchyBuilder builder = read::read_rows(sample, table, read_by);
+  add_layout_warnings(origin, evidence, read_by, builder);
   report_options(evidence, layout, builder);
 
   // Check the result. Given options leave only the faults of the data.

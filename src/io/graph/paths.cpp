@@ -1,4 +1,4 @@
-// Reads paths from the root, one per line or cell, into a trie.
+// Reads paths from the root, one per line, into a trie.
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -22,51 +22,48 @@ constexpr std::size_t kDeepestPath = 256;  // the most names in a path
 /// are yielded only at the end, since a parent's line may follow those of its children.
 class PathTable final : public GraphTable {
  public:
-  PathTable(const Opening& opening, PathSource source)
-      : GraphTable(opening),
-        dialect_(source.dialect),
-        has_id_cells_(source.has_ids),
-        next_(std::move(source.next)) {
-    dialect_.ids = dialect_.ids || has_id_cells_;
+  explicit PathTable(Opening& opening) : GraphTable(opening), lines_(opening.lines()) {
+    const std::string_view head = lines_.ahead_lines(kHead);
+    auto dialect = path_dialect(head);
+    if (!dialect) dialect = declared_path_dialect(head);
+    if (!dialect) {
+      set_line(1);
+      refuse("lines that nothing joins names in", "paths from a root down, such as 'a > b > c'");
+    }
+    dialect_ = *dialect;
   }
 
   [[nodiscard]] Names node_names() const noexcept override {
     return dialect_.ids ? Names::keys : Names::paths;
   }
 
-  [[noreturn]] void refuse_form() {
-    set_line(1);
-    refuse("lines that nothing joins names in", "paths from a root down, such as 'a > b > c'");
-  }
-
  protected:
   bool read() override {
-    const auto record = next_();
-    if (!record) {
+    if (!lines_.next()) {
       if (at(told_) == nodes_.size()) return false;
       const Node& node = nodes_[at(told_)];
       add_child(key(told_), node.parent < 0 ? "" : key(node.parent), node.text);
       ++told_;
       return true;
     }
-    set_line(record->line);
-    std::string_view line = trimmed(record->path);
+    lines_.check_text();
+    set_line(lines_.number());
+    const std::string_view line = trimmed(lines_.line());
     if (line.empty()) {
       ++skipped_.blank;
-    } else if (is_fence(line) || (!has_id_cells_ && is_remark(line, dialect_.separator))) {
+    } else if (is_fence(line) || is_remark(line, dialect_.separator)) {
       ++skipped_.comments;
     } else if (dialect_.titled) {
       dialect_.titled = false;
       leave_out("headers");
     } else {
-      const std::string_view inner = has_id_cells_ ? line : without_quotes(line);
+      const std::string_view inner = without_quotes(line);
       plain_.clear();
       for (std::size_t i = 0; i < inner.size(); ++i) {
         plain_ += inner[i] == '\n' || inner[i] == '\r' ? ' ' : inner[i];
         if (inner[i] == '"' && inner.size() < line.size()) ++i;
       }
-      const bool numbered = dialect_.ids && !has_id_cells_;
-      read_path(numbered ? numbered_path(plain_) : NumberedPath{record->id, plain_});
+      read_path(dialect_.ids ? numbered_path(plain_) : NumberedPath{{}, plain_});
     }
     return true;
   }
@@ -134,9 +131,8 @@ class PathTable final : public GraphTable {
     return out;
   }
 
+  LineReader lines_;
   PathDialect dialect_;
-  bool has_id_cells_;
-  std::function<std::optional<PathRecord>()> next_;
   std::string plain_;  // the current path, without quotes and line ends
   TextLines names_;
   // node indices, keyed by the bytes of the parent index and the name
@@ -152,24 +148,6 @@ class PathTable final : public GraphTable {
 
 bool is_paths(std::string_view head) { return path_dialect(head).has_value(); }
 
-std::unique_ptr<GraphTable> open_path_cells(const Opening& opening, PathSource source) {
-  return std::make_unique<PathTable>(opening, std::move(source));
-}
-
-std::unique_ptr<Table> open_paths(Opening opening) {
-  const auto lines = std::make_shared<LineReader>(opening.lines());
-  const std::string_view head = lines->ahead_lines(kHead);
-  auto dialect = path_dialect(head);
-  if (!dialect) dialect = declared_path_dialect(head);
-  const auto next = [lines]() -> std::optional<PathRecord> {
-    if (!lines->next()) return {};
-    lines->check_text();
-    return PathRecord{{}, lines->line(), lines->number()};
-  };
-  auto table = std::make_unique<PathTable>(
-      opening, PathSource{dialect.value_or(PathDialect{}), false, next});
-  if (!dialect) table->refuse_form();
-  return table;
-}
+std::unique_ptr<Table> open_paths(Opening opening) { return std::make_unique<PathTable>(opening); }
 
 }  // namespace spiraltorch::io

@@ -1,13 +1,9 @@
 // Detects and splits paths such as "Pets > Dogs > Terriers", in lines or in a table's cells.
 #pragma once
 
-#include <functional>
-#include <memory>
 #include <optional>
 #include <string_view>
 #include <vector>
-
-#include "io/graph/graph_table.hpp"
 
 namespace spiraltorch::io {
 
@@ -57,21 +53,6 @@ struct NumberedPath {
 [[nodiscard]] NumberedPath numbered_path(std::string_view line) noexcept;
 
 [[nodiscard]] bool is_path_id(std::string_view id) noexcept;
-
-/// Paths that come from a table's cells instead of a file's lines.
-struct PathRecord {
-  std::string_view id;
-  std::string_view path;
-  std::int64_t line = 0;
-};
-struct PathSource {
-  PathDialect dialect;
-  bool has_ids = false;                             ///< whether `PathRecord::id` is set
-  std::function<std::optional<PathRecord>()> next;  ///< returns nullopt at the end
-};
-/// Reads paths from a table's cells. The byte source in `opening` is not used.
-[[nodiscard]] std::unique_ptr<GraphTable> open_path_cells(const Opening& opening,
-                                                          PathSource source);
 
 /// Removes the quotes from a line that is one quoted cell.
 [[nodiscard]] std::string_view without_quotes(std::string_view line) noexcept;
