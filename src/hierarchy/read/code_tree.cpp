@@ -135,16 +135,16 @@ class CodeTreeFinder {
     }
   }
 
-  // Whether the codes are serial numbers, in which 10 follows 9. If the code "0" has children, the
-  // codes are instead a classification that uses all ten digits.
+  // Whether the codes are serial numbers, in which 10 follows 9. If a code with a leading zero has
+  // children, as "0" and "A01" do, the codes are instead a classification that uses all ten digits.
   [[nodiscard]] bool is_serial() const {
     const auto has = [this](std::size_t n) { return n < has_length_.size() && has_length_[n]; };
     if (!has(1) && has(2) && !has(3) && has(4)) return false;  // two digits a level: "10", "1009"
     std::size_t tens = 0, carried = 0;
     for (const string_view key : keys_) {
       const std::size_t number = key.find_last_not_of(kCodeDigits) + 1;
-      const bool below_zero = key.size() == number + 2 && key[number] == '0';
-      if (below_zero && find(key.substr(0, number + 1)) >= 0) return false;
+      const bool below_zero = key.size() >= number + 2 && key[number] == '0';
+      if (below_zero && find(key.substr(0, key.size() - 1)) >= 0) return false;
       const std::string before = predecessor(key, out_.is_padded);
       tens += before.empty() ? 0 : 1;
       carried += !before.empty() && find(before) >= 0 ? 1 : 0;

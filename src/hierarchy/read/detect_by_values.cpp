@@ -130,12 +130,6 @@ Match reject_one_column(const Evidence& e) {
            whole_lines ? " (set the delimiter with delimiter= or --delimiter)" : "", other_format));
 }
 
-Match reject_one_record(const Evidence& e) {
-  if (e.rows() != 1 || e.usable.size() < 3 || e[e.usable[2]].numbers) return {};
-  refuse_ambiguous(e, text("one record of ", e.usable.size(), " names, a path or a family"),
-                   "a record for each child and its parent");
-}
-
 Match reject_leader(const Evidence& e) {
   if (e.leader) refuse_link(e, *e.leader, "who leads or owns them");
   return {};

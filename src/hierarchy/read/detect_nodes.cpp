@@ -74,7 +74,7 @@ bool is_preorder(const std::vector<std::size_t>& depths) {
 
 // Finds title rows and a header without relying on known words: they are the leading records whose
 // code is unrelated to all others. The header is the first of them with a label and without digits
-// in its code.
+// in its code, unlike other codes.
 void find_code_header(const Evidence& e, TableLayout& layout) {
   const std::vector<std::int32_t> doubtful = code_tree_of(e, layout.child).doubtful;
   std::size_t code = 0;
@@ -154,7 +154,7 @@ Match match_codes(const Evidence& e) {
     return {};
   // With `header=True`, a first record that does not name the label column is a title row.
   const bool is_below_title = e.options.header == true && out.label && e.title(*out.label).empty();
-  if (e.maybe_header || is_below_title) find_code_header(e, out);
+  if ((e.maybe_header || is_below_title) && e.any_value(*code, has_digit)) find_code_header(e, out);
   return out;
 }
 

@@ -238,7 +238,7 @@ Match find_foreign_key(const Evidence& e) {
   if (e[best.parent].numbers && role != Role::parent) {
     if (const auto other = find_doubtful_link(e, best.parent)) refuse_links(e, best, *other);
   }
-  TableLayout out = pair_layout(best);
+  TableLayout out = labelled_pair_layout(e, best);
   out.own_records = best.key;
   out.maybe_header = e.maybe_header;
   for (const std::size_t c : e.usable) {

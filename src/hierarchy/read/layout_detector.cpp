@@ -50,7 +50,6 @@ constexpr auto kLayoutRules = std::to_array<Rule*>({
     by_values<match_padded_levels>,      // Animalia, Chordata, Chordata
     by_values<match_foreign_key>,        // 2, mammal, 1 / 3, dog, 2
     by_values<match_nested_levels>,      // animal, mammal, dog
-    reject_one_record,                   // a, b, c
     reject_leader,                       // store, manager
     by_values<match_first_two_columns>,  // dog, mammal
 });

@@ -168,8 +168,8 @@ Rule match_indented_levels, match_padded_levels, match_nested_levels;
 [[nodiscard]] bool is_padded(const Evidence& e, const std::vector<TableLayout::Level>& levels);
 
 // detect_by_values.cpp
-Rule reject_one_column, match_triples, match_line_numbers, match_adjacency_lists, reject_one_record,
-    reject_leader, match_first_two_columns;
+Rule reject_one_column, match_triples, match_line_numbers, match_adjacency_lists, reject_leader,
+    match_first_two_columns;
 
 // foreign_keys.cpp
 Rule match_foreign_key;

@@ -16,6 +16,13 @@ Columns select_text_columns(const Evidence& e) {
   return e.select_columns([&](std::size_t c) { return !e[c].numbers; });
 }
 
+// The column that labels a level's ids, and so is no level itself: "name" beside a unique "code".
+std::optional<std::size_t> find_level_label(const Evidence& e, std::size_t id) {
+  const bool is_bare_key = e.words[id].is_id() && e.words[id].stem.empty() && e.is_key(id);
+  const auto label = is_bare_key ? e.find_label(id) : e.find_paired_label(id);
+  return label && e.words[*label].stem == e.words[id].stem ? label : std::nullopt;
+}
+
 // Tables of levels usually have a header. The first record is taken for one if no other record
 // shares its top level.
 void check_level_header(const Evidence& e, TableLayout& layout) {
@@ -147,7 +154,7 @@ Match find_nested_levels(const Evidence& e, Columns columns) {
     return !e.titles.empty() && (further_key || e.holds_dates(c) || e.words[c].is_attribute);
   });
   for (const std::size_t c : Columns(columns)) {
-    if (const auto label = e.find_paired_label(c)) std::erase(columns, *label);
+    if (const auto label = find_level_label(e, c)) std::erase(columns, *label);
   }
   const auto is_nearly_key = [&](std::size_t c) { return 100 * e[c].distinct > 97 * e.rows(); };
   if (columns.size() > 3 && !e.is_key(columns.back()) &&
@@ -167,7 +174,7 @@ Match find_nested_levels(const Evidence& e, Columns columns) {
   if (!repeats) return {};
 
   TableLayout out = level_layout(columns);
-  for (TableLayout::Level& level : out.levels) level.label = e.find_paired_label(level.id);
+  for (TableLayout::Level& level : out.levels) level.label = find_level_label(e, level.id);
   out.padded = is_padded(e, out.levels);
   if (e.maybe_header) check_level_header(e, out);
   return out;

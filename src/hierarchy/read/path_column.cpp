@@ -64,11 +64,13 @@ bool has_record_per_node(const ColumnStats& stats, std::size_t column,
                              [&](const std::string& parent) { return paths.contains(parent); });
 }
 
-std::optional<std::size_t> find_id_column(const ColumnStats& stats, std::size_t columns,
+// Finds the ids of the paths. A column such as "size" holds none, even if its numbers all differ.
+std::optional<std::size_t> find_id_column(const Evidence& e, const ColumnStats& stats,
                                           std::size_t paths) {
-  for (std::size_t c = 0; c < columns; ++c) {
+  for (std::size_t c = 0; c < e.sample.columns(); ++c) {
     const auto lacks_id = [&](std::size_t r) { return !io::is_path_id(stats.cell(r, c)); };
-    if (c != paths && stats.is_key(c) && !stats.any_row(lacks_id)) return c;
+    const bool is_amount = e.words[c].is_attribute && !e.words[c].is_id();
+    if (c != paths && !is_amount && stats.is_key(c) && !stats.any_row(lacks_id)) return c;
   }
   return {};
 }
@@ -114,7 +116,7 @@ Match find_paths(const Evidence& e, const Columns& given, bool stated) {
     }
     const ColumnStats data(sample, std::max(out.skip, e.skip));
     if (!dialect->ranks && has_record_per_node(data, c, *dialect)) {
-      out.alias = find_id_column(data, sample.columns(), c);
+      out.alias = find_id_column(e, data, c);
     }
     if (given.size() > 1) out.alias = given[1];
     if (!e.any_value(c, has_letter)) out.label = e.find_label(c);  // a path of ids

@@ -161,8 +161,10 @@ void check_reading(const Evidence& e, const TableLayout& layout, HierarchyBuilde
   if (cause.empty() && layout.by_position) cause = find_unrelated_columns(result);
   if (!cause.empty()) refuse_detected(e, cause, {{"read it as detected", own}});
 
-  const bool has_lines = layout.kind == TableLayout::Kind::paths ||
-                         (layout.kind == TableLayout::Kind::depth && !layout.depth);
+  const bool has_lines =
+      layout.kind == TableLayout::Kind::paths ||
+      (layout.kind == TableLayout::Kind::codes && !has_digit(result.names()[0])) ||
+      (layout.kind == TableLayout::Kind::depth && !layout.depth);
   if (has_lines && layout.titles.empty() && !layout.alias && !e.options.header)
     cause = find_stray_root(result);
   if (!cause.empty()) {

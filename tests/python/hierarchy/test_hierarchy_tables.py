@@ -350,7 +350,7 @@ REFUSED = [
     ("no parents", "id,name\n1,A\n2,B\n", r"columns.*'id', 'name'"),
     ("nothing refers to anything", "box,mouse,rank\n1,blue,a\n1,red,b\n2,red,a\n", "columns="),
     ("it reads both ways", "animal,cat\nanimal,dog\ndog,pug\n", "reverse=True"),
-    ("one record", "animal cat dog\n", "one record of 3 names"),
+    ("one record", "animal cat dog\n", "the table has other columns"),
     (
         "relations without a kind",
         "a,likes,b\nb,eats,c\nc,likes,a\na,eats,c\n",
