@@ -57,7 +57,8 @@ void add_column_options(CLI::App& command, Reading& into) {
       into.options.parents, columns);
   add("--layout", "NAME",
       "the table layout: edges, levels, paths, parent_paths, codes, depth, indented, stairs, "
-      "children, triples, parent_rows, closure or prefixed_paths (detected by default)",
+      "children, triples, parent_rows, closure or prefixed_paths (detected by default); for "
+      "several files with ids of their own, file_levels or file_trees",
       into.options.layout, word);
   add("--level-labels", "COLUMNS",
       "for each level of --columns that holds codes, the column of its labels",

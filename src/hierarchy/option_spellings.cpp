@@ -9,6 +9,7 @@
 #include "base/strings.hpp"
 #include "hierarchy/read/table_layout.hpp"
 #include "hierarchy/readers.hpp"
+#include "io/graph/graph_table.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -128,7 +129,11 @@ void refuse_readings(const io::Table& table, std::string_view cause,
   for (const auto& [purpose, options] : readings) {
     message += text(". To ", purpose, ", pass ", pasteable(options));
   }
-  if (dynamic_cast<const io::TableHead*>(&table) != nullptr) message += read::kOtherLayout;
+  // Lines that were taken for paths or an outline may be a table too.
+  const auto* graph = dynamic_cast<const io::GraphTable*>(&table);
+  if (graph == nullptr || graph->node_names() == io::GraphTable::Names::paths) {
+    message += read::kOtherLayout;
+  }
   table.fail_file(message);
 }
 

@@ -1,7 +1,7 @@
 target_sources(spiraltorch
   PRIVATE cell_name.cpp closure_rows.cpp code_tree.cpp column_roles.cpp column_stats.cpp concept_columns.cpp
           concept_rows.cpp detect_by_names.cpp detect_by_values.cpp
-          detect_nodes.cpp evidence.cpp export_parts.cpp files.cpp foreign_keys.cpp given_layout.cpp
+          detect_nodes.cpp evidence.cpp export_parts.cpp file_levels.cpp files.cpp foreign_keys.cpp given_layout.cpp
           graph_rows.cpp header.cpp
           json_records.cpp layout_detector.cpp layout_options.cpp level_records.cpp levels_by_names.cpp
           levels_by_values.cpp multi_table.cpp node_labels.cpp node_rows.cpp

@@ -13,7 +13,6 @@
 #include "hierarchy/read/header.hpp"
 #include "hierarchy/read/json_records.hpp"
 #include "hierarchy/read/layout_rules.hpp"
-#include "hierarchy/read/node_labels.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/read/rows.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -269,8 +268,7 @@ void refuse_reused_id(const std::string& path, std::string_view id, std::string_
                     text(path, ": '", shown(id), "' has another ", what,
                          " than in an earlier file. Give each node "
                          "its own id, or read one version alone. A node with several parents needs "
-                         "all its rows in one file",
-                         kJoinAdvice),
+                         "all its rows in one file"),
                     Errc::invalid_value);
 }
 

@@ -119,7 +119,8 @@ const NamedLayout& find_named_layout(const Evidence& e, std::string_view name) {
     names += text(names.empty() ? "" : ", ", layout.name);
   }
   fail(Errc::invalid_value, e.sample.op(),
-       text("unknown layout '", shown(name), "': choose one of ", names));
+       text("unknown layout '", shown(name), "': choose one of ", names,
+            ". Several files may also be file_levels or file_trees"));
 }
 
 // A name that no column has exactly may be spelled differently: "parent id" finds "Parent_ID".

@@ -38,8 +38,7 @@ class JoinedTrees {
 
   /// Adds a file's hierarchy; `file` is for messages. Throws FormatError if a node has another
   /// label than in earlier files, or another parent, unless all files only list edges.
-  void add(const Hierarchy& tree, const std::string& file, bool is_edge_list) {
-    const HierarchyParts parts = tree.parts();
+  void add(const HierarchyParts& parts, const std::string& file, bool is_edge_list) {
     std::vector<std::int32_t> ids;
     ids.reserve(parts.nodes.size());
     for (const std::string& name : parts.nodes) ids.push_back(builder_.node(name));
@@ -71,6 +70,12 @@ class JoinedTrees {
   [[nodiscard]] Hierarchy finish() {
     add_warnings(builder_);
     return builder_.finish();
+  }
+
+  /// Adds to the report how a file was read.
+  void describe(const std::string& reading, const TableFile& file) {
+    std::string& read_as = builder_.report().read_as;
+    read_as += text(read_as.empty() ? "" : ", ", reading, " of ", shown(file.name));
   }
 
   void add_unused(const std::string& column) {
@@ -140,8 +145,7 @@ void add_all_labels(const std::vector<const TableFile*>& files, const io::TableO
                     bool needs_unique_ids, HierarchyBuilder& to) {
   std::vector<std::pair<const TableFile*, LabelColumns>> found;
   const auto refuse = [](const TableFile* file, const char* got) {
-    refuse_tables(file->path, got,
-                  text("the given columns, or the names of nodes without a label", kJoinAdvice));
+    refuse_tables(file->path, got, "the given columns, or the names of nodes without a label");
   };
   const auto find = [&](const TableFile* file) {
     std::optional<LabelColumns> columns = find_label_columns(sample_of(*file, options), to);
@@ -153,7 +157,7 @@ void add_all_labels(const std::vector<const TableFile*>& files, const io::TableO
     if (!columns) continue;
     if (needs_unique_ids && columns->repeats_ids && columns->naming != LabelKind::further) {
       refuse_tables(file->path, text("several rows for one node, read as ", columns->text),
-                    text("one row for each, or the titles of the given columns", kJoinAdvice));
+                    "one row for each, or the titles of the given columns");
     }
     if (needs_unique_ids && columns->renames_nodes) {
       refuse(file, "other labels for nodes that another table labels");
@@ -231,9 +235,10 @@ TableFile as_one_file(const ExportParts& parts, const io::TableOptions& table) {
     return {first.name, first.path,
             [&first](const io::TableOptions& o) { return open_records(first, o); }};
   }
-  return {
-      text(first.name, " and ", parts.size() - 1, " more"), ConcatenatedTable(parts, table).path(),
-      [parts](const io::TableOptions& o) { return std::make_unique<ConcatenatedTable>(parts, o); }};
+  return {text(first.name, " and ", parts.size() - 1, " more"),
+          ConcatenatedTable(parts, table).path(), [parts = parts](const io::TableOptions& o) {
+            return std::make_unique<ConcatenatedTable>(parts, o);
+          }};
 }
 
 // Whether `columns` or `parents` mean this table. Any table has columns with given numbers, so
@@ -300,21 +305,19 @@ std::string advise_further_roots(const std::vector<Export>& exports) {
 // Reads the exports that hold parents, and joins them.
 void add_trees(const std::vector<Export>& exports, const io::TableOptions& table,
                const ReadOptions& options, ListedRoots* listed, JoinedTrees& to) {
-  std::string& read_as = to.builder().report().read_as;
   const bool is_joined = std::ranges::count_if(exports, &Export::is_tree) > 1;
   for (const Export& one : exports) {
     if (!one.is_tree) continue;
     if (one.layout && ((is_joined && one.layout->restarts_numbers) ||
                        (exports.size() > 1 && repeats_unlabelled_id(one, table)))) {
       refuse_tables(one.file.path, "the same ids on two levels",
-                    text("ids that tell the nodes of all files apart", kJoinAdvice));
+                    "ids that tell the nodes of all files apart");
     }
     const Hierarchy tree =
         read_table(origin_of_part(one.file, listed), *one.file.open(table), options);
     to.builder().has_weights |= one.layout && one.layout->weight;
-    to.add(tree, one.file.path, one.layout && is_edge_list(*one.layout, options));
-    read_as += text(read_as.empty() ? "" : ", ", HierarchyBuilder::report_of(tree).read_as, " of ",
-                    shown(one.file.name));
+    to.add(tree.parts(), one.file.path, one.layout && is_edge_list(*one.layout, options));
+    to.describe(HierarchyBuilder::report_of(tree).read_as, one.file);
     for (const ExportPart& part : one.parts) {
       for (std::size_t c = 0; c < part.titles.size(); ++c) {
         if (std::ranges::count(part.columns, c) == 0)
@@ -322,6 +325,97 @@ void add_trees(const std::vector<Export>& exports, const io::TableOptions& table
       }
     }
   }
+}
+
+// Reads each file as a tree of its own. Its name precedes those of its nodes: "shop.csv/1".
+Hierarchy read_file_trees(const std::vector<const TableFile*>& files, const io::TableOptions& table,
+                          const ReadOptions& options) {
+  ReadOptions own = options;
+  own.layout.reset();
+  JoinedTrees joined(kReadOp);
+  for (const TableFile* file : files) {
+    HierarchyParts parts = read_table(origin_of_part(*file), *file->open(table), own).parts();
+    if (parts.labels.empty()) parts.labels = parts.nodes;
+    for (std::string& name : parts.nodes) name.insert(0, file->name + '/');
+    joined.add(parts, file->path, false);
+    joined.describe(parts.report.read_as, *file);
+  }
+  joined.builder().report().options = options;
+  return joined.finish();
+}
+
+// Whether an id holds only within its file.
+bool reads_files_apart(const ReadOptions& options) {
+  return options.layout == "file_levels" || options.layout == "file_trees";
+}
+
+// Reads those of the files that have records.
+Hierarchy read_filled(const std::vector<TableFile>& files,
+                      const std::vector<const TableFile*>& filled, const ReadOptions& options) {
+  const io::TableOptions table = options_for_tables(options);
+  if (options.layout == "file_levels") return read_file_levels(filled, table, options);
+  if (options.layout == "file_trees") return read_file_trees(filled, table, options);
+
+  // Group the files into exports, and find those with parents.
+  const std::vector<Export> exports =
+      assign_roles(find_exports(filled, table, options), table, options);
+  if (std::ranges::none_of(exports, &Export::is_tree)) {
+    refuse_tables({}, text(files.size(), " files without parents, ", describe_files(files)),
+                  "one with a child and its parent a line, or columns=(child, parent) "
+                  "(--columns) with their titles");
+  }
+
+  // Join the edges, and then add the labels.
+  JoinedTrees joined(kReadOp);
+  HierarchyBuilder& out = joined.builder();
+  ListedRoots listed;
+  add_trees(exports, table, options, exports.size() > 1 ? &listed : nullptr, joined);
+  for (const std::string& root : listed.names) {
+    if (const std::int32_t node = out.names().find(root); node >= 0)
+      out.trace().roots.push_back(node);
+  }
+  out.add_skipped("empty tables", std::ssize(files) - std::ssize(filled));
+  out.report().options = options;
+  std::vector<const TableFile*> labels;
+  bool has_alike_tree = false;
+  for (const Export& one : exports) {
+    if (!one.is_tree) labels.push_back(&one.file);
+    has_alike_tree = has_alike_tree || (one.is_tree && one.may_hold_labels);
+  }
+  add_all_labels(labels, table, has_alike_tree, out);
+
+  // Only now is it known which parents have a row in some table.
+  const bool is_open = !listed.names.empty() && !names_columns(options);
+  if (const std::string cause = is_open ? find_false_root(out, {listed.has_parents_by_name}) : "";
+      !cause.empty()) {
+    throw FormatError(kReadOp,
+                      text(describe_files(files), ": ", cause, advise_further_roots(exports)),
+                      Errc::invalid_value);
+  }
+  return joined.finish();
+}
+
+// Advises the first of the usual readings that links the nodes of files that were refused.
+std::string suggest_reading(const std::vector<TableFile>& files,
+                            const std::vector<const TableFile*>& filled, const ReadOptions& given) {
+  const std::vector<PlausibleReading> readings{
+      {"read each file as a tree with its own ids", {.layout = "file_trees"}},
+      {"read each file as a level, from the top down", {.layout = "file_levels"}},
+      {"put each code below the one that begins it", {.layout = "codes"}},
+      {"read children and parents from the first columns",
+       {.columns = {std::int64_t{0}, std::int64_t{1}}}}};
+  for (const auto& [purpose, added] : readings) try {
+      ReadOptions options = given;
+      options.layout = added.layout;
+      if (!added.layout) options.columns = added.columns;
+      const Hierarchy trial = read_filled(files, filled, options);
+      if (added.layout == "file_levels" || 3 * std::ssize(trial.roots()) <= trial.size()) {
+        return text(". To ", purpose, ", pass ", pasteable(added));
+      }
+    } catch (const Error&) {
+      continue;  // this reading does not fit
+    }
+  return {};
 }
 
 }  // namespace
@@ -344,7 +438,8 @@ std::optional<Hierarchy> read_taxonomy(const std::vector<TableFile>& files) {
   }
   const GivenColumns columns{.child = std::int64_t{0}, .parent = std::int64_t{1}, .header = false};
   JoinedTrees tree(kReadOp);
-  tree.add(read_table(origin_of_part(*nodes), *nodes->open(dump), columns), nodes->path, false);
+  tree.add(read_table(origin_of_part(*nodes), *nodes->open(dump), columns).parts(), nodes->path,
+           false);
   tree.builder().report().read_as = text("NCBI's taxonomy, tree of ", shown(nodes->name));
   const LabelColumns labels{.id = 0, .label = 1, .kind = 3, .text = "labels and synonyms"};
   if (names != nullptr) add_labels(*names, labels, *names->open(dump), tree.builder());
@@ -367,7 +462,8 @@ std::vector<TableFile> sheets_as_pages(const io::Table& table, const TableFile& 
       io::Titles titles = detect_header(head, options).titles;
       if (titles.empty() && head.rows() > 0 && resembles_header(head)) titles = head.values(0);
       if (out.empty()) first = titles;
-      if (out.empty() || (!titles.empty() && titles == first)) out.push_back(std::move(page));
+      if (out.empty() || reads_files_apart(options) || (!titles.empty() && titles == first))
+        out.push_back(std::move(page));
     } catch (const FormatError&) {
       if (out.empty()) throw;  // another sheet may be damaged, since it is not read
     }
@@ -388,7 +484,7 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
                   text("at most ", kMostTables, " that belong together"));
   }
 
-  // Group the files and sheets into exports, and find those with parents.
+  // Find the files and sheets that have records.
   const io::TableOptions table = options_for_tables(options);
   std::vector<TableFile> pages;
   for (const TableFile& file : files) {
@@ -399,43 +495,19 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
     if (sheets.empty()) pages.push_back(file);
   }
   const std::vector<const TableFile*> filled = filled_tables(pages, table, options);
-  const std::vector<Export> exports =
-      assign_roles(find_exports(filled, table, options), table, options);
-  if (std::ranges::none_of(exports, &Export::is_tree)) {
-    refuse_tables({}, text(files.size(), " files without parents, ", describe_files(files)),
-                  text("one with a child and its parent a line, or columns=(child, parent) "
-                       "(--columns) with their titles",
-                       kJoinAdvice));
-  }
 
-  // Join the edges, and then add the labels.
-  JoinedTrees joined(kReadOp);
-  HierarchyBuilder& out = joined.builder();
-  ListedRoots listed;
-  add_trees(exports, table, options, exports.size() > 1 ? &listed : nullptr, joined);
-  for (const std::string& root : listed.names) {
-    if (const std::int32_t node = out.names().find(root); node >= 0)
-      out.trace().roots.push_back(node);
+  // Read them. A refusal gains the advice that fits all files.
+  if (filled.empty()) fail(Errc::empty_input, kReadOp, describe_files(files) + " have no records");
+  try {
+    return read_filled(pages, filled, options);
+  } catch (const FormatError& error) {
+    if (error.code() != Errc::invalid_value || options.layout) throw;
+    std::string_view cause = error.what();
+    cause.remove_prefix(cause.find(' ') + 1);  // "[read] "
+    if (cause.ends_with(kOtherLayout)) cause.remove_suffix(kOtherLayout.size());
+    throw FormatError(kReadOp, text(cause, suggest_reading(pages, filled, options), kOtherLayout),
+                      error.code());
   }
-  out.add_skipped("empty tables", std::ssize(pages) - std::ssize(filled));
-  out.report().options = options;
-  std::vector<const TableFile*> labels;
-  bool has_alike_tree = false;
-  for (const Export& one : exports) {
-    if (!one.is_tree) labels.push_back(&one.file);
-    has_alike_tree = has_alike_tree || (one.is_tree && one.may_hold_labels);
-  }
-  add_all_labels(labels, table, has_alike_tree, out);
-
-  // Only now is it known which parents have a row in some table.
-  const bool is_open = !listed.names.empty() && !names_columns(options);
-  if (const std::string cause = is_open ? find_false_root(out, {listed.has_parents_by_name}) : "";
-      !cause.empty()) {
-    throw FormatError(kReadOp,
-                      text(describe_files(files), ": ", cause, advise_further_roots(exports)),
-                      Errc::invalid_value);
-  }
-  return joined.finish();
 }
 
 void check_part(std::span<const std::string> paths, const ReadOptions& options) {
@@ -446,7 +518,9 @@ void check_part(std::span<const std::string> paths, const ReadOptions& options) 
 
 TableFile file_at(const std::string& path) {
   return {system::text_of(system::path_of(path).filename()), path,
-          [path](const io::TableOptions& table) { return io::open_table(kReadOp, path, table); }};
+          [path = path](const io::TableOptions& table) {
+            return io::open_table(kReadOp, path, table);
+          }};
 }
 
 Hierarchy read_files(std::span<const std::string> paths, const ReadOptions& options) {
@@ -519,6 +593,7 @@ Hierarchy read_folder(const std::string& path, const ReadOptions& options) {
 
 Hierarchy read_archived(const io::ArchivedTables& tables, const ReadOptions& options) {
   std::vector<TableFile> files;
+  files.reserve(tables.count());
   for (std::size_t i = 0; i < tables.count(); ++i) {
     files.push_back({tables.name(i), tables.path(i), [&tables, i](const io::TableOptions& table) {
                        return tables.open(i, table);

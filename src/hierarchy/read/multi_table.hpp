@@ -30,6 +30,9 @@ namespace spiraltorch::read {
 /// decide which is which. FormatError if a table is neither.
 [[nodiscard]] Hierarchy read_several(const std::vector<TableFile>& files,
                                      const ReadOptions& options);
+/// Reads the layout "file_levels", whose files are listed from the top level down.
+[[nodiscard]] Hierarchy read_file_levels(const std::vector<const TableFile*>& files,
+                                         const io::TableOptions& table, const ReadOptions& options);
 /// Reads several files with `read_several`. A single file is read as by `Hierarchy::read`.
 [[nodiscard]] Hierarchy read_files(std::span<const std::string> paths, const ReadOptions& options);
 /// Reads the tables of a folder with `read_several`, ignoring subfolders.

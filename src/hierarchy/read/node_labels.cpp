@@ -62,9 +62,8 @@ bool reject_conflicting_labels(const io::TableHead& sample, const ColumnStats& d
   }
   if (agrees || example.empty() || !data[columns.id].whole) return !example.empty();
   sample.refuse_file(example,
-                     text("tables of one hierarchy (a column called 'synonym' holds further "
-                          "names), or the one that holds it alone",
-                          kJoinAdvice));
+                     "tables of one hierarchy (a column called 'synonym' holds further names), or "
+                     "the one that holds it alone");
 }
 
 // Of several columns of ids, the names belong to the one that is titled like them, or else to the
@@ -124,9 +123,8 @@ std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
     if (2 * data.count_rows(is_known) >= std::max<std::size_t>(data.rows(), 1)) ids.push_back(c);
   }
   if (ids.empty()) {
-    sample.refuse_file(
-        "a table that names neither parents nor nodes of the other tables",
-        text("tables of one hierarchy, or the one that holds it alone", kJoinAdvice));
+    sample.refuse_file("a table that names neither parents nor nodes of the other tables",
+                       "tables of one hierarchy, or the one that holds it alone");
   }
   out.id = ids[0];
 

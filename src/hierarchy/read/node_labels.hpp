@@ -35,11 +35,6 @@ struct LabelColumns {
   std::string text{};  ///< a description, such as "label 'name' by 'id'"
 };
 
-/// The end of the errors about tables whose ids may each count from 1.
-inline constexpr std::string_view kJoinAdvice =
-    ". If the ids of each table count from 1, join the tables first, as \"A file for each level\" "
-    "in docs/input-formats.md shows";
-
 /// Whether a table may only describe nodes: it has a titled id and no title of parents, or it has
 /// two untitled columns of ids and names. `layout` is what detection gives for it.
 [[nodiscard]] bool may_hold_labels(const io::TableHead& sample,

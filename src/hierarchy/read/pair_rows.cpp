@@ -75,7 +75,7 @@ bool Rows::compare_label(std::vector<LabelledRow>& rows, const io::Table& record
            ". Give each node its own id, or read one version alone. "
            "To read one node for each id, without labels, pass ",
            pasteable({.no_label = true}), ". To read further labels as synonyms, pass ",
-           pasteable({.synonyms = true})),
+           pasteable({.synonyms = true}), kOtherLayout),
       Errc::invalid_value);
 }
 
@@ -177,6 +177,7 @@ void PairRows::note_other_children(const io::Table& record) {
 std::string PairRows::describe_other_children() const {
   const Header header{.titles = layout_.titles};
   std::vector<std::string> columns;
+  columns.reserve(displaced_to_.size());
   for (const std::size_t column : displaced_to_) columns.push_back(header.describe(column));
   return text("in ", join(columns, " or "), " instead of ", header.describe(layout_.child),
               ". To read all rows, merge these columns into one");
@@ -186,6 +187,7 @@ void PairRows::refuse_nameless(const io::Table& record) const {
   constexpr std::string_view kGot = "an empty name";
   std::string expected = "a child beside its parent";
   if (displaced_ > 0) expected += ". Some children are " + describe_other_children();
+  if (!layout_.given) expected += kOtherLayout;
   if (record.missing(layout_.child)) record.refuse(kGot, expected, layout_.child);
   record.refuse(Errc::invalid_value, kGot, expected, layout_.child);
 }
@@ -383,7 +385,8 @@ HierarchyBuilder PairRows::finish() {
   if (displaced_ > 0) {
     const std::string cause = text(displaced_, displaced_ == 1 ? " child is " : " children are ",
                                    describe_other_children());
-    if (!layout_.given) throw FormatError(builder_.op(), cause, Errc::invalid_value);
+    if (!layout_.given)
+      throw FormatError(builder_.op(), text(cause, kOtherLayout), Errc::invalid_value);
     builder_.add_warning("some rows were not read: ", cause);
   }
   if (!untagged_.empty()) {

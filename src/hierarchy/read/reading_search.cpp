@@ -115,11 +115,11 @@ void refuse_ambiguous(const Evidence& e, std::string_view got, std::string_view 
 }
 
 void refuse_cycle(const Evidence& e, const TableLayout& layout, const Hierarchy& edges) {
-  e.sample.fail_file(text("no hierarchy was found: ", e.describe(layout.child), " and ",
-                          e.describe(layout.parents[0]), " form a cycle, ", describe_cycle(edges),
-                          ". Correct one of these rows, or pass ", pasteable(spell_out(e, layout)),
-                          advise_further_parents(e, {layout.child, layout.parents[0]}),
-                          " to read them as they are, and then use without_cycles (--cycles)"));
+  e.sample.fail_file(text(
+      "no hierarchy was found: ", e.describe(layout.child), " and ", e.describe(layout.parents[0]),
+      " form a cycle, ", describe_cycle(edges), ". Correct one of these rows, or pass ",
+      pasteable(spell_out(e, layout)), advise_further_parents(e, {layout.child, layout.parents[0]}),
+      " to read them as they are, and then use without_cycles (--cycles)", kOtherLayout));
 }
 
 void refuse_table(const Evidence& e, const std::string& reason) {

@@ -74,12 +74,27 @@ void offer_links(ReadingSearch& search) {
       const bool are_ids = e.words[child].is_id() && e.words[parent].is_id();
       const bool are_groups = !e[parent].numbers && e[parent].distinct < e[child].distinct;
       if (!(are_ids || are_groups) || e[parent].distinct == e[parent].filled ||
-          !e.overlap(child, parent) || refers_elsewhere(e, {child, parent})) {
+          !e.overlap(child, parent) ||
+          (refers_elsewhere(e, {child, parent}) && !contains(parents, parent))) {
         continue;
       }
       offer_layout(search, "edges", {child, parent}, "the second holds the parents of the first");
     }
   }
+}
+
+// Suggests columns such as "make_id, make_name, model_id, model_name" as levels.
+bool offer_labelled_levels(ReadingSearch& search) {
+  const Evidence& e = search.e;
+  ReadOptions options{.layout = "levels"};
+  for (const std::size_t c : e.compared()) {
+    const auto label =
+        e.words[c].is_id() && !e.words[c].stem.empty() ? e.find_label(c) : std::nullopt;
+    if (!label || e.words[*label].stem != e.words[c].stem) continue;
+    options.columns.push_back(e.column(c));
+    options.level_labels.emplace_back(e.column(*label));
+  }
+  return options.columns.size() > 1 && search.offer(options, "", " if these are levels; ");
 }
 
 }  // namespace
@@ -128,6 +143,7 @@ void offer_columns_in_order(ReadingSearch& search) {
 void offer_layouts(ReadingSearch& search) {
   const Evidence& e = search.e;
   offer_children(search);
+  const bool has_labelled_levels = offer_labelled_levels(search);
   offer_node_layouts(search);
   const Columns names = find_names(e);
   if (const auto code = find_code_column(e, false)) {
@@ -138,6 +154,7 @@ void offer_layouts(ReadingSearch& search) {
   }
 
   offer_links(search);
+  if (has_labelled_levels) return;
 
   // Try levels. If nothing else fits, try any column of groups above the names, or namesakes' ids.
   offer_columns_in_order(search);

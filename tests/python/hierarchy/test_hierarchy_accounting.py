@@ -89,7 +89,8 @@ def saved(folder, lines, name="table.csv"):
 def test_the_table_has_every_layout(tmp_path):
     with pytest.raises(ValueError, match="choose one of") as refusal:
         Hierarchy.read(saved(tmp_path, ["a,b"]), layout="unknown")
-    assert str(refusal.value).partition("choose one of ")[2].split(", ") == list(LAYOUTS)
+    listed = str(refusal.value).partition("choose one of ")[2].partition(".")[0]
+    assert listed.split(", ") == list(LAYOUTS)
 
 
 @pytest.mark.parametrize("seed", range(12))

@@ -4,7 +4,9 @@ import json
 from pathlib import Path
 from typing import Any
 
+import openpyxl
 import pytest
+from reading_advice import readings
 
 from spiraltorch.hierarchy import Hierarchy
 
@@ -57,7 +59,7 @@ def test_the_refusal_asks_for_the_titles(tmp_path: Path, options: dict) -> None:
 
 def test_tables_that_each_count_from_one_are_refused(tmp_path: Path) -> None:
     items = "id,name,category_id\n1,Saws,1\n2,Drills,1\n3,Primer,2\n4,Gloss,2\n"
-    with pytest.raises(ValueError, match=r"join the tables first.*A file for each level"):
+    with pytest.raises(ValueError, match=r"'Tools' as number 1.*layout= and columns="):
         read(tmp_path, [items, CATEGORIES], columns=("id", "category_id"))
 
 
@@ -127,8 +129,9 @@ def test_no_title_hides_that_tables_count_from_one(
 ) -> None:
     regions = f"id,{title}\n1,North\n2,South\n"
     towns = f"id,region_id,{title}\n1,1,{first_town}\n2,1,Brill\n3,2,Corby\n4,2,Derby\n"
-    with pytest.raises(ValueError, match=r"join the tables first.*A file for each level"):
-        read(tmp_path, [regions, towns], **options)
+    [h] = readings(lambda **more: read(tmp_path, [regions, towns], **options, **more), "layout=")
+    in_south = {("Corby", "South"), ("Derby", "South")}
+    assert edges(h) == {(first_town, "North"), ("Brill", "North"), *in_south}
 
 
 def test_the_parents_get_their_own_names(tmp_path: Path) -> None:
@@ -147,7 +150,9 @@ def test_a_third_level_is_not_dropped(tmp_path: Path) -> None:
         "id,town_id,title\n110101,1101,Docks\n110102,1101,Hill\n120101,1201,Park\n",
     ]
     assert len(edges(read(tmp_path, texts[:2], columns=("id", "region_id")))) == 3
-    with pytest.raises(ValueError, match=r"2\.csv: got a table that would not be read.*join"):
+    with pytest.raises(
+        ValueError, match=r"2\.csv: got a table that would not be read.*file_levels"
+    ):
         read(tmp_path, texts, columns=("id", "region_id"))
 
 
@@ -178,8 +183,10 @@ def test_three_levels_whose_ids_count_from_1_are_refused(tmp_path: Path) -> None
         "subcategory_id,subcategory_name,category_id\n1,Saws,1\n2,Drills,1\n",
         "product_id,product_name,subcategory_id\n1,Jigsaw,1\n2,Hacksaw,1\n3,Auger,2\n",
     ]
-    with pytest.raises(ValueError, match=r"1\.csv: .* join the tables first"):
-        read(tmp_path, texts)
+    [h] = readings(lambda **options: read(tmp_path, texts, **options), r"1\.csv: .* same ids")
+    assert h.path_text("Hacksaw") == "Tools > Saws > Hacksaw"
+    assert h.path_text("Auger") == "Tools > Drills > Auger"
+    assert len(h) == 6
 
 
 def test_a_page_of_paths_is_not_split_at_its_spaces(tmp_path: Path) -> None:
@@ -189,3 +196,70 @@ def test_a_page_of_paths_is_not_split_at_its_spaces(tmp_path: Path) -> None:
     ]
     with pytest.raises(ValueError, match="paths, one a line among several files"):
         read(tmp_path, texts)
+
+
+ITEMS = "id,name,category_id\n1,Saws,1\n2,Drills,1\n3,Primer,2\n4,Gloss,2\n"
+
+
+@pytest.mark.parametrize(
+    "items",
+    [
+        ITEMS,
+        ITEMS.replace(",1\n", ",1.0\n") + "4,Gloss,2\n",
+        "category_id,id,name\n1,1,Saws\n1,2,Drills\n2,1,Primer\n2,2,Gloss\n",
+        wrapped(ITEMS),
+    ],
+)
+def test_the_advice_reads_each_file_as_a_level(tmp_path: Path, items: str) -> None:
+    texts = [CATEGORIES + "3,Glue\n", items]
+    [h] = readings(lambda **options: read(tmp_path, texts, **options), "layout=")
+    assert edges(h) == SHOP
+    assert [h.label(root) for root in h.roots()] == ["Tools", "Paint", "Glue"]
+    assert len(h) == 7
+
+
+def test_sheets_as_levels(tmp_path: Path) -> None:
+    book = openpyxl.Workbook()
+    for sheet, table in (book.active, CATEGORIES), (book.create_sheet(), ITEMS):
+        for line in table.split():
+            sheet.append([int(cell) if cell.isdigit() else cell for cell in line.split(",")])
+    book.save(tmp_path / "shop.xlsx")
+    assert edges(Hierarchy.read(tmp_path / "shop.xlsx", layout="file_levels")) == SHOP
+
+
+@pytest.mark.parametrize(
+    ("texts", "cause"),
+    [
+        ([ITEMS, CATEGORIES], "from the top level down"),
+        ([CATEGORIES, ITEMS + "5,Tape,9\n"], "line 6.*the parent '9'"),
+        ([CATEGORIES + "2,Glue\n", ITEMS], "the parent '2', expected the id of one record"),
+    ],
+)
+def test_levels_that_do_not_link_are_refused(tmp_path: Path, texts: list[str], cause: str) -> None:
+    with pytest.raises(ValueError, match=cause):
+        read(tmp_path, texts, layout="file_levels")
+
+
+def test_of_two_references_the_caller_names_one(tmp_path: Path) -> None:
+    texts = [CATEGORIES, "id,name,maker_id,category_id\n1,Saws,1,1\n2,Gloss,1,2\n"]
+    with pytest.raises(ValueError, match="parents="):
+        read(tmp_path, texts, layout="file_levels")
+    h = read(tmp_path, texts, layout="file_levels", parents="category_id")
+    assert edges(h) == {("Saws", "Tools"), ("Gloss", "Paint")}
+
+
+def test_the_advice_reads_trees_that_each_count_from_one(tmp_path: Path) -> None:
+    rows = ["1,Tools,\n2,Saws,1\n3,Drills,1\n", "1,Paint,\n2,Primer,1\n3,Gloss,1\n"]
+    texts = ["id,name,parent_id\n" + part for part in rows]
+    h = readings(lambda **options: read(tmp_path, texts, **options), "another label")[-1]
+    assert edges(h) == SHOP
+    assert h.label("1.csv/2") == "Primer"
+
+
+def test_the_advice_joins_codes_whose_files_differ_in_attributes(tmp_path: Path) -> None:
+    texts = [
+        "code,title,updated\n1,Tools,May\n2,Paint,June\n",
+        "code,title\n1.1,Saws\n1.2,Drills\n2.1,Primer\n2.2,Gloss\n",
+    ]
+    [h] = readings(lambda **options: read(tmp_path, texts, **options), "layout=")
+    assert edges(h) == SHOP

@@ -32,7 +32,18 @@ def reader(folder, files):
     return functools.partial(Hierarchy.read, folder if len(files) > 1 else folder / name)
 
 
+LANDS = [("AT", "abcdefg"), ("BE", "ghijklm")]
 RIGHT = {
+    "the names of codes, of which two are equal": (
+        "code,name,country_code|"
+        + "|".join(f"{land}-{name},{name},{land}" for land, names in LANDS for name in names),
+        " ".join(f"{land}>{name}" for land, names in LANDS for name in names),
+    ),
+    "a path that begins like a comment": (
+        'path,n|Pets > Dogs,1|Pets > Cats,1|"# of pets",3',
+        "# of pets Pets>Cats Pets>Dogs",
+    ),
+    "absolute paths with ids": ("id,path|1,/|2,/usr|3,/usr/lib|4,/etc", "/>etc />usr>lib"),
     "paths of parents under a category": (
         "name,Category|Tools,|Saws,Tools|Drills,Tools|Jig,Tools > Saws",
         "Tools>Drills Tools>Saws>Jig",
@@ -286,7 +297,7 @@ REFUSED = {
             "b.csv": "id,name,parent_id|C1,Shop,|C2,Men,C1|C3,Hats,C1",
         },
         r"b\.csv: 'C3' has another parent",
-        [],
+        ["Shop>Hats Shop>Men Shop>Men>Hats"],  # as two trees
     ),
     "the first depths": (
         {"a.csv": "level,name|0,US|1,Ohio|2,Lake", "b.csv": "level,name|1,Iowa|2,Cass"},
@@ -348,6 +359,55 @@ def test_row_numbers_beside_prices_get_options_for_both_readings(tmp_path):
     by_rows, as_detected = readings(read, "parents would be numbers")
     assert leaves(by_rows) == "Tools>Cars>Maps Tools>Pets>Hats Tools>Pets>Lamps"
     assert as_detected.children("1") == ["Hats", "Lamps"]
+
+
+@pytest.mark.filterwarnings("ignore::RuntimeWarning")
+def test_a_name_labels_ids_that_the_values_link(tmp_path):
+    h = reader(
+        tmp_path, "id,name,unit_id|C1,Shop,NA|C2,Tools,C1|C3,Saws,C2|C4,Pets,NA|C5,Cats,C4"
+    )()
+    assert leaves(h) == "Pets>Cats Shop>Tools>Saws"
+
+
+def test_sizes_that_all_differ_are_no_ids(tmp_path):
+    h = reader(tmp_path, "path,size|usr,9|usr/lib,5|usr/bin,3")()
+    assert h.nodes == ["usr", "lib", "bin"]
+
+
+def test_codes_without_points_are_no_row_numbers(tmp_path):
+    """ICD-10-CM is published so. A010 follows A009, but lies below A01."""
+    codes = [f"A0{group}{last}" for group in range(4) for last in ("", "0", "1", "9")]
+    h = reader(tmp_path, "|".join(["code,title", *(f"{code},Ill {code}" for code in codes)]))()
+    assert set(h.edges_by_name()) == {(code, code[:3]) for code in codes if len(code) == 4}
+
+
+@pytest.mark.filterwarnings("ignore::RuntimeWarning")
+def test_a_first_code_without_children_is_not_dropped(tmp_path):
+    read = reader(tmp_path, "Maps,x|Shop,y|Shop.Books,z|Shop.Pets,w|Shop.Saws,v|Shop.Saws.Jig,u")
+    assert ["Maps" in h.nodes for h in readings(read, "'Maps'.* may be a header")] == [False, True]
+
+
+def test_the_advice_pairs_ids_that_restart_with_their_names(tmp_path):
+    rows = [f"{v},Maker {v},{d},Chip {v}{d}" for v in "123" for d in "123"]
+    read = reader(tmp_path, "|".join(["vendor_id,vendor_name,device_id,device_name", *rows]))
+    h = readings(read, "no hierarchy was found")[0]
+    assert leaves(h) == " ".join(f"Maker {v}>Chip {v}{d}" for v in "123" for d in "123")
+
+
+@pytest.mark.parametrize(
+    "table",
+    [
+        "animal cat dog",
+        "path of pet|Pets > Dogs|Pets > Cats",
+        "child,parent|Saws,Tools|,Paint",
+        "id,name,parent_id|1,Shop,|2,Saws,1|2,Hats,1",
+        "id,name|1,Saws",
+        {"a.csv": "id,name|1,Tools", "b.csv": "id,title|1,Paint"},
+    ],
+)
+def test_a_refusal_of_a_form_names_layout_and_columns(tmp_path, table):
+    with pytest.raises(st.FormatError, match="pass layout= and columns="):
+        reader(tmp_path, table)()
 
 
 def test_numbered_attributes_are_no_levels(tmp_path):
