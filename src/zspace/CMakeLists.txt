@@ -3,7 +3,7 @@ target_sources(spiraltorch
   PRIVATE barycenter.cpp barycenter_view.cpp contributions.cpp deblur.cpp differential_trace.cpp
           explained_outputs.cpp fourier.cpp gpu_barycenter.cpp gpu_quadrature.cpp gradient_sums.cpp
           hypergrad.cpp language_wave_encoder.cpp ngram_encoder.cpp open_topos.cpp
-          resonance.cpp resonance_view.cpp scatter.cpp sparse_kernel.cpp tape_rows.cpp
+          resonance.cpp resonance_view.cpp scatter.cpp smooth_rows.cpp sparse_kernel.cpp tape_rows.cpp
           tape_step.cpp tensor_biome.cpp
           text_encoder.cpp text_view.cpp seed_padding.cpp token_path.cpp trace_gradient.cpp trace_path.cpp
           transport.cpp transport_cells.cpp transport_plan.cpp

@@ -12,6 +12,7 @@
 #include "zspace/gpu_quadrature.hpp"
 #include "zspace/piece_sums.hpp"
 #include "zspace/quadrature.hpp"
+#include "zspace/smooth_rows.hpp"
 
 namespace spiraltorch::zspace {
 namespace {
@@ -167,6 +168,7 @@ class Integral {
     const std::size_t count = outputs.takes_batches() || rows_are_apart() ? ones_.size() : 1;
     const auto size = static_cast<std::size_t>(first_.size());
     for (std::size_t g = 0; g < count; ++g) add_group(g, size / count, count);
+    if (outputs.takes_batches()) settle_rows(shares_of_smooth_rows(outputs, points, answers_));
   }
 
   Contributions run() {
@@ -204,6 +206,14 @@ class Integral {
       g.pieces.push_back({{k, 0.0, 1.0, sums[k], sums[k + 1]}});
     }
     groups_.push_back(std::move(g));
+  }
+
+  void settle_rows(std::vector<Numbers> shares) {
+    for (std::size_t g = 0; g < groups_.size(); ++g) {
+      if (shares[g].empty()) continue;
+      groups_[g].shares = std::move(shares[g]);
+      groups_[g].pieces.clear();
+    }
   }
 
   [[nodiscard]] Line line_of(const Group& g, std::size_t number) const {

@@ -451,3 +451,35 @@ def test_a_tape_takes_a_barycenter_for_its_stages():
         assert tape.gradient() == pytest.approx(stages[0] - stages[-1], abs=1e-6)
     with pytest.raises(TypeError, match=r"intermediates\(\)"):
         tape.accumulate_barycenter_path(barycenter.intermediates)
+
+
+@pytest.mark.parametrize("gain", [1, 4, 30])
+@pytest.mark.parametrize("scale", [1, 1e-5])
+def test_a_smooth_network_is_integrated_far_below_the_tolerance(gain, scale):
+    st.manual_seed(0)
+    model = nn.Sequential(nn.Linear(6, 20), nn.Tanh(), nn.Linear(20, 1))
+    with st.no_grad():
+        model[2].weight.copy_(model[2].weight * scale)
+    first, bias, last, _ = (np.asarray(p.detach(), "f8") for p in model.parameters())
+    x = np.asarray(st.Tensor.randn(70, 6, seed=1), "f8") * np.linspace(0, gain, 70)[:, None]
+
+    # Each unit's mean slope along the line is the slope of its secant.
+    change = x[1:] @ first
+    secants = (np.tanh(bias + change) - np.tanh(bias)) / change
+    expected = (secants * last.T) @ first.T * x[1:]
+    found = trace(st.tensor(x)).via(model).resonate().contributions().numpy()
+    assert not found[0].any()
+    errors = np.abs(found[1:] - expected).max(1) / np.abs(expected).max(1)
+    assert errors.max() < (1e-5 if gain < 30 else 5e-4)
+
+
+@pytest.mark.parametrize(("steepness", "offset"), [(20, 0.6), (100, 0.5), (1000, 0.51)])
+def test_steep_layers_are_not_taken_for_smooth_ones(steepness, offset):
+    model = nn.Sequential(nn.Linear(2, 2), nn.Sigmoid(), nn.Linear(2, 1))
+    with st.no_grad():  # the two steps nearly cancel in the output
+        model[0].weight.copy_(st.eye(2) * steepness)
+        model[0].bias.fill_(-steepness * offset)
+        model[2].weight.copy_(st.Tensor(2, 1, [1, -0.999]))
+    ends = 1 / (1 + np.exp(-steepness * (np.array([0, 1]) - offset)))
+    found = trace(st.Tensor(1, 2, [1, 1])).via(model).resonate().contributions().data()
+    assert found == pytest.approx(np.array([1, -0.999]) * (ends[1] - ends[0]), abs=5e-4)
