@@ -91,6 +91,12 @@ def position_from_start(table: Any, position: int) -> int:
     return position
 
 
+def has_only_numbers(frame: Any) -> bool:
+    """Returns whether all columns of a pandas frame are float64 or int64, and its index is none."""
+    is_plain = all(type(kind).__name__ in ("Float64DType", "Int64DType") for kind in frame.dtypes)
+    return is_plain and frame.columns.nlevels == 1 and set(frame.index.names) == {None}
+
+
 def with_intervals_as_texts(frame: Any) -> Any:
     """Converts the intervals of `pandas.cut` to their printed form. Arrow would export pairs."""
     out = frame
@@ -144,7 +150,10 @@ def categorical_columns(table: Any) -> list[str]:
     if not hasattr(table, "columns"):
         return []
     table = with_named_index(table)
-    return [str(name) for name in table.columns if _is_category(table[name])]
+    names = list(table.columns)
+    if _is_pandas_frame(table):  # taking a column costs more than reading a small one
+        names = [name for name, kind in table.dtypes.items() if kind.kind == "O"]
+    return [str(name) for name in names if _is_category(table[name])]
 
 
 def python_times(values: Any) -> Any:

@@ -286,6 +286,9 @@ PyRows rows_of(const char* op, nb::handle object) {
   if (nb::hasattr(object, "__arrow_c_stream__")) {
     try {
       if (!nb::hasattr(object, "iloc")) return export_arrow_stream(op, object);
+      if (nb::cast<bool>(frames_function("has_only_numbers")(object))) {
+        return of_columns(op, object.attr("columns"), object);  // faster than through Arrow
+      }
       return export_arrow_stream(op, frames_function("with_intervals_as_texts")(object));
     } catch (nb::python_error&) {
       // pandas cannot export a stream without pyarrow, or for a column of mixed objects.

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cmath>
+#include <deque>
 #include <span>
 #include <type_traits>
+#include <unordered_map>
 #include <utility>
 #include <variant>
 
@@ -28,7 +30,9 @@ class BatchTable final : public io::Table {
     names_ = batch.names();
     texts_.resize(names_.size());
     cells_.resize(names_.size());
+    is_taken_.resize(names_.size());
     for (std::size_t i = 0; i < names_.size(); ++i) {
+      places_.emplace(names_[i], i);
       const ColumnBatch::Values& values = batch.at(i);
       if (const auto* numbers = std::get_if<Tensor>(&values)) {
         columns_.emplace_back(numbers->data());
@@ -46,6 +50,7 @@ class BatchTable final : public io::Table {
     if (row_ == batch_.rows()) return false;
     const auto row = static_cast<std::size_t>(row_++);
     for (std::size_t i = 0; i < names_.size(); ++i) {
+      if (is_taken_[i]) continue;
       std::visit([&](const auto& values) { read(values[row], i); }, columns_[i]);
     }
     return true;
@@ -53,6 +58,18 @@ class BatchTable final : public io::Table {
   [[nodiscard]] std::string_view format() const noexcept override { return "columns"; }
   [[nodiscard]] io::Place place() const noexcept override { return {row_, 0}; }
   [[nodiscard]] const ColumnBatch& batch() const noexcept { return batch_; }
+
+  std::span<const double> take_numbers(const std::string& name) {
+    const std::size_t i = places_.at(name);
+    if (const auto* whole = std::get_if<std::vector<std::int64_t>>(&columns_[i])) {
+      columns_[i] = std::span<const double>(converted_.emplace_back(whole->begin(), whole->end()));
+    }
+    const auto* numbers = std::get_if<std::span<const double>>(&columns_[i]);
+    if (numbers == nullptr) return {};
+    is_taken_[i] = true;
+    cells_[i] = {.kind = io::Cell::Kind::absent};
+    return *numbers;
+  }
 
  private:
   void read(const std::string& text, std::size_t column) {
@@ -77,6 +94,9 @@ class BatchTable final : public io::Table {
                               std::span<const double>, std::span<const std::string>>;
   const ColumnBatch& batch_;
   std::vector<Column> columns_;
+  std::unordered_map<std::string_view, std::size_t> places_;
+  std::vector<bool> is_taken_;
+  std::deque<std::vector<double>> converted_;  // taken columns of integers
   Texts texts_;
   std::int64_t row_ = 0;
 };
@@ -90,6 +110,11 @@ std::unique_ptr<io::Table> open_batch(const char* op, const dataset::ColumnBatch
 const ColumnBatch* batch_of(const io::Table& table) {
   const auto* own = dynamic_cast<const BatchTable*>(&table);
   return own != nullptr ? &own->batch() : nullptr;
+}
+
+std::span<const double> take_numbers(io::Table& table, const std::string& name) {
+  auto* own = dynamic_cast<BatchTable*>(&table);
+  return own != nullptr ? own->take_numbers(name) : std::span<const double>();
 }
 
 }  // namespace table

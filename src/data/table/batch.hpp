@@ -2,6 +2,8 @@
 #pragma once
 
 #include <memory>
+#include <span>
+#include <string>
 
 #include "io/table.hpp"
 #include "spiraltorch/data/table_encoding.hpp"
@@ -14,5 +16,9 @@ namespace spiraltorch::table {
                                                     const dataset::ColumnBatch& batch);
 /// Returns the batch of a table from `open_batch`, or null for another table.
 [[nodiscard]] const dataset::ColumnBatch* batch_of(const io::Table& table);
+
+/// Returns a column of doubles or integers of such a table, and leaves it out of the later rows.
+/// The result is empty for another table or column.
+[[nodiscard]] std::span<const double> take_numbers(io::Table& table, const std::string& name);
 
 }  // namespace spiraltorch::table

@@ -47,8 +47,7 @@ std::optional<double> new_number(Field& field, std::string_view text) {
 
 // Returns whether a cell carries a number, and the field would read its text as just that number.
 bool is_plain_value(const io::Cell& cell, const Field& field) {
-  return io::carries_number(cell) && field.format.kind == ColumnKind::number &&
-         !field.prints_periods && field.format.missing_values.empty();
+  return io::carries_number(cell) && field.takes_plain_numbers();
 }
 
 double counted(Field& field, double value) {
@@ -125,6 +124,7 @@ Packer::Packer(NamedRows& rows, std::vector<Field>& fields, std::ptrdiff_t targe
     if (field.prints_periods) field.time.has_ordinals = false;
     field.offset = record_;
     record_ += field.bytes();
+    if (field.numbers.empty()) of_cells_.push_back(&field);
   }
   record_ = std::max<std::size_t>(record_, 1);
 }
@@ -143,20 +143,32 @@ std::string_view Packer::next() {
         continue;
       }
     }
-    for (Field& field : fields_) {
-      char* to = piece_.data() + count * record_ + field.offset;
-      const io::Cell& cell = rows_.cell(field.place);
-      if (is_plain_value(cell, field)) {
-        store(to, counted(field, io::carried_number(cell)));
+    for (Field* field : of_cells_) {
+      char* to = piece_.data() + count * record_ + field->offset;
+      const io::Cell& cell = rows_.cell(field->place);
+      if (is_plain_value(cell, *field)) {
+        store(to, counted(*field, io::carried_number(cell)));
       } else {
-        pack(field, to);
+        pack(*field, to);
       }
     }
     ++count;
   }
+  for (const Field& field : fields_) {
+    if (!field.numbers.empty()) pack_numbers(field, count);
+  }
+  packed_ += count;
   check_interrupt();
   piece_.resize(count * record_);
   return piece_;
+}
+
+void Packer::pack_numbers(const Field& field, std::size_t count) {
+  char* to = piece_.data() + field.offset;
+  for (const double value : field.numbers.subspan(packed_, count)) {
+    store(to, std::isfinite(value) ? value : std::numeric_limits<double>::quiet_NaN());
+    to += record_;
+  }
 }
 
 std::optional<double> Packer::number_of(Field& field, std::string_view text) const {

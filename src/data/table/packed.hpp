@@ -81,11 +81,16 @@ struct Field {
   bool foreign = false;  ///< the file's delimiter suggests the other decimal mark
   DecimalNotes notes{};
   const Spellings* spellings = nullptr;  ///< for cells that are stored as numbers
+  std::span<const double> numbers{};     ///< all rows' values, if they are not read from cells
 
   /// whether the cells of a CSV file lost the guards against formulas that their encoding has
   bool lacks_guards = false;
 
   [[nodiscard]] std::size_t bytes() const noexcept;
+  /// Whether it reads a cell that is stored as a finite number as just that number.
+  [[nodiscard]] bool takes_plain_numbers() const noexcept {
+    return format.kind == ColumnKind::number && !prints_periods && format.missing_values.empty();
+  }
   /// Returns the offset of the index of a name, or of a text with indicators.
   [[nodiscard]] std::size_t name_offset() const noexcept {
     return offset + bytes() - sizeof(std::int32_t);
@@ -128,6 +133,7 @@ class Packer final : public io::ByteSource {
 
  private:
   void pack(Field& field, char* to);
+  void pack_numbers(const Field& field, std::size_t count);
   [[nodiscard]] std::optional<double> number_of(Field& field, std::string_view text) const;
   [[nodiscard]] std::optional<Moment> moment_of(const Field& field, std::string_view text) const;
   [[nodiscard]] double value_of(Field& field, std::string_view text) const;
@@ -137,7 +143,9 @@ class Packer final : public io::ByteSource {
   NamedRows& rows_;
   std::vector<Field>& fields_;
   std::ptrdiff_t target_;
+  std::vector<Field*> of_cells_;
   std::size_t record_ = 0;
+  std::size_t packed_ = 0;
   std::int64_t left_out_ = 0;
   std::string first_missing_;
   std::string piece_;

@@ -196,6 +196,18 @@ std::vector<Field> find_fields(NamedRows& rows, const TableEncoding::State& enco
   return out;
 }
 
+// Lets the fields of plain numbers read whole columns, unless another field needs their cells.
+void take_columns(io::Table& source, const NamedRows& rows, std::vector<Field>& fields) {
+  if (batch_of(source) == nullptr) return;
+  std::vector<bool> needs_cells(rows.names().size());
+  for (const Field& field : fields) {
+    if (!field.takes_plain_numbers()) needs_cells[field.place] = true;
+  }
+  for (Field& field : fields) {
+    if (!needs_cells[field.place]) field.numbers = take_numbers(source, rows.names()[field.place]);
+  }
+}
+
 void add_names(const LearntColumn& column, std::vector<std::string>& out) {
   const std::string& name = column.name;
   const auto add = [&](const auto&... parts) { out.push_back(text(name, parts...)); };
@@ -258,10 +270,12 @@ Tensor encode_rows(const std::shared_ptr<const TableEncoding::State>& encoding,
   // A file's first records show its header and its keys, which a data frame declares.
   const bool is_frame = path.empty() && !opened->names().empty();
   const std::size_t most_seen = is_frame ? 1 : NamedRows::kMostSeen;
+  io::Table& source = *opened;
   NamedRows rows(kEncode, path, std::move(opened), kMostColumns, most_seen);
   require(rows.seen() > 0, Errc::empty_input, kEncode, "rows must not be empty");
   std::vector<Field> fields = find_fields(rows, *encoding);
   rows.ignore_new_keys();
+  take_columns(source, rows, fields);
   Packer packer(rows, fields, -1);
   const RecordStore records(kEncode, packer);
   require(records.rows() > 0, Errc::empty_input, kEncode, "rows must not be empty");

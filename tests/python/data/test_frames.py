@@ -514,3 +514,19 @@ def test_numbers_in_memory_are_read_as_their_digits_in_a_file(holder, options, t
     assert np.array_equal(inputs.numpy(), expected.numpy())
     assert np.array_equal(targets.numpy().ravel(), np.float32(columns["y"]))
     assert np.array_equal(of_file.loader().encoding.encode(rows).numpy(), expected.numpy())
+
+
+@pytest.mark.parametrize("holder", [pd.DataFrame, pl.DataFrame, pa.table, dict])
+def test_many_new_rows_of_numbers_are_encoded_as_those_of_a_file(holder, tmp_path):
+    rng = np.random.default_rng(0)
+    columns = {
+        "measured": rng.choice([np.nan, np.inf, 3.0, *rng.normal(size=20)], 3000),
+        "counted": rng.integers(2**40, size=3000),
+        "coded": rng.integers(3, size=3000),
+        "y": rng.normal(size=3000),
+    }
+    path = tmp_path / "numbers.csv"
+    pd.DataFrame(columns).replace(np.inf, np.nan).to_csv(path, index=False)
+    encoding = from_table(path, "y", kinds={"coded": "category"}).loader().encoding
+    rows = holder(dict(reversed(columns.items())))
+    assert np.array_equal(encoding.encode(rows).numpy(), encoding.encode(path).numpy())
