@@ -93,6 +93,13 @@ nb::object get(const ComplexTensor& z, nb::handle key) {
 void set(ComplexTensor& z, Given<"int | slice | tuple[int | slice, int | slice]"> key,
          GivenOther value) {
   const auto [rows, cols] = read_key(key, z.shape());
+  const bool is_element = rows.is_number && cols.is_number && z.device().is_cpu();
+  if (const auto number = is_element ? try_number(value) : std::nullopt) {
+    st::Tensor parts = z.storage();
+    parts.set(*rows.slice.start, 2 * *cols.slice.start, number->real());
+    parts.set(*rows.slice.start, 2 * *cols.slice.start + 1, number->imag());
+    return;
+  }
   const auto operand = try_complex(value, z.device());
   if (!operand) throw nb::type_error("[index] value: expected a complex tensor or number");
   z.assign(rows.slice, cols.slice, *operand);

@@ -1,10 +1,10 @@
 #include "spiraltorch/ops/compare.hpp"
 
-#include <functional>
 #include <utility>
 #include <vector>
 
 #include "ops/broadcast.hpp"
+#include "ops/host_pairs.hpp"
 #include "ops/launch.hpp"
 #include "ops/selection.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -26,40 +26,21 @@ namespace {
 // A loss may hold an error that only a read of its value on the host raises.
 bool may_explain_nan(const Tensor& x) { return x.impl()->storage->explain != nullptr; }
 
-template <class Holds>
-Mask compared(std::string_view op, const Tensor& a, const Tensor& b, Relation relation,
-              Holds holds) {
+Mask compared(std::string_view op, const Tensor& a, const Tensor& b, Relation relation) {
   if (const auto gpu = detail::gpu_to_follow(op, {&a, &b})) {
-    return compared(op, a.to(*gpu), b.to(*gpu), relation, holds);
+    return compared(op, a.to(*gpu), b.to(*gpu), relation);
   }
   if (has_axes(a, b)) {
     const Broadcast plan(op, {a.sizes(), b.sizes()});
-    const Mask found = compared(op, plan.matrix(a), plan.matrix(b), relation, holds);
+    const Mask found = compared(op, plan.matrix(a), plan.matrix(b), relation);
     return detail::relabelled(found, plan.sizes());
   }
   const Shape shape = broadcast_shape(op, a.shape(), b.shape());
   const Sizes sizes = sizes_beside(shape, a, b);
-  if (!a.device().is_cpu() && shape.size() > 0 && !may_explain_nan(a) && !may_explain_nan(b)) {
-    return detail::relabelled(detail::compare_on_gpu(a, b, shape, relation), sizes);
-  }
-
-  const auto left = a.host();
-  const auto right = b.host();
-  const auto strides = [&](const Tensor& x) {
-    return std::pair(x.rows() == 1 ? 0 : x.cols(), std::int64_t{x.cols() == 1 ? 0 : 1});
-  };
-  const auto [a_row, a_col] = strides(a);
-  const auto [b_row, b_col] = strides(b);
-  std::vector<std::uint8_t> out(static_cast<std::size_t>(shape.size()));
-  std::uint8_t* to = out.data();
-  for (std::int64_t i = 0; i < shape.rows; ++i) {
-    const float* x = left.get() + i * a_row;
-    const float* y = right.get() + i * b_row;
-    for (std::int64_t j = 0; j < shape.cols; ++j) {
-      *to++ = holds(x[j * a_col], y[j * b_col]) ? 1 : 0;
-    }
-  }
-  return detail::relabelled(Mask(shape.rows, shape.cols, std::move(out)), sizes);
+  const bool is_on_gpu =
+      !a.device().is_cpu() && shape.size() > 0 && !may_explain_nan(a) && !may_explain_nan(b);
+  return detail::relabelled(
+      (is_on_gpu ? detail::compare_on_gpu : compare_on_host)(a, b, shape, relation), sizes);
 }
 
 // Returns x where `chosen` is 1, and 0 elsewhere, even where x is not finite. The kernel of ReLU's
@@ -92,23 +73,19 @@ IndexTensor true_positions(const Mask& mask, DeviceId device) {
   return found;
 }
 
-Mask less(const Tensor& a, const Tensor& b) {
-  return compared("less", a, b, Relation::less, std::less<float>());
-}
+Mask less(const Tensor& a, const Tensor& b) { return compared("less", a, b, Relation::less); }
 Mask less_equal(const Tensor& a, const Tensor& b) {
-  return compared("less_equal", a, b, Relation::less_equal, std::less_equal<float>());
+  return compared("less_equal", a, b, Relation::less_equal);
 }
 Mask greater(const Tensor& a, const Tensor& b) {
-  return compared("greater", a, b, Relation::greater, std::greater<float>());
+  return compared("greater", a, b, Relation::greater);
 }
 Mask greater_equal(const Tensor& a, const Tensor& b) {
-  return compared("greater_equal", a, b, Relation::greater_equal, std::greater_equal<float>());
+  return compared("greater_equal", a, b, Relation::greater_equal);
 }
-Mask equal(const Tensor& a, const Tensor& b) {
-  return compared("equal", a, b, Relation::equal, std::equal_to<float>());
-}
+Mask equal(const Tensor& a, const Tensor& b) { return compared("equal", a, b, Relation::equal); }
 Mask not_equal(const Tensor& a, const Tensor& b) {
-  return compared("not_equal", a, b, Relation::not_equal, std::not_equal_to<float>());
+  return compared("not_equal", a, b, Relation::not_equal);
 }
 
 Mask any_along(const Mask& mask, Axis axis) { return sum(detail::flags_of(mask), axis) > 0; }

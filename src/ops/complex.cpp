@@ -1,7 +1,10 @@
+#include <bit>
 #include <cmath>
 #include <complex>
+#include <cstdint>
 #include <type_traits>
 
+#include "ops/host_pairs.hpp"
 #include "ops/launch.hpp"
 #include "ops/range.hpp"
 #include "ops/selection.hpp"
@@ -9,7 +12,6 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/matrix.hpp"
-#include "spiraltorch/runtime/parallel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/complex_tensor.hpp"
 #include "spiraltorch/tensor/dimensions.hpp"
@@ -59,33 +61,32 @@ template <class Function>
 Tensor mapped_on_host(std::string_view op, const ComplexTensor& a, const ComplexTensor& b,
                       Function f) {
   using Result = decltype(f(ComplexFloat(), ComplexFloat()));
-  constexpr std::int64_t kWidth = std::is_same_v<Result, float> ? 1 : 2, kGrain = 1 << 15;
+  constexpr std::int64_t kWidth = std::is_same_v<Result, float> ? 1 : 2;
   const Shape shape = broadcast_shape(op, a.shape(), b.shape());
   Tensor out = Tensor::empty(shape.rows, kWidth * shape.cols, DeviceId());
   if (out.size() == 0) return out;
 
-  const KernelOperand x = complex_operand(a, shape), y = complex_operand(b, shape);
-  const auto row_of = [](const KernelOperand& z, std::int64_t i) {
-    return static_cast<const ComplexFloat*>(host_view(*z.buffer)) + i * z.row_stride;
+  const auto elements = [](const ComplexTensor& z) {
+    const auto* first = static_cast<const ComplexFloat*>(host_view(*z.storage().buffer()));
+    return ops::HostOperand<ComplexFloat>{first, z.shape()};
   };
   auto* const results = static_cast<Result*>(host_view(*out.buffer()));
-  parallel_for(shape.rows, 1 + kGrain / shape.cols, [&](std::int64_t begin, std::int64_t end) {
-    const std::int64_t left_step = x.col_stride, right_step = y.col_stride;
-    for (std::int64_t i = begin; i < end; ++i) {
-      const ComplexFloat *left = row_of(x, i), *right = row_of(y, i);
-      Result* const last = results + (i + 1) * shape.cols;
-      for (Result* to = last - shape.cols; to != last; left += left_step, right += right_step) {
-        *to++ = f(*left, *right);
-      }
-    }
-  });
+  ops::map_pairs(elements(a), elements(b), shape, results, f);
   return out;
 }
 
-// In double, the squares of float32 numbers neither overflow nor vanish.
-float modulus_of(ComplexFloat z) {
-  const double re = z.real(), im = z.imag(), square = re * re + im * im;
-  return static_cast<float>(square >= 0.0 ? std::sqrt(square) : std::hypot(re, im));
+// In double, the squares of float32 numbers neither overflow nor vanish. An infinite part beside a
+// NaN gives infinity, which is selected by bits so that the loop is vectorised.
+float modulus_of(const ComplexFloat& z) {
+  constexpr std::uint32_t kInfinity = 0x7F800000, kMagnitude = 0x7FFFFFFF;
+  const auto if_infinite = [](float part) {
+    return 0U - static_cast<std::uint32_t>((std::bit_cast<std::uint32_t>(part) & kMagnitude) ==
+                                           kInfinity);
+  };
+  const double re = z.real(), im = z.imag();
+  const auto root = std::bit_cast<std::uint32_t>(static_cast<float>(std::sqrt(re * re + im * im)));
+  const std::uint32_t mask = if_infinite(z.real()) | if_infinite(z.imag());
+  return std::bit_cast<float>((root & ~mask) | (kInfinity & mask));
 }
 
 // Returns the storage with a last axis for the two parts.
@@ -136,13 +137,14 @@ ComplexTensor ComplexTensor::to(DeviceId device) const { return ComplexTensor(va
 Tensor ComplexTensor::abs() const {
   if (!device().is_cpu()) return ops::hypot(real(), imag());
   return mapped_on_host("abs", *this, *this,
-                        [](ComplexFloat z, ComplexFloat) { return modulus_of(z); });
+                        [](const ComplexFloat& z, const ComplexFloat&) { return modulus_of(z); });
 }
 
 ComplexTensor ComplexTensor::conj() const {
   if (!device().is_cpu()) return from_parts(real(), ops::neg(imag()));
-  return adopt(mapped_on_host("conj", *this, *this,
-                              [](ComplexFloat z, ComplexFloat) { return std::conj(z); }));
+  return adopt(mapped_on_host("conj", *this, *this, [](const ComplexFloat& z, const ComplexFloat&) {
+    return std::conj(z);
+  }));
 }
 
 ComplexTensor ComplexTensor::neg() const { return ComplexTensor(ops::neg(values_)); }
@@ -168,7 +170,7 @@ ComplexTensor ComplexTensor::sub(const ComplexTensor& o) const {
 
 ComplexTensor ComplexTensor::mul(const ComplexTensor& o) const {
   if (is_on_host(*this, o)) {
-    return adopt(mapped_on_host("mul", *this, o, [](ComplexFloat x, ComplexFloat y) {
+    return adopt(mapped_on_host("mul", *this, o, [](const ComplexFloat& x, const ComplexFloat& y) {
       return ComplexFloat(x.real() * y.real() - x.imag() * y.imag(),
                           x.real() * y.imag() + x.imag() * y.real());
     }));

@@ -1,6 +1,7 @@
-// The operators == and != of all kinds of matrices.
+// The operators == and != of all kinds of matrices, and the loops of all comparisons on the host.
 #include <complex>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -11,6 +12,7 @@
 #include <vector>
 
 #include "ops/broadcast.hpp"
+#include "ops/host_pairs.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/compare.hpp"
@@ -59,19 +61,42 @@ void check_shapes(Shape a, Shape b, bool is_equal) {
                        : std::string()));
 }
 
-// Each of these returns the elements in host memory, which the pointer keeps alive.
+template <class T>
+using Elements = ops::HostOperand<T>;
+using AnyElements = std::variant<Elements<float>, Elements<std::int32_t>, Elements<std::int64_t>,
+                                 Elements<std::uint8_t>, Elements<std::complex<float>>>;
 
-std::shared_ptr<const float> host_elements(const Tensor& x) { return x.host(); }
+// A matrix's elements in host memory, which `owner` or else the matrix keeps alive.
+struct HostElements {
+  AnyElements typed;
+  std::shared_ptr<const void> owner{};
+};
 
-template <class Matrix>
-auto host_elements(const Matrix& x) {
-  const auto values = std::make_shared<decltype(x.data())>(x.data());
-  using Element = typename decltype(x.data())::value_type;
-  return std::shared_ptr<const Element>(values, values->data());
+HostElements host_elements(const Tensor& x) {
+  const std::shared_ptr<const float> host = x.host();
+  return {Elements<float>{host.get(), x.shape()}, host};
 }
 
-std::shared_ptr<const std::uint8_t> host_elements(const Mask& x) {
-  return {std::make_shared<Mask>(x), x.span().data()};
+HostElements host_elements(const ComplexTensor& z) {
+  const std::shared_ptr<const float> host = z.storage().host();
+  const auto* first = reinterpret_cast<const std::complex<float>*>(host.get());
+  return {Elements<std::complex<float>>{first, z.shape()}, host};
+}
+
+HostElements host_elements(const IndexTensor& x) {
+  if (!x.device().is_cpu()) {
+    const auto values = std::make_shared<std::vector<std::int64_t>>(x.data());
+    return {Elements<std::int64_t>{values->data(), x.shape()}, values};
+  }
+  const void* first = host_view(*x.buffer());
+  if (x.type() == ElementType::i32) {
+    return {Elements<std::int32_t>{static_cast<const std::int32_t*>(first), x.shape()}};
+  }
+  return {Elements<std::int64_t>{static_cast<const std::int64_t*>(first), x.shape()}};
+}
+
+HostElements host_elements(const Mask& x) {
+  return {Elements<std::uint8_t>{x.span().data(), x.shape()}};
 }
 
 template <class A, class B>
@@ -86,30 +111,10 @@ bool are_equal(A a, B b) {
   }
 }
 
-// Compares a matrix with one that broadcasts to its shape.
-template <class A, class B>
-Mask compare_broadcast(const A* whole, Shape shape, const B* part, Shape part_shape,
-                       bool is_equal) {
-  const std::int64_t row_stride = part_shape.rows == 1 ? 0 : part_shape.cols;
+template <class A, class B, class Holds>
+Mask mask_of_pairs(Elements<A> a, Elements<B> b, Shape shape, Holds holds) {
   std::vector<std::uint8_t> out(static_cast<std::size_t>(shape.size()));
-  std::uint8_t* to = out.data();
-
-  // The inner loops have no stride, so that they are vectorised. Equal shapes are one long row.
-  const Shape loops = shape == part_shape ? Shape{1, shape.size()} : shape;
-  const std::uint8_t negation = is_equal ? 0 : 1;
-  for (std::int64_t i = 0; i < loops.rows; ++i, whole += loops.cols, to += loops.cols) {
-    const B* row = part + i * row_stride;
-    if (part_shape.cols == shape.cols) {
-      for (std::int64_t j = 0; j < loops.cols; ++j) {
-        to[j] = static_cast<std::uint8_t>(are_equal(whole[j], row[j])) ^ negation;
-      }
-    } else {
-      const B single = *row;
-      for (std::int64_t j = 0; j < loops.cols; ++j) {
-        to[j] = static_cast<std::uint8_t>(are_equal(whole[j], single)) ^ negation;
-      }
-    }
-  }
+  ops::map_pairs(a, b, shape, out.data(), holds);
   return {shape.rows, shape.cols, std::move(out)};
 }
 
@@ -158,12 +163,12 @@ std::optional<Mask> compare_if_on_gpu(const Comparable& a, const Comparable& b, 
 Mask compare_matrices(const Comparable& a, const Comparable& b, bool is_equal) {
   check_shapes(shape_of(a), shape_of(b), is_equal);
   if (std::optional<Mask> found = compare_if_on_gpu(a, b, is_equal)) return *std::move(found);
-  const auto compare = [is_equal](const auto& whole, const auto& part) {
-    return compare_broadcast(host_elements(whole).get(), whole.shape(), host_elements(part).get(),
-                             part.shape(), is_equal);
-  };
-  return broadcasts_to(shape_of(a), shape_of(b)) ? std::visit(compare, b, a)
-                                                 : std::visit(compare, a, b);
+  const auto on_host = [](const auto& matrix) { return host_elements(matrix); };
+  const HostElements left = std::visit(on_host, a), right = std::visit(on_host, b);
+  const Shape shape = larger_shape(shape_of(a), shape_of(b));
+  const auto holds = [is_equal](auto x, auto y) { return are_equal(x, y) == is_equal; };
+  return std::visit([&](auto x, auto y) { return mask_of_pairs(x, y, shape, holds); }, left.typed,
+                    right.typed);
 }
 
 Comparable as_matrix(const Comparable& x, const ops::Broadcast& plan) {
@@ -181,7 +186,8 @@ Comparable as_matrix(const Comparable& x, const ops::Broadcast& plan) {
 }  // namespace
 
 Comparable comparable_number(std::int64_t value) {
-  return with_ndim(IndexTensor::from_values(1, 1, {value}, ElementType::i64, {}), 0);
+  const ElementType type = std::in_range<std::int32_t>(value) ? ElementType::i32 : ElementType::i64;
+  return with_ndim(IndexTensor::from_values(1, 1, {value}, type, {}), 0);
 }
 
 Comparable comparable_number(double value) {
@@ -201,7 +207,10 @@ Mask compare_elements(const Comparable& a, const Comparable& b, bool is_equal) {
 }
 
 Mask compare_broadcasting(const Comparable& a, const Comparable& b, bool is_equal) {
-  const ops::Broadcast plan(sign_of(is_equal), {sizes_of_any(a), sizes_of_any(b)});
+  const Sizes sizes = sizes_of_any(a), other = sizes_of_any(b);
+  if (other.ndim() == 0 || other == sizes)
+    return relabelled(compare_matrices(a, b, is_equal), sizes);
+  const ops::Broadcast plan(sign_of(is_equal), {sizes, other});
   Comparable left = as_matrix(a, plan), right = as_matrix(b, plan);
 
   // One operand must have the result's shape.
@@ -214,3 +223,24 @@ Mask compare_broadcasting(const Comparable& a, const Comparable& b, bool is_equa
 }
 
 }  // namespace spiraltorch::detail
+
+spiraltorch::Mask spiraltorch::ops::compare_on_host(const Tensor& a, const Tensor& b, Shape shape,
+                                                    Relation relation) {
+  const auto left = a.host(), right = b.host();
+  const HostOperand<float> x{left.get(), a.shape()}, y{right.get(), b.shape()};
+  switch (relation) {
+    case Relation::less:
+      return detail::mask_of_pairs(x, y, shape, std::less());
+    case Relation::less_equal:
+      return detail::mask_of_pairs(x, y, shape, std::less_equal());
+    case Relation::greater:
+      return detail::mask_of_pairs(y, x, shape, std::less());
+    case Relation::greater_equal:
+      return detail::mask_of_pairs(y, x, shape, std::less_equal());
+    case Relation::equal:
+      return detail::mask_of_pairs(x, y, shape, std::equal_to());
+    case Relation::not_equal:
+      break;
+  }
+  return detail::mask_of_pairs(x, y, shape, std::not_equal_to());
+}

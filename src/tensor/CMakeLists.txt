@@ -9,5 +9,5 @@ target_sources(spiraltorch
                ${inc}/index_tensor.hpp ${inc}/mark.hpp ${inc}/mask.hpp
                ${inc}/dimensions.hpp ${inc}/joint_backward.hpp ${inc}/origins.hpp ${inc}/region.hpp ${inc}/sizes.hpp
                ${inc}/samples.hpp ${inc}/recorded_space.hpp ${inc}/recording.hpp ${inc}/row_gradient.hpp ${inc}/tensor.hpp)
-# Conversions between types need the vectoriser, which this folder's unit lacks.
-spiraltorch_apart(arrays.cpp)
+# Conversions between types and the loops over masks need the vectoriser, which this folder's unit lacks.
+spiraltorch_apart(arrays.cpp mask.cpp)

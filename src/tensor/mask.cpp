@@ -114,6 +114,18 @@ Mask differing_flags(const Tensor& a, const Tensor& b) {
   return detail::compare_on_gpu(a, b, a.shape(), Relation::not_equal);
 }
 
+// A byte holds the sum of a block, so a vector register adds many elements at once.
+std::int64_t count_elements(std::span<const std::uint8_t> elements) {
+  constexpr std::size_t kBlock = 224;
+  std::int64_t count = 0;
+  for (; elements.size() >= kBlock; elements = elements.subspan(kBlock)) {
+    std::uint8_t sum = 0;
+    for (const std::uint8_t element : elements.first<kBlock>()) sum += element;
+    count += sum;
+  }
+  return count + std::ranges::count(elements, 1);
+}
+
 std::int64_t count_flags(const Tensor& flags) {
   double sum = 0.0;  // a sum in float32 would be exact only up to 2²⁴
   const auto found = Buffer::allocate(flags.device(), sizeof sum);
@@ -183,7 +195,7 @@ Mask::operator bool() const {
 std::int64_t Mask::count() const {
   const std::optional<Tensor> flags = detail::gpu_flags(*this);
   if (!flags || !values_->is_unread || size() <= kMostReadForCount) {
-    return std::count(span().begin(), span().end(), 1);
+    return count_elements(span());
   }
   if (values_->count < 0) values_->count = count_flags(*flags);
   return values_->count;
@@ -205,9 +217,9 @@ Tensor Mask::to_tensor(DeviceId device) const {
   if (const auto flags = detail::gpu_flags(*this); flags && flags->device() == device) {
     return detail::reshaped(*flags, sizes());  // a copy, which the caller may change
   }
-  const std::vector<float> numbers(span().begin(), span().end());
-  return detail::relabelled(
-      Tensor(rows(), cols(), std::span<const float>(numbers), {.device = device}), sizes());
+  const Tensor out = detail::empty_tensor(sizes(), DeviceId());
+  std::ranges::copy(span(), static_cast<float*>(host_view(*out.buffer())));
+  return out.to(device);
 }
 
 Mask Mask::transpose() const {
