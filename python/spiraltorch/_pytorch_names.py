@@ -530,6 +530,17 @@ def _by_floats(name: str) -> Callable[[Any, Any], Any]:
     return method
 
 
+def _ordering(name: str) -> Callable[[Any, Any], Any]:
+    """Returns a comparison of indices. They are at most 2^24, to which a larger int might round."""
+    by_floats = _by_floats(name)
+
+    def method(self: IndexTensor, other: Any) -> Any:
+        is_beyond = type(other) is int and builtins.abs(other) > 2**24
+        return by_floats(self, (2**25 if other > 0 else -(2**25)) if is_beyond else other)
+
+    return method
+
+
 def _exactly(name: str) -> Callable[[Any, Any], Any]:
     """Returns a sum, difference or product of indices that refuses to round integers."""
     by_floats = _by_floats(name)
@@ -537,6 +548,10 @@ def _exactly(name: str) -> Callable[[Any, Any], Any]:
     def method(self: IndexTensor, other: Any) -> Any:
         result = by_floats(self, other)
         if result is NotImplemented or isinstance(other, float):
+            return result
+        own = _native._magnitude(self)
+        theirs = builtins.abs(other) if isinstance(other, int) else _native._magnitude(other)
+        if ((own + 1) * theirs if "mul" in name else own + theirs) < 2**24 - 2:
             return result
 
         # The conversion checks the range, and unlike a comparison it can be recorded.
@@ -591,7 +606,7 @@ def install() -> None:
     signs = ["add", "radd", "sub", "rsub", "mul", "rmul", "truediv", "rtruediv"]
     arithmetic = {f"__{name}__": _by_floats(f"__{name}__") for name in signs}
     exact = {f"__{name}__": _exactly(f"__{name}__") for name in signs if "div" not in name}
-    orderings = {f"__{name}__": _by_floats(f"__{name}__") for name in ("lt", "le", "gt", "ge")}
+    orderings = {f"__{name}__": _ordering(f"__{name}__") for name in ("lt", "le", "gt", "ge")}
     of_floats: dict[str, Any] = {
         "pow": _pow,
         "dot": _dot,

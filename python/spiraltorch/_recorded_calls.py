@@ -58,7 +58,7 @@ SIZES = {"rows", "cols", "shape", "__len__"}
 ALIASES = {"to", "__copy__", "contiguous"}
 # Calls that neither read nor compute tensor values.
 FACTS = {"device", "dtype", "ndim", "requires_grad", "is_leaf", "manifold", "rim", "log_curvature"}
-FACTS |= {"__repr__", "__eq__", "__ne__"}
+FACTS |= {"__repr__", "__eq__", "__ne__", "_magnitude"}
 
 READS_VALUES = (
     "reads a tensor's values into Python, so what follows may depend on them. Compute with "

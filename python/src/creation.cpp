@@ -1,13 +1,17 @@
 // The native halves of the functions in _pytorch_names.py that make or join tensors.
+#include <algorithm>
+#include <cmath>
 #include <spiraltorch/ops/axes.hpp>
 #include <spiraltorch/ops/creation.hpp>
 #include <spiraltorch/ops/indexing.hpp>
+#include <spiraltorch/tensor/autograd.hpp>
 #include <spiraltorch/tensor/origins.hpp>
 #include <vector>
 
 #include "arrays.hpp"
 #include "axes.hpp"
 #include "objects.hpp"
+#include "observer.hpp"
 
 using st::Tensor;
 
@@ -102,6 +106,22 @@ void bind_integers(nb::module_& m) {
       "n"_a, "seed"_a = nb::none(), "device"_a = nb::none());
 }
 
+// Returns the values from which x's next ones are computed. They are a copy if a graph may keep
+// them.
+Tensor present_values(const Tensor& x) {
+  const bool is_plain =
+      !st::is_recorded({&x}) && !thread_recorder().is_valid() && !st::detail::is_dependent_copy(x);
+  return is_plain ? x : unlocked([&] { return st::detail::present_values(x); });
+}
+
+// Returns a bound of the indices' absolute values. There is none if finding it would wait for a
+// GPU, or while a model is recorded for other inputs.
+double magnitude_of(const st::IndexTensor& x) {
+  if (!x.device().is_cpu() || thread_recorder().is_valid()) return HUGE_VAL;
+  const auto [low, high] = x.bounds();
+  return std::max(-static_cast<double>(low), static_cast<double>(high));
+}
+
 }  // namespace
 
 void bind_creation(nb::module_& m) {
@@ -115,7 +135,8 @@ void bind_creation(nb::module_& m) {
         return st::ops::pad(x, widths, value);
       },
       Unlocked());
-  m.def("_present", st::detail::present_values, Unlocked());
+  m.def("_present", present_values);
+  m.def("_magnitude", magnitude_of);
   m.def("_end_link", st::detail::end_link);
   m.def("_is_dependent_copy", st::detail::is_dependent_copy);
 }

@@ -210,3 +210,20 @@ def test_a_mask_does_not_show_a_later_write_through_an_array(export):
         pytest.skip("this NumPy imports DLPack as read-only")
     array[0, 0] = 5
     assert weight[0, 0] == 5 and same.all() and not differs.any()
+
+
+@pytest.mark.parametrize("name", ["lt", "le", "gt", "ge", "eq", "ne"])
+@pytest.mark.parametrize("shape", [(701, 199), (1, 199), (701, 1), (1, 1)])
+def test_large_matrices_are_compared_and_counted(name, shape):
+    rng, compare = np.random.default_rng(0), getattr(operator, name)
+    a, b = (rng.choice([-1, 0, 1, np.nan], size) for size in ((701, 199), shape))
+    for left, right in (a, b), (b, a):
+        mask, expected = compare(st.tensor(left), st.tensor(right)), compare(left, right)
+        assert np.array_equal(mask.float().numpy(), expected) and mask.sum() == expected.sum()
+
+
+@pytest.mark.parametrize("name", ["lt", "le", "gt", "ge"])
+@pytest.mark.parametrize("number", [2**24, 2**24 + 1, -(2**24) - 1, 10**400])
+def test_indices_are_ordered_beside_integers_that_float32_rounds(name, number):
+    values, compare = [2**24, -(2**24), 0], getattr(operator, name)
+    assert compare(st.IndexTensor(values), number).tolist() == [compare(x, number) for x in values]
