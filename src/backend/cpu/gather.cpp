@@ -54,7 +54,8 @@ void scatter_narrow(const KernelArgs& args) {
     for (std::int64_t i = 0; i < args.in[1].rows; ++i) {
       if (rows[i] < begin || rows[i] >= end) continue;
       double* to = sums.data() + (rows[i] - begin) * cols;
-      for (std::int64_t j = 0; j < cols; ++j) to[j] += source[i * cols + j];
+      to[0] += source[i * cols];  // a single column then skips the vectorised loop's setup
+      for (std::int64_t j = 1; j < cols; ++j) to[j] += source[i * cols + j];
     }
     store_floats(sums, data<float>(args.out[0]) + begin * cols);
   });

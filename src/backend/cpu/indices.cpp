@@ -6,8 +6,12 @@
 #include <functional>
 #include <limits>
 #include <span>
+#include <tuple>
+#include <vector>
 
 #include "backend/cpu/elements.hpp"
+#include "backend/cpu/simd/integers.hpp"
+#include "backend/cpu/simd/reduce.hpp"
 #include "runtime/calls/pointwise.hpp"
 
 namespace spiraltorch::cpu {
@@ -80,17 +84,21 @@ void flat_positions(const KernelArgs& args) {
 
 void index_bounds(const KernelArgs& args) {
   using Limits = std::numeric_limits<std::int32_t>;
-  with_integer_type(args.in[0], [&]<class T>(T) {
-    const T* x = data<const T>(args.in[0]);
-    T low = x[0], high = x[0];
-    for (const T value : std::span(x, x + args.in[0].size())) {  // std::minmax is not vectorised
-      low = std::min(low, value);
-      high = std::max(high, value);
-    }
-    auto* out = data<std::int32_t>(args.out[0]);
-    out[0] = static_cast<std::int32_t>(std::clamp<T>(low, Limits::min(), Limits::max()));
-    out[1] = static_cast<std::int32_t>(std::clamp<T>(high, Limits::min(), Limits::max()));
-  });
+  const KernelOperand& x = args.in[0];
+  const auto count = static_cast<std::size_t>(x.size());
+  auto* out = data<std::int32_t>(args.out[0]);
+  if (x.type == ElementType::i32) {
+    std::tie(out[0], out[1]) = integer_table().bounds({data<const std::int32_t>(x), count});
+    return;
+  }
+  const std::span values(data<const std::int64_t>(x), count);
+  std::int64_t low = values[0], high = low;
+  for (const std::int64_t value : values) {  // std::minmax would mispredict its branches
+    low = std::min(low, value);
+    high = std::max(high, value);
+  }
+  out[0] = static_cast<std::int32_t>(std::clamp<std::int64_t>(low, Limits::min(), Limits::max()));
+  out[1] = static_cast<std::int32_t>(std::clamp<std::int64_t>(high, Limits::min(), Limits::max()));
 }
 
 // Returns the position of the first NaN, or else of the first of the best elements.
@@ -107,6 +115,26 @@ std::int64_t best_of(const float* x, std::int64_t count, std::int64_t step, Bett
   return best;
 }
 
+// The same for a long run. Vector kernels find the best of each block, and one block is searched.
+template <class Better>
+std::int64_t best_of_run(const float* x, std::int64_t count, Better better) {
+  constexpr std::int64_t kBlock = 1024;
+  const auto extremum = better(0.0F, 1.0F) ? reduce_table().min : reduce_table().max;
+  std::vector<float> bests;
+  for (std::int64_t i = 0; i < count; i += kBlock) {
+    bests.push_back(extremum(x + i, std::min(kBlock, count - i)));
+  }
+  const std::int64_t first = kBlock * best_of(bests.data(), std::ssize(bests), 1, better);
+  return first + best_of(x + first, std::min(kBlock, count - first), 1, better);
+}
+
+template <class Better>
+std::int64_t best_position(const float* x, std::int64_t count, std::int64_t step, Better better) {
+  constexpr std::int64_t kLongRun = 2048;
+  return step == 1 && count >= kLongRun ? best_of_run(x, count, better)
+                                        : best_of(x, count, step, better);
+}
+
 void extremum_index(const KernelArgs& args) {
   const KernelOperand& x = args.in[0];
   const std::int64_t count = x.size() / args.out[0].size();
@@ -115,8 +143,8 @@ void extremum_index(const KernelArgs& args) {
   with_integer_type(args.out[0], [&]<class T>(T) {
     const auto find = [&](std::int64_t i, std::int64_t j) {
       const float* first = data<const float>(x) + i * x.cols + j;
-      return static_cast<T>(is_least ? best_of(first, count, step, std::less<>())
-                                     : best_of(first, count, step, std::greater<>()));
+      return static_cast<T>(is_least ? best_position(first, count, step, std::less<>())
+                                     : best_position(first, count, step, std::greater<>()));
     };
     fill_elements<T>(args.out[0], find, std::max<std::int64_t>(1, kParallelGrain / count));
   });

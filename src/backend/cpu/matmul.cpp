@@ -504,7 +504,9 @@ void multiply_few_rows(const Product& p) {
 
 void multiply_any(const Product& p) {
   const std::int64_t along_b = p.b.col_stride == 1 ? p.n : p.k;
-  if (p.m <= kFewRows && p.a.col_stride == 1 && along_b >= 128 && p.n * p.k >= kStreamedFloats) {
+  const std::int64_t least_along = p.m == 1 && p.b.col_stride == 1 ? 16 : 128;
+  if (p.m <= kFewRows && p.a.col_stride == 1 && along_b >= least_along &&
+      p.n * p.k >= kStreamedFloats) {
     return multiply_few_rows(p);
   }
   const std::int64_t work = p.m * p.n * p.k;
@@ -536,11 +538,12 @@ void multiply_external(Sgemm sgemm, const Product& p) {
 
 // A column result: one inner product a row.
 void multiply_column(const Product& p) {
+  const auto dot = reduce_table().dot;
   parallel_for(p.m, std::max<std::int64_t>(1, kParallelGrain / p.k),
                [&](std::int64_t begin, std::int64_t end) {
                  for (std::int64_t i = begin; i < end; ++i) {
-                   const auto v = static_cast<float>(
-                       reduce_table().dot(p.a.data + i * p.a.row_stride, p.b.data, p.k));
+                   const auto v =
+                       static_cast<float>(dot(p.a.data + i * p.a.row_stride, p.b.data, p.k));
                    p.c[i] = p.accumulate ? p.c[i] + v : v;
                  }
                });

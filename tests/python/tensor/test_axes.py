@@ -164,3 +164,22 @@ def test_many_floats_become_indices_only_if_all_are_exact_integers(bad):
     assert st.IndexTensor(st.tensor(whole)).tolist() == whole.tolist()
     with pytest.raises(st.InvalidArgument, match="position 7000"):
         st.IndexTensor(st.tensor(np.insert(np.float64(whole), 7000, bad)))
+
+
+@pytest.mark.parametrize("name", ["argmax", "argmin"])
+@pytest.mark.parametrize("places", [[0], [1023, 1024], [3000, 2500], [4999]])
+@pytest.mark.parametrize("value", [9.0, -9.0, np.nan])
+def test_the_first_extremum_of_a_long_row_is_found(name, places, value):
+    array = np.random.default_rng(0).integers(-8, 9, (2, 5000)).astype(np.float32)
+    array[1, places] = value
+    for axis in None, 1:
+        found = getattr(st.tensor(array), name)(axis)
+        assert found.tolist() == getattr(array, name)(axis).tolist()
+
+
+@pytest.mark.parametrize("cols", [16, 23, 48, 127])
+def test_a_long_vector_multiplies_a_narrow_matrix(cols):
+    rng = np.random.default_rng(0)
+    matrix, vector = rng.integers(-3, 4, (17_001, cols)), rng.integers(-3, 4, 17_001)
+    x, v = st.tensor(matrix), st.tensor(vector)
+    assert (v @ x).tolist() == (x.T @ v).tolist() == (vector @ matrix).tolist()

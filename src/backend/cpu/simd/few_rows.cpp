@@ -67,6 +67,10 @@ HWY_INLINE void add_terms_to_all(const FewRows& p, std::int64_t k) {
   for (; j + 2 * kLanes <= p.cols; j += 2 * kLanes) {
     add_terms<terms, 2>(D(), p, k, j);
   }
+  const hn::CappedTag<float, 4> few;
+  for (constexpr std::int64_t kFew = hn::MaxLanes(few); j + kFew <= p.cols; j += kFew) {
+    add_terms<terms, 1>(few, p, k, j);
+  }
   for (; j < p.cols; ++j) {
     add_terms<terms, 1>(One(), p, k, j);
   }
