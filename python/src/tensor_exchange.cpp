@@ -63,22 +63,21 @@ AnyDict array_interface(const Tensor& t) {
 using State = std::tuple<std::int64_t, std::int64_t, nb::bytes, bool>;
 
 State get_state(const Tensor& t) {
-  const auto values = t.data();
-  return {t.rows(), t.cols(), nb::bytes(values.data(), values.size() * sizeof(float)),
+  const auto values = t.host();
+  return {t.rows(), t.cols(),
+          nb::bytes(values.get(), static_cast<std::size_t>(t.size()) * sizeof(float)),
           t.is_leaf() && t.requires_grad()};
 }
 
 Tensor tensor_from_state(const State& state) {
   const auto& [rows, cols, bytes, requires_grad] = state;
-  std::vector<float> values(bytes.size() / sizeof(float));
+  const std::span values(static_cast<const float*>(bytes.data()), bytes.size() / sizeof(float));
   if (values.empty() && (rows == 0 || cols == 0)) {
     Tensor out = Tensor::empty(rows, cols);
     out.requires_grad_(requires_grad);
     return out;
   }
-  std::memcpy(values.data(), bytes.data(), values.size() * sizeof(float));
-  return {
-      rows, cols, std::span<const float>(values), {.requires_grad = requires_grad, .device = {}}};
+  return {rows, cols, values, {.requires_grad = requires_grad, .device = {}}};
 }
 
 }  // namespace

@@ -64,7 +64,9 @@ template <class OfMatrix>
 auto reduced_by(const Tensor& x, const Reduction& r, const OfMatrix& of_matrix) {
   const auto matrix_result = [&] {
     if (r.is_scattered || r.is_in_the_middle()) return reduced_after_moving(x, r, of_matrix);
-    if (r.outer == 1 && r.inner == 1) return of_matrix(detail::folded(x), Axis::all);
+    if (r.outer == 1 && r.inner == 1) {
+      return of_matrix(x.ndim() == 1 ? x : detail::folded(x), Axis::all);
+    }
     if (r.inner == 1) return of_matrix(viewed(x, Shape{r.outer, r.length}), Axis::cols);
     return of_matrix(viewed(x, Shape{r.length, r.inner}), Axis::rows);
   };
@@ -113,7 +115,8 @@ IndexTensor extreme_positions(std::string_view op, IndexTensor (*of_matrix)(cons
                               const Tensor& x, const Axes& axis, bool keepdim) {
   require(!axis.listed() || axis.listed()->size() == 1, Errc::invalid_value, op,
           "axis: expected one axis or all. Join several first, as by `x.flatten(1)`");
-  return reduced_by(x.detach(), Reduction(op, x.sizes(), axis, keepdim), of_matrix);
+  const NoGrad guard;
+  return reduced_by(x, Reduction(op, x.sizes(), axis, keepdim), of_matrix);
 }
 
 // Exchanges an axis with the last one, which is its own inverse.
@@ -192,6 +195,10 @@ Tensor ops::log_softmax(const Tensor& x, std::int64_t axis) {
 }
 
 Tensor ops::cumsum(const Tensor& x, std::int64_t axis) {
+  if (x.ndim() == 1 || x.ndim() == 2) {
+    const bool is_last = detail::axis_position("cumsum", axis, x.ndim()) + 1 == x.ndim();
+    return relabelled(cumsum(x, is_last ? Axis::cols : Axis::rows), x.sizes());
+  }
   const Tensor rows = turned("cumsum", x, axis);
   return turned("cumsum", relabelled(cumsum(detail::folded(rows), Axis::cols), rows.sizes()), axis);
 }

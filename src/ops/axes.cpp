@@ -164,6 +164,7 @@ std::vector<Region> detail::split_regions(const Region& all, List<std::int64_t> 
                                           std::int64_t axis) {
   const int along = existing_axis("split", all.sizes, axis);
   std::vector<Region> out;
+  out.reserve(lengths.size());
   std::int64_t start = 0;
   for (const std::int64_t length : lengths) {
     if (length < 0 || length > all.sizes[along] - start) break;

@@ -53,6 +53,7 @@ Join planned_join(std::string_view op, List<T> parts, std::int64_t axis, Joining
   const int along = detail::axis_position(op, axis, first.ndim() + (adds_axis ? 1 : 0));
 
   std::vector<std::int64_t> lengths;
+  lengths.reserve(parts.size());
   Join out{adds_axis ? first.replaced(along, along, {0}) : first, along};
   out.sizes[along] = 0;
   for (const T& part : parts) {
@@ -89,6 +90,9 @@ Tensor joined_tensors(std::string_view op, List<Tensor> parts, std::int64_t axis
     for (const Tensor& part : parts.subspan(1)) mark = mark.joined(detail::mark_of(part));
     out = detail::marked(std::move(out), mark);
   }
+  out = detail::flat_like(std::move(out), parts[0]);
+  if (std::ranges::none_of(parts, [](const Tensor& part) { return is_recorded({&part}); }))
+    return out;
 
   std::vector<Sizes> matrices;
   for (const Tensor& part : parts) matrices.emplace_back(part.shape());
@@ -100,8 +104,7 @@ Tensor joined_tensors(std::string_view op, List<Tensor> parts, std::int64_t axis
     }
     return gradients;
   };
-  return record(detail::flat_like(std::move(out), parts[0]), op, {parts.begin(), parts.end()}, {},
-                std::move(backward));
+  return record(std::move(out), op, {parts.begin(), parts.end()}, {}, std::move(backward));
 }
 
 IndexTensor joined_indices(std::string_view op, List<IndexTensor> parts, std::int64_t axis,

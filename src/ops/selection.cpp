@@ -31,15 +31,20 @@ Region axes_of(const Region& region, int first, int last) {
   return {region.sizes.part(first, last), region.strides.part(first, last)};
 }
 
-std::int64_t checked_position(const Sizes& sizes, int axis, std::int64_t i) {
+[[noreturn]] void refuse_position(const Sizes& sizes, int axis, std::int64_t i) {
   const std::int64_t length = sizes[axis];
-  if (i >= -length && i < length) return i < 0 ? i + length : i;
   const std::string name = sizes.ndim() > 2    ? text("axis ", axis, ",")
                            : sizes.ndim() == 1 ? "element"
                            : axis == 0         ? "row"
                                                : "column";
   fail(Errc::out_of_range, "index",
        text(name, " index: got ", i, ", expected -", length, " to ", length - 1));
+}
+
+std::int64_t checked_position(const Sizes& sizes, int axis, std::int64_t i) {
+  const std::int64_t length = sizes[axis];
+  if (i < -length || i >= length) refuse_position(sizes, axis, i);
+  return i < 0 ? i + length : i;
 }
 
 int axes_named_by(const Index& part) {
@@ -172,9 +177,12 @@ ops::SelectedRows ops::selected_rows(const Selection& selection, std::int64_t co
   }
 
   Offsets listed = selection.offsets, inner;
-  for (std::int64_t& offset : listed) offset /= width;
+  if (width > 1) {
+    for (std::int64_t& offset : listed) offset /= width;
+  }
   each_offset(axes_of(region, selection.place, end),
               [&](std::int64_t offset) { inner.push_back(offset / width); });
+  if (region.sizes.ndim() == 0 && region.offset == 0) return {std::move(listed), width};
   SelectedRows out{Offsets(static_cast<std::size_t>(selection.sizes().numel() / width)), width};
   std::int64_t* next = out.rows.data();
   each_offset(axes_of(region, 0, selection.place), [&](std::int64_t outer) {

@@ -49,7 +49,7 @@ void copy_row(const std::byte* from, std::int64_t stride, To* to, std::int64_t c
 // Copies a column-major array in blocks of rows, so that each cache line is read once.
 template <class From, class To>
 void copy_columns(const ArrayView& array, std::int64_t begin, std::int64_t end, To* to) {
-  constexpr std::int64_t kRows = 16;
+  constexpr std::int64_t kRows = 64;
   const auto* data = static_cast<const std::byte*>(array.data);
   for (std::int64_t i = begin; i < end; i += kRows) {
     const std::int64_t last = std::min(end, i + kRows);

@@ -66,6 +66,14 @@ std::vector<std::int64_t> listed_values(std::initializer_list<detail::ListedInte
   return out;
 }
 
+// Returns the buffer of empty tensors. It is never freed, since static tensors may outlive any
+// other static object, and so its pointers need not be counted.
+std::shared_ptr<Buffer> no_indices() noexcept {
+  static const auto& none =
+      *new const std::shared_ptr<Buffer>(Buffer::allocate({}, sizeof(std::int32_t)));
+  return {std::shared_ptr<Buffer>(), none.get()};
+}
+
 }  // namespace
 
 // What the host knows about an index tensor on a GPU.
@@ -136,26 +144,18 @@ IndexTensor detail::flat_column(IndexTensor x) {
   return IndexAccess::relabelled(std::move(x), column, true);
 }
 
-IndexTensor::IndexTensor() noexcept : shape_{}, type_(ElementType::i32) {
-  // Never freed: static tensors may outlive any other static object.
-  static const auto& none =
-      *new const std::shared_ptr<Buffer>(Buffer::allocate({}, sizeof(std::int32_t)));
-  buffer_ = none;
-}
+IndexTensor::IndexTensor() noexcept : buffer_(no_indices()), shape_{}, type_(ElementType::i32) {}
 
 IndexTensor::IndexTensor(const IndexTensor& other) noexcept = default;
 IndexTensor::IndexTensor(IndexTensor&& other) noexcept : IndexTensor() { *this = std::move(other); }
 IndexTensor& IndexTensor::operator=(const IndexTensor& other) noexcept = default;
 IndexTensor& IndexTensor::operator=(IndexTensor&& other) noexcept {
-  IndexTensor taken;
-  for (IndexTensor* to : {&other, this}) {  // which leaves the other one empty
-    std::swap(taken.buffer_, to->buffer_);
-    std::swap(taken.bounds_, to->bounds_);
-    std::swap(taken.shape_, to->shape_);
-    std::swap(taken.type_, to->type_);
-    std::swap(taken.sizes_, to->sizes_);
-    std::swap(taken.is_flat_column_, to->is_flat_column_);
-  }
+  buffer_ = std::exchange(other.buffer_, no_indices());
+  bounds_ = std::exchange(other.bounds_, nullptr);
+  sizes_ = std::exchange(other.sizes_, Sizes(Shape{}));
+  shape_ = std::exchange(other.shape_, {});
+  type_ = std::exchange(other.type_, ElementType::i32);
+  is_flat_column_ = std::exchange(other.is_flat_column_, false);
   return *this;
 }
 IndexTensor::~IndexTensor() = default;

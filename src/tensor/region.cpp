@@ -1,5 +1,6 @@
 #include "spiraltorch/tensor/region.hpp"
 
+#include <cstring>
 #include <utility>
 
 #include "runtime/calls/data.hpp"
@@ -13,7 +14,17 @@ namespace {
 // The kernel moves words of four bytes, of which an element has one or two.
 void copy_words(Buffer& from, const Region& source, Buffer& to, const Region& target,
                 std::int64_t words, bool accumulate) {
-  if (source.sizes.numel() == 0) return;
+  constexpr std::int64_t kMostDirect = 4096;  // a launch would take longer than the copy
+  const std::int64_t count = source.sizes.numel();
+  if (count == 0) return;
+  if (count <= kMostDirect && !accumulate && from.device().is_cpu() && to.device().is_cpu() &&
+      source.is_contiguous() && target.is_contiguous()) {
+    std::memmove(static_cast<float*>(host_view(to)) + target.offset * words,
+                 static_cast<const float*>(host_view(from)) + source.offset * words,
+                 static_cast<std::size_t>(count * words) * sizeof(float));
+    return;
+  }
+
   StridedCopyCall call{.accumulate = accumulate,
                        .from_first = source.offset * words,
                        .to_first = target.offset * words};
