@@ -60,18 +60,21 @@ Complex root_of_unity(std::size_t k, std::size_t n) {
   return {left ? -re : re, lower ? im : -im};
 }
 
+// Returns all n roots of unity. Most of them mirror others.
+Signal roots_of_unity(std::size_t n) {
+  Signal roots(n);
+  for (std::size_t k = 0; 2 * k <= n; ++k) {
+    if (k % kBetweenLooks == 0) check_interrupt();
+    roots[k] = n % 2 == 0 && 4 * k > n ? -std::conj(roots[n / 2 - k]) : root_of_unity(k, n);
+    if (k > 0) roots[n - k] = std::conj(roots[k]);
+  }
+  return roots;
+}
+
 Plan make_plan(std::size_t n) {
   Plan plan(1, false);
   plan.assign(n, false);
-  Signal& roots = twiddles_of(plan);
-  const std::size_t quarter = n % 4 == 0 ? n / 4 : n;
-  for (std::size_t k = 0; k < quarter; ++k) {
-    if (k % kBetweenLooks == 0) check_interrupt();
-    roots[k] = root_of_unity(k, n);
-  }
-  for (std::size_t k = quarter; k < n; ++k) {
-    roots[k] = {roots[k - quarter].imag(), -roots[k - quarter].real()};  // times −j
-  }
+  twiddles_of(plan) = roots_of_unity(n);
   return plan;
 }
 
@@ -215,8 +218,13 @@ Signal transform(const SmoothTransform& plan, const Signal& in) {
 struct Fourier::Tables {
   explicit Tables(std::size_t n)
       : is_direct(largest_factor(n) <= kLargestFactor),
-        plan(is_direct ? n : convolution_length(n)) {
-    if (is_direct) return;
+        plan(!is_direct   ? convolution_length(n)
+             : n % 2 == 0 ? n / 2
+                          : n) {
+    if (is_direct) {
+      for (std::size_t k = 0; n % 2 == 0 && 4 * k <= n; ++k) turns.push_back(root_of_unity(k, n));
+      return;
+    }
     chirp = make_chirp(n);
     const std::size_t m = convolution_length(n);
     Signal b(m);
@@ -242,8 +250,27 @@ struct Fourier::Tables {
     return a;
   }
 
+  // Pairs of real samples are complex ones, whose transform has those of the even and the odd
+  // samples as its two symmetric parts (Cooley, Lewis, Welch 1970).
+  [[nodiscard]] Signal by_pairs(const std::vector<double>& samples) const {
+    const std::size_t half = samples.size() / 2;
+    Signal out(2 * half);
+    for (std::size_t i = 0; i < half; ++i) out[half + i] = {samples[2 * i], samples[2 * i + 1]};
+    plan(&out[half], out.data());
+    out[half] = out[0];
+    for (std::size_t k = 0; k < turns.size(); ++k) {
+      const Complex even = 0.5 * (out[k] + std::conj(out[half - k]));
+      const Complex odd = times(times(out[k] - even, {0.0, -1.0}), turns[k]);
+      out[k] = even + odd;
+      out[half - k] = std::conj(even - odd);
+    }
+    for (std::size_t k = 1; k < half; ++k) out[half + k] = std::conj(out[half - k]);
+    return out;
+  }
+
   bool is_direct;
   SmoothTransform plan;
+  Signal turns;  // the first quarter of the roots of unity, for a direct even length
   Signal chirp;
   Signal filter;
 };
@@ -253,6 +280,7 @@ Fourier::~Fourier() = default;
 
 Signal Fourier::operator()(const std::vector<double>& samples) const {
   if (!tables_->is_direct) return tables_->convolve(samples);
+  if (samples.size() % 2 == 0) return tables_->by_pairs(samples);
   return transform(tables_->plan, Signal(samples.begin(), samples.end()));
 }
 

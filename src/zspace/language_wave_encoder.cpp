@@ -23,8 +23,19 @@ double code_value(std::uint32_t code) { return static_cast<double>(code % 1024) 
 Spectrum whole_spectrum(const std::vector<std::uint32_t>& codes) {
   const auto n = static_cast<double>(codes.size());
   std::vector<double> samples(codes.size());
-  for (std::size_t i = 0; i < codes.size(); ++i) {
-    samples[i] = code_value(codes[i]) + std::abs(std::sin(static_cast<double>(i + 1) / n));
+
+  // The envelope sin((i + 1)/n) is a rotation by 1/n, which begins anew before its errors grow.
+  constexpr std::size_t kRotations = 8;
+  const double step_sine = std::sin(1.0 / n), step_cosine = std::cos(1.0 / n);
+  for (std::size_t first = 0; first < codes.size(); first += kRotations) {
+    const double angle = static_cast<double>(first + 1) / n;
+    double sine = std::sin(angle), cosine = std::cos(angle);
+    for (std::size_t i = first; i < std::min(codes.size(), first + kRotations); ++i) {
+      samples[i] = code_value(codes[i]) + sine;
+      const double next_sine = sine * step_cosine + cosine * step_sine;
+      cosine = cosine * step_cosine - sine * step_sine;
+      sine = next_sine;
+    }
   }
   return zspace::fourier(samples);
 }
