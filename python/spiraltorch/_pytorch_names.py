@@ -522,7 +522,7 @@ def _by_floats(name: str) -> Callable[[Any, Any], Any]:
     """Returns an operator of indices or masks that converts them to a Tensor first."""
 
     def method(self: IndexTensor | Mask, other: Any) -> Any:
-        is_number = isinstance(other, int | float) and type(other).__module__ != "numpy"
+        is_number = isinstance(other, (int, float)) and type(other).__module__ != "numpy"
         if not is_number and not isinstance(other, IndexTensor):
             return NotImplemented  # an array or a Tensor computes the result itself
         return getattr(self.to_tensor(), name)(other)

@@ -213,6 +213,16 @@ std::optional<st::Tensor> try_array(nb::handle object, CopyPolicy copy) {
   return {};
 }
 
+// Returns whether it is a plain array of NumPy, which has no mask, gradient or device.
+bool is_plain_ndarray(nb::handle object) {
+  static std::atomic<PyObject*> type{nullptr};  // NumPy is never unloaded
+  if (type == nullptr) {
+    const nb::handle numpy = PyDict_GetItemString(PyImport_GetModuleDict(), "numpy");
+    if (numpy.is_valid()) type = nb::getattr(numpy, "ndarray", nb::handle()).ptr();
+  }
+  return object.type().ptr() == type;
+}
+
 st::Tensor from_sequence(nb::handle object) {
   if (PyFloat_Check(object.ptr()) || PyLong_Check(object.ptr())) {
     const double value = number("from_array", object);
@@ -241,6 +251,9 @@ st::Tensor import_placed(nb::handle object, bool only_read) {
 st::Tensor import_array(nb::handle object, CopyPolicy copy, bool only_dlpack, bool only_read) {
   if (only_dlpack && !nb::hasattr(object, "__dlpack__")) {
     fail_type("from_dlpack", object, "an object with __dlpack__");
+  }
+  if (is_plain_ndarray(object)) {
+    if (auto found = try_array(object, copy)) return *std::move(found);
   }
   st::Tensor* own = tensor_in(object);
   if (own != nullptr && st::is_recorded({own})) {
