@@ -38,6 +38,7 @@ Rim = float | tuple[float, float] | None
 _kernel_calls: dict[tuple[Any, ...], tuple[float | None, Layout]] = {}
 _MOST_KERNEL_CALLS = 4096
 _SMALL_MATRIX = 2**14  # pairs × coordinates; up to this, copying the pairs beats a call per matrix
+_FEW_PAIRS = 256  # the same for any number of coordinates, if a backward pass follows
 _WIDEST_FOR_KERNEL = 128  # columns; above this, a matrix product is faster
 
 
@@ -133,6 +134,12 @@ def _check_and_operate(
     return result if has_one_axis else result.reshape(*leading, result.shape[-1])
 
 
+def _are_small_sets(x: torch.Tensor, y: torch.Tensor) -> bool:
+    pairs = x.shape[-2] * y.shape[-2]
+    has_gradient = torch.is_grad_enabled() and (x.requires_grad or y.requires_grad)
+    return pairs * x.shape[-1] <= _SMALL_MATRIX or (has_gradient and pairs <= _FEW_PAIRS)
+
+
 def all_distances(rim: Rim, curvature: float | torch.Tensor, x: Any, y: Any) -> torch.Tensor:
     """Computes `dist_matrix` of two matrices, or of batches of them that can be broadcast."""
     name = "dist_matrix"
@@ -145,8 +152,7 @@ def all_distances(rim: Rim, curvature: float | torch.Tensor, x: Any, y: Any) -> 
     if not (fits and all(m == n or m == 1 or n == 1 for m, n in batches)):
         raise misfit(name, (x.shape, y.shape))
 
-    work = x.shape[-2] * y.shape[-2] * x.shape[-1]
-    if is_eager() and (work <= _SMALL_MATRIX or 0 in (*x.shape, *y.shape)):
+    if is_eager() and (_are_small_sets(x, y) or 0 in (*x.shape, *y.shape)):
         return operate("dist", rim, curvature, x.unsqueeze(-2), y.unsqueeze(-3)).squeeze(-1)
     leading = torch.broadcast_tensors(x[..., :0, :0], y[..., :0, :0])[0].shape[:-2]
     x, y = x.expand(*leading, -1, -1), y.expand(*leading, -1, -1)
