@@ -93,11 +93,14 @@ std::size_t records_to_profile(const NamedRows& rows, std::size_t column,
     return rows.seen();
   }
   std::unordered_set<std::string_view> fractions;
+  std::size_t needed = 0;
   for (std::size_t r = 0; r < rows.seen(); ++r) {
     if (!rows.seen_number(r, column) && !rows.seen(r, column).empty()) return rows.seen();
-    if (r < kFirstRecords && rows.seen_fraction(r, column)) fractions.insert(rows.seen(r, column));
+    if (r >= kFirstRecords || fractions.size() == kFewestFractions) continue;
+    if (rows.seen_fraction(r, column)) fractions.insert(rows.seen(r, column));
+    needed = r + 1;
   }
-  return fractions.size() >= kFewestFractions ? kFirstRecords : rows.seen();
+  return fractions.size() == kFewestFractions ? needed : rows.seen();
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <cmath>
 #include <cstring>
 #include <numbers>
+#include <utility>
 
 #include "base/near_names.hpp"
 #include "base/shown.hpp"
@@ -17,6 +18,8 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/runtime/buffer.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 
 namespace spiraltorch::table {
 namespace {
@@ -92,7 +95,7 @@ std::string loose_name(const std::string& name) {
 }
 
 // Writes a column's inputs for a number, or for a date in seconds.
-void encode_number(const LearntColumn& column, double value, float* to) {
+inline void encode_number(const LearntColumn& column, double value, float* to) {
   const bool missing = std::isnan(value);
   if (column.deviation > 0.0) {
     *to++ = static_cast<float>(column.standardised(missing ? column.median : value));
@@ -264,9 +267,12 @@ Encoder::Encoder(std::shared_ptr<const dataset::TableEncoding::State> encoding,
   }
 }
 
-double Encoder::Step::number(const char* record) const {
+inline double Encoder::Step::number(const char* record) const {
   const auto value = load<double>(record + offset);
-  return column->format.kind == ColumnKind::number ? in_trained_unit(*column, time, value) : value;
+  const bool is_time = time.is_duration || time.is_period();
+  return is_time && column->format.kind == ColumnKind::number
+             ? in_trained_unit(*column, time, value)
+             : value;
 }
 
 std::int32_t Encoder::Step::position(const char* record) const {
@@ -336,24 +342,41 @@ void Encoder::check_unknown(std::span<const Field> fields) const {
   }
 }
 
-void Encoder::encode(const char* record, float* row) const {
-  for (std::size_t j = 0; j < steps_.size(); ++j) {
-    const Step& step = steps_[j];
-    float* to = row + encoding_->columns[j].first;
-    if (step.column->format.has_names()) {
-      encode_name(*step.column, step.position(record), to);
-      if (step.column->deviation > 0.0) to[step.column->indicators()] = step.amount(record);
-    } else if (step.column->format.kind == ColumnKind::text) {
-      std::memcpy(to, record + step.offset, kTextBytes);
-      const float factor = step.column->text_norm() / kPackedTextNorm;
-      std::transform(to, to + kTextWidth, to, [factor](float x) { return factor * x; });
-      if (step.column->format.has_indicators) {
-        encode_name(*step.column, step.position(record), to + kTextWidth);
-      }
-    } else {
-      encode_number(*step.column, step.number(record), to);
+void Encoder::Step::encode_other(const char* record, float* to) const {
+  if (column->format.has_names()) {
+    encode_name(*column, position(record), to);
+    if (column->deviation > 0.0) to[column->indicators()] = amount(record);
+    return;
+  }
+  std::memcpy(to, record + offset, kTextBytes);
+  const float factor = column->text_norm() / kPackedTextNorm;
+  std::transform(to, to + kTextWidth, to, [factor](float x) { return factor * x; });
+  if (column->format.has_indicators) encode_name(*column, position(record), to + kTextWidth);
+}
+
+void Encoder::Step::encode(std::span<const char* const> records, float* to,
+                           std::int64_t stride) const {
+  const bool has_numbers = !column->format.has_names() && column->format.kind != ColumnKind::text;
+  for (const char* record : records) {
+    has_numbers ? encode_number(*column, number(record), to) : encode_other(record, to);
+    to += stride;
+  }
+}
+
+Tensor Encoder::encode(const char* records, std::size_t size, std::int64_t count) const {
+  constexpr std::int64_t kBlockRows = 32;  // they stay in the cache while each column is visited
+  const std::int64_t width = encoding_->width;
+  Tensor out = Tensor::empty(count, width);
+  auto* const rows = static_cast<float*>(host_view(*out.buffer()));
+  std::vector<const char*> block;
+  for (std::int64_t first = 0; first < count; first += kBlockRows) {
+    block.resize(static_cast<std::size_t>(std::min(kBlockRows, count - first)));
+    for (const char*& record : block) record = std::exchange(records, records + size);
+    for (std::size_t j = 0; j < steps_.size(); ++j) {
+      steps_[j].encode(block, rows + first * width + encoding_->columns[j].first, width);
     }
   }
+  return detail::marked(std::move(out), {detail::Content::table_rows, {}, encoding_});
 }
 
 }  // namespace spiraltorch::table

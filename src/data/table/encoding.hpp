@@ -123,8 +123,8 @@ class Encoder {
   /// `fields` describe the records.
   Encoder(std::shared_ptr<const dataset::TableEncoding::State> encoding,
           std::span<const Field> fields);
-  /// Encodes one record into `row`, which must have room for the encoding's width.
-  void encode(const char* record, float* row) const;
+  /// Returns the rows of `count` consecutive records, of `size` bytes each.
+  [[nodiscard]] Tensor encode(const char* records, std::size_t size, std::int64_t count) const;
   /// Throws for times that have a zone when the training times had none, or vice versa. Warns of
   /// unknown point names, and of numbers that match no category.
   void check_unknown(std::span<const Field> fields) const;
@@ -141,6 +141,8 @@ class Encoder {
     std::vector<std::int32_t> places{};  // the category or point index of each of the field's names
     std::vector<float> amounts{};  // the standardised number of each name, if the column has one
 
+    void encode(std::span<const char* const> records, float* to, std::int64_t stride) const;
+    void encode_other(const char* record, float* to) const;
     [[nodiscard]] double number(const char* record) const;
     [[nodiscard]] std::int32_t position(const char* record) const;
     [[nodiscard]] float amount(const char* record) const;

@@ -19,7 +19,6 @@ class TableSource final : public SampleSource {
               std::shared_ptr<const TableEncoding::State> encoding,
               std::shared_ptr<const Rows> rows)
       : state_(std::move(state)),
-        width_(encoding->width),
         encoding_(std::move(encoding)),
         encoder_(encoding_, state_->inputs),
         rows_(std::move(rows)) {}
@@ -33,13 +32,7 @@ class TableSource final : public SampleSource {
 
   [[nodiscard]] Batch gather(std::span<const std::int64_t> indices) const override {
     const Records records(*state_->records, rows_of(indices));
-    Tensor input = Tensor::empty(records.count, width_);
-    auto* to = static_cast<float*>(host_view(*input.buffer()));
-    for (std::int64_t i = 0; i < records.count; ++i, to += width_) {
-      encoder_.encode(records.at(i), to);
-    }
-    Batch out{detail::marked(std::move(input), {detail::Content::table_rows, {}, encoding_}),
-              target(records)};
+    Batch out{encoder_.encode(records.first, records.size, records.count), target(records)};
     if (state_->weight) {
       out.weight = column(records, [&](const char* record) {
         return load<double>(record + state_->weight->offset);
@@ -90,7 +83,6 @@ class TableSource final : public SampleSource {
   }
 
   std::shared_ptr<const Table::State> state_;
-  std::int64_t width_;
   std::shared_ptr<const TableEncoding::State> encoding_;
   Encoder encoder_;
   std::shared_ptr<const Rows> rows_;  // null for all rows

@@ -283,12 +283,7 @@ Tensor encode_rows(const std::shared_ptr<const TableEncoding::State>& encoding,
   rows.warn_of_skipped();
   warn_of_decimals(fields);
   encoder.check_unknown(fields);
-  Tensor out = Tensor::empty(records.rows(), encoding->width);
-  auto* to = static_cast<float*>(host_view(*out.buffer()));
-  for (std::int64_t row = 0; row < records.rows(); ++row, to += encoding->width) {
-    encoder.encode(records.row(row), to);
-  }
-  return detail::marked(std::move(out), {detail::Content::table_rows, {}, encoding});
+  return encoder.encode(records.row(0), records.record(), records.rows());
 }
 
 }  // namespace table
