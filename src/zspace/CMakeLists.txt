@@ -11,6 +11,6 @@ target_sources(spiraltorch
          FILES ${inc}/barycenter.hpp ${inc}/differential_trace.hpp ${inc}/hypergrad.hpp
                ${inc}/language_wave_encoder.hpp ${inc}/ngram_encoder.hpp ${inc}/open_topos.hpp
                ${inc}/resonance.hpp ${inc}/tensor_biome.hpp ${inc}/text_encoder.hpp)
-spiraltorch_apart(fourier.cpp resonance_view.cpp scatter.cpp text_view.cpp)
+spiraltorch_apart(barycenter.cpp fourier.cpp resonance_view.cpp scatter.cpp text_view.cpp)
 spiraltorch_kernels(soft_sums soft_sums.cpp)
 spiraltorch_kernels(zspace_sums density_sums.cpp piece_sums.cpp)

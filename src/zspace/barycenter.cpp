@@ -36,7 +36,7 @@ void check_weights(std::span<const Tensor> densities, const Numbers& weights,
   zspace::check_finite(kName, "entropy_weight", options.entropy_weight);
   zspace::check_finite(kName, "beta_j", options.beta_j);
   for (std::size_t u = 0; u < weights.size(); ++u) {
-    zspace::check_finite(kName, text("weight ", u), weights[u]);
+    if (!std::isfinite(weights[u])) zspace::check_finite(kName, text("weight ", u), weights[u]);
   }
   for (std::size_t u = 0; u < weights.size(); ++u) {
     if (weights[u] >= 0) continue;
@@ -161,20 +161,13 @@ double cross_entropy_of(const Numbers& p, const Numbers& logs) {
   return sum;
 }
 
-// KL(p‖q) + KL(q‖p) = Σ (p − q)(ln p − ln q), terms of one sign.
-double symmetric_divergence(const Numbers& p, const Numbers& log_p, const Numbers& q,
-                            const Numbers& log_q) {
-  double sum = 0.0;
-  for (std::size_t i = 0; i < p.size(); ++i) sum += (p[i] - q[i]) * (log_p[i] - log_q[i]);
-  return sum;
-}
-
 // The pairs u > v whose difference counts.
 using Pairs = std::vector<std::pair<std::size_t, std::size_t>>;
 Pairs coupled_pairs(const BarycenterOptions& options, std::size_t count) {
   Pairs out;
   if (!options.coupling || options.beta_j == 0.0) return out;
-  const auto j = options.coupling->data();
+  const auto host = options.coupling->host();
+  const float* j = host.get();
   for (std::size_t u = 0; u < count; ++u) {
     for (std::size_t v = 0; v < u; ++v) {
       if (j[u * count + v] != 0 || j[v * count + u] != 0) out.emplace_back(u, v);
@@ -191,9 +184,11 @@ Numbers pair_distances(const std::vector<Density>& densities, const Pairs& pairs
   const auto full = transport ? std::vector<Numbers>() : shares_of(filled(densities));
   std::vector<Numbers> logs(full.size());
   std::ranges::transform(full, logs.begin(), zspace::logarithms);
+  const auto divergence = zspace::density_sums().symmetric_divergence;
+  out.reserve(pairs.size());
   for (const auto& [u, v] : pairs) {
     out.push_back(transport ? transport->distance(u, v)
-                            : symmetric_divergence(full[u], logs[u], full[v], logs[v]));
+                            : divergence({full[u], logs[u]}, {full[v], logs[v]}));
   }
   return out;
 }
@@ -202,7 +197,9 @@ Numbers pair_distances(const std::vector<Density>& densities, const Pairs& pairs
 Numbers disagreements(std::size_t count, const Pairs& pairs, const Numbers& distances,
                       const BarycenterOptions& options, double most = HUGE_VAL) {
   Numbers out(count, 0.0);
-  const auto j = pairs.empty() ? std::vector<float>() : options.coupling->data();
+  if (pairs.empty()) return out;
+  const auto host = options.coupling->host();
+  const float* j = host.get();
   for (std::size_t k = 0; k < pairs.size(); ++k) {
     const auto [u, v] = pairs[k];
     out[u] += j[u * count + v] * std::min(distances[k], most);

@@ -70,8 +70,25 @@ void pool(std::span<const zspace::DensityCells> densities, double weight, double
   pool_part(SingleLane(), densities, {whole, size}, weight, means, logs);
 }
 
+template <class D>
+HWY_INLINE double divergence_part(D d, const zspace::LoggedDensity& p,
+                                  const zspace::LoggedDensity& q, CellRange range) {
+  auto sum = hn::Zero(d);
+  for (std::size_t i = range.begin; i < range.end; i += hn::Lanes(d)) {
+    sum = hn::MulAdd(hn::LoadU(d, &p.shares[i]) - hn::LoadU(d, &q.shares[i]),
+                     hn::LoadU(d, &p.logs[i]) - hn::LoadU(d, &q.logs[i]), sum);
+  }
+  return hn::GetLane(hn::SumOfLanes(d, sum));
+}
+
+double symmetric_divergence(const zspace::LoggedDensity& p, const zspace::LoggedDensity& q) {
+  const std::size_t size = p.shares.size(), whole = in_whole_vectors(size);
+  return divergence_part(WholeVector(), p, q, {0, whole}) +
+         divergence_part(SingleLane(), p, q, {whole, size});
+}
+
 }  // namespace
-constexpr zspace::DensitySums kDensitySums{summarise, pool};
+constexpr zspace::DensitySums kDensitySums{summarise, pool, symmetric_divergence};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 

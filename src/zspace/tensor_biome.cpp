@@ -118,7 +118,12 @@ Tensor TensorBiome::gyro_canopy() const {
   const std::int64_t count = std::ssize(shoots_);
   const DeviceId device = shoots_.front().device();
   require(rows * cols > 0, Errc::empty_input, "canopy", "the shoots have no elements");
-  const Tensor points = Tensor::cat_cols(shoots_);
+  const Tensor points = Tensor::empty(rows, count * cols, device);
+  const detail::Region all = detail::Region::of({rows, cols});
+  for (detail::Region place{all.sizes, {count * cols, 1}}; const Tensor& shoot : shoots_) {
+    detail::copy_region(shoot, all, points, place);
+    place.offset += cols;
+  }
   const std::vector<double> relative = relative_weights(weights_);
   const Tensor weights = detail::copy_of_region(
       Tensor(1, count, std::span(relative), {.device = device}), {{rows, count}, {0, 1}});

@@ -119,13 +119,14 @@ void gyromidpoint(const KernelArgs& args) {
   if (args.in.size() == 2) return store_floats(weighted_gyromidpoint(all), out);
 
   const auto* firsts = data<const std::int32_t>(args.in[2]);
+  const auto sums_of = ball_midpoint_table().sums;
   const std::int64_t groups = args.out[0].rows;
   const std::int64_t grain = 1 + kParallelGrain * groups / args.in[0].size();
   parallel_for(groups, grain, [&](std::int64_t begin, std::int64_t end) {
     for (std::int64_t k = begin; k < end; ++k) {
       const WeightedRows group{all.x + firsts[k] * all.cols, all.w + firsts[k],
                                firsts[k + 1] - firsts[k], all.cols, all.ball};
-      store_floats(weighted_gyromidpoint(group), out + k * all.cols);
+      store_floats(means::gyromidpoint_of(sums_of(group), all.ball), out + k * all.cols);
     }
   });
 }
