@@ -9,6 +9,7 @@ times the input, which is 10 for linear code.
 import sys
 import tempfile
 from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -77,10 +78,29 @@ def tensors() -> Cases:
     a = RNG.normal(size=(30_000, 48)).astype(np.float32)
     x, columns = st.tensor(a), RNG.permutation(48)[:24]
     yield "x[:, columns]", lambda: x[:, columns], lambda: a[:, columns]
+    v, labels = RNG.normal(size=30_000).astype(np.float32), RNG.integers(48, size=30_000)
+    vector, indices = st.tensor(v), st.IndexTensor(labels)
+    yield "x.T @ v", lambda: x.T @ vector, lambda: a.T @ v
+    yield "x > 0", lambda: x > 0, lambda: a > 0
+    yield "labels + 1", lambda: indices + 1, lambda: labels + 1
     c = a.view(np.complex64)
     z = st.ComplexTensor.from_array(c)
     yield "complex z * z", lambda: z * z, lambda: c * c
     yield "complex abs(z)", lambda: abs(z), lambda: abs(c)
+
+
+def wave_by_numpy(text: str) -> Any:
+    codes = np.frombuffer(text.encode("utf-32-le"), np.uint32)
+    return np.fft.fft(codes / 1024 + np.sin(np.arange(1, len(codes) + 1) / len(codes)))
+
+
+def waves() -> Cases:
+    """Most lengths have a large prime factor, and need three transforms."""
+    encoder = st.LanguageWaveEncoder(-1.0, 1.0)
+    for length in 1500, 200_003:
+        text = "".join(map(chr, RNG.integers(97, 123, length)))
+        calls = partial(encoder.encode_wave, text), partial(wave_by_numpy, text)
+        yield f"a wave of {length} characters", *calls
 
 
 def wide_table(columns: int) -> Call:
@@ -96,7 +116,7 @@ def combining_marks(count: int) -> Call:
 def main() -> None:
     st.set_num_threads(1)
     with tempfile.TemporaryDirectory() as folder:
-        for name, *calls in (*tables(Path(folder)), *tokens(Path(folder)), *tensors()):
+        for name, *calls in (*tables(Path(folder)), *tokens(Path(folder)), *tensors(), *waves()):
             own, peer = least_times(calls, 5)
             print(f"{name:36}{own / peer:6.2f}")
 
