@@ -522,10 +522,21 @@ def _by_floats(name: str) -> Callable[[Any, Any], Any]:
     """Returns an operator of indices or masks that converts them to a Tensor first."""
 
     def method(self: IndexTensor | Mask, other: Any) -> Any:
-        is_number = isinstance(other, int | float) and type(other).__module__ != "numpy"
+        is_number = isinstance(other, (int, float)) and type(other).__module__ != "numpy"
         if not is_number and not isinstance(other, IndexTensor):
             return NotImplemented  # an array or a Tensor computes the result itself
         return getattr(self.to_tensor(), name)(other)
+
+    return method
+
+
+def _ordering(name: str) -> Callable[[Any, Any], Any]:
+    """Returns a comparison of indices. They are at most 2^24, to which a larger int might round."""
+    by_floats = _by_floats(name)
+
+    def method(self: IndexTensor, other: Any) -> Any:
+        is_beyond = type(other) is int and builtins.abs(other) > 2**24
+        return by_floats(self, (2**25 if other > 0 else -(2**25)) if is_beyond else other)
 
     return method
 
@@ -537,6 +548,10 @@ def _exactly(name: str) -> Callable[[Any, Any], Any]:
     def method(self: IndexTensor, other: Any) -> Any:
         result = by_floats(self, other)
         if result is NotImplemented or isinstance(other, float):
+            return result
+        own = _native._magnitude(self)
+        theirs = builtins.abs(other) if isinstance(other, int) else _native._magnitude(other)
+        if ((own + 1) * theirs if "mul" in name else own + theirs) < 2**24 - 2:
             return result
 
         # The conversion checks the range, and unlike a comparison it can be recorded.
@@ -591,7 +606,7 @@ def install() -> None:
     signs = ["add", "radd", "sub", "rsub", "mul", "rmul", "truediv", "rtruediv"]
     arithmetic = {f"__{name}__": _by_floats(f"__{name}__") for name in signs}
     exact = {f"__{name}__": _exactly(f"__{name}__") for name in signs if "div" not in name}
-    orderings = {f"__{name}__": _by_floats(f"__{name}__") for name in ("lt", "le", "gt", "ge")}
+    orderings = {f"__{name}__": _ordering(f"__{name}__") for name in ("lt", "le", "gt", "ge")}
     of_floats: dict[str, Any] = {
         "pow": _pow,
         "dot": _dot,
