@@ -44,6 +44,7 @@ FOREIGN = (
     "|^too many indices for|^No module named 'jax'"
     "|^matmul: Input operand"
     "|^attempt to get arg(max|min) of an empty|^zero-size array to reduction"  # NumPy's
+    "|^Unable to coerce to (DataFrame|Series)|^Data must be 1-dimensional"  # pandas' operators
 )
 # docs/training.md: batches that were finished before an exception stay finished.
 IN_BATCHES = re.compile(r"ModuleTrainer\.(fit|train_epoch|evaluate)|SpiralSession\.train_epoch")
