@@ -127,6 +127,17 @@ def test_second_derivatives_are_those_of_the_children_and_count_one_batch(kind, 
 
 
 @SPACES
+def test_a_later_training_call_leaves_the_gradient_of_an_evaluation(kind):
+    layer, (x, _) = block_case(kind, training=False)
+    x = x.detach().requires_grad_()
+    (expected,) = torch.autograd.grad(in_turn(layer, x).sin().sum(), x)
+
+    loss = layer(x).sin().sum()
+    layer.train()(x)
+    assert_close(torch.autograd.grad(loss, x, create_graph=True)[0], expected, rtol=1e-3, atol=1e-4)
+
+
+@SPACES
 @pytest.mark.parametrize("use_reentrant", [False, True])
 def test_a_checkpoint_gives_the_results_and_statistics_of_the_children(kind, use_reentrant):
     def state(function):

@@ -69,6 +69,13 @@ def convolved(given: Operands, route: Route, settings: Settings) -> Tensor:
     laid_out = given.weight.clone if is_recorded else given.weight.contiguous
     weight = laid_out(memory_format=torch.channels_last)
     settings = Settings(*settings[:-2], is_recorded, route.curvature.source is not None)
+
+    # A training call may change the running statistics before the formulas read them.
+    norm = settings.norm
+    if is_recorded and norm is not None and not norm.is_training:
+        kept = Norm(norm.running_mean.clone(), norm.running_variance.clone(), *norm[2:])
+        settings = settings._replace(norm=kept)
+
     operation = _ON_HYPERBOLOID if settings.ball is None else _IN_BALL
     result: Tensor = apply(operation, route, given.points, weight, *given[2:], settings)
     return result
