@@ -3,6 +3,7 @@
 #include "zspace/smooth_rows.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <cstdint>
 #include <numbers>
@@ -148,11 +149,11 @@ Tensor gradients_at_nodes(const ExplainedOutputs& outputs, std::span<const Smoot
 std::vector<std::vector<double>> shares_of_smooth_rows(
     const ExplainedOutputs& outputs, const PathPoints& points,
     std::span<const std::vector<double>> answers) {
-  static const std::array kRules{gauss_rule(8), gauss_rule(24)};
+  static const std::array rules{gauss_rule(8), gauss_rule(24)};
   const auto stacked = points.stacked.host();
   std::vector<SmoothRow> open = smooth_rows(points, stacked.get(), answers);
   std::vector<std::vector<double>> out(answers.front().size());
-  for (const std::vector<GaussNode>& rule : kRules) {
+  for (const std::vector<GaussNode>& rule : rules) {
     const std::size_t most = static_cast<std::size_t>(outputs.batch_rows()) / rule.size();
     for (std::size_t first = 0; first < open.size(); first += most) {
       check_interrupt();

@@ -137,7 +137,7 @@ def _check_and_operate(
 def _are_small_sets(x: torch.Tensor, y: torch.Tensor) -> bool:
     pairs = x.shape[-2] * y.shape[-2]
     has_gradient = torch.is_grad_enabled() and (x.requires_grad or y.requires_grad)
-    return pairs * x.shape[-1] <= _SMALL_MATRIX or (has_gradient and pairs <= _FEW_PAIRS)
+    return bool(pairs * x.shape[-1] <= _SMALL_MATRIX or (has_gradient and pairs <= _FEW_PAIRS))
 
 
 def all_distances(rim: Rim, curvature: float | torch.Tensor, x: Any, y: Any) -> torch.Tensor:

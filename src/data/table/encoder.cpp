@@ -18,7 +18,6 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
-#include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 
 namespace spiraltorch::table {
