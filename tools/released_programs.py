@@ -12,7 +12,23 @@ import pytest
 
 # The words of a line under "Upgrading", and the tests of the programs that need that line. A name
 # without brackets stands for all cases of its test.
-BREAKS: dict[str, tuple[str, ...]] = {}
+BREAKS: dict[str, tuple[str, ...]] = {
+    "Sequence layers refuse a matrix without `lengths`": (
+        "test_a_program_of_a_page[fine-tuning.md:136]",
+        "test_a_program_of_a_page[generation.md:65]",
+        "test_the_text_ends_at_the_count_the_end_token_or_the_last_position",
+        "test_a_character_of_two_tokens_is_printed_whole",
+        "test_a_stored_head_is_used_even_if_the_configuration_ties_it",
+        "test_shards_and_missing_weights_are_named",
+        "test_a_tuned_folder_keeps_the_files_that_the_model_has",
+    ),
+    "The default step gives other weights": (
+        "test_a_program_of_a_page[session.md:5]",
+        "test_training",
+        "test_a_session_program_prints_what_the_guide_shows[training]",
+    ),
+    "A tape projects a row outside the ball to the boundary": ("test_hypergrad",),
+}
 
 
 def pytest_configure() -> None:
