@@ -40,7 +40,8 @@ struct ReadOptions {
   bool lengths = false;
   /// How a table holds the hierarchy: "edges", "levels", "paths", "parent_paths", "codes", "depth",
   /// "indented", "stairs", "children", "triples", "parent_rows", "closure" or "prefixed_paths".
-  /// `columns` then names that layout's columns.
+  /// `columns` then names that layout's columns. Several files may also be "file_levels" or
+  /// "file_trees".
   std::optional<std::string> layout{};
   /// For each level of `columns` that holds codes, the column of its labels.
   std::vector<std::optional<Column>> level_labels{};

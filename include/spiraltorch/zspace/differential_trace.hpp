@@ -149,9 +149,9 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
                                          const std::vector<double>& curvatures = {});
 
   /// Without a module or a reference, `empty_input` for a missing deformation or kernel,
-  /// in this order. Contributions take three gradients of the model a step, and up
-  /// to 2,000 further calls where its answer bends. `graph` for an answer that changes without
-  /// being recorded, `out_of_range` for `output`.
+  /// in this order. Contributions take 8 or 32 gradients of smooth native layers. Otherwise they
+  /// take three more a step, and up to 2,000 further calls where the model's answer bends. `graph`
+  /// for an answer that changes without being recorded, `out_of_range` for `output`.
   [[nodiscard]] DifferentialResonance resonate() const;
   /// The same, then the barycenter's path onto the tape; if either fails, neither takes effect.
   DifferentialResonance resonate_with_hypergrad(Hypergrad& tape) const;
