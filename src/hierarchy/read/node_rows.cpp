@@ -120,6 +120,7 @@ void TreeRows::describe(std::int32_t node, const io::Table& record) {
 
 HierarchyBuilder TreeRows::finish() {
   if (layout_.kind == TableLayout::Kind::levels) nodes_.merge_padding(layout_.restarts_numbers);
+  if (top_ != TreeNames::kNoParent) nodes_.put_roots_below(top_);
   const std::vector<std::int32_t> ids = nodes_.finish(builder_);
   for (const Edge& e : further_edges_) {
     begin_record();
@@ -157,10 +158,8 @@ std::int32_t LevelRows::follow_path(const io::Table& record) {
   io::split_path(path, spelling().dialect, path_);
   if (!layout_.levels.empty()) return follow_parent_path(names_(record, layout_.levels[0].id));
 
-  // Absolute paths lie below "/", once a record has named it.
-  if (is_absolute && path_.empty() && layout_.prefix.empty())
-    return nodes_.path(TreeNames::kNoParent, "/");
-  std::int32_t last = is_absolute ? nodes_.find(TreeNames::kNoParent, "/") : TreeNames::kNoParent;
+  std::int32_t last = TreeNames::kNoParent;
+  if (is_absolute && path_.empty() && layout_.prefix.empty()) return top_ = nodes_.path(last, "/");
   for (const std::size_t column : layout_.prefix) {
     const std::string_view name = record.missing(column) ? "" : stripped(record.text(column));
     if (!name.empty()) last = nodes_.path(last, name);

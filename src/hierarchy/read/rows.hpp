@@ -109,7 +109,8 @@ class TreeRows : public Rows {
   void describe(std::int32_t node, const io::Table& record);
 
   TreeNames nodes_;
-  std::vector<Edge> further_edges_;  // edges to additional parents
+  std::int32_t top_ = TreeNames::kNoParent;  // the node of the path "/", if any record has it
+  std::vector<Edge> further_edges_;          // edges to additional parents
   std::vector<std::pair<std::int32_t, std::string>> aliases_, definitions_;
 };
 

@@ -80,6 +80,13 @@ void TreeNames::merge_padding(bool restarts_numbers) {
   }
 }
 
+void TreeNames::put_roots_below(std::int32_t top) {
+  for (Node& n : nodes_) {
+    if (n.parent == kNoParent) n.parent = top;
+  }
+  nodes_[at(top)].parent = kNoParent;
+}
+
 // Joins the last `names` names of a node's path. If the names are long, only two or one are used,
 // since full paths would take quadratic space in a deep tree.
 std::string TreeNames::join_path(std::int32_t node, std::size_t names) const {
@@ -96,7 +103,7 @@ std::string TreeNames::join_path(std::int32_t node, std::size_t names) const {
   }
   std::string out = texts_[texts.back()];
   for (std::size_t i = texts.size() - 1; i > 0; --i) {
-    out.append("/").append(texts_[texts[i - 1]]);
+    out.append(out == "/" ? "" : "/").append(texts_[texts[i - 1]]);
   }
   return out;
 }

@@ -41,6 +41,8 @@ class TreeNames {
   /// tables pad short paths. If numbers restart under each parent, the label must repeat too.
   /// Parents must precede their children.
   void merge_padding(bool restarts_numbers);
+  /// Makes all other roots the children of this root.
+  void put_roots_below(std::int32_t top);
 
   [[nodiscard]] std::int64_t size() const noexcept { return std::ssize(nodes_); }
   /// Adds the nodes and edges to an empty builder. Returns the builder's id of each added node; a

@@ -18,8 +18,9 @@ namespace {
 
 constexpr std::size_t kDeepestPath = 256;  // the most names in a path
 
-/// Reads paths as a graph, in which nodes are identified by their paths. If lines have ids, nodes
-/// are yielded only at the end, since a parent's line may follow those of its children.
+/// Reads paths as a graph, in which nodes are identified by their paths. If lines have ids or the
+/// path "/" is possible, nodes are yielded only at the end, since a parent's line may follow those
+/// of its children.
 class PathTable final : public GraphTable {
  public:
   explicit PathTable(Opening& opening) : GraphTable(opening), lines_(opening.lines()) {
@@ -41,9 +42,7 @@ class PathTable final : public GraphTable {
   bool read() override {
     if (!lines_.next()) {
       if (at(told_) == nodes_.size()) return false;
-      const Node& node = nodes_[at(told_)];
-      add_child(key(told_), node.parent < 0 ? "" : key(node.parent), node.text);
-      ++told_;
+      tell_next();
       return true;
     }
     lines_.check_text();
@@ -76,6 +75,15 @@ class PathTable final : public GraphTable {
     std::string id;
   };
 
+  // Yields the next of the nodes that were kept. "/" comes first, and is the parent of all roots.
+  void tell_next() {
+    std::int32_t next = told_++;
+    if (next <= top_) next = next == 0 ? top_ : next - 1;
+    const Node& node = nodes_[at(next)];
+    const std::int32_t parent = node.parent < 0 && next != top_ ? top_ : node.parent;
+    add_child(key(next), parent < 0 ? "" : key(parent), node.text);
+  }
+
   void read_path(const NumberedPath& numbered) {
     split_path(numbered.path, dialect_, names_);
     if (names_.size() > kDeepestPath) {
@@ -84,8 +92,8 @@ class PathTable final : public GraphTable {
     }
     const bool from_top =
         dialect_.separator == "/" && numbered.id.empty() && numbered.path.starts_with('/');
-    if (names_.empty() && from_top) top_ = node(kNoParent, "/");
-    std::int32_t last = from_top ? top_ : kNoParent;
+    std::int32_t last = kNoParent;
+    if (names_.empty() && from_top) last = top_ = node(kNoParent, "/");
     for (const std::string_view name : names_) last = node(last, name);
     skipped_.blank += last < 0 ? 1 : 0;
     if (last < 0) return;
@@ -110,17 +118,17 @@ class PathTable final : public GraphTable {
     if (const auto found = known_.find(place_); found != known_.end()) return found->second;
     const auto fresh = static_cast<std::int32_t>(known_.size());
     known_.emplace(place_, fresh);
-    if (dialect_.ids) {
+    if (dialect_.ids || dialect_.separator == "/") {
       nodes_.push_back({parent, std::string(text), {}});
     } else {
-      add_child(to_text(static_cast<long long>(fresh)),
-                parent < 0 ? "" : to_text(static_cast<long long>(parent)), text);
+      add_child(key(fresh), parent < 0 ? "" : key(parent), text);
     }
     return fresh;
   }
 
-  // A node's id, or its path if it has none.
+  // A node's id, or its path if it has none. If no line has an id, it is the node's number.
   [[nodiscard]] std::string key(std::int32_t node) const {
+    if (!dialect_.ids) return to_text(static_cast<long long>(node));
     if (!nodes_[at(node)].id.empty()) return nodes_[at(node)].id;
     std::vector<std::int32_t> path;
     for (std::int32_t up = node; up >= 0; up = nodes_[at(up)].parent) path.push_back(up);
@@ -138,9 +146,9 @@ class PathTable final : public GraphTable {
   // node indices, keyed by the bytes of the parent index and the name
   std::unordered_map<std::string, std::int32_t> known_;
   std::string place_;             // the lookup key for `known_`
-  std::vector<Node> nodes_;       // used only if lines have ids
+  std::vector<Node> nodes_;       // those that are yielded at the end
   std::vector<bool> has_record_;  // whether each node has a record
-  std::int32_t top_ = kNoParent;  // the node for "/", once a line has named it
+  std::int32_t top_ = kNoParent;  // the node for "/", if a line names it
   std::int32_t told_ = 0;         // number of nodes yielded
 };
 

@@ -44,6 +44,11 @@ RIGHT = {
         "# of pets Pets>Cats Pets>Dogs",
     ),
     "absolute paths with ids": ("id,path|1,/|2,/usr|3,/usr/lib|4,/etc", "/>etc />usr>lib"),
+    "absolute paths with their root last": ("path|/usr/lib|/usr|/etc|/", "/>etc />usr>lib"),
+    "absolute paths around their root": (
+        "path|/usr/bin|/|/usr/lib|/bin",
+        "/>bin />usr>bin />usr>lib",
+    ),
     "paths of parents under a category": (
         "name,Category|Tools,|Saws,Tools|Drills,Tools|Jig,Tools > Saws",
         "Tools>Drills Tools>Saws>Jig",
