@@ -13,6 +13,6 @@ target_sources(spiraltorch
                ${inc}/creation.hpp ${inc}/custom.hpp ${inc}/edge_split.hpp ${inc}/indices.hpp ${inc}/kv_cache.hpp ${inc}/sampling.hpp ${inc}/sparse.hpp
                ${inc}/axes.hpp ${inc}/indexing.hpp)
 spiraltorch_apart(equality.cpp filtered_ranks.cpp sampled.cpp selection.cpp)  # they compute, and the folder's unit is barely optimised
-# A square root that sets errno is not vectorised.
+# A square root that sets errno is not vectorised. GCC would remark on how it passed complex numbers before version 4.4.
 set_source_files_properties(complex.cpp TARGET_DIRECTORY spiraltorch PROPERTIES
-  COMPILE_OPTIONS -fno-math-errno SKIP_PRECOMPILE_HEADERS ON SPIRALTORCH_APART ON)
+  COMPILE_OPTIONS "-fno-math-errno;-Wno-psabi" SKIP_PRECOMPILE_HEADERS ON SPIRALTORCH_APART ON)
