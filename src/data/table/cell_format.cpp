@@ -71,6 +71,7 @@ std::string CellFormat::name_of(std::string_view text, bool typed) const {
   }
   if (typed) return name_of_number(text);
   const auto whole = integers ? printed_integer(text, decimal) : std::nullopt;
+  if (composes && whole == "-0") return "0";  // earlier versions have a category for each
   return whole ? *whole : std::string(text);
 }
 

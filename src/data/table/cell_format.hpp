@@ -36,7 +36,7 @@ struct CellFormat {
   bool signs = false;     ///< "-" and "." are ordinary values like "+", not missing values
   bool literal = false;   ///< "NA" and the other standard missing-value markers are ordinary values
   bool has_indicators = false;  ///< a text is a category too, whose indicators follow its n-grams
-  bool composes = false;  ///< names and texts are read in Unicode's form NFC, as from version 7 on
+  bool composes = false;  ///< names and texts are read in NFC and -0 as 0, as from version 7 on
   bool has_rare_dates = false;                ///< the forms of `in_usual_form` are dates too
   bool has_impossible_dates = false;          ///< dates such as "0000-00-00" are missing values
   std::vector<std::string> missing_values{};  ///< further markers of missing values

@@ -530,3 +530,16 @@ def test_many_new_rows_of_numbers_are_encoded_as_those_of_a_file(holder, tmp_pat
     encoding = from_table(path, "y", kinds={"coded": "category"}).loader().encoding
     rows = holder(dict(reversed(columns.items())))
     assert np.array_equal(encoding.encode(rows).numpy(), encoding.encode(path).numpy())
+
+
+def test_a_negative_zero_is_zero_in_a_frame_and_in_its_file(tmp_path):
+    frame = pd.DataFrame({"x": np.tile([-0.2, 0.2, 1.1, 2.3], 50).round(), "y": range(200)})
+    frame.to_csv(tmp_path / "rounded.csv", index=False)
+    assert "-0.0" in (tmp_path / "rounded.csv").read_text()
+
+    for source in frame, tmp_path / "rounded.csv":
+        table = st.dataset.from_table(source, "y", kinds={"x": "category"})
+        encoding = table.holdout(0.2)[0].encoding
+        assert sorted(encoding.names()) == ["x=0", "x=1", "x=2"]
+        rows = encoding.encode(tmp_path / "rounded.csv").numpy()
+        assert rows[:, encoding.names().index("x=0")].tolist() == [1, 1, 0, 0] * 50
