@@ -16,14 +16,26 @@
 namespace spiraltorch::read {
 namespace {
 
-// The columns that have these titles. Each file has only some of those that the options name.
-Columns find_titled(const Evidence& e, const std::vector<ReadOptions::Column>& titles) {
-  return e.select_columns(
-      [&](std::size_t c) { return std::ranges::contains(titles, e.column(c)); });
+using NamedColumns = std::vector<ReadOptions::Column>;
+
+// The columns with these titles or numbers. Each file has only some of those that the options name.
+Columns find_titled(const Evidence& e, const NamedColumns& given) {
+  return e.select_columns([&](std::size_t c) {
+    const ReadOptions::Column number = static_cast<std::int64_t>(c);
+    return std::ranges::contains(given, e.column(c)) || std::ranges::contains(given, number);
+  });
 }
 
-// Finds the column that refers to the level above, whose ids have the title `key`.
-std::size_t find_reference(const Evidence& e, const ReadOptions& options, const ColumnTitle& key) {
+// What the files of the upper levels say about the next one.
+struct UpperLevels {
+  ColumnTitle key;            // the title of the last file's ids
+  NamedColumns references{};  // the columns by which they refer to each other
+};
+
+// Finds the column that refers to the level above. A city may also name its country's region.
+std::size_t find_reference(const Evidence& e, const ReadOptions& options,
+                           const UpperLevels& upper) {
+  const ColumnTitle& key = upper.key;
   Columns found = find_titled(e, options.parents);
   if (options.columns.size() == 2 && found.empty()) found = find_titled(e, {options.columns[1]});
   if (found.empty() && !key.stem.empty()) {
@@ -34,6 +46,10 @@ std::size_t find_reference(const Evidence& e, const ReadOptions& options, const 
       return e.states(c, Role::parent) || (e.words[c].is_id() && !e.words[c].stem.empty());
     });
   }
+  if (found.size() > 1) {
+    std::erase_if(
+        found, [&](std::size_t c) { return std::ranges::contains(upper.references, e.column(c)); });
+  }
   if (found.size() == 1) return found[0];
   e.sample.fail_file(
       "no single column refers to the file before. List the files from the top level down, and "
@@ -43,9 +59,9 @@ std::size_t find_reference(const Evidence& e, const ReadOptions& options, const 
 // Finds a file's columns. Its own ids are in the given column, or else in the first that is titled
 // so. Without ids, the names identify the records.
 TableLayout find_level(const Evidence& e, const ReadOptions& options,
-                       const std::optional<ColumnTitle>& key) {
+                       const std::optional<UpperLevels>& upper) {
   TableLayout out{.skip = e.skip, .titles = e.titles, .given = true};
-  if (key) out.parents = {find_reference(e, options, *key)};
+  if (upper) out.parents = {find_reference(e, options, *upper)};
   const Columns given = options.id ? find_titled(e, {*options.id}) : Columns();
   const Columns names = e.select_columns([&](std::size_t c) { return !contains(out.parents, c); });
   if (names.empty()) e.sample.fail_file("the table has no column of ids or names");
@@ -54,7 +70,14 @@ TableLayout find_level(const Evidence& e, const ReadOptions& options,
     return std::tuple(contains(given, c), title.is_id(), title.stem.empty() && title.known,
                       title.kind == NameKind::label);
   });
-  const Columns labels = find_titled(e, options.label);
+
+  // Without a given label, "region" labels "region_id", and so does "name".
+  Columns labels = find_titled(e, options.label);
+  if (const std::string& stem = e.words[out.child].stem;
+      labels.empty() && !e.find_label(out.child)) {
+    labels = e.select_columns(
+        [&](std::size_t c) { return c != out.child && !stem.empty() && e.words[c].word == stem; });
+  }
   if (!options.no_label) out.label = labels.empty() ? e.find_label(out.child) : labels[0];
   if (labels.size() > 1) out.more_labels.assign(labels.begin() + 1, labels.end());
   return out;
@@ -117,22 +140,36 @@ Hierarchy read_file_levels(const std::vector<const TableFile*>& files,
   TableLayout layout;
   LinkedRows rows(*open_records(*files.at(0), table), layout, "read");
   HierarchyReport& report = rows.builder().report();
-  std::optional<ColumnTitle> key;
+  std::optional<UpperLevels> upper;
+  ReadOptions missing;  // the given columns that no file has had so far
+  missing.label = options.label;
+  missing.parents = options.parents;
   for (const TableFile* file : files) {
     const auto records = open_records(*file, table);
     io::TableHead head("read", file->path, table.code, *records);
     const Evidence e(head, titled);
-    layout = find_level(e, options, key);
-    report.read_as += text(key ? ", " : "one file per level: ", e.describe(layout.child), " of ",
-                           shown(file->name));
+    layout = find_level(e, options, upper);
+    for (NamedColumns* given : {&missing.label, &missing.parents}) {
+      std::erase_if(*given, [&](const auto& column) { return !find_titled(e, {column}).empty(); });
+    }
+    report.read_as +=
+        text(upper ? ", " : "one file per level: ", e.describe(layout.child),
+             upper ? " below " + e.describe(layout.parents[0]) : "", " of ", shown(file->name));
     std::ranges::copy(layout.unused(head.columns()), std::back_inserter(report.unused_columns));
-    key = e.words[layout.child];
+
+    if (!upper) upper.emplace();
+    upper->key = e.words[layout.child];
+    for (const std::size_t c : layout.parents) upper->references.push_back(e.column(c));
     rows.begin_level(head);
     head.rewind(layout.skip);
     while (const io::Table* record = head.next_in(*records)) {
       check_interrupt();
       rows.take(*record);
     }
+  }
+  if (!missing.label.empty() || !missing.parents.empty()) {
+    fail(Errc::invalid_value, "read",
+         text("got ", pasteable(missing), ", expected columns that some file has"));
   }
 
   report.options = options;

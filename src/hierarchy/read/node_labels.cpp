@@ -82,6 +82,16 @@ std::size_t choose_ids(const io::TableHead& sample, const Header& titled, const 
                      "one column of ids, or one that is titled 'id' beside 'name'");
 }
 
+// Returns the ids that several nodes have, which are therefore named by their paths.
+NameTable find_shared_ids(const NodeNames& nodes) {
+  NameTable out;
+  for (std::int32_t node = 0; node < nodes.size(); ++node) {
+    const std::string_view name = nodes.names()[at(node)], label = nodes.label(node);
+    if (name != label && name.ends_with(text('/', label))) out.intern(label);
+  }
+  return out;
+}
+
 }  // namespace
 
 bool may_hold_labels(const io::TableHead& sample, const std::optional<TableLayout>& layout,
@@ -161,6 +171,7 @@ std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
 std::int64_t read_labels(io::Table& table, const LabelColumns& columns, HierarchyBuilder& to) {
   NodeNames& nodes = to.names();
   constexpr std::string_view kLabel = "scientific name";
+  const NameTable shared = find_shared_ids(nodes);
   CellNames names;
   std::int64_t unknown_ids = 0;
   for (std::size_t i = 0; table.next(); ++i) {
@@ -169,6 +180,10 @@ std::int64_t read_labels(io::Table& table, const LabelColumns& columns, Hierarch
     const std::string_view label =
         table.missing(columns.label) ? std::string_view{} : stripped(table.text(columns.label));
     if (id.empty() || label.empty()) continue;
+    if (shared.find(id) >= 0) {
+      table.refuse(Errc::invalid_value, text("the id '", shown(id), "', which several nodes have"),
+                   "ids that tell the nodes of all files apart", columns.id);
+    }
     std::int32_t node = find_node(nodes, id);
     if (node < 0 && columns.naming != LabelKind::further && !columns.kind &&
         !io::repeats_header(table, columns.titles)) {

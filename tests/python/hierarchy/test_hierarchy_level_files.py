@@ -248,6 +248,35 @@ def test_of_two_references_the_caller_names_one(tmp_path: Path) -> None:
     assert edges(h) == {("Saws", "Tools"), ("Gloss", "Paint")}
 
 
+PLACES = [
+    "id,name\n1,Europe\n2,Asia\n",
+    "id,name,region_id\n1,Japan,2\n2,France,1\n3,Spain,1\n",
+    "id,name,region_id,country_id\n1,Madrid,1,3\n2,Tokyo,2,1\n3,Paris,1,2\n4,Lyon,1,2\n",
+]
+COUNTRIES = {("Japan", "Asia"), ("France", "Europe"), ("Spain", "Europe")}
+CITIES = {("Madrid", "Spain"), ("Tokyo", "Japan"), ("Paris", "France"), ("Lyon", "France")}
+
+
+def test_a_table_that_refers_to_two_levels_whose_ids_overlap(tmp_path: Path) -> None:
+    [h] = readings(lambda **options: read(tmp_path, PLACES, **options), "several nodes")
+    assert edges(h) == COUNTRIES | CITIES
+    assert "'id' below 'country_id' of 2.csv" in h.summary()
+
+    named = read(tmp_path, PLACES, layout="file_levels", parents=["region_id", "country_id"])
+    assert edges(named) == COUNTRIES | CITIES
+
+
+def test_the_labels_of_levels(tmp_path: Path) -> None:
+    countries = PLACES[1].removeprefix("id,name")
+    for titles, options in (("region", "country"), {}), (("de", "en"), {"label": 1}):
+        texts = [f"region_id,{titles[0]}\n1,Europe\n2,Asia\n", f"country_id,{titles[1]}{countries}"]
+        assert edges(read(tmp_path, texts, layout="file_levels", **options)) == COUNTRIES
+
+    for options in {"label": 99}, {"label": "title"}, {"parents": "area_id"}:
+        with pytest.raises(ValueError, match="columns that some file has"):
+            read(tmp_path, texts, layout="file_levels", **options)
+
+
 def test_the_advice_reads_trees_that_each_count_from_one(tmp_path: Path) -> None:
     rows = ["1,Tools,\n2,Saws,1\n3,Drills,1\n", "1,Paint,\n2,Primer,1\n3,Gloss,1\n"]
     texts = ["id,name,parent_id\n" + part for part in rows]
