@@ -123,7 +123,7 @@ PROGRAMS = [
 ]
 
 # The programs that need an upgrade step since the last release. Both versions do the same work.
-UPGRADED = ()
+UPGRADED = ("bench_jobs.py", "bench_torch_inference.py")
 
 # A measurement's key is its output line without the varying numbers, and its position in the line.
 Figures = dict[tuple[str, Kind], float]
