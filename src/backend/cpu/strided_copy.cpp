@@ -32,6 +32,15 @@ void copy_runs(const float* from, float* to, CopiedAxis rows, CopiedAxis cols) {
   }
 }
 
+// Fills a contiguous band with one row. Doubling what is written makes the copies long.
+void repeat_row(const float* from, float* to, CopiedAxis rows, CopiedAxis cols) {
+  const std::int64_t size = rows.size * cols.size;
+  copy_row(from, cols.size, to);
+  for (std::int64_t done = cols.size; done < size; done *= 2) {
+    std::copy_n(to, std::min(done, size - done), to + done);
+  }
+}
+
 // Narrow bands are copied column by column, so that the inner loop is long.
 template <bool adds>
 void copy_elements(const float* from, float* to, CopiedAxis rows, CopiedAxis cols) {
@@ -61,7 +70,9 @@ void copy_turned(const float* from, float* to, CopiedAxis rows, CopiedAxis cols)
 
 // Chooses how a band is copied, and moves the axes that this needs to the end.
 BandCopy choose_copy(std::span<CopiedAxis> axes, bool adds) {
-  const CopiedAxis last = axes.back();
+  const CopiedAxis rows = axes[axes.size() - 2], last = axes.back();
+  const bool repeats_row = rows.from == 0 && rows.to == last.size && last.from == 1 && last.to == 1;
+  if (repeats_row && !adds && last.size < kBandElements / kTurnedTile) return repeat_row;
   if (last.to == 1 && last.size >= 4 && (last.from == 1 || (last.from == 0 && !adds))) {
     return adds ? copy_runs<true> : copy_runs<false>;
   }
