@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(spiraltorch VERSION 0.14.0 LANGUAGES CXX
+project(spiraltorch VERSION 0.15.0 LANGUAGES CXX
   DESCRIPTION "Machine learning in hyperbolic space, with a toolkit for taxonomies")
 
 set(spiraltorch_all_backends cpu wgpu cuda hip)
