@@ -270,7 +270,7 @@ class MatchModel {
         confirmed_(confirmed),
         states_(at(source_.size())) {
     const LongCall call("match", std::int64_t{1 + 2 * kRounds} * (source_.size() - 1));
-    states_[0] = {{.belief = 1}};
+    states_[0].push_back({.belief = 1});
     for (std::int32_t v = 1; v < source_.size(); ++v) {
       const std::vector<std::int32_t> nodes = candidates(v);
       states_[at(v)].reserve(nodes.size());
