@@ -76,7 +76,7 @@ class Decoded final : public ByteSource {
         place_(encoding.mark) {
     if (converter_.is_known()) return;
     fail(Errc::invalid_value, op,
-         text("encoding: got '", name_,
+         text("encoding: got '", shown(name_),
               "', expected one that this system can convert, such as windows-1252 or shift_jis (a "
               "minimal container may lack the C library's converters)"));
   }
@@ -109,7 +109,7 @@ class Decoded final : public ByteSource {
     throw FormatError(
         op_,
         text(path_, path_.empty() ? "" : ", ", "line ", line, ": got '", shown(left.substr(0, 1)),
-             "' at byte ", place_, " of the file, expected ", name_,
+             "' at byte ", place_, " of the file, expected ", shown(name_),
              " text (the option encoding names another)"),
         code_);
   }

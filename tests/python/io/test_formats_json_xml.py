@@ -161,3 +161,10 @@ def outline(declared, name):
 def test_xml_is_decoded_like_other_texts(tmp_path, declared, used, name):
     (tmp_path / "a.xml").write_bytes(outline(declared, name).encode(used))
     assert Hierarchy.read(tmp_path / "a.xml").edges_by_name() == [(name, "top")]
+
+
+def test_the_refusal_of_a_long_declared_encoding_is_short(tmp_path):
+    (tmp_path / "a.xml").write_text(outline("u" + "t" * 900, "leaf"))
+    with pytest.raises(ValueError, match="encoding: got 'utt") as error:
+        Hierarchy.read(tmp_path / "a.xml")
+    assert len(str(error.value)) < 500
