@@ -38,9 +38,10 @@ std::string sentence_of(const Item& item) {
 Tensor prototypes_of(const Model& model, const Corpus& corpus, const Tensor& sums) {
   Tensor out = sums.clone();
   semantic::normalize_rows(out);
+  const semantic::Rows rows(out);
   for (const auto& [node, own] : corpus.classes()) {
     if (own.texts > 0 || model.head.below[node].size < 2) continue;
-    for (float& x : semantic::Rows(out)[model.head.stay_rows[node]]) x *= kInnerDiscount;
+    for (float& x : rows[model.head.stay_rows[node]]) x *= kInnerDiscount;
   }
   return out;
 }

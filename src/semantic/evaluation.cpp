@@ -65,7 +65,7 @@ RankingScores SemanticIndex::evaluate_search(std::uint64_t seed) const {
   std::iota(rows.begin(), rows.end(), static_cast<std::int32_t>(hierarchy().size()));
   WordStream random(seed, 0, PhiloxDomain::split);
   shuffle_in_place(rows.data(), rows.size(), random);
-  rows.resize(std::min(rows.size(), kMostQueries));
+  if (rows.size() > kMostQueries) rows.erase(rows.begin() + kMostQueries, rows.end());
 
   // The stored vectors have the document prompt, but a search uses the query prompt.
   semantic::TextVectors queries = s.vectors.select(rows);
