@@ -78,7 +78,8 @@ template <class Beats>
 void keep_extremes(const float* x, double* out, std::int64_t n) {
   for (std::int64_t j = 0; j < n; ++j) {
     const double value = x[j];
-    out[j] = (Beats()(value, out[j]) | std::isnan(value)) ? value : out[j];
+    const bool beats = Beats()(value, out[j]), is_nan = std::isnan(value);
+    out[j] = beats || is_nan ? value : out[j];
   }
 }
 
