@@ -42,7 +42,8 @@ install() {
       ;;
     clang-22)
       ensure_packages clang-22 libc++-22-dev libc++abi-22-dev
-      driver c++ "clang++-22 -stdlib=libc++"
+      # Debian 12's shared libc++ is that of version 19, which lacks functions that these headers call.
+      driver c++ "clang++-22 -stdlib=libc++ --start-no-unused-arguments -static-libstdc++ --end-no-unused-arguments"
       ;;
     *)
       sed -n '2,5s/^# //p' tools/compiler.sh
