@@ -14,13 +14,15 @@ def test_random_programs_give_pytorchs_values_and_gradients(first_seed):
     compared = 0
     for seed in range(first_seed, first_seed + 200):
         start, program = random_program(seed, steps=(1, 1, 2))
-        shape = run_numpy(program, start).shape
-        weights = np.asarray(np.random.default_rng(seed).normal(size=shape))
+        value = run_numpy(program, start)
+        weights = np.asarray(np.random.default_rng(seed).normal(size=value.shape))
         try:
             expected = value_and_gradient(torch, program, start, weights)
         except (RuntimeError, IndexError):  # it refuses some writes that NumPy takes
             continue
-        if expected[0].shape == shape:  # unlike NumPy, it applies a key's integers first
+
+        # Unlike NumPy, PyTorch applies a key's integers first, and old versions assign otherwise.
+        if expected[0].shape == value.shape and np.allclose(expected[0], value, atol=1e-3):
             compared += 1
             for found, wanted in zip(
                 value_and_gradient(st, program, start, weights), expected, strict=True
@@ -29,6 +31,7 @@ def test_random_programs_give_pytorchs_values_and_gradients(first_seed):
     assert compared > 150
 
 
+@pytest.mark.skipif(torch.__version__ < "2.9", reason="from_dlpack takes no read-only arrays")
 @pytest.mark.parametrize("shape", [(), (3,), (2, 1, 3)])
 def test_a_tracked_result_keeps_its_axes_in_pytorch(shape):
     y = st.ones(shape, requires_grad=True).tanh()

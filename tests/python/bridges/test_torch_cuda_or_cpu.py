@@ -11,6 +11,7 @@ torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
 import torch_gpu_checks as checks  # noqa: E402
 from torch_gpu_models import gradients_of, model_and_loss, network_of_layers  # noqa: E402
+from torch_versions import needs_compiler  # noqa: E402
 
 import spiraltorch.torch as hyperbolic  # noqa: E402
 
@@ -53,6 +54,7 @@ def test_the_geometry_takes_pytorchs_arrays():
 
 @pytest.mark.filterwarnings("ignore")  # of PyTorch about its own
 @pytest.mark.skipif(shutil.which("cc") is None, reason="torch.compile needs a C compiler")
+@needs_compiler
 @pytest.mark.parametrize("learnable", [False, True])
 def test_a_compiled_model_is_one_graph(learnable):
     parameters, loss = model_and_loss(hyperbolic.PoincareBall, DEVICE, learnable)

@@ -131,6 +131,8 @@ def test_an_initialiser_draws_from_the_same_distribution(function, name, argumen
 
 @pytest.mark.parametrize("mask", [None, "causal", "mask", "a query without keys"])
 def test_attention_of_heads_along_an_axis(mask):
+    if mask == "a query without keys" and torch.__version__ < "2.5":
+        pytest.skip("this PyTorch gives NaN for such a query")
     rng = np.random.default_rng(0)
     arrays = [rng.normal(size=(2, 3, length, 4)).astype("f") for length in (5, 6, 6)]
     scores = np.float32(rng.normal(size=(5, 6)) + 9 * np.eye(5, 6))
