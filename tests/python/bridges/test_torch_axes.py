@@ -20,9 +20,11 @@ def test_random_programs_give_pytorchs_values_and_gradients(first_seed):
             expected = value_and_gradient(torch, program, start, weights)
         except (RuntimeError, IndexError):  # it refuses some writes that NumPy takes
             continue
+        if expected[0].shape != value.shape:  # unlike NumPy, it applies a key's integers first
+            continue
 
-        # Unlike NumPy, PyTorch applies a key's integers first, and old versions assign otherwise.
-        if expected[0].shape == value.shape and np.allclose(expected[0], value, atol=1e-3):
+        # PyTorch 2.4 differs from NumPy in some assignments.
+        if torch.__version__ >= "2.5" or np.allclose(expected[0], value, atol=1e-3):
             compared += 1
             for found, wanted in zip(
                 value_and_gradient(st, program, start, weights), expected, strict=True

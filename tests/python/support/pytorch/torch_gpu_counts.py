@@ -55,7 +55,7 @@ BOUNDS = {
     "PoincareBatchNorm": (770, 770, 1),
     "PoincareBatchNorm in training by midpoints": (21, 21, 0),
     "PoincareConv2d": (24, 24, 1),
-    "PoincareConv2d unfolded": (82, 82, 1),  # in PyTorch 2.4; 2.13 takes 75
+    "PoincareConv2d unfolded": (82, 82, 1) if torch.__version__ < "2.5" else (75, 75, 1),
     "PoincareFC": (17, 17, 1),
     "PoincareGlobalAvgPool2d": (58, 58, 0),
     "PoincareMLR": (13, 13, 1),
