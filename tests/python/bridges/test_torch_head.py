@@ -107,19 +107,30 @@ def test_the_head_learns_as_fast_as_a_linear_layer(kind, size, max_norm):
 def test_the_head_learns_at_high_rates_from_raw_pixels_and_from_zero(
     size, rate, weight, bias, dtype
 ):
+    """On raw pixels, training amplifies rounding, which differs between processors. The accuracy
+    after one step then scatters by 0.025, so the test averages over late steps and five starts."""
     datasets = pytest.importorskip("sklearn.datasets")
     x, y = map(torch.from_numpy, datasets.load_digits(return_X_y=True))
-    x, batches, accuracies = x.to(dtype) * size / 16, torch.randint(1300, (300, 64)), []
-    for head in nn.HyperbolicHead(64, 10, dtype=dtype), torch.nn.Linear(64, 10, dtype=dtype):
+    x = x.to(dtype) * size / 16
+
+    def late_accuracy(kind, batches):
+        head, accuracies = kind(64, 10, dtype=dtype), []
         head.weight.detach().mul_(weight)
         head.bias.detach().fill_(bias)
         optimizer = torch.optim.SGD(head.parameters(), rate, momentum=0.9)
-        for rows in batches:
+        for step, rows in enumerate(batches):
             optimizer.zero_grad()
             functional.cross_entropy(head(x[rows]), y[rows]).backward()
             optimizer.step()
-        accuracies.append((head(x[1300:]).argmax(1) == y[1300:]).float().mean())
-    assert accuracies[0] > accuracies[1] - 0.05
+            if step >= 200 and step % 5 == 0:
+                accuracies.append((head(x[1300:]).argmax(1) == y[1300:]).float().mean())
+        return torch.stack(accuracies).mean()
+
+    gaps = [
+        late_accuracy(torch.nn.Linear, batches) - late_accuracy(nn.HyperbolicHead, batches)
+        for batches in torch.randint(1300, (5, 300, 64))
+    ]
+    assert torch.stack(gaps).mean() < 0.05
 
 
 def test_an_assigned_bias_is_the_logit_of_zero_features():
