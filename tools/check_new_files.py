@@ -84,17 +84,29 @@ def new_files(released: str = RELEASED) -> list[str]:
     return sorted({*added, *untracked_files()} - MOVED)
 
 
+def differences(base: str) -> set[str]:
+    """Returns the files that are untracked, or differ from the merge base with `base`."""
+    tracked = git("diff", "-z", "--name-only", "--no-renames", "--merge-base", base)
+    return {*tracked, *untracked_files()}
+
+
+def branch_base() -> str | None:
+    """Returns the commit that the branch's changes are counted from, or None if there is none."""
+    bases = filter(is_known, (os.environ.get("SPIRALTORCH_BASE", ""), "origin/main", "main"))
+    base = next(bases, "HEAD")
+    if is_known(base) and differences(base):
+        return base
+    return "HEAD~" if is_known("HEAD~") else None
+
+
 def changed_files(names: list[str]) -> list[str]:
     """Returns the changed files among `names`. Returns all of them if there is no base commit or
     `.clang-tidy` has changed."""
-    bases = filter(is_known, (os.environ.get("SPIRALTORCH_BASE", ""), "origin/main", "main"))
-    for base in (next(bases, "HEAD"), "HEAD~"):
-        if not is_known(base):
-            return names
-        differences = git("diff", "-z", "--name-only", "--no-renames", "--merge-base", base)
-        if changed := {*differences, *untracked_files()}:
-            return names if ".clang-tidy" in changed else [n for n in names if n in changed]
-    return []
+    base = branch_base()
+    if base is None:
+        return names
+    changed = differences(base)
+    return names if ".clang-tidy" in changed else [name for name in names if name in changed]
 
 
 def python_files(names: Iterable[str]) -> list[str]:

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from changed_objects import affected_sources
-from check_new_files import DATABASE, GCC_ONLY
+from check_new_files import DATABASE, GCC_ONLY, branch_base
 
 BUILD = Path("build/dev")
 
@@ -55,7 +55,11 @@ def command_of(entry: dict[str, Any], compiler: list[str], depth: list[str]) -> 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("compiler", help="its command, which may have options")
-    parser.add_argument("--since", metavar="BASE", help="only what changed since this commit")
+    parser.add_argument(
+        "--changed",
+        action="store_true",
+        help="only what the branch changes, as for clang-tidy in check_new_files.py",
+    )
     parser.add_argument(
         "--cross",
         action="store_true",
@@ -67,8 +71,8 @@ def main() -> int:
     entries = [entry for entry in entries if sources_of(entry)]
     if arguments.cross:
         entries = [entry for entry in entries if "spiraltorch.dir" in entry["command"]]
-    if arguments.since:
-        entries = changed_entries(entries, arguments.since)
+    if arguments.changed and (base := branch_base()):
+        entries = changed_entries(entries, base)
 
     def passes(entry: dict[str, Any]) -> bool:
         # Whether a kernel's instructions fit its target shows only when they are generated.
