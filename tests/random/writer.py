@@ -43,6 +43,8 @@ FOREIGN = (
     "|^operands could not be broadcast together|is out of bounds for (axis|array)"
     "|^too many indices for|^No module named 'jax'"
     "|^matmul: Input operand"
+    r"|^tuple\.index\(x\)"  # a batch is a tuple
+    "|^Python int too large to convert to C int"  # an axis that goes to NumPy with `out`
     "|^attempt to get arg(max|min) of an empty|^zero-size array to reduction"  # NumPy's
     "|^Unable to coerce to (DataFrame|Series)|^Data must be 1-dimensional"  # pandas' operators
 )
@@ -87,8 +89,9 @@ def complaint(error: BaseException) -> str:
     if isinstance(error, st.Error):
         if getattr(error, "code", "") == "internal":
             return "an internal error"
-        # A value, or else the operation and a statement of several words.
-        says = "got" in text or "expected" in text or re.match(r"\[[^]]+\] \S+ \S+ \S", text)
+        # A value, or else the operation and a statement of several words, also in Python's form.
+        statement = re.match(r"(\[[^]]+\]|[\w.]+\(\)) \S+ \S+ \S", text)
+        says = "got" in text or "expected" in text or statement
         return "" if says else "an error that names nothing"
     if isinstance(error, pickle.PicklingError) and "<lambda>" in text:
         return ""  # the program's own function
