@@ -108,7 +108,7 @@ def test_the_head_learns_at_high_rates_from_raw_pixels_and_from_zero(
     size, rate, weight, bias, dtype
 ):
     """On raw pixels, training amplifies rounding, which differs between processors. The accuracy
-    after one step then scatters by 0.025, so the test averages over late steps and five starts."""
+    at a given step scatters by 0.025, so the test averages over late steps and five starts."""
     datasets = pytest.importorskip("sklearn.datasets")
     x, y = map(torch.from_numpy, datasets.load_digits(return_X_y=True))
     x = x.to(dtype) * size / 16
