@@ -22,6 +22,10 @@ python=$PWD/build/venv/bin/python
 mkdir -p build/xdg && chmod 700 build/xdg
 export XDG_RUNTIME_DIR="$PWD/build/xdg"
 
+# The emulated GPUs compile each kernel once for all tests.
+export FAKE_GPU_CACHE=$PWD/build/emulated_kernels
+mkdir -p "$FAKE_GPU_CACHE"
+
 # What every build of these scripts is configured with.
 options=(-DPython_EXECUTABLE="$python" -DSPIRALTORCH_USE_MICROMAMBA=ON)
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <functional>
 #include <sstream>
@@ -68,6 +69,42 @@ void note(const Program& made) {
   }
 }
 
+constexpr const char* kCommand =
+    "\"${CXX:-c++}\" -std=c++20 -O1 -w -fPIC -shared -ffp-contract=off "
+    "-fsanitize=alignment,bounds,shift -fsanitize-undefined-trap-on-error "
+    "-fno-strict-aliasing -o kernel.so kernel.cpp 2>log";
+
+// Returns the shared library, or nothing if the source does not compile.
+std::string compile(const std::string& source, std::string& log) {
+  const char* temporary = std::getenv("TMPDIR");
+  std::string folder = std::string(temporary == nullptr ? "/tmp" : temporary) + "/fake_gpu_XXXXXX";
+  if (mkdtemp(folder.data()) == nullptr) return {};
+  std::ofstream(folder + "/kernel.cpp") << source;
+  const int failed = std::system(("cd '" + folder + "' && " + kCommand).c_str());
+  log = content(folder + "/log");
+  std::string library = failed == 0 ? content(folder + "/kernel.so") : "";
+  std::filesystem::remove_all(folder);
+  return library;
+}
+
+// The same through FAKE_GPU_CACHE, because many test processes need the same kernels.
+std::string compile_once(const std::string& source, std::string& log) {
+  const char* cache = std::getenv("FAKE_GPU_CACHE");
+  if (cache == nullptr) return compile(source, log);
+  const std::size_t hash = std::hash<std::string>()(kCommand + source);
+  const std::string path = std::string(cache) + '/' + std::to_string(hash) + ".so";
+  std::string library = content(path);
+  if (!library.empty()) return library;
+
+  // Other processes must never read half a file.
+  library = compile(source, log);
+  const std::string part = path + '.' + std::to_string(gettid());
+  if (std::ofstream(part, std::ios::binary) << library << std::flush) {
+    std::filesystem::rename(part, path);
+  }
+  return library;
+}
+
 }  // namespace
 
 CALL NAMED(nvrtcVersion, hiprtcVersion)(int* major, int* minor) {
@@ -93,23 +130,11 @@ CALL NAMED(nvrtcCompileProgram, hiprtcCompileProgram)(void* handle, int, const c
     made.code = "nothing";
     return 0;
   }
-  const char* temporary = std::getenv("TMPDIR");
-  std::string folder = std::string(temporary == nullptr ? "/tmp" : temporary) + "/fake_gpu_XXXXXX";
-  if (mkdtemp(folder.data()) == nullptr) return 1;
-  std::ofstream(folder + "/kernel.cpp") << kShim << made.text << kCaller;
-  const std::string command =
-      "cd '" + folder +
-      "' && \"${CXX:-c++}\" -std=c++20 -O1 -w -fPIC -shared -ffp-contract=off "
-      "-fsanitize=alignment,bounds,shift -fsanitize-undefined-trap-on-error "
-      "-fno-strict-aliasing -o kernel.so kernel.cpp 2>log";
-  const int failed = std::system(command.c_str());
-  made.log = content(folder + "/log");
-  const std::string library = content(folder + "/kernel.so");
+  const std::string library = compile_once(kShim + made.text + kCaller, made.log);
   const std::uint64_t bytes = library.size();
   made.code.assign(reinterpret_cast<const char*>(&bytes), sizeof bytes);
   made.code += library;
-  if (std::system(("rm -r '" + folder + "'").c_str()) != 0) return 1;
-  return failed == 0 ? 0 : 6;  // …_ERROR_COMPILATION
+  return library.empty() ? 6 : 0;  // …_ERROR_COMPILATION
 }
 
 CALL NAMED(nvrtcGetProgramLogSize, hiprtcGetProgramLogSize)(void* handle, std::size_t* bytes) {

@@ -10,9 +10,9 @@
 //   FAKE_GPU_DEVICES   how many there are (1); CUDA_VISIBLE_DEVICES or HIP_VISIBLE_DEVICES choose
 //   FAKE_GPU_MEMORY    bytes of a device's memory
 //   FAKE_GPU_UNITS     its multiprocessors (104)
-//   FAKE_GPU_ARCH      CUDA: the first one's architecture (90); HIP: what ROCm 5 names it
-//   (nothing) FAKE_GPU_DRIVER    the driver's version (13000); -DFAKE_NVRTC=12 makes an older
-//   compiler FAKE_GPU_FAIL      "cuInit:100,cuLaunchKernel:719@3": these calls return the code,
+//   FAKE_GPU_ARCH      CUDA: the first one's architecture (90); HIP: its name in ROCm 5 (none)
+//   FAKE_GPU_DRIVER    the driver's version (13000); -DFAKE_NVRTC=12 makes an older compiler
+//   FAKE_GPU_FAIL      "cuInit:100,cuLaunchKernel:719@3": these calls return the code,
 //                       from the third on; "ncclLater" is the asynchronous error
 //   FAKE_GPU_SHARED    CUDA: the bytes of shared memory that a kernel may request (49152)
 //   FAKE_GPU_LATE      if set, kernels and copies run only when somebody waits for their stream
@@ -23,6 +23,7 @@
 //   FAKE_GPU_NCCL      NCCL's version (22705)
 //   FAKE_GPU_TEXTS     a folder that takes the kernels' texts
 //   FAKE_GPU_COMPILED  a file that takes a line for every kernel compiled
+//   FAKE_GPU_CACHE     a folder that keeps compiled kernels for other processes
 #ifdef FAKE_HIP
 #define NAMED(cuda, hip) hip
 #else
