@@ -126,7 +126,8 @@ def compilers(target: Target, programs: pathlib.Path) -> pathlib.Path:
     """Writes wrappers of zig for one target under the names CMake expects; returns their folder."""
     folder = BUILD / "bin" / target.zig
     folder.mkdir(parents=True, exist_ok=True)
-    aimed = f"-target {target.zig}"
+    # zig writes debug information by default, which takes long and is stripped afterwards.
+    aimed = f"-target {target.zig} -g0"
     for name, part in {
         "cc": f"cc {aimed}",
         "c++": f"c++ {aimed}",
