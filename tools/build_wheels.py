@@ -197,8 +197,9 @@ def definitions(
         "CMAKE_RANLIB": bin / "ranlib",
         "CMAKE_RC_COMPILER": bin / "windres",
         "CMAKE_MODULE_LINKER_FLAGS": "-s",
-        # The host's libraries do not fit the target.
-        "CMAKE_FIND_ROOT_PATH": BUILD / "bin",
+        # The host's libraries do not fit the target. FindPython must see Python's DLL, or else it
+        # takes the import library for a static one, and links what the host's Python needs.
+        "CMAKE_FIND_ROOT_PATH": theirs,
         "CMAKE_FIND_ROOT_PATH_MODE_LIBRARY": "ONLY",
         "CMAKE_FIND_ROOT_PATH_MODE_INCLUDE": "ONLY",
         "SPIRALTORCH_BUILD_PYTHON": "ON",
