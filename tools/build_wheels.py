@@ -215,8 +215,10 @@ def definitions(
         "CMAKE_CROSSCOMPILING_EMULATOR": "env",
         "Python_EXECUTABLE": python_of("linux-64", version) / "bin" / f"python{version}",
         "Python_INCLUDE_DIR": include,
+        # Without the two tags, nanobind would name the module after the host's Python.
+        "SKBUILD_SOABI": "",
+        "SKBUILD_SOSABI": "" if is_windows else "abi3",
         "NB_SUFFIX": target.suffix.format(digits),
-        "NB_SUFFIX_S": ".pyd" if is_windows else ".abi3.so",
     }
     if target.system == "Darwin":
         out["CMAKE_MODULE_LINKER_FLAGS"] = f"-s -L{stubs()}"
@@ -249,10 +251,20 @@ def build_module(name: str, version: str, programs: pathlib.Path) -> pathlib.Pat
     return stage
 
 
+def module_name(target: Target, version: str) -> str:
+    """Returns the file name under which that Python imports the extension module."""
+    if version != STABLE:
+        return "_core" + target.suffix.format(version.replace(".", ""))
+    return "_core.pyd" if target.system == "Windows" else "_core.abi3.so"
+
+
 def pack(name: str, version: str, programs: pathlib.Path, out: pathlib.Path) -> pathlib.Path:
     """Packs the wheel from the module, the Python files and the metadata of pyproject.toml."""
     sources = run("git", "ls-files", "python/spiraltorch").splitlines()  # fails before the build
     stage = build_module(name, version, programs)
+    module = stage / "spiraltorch" / module_name(TARGETS[name], version)
+    if not module.exists():
+        sys.exit(f"the build has not made {module}, so Python could not import the package")
     for path in sources:
         place = stage / pathlib.Path(path).relative_to("python")
         place.parent.mkdir(parents=True, exist_ok=True)
