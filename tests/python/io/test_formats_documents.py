@@ -147,13 +147,14 @@ BOMB = "a0: &a0 [x, x]\n" + "".join(f"a{i + 1}: &a{i + 1} [*a{i}, *a{i}]\n" for 
     ("text", "message"),
     [
         (BOMB, "aliases expand to more than 64 MiB"),
-        ("[" * 10**5, "deeper than 512 levels"),
+        ("[" * 600 + "]" * 600, "deeper than 512 levels"),
+        ("[" * 10**5, "deeper than 512 levels|maximum nesting depth"),  # libyaml 0.2.7's own limit
         ("a: &a [*a]\n", r"alias \*a has no anchor"),
         ("a:\n  - b\n c: d\n", "line 3: invalid YAML"),
         ("a: [b]\na: [c]\n", "line 2: the key 'a' appears twice"),
         ("- {id: a, parent: b}\n\n- {id: [c], parent: b}\n", "line 3"),
     ],
-    ids=["bomb", "nesting", "recursion", "syntax", "repeated key", "record"],
+    ids=["bomb", "nesting", "endless nesting", "recursion", "syntax", "repeated key", "record"],
 )
 def test_bad_yaml_is_refused(read, text, message):
     with pytest.raises(st.FormatError, match=message):

@@ -86,10 +86,12 @@ def test_a_port_in_use_is_an_error(server):
 def test_the_host_header(server):
     for host in ("localhost", "LOCALHOST:1", "127.0.0.1:80", "[::1]", "[::1]:8000"):
         assert get(server, "/roots", {"Host": host}).status == 200
-    for host in ("a.example", "localhost.example", "127.0.0.1.example:80", "localhost:1@a", ""):
+    for host in ("a.example", "localhost.example", "127.0.0.1.example:80", ""):
         for path in ("/", "/roots", "/metrics", "/reconcile"):
             assert get(server, path, {"Host": host}).status == 403
         assert get(server, "/healthz", {"Host": host}).status == 200  # probes use an address
+    # Newer versions of cpp-httplib refuse a malformed host before the server sees it.
+    assert get(server, "/roots", {"Host": "localhost:1@a"}).status in (400, 403)
     with Server(SHOP, port=0, allow_hosts=["A.example"]) as proxied:
         assert get(proxied, "/roots", {"Host": "a.example:443"}).status == 200
         assert get(proxied, "/roots", {"Host": "b.example"}).status == 403
@@ -215,20 +217,22 @@ def test_header_values_are_not_percent_decoded(server):
 
 
 @pytest.mark.parametrize(
-    ("first", "status"),
+    ("first", "statuses"),
     [
-        (b"hello\r\n\r\n", 400),
-        (head("GET", "/roots", "Content-Length: 5"), 200),
-        (head("GET", "/roots", "Content-Length: x"), 200),
-        (head("POST", "/search", JSON, "Content-Length: -1"), 400),
-        (head("POST", "/search", JSON, "Content-Length: 4", "Transfer-Encoding: chunked"), 400),
-        (head("POST", "/absent", "Content-Length: 5"), 404),
+        (b"hello\r\n\r\n", [400]),
+        (head("GET", "/roots", "Content-Length: 5"), [200]),
+        (head("GET", "/roots", "Content-Length: x"), [200, 400]),  # by cpp-httplib's version
+        (head("POST", "/search", JSON, "Content-Length: -1"), [400]),
+        (head("POST", "/search", JSON, "Content-Length: 4", "Transfer-Encoding: chunked"), [400]),
+        (head("POST", "/absent", "Content-Length: 5"), [404]),
     ],
 )
-def test_what_follows_an_unread_body_is_no_request(server, first, status):
+def test_what_follows_an_unread_body_is_no_request(server, first, statuses):
     with connect(server, first + head("GET", "/healthz")) as link, link.makefile("rb") as stream:
         everything = stream.read()
-    assert everything.startswith(b"HTTP/1.1 %d " % status) and everything.count(b"HTTP/1.1") == 1
+    protocol, status, _ = everything.split(b" ", 2)
+    assert protocol == b"HTTP/1.1" and int(status) in statuses
+    assert everything.count(b"HTTP/1.1") == 1
 
 
 def test_pipelined_requests_ranges_and_upgrades(server):
