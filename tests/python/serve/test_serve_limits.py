@@ -84,14 +84,16 @@ def test_a_port_in_use_is_an_error(server):
 
 
 def test_the_host_header(server):
+    protected = ("/", "/roots", "/metrics", "/reconcile")
     for host in ("localhost", "LOCALHOST:1", "127.0.0.1:80", "[::1]", "[::1]:8000"):
         assert get(server, "/roots", {"Host": host}).status == 200
     for host in ("a.example", "localhost.example", "127.0.0.1.example:80", ""):
-        for path in ("/", "/roots", "/metrics", "/reconcile"):
+        for path in protected:
             assert get(server, path, {"Host": host}).status == 403
         assert get(server, "/healthz", {"Host": host}).status == 200  # probes use an address
     # Newer versions of cpp-httplib refuse a malformed host before the server sees it.
-    assert get(server, "/roots", {"Host": "localhost:1@a"}).status in (400, 403)
+    for path in protected:
+        assert get(server, path, {"Host": "localhost:1@a"}).status in (400, 403)
     with Server(SHOP, port=0, allow_hosts=["A.example"]) as proxied:
         assert get(proxied, "/roots", {"Host": "a.example:443"}).status == 200
         assert get(proxied, "/roots", {"Host": "b.example"}).status == 403
