@@ -1,7 +1,7 @@
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/base)
 target_sources(spiraltorch
   PRIVATE atomic_file.cpp base64.cpp cache_folder.cpp checks.cpp checksum.cpp columns.cpp device.cpp
-          error.cpp interrupt.cpp json.cpp json_value.cpp near_names.cpp
+          error.cpp interrupt.cpp json.cpp json_value.cpp near_names.cpp no_fork.cpp
           one_thread.cpp partial_files.cpp philox.cpp process_limits.cpp process_number.cpp progress.cpp
           safetensors_read.cpp safetensors_reader.cpp safetensors_write.cpp shape.cpp shown.cpp stream_path.cpp
           subnormals.cpp svg.cpp text.cpp unfinished.cpp unicode.cpp unicode_nfc.cpp verified_files.cpp version.cpp warning.cpp

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/json.hpp"
+#include "base/no_fork.hpp"
 #include "data/arrow_stream.hpp"
 #include "data/rounding.hpp"
 #include "io/arrow_values.hpp"
@@ -312,7 +313,7 @@ class ArrowSource final : public SampleSource {
   [[nodiscard]] std::unique_ptr<SampleStream> stream() const override {
     Stream stream;
     {
-      const std::lock_guard lock(mutex_);
+      const ForkSafeLock lock(mutex_);
       if (!first_.released()) stream.take(first_.get());
     }
     if (stream.released()) {

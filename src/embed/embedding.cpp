@@ -8,6 +8,7 @@
 #include "base/checksum.hpp"
 #include "base/index.hpp"
 #include "base/long_call.hpp"
+#include "base/no_fork.hpp"
 #include "embed/goal.hpp"
 #include "embed/method.hpp"
 #include "embed/query/point_table.hpp"
@@ -85,8 +86,13 @@ std::string EmbeddingState::edges_checksum(const EmbeddingOptions& options) cons
   return hierarchy ? checksum_of_edges(*hierarchy, options) : stored_checksum;
 }
 
+HierarchyEmbedding::State HierarchyEmbedding::Current::get() const {
+  const ForkSafeLock lock(mutex_);
+  return state_;
+}
+
 void HierarchyEmbedding::Current::set(State next) {
-  const std::lock_guard lock(mutex_);
+  const ForkSafeLock lock(mutex_);
   if (lent_ && (!next || next->nodes != state_->nodes)) {
     lent_before_.push_back(state_->nodes);
     lent_ = false;
@@ -100,7 +106,7 @@ Nodes HierarchyEmbedding::Current::nodes() const {
 }
 
 const EmbeddedNodes& HierarchyEmbedding::Current::lend() const noexcept {
-  const std::lock_guard lock(mutex_);
+  const ForkSafeLock lock(mutex_);
   lent_ = state_ != nullptr;
   return lent_ ? *state_->nodes : *no_nodes();
 }

@@ -6,6 +6,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "base/no_fork.hpp"
 #include "base/non_copyable.hpp"
 #include "base/type.hpp"
 #include "spiraltorch/base/one_thread.hpp"
@@ -85,6 +86,7 @@ class ThreadModes : NonCopyable {
 void begin_evaluation(Module& model, const std::vector<SavedMode>& modes) {
   bool has_unused = false;
   for (const SavedMode& mode : modes) {
+    const NoFork whole;
     Evaluations::Use& use = evaluations().uses[mode.module];
     if (use.calls > 0) *ThreadModes::of(*mode.module) = use.is_training;
     has_unused = use.calls++ == 0 || has_unused;
@@ -108,6 +110,7 @@ std::exception_ptr end_evaluation(const std::vector<SavedMode>& modes) {
       continue;
     }
     released.push_back(mode);
+    const NoFork whole;
     evaluations().uses.erase(use);
   }
 

@@ -7,6 +7,7 @@
 #include <numeric>
 #include <utility>
 
+#include "base/no_fork.hpp"
 #include "ops/attention_parts.hpp"
 #include "ops/cached_uploads.hpp"
 #include "ops/kv_cache_state.hpp"
@@ -181,11 +182,11 @@ const std::vector<std::int64_t>& Sequences::offsets() const& noexcept { return s
 
 IndexTensor Sequences::offsets(DeviceId device) const {
   {
-    const std::lock_guard lock(state_->mutex);
+    const ForkSafeLock lock(state_->mutex);
     if (state_->cached && state_->cached->device() == device) return *state_->cached;
   }
   IndexTensor made = detail::constant_indices(offsets(), device);
-  const std::lock_guard lock(state_->mutex);
+  const ForkSafeLock lock(state_->mutex);
   state_->cached = made;
   return made;
 }

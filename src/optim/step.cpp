@@ -6,6 +6,7 @@
 #include <typeinfo>
 #include <utility>
 
+#include "base/no_fork.hpp"
 #include "base/type.hpp"
 #include "nn/parameter_history.hpp"
 #include "optim/checks.hpp"
@@ -303,7 +304,8 @@ void PlannedStep::take() {
   LaunchList list;
   for (Optimizer::Work& w : parts_->all) {
     w.launch_step(optimizer.rule_, static_cast<double>(optimizer.parameter_steps_[w.index]));
-    optimizer.slots_[w.index] = std::move(w.slots);
+    const NoFork whole;
+    optimizer.slots_[w.index].swap(w.slots);
   }
   list.finish();
 }
@@ -374,6 +376,7 @@ std::vector<const Buffer*> FusedStepAccess::buffers_of(const nn::Parameter& para
 
 void FusedStepAccess::record_steps(std::int64_t taken) {
   if (taken == 0) return;
+  const NoFork whole;
   optimizer_.steps_ += taken;
   for (std::int64_t& count : optimizer_.parameter_steps_) count += taken;
   optimizer_.slots_.swap(slots_);
@@ -437,6 +440,7 @@ void Optimizer::load_state(const OptimizerState& state) {
     }
   }
   const auto turn = turns_.take_turn();
+  const NoFork whole;
   steps_ = state.step;
   parameter_steps_ = std::move(counts);
   for (std::size_t i = 0; i < groups_.size(); ++i) groups_[i].lr = state.learning_rates[i];

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/non_copyable.hpp"
+#include "base/per_process.hpp"
 #include "base/safetensors.hpp"
 #include "search/segmented_tree.hpp"
 #include "search/space.hpp"
@@ -76,7 +77,7 @@ class IndexParts {
   void check_names(const IndexState& state, const PointRows& points, List<std::string> names) const;
   [[nodiscard]] std::int64_t known(const IndexState& state, std::string_view name) const;
 
-  std::mutex adding_;
+  ForkMutex adding_;
   mutable std::mutex mutex_;
   std::shared_ptr<const IndexState> state_;
   std::vector<std::string> added_;

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/no_fork.hpp"
 #include "base/shown.hpp"
 #include "search/index_state.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -40,14 +41,14 @@ std::int64_t ListedNames::find(std::string_view name) const {
 }
 
 IndexParts::IndexParts(const IndexParts& other) {
-  const std::lock_guard lock(other.mutex_);
+  const ForkSafeLock lock(other.mutex_);
   state_ = other.state_;
   added_ = other.added_;
   added_rows_ = other.added_rows_;
 }
 
 std::shared_ptr<const IndexState> IndexParts::get() const {
-  const std::lock_guard lock(mutex_);
+  const ForkSafeLock lock(mutex_);
   return state_;
 }
 
@@ -59,12 +60,12 @@ std::int64_t IndexParts::known(const IndexState& state, std::string_view name) c
 }
 
 std::int64_t IndexParts::find(std::string_view name) const {
-  const std::lock_guard lock(mutex_);
+  const ForkSafeLock lock(mutex_);
   return known(*state_, name);
 }
 
 std::string IndexParts::name(std::int64_t row) const {
-  const std::lock_guard lock(mutex_);
+  const ForkSafeLock lock(mutex_);
   if (state_->names == nullptr) return text(row);
   const std::vector<std::string>& first = state_->names->all();
   const auto at = static_cast<std::size_t>(row);
@@ -72,7 +73,7 @@ std::string IndexParts::name(std::int64_t row) const {
 }
 
 std::pair<std::shared_ptr<const IndexState>, std::vector<std::string>> IndexParts::all() const {
-  const std::lock_guard lock(mutex_);
+  const ForkSafeLock lock(mutex_);
   if (state_->names == nullptr) return {state_, {}};
   std::vector<std::string> out = state_->names->all();
   out.insert(out.end(), added_.begin(), added_.end());
@@ -95,7 +96,7 @@ void IndexParts::check_names(const IndexState& state, const PointRows& points,
   std::sort(all.begin(), all.end());
   const auto twice = std::adjacent_find(all.begin(), all.end());
   if (twice != all.end()) fail_twice(kOp, *twice);
-  const std::lock_guard lock(mutex_);
+  const ForkSafeLock lock(mutex_);
   for (const std::string& name : names) {
     if (known(state, name) >= 0) fail_twice(kOp, name);
   }
@@ -111,7 +112,7 @@ std::int64_t IndexParts::add(const PointRows& points, List<std::string> names) {
   if (points.rows == 0) return first;
   auto next = std::make_shared<IndexState>(*before);
   next->segments = grown(before->segments, placed);
-  const std::lock_guard lock(mutex_);
+  const ForkSafeLock lock(mutex_);
   for (std::size_t i = 0; i < names.size(); ++i) {
     added_.push_back(names[i]);
     added_rows_.emplace(names[i], first + static_cast<std::int64_t>(i));

@@ -1,7 +1,7 @@
 // Buffers that reshaped and lent tensors share until they are changed.
-#include <mutex>
 #include <utility>
 
+#include "base/no_fork.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "tensor/deferred_copy.hpp"
@@ -35,7 +35,7 @@ Tensor reshaped(const Tensor& x, const Sizes& sizes) {
   if (x.size() >= kLeastLent && x.buffer()->device().is_cpu() &&
       !x.impl()->storage->is_of_parameter) {
     Storage& storage = *x.impl()->storage;
-    const std::lock_guard lock(storage.lending);
+    const ForkSafeLock lock(storage.lending);
     if (!storage.pinned && storage.writers == 0) {
       Tensor out(std::make_shared<TensorImpl>());
       out.impl()->resize(sizes);
@@ -62,7 +62,7 @@ void unshare(const Tensor& x) {
   settle_copies_of(storage);
   if (!storage.lent) return;
   const NoInterrupt locked;
-  const std::lock_guard lock(storage.lending);
+  const ForkSafeLock lock(storage.lending);
   stop_sharing(x, storage);
 }
 
@@ -71,7 +71,7 @@ void pin(const Tensor& x) {
   settle_copies_of(storage);
   if (storage.pinned) return;
   const NoInterrupt locked;
-  const std::lock_guard lock(storage.lending);
+  const ForkSafeLock lock(storage.lending);
   stop_sharing(x, storage);
   storage.pinned = true;
 }

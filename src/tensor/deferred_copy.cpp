@@ -1,10 +1,10 @@
 #include "tensor/deferred_copy.hpp"
 
 #include <memory>
-#include <mutex>
 #include <utility>
 #include <vector>
 
+#include "base/no_fork.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/runtime/placeholder.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
@@ -38,7 +38,7 @@ Tensor deferrable_copy(const Tensor& x, const Region& region) {
   own->is_deferred = true;
 
   Storage& source = *x.impl()->storage;
-  const std::lock_guard lock(source.lending);
+  const ForkSafeLock lock(source.lending);
   std::erase_if(source.deferred_copies, [](const auto& copy) { return copy.expired(); });
   source.deferred_copies.emplace_back(own);
   source.has_deferred_copies = true;
@@ -48,7 +48,7 @@ Tensor deferrable_copy(const Tensor& x, const Region& region) {
 std::optional<Tensor> transposed_source(const Tensor& x) {
   Storage& storage = *x.impl()->storage;
   if (!storage.is_deferred || x.impl()->requires_grad) return {};
-  const std::lock_guard lock(storage.lending);
+  const ForkSafeLock lock(storage.lending);
   const DeferredCopy* copy = storage.deferred.get();
   if (copy == nullptr || copy->region.sizes != x.sizes()) return {};
   if (!x.requires_grad()) return copy->source.detach();
@@ -59,7 +59,7 @@ std::optional<Tensor> transposed_source(const Tensor& x) {
 void settle(Storage& storage) noexcept {
   const NoInterrupt locked;
   std::shared_ptr<const DeferredCopy> copy;  // it is released after the lock
-  const std::lock_guard lock(storage.lending);
+  const ForkSafeLock lock(storage.lending);
   copy = std::exchange(storage.deferred, nullptr);
   if (copy == nullptr) return;
 
@@ -74,7 +74,7 @@ void settle_copies_of(Storage& storage) {
   if (!storage.has_deferred_copies) return;
   std::vector<std::weak_ptr<Storage>> copies;
   {
-    const std::lock_guard lock(storage.lending);
+    const ForkSafeLock lock(storage.lending);
     copies.swap(storage.deferred_copies);
     storage.has_deferred_copies = false;
   }

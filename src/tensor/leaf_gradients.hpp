@@ -6,6 +6,7 @@
 #include <span>
 #include <vector>
 
+#include "base/no_fork.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/row_gradient.hpp"
@@ -21,6 +22,7 @@ class GradientLock {
 
  private:
   NoInterrupt uninterrupted_;
+  NoFork no_fork_;
   std::lock_guard<std::recursive_mutex> lock_;
 };
 

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
-#include <mutex>
 #include <utility>
 
 #include "base/checks.hpp"
 #include "base/interruptions.hpp"
 #include "base/long_call.hpp"
+#include "base/no_fork.hpp"
 #include "base/type.hpp"
 #include "nn/loss_reduction.hpp"
 #include "nn/preprocessing.hpp"
@@ -132,7 +132,7 @@ class Fit {
   [[nodiscard]] bool ended() const { return done() >= epochs_ || progress_->stopped.has_value(); }
 
   void end(StopReason reason) {
-    const std::scoped_lock quiet(state_.published);
+    const ForkSafeLock quiet(state_.published);
     progress_->stopped = reason;
   }
 
@@ -162,7 +162,7 @@ class Fit {
       const auto value = monitored(entry);
       if (has_same_rows && value && direction_.may_cost(*value, fit.best)) return;
     }
-    const std::scoped_lock quiet(state_.published);
+    const ForkSafeLock quiet(state_.published);
     fit.best_epoch.reset();
     fit.watched.reset();
     fit.bad = 0;
@@ -174,7 +174,7 @@ class Fit {
     state_.module = seen_.module;
     state_.loader = batches_.loader();
     state_.fit = progress_;
-    const std::scoped_lock quiet(state_.published);
+    const ForkSafeLock quiet(state_.published);
     state_.last_fit = progress_;
   }
 
@@ -304,7 +304,7 @@ class Fit {
     if (best) fit.best = cost;
     if (best && early && early->restore_best) fit.best_values = values();
     {
-      const std::scoped_lock quiet(state_.published);
+      const ForkSafeLock quiet(state_.published);
       if (best) fit.best_epoch = done();
       fit.history.push_back(entry);
     }
@@ -432,7 +432,7 @@ History train::history_of(const FitProgress& fit) {
 }
 
 History ModuleTrainer::last_history() const {
-  const std::scoped_lock quiet(state_->published);
+  const ForkSafeLock quiet(state_->published);
   return state_->last_fit != nullptr ? train::history_of(*state_->last_fit) : History{};
 }
 

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <cmath>
-#include <mutex>
 #include <utility>
 
 #include "base/checks.hpp"
 #include "base/interruptions.hpp"
 #include "base/long_call.hpp"
+#include "base/no_fork.hpp"
 #include "data/batch_sharding.hpp"
 #include "nn/curvatures.hpp"
 #include "nn/loss_reduction.hpp"
@@ -113,7 +113,7 @@ const std::optional<EpochStats>& ModuleTrainer::last_stats() const noexcept {
   return state_->last_stats;
 }
 std::optional<EpochStats> ModuleTrainer::copy_last_stats() const {
-  const std::scoped_lock quiet(state_->published);
+  const ForkSafeLock quiet(state_->published);
   return state_->last_stats;
 }
 const nn::ModulePtr& ModuleTrainer::module() const noexcept { return state_->module; }
@@ -489,7 +489,7 @@ std::string ModuleTrainer::State::examine_data(std::string_view op, const nn::Lo
 }
 
 void ModuleTrainer::State::publish_stats() {
-  const std::scoped_lock quiet(published);
+  const ForkSafeLock quiet(published);
   last_stats = stats();
 }
 

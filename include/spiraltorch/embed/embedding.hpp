@@ -541,10 +541,7 @@ class SPIRALTORCH_API HierarchyEmbedding {
       return *this;
     }
     ~Current() = default;
-    [[nodiscard]] State get() const {
-      const std::lock_guard lock(mutex_);
-      return state_;
-    }
+    [[nodiscard]] State get() const;
     void set(State next);
     [[nodiscard]] std::shared_ptr<const EmbeddedNodes> nodes() const;  // none before a fit
     // For references that are given out: what they refer to stays.

@@ -15,6 +15,11 @@ import numpy as np, spiraltorch as st
 from spiraltorch.embed import Hierarchy, HierarchyEmbedding
 """
 
+# Without its caches, glibc overwrites each block that is freed, so that a later use of it shows.
+OVERWRITE_FREED_MEMORY = (
+    "glibc.malloc.tcache_count=0:glibc.malloc.mxfast=0:glibc.malloc.perturb=165"
+)
+
 PROGRAMS = {
     "an unpickled parameter": """
         import pickle
@@ -96,7 +101,7 @@ PROGRAMS = {
         threading.Thread(target=work, daemon=True).start()
         time.sleep(0.1)
         ahead = iter(loader.prefetch(2))
-        for _ in range(10):
+        for _ in range(400):
             if not (child := os.fork()):
                 signal.alarm(20)
                 t.evaluate(m, st.nn.MeanSquaredError(), loader)
@@ -204,8 +209,9 @@ PROGRAMS = {
 def test_program_exits_cleanly_in_a_fresh_process(name):
     lines = PROGRAMS[name].split("\n")[1:]
     source = HEAD + "\n".join(line[8:] for line in lines)
+    environment = os.environ | {"GLIBC_TUNABLES": OVERWRITE_FREED_MEMORY}
     done = subprocess.run(
-        [sys.executable, "-c", source], capture_output=True, text=True, timeout=120, env=os.environ
+        [sys.executable, "-c", source], capture_output=True, text=True, timeout=120, env=environment
     )
     assert done.returncode == 0, done.stderr
     assert done.stdout.split()[0] == ("(1," if "pickled" in name else "True"), done.stdout
