@@ -18,7 +18,7 @@ class NoFork : NonCopyable {
   ~NoFork();
 };
 
-/// Holds a mutex for a short time. A forked child finds it unlocked, and its data consistent.
+/// Holds a mutex within a `NoFork`, so that a child finds it unlocked and its data consistent.
 class ForkSafeLock {
  public:
   [[nodiscard]] explicit ForkSafeLock(std::mutex& mutex) : lock_(mutex) {}

@@ -8,6 +8,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/no_fork.hpp"
 #include "base/per_process.hpp"
 #include "io/bytes.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -60,6 +61,7 @@ class FileSource final : public SampleSource {
 
     lock.unlock();  // opening may warn, and the warning handler may use the loader
     SourcePtr reopened = open_(paths_);
+    const NoFork whole;
     lock.lock();
     stamps_ = std::move(*stamps);
     return opened_ = std::move(reopened);

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/no_fork.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "tensor/checksum.hpp"
@@ -49,6 +50,7 @@ void RowOrder::add(std::size_t position, const Sample& row) {
   // The factor keeps a row apart from one whose input and target are swapped.
   const auto checksum =
       static_cast<std::uint32_t>(3 * checksum_of(row.input) + checksum_of(row.target));
+  const NoFork whole;
   const std::lock_guard lock(mutex_);
   if (position == checksums_.size()) checksums_.push_back(checksum);
   if (checksums_[position] != checksum) first_change_ = std::min(first_change_, position);

@@ -112,6 +112,7 @@ class Fit {
     // are those of another one.
     if (restored && state_.position.in_epoch) state_.forget_place();
     if (!state_.position.in_epoch) {
+      const NoFork whole;
       state_.fit.reset();
       progress_->best_values.clear();  // `last_history` needs none
     }
@@ -301,10 +302,12 @@ class Fit {
     FitProgress& fit = *progress_;
     const auto& early = options_.early_stopping;
     const bool best = !fit.best_epoch || better(cost, fit.best);
-    if (best) fit.best = cost;
-    if (best && early && early->restore_best) fit.best_values = values();
+    const bool keeps_values = best && early && early->restore_best;
+    nn::StateDict kept = keeps_values ? values() : nn::StateDict{};
     {
       const ForkSafeLock quiet(state_.published);
+      if (keeps_values) fit.best_values.swap(kept);
+      if (best) fit.best = cost;
       if (best) fit.best_epoch = done();
       fit.history.push_back(entry);
     }

@@ -159,7 +159,7 @@ void check_metrics(std::string_view op, const std::vector<std::shared_ptr<const 
 [[nodiscard]] History history_of(const FitProgress& fit);
 inline constexpr std::string_view kAmidEpoch =
     "the trainer is in the middle of an epoch: a callback may train with another trainer, or in "
-    "on_epoch_end";
+    "on_epoch_end. A process that was forked during an epoch needs a new trainer";
 
 /// What `run_epoch` does beside training.
 struct EpochHooks {

@@ -113,6 +113,25 @@ PROGRAMS = {
         print(True, flush=True)
         os._exit(0)
     """,
+    "a child that trains with the trainer of another thread": """
+        x, m, t = st.Tensor.ones(2, 2), st.nn.Linear(2, 2), st.ModuleTrainer()
+        inside = threading.Event()
+        def batches():
+            yield x, x
+            inside.set()
+            time.sleep(600)
+        train = lambda trainer, data: trainer.train_epoch(m, st.nn.MeanSquaredError(), data)
+        threading.Thread(target=train, args=[t, batches()], daemon=True).start()
+        assert inside.wait(60)
+        if not (child := os.fork()):
+            signal.alarm(20)
+            train(st.ModuleTrainer(), [(x, x)])
+            try: train(t, [(x, x)])
+            except st.InvalidArgument as error: os._exit("needs a new trainer" not in str(error))
+            os._exit(2)
+        print(os.waitpid(child, 0)[1] == 0, flush=True)
+        os._exit(0)
+    """,
     "a fork beside a long computation": """
         x = st.Tensor.randn(9000, 10, seed=1) * 0.1
         other = threading.Thread(target=lambda: st.PoincareBall().dist_matrix(x))
