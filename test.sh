@@ -25,6 +25,7 @@ if [ $# -gt 0 ]; then
   for folder in $folders; do
     if [[ $folder = tests/* ]]; then cpp_tests --test-dir "build/dev/$folder" -LE '^long-'; fi
   done
+  if [[ " $* " = *" gpu "* ]]; then cpp_tier ci; fi
 
   # An area that is about an optional part fails without it, where the whole run skips its tests.
   if [[ " $* " =~ \ (serve|semantic)\  ]]; then export SPIRALTORCH_TEST_ALL=1; fi

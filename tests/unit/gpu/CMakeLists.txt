@@ -4,12 +4,13 @@ if(SPIRALTORCH_TEST_WGPU_LIBRARY)
   # These cases compile the most kernels, and cheaper tests cover their operations. The runs at full size have them.
   set(slowest "lorentz: row-wise operations*" "ball: gradients of row-wise*" "elementwise: random operands"
     "*rank: layouts of rows*" "*rank: families by radix")
-  # These cases repeat operations of cheaper ones with further variants of their kernels. .ci/run runs them.
+  # These cases repeat operations of cheaper ones with further variants of their kernels.
   set(variants "ball: row-wise operations" "ball: repeated rows*" "ball: gradients of repeated rows*"
     "lorentz: repeated rows*" "attention: ragged*" "optim: rules on the ball*" "parts: sums*" "parts: softmax*"
     "elementwise: special values" "*rank: many rows" "*rank: the sort of many*" "*rank: repeats give*"
     "linear: the fused steps of*" "matmul: large tiles" "layer norm and its gradients: shapes*" "softmax: shapes")
-  spiraltorch_test(unit_gpu unit SPLIT points=ball:*,lorentz:* WITHOUT ${slowest} ${variants} SOURCES
+  # The adapter takes minutes to compile the kernels, so .ci/run and `./test.sh gpu` run this program on it.
+  spiraltorch_test(unit_gpu long-ci SPLIT points=ball:*,lorentz:* WITHOUT ${slowest} ${variants} SOURCES
     "attention.cpp elementwise.cpp"
     "ball.cpp ball_tiles.cpp gather.cpp layers.cpp"
     "ball_grad.cpp embed.cpp linear.cpp reduce.cpp"
