@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # The bridges to PyTorch and JAX, beside geoopt and transformers, and ranks that torchrun starts. Needs micromamba and the wheel
 # of test.sh. With --install, it only installs these packages. With --tier PART, it runs only the tests for PyTorch
-# that are marked as that long check's. With --sample BASE, it runs a sample of the large tables, and no benchmark.
+# that are marked as that long check's. With --sample BASE, it runs a sample of the large tables, no benchmark, and none
+# of the tests that compile or export a model or emulate a GPU, which take half of the time.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=tools/setup.sh
@@ -26,7 +27,7 @@ if [ "${1:-}" = --tier ]; then
 fi
 
 sample=()
-[ "${1:-}" != --sample ] || sample=("--sample-bridges=$2")
+[ "${1:-}" != --sample ] || sample=("--sample-bridges=$2" -k "not (compil or inductor or deployment or emulated)")
 run_tests --tier test "${sample[@]}" --junit-xml=build/dev/bridges.xml tests/python/{bridges/test_{torch*,jax},docs/test_docstrings,test_exchange}.py \
   tests/python/tensor/test_{everyday_gradients,foreign_arrays}.py \
   tests/python/dist/test_dist.py::test_torchrun_starts_ranks_of_gpus
