@@ -2,7 +2,7 @@
 # The bridges to PyTorch and JAX, beside geoopt and transformers, and ranks that torchrun starts. Needs micromamba and the wheel
 # of test.sh. With --install, it only installs these packages. With --tier PART, it runs only the tests for PyTorch
 # that are marked as that long check's. With --sample BASE, it runs a sample of the large tables, no benchmark, and none
-# of the tests that compile or export a model or emulate a GPU, which take half of the time.
+# of the tests whose names tell of compilation, deployment or an emulated GPU, which take half of the time.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=tools/setup.sh

@@ -16,7 +16,7 @@ constinit std::atomic<int> threads_in_sections{0};
 constinit std::atomic<int> pending_forks{0};
 constinit thread_local int own_sections = 0;
 
-// The forking thread may itself be inside a section, which goes on in both processes.
+// The forking thread may itself be in a critical section, which continues in parent and child.
 int own_share() { return own_sections > 0 ? 1 : 0; }
 
 void before_fork() {

@@ -1,4 +1,4 @@
-// Short sections that a fork does not cut in two.
+// Short critical sections that a fork waits for.
 #pragma once
 
 #include <mutex>
