@@ -17,6 +17,8 @@ export PIP_ROOT_USER_ACTION=ignore # the environments are ours alone
 
 say "The release $release, with this build's headers and library"
 tools/check_libraries.sh --install
+# shellcheck disable=SC2046 # one word
+ensure_venv build/torchenv $(only_named openpyxl "$test_requirements") # bench_read.py writes a workbook
 build/torchenv/bin/python -m pip install -q --disable-pip-version-check --force-reinstall --no-deps build/dist/*-linux_*.whl
 rm -rf "$old"
 git clone -q --shared --no-checkout . "$old"

@@ -7,7 +7,7 @@ OLD and NEW are wheels, or folders that contain the package. CHECKOUT is that of
 whose benchmarks at small sizes, examples and README run with both, in turns and on one thread. A
 program that CHECKOUT lacks is taken from this checkout, so it may use only the last release's API.
 A program that needs a step of "Upgrading" is listed in UPGRADED, and NEW runs this checkout's.
-The Python that runs this needs PyTorch, geoopt, pandas, ONNX Runtime and scikit-learn.
+The Python that runs this needs PyTorch, geoopt, pandas, openpyxl, ONNX Runtime and scikit-learn.
 `tools/long_checks.sh released` provides all of that.
 
 The figures are each program's CPU time and peak memory, and the times and scores that it prints.
