@@ -18,6 +18,7 @@ judge, so the exit status is 1 only if a program fails or prints other figures.
 
 import argparse
 import collections
+import compileall
 import dataclasses
 import os
 import pathlib
@@ -241,6 +242,8 @@ def unpacked(package: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
         return package.resolve()
     with zipfile.ZipFile(package) as wheel:
         wheel.extractall(folder)
+    # pip compiles the package too. Otherwise, short programs could time the compilation.
+    compileall.compile_dir(folder, quiet=1)
     return folder
 
 
