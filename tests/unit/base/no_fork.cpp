@@ -7,6 +7,7 @@
 #include <atomic>
 #include <chrono>
 #include <functional>
+#include <latch>
 #include <mutex>
 #include <thread>
 
@@ -28,16 +29,24 @@ bool holds_in_child(const std::function<bool()>& condition) {
 TEST_CASE("a child finds the data of a ForkSafeLock whole, and its mutex unlocked") {
   std::mutex mutex;
   std::atomic<int> halves = 0;
-  std::thread writer([&] {
+  const auto write = [&] {
     const ForkSafeLock lock(mutex);
     ++halves;
     halves.notify_one();
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
     const NoFork nested;
     ++halves;
+  };
+
+  // The writer outlives the fork. The thread sanitizer would report an ended one as leaked.
+  std::latch forked(1);
+  std::thread writer([&] {
+    write();
+    forked.wait();
   });
   halves.wait(0);
   CHECK(holds_in_child([&] { return halves == 2 && mutex.try_lock(); }));
+  forked.count_down();
   writer.join();
 }
 
