@@ -45,6 +45,10 @@ std::int64_t nanoseconds(TimeSpan span) {
   return static_cast<std::int64_t>(1e9 * std::min(std::max(0.0, span.seconds()), kCentury));
 }
 
+// Inlined into a handler, this can make GCC 16 look up `state` before it has saved the exception's
+// address, which the lookup overwrites (tests/python/package/test_landing_pads.py).
+[[gnu::noinline]] void count_interruption() { ++state.interrupted; }
+
 // Calls `check` if it is due. The first call only starts the timer.
 template <class Check>
 void ask(const Check& check, std::int64_t now, std::int64_t& due, std::int64_t every) {
@@ -58,7 +62,7 @@ void ask(const Check& check, std::int64_t now, std::int64_t& due, std::int64_t e
     check();
   } catch (...) {
     due = now + every;
-    ++state.interrupted;
+    count_interruption();
     throw;
   }
   due = coarse_time() + every;  // the interval starts after the check ends
