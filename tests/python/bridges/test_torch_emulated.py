@@ -126,8 +126,10 @@ torch.use_deterministic_algorithms(True)  # fills new memory with NaN
 print("true")
 """
 LAYERS = """
+from emulated_arrays import IS_HIP
 from torch_gpu_counts import check_captures, check_counts, check_waits_of_a_step
 
+assert launching.loads_during_capture() is not IS_HIP
 for name in LAYERS:
     check_layer(gpu, name)
 for name, kernel in AUTOCAST.items():
@@ -150,7 +152,7 @@ check_a_step_may_change_the_curvature_before_the_backward_pass(gpu)
 check_tensors_may_change_before_the_backward_pass(gpu)
 check_counts(gpu)
 check_waits_of_a_step(gpu)
-check_captures(gpu, may_load=True)
+check_captures(gpu, may_load=not IS_HIP)
 """
 TYPES = """
 for name in LAYERS:

@@ -13,7 +13,7 @@ from torch_layers import LAYERS
 
 from spiraltorch.torch import Lorentz, ManifoldParameter, PoincareBall, RiemannianSGD, _internals
 from spiraltorch.torch._fused.attention import half_formula
-from spiraltorch.torch._launch.gpu import _source_of, launchers
+from spiraltorch.torch._launch.gpu import _source_of, launchers, loads_during_capture
 
 # Operations of PyTorch that launch nothing, although they are neither views nor allocations.
 FREE = "_unsafe_view", "_local_scalar_dense", "set_"
@@ -59,6 +59,14 @@ BOUNDS = {
     "PoincareFC": (17, 17, 1),
     "PoincareGlobalAvgPool2d": (58, 58, 0),
     "PoincareMLR": (13, 13, 1),
+}
+
+# On HIP and before CUDA 12.3, a convolution in the ball that has a bias unfolds its windows,
+# because each call must load the kernels that the capture of a graph would need.
+_UNFOLDED_WITH_NORM, _UNFOLDED = (137, 97) if torch.__version__ < "2.5" else (130, 83)
+BOUNDS_OF_OTHER_DRIVERS = BOUNDS | {
+    "HyperbolicConvNorm2d in the ball": (_UNFOLDED_WITH_NORM, _UNFOLDED_WITH_NORM, 1),
+    "PoincareConv2d": (_UNFOLDED, _UNFOLDED, 1),
 }
 
 
@@ -126,7 +134,8 @@ def counts_of(gpu, name, is_half):
 
 
 def check_counts(gpu):
-    for name, (*most_launches, expected_waits) in BOUNDS.items():
+    bounds = BOUNDS if loads_during_capture() else BOUNDS_OF_OTHER_DRIVERS
+    for name, (*most_launches, expected_waits) in bounds.items():
         for is_half in False, True:
             launches, waits = counts_of(gpu, name, is_half)
             assert 0 < launches <= most_launches[is_half], (name, is_half, launches)
