@@ -152,7 +152,7 @@ check_a_step_may_change_the_curvature_before_the_backward_pass(gpu)
 check_tensors_may_change_before_the_backward_pass(gpu)
 check_counts(gpu)
 check_waits_of_a_step(gpu)
-check_captures(gpu, may_load=not IS_HIP)
+check_captures(gpu)
 """
 TYPES = """
 for name in LAYERS:
@@ -206,7 +206,7 @@ import torch_mode_table as table
 from torch_gpu_counts import check_captures
 
 assert not launching.loads_during_capture()
-check_captures(gpu, may_load=False)
+check_captures(gpu)
 for name in "HyperbolicHead", f"{BLOCK} in all modes":
     table.check_cell(name, table.Mode("captured", autocast=torch.bfloat16), gpu)
 """

@@ -157,7 +157,7 @@ def check_waits_of_a_step(gpu):
         assert len(waits) == (learnable and kind is PoincareBall), (kind, learnable, waits)
 
 
-def check_captures(gpu, may_load):
+def check_captures(gpu):
     """While a CUDA graph is captured, no layer waits. Unless the driver can load kernels then, none
     needs a kernel that is not loaded yet."""
     capture = {"is_initialized": lambda: True, "is_current_stream_capturing": lambda: True}
@@ -167,7 +167,7 @@ def check_captures(gpu, may_load):
         with mock.patch.multiple(torch.cuda, **capture):
             captured, waits = sources_of(gpu, name, is_half)
         assert waits == 0, (name, is_half)
-        assert may_load or captured <= warmed_up, (name, is_half)
+        assert loads_during_capture() or captured <= warmed_up, (name, is_half)
 
 
 def sources_of(gpu, name, is_half):
